@@ -22,10 +22,10 @@ def go_back(daemon: Daemon) -> None:
     shutil.copytree(backup_of(daemon), daemon.data)
 
 
-def tear(daemon: Daemon) -> None:
-    """Leaves the log as a power cut during a write does."""
+def tear(daemon: Daemon, text: str = "") -> None:
+    """Leaves the log as a power cut during a write does. Of several, it is the one that has `text`."""
     daemon.kill()
-    segment, data = end_of_log(daemon)
+    segment, data = end_of_log(daemon, text)
     overwrite(segment, (len(data) // SECTOR + 2) * SECTOR, b"a later sector")
 
 

@@ -11,6 +11,7 @@ from operator_tools import PATIENCE, expect
 from trio import Daemon, await_condition
 
 MARKED = "the marked payload"
+RECYCLED_AT = 9  # in the header of a segment
 
 
 def store_marked(cluster: Copies, closed: bool) -> dict[str, str]:
@@ -32,11 +33,16 @@ def flip(*managers: Daemon) -> None:
         assert "damage: " in examine(manager, "fsck", 1)
 
 
-def open_stretches(cluster: Copies) -> None:
-    """Only the segment of an open stretch can be torn."""
-    for manager in cluster.managers:
-        submit(manager, "backlog", f"opens one at {manager.name}")
-        await_stored(f"opens one at {manager.name}", *cluster.managers)
+def open_stretch(cluster: Copies) -> str:
+    """Returns the text of a segment that can be torn at every manager: it is open, and not recycled."""
+    for turn in range(20):
+        text = f"opens stretch {turn}."
+        submit(cluster.managers[2], "backlog", text)
+        await_stored(text, *cluster.managers)
+        if not any(path.read_bytes()[RECYCLED_AT] for manager in cluster.managers for path in files_with(manager, text)):
+            return text
+        cluster.fill(cluster.managers[2], "backlog", 5)
+    raise AssertionError("every segment was recycled")
 
 
 def check_nothing_is_sealed_or_deleted(cluster: Copies) -> None:
@@ -174,13 +180,13 @@ def a_copy_with_a_damaged_tail_elects_no_leader_that_lacks_it() -> None:
     with Copies() as cluster:
         owner, damaged, lagging = cluster.managers
         shard = cluster.shard_of(owner)
-        open_stretches(cluster)
+        text = open_stretch(cluster)
         back_up(cluster, damaged)
         lagging.terminate()
         tasks = submit(owner, "q", "on two disks")
         owner.kill()
         go_back(damaged)
-        tear(damaged)
+        tear(damaged, text)
         start(damaged, lagging)
         damaged.await_said("tail in doubt")
         check_is_not_handed_out(cluster, shard)
@@ -190,11 +196,13 @@ def a_copy_with_a_damaged_tail_elects_no_leader_that_lacks_it() -> None:
 
 def after_a_power_cut_all_three_copies_go_on() -> None:
     with Copies() as cluster:
-        open_stretches(cluster)
+        text = open_stretch(cluster)
         with Load(cluster) as load:
             for manager in cluster.managers:
-                tear(manager)
+                tear(manager, text)
             cluster.start()
+            for manager in cluster.managers:
+                manager.await_said("tail in doubt")
             load.await_progress()
 
 
@@ -202,11 +210,11 @@ def after_a_power_cut_two_copies_need_trust_in_the_tail() -> None:
     with Copies() as cluster:
         lost, *others = cluster.managers
         shard = cluster.shard_of(lost)
-        open_stretches(cluster)
+        text = open_stretch(cluster)
         tasks = submit(lost, "q")
         lost.wipe()
         for manager in others:
-            tear(manager)
+            tear(manager, text)
         start(*others)
         check_is_not_handed_out(cluster, shard)
         for manager in others:

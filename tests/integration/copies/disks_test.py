@@ -160,8 +160,8 @@ def a_full_disk_holds_up_no_other_manager_until_a_majority_needs_it() -> None:
         cluster.stop_and_verify()
 
 
-run([], slow=[no_disk_grows_under_steady_load, no_disk_grows_while_a_manager_is_away_and_it_catches_up_by_transfer,
-              an_interrupted_transfer_goes_on_at_another_leader_and_sends_nothing_twice, nothing_is_confirmed_while_only_one_disk_has_it,
-              a_disk_that_stalls_for_5_s_ends_no_claim_and_moves_only_its_own_shard,
-              a_copy_that_is_behind_raises_the_alarm_and_lets_no_other_stop,
-              a_full_disk_holds_up_no_other_manager_until_a_majority_needs_it])
+run([a_copy_that_is_behind_raises_the_alarm_and_lets_no_other_stop],
+    slow=[no_disk_grows_under_steady_load, no_disk_grows_while_a_manager_is_away_and_it_catches_up_by_transfer,
+          an_interrupted_transfer_goes_on_at_another_leader_and_sends_nothing_twice, nothing_is_confirmed_while_only_one_disk_has_it,
+          a_disk_that_stalls_for_5_s_ends_no_claim_and_moves_only_its_own_shard,
+          a_full_disk_holds_up_no_other_manager_until_a_majority_needs_it])

@@ -116,8 +116,9 @@ def copies_that_are_added_under_full_load_become_voters() -> None:
         cluster.stop_and_verify()
 
 
-run([], slow=[survivors_results_and_a_sealed_shard_get_their_copies_under_load, data_of_0_1_0_gets_its_copies_under_load,
-              data_of_level_5_gets_its_copies_under_load, a_shard_confirms_alone_and_is_degraded_until_both_copies_have_caught_up,
-              a_new_shard_takes_no_task_before_it_has_three_voters,
-              five_managers_hold_three_copies_each_and_make_up_for_one_that_is_removed,
-              copies_that_are_added_under_full_load_become_voters])
+run([survivors_results_and_a_sealed_shard_get_their_copies_under_load],
+    slow=[data_of_0_1_0_gets_its_copies_under_load,
+          data_of_level_5_gets_its_copies_under_load, a_shard_confirms_alone_and_is_degraded_until_both_copies_have_caught_up,
+          a_new_shard_takes_no_task_before_it_has_three_voters,
+          five_managers_hold_three_copies_each_and_make_up_for_one_that_is_removed,
+          copies_that_are_added_under_full_load_become_voters])

@@ -20,10 +20,10 @@ def notes(daemon):
     return [row["file"] for row in rows if row["found"] == "note" and "/archive/" not in row["file"]]
 
 
-def end_of_log(daemon):
+def end_of_log(daemon, text=""):
     """The newest segment with batches, and its bytes up to the zeros."""
     written = [(path, path.read_bytes().rstrip(b"\0")) for path in sorted((daemon.data / "segments").glob("log-*"))]
-    return [(path, data) for path, data in written if len(data) > SECTOR][-1]
+    return [(path, data) for path, data in written if len(data) > SECTOR and text.encode() in data][-1]
 
 
 def overwrite(path, position, data):
