@@ -33,6 +33,7 @@ void Oracle::release_key(TaskId id) {
   OracleOrderKey& key = queue_of(task).order_keys[*task.order_key];
   if (key.holder != id) return;
   key.holder = TaskId();
+  std::erase_if(key.series, [this](TaskId next) { return shards[next.shard()].removed; });
   if (key.series.empty()) return;
   key.holder = key.series.front();
   key.series.erase(key.series.begin());
