@@ -16,10 +16,10 @@ struct Holder {
   bool online = false;
   bool removed = false;
   bool keeps_copies = false;  // It is connected, and its program can.
-  bool stopping = false;
-  bool just_left = false;  // as it does for a moment to get a new shard
   // Null unless it is online, and has sent a beat in this term.
   const std::vector<v1::CopyBeat>* beats = nullptr;
+  bool stopping = false;
+  bool just_left = false;  // as it does for a moment to get a new shard
 };
 using Holders = std::map<StoreId, Holder>;
 

@@ -118,7 +118,8 @@ def a_shard_that_has_never_taken_a_task_goes_with_its_manager() -> None:
     with Copies(start=False) as cluster:
         owner, other, _ = cluster.managers
         start(cluster.center, owner, other)
-        cluster.await_shards(lambda shards: [len(row["copies"]) for row in shards.values() if row["leader"]] == [2, 2], "each has a standby")
+        cluster.await_shards(lambda shards: [len(row["copies"]) for row in shards.values() if row["leader"]] == [2, 2],
+                             "each has a standby")
         shard = cluster.shard_of(owner)
         owner.await_said("copies changed")
         owner.wipe()

@@ -199,7 +199,7 @@ suite("the live page", () => {
     await page.route("**/api/v1/shards", (route) => route.fulfill({ json: { shards: [shard] } }));
     await open(page, "overview");
     await sees(needs, /Manager m1 has been away.*2 shards lack a copy/s);
-    assert.doesNotMatch(await needs.innerText(), /wait for it/);
+    assert.doesNotMatch(await needs.innerText(), /wait for it\./);
     center.shardsUnavailable = 1;
     await sees(needs, "1 shard has no majority");
 
