@@ -17,7 +17,7 @@ CHECKSUMS = HERE / "recorded.sha256"
 RECORDED = re.compile(r"\d+([._])\d+\1\d+|^tests/formats/replay/.+/|\.hex$")
 # The formats of the level that is not released yet may still change. A release empties this.
 UNRELEASED = ("tests/formats/ledger_entry_v6", "tests/formats/ledger_snapshot_v7", "tests/formats/stores/identity_v3",
-              "tests/formats/stores/group_records_v1", "tests/formats/stores/roster_batch_v1")
+              "tests/formats/stores/group_records_v1", "tests/formats/stores/roster_batch_v1", "tests/formats/stores/stretch_of_copy_v1")
 
 
 def no_recorded_file_has_changed() -> None:
