@@ -101,13 +101,18 @@ void reply_at_end(const Reply& reply, TaskId task, Millis wait, Response made) {
   await_end(reply, task, reply.cluster.loop.now() + wait, give_up);
 }
 
+// It would wait for the shard until its timeout.
+bool refuse_without_shard(const Reply& reply) {
+  if (!reply.cluster.manager.refuses_tasks()) return false;
+  reply.exchange->refuse(
+      {{ErrorCode::kUnavailable,
+        "this manager cannot store tasks: its shard lacks copies, or has another leader"},
+       "This request has stored nothing. Send it to another manager."});
+  return true;
+}
+
 void produce_one(const Reply& reply, NewTask task, JsonWriter::Key id_key, Millis wait) {
-  if (reply.cluster.manager.refuses_tasks()) {
-    return reply.exchange->refuse(
-        {{ErrorCode::kUnavailable,
-          "this manager cannot store tasks: its shard lacks copies, or has another leader"},
-         "This request has stored nothing. Send it to another manager."});
-  }
+  if (refuse_without_shard(reply)) return;
   if (const Status center = reply.cluster.check_center(); !center.ok() && task.needs_center()) {
     return reply.exchange->refuse(
         {center,
@@ -159,6 +164,7 @@ Status create_batch(Call& call) {
   const std::string usual_queue = call.fields.queue().value_or("default");
   BATON_RETURN_IF_ERROR(call.fields.check());
   BATON_ASSIGN_OR_RETURN(const std::string key, header_key_of(call.request()));
+  if (refuse_without_shard(call.reply)) return {};
   const WallTime now = call.now();
   const auto batch = std::make_shared<Batch>();
   batch->exchange = call.reply.exchange;

@@ -530,6 +530,17 @@ def a_log_is_read_in_pages_and_as_events() -> None:
         expect(api("GET /info"), {"droppedWrites": 1})
 
 
+def a_manager_whose_shard_lacks_its_copies_says_so() -> None:
+    with Trio(managers=1, http=True, center_arguments=["--replicas", "3"], start=False) as trio:
+        trio.center.start()
+        manager, = trio.managers
+        manager.arguments[manager.arguments.index("--center") + 1] = trio.center.address
+        api = Api(manager.start().http)
+        await_condition(lambda: api("GET /info").get("refusesTasks"), 60, "it gives up")
+        for body in ({"payload": "x"}, [{"payload": "x"}]):
+            assert "lacks copies" in api("POST /tasks", body, status=503)["detail"]
+
+
 def an_event_source_stops_after_a_log_without_output() -> None:
     task = A.make("default")
     A(f"POST /tasks/{task}/cancel")
@@ -633,6 +644,7 @@ with Trio(managers=2, http=True) as TRIO:
         a_worker_that_ended_has_left_and_a_killed_one_has_not,
         the_cluster_is_shown_and_a_lost_manager_removed,
         a_log_is_read_in_pages_and_as_events,
+        a_manager_whose_shard_lacks_its_copies_says_so,
         an_event_source_stops_after_a_log_without_output,
         integers_and_lengths_are_described_as_they_are,
         other_sites_are_kept_out,
