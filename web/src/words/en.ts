@@ -165,7 +165,7 @@ export const en = {
     own: (name: string) => `Manager ${name}, which serves this page, does not answer.`,
     noLeader: (age?: string) =>
       `No leading center ${age ? `has answered for ${age}` : "answers"}. No task can start.`,
-    taking: (takes: boolean) => (takes ? " New ones are still taken." : " This manager takes no new ones."),
+    taking: (takes: boolean): string => (takes ? " New ones are still taken." : " This manager takes no new ones."),
     refuses: (name: string) => `Manager ${name} takes no new tasks.`,
     member: {
       down: (name: string) => `Center ${name} is down.`,
