@@ -9,7 +9,7 @@ using namespace baton;
 using namespace baton::testing;
 
 TEST_CASE("300 idle groups cost no job, no write, no segment and no frame of their own") {
-  constexpr Duration kTimeout = 3s;  // Fewer beats make the test quicker.
+  constexpr Duration kTimeout = 600ms;
   RaftWorld w({.more_groups = 300, .election_timeout = kTimeout});
   const auto all_are_led = [&] {
     return std::ranges::all_of(w.c.process->groups,
@@ -30,7 +30,7 @@ TEST_CASE("300 idle groups cost no job, no write, no segment and no frame of the
   w.run_for(kTimeout);
 
   CHECK(work() == work_before);
-  CHECK(frames == 2 * kTimeout / std::chrono::milliseconds(100));  // one for each beat
+  CHECK(frames == 2 * RaftMesh::kBeatsPerTimeout);
   const ServerCounters& after = process.server.counters();
   CHECK(after.frames_out - before.frames_out <= after.frames_in - before.frames_in);
   CHECK(w.a.disk->disk().files().size() < 20);
