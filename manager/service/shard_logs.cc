@@ -25,9 +25,9 @@ constexpr char kDoubtfulNote[] = "/doubtful";
 
 bool has_other_voters(const KvStore& store, std::uint32_t log) {
   const Result<std::optional<GroupRecords>> records = read_group_records(store, log);
-  if (!records.ok() || !records.value()) return false;
-  const GroupRecords& group = *records.value();
-  return group.base.roster.voters() != std::vector{group.seat.self};
+  if (!records.ok()) return false;
+  const std::optional<GroupRecords>& group = records.value();
+  return group && group->base.roster.voters() != std::vector{group->seat.self};
 }
 
 Status put_doubt(const KvStore& store, std::uint32_t log, KvBatch& changes) {

@@ -133,7 +133,8 @@ void PayloadLog::read_part(Lsn from, std::string after, std::function<void(Resul
         BatchReader(store_, options_.shard.value()).get(record.last.next());
     if (next.ok()) record.chain = next.value().header.chain;
   };
-  worker_.run(gate_.job(read), gate_.on_loop([this, part, from, after, done, was = *stretch] {
+  worker_.run(gate_.job(read), gate_.on_loop([this, part, from, after = std::move(after),
+                                              done = std::move(done), was = *stretch] {
     if (!is_same(was, *table_.find(from))) return read_part(from, after, done);
     if (part->status().code() == ErrorCode::kDataLoss) spoil(from);
     done(std::move(*part));

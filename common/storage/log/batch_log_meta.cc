@@ -77,7 +77,7 @@ Status cut_damage(Store& store, std::uint32_t log, Lsn sound, std::uint32_t chai
   LogEpoch opened;
   BATON_RETURN_IF_ERROR(read_log_epoch(store, log, opened));
   const BatchReader reader(store, log);
-  const Status read = reader.scan_to_end(sound.next(), chain, [&](const StoredBatch& batch) {
+  Status read = reader.scan_to_end(sound.next(), chain, [&](const StoredBatch& batch) {
     sound = batch.lsn();
     chain = batch.crc;
     return Status();

@@ -4,6 +4,7 @@
 #include <utility>
 #include <vector>
 
+#include "common/base/generations.h"
 #include "common/net/frame.h"
 #include "manager/service/wire.h"
 
@@ -131,6 +132,7 @@ void Copies::review() {
       if (!stopped_) follow(place);
     }
     std::vector<ShardId> shards;
+    shards.reserve(held_.size());
     for (const auto& [shard, held] : held_) shards.push_back(shard);
     for (const ShardId shard : shards) settle_standing(shard, shared_.members.place_of(shard));
   }

@@ -43,8 +43,8 @@ struct Copy : PayloadLogRig {
     reopen();
   }
 
-  void keep(std::vector<Offset> live) {
-    REQUIRE(collect(log().closed_stretches(1).at(0), std::move(live), {result}).ok());
+  void keep(const std::vector<Offset>& live) {
+    REQUIRE(collect(log().closed_stretches(1).at(0), live, {result}).ok());
   }
   Result<PayloadLog::Part> part(Lsn from, const std::string& after = "") {
     Result<PayloadLog::Part> answer = Status(ErrorCode::kRetryLater, "no answer came");
