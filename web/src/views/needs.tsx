@@ -179,7 +179,9 @@ function needsByKind(queues: Queue[], managers: Manager[], crew: Workers, groups
     managers
       .filter(({ up }) => !up)
       .map((one) => need("dead", needs.away(one.name, awayFor(one), waitingFor(one)), awayAdvice, toView("cluster"))),
-    shardsDegraded && !refuses ? [need("held", needs.degraded(shardsDegraded), advice.degraded, toView("cluster"))] : [],
+    shardsDegraded && !refuses
+      ? [need("held", needs.degraded(shardsDegraded), advice.degraded, toView("cluster"))]
+      : [],
     weakCenters(),
     auditViolations ? [need("dead", needs.violations(auditViolations), advice.violations, toView("cluster"))] : [],
     nobody

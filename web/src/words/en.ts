@@ -163,8 +163,7 @@ export const en = {
     center: (age?: string) =>
       `${age ? `The center has been away for ${age}.` : "The center does not answer."} No task can start.`,
     own: (name: string) => `Manager ${name}, which serves this page, does not answer.`,
-    noLeader: (age?: string) =>
-      `No leading center ${age ? `has answered for ${age}` : "answers"}. No task can start.`,
+    noLeader: (age?: string) => `No leading center ${age ? `has answered for ${age}` : "answers"}. No task can start.`,
     taking: (takes: boolean): string => (takes ? " New ones are still taken." : " This manager takes no new ones."),
     refuses: (name: string) => `Manager ${name} takes no new tasks.`,
     member: {

@@ -163,8 +163,7 @@ export const zh: Words = {
     more: (n) => `另有 ${number(n)} 项。`,
     center: (age) => `${age ? `中心节点已离线 ${age}。` : "中心节点没有响应。"}任务无法启动`,
     own: (name) => `提供此页面的管理节点 ${name} 没有响应。`,
-    noLeader: (age) =>
-      `${age ? `已有 ${age} 没有主中心节点响应。` : "没有主中心节点响应。"}任务无法启动`,
+    noLeader: (age) => `${age ? `已有 ${age} 没有主中心节点响应。` : "没有主中心节点响应。"}任务无法启动`,
     taking: (takes) => (takes ? "，但新任务仍会被接收。" : "，此管理节点也不接收新任务。"),
     refuses: (name) => `管理节点 ${name} 不接收新任务。`,
     member: {
