@@ -87,18 +87,27 @@ TEST_CASE("a malformed run delivers nothing, and the consumer connects again") {
   CHECK(world.handler.claims.empty());
 }
 
-TEST_CASE("only consecutive acks without a result or a content type form a run") {
+TEST_CASE("only consecutive acks without a content type form a run") {
   RunWorld world(8);
   for (std::size_t i = 0; i < 7; ++i)
-    world.claim(i).ack(i == 2 ? "result" : "", {i == 4 ? "text/plain" : ""}, world.handler.keep());
+    world.claim(i).ack("", {i == 2 || i == 4 ? "text/plain" : ""}, world.handler.keep());
   world.claim(7).release(true, world.handler.keep());
   const Received sent = world.manager().expect(v1::OPERATIONS);
   CHECK(run_counts(sent) == RunCounts{2, 0, 0, 0, 2, 0});
-  CHECK(sent.payload == "result");
   sent.answer(v1::OPERATIONS_DONE, outcome_run(1, 8));
   world.await_answers(8);
   world.run_for(1s);
   CHECK_FALSE(world.manager().has(v1::DEMAND));
+}
+
+TEST_CASE("acks with results form no run, but one run of outcomes answers them") {
+  RunWorld world(2);
+  for (std::size_t i = 0; i < 2; ++i) world.claim(i).ack("result", {}, world.handler.keep());
+  const Received sent = world.manager().expect(v1::OPERATIONS);
+  CHECK(run_counts(sent) == RunCounts{0, 0});
+  CHECK(sent.payload == "resultresult");
+  sent.answer(v1::OPERATIONS_DONE, outcome_run(1, 2));
+  world.await_answers(2);
 }
 
 TEST_CASE("a run of outcomes answers only operations of its request, and the rest is repeated") {
