@@ -1,6 +1,7 @@
 #include "client/consumer/operation_sender.h"
 
 #include <algorithm>
+#include <set>
 #include <string>
 #include <utility>
 
@@ -25,34 +26,65 @@ void drop_oversized_payload(PendingOperation& operation, std::size_t bytes_max) 
   operation.content_type.clear();
 }
 
+bool stores_record(const PendingOperation* operation) {
+  return !operation->bytes.empty() && operation->kind != OperationKind::kNack;
+}
+
+// A request is answered as a whole, so what need not wait for the manager's shard travels apart.
+// Moves that to the front, and returns how much it is. The operations of a claim keep their order.
+std::size_t put_plain_first(std::vector<PendingOperation*>& batch) {
+  if (std::ranges::none_of(batch, stores_record)) return batch.size();
+  if (std::ranges::all_of(batch, stores_record)) return 0;
+  std::set<Token> waiting_claims;
+  std::vector<PendingOperation*> waiting;
+  std::size_t plain = 0;
+  for (PendingOperation* operation : batch) {
+    if (stores_record(operation)) waiting_claims.insert(operation->token);
+    (waiting_claims.contains(operation->token) ? waiting.emplace_back() : batch[plain++]) =
+        operation;
+  }
+  std::ranges::copy(waiting, batch.begin() + static_cast<std::ptrdiff_t>(plain));
+  return plain;
+}
+
 }  // namespace
 
 void OperationSender::flush(std::size_t bytes_max, bool runs, MonoTime now, const Send& send) {
   while (queue_.has_to_send()) {
-    const auto batch = queue_.take_to_send(kBatchItemsMax, bytes_max, now);
+    auto batch = queue_.take_to_send(kBatchItemsMax, bytes_max, now);
     if (batch.empty()) return;
-    v1::Operations message;
-    message.set_answered_through(queue_.answered_through().value());
-    std::vector<std::string_view> payload;
-    Request request{{}, now};
-    request.seqs.reserve(batch.size());
-    const Operation* previous = nullptr;  // set if the next operation may join it in a run
     for (PendingOperation* operation : batch) {
       // A chunk fits into the room that every frame has for a checkpoint.
       if (operation->bytes.size() > bytes_max && operation->kind != OperationKind::kOutput)
         drop_oversized_payload(*operation, bytes_max);
-      if (operation->bytes.empty() && operation->content_type.empty()) {
-        add_item<Operation>(previous, *operation, message.mutable_operation());
-        if (runs) previous = operation;
-      } else {
-        write_operation(*operation, message.add_operation());
-        payload.push_back(operation->bytes);
-        previous = nullptr;
-      }
-      request.seqs.push_back(operation->seq);
     }
-    requests_.emplace(send(message, payload), std::move(request));
+    const std::size_t plain = put_plain_first(batch);
+    for (const auto part : {std::span(batch).first(plain), std::span(batch).subspan(plain)}) {
+      if (!part.empty()) send_request(part, runs, now, send);
+    }
   }
+}
+
+void OperationSender::send_request(std::span<PendingOperation* const> operations, bool runs,
+                                   MonoTime now, const Send& send) {
+  v1::Operations message;
+  message.set_answered_through(queue_.answered_through().value());
+  std::vector<std::string_view> payload;
+  Request request{{}, now};
+  request.seqs.reserve(operations.size());
+  const Operation* previous = nullptr;  // set if the next operation may join it in a run
+  for (const PendingOperation* operation : operations) {
+    if (operation->bytes.empty() && operation->content_type.empty()) {
+      add_item<Operation>(previous, *operation, message.mutable_operation());
+      if (runs) previous = operation;
+    } else {
+      write_operation(*operation, message.add_operation());
+      payload.push_back(operation->bytes);
+      previous = nullptr;
+    }
+    request.seqs.push_back(operation->seq);
+  }
+  requests_.emplace(send(message, payload), std::move(request));
 }
 
 Status OperationSender::on_done(const Frame& frame, const OnOutcome& on_outcome) {

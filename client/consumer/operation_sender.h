@@ -57,6 +57,9 @@ class OperationSender {
     MonoTime sent_at;
   };
 
+  void send_request(std::span<PendingOperation* const> operations, bool runs, MonoTime now,
+                    const Send& send);
+
   OperationQueue& queue_;
   const Duration timeout_;
   std::map<std::uint64_t, Request> requests_;  // by request id, oldest first

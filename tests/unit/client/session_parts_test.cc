@@ -7,6 +7,7 @@
 #include "client/consumer/lease_table.h"
 #include "client/consumer/number_set.h"
 #include "client/consumer/operation_queue.h"
+#include "client/consumer/operation_sender.h"
 #include "client/consumer/session_lines.h"
 #include "common/base/limits.h"
 
@@ -313,6 +314,24 @@ TEST_CASE("the metadata of a batch of operations fits into a frame") {
   CHECK(first * kTaskTextBytesMax < kFrameMetadataBytesMax);
   CHECK(first > 200);
   CHECK(queue.take_to_send(kBatchItemsMax, 1, kStart).size() == 400 - first);
+}
+
+TEST_CASE("what stores no record gets a request of its own, unless it follows one of its claim") {
+  OperationQueue queue;
+  queue.add(ack(1, "a result"));
+  queue.add(ack(2));
+  queue.add(ack(3, "a checkpoint")).kind = OperationKind::kSave;
+  queue.add(ack(3));
+  queue.add(ack(4, "a reason")).kind = OperationKind::kNack;
+  std::vector<std::vector<std::uint64_t>> requests;
+
+  OperationSender(queue, 1s).flush(100, false, kStart, [&](const v1::Operations& sent, auto) {
+    requests.emplace_back();
+    for (const v1::Operation& one : sent.operation()) requests.back().push_back(one.seq());
+    return requests.size();
+  });
+
+  CHECK(requests == decltype(requests){{2, 5}, {1, 3, 4}});
 }
 
 }  // namespace
