@@ -65,7 +65,7 @@ void PeerLinks::fetch(ShardId shard, v1::PeerFetch request, PendingFetch pending
     return post_failed(std::move(pending),
                        "too many requests are waiting for a manager that does not answer");
   }
-  link.waiting.emplace_back(std::move(request), std::move(pending));
+  link.waiting.push_back({shard, std::move(request), std::move(pending)});
   if (link.waiting.size() > 1) return;
   context_.call_after(kConnectPatience, [this, address = place->address.to_string()] {
     const auto found = links_.find(address);
@@ -95,6 +95,20 @@ void PeerLinks::place_waiting() {
     context_.loop.cancel(waiting.timer);
     fetch(waiting.shard, std::move(waiting.request), std::move(waiting.pending));
   }
+}
+
+// A keeper is known long before a dead owner's link is given up. It may be this very manager.
+void PeerLinks::follow_moved_shards() {
+  std::vector<WaitingFetch> moved;
+  for (auto& [address, link] : links_) {
+    for (WaitingFetch& waiting : std::exchange(link->waiting, {})) {
+      const Members::Place* place = members_.find(waiting.shard);
+      const bool stays = place == nullptr || place->address == link->address;
+      (stays ? link->waiting : moved).push_back(std::move(waiting));
+    }
+  }
+  for (auto& [shard, request, pending] : moved)
+    fetch(shard, std::move(request), std::move(pending));
 }
 
 void PeerLinks::give_up_unplaced(std::uint64_t id) {
@@ -172,7 +186,7 @@ void PeerLinks::on_failed(Link& link, const Status& reason) {
 void PeerLinks::on_open(Link& link) {
   link.told.clear();
   link.told_state = {};
-  for (auto& [request, pending] : std::exchange(link.waiting, {})) {
+  for (auto& [shard, request, pending] : std::exchange(link.waiting, {})) {
     send(link, request, std::move(pending));
   }
 }
@@ -223,7 +237,7 @@ PeerLinks::PendingFetch PeerLinks::take(Link& link, std::uint64_t request) {
 }
 
 void PeerLinks::fail_all(Link& link) {
-  for (auto& [request, pending] : std::exchange(link.waiting, {})) {
+  for (auto& [shard, request, pending] : std::exchange(link.waiting, {})) {
     pending.fail("the manager that stores the record does not answer");
   }
   for (auto& [id, pending] : std::exchange(link.fetches, {})) {
@@ -233,6 +247,7 @@ void PeerLinks::fail_all(Link& link) {
 
 void PeerLinks::update() {
   if (stopped_) return;
+  follow_moved_shards();
   // One that only the center cannot reach may lead shards, and must hear who could take them.
   std::vector<Members::Peer> peers = members_.peers();
   if (!members_.places().empty())

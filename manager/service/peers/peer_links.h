@@ -65,6 +65,11 @@ class PeerLinks {
     PendingFetch pending;
     Loop::TimerId timer = 0;
   };
+  struct WaitingFetch {
+    ShardId shard;
+    v1::PeerFetch request;
+    PendingFetch pending;
+  };
   struct Link {
     std::string name;
     Address address;
@@ -74,8 +79,7 @@ class PeerLinks {
     std::unique_ptr<Channel> channel;
     std::map<std::uint64_t, PendingFetch> fetches;  // By request id, so the oldest is first.
     bool watched = false;                           // A timer will look for late fetches.
-    // Fetches requested while the channel was connecting.
-    std::vector<std::pair<v1::PeerFetch, PendingFetch>> waiting;
+    std::vector<WaitingFetch> waiting;              // Requested while the channel was connecting.
     std::map<ShardId, Offset> told;
     std::tuple<bool, bool, bool> told_state;
   };
@@ -84,6 +88,7 @@ class PeerLinks {
   void fetch(ShardId shard, v1::PeerFetch request, PendingFetch pending);
   void ask_where(ShardId shard, v1::PeerFetch request, PendingFetch pending);
   void place_waiting();
+  void follow_moved_shards();
   void give_up_unplaced(std::uint64_t id);
   void post_failed(PendingFetch pending, const char* why);
   void send(Link& link, const v1::PeerFetch& request, PendingFetch pending);

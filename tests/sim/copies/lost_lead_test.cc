@@ -192,5 +192,20 @@ TEST_CASE("a consumer that came before the lead is disconnected if its result ca
   CHECK_FALSE(consumer->has(v1::OPERATIONS_DONE));
 }
 
+TEST_CASE("a fetch that waits for a dead owner follows its shard to the keeper", "[lost_lead]") {
+  CopiesWorld w;
+  // One of the two becomes the keeper.
+  SimDaemon& other = *w.managers.all().at(GENERATE(1U, 2U));
+  const std::uint64_t task = confirmed_task(*w.connect(w.owner), 1, "work");
+  const auto consumer = w.connect(other);
+  REQUIRE(count_ready_tasks(*consumer) == 1);
+  w.owner.kill(1h);
+  const SimTime killed = w.world.scheduler.now();
+
+  CHECK(claim(*consumer).task() == task);
+
+  CHECK(w.world.scheduler.now() - killed < kConnectionDeadAfter / 2);
+}
+
 }  // namespace
 }  // namespace baton::sim::lost_lead_test
