@@ -30,6 +30,7 @@ def a_lost_disk_costs_no_task_and_its_shard_disappears_once_it_is_empty() -> Non
         cluster.await_shards(lambda shards: old not in shards, "it has disappeared")
         for manager in cluster.managers:
             manager.await_said("copy deleted")
+        cluster.baton("task", "payload", next(iter(tasks)), code=3)  # It is finished, not lost.
         cluster.stop_and_verify()
 
 
