@@ -107,6 +107,10 @@ void LedgerHost::lead(Term term) {
                 [this, term](ProposalFate fate, Lsn index) {
                   if (fate != ProposalFate::kApplied || failed_) return;
                   tell_generation(index);
+                  if (options_.replicas > ledger_.replicas()) {
+                    logger_.warn("--replicas does nothing once the cluster is founded",
+                                 {kv("hint", "run `baton center set --replicas 3`")});
+                  }
                   past_.start(loop_.now());
                   failures_ = {};
                   serving_ = true;

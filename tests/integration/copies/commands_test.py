@@ -85,6 +85,7 @@ def the_flag_counts_only_at_the_founding_and_several_centers_warn_of_one_copy() 
             center.terminate()
             set_flag(center, "--replicas", "3")
         cluster.start()
+        cluster.leader().await_said("--replicas does nothing")
         expect(answer(cluster, "center", "status")["replicas"], 1)
     wrong = subprocess.run([BIN / "baton-center", "--replicas", "2", "--listen", "127.0.0.1:0", "--data", "/dev/null/center"],
                            capture_output=True, text=True, timeout=PATIENCE, check=False)
