@@ -56,7 +56,7 @@ void RaftGroup::start(Events events) {
 
 void RaftGroup::secede() {
   const Member* listed = roster().find(self());
-  Member own = listed != nullptr ? *listed : Member{self(), {}};
+  Member own = listed != nullptr ? *listed : Member{self(), {}, {}, options_.directory};
   own.name = options_.store.name;
   own.voter = true;
   store_->set_vote(term().next(), self());

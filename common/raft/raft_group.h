@@ -41,6 +41,7 @@ class RaftGroup final : private RaftMesh::Group {
     bool waits = false;        // It neither leads nor votes before stop_waiting().
     // If this is above the roster's, the member drops all others, and goes on alone.
     Generation restored{};
+    StoreId directory{};  // its own, for such a roster if it has never had one
   };
   struct Events {
     Closure on_change;  // The owner should look at whatever it depends on.

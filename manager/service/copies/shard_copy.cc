@@ -37,7 +37,8 @@ Result<std::unique_ptr<ShardCopy>> ShardCopy::open(ShardLogs& logs, PayloadLog& 
   RaftGroup::Options group{.mesh = options.mesh,
                            .trust_tail = options.trust_tail,
                            .waits = true,
-                           .restored = options.restored};
+                           .restored = options.restored,
+                           .directory = logs.identity().store};
   group.store.name = logs.identity().name;
   group.store.snapshot = log.base().last;
   group.store.snapshot_chain = log.base().chain;
