@@ -43,7 +43,7 @@ ChannelService::ChannelService(Loop& loop, Logger& logger, LedgerHost& host, Out
       commands_(host.ledger(), connections_, proposer_, order_, idle_, pushes_, metrics_),
       timekeeper_(loop, logger, host, liveness_, idle_, connections_, proposer_, metrics_),
       finalizer_(host, proposer_, timekeeper_, connections_, outbox),
-      shards_(host.ledger(), proposer_, liveness_, connections_),
+      shards_(host, proposer_, liveness_, connections_),
       queries_(loop, host, proposer_, order_, finalizer_, centers, shards_,
                ListQueries(loop, host, liveness_, connections_, centers),
                [this](Incarnation manager, std::uint64_t number) {

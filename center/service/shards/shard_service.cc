@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "center/service/shards/copy_plan.h"
+#include "common/base/generations.h"
 #include "common/base/wire/wire_uuid.h"
 
 namespace baton::center {
@@ -21,14 +22,19 @@ Status not_heard_yet() {
 
 Holders ShardService::holders() const {
   Holders holders;
+  const std::int64_t now_ms = ledger_.entry_time().ms + host_.since_entry().count();
   for (const ManagerView& manager : ledger_.managers(/*removed_too=*/true)) {
     Holder& holder = holders[manager.store];
     holder = {manager.name, manager.online, manager.removed};
     const auto connection = connections_.find_open(manager.incarnation);
     holder.keeps_copies = connection && connections_.at(*connection).knows_newest_level;
     const ManagerLiveness::Beat* beat = liveness_.find(manager.incarnation);
-    holder.just_left =
-        !manager.online && ledger_.entry_time().ms - manager.since.ms < kMayReturnWithin.count();
+    holder.just_left = !manager.online && now_ms - manager.since.ms < kMayReturnWithin.count() &&
+                       std::ranges::any_of(
+                           ledger_.placed_shards(),
+                           [&](const PlacedShard& shard) {
+                             return shard.owner == manager.store && shard.group.closing;
+                           });
     if (beat == nullptr || !beat->copies) continue;
     holder.stopping = std::ranges::any_of(*beat->copies, &v1::CopyBeat::stopping);
     if (manager.online) holder.beats = &*beat->copies;
@@ -113,7 +119,8 @@ Status ShardService::check_removal(const std::string& name) const {
     const ShardGroup& group = shard.shard.group;
     const Copy* own = group.in(store);
     if (own == nullptr || !own->voter || shard.has_majority(store)) continue;
-    if (group.awaits_copies) continue;  // It has no task.
+    // It has no task, unless the ledger was restored from before it began to take them.
+    if (group.awaits_copies && !predates(shard.shard.view.shard, ledger_.generation())) continue;
     if (shard.unheard) return not_heard_yet();
     const auto is_other = [&](const Copy& copy) {
       return copy.member && copy.store != store && known.contains(copy.store) &&
@@ -139,11 +146,9 @@ Result<RecoverShard> ShardService::plan_recovery(ShardId shard, v1::ShardRecover
   if (found->unheard) return not_heard_yet();
   if (found->state != v1::SHARD_UNAVAILABLE)
     return Status(ErrorCode::kConflict, name + " has a majority, and needs no recovery");
+  if (found->in_flux)
+    return Status(ErrorCode::kRetryLater, "a manager of " + name + " is stopping or reconnecting");
   const CopyState* best = found->best();
-  const auto just_left = [&](const CopyState& copy) {
-    return known.contains(copy.copy.store) && known.at(copy.copy.store).just_left;
-  };
-  if (best == nullptr && std::ranges::any_of(found->copies, just_left)) return not_heard_yet();
   if (best == nullptr) {
     return Status(ErrorCode::kConflict,
                   "no copy of " + name + " is up; if all are gone for good, remove their managers");

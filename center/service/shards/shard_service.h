@@ -19,9 +19,13 @@ namespace baton::center {
 class ShardService {
  public:
   // The referenced objects must outlive this one.
-  ShardService(const Ledger& ledger, EntryProposer& proposer, const ManagerLiveness& liveness,
+  ShardService(const LedgerHost& host, EntryProposer& proposer, const ManagerLiveness& liveness,
                ManagerConnections& connections)
-      : ledger_(ledger), proposer_(proposer), liveness_(liveness), connections_(connections) {}
+      : host_(host),
+        ledger_(host.ledger()),
+        proposer_(proposer),
+        liveness_(liveness),
+        connections_(connections) {}
 
   // Proposes the copies that are wanted now. Call it a few times a second.
   void place_copies();
@@ -42,6 +46,7 @@ class ShardService {
   [[nodiscard]] std::vector<ShardState> states(const Holders& holders) const;
   [[nodiscard]] Status check_removal(const std::string& name) const;
 
+  const LedgerHost& host_;
   const Ledger& ledger_;
   EntryProposer& proposer_;
   const ManagerLiveness& liveness_;

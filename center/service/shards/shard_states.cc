@@ -75,6 +75,7 @@ ShardState state_of(PlacedShard shard, const Holders& holders, std::uint32_t rep
     CopyState& added = state.copies.emplace_back(CopyState{.copy = copy});
     added.beat = beat_of(holder, placed.view.shard, copy);
     state.unheard |= holder.online && holder.beats == nullptr;
+    state.in_flux |= holder.just_left || (holder.online && holder.stopping);
     if (added.beat != nullptr) {
       added.state = added.beat->doubtful() ? v1::CENTER_DOUBTFUL : v1::CENTER_UP;
     } else if (holder.online && copy.id == kOwnersCopy && !placed.group.has_rivals()) {

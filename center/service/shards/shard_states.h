@@ -19,7 +19,7 @@ struct Holder {
   // Null unless it is online, and has sent a beat in this term.
   const std::vector<v1::CopyBeat>* beats = nullptr;
   bool stopping = false;
-  bool just_left = false;  // as it does for a moment to get a new shard
+  bool just_left = false;  // for a moment, to get a new shard in place of one that closes
 };
 using Holders = std::map<StoreId, Holder>;
 
@@ -36,6 +36,8 @@ struct ShardState {
   StoreId leader;
   bool refused = false;  // The ledger finds that the leader has lost tasks.
   bool unheard = false;  // A manager that is online has not told of its copy yet.
+  bool in_flux =
+      false;  // One has just left, or is stopping: it counts as down, but may not stay so.
   v1::ShardState state = v1::SHARD_UNAVAILABLE;
 
   // Returns true if a majority of the voters is up or catching up, not counting that store.

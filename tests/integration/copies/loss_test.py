@@ -1,5 +1,6 @@
 #!/usr/bin/python3
 """Disks are lost for good: one manager's, those of a shard's majority, or the center's."""
+import signal
 import subprocess
 
 from copies import Copies, await_stored, copies_of, submit
@@ -99,6 +100,60 @@ def a_restored_center_gets_its_tasks_from_owners_and_keepers() -> None:
         cluster.stop_and_verify()
 
 
+def a_shard_that_was_retired_after_the_centers_backup_is_recovered_from_empty_copies() -> None:
+    with Copies() as cluster:
+        lost = cluster.managers[0]
+        old, tasks = cluster.shard_of(lost), submit(lost, "q")
+        lost.wipe()
+        cluster.await_down(lost)
+        cluster.baton("manager", "remove", lost.name)
+        cluster.start()
+        back_up(cluster, cluster.center)
+        cluster.check_delivers("q", tasks)
+        for manager in cluster.managers:
+            manager.await_said("copy deleted")
+        restore(cluster, 2, [cluster.center])
+        cluster.await_shards(lambda shards: set(copies_of(shards[old]).values()) == {"doubtful"}, "its copies are empty")
+        cluster.baton("shard", "recover", old, "--yes")
+        cluster.await_shards(lambda shards: old not in shards, "it has disappeared")
+        expect(cluster.queue("q")["quarantined"], 1)
+
+
+def a_survivor_that_reconnects_is_not_passed_over_for_an_empty_standby() -> None:
+    with Copies() as cluster:
+        *lost, survivor = cluster.managers
+        shards = [cluster.shard_of(manager) for manager in (survivor, *lost)]
+        tasks = submit(lost[0], "q", "first") | submit(lost[1], "q", "second")
+        cluster.await_known("q", 2)
+        for payload in tasks.values():
+            await_stored(payload, survivor)
+        for manager in cluster.managers:
+            manager.kill()
+        fresh = cluster.add_manager("m4").start()
+        cluster.await_down(survivor, *lost)
+        for manager in lost:
+            manager.wipe()
+            cluster.baton("manager", "remove", manager.name, managers=fresh.address)
+        survivor.start()
+        cluster.await_shards(lambda rows: all(copies_of(rows[shard]).get(name, "down") != "down"
+                                              for shard in shards for name in ("m3", "m4")), "both have a copy of each")
+        for shard in shards:  # The first makes the survivor ask for a new shard.
+            cluster.baton("shard", "recover", shard, "--yes", managers=fresh.address)
+        cluster.check_delivers("q", tasks)
+
+
+def a_manager_that_drains_is_not_taken_for_lost() -> None:
+    with Copies(manager_arguments=["--drain", "5m"]) as cluster:
+        draining, other, dead = cluster.managers
+        shard = cluster.shard_of(other)
+        dead.kill()
+        draining.process.send_signal(signal.SIGTERM)
+        cluster.await_state(shard, "unavailable")
+        cluster.baton("shard", "recover", shard, "--yes", "--timeout", "1s", managers=other.address, code=5)
+        for manager in (draining, other):
+            manager.kill()
+
+
 def managers_whose_shards_have_lost_all_copies_can_be_removed() -> None:
     with Copies() as cluster:
         lost = list(cluster.managers)
@@ -172,5 +227,7 @@ def copies_that_all_went_back_are_unavailable_until_they_are_recovered() -> None
 run([a_lost_disk_costs_no_task_and_its_shard_disappears_once_it_is_empty],
     slow=[all_disks_may_be_lost_one_after_the_other, a_shard_without_a_majority_goes_on_from_its_best_copy,
           a_restored_center_gets_its_tasks_from_owners_and_keepers, managers_whose_shards_have_lost_all_copies_can_be_removed,
-          a_shard_that_has_never_taken_a_task_goes_with_its_manager,
+          a_shard_that_has_never_taken_a_task_goes_with_its_manager, a_manager_that_drains_is_not_taken_for_lost,
+          a_shard_that_was_retired_after_the_centers_backup_is_recovered_from_empty_copies,
+          a_survivor_that_reconnects_is_not_passed_over_for_an_empty_standby,
           a_restore_quarantines_what_all_copies_lack, copies_that_all_went_back_are_unavailable_until_they_are_recovered])
