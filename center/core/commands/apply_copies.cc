@@ -133,17 +133,23 @@ SimpleOutcome apply_place_copy(Work& work, const PlaceCopy& command) {
   const auto from = std::ranges::find(group.copies, command.from, &Copy::store);
   const bool has_room = command.from ? from != group.copies.end() && from->wanted
                                      : group.count(&Copy::wanted) < kCopiesOfShard;
+  const auto to = std::ranges::find(group.copies, command.to, &Copy::store);
+  const bool stays = to != group.copies.end();
   if (slot == MemberTable::kNoManager || tables.members.manager(slot).removed || !has_room ||
-      group.in(command.to) != nullptr || group.recovers_from != 0 ||
+      (stays && (to->wanted || command.from)) || group.recovers_from != 0 ||
       (group.copies.empty() && command.to == shard->store))
     return {refused("the copies have changed meanwhile")};
+  work.effects.shards_changed = true;
+  if (stays) {  // It was about to leave, and is not deleted while it is listed.
+    to->wanted = true;
+    return {};
+  }
   if (command.from) from->wanted = false;
   if (group.copies.empty()) group.copies.push_back({kOwnersCopy, shard->store, true, true, true});
   // A restored ledger must not give out an id again.
   group.last_copy =
       1 + std::max(group.last_copy, kGivenMemberIds + public_index(tables.counters.generation, {}));
   group.copies.push_back({group.last_copy, command.to, /*wanted=*/true});
-  work.effects.shards_changed = true;
   return {};
 }
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <map>
 #include <optional>
+#include <tuple>
 
 namespace baton::center {
 namespace {
@@ -21,9 +22,13 @@ void fill_up(const ShardState& shard, Loads& loads, std::vector<PlaceCopy>& plan
     return;
   std::vector<StoreId> free;
   for (const auto& [store, load] : loads) {
-    if (!holds(shard, store)) free.push_back(store);
+    const Copy* copy = placed.group.in(store);
+    if (copy != nullptr ? !copy->wanted : !holds(shard, store)) free.push_back(store);
   }
-  std::ranges::sort(free, {}, [&](StoreId store) { return std::pair(loads.at(store), store); });
+  // A copy that was moving away comes first, because it has the tasks already.
+  std::ranges::sort(free, {}, [&](StoreId store) {
+    return std::tuple(!holds(shard, store), loads.at(store), store);
+  });
   std::size_t wanted = placed.group.copies.empty() ? 1 : placed.group.count(&Copy::wanted);
   for (const StoreId store : free) {
     if (wanted++ >= kCopiesOfShard) return;

@@ -102,6 +102,18 @@ def five_managers_hold_three_copies_each_and_make_up_for_one_that_is_removed() -
         cluster.stop_and_verify()
 
 
+def a_move_whose_target_is_lost_leaves_the_copy_where_it_was() -> None:
+    with Copies() as cluster:
+        for manager in cluster.managers:
+            cluster.fill(manager, "backlog", 30)
+        target = cluster.add_manager("m4").start()
+        cluster.await_shards(lambda shards: any(len(row["copies"]) == 4 for row in shards.values()), "a copy moves")
+        target.wipe()
+        cluster.await_down(target)
+        cluster.baton("manager", "remove", target.name)
+        cluster.await_ok()
+
+
 def copies_that_are_added_under_full_load_become_voters() -> None:
     with Copies(replicas=1) as cluster:
         with subprocess.Popen(cluster.command("bench", "cycle", "--duration", "30s"), stdout=subprocess.PIPE, text=True) as bench:
@@ -121,4 +133,5 @@ run([survivors_results_and_a_sealed_shard_get_their_copies_under_load],
           data_of_level_5_gets_its_copies_under_load, a_shard_confirms_alone_and_is_degraded_until_both_copies_have_caught_up,
           a_new_shard_takes_no_task_before_it_has_three_voters,
           five_managers_hold_three_copies_each_and_make_up_for_one_that_is_removed,
+          a_move_whose_target_is_lost_leaves_the_copy_where_it_was,
           copies_that_are_added_under_full_load_become_voters])

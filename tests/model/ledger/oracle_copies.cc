@@ -48,8 +48,13 @@ Status Oracle::place_copy(const PlaceCopy& c) {
   OracleShard& shard = shards[c.shard];
   const std::string taker = manager_with(c.to);
   if (taker.empty() || managers[taker].removed || shard.recovers_from != 0) return conflict();
-  if (shard.copies.empty() ? c.to == shard.store : copy_in(shard, c.to) != nullptr)
-    return conflict();
+  Copy* held = copy_in(shard, c.to);
+  if (held != nullptr && !held->wanted && !c.from &&
+      std::ranges::count(shard.copies, true, &Copy::wanted) < 3) {
+    held->wanted = true;
+    return {};
+  }
+  if (shard.copies.empty() ? c.to == shard.store : held != nullptr) return conflict();
   if (c.from) {
     Copy* leaving = copy_in(shard, c.from);
     if (leaving == nullptr || !leaving->wanted) return conflict();

@@ -89,6 +89,21 @@ TEST_CASE_METHOD(Copies,
   CHECK(placed().group.in(c.store)->id == old + 2);
 }
 
+TEST_CASE_METHOD(Copies,
+                 "a copy that was moving away is wanted again if its successor is removed") {
+  grow();
+  const std::uint64_t id = placed().group.in(c.store)->id;
+  REQUIRE(place(d, c.store).ok());
+  CHECK(place(c).code() == kConflict);
+  REQUIRE(remove(d).ok());
+
+  REQUIRE(place(c).ok());
+
+  CHECK(effects().shards_changed);
+  const Copy copy = *placed().group.in(c.store);
+  CHECK((copy.id == id && copy.wanted && copy.voter));
+}
+
 TEST_CASE_METHOD(Copies, "a higher term wins, and only its leader reports") {
   grow();
 
