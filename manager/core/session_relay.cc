@@ -395,7 +395,7 @@ void SessionRelay::operations_answered(CommandId id, std::vector<OperationOutcom
       session->operations_open -= command.operations.size();
       const auto [at_work, ending] = session->claims;
       count_claims(*session, {at_work, ending - count_ends(command.operations)});
-      const bool raised = note_anticipated(*session, command.operations, outcomes);
+      const bool raised = note_anticipated(*session, command, outcomes);
       // The operations may have been applied on an earlier channel, whose credit is void.
       if (raised && commands_.predates_channel(id) && !session->lines.empty()) {
         session->lines.begin()->second.dirty = true;
@@ -410,15 +410,23 @@ void SessionRelay::operations_answered(CommandId id, std::vector<OperationOutcom
 // Mirrors the credit that the ledger added for these operations, and returns true if there was any.
 // The ledger forgets that credit when it declares this manager offline, and the client does not
 // restate a total that it believes is known.
-bool SessionRelay::note_anticipated(Session& session, const std::vector<Operation>& operations,
+bool SessionRelay::note_anticipated(Session& session, const SessionOperations& command,
                                     const std::vector<OperationOutcome>& outcomes) {
   const std::uint64_t before = session.credit_total;
-  for (std::size_t i = 0; i < outcomes.size() && i < operations.size(); ++i) {
-    const Operation& operation = operations[i];
+  OpSeq& through = session.raised_through;
+  std::set<OpSeq>& beyond = session.raised_beyond;
+  through = std::max(through, command.answered_through);
+  for (std::size_t i = 0; i < outcomes.size() && i < command.operations.size(); ++i) {
+    for (; !beyond.empty() && *beyond.begin() <= through.next(); beyond.erase(beyond.begin()))
+      through = std::max(through, *beyond.begin());
+    const Operation& operation = command.operations[i];
     const bool done = outcomes[i].seq == operation.seq && outcomes[i].code == ErrorCode::kOk;
-    // Count a repeated operation once and an overtaken one not at all. Too little credit is safe.
-    if (!done || operation.seq <= session.raised_through) continue;
-    session.raised_through = operation.seq;
+    if (!done || operation.seq <= through) continue;
+    if (operation.seq == through.next()) {
+      through = operation.seq;
+    } else if (beyond.size() >= kSessionOutcomesMax || !beyond.insert(operation.seq).second) {
+      continue;
+    }
     if (operation.wants_next && operation.ends_claim()) ++session.credit_total;
   }
   return session.credit_total > before;

@@ -14,6 +14,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <span>
 #include <unordered_map>
 #include <utility>
@@ -120,7 +121,8 @@ class SessionRelay {
     // The client's stated total plus the ledger's raises since. Never exceeds what the client
     // allows.
     std::uint64_t credit_total = 0;
-    OpSeq raised_through;  // credit_total includes the raises of operations up to this one.
+    OpSeq raised_through;  // credit_total includes the raises of operations up to this one,
+    std::set<OpSeq> raised_beyond;  // and of these, which have overtaken others.
     GrantSequence grants;
     bool lines_dirty = false;  // The session is in dirty_.
     std::size_t operations_open = 0;
@@ -134,7 +136,7 @@ class SessionRelay {
   void forget_requests(ConnectionId connection);
   void demand_refused(const SessionDemand& demand, ConnectionId connection, std::uint64_t request,
                       const Status& status);
-  static bool note_anticipated(Session& session, const std::vector<Operation>& operations,
+  static bool note_anticipated(Session& session, const SessionOperations& command,
                                const std::vector<OperationOutcome>& outcomes);
   void mark_lines(SessionId id, Session& session);
   void flush_lines();

@@ -695,6 +695,22 @@ TEST_CASE_METHOD(RelayTest, "requests of a connection without a session are refu
   for (const TellError& error : errors) CHECK(error.status.code() == ErrorCode::kInvalidArgument);
 }
 
+TEST_CASE_METHOD(RelayTest, "an operation that was overtaken raises the credit too, once") {
+  attach();
+  demand(1, 2);
+  sent<SessionDemand>();
+  for (const std::uint64_t seq : {3U, 1U, 3U, 2U, 1U, 4U}) {
+    relay.operations(kConnection, 5, OpSeq(), one_ack_and_next(seq));
+    relay.operations_answered(sent<SessionOperations>().at(0).first,
+                              {{OpSeq(seq), ErrorCode::kOk, "", false}});
+  }
+
+  relay.channel_down();
+  relay.channel_up();
+
+  CHECK(relay.resync_items().at(0).credit_total == 6);
+}
+
 TEST_CASE_METHOD(RelayTest, "saving progress raises no credit, even with wants_next") {
   attach();
   demand(1, 4);
