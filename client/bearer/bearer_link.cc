@@ -58,7 +58,7 @@ Status BearerLink::on_open(const v1::HelloOk& hello) {
     return refusal;
   }
   manager_ = hello.name();
-  takes_runs_ = features.has(kRuns);
+  features_ = features;
   attach();
   return {};
 }

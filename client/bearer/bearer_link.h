@@ -13,6 +13,7 @@
 
 #include "client/environment.h"
 #include "client/turn_timer.h"
+#include "common/compat/needs.h"
 #include "common/net/channel.h"
 
 namespace baton::client {
@@ -43,7 +44,7 @@ class BearerLink {
   // Returns the name of the manager.
   [[nodiscard]] const std::string& manager() const { return manager_; }
   // Returns true if it has the feature "runs".
-  [[nodiscard]] bool takes_runs() const { return takes_runs_; }
+  [[nodiscard]] const PeerFeatures& features() const { return features_; }
 
   // Returns the request's id. REQUIRES: attached.
   std::uint64_t send(v1::FrameType type, const google::protobuf::MessageLite& message,
@@ -65,7 +66,7 @@ class BearerLink {
   const Events events_;
   std::unique_ptr<Channel> channel_;
   std::string manager_;
-  bool takes_runs_ = false;
+  PeerFeatures features_;
   bool attached_ = false;
   std::uint64_t attach_request_ = 0;  // 0 if no ATTACH is in flight
   MonoTime try_again_at_{};           // when to retry if the session is still not attached

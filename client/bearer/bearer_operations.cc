@@ -105,7 +105,7 @@ void BearerOperations::expire(MonoTime now) {
 
 void BearerOperations::send(MonoTime now) {
   // Every manager's frames have room for the largest result.
-  sender_.flush(kResultBytesMax, link_->takes_runs(), now,
+  sender_.flush(kResultBytesMax, link_->features(), now,
                 [this](const v1::Operations& message, auto payload) {
                   return link_->send(v1::OPERATIONS, message, payload);
                 });

@@ -49,7 +49,8 @@ std::size_t put_plain_first(std::vector<PendingOperation*>& batch) {
 
 }  // namespace
 
-void OperationSender::flush(std::size_t bytes_max, bool runs, MonoTime now, const Send& send) {
+void OperationSender::flush(std::size_t bytes_max, const PeerFeatures& features, MonoTime now,
+                            const Send& send) {
   while (queue_.has_to_send()) {
     auto batch = queue_.take_to_send(kBatchItemsMax, bytes_max, now);
     if (batch.empty()) return;
@@ -58,9 +59,10 @@ void OperationSender::flush(std::size_t bytes_max, bool runs, MonoTime now, cons
       if (operation->bytes.size() > bytes_max && operation->kind != OperationKind::kOutput)
         drop_oversized_payload(*operation, bytes_max);
     }
-    const std::size_t plain = put_plain_first(batch);
+    // Older managers miscount the credit of operations that were overtaken.
+    const std::size_t plain = features.has(kCopies) ? put_plain_first(batch) : 0;
     for (const auto part : {std::span(batch).first(plain), std::span(batch).subspan(plain)}) {
-      if (!part.empty()) send_request(part, runs, now, send);
+      if (!part.empty()) send_request(part, features.has(kRuns), now, send);
     }
   }
 }

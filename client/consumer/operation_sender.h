@@ -16,6 +16,7 @@
 
 #include "client/consumer/operation_queue.h"
 #include "client/gathering.h"
+#include "common/compat/needs.h"
 #include "common/net/frame.h"
 
 namespace baton::client {
@@ -32,8 +33,8 @@ class OperationSender {
 
   // Sends all operations that the queue has ready, with at most `bytes_max` of payload per request.
   // An ack whose result is larger becomes a nack, and a save loses a checkpoint that is larger.
-  // Set `runs` only if the manager has announced that feature on this connection.
-  void flush(std::size_t bytes_max, bool runs, MonoTime now, const Send& send);
+  // `features` are those that the manager has announced on this connection.
+  void flush(std::size_t bytes_max, const PeerFeatures& features, MonoTime now, const Send& send);
 
   // Reads an OPERATIONS_DONE frame and calls `on_outcome` once for each operation of the request that
   // it answers. The request's other operations are queued again. A malformed frame returns an error

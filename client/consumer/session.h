@@ -185,7 +185,7 @@ class Session : public std::enable_shared_from_this<Session> {
   std::string manager_;  // the manager's name
   std::size_t bytes_max_ = 0;
   bool takes_renew_ = false;
-  bool takes_runs_ = false;
+  PeerFeatures features_;
   bool open_ = false;
   bool going_ = false;  // the manager sent GOODBYE
   bool attached_ = false;

@@ -22,7 +22,7 @@ Status Session::on_open(const v1::HelloOk& hello) {
   ++env_.metrics.connections_opened;
   manager_ = hello.name();
   takes_renew_ = features.meet(needs::kStartReports);
-  takes_runs_ = features.has(kRuns);
+  features_ = features;
   bytes_max_ = static_cast<std::size_t>(
       std::max<std::uint64_t>(hello.payload_bytes_max(), kFrameMetadataBytesMax));
   open_ = true;

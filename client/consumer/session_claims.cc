@@ -50,7 +50,7 @@ void Session::send_operations() {
 }
 
 void Session::send_operations_now(MonoTime now) {
-  sender_.flush(bytes_max_, takes_runs_, now,
+  sender_.flush(bytes_max_, features_, now,
                 [this, now](const v1::Operations& message, auto payload) {
                   const std::uint64_t request = channel_->next_request_id();
                   channel_->send(v1::OPERATIONS, request, message, payload);

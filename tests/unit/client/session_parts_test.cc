@@ -323,15 +323,21 @@ TEST_CASE("what stores no record gets a request of its own, unless it follows on
   queue.add(ack(3, "a checkpoint")).kind = OperationKind::kSave;
   queue.add(ack(3));
   queue.add(ack(4, "a reason")).kind = OperationKind::kNack;
-  std::vector<std::vector<std::uint64_t>> requests;
+  using Requests = std::vector<std::vector<std::uint64_t>>;
+  Requests requests;
+  const bool is_new = GENERATE(true, false);
+  v1::HelloOk manager;
+  if (is_new) manager.add_feature(std::string(kCopies));
 
-  OperationSender(queue, 1s).flush(100, false, kStart, [&](const v1::Operations& sent, auto) {
-    requests.emplace_back();
-    for (const v1::Operation& one : sent.operation()) requests.back().push_back(one.seq());
-    return requests.size();
-  });
+  OperationSender(queue, 1s).flush(100, PeerFeatures(manager), kStart,
+                                   [&](const v1::Operations& sent, auto) {
+                                     requests.emplace_back();
+                                     for (const v1::Operation& one : sent.operation())
+                                       requests.back().push_back(one.seq());
+                                     return requests.size();
+                                   });
 
-  CHECK(requests == decltype(requests){{2, 5}, {1, 3, 4}});
+  CHECK(requests == (is_new ? Requests{{2, 5}, {1, 3, 4}} : Requests{{1, 2, 3, 4, 5}}));
 }
 
 }  // namespace
