@@ -6,6 +6,12 @@
 #include "common/base/limits.h"
 
 namespace baton::client {
+namespace {
+
+// Longer than a round of attempts at all managers. After that, the one that said it is gone.
+constexpr Duration kNoShardToldFor = std::chrono::seconds(10);
+
+}  // namespace
 
 ProducerEngine::ProducerEngine(Environment& environment, ProducerOptions options, Settled settled)
     : env_(environment),
@@ -124,9 +130,10 @@ Status ProducerEngine::on_open(const v1::HelloOk& hello) {
     no_shard_ = {ErrorCode::kUnavailable,
                  "manager " + hello.name() +
                      " cannot store tasks yet: it lacks the center, or other copies of its shard"};
+    no_shard_until_ = env_.loop.now() + kNoShardToldFor;
     return no_shard_;
   }
-  no_shard_ = {};
+  no_shard_until_ = {};
   ++env_.metrics.connections_opened;
   shard_ = ShardId(hello.shard());
   payload_bytes_max_ = static_cast<std::size_t>(hello.payload_bytes_max());
@@ -175,7 +182,8 @@ void ProducerEngine::expire(MonoTime now) {
     }
     const bool in_flight = window_.in_flight(item.seq);
     Status why = item.last_error;
-    if (why.ok() && !channel_->is_open()) why = no_shard_.ok() ? channel_->last_error() : no_shard_;
+    if (why.ok() && !channel_->is_open())
+      why = now < no_shard_until_ ? no_shard_ : channel_->last_error();
     if (why.ok() && !in_flight && now < pause_until_) why = pause_reason_;
     if (why.ok()) why = Status(ErrorCode::kDeadlineExceeded, "no answer in time");
     give_up(item, std::move(why), in_flight);

@@ -142,9 +142,10 @@ class ProducerEngine : public std::enable_shared_from_this<ProducerEngine> {
   ShardId shard_;                      // the shard of the connected manager
   std::size_t payload_bytes_max_ = 0;  // that manager's limit
   PeerFeatures features_;              // of that manager
-  Status no_shard_;     // of the last manager that answered, which says more than one that is down
-  bool going_ = false;  // that manager sent GOODBYE: send nothing more
-  int refusals_ = 0;    // consecutive tries that met a temporary error
+  Status no_shard_;  // of the last manager that answered, which says more than one that is down
+  MonoTime no_shard_until_{};
+  bool going_ = false;                     // that manager sent GOODBYE: send nothing more
+  int refusals_ = 0;                       // consecutive tries that met a temporary error
   MonoTime refused_at_ = MonoTime::min();  // when the last of them was counted
   MonoTime pause_until_{};
   Status pause_reason_;
