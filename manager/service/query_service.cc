@@ -241,6 +241,10 @@ void QueryService::on_answer(const QuestionPtr& question, const Status& status,
   if (completed.index() == 0) completed.set_index(answer.index());
   if (!answer.manager_removed()) complete(completed);
   if (question->query.has_task_payload() && completed.has_task()) {
+    const v1::TaskState state = completed.task().state();
+    if ((state == v1::DONE || state == v1::CANCELLED) &&
+        members_.place_of(task_of(question->query).shard()).retired())
+      return fail(*question, {ErrorCode::kNotFound, "the payload has gone with its retired shard"});
     if (const Status gone = check_payload_exists(answer); !gone.ok()) return fail(*question, gone);
     return fetch_payload(question, std::move(completed));
   }

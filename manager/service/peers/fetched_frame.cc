@@ -12,7 +12,7 @@ namespace {
 bool are_same_options(const TaskOptions& a, const TaskOptions& b) { return &a == &b || a == b; }
 
 Status failure_at_peer(const v1::FetchedItem& item) {
-  return {from_wire(item.code()), "at the peer"};
+  return {from_wire(item.code()), "the manager that keeps the record cannot give it"};
 }
 
 }  // namespace

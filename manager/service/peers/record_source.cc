@@ -16,9 +16,6 @@ Result<Record> without_retry_later(Result<Record> record) {
 }  // namespace
 
 Status check_payload_exists(const v1::ChannelAnswer& shown) {
-  const v1::TaskState state = shown.answer().task().state();
-  if (shown.manager_removed() && (state == v1::DONE || state == v1::CANCELLED))
-    return {ErrorCode::kNotFound, "the task is finished, and its payload is not kept any more"};
   if (shown.manager_removed())
     return {ErrorCode::kDataLoss, "the manager that stored the payload was removed"};
   if (!shown.payload_missing()) return {};
