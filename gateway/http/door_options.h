@@ -29,7 +29,8 @@ struct OwnManager {
   std::function<std::string()> name = [] { return std::string(); };
   // Returns nothing while the manager reaches the center.
   std::function<std::optional<Duration>()> center_away_for = [] { return std::nullopt; };
-  std::function<bool()> refuses_tasks = [] { return false; };
+  std::function<bool()> lacks_shard = [] { return false; };  // for some seconds, with three copies
+  std::function<bool()> refuses_tasks = [] { return false; };  // for that or another lasting reason
   std::function<std::uint64_t()> dropped_writes = [] { return 0; };
 };
 

@@ -93,7 +93,13 @@ Result<RunningNode> open_manager(NodeContext context, const manager::ManagerOpti
               .payload_bytes_max = options.payload_bytes_max,
               .name = [&parts] { return parts.node->name(); },
               .center_away_for = [&parts] { return parts.node->center_away_for(); },
-              .refuses_tasks = [&parts] { return parts.node->state().refuses_tasks; },
+              .lacks_shard = [&parts] { return parts.node->state().refuses_tasks; },
+              .refuses_tasks =
+                  [&parts] {
+                    const manager::ManagerState state = parts.node->state();
+                    return state.refuses_tasks || state.disk_low ||
+                           (!state.has_center && !state.leads_shard);
+                  },
               .dropped_writes =
                   [data = options.data] { return count_dropped_writes(data).value_or(0); }}};
   BATON_ASSIGN_OR_RETURN(parts.door,

@@ -103,10 +103,11 @@ void reply_at_end(const Reply& reply, TaskId task, Millis wait, Response made) {
 
 // It would wait for the shard until its timeout.
 bool refuse_without_shard(const Reply& reply) {
-  if (!reply.cluster.manager.refuses_tasks()) return false;
+  if (!reply.cluster.manager.lacks_shard()) return false;
   reply.exchange->refuse(
       {{ErrorCode::kUnavailable,
-        "this manager cannot store tasks: its shard lacks copies, or has another leader"},
+        "this manager cannot store tasks: it lacks the center, or its shard lacks copies or has "
+        "another leader"},
        "This request has stored nothing. Send it to another manager."});
   return true;
 }

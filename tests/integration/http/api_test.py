@@ -536,9 +536,14 @@ def a_manager_whose_shard_lacks_its_copies_says_so() -> None:
         manager, = trio.managers
         manager.arguments[manager.arguments.index("--center") + 1] = trio.center.address
         api = Api(manager.start().http)
-        await_condition(lambda: api("GET /info").get("refusesTasks"), 60, "it gives up")
+        await_condition(lambda: "centerAwayFor" not in (info := api("GET /info")) and info.get("refusesTasks"), 60, "it gives up")
         for body in ({"payload": "x"}, [{"payload": "x"}]):
             assert "lacks copies" in api("POST /tasks", body, status=503)["detail"]
+
+
+def so_does_one_that_has_never_reached_the_center() -> None:
+    with Trio(managers=1, http=True, start=False) as trio:
+        expect(Api(trio.managers[0].start().http)("GET /info"), {"refusesTasks": True})
 
 
 def an_event_source_stops_after_a_log_without_output() -> None:
@@ -645,6 +650,7 @@ with Trio(managers=2, http=True) as TRIO:
         the_cluster_is_shown_and_a_lost_manager_removed,
         a_log_is_read_in_pages_and_as_events,
         a_manager_whose_shard_lacks_its_copies_says_so,
+        so_does_one_that_has_never_reached_the_center,
         an_event_source_stops_after_a_log_without_output,
         integers_and_lengths_are_described_as_they_are,
         other_sites_are_kept_out,

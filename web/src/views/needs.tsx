@@ -179,13 +179,13 @@ function needsByKind(queues: Queue[], managers: Manager[], crew: Workers, groups
     managers
       .filter(({ up }) => !up)
       .map((one) => need("dead", needs.away(one.name, awayFor(one), waitingFor(one)), awayAdvice, toView("cluster"))),
-    shardsDegraded && !refuses
-      ? [need("held", needs.degraded(shardsDegraded), advice.degraded, toView("cluster"))]
+    shardsDegraded
+      ? [need("held", needs.degraded(shardsDegraded), refuses ? "" : advice.degraded, toView("cluster"))]
       : [],
     weakCenters(),
     auditViolations ? [need("dead", needs.violations(auditViolations), advice.violations, toView("cluster"))] : [],
     nobody
-      ? [need("dead", needs.noWorkers(ready), advice.noWorkers, toView("workers"))]
+      ? [need("dead", needs.noWorkers(ready), refusesTasks ? "" : advice.noWorkers, toView("workers"))]
       : queues
           .filter(isUnserved)
           .map(({ name, ready }) => need("ready", needs.unserved(name, ready), advice.unserved, toQueue(name))),

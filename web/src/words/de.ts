@@ -205,11 +205,12 @@ export const de: Words = {
       others: "Die anderen haben diese Seite auch:",
       away: "Die anderen Manager nehmen und vergeben Aufgaben wie sonst. Starte ihn mit seinem Datenverzeichnis neu.",
       startIt: "Starte ihn mit seinem Datenverzeichnis neu.",
-      refuses: "Sein Shard braucht zwei seiner drei Kopien, ein neuer alle drei. Starte die fehlenden Manager.",
+      refuses:
+        "Seine Platte braucht Platz, und sein Shard zwei seiner drei Kopien, ein neuer alle drei. Das gilt auch für Ergebnisse.",
       unavailable:
         "Ein solcher Shard nimmt keine Aufgaben an, und die darin müssen vielleicht warten. Starte die fehlenden Manager. Sind sie für immer weg: baton shard recover SHARD",
       degraded:
-        "Die Arbeit geht weiter, kann aber stillstehen, wenn noch ein Manager ausfällt. Starte den fehlenden Manager oder warte, bis seine Kopien aufgeholt haben.",
+        "Die Arbeit geht weiter, kann aber stillstehen, wenn noch ein Manager ausfällt. Starte den fehlenden Manager, schaffe Platz auf einer vollen Platte oder warte, bis die Kopien aufgeholt haben.",
       violations:
         "Die Arbeit geht weiter, aber eine Zusage ist vielleicht verletzt. Bewahre das Datenverzeichnis des Centers auf und melde es.",
       noWorkers: "Neue Aufgaben werden weiter angenommen. Starte einen Worker, dann laufen sie.",

@@ -203,11 +203,12 @@ export const en = {
       others: "The others have this page too:",
       away: "The other managers take and hand out tasks as usual. Start it again on its data directory.",
       startIt: "Start it again on its data directory.",
-      refuses: "Its shard needs two of its three copies, and all three when it is new. Start the missing managers.",
+      refuses:
+        "Its disk needs room, and its shard two of its three copies, or all three when it is new. The same holds for results.",
       unavailable:
         "Such a shard takes no tasks, and those in it may have to wait. Start the missing managers. If those are gone for good: baton shard recover SHARD",
       degraded:
-        "The work goes on, but may stop if one more manager fails. Start the missing manager, or wait for its copies to catch up.",
+        "The work goes on, but may stop if one more manager fails. Start the missing manager, give a full disk room, or wait for the copies to catch up.",
       violations: "The work goes on, but a promise may be broken. Keep the center's data directory, and report it.",
       noWorkers: "New tasks are still taken and kept. Start a worker, and they run.",
       unserved: "They are kept. Start a worker for this queue.",
