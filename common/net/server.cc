@@ -288,7 +288,9 @@ void Server::on_closed(ConnectionId id, const Status& reason) {
 
   const bool is_redialled = connection->is_open() && connection->role() == v1::ROLE_CENTER &&
                             reason.code() == ErrorCode::kUnavailable;
-  const bool expected = &counter == &counters_.closed_by_other_end ||
+  const bool is_early =
+      connection->cause() == CloseCause::kRefused && reason.code() == ErrorCode::kRetryLater;
+  const bool expected = &counter == &counters_.closed_by_other_end || is_early ||
                         connection->cause() == CloseCause::kDraining ||
                         reason.code() == ErrorCode::kNotLeader || is_redialled;
   const LogLevel level = expected ? LogLevel::kDebug : LogLevel::kWarn;
