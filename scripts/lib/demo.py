@@ -157,7 +157,7 @@ def one_of(names: tuple[str, ...], kind: str) -> Callable[[str], str]:
         for number, one in enumerate(names, 1):
             if text.strip().removeprefix(kind).lstrip("-") in (one.lower(), str(number)):
                 return one
-        raise argparse.ArgumentTypeError(f"'{text}' is not a {kind}; use 1, 2 or 3")
+        raise argparse.ArgumentTypeError(f"'{text}' is not a {kind}; use 1, 2 or 3, or {', '.join(names)}")
     return name
 
 
