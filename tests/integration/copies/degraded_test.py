@@ -88,6 +88,14 @@ def without_a_majority_of_a_shard_its_owner_refuses_and_the_other_shards_go_on()
         scene.tasks = submit(whole, "q")
 
 
+def without_a_majority_of_a_shard_its_tasks_wait_once_its_leader_has_restarted() -> None:
+    with scene_of() as (cluster, scene):
+        kill(*cluster.managers[:2])
+        scene.manager.restart()
+        cluster.await_state(scene.shard, "unavailable")
+        expect(claims(scene.manager, "q", wait=2), [])
+
+
 def without_both_majorities_nothing_is_confirmed_and_no_daemon_exits() -> None:
     with scene_of() as (cluster, scene):
         kill(*cluster.centers[1:], *cluster.managers[:2])
@@ -141,6 +149,7 @@ def a_manager_that_is_cut_off_is_removed_amid_kills() -> None:
 enter_rig()
 run([], slow=[without_a_majority_of_the_centers_plain_tasks_are_confirmed_also_if_a_manager_dies,
               without_a_majority_of_a_shard_its_owner_refuses_and_the_other_shards_go_on,
+              without_a_majority_of_a_shard_its_tasks_wait_once_its_leader_has_restarted,
               without_both_majorities_nothing_is_confirmed_and_no_daemon_exits,
               a_manager_that_reaches_only_the_center_loses_its_shard_to_a_keeper,
               a_manager_that_reaches_only_its_peers_hands_over_and_still_votes, a_manager_that_is_cut_off_is_removed_amid_kills])
