@@ -87,7 +87,7 @@ void BearerOperations::turn() {
   }
   if (!link_ && queue_.empty()) return;
   if (!link_) connect();
-  if (link_->attached()) send(now);
+  send(now);
   if (!deadlines_.empty()) turns_.by(deadlines_.front().first);
   turns_.by(sender_.answer_due());
   turns_.by(heard_at_ + kOperationsIdleMax);
@@ -104,6 +104,7 @@ void BearerOperations::expire(MonoTime now) {
 }
 
 void BearerOperations::send(MonoTime now) {
+  if (!link_ || !link_->attached()) return;
   // Every manager's frames have room for the largest result.
   sender_.flush(kResultBytesMax, link_->features(), now,
                 [this](const v1::Operations& message, auto payload) {
