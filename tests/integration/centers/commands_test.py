@@ -3,7 +3,7 @@
 import json
 import subprocess
 
-from centers import Centers, Load, run
+from centers import Center, Centers, Load, run
 from dev_test import Dev
 from directories import answer
 from operator_tools import PATIENCE, ask, await_metrics, expect, metrics
@@ -50,11 +50,18 @@ def a_transfer_keeps_how_long_tasks_have_waited(cluster: Centers) -> None:
     assert waited() >= 1
 
 
+def await_caught_up(cluster: Centers, center: Center) -> None:
+    """One that was away for less than a second is `up` at once, and may fall `behind` before it has stored anything."""
+    now = int(cluster.members()[cluster.leader().name]["index"])
+    await_condition(lambda: int(cluster.members()[center.name]["index"]) >= now, PATIENCE, f"{center.name} has caught up")
+
+
 def a_center_that_is_stopping_neither_leads_nor_counts(cluster: Centers) -> None:
     stopping, other = cluster.leader(), cluster.followers()[0]
     stopping.kill()
     stopping.arguments = [*stopping.arguments, "--drain", "40s"]
     cluster.start()
+    await_caught_up(cluster, stopping)
     cluster.baton("center", "transfer", stopping.name)
     stopping.process.terminate()
     cluster.await_rows("state", **{stopping.name: "down"})
@@ -67,6 +74,7 @@ def a_center_that_is_stopping_neither_leads_nor_counts(cluster: Centers) -> None
 
 def a_transfer_returns_once_the_other_leads(cluster: Centers) -> None:
     target = cluster.followers()[0]
+    await_caught_up(cluster, target)
     for _ in range(2):  # The second changes nothing.
         expect(cluster.baton("center", "transfer", target.name), "")
         expect(metrics(target.http)["baton_center_leader"], 1)
