@@ -138,7 +138,13 @@ RosterKeeper::Outcome RosterKeeper::remove(Wish& wish) {
   const RosterFacts facts = this->facts();
   const std::string& name = wish.change.name();
   const Member* member = facts.roster.find(name);
-  if (member == nullptr) return wish.begun ? Status() : no_such_center(name);
+  if (member == nullptr && !wish.begun) return no_such_center(name);
+  if (member == nullptr) {
+    // A voter that lost its last write would otherwise wait for the removed one, whose disk may be gone.
+    const Lsn removal = group_.store().roster_index();
+    if (group_.store().last().index == removal) group_.append(BatchKind::kBarrier);
+    return group_.usable() > removal ? Outcome(Status()) : std::nullopt;
+  }
   const Result<Roster> rest = without_member(facts, name);
   if (!rest.ok()) return refuse_for_health(rest.status());
   // The request is repeated at the next leader.

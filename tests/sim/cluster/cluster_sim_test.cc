@@ -107,6 +107,12 @@ TEST_CASE("clusters of three and five centers keep every promise, and end with e
   CHECK(missing_center_events(sometimes, kCenterRunsForOften) == std::vector<std::string>{});
 }
 
+TEST_CASE("centers elect again if the leader's last write is damaged right after a removal") {
+  SimRunOptions options;
+  options.shape.centers = 3;
+  CHECK(run_seed(105'177'262'416, options).violations == std::vector<std::string>{});
+}
+
 void make_eventful_for_copies(SimPlan& plan) {
   plan.fault_phase = 20s;
   plan.fault_interval = 2s;
