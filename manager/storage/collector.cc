@@ -73,7 +73,7 @@ Status Collector::copy_from_log(const Job& job, Outcome& outcome) {
     std::vector<Offset> lost;
     for (auto offset = begin; offset != end; ++offset) {
       const Result<std::string> value = encode_survivor(shard_, *offset, *batch);
-      if (value.ok()) {
+      if (value.ok() && (batch->attributes_verified() || !job.has_rivals)) {
         BATON_RETURN_IF_ERROR(put(changes, survivor_key(shard_, *offset), value.value()));
       } else {
         lost.push_back(*offset);

@@ -28,6 +28,8 @@ class Collector {
     std::vector<StretchRecord> empty_neighbours;
     // Obsolete dedup records to delete.
     std::vector<Lsn> old_dedup;
+    // Other copies have the records, so one whose attributes may be damaged is left out.
+    bool has_rivals = false;
   };
   struct Outcome {
     StretchRecord stretch;        // the updated record

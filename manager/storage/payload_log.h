@@ -154,6 +154,8 @@ class PayloadLog final : public LogStore {
   // Has those survivors fetched from other copies and stored. Tells whether all of them answered.
   using Mend = std::function<void(const std::vector<std::string>& keys, std::function<void(bool)>)>;
   void set_mend(Mend mend) { mend_ = std::move(mend); }
+  // Tells whether other copies vote, and so have what is committed.
+  void set_has_rivals(bool has) { has_rivals_ = has; }
 
  private:
   struct ColdRead;
@@ -242,6 +244,7 @@ class PayloadLog final : public LogStore {
   std::uint32_t chain_ = 0;  // the CRC of batch end_
   Lsn recorded_;             // the stretch records up to here are durable
   Mend mend_;
+  bool has_rivals_ = false;
   std::set<Offset> suspects_;                 // damaged, but perhaps not in all copies
   std::vector<std::string> suspect_results_;  // likewise, by their keys as survivors
   bool mending_ = false;

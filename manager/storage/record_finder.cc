@@ -118,7 +118,9 @@ Result<std::string> RecordFinder::as_survivor(const ReadPlace& place, Batches& n
     const Result<std::shared_ptr<const TaskBatch>> batch = find_batch(place, nearby);
     Result<std::string> value =
         batch.ok() ? encode_survivor(shard_, place.offset, *batch.value()) : batch.status();
-    if (!is_damage(value.status())) return value;
+    // Another copy would keep damaged attributes under a good checksum.
+    if (value.ok() ? batch.value()->attributes_verified() : !is_damage(value.status()))
+      return value;
   }
   BATON_RETURN_IF_ERROR(read_survivor(place.offset).status());
   return store_.get(survivor_key(shard_, place.offset));

@@ -88,6 +88,7 @@ void ShardCopy::on_group_change() {
   if (failed_) return;
   // This comes first, because another leader's batch may have taken the place of one that is awaited.
   if (led_term_ && (!group_->leads() || group_->term() != led_term_)) end_lead();
+  log_.set_has_rivals(!group_->is_sole_voter());
   const Lsn usable = group_->usable();
   if (log_.durable_lsn() < usable) progress_at_ = loop_.now();
   while (log_.durable_lsn() < usable) {

@@ -54,6 +54,8 @@ class TaskBatch {
   [[nodiscard]] const StoredBatch& stored() const { return *batch_; }
   // Returns false if the batch was salvaged.
   [[nodiscard]] bool intact() const { return intact_; }
+  // Returns false if damage may have changed a task's queue or producer, although task() gives it.
+  [[nodiscard]] bool attributes_verified() const { return attributes_verified_; }
   // Returns about how much memory the batch takes. A small one takes much more than its bytes.
   [[nodiscard]] std::size_t footprint() const;
   // Returns false for a barrier or a roster, which is empty and does not say where it lies.

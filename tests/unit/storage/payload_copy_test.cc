@@ -203,6 +203,28 @@ TEST_CASE("a damaged record") {
   }
 }
 
+TEST_CASE("a record whose producer may be damaged is not passed on, and kept only by a sole copy") {
+  Copy copy(3);
+  std::string producer;
+  ByteWriter(producer).uuid(ProducerId(Uuid{1, 2}));
+  copy.spoil(Lsn(1), producer);
+  const auto offered = [&copy] {
+    std::size_t records = 0;
+    copy.log().read_survivors(
+        {survivor_key(kShard, Offset(2))},
+        [&](const Result<StretchPart>& part) { records = part.value().keys.size(); });
+    copy.settle();
+    return records;
+  };
+  CHECK(offered() == 0);
+  const bool has_rivals = GENERATE(false, true);
+  copy.log().set_has_rivals(has_rivals);
+
+  copy.keep({Offset(2)});
+
+  CHECK(offered() == (has_rivals ? 0 : 1));
+}
+
 TEST_CASE("an erased copy leaves no record, and its shard can begin anew") {
   Copy copy(3, GENERATE(Medium::kLevelDb, Medium::kSegments));
   if (GENERATE(false, true)) copy.keep({Offset(2)});
