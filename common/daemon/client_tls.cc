@@ -3,8 +3,9 @@
 #include <algorithm>
 #include <array>
 #include <chrono>
-#include <filesystem>
 #include <thread>
+
+#include <sys/stat.h>
 
 namespace baton {
 namespace {
@@ -12,11 +13,15 @@ namespace {
 constexpr Duration kCopyTakesMax = std::chrono::seconds(1);
 constexpr Duration kCopyLookedAtEvery = std::chrono::milliseconds(20);
 
+// Goes by the inodes' times, since `cp -p` and `mv` keep those of the contents.
 bool has_just_changed(const std::string& directory) {
-  const auto since = std::filesystem::file_time_type::clock::now() - kCopyTakesMax;
-  return std::ranges::any_of(std::array{"/tls.crt", "/tls.key"}, [&](const char* name) {
-    std::error_code missing;
-    return std::filesystem::last_write_time(directory + name, missing) > since;
+  const auto since = std::chrono::system_clock::now().time_since_epoch() - kCopyTakesMax;
+  return std::ranges::any_of(std::array{"/ca.crt", "/tls.crt", "/tls.key"}, [&](const char* name) {
+    struct stat file = {};
+    return ::stat((directory + name).c_str(), &file) == 0 &&
+           std::chrono::seconds(file.st_ctim.tv_sec) +
+                   std::chrono::nanoseconds(file.st_ctim.tv_nsec) >
+               since;
   });
 }
 

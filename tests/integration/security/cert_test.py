@@ -1,8 +1,10 @@
 #!/usr/bin/python3
 """`baton cert`, judged by `openssl`, and the flags that daemons refuse."""
 import json
+import os
 import shutil
 import tempfile
+import time
 from pathlib import Path
 
 from secured import cert, issue, openssl, run_program
@@ -68,6 +70,15 @@ def show_refuses_what_no_handshake_would_take() -> None:
     assert "has expired" in cert("show", issue(FOLDER / "old", authority, "subjectAltName=URI:baton://baton/user/eye", days=-1), code=4)
 
 
+def a_client_waits_for_the_rest_of_a_copy_that_keeps_the_times() -> None:
+    out = made("copy")
+    for file in out.rglob("tls.*"):
+        os.utime(file, (0, 0))
+    key = Path(shutil.copy2(out / "h1/manager/tls.key", out / "admin"))
+    assert "is not the key" in run_program("baton", "whoami", "--tls-dir", key.parent, code=2)
+    assert time.time() >= key.stat().st_ctime + 1, "it gave up before the second was over"
+
+
 def a_daemon_does_not_start_half_protected() -> None:
     out = made("flags")
     own = ["--tls-dir", out / "h1/center"]
@@ -89,6 +100,7 @@ def a_daemon_does_not_start_half_protected() -> None:
 if __name__ == "__main__":
     try:
         run([init_makes_a_folder_for_each_host_that_openssl_accepts, add_and_renew_change_only_what_they_name,
-             show_refuses_what_no_handshake_would_take, a_daemon_does_not_start_half_protected])
+             show_refuses_what_no_handshake_would_take, a_client_waits_for_the_rest_of_a_copy_that_keeps_the_times,
+             a_daemon_does_not_start_half_protected])
     finally:
         shutil.rmtree(FOLDER.parent)
