@@ -8,7 +8,7 @@ namespace baton {
 namespace {
 
 constexpr std::string_view kScheme = "baton://";
-constexpr std::size_t kClusterNameBytesMax = 64;
+constexpr std::size_t kClusterNameBytesMax = 63;  // the longest label of a host name
 
 // Removes the text up to the first slash, and the slash.
 std::string_view take_segment(std::string_view& path) {
@@ -49,7 +49,7 @@ Status validate_cluster_name(std::string_view name) {
       name.find_first_of(":/+") == std::string_view::npos && !has_empty_label)
     return {};
   return {ErrorCode::kInvalidArgument,
-          "a cluster's name is 1 to 64 bytes of A-Z a-z 0-9 - _, with single dots between"};
+          "a cluster's name is 1 to 63 bytes of A-Z a-z 0-9 - _, with single dots between"};
 }
 
 }  // namespace baton

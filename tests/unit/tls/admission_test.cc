@@ -76,6 +76,8 @@ TEST_CASE("a principal is read back from its URI, and from nothing else") {
     CHECK_FALSE(parse_principal(uri));
   }
   CHECK_FALSE(parse_principal(std::string("baton://shop/user/admin\0x", 25)));
+  CHECK(parse_principal("baton://" + std::string(63, 'c') + "/user/a"));
+  CHECK_FALSE(parse_principal("baton://" + std::string(64, 'c') + "/user/a"));
 }
 
 }  // namespace
