@@ -177,7 +177,8 @@ TEST_CASE("a directory with other things in it is refused and left alone") {
 
 TEST_CASE("a directory that cannot be made is refused") {
   DirRig rig;
-  rig.env.fail_at(1, sim::Fault::kNoSpace);
+  // The second operation syncs the parent. The directory exists then, as if another daemon had made it.
+  rig.env.fail_at(GENERATE(1U, 2U), sim::Fault::kNoSpace);
   check_refused(rig.try_open(), ErrorCode::kInvalidArgument, "cannot be created");
 }
 
