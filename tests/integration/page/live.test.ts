@@ -202,12 +202,21 @@ suite("the live page", () => {
     assert.doesNotMatch(await needs.innerText(), /wait for it\./);
     center.shardsUnavailable = 1;
     await sees(needs, "1 shard has no majority");
+    const info = { ...(await cluster.call<object>("GET", "/info")), refusesTasks: true };
+    await page.route("**/api/v1/info", (route) => route.fulfill({ json: info }));
+    await sees(needs, "Manager m1 takes no new tasks.");
 
     await open(page, "cluster");
     await sees(page.getByRole("table", { name: "Shards" }), /degraded.*m1.*down.*12.*m2.*Leader.*m3.*Standby/s);
     await page.setViewportSize({ width: 390, height: 844 });
     await assertFits(page, "three copies");
     await assertAccessible(page, "three copies");
+
+    await open(page, "overview");
+    Object.assign(info, { centerAwayFor: 1 });
+    await sees(needs, "This manager takes no new ones.");
+    info.refusesTasks = false;
+    await sees(needs, "New ones are still taken.");
   });
 
   // The last one, since it leaves three centers.
