@@ -100,7 +100,7 @@ client::OperationCallback answer_noter(SimWorld& world, std::uint64_t process,
     // not the ledger's answer, and it releases the task.
     if (outcome == check::Outcome::kFail && now == asked_at) {
       const std::uint64_t release = note_operation(world, process, check::Action::kRelease, claim);
-      if (world.plan.first_level == kFeatureLevelNewest) world.tasks.book.cut_off(release);
+      if (world.plan.first_level >= FeatureLevel::k6) world.tasks.book.cut_off(release);
       outcome = check::Outcome::kUnknown;
     }
     world.history.end(operation, now, outcome);
