@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""5,000 clients that shake hands at once cause no election and cost no claim. Prints what it measured."""
+"""5,000 clients that shake hands at once cause no election, and cost no claim that has had a heartbeat. Prints what it measured."""
 import asyncio
 import contextlib
 import os
