@@ -44,7 +44,12 @@ Status Agent::start() {
     if (found != attempts_.end()) found->second->abandon();
   };
   handlers.on_end = [this](const client::ConsumerSummary& summary) {
-    if (events_.on_end) events_.on_end(summary.status);
+    if (summary.end == client::ConsumerEnd::kRefused && !attempts_.empty()) {
+      refusal_ = summary.status;
+      for (const auto& [token, attempt] : attempts_) attempt->abandon();
+    } else if (events_.on_end) {
+      events_.on_end(summary.status);
+    }
   };
   handlers.on_cut_off = [this](const Status& why) {
     context_.logger.warn("not connected, still trying",
@@ -77,9 +82,14 @@ void Agent::on_task(client::Claim claim) {
   const auto attempt =
       std::make_shared<Attempt>(Attempt::Context{context_.loop, context_.logger, options_, events_,
                                                  result_limits_, context_.client.admin()},
-                                std::move(claim), [this, token] { attempts_.erase(token); });
+                                std::move(claim), [this, token] { on_over(token); });
   attempts_.emplace(token, attempt);
   attempt->start(context_.machine);
+}
+
+void Agent::on_over(Token token) {
+  attempts_.erase(token);
+  if (attempts_.empty() && !refusal_.ok() && events_.on_end) events_.on_end(refusal_);
 }
 
 // The ledger itself keeps tasks away from an agent that is drained or overloaded, and chooses those

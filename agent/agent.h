@@ -47,6 +47,7 @@ class Agent {
 
  private:
   void on_task(client::Claim claim);
+  void on_over(Token token);
   void on_orders(const AgentOrders& orders);
   AgentLoad measure_load();
 
@@ -58,6 +59,8 @@ class Agent {
   AgentOrders orders_;
   bool ready_ = false;
   bool stopping_ = false;
+  Status
+      refusal_;  // Has ended the consumer while programs ran, and is told once they have stopped.
   std::map<Token, std::shared_ptr<Attempt>> attempts_;
   std::unique_ptr<client::Consumer> consumer_;
 };

@@ -110,7 +110,11 @@ void ConsumeCommand::start_runner() {
           [this](const auto& claim, const auto& outcome, const auto& result) {
             report(claim, outcome, result);
           },
-          [this] { on_runner_broken(); }, [](const Status& why) { print_error(why.to_string()); }});
+          [this] { on_runner_broken(); },
+          [this](const Status& why) {
+            print_error(why.to_string());
+            finish_if_over();
+          }});
 }
 
 std::string ConsumeCommand::managers(const char* separator) const {
@@ -233,11 +237,12 @@ void ConsumeCommand::stop(client::Consumer::StopMode mode) {
 void ConsumeCommand::on_end(const client::ConsumerSummary& summary) {
   ended_ = true;
   summary_ = summary;
+  if (runner_) runner_->end_all();  // A consumer that is refused does not wait for its handlers.
   finish_if_over();
 }
 
 void ConsumeCommand::finish_if_over() {
-  if (!ended_) return;
+  if (!ended_ || (runner_ && runner_->running() > 0)) return;
   if (prints_ == 0) return runtime_.finish(code_of_end());
   if (interrupted_ == 0 || std::exchange(hurrying_, true)) return;
   runtime_.loop().call_after(kPrintPatience, [this] { runtime_.finish(code_of_end()); });

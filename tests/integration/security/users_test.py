@@ -189,6 +189,22 @@ def a_consumer_with_room_stops_without_waiting_for_a_heartbeat() -> None:
             consumer.await_exit(7)
 
 
+def the_commands_of_a_removed_user_get_their_grace() -> None:
+    with Secured() as cluster:
+        for name, words in {"agent": ["agent", "--name", "w"], "plain": ["consume"]}.items():
+            cluster.add_user(name, f"consume:{name}")
+            submit(cluster.door(), name)
+            mark = cluster.folder / f"{name}.mark"
+            script = f"trap 'seq 200000; rm {mark}; exit 1' TERM; touch {mark}; sleep 1000 & wait"
+            command = cluster.command_of(name, *words, "-q", name, "--kill-grace", "1h", "--exec", script)
+            with running(command, cluster.folder / name) as worker:
+                worker.expect_exit(7)
+                await_condition(mark.exists, PATIENCE, "its command has begun")
+                cluster.baton("user", "remove", name)
+                worker.await_exit(7)
+            assert not mark.exists(), f"{name}: the command could not clean up"
+
+
 def an_expiry_closes_them_too_but_a_new_secret_in_the_file_goes_on() -> None:
     with Secured() as cluster:
         cluster.add_user("mill", "consume:q")
@@ -308,7 +324,7 @@ if __name__ == "__main__":
          a_secret_file_works_as_people_save_it_and_is_never_quoted, a_loss_closes_connections_and_streams_at_every_manager,
          what_is_still_allowed_goes_on_after_a_loss, managers_check_by_themselves_and_catch_up_on_what_they_missed,
          a_task_whose_right_is_lost_while_it_runs_is_stopped_and_counts_as_begun,
-         a_consumer_with_room_stops_without_waiting_for_a_heartbeat,
+         a_consumer_with_room_stops_without_waiting_for_a_heartbeat, the_commands_of_a_removed_user_get_their_grace,
          the_cookie_works_at_every_manager_and_claims_stay_their_users,
          a_caller_without_credentials_has_the_rights_of_the_anonymous_user, tasks_of_an_agent_get_its_secret_only_when_it_is_shared],
         slow=[an_expiry_closes_them_too_but_a_new_secret_in_the_file_goes_on, many_users_change_at_once_under_load_while_the_leader_dies,
