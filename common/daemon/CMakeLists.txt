@@ -1,7 +1,7 @@
 # What the main() of every program shares: flags, log, signals, limits.
 add_library(baton_daemon STATIC
   arguments.cc
-  client_tls.cc
+  await_tls.cc
   shell/command_shape.cc
   shell/completion.cc
   shell/completion_bash.cc

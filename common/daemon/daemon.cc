@@ -9,6 +9,7 @@
 #include "common/base/messages.h"
 #include "common/base/text/duration_text.h"
 #include "common/daemon/arguments.h"
+#include "common/daemon/await_tls.h"
 #include "common/daemon/config_file.h"
 #include "common/daemon/file_budget.h"
 #include "common/daemon/flags.h"
@@ -187,9 +188,11 @@ class DaemonRun {
  private:
   Status start_tls() {
     if (!flags_.protection.tls) return {};
-    BATON_ASSIGN_OR_RETURN(const auto tls,
-                           Tls::of_daemon(flags_.tls_dir, spec_.role, flags_.protection, loop_,
-                                          tls_worker_.emplace(loop_, "tls"), logger_));
+    Worker& worker = tls_worker_.emplace(loop_, "tls");
+    const auto load = [&] {
+      return Tls::of_daemon(flags_.tls_dir, spec_.role, flags_.protection, loop_, worker, logger_);
+    };
+    BATON_ASSIGN_OR_RETURN(const auto tls, await_tls(flags_.tls_dir, load));
     const Principal& own = tls->context().principal();
     if (const std::string name = flags_.name.value_or(own.name); name != own.name) {
       return {ErrorCode::kInvalidArgument,

@@ -9,7 +9,7 @@
 #include <unistd.h>
 
 #include "common/base/messages.h"
-#include "common/daemon/client_tls.h"
+#include "common/daemon/await_tls.h"
 #include "common/net/tls/secret.h"
 
 namespace baton::commands {
@@ -97,7 +97,8 @@ Runtime::~Runtime() = default;
 std::unique_ptr<client::Client> Runtime::make_client(std::vector<std::string> managers,
                                                      std::string name) {
   if (!options_.tls_dir.empty() && !transport_.protection().tls) {
-    Result<std::shared_ptr<Tls>> tls = await_client_tls(options_.tls_dir);
+    Result<std::shared_ptr<Tls>> tls =
+        await_tls(options_.tls_dir, [this] { return Tls::of_client(options_.tls_dir); });
     if (!tls.ok()) {
       fail(tls.status());
       return nullptr;

@@ -70,13 +70,22 @@ def show_refuses_what_no_handshake_would_take() -> None:
     assert "has expired" in cert("show", issue(FOLDER / "old", authority, "subjectAltName=URI:baton://baton/user/eye", days=-1), code=4)
 
 
-def a_client_waits_for_the_rest_of_a_copy_that_keeps_the_times() -> None:
+def a_start_waits_for_the_rest_of_a_copy() -> None:
     out = made("copy")
+    client = ("baton", "whoami", "--tls-dir", out / "admin")
+    daemon = ("baton-center", "--data", "/dev/null/center", "--tls-dir", out / "h1/center")
+    other_key = out / "h1/manager/tls.key"
     for file in out.rglob("tls.*"):
         os.utime(file, (0, 0))
-    key = Path(shutil.copy2(out / "h1/manager/tls.key", out / "admin"))
-    assert "is not the key" in run_program("baton", "whoami", "--tls-dir", key.parent, code=2)
-    assert time.time() >= key.stat().st_ctime + 1, "it gave up before the second was over"
+
+    def gives_up_a_second_after(changed: Path, words: str, *command: object) -> None:
+        assert words in run_program(*command, code=2)
+        assert time.time() >= changed.stat().st_ctime + 1, f"{command} gave up before the second was over"
+
+    gives_up_a_second_after(Path(shutil.copy2(other_key, out / "admin")), "is not the key", *client)
+    (out / "admin/tls.key").unlink()
+    gives_up_a_second_after(out / "admin", "is missing", *client)
+    gives_up_a_second_after(Path(shutil.copy2(other_key, out / "h1/center")), "is not the key", *daemon)
 
 
 def a_daemon_does_not_start_half_protected() -> None:
@@ -100,7 +109,6 @@ def a_daemon_does_not_start_half_protected() -> None:
 if __name__ == "__main__":
     try:
         run([init_makes_a_folder_for_each_host_that_openssl_accepts, add_and_renew_change_only_what_they_name,
-             show_refuses_what_no_handshake_would_take, a_client_waits_for_the_rest_of_a_copy_that_keeps_the_times,
-             a_daemon_does_not_start_half_protected])
+             show_refuses_what_no_handshake_would_take, a_start_waits_for_the_rest_of_a_copy, a_daemon_does_not_start_half_protected])
     finally:
         shutil.rmtree(FOLDER.parent)
