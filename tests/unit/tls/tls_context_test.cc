@@ -68,6 +68,14 @@ TEST_CASE("files that do not fit are refused by name") {
   }
 }
 
+TEST_CASE("an authority counts also in the form that `openssl x509 -trustout` writes") {
+  TlsFiles files = Issuer().files(manager("m1"));
+  files.authorities =
+      Issuer().trust().authorities +
+      std::regex_replace(files.authorities, std::regex(" CERTIFICATE-"), " TRUSTED CERTIFICATE-");
+  CHECK(TlsContext::make(files, kManager).status().to_string() == "ok");
+}
+
 TEST_CASE("only a client can do with ca.crt alone") {
   const Issuer issuer;
   CHECK(refusal(issuer.trust(), kUser).empty());
