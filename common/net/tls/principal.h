@@ -27,7 +27,7 @@ struct Principal {
 std::string_view to_string(Principal::Role role);
 // Returns nothing for any other URI, and for a name that nobody can have.
 std::optional<Principal> parse_principal(std::string_view uri);
-// Returns invalid_argument unless the name can be the host of a URI.
+// Returns invalid_argument unless the name has 1 to 63 of A-Z a-z 0-9 - _ and single inner dots.
 Status validate_cluster_name(std::string_view name);
 
 }  // namespace baton
