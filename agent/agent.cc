@@ -46,6 +46,8 @@ Status Agent::start() {
   handlers.on_end = [this](const client::ConsumerSummary& summary) {
     if (summary.end == client::ConsumerEnd::kRefused && !attempts_.empty()) {
       refusal_ = summary.status;
+      context_.logger.error("refused, stopping the tasks",
+                            {kv("running", running()), kv("reason", refusal_)});
       for (const auto& [token, attempt] : attempts_) attempt->abandon();
     } else if (events_.on_end) {
       events_.on_end(summary.status);

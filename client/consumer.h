@@ -217,7 +217,7 @@ struct ConsumerHandlers {
   // Called when an open claim is lost; lost_cause() gives the reason. Stop the work and end the
   // claim anyway. That fails with claim_superseded, but it frees the handler for the next task.
   std::function<void(const Claim&)> on_superseded = {};
-  // Called last, after the operations on all claims were answered or abandoned.
+  // Called after all operations were answered or abandoned. Only kRefused may leave claims open.
   std::function<void(const ConsumerSummary&)> on_end = {};
   // Called with the last error when the consumer could not attach to any manager for 3 s, once per
   // outage. The consumer keeps trying.

@@ -16,6 +16,10 @@ std::string lost_word(const client::Claim& claim) {
   return cancelled(claim) ? "cancelled" : "superseded";
 }
 
+std::string failed_word(const client::Claim& claim, const Status& answer) {
+  return answer.code() == ErrorCode::kClaimSuperseded ? lost_word(claim) : "unknown";
+}
+
 std::string cause_of(const client::Claim& claim) {
   const auto cause = claim.lost_cause();
   if (cause == LostCause::kCancelled) return "an operator cancelled the task";

@@ -169,9 +169,9 @@ void CommandRunner::on_exit(const client::Claim& claim, ChildExit exit) {
   if (exit.start.ok() && !exit.ok() && !claim.superseded()) save_changes(claim);
   NackWish wish = wish_of(claim, exit);
   if (support_.files) support_.files->close(token);
-  if (!exit.start.ok()) {
-    not_started(claim, exit.start);
-  } else if (child && child.mapped().time_limit->has_passed() && exit.interrupted) {
+  if (!exit.start.ok()) return not_started(claim, exit.start);
+  ++unreported_;
+  if (child && child.mapped().time_limit->has_passed() && exit.interrupted) {
     time_out(claim, child.mapped().time_limit->limit());
   } else if (exit.ok()) {
     succeed(claim, std::move(exit.output), exit.late_writer);
@@ -194,7 +194,7 @@ NackWish CommandRunner::wish_of(const client::Claim& claim, const ChildExit& exi
 
 void CommandRunner::release(const client::Claim& claim) {
   claim.release(true, [this, claim](const client::OperationResult& result) {
-    events_.ended(claim, events_.answered(claim, result) ? "released" : lost_word(claim), {});
+    report(claim, result, "released");
   });
 }
 
@@ -202,8 +202,7 @@ void CommandRunner::release(const client::Claim& claim) {
 void CommandRunner::time_out(const client::Claim& claim, Millis limit) {
   claim.time_out(limit, [this, claim, limit](client::OperationResult result) {
     if (result.status.ok()) result.status = {ErrorCode::kClaimSuperseded, timeout_reason(limit)};
-    events_.answered(claim, result);
-    events_.ended(claim, lost_word(claim), {});
+    report(claim, result, lost_word(claim));
   });
 }
 
@@ -224,19 +223,23 @@ void CommandRunner::ack(const client::Claim& claim, const KeptOutput& output, st
   if (!result->cut_note.empty()) say_and_log(claim, result->cut_note);
   claim.ack(result->bytes, result->ack_options(),
             [this, claim, result](const client::OperationResult& answer) {
-              if (events_.answered(claim, answer)) return events_.ended(claim, "done", *result);
-              events_.ended(claim, lost_word(claim), {});
+              report(claim, answer, "done", *result);
             });
 }
 
 void CommandRunner::nack(const client::Claim& claim, const ChildExit& exit, NackWish wish) {
   // If the claim was lost, we terminated the command ourselves.
   if (!claim.superseded()) say_failed(claim, exit, wish);
-  claim.nack(wish.reason ? std::move(*wish.reason) : exit.to_string(), wish.options,
-             [this, claim](const client::OperationResult& result) {
-               events_.ended(claim, events_.answered(claim, result) ? "nacked" : lost_word(claim),
-                             {});
-             });
+  claim.nack(
+      wish.reason ? std::move(*wish.reason) : exit.to_string(), wish.options,
+      [this, claim](const client::OperationResult& result) { report(claim, result, "nacked"); });
+}
+
+void CommandRunner::report(const client::Claim& claim, const client::OperationResult& answer,
+                           const std::string& outcome, const RunResult& result) {
+  --unreported_;
+  if (events_.answered(claim, answer)) return events_.ended(claim, outcome, result);
+  events_.ended(claim, failed_word(claim, answer.status), {});
 }
 
 }  // namespace baton::exec

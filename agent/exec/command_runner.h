@@ -63,6 +63,8 @@ class CommandRunner {
   // Terminates all commands and releases their tasks.
   void end_all();
   [[nodiscard]] std::size_t running() const { return children_.size(); }
+  // Returns true if no command runs, and `ended` was called for all that did.
+  [[nodiscard]] bool idle() const { return children_.empty() && unreported_ == 0; }
 
  private:
   struct Child {
@@ -84,6 +86,8 @@ class CommandRunner {
   void ack(const client::Claim& claim, const KeptOutput& output, std::size_t bytes_max,
            LateWriter late);
   void nack(const client::Claim& claim, const ChildExit& exit, NackWish wish);
+  void report(const client::Claim& claim, const client::OperationResult& answer,
+              const std::string& outcome, const RunResult& result = {});
 
   AsioLoop& loop_;
   client::Admin& admin_;
@@ -92,6 +96,7 @@ class CommandRunner {
   CommandSupport support_;
   OutputLimits limits_;
   std::map<Token, Child> children_;  // Keyed by the claim's token.
+  std::size_t unreported_ = 0;       // Commands that have ended, and wait for the cluster's answer.
   bool looking_ = false;             // A check of the files is scheduled.
   bool ending_ = false;              // All commands are being terminated.
 };

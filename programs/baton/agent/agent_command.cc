@@ -18,8 +18,7 @@ constexpr Duration kLastRowsPatience = std::chrono::seconds(1);
 constexpr std::size_t kUnprintedBytesMax = std::size_t{64} << 20;
 
 std::string outcome_word(const client::Claim& claim, agent::Ending ending, const Status& answer) {
-  if (answer.code() == ErrorCode::kClaimSuperseded) return exec::lost_word(claim);
-  if (!answer.ok()) return "unknown";
+  if (!answer.ok()) return exec::failed_word(claim, answer);
   if (ending == agent::Ending::kAck) return "done";
   if (ending == agent::Ending::kNack) return "nacked";
   if (ending == agent::Ending::kTimeOut) return "timed_out";
@@ -46,8 +45,11 @@ class AgentCommand {
     events.on_ending = [this](const client::Claim& claim, agent::Ending ending,
                               const std::string& text, const exec::RunResult& result) {
       const std::string reason = ending == agent::Ending::kAck ? "" : text;
+      ++unreported_;
       return [=, this](const client::OperationResult& answer) {
+        --unreported_;
         report(claim, ending, reason, result, answer.status);
+        finish_if_over();
       };
     };
     events.on_end = [this](const Status& status) { on_end(status); };
@@ -90,7 +92,7 @@ class AgentCommand {
     unprinted_bytes_ += bytes;
     runtime_.async_out().write(std::move(row), [this, bytes](bool) {
       unprinted_bytes_ -= bytes;
-      if (ended_ && unprinted_bytes_ == 0) runtime_.finish(exit_code_);
+      finish_if_over();
     });
   }
 
@@ -113,11 +115,19 @@ class AgentCommand {
   }
 
   void on_end(const Status& status) {
-    if (!status.ok()) return runtime_.fail(status, true);
-    logger_.info("stopped");
+    if (status.ok()) {
+      logger_.info("stopped");
+    } else {
+      print_error(status, /*reached=*/true);
+      exit_code_ = exit_code_of_request(status);
+    }
     ended_ = true;
-    if (unprinted_bytes_ == 0) return runtime_.finish(exit_code_);
     runtime_.loop().call_after(kLastRowsPatience, [this] { runtime_.finish(exit_code_); });
+    finish_if_over();
+  }
+
+  void finish_if_over() {
+    if (ended_ && unreported_ == 0 && unprinted_bytes_ == 0) runtime_.finish(exit_code_);
   }
 
   Runtime& runtime_;
@@ -126,6 +136,7 @@ class AgentCommand {
   std::unique_ptr<agent::Host> host_;
   std::unique_ptr<client::Client> client_;
   std::unique_ptr<agent::Agent> agent_;
+  std::size_t unreported_ = 0;  // Tasks that have ended, and wait for the cluster's answer.
   std::size_t unprinted_bytes_ = 0;
   int exit_code_ = 0;
   bool ended_ = false;

@@ -237,12 +237,15 @@ void ConsumeCommand::stop(client::Consumer::StopMode mode) {
 void ConsumeCommand::on_end(const client::ConsumerSummary& summary) {
   ended_ = true;
   summary_ = summary;
-  if (runner_) runner_->end_all();  // A consumer that is refused does not wait for its handlers.
+  if (summary.end == client::ConsumerEnd::kRefused) {
+    print_error(summary.status);
+    if (runner_) runner_->end_all();
+  }
   finish_if_over();
 }
 
 void ConsumeCommand::finish_if_over() {
-  if (!ended_ || (runner_ && runner_->running() > 0)) return;
+  if (!ended_ || (runner_ && !runner_->idle())) return;
   if (prints_ == 0) return runtime_.finish(code_of_end());
   if (interrupted_ == 0 || std::exchange(hurrying_, true)) return;
   runtime_.loop().call_after(kPrintPatience, [this] { runtime_.finish(code_of_end()); });
@@ -250,12 +253,12 @@ void ConsumeCommand::finish_if_over() {
 
 int ConsumeCommand::code_of_end() {
   if (interrupted_ != 0) return 128 + interrupted_;
-  if (!superseded_.empty() && summary_.status.code() != ErrorCode::kDenied) return kSuperseded;
+  const ErrorCode code = summary_.status.code();
+  const bool shut_out = summary_.end == client::ConsumerEnd::kRefused &&
+                        (code == ErrorCode::kDenied || code == ErrorCode::kUnauthenticated);
+  if (!superseded_.empty() && !shut_out) return kSuperseded;
   if (output_closed_ || broken_) return kFailed;
-  if (summary_.end == client::ConsumerEnd::kRefused) {
-    print_error(summary_.status);
-    return exit_code(summary_.status.code());
-  }
+  if (summary_.end == client::ConsumerEnd::kRefused) return exit_code(code);
   if (!unanswered_.ok()) return exit_code_of_request(unanswered_);
   const bool enough = options_.tasks_max > 0 ? summary_.end == client::ConsumerEnd::kTasksMax
                                              : summary_.handled > 0;

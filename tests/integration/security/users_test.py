@@ -189,20 +189,39 @@ def a_consumer_with_room_stops_without_waiting_for_a_heartbeat() -> None:
             consumer.await_exit(7)
 
 
-def the_commands_of_a_removed_user_get_their_grace() -> None:
+def a_worker_whose_user_is_removed_says_so_and_gives_its_commands_their_grace() -> None:
     with Secured() as cluster:
-        for name, words in {"agent": ["agent", "--name", "w"], "plain": ["consume"]}.items():
+        for name, words in {"agent": ["agent", "--name", "w", "--slots", 2], "plain": ["consume", "-j", 2]}.items():
             cluster.add_user(name, f"consume:{name}")
-            submit(cluster.door(), name)
-            mark = cluster.folder / f"{name}.mark"
-            script = f"trap 'seq 200000; rm {mark}; exit 1' TERM; touch {mark}; sleep 1000 & wait"
-            command = cluster.command_of(name, *words, "-q", name, "--kill-grace", "1h", "--exec", script)
+            tasks = [*submit(cluster.door(), name), *submit(cluster.door(), name)]
+            (marks := cluster.folder / f"{name}.marks").mkdir()
+            go = cluster.folder / f"{name}.go"
+            clean_up = f"until test -e {go}; do sleep 0.05; done; seq 200000; rm {marks}/$$; exit 1"
+            command = cluster.command_of(name, *words, "-q", name, "-o", "jsonl", "--kill-grace", "1h",
+                                         "--exec", f"trap '{clean_up}' TERM; touch {marks}/$$; sleep 1000 & wait")
             with running(command, cluster.folder / name) as worker:
                 worker.expect_exit(7)
-                await_condition(mark.exists, PATIENCE, "its command has begun")
+                await_condition(lambda marks=marks: len(list(marks.iterdir())) == 2, PATIENCE, "its commands have begun")
                 cluster.baton("user", "remove", name)
+                await_condition(lambda worker=worker: "it was removed" in worker.said(), PATIENCE, "it says why")
+                go.touch()
                 worker.await_exit(7)
-            assert not mark.exists(), f"{name}: the command could not clean up"
+            expect(list(marks.iterdir()), [])
+            rows = [json.loads(line) for line in worker.said().splitlines() if line.startswith("{")]
+            expect({row["id"]: row["outcome"] for row in rows}, dict.fromkeys(tasks, "unknown"))
+
+
+def a_claim_that_was_lost_earlier_does_not_hide_the_removal() -> None:
+    with Secured() as cluster:
+        cluster.add_user("mill", "consume:q")
+        cluster.baton("queue", "set", "q", "--attempt-timeout", "1s", "--max-expiries", 1)
+        submit(cluster.door(), "q")
+        with running(cluster.command_of("mill", "consume", "-q", "q", "--exec", "sleep 1000"), cluster.folder / "consumer") as consumer:
+            consumer.expect_exit(7)
+            await_condition(lambda: "superseded" in consumer.said(), PATIENCE, "its claim is lost")
+            cluster.baton("user", "remove", "mill")
+            consumer.await_exit(7)
+        assert "it was removed" in consumer.said(), consumer.said()
 
 
 def an_expiry_closes_them_too_but_a_new_secret_in_the_file_goes_on() -> None:
@@ -324,7 +343,8 @@ if __name__ == "__main__":
          a_secret_file_works_as_people_save_it_and_is_never_quoted, a_loss_closes_connections_and_streams_at_every_manager,
          what_is_still_allowed_goes_on_after_a_loss, managers_check_by_themselves_and_catch_up_on_what_they_missed,
          a_task_whose_right_is_lost_while_it_runs_is_stopped_and_counts_as_begun,
-         a_consumer_with_room_stops_without_waiting_for_a_heartbeat, the_commands_of_a_removed_user_get_their_grace,
+         a_consumer_with_room_stops_without_waiting_for_a_heartbeat, a_claim_that_was_lost_earlier_does_not_hide_the_removal,
+         a_worker_whose_user_is_removed_says_so_and_gives_its_commands_their_grace,
          the_cookie_works_at_every_manager_and_claims_stay_their_users,
          a_caller_without_credentials_has_the_rights_of_the_anonymous_user, tasks_of_an_agent_get_its_secret_only_when_it_is_shared],
         slow=[an_expiry_closes_them_too_but_a_new_secret_in_the_file_goes_on, many_users_change_at_once_under_load_while_the_leader_dies,
