@@ -306,16 +306,27 @@ void Channel::end_connection(Status reason) {
   if (!stopping) schedule_attempt();
 }
 
+// Call once for each end of a connection or an attempt.
+bool Channel::counts_as_locked_out(bool was_open, const Status& reason) {
+  const bool answered = std::exchange(refused_hello_, false);
+  const bool refused =
+      reason.code() == ErrorCode::kUnauthenticated && (answered || frame_bytes_max_ == 0);
+  const std::size_t all = options_.addresses.size();
+  not_let_in_ = refused ? not_let_in_ + 1 : 0;
+  round_.push_back(refused && answered);
+  while (round_.size() > (was_open ? 0 : all)) round_.erase(round_.begin());
+  if (!refused || state_ == State::kStopped) return false;
+  return not_let_in_ >= all ||
+         (round_.size() == all && 2 * std::ranges::count(round_, true) >= std::ssize(round_));
+}
+
 void Channel::tell_end(bool was_open, const Status& reason) {
   const LogField fields[] = {kv("to", options_.what), kv("reason", reason)};
   const LogLevel level = was_open ? LogLevel::kInfo : LogLevel::kDebug;
   if (logger_.enabled(level))
     logger_.write(level, was_open ? "channel closed" : "cannot connect", fields);
   const auto& event = was_open ? events_.on_closed : events_.on_failed;
-  const bool counts = std::exchange(refused_hello_, false) || frame_bytes_max_ == 0;
-  not_let_in_ = counts && reason.code() == ErrorCode::kUnauthenticated ? not_let_in_ + 1 : 0;
-  const bool locked_out = state_ != State::kStopped && not_let_in_ >= options_.addresses.size();
-  if (locked_out && events_.on_locked_out) {
+  if (counts_as_locked_out(was_open, reason) && events_.on_locked_out) {
     loop_.post([this, alive = std::weak_ptr<char>(alive_), reason] {
       if (!alive.expired() && state_ != State::kStopped) events_.on_locked_out(reason);
     });

@@ -38,6 +38,9 @@ class ChannelWorld {
     events.on_goodbye = [this] { log += "goodbye "; };
     events.on_closed = [this](const Status& reason) { log += "closed(" + reason.message() + ") "; };
     events.on_failed = [this](const Status& reason) { log += "failed(" + reason.message() + ") "; };
+    events.on_locked_out = [this](const Status& reason) {
+      log += "out(" + reason.message() + ") ";
+    };
     channel = Channel::create(loop, transport, logger, seed, options, std::move(events));
   }
 
@@ -186,6 +189,35 @@ TEST_CASE("a daemon that refuses HELLO is left for the next one, with its reason
   CHECK(world.take_log() == "failed(not you) ");
   CHECK(world.channel->last_error().code() == ErrorCode::kDenied);
   CHECK(world.transport.connects == std::vector<Address>{kA, kB});
+}
+
+TEST_CASE("a channel is locked out if half of the daemons say so and the others are down") {
+  // For each address: it refuses the log-in, is down, or lets the channel in.
+  const auto [daemons, locked_out] = GENERATE(table<std::string, bool>({{"r", true},
+                                                                        {"rrr", true},
+                                                                        {"rrd", true},
+                                                                        {"drr", true},
+                                                                        {"rd", true},
+                                                                        {"rdd", false},
+                                                                        {"rrl", false},
+                                                                        {"rl", false}}));
+  CAPTURE(daemons);
+  std::vector<Address> addresses;
+  for (const char kind : daemons) addresses.push_back({std::string(1, kind), 1});
+  ChannelWorld world(addresses);
+  world.transport.reachable = [](const Address& address) { return address.host != "d"; };
+  world.channel->start();
+  for (std::size_t attempts = 1; attempts <= 6 && !world.channel->is_open(); ++attempts) {
+    while (world.transport.connects.size() < attempts) world.loop.advance(milliseconds(10));
+    world.loop.run_posted();
+    const std::string kind = world.transport.connects.back().host;
+    if (kind == "l") world.answer_hello();
+    if (kind == "r")
+      world.transport.last()->deliver(v1::ERROR, 0, error(v1::UNAUTHENTICATED, "gone"));
+    world.loop.run_posted();
+  }
+  CHECK((world.log.find("out(gone)") != std::string::npos) == locked_out);
+  CHECK(world.log.find("out(refused)") == std::string::npos);
 }
 
 TEST_CASE("a daemon that is full says how long to stay away") {
