@@ -52,6 +52,7 @@ class Dispatcher final : private ServerHandler {
   Dispatcher(ServiceContext& context, ServerOptions options, Services services);
 
   [[nodiscard]] Server& server() { return server_; }
+  [[nodiscard]] const Server& server() const { return server_; }
   void close_clients(const Status& reason);
   // Serves the requests that were held, unless there is still a leader to wait for.
   void release_held();

@@ -84,6 +84,8 @@ def each_port_takes_a_right_secret_and_says_what_is_wrong_with_others() -> None:
         expect([(row["user"], row["id"] == expired["id"], row["expires"] is None) for row in cluster.rows("secret", "ls")],
                [("eye", False, True), ("eye", True, False)])
         expect(metrics(cluster.door().http)["baton_user_changes_total"], 8)
+        for daemon in cluster.daemons():
+            daemon.await_said("log-in refused")
 
 
 def a_secret_file_works_as_people_save_it_and_is_never_quoted() -> None:

@@ -188,5 +188,26 @@ TEST_CASE(
                                       "401 without the center", "403 without the center"});
 }
 
+TEST_CASE("a door closes the clients of a caller who has been idle for a minute") {
+  SimWorld world(1, SimPlan::draw(1));
+  DoorCluster cluster(world, /*auth=*/true);
+  HttpCallers http(world, cluster);
+  const auto links = [&] {
+    std::uint64_t open = 0;
+    for (std::size_t m = 0; m < DoorCluster::kManagers; ++m)
+      open += cluster.manager(m).manager()->dispatcher.server().counters().open;
+    return open;
+  };
+  world.scheduler.run_for(20s);
+  const std::uint64_t at_rest = links();
+  bool answered = false;
+  http.ask({"/queues"}, [&](const HttpReply& reply) { answered = reply.status == 200; });
+  REQUIRE(world.scheduler.run_until([&] { return http.poll(), answered; }, 1min));
+  world.scheduler.run_for(50s);
+  CHECK(links() > at_rest);
+  world.scheduler.run_for(20s);
+  CHECK(links() == at_rest);
+}
+
 }  // namespace
 }  // namespace baton::sim::users_sim_test
