@@ -20,7 +20,7 @@ CONSUMERS = 20  # They have claims with the usual lease, and must come back with
 
 
 async def crowd(context: ssl.SSLContext, address: str) -> int:
-    """Returns how many handshakes were cut off. Those clients try again after a random pause, as the library's do.
+    """Returns how many handshakes were cut off. Those clients try again after a random pause, longer than the library's.
 
     Without the pause all would move in step, and on a busy machine one turn of this process can outlast a handshake's time.
     """
