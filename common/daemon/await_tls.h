@@ -3,16 +3,13 @@
 
 #include <functional>
 #include <memory>
-#include <string>
 
 #include "common/net/tls/tls.h"
 
 namespace baton {
 
-// Returns what `load` does, but tries it again for up to a second while the files in `directory` are
-// being replaced. They are copied one after the other, and a program that starts in between has no
-// earlier pair to go on with.
-Result<std::shared_ptr<Tls>> await_tls(const std::string& directory,
-                                       const std::function<Result<std::shared_ptr<Tls>>()>& load);
+// Returns what `load` does, but tries it again for up to a second. The files are replaced one after
+// the other, and a program that starts in between has no earlier ones to go on with.
+Result<std::shared_ptr<Tls>> await_tls(const std::function<Result<std::shared_ptr<Tls>>()>& load);
 
 }  // namespace baton

@@ -192,7 +192,7 @@ class DaemonRun {
     const auto load = [&] {
       return Tls::of_daemon(flags_.tls_dir, spec_.role, flags_.protection, loop_, worker, logger_);
     };
-    BATON_ASSIGN_OR_RETURN(const auto tls, await_tls(flags_.tls_dir, load));
+    BATON_ASSIGN_OR_RETURN(const auto tls, await_tls(load));
     const Principal& own = tls->context().principal();
     if (const std::string name = flags_.name.value_or(own.name); name != own.name) {
       return {ErrorCode::kInvalidArgument,

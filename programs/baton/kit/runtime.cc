@@ -98,7 +98,7 @@ std::unique_ptr<client::Client> Runtime::make_client(std::vector<std::string> ma
                                                      std::string name) {
   if (!options_.tls_dir.empty() && !transport_.protection().tls) {
     Result<std::shared_ptr<Tls>> tls =
-        await_tls(options_.tls_dir, [this] { return Tls::of_client(options_.tls_dir); });
+        await_tls([this] { return Tls::of_client(options_.tls_dir); });
     if (!tls.ok()) {
       fail(tls.status());
       return nullptr;

@@ -1,7 +1,6 @@
 #!/usr/bin/python3
 """`baton cert`, judged by `openssl`, and the flags that daemons refuse."""
 import json
-import os
 import shutil
 import tempfile
 import time
@@ -72,20 +71,12 @@ def show_refuses_what_no_handshake_would_take() -> None:
 
 def a_start_waits_for_the_rest_of_a_copy() -> None:
     out = made("copy")
-    client = ("baton", "whoami", "--tls-dir", out / "admin")
-    daemon = ("baton-center", "--data", "/dev/null/center", "--tls-dir", out / "h1/center")
-    other_key = out / "h1/manager/tls.key"
-    for file in out.rglob("tls.*"):
-        os.utime(file, (0, 0))
-
-    def gives_up_a_second_after(changed: Path, words: str, *command: object) -> None:
+    shutil.copy2(out / "h1/manager/tls.key", out / "admin")
+    for words, *command in (("is not the key", "baton", "whoami", "--tls-dir", out / "admin"),
+                            ("ca.crt is missing", "baton-center", "--data", "/dev/null/center", "--tls-dir", out / "moved away")):
+        began = time.monotonic()
         assert words in run_program(*command, code=2)
-        assert time.time() >= changed.stat().st_ctime + 1, f"{command} gave up before the second was over"
-
-    gives_up_a_second_after(Path(shutil.copy2(other_key, out / "admin")), "is not the key", *client)
-    (out / "admin/tls.key").unlink()
-    gives_up_a_second_after(out / "admin", "is missing", *client)
-    gives_up_a_second_after(Path(shutil.copy2(other_key, out / "h1/center")), "is not the key", *daemon)
+        assert time.monotonic() >= began + 1, f"{command} gave up before the second was over"
 
 
 def a_daemon_does_not_start_half_protected() -> None:
