@@ -62,18 +62,15 @@ TEST_CASE("files that do not fit are refused by name") {
     files.authorities += files.authorities.substr(0, 200);
     CHECK_THAT(refusal(files), Contains("dir/ca.crt has a damaged certificate"));
   }
+  SECTION("a second authority with trust settings") {
+    files.authorities +=
+        std::regex_replace(files.authorities, std::regex(" CERTIFICATE-"), " TRUSTED CERTIFICATE-");
+    CHECK_THAT(refusal(files), Contains("dir/ca.crt has a certificate with trust settings"));
+  }
   SECTION("half a pair, which a client may not have either") {
     files.key.reset();
     CHECK(refusal(files, kUser) == "dir/tls.key is missing");
   }
-}
-
-TEST_CASE("an authority counts also in the form that `openssl x509 -trustout` writes") {
-  TlsFiles files = Issuer().files(manager("m1"));
-  files.authorities =
-      Issuer().trust().authorities +
-      std::regex_replace(files.authorities, std::regex(" CERTIFICATE-"), " TRUSTED CERTIFICATE-");
-  CHECK(TlsContext::make(files, kManager).status().to_string() == "ok");
 }
 
 TEST_CASE("only a client can do with ca.crt alone") {
