@@ -52,8 +52,8 @@ struct ClientOptions {
 
   // If not empty, every connection uses TLS, and the manager's certificate must be for the host that
   // `managers` names. The folder has `ca.crt`, and `tls.crt` and `tls.key` to log in with. They are
-  // read anew for each connection. If all managers refuse a client that was never let in, its
-  // requests end at once with unauthenticated.
+  // read anew for each connection. If most managers refuse a client and none lets it in, its
+  // requests end with unauthenticated.
   std::string tls_dir = {};
 
   // A secret to log in with, as `baton secret add` prints it, or else the path of a file with one.

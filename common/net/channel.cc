@@ -12,6 +12,8 @@ namespace {
 
 // A connection that lasts this long resets the reconnect backoff.
 constexpr Duration kProvenAfter = std::chrono::seconds(1);
+// How long a daemon that was paused may go by old users: it reconnects, perhaps after an election.
+constexpr Duration kCatchUpTakes = std::chrono::seconds(3);
 
 }  // namespace
 
@@ -309,15 +311,16 @@ void Channel::end_connection(Status reason) {
 // Call once for each end of a connection or an attempt.
 bool Channel::counts_as_locked_out(bool was_open, const Status& reason) {
   const bool answered = std::exchange(refused_hello_, false);
-  const bool refused =
-      reason.code() == ErrorCode::kUnauthenticated && (answered || frame_bytes_max_ == 0);
+  const bool never_open = frame_bytes_max_ == 0;
+  const bool refused = reason.code() == ErrorCode::kUnauthenticated && (answered || never_open);
   const std::size_t all = options_.addresses.size();
-  not_let_in_ = refused ? not_let_in_ + 1 : 0;
-  round_.push_back(refused && answered);
+  if (std::ranges::count(round_, true) == 0) refused_since_ = loop_.now();
+  round_.push_back(refused);
   while (round_.size() > (was_open ? 0 : all)) round_.erase(round_.begin());
-  if (!refused || state_ == State::kStopped) return false;
-  return not_let_in_ >= all ||
-         (round_.size() == all && 2 * std::ranges::count(round_, true) >= std::ssize(round_));
+  if (!refused || state_ == State::kStopped || round_.size() < all) return false;
+  const auto refusals = static_cast<std::size_t>(std::ranges::count(round_, true));
+  const bool lasts = never_open || loop_.now() - refused_since_ >= kCatchUpTakes;
+  return refusals == all || (2 * refusals > all && lasts);
 }
 
 void Channel::tell_end(bool was_open, const Status& reason) {

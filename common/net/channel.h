@@ -69,8 +69,8 @@ struct ChannelEvents {
   std::function<void(const v1::Error&)> on_refused;
   // Follows on_failed if the last attempt at each address ended with unauthenticated. For a channel
   // that was open once, only answers to HELLO count, so that a late certificate costs no worker.
-  // Such answers from half of the addresses are enough if all other attempts have failed too: one
-  // daemon that is down does not hide the refusal, and one that is behind does not decide for three.
+  // More than half of the addresses are enough if the others have failed otherwise. A channel that was
+  // open once waits some seconds then, in which daemons that are behind can catch up.
   std::function<void(const Status&)> on_locked_out;
 };
 
@@ -174,9 +174,8 @@ class Channel {
   ConnectionPtr connection_;
   std::uint64_t connection_number_ = 0;  // incremented by each attempt and each disconnect
   Status last_error_;
-  std::size_t not_let_in_ = 0;  // attempts in a row
-  std::vector<bool>
-      round_;  // the latest failures, one for each address; true if HELLO was not let in
+  std::vector<bool> round_;     // for the latest attempt at each address, whether it was not let in
+  MonoTime refused_since_{};    // counts while round_ has a refusal
   bool refused_hello_ = false;  // in the last attempt
   Status told_reason_;          // the daemon's reason for closing, from ERROR or GOODBYE
   std::uint64_t last_request_id_ = 0;

@@ -191,23 +191,33 @@ TEST_CASE("a daemon that refuses HELLO is left for the next one, with its reason
   CHECK(world.transport.connects == std::vector<Address>{kA, kB});
 }
 
-TEST_CASE("a channel is locked out if half of the daemons say so and the others are down") {
+TEST_CASE("a channel is locked out if most daemons say so and the others are down") {
   // For each address: it refuses the log-in, is down, or lets the channel in.
   const auto [daemons, locked_out] = GENERATE(table<std::string, bool>({{"r", true},
                                                                         {"rrr", true},
                                                                         {"rrd", true},
                                                                         {"drr", true},
-                                                                        {"rd", true},
+                                                                        {"rd", false},
                                                                         {"rdd", false},
-                                                                        {"rrl", false},
-                                                                        {"rl", false}}));
-  CAPTURE(daemons);
+                                                                        {"rlr", false}}));
+  const bool was_open = GENERATE(false, true);
+  CAPTURE(daemons, was_open);
   std::vector<Address> addresses;
   for (const char kind : daemons) addresses.push_back({std::string(1, kind), 1});
   ChannelWorld world(addresses);
+  if (was_open) {
+    world.open();
+    world.transport.last()->break_off(Status(ErrorCode::kUnavailable, "reset"));
+    world.transport.connects.clear();
+  }
   world.transport.reachable = [](const Address& address) { return address.host != "d"; };
-  world.channel->start();
-  for (std::size_t attempts = 1; attempts <= 6 && !world.channel->is_open(); ++attempts) {
+  if (!was_open) world.channel->start();
+  world.loop.run_posted();
+
+  const MonoTime begin = world.loop.now();
+  const auto is_out = [&] { return world.log.find("out(") != std::string::npos; };
+  for (std::size_t attempts = 1; attempts <= 12 && !world.channel->is_open() && !is_out();
+       ++attempts) {
     while (world.transport.connects.size() < attempts) world.loop.advance(milliseconds(10));
     world.loop.run_posted();
     const std::string kind = world.transport.connects.back().host;
@@ -216,8 +226,11 @@ TEST_CASE("a channel is locked out if half of the daemons say so and the others 
       world.transport.last()->deliver(v1::ERROR, 0, error(v1::UNAUTHENTICATED, "gone"));
     world.loop.run_posted();
   }
-  CHECK((world.log.find("out(gone)") != std::string::npos) == locked_out);
-  CHECK(world.log.find("out(refused)") == std::string::npos);
+  REQUIRE(is_out() == locked_out);
+  if (!locked_out) return;
+  CHECK(world.log.ends_with("out(gone) "));
+  const bool waits = was_open && daemons.find('d') != std::string::npos;
+  CHECK((world.loop.now() - begin >= seconds(3)) == waits);
 }
 
 TEST_CASE("a daemon that is full says how long to stay away") {
