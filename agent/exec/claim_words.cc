@@ -17,7 +17,8 @@ std::string lost_word(const client::Claim& claim) {
 }
 
 std::string failed_word(const client::Claim& claim, const Status& answer) {
-  return answer.code() == ErrorCode::kClaimSuperseded ? lost_word(claim) : "unknown";
+  const bool lost = answer.code() == ErrorCode::kClaimSuperseded || cancelled(claim);
+  return lost ? lost_word(claim) : "unknown";
 }
 
 std::string cause_of(const client::Claim& claim) {

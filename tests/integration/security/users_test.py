@@ -193,7 +193,8 @@ def a_consumer_with_room_stops_without_waiting_for_a_heartbeat() -> None:
 
 def a_worker_whose_user_is_removed_says_so_and_gives_its_commands_their_grace() -> None:
     with Secured() as cluster:
-        for name, words in {"agent": ["agent", "--name", "w", "--slots", 2], "plain": ["consume", "-j", 2]}.items():
+        agent = ["agent", "--name", "w", "--slots", 2, "--work-dir", cluster.folder / "work"]
+        for name, words in {"agent": agent, "plain": ["consume", "-j", 2]}.items():
             cluster.add_user(name, f"consume:{name}")
             tasks = [*submit(cluster.door(), name), *submit(cluster.door(), name)]
             (marks := cluster.folder / f"{name}.marks").mkdir()
@@ -204,13 +205,15 @@ def a_worker_whose_user_is_removed_says_so_and_gives_its_commands_their_grace() 
             with running(command, cluster.folder / name) as worker:
                 worker.expect_exit(7)
                 await_condition(lambda marks=marks: len(list(marks.iterdir())) == 2, PATIENCE, "its commands have begun")
+                cluster.baton("task", "cancel", tasks[0])
+                await_condition(lambda worker=worker: "cancelled" in worker.said(), PATIENCE, "it hears of that")
                 cluster.baton("user", "remove", name)
                 await_condition(lambda worker=worker: "it was removed" in worker.said(), PATIENCE, "it says why")
                 go.touch()
                 worker.await_exit(7)
             expect(list(marks.iterdir()), [])
             rows = [json.loads(line) for line in worker.said().splitlines() if line.startswith("{")]
-            expect({row["id"]: row["outcome"] for row in rows}, dict.fromkeys(tasks, "unknown"))
+            expect({row["id"]: row["outcome"] for row in rows}, {tasks[0]: "cancelled", tasks[1]: "unknown"})
 
 
 def a_claim_that_was_lost_earlier_does_not_hide_the_removal() -> None:
