@@ -158,7 +158,7 @@ struct ConsumerOptions {
   std::vector<std::string> queues = {};
 
   // How long a claim lasts without a heartbeat: 3 s to 12 h, or 0 to use the queue's setting. The
-  // consumer sends a heartbeat every third of the lease.
+  // consumer sends a heartbeat after an eighth of the lease, and then every third.
   Millis lease{0};
 
   // Maximum number of claims that the handler has open at the same time.
