@@ -52,7 +52,7 @@ struct ClientOptions {
 
   // If not empty, every connection uses TLS, and the manager's certificate must be for the host that
   // `managers` names. The folder has `ca.crt`, and `tls.crt` and `tls.key` to log in with. They are
-  // read anew for each connection. If most managers refuse a client and none lets it in, its
+  // read anew for each connection. If most of `managers` refuse a client and none lets it in, its
   // requests end with unauthenticated.
   std::string tls_dir = {};
 

@@ -14,6 +14,7 @@ namespace {
 constexpr Duration kProvenAfter = std::chrono::seconds(1);
 // How long a daemon that was paused may go by old users: it reconnects, perhaps after an election.
 constexpr Duration kCatchUpTakes = std::chrono::seconds(3);
+constexpr Duration kAskAgainAfter = std::chrono::milliseconds(500);
 
 }  // namespace
 
@@ -314,13 +315,21 @@ bool Channel::counts_as_locked_out(bool was_open, const Status& reason) {
   const bool never_open = frame_bytes_max_ == 0;
   const bool refused = reason.code() == ErrorCode::kUnauthenticated && (answered || never_open);
   const std::size_t all = options_.addresses.size();
-  if (std::ranges::count(round_, true) == 0) refused_since_ = loop_.now();
-  round_.push_back(refused);
+  round_.push_back(refused ? std::optional(loop_.now()) : std::nullopt);
   while (round_.size() > (was_open ? 0 : all)) round_.erase(round_.begin());
+  const auto refusals_since = [this](MonoTime since) {
+    return static_cast<std::size_t>(
+        std::ranges::count_if(round_, [since](const auto& at) { return at >= since; }));
+  };
+  const std::size_t refusals = refusals_since(MonoTime::min());
+  if (2 * refusals <= all) {
+    most_refuse_since_.reset();
+    return false;
+  }
+  const MonoTime since = most_refuse_since_.value_or(loop_.now());
+  most_refuse_since_ = since;
   if (!refused || state_ == State::kStopped || round_.size() < all) return false;
-  const auto refusals = static_cast<std::size_t>(std::ranges::count(round_, true));
-  const bool lasts = never_open || loop_.now() - refused_since_ >= kCatchUpTakes;
-  return refusals == all || (2 * refusals > all && lasts);
+  return never_open || refusals == all || 2 * refusals_since(since + kCatchUpTakes) > all;
 }
 
 void Channel::tell_end(bool was_open, const Status& reason) {
@@ -338,7 +347,11 @@ void Channel::tell_end(bool was_open, const Status& reason) {
 }
 
 void Channel::schedule_attempt() {
-  const Duration delay = std::max(policy_.next_delay(), std::exchange(retry_after_, Duration(0)));
+  Duration delay = policy_.next_delay();
+  // The back-off must not put off the verdict on a log-in, since a worker's commands run until then.
+  if (most_refuse_since_ && loop_.now() < *most_refuse_since_ + 2 * kCatchUpTakes)
+    delay = std::min(delay, kAskAgainAfter);
+  delay = std::max(delay, std::exchange(retry_after_, Duration(0)));
   timer_ = loop_.call_after(delay, guarded([this] {
                               timer_ = 0;
                               attempt();

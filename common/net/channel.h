@@ -67,10 +67,10 @@ struct ChannelEvents {
   std::function<void(const Status&)> on_failed;
   // The daemon answered HELLO with this error. on_failed follows.
   std::function<void(const v1::Error&)> on_refused;
-  // Follows on_failed if the last attempt at each address ended with unauthenticated. For a channel
-  // that was open once, only answers to HELLO count, so that a late certificate costs no worker.
-  // More than half of the addresses are enough if the others have failed otherwise. A channel that was
-  // open once waits some seconds then, in which daemons that are behind can catch up.
+  // Follows on_failed if the last attempts have failed at all addresses, and at more than half with
+  // unauthenticated. For a channel that was open once, only answers to HELLO count, so that a late
+  // certificate costs no worker. Unless all refuse, it also asks again after 3 s, in which daemons
+  // that are behind can catch up.
   std::function<void(const Status&)> on_locked_out;
 };
 
@@ -174,8 +174,9 @@ class Channel {
   ConnectionPtr connection_;
   std::uint64_t connection_number_ = 0;  // incremented by each attempt and each disconnect
   Status last_error_;
-  std::vector<bool> round_;     // for the latest attempt at each address, whether it was not let in
-  MonoTime refused_since_{};    // counts while round_ has a refusal
+  // The last failure at each address: its time if the log-in was refused.
+  std::vector<std::optional<MonoTime>> round_;
+  std::optional<MonoTime> most_refuse_since_;
   bool refused_hello_ = false;  // in the last attempt
   Status told_reason_;          // the daemon's reason for closing, from ERROR or GOODBYE
   std::uint64_t last_request_id_ = 0;

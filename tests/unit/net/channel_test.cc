@@ -191,46 +191,83 @@ TEST_CASE("a daemon that refuses HELLO is left for the next one, with its reason
   CHECK(world.transport.connects == std::vector<Address>{kA, kB});
 }
 
+// Each letter is a daemon: it `r`efuses the log-in, is `d`own, or `l`ets the channel in.
+class LogInWorld : public ChannelWorld {
+ public:
+  LogInWorld(const std::string& kinds, bool was_open)
+      : ChannelWorld(addresses_of(kinds)), daemons(kinds) {
+    if (was_open) {
+      open();
+      transport.last()->break_off(Status(ErrorCode::kUnavailable, "reset"));
+      transport.connects.clear();
+    }
+    transport.reachable = [this](const Address& address) {
+      return daemons.at(address.port) != 'd';
+    };
+    if (!was_open) channel->start();
+    loop.run_posted();
+  }
+
+  [[nodiscard]] bool is_out() const { return log.find("out(") != std::string::npos; }
+  // Returns early when the channel is open or locked out.
+  Duration run_for(Duration length) {
+    const MonoTime begin = loop.now();
+    for (; loop.now() < begin + length && !channel->is_open() && !is_out();
+         loop.advance(milliseconds(10))) {
+      if (std::exchange(attempts_, transport.connects.size()) == transport.connects.size())
+        continue;
+      loop.run_posted();
+      const char kind = daemons.at(transport.connects.back().port);
+      if (kind == 'l') answer_hello();
+      if (kind == 'r') transport.last()->deliver(v1::ERROR, 0, error(v1::UNAUTHENTICATED, "gone"));
+    }
+    return loop.now() - begin;
+  }
+
+  std::string daemons;
+
+ private:
+  static std::vector<Address> addresses_of(const std::string& kinds) {
+    std::vector<Address> addresses;
+    while (addresses.size() < kinds.size())
+      addresses.push_back({"d", static_cast<std::uint16_t>(addresses.size())});
+    return addresses;
+  }
+
+  std::size_t attempts_ = 0;
+};
+
 TEST_CASE("a channel is locked out if most daemons say so and the others are down") {
-  // For each address: it refuses the log-in, is down, or lets the channel in.
-  const auto [daemons, locked_out] = GENERATE(table<std::string, bool>({{"r", true},
-                                                                        {"rrr", true},
-                                                                        {"rrd", true},
-                                                                        {"drr", true},
-                                                                        {"rd", false},
-                                                                        {"rdd", false},
-                                                                        {"rlr", false}}));
+  const std::string daemons = GENERATE("r", "rrr", "rrd", "drr");
   const bool was_open = GENERATE(false, true);
   CAPTURE(daemons, was_open);
-  std::vector<Address> addresses;
-  for (const char kind : daemons) addresses.push_back({std::string(1, kind), 1});
-  ChannelWorld world(addresses);
-  if (was_open) {
-    world.open();
-    world.transport.last()->break_off(Status(ErrorCode::kUnavailable, "reset"));
-    world.transport.connects.clear();
-  }
-  world.transport.reachable = [](const Address& address) { return address.host != "d"; };
-  if (!was_open) world.channel->start();
-  world.loop.run_posted();
-
-  const MonoTime begin = world.loop.now();
-  const auto is_out = [&] { return world.log.find("out(") != std::string::npos; };
-  for (std::size_t attempts = 1; attempts <= 12 && !world.channel->is_open() && !is_out();
-       ++attempts) {
-    while (world.transport.connects.size() < attempts) world.loop.advance(milliseconds(10));
-    world.loop.run_posted();
-    const std::string kind = world.transport.connects.back().host;
-    if (kind == "l") world.answer_hello();
-    if (kind == "r")
-      world.transport.last()->deliver(v1::ERROR, 0, error(v1::UNAUTHENTICATED, "gone"));
-    world.loop.run_posted();
-  }
-  REQUIRE(is_out() == locked_out);
-  if (!locked_out) return;
+  LogInWorld world(daemons, was_open);
+  const Duration took = world.run_for(seconds(6));
   CHECK(world.log.ends_with("out(gone) "));
-  const bool waits = was_open && daemons.find('d') != std::string::npos;
-  CHECK((world.loop.now() - begin >= seconds(3)) == waits);
+  CHECK((took >= seconds(3)) == (was_open && daemons.find('d') != std::string::npos));
+}
+
+TEST_CASE("a channel is not locked out by half of the daemons, nor while one lets it in") {
+  const std::string daemons = GENERATE("rd", "rdd", "rl", "rrl", "lrr");
+  const bool was_open = GENERATE(false, true);
+  CAPTURE(daemons, was_open);
+  LogInWorld world(daemons, was_open);
+  world.run_for(seconds(120));
+  CHECK_FALSE(world.is_out());
+  CHECK(world.channel->is_open() == (daemons.find('l') != std::string::npos));
+}
+
+TEST_CASE("a daemon that returns behind gets time to catch up, however long another has refused") {
+  LogInWorld world("rdd", /*was_open=*/true);
+  world.run_for(seconds(60));
+  world.daemons = "rrd";
+  const auto has_asked_it = [&] { return world.transport.connects.back().port == 1; };
+  while (has_asked_it() && !world.is_out()) world.run_for(milliseconds(10));
+  while (!has_asked_it() && !world.is_out()) world.run_for(milliseconds(10));
+  world.run_for(milliseconds(2900));
+  world.daemons = "rld";
+  world.run_for(seconds(60));
+  CHECK(world.channel->is_open());
 }
 
 TEST_CASE("a daemon that is full says how long to stay away") {
