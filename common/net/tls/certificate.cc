@@ -70,7 +70,7 @@ Result<std::string> read_pem_file(const std::string& path) {
 Result<std::vector<Certificate>> parse_certificates(std::string_view pem, const std::string& path) {
   // The reader would skip it without a word.
   if (pem.find("-----BEGIN TRUSTED CERTIFICATE-----") != std::string_view::npos)
-    return bad_file(path, "has a certificate with trust settings; `openssl x509` removes them");
+    return bad_file(path, "has a TRUSTED CERTIFICATE; remove it, or put a plain one in its place");
   const auto reader = reader_of(pem);
   std::vector<Certificate> certificates;
   while (X509* next = PEM_read_bio_X509(reader.get(), nullptr, no_passphrase, nullptr))

@@ -65,7 +65,7 @@ TEST_CASE("files that do not fit are refused by name") {
   SECTION("a second authority with trust settings") {
     files.authorities +=
         std::regex_replace(files.authorities, std::regex(" CERTIFICATE-"), " TRUSTED CERTIFICATE-");
-    CHECK_THAT(refusal(files), Contains("dir/ca.crt has a certificate with trust settings"));
+    CHECK_THAT(refusal(files), Contains("dir/ca.crt has a TRUSTED CERTIFICATE"));
   }
   SECTION("half a pair, which a client may not have either") {
     files.key.reset();
