@@ -37,7 +37,7 @@ struct AgentEvents {
   std::function<client::OperationCallback(const client::Claim&, Ending, const std::string& text,
                                           const exec::RunResult&)>
       on_ending = {};
-  // Called after drain() or end(), or if the cluster refuses the agent. Only then may answers follow.
+  // Called after drain() or end(), or if the agent is refused. After a refusal, answers may follow.
   std::function<void(const Status&)> on_end = {};
 };
 

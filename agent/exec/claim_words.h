@@ -16,7 +16,7 @@ std::string log_remark(const std::string& what);
 bool cancelled(const client::Claim& claim);
 // Returns the outcome of a lost claim: "cancelled" or "superseded".
 std::string lost_word(const client::Claim& claim);
-// Returns the outcome of a claim whose end was not accepted: lost_word(), or "unknown".
+// Returns the outcome of a claim whose end failed: "unknown" unless superseded or cancelled.
 std::string failed_word(const client::Claim& claim, const Status& answer);
 // Returns a sentence that explains why the claim was lost.
 std::string cause_of(const client::Claim& claim);
