@@ -15,6 +15,8 @@ constexpr Duration kProvenAfter = std::chrono::seconds(1);
 // How long a daemon that was paused may go by old users: it reconnects, perhaps after an election.
 constexpr Duration kCatchUpTakes = std::chrono::seconds(3);
 constexpr Duration kAskAgainAfter = std::chrono::milliseconds(500);
+// For most_refuse_since_, once the channel is locked out.
+constexpr MonoTime kDecided = MonoTime::min();
 
 }  // namespace
 
@@ -300,9 +302,15 @@ void Channel::end_connection(Status reason) {
   leaving_ = false;
   bytes_received_ = bytes_sent_ = bytes_drained_ = bytes_pinged_ = 0;
   if (was_open && loop_.now() - opened_at_ >= kProvenAfter) policy_.reset();
+  const bool locked_out = counts_as_locked_out(was_open, reason);
   if (was_open || !stopping) {
     loop_.post([this, alive = std::weak_ptr<char>(alive_), was_open, reason] {
       if (!alive.expired()) tell_end(was_open, reason);
+    });
+  }
+  if (locked_out && events_.on_locked_out) {
+    loop_.post([this, alive = std::weak_ptr<char>(alive_), reason] {
+      if (!alive.expired() && state_ != State::kStopped) events_.on_locked_out(reason);
     });
   }
   state_ = stopping ? State::kStopped : State::kWaiting;
@@ -328,8 +336,11 @@ bool Channel::counts_as_locked_out(bool was_open, const Status& reason) {
   }
   const MonoTime since = most_refuse_since_.value_or(loop_.now());
   most_refuse_since_ = since;
-  if (!refused || state_ == State::kStopped || round_.size() < all) return false;
-  return never_open || refusals == all || 2 * refusals_since(since + kCatchUpTakes) > all;
+  if (!refused || round_.size() < all) return false;
+  if (!never_open && refusals < all && 2 * refusals_since(since + kCatchUpTakes) <= all)
+    return false;
+  most_refuse_since_ = kDecided;
+  return true;
 }
 
 void Channel::tell_end(bool was_open, const Status& reason) {
@@ -338,19 +349,13 @@ void Channel::tell_end(bool was_open, const Status& reason) {
   if (logger_.enabled(level))
     logger_.write(level, was_open ? "channel closed" : "cannot connect", fields);
   const auto& event = was_open ? events_.on_closed : events_.on_failed;
-  if (counts_as_locked_out(was_open, reason) && events_.on_locked_out) {
-    loop_.post([this, alive = std::weak_ptr<char>(alive_), reason] {
-      if (!alive.expired() && state_ != State::kStopped) events_.on_locked_out(reason);
-    });
-  }
   if (event) event(reason);
 }
 
 void Channel::schedule_attempt() {
   Duration delay = policy_.next_delay();
   // The back-off must not put off the verdict on a log-in, since a worker's commands run until then.
-  if (most_refuse_since_ && loop_.now() < *most_refuse_since_ + 2 * kCatchUpTakes)
-    delay = std::min(delay, kAskAgainAfter);
+  if (most_refuse_since_.value_or(kDecided) != kDecided) delay = std::min(delay, kAskAgainAfter);
   delay = std::max(delay, std::exchange(retry_after_, Duration(0)));
   timer_ = loop_.call_after(delay, guarded([this] {
                               timer_ = 0;

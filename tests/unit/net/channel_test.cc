@@ -257,17 +257,32 @@ TEST_CASE("a channel is not locked out by half of the daemons, nor while one let
   CHECK(world.channel->is_open() == (daemons.find('l') != std::string::npos));
 }
 
-TEST_CASE("a daemon that returns behind gets time to catch up, however long another has refused") {
+TEST_CASE("a daemon that returns and refuses has three seconds, however long the back-off was") {
+  const bool catches_up = GENERATE(false, true);
+  const int outage = GENERATE(range(60, 90, 3));
+  CAPTURE(catches_up, outage);
   LogInWorld world("rdd", /*was_open=*/true);
-  world.run_for(seconds(60));
+  world.run_for(seconds(outage));
   world.daemons = "rrd";
-  const auto has_asked_it = [&] { return world.transport.connects.back().port == 1; };
-  while (has_asked_it() && !world.is_out()) world.run_for(milliseconds(10));
-  while (!has_asked_it() && !world.is_out()) world.run_for(milliseconds(10));
+  const auto& connects = world.transport.connects;
+  const std::size_t before = connects.size();
+  for (int i = 0; i < 6000 && (connects.size() == before || connects.back().port != 1); ++i)
+    world.run_for(milliseconds(10));
   world.run_for(milliseconds(2900));
-  world.daemons = "rld";
-  world.run_for(seconds(60));
-  CHECK(world.channel->is_open());
+  CHECK_FALSE(world.is_out());
+  if (catches_up) world.daemons = "rld";
+  world.run_for(seconds(2));
+  CHECK(world.channel->is_open() == catches_up);
+  CHECK(world.is_out() == !catches_up);
+}
+
+TEST_CASE("a channel that is locked out backs off as usual") {
+  LogInWorld world("rrd", /*was_open=*/true);
+  for (int i = 0; i < 6000; ++i) {
+    world.log.clear();
+    world.run_for(milliseconds(10));
+  }
+  CHECK(world.transport.connects.size() < 40);
 }
 
 TEST_CASE("a daemon that is full says how long to stay away") {
