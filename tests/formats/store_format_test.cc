@@ -10,6 +10,7 @@
 
 #include <catch2/catch.hpp>
 
+#include "common/base/bytes.h"
 #include "common/base/hashes/crc32c.h"
 #include "common/raft/group_records.h"
 #include "common/storage/batch_envelope.h"
@@ -423,6 +424,22 @@ TEST_CASE("a dedup record version 1 is read and written as ever") {
   CHECK(runs[1].first == Offset(150));
   CHECK(runs[1].attributes.producer == second.attributes.producer);
   CHECK(runs[1].stored_at == second.stored_at);
+}
+
+TEST_CASE("a dedup record whose times add up to an overflow is malformed") {
+  const std::int64_t step = GENERATE(INT64_MIN, INT64_MAX);
+  std::string body;
+  ByteWriter out(body);
+  out.varint(1);
+  out.uuid(Uuid());
+  out.varint(2);
+  for (int run = 0; run < 2; ++run) {
+    for (const std::uint64_t producer_offset_seq : {0U, 1U, 1U}) out.varint(producer_offset_seq);
+    out.zigzag(step);
+    out.varint(1);
+    out.u64(7);
+  }
+  CHECK(decode_dedup(body).status().code() == ErrorCode::kDataLoss);
 }
 
 TEST_CASE("survivors version 1 are read and written as ever") {

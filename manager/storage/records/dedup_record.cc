@@ -91,7 +91,8 @@ Result<DedupRuns> decode_dedup(std::string_view body) {
     run.producer = producers[producer];
     run.first = Offset(offset += in.varint());
     run.seq = ProducerSeq(in.varint());
-    run.stored_at.ms = stored_at += in.zigzag();
+    if (__builtin_add_overflow(stored_at, in.zigzag(), &stored_at)) in.fail();
+    run.stored_at.ms = stored_at;
     run.first_hash = static_cast<std::uint32_t>(runs.hashes_.size());
     run.count = static_cast<std::uint32_t>(in.varint_max(in.remaining() / 8));
     for (std::uint32_t task = 0; task < run.count; ++task) runs.hashes_.push_back(in.u64());
