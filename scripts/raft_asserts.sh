@@ -27,35 +27,12 @@ while [[ $# -gt 0 ]]; do
 done
 # shellcheck source=scripts/lib/packages.sh
 source scripts/lib/packages.sh
+# shellcheck source=scripts/lib/sources.sh
+source scripts/lib/sources.sh
 
 skip() {
   echo "skipped: $1"
   exit 77
-}
-
-# Downloads the upstream archive of $version into the current folder, where apt also keeps its lists.
-download_source() {
-  local suite address
-  suite="$(sed -n 's/^VERSION_CODENAME=//p' /etc/os-release)"
-  [[ "$version" != *~bpo* ]] || suite+=-backports
-  address="$(source_of "$suite")"
-  [[ -n "$address" ]] || address="$(source_of "${suite%-backports}")"
-  [[ -n "$address" ]] || skip "this machine has no apt source for $suite, where C-Raft's source is"
-  echo "deb-src $address $suite main" >sources.list
-  mkdir -p lists/partial none
-  cat >apt.conf <<END
-Dir::Etc::SourceList "$PWD/sources.list";
-Dir::Etc::SourceParts "$PWD/none";
-Dir::State::Lists "$PWD/lists";
-Dir::Cache "$PWD";
-#clear APT::Update::Post-Invoke;
-#clear APT::Update::Post-Invoke-Success;
-END
-  # The backport has no .dsc, so only the archive can be had.
-  if ! { apt-get -c apt.conf update && apt-get -c apt.conf source --tar-only "raft=$version"; } >said 2>&1; then
-    tail -n 5 said >&2
-    skip "apt-get finds no source of C-Raft $version in $suite"
-  fi
 }
 
 # Compiles all but libuv's part and the test fixture. The installed header keeps the structs as Baton sees them.
@@ -64,7 +41,7 @@ build_library() (
   trap 'rm -rf "$work"' EXIT
   cd "$work"
   if [[ ! -d "$cache/source" ]]; then
-    download_source
+    why="$(download_source raft "$version")" || skip "$why"
     mkdir source
     tar -xf raft_*.orig.tar.* -C source --strip-components=1
     cp /usr/include/raft.h source/include/
