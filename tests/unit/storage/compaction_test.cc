@@ -1,4 +1,4 @@
-// Tests Store::compact with concurrent writes and failures, on a real disk with LevelDB's thread.
+// Tests compactions and scans beside writes and failures, on a real disk with LevelDB's thread.
 #include <atomic>
 #include <chrono>
 #include <condition_variable>
@@ -261,6 +261,36 @@ TEST_CASE("a compaction flushes what was removed, also while others write") {
   for (std::thread& writer : writers) writer.join();
   rig.env.set_hook(nullptr);
   CHECK(without == 0);
+}
+
+TEST_CASE("a scan passes over what another thread writes meanwhile") {
+  Rig rig;
+  REQUIRE(rig.put("a").ok());
+  REQUIRE(rig.put("z").ok());
+  rig.close();
+  rig.open();  // puts both in a table, so that the scan compares each newer key with "z"
+  REQUIRE(rig.put("b").ok());
+  std::jthread writer;
+  std::atomic<bool> written = false;
+  std::string seen;
+
+  const Status scanned = rig.store().scan("a", "zz", [&](std::string_view key, std::string_view) {
+    if (seen.empty()) {
+      writer = std::jthread([&] {
+        (void)rig.put("c");
+        written.store(true, std::memory_order_relaxed);
+      });
+    }
+    // Relaxed, so that for ThreadSanitizer nothing but LevelDB orders the write before the scan.
+    while (!written.load(std::memory_order_relaxed)) std::this_thread::yield();
+    seen += key;
+    return true;
+  });
+
+  writer.join();
+  CHECK(scanned.ok());
+  CHECK(seen == "abz");
+  CHECK(rig.store().get("c").ok());
 }
 
 }  // namespace
