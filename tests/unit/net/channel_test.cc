@@ -3,7 +3,7 @@
 #include <catch2/catch.hpp>
 
 #include "common/net/server.h"
-#include "tests/support/manual_loop.h"
+#include "tests/unit/net/channel_world.h"
 #include "tests/unit/net/fake_transport.h"
 
 namespace baton::channel_test {
@@ -11,71 +11,12 @@ namespace {
 
 using std::chrono::milliseconds;
 using std::chrono::seconds;
+using testing::ChannelWorld;
+using testing::error_of;
 using testing::FakeConnection;
-using testing::FakeTransport;
-using testing::ManualLoop;
-
-const Address kA{"a", 1};
-const Address kB{"b", 2};
-const Address kC{"c", 3};
-
-// A channel to fake daemons, on a manual clock.
-class ChannelWorld {
- public:
-  explicit ChannelWorld(std::vector<Address> addresses = {kA, kB, kC}, std::uint64_t seed = 7) {
-    ChannelOptions options;
-    options.addresses = std::move(addresses);
-    options.what = "daemon";
-    ChannelEvents events;
-    events.fill_hello = [](v1::Hello& hello) { hello.set_name("tester"); };
-    events.on_open = [this](const v1::HelloOk& answer) {
-      log += "open(" + answer.name() + ") ";
-      return accept_daemon;
-    };
-    events.on_frame = [this](const Frame& frame) {
-      log += "frame(" + std::to_string(frame.request_id) + ") ";
-    };
-    events.on_goodbye = [this] { log += "goodbye "; };
-    events.on_closed = [this](const Status& reason) { log += "closed(" + reason.message() + ") "; };
-    events.on_failed = [this](const Status& reason) { log += "failed(" + reason.message() + ") "; };
-    events.on_locked_out = [this](const Status& reason) {
-      log += "out(" + reason.message() + ") ";
-    };
-    channel = Channel::create(loop, transport, logger, seed, options, std::move(events));
-  }
-
-  // The daemon at the other end of the latest connection answers HELLO.
-  void answer_hello(const std::string& name = "d") {
-    v1::HelloOk answer;
-    answer.set_version(kProtocolVersion);
-    answer.set_name(name);
-    answer.set_frame_bytes_max(std::size_t{2} << 20);
-    const auto connection = transport.last();
-    REQUIRE(connection->sent.front().type == v1::HELLO);
-    connection->deliver(v1::HELLO_OK, connection->sent.front().request_id, answer);
-  }
-  void open() {
-    channel->start();
-    loop.run_posted();
-    answer_hello();
-    log.clear();
-  }
-  std::string take_log() { return std::exchange(log, {}); }
-
-  ManualLoop loop;
-  FakeTransport transport{loop};
-  testing::CollectingLogger logger;
-  Status accept_daemon;
-  std::string log;
-  std::unique_ptr<Channel> channel;
-};
-
-v1::Error error(v1::ErrorCode code, const std::string& message) {
-  v1::Error message_out;
-  message_out.set_code(code);
-  message_out.set_message(message);
-  return message_out;
-}
+using testing::kA;
+using testing::kB;
+using testing::kC;
 
 v1::Goodbye goodbye(const std::string& reason) {
   v1::Goodbye message;
@@ -184,112 +125,18 @@ TEST_CASE("a daemon that refuses HELLO is left for the next one, with its reason
   ChannelWorld world;
   world.channel->start();
   world.loop.run_posted();
-  world.transport.last()->deliver(v1::ERROR, 0, error(v1::DENIED, "not you"));
+  world.transport.last()->deliver(v1::ERROR, 0, error_of(v1::DENIED, "not you"));
   world.loop.advance(milliseconds(100));
   CHECK(world.take_log() == "failed(not you) ");
   CHECK(world.channel->last_error().code() == ErrorCode::kDenied);
   CHECK(world.transport.connects == std::vector<Address>{kA, kB});
 }
 
-// Each letter is a daemon: it `r`efuses the log-in, is `d`own, or `l`ets the channel in.
-class LogInWorld : public ChannelWorld {
- public:
-  LogInWorld(const std::string& kinds, bool was_open)
-      : ChannelWorld(addresses_of(kinds)), daemons(kinds) {
-    if (was_open) {
-      open();
-      transport.last()->break_off(Status(ErrorCode::kUnavailable, "reset"));
-      transport.connects.clear();
-    }
-    transport.reachable = [this](const Address& address) {
-      return daemons.at(address.port) != 'd';
-    };
-    if (!was_open) channel->start();
-    loop.run_posted();
-  }
-
-  [[nodiscard]] bool is_out() const { return log.find("out(") != std::string::npos; }
-  // Returns early when the channel is open or locked out.
-  Duration run_for(Duration length) {
-    const MonoTime begin = loop.now();
-    for (; loop.now() < begin + length && !channel->is_open() && !is_out();
-         loop.advance(milliseconds(10))) {
-      if (std::exchange(attempts_, transport.connects.size()) == transport.connects.size())
-        continue;
-      loop.run_posted();
-      const char kind = daemons.at(transport.connects.back().port);
-      if (kind == 'l') answer_hello();
-      if (kind == 'r') transport.last()->deliver(v1::ERROR, 0, error(v1::UNAUTHENTICATED, "gone"));
-    }
-    return loop.now() - begin;
-  }
-
-  std::string daemons;
-
- private:
-  static std::vector<Address> addresses_of(const std::string& kinds) {
-    std::vector<Address> addresses;
-    while (addresses.size() < kinds.size())
-      addresses.push_back({"d", static_cast<std::uint16_t>(addresses.size())});
-    return addresses;
-  }
-
-  std::size_t attempts_ = 0;
-};
-
-TEST_CASE("a channel is locked out if most daemons say so and the others are down") {
-  const std::string daemons = GENERATE("r", "rrr", "rrd", "drr");
-  const bool was_open = GENERATE(false, true);
-  CAPTURE(daemons, was_open);
-  LogInWorld world(daemons, was_open);
-  const Duration took = world.run_for(seconds(6));
-  CHECK(world.log.ends_with("out(gone) "));
-  CHECK((took >= seconds(3)) == (was_open && daemons.find('d') != std::string::npos));
-}
-
-TEST_CASE("a channel is not locked out by half of the daemons, nor while one lets it in") {
-  const std::string daemons = GENERATE("rd", "rdd", "rl", "rrl", "lrr");
-  const bool was_open = GENERATE(false, true);
-  CAPTURE(daemons, was_open);
-  LogInWorld world(daemons, was_open);
-  world.run_for(seconds(120));
-  CHECK_FALSE(world.is_out());
-  CHECK(world.channel->is_open() == (daemons.find('l') != std::string::npos));
-}
-
-TEST_CASE("a daemon that returns and refuses has three seconds, however long the back-off was") {
-  const bool catches_up = GENERATE(false, true);
-  const int outage = GENERATE(range(60, 90, 3));
-  CAPTURE(catches_up, outage);
-  LogInWorld world("rdd", /*was_open=*/true);
-  world.run_for(seconds(outage));
-  world.daemons = "rrd";
-  const auto& connects = world.transport.connects;
-  const std::size_t before = connects.size();
-  for (int i = 0; i < 6000 && (connects.size() == before || connects.back().port != 1); ++i)
-    world.run_for(milliseconds(10));
-  world.run_for(milliseconds(2900));
-  CHECK_FALSE(world.is_out());
-  if (catches_up) world.daemons = "rld";
-  world.run_for(seconds(2));
-  CHECK(world.channel->is_open() == catches_up);
-  CHECK(world.is_out() == !catches_up);
-}
-
-TEST_CASE("a channel that is locked out backs off as usual") {
-  LogInWorld world("rrd", /*was_open=*/true);
-  for (int i = 0; i < 6000; ++i) {
-    world.log.clear();
-    world.run_for(milliseconds(10));
-  }
-  CHECK(world.transport.connects.size() < 40);
-}
-
 TEST_CASE("a daemon that is full says how long to stay away") {
   ChannelWorld world({kA});
   world.channel->start();
   world.loop.run_posted();
-  v1::Error full = error(v1::RETRY_LATER, "full");
+  v1::Error full = error_of(v1::RETRY_LATER, "full");
   full.set_retry_after_ms(1000);
   world.transport.last()->deliver(v1::ERROR, 0, full);
   world.loop.advance(milliseconds(999));
@@ -472,9 +319,9 @@ TEST_CASE(
     "on") {
   ChannelWorld world;
   world.open();
-  world.transport.last()->deliver(v1::ERROR, 12, error(v1::INVALID_ARGUMENT, "that request"));
+  world.transport.last()->deliver(v1::ERROR, 12, error_of(v1::INVALID_ARGUMENT, "that request"));
   CHECK(world.take_log() == "frame(12) ");
-  world.transport.last()->deliver(v1::ERROR, 0, error(v1::BAD_FRAME, "bad checksum"));
+  world.transport.last()->deliver(v1::ERROR, 0, error_of(v1::BAD_FRAME, "bad checksum"));
   world.transport.last()->break_off(
       Status(ErrorCode::kUnavailable, "the other end closed the connection"));
   world.loop.run_posted();
