@@ -16,7 +16,7 @@ using std::chrono::seconds;
 using testing::ChannelWorld;
 using testing::error_of;
 
-// Each letter is a daemon: it `r`efuses the log-in, is `d`own, or `l`ets the channel in.
+// Each letter is a daemon: it `r`efuses the log-in, is `d`own or `s`ilent, or `l`ets the channel in.
 class LogInWorld : public ChannelWorld {
  public:
   LogInWorld(const std::string& kinds, bool was_open)
@@ -73,8 +73,17 @@ TEST_CASE("a channel is locked out if most daemons say so and the others are dow
   CHECK((took >= seconds(3)) == (was_open && daemons.find('d') != std::string::npos));
 }
 
+TEST_CASE("a silent daemon counts as one that is down, once its attempt has timed out") {
+  const std::string daemons = GENERATE("rrs", "rsr", "srr");
+  const bool was_open = GENERATE(false, true);
+  CAPTURE(daemons, was_open);
+  LogInWorld world(daemons, was_open);
+  CHECK(world.run_for(seconds(15)) >= seconds(5));
+  CHECK(world.log.ends_with("out(gone) "));
+}
+
 TEST_CASE("a channel is not locked out by half of the daemons, nor while one lets it in") {
-  const std::string daemons = GENERATE("rd", "rdd", "rl", "rrl", "lrr");
+  const std::string daemons = GENERATE("rd", "rdd", "rs", "rsl", "rl", "rrl", "lrr");
   const bool was_open = GENERATE(false, true);
   CAPTURE(daemons, was_open);
   LogInWorld world(daemons, was_open);
