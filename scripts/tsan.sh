@@ -7,8 +7,8 @@
 # Ends with ctest's summary and its exit code. The preset leaves out three labels: `models` and `checks`, which run no
 # threads of ours (spin; the tree itself and helpers in Python), and `slow`, which injects faults for minutes;
 # `BATON_BIN=$PWD/build/tsan/bin scripts/exactly_once.sh` runs such faults. Nothing is suppressed. Debian's
-# libraries are not instrumented, but their locks are still seen. LevelDB also orders its threads by atomics, which are
-# not, so it is compiled anew from the machine's own Debian mirror. A run first names what ThreadSanitizer breaks.
+# libraries are not instrumented, but their locks are still seen. That is not enough for LevelDB, so its source is
+# fetched from the machine's own Debian mirror and compiled. A run first names what ThreadSanitizer breaks.
 set -euo pipefail
 if [[ "${1:-}" == -h || "${1:-}" == --help ]]; then
   sed -n '2,/^[^#]/{s/^# \{0,1\}//p}' "$0"
@@ -26,17 +26,17 @@ leveldb="$PWD/build/tsan/leveldb"  # the preset's programs look here before they
 # Compiles the installed LevelDB's source with the installed headers, under the name by which programs ask for it.
 build_leveldb() (
   version="$(dpkg-query -W -f '${source:Version}' libleveldb-dev)"
-  [[ ! "$leveldb/$version" -nt scripts/tsan.sh ]] || exit 0
-  rm -rf "$leveldb"
-  mkdir -p "$leveldb/source"
-  cd "$leveldb/source"
-  download_source leveldb "$version" || exit 0
+  work="$leveldb/$version"
+  [[ ! "$work/built" -nt scripts/tsan.sh ]] || exit 0
+  mkdir -p "$work"
+  cd "$work"
+  [[ -e built ]] || download_source leveldb "$version" >&2
   tar -xf leveldb_*.orig.tar.* --strip-components=1
   find db table util helpers -name '*.cc' ! -name '*test*' ! -name '*windows*' ! -name leveldbutil.cc -print0 |
     xargs -0 -n 4 -P "$(nproc)" clang++-19 -c -O1 -g1 -fPIC -fsanitize=thread -I. -DNDEBUG -DLEVELDB_PLATFORM_POSIX \
       -DHAVE_FDATASYNC -DHAVE_O_CLOEXEC -DHAVE_SNAPPY
   clang++-19 -shared ./*.o -lsnappy -o ../libleveldb.so.1d
-  touch "../$version"
+  touch built
 )
 
 if [[ $step != run ]]; then
@@ -59,7 +59,6 @@ skipped: integration/fence: a signal ends its waits in flock(), and ThreadSaniti
 skipped: unit/commands_test, "nobody passes while a fence is held": the same
 skipped: unit/exec_test, "a command that the system does not start says why": vfork() becomes fork(), and errno is lost
 END
-[[ -e "$leveldb/libleveldb.so.1d" ]] || echo "warning: LevelDB is Debian's build, so a race that is reported inside it may be false"
 # Report both stacks, and keep a longer history per thread than the default.
 export TSAN_OPTIONS="second_deadlock_stack=1:history_size=4:${TSAN_OPTIONS:-}"
 exec "${ctest[@]}" --parallel "$(nproc)" "$@"
