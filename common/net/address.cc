@@ -34,6 +34,7 @@ bool Address::is_any() const {
 }
 
 Result<Address> parse_address(std::string_view text) {
+  if (text.find("://") != std::string_view::npos) return bad_address(text, "it is a URL");
   const std::size_t colon = text.rfind(':');
   if (colon == std::string_view::npos) return bad_address(text, "the port is missing");
   std::string_view host = text.substr(0, colon);

@@ -21,6 +21,11 @@ TEST_CASE("a malformed address is refused") {
   }
 }
 
+TEST_CASE("a URL is refused as one, and not as a bad IPv6 address or port") {
+  const std::string text = GENERATE("https://host:7101", "http://host", "tcp://[::1]:7101/");
+  CHECK(parse_address(text).status().message() == "'" + text + "' is not HOST:PORT: it is a URL");
+}
+
 TEST_CASE("a list of addresses needs every one of them to be good") {
   const auto addresses = parse_addresses("127.0.0.1:1,[::1]:2");
   REQUIRE(addresses.ok());
