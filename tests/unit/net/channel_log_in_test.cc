@@ -1,4 +1,4 @@
-// Tests when a channel believes that its log-in is refused for good.
+// Tests whom a channel shows its secret, and when it believes that its log-in is refused for good.
 #include <chrono>
 #include <string>
 #include <utility>
@@ -15,6 +15,24 @@ using std::chrono::milliseconds;
 using std::chrono::seconds;
 using testing::ChannelWorld;
 using testing::error_of;
+
+TEST_CASE("a secret is sent in plain to loopback alone") {
+  const auto [host, is_sent] = GENERATE(table<std::string, bool>({{"127.0.0.1", true},
+                                                                  {"::1", true},
+                                                                  {"localhost", true},
+                                                                  {"192.0.2.1", false},
+                                                                  {"127.0.0.1.example", false},
+                                                                  {"localhost.example", false}}));
+  CAPTURE(host);
+  ChannelOptions options;
+  options.secret = [] { return std::string("hush"); };
+  ChannelWorld world({{host, 1}}, 7, options);
+  world.channel->start();
+  const auto connection = world.transport.last();
+  world.loop.run_posted();
+  CHECK(world.log.starts_with("failed(a secret is not sent in plain to ") == !is_sent);
+  CHECK(connection->sent.size() == (is_sent ? 1U : 0U));
+}
 
 // Each letter is a daemon: it `r`efuses the log-in, is `d`own or `s`ilent, or `l`ets the channel in.
 class LogInWorld : public ChannelWorld {
@@ -83,7 +101,7 @@ TEST_CASE("a silent daemon counts as one that is down, once its attempt has time
 }
 
 TEST_CASE("a channel is not locked out by half of the daemons, nor while one lets it in") {
-  const std::string daemons = GENERATE("rd", "rdd", "rs", "rsl", "rl", "rrl", "lrr");
+  const std::string daemons = GENERATE("rd", "rdd", "rs", "rss", "rsl", "rl", "rrl", "lrr");
   const bool was_open = GENERATE(false, true);
   CAPTURE(daemons, was_open);
   LogInWorld world(daemons, was_open);

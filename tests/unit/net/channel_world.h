@@ -21,8 +21,8 @@ inline const Address kC{"c", 3};
 
 class ChannelWorld {
  public:
-  explicit ChannelWorld(std::vector<Address> addresses = {kA, kB, kC}, std::uint64_t seed = 7) {
-    ChannelOptions options;
+  explicit ChannelWorld(std::vector<Address> addresses = {kA, kB, kC}, std::uint64_t seed = 7,
+                        ChannelOptions options = {}) {
     options.addresses = std::move(addresses);
     options.what = "daemon";
     ChannelEvents events;
