@@ -55,6 +55,21 @@ TEST_CASE_METHOD(MemoryTest, "a plain waiting task takes at most 16 bytes, also 
   check_bytes_per_task(12, 16, [&] { create(home, runs); });  // a run, and a queue's number
 }
 
+TEST_CASE("a waiting task takes no byte more if a user has created it") {
+  const auto bytes_with = [](const std::string& user) {
+    MemoryTest test;
+    std::vector<CreatedRun> runs(1000);
+    for (std::size_t i = 0; i < runs.size(); ++i) {
+      runs[i].count = 1;
+      runs[i].queue = "q";
+      if (!user.empty()) runs[i].user = user + std::to_string(i % 7);
+    }
+    test.check_bytes_per_task(0, 16, [&] { test.create(test.home, runs); });
+    return test.ledger().totals().memory_bytes;
+  };
+  CHECK(bytes_with("somebody-with-a-long-name-") == bytes_with(""));
+}
+
 TEST_CASE_METHOD(MemoryTest, "a task with a delay or a time to live takes at most 32 bytes") {
   CreatedRun run;
   run.count = 1000;
