@@ -1,4 +1,5 @@
 // Secrets come and go while callers use them, daemons are killed and managers are cut off.
+#include <algorithm>
 #include <array>
 #include <optional>
 #include <set>
@@ -186,6 +187,44 @@ TEST_CASE(
   if (runs < kRuns) return;
   CHECK(seen == std::set<std::string>{"201", "401", "403", "201 without the center",
                                       "401 without the center", "403 without the center"});
+}
+
+TEST_CASE("a change of users is answered once each manager that is up has it") {
+  const Duration paused = GENERATE(0ms, 300ms, 5000ms);
+  CAPTURE(paused / 1ms);
+  SimWorld world(1, SimPlan::draw(1));
+  DoorCluster cluster(world, /*auth=*/true);
+  SimLife life(world, "operator", SimClock());
+  testing::UserOperator admin({life.loop,
+                               life.transport,
+                               life.logger,
+                               {manager_address(DoorCluster::host(0))},
+                               "operator",
+                               2s,
+                               3s,
+                               world.scheduler.random().fork(),
+                               {}});
+  const auto add = [&](const std::string& user) {
+    const SimTime began = world.scheduler.now();
+    std::optional<Status> answer;
+    admin.change(v1::USER_ADD, user, "look:*", [&](const Status& status) { answer = status; });
+    REQUIRE(world.scheduler.run_until([&] { return answer.has_value(); }, 1min));
+    REQUIRE(answer == Status());
+    return world.scheduler.now() - began;
+  };
+  world.scheduler.run_for(20s);
+  add("ann");
+
+  if (paused > 0ms) cluster.manager(2).pause(paused);
+  const Duration took = add("bob");
+
+  std::vector<std::size_t> users;
+  for (std::size_t m = 0; m < DoorCluster::kManagers; ++m)
+    users.push_back(cluster.manager(m).manager()->catalog.entries().size());
+  CHECK(users == std::vector<std::size_t>{2, 2, paused < 1s ? 2U : 1U});
+  const Duration wanted = std::min<Duration>(paused, 600ms);  // Then a silent one is down.
+  CHECK(took / 1ms >= wanted / 1ms);
+  CHECK(took / 1ms < (wanted + 300ms) / 1ms);
 }
 
 TEST_CASE("a door closes the clients of a caller who has been idle for a minute") {
