@@ -8,7 +8,7 @@ from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-from secured import AUTH, OPTIONAL, Secured, cert
+from secured import AUTH, OPTIONAL, Secured, cert, run_program
 from centers import Load, run
 from operator_tools import PATIENCE, await_metrics, expect, metrics
 from trio import Daemon, await_condition
@@ -88,6 +88,29 @@ def a_plain_cluster_changes_over() -> None:
         cluster.stop_and_verify()
 
 
+def data_that_is_not_finalized_takes_tls_and_admin_but_no_other_user() -> None:
+    with Secured(managers=3, replicas=1, flags=None, start=False) as cluster:
+        shutil.rmtree(cluster.certs)
+        cert("init", "--center", "center=127.0.0.1", "--manager", ",".join(["127.0.0.1"] * 3), "--out", cluster.certs)
+        cluster.log_in(cluster.admin)
+        for daemon in cluster.daemons():
+            cluster.protect(daemon, AUTH)
+        cluster.start_on_data_of("0.2.0")
+
+        def creator(task: str) -> str | None:
+            return cluster.rows("task", "history", task)[0].get("user")
+        before, = cluster.produce("new", ["x"])
+        expect(cluster.baton("consume", "-q", "new", "-n", 1), "x\n")
+        run_program("baton", *cluster.command("queue", "ls", "--tls-dir", cluster.trust_only())[1:], code=7)
+        assert "finalize" in run_program("baton", *cluster.command("user", "add", "ann")[1:], code=1)
+
+        cluster.baton("center", "finalize", "--yes")
+        cluster.add_user("ann", "produce:new")
+        after = cluster.run_as("ann", "produce", "-q", "new", stdin="y\n").strip()
+        expect(cluster.baton("consume", "-q", "new", "-n", 1), "y\n")
+        expect((creator(before), creator(after)), (None, "ann"))
+
+
 def the_authority_is_replaced() -> None:
     with Secured(centers=3, managers=3) as cluster, Load(cluster) as load:
         hosts = ",".join(["127.0.0.1"] * 3)
@@ -114,4 +137,5 @@ def the_authority_is_replaced() -> None:
 
 
 if __name__ == "__main__":
-    run([renewed_files_are_taken_up_also_behind_a_swapped_link, a_plain_cluster_changes_over], slow=[the_authority_is_replaced])
+    run([renewed_files_are_taken_up_also_behind_a_swapped_link, a_plain_cluster_changes_over,
+         data_that_is_not_finalized_takes_tls_and_admin_but_no_other_user], slow=[the_authority_is_replaced])
