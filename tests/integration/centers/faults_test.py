@@ -241,6 +241,20 @@ def a_follower_that_cannot_reach_the_leader_causes_no_election() -> None:
             expect(cluster.term(), term)
 
 
+def a_follower_whose_disk_stalls_is_behind_and_its_row_says_how_far() -> None:
+    with Centers() as cluster, Load(cluster):
+        slow, other = cluster.followers()
+        with stalled(slow):
+            cluster.await_rows("state", **{slow.name: "behind"})
+            rows = {row["name"]: row for row in cluster.rows("center", "ls")}
+            assert int(rows[slow.name]["lag"]) > 0, rows
+            expect(len({int(row["index"]) + int(row["lag"]) for row in rows.values()}), 1)
+            expect({(row["version"], row["feature_level_max"]) for row in rows.values()},
+                   {(cluster.baton("--version").split()[1], answer(cluster, "center", "status")["feature_level"])})
+            cluster.baton("center", "can-stop", other.name, code=4)
+        cluster.await_up()
+
+
 def a_leader_whose_disk_stalls_hands_over() -> None:
     with Centers() as cluster, Load(cluster) as load:
         leader = cluster.leader()
@@ -292,4 +306,5 @@ run([a_member_that_returns_with_an_old_copy_catches_up_by_transfer, a_center_wit
           a_restored_backup_of_a_sole_center_does_not_follow_those_left_out,
           after_a_power_cut_it_takes_all_voters_or_trust_in_the_tail, a_leader_that_is_cut_off_is_replaced_and_removed_amid_kills,
           a_follower_that_cannot_reach_the_leader_causes_no_election, a_leader_whose_disk_stalls_hands_over,
+          a_follower_whose_disk_stalls_is_behind_and_its_row_says_how_far,
           a_disk_that_stalls_for_5_s_ends_no_claim_and_causes_one_election_at_most, centers_that_are_added_under_full_load_become_voters])
