@@ -1,5 +1,6 @@
 #include "manager/service/node_identity.h"
 
+#include <algorithm>
 #include <string_view>
 #include <vector>
 
@@ -9,6 +10,15 @@
 #include "manager/service/wire.h"
 
 namespace baton::manager {
+namespace {
+
+// A name may have neither the brackets of an IPv6 address nor the % before its zone.
+std::string default_name(Address address) {
+  std::ranges::replace(address.host, '%', '-');
+  return address.host + ":" + std::to_string(address.port);
+}
+
+}  // namespace
 
 Status NodeIdentity::on_listening(const Address& listen) {
   listen_ = listen;
@@ -52,7 +62,7 @@ Status NodeIdentity::fix_name() {
     return Status(ErrorCode::kConflict, "this data directory belongs to the manager named " + kept);
   }
   if (!kept.empty() || (name_.empty() && !members_.self())) return {};
-  const std::string name = name_.empty() ? members_.self()->to_string() : name_;
+  const std::string name = name_.empty() ? default_name(*members_.self()) : name_;
   BATON_RETURN_IF_ERROR(validate_manager_name(name));
   return logs_.set_name(name);
 }

@@ -431,6 +431,17 @@ TEST_CASE_METHOD(NodeWorld, "the advertised address replaces the listen address"
   CHECK(start().code() == ErrorCode::kInvalidArgument);
 }
 
+TEST_CASE_METHOD(NodeWorld, "an IPv6 address gives a valid default name") {
+  const auto [host, name] = GENERATE(
+      table<std::string, std::string>({{"::1", "::1:80"}, {"fe80::1%eth0", "fe80::1-eth0:80"}}));
+  options.advertise = Address{host, 80};
+  options.name.clear();
+  center.start();
+  start_registered();
+  CHECK(center.last(v1::Command::kEnroll).enroll().name() == name);
+  CHECK(center.last(v1::Command::kEnroll).enroll().address() == "[" + host + "]:80");
+}
+
 TEST_CASE_METHOD(NodeWorld, "wrong settings are refused at start") {
   options.centers.clear();
   CHECK(start().code() == ErrorCode::kInvalidArgument);
