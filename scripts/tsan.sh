@@ -26,17 +26,17 @@ leveldb="$PWD/build/tsan/leveldb"  # the preset's programs look here before they
 # Compiles the installed LevelDB's source with the installed headers, under the name by which programs ask for it.
 build_leveldb() (
   version="$(dpkg-query -W -f '${source:Version}' libleveldb-dev)"
-  work="$leveldb/$version"
-  [[ ! "$work/built" -nt scripts/tsan.sh ]] || exit 0
+  work="$leveldb/source-$version"
   mkdir -p "$work"
+  ln -sf "$work/libleveldb.so" "$leveldb/libleveldb.so.1d"
+  [[ ! "$work/libleveldb.so" -nt scripts/tsan.sh ]] || exit 0
   cd "$work"
-  [[ -e built ]] || download_source leveldb "$version" >&2
+  [[ -d db ]] || download_source leveldb "$version" >&2
   tar -xf leveldb_*.orig.tar.* --strip-components=1
   find db table util helpers -name '*.cc' ! -name '*test*' ! -name '*windows*' ! -name leveldbutil.cc -print0 |
     xargs -0 -n 4 -P "$(nproc)" clang++-19 -c -O1 -g1 -fPIC -fsanitize=thread -I. -DNDEBUG -DLEVELDB_PLATFORM_POSIX \
       -DHAVE_FDATASYNC -DHAVE_O_CLOEXEC -DHAVE_SNAPPY
-  clang++-19 -shared ./*.o -lsnappy -o ../libleveldb.so.1d
-  touch built
+  clang++-19 -shared ./*.o -lsnappy -o libleveldb.so
 )
 
 if [[ $step != run ]]; then
