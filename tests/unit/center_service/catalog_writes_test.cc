@@ -16,8 +16,10 @@ TEST_CASE("a write is answered after a second if a manager is up but never copie
   item.set_value("1");
   const sim::SimTime began = world.scheduler.now();
 
-  manager.ask(query);
+  const v1::ChannelAnswer answer = manager.ask(query);
 
+  CHECK(answer.code() == v1::OK);
+  CHECK(answer.answer().code() == v1::OK);
   const auto took = (world.scheduler.now() - began) / 1ms;
   CHECK(took >= 1000);
   CHECK(took < 1100);

@@ -31,7 +31,8 @@ TEST_CASE("a secret is sent in plain to loopback alone") {
   const auto connection = world.transport.last();
   world.loop.run_posted();
   CHECK(world.log.starts_with("failed(a secret is not sent in plain to ") == !is_sent);
-  CHECK(connection->sent.size() == (is_sent ? 1U : 0U));
+  REQUIRE(connection->sent.size() == (is_sent ? 1U : 0U));
+  if (is_sent) CHECK_THAT(connection->sent[0].metadata, Catch::Contains("hush"));
 }
 
 // Each letter is a daemon: it `r`efuses the log-in, is `d`own or `s`ilent, or `l`ets the channel in.
