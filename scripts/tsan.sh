@@ -36,7 +36,8 @@ build_leveldb() (
   find db table util helpers -name '*.cc' ! -name '*test*' ! -name '*windows*' ! -name leveldbutil.cc -print0 |
     xargs -0 -n 4 -P "$(nproc)" clang++-19 -c -O1 -g1 -fPIC -fsanitize=thread -I. -DNDEBUG -DLEVELDB_PLATFORM_POSIX \
       -DHAVE_FDATASYNC -DHAVE_O_CLOEXEC -DHAVE_SNAPPY
-  clang++-19 -shared ./*.o -lsnappy -o libleveldb.so
+  clang++-19 -shared ./*.o -lsnappy -o linked
+  mv linked libleveldb.so
 )
 
 if [[ $step != run ]]; then
