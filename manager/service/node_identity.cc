@@ -61,8 +61,9 @@ Status NodeIdentity::fix_name() {
   if (!name_.empty() && !kept.empty() && name_ != kept) {
     return Status(ErrorCode::kConflict, "this data directory belongs to the manager named " + kept);
   }
-  if (!kept.empty() || (name_.empty() && !members_.self())) return {};
-  const std::string name = name_.empty() ? default_name(*members_.self()) : name_;
+  const std::optional<Address>& self = members_.self();
+  const std::string name = name_.empty() && self ? default_name(*self) : name_;
+  if (!kept.empty() || name.empty()) return {};
   BATON_RETURN_IF_ERROR(validate_manager_name(name));
   return logs_.set_name(name);
 }
