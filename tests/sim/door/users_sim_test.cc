@@ -218,9 +218,9 @@ TEST_CASE("a change of users is answered once each manager that is up has it") {
   if (paused > 0ms) cluster.manager(2).pause(paused);
   const Duration took = add("bob");
 
-  std::vector<std::size_t> users;
-  for (std::size_t m = 0; m < DoorCluster::kManagers; ++m)
-    users.push_back(cluster.manager(m).manager()->catalog.entries().size());
+  std::vector<std::size_t> users(DoorCluster::kManagers);
+  for (std::size_t m = 0; m < users.size(); ++m)
+    users[m] = cluster.manager(m).manager()->catalog.entries().size();
   CHECK(users == std::vector<std::size_t>{2, 2, paused < 1s ? 2U : 1U});
   const Duration wanted = std::min<Duration>(paused, 600ms);  // Then a silent one is down.
   CHECK(took / 1ms >= wanted / 1ms);
