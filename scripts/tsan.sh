@@ -55,6 +55,10 @@ if [[ $step != run ]]; then
   scripts/lib/build.py build/tsan "${targets[@]}"
 fi
 [[ $step != build ]] || exit 0
+if [[ ! -e "$leveldb/libleveldb.so.1d" ]]; then
+  echo "tsan.sh: LevelDB is not built, and with Debian's the tests report false races; run --build-only first" >&2
+  exit 2
+fi
 cat <<'END'
 skipped: integration/fence: a signal ends its waits in flock(), and ThreadSanitizer holds that signal back
 skipped: unit/commands_test, "nobody passes while a fence is held": the same
