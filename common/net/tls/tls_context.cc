@@ -12,6 +12,7 @@ namespace baton {
 namespace {
 
 constexpr int kReadsMax = 3;
+constexpr int kIssuersMax = 8;             // Authorities may have signed each other.
 constexpr long kChainBytesMax = 32 << 10;  // what a stranger can make us parse
 // Browsers offer only certificates of the authorities that we name. A system's bundle is too long.
 constexpr std::size_t kAuthoritiesNamedMax = 8;
@@ -157,6 +158,15 @@ Status TlsContext::check_chain(int purpose) {
   authority_expires_ = expiry_of(*sk_X509_value(chain, top));
   for (int i = 1; i < top; ++i)
     authority_expires_ = std::min(authority_expires_, expiry_of(*sk_X509_value(chain, i)));
+  // That chain ends at the first authority in ca.crt, but a client may trust only one above it.
+  X509* last = sk_X509_value(chain, top);
+  Certificate above;
+  for (int i = 0; i < kIssuersMax && X509_self_signed(last, 0) != 1; ++i) {
+    if (X509_STORE_CTX_get1_issuer(&last, check.get(), last) != 1) break;
+    above.reset(last);
+    authority_expires_ = std::min(authority_expires_, expiry_of(*above));
+  }
+  ERR_clear_error();
   return {};
 }
 

@@ -130,6 +130,11 @@ def a_company_issues_the_certificates_below_its_own_root() -> None:
         cluster.check_delivers("q", dict.fromkeys(cluster.produce("q", ["x"]), "x"))
         expect(days_left(cluster.center, "ca.crt"), 20)
 
+        # The root counts also when ca.crt holds the authority below it.
+        openssl("x509", "-in", root / "ca.crt", "-key", root / "ca.key", "-days", 5, "-out", root / "ending.crt")
+        (cluster.folder / "center-c1/ca.crt").write_text((root / "ending.crt").read_text() + (between / "ca.crt").read_text())
+        await_condition(lambda: days_left(cluster.center, "ca.crt") == 5, PATIENCE, "the root's end in the metric")
+
 
 def a_client_of_0_1_0_works_only_while_plain_links_do() -> None:
     programs = Path(subprocess.check_output(["bash", "-c", "source scripts/lib/old_programs.sh; programs_of 0.1.0"], text=True,
