@@ -23,7 +23,7 @@ void add_tls_metrics(MetricList& list, Tls& tls, const AccessCounts& refusals, W
   const TlsContext& used = tls.context();
   for (const auto& [file, expires] :
        {std::pair("tls.crt", used.expires()), std::pair("ca.crt", used.authority_expires())}) {
-    list.gauge("baton_tls_remaining_seconds", "Until the certificate or any authority ends.",
+    list.gauge("baton_tls_remaining_seconds", "Until the certificate or an issuer of it ends.",
                static_cast<double>(expires.ms - now.ms) / 1000, {{"file", file}});
   }
   list.gauge("baton_tls_files_refused", "1 while the files in --tls-dir cannot be used, else 0.",
