@@ -47,6 +47,36 @@ TEST_CASE("a doubtful member that has heard every voter elects no log worse than
   CHECK(w.nobody_leads_for(3s));
 }
 
+TEST_CASE("a doubtful member votes in no term that another had begun before it started") {
+  RaftWorld w;
+  lose_one_of_two_copies(w);
+  w.start(w.a);
+  w.run_for(200ms);
+  const Term term = w.b.group().term();
+  REQUIRE(w.a.group().term() == term);
+  REQUIRE_FALSE(w.b.group().store().voted_for());
+  v1::RaftMessage message;
+  message.mutable_vote()->set_last_term(w.a.group().store().last().term.value());
+  message.mutable_vote()->set_last_index(w.a.last().value());
+
+  RaftWorld::tell(w.a, w.b, term, message);
+  CHECK_FALSE(w.b.group().store().voted_for());
+
+  RaftWorld::tell(w.a, w.b, term.next(), message);
+  CHECK(w.b.group().store().voted_for() == w.a.id);
+}
+
+TEST_CASE("a member is doubtful once another remembers a later term of it") {
+  RaftWorld w;
+  const Term later = w.b.group().term().next();
+  v1::RaftMessage message;
+  message.mutable_standing()->set_your_term(later.value());
+
+  RaftWorld::tell(w.c, w.b, later, message);
+
+  CHECK(w.b.doubtful());
+}
+
 TEST_CASE("trust_tail lets a doubtful member vote, and the entry is lost") {
   RaftWorld w;
   lose_one_of_two_copies(w);

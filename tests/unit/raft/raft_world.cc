@@ -97,6 +97,7 @@ void RaftProcess::apply() {
     if (is_newest && !history.crcs.empty() && machine_.last() < history.crcs.rbegin()->first)
       FAIL(machine_.name << " leads without a committed entry");
   }
+  if (group.committed() < applied.index) FAIL(machine_.name << "'s commit index has fallen");
   while (applied.index < group.usable()) {
     const BatchPtr batch = group.store().recent(applied.index.next());
     applied = {batch->lsn(), batch->crc};
@@ -129,6 +130,7 @@ Status RaftProcess::adopt(const RaftProcess& other) {
 }
 
 Result<v1::HelloOk> RaftProcess::on_hello(ServerConnection& connection, const v1::Hello& hello) {
+  callers[hello.name()] = connection.id();
   return mesh.on_hello(connection.id(), hello, connection.address());
 }
 
@@ -219,6 +221,17 @@ void RaftWorld::isolate(const RaftMachine& machine) {
   for (const RaftMachine& other : machines) {
     if (&other != &machine) network.partition(machine.name, other.name);
   }
+}
+
+void RaftWorld::tell(const RaftMachine& from, RaftMachine& to, Term term, v1::RaftMessage message) {
+  message.set_from(from.id.value());
+  message.set_to(to.id.value());
+  message.set_term(term.value());
+  v1::RaftFrame frame;
+  *frame.add_message() = std::move(message);
+  const std::string metadata = frame.SerializeAsString();
+  const ConnectionId link = to.process->callers.at(from.name);
+  REQUIRE(to.process->mesh.on_frame(link, from.name, {v1::RAFT, 0, metadata, {}}).ok());
 }
 
 // ---- the leader ----

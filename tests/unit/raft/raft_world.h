@@ -1,7 +1,8 @@
 // RaftWorld: five simulated machines, whose RaftGroups are joined by real RaftMeshes.
 //
 // Whatever a test does, it fails if a term has two leaders, if a leader lacks a committed entry, if
-// two members use different entries at one index, or if a member forgets a term that it has told.
+// two members use different entries at one index, if a member's commit index falls below what it has
+// used, or if a member forgets a term that it has told.
 #pragma once
 
 #include <array>
@@ -71,6 +72,7 @@ class RaftProcess final : private ServerHandler, private Logger {
   SnapshotPlace snapshot;
   SnapshotPlace applied;
   Status failure;
+  std::map<std::string, ConnectionId> callers;  // by name
 
  private:
   void apply();
@@ -134,6 +136,8 @@ class RaftWorld {
   // Starts it on an empty disk, as that member.
   void seat(RaftMachine& machine, MemberId id);
   void isolate(const RaftMachine& machine);
+  // Delivers a message of log 0 at once, as if `from` had sent it in that term over its open link.
+  static void tell(const RaftMachine& from, RaftMachine& to, Term term, v1::RaftMessage message);
 
   // ---- time ----
 

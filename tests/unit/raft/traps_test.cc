@@ -189,6 +189,24 @@ TEST_CASE("a leader takes entries again if its heir does not answer") {
   CHECK(w.soon([&] { return w.a.group().takes_entries(); }, 1s));
 }
 
+TEST_CASE("an append that ends below a follower's commit index does not lower it") {
+  RaftWorld w;
+  for (const char* text : {"one", "two", "three"}) w.commit(text);
+  REQUIRE(w.soon([&] { return w.b.has("three"); }));
+  const Lsn before = w.b.group().committed();
+  const Term term = w.a.group().term();
+  v1::RaftMessage message;
+  v1::RaftAppend& append = *message.mutable_append();
+  append.set_prev_term(term.value());
+  append.set_prev_index(before.value() - 2);
+  append.set_commit(before.value() + 1);
+  append.set_last(before.value() + 1);
+
+  RaftWorld::tell(w.a, w.b, term, message);
+
+  CHECK(w.b.group().committed() == before);
+}
+
 TEST_CASE("a follower that stores nothing is sent a bounded number of bytes") {
   RaftWorld w;
   std::size_t sent = 0;
