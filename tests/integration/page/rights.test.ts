@@ -76,6 +76,13 @@ describe("the page with users", () => {
       await page.locator("tbody a[href^='#/tasks/']").first().click();
       await page.getByText("by shop").waitFor();
       assert.equal(await page.locator("main .title .buttons button, .lost, .trouble").count(), 0);
+      for (const queue of ["mail", "orders.eu"]) {
+        const task = await baton("produce", "-q", queue, "--file-per-task", "/dev/null");
+        await page.goto(`${pages[1]}/#/tasks/${task.trim()}`);
+        await page.locator(".facts").getByText(queue).waitFor();
+        const buttons = await page.locator("main .title .buttons button").allInnerTexts();
+        assert.deepEqual(buttons, queue === "mail" ? ["Cancel", "Mark dead"] : []);
+      }
       await page.getByRole("button", { name: "Log out ops" }).click();
       await page.getByLabel("Secret").waitFor();
     }));
