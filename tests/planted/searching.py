@@ -20,7 +20,7 @@ PHRASES = ("is given away", "grants and got number", "got a task after its end",
            "ended itself", "finished tasks, and may keep", "refused to start", "was refused", "was acked with",
            "the result of task", "still open", "without an outcome", "ended by signal", "does not end",
            "a term is forgotten", "an acknowledged entry is forgotten", "two votes in one term", "two leaders in one term",
-           "two ledgers differ", "a deposed leader answers", "two copies differ", "different dedup records")
+           "audit violation", "two ledgers differ", "a deposed leader answers", "two copies differ", "different dedup records")
 
 RUNNING: set[subprocess.Popen[bytes]] = set()
 STOPPING = threading.Event()
