@@ -64,6 +64,19 @@ void configure(SSL_CTX* context) {
   SSL_CTX_set_verify(context, SSL_VERIFY_PEER, nullptr);
 }
 
+// Returns when the authority ends, or the first of the trusted ones above it.
+WallTime first_end_from(X509* authority, X509_STORE_CTX& trusted) {
+  WallTime end = expiry_of(*authority);
+  Certificate above;
+  for (int i = 0; i < kIssuersMax && X509_self_signed(authority, 0) != 1; ++i) {
+    if (X509_STORE_CTX_get1_issuer(&authority, &trusted, authority) != 1) break;
+    above.reset(authority);
+    end = std::min(end, expiry_of(*above));
+  }
+  ERR_clear_error();
+  return end;
+}
+
 }  // namespace
 
 // A link may be swapped between two of the files, so they are read until they stay the same.
@@ -155,18 +168,14 @@ Status TlsContext::check_chain(int purpose) {
   }
   const STACK_OF(X509)* chain = X509_STORE_CTX_get0_chain(check.get());
   const int top = sk_X509_num(chain) - 1;
-  authority_expires_ = expiry_of(*sk_X509_value(chain, top));
+  authority_expires_ = first_end_from(sk_X509_value(chain, top), *check);
   for (int i = 1; i < top; ++i)
     authority_expires_ = std::min(authority_expires_, expiry_of(*sk_X509_value(chain, i)));
-  // That chain ends at the first authority in ca.crt, but a client may trust only one above it.
-  X509* last = sk_X509_value(chain, top);
-  Certificate above;
-  for (int i = 0; i < kIssuersMax && X509_self_signed(last, 0) != 1; ++i) {
-    if (X509_STORE_CTX_get1_issuer(&last, check.get(), last) != 1) break;
-    above.reset(last);
-    authority_expires_ = std::min(authority_expires_, expiry_of(*above));
+  // That chain ends at the first authority in ca.crt. A client may need all that we send.
+  for (int i = 0; i < sk_X509_num(between); ++i) {
+    authority_expires_ =
+        std::min(authority_expires_, first_end_from(sk_X509_value(between, i), *check));
   }
-  ERR_clear_error();
   return {};
 }
 

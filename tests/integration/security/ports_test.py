@@ -135,6 +135,12 @@ def a_company_issues_the_certificates_below_its_own_root() -> None:
         (cluster.folder / "center-c1/ca.crt").write_text((root / "ending.crt").read_text() + (between / "ca.crt").read_text())
         await_condition(lambda: days_left(cluster.center, "ca.crt") == 5, PATIENCE, "the root's end in the metric")
 
+        # So does an older issue of that authority, which only tls.crt still has.
+        old = openssl("x509", "-req", "-in", between / "request", "-extfile", between / "extensions",
+                      "-CA", root / "ca.crt", "-CAkey", root / "ca.key", "-days", 3)
+        (own := cluster.folder / "center-c1/tls.crt").write_text(openssl("x509", "-in", own) + old)
+        await_condition(lambda: days_left(cluster.center, "ca.crt") == 3, PATIENCE, "the sent authority's end in the metric")
+
 
 def a_client_of_0_1_0_works_only_while_plain_links_do() -> None:
     programs = Path(subprocess.check_output(["bash", "-c", "source scripts/lib/old_programs.sh; programs_of 0.1.0"], text=True,
