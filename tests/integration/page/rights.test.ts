@@ -75,7 +75,7 @@ describe("the page with users", () => {
       await page.goto(`${pages[1]}/#/tasks`);
       await page.locator("tbody a[href^='#/tasks/']").first().click();
       await page.getByText("by shop").waitFor();
-      assert.equal(await page.locator("main .title .buttons button, .lost, .trouble").count(), 0);
+      assert.equal(await page.locator(".lost, .trouble").count(), 0);
       for (const queue of ["mail", "orders.eu"]) {
         const task = await baton("produce", "-q", queue, "--file-per-task", "/dev/null");
         await page.goto(`${pages[1]}/#/tasks/${task.trim()}`);

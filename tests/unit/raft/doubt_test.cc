@@ -68,6 +68,7 @@ TEST_CASE("a doubtful member votes in no term that another had begun before it s
 
 TEST_CASE("a member is doubtful once another remembers a later term of it") {
   RaftWorld w;
+  REQUIRE_FALSE(w.b.doubtful());
   const Term later = w.b.group().term().next();
   v1::RaftMessage message;
   message.mutable_standing()->set_your_term(later.value());
