@@ -14,11 +14,13 @@ add_library(baton_base STATIC
   text/setting_text.cc
   status.cc
   strategies.cc
+  text/subject_pattern.cc
   text/suggest.cc
   task_options.cc
   task_state.cc
   text/text_decoder.cc
   text/time_text.cc
+  topic_rules.cc
   text/utf8.cc
   text/visible.cc)
 add_library(baton::base ALIAS baton_base)
