@@ -58,6 +58,8 @@ struct Lead {
   std::vector<LeadSeat> seats;
   bool appends = false;
   bool empty = false;
+  Offset began{};
+  bool went_back = false;
 };
 
 // Wants a copy in store `to`, instead of the one in `from` if that is set.
@@ -99,7 +101,8 @@ struct CreatedRun {
   // The tasks wait because of a key, an order or a parent, so no shard has a plain record with the
   // same sequence number.
   bool only_waits = false;
-  std::string user{};  // Only history keeps it.
+  std::string user{};          // Only history keeps it.
+  std::optional<Mark> mark{};  // The run is one waiting task, which is void unless this holds.
 };
 
 struct Created {
@@ -202,6 +205,14 @@ struct SetAgent {
 // Writes or deletes all of the items, or none. Their names differ.
 struct WriteCatalog {
   std::vector<CatalogItem> items;
+  StoreId founder{};  // If set, the first item gets a topic's shard, which begins in this store.
+  std::optional<Purge> purge{};  // It begins with the write.
+};
+
+// Applies a mark without a task.
+struct MovePosition {
+  Mark mark;
+  std::uint64_t lost = 0;
 };
 
 struct Continue {};
@@ -211,7 +222,7 @@ using Command =
                  SessionClosed, SessionOperations, SessionHeartbeat, GiveBack, Report, ProducerDone,
                  ShardOffline, Seal, TermStart, Tick, Remove, Quarantine, Continue, SetQueue, ActOn,
                  Purge, Borrow, RemoveQueue, SetAgent, Lead, PlaceCopy, SetReplicas, RecoverShard,
-                 WriteCatalog>;
+                 WriteCatalog, MovePosition>;
 
 // The commands that one manager sent in one frame. The whole batch is denied if its incarnation is
 // stale, or if the manager was declared offline and has not registered again. Incarnation 0 is used

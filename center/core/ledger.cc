@@ -99,6 +99,9 @@ class Dispatcher {
   Outcome operator()(const ProducerDone& c) {
     return of_manager([&] { return apply_producer_done(work_, c); });
   }
+  Outcome operator()(const MovePosition& c) {
+    return of_manager([&] { return apply_move_position(work_, c); });
+  }
   // Operators' commands, which arrive through a manager or directly at the center.
   Outcome operator()(const SetQueue& command) { return apply_set_queue(work_, command); }
   Outcome operator()(const ActOn& command) { return apply_act(work_, command); }

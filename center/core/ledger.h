@@ -94,6 +94,8 @@ class Ledger {
   [[nodiscard]] CatalogVersion catalog_version() const;  // of its last write, or 0
   // Returns null if there is no such item. Valid until the next apply().
   [[nodiscard]] const std::string* catalog_value(const std::string& name) const;
+  // Returns zeros for an item or a queue that does not exist.
+  [[nodiscard]] PositionView position_of(const std::string& item, std::string_view queue) const;
   // Lists items by name. The page ends with the one that makes it about `bytes` long.
   [[nodiscard]] CatalogPage list_catalog(const std::string& cursor, std::size_t bytes) const;
   // Explains the task's state in a sentence, as of `later` after the last entry. Fails like find().
@@ -102,7 +104,8 @@ class Ledger {
                                             const Sees& sees = {}) const;
   [[nodiscard]] std::vector<ManagerView> managers(bool removed_too = false) const;
   [[nodiscard]] std::uint32_t replicas() const;  // the copies that a shard is to have
-  [[nodiscard]] std::vector<PlacedShard> placed_shards() const;  // also removed ones, in order
+  [[nodiscard]] std::vector<PlacedShard> placed_shards()
+      const;  // also removed ones and topics', in order
   [[nodiscard]] std::optional<ManagerView> find_manager(Incarnation incarnation) const;
   // Returns the incarnations of the managers that are up.
   [[nodiscard]] std::vector<Incarnation> online() const;

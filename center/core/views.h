@@ -104,10 +104,17 @@ struct ShardView {
   std::uint64_t waiting = 0;
 };
 
+struct PositionView {
+  CatalogVersion version = 0;
+  std::uint64_t position = 0;
+  std::uint64_t lost = 0;
+  std::uint64_t unfinished = 0;  // tasks of the queue that was asked about
+};
+
 // A shard with its copies.
 struct PlacedShard {
   ShardView view;
-  StoreId owner;
+  StoreId owner;  // unset for a topic
   StoreId server;
   ShardGroup group;
   std::vector<LifeStart> starts;  // where its last terms began

@@ -48,7 +48,7 @@ ChannelService::ChannelService(Loop& loop, Logger& logger, LedgerHost& host, Out
       timekeeper_(loop, logger, host, liveness_, idle_, connections_, proposer_, metrics_),
       finalizer_(host, proposer_, timekeeper_, connections_, outbox),
       shards_(host, proposer_, liveness_, connections_),
-      queries_(loop, host, proposer_, order_, finalizer_, centers, shards_, access_,
+      queries_(loop, host, proposer_, order_, finalizer_, centers, shards_, access_, liveness_,
                ListQueries(loop, host, liveness_, connections_, centers),
                [this](Incarnation manager, std::uint64_t number) {
                  return pushes_.ask_for_beat(host_.ledger().index(), manager, number);
@@ -135,8 +135,9 @@ Result<v1::HelloOk> ChannelService::on_hello(ConnectionId id, const v1::Hello& h
   centers_.introduce(answer);
   answer.set_generation(position.generation.value());
   answer.set_index(position.index.value());
-  for (const std::string_view feature : {kBearerClaims, kTaskSearch, kEventFeed, kRuns, kAgents,
-                                         kFeatureLevels, kInsight, kCenters, kCopies, kUsers}) {
+  for (const std::string_view feature :
+       {kBearerClaims, kTaskSearch, kEventFeed, kRuns, kAgents, kFeatureLevels, kInsight, kCenters,
+        kCopies, kUsers, kTopicFrames}) {
     answer.add_feature(std::string(feature));
   }
   // Tell a manager that listens on all interfaces at which address it can be reached.

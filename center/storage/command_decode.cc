@@ -67,8 +67,9 @@ Result<Command> decode(const v1::Lead& wire) {
   BATON_RETURN_IF_ERROR(check(is_offset(wire.end()), "lead: end out of range"));
   BATON_RETURN_IF_ERROR(check(wire.seat_size() <= kSeatsMax, "lead: too many seats"));
   Lead lead{
-      ShardId(wire.shard()), Epoch(wire.term()), Offset(wire.end()), wire.roster_version(), {},
-      wire.appends(),        wire.empty()};
+      ShardId(wire.shard()), Epoch(wire.term()), Offset(wire.end()),   wire.roster_version(), {},
+      wire.appends(),        wire.empty(),       Offset(wire.began()), wire.went_back()};
+  BATON_RETURN_IF_ERROR(check(lead.began <= lead.end, "lead: began out of range"));
   for (const v1::LeadSeat& seat : wire.seat()) {
     BATON_RETURN_IF_ERROR(check(seat.id() != 0 && is_uuid(seat.store()), "lead: an empty seat"));
     lead.seats.push_back({seat.id(), StoreId(from_wire(seat.store())), seat.voter()});
@@ -95,9 +96,15 @@ Result<Command> decode(const v1::RecoverShard& wire) {
       RecoverShard{ShardId(wire.shard()), StoreId(from_wire(wire.store())), Offset(wire.end())});
 }
 
+Result<Mark> decode_mark(const v1::Mark& wire) {
+  BATON_RETURN_IF_ERROR(check(wire.item().size() <= kCatalogNameBytesMax && wire.from() < wire.to(),
+                              "a mark names an item, and moves forward"));
+  return mark_from_wire(wire);
+}
+
 Status check_producer(const v1::CreatedRun& wire) {
   if (!is_uuid(wire.producer()))
-    return check(!wire.waits(), "created: a waiting run has no producer");
+    return check(!wire.waits() || wire.has_mark(), "created: a waiting run has no producer");
   // Managers run the same check before confirming, so a confirmed task is never refused here.
   BATON_RETURN_IF_ERROR(validate_producer_seqs(wire.seq(), wire.count()));
   // The content hash distinguishes a repetition from another task with the same sequence number.
@@ -154,6 +161,9 @@ Result<CreatedRun> decode_run(const v1::CreatedRun& wire) {
                  .only_waits = wire.only_waits(),
                  .user = wire.user()};
   BATON_RETURN_IF_ERROR(check_options(wire, run.options));
+  if (wire.has_mark()) {
+    BATON_ASSIGN_OR_RETURN(run.mark, decode_mark(wire.mark()));
+  }
   for (int i = 0; i + 1 < wire.key_hash_size(); i += 2) {
     run.key_hash.push_back(Uuid{wire.key_hash(i), wire.key_hash(i + 1)});
   }
@@ -403,7 +413,17 @@ Result<Command> decode(const v1::WriteCatalog& wire) {
                                 "write_catalog: a name comes twice"));
     write.items.push_back(catalog_item_from_wire(item));
   }
+  write.founder = StoreId(from_wire(wire.founder()));
+  if (wire.has_purge()) {
+    BATON_ASSIGN_OR_RETURN(const Command purge, decode(wire.purge()));
+    write.purge = std::get<Purge>(purge);
+  }
   return Command(std::move(write));
+}
+
+Result<Command> decode(const v1::MovePosition& wire) {
+  BATON_ASSIGN_OR_RETURN(Mark mark, decode_mark(wire.mark()));
+  return Command(MovePosition{std::move(mark), wire.lost()});
 }
 
 }  // namespace
@@ -470,6 +490,8 @@ Result<Command> decode_command(const v1::Command& wire) {
       return decode(wire.set_agent());
     case v1::Command::kWriteCatalog:
       return decode(wire.write_catalog());
+    case v1::Command::kMovePosition:
+      return decode(wire.move_position());
     case v1::Command::KIND_NOT_SET:
       break;
   }

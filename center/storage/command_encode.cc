@@ -45,6 +45,8 @@ void encode(const Lead& command, v1::Command* out) {
   }
   wire->set_appends(command.appends);
   wire->set_empty(command.empty);
+  wire->set_began(command.began.value());
+  wire->set_went_back(command.went_back);
 }
 
 void encode(const PlaceCopy& command, v1::Command* out) {
@@ -85,6 +87,7 @@ void encode_run(const CreatedRun& run, v1::CreatedRun* wire) {
   wire->mutable_payload_bytes()->Assign(run.payload_bytes.begin(), run.payload_bytes.end());
   wire->set_only_waits(run.only_waits);
   user_to_wire(run.user, wire);
+  if (run.mark) baton::to_wire(*run.mark, wire->mutable_mark());
   wire->mutable_content_hash()->Assign(run.content_hash.begin(), run.content_hash.end());
 }
 
@@ -164,6 +167,15 @@ void encode(const Quarantine& command, v1::Command* out) {
 void encode(const WriteCatalog& command, v1::Command* out) {
   v1::WriteCatalog* wire = out->mutable_write_catalog();
   for (const CatalogItem& item : command.items) baton::to_wire(item, wire->add_item());
+  if (command.founder) to_wire(command.founder, wire->mutable_founder());
+  if (!command.purge) return;
+  wire->mutable_purge()->set_queue(command.purge->queue);
+  user_to_wire(command.purge->user, wire->mutable_purge());
+}
+
+void encode(const MovePosition& command, v1::Command* out) {
+  baton::to_wire(command.mark, out->mutable_move_position()->mutable_mark());
+  out->mutable_move_position()->set_lost(command.lost);
 }
 
 void encode(const Continue&, v1::Command* out) { out->mutable_continue_(); }

@@ -5,6 +5,9 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <string_view>
+
+#include "common/base/ids.h"
 
 namespace baton {
 
@@ -21,8 +24,23 @@ struct CatalogItem {
   std::string name;
   CatalogVersion version = 0;          // In a write: the one that the item must have now.
   std::optional<std::string> value{};  // If unset, the item is deleted.
+  std::uint64_t position = 0;          // Only in a write, where 0 keeps it. Marks move it too.
+  ShardId shard{};  // Only from the ledger: the topic's shard that belongs to it.
 
   friend bool operator==(const CatalogItem&, const CatalogItem&) = default;
 };
+
+// Holds if the item has this version and stands at `from`. It then stands at `to`. So of the steps
+// that several managers take from one position, or one takes again, exactly one counts.
+struct Mark {
+  std::string item;
+  CatalogVersion version = 0;
+  std::uint64_t from = 0;
+  std::uint64_t to = 0;
+
+  friend bool operator==(const Mark&, const Mark&) = default;
+};
+
+inline constexpr std::string_view kTopicItems = "topic/";
 
 }  // namespace baton

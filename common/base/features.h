@@ -27,6 +27,8 @@ inline constexpr std::string_view kCenters = "centers";
 inline constexpr std::string_view kCopies = "copies";
 // The queries who_am_i, user_list and user_change.
 inline constexpr std::string_view kUsers = "users";
+// The frames TOPIC_REQUEST and TOPIC_ANSWER (proto/topics.proto). A center knows marks.
+inline constexpr std::string_view kTopicFrames = "topics";
 // The sender can read runs of deliveries, grants, acks, outcomes and payloads (wire_runs.h).
 inline constexpr std::string_view kRuns = "runs";
 

@@ -4,6 +4,7 @@
 // is given out twice, however much the restored ledger has forgotten.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 
 #include "common/base/ids.h"
@@ -26,6 +27,12 @@ constexpr ShardId first_shard_of(Generation generation) {
 }
 static_assert(first_shard_of(kGenerationMax.next()).value() <= kShardIdMax / 2);
 
+// The shards of topics count down from the highest id, and a restore skips some.
+inline constexpr std::size_t kTopicsMax = 256;
+inline constexpr std::uint32_t kTopicShardIds = kShardIdMax - kShardIdMax / 2;
+inline constexpr std::uint32_t kTopicShardIdsSkipped = 500;
+constexpr bool is_topic_shard(ShardId shard) { return shard.value() > kShardIdMax / 2; }
+
 // Returns true if the shard was assigned before `generation` began.
 constexpr bool predates(ShardId shard, Generation generation) {
   return shard && shard < first_shard_of(generation);
@@ -43,6 +50,11 @@ inline constexpr std::uint64_t kGivenMemberIds = std::uint64_t{1} << 62;
 inline constexpr int kIndexBits = 44;
 constexpr std::uint64_t public_index(Generation generation, Lsn index) {
   return (std::uint64_t{generation ? generation.value() - 1 : 0} << kIndexBits) + index.value();
+}
+
+// All copies of a topic have given ids, which so tell the generation that placed them.
+constexpr std::uint64_t copy_ids_of(Generation generation) {
+  return kGivenMemberIds + public_index(generation, {});
 }
 
 }  // namespace baton

@@ -12,6 +12,7 @@ enum class RecordKind : std::uint8_t {
   kResult = 1,
   kCheckpoint = 2,
   kOutput = 3,
+  kTopicBounds = 4,  // Of no claim: see manager/storage/topics/topic_log.h.
 };
 
 }  // namespace baton

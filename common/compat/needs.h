@@ -75,12 +75,13 @@ inline constexpr Need kRunNow          {"running a delayed task now",           
 inline constexpr Need kMoreCenters     {"several centers",                       k6, kCenters};
 inline constexpr Need kMoreCopies      {"copies of payloads",                    k6, kCopies};
 inline constexpr Need kCatalog         {"users",                                 k6, kUsers};
+inline constexpr Need kTopics          {"topics",                                k6, kTopicFrames};
 // clang-format on
 
 // Every feature that the list above names.
-inline constexpr std::array kFeatures{kFeatureLevels, kTaskSearch,   kAgents,
-                                      kEventFeed,     kBearerClaims, kInsight,
-                                      kCenters,       kCopies,       kUsers};
+inline constexpr std::array kFeatures{kFeatureLevels, kTaskSearch, kAgents,  kEventFeed,
+                                      kBearerClaims,  kInsight,    kCenters, kCopies,
+                                      kUsers,         kTopicFrames};
 
 }  // namespace needs
 
@@ -197,6 +198,7 @@ const Need& need_of_command(const Command& command) {
       command.has_set_replicas() || command.has_recover_shard())
     return needs::kMoreCopies;
   if (command.has_write_catalog()) return needs::kCatalog;
+  if (command.has_move_position()) return needs::kTopics;
   if (command.has_set_agent()) return needs::kAgentSessions;
   if (command.has_act_on()) return need_of(enum_from_wire<TaskAction>(command.act_on().action()));
   for (const auto& operation : command.operations().operation()) {

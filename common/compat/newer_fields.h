@@ -60,7 +60,10 @@ void clear_fields_of_level_6(Command& command) {
     command.mutable_operations()->clear_user();
   }
   if (command.has_created()) {
-    for (auto& run : *command.mutable_created()->mutable_run()) run.clear_user();
+    for (auto& run : *command.mutable_created()->mutable_run()) {
+      run.clear_user();
+      run.clear_mark();
+    }
   }
   if (command.has_attach()) command.mutable_attach()->clear_user();
   if (command.has_heartbeat()) command.mutable_heartbeat()->clear_user();

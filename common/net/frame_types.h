@@ -15,6 +15,7 @@ class ChannelOutcomes;
 class Events;
 class PeerFetched;
 class RaftFrame;
+class TopicAnswer;
 }  // namespace v1
 
 constexpr v1::FrameType frame_type_of(const v1::Error&) { return v1::ERROR; }
@@ -29,6 +30,7 @@ constexpr v1::FrameType frame_type_of(const v1::HeartbeatDone&) { return v1::HEA
 constexpr v1::FrameType frame_type_of(const v1::Acted&) { return v1::ACTED; }
 constexpr v1::FrameType frame_type_of(const v1::Answer&) { return v1::ANSWER; }
 constexpr v1::FrameType frame_type_of(const v1::Events&) { return v1::EVENTS; }
+constexpr v1::FrameType frame_type_of(const v1::TopicAnswer&) { return v1::TOPIC_ANSWER; }
 constexpr v1::FrameType frame_type_of(const v1::ChannelOutcomes&) { return v1::CHANNEL_OUTCOMES; }
 constexpr v1::FrameType frame_type_of(const v1::ChannelGrants&) { return v1::CHANNEL_GRANTS; }
 constexpr v1::FrameType frame_type_of(const v1::ChannelAnswer&) { return v1::CHANNEL_ANSWER; }

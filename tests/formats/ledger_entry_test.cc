@@ -183,9 +183,11 @@ TEST_CASE("no command of copies or of the catalog has a meaning below level 6") 
       if (command.kind_case() < v1::Command::kLead) continue;
       v1::LedgerEntry wire;
       *wire.add_batch()->add_command() = command;
+      const std::string what = command.has_write_catalog()   ? "users"
+                               : command.has_move_position() ? "topics"
+                                                             : "copies of payloads";
       CHECK_THAT(decode_entry(Lsn(9), encode_entry(wire, Rules::k5)).status().message(),
-                 Catch::Contains(command.has_write_catalog() ? "too low for users"
-                                                             : "too low for copies of payloads"));
+                 Catch::Contains("too low for " + what));
     }
   }
 }

@@ -128,6 +128,20 @@ TEST_CASE("the copies of shards have the bytes of version 7") {
   CHECK(shard.group.recovery_end == Offset(3));
 }
 
+TEST_CASE("topics and positions have the bytes of version 7") {
+  test::LedgerDriver world;
+  const test::TestManager m = world.manager(1);
+  REQUIRE(world.tell({}, WriteCatalog{{{"t", 0, "v"}, {"s", 0, "w", 3}}, m.store}).ok());
+  const CatalogVersion version = world.ledger().catalog_version();
+  REQUIRE(world.tell(m.incarnation, MovePosition{{"s", version, 3, 8}, 5}).ok());
+
+  const Ledger ledger = golden_ledger("ledger_snapshot_v7_topics.hex", world.ledger());
+  CHECK(ledger.list_catalog("t", 1).items.at(0).shard == ledger.placed_shards().back().view.shard);
+  CHECK(ledger.placed_shards().back().group.in(m.store) != nullptr);
+  CHECK(ledger.position_of("s", "").position == 8);
+  CHECK(ledger.position_of("s", "").lost == 5);
+}
+
 TEST_CASE("agents, migrations and logs have the bytes of version 6") {
   test::AgentWorld world(Rules::k5);
   world.join(1);

@@ -15,6 +15,8 @@ Status refused(const char* why) { return {ErrorCode::kConflict, why}; }
 Status no_such_shard() { return {ErrorCode::kNotFound, "no such shard"}; }
 
 Shard* find_kept(Tables& tables, ShardId id) {
+  if (const auto topic = tables.topics.find(id); topic != tables.topics.end())
+    return &topic->second;
   Shard* shard = tables.members.find_shard(id);
   return shard == nullptr || shard->removed ? nullptr : shard;
 }
@@ -36,7 +38,7 @@ Shard* find_or_adopt(Tables& tables, Sender sender, const Lead& command) {
 }
 
 // `adopts` says that the ledger knows the group only from before its restore.
-Status judge_lead(const Tables& tables, const Shard& shard, Sender sender, const Lead& command,
+Status judge_seat(const Tables& tables, const Shard& shard, Sender sender, const Lead& command,
                   bool adopts) {
   const ShardGroup& group = shard.group;
   const StoreId store = tables.members.manager(sender.manager).store;
@@ -52,20 +54,27 @@ Status judge_lead(const Tables& tables, const Shard& shard, Sender sender, const
     const bool alone = seat->id == group.recovers_from && command.seats.size() == 1;
     return alone ? Status() : refused("the shard is being recovered");
   }
-  if (adopts) return {};  // Its seal quarantines what the copies lack.
-  const bool rivals = group.has_rivals();
-  if (rivals && std::ranges::count(command.seats, true, &LeadSeat::voter) == 1)
-    return refused("other copies vote too");
+  const bool is_alone = std::ranges::count(command.seats, true, &LeadSeat::voter) == 1;
+  return is_alone && !adopts && group.has_rivals() ? refused("other copies vote too") : Status();
+}
+
+Status went_back() {
+  return {ErrorCode::kDataLoss, "this copy is older than what the ledger knows of the shard"};
+}
+
+Status judge_lead(const Tables& tables, const Shard& shard, Sender sender, const Lead& command,
+                  bool adopts) {
+  const ShardGroup& group = shard.group;
+  BATON_RETURN_IF_ERROR(judge_seat(tables, shard, sender, command, adopts));
+  if (adopts || group.recovers_from != 0) return {};  // Its seal quarantines what the copies lack.
   // Copies that were all put back may reach the same term again.
   const bool repeats =
       group.led_by && command.term == shard.epoch && group.leader == sender.manager;
   const bool is_old = !repeats && command.term <= shard.epoch && (group.led_by || !shard.sealed);
-  if (is_old && rivals) return refused("a later term has begun");
+  if (is_old && group.has_rivals()) return refused("a later term has begun");
   const Offset known =
       repeats ? shard.created_hi() : std::max(shard.created_hi(), shard.durable_end);
-  if (is_old || (!shard.sealed && command.end < known))
-    return {ErrorCode::kDataLoss, "this copy is older than what the ledger knows of the shard"};
-  return {};
+  return is_old || (!shard.sealed && command.end < known) ? went_back() : Status();
 }
 
 // A copy is forgotten when it is neither wanted nor a member.
@@ -85,12 +94,16 @@ void take_roster(ShardGroup& group, const Lead& command, bool adopts) {
   if (group.count(&Copy::voter) >= kCopiesOfShard) group.awaits_copies = false;
 }
 
-void begin_term(Work& work, Shard& shard, const Lead& command) {
+void note_term(Shard& shard, Epoch term, Offset from) {
   constexpr std::size_t kStartsMax = 32;
-  std::erase_if(shard.starts, [&](LifeStart start) { return start.from >= command.end; });
+  std::erase_if(shard.starts, [&](LifeStart start) { return start.from >= from; });
   if (shard.starts.size() >= kStartsMax) shard.starts.erase(shard.starts.begin());
-  shard.starts.push_back({command.term, command.end});
-  shard.epoch = command.term;
+  shard.starts.push_back({term, from});
+  shard.epoch = term;
+}
+
+void begin_term(Work& work, Shard& shard, const Lead& command) {
+  note_term(shard, command.term, command.end);
   shard.durable_end = std::max(shard.durable_end, command.end);
   shard.registered_at = work.index();
   shard.registered_next = command.end;
@@ -115,6 +128,41 @@ bool may_retire(const Tables& tables, const Shard& shard) {
          (owner.removed || owner.shards.back() != shard.id);
 }
 
+// A topic's leader appends without asking, so a log that went back can only be sealed afterwards.
+Status lead_topic(Work& work, Shard& shard, Sender sender, const Lead& command) {
+  const Tables& tables = work.tables;
+  ShardGroup& group = shard.group;
+  const bool adopts = group.led_in < tables.counters.generation;
+  BATON_RETURN_IF_ERROR(judge_seat(tables, shard, sender, command, adopts));
+  const Incarnation life = tables.members.manager(sender.manager).incarnation;
+  const bool recovers = group.recovers_from != 0;
+  const bool repeats =
+      group.led_by && command.term == shard.epoch && group.leader == sender.manager;
+  const bool is_old = !repeats && command.term <= shard.epoch;
+  if (is_old && group.has_rivals() && !command.went_back && !recovers)
+    return refused("a later term has begun");
+  const bool is_short = repeats ? group.led_by != life && command.end < shard.durable_end
+                                : command.began < shard.durable_end;
+  const bool seals = is_old || is_short || command.went_back || recovers;
+  // A standby may have what the only voter has lost.
+  if (seals && !recovers && !adopts && !group.has_rivals() && group.count(&Copy::member) > 1 &&
+      !shard.sealed)
+    return went_back();
+  work.effects.shards_changed |= !repeats || adopts || group.led_by != life ||
+                                 group.roster_version != command.roster_version ||
+                                 (seals && !shard.sealed) || recovers;
+  if (!repeats) note_term(shard, command.term, command.began);
+  shard.sealed |= seals;
+  shard.durable_end = seals ? command.end : std::max(shard.durable_end, command.end);
+  group.recovers_from = 0;
+  group.closing = false;
+  group.leader = sender.manager;
+  group.led_by = life;
+  group.led_in = tables.counters.generation;
+  take_roster(group, command, adopts);
+  return {};
+}
+
 }  // namespace
 
 SimpleOutcome apply_set_replicas(Work& work, const SetReplicas& command) {
@@ -137,7 +185,7 @@ SimpleOutcome apply_place_copy(Work& work, const PlaceCopy& command) {
   const bool stays = to != group.copies.end();
   if (slot == MemberTable::kNoManager || tables.members.manager(slot).removed || !has_room ||
       (stays && (to->wanted || command.from)) || group.recovers_from != 0 ||
-      (group.copies.empty() && command.to == shard->store))
+      (group.copies.empty() && (command.to == shard->store || is_topic_shard(shard->id))))
     return {refused("the copies have changed meanwhile")};
   work.effects.shards_changed = true;
   if (stays) {  // It was about to leave, and is not deleted while it is listed.
@@ -147,8 +195,7 @@ SimpleOutcome apply_place_copy(Work& work, const PlaceCopy& command) {
   if (command.from) from->wanted = false;
   if (group.copies.empty()) group.copies.push_back({kOwnersCopy, shard->store, true, true, true});
   // A restored ledger must not give out an id again.
-  group.last_copy =
-      1 + std::max(group.last_copy, kGivenMemberIds + public_index(tables.counters.generation, {}));
+  group.last_copy = 1 + std::max(group.last_copy, copy_ids_of(tables.counters.generation));
   group.copies.push_back({group.last_copy, command.to, /*wanted=*/true});
   return {};
 }
@@ -174,6 +221,10 @@ CreatedOutcome apply_lead(Work& work, Sender sender, const Lead& command) {
   Tables& tables = work.tables;
   Shard* shard = find_or_adopt(tables, sender, command);
   if (shard == nullptr) return {no_such_shard(), {}, {}, {}};
+  if (is_topic_shard(shard->id)) {
+    const Status status = lead_topic(work, *shard, sender, command);
+    return {status, shard->sealed ? Offset() : shard->durable_end, {}, {}};
+  }
   ShardGroup& group = shard->group;
   const Generation generation = tables.counters.generation;
   const bool adopts = predates(shard->id, generation) && group.led_in < generation;

@@ -29,6 +29,9 @@ Status check_run(const Tables& tables, const CreatedRun& run) {
   if (run.producer) BATON_RETURN_IF_ERROR(validate_producer_seqs(run.seq.value(), run.count));
   const std::size_t hashes = run.waits && !run.is_void ? run.count : 0;
   if (hashes > run.content_hash.size()) return invalid("a waiting run without content hashes");
+  if (run.mark && (run.count != 1 || !run.waits || run.producer || !run.key_hash.empty() ||
+                   run.options.parent || !run.options.after.empty()))
+    return invalid("a mark belongs on one waiting task without a producer, key or relation");
   if (!run.key_hash.empty() && run.key_hash.size() != run.count)
     return invalid("a run with keys for some of its tasks");
   if (run.payload_bytes.size() > 1 && run.payload_bytes.size() != run.count)
@@ -76,7 +79,7 @@ class RunApplier {
         shard_.created_hi().value() - std::min(from.value(), shard_.created_hi().value());
     const auto skip = static_cast<std::uint32_t>(std::min<std::uint64_t>(run.count, known));
     if (run.producer) see_producer(run);
-    if (run.waits && !run.is_void) {
+    if (run.waits && !run.is_void && !run.mark) {
       for (std::uint32_t i = 0; i < skip; ++i) answer_known(run, i, Offset(from.value() + i));
     }
     const std::uint32_t count = run.count - skip;
@@ -85,6 +88,8 @@ class RunApplier {
       create_quarantined(work_, shard_, count, queue_of(run), run.priority, stored(run));
     } else if (run.is_void) {
       create_void(work_, shard_, count, wall_, Cause::kCreated);
+    } else if (run.mark) {
+      admit_marked(run, *run.mark);
     } else if (run.waits) {
       for (std::uint32_t i = skip; i < run.count; ++i) admit_waiting(run, i);
     } else if (!run.producer) {
@@ -190,6 +195,15 @@ class RunApplier {
       kill(work_, task, Cause::kRestored,
            "it may be a duplicate: after the restore, task " + to_string(rival) + " has its key");
     }
+    outcome_.winners.push_back({task.offset(), task, ErrorCode::kOk, false, TaskState::kNone});
+  }
+
+  // A report that is repeated gets no verdict. Its sender asks for the position instead.
+  void admit_marked(const CreatedRun& run, const Mark& mark) {
+    const TaskId task(shard_.id, shard_.created_hi());
+    if (!work_.tables.catalog.advance(mark))
+      return refuse(task, {false, TaskId(), ErrorCode::kConflict}, nullptr);
+    create(run, 0, 1);
     outcome_.winners.push_back({task.offset(), task, ErrorCode::kOk, false, TaskState::kNone});
   }
 

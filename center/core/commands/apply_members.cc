@@ -197,6 +197,11 @@ bool has_keepers(const MemberTable& members, const Shard& shard) {
   });
 }
 
+void unwant(ShardGroup& group, StoreId removed) {
+  for (Copy& copy : group.copies) copy.wanted &= copy.store != removed;
+  std::erase_if(group.copies, [](const Copy& copy) { return !copy.wanted && !copy.member; });
+}
+
 }  // namespace
 
 void note_caught_up(Tables& tables, Shard& shard) {
@@ -333,6 +338,9 @@ void continue_seals(Work& work) {
 
 void begin_generation(Work& work, Generation generation) {
   Tables& tables = work.tables;
+  // The lost ledger may have given out the next ids, and their copies are kept.
+  tables.counters.topic_ids +=
+      kTopicShardIdsSkipped * (generation.value() - tables.counters.generation.value());
   tables.counters.generation = generation;
   tables.counters.lineage.restores.push_back({generation, work.index()});
   for (std::uint32_t slot = 0; slot < tables.members.managers().size(); ++slot) {
@@ -364,9 +372,7 @@ SimpleOutcome apply_remove(Work& work, const Remove& command) {
   manager.since = tables.counters.calendar;
   for (const Shard& each : tables.members.shards()) {
     Shard& shard = tables.members.shard(each.id);
-    for (Copy& copy : shard.group.copies) copy.wanted &= copy.store != manager.store;
-    std::erase_if(shard.group.copies,
-                  [](const Copy& copy) { return !copy.wanted && !copy.member; });
+    unwant(shard.group, manager.store);
     if (shard.removed || !tables.members.manager(shard.manager).removed) continue;
     // A restored ledger may not know that the shard has begun to take tasks.
     const bool is_unused =
@@ -377,7 +383,13 @@ SimpleOutcome apply_remove(Work& work, const Remove& command) {
       drop_shard(tables, shard);
     }
   }
-  work.effects.shards_changed |= tables.counters.replicas > 1;
+  for (auto& [id, shard] : tables.topics) {
+    unwant(shard.group, manager.store);
+    if (has_keepers(tables.members, shard)) continue;
+    forget_copies(shard.group);
+    shard.sealed = true;
+  }
+  work.effects.shards_changed |= tables.counters.replicas > 1 || !tables.topics.empty();
   continue_seals(work);
   tables.producers.sweep(tables.members);
   return {};

@@ -167,11 +167,19 @@ const std::string* Ledger::catalog_value(const std::string& name) const {
   return stored == nullptr ? nullptr : &stored->value;
 }
 
+PositionView Ledger::position_of(const std::string& item, std::string_view queue) const {
+  const CatalogTable::Stored* stored = tables_->catalog.by_name().find(item);
+  if (stored == nullptr) return {};
+  const QueueId id = tables_->queues.find(queue);
+  return {stored->version, stored->position, stored->lost,
+          id ? tables_->queues[id].unfinished() : 0};
+}
+
 CatalogPage Ledger::list_catalog(const std::string& cursor, std::size_t bytes) const {
   CatalogPage page;
   auto at = tables_->catalog.by_name().lower_bound(cursor);
   for (std::size_t listed = 0; !at.done() && listed < bytes; ++at) {
-    page.items.push_back({at->first, at->second.version, at->second.value});
+    page.items.push_back({at->first, at->second.version, at->second.value, 0, at->second.shard});
     listed += sizeof(CatalogItem) + at->first.size() + at->second.value.size();
   }
   if (!at.done()) page.next = at->first;

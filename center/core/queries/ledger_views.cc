@@ -62,6 +62,12 @@ std::vector<PlacedShard> Ledger::placed_shards() const {
     shards.push_back({view, shard.store, tables.members.manager(shard.server()).store, shard.group,
                       shard.starts, shard.missing_from, settled, forgotten});
   }
+  for (const auto& [id, shard] : tables.topics) {
+    const bool settled = shard.group.led_in == tables.counters.generation;
+    shards.push_back({shard_view(tables, shard), StoreId(),
+                      tables.members.manager(shard.server()).store, shard.group, shard.starts,
+                      shard.missing_from, settled, !settled});
+  }
   return shards;
 }
 

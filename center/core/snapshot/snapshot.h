@@ -55,6 +55,7 @@ enum class SnapshotSection : std::uint16_t {
   kLogs = 36,
   kCompletionRuns = 37,  // replaces kCompletions from level 5 on
   kCatalog = 38,
+  kTopics = 39,
 };
 
 // Fails with data_loss, naming the first damaged page or the inconsistency, or with

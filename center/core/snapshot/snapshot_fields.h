@@ -29,12 +29,13 @@ void fields(Archive& ar, Counters& c) {
   if (!ar.since(Rules::k6)) return;
   ar.list(c.lineage.restores,
           [](auto& a, Lineage::Start& start) { a(start.generation), a(start.first); });
-  ar(c.replicas), ar(c.catalog_version);
+  ar(c.replicas), ar(c.catalog_version), ar(c.topic_ids);
 }
 
 template <class Archive>
 void fields(Archive& ar, std::string& name, CatalogTable::Stored& stored) {
   ar(name), ar(stored.version), ar(stored.value);
+  ar(stored.position), ar(stored.lost), ar(stored.shard);
 }
 
 template <class Archive>

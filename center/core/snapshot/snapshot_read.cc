@@ -10,6 +10,7 @@
 #include "center/core/snapshot/snapshot_fields.h"
 #include "center/core/snapshot/snapshot_link.h"
 #include "center/core/tasks/task_logs.h"
+#include "common/base/generations.h"
 #include "common/base/hashes/crc32c.h"
 #include "common/compat/formats.h"
 
@@ -117,6 +118,8 @@ class SnapshotLoader {
         return read_log(ar);
       case SnapshotSection::kCatalog:
         return read_catalog_item(ar);
+      case SnapshotSection::kTopics:
+        return read_topic(ar);
       case SnapshotSection::kEnd:
         return ar(pages_said_), true;
     }
@@ -338,8 +341,18 @@ class SnapshotLoader {
     fields(ar, name, stored);
     const bool sound = stored.version != 0 && stored.value.size() <= kCatalogValueBytesMax &&
                        name.size() <= kCatalogNameBytesMax && t_.catalog.bytes_of(name) == 0;
-    t_.catalog.put({name, stored.version, stored.value});
+    t_.catalog.put(name, std::move(stored));
     return sound;
+  }
+
+  bool read_topic(SnapshotReader& ar) {
+    Shard shard;
+    Offset no_tasks;
+    fields(ar, shard, no_tasks);
+    const ShardId id = shard.id;
+    return is_topic_shard(id) && id.value() <= kShardIdMax && t_.topics.size() < kTopicsMax &&
+           std::max(shard.manager, shard.group.leader) < t_.members.managers().size() &&
+           t_.topics.emplace(id, std::move(shard)).second;
   }
 
   bool read_unborn(SnapshotReader& ar) {

@@ -77,6 +77,13 @@ class LedgerSnapshot::Pages {
     add_titles();
     add_jobs();
     add_map(SnapshotSection::kCatalog, t_.catalog.by_name());
+    sections_.push_back(
+        {SnapshotSection::kTopics, [this, at = t_.topics.begin()](SnapshotWriter& ar) mutable {
+           if (at == t_.topics.end()) return false;
+           Shard shard = at++->second;
+           Offset no_tasks;
+           return fields(ar, shard, no_tasks), true;
+         }});
     add(
         SnapshotSection::kEnd, [] { return 1U; },
         [this](SnapshotWriter& ar, std::size_t) { return ar(pages_), true; });

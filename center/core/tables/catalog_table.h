@@ -2,7 +2,10 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
+#include <optional>
 #include <string>
+#include <utility>
 
 #include "common/base/catalog_values.h"
 #include "common/base/containers/paged_map.h"
@@ -14,6 +17,9 @@ class CatalogTable {
   struct Stored {
     CatalogVersion version = 0;
     std::string value;
+    std::uint64_t position = 0;
+    std::uint64_t lost = 0;  // what moves have reported since the position was written
+    ShardId shard{};
   };
 
   [[nodiscard]] const PagedMap<std::string, Stored>& by_name() const { return by_name_; }
@@ -24,11 +30,21 @@ class CatalogTable {
   }
 
   // Writes or deletes the item, whatever version it had.
-  void put(const CatalogItem& item) {
-    bytes_ -= bytes_of(item.name);
-    by_name_.erase(item.name);
-    if (item.value) by_name_.insert(item.name, {item.version, *item.value});
-    bytes_ += bytes_of(item.name);
+  void put(const std::string& name, std::optional<Stored> stored) {
+    bytes_ -= bytes_of(name);
+    by_name_.erase(name);
+    if (stored) by_name_.insert(name, *std::move(stored));
+    bytes_ += bytes_of(name);
+  }
+  // Moves the item's position and returns true, if the mark holds.
+  bool advance(const Mark& mark, std::uint64_t lost = 0) {
+    const Stored* stored = by_name_.find(mark.item);
+    if (stored == nullptr || stored->version != mark.version || stored->position != mark.from)
+      return false;
+    Stored& moved = *by_name_.edit(mark.item);
+    moved.position = mark.to;
+    moved.lost += lost;
+    return true;
   }
 
   [[nodiscard]] std::size_t memory_bytes() const { return by_name_.memory_bytes() + bytes_; }

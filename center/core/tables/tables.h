@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <set>
 #include <string>
 #include <utility>
@@ -68,6 +69,7 @@ struct Counters {
   OutcomeTotals outcomes;
   std::uint32_t replicas = 1;          // the copies that each shard is to have
   CatalogVersion catalog_version = 0;  // of its last write
+  std::uint32_t topic_ids = 0;         // the shard ids of topics that were given out or skipped
 
   // Returns the token of the last grant: 12 bits of generation, then 52 bits of grant counter.
   [[nodiscard]] Token newest_token() const {
@@ -131,6 +133,8 @@ struct Tables {
   Deadlines reservation_ends;  // lease time; see Migration::reserved_until_ms
   TitleTable titles;
   CatalogTable catalog;
+  // The shards of topics. They have no tasks and no owner: `manager` is where they began.
+  std::map<ShardId, Shard> topics;
   PagedMap<TaskId, Origin> origins;  // for finished rows that have an origin
   // Delayed tasks without a row. `not_before` is in calendar time and `delays` in real time.
   Deadlines not_before;
@@ -150,7 +154,7 @@ struct Tables {
            checkpoints.memory_bytes() + progress.memory_bytes() + not_before.memory_bytes() +
            delays.memory_bytes() + waiting_ends.memory_bytes() + titles.memory_bytes() +
            origins.memory_bytes() + logs.memory_bytes() + agents.memory_bytes() +
-           migrations.memory_bytes() + catalog.memory_bytes();
+           migrations.memory_bytes() + catalog.memory_bytes() + topics.size() * sizeof(Shard);
   }
 };
 

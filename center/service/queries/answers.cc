@@ -139,6 +139,7 @@ void encode_members(const Ledger& ledger, v1::MembersAnswer* wire) {
     place->set_retired(shard.view.removed);
     place->set_recovers_from(group.recovers_from);
     place->set_recovery(group.recovery);
+    place->set_awaits_copies(!shard.owner && group.awaits_copies);
     for (const Copy& copy : group.copies) {
       v1::PlacedCopy* placed = place->add_copy();
       placed->set_id(copy.id);

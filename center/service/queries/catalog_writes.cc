@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "center/storage/command_codec.h"
+#include "common/base/wire/wire_uuid.h"
 #include "common/compat/needs.h"
 
 namespace baton::center {
@@ -12,11 +13,18 @@ void CatalogWrites::write(const v1::CatalogWrite& request, QueryReply reply) {
     return reply.refuse(possible);
   v1::Command wire;
   *wire.mutable_write_catalog() = request.write();
+  if (request.founds_topic()) {
+    const StoreId founder = shards_.founder_of_topic();
+    if (!founder) return reply.refuse({ErrorCode::kUnavailable, "no manager can take a topic now"});
+    to_wire(founder, wire.mutable_write_catalog()->mutable_founder());
+  }
   const Result<Command> command = decode_command(wire);
   if (!command.ok()) return reply.refuse(command.status());
   Subjects subjects;
   for (const v1::CatalogItem& item : request.write().item())
     subjects.push_back(subject_named("catalog", item.name()));
+  if (request.write().has_purge())
+    subjects.push_back(subject_named("queue", request.write().purge().queue()));
   if (const Status admitted = order_.admit(request.stamp(), subjects); !admitted.ok())
     return reply.refuse_overtaken(admitted, host_.ledger().index(), order_.revision());
   proposer_.push_own(command.value(), [this, reply](Lsn, const Outcome* outcome) {

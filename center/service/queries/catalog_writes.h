@@ -10,6 +10,7 @@
 #include "center/service/change_order.h"
 #include "center/service/entry_proposer.h"
 #include "center/service/queries/query_reply.h"
+#include "center/service/shards/shard_service.h"
 #include "common/base/job_gate.h"
 
 namespace baton::center {
@@ -19,8 +20,9 @@ class CatalogWrites {
   static constexpr Millis kSpreadMax = std::chrono::seconds(1);
 
   // The referenced objects must outlive this one.
-  CatalogWrites(Loop& loop, const LedgerHost& host, EntryProposer& proposer, ChangeOrder& order)
-      : loop_(loop), host_(host), proposer_(proposer), order_(order) {}
+  CatalogWrites(Loop& loop, const LedgerHost& host, EntryProposer& proposer, ChangeOrder& order,
+                const ShardService& shards)
+      : loop_(loop), host_(host), proposer_(proposer), order_(order), shards_(shards) {}
 
   void write(const v1::CatalogWrite& request, QueryReply reply);
   void on_beat(Incarnation manager, CatalogVersion copied);
@@ -38,6 +40,7 @@ class CatalogWrites {
   const LedgerHost& host_;
   EntryProposer& proposer_;
   ChangeOrder& order_;
+  const ShardService& shards_;
   std::list<Spreading> spreading_;                // Oldest first.
   std::map<Incarnation, CatalogVersion> copied_;  // Kept only while something spreads.
   JobGate gate_;  // Declared last, so that it closes before the other members are destroyed.

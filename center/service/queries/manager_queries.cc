@@ -90,6 +90,21 @@ void answer_catalog_read(const Ledger& ledger, const v1::CatalogRead& query,
   found.set_version(ledger.catalog_version());
 }
 
+void answer_positions(const Ledger& ledger, const v1::Positions& query, v1::ChannelAnswer& answer) {
+  if (query.item_size() != query.queue_size() ||
+      query.item_size() > static_cast<int>(kCatalogWriteItemsMax))
+    return set_status(invalid_query("positions: up to 64 items, and a queue for each"), &answer);
+  v1::PositionsAnswer& found = *answer.mutable_positions();
+  for (int i = 0; i < query.item_size(); ++i) {
+    const PositionView view = ledger.position_of(query.item(i), query.queue(i));
+    v1::ItemPosition& item = *found.add_item();
+    item.set_version(view.version);
+    item.set_position(view.position);
+    item.set_lost(view.lost);
+    item.set_unfinished(view.unfinished);
+  }
+}
+
 }  // namespace
 
 v1::ChannelAnswer answer_manager_query(const Ledger& ledger, Incarnation asker,
@@ -114,6 +129,9 @@ v1::ChannelAnswer answer_manager_query(const Ledger& ledger, Incarnation asker,
       break;
     case v1::ChannelQuery::kCatalogRead:
       answer_catalog_read(ledger, query.catalog_read(), *answer.mutable_catalog());
+      break;
+    case v1::ChannelQuery::kPositions:
+      answer_positions(ledger, query.positions(), answer);
       break;
     case v1::ChannelQuery::kCatalogWrite:
     case v1::ChannelQuery::kQuery:

@@ -6,6 +6,7 @@
 
 #include "center/service/queries/manager_queries.h"
 #include "center/storage/command_codec.h"
+#include "common/base/generations.h"
 #include "common/compat/needs.h"
 
 namespace baton::center {
@@ -89,8 +90,22 @@ void QueryService::answer_manager(Incarnation asker, const v1::ChannelQuery& que
     v1::HelloOk hello;
     centers_.introduce(hello);
     *answer.mutable_members()->mutable_center() = hello.center();
+    tell_calendar(*answer.mutable_members());
   }
   reply(answer);
+}
+
+// Events get the later time and are dropped by the earlier, so one wrong clock of two deletes nothing.
+// The first manager to tell its clock may be on this machine, and as wrong.
+void QueryService::tell_calendar(v1::MembersAnswer& members) const {
+  const Ledger& ledger = host_.ledger();
+  const ManagerLiveness::Middle middle = liveness_.middle_walls(loop_.wall_now(), loop_.now());
+  const bool is_whole = middle.managers > 0 && middle.managers >= ledger.online().size();
+  const WallTime known = ledger.entry_time();
+  members.set_calendar_ms(is_whole || known == WallTime()
+                              ? middle.high.ms
+                              : std::max(middle.high.ms, known.ms + host_.since_entry().count()));
+  if (is_whole) members.set_calendar_low_ms(middle.low.ms);
 }
 
 void QueryService::on_query(Incarnation asker, const v1::ChannelQuery& query, QueryReply reply) {
@@ -227,7 +242,9 @@ void QueryService::on_beat(Incarnation manager, const v1::ChannelBeat& beat) {
   if (beat.asked() != 0) {
     FreshView::Ends ends{{shard, durable_end}};
     for (const v1::CopyBeat& copy : beat.copy()) {
-      if (copy.progress_size() > 0) ends.emplace(copy.shard(), copy.committed());  // It leads.
+      const bool leads = copy.progress_size() > 0;
+      if (leads && !is_topic_shard(ShardId(copy.shard())))
+        ends.emplace(copy.shard(), copy.committed());
     }
     fresh_.on_beat(manager, beat.asked(), ends);
   }

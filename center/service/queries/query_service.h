@@ -28,7 +28,7 @@ class QueryService {
   // The referenced objects must outlive this one.
   QueryService(Loop& loop, LedgerHost& host, EntryProposer& proposer, ChangeOrder& order,
                Finalizer& finalizer, Centers& centers, const ShardService& shards, Gate& access,
-               ListQueries lists, FreshView::Ask ask)
+               const ManagerLiveness& liveness, ListQueries lists, FreshView::Ask ask)
       : loop_(loop),
         host_(host),
         proposer_(proposer),
@@ -37,9 +37,10 @@ class QueryService {
         centers_(centers),
         shards_(shards),
         access_(access),
+        liveness_(liveness),
         lists_(std::move(lists)),
         tasks_(loop, host, access),
-        catalog_(loop, host, proposer, order),
+        catalog_(loop, host, proposer, order, shards),
         fresh_(loop, host, std::move(ask)) {}
 
   // `asker` is unset if the manager has not registered. Calls `reply` once, now or later, unless the
@@ -58,6 +59,7 @@ class QueryService {
 
  private:
   void answer_manager(Incarnation asker, const v1::ChannelQuery& query, QueryReply reply);
+  void tell_calendar(v1::MembersAnswer& members) const;
   void answer_client(const v1::Query& asked, const Caller& caller, MonoTime deadline,
                      QueryReply reply);
   template <class Read>
@@ -78,6 +80,7 @@ class QueryService {
   Centers& centers_;
   const ShardService& shards_;
   Gate& access_;
+  const ManagerLiveness& liveness_;
   const ListQueries lists_;
   TaskQueries tasks_;
   CatalogWrites catalog_;

@@ -1,6 +1,7 @@
 #include "center/service/shards/shard_service.h"
 
 #include <algorithm>
+#include <map>
 #include <string>
 #include <utility>
 
@@ -12,6 +13,7 @@ namespace baton::center {
 namespace {
 
 constexpr std::size_t kShardPageBytes = kFrameMetadataBytesMax / 2;
+constexpr std::size_t kTopicItemsBytes = kTopicsMax * 1024;  // more than all of them take
 constexpr Millis kMayReturnWithin = std::chrono::seconds(2);
 
 Status not_heard_yet() {
@@ -60,6 +62,19 @@ void ShardService::place_copies() {
   }
 }
 
+StoreId ShardService::founder_of_topic() const {
+  std::map<StoreId, std::size_t> led;
+  for (const auto& [store, holder] : holders()) {
+    if (holder.online && holder.keeps_copies && !holder.stopping) led[store] = 0;
+  }
+  for (const PlacedShard& shard : ledger_.placed_shards()) {
+    const auto server = led.find(shard.server);
+    if (is_topic_shard(shard.view.shard) && server != led.end()) ++server->second;
+  }
+  const auto fewest = std::ranges::min_element(led, {}, [](const auto& one) { return one.second; });
+  return fewest == led.end() ? StoreId() : fewest->first;
+}
+
 std::array<std::size_t, 3> ShardService::count() const {
   std::array<std::size_t, 3> counts{};
   for (const ShardState& shard : states(holders())) ++counts[static_cast<std::size_t>(shard.state)];
@@ -68,11 +83,18 @@ std::array<std::size_t, 3> ShardService::count() const {
 
 void ShardService::list(const v1::ShardList& query, v1::ShardPage& page) const {
   const Holders known = holders();
+  std::map<ShardId, std::string> topics;
+  for (const CatalogItem& item :
+       ledger_.list_catalog(std::string(kTopicItems), kTopicItemsBytes).items) {
+    if (item.shard && item.name.starts_with(kTopicItems))
+      topics[item.shard] = item.name.substr(kTopicItems.size());
+  }
   std::size_t bytes = 0;
   for (const ShardState& shard : states(known)) {
     if (shard.shard.view.shard.value() <= query.after()) continue;
     if (bytes >= kShardPageBytes) return page.set_next(page.shard().rbegin()->shard());
     encode_view(shard, known, page.add_shard());
+    page.mutable_shard()->rbegin()->set_topic(topics[shard.shard.view.shard]);
     bytes += page.shard().rbegin()->ByteSizeLong();
   }
 }
@@ -90,6 +112,7 @@ void ShardService::amend(v1::Answer& answer) const {
   for (v1::ManagerInfo& row : *answer.mutable_managers()->mutable_manager())
     rows[StoreId(from_wire(row.store()))] = &row;
   for (const ShardState& shard : states({})) {
+    if (is_topic_shard(shard.shard.view.shard)) continue;
     for (const CopyState& copy : shard.copies) {
       if (const auto row = rows.find(copy.copy.store); row != rows.end())
         row->second->add_copy(shard.shard.view.shard.value());

@@ -30,6 +30,9 @@ class ShardService {
   // Proposes the copies that are wanted now. Call it a few times a second.
   void place_copies();
 
+  // Returns the manager that is up and leads the fewest topics, or none.
+  [[nodiscard]] StoreId founder_of_topic() const;
+
   // By v1::ShardState.
   [[nodiscard]] std::array<std::size_t, 3> count() const;
   void list(const v1::ShardList& query, v1::ShardPage& page) const;

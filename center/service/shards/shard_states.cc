@@ -16,10 +16,12 @@ const Holder& holder_of(const Holders& holders, StoreId store) {
 
 const v1::CopyBeat* beat_of(const Holder& holder, ShardId shard, const Copy& copy) {
   if (holder.beats == nullptr) return nullptr;
-  const auto found = std::ranges::find_if(*holder.beats, [&](const v1::CopyBeat& beat) {
-    return beat.shard() == shard.value() && beat.id() == copy.id;
-  });
-  return found == holder.beats->end() ? nullptr : &*found;
+  // A manager lists them in order.
+  const auto found =
+      std::ranges::lower_bound(*holder.beats, shard.value(), {}, &v1::CopyBeat::shard);
+  const bool fits =
+      found != holder.beats->end() && found->shard() == shard.value() && found->id() == copy.id;
+  return fits ? &*found : nullptr;
 }
 
 // The leader knows best, also of a copy that the center does not hear.
@@ -69,7 +71,8 @@ ShardState state_of(PlacedShard shard, const Holders& holders, std::uint32_t rep
   ShardState state{.shard = std::move(shard), .copies = {}, .leader = {}};
   const PlacedShard& placed = state.shard;
   std::vector<Copy> copies = placed.group.copies;
-  if (copies.empty()) copies.push_back({kOwnersCopy, placed.owner, true, true, true});
+  if (copies.empty() && placed.owner)
+    copies.push_back({kOwnersCopy, placed.owner, true, true, true});
   for (const Copy& copy : copies) {
     const Holder& holder = holder_of(holders, copy.store);
     CopyState& added = state.copies.emplace_back(CopyState{.copy = copy});

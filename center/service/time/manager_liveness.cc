@@ -85,24 +85,20 @@ std::map<Incarnation, std::int64_t> ManagerLiveness::walls(WallTime own, MonoTim
   return walls;
 }
 
-WallTime ManagerLiveness::median_wall(WallTime own, MonoTime now) const {
+ManagerLiveness::Middle ManagerLiveness::middle_walls(WallTime own, MonoTime now) const {
   std::vector<std::int64_t> readings{own.ms};
   for (const auto& [manager, wall] : walls(own, now)) readings.push_back(wall);
-  // With an even count, take the lower one. A calendar that is behind only delays tasks.
-  const auto middle = readings.begin() + static_cast<std::ptrdiff_t>((readings.size() - 1) / 2);
-  std::nth_element(readings.begin(), middle, readings.end());
-  return WallTime{*middle};
+  std::ranges::sort(readings);
+  const std::size_t managers = readings.size() - 1;
+  return {{readings[managers / 2]}, {readings[readings.size() / 2]}, managers};
 }
 
 ManagerLiveness::ClockOffsets ManagerLiveness::clock_offsets(WallTime own, MonoTime now) const {
   const std::map<Incarnation, std::int64_t> all = walls(own, now);
-  std::vector<std::int64_t> readings{own.ms};
-  for (const auto& [manager, wall] : all) readings.push_back(wall);
-  std::sort(readings.begin(), readings.end());
+  const Middle middle = middle_walls(own, now);
   // With two middle readings, take the value between them that is closest to ours. If only two
   // clocks disagree, either may be wrong, and naming the manager is the more useful report.
-  const std::int64_t most =
-      std::clamp(own.ms, readings[(readings.size() - 1) / 2], readings[readings.size() / 2]);
+  const std::int64_t most = std::clamp(own, middle.low, middle.high).ms;
   ClockOffsets offsets{Millis(own.ms - most), {}};
   for (const auto& [manager, wall] : all) offsets.managers[manager] = Millis(wall - most);
   return offsets;

@@ -52,8 +52,18 @@ class ManagerLiveness {
   // Returns the shard's durable end from the last beat of a current incarnation, if there was one.
   [[nodiscard]] std::optional<Offset> durable_end(ShardId shard) const;
   [[nodiscard]] bool has_wall(MonoTime now) const { return !walls({}, now).empty(); }
-  // Returns the median of `own` and the wall clocks of the managers with a recent beat.
-  [[nodiscard]] WallTime median_wall(WallTime own, MonoTime now) const;
+  // Returns the median of `own` and the wall clocks of the managers with a recent beat. With an
+  // even count it is the lower one, because a calendar that is behind only delays tasks.
+  [[nodiscard]] WallTime median_wall(WallTime own, MonoTime now) const {
+    return middle_walls(own, now).low;
+  }
+  // The two middle ones of those clocks. With an odd number they are the same.
+  struct Middle {
+    WallTime low;
+    WallTime high;
+    std::size_t managers = 0;  // that have a part in it
+  };
+  [[nodiscard]] Middle middle_walls(WallTime own, MonoTime now) const;
 
   // How far each wall clock is ahead of the median.
   struct ClockOffsets {

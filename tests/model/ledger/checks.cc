@@ -470,6 +470,10 @@ Complaint compare_state(const Ledger& real, const Oracle& expected) {
   std::map<std::string, CatalogItem> catalog;
   for (const CatalogItem& item : real.list_catalog("", SIZE_MAX).items) catalog[item.name] = item;
   if (catalog != expected.catalog) return "the catalog differs";
+  for (const auto& [name, told] : expected.positions) {
+    BATON_SAME("position of " + name, real.position_of(name, "").position, told.position);
+    BATON_SAME("lost of " + name, real.position_of(name, "").lost, told.lost);
+  }
   const QueuePage page = real.list_queues("", "", 1000);
   for (const QueueView& view : page.queues) {
     if (const auto c = prefixed("queue " + view.name, same_queue(view, expected))) return c;

@@ -48,9 +48,37 @@ void Generator::add_users(Entry& entry) {
       CatalogItem item{name,
                        known == oracle_.catalog.end() || chance(10) ? 0 : known->second.version};
       if (chance(70)) item.value = std::to_string(random_.below(9));
+      if (marks_ && chance(60)) item.position = 1 + random_.below(9);
       if (write.items.empty() || chance(50)) write.items.push_back(item);
     }
+    if (marks_ && chance(20)) write.purge = Purge{any_queue()};
     entry.batches.push_back({Incarnation(), {write}});
+  }
+}
+
+// Usually the next step of an item.
+Mark Generator::mark() {
+  Mark mark{chance(50) ? "a" : "b"};
+  if (const auto known = oracle_.catalog.find(mark.item); known != oracle_.catalog.end())
+    mark.version = known->second.version - (chance(10) ? 1 : 0);
+  if (const auto at = oracle_.positions.find(mark.item); at != oracle_.positions.end())
+    mark.from = at->second.position + (chance(10) ? 1 : 0);
+  mark.to = mark.from + 1 + random_.below(3);
+  return mark;
+}
+
+// A chain of marked tasks, in which a step is sometimes taken twice.
+void Generator::add_marked(Created& c) {
+  for (Mark next = mark(); chance(75);) {
+    CreatedRun& run = c.runs.emplace_back();
+    run.count = chance(1) ? 2 : 1;
+    run.queue = any_queue();
+    run.waits = run.only_waits = true;
+    run.is_void = chance(5);
+    run.content_hash.assign(run.count, 7);
+    run.options.order_key = chance(50) ? "k1" : "";
+    run.mark = next;
+    if (chance(85)) next.from = std::exchange(next.to, next.to + 1);
   }
 }
 
@@ -199,6 +227,7 @@ Command Generator::shard_register() {
 
 Command Generator::manager_command(const std::string& manager) {
   if (auto command = copies_command(manager)) return *std::move(command);
+  if (marks_ && chance(8)) return MovePosition{mark(), random_.below(3)};
   if (auto wished = wished_command(manager)) return *std::move(wished);
   const std::uint64_t dice = random_.below(100);
   if (dice < 28) return created(manager);
@@ -255,6 +284,7 @@ Command Generator::created(const std::string& manager) {
     c.runs.push_back(run());
     if (!c.runs.back().is_void && !c.runs.back().unreadable) add_wishes(c.runs.back());
   }
+  if (marks_ && chance(50)) add_marked(c);
   // At a page boundary, often add a whole page that is finished from the start.
   if (fills_left_ > 0 && chance(created_hi % kPageTasks == 0 ? 60 : 2)) {
     --fills_left_;

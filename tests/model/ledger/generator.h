@@ -52,6 +52,7 @@ class Generator {
   void use_restores() { restores_ = true; }
   void use_copies() { copies_ = true; }
   void use_users() { users_ = true; }  // and the catalog
+  void use_marks() { users_ = marks_ = true; }
   // Remembers the granted tokens, for later valid and invalid operations.
   void learn(const Effects& effects);
 
@@ -62,6 +63,8 @@ class Generator {
   Command member_command();
   Command manager_command(const std::string& manager);
   Command created(const std::string& manager);
+  Mark mark();
+  void add_marked(Created& c);
   CreatedRun run();
   static CreatedRun void_to_end_of_page(std::uint64_t created_hi);
   Command attach();
@@ -128,6 +131,7 @@ class Generator {
   bool restores_ = false;
   bool copies_ = false;
   bool users_ = false;
+  bool marks_ = false;
 };
 
 }  // namespace baton::center::model

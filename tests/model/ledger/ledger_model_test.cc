@@ -79,6 +79,7 @@ struct Uses {
   bool restores = false;
   bool copies = false;
   bool users = false;
+  bool marks = false;
 };
 
 // Runs one seed and returns the first complaint, if any. It is finalized after two thirds.
@@ -91,6 +92,7 @@ Complaint run(std::uint64_t seed, std::uint64_t entries, Rules first, Uses uses)
   if (uses.restores) generator.use_restores();
   if (uses.copies) generator.use_copies();
   if (uses.users) generator.use_users();
+  if (uses.marks) generator.use_marks();
   CrashingLedger real(random.fork());
   InvariantChecker checker;
   // One auditor sees everything; the other restarts from each restored ledger.
@@ -149,6 +151,10 @@ TEST_CASE("the ledger does what the oracle does, through restores") {
 
 TEST_CASE("the ledger does what the oracle does, with users and a catalog") {
   check_runs(kRulesNewest, 4, {.restores = true, .users = true});
+}
+
+TEST_CASE("the ledger does what the oracle does, with marks") {
+  check_runs(kRulesNewest, 4, {.restores = true, .marks = true});
 }
 
 TEST_CASE("the ledger does what the oracle does, with copies") {

@@ -137,6 +137,8 @@ Outcome Oracle::apply_command(const std::string& from, const Command& command) {
   if (of_center) return SimpleOutcome{};
   if (const auto* c = std::get_if<Created>(&command)) return created(from, *c);
   if (const auto* c = std::get_if<Lead>(&command)) return lead(from, *c);
+  if (const auto* c = std::get_if<MovePosition>(&command))
+    return simple(follow(c->mark, c->lost) ? Status() : Status(ErrorCode::kConflict, ""));
   if (const auto* c = std::get_if<ProducerDone>(&command)) {
     if (!c->producer) return simple({ErrorCode::kInvalidArgument, ""});
     see_producer(c->producer, c->resolved_below.value());
@@ -188,8 +190,20 @@ Status Oracle::write_catalog(const WriteCatalog& c) {
   for (const CatalogItem& item : c.items) {
     catalog.erase(item.name);
     if (item.value) catalog[item.name] = {item.name, version, item.value};
+    if (!item.value || item.position != 0)
+      positions[item.name] = {.position = item.value ? item.position : 0};
   }
+  if (c.purge) purge(*c.purge);
   return {};
+}
+
+bool Oracle::follow(const Mark& mark, std::uint64_t lost) {
+  if (!catalog.contains(mark.item) || catalog[mark.item].version != mark.version ||
+      positions[mark.item].position != mark.from)
+    return false;
+  positions[mark.item].position = mark.to;
+  positions[mark.item].lost += lost;
+  return true;
 }
 
 }  // namespace baton::center::model

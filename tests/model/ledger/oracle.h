@@ -124,6 +124,7 @@ class Oracle {
   std::map<SessionId, OracleSession> sessions;
   std::map<std::string, SessionId> agents;
   std::map<std::string, CatalogItem> catalog;
+  std::map<std::string, PositionView> positions;  // of the same items; only `position` and `lost`
   std::map<ProducerId, OracleProducer> producers;
   std::vector<std::string> queues;  // indexed by id - 1; removed queues get an invalid name
   std::map<std::string, OracleQueue> of_queue;
@@ -195,6 +196,7 @@ class Oracle {
   // oracle_copies.cc
   [[nodiscard]] std::string manager_with(StoreId store) const;
   Status write_catalog(const WriteCatalog& c);
+  bool follow(const Mark& mark, std::uint64_t lost = 0);
   Status set_replicas(const SetReplicas& c);
   Status place_copy(const PlaceCopy& c);
   Status recover_shard(const RecoverShard& c);
@@ -222,6 +224,7 @@ class Oracle {
   void admit_number(const Arrival& arrival, TaskId task);
   void add_places(OracleNumber& number, const CreatedRun& run, std::uint64_t seq);
   void linger(OracleNumber& number);
+  Winner admit_marked(const Arrival& arrival, const std::string& manager);
   Winner admit_waiting(const Arrival& arrival, const std::string& manager);
   Winner answer_again(const Arrival& arrival);
   bool will_never_come(TaskId id) const;

@@ -14,7 +14,10 @@ ErrorCode check(const CreatedRun& run, std::size_t queues) {
   const bool hashes = !run.waits || run.is_void || run.content_hash.size() >= run.count;
   const bool keys = run.key_hash.empty() || run.key_hash.size() == run.count;
   const bool sizes = run.payload_bytes.size() <= 1 || run.payload_bytes.size() == run.count;
-  const bool valid = run.count > 0 && queue && run.priority >= 1 && run.priority <= 10 &&
+  const bool mark =
+      !run.mark || (run.count == 1 && run.waits && !run.producer && run.key_hash.empty() &&
+                    !run.options.parent && run.options.after.empty());
+  const bool valid = run.count > 0 && mark && queue && run.priority >= 1 && run.priority <= 10 &&
                      (!run.producer || validate_producer_seqs(run.seq.value(), run.count).ok()) &&
                      hashes && keys && sizes && validate_task_options(run.options).ok();
   return valid ? ErrorCode::kOk : ErrorCode::kInvalidArgument;
@@ -87,9 +90,10 @@ CreatedOutcome Oracle::created(const std::string& from, const Created& c) {
       const Arrival arrival{run, i, TaskId(c.shard, Offset(at))};
       const bool asks = run.waits && !run.is_void;
       if (at < shard.created_hi) {
-        if (asks) outcome.winners.push_back(answer_again(arrival));
+        if (asks && !run.mark) outcome.winners.push_back(answer_again(arrival));
       } else if (asks && !run.unreadable) {
-        outcome.winners.push_back(admit_waiting(arrival, shard.manager));
+        outcome.winners.push_back(run.mark ? admit_marked(arrival, shard.manager)
+                                           : admit_waiting(arrival, shard.manager));
       } else {
         admit(arrival, shard.manager);
       }
@@ -150,6 +154,13 @@ void Oracle::admit(const Arrival& arrival, const std::string& manager) {
   } else {
     append_task(arrival, manager);
   }
+}
+
+Winner Oracle::admit_marked(const Arrival& arrival, const std::string& manager) {
+  const bool holds = follow(arrival.run.mark.value_or(Mark()));
+  holds ? append_task(arrival, manager) : append_void(arrival, Cause::kDuplicate);
+  return {arrival.task.offset(), holds ? arrival.task : TaskId(),
+          holds ? ErrorCode::kOk : ErrorCode::kConflict};
 }
 
 void Oracle::append_task(const Arrival& arrival, const std::string& manager) {

@@ -28,6 +28,7 @@ baton_add_test(NAME ledger_test KIND unit
     snapshot_test.cc
     task_pages_test.cc
     time_limits_test.cc time_test.cc
+    topics_test.cc
     users_test.cc
     waiting_test.cc
     copies_test.cc

@@ -224,7 +224,12 @@ Command RandomCommands::without_user(int kind) {
     case 28:
       return RecoverShard{shard(), StoreId(random_.uuid()), offset()};
     case 29:
-      return WriteCatalog{{{"a/" + name(), number(1000), name()}, {"b/" + name(), number(1000)}}};
+      return WriteCatalog{
+          {{"a/" + name(), number(1000), name()}, {"b/" + name(), number(1000), {}, number(1000)}},
+          StoreId(random_.uuid()),
+          Purge{name()}};
+    case 30:
+      return MovePosition{{name(), number(1000), number(1000), 1000 + number(1000)}, number(9)};
     default:
       return Continue{};
   }
