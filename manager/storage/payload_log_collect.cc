@@ -141,8 +141,10 @@ void PayloadLog::collect_next() {
     const JobGate::Watch watch(gate_);
     const Collection collection = std::move(collections_.front());
     collections_.pop_front();
+    // Otherwise one that the callback asks for starts by itself.
+    const bool others_wait = !collections_.empty();
     finish_collection(collection, *outcome);
-    if (watch.open()) collect_next();
+    if (others_wait && watch.open()) collect_next();
   };
   if (stretch == nullptr || stretch->first != next.first || stretch->last > collectable_lsn()) {
     loop_.post(gate_.on_loop(finish));
