@@ -17,6 +17,7 @@ add_library(baton_net STATIC
   own_hosts.cc
   reconnect_policy.cc
   reply.cc
+  request_channel.cc
   server.cc
   server_connection.cc
   tls/admission.cc
