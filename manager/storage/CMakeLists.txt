@@ -26,6 +26,8 @@ add_library(baton_manager_storage STATIC
   records/survivor.cc
   records/task_batch.cc
   records/task_reader.cc
+  topics/entity_index.cc
+  topics/topic_log.cc
   verifier.cc)
 add_library(baton::manager_storage ALIAS baton_manager_storage)
 target_include_directories(baton_manager_storage PUBLIC "${PROJECT_SOURCE_DIR}")

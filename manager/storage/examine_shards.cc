@@ -7,6 +7,7 @@
 #include <string>
 #include <utility>
 
+#include "common/base/generations.h"
 #include "common/storage/files/small_record.h"
 #include "common/storage/fsck/examine_segments.h"
 #include "common/storage/leveldb/log_record.h"
@@ -17,6 +18,7 @@
 #include "manager/storage/records/payload_keys.h"
 #include "manager/storage/records/task_batch.h"
 #include "manager/storage/stretch_table.h"
+#include "manager/storage/topics/entity_index.h"
 
 namespace baton::manager {
 namespace {
@@ -33,6 +35,12 @@ constexpr char kAdviceResult[] = "the result can no longer be shown; its task st
 constexpr char kAdviceDedup[] =
     "the manager starts; it rebuilds the record from the batches that still exist. "
     "A producer that resends a task from that stretch may create a duplicate";
+
+constexpr char kAdviceEntities[] = "the manager starts, and builds the index again from the events";
+constexpr char kAdviceEvents[] =
+    "start the manager: it fetches what is damaged from the topic's other copies. Without those, "
+    "readers are told which events are lost. If it refuses to start, restore the directory from a "
+    "copy";
 
 constexpr char kAdviceCopy[] =
     "this is one of several copies, so start the manager: it fetches from the others what is "
@@ -66,6 +74,7 @@ class ShardExamination {
         stretch.collected ? examine_collected(stretch) : examine_stretch(stretch);
       }
       examine_dedup();
+      examine_entities();
       tail = table.value().end_lsn();
       tail_from = table.value().end_offset();
       report_.durable_end = std::max(report_.durable_end, tail_from);
@@ -181,6 +190,7 @@ class ShardExamination {
   }
 
   void check_result(const ResultRecordId& id) {
+    if (id.kind == RecordKind::kTopicBounds) return;  // Its id says everything.
     RecordFinder::Batches none;
     const Result<ResultContent> result = finder_.read_result(id, none);
     if (result.ok()) return;
@@ -313,6 +323,17 @@ class ShardExamination {
     if (!read.ok()) tell(read, kAdviceDedup);
   }
 
+  void examine_entities() {
+    Status first;
+    const Status read = store_.scan(
+        entity_key(shard_, {}), entity_key(ShardId(shard_.value() + 1), {}),
+        [&](std::string_view key, std::string_view value) {
+          first = open_record(key, value, kEntityVersion, "the index of the topic").status();
+          return first.ok();
+        });
+    if (!first.ok() || !read.ok()) tell(first.ok() ? read : first, kAdviceEntities);
+  }
+
   const Store& store_;
   const ShardId shard_;
   const Lsn newest_;
@@ -381,7 +402,8 @@ std::vector<ShardReport> examine_shards(const ExaminedDir& dir, const OnFinding&
     shards.push_back({shard.id, !is_copy});
   }
   const OnFinding tell_of_copy = [&tell](Finding found) {
-    if (found.kind == Finding::Kind::kDamage) found.advice = kAdviceCopy;
+    if (found.kind == Finding::Kind::kDamage && found.advice != kAdviceEntities)
+      found.advice = is_topic_shard(ShardId(found.log.value_or(0))) ? kAdviceEvents : kAdviceCopy;
     tell(found);
   };
   std::vector<ShardReport> reports;

@@ -17,6 +17,7 @@
 #include <string_view>
 #include <vector>
 
+#include "common/base/catalog_values.h"
 #include "common/base/ids.h"
 #include "common/base/limits.h"
 #include "common/base/machine_time.h"
@@ -38,7 +39,8 @@ struct TaskAttributes {
   bool waits = false;  // confirmed only by the ledger
   bool moved = false;  // waits because another shard may have stored it too
   std::vector<ShardId> maybe_at;
-  std::string user{};  // who produced it, from feature level 6 on
+  std::string user{};          // who produced it, from feature level 6 on
+  std::optional<Mark> mark{};  // The ledger creates the task only if this holds.
 
   friend bool operator==(const TaskAttributes&, const TaskAttributes&) = default;
 };

@@ -19,6 +19,9 @@ PayloadLog::PayloadLog(Loop& loop, Worker& worker, Store& store, Options options
       table_(std::move(table)),
       open_(table_.end_lsn(), table_.end_offset()),
       cache_(options.cache_bytes) {
+  for (const StretchRecord& stretch : table_.all()) {
+    if (!stretch.results.empty()) newest_result_ = stretch.results.back();
+  }
   if (options.background == nullptr) return;
   reclaimer_.emplace(
       loop, *options.background,
@@ -119,6 +122,7 @@ Result<std::shared_ptr<const TaskBatch>> PayloadLog::index_batch(const BatchPtr&
   }
   for (const TaskBatch::ResultPlace& result : batch.results()) {
     open_.add_result(result.task, result.token, result.kind, 0);
+    newest_result_ = {result.task, result.token, result.kind, stored->lsn()};
   }
   return decoded;
 }

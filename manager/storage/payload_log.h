@@ -100,6 +100,15 @@ class PayloadLog final : public LogStore {
   // Likewise for all stretches that hold a record, if those are few.
   void hurry_last_collections();
 
+  // ---- For a topic (topics/topic_log.h) ----
+
+  [[nodiscard]] const StretchTable& stretches() const { return table_; }
+  // Has no lsn if the log has none.
+  [[nodiscard]] const ResultRecordId& newest_result() const { return newest_result_; }
+  // See EntityIndex.
+  [[nodiscard]] Offset swept_to() const { return swept_to_; }
+  void set_swept_to(Offset offset) { swept_to_ = offset; }
+
   // ---- As one of several copies (payload_log_copy.cc) ----
 
   [[nodiscard]] bool is_copy() const { return is_copy_; }
@@ -250,6 +259,8 @@ class PayloadLog final : public LogStore {
   bool mending_ = false;
   MonoTime mend_after_{};
   std::set<Lsn> spoiled_;
+  ResultRecordId newest_result_;
+  Offset swept_to_{1};
 
   StretchTable table_;
   OpenStretch open_;

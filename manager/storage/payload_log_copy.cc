@@ -96,6 +96,7 @@ void PayloadLog::skip(StretchRecord record) {
   open_dedup_.clear();
   list_dedup_records(record.first);
   look_for_gaps(record);
+  if (!record.results.empty()) newest_result_ = record.results.back();
   table_.add(std::move(record));
 }
 

@@ -1,6 +1,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "common/base/generations.h"
 #include "common/storage/files/small_record.h"
 #include "manager/storage/payload_log.h"
 #include "manager/storage/records/dedup_record.h"
@@ -69,9 +70,14 @@ void PayloadLog::scan_collected(Offset from, Offset to,
 }
 
 Status PayloadLog::recent_runs(std::function<void(const StoredRun&)> visit) {
+  // A topic keeps its stretches for long, and their older dedup records would slow down a new leader.
+  const bool only_recent = is_topic_shard(options_.shard) && !recent_dedup_.empty();
+  const Lsn from = only_recent ? recent_dedup_.front() : Lsn();
   recent_dedup_.clear();
-  old_dedup_.clear();
-  obsolete_dedup_.clear();
+  if (!only_recent) {
+    old_dedup_.clear();
+    obsolete_dedup_.clear();
+  }
   std::set<Lsn> seen;
   Status outcome;
   const auto visit_record = [&](std::string_view key, std::string_view value) {
@@ -88,13 +94,13 @@ Status PayloadLog::recent_runs(std::function<void(const StoredRun&)> visit) {
     return outcome.ok();
   };
   const Status read =
-      store_.scan(dedup_key(options_.shard, Lsn(0)),
+      store_.scan(dedup_key(options_.shard, from),
                   dedup_key(ShardId(options_.shard.value() + 1), Lsn(0)), visit_record);
   BATON_RETURN_IF_ERROR(outcome);
   if (read.code() == ErrorCode::kUnavailable) return read;
   if (!read.ok()) {
     // Some dedup records were unreadable. Rebuild them from the log.
-    for (const StretchRecord& stretch : table_.all()) {
+    for (const StretchRecord& stretch : table_.from(from)) {
       if (seen.contains(stretch.first)) continue;
       BATON_RETURN_IF_ERROR(visit_runs_in_log(stretch.first, visit));
     }

@@ -122,6 +122,7 @@ Status StretchTransfer::erase(KvBatch& changes) {
     removals.clear();
     return written.ok();
   };
+  BATON_RETURN_IF_ERROR(store_.scan(entity_key(shard_, {}), entity_key(next, {}), remove));
   BATON_RETURN_IF_ERROR(
       store_.scan(survivor_key(shard_, Offset()), survivor_key(next, Offset()), remove));
   BATON_RETURN_IF_ERROR(store_.scan(result_survivors_from(shard_, Lsn()),

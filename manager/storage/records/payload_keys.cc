@@ -24,6 +24,12 @@ std::string dedup_key(ShardId shard, Lsn first) { return key('d', shard, first.v
 std::string survivor_key(ShardId shard, Offset offset) { return key('v', shard, offset.value()); }
 std::string result_survivors_from(ShardId shard, Lsn lsn) { return key('r', shard, lsn.value()); }
 
+std::string entity_key(ShardId shard, std::string_view entity) {
+  std::string key = "e";
+  ByteWriter(key).be32(shard.value());
+  return key.append(entity);
+}
+
 std::string result_survivor_key(ShardId shard, const ResultRecordId& id) {
   std::string key = result_survivors_from(shard, id.lsn);
   ByteWriter out(key);

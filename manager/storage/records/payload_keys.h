@@ -5,6 +5,7 @@
 //   'd' shard lsn                   its dedup record, under the same number (dedup_record.h)
 //   'v' shard offset                a task that outlived its stretch (survivor.h)
 //   'r' shard lsn task token kind   a result that outlived its stretch
+//   'e' shard entity                where its newest event is (topics/entity_index.h)
 #pragma once
 
 #include <optional>
@@ -23,6 +24,8 @@ std::string stretch_key(ShardId shard, Lsn first);
 std::string dedup_key(ShardId shard, Lsn first);
 std::string survivor_key(ShardId shard, Offset offset);
 std::string result_survivor_key(ShardId shard, const ResultRecordId& id);
+// The empty entity stands for how far the index is.
+std::string entity_key(ShardId shard, std::string_view entity);
 // Returns a lower bound for the keys of result survivors from batch `lsn` onwards.
 std::string result_survivors_from(ShardId shard, Lsn lsn);
 

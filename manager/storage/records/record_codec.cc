@@ -20,6 +20,7 @@ enum Tag : std::uint8_t {
   kMaybeAt = 5,
   kDelay = kDelayTag,
   kUser = 27,
+  kMark = 28,
 };
 
 constexpr std::uint64_t kFlagWaits = 1;
@@ -108,6 +109,16 @@ void write_delay(ByteWriter& out, const TaskAttributes& attributes) {
   field(out, kDelay, delay);
 }
 
+void write_mark(ByteWriter& out, const Mark& mark) {
+  std::string bytes;
+  ByteWriter value(bytes);
+  value.sized(mark.item);
+  value.varint(mark.version);
+  value.varint(mark.from);
+  value.varint(mark.to);
+  field(out, kMark, bytes);
+}
+
 Status read_field(std::uint8_t tag, std::string_view value, TaskAttributes& attributes) {
   ByteReader in(value);
   switch (tag) {
@@ -116,6 +127,9 @@ Status read_field(std::uint8_t tag, std::string_view value, TaskAttributes& attr
       break;
     case kUser:
       attributes.user = in.bytes(value.size());
+      break;
+    case kMark:
+      attributes.mark = Mark{std::string(in.sized()), in.varint(), in.varint(), in.varint()};
       break;
     case kPriority:
       attributes.options.priority = static_cast<std::uint32_t>(in.varint_max(kPriorityMax));
@@ -259,6 +273,7 @@ std::string encode_attributes(const TaskAttributes& attributes) {
   const std::size_t before = block.size();
   write_options(out, attributes.options);
   write_delay(out, attributes);
+  if (attributes.mark) write_mark(out, *attributes.mark);
   if (block.size() > before || attributes.options.with_completion) {
     std::string crc;
     ByteWriter(crc).u32(crc32c(block));
