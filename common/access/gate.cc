@@ -137,7 +137,9 @@ Status Gate::check(const Caller& caller, const Permit& permit) {
                                                             : caller.rights->on(permit.queue);
   if ((held & permit.any_of) != 0) return {};
   return refuse(caller, permit,
-                permit.reads && held == 0 ? "queue '" + printable(permit.queue) + "'" : "");
+                permit.reads && held == 0
+                    ? (permit.is_topic ? "topic '" : "queue '") + printable(permit.queue) + "'"
+                    : "");
 }
 
 Status Gate::check(const Caller& caller, const Permit& permit, TaskId task,

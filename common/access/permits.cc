@@ -1,5 +1,7 @@
 #include "common/access/permits.h"
 
+#include "proto/topics.pb.h"
+
 namespace baton {
 namespace {
 
@@ -20,6 +22,15 @@ Permit reading(std::string_view what, RightSet any_of, std::string_view queue) {
 // For a request that is about one queue if it names one.
 Permit looking(std::string_view what, std::string_view queue, Permit::On otherwise) {
   return queue.empty() ? Permit{what, kLook, otherwise} : reading(what, kLook, queue);
+}
+
+Permit on_topic(std::string_view what, RightSet any_of, const v1::TopicRequest& request) {
+  return {what, any_of, kQueue, request.topic(), !request.has_publish() && !request.has_change(),
+          true};
+}
+
+bool is_subscription(const v1::TopicRequest& request) {
+  return request.change().action() >= v1::TOPIC_SUBSCRIBE;
 }
 
 }  // namespace
@@ -72,7 +83,30 @@ Permit permit_for(const v1::Query& r) {
   }
   return kUnknownRequest;
 }
+
+Permit permit_for(const v1::TopicRequest& r) {
+  using T = v1::TopicRequest;
+  if (is_subscription(r))  return on_topic("change a subscription", kConsume, r);
+  switch (r.what_case()) {
+    case T::kPublish:      return on_topic("publish",        kProduce,                    r);
+    case T::kRead:         return on_topic("read a topic",   kLook | kConsume,            r);
+    case T::kGet:          return on_topic("read an entity", kLook | kConsume,            r);
+    case T::kShow:         return on_topic("see a topic",    kLook | kConsume | kOperate, r);
+    case T::kChange:       return on_topic("change a topic", kOperate,                    r);
+    case T::kList:         return {"list topics", kLook, kSomeQueue};
+    case T::WHAT_NOT_SET:  break;
+  }
+  return kUnknownRequest;
+}
 // clang-format on
+
+// A subscription puts tasks into the queue, and a seek takes them away or brings them again.
+std::array<Permit, 2> permits_on_queue(const v1::TopicRequest& request) {
+  if (!is_subscription(request)) return {};
+  const std::string_view queue = request.change().queue();
+  return {{{"change a subscription", kProduce, kQueue, queue},
+           {"change a subscription", kOperate, kQueue, queue}}};
+}
 
 Permit permit_for(v1::TaskLink link) {
   if (link == v1::LINK_AFTER) return {"run a task after this one", kLook, kTask};

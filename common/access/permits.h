@@ -3,6 +3,7 @@
 // A manager serves a request only after permit_for() it, so one without a row does not compile.
 #pragma once
 
+#include <array>
 #include <cstdint>
 #include <string_view>
 
@@ -13,6 +14,10 @@
 #include "common/access/rights.h"
 
 namespace baton {
+
+namespace v1 {
+class TopicRequest;
+}
 
 struct Permit {
   // Where the right must hold.
@@ -29,6 +34,7 @@ struct Permit {
   On on = On::kNothing;
   std::string_view queue = {};  // Points into the request.
   bool reads = false;           // So a queue on which the caller has no right at all is not_found.
+  bool is_topic = false;        // The name is a topic's. Rights are given on those as on queues.
 };
 
 Permit permit_for(const v1::Produce& request);
@@ -41,6 +47,9 @@ Permit permit_for(const v1::Operations& request);
 Permit permit_for(const v1::Act& request);
 Permit permit_for(const v1::Query& request);
 Permit permit_for(const v1::Follow& request);
+Permit permit_for(const v1::TopicRequest& request);
+// What a change of a subscription also needs, on its queue. Other requests pass these.
+std::array<Permit, 2> permits_on_queue(const v1::TopicRequest& request);
 // For a task that an option of a new one names.
 Permit permit_for(v1::TaskLink link);
 Permit permit_for_metrics();

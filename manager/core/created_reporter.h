@@ -17,6 +17,7 @@
 #include <string>
 #include <vector>
 
+#include "common/base/catalog_values.h"
 #include "common/base/ids.h"
 #include "common/base/limits.h"
 #include "common/base/machine_time.h"
@@ -47,6 +48,7 @@ struct ReportRun {
   WallTime stored_at;                        // When the last task was stored.
   bool unreadable = false;  // The records are damaged, so the ledger quarantines the tasks.
   std::string user;
+  std::optional<Mark> mark;
 
   [[nodiscard]] Offset end() const { return Offset(first.value() + count); }
 };

@@ -50,6 +50,18 @@ if(TARGET baton::manager_storage)
     shard_logs.cc
     produce/task_copies.cc
     consume/tasks_frame.cc
+    produce/produce_marked.cc
+    topics/entities.cc
+    topics/feeder.cc
+    topics/held_topics.cc
+    topics/retention.cc
+    topics/topic_catalog.cc
+    topics/topic_lead.cc
+    topics/topic_reader.cc
+    topics/topic_router.cc
+    topics/topic_service.cc
+    topics/topic_upkeep.cc
+    topics/topic_writer.cc
     wire.cc)
   add_library(baton::manager_service ALIAS baton_manager_service)
   target_link_libraries(baton_manager_service

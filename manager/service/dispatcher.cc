@@ -18,6 +18,7 @@
 #include "manager/service/peers/peer_service.h"
 #include "manager/service/produce/produce_service.h"
 #include "manager/service/query_service.h"
+#include "manager/service/topics/topic_service.h"
 #include "manager/service/wire.h"
 
 namespace baton::manager {
@@ -126,6 +127,8 @@ Status Dispatcher::on_client_frame(ServerConnection& connection, const Frame& fr
       return on_query(id, frame);
     case v1::FOLLOW:
       return on_follow(id, frame);
+    case v1::TOPIC_REQUEST:
+      return on_topic_request(id, frame);
     default:
       connection.refuse_type(frame);
       return {};
@@ -138,6 +141,13 @@ Status Dispatcher::on_peer_frame(ServerConnection& connection, const Frame& fram
       v1::PeerFetch fetch;
       BATON_RETURN_IF_ERROR(parse_metadata(frame.metadata, fetch));
       return services_.peers.on_fetch(fetch, {server_, connection.id(), frame.request_id});
+    }
+    case v1::TOPIC_REQUEST: {
+      v1::TopicRequest request;
+      BATON_RETURN_IF_ERROR(parse_metadata(frame.metadata, request));
+      services_.topics.on_forwarded(std::move(request), frame.payload,
+                                    {server_, connection.id(), frame.request_id});
+      return {};
     }
     case v1::PEER_BEAT: {
       v1::PeerBeat beat;
@@ -166,6 +176,18 @@ Status Dispatcher::on_follow(ConnectionId id, const Frame& frame) {
   return serve<v1::Events>(id, frame, follow, [&](auto reply) {
     follow.set_user(services_.callers.of(id).user);
     return services_.events.on_follow(follow, reply);
+  });
+}
+
+Status Dispatcher::on_topic_request(ConnectionId id, const Frame& frame) {
+  v1::TopicRequest request;
+  return serve<v1::TopicAnswer>(id, frame, request, [&](auto reply) {
+    for (const Permit& permit : permits_on_queue(request)) {
+      const Status allowed = services_.gate.check(services_.callers.of(id), permit);
+      if (!allowed.ok()) return reply.fail(allowed), Status();
+    }
+    services_.topics.on_request(std::move(request), frame.payload, reply);
+    return Status();
   });
 }
 

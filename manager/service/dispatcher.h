@@ -26,6 +26,7 @@ class PeerService;
 class ProduceService;
 class QueryService;
 class SessionService;
+class TopicService;
 class UserService;
 
 class Dispatcher final : private ServerHandler {
@@ -45,6 +46,7 @@ class Dispatcher final : private ServerHandler {
     PeerService& peers;
     CenterDuties& duties;
     Copies& shard_copies;
+    TopicService& topics;
     std::function<Result<v1::HelloOk>(const v1::Hello&)> greet;
     std::function<bool()> awaits_leader;  // See HeldRequests.
   };
@@ -76,6 +78,7 @@ class Dispatcher final : private ServerHandler {
                Status (Service::*method)(const Message&, Reply<Answer>));
   Status on_query(ConnectionId id, const Frame& frame);
   Status on_follow(ConnectionId id, const Frame& frame);
+  Status on_topic_request(ConnectionId id, const Frame& frame);
   Status on_producer_resolved(ConnectionId id, const Frame& frame);
 
   const Services services_;

@@ -28,6 +28,7 @@ struct ManagerMetrics {
   std::uint64_t operations = 0;
   std::uint64_t heartbeats = 0;
   std::uint64_t weight_handed_out = 0;  // To consumers and to peers; see task_weight().
+  std::uint64_t events_published = 0;   // Appended to the topics that it leads.
   // Serving other managers.
   std::uint64_t payloads_served = 0;
   // Garbage collection.

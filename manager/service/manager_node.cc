@@ -70,6 +70,8 @@ void ManagerNode::set_page(const Address& page) { parts_->link.set_page(page); }
 
 Gate& ManagerNode::gate() { return parts_->gate; }
 
+std::vector<v1::TopicInfo> ManagerNode::led_topics() const { return parts_->held_topics.led(); }
+
 ManagerState ManagerNode::state() const {
   return {parts_->link.is_open(),
           parts_->registrar.registered() && parts_->rules.known() && parts_->catalog.version(),
@@ -124,6 +126,7 @@ void ManagerNode::drain(std::function<void()> done) {
   parts_->queries.drain();
   parts_->acts.drain();
   parts_->events.drain();
+  parts_->topics.drain();
   parts_->draining = true;
   parts_->dispatcher.release_held();
   drain_step();
@@ -132,7 +135,7 @@ void ManagerNode::drain(std::function<void()> done) {
 void ManagerNode::drain_step() {
   // Without a center, the commands of sessions cannot finish, so do not wait for them.
   const bool center_is_there = parts_->registrar.registered();
-  const bool served = parts_->produce.idle() && parts_->courier.idle() &&
+  const bool served = parts_->produce.idle() && parts_->courier.idle() && parts_->topics.idle() &&
                       (parts_->sessions.idle() || !center_is_there);
   // The others keep their connections for two seconds after the goodbye.
   if (served || context_.loop.now() >= drain_deadline_ - kDrainMax + kHandOverAtLatest) {
@@ -148,6 +151,7 @@ void ManagerNode::drain_step() {
     parts_->shard_copies.stop();
     parts_->link.stop();
     parts_->peer_links.stop();
+    parts_->topic_router.stop();
     drained_();
   }));
 }

@@ -9,12 +9,17 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "common/base/status.h"
 #include "common/net/node_context.h"
 #include "manager/service/manager_metrics.h"
 #include "manager/service/manager_options.h"
 #include "manager/service/service_context.h"
+
+namespace baton::v1 {
+class TopicInfo;
+}
 
 namespace baton::manager {
 
@@ -50,6 +55,7 @@ class ManagerNode {
   void set_page(const Address& page);
   [[nodiscard]] const ManagerMetrics& metrics() const { return metrics_; }
   [[nodiscard]] ManagerState state() const;
+  [[nodiscard]] std::vector<v1::TopicInfo> led_topics() const;
   // For its doors.
   [[nodiscard]] Gate& gate();
   // For the simulation, which compares the copies of shards.

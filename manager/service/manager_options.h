@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "common/base/limits.h"
+#include "common/base/topic_rules.h"
 #include "common/net/transport.h"
 #include "common/storage/log/commit_pacer.h"
 #include "manager/core/surplus_pacer.h"
@@ -33,8 +34,9 @@ struct ManagerOptions {
   Duration election_timeout = 2 * kElectionTimeoutDefault;
   bool trust_tail = false;  // The operator vouches for the copies until each has met a leader.
   std::string anonymous;    // See Gate::Options.
-  // The simulator overrides these two, to cover every sync mode and to fill stretches in short
-  // runs.
+  // The simulator overrides these three, to cover every sync mode, and to fill stretches and expire
+  // tombstones in short runs.
+  Millis tombstone_life = kTombstoneLife;
   SyncMode sync_mode = SyncMode::kAdaptive;
   std::size_t stretch_bytes = std::size_t{4} << 20;
   std::size_t producers_max = 65'536;  // Further active producers get retry_later.

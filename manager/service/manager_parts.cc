@@ -12,8 +12,8 @@ namespace {
 // Longer than it takes to hand a lead back.
 constexpr Duration kSendAwayAfter = std::chrono::seconds(1);
 constexpr Duration kRefuseAfter = std::chrono::seconds(3);
-// Clients that fill a manager must not keep its fellows out, each of which has three connections.
-constexpr std::size_t kPeersBeyondMax = 48;
+// Clients that fill a manager must not keep its fellows out, each of which has four connections.
+constexpr std::size_t kPeersBeyondMax = 64;
 
 ServerOptions server_options(const ManagerOptions& manager) {
   ServerOptions options;
@@ -88,7 +88,12 @@ ManagerParts::ManagerParts(ServiceContext& shared, Transport& transport, ShardLo
                     peer_links.note_collected(shard, first);
                 }),
       audit(context, logs, link, [this] { return collector.busy(); }),
-      shard_copies(lead_context(), transport, dispatcher.server(), logs, options, copies_events()) {
+      shard_copies(lead_context(), transport, dispatcher.server(), logs, options, copies_events()),
+      held_topics({context, logs, link, members, disk, produce,
+                   [this] { return registrar.registered() && catalog.follows(); },
+                   options.payload_bytes_max, options.tombstone_life}),
+      topic_router(context, transport, logs, members, held_topics),
+      topics(context, link, catalog, members, held_topics, topic_router) {
   context.caller_of = [this](ConnectionId id) -> const Caller& { return callers.of(id); };
 }
 
@@ -122,6 +127,7 @@ bool ManagerParts::offer_shard() {
 void ManagerParts::review_copies() {
   shard_copies.set_has_room(disk.has_room_for_copies());
   shard_copies.review();
+  held_topics.review();
   const PayloadLog* own = logs.active();
   const bool is_copy = own != nullptr && own->is_copy();
   const MonoTime now = context.loop.now();
@@ -149,8 +155,8 @@ Dispatcher::Services ManagerParts::services() {
   const auto awaits_leader = [this] {
     return !registrar.registered() && !draining && link.expects_leader();
   };
-  return {gate,    callers, links, users,  produce,      sessions, courier,      acts,
-          queries, events,  peers, duties, shard_copies, greet,    awaits_leader};
+  return {gate,    callers, links, users,  produce,      sessions, courier, acts,
+          queries, events,  peers, duties, shard_copies, topics,   greet,   awaits_leader};
 }
 
 CenterLink::Events ManagerParts::link_events() {
@@ -219,7 +225,12 @@ Copies::Events ManagerParts::copies_events() {
     sealed.channel_closed();
     if (registrar.registered()) sealed.registered();
   };
-  return {on_growing, on_grown, fail};
+  return {on_growing,
+          on_grown,
+          fail,
+          std::bind_front(&HeldTopics::opened, &held_topics),
+          std::bind_front(&HeldTopics::on_change, &held_topics),
+          std::bind_front(&HeldTopics::closed, &held_topics)};
 }
 
 // To producers this is a restart: what an old connection still brings must not be stored, because the
@@ -234,6 +245,7 @@ void ManagerParts::stop_appending(const char* why) {
 
 void ManagerParts::on_members() {
   peer_links.update();
+  topic_router.on_members();
   shard_copies.review();
   if (!registrar.registered()) return;
   const v1::ShardPlace& own = members.place_of(logs.active()->shard());
@@ -243,6 +255,7 @@ void ManagerParts::on_members() {
 // The center answers the write when every manager's beat has told of it.
 void ManagerParts::on_catalog_changed() {
   callers.on_catalog_changed();
+  held_topics.on_catalog(catalog.entries());
   if (registrar.registered()) duties.beat();
 }
 
@@ -296,6 +309,7 @@ void ManagerParts::on_center_closed() {
   sealed.channel_closed();
   rules.channel_closed();
   catalog.channel_closed();
+  held_topics.channel_closed();
   sessions.channel_down();
 }
 

@@ -5,6 +5,7 @@
 //              ─► QueryService, ActService, EventRelay ─────────┼─► CenterLink ─► center
 //              ─► PeerService ─► ShardLogs                      │
 //              ─► Copies ─► ShardLogs, and other managers ──────┤
+//              ─► TopicService ─► HeldTopics, or a peer's ──────┤
 //              ─► UserService, LinkChecks ──────────────────────┤
 //   Registrar, CenterDuties, QueueRules, CatalogCopy, and more ─┘
 //
@@ -46,6 +47,7 @@
 #include "manager/service/shards/garbage_collector.h"
 #include "manager/service/shards/live_audit.h"
 #include "manager/service/shards/sealed_shards.h"
+#include "manager/service/topics/topic_service.h"
 
 namespace baton::manager {
 
@@ -102,6 +104,9 @@ struct ManagerParts {
   GarbageCollector collector;
   LiveAudit audit;
   Copies shard_copies;
+  HeldTopics held_topics;
+  TopicRouter topic_router;
+  TopicService topics;
 
  private:
   Dispatcher::Services services();

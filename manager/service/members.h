@@ -2,6 +2,7 @@
 #pragma once
 
 #include <algorithm>
+#include <cstdint>
 #include <map>
 #include <optional>
 #include <set>
@@ -27,6 +28,7 @@ class Members {
   // Replaces the list. `own_name` identifies this manager in the answer.
   void update(const v1::MembersAnswer& answer, const std::string& own_name, MonoTime now) {
     known_ = current_ = true;
+    if (answer.calendar_ms() != 0) told_ = {now, answer.calendar_ms(), answer.calendar_low_ms()};
     addresses_.clear();
     places_.clear();
     for (const v1::ShardPlace& place : answer.place()) places_[ShardId(place.shard())] = place;
@@ -84,6 +86,16 @@ class Members {
   [[nodiscard]] bool is_current() const { return current_; }
   void channel_closed() { current_ = false; }
 
+  // The cluster's time, if the center has ever told it. See MembersAnswer for the two kinds.
+  [[nodiscard]] std::optional<WallTime> calendar(MonoTime now) const {
+    if (told_.ms == 0) return std::nullopt;
+    return WallTime{told_.ms + std::chrono::duration_cast<Millis>(now - told_.at).count()};
+  }
+  // This one does not run on, so it is never ahead.
+  [[nodiscard]] std::optional<WallTime> calendar_low() const {
+    return told_.low_ms == 0 ? std::nullopt : std::optional(WallTime{told_.low_ms});
+  }
+
   using Peer = Place;
   // The other managers that are up, and those that are down.
   [[nodiscard]] const std::vector<Peer>& peers() const { return peers_; }
@@ -101,6 +113,13 @@ class Members {
   }
 
  private:
+  struct Calendar {
+    MonoTime at{};
+    std::int64_t ms = 0;
+    std::int64_t low_ms = 0;
+  };
+
+  Calendar told_;
   std::optional<Address> self_;
   bool known_ = false;
   bool current_ = false;

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "common/base/bytes.h"
+#include "common/base/generations.h"
 #include "common/raft/group_records.h"
 #include "common/storage/files/small_record.h"
 #include "common/storage/files/stored_files.h"
@@ -20,6 +21,8 @@ constexpr std::string_view kCentersKey = "acenters";
 constexpr std::uint8_t kCentersVersion = 1;
 // A file beside the store, because it is written before that is open.
 constexpr char kDoubtfulNote[] = "/doubtful";
+// There may be 256 of them.
+constexpr std::size_t kTopicCacheBytes = std::size_t{2} << 20;
 
 }  // namespace
 
@@ -161,7 +164,7 @@ void ShardLogs::note_ledger(Generation generation, Lsn index,
 }
 
 LogStore* ShardLogs::find(ShardId shard) {
-  PayloadLog* log = stored(shard);
+  PayloadLog* log = is_topic_shard(shard) ? nullptr : stored(shard);
   const bool serves =
       log == nullptr || !log->is_copy() || log->standing().leads || served_.contains(shard);
   return serves ? log : nullptr;
@@ -213,6 +216,13 @@ Status ShardLogs::add_copy(ShardId shard, MemberId id) {
   put_seat(shard.value(), {.self = id, .doubtful = true}, changes);
   put_group_base(shard.value(), {}, changes);
   BATON_RETURN_IF_ERROR(store_->write(changes));
+  return open_log(shard, false, /*copy=*/true);
+}
+
+Status ShardLogs::found_copy(ShardId shard, MemberId id, const std::string& address) {
+  BATON_RETURN_IF_ERROR(note_copies());
+  const Roster alone{.members = {{id, identity().name, address, identity().store, /*voter=*/true}}};
+  BATON_RETURN_IF_ERROR(take_seat(*store_, shard.value(), id, alone));
   return open_log(shard, false, /*copy=*/true);
 }
 
@@ -269,6 +279,7 @@ Status ShardLogs::open_log(ShardId shard, bool sealed, bool copy) {
   options.shard = shard;
   options.sealed = sealed;
   options.copy = copy;
+  if (is_topic_shard(shard)) options.cache_bytes = std::min(options.cache_bytes, kTopicCacheBytes);
   options.background = context_.background;
   options.workers = context_.log_workers;
   BATON_ASSIGN_OR_RETURN(

@@ -63,7 +63,7 @@ class ShardLogs {
   void set_writer(LogWriter* writer) { writer_ = writer; }
   // Returns null if the shard is not stored here.
   [[nodiscard]] PayloadLog* stored(ShardId shard);
-  // The same, and also for a copy that neither leads nor has led last.
+  // The same, and also for a topic, and for a copy that neither leads nor has led last.
   [[nodiscard]] LogStore* find(ShardId shard);
   void set_served(std::set<ShardId> shards) { served_ = std::move(shards); }
   [[nodiscard]] const std::map<ShardId, std::unique_ptr<PayloadLog>>& all() const { return logs_; }
@@ -77,6 +77,8 @@ class ShardLogs {
   Status make_copy(ShardId shard, const std::string& address, bool doubtful);
   // Adds an empty copy. It is doubtful, since an earlier one may have had its id.
   Status add_copy(ShardId shard, MemberId id);
+  // Adds the first copy of a topic, as a group of one.
+  Status found_copy(ShardId shard, MemberId id, const std::string& address);
   // Forgets a copy, and removes its data in the background. REQUIRES: its group is closed.
   Status erase(ShardId shard);
   [[nodiscard]] bool is_erasing(ShardId shard) const { return erasing_.contains(shard); }

@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "common/base/wire/wire_catalog.h"
+
 namespace baton::manager {
 namespace {
 
@@ -35,6 +37,7 @@ void fill(const ReportRun& from, const CreatedReporter& reporter, const MachineT
     to.set_resolved_below(from.resolved_below.value());
   }
   user_to_wire(from.user, &to);
+  if (from.mark) to_wire(*from.mark, to.mutable_mark());
   to.set_waits(from.waits);
   to.set_only_waits(from.only_waits);
   to.set_is_void(from.is_void);

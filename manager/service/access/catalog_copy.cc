@@ -9,7 +9,7 @@ constexpr Duration kAskCatalogAgain = std::chrono::milliseconds(200);
 void put_items(const v1::CatalogPage& page, CatalogEntries& entries) {
   for (const v1::CatalogItem& item : page.item()) {
     if (item.has_value()) {
-      entries[item.name()] = {item.version(), item.value()};
+      entries[item.name()] = {item.version(), item.value(), ShardId(item.shard())};
     } else {
       entries.erase(item.name());
     }

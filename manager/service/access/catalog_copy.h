@@ -22,6 +22,7 @@ namespace baton::manager {
 struct CatalogEntry {
   CatalogVersion version = 0;
   std::string value;
+  ShardId shard{};
 };
 using CatalogEntries = std::map<std::string, CatalogEntry, std::less<>>;
 

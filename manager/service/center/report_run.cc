@@ -13,6 +13,7 @@ ReportRun report_run(const TaskAttributes& attributes,
   run.count = static_cast<std::uint32_t>(content_hash.size());
   run.queue = attributes.queue;
   run.user = attributes.user;
+  run.mark = attributes.mark;
   run.options = attributes.options;
   run.options.key.clear();
   run.taken = attributes.taken;

@@ -3,8 +3,10 @@
 #include <algorithm>
 #include <utility>
 
+#include "common/base/generations.h"
 #include "common/base/limits.h"
 #include "manager/storage/records/payload_keys.h"
+#include "manager/storage/topics/topic_log.h"
 
 namespace baton::manager {
 namespace {
@@ -42,7 +44,7 @@ CatchUp::CatchUp(ServiceContext& context, CopyLinks& links, ShardCopy& copy,
 // ---- stretches ----
 
 void CatchUp::go_on() {
-  if (busy_) return;
+  if (busy_ || outdated_) return;
   const RaftGroup& group = copy_.group();
   if (!group.needs_snapshot() || from_ != group.committed().next()) {
     answer_.reset();
@@ -56,6 +58,7 @@ void CatchUp::go_on() {
   if (answer_) {
     const Status stored = copy_.is_settled() ? store(*answer_) : Status(ErrorCode::kRetryLater, "");
     if (stored.code() == ErrorCode::kRetryLater || busy_) return;
+    fetched_to_ = group.committed();
     answer_.reset();
     if (!stored.ok()) return on_failed_(stored);
   }
@@ -88,7 +91,20 @@ void CatchUp::ask() {
                });
 }
 
+bool CatchUp::may_lack_tombstone(const v1::CopyPart& head) {
+  const Offset told(head.tombstones_from());
+  const Offset end = copy_.log().next_offset();
+  if (end == Offset(1))
+    clean_below_ = told;
+  else
+    clean_below_ =
+        fetched_to_ == copy_.group().committed() ? std::min(clean_below_, told) : Offset();
+  return head.collected() && end < told && clean_below_ < told;
+}
+
 Status CatchUp::store(CopyLinks::Answer& answer) {
+  outdated_ = may_lack_tombstone(answer.head);
+  if (outdated_) return {ErrorCode::kRetryLater, ""};
   if (answer.head.collected()) return store_remains(answer);
   const std::vector<std::string_view> batches(answer.content.values.begin(),
                                               answer.content.values.end());
@@ -172,9 +188,15 @@ void CatchUp::serve(const v1::CopyFetch& request, Reply<v1::CopyPart> reply) {
                   if (!part.ok()) return reply.fail(part.status());
                   if (!watch.open())
                     return reply.fail({ErrorCode::kUnavailable, "the copy has left"});
+                  const Offset tombstones_from = is_topic_shard(copy_.shard())
+                                                     ? bounds_of(copy_.log()).tombstones_from
+                                                     : Offset();
+                  if (copy_.log().swept_to() < tombstones_from)
+                    return reply.fail({ErrorCode::kRetryLater, "the topic is being swept"});
                   const StretchRecord& stretch = part.value().stretch;
                   v1::CopyPart head;
                   head.set_last(stretch.last.value());
+                  head.set_tombstones_from(tombstones_from.value());
                   head.set_collected(stretch.collected);
                   if (part.value().content.is_last) {
                     head.set_stretch(encode_stretch(stretch));

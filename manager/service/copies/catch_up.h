@@ -27,8 +27,12 @@ class CatchUp {
   // Takes the next step, if there is one. Call it whenever the copy has changed, and now and then.
   void go_on();
   void serve(const v1::CopyFetch& request, Reply<v1::CopyPart> reply);
+  // Returns true if this copy of a topic may lack a tombstone that the leader no longer has. It must
+  // then be erased and fetched anew, or the deleted value would come back.
+  [[nodiscard]] bool is_outdated() const { return outdated_; }
 
  private:
+  [[nodiscard]] bool may_lack_tombstone(const v1::CopyPart& head);
   void ask();
   // Returns retry_later if the answer has to wait.
   Status store(CopyLinks::Answer& answer);
@@ -49,6 +53,10 @@ class CatchUp {
   std::string sender_;
   Lsn last_;
   std::string after_;
+  // While all of the log has come by transfer: its end, and the least tombstones_from of the parts.
+  Lsn fetched_to_;
+  Offset clean_below_;
+  bool outdated_ = false;
   std::uint64_t bytes_ = 0;  // since the copy last followed by Raft
   JobGate gate_;             // must be last, so that it closes before other members are destroyed
 };

@@ -82,6 +82,7 @@ Status Copies::open(ShardId shard, Generation restored) {
       may_lead_from_ = context_.loop.now() + kRestAfterStall;
     held.lead->on_change();
     held.catch_up->go_on();
+    if (is_topic_shard(shard)) events_.on_topic_changed(shard);
   };
   Held held;
   BATON_ASSIGN_OR_RETURN(
@@ -90,13 +91,15 @@ Status Copies::open(ShardId shard, Generation restored) {
   held.lead = std::make_unique<ShardLead>(shared_, *held.copy, sender_of(shard));
   held.catch_up = std::make_unique<CatchUp>(context_, *links_, *held.copy, fail);
   held.doubtful = held.copy->group().roster().members.empty();  // as every new copy is
-  held_.emplace(shard, std::move(held));
+  const Held& added = held_.emplace(shard, std::move(held)).first->second;
+  if (is_topic_shard(shard)) events_.on_topic_opened(*added.copy, *added.lead);
   return {};
 }
 
 void Copies::close(ShardId shard) {
   held_.at(shard).lead->end();
   held_.at(shard).copy->end_lead();
+  if (is_topic_shard(shard)) events_.on_topic_closed(shard);
   held_.erase(shard);
 }
 
@@ -134,7 +137,9 @@ void Copies::review() {
     std::vector<ShardId> shards;
     shards.reserve(held_.size());
     for (const auto& [shard, held] : held_) shards.push_back(shard);
-    for (const ShardId shard : shards) settle_standing(shard, shared_.members.place_of(shard));
+    for (const ShardId shard : shards)
+      is_topic_shard(shard) ? settle_topic(shard)
+                            : settle_standing(shard, shared_.members.place_of(shard));
   }
   choose_peers();
   for (auto& [shard, held] : held_) {
@@ -156,13 +161,8 @@ void Copies::follow(const v1::ShardPlace& place) {
   });
   const bool is_listed = own != place.copy().end();
   if (log == nullptr) {
-    // An owner that lacks the shard has nobody to get it from, unless others vote.
-    if (!is_listed || logs_.is_erasing(shard) || (own->id() == kOwnersCopy && !has_rivals(place)) ||
-        (!own->wanted() && !own->voter()))
-      return;
-    check(logs_.add_copy(shard, MemberId(own->id())));
-    if (!stopped_) check(open(shard));
-    return context_.logger.info("copy added", {kv("shard", shard)});
+    if (is_listed && !logs_.is_erasing(shard) && (own->wanted() || own->voter())) add(place, *own);
+    return;
   }
   if (!log->is_copy()) {
     if (!place.copy().empty() || place.retired()) grow(shard, has_rivals(place) || !is_listed);
@@ -172,11 +172,47 @@ void Copies::follow(const v1::ShardPlace& place) {
   if (held == held_.end()) return;
   const std::uint64_t id = held->second.copy->group().self().value();
   if ((is_listed && own->id() == id) || !place.settled() || id > place.last_copy() ||
-      log == logs_.active() || log->is_collecting())
+      log == logs_.active())
     return;
+  erase(shard);
+}
+
+// An only voter has nobody to get the shard from. A topic begins there, and is sealed if it has before.
+void Copies::add(const v1::ShardPlace& place, const v1::PlacedCopy& own) {
+  const ShardId shard(place.shard());
+  const bool is_alone =
+      !has_rivals(place) && (is_topic_shard(shard) ? own.voter() : own.id() == kOwnersCopy);
+  if (is_alone && (!is_topic_shard(shard) ||
+                   std::ranges::count(place.copy(), true, &v1::PlacedCopy::member) > 1))
+    return;
+  const std::optional<Address>& address = shared_.members.self();
+  check(is_alone ? logs_.found_copy(shard, MemberId(own.id()), address ? address->to_string() : "")
+                 : logs_.add_copy(shard, MemberId(own.id())));
+  if (!stopped_) check(open(shard));
+  context_.logger.info("copy added", {kv("shard", shard)});
+}
+
+void Copies::erase(ShardId shard) {
+  if (logs_.stored(shard)->is_collecting()) return;
   close(shard);
   check(logs_.erase(shard));
   context_.logger.info("copy deleted", {kv("shard", shard)});
+}
+
+// The ledger lists no topic that was removed. Nor one from after the backup that it was restored from.
+void Copies::settle_topic(ShardId shard) {
+  Held& held = held_.at(shard);
+  if (held.catch_up->is_outdated()) return erase(shard);
+  if (shared_.members.places().contains(shard)) {
+    held.placed_in = shared_.link.generation_seen();
+    return settle_standing(shard, shared_.members.place_of(shard));
+  }
+  const bool is_of_generation =
+      held.copy->group().self().value() >= copy_ids_of(shared_.link.generation_seen());
+  if (is_of_generation || held.placed_in == shared_.link.generation_seen()) return erase(shard);
+  if (!std::exchange(held.is_orphan, true))
+    context_.logger.warn("the restored ledger does not know this topic, whose copy is kept",
+                         {kv("shard", shard)});
 }
 
 void Copies::join_rivals(ShardId shard) {

@@ -26,6 +26,10 @@ class Copies {
     std::function<void(ShardId)> on_growing;
     Closure on_grown;
     std::function<void(const Status&)> on_failed;  // The process must exit with this error.
+    // For the copies of topics: see HeldTopics.
+    std::function<void(ShardCopy&, ShardLead&)> on_topic_opened;
+    std::function<void(ShardId)> on_topic_changed;
+    std::function<void(ShardId)> on_topic_closed;
   };
 
   // The referenced objects must outlive this one.
@@ -68,11 +72,16 @@ class Copies {
     std::unique_ptr<CatchUp> catch_up;
     bool doubtful = false;     // as last logged
     bool handed_over = false;  // It led when the drain began.
+    Generation placed_in{};    // of a topic: when the ledger last listed it
+    bool is_orphan = false;    // as last logged
   };
 
   Status open(ShardId shard, Generation restored = {});
   void close(ShardId shard);
   void follow(const v1::ShardPlace& place);
+  void add(const v1::ShardPlace& place, const v1::PlacedCopy& own);
+  void erase(ShardId shard);
+  void settle_topic(ShardId shard);
   void grow(ShardId shard, bool doubtful);
   void settle_standing(ShardId shard, const v1::ShardPlace& place);
   void choose_peers();

@@ -193,6 +193,11 @@ void ShardCopy::when_durable(Lsn lsn, std::function<void(Status)> done) {
   loop_.post(gate_.on_loop([done = std::move(done)] { done(Status()); }));
 }
 
+void ShardCopy::confirm_lead(std::function<void(Status)> done) {
+  if (!group_->is_sole_voter()) gather(gathered_.empty() ? 1 : 0, 0);
+  when_committed(std::move(done));
+}
+
 void ShardCopy::propose(bool all) {
   while (!gathered_.empty() && group_->takes_entries()) {
     const std::uint64_t open = group_->store().last().index.value() - log_.durable_lsn().value();

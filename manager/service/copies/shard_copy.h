@@ -57,6 +57,13 @@ class ShardCopy final : public LogWriter {
   Lsn append_result(const ResultRecord& result) override;
   void when_durable(Lsn lsn, std::function<void(Status)> done) override;
 
+  // Like when_durable(), for all that was appended so far.
+  void when_committed(std::function<void(Status)> done) {
+    when_durable(gathering(), std::move(done));
+  }
+  // The same, but ok also proves that no other copy had begun to lead at the time of the call.
+  void confirm_lead(std::function<void(Status)> done);
+
   // Does nothing while the lead is handed over, or an end mark is not applied yet.
   void close_stretch();
   // REQUIRES: group().may_change_roster().

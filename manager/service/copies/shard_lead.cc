@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "common/base/generations.h"
 #include "common/base/limits.h"
 #include "manager/service/copies/roster_step.h"
 #include "manager/service/wire.h"
@@ -21,8 +20,15 @@ constexpr Duration kCenterMissed = std::chrono::seconds(1);
 constexpr int kConflictsUntilRefused = 10;
 constexpr Duration kHurryPauseFirst = std::chrono::seconds(1);
 constexpr Duration kHurryPauseMax = std::chrono::seconds(10);
+constexpr Duration kTellEndEvery = std::chrono::seconds(1);
 
 }  // namespace
+
+Status topic_is_sealed() {
+  return {ErrorCode::kDataLoss,
+          "the topic is sealed, because it has lost events whose offsets must not be given out "
+          "again: read what it has, and publish to a new one"};
+}
 
 void ShardLead::on_change() {
   if (copy_.led_term() != term_ ||
@@ -33,7 +39,7 @@ void ShardLead::on_change() {
 void ShardLead::end() {
   if (!std::exchange(term_, {})) return;
   channel_closed();
-  was_accepted_ = refused_ = false;
+  was_accepted_ = refused_ = went_back_ = false;
   conflicts_ = 0;
   copy_.log().set_standing({});
   if (std::exchange(owns_, false)) shared_.on_disowned();
@@ -60,18 +66,23 @@ void ShardLead::review() {
     if (!copy_.led_term() || !copy_.is_idle() || !copy_.is_settled()) return;
     term_ = copy_.led_term();
     owns_ = owns;
+    began_ = copy_.log().next_offset();
+    began_at_ = shared_.context.loop.now();
     hand_over_at_ = shared_.context.loop.now() + kKeepAtLeast;
     shared_.context.logger.info("leading shard", {kv("shard", copy_.shard()), kv("term", term_),
-                                                  kv("as", owns ? "owner" : "keeper")});
+                                                  kv("as", is_topic() ? "topic"
+                                                           : owns     ? "owner"
+                                                                      : "keeper")});
     if (owns) shared_.on_owning(copy_);
   }
   roster_seen_ = copy_.group().committed_roster().version;
   copy_.log().set_standing({.leads = true,
                             .epoch = was_accepted_ ? Epoch(term_.value()) : Epoch(),
                             .knows_end = was_accepted_ && (owns_ || place.sealed())});
-  if (hand_over() || !shared_.registered()) return;
+  if (hand_over() || !shared_.registered() || (is_topic() && place.copy().empty())) return;
   tell_ledger(place);
   if (!accepted_) return;
+  if (is_topic()) return steer(place);
   report(place);
   steer(place);
   if (place.sealed()) empty_out();
@@ -81,11 +92,16 @@ void ShardLead::review() {
 
 void ShardLead::tell_ledger(const v1::ShardPlace& place) {
   const Roster& roster = copy_.group().committed_roster();
-  const Told told{roster.version, place.closing() || place.recovers_from() != 0,
-                  place.sealed() && copy_.log().is_empty()};
+  const Told told{roster.version, place.closing() || place.recovers_from() != 0 || went_back_,
+                  !is_topic() && place.sealed() && copy_.log().is_empty()};
   // The ledger retires an empty shard only once its owner has another.
   const bool is_known = accepted_ == told && !std::get<2>(told) && place.recovers_from() == 0;
-  if (asking_ || is_known || shared_.context.loop.now() < ask_at_) return;
+  const MonoTime now = shared_.context.loop.now();
+  const bool end_is_due =
+      is_topic() && end_told_ != copy_.log().next_offset() && now >= tell_end_at_;
+  if (asking_ || (is_known && !end_is_due) || now < ask_at_) return;
+  end_told_ = copy_.log().next_offset();
+  tell_end_at_ = now + kTellEndEvery;
   v1::ChannelCommands commands;
   v1::Lead& lead = *commands.add_command()->mutable_lead();
   lead.set_shard(copy_.shard().value());
@@ -100,6 +116,8 @@ void ShardLead::tell_ledger(const v1::ShardPlace& place) {
   }
   lead.set_appends(owns_);
   lead.set_empty(std::get<2>(told));
+  if (is_topic()) lead.set_began(began_.value());
+  lead.set_went_back(went_back_);
   asking_ = true;
   shared_.link.send(commands, [this, told, turn = turn_, watch = JobGate::Watch(gate_)](
                                   const Status& status, const v1::ChannelOutcomes& outcomes) {
@@ -126,7 +144,14 @@ void ShardLead::on_outcome(const Told& told, const Status& status,
             "copy the other managers' directories before starting them, and see `baton shard "
             "recover`")});
   }
+  if (verdict == ErrorCode::kConflict && is_topic()) suspect_went_back(Offset(kOffsetMax));
   if (verdict != ErrorCode::kOk) return;
+  if (is_topic() && outcomes.outcome(0).created().created_hi() == 0 &&
+      (!was_accepted_ || created_hi_)) {
+    shared_.context.logger.error("topic is sealed",
+                                 {kv("shard", copy_.shard()), kv("end", copy_.log().next_offset()),
+                                  kv("reason", "its log went back, or was recovered")});
+  }
   accepted_ = told;
   was_accepted_ = true;
   refused_ = false;
@@ -144,6 +169,51 @@ void ShardLead::report(const v1::ShardPlace& place) {
                place.sealed() ? std::min(end, Offset(place.end())) : end,
                predates(copy_.shard(), shared_.link.generation_seen()));
   sender_.registered(created_hi_);
+}
+
+// ---- a topic ----
+
+bool ShardLead::is_placed() const {
+  return std::ranges::count(shared_.members.place_of(copy_.shard()).copy(),
+                            copy_.group().self().value(), &v1::PlacedCopy::id) > 0;
+}
+
+// The ledger says so in its answer, before it pushes the place.
+bool ShardLead::is_sealed() const {
+  const v1::ShardPlace& place = shared_.members.place_of(copy_.shard());
+  return place.sealed() || place.closing() || went_back_ || (was_accepted_ && !created_hi_);
+}
+
+// Other voters vouch for the log, so the ledger's word is awaited only for a moment.
+Status ShardLead::check_serves() const {
+  if (!term_ || term_ != copy_.led_term() || !copy_.group().takes_entries() || shared_.draining)
+    return {ErrorCode::kNotLeader, ""};
+  if (refused_)
+    return {ErrorCode::kNotLeader,
+            "is older than what the ledger knows: see `baton shard recover`"};
+  const bool has_waited = shared_.link.away_for() >= kCenterMissed ||
+                          shared_.context.loop.now() - began_at_ >= kCenterMissed;
+  const bool is_trusted =
+      was_accepted_ || (has_waited && conflicts_ == 0 && !copy_.group().is_sole_voter());
+  return is_trusted ? Status() : Status(ErrorCode::kNotLeader, "");
+}
+
+Status ShardLead::check_appends() const {
+  BATON_RETURN_IF_ERROR(check_serves());
+  if (is_sealed()) return topic_is_sealed();
+  const v1::ShardPlace& place = shared_.members.place_of(copy_.shard());
+  if (!place.awaits_copies()) return {};
+  return {ErrorCode::kNotLeader, "takes no event before three managers have a copy of it"};
+}
+
+// A leader that was deposed commits nothing any more.
+void ShardLead::suspect_went_back(Offset seen) {
+  if (went_back_ || term_ != copy_.led_term()) return;
+  copy_.confirm_lead(
+      [this, seen, term = term_, watch = JobGate::Watch(gate_)](const Status& leads) {
+        if (watch.open() && leads.ok() && term == term_)
+          went_back_ |= copy_.log().next_offset() < seen;
+      });
 }
 
 // ---- the group ----

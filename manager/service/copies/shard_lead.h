@@ -8,6 +8,7 @@
 #include <string>
 #include <tuple>
 
+#include "common/base/generations.h"
 #include "manager/service/center/center_link.h"
 #include "manager/service/center/created_sender.h"
 #include "manager/service/copies/shard_copy.h"
@@ -34,6 +35,8 @@ struct LeadContext {
   bool draining = false;
 };
 
+Status topic_is_sealed();
+
 class ShardLead {
  public:
   // `sender` reports for a keeper. The referenced objects must outlive this one.
@@ -55,8 +58,22 @@ class ShardLead {
   // Returns the voter that would get the lead now, if any.
   [[nodiscard]] MemberId heir() const;
 
+  // ---- For a topic, where whoever leads appends ----
+
+  [[nodiscard]] Term term() const { return term_; }
+  // Returns true if the ledger lists this very copy.
+  [[nodiscard]] bool is_placed() const;
+  [[nodiscard]] bool is_sealed() const;
+  // Both return not_leader while it may not yet, or not any more. The message completes "topic 'x' ".
+  [[nodiscard]] Status check_serves() const;
+  [[nodiscard]] Status check_appends() const;
+  // Has the topic sealed if it still leads and ends before `seen`, which the ledger has told.
+  void suspect_went_back(Offset seen);
+
  private:
   using Told = std::tuple<std::uint64_t, bool, bool>;  // the roster's version, closing, empty
+
+  [[nodiscard]] bool is_topic() const { return is_topic_shard(copy_.shard()); }
 
   void tell_ledger(const v1::ShardPlace& place);
   void on_outcome(const Told& told, const Status& status, const v1::ChannelOutcomes& outcomes);
@@ -82,6 +99,11 @@ class ShardLead {
   bool had_all_voters_ = false;
   bool reporting_ = false;
   Offset created_hi_;
+  Offset began_;  // the end when the term began
+  MonoTime began_at_{};
+  Offset end_told_;
+  MonoTime tell_end_at_{};
+  bool went_back_ = false;
   MonoTime hand_over_at_{};
   MonoTime hurry_at_{};
   Duration hurry_pause_{};

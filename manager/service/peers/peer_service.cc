@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "common/base/generations.h"
 #include "common/base/limits.h"
 #include "common/net/frame.h"
 #include "manager/core/surplus_pacer.h"
@@ -62,7 +63,7 @@ void PeerService::read_tasks(const std::shared_ptr<Fetch>& fetch, const v1::Peer
     read.items.push_back(static_cast<std::size_t>(i));
   }
   for (auto& [shard, read] : reads) {
-    LogStore* log = logs_.stored(shard);
+    LogStore* log = is_topic_shard(shard) ? nullptr : logs_.stored(shard);  // Events are no tasks.
     if (log == nullptr) {
       for (const std::size_t item : read.items) fetch->tasks[item] = why_absent(shard);
       continue;

@@ -44,6 +44,7 @@ void ProduceService::close(const char* why) {
   // The waiting records will get no verdict here. Later tasks of their producers must not overtake them.
   waits_.close_gates(order_);
   waits_.abandon_all(why);
+  end_marked(Offset(kOffsetMax + 1), {});
   // A producer takes the shard of the last answer for the current one.
   answers_.send_held();
 }
@@ -87,7 +88,9 @@ void ProduceService::on_closed(ConnectionId connection) {
 
 void ProduceService::reported(ShardId shard, Offset created_hi,
                               const std::vector<LedgerVerdict>& verdicts) {
-  if (log_ != nullptr && shard == log_->shard()) waits_.on_reported(created_hi, verdicts);
+  if (log_ == nullptr || shard != log_->shard()) return;
+  waits_.on_reported(created_hi, verdicts);
+  end_marked(created_hi, verdicts);
 }
 
 void ProduceService::resolve(ConnectionId connection, ProducerId producer, ProducerSeq below) {
@@ -365,15 +368,20 @@ void ProduceService::append_run(const ProduceRequest& request, std::size_t begin
   if (request.queue_limited)
     rules_.stored(attributes_.queue, Offset(appended.first.value() + payloads.size()), amount);
 
-  ReportRun& report = stored.reports.emplace_back(report_run(attributes_, appended.content_hash));
-  report.first = appended.first;
-  report.resolved_below = request.resolved_below;
-  report.crc_last = appended.crc_last;
-  report.stored_at = context_.loop.wall_now();
-  stored.lsn = std::max(stored.lsn, appended.lsn);
+  note_appended(attributes_, appended, stored).resolved_below = request.resolved_below;
   stored.outcomes.push_back({.count = payloads.size(),
                              .first = TaskId(stored.shard, appended.first),
                              .waits = attributes_.waits});
+}
+
+ReportRun& ProduceService::note_appended(const TaskAttributes& attributes,
+                                         const LogWriter::Appended& appended, WhenDurable& stored) {
+  ReportRun& report = stored.reports.emplace_back(report_run(attributes, appended.content_hash));
+  report.first = appended.first;
+  report.crc_last = appended.crc_last;
+  report.stored_at = context_.loop.wall_now();
+  stored.lsn = std::max(stored.lsn, appended.lsn);
+  return report;
 }
 
 // ---- durable ------------------------------------------------------------------------------------
@@ -400,7 +408,8 @@ void ProduceService::on_durable(Lsn lsn, const Status& status) {
   if (!status.ok()) return;
   while (!durable_queue_.empty() && durable_queue_.front().lsn <= lsn) {
     WhenDurable& front = durable_queue_.front();
-    if (front.waiting == 0) answers_.send(front.caller, front.outcomes, front.shard);
+    if (front.waiting == 0 && !front.is_marked)
+      answers_.send(front.caller, front.outcomes, front.shard);
     for (ReportRun& run : front.reports) sender_.stored(std::move(run));
     if (front.waiting != 0) waits_.on_durable(front.waiting);
     unsynced_bytes_ -= front.bytes;

@@ -12,7 +12,10 @@
 #include <cstddef>
 #include <deque>
 #include <functional>
+#include <map>
 #include <memory>
+#include <span>
+#include <string>
 #include <string_view>
 #include <vector>
 
@@ -72,6 +75,17 @@ class ProduceService {
   // Notes that the producer will not repeat any number below `below`.
   void resolve(ConnectionId connection, ProducerId producer, ProducerSeq below);
 
+  // Stores the first tasks, as many as the queue has room for, and returns their number. `done` then
+  // gets that number, and whether the ledger is known to have created the last of them.
+  struct MarkedTask {
+    std::string_view payload;
+    TaskOptions options;
+    Mark mark;
+  };
+  using MarkedDone = std::function<void(std::size_t count, bool created)>;
+  Result<std::size_t> store_marked(const std::string& queue, const std::string& user,
+                                   std::span<const MarkedTask> tasks, MarkedDone done);
+
   // Refuses new requests, and answers items that wait for the ledger with unavailable.
   void drain();
   [[nodiscard]] bool idle() const { return durable_queue_.empty() && answers_.idle(); }
@@ -86,6 +100,7 @@ class ProduceService {
     std::uint64_t bytes = 0;
     std::vector<ProduceOutcome> outcomes{};
     std::vector<ReportRun> reports{};
+    bool is_marked = false;  // It has no caller.
   };
 
   void read_rule(ProduceRequest& request) const;
@@ -105,6 +120,9 @@ class ProduceService {
               WhenDurable& stored);
   void append_run(const ProduceRequest& request, std::size_t begin, std::size_t end,
                   WhenDurable& stored);
+  ReportRun& note_appended(const TaskAttributes& attributes, const LogWriter::Appended& appended,
+                           WhenDurable& stored);
+  void end_marked(Offset below, const std::vector<LedgerVerdict>& verdicts);
   void enqueue(WhenDurable stored);
   void on_durable(Lsn lsn, const Status& status);
 
@@ -126,6 +144,7 @@ class ProduceService {
   std::deque<WhenDurable> durable_queue_;  // Ordered by lsn.
   std::uint64_t unsynced_bytes_ = 0;       // The total of durable_queue_.
   Lsn durable_asked_;
+  std::map<Offset, std::function<void(bool)>> marked_;  // By the last task of each call.
 
   // Reused to avoid allocations.
   ProduceRequest request_;

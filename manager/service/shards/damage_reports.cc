@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "common/base/generations.h"
 #include "common/base/limits.h"
 #include "manager/service/wire.h"
 
@@ -23,6 +24,10 @@ void DamageReports::tick() {
 void DamageReports::gather() {
   for (const auto& [shard, log] : logs_.all()) {
     for (const Offset offset : log->take_damaged()) {
+      if (is_topic_shard(shard)) {
+        context_.logger.error("event damaged", {kv("shard", shard), kv("offset", offset)});
+        continue;
+      }
       context_.logger.error("record damaged", {kv("task", TaskId(shard, offset))});
       unanswered_[shard].insert(offset);
     }

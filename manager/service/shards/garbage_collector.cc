@@ -4,6 +4,7 @@
 #include <functional>
 #include <utility>
 
+#include "common/base/generations.h"
 #include "common/base/limits.h"
 #include "manager/service/wire.h"
 
@@ -63,6 +64,7 @@ void GarbageCollector::begin_round() {
   if (busy_ || !link_.is_open()) return;
   const MonoTime now = context_.loop.now();
   for (const auto& [shard, log] : logs_.all()) {
+    if (is_topic_shard(shard)) continue;  // See TopicUpkeep.
     const LogStore::StretchNews news = log->take_stretch_news();
     for (const auto& [first, records] : news.closed) plan_.add({shard, first}, records, now);
     for (const auto& [first, tasks] : news.read) plan_.note_read({shard, first}, tasks, now);

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "common/base/generations.h"
+
 namespace baton::manager {
 namespace {
 
@@ -18,7 +20,7 @@ void LiveAudit::tick() {
   if (begin_at_ == MonoTime{}) begin_at_ = now + kBeginAfter;
   if (now < begin_at_ || asking_ || collecting_() || !link_.is_open()) return;
   for (const auto& [shard, log] : logs_.all()) {
-    if (done_.contains(shard)) continue;
+    if (done_.contains(shard) || is_topic_shard(shard)) continue;
     if (const auto dropped = log->next_dropped(next_)) {
       const Offset end(std::min(dropped->to.value(), dropped->from.value() + kOffsetsPerQuestion));
       return ask(*log, dropped->from, end);

@@ -1,0 +1,98 @@
+#include "manager/service/topics/topic_lead.h"
+
+#include <utility>
+
+#include "manager/storage/records/payload_keys.h"
+
+namespace baton::manager {
+namespace {
+
+constexpr std::size_t kOpenOfTopicMax = 65'536;
+
+}  // namespace
+
+TopicLead::TopicLead(const TopicContext& shared, ShardCopy& copy, ShardLead& lead,
+                     EntityIndex& index, TopicUpkeep& upkeep)
+    : shared_(shared),
+      copy_(copy),
+      lead_(lead),
+      upkeep_(upkeep),
+      entities_(copy.log(), index, upkeep) {}
+
+void TopicLead::serve(const TopicCallPtr& call, TopicDone done) {
+  const v1::TopicRequest& request = call->request;
+  if (const Status serves = lead_.check_serves(); !serves.ok()) return done(serves);
+  if (open_.size() >= kOpenOfTopicMax)
+    return done(Status(ErrorCode::kRetryLater, "too many requests wait at this topic"));
+  if (request.route().compact() && !std::exchange(compact_, true)) {
+    upkeep_.set_compact();
+    entities_.go_on();
+  }
+  const std::uint64_t id = ++last_open_;
+  open_[id] = {std::move(done), request.has_publish()};
+  const TopicDone finish = [this, id, watch = JobGate::Watch(gate_)](TopicReply reply) {
+    if (!watch.open()) return;
+    if (const auto open = open_.extract(id)) open.mapped().done(std::move(reply));
+  };
+  if (request.has_publish()) return writer_.publish(call, finish);
+  if (request.has_read()) return reader_.read(call, finish);
+  if (request.has_get()) return reader_.get(call, finish);
+  TopicReply reply;
+  describe(*reply.head.add_topic(), /*subscriptions=*/false);
+  finish(std::move(reply));
+}
+
+void TopicLead::on_change() {
+  if (std::exchange(end_, copy_.log().next_offset()) == end_) return;
+  reader_.on_committed();
+  for (auto& [queue, feeder] : feeders_) feeder.go_on();
+}
+
+void TopicLead::review(const Topic* topic) {
+  compact_ |= topic != nullptr && topic->settings.compact();
+  if (compact_) entities_.go_on();
+  std::erase_if(feeders_, [topic](const auto& feeder) {
+    return topic == nullptr || !topic->subscriptions.contains(feeder.first) ||
+           topic->subscriptions.at(feeder.first).version != feeder.second.version();
+  });
+  if (topic == nullptr) return;
+  for (const auto& [queue, subscription] : topic->subscriptions)
+    feeders_.try_emplace(queue, shared_, copy_, lead_, reader_, *topic, queue)
+        .first->second.go_on();
+  if (shared_.follows_ledger() && lead_.check_serves().ok()) retention_.go_on(topic->settings);
+}
+
+void TopicLead::channel_closed() {
+  for (auto& [queue, feeder] : feeders_) feeder.channel_closed();
+}
+
+void TopicLead::end() {
+  for (const auto& [id, open] : std::exchange(open_, {})) {
+    open.done(open.publishes
+                  ? TopicReply(Status(ErrorCode::kUnavailable, "the topic has lost its leader"),
+                               /*uncertain=*/true)
+                  : Status(ErrorCode::kNotLeader, ""));
+  }
+}
+
+void TopicLead::describe(v1::TopicInfo& info, bool subscriptions) const {
+  const PayloadLog& log = copy_.log();
+  const ShardId shard = log.shard();
+  const ShardId next(shard.value() + 1);
+  const Store& store = shared_.logs.store();
+  std::uint64_t bytes = log.open_stretch().bytes() +
+                        store.table_bytes(survivor_key(shard, {}), survivor_key(next, {})) +
+                        store.table_bytes(entity_key(shard, {}), entity_key(next, {}));
+  for (const StretchRecord& stretch : log.stretches().all()) bytes += stretch.bytes;
+  info.set_leader(shared_.logs.identity().name);
+  info.set_sealed(lead_.is_sealed());
+  info.set_first(bounds_of(log).first.value());
+  info.set_end(log.next_offset().value());
+  info.set_bytes(bytes);
+  for (const auto& [queue, feeder] : feeders_) {
+    if (subscriptions && !feeder.describe(*info.add_subscription()))
+      info.mutable_subscription()->RemoveLast();
+  }
+}
+
+}  // namespace baton::manager

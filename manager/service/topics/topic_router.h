@@ -1,0 +1,65 @@
+// TopicRouter: brings a request to its topic's leader, which is this manager or another.
+//
+// It needs no center for that, but asks the holders of the copies in turn. It has connections of its
+// own, so that no fetch of a payload waits behind a page of events.
+#pragma once
+
+#include <map>
+#include <memory>
+#include <set>
+#include <string>
+
+#include "common/net/request_channel.h"
+#include "manager/service/topics/held_topics.h"
+
+namespace baton::manager {
+
+class TopicRouter {
+ public:
+  // The referenced objects must outlive this one.
+  TopicRouter(ServiceContext& context, Transport& transport, const ShardLogs& logs,
+              const Members& members, HeldTopics& held)
+      : context_(context), transport_(transport), logs_(logs), members_(members), held_(held) {}
+
+  // Calls `done` within the request's timeout, perhaps inside the call. The answer is unavailable if
+  // no leader is found within `patience`. REQUIRES: the request has a route and a timeout.
+  void route(TopicCallPtr call, Duration patience, TopicDone done);
+  // Closes the connections to managers that have moved or left.
+  void on_members();
+  void stop();
+
+ private:
+  struct Routing {
+    TopicCallPtr call;
+    TopicDone done;  // null once it is answered
+    MonoTime give_up_at;
+    Loop::TimerId timer = 0;
+    std::set<std::string> tried{};  // in this round
+    std::string why{};              // as a leader has told it
+
+    [[nodiscard]] ShardId shard() const { return ShardId(call->request.route().shard()); }
+  };
+  using RoutingPtr = std::shared_ptr<Routing>;
+  struct Link {
+    Address address;
+    std::unique_ptr<RequestChannel> channel;
+  };
+
+  [[nodiscard]] std::string next_to_ask(const Routing& routing) const;
+  void try_next(const RoutingPtr& routing);
+  void forward(const RoutingPtr& routing, const std::string& name);
+  void on_reply(const RoutingPtr& routing, const std::string& name, TopicReply reply);
+  void finish(Routing& routing, TopicReply reply);
+  RequestChannel* channel_to(const std::string& name);
+
+  ServiceContext& context_;
+  Transport& transport_;
+  const ShardLogs& logs_;
+  const Members& members_;
+  HeldTopics& held_;
+  std::map<std::string, Link> links_;
+  std::map<ShardId, std::string> answered_last_;
+  bool stopped_ = false;
+};
+
+}  // namespace baton::manager

@@ -1,0 +1,72 @@
+// TopicService: serves TOPIC_REQUEST, from clients and from other managers.
+//
+// It looks a topic up in this manager's catalog, and has the router bring the request to the leader.
+// It writes changes to the catalog, and gathers descriptions from the leaders and the ledger.
+#pragma once
+
+#include <cstddef>
+#include <map>
+#include <memory>
+#include <string>
+#include <string_view>
+
+#include "common/net/reply.h"
+#include "manager/service/access/catalog_copy.h"
+#include "manager/service/topics/topic_router.h"
+
+namespace baton::manager {
+
+class TopicService {
+ public:
+  // The referenced objects must outlive this one.
+  TopicService(ServiceContext& context, CenterLink& link, const CatalogCopy& catalog,
+               const Members& members, HeldTopics& held, TopicRouter& router)
+      : context_(context),
+        link_(link),
+        catalog_(catalog),
+        members_(members),
+        held_(held),
+        router_(router) {}
+
+  // The caller's rights are checked by now.
+  void on_request(v1::TopicRequest request, std::string_view payload, Reply<v1::TopicAnswer> reply);
+  void on_forwarded(v1::TopicRequest request, std::string_view payload,
+                    Reply<v1::TopicAnswer> reply);
+  // Refuses new requests of clients.
+  void drain() { draining_ = true; }
+  // Returns true if no client waits for the outcome of a publish.
+  [[nodiscard]] bool idle() const { return publishing_ == 0; }
+
+ private:
+  struct Change {
+    v1::TopicRequest request;
+    std::string user;
+    MonoTime deadline;
+    TopicDone done;
+    v1::TopicCursor start{};
+  };
+  struct Description;
+
+  [[nodiscard]] Status admit(const v1::TopicRequest& request, ConnectionId connection) const;
+  TopicDone counted(const v1::TopicRequest& request, std::size_t bytes,
+                    Reply<v1::TopicAnswer> reply);
+  void route(const Topic& topic, TopicCall call, Duration patience, TopicDone done);
+  void change(const std::shared_ptr<Change>& change);
+  void on_written(const std::shared_ptr<Change>& change, const Status& status,
+                  const v1::ChannelAnswer& answer);
+  void describe(const v1::TopicRequest& request, const Caller& caller, TopicDone done);
+  void describe(const Topic& topic, const Caller& caller, const std::shared_ptr<Description>& all);
+
+  ServiceContext& context_;
+  CenterLink& link_;
+  const CatalogCopy& catalog_;
+  const Members& members_;
+  HeldTopics& held_;
+  TopicRouter& router_;
+  std::map<ConnectionId, std::size_t> open_;
+  std::size_t open_bytes_ = 0;
+  std::size_t publishing_ = 0;
+  bool draining_ = false;
+};
+
+}  // namespace baton::manager

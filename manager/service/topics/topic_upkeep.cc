@@ -1,0 +1,208 @@
+#include "manager/service/topics/topic_upkeep.h"
+
+#include <algorithm>
+#include <limits>
+#include <string>
+#include <type_traits>
+#include <utility>
+
+#include "common/base/topic_rules.h"
+
+namespace baton::manager {
+namespace {
+
+constexpr Duration kUpkeepPause = std::chrono::seconds(1);
+constexpr std::size_t kAllOffsets = std::numeric_limits<std::size_t>::max();
+
+}  // namespace
+
+TopicUpkeep::TopicUpkeep(const TopicContext& shared, PayloadLog& log, EntityIndex& index)
+    : shared_(shared), log_(log), index_(index) {
+  log_.set_swept_to(index_.swept_to());
+}
+
+template <class Step>
+auto TopicUpkeep::unless_failed(bool& busy, Step step) {
+  busy = true;
+  return [this, &busy, step = std::move(step),
+          watch = JobGate::Watch(gate_)](const auto& outcome) mutable {
+    if (!watch.open()) return;
+    busy = false;
+    if constexpr (std::is_invocable_v<Step&>) {
+      outcome.ok() ? step() : pause(outcome);
+    } else {
+      outcome.ok() ? step(outcome.value()) : pause(outcome.status());
+    }
+  };
+}
+
+void TopicUpkeep::pause(const Status& why) {
+  shared_.context.logger.warn("topic is not collected now",
+                              {kv("shard", log_.shard()), kv("status", why)});
+  not_before_ = shared_.now() + kUpkeepPause;
+  sweeps_ = false;
+  on_index_error(why);
+}
+
+void TopicUpkeep::on_index_error(const Status& status) {
+  // An addition under way would record that it follows what is indexed. The error will come again.
+  if (status.code() != ErrorCode::kDataLoss || indexing_ || !index_.rebuild()) return;
+  sweeps_ = false;
+  shared_.context.logger.error("index of a topic is built again",
+                               {kv("shard", log_.shard()), kv("reason", status)});
+}
+
+void TopicUpkeep::go_on() {
+  const LogStore::StretchNews news = log_.take_stretch_news();
+  for (const auto& [first, records] : news.closed) to_look_at_.insert(first);
+  to_look_at_.insert(news.hurried.begin(), news.hurried.end());
+  index_next();
+  collect_next();
+}
+
+void TopicUpkeep::index_next() {
+  const Offset from = index_.indexed_to();
+  const Offset end = log_.stretches().end_offset();
+  if (!compact_ || indexing_ || from >= end || shared_.now() < not_before_) return;
+  read_events(log_, from, end, kPageEventsMax,
+              unless_failed(indexing_, [this](const EventRange& range) {
+                index_.add(range, unless_failed(indexing_, [this] { go_on(); }));
+              }));
+}
+
+// ---- collecting ----
+
+void TopicUpkeep::collect_next() {
+  if (collecting_ || shared_.now() < not_before_) return;
+  if (sweeps_) return sweep_next();
+  if (const std::optional<Stretch> dropped = next_dropped())
+    return collect(*dropped, {}, [this] { collect_next(); });
+  while (!to_look_at_.empty()) {
+    const std::optional<Stretch> stretch =
+        log_.closed_stretch(to_look_at_.extract(to_look_at_.begin()).value());
+    if (stretch && (stretch->spoiled || (stretch->from == stretch->to && stretch->bytes > 0)))
+      return collect(*stretch, kept_offsets(log_, stretch->from, stretch->to, kAllOffsets),
+                     [this] { collect_next(); });
+  }
+  if (!is_sweep_due()) return;
+  sweep_ = {bounds_of(log_).tombstones_from, index_.indexed_to()};
+  sweeps_ = true;
+  sweep_next();
+}
+
+std::optional<Stretch> TopicUpkeep::next_dropped() const {
+  const Offset first = bounds_of(log_).first;
+  for (const StretchRecord& record : log_.stretches().all()) {
+    if (record.to > first) break;
+    std::optional<Stretch> stretch = log_.closed_stretch(record.first);
+    if (stretch && (!record.collected || !record.survivors.empty() ||
+                    needed_bounds(*stretch) != record.results))
+      return stretch;
+  }
+  return std::nullopt;
+}
+
+std::vector<ResultRecordId> TopicUpkeep::needed_bounds(const Stretch& stretch) const {
+  const ResultRecordId& newest = log_.newest_result();
+  if (newest.lsn < stretch.first || newest.lsn > stretch.last) return {};
+  return {newest};
+}
+
+void TopicUpkeep::collect(const Stretch& stretch, std::vector<Offset> kept, Closure then) {
+  log_.collect(stretch, std::move(kept), needed_bounds(stretch),
+               unless_failed(collecting_, [this, then = std::move(then)] {
+                 ++shared_.context.metrics.stretches_collected;
+                 then();
+               }));
+}
+
+// ---- sweeping ----
+
+// A sweep reads all that is kept. Waiting for half as many new events makes that a constant for each.
+bool TopicUpkeep::is_sweep_due() const {
+  const Offset indexed_to = index_.indexed_to();
+  const Offset tombstones_from = bounds_of(log_).tombstones_from;
+  if (!compact_ || indexed_to < tombstones_from || indexed_to < swept_end_) return false;
+  const std::uint64_t fresh = indexed_to.value() - swept_end_.value();
+  return index_.swept_to() < tombstones_from ||
+         (fresh > 0 &&
+          (2 * fresh >= live_ || shared_.now() - swept_at_ >= shared_.tombstone_step()));
+}
+
+void TopicUpkeep::sweep_next() {
+  if (!sweeps_) return;
+  const StretchRecord* record = log_.stretches().find(sweep_.stretch);
+  while (record != nullptr && record->empty())
+    record = log_.stretches().find(sweep_.stretch = record->last.next());
+  if (record == nullptr || record->to > sweep_.indexed_to) return end_sweep();
+  const std::optional<Stretch> stretch = log_.closed_stretch(record->first);
+  if (!stretch) return;  // Its record is not durable yet.
+  sweep_.next = std::max(sweep_.next, stretch->from);
+  if (sweep_.next == stretch->to) return end_stretch(*stretch);
+  read_events(log_, sweep_.next, stretch->to, kPageEventsMax,
+              unless_failed(collecting_, [this](const EventRange& range) {
+                std::vector<std::string> entities;
+                entities.reserve(range.events.size());
+                for (const StoredEvent& event : range.events) entities.push_back(event.entity());
+                index_.find(
+                    std::move(entities),
+                    unless_failed(collecting_, [this, range](const std::vector<Newest>& newest) {
+                      if (sweeps_) sift(range, newest);
+                      sweep_next();
+                    }));
+              }));
+}
+
+void TopicUpkeep::sift(const EventRange& range, const std::vector<Newest>& newest) {
+  sweep_.next = range.next;
+  sweep_.kept.insert(sweep_.kept.end(), range.damaged.begin(), range.damaged.end());
+  for (std::size_t i = 0; i < range.events.size(); ++i) {
+    const StoredEvent& event = range.events[i];
+    if (newest[i].offset > event.offset) continue;
+    if (newest[i].offset < event.offset) {
+      on_index_error({ErrorCode::kDataLoss, "it lacks an event"});
+    } else if (event.deleted() && event.offset < sweep_.tombstones_from) {
+      sweep_.expired.push_back({event.offset, event.record.detached()});
+      continue;
+    } else if (event.deleted()) {
+      const Offset from = log_.stretches().find(event.offset)->from;
+      if (!sweep_.tombstones.empty() && sweep_.tombstones.back().offset >= from)
+        sweep_.tombstones.pop_back();
+      sweep_.tombstones.push_back({event.offset, event.time()});
+    }
+    sweep_.kept.push_back(event.offset);
+  }
+}
+
+void TopicUpkeep::end_stretch(const Stretch& stretch) {
+  std::vector<Offset> kept = std::exchange(sweep_.kept, {});
+  const std::size_t held = kept_offsets(log_, stretch.from, stretch.to, kAllOffsets).size();
+  const bool is_collected = stretch.bytes == 0;
+  const bool must_be_clean =
+      stretch.from < sweep_.tombstones_from && index_.swept_to() < sweep_.tombstones_from;
+  const bool is_worth = is_collected
+                            ? kept.size() < held || needed_bounds(stretch) != stretch.results
+                            : 2 * kept.size() <= held || (must_be_clean && kept.size() < held);
+  sweep_.live += kept.size();
+  sweep_.stretch = stretch.last.next();
+  std::vector<StoredEvent> expired = std::exchange(sweep_.expired, {});
+  if (!is_worth) return sweep_next();
+  // In the other order, a crash would leave events that the index lacks.
+  collect(stretch, std::move(kept), [this, expired = std::move(expired)] {
+    if (expired.empty()) return sweep_next();
+    index_.forget(expired, unless_failed(collecting_, [this] { sweep_next(); }));
+  });
+}
+
+void TopicUpkeep::end_sweep() {
+  sweeps_ = false;
+  swept_end_ = sweep_.indexed_to;
+  live_ = sweep_.live;
+  swept_at_ = shared_.now();
+  tombstones_ = std::move(sweep_.tombstones);
+  if (index_.swept_to() >= sweep_.tombstones_from) return;
+  index_.set_swept_to(sweep_.tombstones_from,
+                      unless_failed(collecting_, [this] { log_.set_swept_to(index_.swept_to()); }));
+}
+
+}  // namespace baton::manager

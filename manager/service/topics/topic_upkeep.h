@@ -1,0 +1,82 @@
+// TopicUpkeep: frees the disk of one copy of a topic, whether that leads or not.
+//
+// It collects the stretches below the first offset. For an entity topic it also indexes the closed
+// stretches, and sweeps them: it keeps only the newest event of each entity. It deletes only what a
+// committed entry of the topic's own log has made garbage.
+//
+// A sweep goes from the oldest stretch to the newest. Below the bound of the tombstones it collects
+// each that has any garbage, so no value outlives the tombstone that deleted it.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <set>
+#include <vector>
+
+#include "manager/service/topics/topic_context.h"
+#include "manager/storage/topics/entity_index.h"
+
+namespace baton::manager {
+
+class TopicUpkeep {
+ public:
+  // The referenced objects must outlive this one.
+  TopicUpkeep(const TopicContext& shared, PayloadLog& log, EntityIndex& index);
+
+  // Until this is called, every event counts as needed that retention has not dropped.
+  void set_compact() { compact_ = true; }
+  // Call it a few times a second.
+  void go_on();
+  // The last tombstone of each stretch that the last sweep has kept, oldest first.
+  [[nodiscard]] const std::vector<TimedOffset>& tombstones() const { return tombstones_; }
+  void on_index_error(const Status& status);
+
+ private:
+  struct Sweep {
+    Offset tombstones_from;
+    Offset indexed_to;
+    Lsn stretch{1};
+    std::uint64_t live = 0;
+    std::vector<TimedOffset> tombstones{};
+    // Of the current stretch:
+    Offset next{};
+    std::vector<Offset> kept{};
+    std::vector<StoredEvent> expired{};
+  };
+
+  void index_next();
+  void collect_next();
+  [[nodiscard]] std::optional<Stretch> next_dropped() const;
+  [[nodiscard]] std::vector<ResultRecordId> needed_bounds(const Stretch& stretch) const;
+  void collect(const Stretch& stretch, std::vector<Offset> kept, Closure then);
+
+  [[nodiscard]] bool is_sweep_due() const;
+  void sweep_next();
+  void sift(const EventRange& range, const std::vector<Newest>& newest);
+  void end_stretch(const Stretch& stretch);
+  void end_sweep();
+  void pause(const Status& why);
+  // Wraps a step, which is left out if this object is gone or the step before has failed.
+  template <class Step>
+  auto unless_failed(bool& busy, Step step);
+
+  const TopicContext& shared_;
+  PayloadLog& log_;
+  EntityIndex& index_;
+  bool compact_ = false;
+  bool indexing_ = false;
+  bool collecting_ = false;
+  MonoTime not_before_{};
+  std::set<Lsn> to_look_at_;  // stretches that may have no event, or be damaged
+
+  Sweep sweep_;
+  bool sweeps_ = false;
+  // As of the last sweep:
+  Offset swept_end_{1};
+  std::uint64_t live_ = 0;
+  MonoTime swept_at_{};
+  std::vector<TimedOffset> tombstones_;
+  JobGate gate_;  // must be last, so that it closes before other members are destroyed
+};
+
+}  // namespace baton::manager

@@ -1,0 +1,197 @@
+#include "manager/service/topics/topic_writer.h"
+
+#include <algorithm>
+#include <string>
+#include <utility>
+
+#include "common/base/hashes/content_hash.h"
+#include "common/base/text/subject_pattern.h"
+#include "common/base/topic_rules.h"
+#include "common/net/frame.h"
+#include "manager/service/wire.h"
+
+namespace baton::manager {
+namespace {
+
+// A manager may lead 256 topics.
+constexpr DedupTable::Options kPublishers{.producers_max = 16'384,
+                                          .slots_max = std::size_t{1} << 18};
+constexpr std::uint64_t kOpenBytesMax = std::uint64_t{32} << 20;
+// The time of events does not follow smaller steps back. A larger one corrects a wrong clock.
+constexpr std::int64_t kSmallStepMs = 60'000;
+
+Result<std::vector<std::string_view>> cut_events(const TopicCall& call) {
+  std::vector<std::uint32_t> lengths;
+  lengths.reserve(static_cast<std::size_t>(call.request.publish().event_size()));
+  for (const v1::NewEvent& event : call.request.publish().event())
+    lengths.push_back(event.length());
+  return cut_payload(call.payload, lengths);
+}
+
+void add_outcome(v1::TopicAnswer& answer, std::size_t count, const Status& status, Offset offset) {
+  const auto last = answer.mutable_published()->rbegin();
+  if (answer.published_size() > 0 && from_wire(last->code()) == status.code() &&
+      last->message() == status.message() &&
+      last->offset() + (status.ok() ? last->count() : 0) == offset.value())
+    return last->set_count(last->count() + static_cast<std::uint32_t>(count));
+  v1::PublishedRun& run = *answer.add_published();
+  run.set_count(static_cast<std::uint32_t>(count));
+  run.set_code(to_wire(status.code()));
+  run.set_message(status.message());
+  run.set_offset(offset.value());
+}
+
+}  // namespace
+
+TopicWriter::TopicWriter(const TopicContext& shared, ShardCopy& copy, const ShardLead& lead,
+                         Entities& entities)
+    : shared_(shared), copy_(copy), lead_(lead), entities_(entities), dedup_(kPublishers) {
+  opened_ = copy.log().recent_runs([this](const StoredRun& run) {
+    dedup_.record(run.attributes.producer, run.attributes.seq, run.first, run.content_hash, Lsn());
+  });
+}
+
+Status TopicWriter::admit(const TopicCall& call) const {
+  BATON_RETURN_IF_ERROR(opened_);
+  BATON_RETURN_IF_ERROR(lead_.check_appends());
+  if (copy_.is_stalled())
+    return {ErrorCode::kUnavailable, "the copies of the topic do not keep up"};
+  return call.request.route().compact() ? entities_.check() : Status();
+}
+
+void TopicWriter::publish(const TopicCallPtr& call, const TopicDone& done) {
+  const auto& events = call->request.publish().event();
+  if (events.empty() || std::cmp_greater(events.size(), kBatchItemsMax) ||
+      !from_wire(call->request.publish().publisher()))
+    return done(
+        Status(ErrorCode::kInvalidArgument, "a publish has a publisher, and 1 to 1,024 events"));
+  const std::uint64_t bytes = call->payload.size() + call->request.ByteSizeLong();
+  Status admitted = admit(*call);
+  if (admitted.ok() && open_bytes_ >= kOpenBytesMax)
+    admitted = {ErrorCode::kRetryLater, "events arrive faster than the topic's disks take them"};
+  if (admitted.ok()) admitted = shared_.disk.admit(bytes);
+  if (!admitted.ok()) return done(admitted);
+  open_bytes_ += bytes;
+  const TopicDone finish = [this, bytes, done, watch = JobGate::Watch(gate_)](TopicReply reply) {
+    if (watch.open()) open_bytes_ -= bytes;
+    done(std::move(reply));
+  };
+  std::vector<std::string> entities;
+  for (const v1::NewEvent& event : events) {
+    if (event.has_if_offset() && call->request.route().compact())
+      entities.push_back(event.entity());
+  }
+  entities_.find(entities, [this, call, finish](const Result<std::vector<Newest>>& found) {
+    const Status still = found.ok() ? admit(*call) : found.status();
+    still.ok() ? store(*call, found.value(), finish) : finish(still);
+  });
+}
+
+Status TopicWriter::judge(const Request& request, std::size_t i) const {
+  const v1::NewEvent& event = request.publish.event(static_cast<int>(i));
+  const auto invalid = [](const char* why) { return Status(ErrorCode::kInvalidArgument, why); };
+  BATON_RETURN_IF_ERROR(validate_subject(event.subject()));
+  BATON_RETURN_IF_ERROR(validate_entity(event.entity()));
+  if (request.compact && event.entity().empty())
+    return invalid("each event of an entity topic names its entity");
+  if (!request.compact && (event.deleted() || event.has_if_offset()))
+    return invalid("only an entity topic has tombstones and conditions: create one with --compact");
+  if (event.deleted() && event.length() > 0) return invalid("a tombstone has no payload");
+  if (event.length() <= shared_.payload_bytes_max) return {};
+  return {ErrorCode::kTooLarge, "the payload is over the limit of " +
+                                    std::to_string(shared_.payload_bytes_max) + " bytes"};
+}
+
+void TopicWriter::store(const TopicCall& call, std::span<const Newest> found,
+                        const TopicDone& done) {
+  const v1::TopicPublish& publish = call.request.publish();
+  Result<std::vector<std::string_view>> payloads = cut_events(call);
+  if (!payloads.ok()) return done(payloads.status());
+  Request request{publish, call.request.route().compact(), stamp(call.request.route()),
+                  std::move(payloads).value(), found};
+  const ProduceNumbers numbers{ProducerId(from_wire(publish.publisher())),
+                               ProducerSeq(publish.seq()), ProducerSeq(publish.seq()),
+                               request.payloads.size()};
+  // After a change of leader, the table may have forgotten what a late copy repeats.
+  if (!dedup_.is_new_from(numbers.producer, ProducerSeq(publish.seq() + numbers.count)))
+    return done(Status(ErrorCode::kInvalidArgument, "this publisher has sent higher numbers"));
+  const auto runs = admit_produce(dedup_, numbers, shared_.now(),
+                                  [&](std::size_t i) { return content_hash(request.payloads[i]); });
+  if (!runs.ok()) return done(runs.status());
+  for (const AdmittedRun& run : runs.value()) {
+    if (run.fate == ItemFate::kAppend) {
+      append(request, run.item, run.item + run.count);
+      continue;
+    }
+    for (std::size_t i = run.item; i < run.item + run.count && !request.found.empty(); ++i)
+      request.found =
+          request.found.subspan(publish.event(static_cast<int>(i)).has_if_offset() ? 1 : 0);
+    add_outcome(
+        request.reply.head, run.count,
+        run.fate == ItemFate::kStored
+            ? Status()
+            : Status(ErrorCode::kInvalidArgument, "another payload was published with this number"),
+        run.offset);
+  }
+  auto answer = [reply = std::move(request.reply), done](const Status& committed) mutable {
+    done(committed.ok()
+             ? std::move(reply)
+             : TopicReply(Status(ErrorCode::kUnavailable, "the topic has lost its leader"),
+                          /*uncertain=*/true));
+  };
+  request.appended ? copy_.when_committed(std::move(answer))
+                   : copy_.confirm_lead(std::move(answer));
+}
+
+// Events that are alike and have no condition share a run.
+void TopicWriter::append(Request& request, std::size_t begin, std::size_t end) {
+  TaskAttributes attributes;
+  attributes.producer = ProducerId(from_wire(request.publish.publisher()));
+  for (std::size_t i = begin, next = begin + 1; i < end; i = next++) {
+    const v1::NewEvent& event = request.publish.event(static_cast<int>(i));
+    Status verdict = judge(request, i);
+    Offset current;
+    if (event.has_if_offset() && request.compact) {
+      current = entities_.now(event.entity(), request.found.front()).value();
+      request.found = request.found.subspan(1);
+      if (verdict.ok() && current != Offset(event.if_offset())) {
+        verdict = {ErrorCode::kConflict,
+                   current ? "the entity's value has offset " + std::to_string(current.value())
+                           : "the entity has no value"};
+      }
+    }
+    if (!verdict.ok()) {
+      add_outcome(request.reply.head, 1, verdict,
+                  verdict.code() == ErrorCode::kConflict ? current : Offset());
+      continue;
+    }
+    const auto is_alike = [&](const v1::NewEvent& other) {
+      return !other.has_if_offset() && other.deleted() == event.deleted() && !other.deleted() &&
+             other.length() <= shared_.payload_bytes_max && other.subject() == event.subject() &&
+             other.entity() == event.entity();
+    };
+    while (next < end && is_alike(request.publish.event(static_cast<int>(next)))) ++next;
+    attributes.seq = ProducerSeq(request.publish.seq() + i);
+    attributes.options =
+        event_options(event.subject(), event.entity(), event.deleted(), request.time);
+    const LogWriter::Appended stored =
+        copy_.append_tasks(attributes, std::span(request.payloads).subspan(i, next - i));
+    dedup_.record(attributes.producer, attributes.seq, stored.first, stored.content_hash,
+                  stored.lsn);
+    if (request.compact)
+      entities_.appended(event.entity(),
+                         {Offset(stored.first.value() + next - i - 1), event.deleted()});
+    add_outcome(request.reply.head, next - i, {}, stored.first);
+    request.appended = true;
+    shared_.context.metrics.events_published += next - i;
+  }
+}
+
+WallTime TopicWriter::stamp(const v1::TopicRoute& route) {
+  const WallTime now = std::max(
+      WallTime{1}, shared_.members.calendar(shared_.now()).value_or(WallTime{route.calendar_ms()}));
+  if (now > last_stamp_ || last_stamp_.ms - now.ms > kSmallStepMs) last_stamp_ = now;
+  return last_stamp_;
+}
+
+}  // namespace baton::manager
