@@ -42,7 +42,12 @@ add_library(baton_client STATIC
   consumer/session_lines.cc
   consumer/session_wire.cc
   admin/state_choice.cc
-  threads.cc)
+  threads.cc
+  topics/publisher.cc
+  topics/topic_engine.cc
+  topics/topic_pages.cc
+  topics/topic_wire.cc
+  topics/topics_facade.cc)
 add_library(baton::client ALIAS baton_client)
 target_link_libraries(baton_client PUBLIC baton::base baton::net baton::proto PRIVATE baton::warnings)
 if(NOT PROJECT_IS_TOP_LEVEL)

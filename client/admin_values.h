@@ -173,6 +173,7 @@ struct ShardInfo {
   std::uint64_t tasks = 0;       // ready or delayed
   bool sealed = false;           // it takes no new tasks any more
   std::vector<CopyInfo> copies;  // ordered by manager
+  std::string topic = {};        // if set, it has the events of this topic, and no owner
 };
 using Shards = std::vector<ShardInfo>;  // ordered by id
 

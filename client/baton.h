@@ -10,3 +10,4 @@
 #include "client/consumer.h"
 #include "client/events.h"
 #include "client/producer.h"
+#include "client/topics.h"

@@ -30,6 +30,8 @@ struct EventOptions;
 class EventReader;
 class Producer;
 struct ProducerOptions;
+class Topics;
+struct TopicsOptions;
 
 struct ClientOptions {
   // Manager addresses as HOST:PORT, at least one. The client starts with the first and moves to the
@@ -70,7 +72,7 @@ class Client {
   // if the secret or a file in `tls_dir` cannot be used.
   static Result<std::unique_ptr<Client>> open(ClientOptions options);
 
-  // Destroy the client's producers, consumers and event readers first.
+  // Destroy the client's producers, consumers, topics and readers first.
   virtual ~Client() = default;
   Client(const Client&) = delete;
   Client& operator=(const Client&) = delete;
@@ -91,6 +93,9 @@ class Client {
   // Returns invalid_argument if a filter is malformed, or if options exclude each other.
   virtual Result<std::unique_ptr<EventReader>> read_events(const EventOptions& options,
                                                            EventHandlers handlers);
+
+  // Gives access to topics (client/topics.h), on a connection of its own.
+  virtual Result<std::unique_ptr<Topics>> open_topics(const TopicsOptions& options);
 
  protected:
   Client() = default;

@@ -14,6 +14,7 @@
 #include "client/events/event_engine.h"
 #include "client/producer/producer_engine.h"
 #include "client/threads.h"
+#include "client/topics/topics_facade.h"
 #include "common/base/agent_rules.h"
 #include "common/net/asio_loop.h"
 #include "common/net/asio_transport.h"
@@ -197,6 +198,9 @@ class CoreClient : public Client {
     return std::unique_ptr<EventReader>(std::make_unique<EventReaderFacade>(
         core_->home(), core_->events(), options, std::move(handlers)));
   }
+  Result<std::unique_ptr<Topics>> open_topics(const TopicsOptions& options) override {
+    return make_topics(core_->home(), core_->environment(), options);
+  }
   Admin& admin() override { return core_->admin(); }
   [[nodiscard]] ClientMetrics metrics() const override {
     ClientMetrics metrics;
@@ -293,7 +297,11 @@ Result<std::unique_ptr<Client>> open_embedded(const EmbeddedContext& context,
 
 std::unique_ptr<Producer> Client::make_producer() { return make_producer(ProducerOptions{}); }
 
-// A default, so that subclasses written for 0.1.0 still compile.
+// Defaults, so that subclasses written for earlier releases still compile.
+Result<std::unique_ptr<Topics>> Client::open_topics(const TopicsOptions&) {
+  return Status(ErrorCode::kUnsupportedVersion, "this client has no topics");
+}
+
 Result<std::unique_ptr<EventReader>> Client::read_events(const EventOptions&, EventHandlers) {
   return Status(ErrorCode::kUnsupportedVersion, "this client has no event feed");
 }

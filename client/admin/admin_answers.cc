@@ -161,6 +161,7 @@ ShardInfo read_shard(const v1::ShardInfo& from) {
   if (v1::ShardState_IsValid(from.state())) info.state = static_cast<ShardState>(from.state());
   info.tasks = from.tasks();
   info.sealed = from.sealed();
+  info.topic = from.topic();
   for (const v1::CopyInfo& copy : from.copy()) {
     info.copies.push_back(
         {copy.manager(), read_role(copy.role()), read_state(copy.state()), copy.lag()});
