@@ -53,7 +53,10 @@ add_library(baton_commands STATIC
   task/task_logs.cc
   task/task_migrate.cc
   task/task_retry.cc
-  produce/task_source.cc)
+  produce/task_source.cc
+  topic/topic.cc
+  topic/topic_publish.cc
+  topic/topic_read.cc)
 add_library(baton::commands ALIAS baton_commands)
 target_link_libraries(baton_commands
   PUBLIC baton::agent_host baton::client baton::daemon baton::exec baton::fence baton::history

@@ -9,6 +9,7 @@
 #include <leveldb/env.h>
 
 #include "center/storage/examine_ledger.h"
+#include "common/base/generations.h"
 #include "common/base/messages.h"
 #include "common/storage/files/durable_env.h"
 #include "common/storage/fsck/examined_dir.h"
@@ -203,8 +204,10 @@ void examine_manager(const ExaminedDir& dir, Report& report, const OnFinding& te
                        ": acknowledged up to offset " + text(shard.durable_end.value() - 1) +
                        ", batch " + text(shard.last_batch.value());
     if (shard.epoch) line += ", epoch " + text(shard.epoch.value());
-    line += "; " + text(shard.tasks) + " tasks here, " + text(shard.lost) + " lost, " +
-            text(shard.collected) + " collected, " + text(shard.results) + " results";
+    const bool is_topic = is_topic_shard(shard.shard);
+    line += "; " + text(shard.tasks) + (is_topic ? " events of a topic here, " : " tasks here, ") +
+            text(shard.lost) + " lost, " + text(shard.collected) + " collected" +
+            (is_topic ? "" : ", " + text(shard.results) + " results");
     report.say(to_json(shard), line);
   }
 }

@@ -38,7 +38,8 @@ void print_shards(Query& query, const client::Shards& shards) {
                   {"state", "STATE"},
                   {"tasks", "TASKS"},
                   {"sealed", "SEALED"},
-                  {"copies", "COPIES"}});
+                  {"copies", "COPIES"},
+                  {"topic", "TOPIC", /*optional=*/true}});
   for (const client::ShardInfo& shard : shards) {
     Json row = to_json(shard);
     if (query.format() == OutputFormat::kTable) row["copies"] = copies_in_short(shard);

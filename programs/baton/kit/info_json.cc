@@ -213,6 +213,7 @@ Json to_json(const client::ShardInfo& shard) {
           {"state", to_string(shard.state)},
           {"tasks", shard.tasks},
           {"sealed", shard.sealed},
+          {"topic", text_or_null(shard.topic)},
           {"copies", std::move(copies)}};
 }
 

@@ -5,6 +5,7 @@
 
 #include "common/base/text/visible.h"
 #include "common/daemon/shell/completion_writers.h"
+#include "programs/baton/kit/count_check.h"
 
 namespace baton::commands {
 namespace {
@@ -57,6 +58,19 @@ std::string name_with_parents(const CLI::App& app) {
 
 }  // namespace
 
+void add_range_flags(CLI::App& command, TaskInput& input, CLI::Option& whole) {
+  command.add_option("--from-line", input.from_line, "start at this line of the first file")
+      ->type_name("N")
+      ->check(at_least_one())
+      ->excludes(&whole);
+  command
+      .add_option("--to-line", input.to_line,
+                  "stop after this line of the first file, and skip other files")
+      ->type_name("N")
+      ->check(at_least_one())
+      ->excludes(&whole);
+}
+
 void InputRest::made() {
   ++made_;
   open_ = false;
@@ -102,7 +116,8 @@ std::string InputRest::advice(const std::optional<InputPlace>& next, bool bad_in
   std::string text;
   for (const Stretch& stretch : stretches_) text += advice_on(stretch);
   if (left_out_ > 0)
-    text += "  and " + std::to_string(left_out_) + " more tasks: -o jsonl lists them all\n";
+    text +=
+        "  and " + std::to_string(left_out_) + " more " + items_ + ": -o jsonl lists them all\n";
   if (next) text += "  to continue with the unread input:" + command(*next, std::nullopt) + "\n";
   return text;
 }
@@ -111,7 +126,8 @@ std::string InputRest::advice_on(const Stretch& stretch) const {
   const std::string lines = "  not confirmed: " + lines_of(stretch);
   if (stretch.why == Why::kRefused) return lines + "\n";
   const bool files = input_.form == TaskForm::kFiles;
-  return lines + (stretch.why == Why::kUnknown ? ", no answer: the tasks may exist anyway" : "") +
+  return lines +
+         (stretch.why == Why::kUnknown ? ", no answer: the " + items_ + " may exist anyway" : "") +
          ". To retry:" + command(stretch.first, files ? stretch.last.file + 1 : stretch.last.line) +
          "\n";
 }

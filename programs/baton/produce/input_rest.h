@@ -14,6 +14,9 @@
 
 namespace baton::commands {
 
+// Adds --from-line and --to-line, which the advice uses. `whole` is the flag for whole files.
+void add_range_flags(CLI::App& command, TaskInput& input, CLI::Option& whole);
+
 class InputRest {
  public:
   enum class Why : std::uint8_t {
@@ -23,7 +26,8 @@ class InputRest {
   };
 
   // `command` is the parsed command line. Both arguments must outlive this object.
-  InputRest(const CLI::App& command, const TaskInput& input) : command_(command), input_(input) {}
+  InputRest(const CLI::App& command, const TaskInput& input, std::string items = "tasks")
+      : command_(command), input_(input), items_(std::move(items)) {}
 
   // Call one of these for each task, in input order: made() if it was confirmed, otherwise
   // missed().
@@ -50,6 +54,7 @@ class InputRest {
 
   const CLI::App& command_;
   const TaskInput& input_;
+  const std::string items_;
   std::vector<Stretch> stretches_;  // Only the first few are kept.
   std::uint64_t left_out_ = 0;      // Missed tasks that are not in stretches_.
   std::uint64_t made_ = 0;

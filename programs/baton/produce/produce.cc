@@ -8,8 +8,8 @@
 #include <vector>
 
 #include "common/daemon/flags.h"
-#include "programs/baton/kit/count_check.h"
 #include "programs/baton/kit/program.h"
+#include "programs/baton/produce/input_rest.h"
 #include "programs/baton/produce/produce_run.h"
 #include "programs/baton/produce/task_flags.h"
 
@@ -74,16 +74,7 @@ void add_line_flags(CLI::App& command, TaskInput& input, CLI::Option& whole) {
       ->check([](const std::string& name) {
         return name.size() <= kRunNameMax ? "" : "at most 60 bytes";
       });
-  command.add_option("--from-line", input.from_line, "start at this line of the first file")
-      ->type_name("N")
-      ->check(at_least_one())
-      ->excludes(&whole);
-  command
-      .add_option("--to-line", input.to_line,
-                  "stop after this line of the first file, and skip other files")
-      ->type_name("N")
-      ->check(at_least_one())
-      ->excludes(&whole);
+  add_range_flags(command, input, whole);
 }
 
 }  // namespace

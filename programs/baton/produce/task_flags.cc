@@ -268,6 +268,14 @@ std::string why_no_object(std::string_view line) {
   }
 }
 
+}  // namespace
+
+Result<Json> object_of_line(std::string_view line) {
+  Json object = Json::parse(line, nullptr, false);
+  if (!object.is_object()) return invalid(why_no_object(line));
+  return object;
+}
+
 Result<std::string> take_payload(Json& object) {
   Json bytes = Json::object();
   for (const std::string key : {"payload", "payload_base64"}) {
@@ -277,8 +285,6 @@ Result<std::string> take_payload(Json& object) {
   }
   return take_bytes(bytes, "payload");
 }
-
-}  // namespace
 
 std::string TaskOptionSpec::flag() const {
   std::string text = "--" + std::string(name);
@@ -317,8 +323,7 @@ Status check_task_options(const TaskOptions& options) {
 }
 
 Result<SourceTask> task_of_json(std::string_view line, const TaskOptions& defaults) {
-  Json object = Json::parse(line, nullptr, false);
-  if (!object.is_object()) return invalid(why_no_object(line));
+  BATON_ASSIGN_OR_RETURN(Json object, object_of_line(line));
   BATON_ASSIGN_OR_RETURN(std::string payload, take_payload(object));
   if (object.contains("delay") && object.contains("at")) {
     return invalid("\"delay\" and \"at\" exclude each other");

@@ -13,6 +13,7 @@
 #include <CLI/CLI.hpp>
 
 #include "common/base/task_options.h"
+#include "programs/baton/kit/payload_json.h"
 
 namespace baton::commands {
 
@@ -50,6 +51,10 @@ struct SourceTask {
   std::shared_ptr<const TaskOptions> options;
   InputPlace place{};  // Set by TaskSource.
 };
+
+// Parses one JSON line into an object, and takes "payload" or "payload_base64" out of such a one.
+Result<Json> object_of_line(std::string_view line);
+Result<std::string> take_payload(Json& object);
 
 // Parses one JSON line: an object with "payload" or "payload_base64" and any task options, which
 // override `defaults`. Returns invalid_argument with an explanation if the line is invalid.

@@ -1,0 +1,301 @@
+// baton topic create | ls | show | set | remove | subscribe | unsubscribe | seek
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "common/base/limits.h"
+#include "common/base/messages.h"
+#include "common/base/text/duration_text.h"
+#include "common/daemon/flags.h"
+#include "programs/baton/kit/confirm.h"
+#include "programs/baton/topic/topic_kit.h"
+
+namespace baton::commands {
+namespace {
+
+struct TopicFlags {
+  std::string topic;
+  client::TopicSettings settings;
+  const CLI::Option* age_flag = nullptr;
+  const CLI::Option* bytes_flag = nullptr;
+  std::string queue;
+  std::string start = "end";
+  client::SubscribeOptions subscribe;
+  bool purge = false;
+  bool if_exists = false;
+  bool yes = false;
+};
+using TopicFlagsPtr = std::shared_ptr<TopicFlags>;
+
+// ---- describing ----
+
+Json subscription_json(const client::SubscriptionInfo& info, bool has_leader) {
+  const auto if_known = [](bool known, std::uint64_t number) {
+    return known ? Json(number) : Json();
+  };
+  const bool known = static_cast<bool>(info.position);
+  return {{"queue", info.queue},
+          {"position", if_known(known, info.position.value())},
+          {"lag", if_known(known && has_leader, info.lag)},
+          {"unfinished", if_known(known, info.unfinished)},
+          {"lost", if_known(known, info.lost)},
+          {"ahead", info.ahead},
+          {"match", info.match}};
+}
+
+Json topic_json(const client::TopicInfo& info, OutputFormat format) {
+  const bool led = !info.leader.empty();
+  const client::TopicSettings& settings = info.settings;
+  Json json{{"name", info.name}, {"compact", settings.compact}};
+  if (format == OutputFormat::kTable) {
+    json["keep_age"] = settings.keep_age == Millis(0) ? Json() : Json(to_text(settings.keep_age));
+    json["keep_bytes"] = settings.keep_bytes == 0 ? Json() : Json(bytes_text(settings.keep_bytes));
+  } else {
+    json["keep_age_ms"] = settings.keep_age.count();
+    json["keep_bytes"] = settings.keep_bytes;
+  }
+  json["state"] = info.sealed ? "sealed" : led ? "ok" : "unavailable";
+  json["shard"] = info.shard.value();
+  json["leader"] = led ? Json(info.leader) : Json();
+  json["first"] = led ? Json(info.first.value()) : Json();
+  json["end"] = led ? Json(info.end.value()) : Json();
+  json["bytes"] = led ? Json(info.bytes) : Json();
+  json["subscriptions"] = Json::array();
+  for (const client::SubscriptionInfo& one : info.subscriptions)
+    json["subscriptions"].push_back(subscription_json(one, led));
+  return json;
+}
+
+void print_topic(Query& query, const client::TopicInfo& info) {
+  Json json = topic_json(info, query.format());
+  if (query.format() != OutputFormat::kTable) return query.print_and_finish(json);
+  const Json subscriptions = json["subscriptions"];
+  json.erase("subscriptions");
+  print_object(query.out(), query.format(), json);
+  if (subscriptions.empty()) return query.finish();
+  query.out().write_line("");
+  RowWriter rows(query.out(), query.format(),
+                 {{"queue", "QUEUE"},
+                  {"position", "POSITION"},
+                  {"lag", "LAG"},
+                  {"unfinished", "UNFINISHED"},
+                  {"lost", "LOST"},
+                  {"ahead", "AHEAD"},
+                  {"match", "MATCH"}});
+  for (const Json& row : subscriptions) rows.add(row);
+  rows.finish();
+  query.finish();
+}
+
+void print_topics(Query& query, const std::vector<client::TopicInfo>& topics) {
+  RowWriter rows(query.out(), query.format(),
+                 {{"name", "TOPIC"},
+                  {"state", "STATE"},
+                  {"compact", "COMPACT"},
+                  {"first", "FIRST"},
+                  {"end", "END"},
+                  {"bytes", "BYTES"},
+                  {"leader", "LEADER"},
+                  {"subscriptions", "SUBSCRIPTIONS"}});
+  for (const client::TopicInfo& info : topics) {
+    Json row = topic_json(info, query.format());
+    for (Json& one : row["subscriptions"]) {
+      if (query.format() != OutputFormat::kTable) break;
+      one =
+          plain_text(one["queue"]) + (one["lag"] > 0 ? "(lag=" + plain_text(one["lag"]) + ")" : "");
+    }
+    rows.add(row);
+  }
+  rows.finish();
+  query.finish();
+}
+
+void add_topic_views(Program& program, CLI::App& noun) {
+  program.add_command(
+      noun,
+      {.name = "ls",
+       .summary = "List the topics, with their offsets and subscriptions.",
+       .examples = "  baton topic ls\n  baton topic ls -o json"},
+      [](CommonOptions common) {
+        return run_topics(std::move(common), [](Query& query, client::Topics& topics) {
+          topics.list([&query](const auto& all) {
+            all.ok() ? print_topics(query, all.value()) : query.fail(all.status());
+          });
+        });
+      });
+  const auto name = std::make_shared<std::string>();
+  CLI::App& show = program.add_command(
+      noun,
+      {.name = "show",
+       .summary = "Describe a topic, and each subscription's position, lag and lost events.",
+       .examples = "  baton topic show orders"},
+      [name](CommonOptions common) {
+        return run_topics(std::move(common), [&](Query& query, client::Topics& topics) {
+          topics.show(*name, [&query](const auto& info) {
+            info.ok() ? print_topic(query, info.value()) : query.fail(info.status());
+          });
+        });
+      });
+  add_topic_name(show, *name);
+}
+
+// ---- changing ----
+
+using TopicAct = std::function<void(client::Topics&, const TopicFlags&, client::TopicStart,
+                                    client::Topics::Done)>;
+
+// `said` follows the topic's name. If there is a `question`, it is asked first.
+CLI::App& add_topic_change(Program& program, CLI::App& noun, const TopicFlagsPtr& flags,
+                           Program::CommandSpec spec, const std::string& said, const TopicAct& act,
+                           const std::function<std::string()>& question = {}) {
+  spec.formats = {};
+  spec.timeout_default = std::chrono::seconds(10);
+  CLI::App& command = program.add_command(noun, spec, [=](CommonOptions common) {
+    const std::string asked = question ? question() : "";
+    if (const auto code = refuse_unconfirmed(flags->yes || asked.empty(), asked, DryRun::kAbsent))
+      return *code;
+    return run_topics(std::move(common), [&](Query& query, client::Topics& topics) {
+      const client::TopicStart start =
+          client::parse_topic_start(flags->start, query.loop().wall_now()).value();
+      act(topics, *flags, start, [&](const Status& status) {
+        if (!status.ok() && !(flags->if_exists && status.code() == ErrorCode::kNotFound))
+          return query.fail(status);
+        print_message(status.ok()
+                          ? "topic " + flags->topic + ": " +
+                                (flags->queue.empty() ? "" : "queue " + flags->queue + " ") + said
+                          : status.message());
+        query.finish();
+      });
+    });
+  });
+  add_topic_name(command, flags->topic);
+  if (question)
+    command.add_flag("-y,--yes", flags->yes,
+                     "do not ask for confirmation; required without a terminal");
+  return command;
+}
+
+void add_keep_flags(CLI::App& command, TopicFlags& flags) {
+  flags.age_flag = add_duration_flag(command, "--keep-age", flags.settings.keep_age,
+                                     "drop events that are older; 0: no limit")
+                       ->default_str("");
+  flags.bytes_flag = add_bytes_flag(command, "--keep-bytes", flags.settings.keep_bytes,
+                                    "drop the oldest events beyond this size; 0: no limit")
+                         ->default_str("");
+}
+
+void add_topic_settings(Program& program, CLI::App& noun) {
+  auto flags = std::make_shared<TopicFlags>();
+  CLI::App& create =
+      add_topic_change(program, noun, flags,
+                       {.name = "create",
+                        .summary = "Create a topic. Without a limit it keeps every event. It may "
+                                   "exist with the same settings.",
+                        .examples = "  baton topic create orders --keep-age 7d --keep-bytes 1GiB\n "
+                                    " baton topic create prices --compact"},
+                       "created", [](auto& topics, const TopicFlags& asked, auto, auto done) {
+                         topics.create(asked.topic, asked.settings, done);
+                       });
+  create.add_flag("--compact", flags->settings.compact,
+                  "keep the newest event of each entity, and no others");
+  add_keep_flags(create, *flags);
+
+  flags = std::make_shared<TopicFlags>();
+  CLI::App& set = add_topic_change(
+      program, noun, flags,
+      {.name = "set",
+       .summary = "Change how long a topic keeps its events.",
+       .examples = "  baton topic set orders --keep-age 30d"},
+      "changed", [](auto& topics, const TopicFlags& asked, auto, auto done) {
+        client::TopicChange change;
+        if (asked.age_flag->count() > 0) change.keep_age = asked.settings.keep_age;
+        if (asked.bytes_flag->count() > 0) change.keep_bytes = asked.settings.keep_bytes;
+        if (change.keep_age || change.keep_bytes) return topics.set(asked.topic, change, done);
+        done(Status(ErrorCode::kInvalidArgument, "give --keep-age or --keep-bytes"));
+      });
+  add_keep_flags(set, *flags);
+
+  flags = std::make_shared<TopicFlags>();
+  add_topic_change(
+      program, noun, flags,
+      {.name = "remove",
+       .summary =
+           "Remove a topic with its events and subscriptions. Their queues keep their tasks.",
+       .examples = "  baton topic remove orders --yes"},
+      "removed",
+      [](auto& topics, const TopicFlags& asked, auto, auto done) {
+        topics.remove(asked.topic, done);
+      },
+      [flags] { return "remove topic '" + flags->topic + "' with all its events?"; })
+      .add_flag("--if-exists", flags->if_exists, "succeed if there is no such topic");
+}
+
+void add_subscribed_queue(CLI::App& command, TopicFlags& flags) {
+  command.add_option("-q,--queue", flags.queue, "the subscription's queue")
+      ->required()
+      ->check([](const std::string& name) { return validate_new_queue_name(name).message(); });
+}
+
+void add_topic_subscriptions(Program& program, CLI::App& noun) {
+  auto flags = std::make_shared<TopicFlags>();
+  CLI::App& subscribe = add_topic_change(
+      program, noun, flags,
+      {.name = "subscribe",
+       .summary = "Turn each matching event into one task of a queue. If the queue has subscribed "
+                  "already,\nit keeps its position, and gets these patterns and this --ahead.",
+       .examples = "  baton topic subscribe orders -q billing --match 'orders.*.paid'\n  baton "
+                   "topic subscribe prices -q cache --from first"},
+      "subscribed", [](auto& topics, const TopicFlags& asked, client::TopicStart from, auto done) {
+        topics.subscribe(asked.topic, asked.queue,
+                         {from, asked.subscribe.match, asked.subscribe.ahead}, done);
+      });
+  add_subscribed_queue(subscribe, *flags);
+  add_start_flag(subscribe, "--from", flags->start, "where to begin")->capture_default_str();
+  add_match_flag(subscribe, flags->subscribe.match);
+  add_count_flag(subscribe, "--ahead", flags->subscribe.ahead,
+                 "stop while the queue has this many unfinished tasks");
+
+  flags = std::make_shared<TopicFlags>();
+  CLI::App& unsubscribe = add_topic_change(
+      program, noun, flags,
+      {.name = "unsubscribe",
+       .summary = "End a subscription, and forget its position. The queue keeps its tasks.",
+       .examples = "  baton topic unsubscribe orders -q billing"},
+      "unsubscribed", [](auto& topics, const TopicFlags& asked, auto, auto done) {
+        topics.unsubscribe(asked.topic, asked.queue, done);
+      });
+  add_subscribed_queue(unsubscribe, *flags);
+  unsubscribe.add_flag("--if-exists", flags->if_exists, "succeed if there is no such subscription");
+
+  flags = std::make_shared<TopicFlags>();
+  CLI::App& seek = add_topic_change(
+      program, noun, flags,
+      {.name = "seek",
+       .summary = "Move a subscription, to replay events or to skip them. Running tasks finish.",
+       .examples = "  baton topic seek prices -q cache --to first --purge\n  baton topic seek "
+                   "orders -q billing --to 2026-12-24T18:00:00Z"},
+      "moved", [](auto& topics, const TopicFlags& asked, client::TopicStart to, auto done) {
+        topics.seek(asked.topic, asked.queue, to, asked.purge, done);
+      });
+  add_subscribed_queue(seek, *flags);
+  add_start_flag(seek, "--to", flags->start, "where to go on")->required();
+  seek.add_flag(
+      "--purge", flags->purge,
+      "cancel all tasks that wait in the queue, also those of other topics and producers");
+}
+
+}  // namespace
+
+void add_topic(Program& program) {
+  CLI::App& noun =
+      program.add_noun("topic", "Publish events, read and replay them, and feed queues from them");
+  add_topic_settings(program, noun);
+  add_topic_views(program, noun);
+  add_topic_publish(program, noun);
+  add_topic_read(program, noun);
+  add_topic_get(program, noun);
+  add_topic_delete(program, noun);
+  add_topic_subscriptions(program, noun);
+}
+
+}  // namespace baton::commands

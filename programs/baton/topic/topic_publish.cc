@@ -1,0 +1,357 @@
+// baton topic publish | delete
+#include <charconv>
+#include <deque>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "common/base/messages.h"
+#include "programs/baton/produce/input_rest.h"
+#include "programs/baton/produce/task_source.h"
+#include "programs/baton/topic/topic_kit.h"
+
+namespace baton::commands {
+namespace {
+
+constexpr std::uint64_t kPublishErrorsShown = 10;
+// How long to wait for events in flight after an interrupt. A second signal exits immediately.
+constexpr Duration kOutcomesAwaited = std::chrono::seconds(2);
+
+struct PublishFlags {
+  std::string topic;
+  client::NewEvent event;  // the defaults
+  TaskInput input;
+  bool whole_files = false;
+  bool json_lines = false;
+  bool exact_lines = false;
+  const CLI::App* command = nullptr;
+};
+
+// It takes what `read -o jsonl` prints, so that one topic can be copied into another.
+Result<client::NewEvent> event_of_json(std::string_view line, client::NewEvent event) {
+  BATON_ASSIGN_OR_RETURN(Json object, object_of_line(line));
+  const bool has_payload = object.contains("payload") || object.contains("payload_base64");
+  if (has_payload || !object.contains("deleted") || object["deleted"] != true) {
+    BATON_ASSIGN_OR_RETURN(event.payload, take_payload(object));
+  }
+  for (const auto& [key, value] : object.items()) {
+    if (value.is_null() || key == "offset" || key == "time") continue;
+    if ((key == "subject" && value.is_string()) ||
+        (key == "entity" && (value.is_string() || value.is_number_integer()))) {
+      (key == "subject" ? event.subject : event.entity) =
+          value.is_string() ? value.get<std::string>() : value.dump();
+    } else if (key == "deleted" && value.is_boolean()) {
+      event.deleted = value.get<bool>();
+    } else if (key == "if_offset" && value.is_number_unsigned()) {
+      event.if_offset = Offset(value.get<std::uint64_t>());
+    } else {
+      return Status(ErrorCode::kInvalidArgument,
+                    "\"" + key +
+                        "\" is none of the texts \"subject\" and \"entity\", the boolean "
+                        "\"deleted\" and the number \"if_offset\"");
+    }
+  }
+  return event;
+}
+
+std::string published_line(const std::string& topic, Offset offset, OutputFormat format) {
+  if (format == OutputFormat::kTable) return std::to_string(offset.value()) + "\n";
+  return json_text(Json{{"offset", offset.value()}, {"topic", topic}}) + "\n";
+}
+
+class PublishCommand {
+ public:
+  PublishCommand(Runtime& runtime, const PublishFlags& flags)
+      : runtime_(runtime),
+        flags_(flags),
+        source_(runtime.loop(), flags.input),
+        rest_(*flags.command, flags.input, "events") {}
+
+  void start() {
+    client_ = runtime_.make_client();
+    if (!client_) return;
+    topics_ = client_
+                  ->open_topics({.timeout = runtime_.options().timeout,
+                                 .backpressure = client::Backpressure::kRefuse})
+                  .value();
+    runtime_.set_on_interrupt([this](int signal) { interrupt(signal); });
+    go_on();
+  }
+
+ private:
+  struct Slot {
+    InputPlace place;
+    std::optional<client::PublishOutcome> outcome{};
+  };
+
+  void read_more() {
+    if (std::exchange(reading_, true)) return;
+    source_.read([this](Result<std::vector<SourceTask>> lines) {
+      reading_ = false;
+      if (input_ended_) return;
+      if (!lines.ok()) end_input(lines.status(), source_.next_place());
+      if (lines.ok()) {
+        input_ended_ = lines.value().empty();
+        for (SourceTask& line : lines.value()) waiting_.push_back(std::move(line));
+      }
+      go_on();
+    });
+  }
+
+  void end_input(const Status& why, InputPlace at) {
+    input_ended_ = true;
+    if (!stopped_at_ || at < *stopped_at_) stopped_at_ = at;
+    if (!why.ok()) print_error(input_error_ = why);
+  }
+
+  void stop_at_waiting(const Status& why = {}) {
+    end_input(why, waiting_.empty() ? source_.next_place() : waiting_.front().place);
+    waiting_.clear();
+  }
+
+  void go_on() {
+    // A condition is for one event, so the input is read to its end first.
+    if (flags_.event.if_offset && waiting_.size() > 1)
+      stop_at_waiting({ErrorCode::kInvalidArgument,
+                       "--if-offset is for one event, but the input has more; --json-lines can "
+                       "give each its own"});
+    const bool holds_back = flags_.event.if_offset && !input_ended_;
+    while (!holds_back && !waiting_.empty() && topics_->has_room(waiting_.front().payload.size()))
+      publish_next();
+    if (!input_ended_ && (waiting_.empty() || holds_back)) return read_more();
+    if (input_ended_ && waiting_.empty() && slots_.empty() && !runtime_.async_out().busy())
+      runtime_.finish(summary());
+  }
+
+  void publish_next() {
+    SourceTask& line = waiting_.front();
+    if (flags_.json_lines && line.payload.find_first_not_of(" \t\r") == std::string::npos)
+      return waiting_.pop_front();
+    Result<client::NewEvent> event =
+        flags_.json_lines ? event_of_json(line.payload, flags_.event) : flags_.event;
+    if (!event.ok())
+      return stop_at_waiting(
+          {event.status().code(), place_text(line.place) + ": " + event.status().message()});
+    if (!flags_.json_lines) event.value().payload = std::move(line.payload);
+    Slot& slot = slots_.emplace_back(Slot{line.place});
+    waiting_.pop_front();
+    topics_->publish(flags_.topic, std::move(event).value(),
+                     [this, &slot](const client::PublishOutcome& outcome) {
+                       if (given_up_) return;
+                       slot.outcome = outcome;
+                       if (!std::exchange(prints_soon_, true))
+                         runtime_.loop().post([this] { print_ready(); });
+                     });
+  }
+
+  [[nodiscard]] std::string place_text(const InputPlace& place) const {
+    const std::string file = input_name(flags_.input.paths[place.file]);
+    return flags_.whole_files ? file : "line " + std::to_string(place.line) + " of " + file;
+  }
+
+  void print_ready() {
+    prints_soon_ = false;
+    std::string text;
+    for (; !slots_.empty(); slots_.pop_front()) {
+      const Slot& slot = slots_.front();
+      if (!slot.outcome) break;
+      text += account(slot.place, *slot.outcome);
+    }
+    runtime_.async_out().write(std::move(text), [this](bool ok) {
+      if (!ok && std::exchange(output_ok_, false))
+        print_error("standard output was closed: further offsets are not shown");
+      go_on();
+    });
+    go_on();
+  }
+
+  // Counts the outcome, and returns the line to print.
+  std::string account(const InputPlace& place, const client::PublishOutcome& outcome) {
+    if (outcome.confirmed()) {
+      ++confirmed_;
+      rest_.made();
+      return published_line(flags_.topic, outcome.offset, runtime_.options().format);
+    }
+    const ErrorCode code = outcome.status.code();
+    const bool unknown = outcome.state == client::ProduceState::kUnknown;
+    const bool is_own_fault = code == ErrorCode::kConflict || code == ErrorCode::kInvalidArgument ||
+                              code == ErrorCode::kTooLarge;
+    using enum InputRest::Why;
+    rest_.missed(place, unknown ? kUnknown : is_retriable(code) ? kNotCreated : kRefused);
+    // The rest would fare the same, or overtake this one.
+    if (!is_own_fault && !(input_ended_ && waiting_.empty())) stop_at_waiting();
+    const bool is_news = std::exchange(worst_, outcome.status) != outcome.status;
+    ++(unknown ? unknown_ : failed_);
+    if ((is_news || is_own_fault) && ++errors_ <= kPublishErrorsShown)
+      print_error(place_text(place) +
+                  (unknown ? ": outcome unknown, it may or may not be published: " : ": ") +
+                  outcome.status.to_string());
+    if (runtime_.options().format == OutputFormat::kTable) return "";
+    return json_text(Json{{"offset", nullptr},
+                          {"topic", flags_.topic},
+                          {"file", flags_.input.paths[place.file]},
+                          {"line", place.line},
+                          {"unknown", unknown},
+                          {"error", std::string(to_string(code))},
+                          {"message", outcome.status.message()}}) +
+           "\n";
+  }
+
+  void interrupt(int signal) {
+    interrupted_ = 128 + signal;
+    stop_at_waiting();
+    runtime_.loop().call_after(kOutcomesAwaited, [this] {
+      given_up_ = true;
+      for (Slot& slot : slots_) {
+        if (!slot.outcome)
+          slot.outcome = {
+              client::ProduceState::kUnknown, {}, {ErrorCode::kUnavailable, "interrupted"}};
+      }
+      print_ready();
+      // Exit even if nobody reads our output.
+      runtime_.loop().call_after(kOutcomesAwaited, [this] { runtime_.finish(interrupted_); });
+    });
+    go_on();
+  }
+
+  int summary() {
+    if (summary_) return *summary_;
+    if (!flags_.json_lines && !source_.doubt().empty()) print_message(source_.doubt());
+    const bool is_single = confirmed_ + failed_ + unknown_ <= 1 && !stopped_at_;
+    const bool early = stopped_at_ && stopped_at_->file < flags_.input.paths.size();
+    if (!is_single)
+      print_message_lines(rest_.advice(early ? stopped_at_ : std::nullopt, !input_error_.ok()));
+    if (!is_single && !worst_.ok())
+      print_message(std::to_string(confirmed_) + " confirmed, " + std::to_string(failed_) +
+                    " failed, " + std::to_string(unknown_) + " unknown");
+    const Status& why = worst_.ok() ? input_error_ : worst_;
+    if (confirmed_ == 0 && !worst_.ok())
+      print_hint(worst_, client_->metrics().connections_opened > 0);
+    summary_ = interrupted_ != 0 ? interrupted_
+               : why.ok()        ? (output_ok_ ? 0 : kFailed)
+               : confirmed_ > 0  ? kPartlyDone
+                                 : exit_code_of_request(why);
+    return *summary_;
+  }
+
+  Runtime& runtime_;
+  const PublishFlags& flags_;
+  TaskSource source_;
+  InputRest rest_;
+  std::unique_ptr<client::Client> client_;
+  std::unique_ptr<client::Topics> topics_;
+  std::deque<SourceTask> waiting_;  // Read but not published; at most one chunk of input.
+  std::deque<Slot> slots_;          // Published but not printed, in input order.
+  bool reading_ = false;
+  bool input_ended_ = false;
+  bool prints_soon_ = false;
+  bool output_ok_ = true;
+  bool given_up_ = false;
+  int interrupted_ = 0;  // The exit code after a signal.
+  Status input_error_;
+  std::optional<InputPlace>
+      stopped_at_;  // The first place that was not published, if it stopped early.
+  std::uint64_t confirmed_ = 0;
+  std::uint64_t failed_ = 0;
+  std::uint64_t unknown_ = 0;
+  std::uint64_t errors_ = 0;
+  Status worst_;
+  std::optional<int> summary_;
+};
+
+void add_event_flags(CLI::App& command, client::NewEvent& event) {
+  command
+      .add_option("--subject", event.subject,
+                  "words with dots between them, such as orders.eu.paid")
+      ->type_name("S")
+      ->check([](const std::string& text) { return validate_subject(text).message(); });
+  const auto set_condition = [&event](const std::string& text) {
+    std::uint64_t offset = 0;
+    const auto read = std::from_chars(text.data(), text.data() + text.size(), offset);
+    if (read.ec != std::errc() || read.ptr != text.data() + text.size())
+      throw CLI::ValidationError("--if-offset", "'" + text + "' is not an offset, or 0");
+    event.if_offset = Offset(offset);
+  };
+  command
+      .add_option_function<std::string>(
+          "--if-offset", set_condition,
+          "only if the entity's value has this offset; 0: only if it has none")
+      ->type_name("N");
+}
+
+}  // namespace
+
+void add_topic_publish(Program& program, CLI::App& noun) {
+  const auto flags = std::make_shared<PublishFlags>();
+  CLI::App& command = program.add_command(
+      noun,
+      {.name = "publish",
+       .summary = "Add events to a topic, one per line or one per file. Prints each event's "
+                  "offset, in input\norder, once the event is durable.",
+       .examples = "  echo '{\"sum\": 42}' | baton topic publish orders --subject orders.eu.paid\n"
+                   "  echo 9.90 | baton topic publish prices --entity sku-17 --if-offset 41\n"
+                   "  baton topic read old -o jsonl | baton topic publish new --json-lines",
+       .timeout_default = std::chrono::seconds(60),
+       .formats = {"table", "jsonl"}},
+      [flags](CommonOptions common) {
+        TaskInput& input = flags->input;
+        if (input.to_line && *input.to_line < input.from_line)
+          return usage_error("topic publish", "--to-line is before --from-line");
+        if (input.paths.empty()) input.paths.emplace_back("-");
+        if (flags->whole_files) input.form = TaskForm::kFiles;
+        if (flags->exact_lines) input.lines = LineForm::kExact;
+        Runtime runtime(std::move(common));
+        PublishCommand publish(runtime, *flags);
+        return runtime.run([&] { publish.start(); });
+      });
+  flags->command = &command;
+  add_topic_name(command, flags->topic);
+  command.add_option("FILE", flags->input.paths, "files to read; - or none: standard input");
+  command
+      .add_option("--entity", flags->event.entity,
+                  "what the events are about; it is the ordering key of their tasks")
+      ->type_name("ID")
+      ->check(entity_problem);
+  add_event_flags(command, flags->event);
+  CLI::Option* whole = command.add_flag("--file-per-event,--file-per-task", flags->whole_files,
+                                        "each file is one event, byte for byte");
+  command
+      .add_flag("--json-lines", flags->json_lines,
+                "each line is {\"payload\": TEXT} or {\"payload_base64\": BASE64}, and may "
+                "have\nsubject, entity, if_offset, or \"deleted\": true in place of a payload")
+      ->excludes(whole);
+  command
+      .add_flag("--exact-lines", flags->exact_lines,
+                "keep all bytes between newlines, as for `produce`")
+      ->excludes(whole);
+  add_range_flags(command, flags->input, *whole);
+}
+
+void add_topic_delete(Program& program, CLI::App& noun) {
+  const auto flags = std::make_shared<PublishFlags>();
+  flags->event.deleted = true;
+  CLI::App& command = program.add_command(
+      noun,
+      {.name = "delete",
+       .summary =
+           "Delete an entity's value, by a tombstone that is kept for a day. Prints its offset.",
+       .examples = "  baton topic delete prices sku-17",
+       .timeout_default = std::chrono::seconds(60)},
+      [flags](CommonOptions common) {
+        return run_topics(std::move(common), [&](Query& query, client::Topics& topics) {
+          topics.publish(flags->topic, flags->event, [&](const client::PublishOutcome& outcome) {
+            if (outcome.state == client::ProduceState::kUnknown)
+              print_error("outcome unknown: it may or may not be deleted");
+            if (!outcome.confirmed()) return query.fail(outcome.status);
+            query.out().write(published_line(flags->topic, outcome.offset, query.format()));
+            query.finish();
+          });
+        });
+      });
+  add_topic_name(command, flags->topic);
+  command.add_option("ID", flags->event.entity, "the entity")->required()->check(entity_problem);
+  add_event_flags(command, flags->event);
+}
+
+}  // namespace baton::commands
