@@ -341,7 +341,7 @@ TEST_CASE("the user is the attribute 27") {
 TEST_CASE("attributes and records of a newer Baton are refused, not skipped") {
   std::string block = encode_attributes(all_attributes());
   ByteWriter out(block);
-  out.u8(28);
+  out.u8(29);
   out.sized("new");
   CHECK(decode_attributes(block).status().code() == ErrorCode::kUnsupportedVersion);
 
