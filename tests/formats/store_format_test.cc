@@ -25,6 +25,7 @@
 #include "manager/storage/records/survivor.h"
 #include "manager/storage/records/task_batch.h"
 #include "manager/storage/stretch.h"
+#include "manager/storage/topics/entity_index.h"
 #include "tests/formats/hex_lines.h"
 #include "tests/support/payload_log_rig.h"
 
@@ -336,6 +337,42 @@ TEST_CASE("the user is the attribute 27") {
   const std::string block = encode_attributes(attributes);
   CHECK(block.find("\x1b\x04shop") != std::string::npos);
   CHECK(decode_attributes(block).value().user == "shop");
+}
+
+TEST_CASE("a mark is the attribute 28") {
+  TaskAttributes attributes = all_attributes();
+  attributes.mark = Mark{"subscription/t q", 9, 300, 302};
+  CHECK(decode_attributes(golden("mark_v1", encode_attributes(attributes))).value() == attributes);
+}
+
+TEST_CASE("a topic's events, bounds and index are read and written as ever") {
+  testing::PayloadLogRig rig;
+  rig.open();
+  std::string batch(kBatchHeaderBytes, '\0');
+  write_prologue(batch, Offset(1), WallTime{1'790'000'000'123});
+  for (const bool deleted : {false, true}) {
+    TaskAttributes event;
+    event.options = event_options("film.rated", deleted ? "b" : "a", deleted, WallTime{1'790'000});
+    const std::string payload = deleted ? "" : "5";
+    write_task_run(batch, kShard, Offset(deleted ? 2 : 1), event,
+                   std::vector<std::string_view>{payload});
+    rig.append(event, {payload});
+  }
+  write_result(batch, record_of(kShard, {Offset(2), Offset(3)}));
+  seal_batch({kShard.value(), Epoch(5), Lsn(12), 0xdeadbeef, Lsn(10)}, batch);
+  CHECK(decoded(golden("topic_batch_v1", batch))->end() == Offset(3));
+
+  sim::SimEnv disk;
+  DurableEnv env(disk);
+  const auto store = Store::open(env, "/store").value();
+  EntityIndex index(rig.worker(), *store, kShard);
+  rig.settle();
+  read_events(rig.log(), Offset(1), Offset(3), 2, [&index](const Result<EventRange>& range) {
+    index.add(range.value(), [](const Status&) {});
+  });
+  rig.settle();
+  golden("entity_index_v1", all_records(*store));
+  CHECK(EntityIndex(rig.worker(), *store, kShard).indexed_to() == Offset(3));
 }
 
 TEST_CASE("attributes and records of a newer Baton are refused, not skipped") {
