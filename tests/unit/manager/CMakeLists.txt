@@ -36,5 +36,6 @@ if(TARGET baton::manager_service AND TARGET baton::center_service AND TARGET bat
       service/runs_test.cc
       service/services_test.cc
       service/session_service_test.cc
+      service/topic_catalog_test.cc
     LIBRARIES baton::center_service baton::manager_service baton::scripted_connection baton::sim_world baton::sim_env)
 endif()

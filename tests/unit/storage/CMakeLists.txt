@@ -6,6 +6,7 @@ baton_add_test(NAME storage_test KIND unit
 
 baton_add_test(NAME payload_log_test KIND unit
   SOURCES payload_copy_test.cc payload_cost_test.cc payload_log_test.cc read_error_test.cc reclaimer_test.cc
+          topic_log_test.cc
   LIBRARIES baton::manager_storage baton::sim_env)
 
 baton_add_test(NAME real_disk_test KIND unit

@@ -1,0 +1,206 @@
+// A payload log as a topic's: its events, its bounds, and the index of its entities.
+#include "manager/storage/topics/topic_log.h"
+
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include <catch2/catch.hpp>
+
+#include "manager/storage/records/payload_keys.h"
+#include "manager/storage/topics/entity_index.h"
+#include "tests/support/payload_log_rig.h"
+
+namespace baton::manager::topic_log_test {
+namespace {
+
+using Numbers = std::vector<std::uint64_t>;
+
+class TopicRig : public testing::PayloadLogRig {
+ public:
+  TopicRig() { open(); }
+
+  void publish(const std::string& entity, const std::string& payload, std::int64_t time = 1) {
+    TaskAttributes attributes;
+    attributes.options = event_options("a.b", entity, payload == "deleted", WallTime{time});
+    append(attributes, {payload});
+    settle();
+  }
+  Stretch close_stretch() {
+    const Lsn first = log().stretches().end_lsn();
+    fill_stretch();
+    return log().closed_stretch(first).value();
+  }
+  template <class T, class Start>
+  Result<T> await(Start start) {
+    std::optional<Result<T>> answer;
+    start([&answer](Result<T> result) { answer = std::move(result); });
+    settle();
+    REQUIRE(answer);
+    return std::move(answer).value_or(Status());
+  }
+  EventRange events(std::uint64_t from, std::uint64_t to, std::size_t count = 100) {
+    return await<EventRange>(
+               [&](auto done) { read_events(log(), Offset(from), Offset(to), count, done); })
+        .value();
+  }
+  std::uint64_t at_time(std::uint64_t end, std::int64_t time) {
+    return await<TimedOffset>(
+               [&](auto done) { find_time(log(), Offset(1), Offset(end), WallTime{time}, done); })
+        .value()
+        .offset.value();
+  }
+  Result<std::vector<Newest>> find(EntityIndex& index, const std::vector<std::string>& entities) {
+    return await<std::vector<Newest>>([&](auto done) { index.find(entities, done); });
+  }
+  Numbers values(EntityIndex& index, const std::vector<std::string>& entities) {
+    const std::vector<Newest> found = find(index, entities).value();
+    Numbers offsets;
+    offsets.reserve(found.size());
+    for (const Newest& newest : found) offsets.push_back(newest.value().value());
+    return offsets;
+  }
+};
+
+Numbers offsets_of(const EventRange& range) {
+  Numbers offsets;
+  offsets.reserve(range.events.size());
+  for (const StoredEvent& event : range.events) offsets.push_back(event.offset.value());
+  return offsets;
+}
+
+void must_succeed(const Status& status) { CHECK(status.ok()); }
+
+TEST_CASE("an event keeps its subject, entity and time, also as a survivor") {
+  TopicRig rig;
+  rig.publish("k", "old", 10);
+  rig.publish("k", "", 20);
+  rig.publish("gone", "deleted", 30);
+  REQUIRE(rig.collect(rig.close_stretch(), {Offset(2), Offset(3)}, {}).ok());
+  rig.reopen();
+
+  const EventRange range = rig.events(1, 4);
+  REQUIRE(offsets_of(range) == Numbers{2, 3});
+  CHECK(range.next == Offset(4));
+  CHECK(range.events[0].subject() == "a.b");
+  CHECK(range.events[0].entity() == "k");
+  CHECK(range.events[0].time() == WallTime{20});
+  CHECK_FALSE(range.events[0].deleted());
+  CHECK(range.events[1].deleted());
+  CHECK(rig.events(1, 4, 1).next == Offset(3));
+}
+
+TEST_CASE("a damaged event is named, and its neighbours are read") {
+  TopicRig rig;
+  for (const char* payload : {"one", "two", "three"}) rig.publish("", payload);
+  rig.close_stretch();
+  rig.spoil(Lsn(2), "two");
+  rig.reopen();
+
+  const EventRange range = rig.events(1, 4);
+  CHECK(offsets_of(range) == Numbers{1, 3});
+  CHECK(range.damaged == std::vector{Offset(2)});
+}
+
+TEST_CASE("a time is found among whatever survives") {
+  const std::vector<std::int64_t> times{10, 20, 20, 30, 40};
+  for (unsigned kept = 0; kept < 1U << times.size(); ++kept) {
+    TopicRig rig;
+    std::vector<Offset> live;
+    for (std::size_t i = 0; i < times.size(); ++i) {
+      rig.publish("k", "v", times[i]);
+      if ((kept >> i & 1U) != 0) live.emplace_back(i + 1);
+    }
+    REQUIRE(rig.collect(rig.close_stretch(), live, {}).ok());
+    for (std::int64_t time = 5; time <= 45; time += 5) {
+      const auto first = std::ranges::find_if(
+          live, [&](Offset offset) { return times[offset.value() - 1] >= time; });
+      CAPTURE(kept, time);
+      CHECK(rig.at_time(6, time) == (first == live.end() ? 6 : first->value()));
+    }
+  }
+}
+
+TEST_CASE("the bounds outlive a restart and the collection of their stretch") {
+  TopicRig rig;
+  CHECK(bounds_of(rig.log()) == TopicBounds());
+  rig.publish("", "one");
+  rig.log().append_result(record_of(rig.shard(), {Offset(1), Offset(2)}));
+  rig.settle();
+  const TopicBounds newest{Offset(2), Offset(2)};
+  rig.log().append_result(record_of(rig.shard(), newest));
+  rig.settle();
+  rig.reopen();
+  CHECK(bounds_of(rig.log()) == newest);
+
+  const Stretch stretch = rig.close_stretch();
+  REQUIRE(rig.collect(stretch, {}, {rig.log().newest_result()}).ok());
+  rig.reopen();
+  CHECK(bounds_of(rig.log()) == newest);
+}
+
+TEST_CASE("a collection that is asked for by the callback of another runs once") {
+  TopicRig rig;
+  const Stretch first = rig.close_stretch();
+  const Stretch second = rig.close_stretch();
+  int collected = 0;
+  rig.log().collect(first, {}, {}, [&](const Status&) {
+    rig.log().collect(second, {}, {}, [&](const Status& status) { collected += status.ok(); });
+  });
+  rig.settle();
+  CHECK(collected == 1);
+}
+
+TEST_CASE("the index knows the newest event of each entity, and how far it is") {
+  TopicRig rig;
+  for (const char* entity : {"a", "b", "a"}) rig.publish(entity, "v");
+  rig.publish("b", "deleted");
+  std::optional<EntityIndex> index(std::in_place, rig.worker(), rig.store(), rig.shard());
+  index->add(rig.events(1, 5), must_succeed);
+  index->set_swept_to(Offset(3), must_succeed);
+  rig.settle();
+
+  index.emplace(rig.worker(), rig.store(), rig.shard());
+  CHECK(index->indexed_to() == Offset(5));
+  CHECK(index->swept_to() == Offset(3));
+  CHECK(rig.values(*index, {"a", "b", "c"}) == Numbers{3, 0, 0});
+  CHECK(rig.find(*index, {"b"}).value()[0].offset == Offset(4));
+
+  EntityIndex other(rig.worker(), rig.store(), ShardId(8));
+  CHECK(rig.values(other, {"a"}) == Numbers{0});
+}
+
+TEST_CASE("an entity is forgotten with its tombstone, unless it has come back") {
+  TopicRig rig;
+  rig.publish("gone", "deleted");
+  rig.publish("back", "deleted");
+  rig.publish("back", "v");
+  EntityIndex index(rig.worker(), rig.store(), rig.shard());
+  index.add(rig.events(1, 4), must_succeed);
+  index.forget(rig.events(1, 3).events, must_succeed);
+
+  CHECK_FALSE(rig.find(index, {"gone"}).value()[0].offset);
+  CHECK(rig.values(index, {"back"}) == Numbers{3});
+}
+
+TEST_CASE("a damaged index says so, and is built again once") {
+  TopicRig rig;
+  rig.publish("k", "v");
+  EntityIndex index(rig.worker(), rig.store(), rig.shard());
+  index.add(rig.events(1, 2), must_succeed);
+  rig.settle();
+  KvBatch damage;
+  damage.put(entity_key(rig.shard(), "k"), "something else");
+  REQUIRE(rig.store().write(damage).ok());
+  CHECK(rig.find(index, {"k"}).status().code() == ErrorCode::kDataLoss);
+
+  REQUIRE(index.rebuild());
+  CHECK(index.indexed_to() == Offset(1));
+  index.add(rig.events(1, 2), must_succeed);
+  CHECK(rig.values(index, {"k"}) == Numbers{1});
+  CHECK_FALSE(index.rebuild());
+}
+
+}  // namespace
+}  // namespace baton::manager::topic_log_test
