@@ -13,8 +13,8 @@ import tempfile
 from pathlib import Path
 
 ROOT, GENERATED = Path(__file__).resolve().parents[3], tempfile.TemporaryDirectory()
-subprocess.run(["protoc", "--python_out", GENERATED.name, "proto/error.proto", "proto/broker.proto", "proto/events.proto"],
-               cwd=ROOT, check=True)
+subprocess.run(["protoc", "--python_out", GENERATED.name, "proto/error.proto", "proto/broker.proto", "proto/events.proto",
+                "proto/topics.proto"], cwd=ROOT, check=True)
 sys.path[:0] = [GENERATED.name, str(ROOT / "tests/integration/python_client")]
 from secured import AUTH, OPTIONAL, Secured
 import baton_client as client
@@ -24,6 +24,7 @@ from operator_tools import PATIENCE, expect, metrics
 from proto import broker_pb2 as broker
 from proto import error_pb2 as error
 from proto import events_pb2 as events
+from proto import topics_pb2 as topics
 from trio import await_condition
 
 RIGHTS = ("produce", "consume", "look", "operate")
@@ -166,7 +167,25 @@ def follow(connection: client.Connection, queue: str) -> None:
     connection.ask(broker.FOLLOW, events.Follow(queue=queue, user="root"), broker.EVENTS, events.Events)
 
 
+def about_topic(make):
+    """The topic's name begins with the queue's, unless `make` gives one."""
+    def ask(connection: client.Connection, queue: str, _: int) -> None:
+        request = topics.TopicRequest(**{"topic": queue + ".no-topic", **make(queue)})
+        answer = connection.ask(broker.TOPIC_REQUEST, request, broker.TOPIC_ANSWER, topics.TopicAnswer)
+        client.check(answer.code, answer.message)
+    return ask
+
+
+TOPIC_REQUESTS = {
+    "publish": ("produce", NAMED, lambda _: {"publish": {}}),
+    **{name: ("look consume", SEEN, lambda _, name=name: {name: {}}) for name in ("read", "get")},
+    "show": ("look consume operate", SEEN, lambda _: {"show": {}}),
+    "list": ("look", SOME, lambda _: {"list": {}}),
+    **{f"change {action}": ("operate", NAMED, lambda _, action=action: {"change": {"action": action}})
+       for action in (topics.TOPIC_SET, topics.TOPIC_REMOVE)},
+}
 FRAMES = {
+    **{f"TOPIC_REQUEST {name}": (needs, where, about_topic(make)) for name, (needs, where, make) in TOPIC_REQUESTS.items()},
     "PRODUCE": ("produce", NAMED, lambda connection, queue, _: produce(connection, queue + ".filled")),
     "PRODUCER_RESOLVED": ("produce", SOME, resolve),
     "ATTACH": ("consume", SOME, lambda connection, *_: attach(connection)),
@@ -181,7 +200,7 @@ FRAMES = {
        for name, (needs, where, make) in QUERIES.items()},
 }
 FROM_MANAGERS = {"PRODUCED", "ATTACHED", "WAIT_ENDED", "TASKS", "CLAIMS_LOST", "WAKE", "OPERATIONS_DONE", "HEARTBEAT_DONE", "ACTED",
-                 "ANSWER", "EVENTS"}
+                 "ANSWER", "EVENTS", "TOPIC_ANSWER"}
 
 
 def outcome_of_frames(scene: Scene, secret: str, ask) -> str:
@@ -195,9 +214,20 @@ def outcome_of_frames(scene: Scene, secret: str, ask) -> str:
 
 def check_frames(scene: Scene) -> None:
     expect({name.split()[0] for name in QUERIES}, {field.name for field in broker.Query.DESCRIPTOR.oneofs_by_name["what"].fields})
+    expect({name.split()[0] for name in TOPIC_REQUESTS}, {field.name for field in topics.TopicRequest.DESCRIPTOR.oneofs_by_name["what"].fields})
     expect({name.split()[0] for name in FRAMES}, {name for name, number in broker.FrameType.items() if 16 <= number < 64} - FROM_MANAGERS)
     scene.judge(FRAMES, lambda _, user, queue, ask: outcome_of_frames(
         scene, scene.secrets[user], lambda connection: ask(connection, queue, int(scene.done[queue]))))
+
+
+def check_subscriptions(scene: Scene) -> None:
+    needed = ("consume:topic", "produce:group", "operate:group")
+    for number, rights in enumerate([needed, *itertools.combinations(needed, 2)]):
+        secret = scene.add_user(f"subscriber-{number}", *rights)
+        for action in (topics.TOPIC_SUBSCRIBE, topics.TOPIC_UNSUBSCRIBE, topics.TOPIC_SEEK):
+            ask = about_topic(lambda queue, action=action: {"topic": "topic", "change": {"action": action, "queue": queue}})
+            outcome = outcome_of_frames(scene, secret, lambda connection, ask=ask: ask(connection, "group", 0))
+            expect((rights, action, outcome), (rights, action, "let in" if rights == needed else "denied"))
 
 
 def check_links(scene: Scene) -> None:
@@ -270,6 +300,7 @@ def every_request_needs_its_right() -> None:
     with Scene() as scene:
         scene.prepare()
         check_frames(scene)
+        check_subscriptions(scene)
         check_links(scene)
         check_routes(scene)
         assert all(metrics(daemon.http)["baton_denied_total"] > 100 for daemon in scene.daemons())
