@@ -67,6 +67,14 @@ TEST_CASE("a command knows its task, and finds the checkpoint of the attempt bef
   CHECK(operations[0].operation.content_type() == "text/plain");
 }
 
+TEST_CASE("a command knows its task's ordering key, which is all that a tombstone says") {
+  FakeCluster cluster;
+  add_task(cluster, 1, "").mutable_options()->set_order_key("film 7");
+  run_baton({"consume", "-q", "mail", "-n", "1", "--exec", "printf %s \"$BATON_ORDER_KEY\""},
+            &cluster);
+  CHECK(cluster.operations().back().bytes == "film 7");
+}
+
 TEST_CASE("the start of a command that takes a while is reported, and it knows its task's name") {
   const auto folder = exec::TemporaryFolder::make("baton-test").value();
   const std::string reported = folder->path() + "/reported";
