@@ -12,6 +12,7 @@
 #include "proto/broker.pb.h"
 #include "proto/error.pb.h"
 #include "proto/events.pb.h"
+#include "proto/topics.pb.h"
 
 #include "common/net/frame.h"
 
@@ -163,8 +164,9 @@ std::string type_name(const google::protobuf::FieldDescriptor& field) {
 
 TEST_CASE("the protocol document lists every field of every message, with number and type") {
   const std::string text = document("protocol-fields.md");
-  for (const auto* file : {v1::Error::descriptor()->file(), v1::Hello::descriptor()->file(),
-                           v1::Follow::descriptor()->file()}) {
+  for (const auto* file :
+       {v1::Error::descriptor()->file(), v1::Hello::descriptor()->file(),
+        v1::Follow::descriptor()->file(), v1::TopicRequest::descriptor()->file()}) {
     for (int m = 0; m < file->message_type_count(); ++m) {
       const auto& message = *file->message_type(m);
       for (int f = 0; f < message.field_count(); ++f) {
