@@ -134,7 +134,17 @@ TEST_CASE("a command with a value out of its range is refused, and names it") {
       {"priority 11", 2,
        [](v1::Command& c) { c.mutable_created()->mutable_run(0)->set_priority(11); }},
       {"waiting without a producer", 2,
-       [](v1::Command& c) { c.mutable_created()->mutable_run(0)->clear_producer(); }},
+       [](v1::Command& c) {
+         c.mutable_created()->mutable_run(0)->clear_producer();
+         c.mutable_created()->mutable_run(0)->clear_mark();
+       }},
+      {"a mark that stands still", 30,
+       [](v1::Command& c) {
+         v1::Mark& mark = *c.mutable_move_position()->mutable_mark();
+         mark.set_to(mark.from());
+       }},
+      {"a lead that began after its end", 25,
+       [](v1::Command& c) { c.mutable_lead()->set_began(c.lead().end() + 1); }},
       {"waiting with too few hashes", 2,
        [](v1::Command& c) {
          c.mutable_created()->mutable_run(0)->mutable_content_hash()->RemoveLast();
@@ -274,8 +284,8 @@ TEST_CASE("a refusal has the shape of the command's own answer") {
 TEST_CASE("only the center may issue ticks, term starts, removals, shard_offline and copies") {
   for (int kind = 0; kind < RandomCommands::kKinds; ++kind) {
     CAPTURE(kind);
-    const bool own =
-        kind == 12 || kind == 14 || kind == 15 || kind == 16 || kind == 18 || kind > 25;
+    const bool own = kind == 12 || kind == 14 || kind == 15 || kind == 16 || kind == 18 ||
+                     (kind > 25 && kind < 30);
     CHECK(is_center_command(valid(kind)) == own);
   }
 }

@@ -79,6 +79,7 @@ CreatedRun RandomCommands::run() {
   run.only_waits = true;
   run.options = options();
   run.user = name();
+  run.mark = Mark{name(), number(1000), number(1000), 1000 + number(1000)};
   return run;
 }
 
@@ -216,6 +217,8 @@ Command RandomCommands::without_user(int kind) {
                   std::vector<LeadSeat>(
                       number(4), LeadSeat{number(UINT64_MAX - 1), StoreId(random_.uuid()), true}),
                   true,
+                  true,
+                  Offset(1),
                   true};
     case 26:
       return PlaceCopy{shard(), StoreId(random_.uuid()), StoreId(random_.uuid())};
@@ -224,10 +227,10 @@ Command RandomCommands::without_user(int kind) {
     case 28:
       return RecoverShard{shard(), StoreId(random_.uuid()), offset()};
     case 29:
-      return WriteCatalog{
-          {{"a/" + name(), number(1000), name()}, {"b/" + name(), number(1000), {}, number(1000)}},
-          StoreId(random_.uuid()),
-          Purge{name()}};
+      return WriteCatalog{{{"a/" + name(), number(1000), name(), number(1000), shard()},
+                           {"b/" + name(), number(1000), {}, number(1000), shard()}},
+                          StoreId(random_.uuid()),
+                          Purge{name(), name()}};
     case 30:
       return MovePosition{{name(), number(1000), number(1000), 1000 + number(1000)}, number(9)};
     default:
