@@ -56,6 +56,8 @@ void TopicLead::review(const Topic* topic) {
            topic->subscriptions.at(feeder.first).version != feeder.second.version();
   });
   if (topic == nullptr) return;
+  reader_.set_safe_age(
+      Millis(topic->settings.keep_bytes() > 0 ? 0 : topic->settings.keep_age_ms()));
   for (const auto& [queue, subscription] : topic->subscriptions)
     feeders_.try_emplace(queue, shared_, copy_, lead_, reader_, *topic, queue)
         .first->second.go_on();

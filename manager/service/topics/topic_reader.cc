@@ -179,12 +179,17 @@ void TopicReader::locate(const v1::TopicStart& start,
     const Offset end = log.next_offset();
     if (start.first()) return done(Wish{first, end, {}});
     if (start.at_case() == v1::TopicStart::kWallMs) {
-      return find_time(
-          log, first, end, WallTime{start.wall_ms()},
-          [done, watch](const Result<TimedOffset>& found) {
-            if (watch.open())
-              done(found.ok() ? Result<Wish>(Wish{found.value().offset, {}, {}}) : found.status());
-          });
+      // The times of dropped events are gone with them. If one may be meant, all count.
+      const WallTime now =
+          shared_.members.calendar(shared_.now()).value_or(shared_.context.loop.wall_now());
+      const Offset before_all = start.wall_ms() <= now.ms - safe_age_.count() ? Offset(1) : first;
+      return find_time(log, first, end, WallTime{start.wall_ms()},
+                       [=](const Result<TimedOffset>& found) {
+                         if (!watch.open()) return;
+                         if (!found.ok()) return done(found.status());
+                         const Offset from = found.value().offset;
+                         done(Wish{from == first ? before_all : from, {}, {}});
+                       });
     }
     const Offset from = start.at_case() == v1::TopicStart::kOffset ? Offset(start.offset()) : end;
     if (from && from <= end) return done(Wish{from, {}, {}});

@@ -44,6 +44,8 @@ class TopicReader {
   void read(const TopicCallPtr& call, const TopicDone& done);
   void get(const TopicCallPtr& call, const TopicDone& done);
   void on_committed();
+  // Retention drops no event that is younger.
+  void set_safe_age(Millis age) { safe_age_ = age; }
 
  private:
   struct Waiting {
@@ -60,6 +62,7 @@ class TopicReader {
   const TopicContext& shared_;
   ShardCopy& copy_;
   Entities& entities_;
+  Millis safe_age_{0};
   std::map<std::uint64_t, Waiting> waiting_;
   std::uint64_t last_waiting_ = 0;
   JobGate gate_;  // must be last, so that it closes before other members are destroyed
