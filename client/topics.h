@@ -106,19 +106,29 @@ struct TopicEvent {
   std::string payload;
 };
 
+// Where a reader stands. Pass it on unchanged.
+struct TopicCursor {
+  ShardId shard;  // tells the topic from an earlier one of its name
+  Offset next;
+  Offset begun;  // after a start at the first event: the topic's end at that time
+};
+
 struct ReadOptions {
   // From the first event of an entity topic, values that were replaced before the start are left out.
   TopicStart from = TopicStart::first();
   // Up to 16 patterns, of which a subject must match one. The word * is one word, # any number.
   std::vector<std::string> match = {};
   std::uint32_t batch_max = 4096;  // 1 to 4,096
+  // Goes on as if an earlier reader had never stopped. It overrides `from`.
+  std::optional<TopicCursor> cursor = {};
 };
 
 struct TopicBatch {
   std::vector<TopicEvent> events;
-  Offset next;             // start there to go on in a later run
-  std::uint64_t gone = 0;  // so many events before these were dropped by retention
-  bool caught_up = false;  // the topic had no further event
+  Offset next;              // the first offset that was not looked at
+  std::uint64_t gone = 0;   // so many events before these were dropped by retention
+  bool caught_up = false;   // the topic had no further event
+  TopicCursor cursor = {};  // to go on in a later run
 };
 
 // So long a reader tries before it reports trouble.

@@ -20,6 +20,10 @@ TopicPages::TopicPages(std::shared_ptr<TopicEngine> engine, const std::string& t
   write_start(options.from, *read.mutable_start());
   read.mutable_match()->Assign(options.match.begin(), options.match.end());
   read.set_limit(options.batch_max);
+  if (!options.cursor) return;
+  read.mutable_cursor()->set_shard(options.cursor->shard.value());
+  read.mutable_cursor()->set_next(options.cursor->next.value());
+  read.mutable_cursor()->set_begun(options.cursor->begun.value());
 }
 
 void TopicPages::set_paused(bool paused) {
@@ -54,11 +58,14 @@ void TopicPages::deliver(const TopicEngine::Answer& answer) {
     return;
   }
   v1::TopicCursor& cursor = *request_.mutable_read()->mutable_cursor();
-  const TopicBatch batch{std::move(events).value(), Offset(answer.head.cursor().next()),
-                         answer.head.gone(), answer.head.caught_up()};
+  const v1::TopicCursor& told = answer.head.cursor();
+  const TopicCursor place{ShardId(told.shard()), Offset(told.next()), Offset(told.begun())};
+  const TopicBatch batch{std::move(events).value(), place.next, answer.head.gone(),
+                         answer.head.caught_up(), place};
   const bool is_news = std::exchange(caught_up_, batch.caught_up) != batch.caught_up ||
-                       batch.next != Offset(cursor.next());
-  cursor = answer.head.cursor();
+                       batch.next != Offset(cursor.next()) || !delivered_;
+  delivered_ = true;
+  cursor = told;
   if (is_news && handlers_.on_events) handlers_.on_events(batch);
 }
 

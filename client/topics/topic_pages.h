@@ -28,6 +28,7 @@ class TopicPages : public std::enable_shared_from_this<TopicPages> {
   const std::shared_ptr<TopicEngine> engine_;
   const ReadHandlers handlers_;
   v1::TopicRequest request_;
+  bool delivered_ = false;
   bool caught_up_ = false;
   bool troubled_ = false;
   bool asking_ = false;
