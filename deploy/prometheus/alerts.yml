@@ -53,7 +53,7 @@ groups:
         for: 2m
         labels: {severity: critical}
         annotations:
-          summary: "A shard has no majority of its copies, so its tasks wait"
+          summary: "A shard has no majority of its copies, so its tasks wait, or its topic has no leader"
           description: "baton shard ls shows which managers are missing. Start them. If they are gone for good, see baton shard recover."
       - alert: BatonShardDegraded
         expr: max without (instance) (baton_shards{state="degraded"} or last_over_time(baton_shards{state="degraded"}[1m])) > 0
@@ -130,6 +130,35 @@ groups:
         annotations:
           summary: "More than 5% of the tasks of queue {{ $labels.queue }} die"
           description: "baton dead ls has the reasons."
+      # Only a topic's leader has its metrics, so these three outlast an election in the same way.
+      - alert: BatonTopicSealed
+        expr: max by (topic) (baton_topic_sealed or last_over_time(baton_topic_sealed[1m])) == 1
+        labels: {severity: critical}
+        annotations:
+          summary: "Topic {{ $labels.topic }} may have lost events, and takes no more"
+          description: "It can still be read. Copy it to a new topic, as docs/operations.md shows."
+      - alert: BatonEventsLost
+        # The count stays until a seek, so the alert ends an hour after the last loss.
+        expr: >-
+          max by (topic, queue) (baton_subscription_lost_events or last_over_time(baton_subscription_lost_events[1m])) > 0
+          unless max by (topic, queue) (baton_subscription_lost_events or last_over_time(baton_subscription_lost_events[1m]))
+          == max by (topic, queue) (last_over_time(baton_subscription_lost_events[10m] offset 1h))
+        labels: {severity: critical}
+        annotations:
+          summary: "Queue {{ $labels.queue }} has missed {{ $value }} events of topic {{ $labels.topic }}"
+          description: "They were dropped before they became tasks. Start or add workers, and raise the limits with baton topic set."
+      - alert: BatonSubscriptionBehind
+        # The comparison says that it has not reached where the topic ended 15 minutes ago.
+        expr: >-
+          max by (topic, queue) (baton_subscription_lag_events or last_over_time(baton_subscription_lag_events[1m])) > 0
+          and max by (topic, queue) (baton_subscription_position or last_over_time(baton_subscription_position[1m]))
+          < on (topic) group_left max by (topic) (last_over_time(baton_topic_end_offset[5m] offset 15m))
+          unless on (queue) (baton_queue_paused or last_over_time(baton_queue_paused[1m])) == 1
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "Queue {{ $labels.queue }} is more than 15 minutes behind topic {{ $labels.topic }}"
+          description: "baton topic show has its unfinished tasks. At --ahead, workers are missing or slow. Below it, see the log of the topic's leader."
       - alert: BatonAttemptsCutOff
         expr: >-
           sum without (instance) (rate(baton_claims_uncertain_total[10m]))

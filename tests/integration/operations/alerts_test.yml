@@ -204,3 +204,49 @@ tests:
         exp_samples:
           - {labels: '{alertname="BatonCertificateEnding"}', value: 1}
           - {labels: '{alertname="BatonTlsFilesRefused"}', value: 1}
+
+  - name: a sealed topic and lost events alert across a change of leader, the loss for an hour
+    interval: 1m
+    input_series:
+      - {series: 'up{job="baton-center"}', values: '1x120'}
+      - {series: 'baton_topic_sealed{instance="m1",topic="t"}', values: '0x10 1x9 stale'}
+      - {series: 'baton_topic_sealed{instance="m2",topic="t"}', values: '_x22 1x20 stale'}
+      - {series: 'baton_subscription_lost_events{instance="m1",topic="t",queue="q"}', values: '0x10 7x9 stale'}
+      - {series: 'baton_subscription_lost_events{instance="m2",topic="t",queue="q"}', values: '_x22 7x67 0x9 2x20'}
+    promql_expr_test:
+      - {expr: 'count_over_time(ALERTS[10m])', eval_time: 10m, exp_samples: []}
+      - expr: count by (alertname, topic, queue) (count_over_time(ALERTS{alertstate="firing"}[1h]) >= 30)
+        eval_time: 40m
+        exp_samples:
+          - {labels: '{alertname="BatonTopicSealed",topic="t"}', value: 1}
+          - {labels: '{alertname="BatonEventsLost",topic="t",queue="q"}', value: 1}
+      - {expr: 'count_over_time(ALERTS[25m])', eval_time: 99m, exp_samples: []}
+      - expr: count by (alertname) (ALERTS)  # fewer were lost after a seek
+        eval_time: 105m
+        exp_samples: [{labels: '{alertname="BatonEventsLost"}', value: 1}]
+
+  - name: a subscription that stalls or falls back is behind, and one that is busy or paused is not
+    interval: 1m
+    input_series:
+      - {series: 'up{job="baton-center"}', values: '1x60'}
+      - {series: 'baton_topic_end_offset{topic="t"}', values: '1000+100x60'}
+      - {series: 'baton_subscription_position{topic="t",queue="busy"}', values: '500+100x60'}
+      - {series: 'baton_subscription_lag_events{topic="t",queue="busy"}', values: '500x60'}
+      - {series: 'baton_subscription_position{topic="t",queue="slow"}', values: '1000+50x60'}
+      - {series: 'baton_subscription_lag_events{topic="t",queue="slow"}', values: '0+50x60'}
+      - {series: 'baton_subscription_position{topic="t",queue="paused"}', values: '1000x60'}
+      - {series: 'baton_subscription_lag_events{topic="t",queue="paused"}', values: '0+100x60'}
+      - {series: 'baton_queue_paused{queue="paused"}', values: '1x60'}
+      - {series: 'baton_topic_end_offset{topic="quiet"}', values: '9x60'}
+      - {series: 'baton_subscription_position{topic="quiet",queue="stalled"}', values: '8x60'}
+      - {series: 'baton_subscription_lag_events{topic="quiet",queue="stalled"}', values: '1x60'}
+      - {series: 'baton_topic_end_offset{topic="anew"}', values: '900x30 1x30'}
+      - {series: 'baton_subscription_position{topic="anew",queue="idle"}', values: '900x30 1x30'}
+      - {series: 'baton_subscription_lag_events{topic="anew",queue="idle"}', values: '0x60'}
+    promql_expr_test:
+      - {expr: 'ALERTS{alertstate="firing"}', eval_time: 20m, exp_samples: []}
+      - expr: count by (alertname, queue) (ALERTS{alertstate="firing"})
+        eval_time: 44m
+        exp_samples:
+          - {labels: '{alertname="BatonSubscriptionBehind",queue="slow"}', value: 1}
+          - {labels: '{alertname="BatonSubscriptionBehind",queue="stalled"}', value: 1}

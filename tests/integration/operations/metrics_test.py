@@ -36,6 +36,13 @@ def claimed(address: str, queue: str, **options: object) -> str:
     return f"/tasks/{claim['taskId']}/claims/{claim['token']}"
 
 
+def add_subscribed_topic(trio: Trio) -> None:
+    trio.baton("topic", "create", "t")
+    trio.baton("topic", "subscribe", "t", "-q", "group", "--ahead", 2)
+    await_condition(lambda: any("baton_subscription" in ask(manager.http, "/metrics")[1] for manager in trio.managers), PATIENCE,
+                    "the leader knows the position")
+
+
 def the_center_counts_what_became_of_tasks() -> None:
     with Trio(managers=2, http=True) as trio:
         await_ready(*trio.daemons())
@@ -125,6 +132,31 @@ def of_many_queues_the_busiest_are_named_and_the_rest_summed() -> None:
         expect((len(ready), sum(ready)), (101, len(queues)))
 
 
+def only_the_leader_tells_of_a_topic_and_without_one_its_shard_is_unavailable() -> None:
+    with Trio(managers=2, http=True) as trio:
+        await_ready(*trio.daemons())
+        add_subscribed_topic(trio)
+        leader, other = sorted(trio.managers, key=lambda manager: "baton_topic" not in ask(manager.http, "/metrics")[1])
+
+        def told(first: int, end: int, position: int, lag: int, lost: int) -> dict[str, float]:
+            topic = {"first_offset": first, "end_offset": end, "sealed": 0}
+            subscription = {"position": position, "lag_events": lag, "lost_events": lost}
+            return {**{f'baton_topic_{name}{{topic="t"}}': value for name, value in topic.items()},
+                    **{f'baton_subscription_{name}{{topic="t",queue="group"}}': value for name, value in subscription.items()}}
+
+        post(other.http, "/topics/t/events", [{"payload": "x" * 100}] * 7)
+        await_metrics(leader, {**told(1, 8, 3, 5, 0), "baton_events_published_total": 7})
+        assert metrics(leader.http)['baton_topic_bytes{topic="t"}'] > 700
+        expect({name: value for name, value in metrics(other.http).items() if re.match("baton_(topic|subscription|events)", name)},
+               {"baton_events_published_total": 0})
+        await_metrics(trio.center, {'baton_shards{state="ok"}': 3, 'baton_shards{state="degraded"}': 0})
+        trio.baton("topic", "set", "t", "--keep-age", "1s")
+        await_condition(lambda: metrics(leader.http)['baton_topic_first_offset{topic="t"}'] == 8, PATIENCE, "all is dropped")
+        await_metrics(leader, {name: value for name, value in told(8, 8, 0, 0, 5).items() if "position" not in name})
+        leader.kill()
+        await_metrics(trio.center, {'baton_shards{state="unavailable"}': 2})
+
+
 def promtool_accepts_metrics_and_rules_and_the_manual_names_each() -> None:
     promtool("check", "config", DEPLOY / "prometheus/prometheus.yml")
     promtool("test", "rules", Path(__file__).with_name("alerts_test.yml"))
@@ -133,6 +165,7 @@ def promtool_accepts_metrics_and_rules_and_the_manual_names_each() -> None:
         named |= set(METRIC.findall((DEPLOY.parent / "docs" / page).read_text()))
         with make_cluster() as trio:
             await_ready(*trio.daemons())
+            add_subscribed_topic(trio)
             texts = [ask(daemon.http, "/metrics")[1] for daemon in trio.daemons()]
         for text in texts:
             promtool("check", "metrics", stdin=text)
@@ -172,6 +205,7 @@ def numbers(prometheus: str, query: str) -> list[float]:
 def every_query_of_the_dashboard_has_data_in_prometheus() -> None:
     with Trio(http=True) as trio:
         await_ready(*trio.daemons())
+        add_subscribed_topic(trio)
         ours = dict(zip((8180, 8080, 8081, 8082), (daemon.http for daemon in trio.daemons())))
         config, log = trio.folder / "prometheus.yml", trio.folder / "prometheus.log"
         config.write_text(with_addresses(DEPLOY / "prometheus/prometheus.yml", ours).replace("15s", "1s"))
@@ -201,6 +235,7 @@ if __name__ == "__main__":
                a_delay_does_not_count_as_waiting,
                of_many_queues_the_busiest_are_named_and_the_rest_summed,
                agents_are_counted_by_state_and_their_history_replays,
+               only_the_leader_tells_of_a_topic_and_without_one_its_shard_is_unavailable,
                promtool_accepts_metrics_and_rules_and_the_manual_names_each,
                the_dashboard_counts_work_once_when_the_lead_goes_there_and_back,
                every_query_of_the_dashboard_has_data_in_prometheus])
