@@ -30,10 +30,14 @@ add_library(baton_http STATIC
   http/api/task_fields.cc
   http/api/task_json.cc
   http/api/tasks.cc
+  http/api/topic_reads.cc
+  http/api/topic_values.cc
+  http/api/topic_writes.cc
+  http/api/topics.cc
   http/api/workers.cc)
 add_library(baton::http ALIAS baton_http)
 # Use two unity units, so that only the first parses Beast.
-set_target_properties(baton_http PROPERTIES UNITY_BUILD_BATCH_SIZE 15)
+set_target_properties(baton_http PROPERTIES UNITY_BUILD_BATCH_SIZE 18)
 target_link_libraries(baton_http
   PUBLIC baton::access baton::client
   PRIVATE baton_page ZLIB::ZLIB baton::warnings)

@@ -30,7 +30,7 @@ void allow_origin(Exchange& exchange, std::string_view origin) {
   add_header(exchange.headers, "Access-Control-Expose-Headers",
              "Location, Retry-After, Preference-Applied, Baton-Result-Cut");
   if (exchange.request.method != "OPTIONS") return;
-  add_header(exchange.headers, "Access-Control-Allow-Methods", "GET, POST, PATCH, DELETE");
+  add_header(exchange.headers, "Access-Control-Allow-Methods", "GET, POST, PUT, PATCH, DELETE");
   add_header(exchange.headers, "Access-Control-Allow-Headers",
              "Authorization, Content-Type, Idempotency-Key, Last-Event-ID, Prefer");
   add_header(exchange.headers, "Access-Control-Max-Age", "600");

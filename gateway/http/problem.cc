@@ -53,13 +53,14 @@ Usual usual_of(ErrorCode code) {
 JsonWriter& Problem::write(JsonWriter& json) const {
   const Usual usual = usual_of(error.code());
   const int told = status != 0 ? status : usual.status;
-  return json.text("type", "urn:baton:" + std::string(to_string(error.code())))
+  json.text("type", "urn:baton:" + std::string(to_string(error.code())))
       .text("title", reason_phrase(told))
       .number("status", static_cast<std::uint64_t>(told))
       .text("code", to_string(error.code()))
       .text("detail", utf8_cut(error.message(), kDetailBytesMax))
       .text("hint", hint.empty() ? usual.hint : hint)
       .flag("retryable", is_retriable(error.code()));
+  return offset ? json.number("offset", *offset) : json;
 }
 
 Response Problem::response() const {

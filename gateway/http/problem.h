@@ -1,6 +1,8 @@
 // Problem: an HTTP error (RFC 9457) with one of our error codes and a hint.
 #pragma once
 
+#include <cstdint>
+#include <optional>
 #include <string>
 
 #include "common/base/status.h"
@@ -10,8 +12,9 @@ namespace baton::http {
 
 struct Problem {
   Status error;
-  std::string hint = {};  // if empty, the default hint of the code
-  int status = 0;         // if 0, the default status of the code
+  std::string hint = {};                     // if empty, the default hint of the code
+  int status = 0;                            // if 0, the default status of the code
+  std::optional<std::uint64_t> offset = {};  // of an entity's value, after a conflict over it
 
   // Writes the members into the open object.
   JsonWriter& write(JsonWriter& json) const;

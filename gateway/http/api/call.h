@@ -62,6 +62,7 @@ struct Paging {
 
 struct Call {
   [[nodiscard]] client::Admin& admin() const { return reply.cluster.admin(); }
+  [[nodiscard]] client::Topics& topics() const { return *reply.cluster.topics; }
   [[nodiscard]] const Request& request() const { return reply.exchange->request; }
   [[nodiscard]] WallTime now() const { return reply.cluster.loop.wall_now(); }
 
@@ -72,7 +73,8 @@ struct Call {
   // From the path.
   TaskId task = {};
   Token token = {};
-  std::string name = {};  // of a queue, a manager or an agent
+  std::string topic = {};
+  std::string name = {};  // of a queue, a manager, an agent or an entity
 };
 
 // new_tasks.cc
@@ -126,6 +128,25 @@ Status pause_queue(Call& call);
 Status resume_queue(Call& call);
 Status purge_queue(Call& call);
 Status show_past(Call& call);
+
+// topics.cc
+Status list_topics(Call& call);
+Status show_topic(Call& call);
+Status create_topic(Call& call);
+Status set_topic(Call& call);
+Status remove_topic(Call& call);
+Status subscribe_queue(Call& call);
+Status unsubscribe_queue(Call& call);
+Status seek_subscription(Call& call);
+
+// topic_writes.cc
+Status publish_events(Call& call);
+Status set_entity(Call& call);
+Status delete_entity(Call& call);
+
+// topic_reads.cc
+Status read_topic(Call& call);
+Status show_entity(Call& call);
 
 // workers.cc
 Status list_workers(Call& call);

@@ -56,6 +56,10 @@ Result<std::unique_ptr<Cluster>> Cluster::open(Loop& loop, Logger& logger,
                                      .unresolved_items_max = 65'536};
   cluster->plain_producers.emplace(loop, *cluster->main, each);
   cluster->ledger_producers.emplace(loop, *cluster->main, each);
+  BATON_ASSIGN_OR_RETURN(cluster->topics, cluster->main->open_topics({.timeout = kAskTimeout}));
+  const client::TopicsOptions publishing{.timeout = each.timeout,
+                                         .unresolved_items_max = each.unresolved_items_max};
+  BATON_ASSIGN_OR_RETURN(cluster->publisher, cluster->main->open_topics(publishing));
   return cluster;
 }
 

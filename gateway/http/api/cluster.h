@@ -8,6 +8,7 @@
 
 #include "client/bearer/bearer_claims.h"
 #include "client/producer/queue_producers.h"
+#include "client/topics.h"
 #include "common/base/logger.h"
 #include "common/base/loop.h"
 #include "common/base/random.h"
@@ -54,6 +55,9 @@ struct Cluster {
   // Separate producers, so that plain tasks are still confirmed while the center is down.
   std::optional<client::QueueProducers> plain_producers = {};
   std::optional<client::QueueProducers> ledger_producers = {};
+  std::unique_ptr<client::Topics> topics = {};
+  // Events have longer to be confirmed, and their answers do not wait behind pages.
+  std::unique_ptr<client::Topics> publisher = {};
   std::size_t event_streams = 0;
 };
 

@@ -15,9 +15,6 @@
 namespace baton::http {
 namespace {
 
-// Proxies close idle connections, and only a write reveals that a caller is gone.
-constexpr Duration kSignOfLifeEvery = std::chrono::seconds(15);
-
 // The library delivers no other kinds.
 std::string_view kind_name_of(const client::Event& event) {
   // In the order of EventKind.

@@ -174,7 +174,7 @@ Status show_log(Call& call) {
   if (const std::string_view last = call.request().header("last-event-id"); !last.empty())
     from = fields.judged("Last-Event-ID", parse_log_cursor(last)).value_or(from);
   BATON_RETURN_IF_ERROR(fields.check());
-  if (lower_case(call.request().header("accept")).find("text/event-stream") != std::string::npos) {
+  if (wants_events(call.request())) {
     BATON_RETURN_IF_ERROR(check_room_for_stream(call.reply.cluster));
     std::make_shared<LogEvents>(call.reply, call.task, from)->start();
     return {};

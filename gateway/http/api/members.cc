@@ -36,6 +36,7 @@ void write_shards(JsonWriter& json, const client::Shards& shards) {
   for (const client::ShardInfo& shard : shards) {
     json.object()
         .number("shard", shard.shard.value())
+        .text_if_any("topic", shard.topic)
         .text_if_any("owner", shard.owner)
         .text_if_any("leader", shard.leader)
         .number("term", shard.term)

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "common/base/agent_rules.h"
+#include "common/base/topic_rules.h"
 #include "common/net/tls/secret.h"
 #include "gateway/http/api/call.h"
 #include "gateway/http/api/input.h"
@@ -131,6 +132,21 @@ constexpr Route kRoutes[] = {
     {"POST", "/queues/{queue}/purge", purge_queue},
     {"GET", "/past", show_past},
 
+    // A name with slashes makes a path fit several of these, so the longer patterns come first.
+    {"GET", "/topics/{topic}/entities/{entity}", show_entity},
+    {"PUT", "/topics/{topic}/entities/{entity}", set_entity},
+    {"DELETE", "/topics/{topic}/entities/{entity}", delete_entity},
+    {"POST", "/topics/{topic}/subscriptions/{queue}/seek", seek_subscription},
+    {"PUT", "/topics/{topic}/subscriptions/{queue}", subscribe_queue},
+    {"DELETE", "/topics/{topic}/subscriptions/{queue}", unsubscribe_queue},
+    {"POST", "/topics/{topic}/events", publish_events},
+    {"GET", "/topics/{topic}/events", read_topic},
+    {"GET", "/topics/{topic}", show_topic},
+    {"PATCH", "/topics/{topic}", set_topic},
+    {"DELETE", "/topics/{topic}", remove_topic},
+    {"GET", "/topics", list_topics},
+    {"POST", "/topics", create_topic},
+
     {"GET", "/events", stream_events},
     {"GET", "/events/past", list_past_events},
     {"GET", "/workers", list_workers},
@@ -161,17 +177,22 @@ Status list_routes(Call& call) {
   return {};
 }
 
-// A proxy may have decoded the %2F in the name of a queue or a manager.
+// A proxy may have decoded the %2F in the name of a queue, a manager, a topic or an entity.
 enum class Names : std::uint8_t { kOneSegment, kWithSlashes };
 
-// Removes and returns the part of `path` that stands for `wanted`. In a pattern, at most one segment
-// follows a name.
-std::string_view take_part(std::string_view& path, std::string_view wanted, bool is_last,
+// Removes and returns the part of `path` that stands for `wanted`, which `rest` follows in the
+// pattern.
+std::string_view take_part(std::string_view& path, std::string_view wanted, std::string_view rest,
                            Names names) {
-  if (names == Names::kOneSegment || (wanted != "{queue}" && wanted != "{name}"))
+  constexpr std::string_view kWithSlashes[] = {"{queue}", "{name}", "{topic}", "{entity}"};
+  if (names == Names::kOneSegment || std::ranges::count(kWithSlashes, wanted) == 0)
     return take_until(path, '/');
   if (path.ends_with('/')) path.remove_suffix(1);
-  const std::string_view name = is_last ? path : path.substr(0, path.rfind('/'));
+  std::size_t length = rest.empty() ? path.size() : path.rfind('/');
+  // Before another name, it ends at the first word that may stand between the two.
+  if (const std::size_t other = rest.find('{'); other != std::string_view::npos)
+    length = path.find(std::string("/").append(rest.substr(0, other)));
+  const std::string_view name = path.substr(0, length);
   path.remove_prefix(std::min(name.size() + 1, path.size()));
   return name;
 }
@@ -180,7 +201,7 @@ std::string_view take_part(std::string_view& path, std::string_view wanted, bool
 bool matches(std::string_view pattern, std::string_view path, Names names) {
   while (!pattern.empty() || !path.empty()) {
     const std::string_view wanted = take_until(pattern, '/');
-    const std::string_view given = take_part(path, wanted, pattern.empty(), names);
+    const std::string_view given = take_part(path, wanted, pattern, names);
     if (wanted.starts_with('{') ? given.empty() : wanted != given) return false;
   }
   return true;
@@ -204,7 +225,7 @@ Result<TaskId> task_in_path(std::string_view given) {
 Status read_path(std::string_view pattern, std::string_view path, Names names, Call& call) {
   while (!pattern.empty()) {
     const std::string_view wanted = take_until(pattern, '/');
-    const std::string_view given = take_part(path, wanted, pattern.empty(), names);
+    const std::string_view given = take_part(path, wanted, pattern, names);
     if (wanted == "{id}") {
       BATON_ASSIGN_OR_RETURN(call.task, task_in_path(given));
     } else if (wanted == "{token}") {
@@ -212,6 +233,12 @@ Status read_path(std::string_view pattern, std::string_view path, Names names, C
     } else if (wanted == "{agent}") {
       call.name = percent_decoded(given, false);
       BATON_RETURN_IF_ERROR(validate_agent_name(call.name));
+    } else if (wanted == "{topic}") {
+      call.topic = percent_decoded(given, false);
+      BATON_RETURN_IF_ERROR(validate_topic_name(call.topic));
+    } else if (wanted == "{entity}") {
+      call.name = percent_decoded(given, false);
+      BATON_RETURN_IF_ERROR(validate_entity(call.name));
     } else if (wanted.starts_with('{')) {
       call.name = percent_decoded(given, false);
       BATON_RETURN_IF_ERROR(wanted == "{queue}" ? validate_queue_name(call.name)
@@ -221,33 +248,36 @@ Status read_path(std::string_view pattern, std::string_view path, Names names, C
   return {};
 }
 
+bool takes_list(const Route& route) {
+  return route.handle == create_tasks || route.handle == publish_events;
+}
+
 // PHP writes an object without fields as []. Where a list may come, only the query can tell. Where
 // no fields mean all tasks, it is more likely a list of ids that came out empty.
 bool means_no_fields(const Input& input, const Route& route) {
   if (!input.list || !input.list->empty()) return false;
   if (route.pattern.starts_with("/dead/") || route.handle == purge_queue) return false;
   const auto of_one_task = [](const Field& field) { return field.name != "queue"; };
-  return route.handle != create_tasks || std::ranges::any_of(input.fields, of_one_task);
+  return !takes_list(route) || std::ranges::any_of(input.fields, of_one_task);
 }
 
 // Returns true if only the center can answer, and the caller has not asked to wait. What concerns one
-// task may wait for its end or for its log.
+// task may wait for its end or for its log, and topics are read without the center.
 bool is_question_to_center(const Route& route) {
   return route.method == "GET" && !route.pattern.starts_with("/tasks/") &&
-         route.handle != stream_events && route.handle != show_info &&
-         route.handle != show_caller && route.handle != show_document &&
-         route.handle != list_routes;
+         !route.pattern.starts_with("/topics") && route.handle != stream_events &&
+         route.handle != show_info && route.handle != show_caller &&
+         route.handle != show_document && route.handle != list_routes;
 }
 
 Status run(const Route& route, std::string_view path, Names names, Reply reply,
            Result<Input> read) {
   BATON_ASSIGN_OR_RETURN(Input input, std::move(read));
-  const bool takes_list = route.handle == create_tasks;
   if (means_no_fields(input, route)) {
     input.list.reset();
     input.has_body = false;
   }
-  if (input.list && !takes_list) return wrong("the body must be an object, not a list");
+  if (input.list && !takes_list(route)) return wrong("the body must be an object, not a list");
   Call call{std::move(reply), Fields(std::move(input.fields)), std::move(input.list),
             input.has_body};
   BATON_RETURN_IF_ERROR(read_path(route.pattern, path, names, call));

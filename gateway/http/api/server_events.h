@@ -1,4 +1,4 @@
-// The format of server-sent events, for the event feed and for logs.
+// The format of server-sent events, for the event feed, logs and topics.
 #pragma once
 
 #include <chrono>
@@ -12,6 +12,13 @@
 #include "gateway/http/json_writer.h"
 
 namespace baton::http {
+
+// Proxies close idle connections, and only a write reveals that a caller is gone.
+inline constexpr Duration kSignOfLifeEvery = std::chrono::seconds(15);
+
+inline bool wants_events(const Request& request) {
+  return lower_case(request.header("accept")).find("text/event-stream") != std::string::npos;
+}
 
 // Returns retry_later if no further stream may be opened.
 inline Status check_room_for_stream(const Cluster& cluster) {

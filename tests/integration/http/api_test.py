@@ -12,6 +12,7 @@ from typing import Any
 from agent_process import AgentProcess
 from checked_api import DOCUMENT, OPERATIONS, SEEN, Api, Events, check, expect, fields_of
 from scripted_agents import SAVES_WHEN_ALLOWED, running_agent
+from topic_cases import topic_cases
 from trio import Trio, await_condition, run_cases
 
 sys.path.append(str(Path(__file__).resolve().parents[1] / "security"))
@@ -29,7 +30,7 @@ def listed(query: str) -> list[str]:
 
 
 def filled(name: str, task: str = NOBODY) -> str:
-    return name.format(id=task, token=1 << 60, queue="nowhere", name="nobody", agent="nobody")
+    return name.format(id=task, token=1 << 60, queue="nowhere", name="nobody", agent="nobody", topic="nothing", entity="nobody")
 
 
 def a_task_goes_through_its_statuses_at_any_manager() -> None:
@@ -607,7 +608,7 @@ def the_server_has_the_paths_methods_and_fields_of_the_document() -> None:
     expect(sorted(A("GET /")["routes"]), sorted(OPERATIONS))
     for path, methods in DOCUMENT["paths"].items():
         allowed = {method.upper() for method in methods} | {"OPTIONS"} | ({"HEAD"} if "get" in methods else set())
-        for method, status in (("OPTIONS", 204), ("PUT", 405)):
+        for method, status in (("OPTIONS", 204), ("TRACE", 405)):
             response = A.send(filled(f"{method} {path}")).getresponse()
             expect([response.status, set(response.headers["Allow"].split(", "))], [status, allowed])
     for name, operation in OPERATIONS.items():
@@ -618,7 +619,9 @@ def the_server_has_the_paths_methods_and_fields_of_the_document() -> None:
         known = A(filled(name) + "?zzz=1", status=400)["detail"].partition("Known:")[2]
         expect([name, set(re.findall(r"\w+", known))], [name, described])
         if "404" in operation["responses"]:
-            query = "percent=1" if "progress" in name else "checkpoint=" if "checkpoint" in name else ""
+            needed = {"saveProgress": "percent=1", "saveCheckpoint": "checkpoint=", "publishEvents": "payload=x",
+                      "setEntity": "payload=x", "seekSubscription": "to=end"}
+            query = needed.get(operation["operationId"], "")
             A(f"{filled(name)}?{query}", status=404)
 
 
@@ -679,6 +682,7 @@ with Trio(managers=2, http=True) as TRIO:
         a_worker_that_ended_has_left_and_a_killed_one_has_not,
         the_cluster_is_shown_and_a_lost_manager_removed,
         a_log_is_read_in_pages_and_as_events,
+        *topic_cases(A, B),
         a_manager_whose_shard_lacks_its_copies_says_so,
         so_does_one_that_has_never_reached_the_center,
         an_event_source_stops_after_a_log_without_output,

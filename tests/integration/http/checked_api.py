@@ -125,15 +125,16 @@ class Api:
 
 
 class Events:
-    """An open event stream. `last_id` is the Last-Event-ID for resuming it."""
+    """An open stream of the event feed, or of a topic. `last_id` is the Last-Event-ID for resuming it."""
 
-    def __init__(self, api: Api, query: str = "", **headers: str) -> None:
-        self._schemas = api.operations["GET /events"]["responses"]["200"]["content"]["text/event-stream"]["x-events"]
+    def __init__(self, api: Api, query: str = "", topic: str = "", **headers: str) -> None:
+        self._name = name = "GET /topics/{topic}/events" if topic else "GET /events"
+        self._schemas = api.operations[name]["responses"]["200"]["content"]["text/event-stream"]["x-events"]
         self._complete = api.complete
-        self._connection = api.send(f"GET /events?{query}", **headers)
+        self._connection = api.send(f"{name.format(topic=topic)}?{query}", **headers, Accept="text/event-stream")
         self._response = self._connection.getresponse()
         expect(self._response.status, 200)
-        SEEN.add("GET /events 200")
+        SEEN.add(f"{name} 200")
         self.last_id = ""
         expect(self.next()["event"], "ready")
 
@@ -149,7 +150,7 @@ class Events:
             lines[key] = value
         self.last_id = lines.get("id", self.last_id)
         data = json.loads(lines["data"])
-        check(self._schemas[lines["event"]], lines["event"], data, self._complete)
+        check(self._schemas[lines["event"]], self._name, data, self._complete)
         return {"event": lines["event"], **data}
 
     def until(self, **wanted: str) -> list[Any]:

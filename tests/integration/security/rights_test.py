@@ -269,6 +269,18 @@ ROUTES = {
     **{f"POST /queues/{{queue}}/{name}": ("operate", [("look consume operate", SEEN)], "") for name in ("pause", "resume")},
     **{f"POST /workers/{{agent}}/{name}": ("operate", ALL, "") for name in ("drain", "overload", "recover")},
     **{f"GET /{name}": ("look", ALL, "") for name in ("managers", "shards", "center", "centers", "audit")},
+    # The topics are named like the queues. The first of these rows creates them, and the last removes them.
+    "POST /topics": ("operate", NAMED, "name={queue}&compact"),
+    "GET /topics": ("look", SOME, ""),
+    "GET /topics/{topic}": ("look consume operate", SEEN, ""),
+    "PATCH /topics/{topic}": ("operate", NAMED, ""),
+    "POST /topics/{topic}/events": ("produce", NAMED, "entity=e&payload=x"),
+    "PUT /topics/{topic}/entities/{entity}": ("produce", NAMED, "payload=x"),
+    **{f"GET /topics/{{topic}}/{part}": ("look consume", SEEN, "") for part in ("events", "entities/{entity}")},
+    "DELETE /topics/{topic}/entities/{entity}": ("produce", NAMED, ""),
+    **{f"{method} /topics/{{topic}}/subscriptions/{{queue}}{part}": ("operate", [("consume", NAMED), ("produce", NAMED)], query)
+       for method, part, query in (("PUT", "", ""), ("POST", "/seek", "to=end"), ("DELETE", "", ""))},
+    "DELETE /topics/{topic}": ("operate", NAMED, ""),
     "DELETE /managers/{name}": ("", ALL, ""),
     **{route: ("", ALWAYS, "") for route in ("GET /whoami", "POST /login", "POST /logout", "GET /info", "GET /openapi.json", "GET /")},
 }
@@ -283,7 +295,8 @@ def call(scene: Scene, secret: str, method: str, path: str, daemon=None) -> tupl
 
 def check_routes(scene: Scene) -> None:
     def outcome_of_route(route: str, user: str, queue: str, query: str) -> str:
-        method, path = f"{route}?{query}".format(queue=queue, id=scene.done[queue], token=1, agent="nobody", name="nobody").split()
+        method, path = f"{route}?{query}".format(queue=queue, id=scene.done[queue], token=1, agent="nobody", name="nobody",
+                                                 topic=queue, entity="e").split()
         status, body = call(scene, scene.secrets[user], method, "/api/v1" + path)
         problem = body["tasks"][0].get("error", {}) if route == "POST /actions" and status == 200 else body if status >= 400 else {}
         outcome = outcome_of(problem.get("code", "ok"), f"{route}: {problem.get('detail')}")
