@@ -1,0 +1,170 @@
+#!/usr/bin/python3
+"""The commands that make, fill and read topics. The cases share one cluster, and each has topics of its own."""
+import json
+import subprocess
+from concurrent.futures import ThreadPoolExecutor
+from datetime import datetime, timedelta
+
+from topics import Topics, check_numbers, column, span
+from copies import copies_of
+from operator_tools import PATIENCE, expect
+from trio import await_condition
+
+SUBJECTS = ["orders.eu.paid", "orders.us.paid", "orders.eu.north.paid", "orders", "", "users.eu.new"]
+
+
+def a_topic_is_created_listed_changed_and_removed() -> None:
+    for _ in range(2):
+        cluster.topic("create kept --keep-age 7d --keep-bytes 1GiB")
+    cluster.check_refused("create kept --compact", 4, "exists, with other settings")
+    expect(cluster.publish("kept", "ab"), [1, 2])
+    cluster.topic("set kept --keep-age 1h")
+    old, = (row for row in cluster.rows("topic", "ls") if row["name"] == "kept")
+    expect(column([old], "compact", "keep_age_ms", "keep_bytes", "state", "first", "end"), [(False, 3_600_000, 1 << 30, "ok", 1, 3)])
+    shard, = (row for row in cluster.rows("shard", "ls") if row.get("topic") == "kept")
+    expect((shard["shard"], shard["owner"], sorted(copies_of(shard))), (old["shard"], None, ["m1", "m2", "m3"]))
+    cluster.check_refused("remove kept", 2, "--yes")
+    cluster.topic("remove kept --yes")
+    cluster.check_refused("publish kept", 3, "not_found: there is no topic 'kept'")
+    cluster.topic("create kept")
+    expect(cluster.publish("kept", "c"), [1])
+    assert cluster.show("kept")["shard"] < old["shard"]
+
+
+def any_manager_takes_events_and_offsets_have_no_gaps() -> None:
+    cluster.topic("create shared")
+    with ThreadPoolExecutor() as pool:
+        offsets = list(pool.map(lambda door: cluster.publish("shared", [f"{door.name} {n}" for n in range(1500)], managers=door.address),
+                                cluster.managers))
+    expect(offsets, [sorted(some) for some in offsets])
+    wanted = sorted((offset, f"{door.name} {n}") for door, some in zip(cluster.managers, offsets) for n, offset in enumerate(some))
+    expect([offset for offset, _ in wanted], span(1, 4500))
+    follower = cluster.others(cluster.leader_of("shared"))[0]
+    expect(column(cluster.read("shared", managers=follower.address), "offset", "payload"), wanted)
+
+
+def input_is_read_as_produce_reads_it() -> None:
+    cluster.topic("create input")
+    text, binary = "Zoë\r\n\r\nno line end", bytes(range(256))
+    files = {"windows.txt": text.encode("utf-8-sig"), "notepad.txt": text.encode("utf-16"), "binary": binary}
+    windows, notepad, whole = (cluster.folder / name for name in files)
+    for name, content in files.items():
+        (cluster.folder / name).write_bytes(content)
+    expect(cluster.topic("publish input", windows, "-", notepad, stdin="piped\n").split(), list("1234567"))
+    expect(cluster.topic("publish input --file-per-event --subject a.b --entity e", whole), "8\n")
+    printed, said = cluster.outputs("publish input --json-lines", stdin=b'{"payload": "good"}\n\n{"paylod": 1}\n{"payload": "x"}', code=8)
+    assert printed == b"9\n" and "line 3" in said, (printed, said)
+    lines = text.split("\r\n")
+    expect(column(events := cluster.read("input"), "payload"), [*lines, "piped", *lines, None, "good"])
+    cluster.topic("create copy")
+    cluster.topic("publish copy --json-lines", stdin="".join(json.dumps(event) + "\n" for event in events))
+    fields = ("offset", "subject", "entity", "payload", "payload_base64")
+    expect(column(cluster.read("copy"), *fields), column(events, *fields))
+
+
+def a_reader_chooses_by_start_pattern_and_count() -> None:
+    cluster.topic("create orders")
+    cluster.publish("orders", [{"subject": subject, "payload": "x"} for subject in SUBJECTS])
+    later = datetime.fromisoformat(cluster.read("orders")[-1]["time"]) + timedelta(milliseconds=1)
+    expect(cluster.topic("publish orders --subject late --entity 17", stdin="a\tb"), "7\n")
+    for flags, offsets in {"--match orders.*.paid": [1, 2], "--match orders.# --match late --from 3": [3, 4, 7],
+                           "--match #.eu.# -n 2": [1, 3], f"--from {later.isoformat()}": [7], "--from end": []}.items():
+        expect((flags, column(cluster.read(f"orders {flags}"), "offset")), (flags, offsets))
+    expect(cluster.topic("read orders --from 7"), "7\tlate\t17\ta\\tb\n")
+    follower = cluster.in_background("follower", "read orders --from end -f -n 1 --match new")
+    follower.await_said("caught up")
+    cluster.publish("orders", ["other", {"subject": "new", "payload": "live"}])
+    expect(follower.finish(), ["9\tnew\t\tlive"])
+
+
+def an_entity_topic_has_the_newest_value_of_each_entity() -> None:
+    cluster.topic("create prices --compact")
+    cluster.publish("prices", [{"entity": entity, "payload": price} for entity, price in zip("abca", ["1", "2", "", "4"])])
+    expect(cluster.topic("get prices a --raw"), "4")
+    expect(cluster.topic("get prices c"), "3\t\tc\t\n")
+    cluster.check_refused("publish prices --entity a --if-offset 1", 4, "conflict: the entity's value has offset 4")
+    cluster.check_refused("publish prices --entity c --if-offset 0", 4, "conflict")
+    expect(cluster.topic("publish prices --entity a --if-offset 4", stdin="5"), "5\n")
+    expect(cluster.topic("delete prices b"), "6\n")
+    cluster.check_refused("get prices b", 3, "has no value")
+    late = cluster.in_background("late", "read prices -f -n 4")
+    late.await_said("caught up")
+    expect(cluster.topic("publish prices --entity b --if-offset 0", stdin="back"), "7\n")
+    expect(late.finish(), ["3\t\tc\t", "5\t\ta\t5", "6\t\tb", "7\t\tb\tback"])
+
+
+def of_writers_that_have_read_the_same_value_one_wins() -> None:
+    cluster.topic("create counter --compact")
+    cluster.publish("counter --entity n", [0])
+    for offset in span(1, 10):
+        def write(door) -> str:
+            return cluster.topic(f"publish counter --entity n --if-offset {offset}", stdin=door.name, code=None, managers=door.address)
+        with ThreadPoolExecutor() as pool:
+            printed = list(pool.map(write, cluster.managers))
+        expect(sorted(printed), ["", "", f"{offset + 1}\n"])
+        winner = cluster.managers[printed.index(max(printed))]
+        expect(cluster.topic("get counter n --raw", managers=cluster.others(winner)[0].address), winner.name)
+
+
+def what_makes_no_sense_is_refused_with_its_reason() -> None:
+    cluster.topic("create plain")
+    cluster.topic("create things --compact")
+    for words, code, reason in (
+            *((f"{verb} nothing {rest}", 3, "there is no topic 'nothing'") for verb, rest in (
+                ("show", ""), ("read", "-f"), ("get", "x"), ("delete", "x"), ("set", "--keep-age 1h"), ("remove", "--yes"),
+                ("subscribe", "-q q"))),
+            ("create " + "x" * 300, 2, "name"), ("create both --compact --keep-age 1d", 2, "no limit of age or bytes"),
+            ("create brief --keep-age 1ms", 2, "1 s to 10 years"), ("set things --keep-bytes 1MiB", 2, "no limit of age or bytes"),
+            ("set plain", 2, "--keep-age or --keep-bytes"), ("publish things", 2, "names its entity"),
+            ("publish plain --entity a --if-offset 0", 2, "--compact"), ("get plain a", 2, "--compact"), ("delete plain a", 2, "--compact"),
+            ("publish plain --subject a..b", 2, "--subject"), ("publish plain --subject a.*", 2, "--subject"),
+            ("publish plain missing.txt", 3, "missing.txt"), ("read plain --match a*", 2, "--match"),
+            ("read plain --from 0", 2, "count from 1"), ("read plain --from 2", 2, "the next event will get 1"),
+            ("read plain --from yesterday", 2, "is not first, end"), ("seek plain -q q --to first", 3, "has not subscribed"),
+            ("unsubscribe plain -q q", 3, "has not subscribed"), ("subscribe plain -q q --ahead 0", 2, "--ahead")):
+        cluster.check_refused(words, code, reason)
+    cluster.check_refused("publish things --entity a --if-offset 0", 2, "is for one event", stdin=b"a\nb\n")
+    cluster.check_refused("publish plain", 1, "too_large", stdin=b"x" * (2 << 20))
+    cluster.topic("remove nothing --yes --if-exists")
+    expect([cluster.show(topic)["end"] for topic in ("plain", "things")], [1, 1])
+
+
+def a_reader_that_is_stuck_delays_nobody_and_one_of_a_removed_topic_ends() -> None:
+    cluster.topic("create wide")
+    with subprocess.Popen(cluster.command("topic", "read", "wide", "-f"), stdout=subprocess.PIPE, stderr=subprocess.DEVNULL) as stuck:
+        try:
+            expect(cluster.publish("wide", ["x" * 100_000] * 200), span(1, 200))
+            expect(column(cluster.read("wide"), "offset"), span(1, 200))
+            expect([int(stuck.stdout.readline().split()[0]) for _ in range(200)], span(1, 200))
+            cluster.topic("remove wide --yes")
+            expect(stuck.wait(PATIENCE), 3)
+        finally:
+            stuck.kill()
+
+
+def a_pattern_of_many_wildcards_is_answered_in_time() -> None:
+    cluster.topic("create deep")
+    cluster.publish("deep --subject " + ".".join("a" * 100), span(1, 2000))
+    expect(cluster.read("deep --match " + "#.a." * 45 + "b"), [])
+    check_numbers(cluster.read("deep --match " + "#.a." * 45 + "a"), 1, 2000)
+
+
+def retention_drops_the_oldest_events_and_a_reader_is_told_how_many() -> None:
+    cluster.topic("create small --keep-bytes 10KiB")
+    cluster.publish("small", [f"{number:1000}" for number in span(1, 100)])
+    await_condition(lambda: cluster.show("small")["first"] > 85, PATIENCE, "the oldest are dropped")
+    printed, said = cluster.outputs("read small --from 11")
+    offsets = [int(line.split()[0]) for line in printed.splitlines()]
+    assert offsets == span(offsets[0], 100) and 9 <= len(offsets) <= 11, offsets
+    assert f"{offsets[0] - 11} events are gone" in said, said
+    expect(cluster.outputs("read small"), (printed, ""))
+
+
+with Topics() as cluster:
+    cluster.run(
+        [a_topic_is_created_listed_changed_and_removed, any_manager_takes_events_and_offsets_have_no_gaps,
+         a_reader_chooses_by_start_pattern_and_count, an_entity_topic_has_the_newest_value_of_each_entity,
+         retention_drops_the_oldest_events_and_a_reader_is_told_how_many],
+        slow=[input_is_read_as_produce_reads_it,
+              of_writers_that_have_read_the_same_value_one_wins, what_makes_no_sense_is_refused_with_its_reason,
+              a_reader_that_is_stuck_delays_nobody_and_one_of_a_removed_topic_ends, a_pattern_of_many_wildcards_is_answered_in_time])

@@ -1,0 +1,154 @@
+#!/usr/bin/python3
+"""Topics while daemons die, come back, and come back with older directories or none."""
+import subprocess
+
+from topics import Topics, check_numbers, column, span
+from centers import run
+from copies import checked
+from mishaps import back_up, go_back
+from operator_tools import expect
+
+
+def events_need_no_center_and_outlive_a_restart_of_everything() -> None:
+    with Topics() as cluster:
+        cluster.topic("create t --compact")
+        cluster.topic("subscribe t -q q")
+        events = [{"entity": f"e{number}", "payload": str(number)} for number in span(1, 9)]
+        cluster.publish("t", events[:3])
+        follower = cluster.others(cluster.leader_of("t"))[0].address
+        cluster.baton("manager", "can-stop", "m1")
+        cluster.center.kill()
+        expect(cluster.publish("t", events[3:6], managers=follower), span(4, 6))
+        check_numbers(cluster.read("t", managers=follower), 1, 6)
+        for manager in cluster.managers:
+            manager.kill()
+        cluster.start()
+        expect(cluster.topic("get t e5 --raw"), "5")
+        expect(cluster.publish("t", events[6:]), span(7, 9))
+        expect(sorted(column(cluster.consume("q", 9), "name")), [f"t@{offset}" for offset in span(1, 9)])
+        cluster.await_subscription("t", "q", lag=0, unfinished=0)
+        shard = cluster.show("t")["shard"]
+        cluster.stop_and_verify()
+        expect(column([checked(cluster.managers[0])[shard]], "tasks", "durable_end"), [(9, "10")])
+
+
+def publisher_reader_and_subscription_go_on_across_fail_overs() -> None:
+    with Topics() as cluster:
+        cluster.topic("create t")
+        cluster.topic("subscribe t -q q --ahead 100000")
+        publisher, reader = cluster.in_background("publisher", "publish t"), cluster.in_background("reader", "read t -f")
+        sent = 0
+        for stop in ("kill", "pause", "terminate", "kill"):
+            leader = cluster.leader_of("t")
+            publisher.send(span(sent + 1, sent + 5000))
+            publisher.await_lines(sent + 1)
+            getattr(leader, stop)()
+            publisher.await_lines(sent := sent + 5000)
+            if leader.paused:
+                cluster.await_down(leader)
+                leader.resume()
+            cluster.start()
+        expect(list(map(int, publisher.finish())), span(1, sent))
+        expect(reader.await_lines(sent), [f"{number}\t\t\t{number}" for number in span(1, sent)])
+        tasks = cluster.consume("q", sent, "-j", 64)
+        expect(sorted(column(tasks, "name", "payload")), sorted((f"t@{number}", str(number)) for number in span(1, sent)))
+        cluster.await_subscription("t", "q", lag=0, unfinished=0, lost=0)
+        cluster.stop_and_verify()
+
+
+def a_new_leader_takes_events_while_the_center_is_down() -> None:
+    with Topics() as cluster:
+        cluster.topic("create t")
+        cluster.publish("t", [1])
+        with cluster.without(cluster.center, cluster.leader_of("t")):
+            expect(cluster.publish("t", [2]), [2])
+            cluster.await_topic("t", state="ok", end=3)
+            cluster.check_refused("create u --timeout 1s", 5, "center")
+        expect(cluster.publish("t", [3]), [3])
+        check_numbers(cluster.read("t"), 1, 3)
+
+
+def without_a_majority_a_topic_is_unavailable_and_can_stop_warns_of_that() -> None:
+    with Topics() as cluster:
+        cluster.topic("create t")
+        cluster.publish("t", [1])
+        leader, shard = cluster.leader_of("t"), cluster.show("t")["shard"]
+        second, last = cluster.others(leader)
+        with cluster.without(leader):
+            cluster.await_down(leader)
+            cluster.await_state(shard, "degraded")
+            refused = subprocess.run(cluster.command("manager", "can-stop", second.name), capture_output=True, text=True, check=False)
+            assert refused.returncode == 4 and str(shard) in refused.stderr, refused
+            second.kill()
+            cluster.await_topic("t", state="unavailable")
+            for words in ("publish t", "read t"):
+                cluster.check_refused(f"{words} --timeout 2s", 5, "unavailable", managers=last.address)
+        expect(cluster.publish("t", [2]), [2])
+
+
+def a_lost_disk_costs_no_event() -> None:
+    with Topics() as cluster:
+        cluster.topic("create t --compact")
+        cluster.publish("t", [{"entity": f"e{number % 50}", "payload": f"{number:50000}"} for number in span(1, 300)])
+        for number in range(3):
+            lost = cluster.managers[0]
+            lost.wipe()
+            cluster.await_down(lost)
+            cluster.baton("manager", "remove", lost.name, managers=cluster.door().address)
+            cluster.managers.remove(lost)
+            cluster.add_manager(f"m{4 + number}")
+            cluster.tell_managers(cluster.center.address)
+            cluster.start()
+        expect([(row["offset"], int(row["payload"])) for row in cluster.read("t")], [(number, number) for number in span(251, 300)])
+        expect(cluster.publish("t --entity e1 --if-offset 251", ["new"]), [301])
+        cluster.stop_and_verify()
+
+
+def one_older_directory_of_three_catches_up() -> None:
+    with Topics() as cluster:
+        cluster.topic("create t")
+        cluster.publish("t", [1])
+        back_up(cluster, older := cluster.leader_of("t"))
+        cluster.publish("t", [2])
+        go_back(older)
+        cluster.start()
+        expect(cluster.publish("t", [3]), [3])
+        check_numbers(cluster.read("t"), 1, 3)
+        cluster.stop_and_verify()
+
+
+def a_topic_that_went_back_is_sealed_with_an_alarm() -> None:
+    with Topics(managers=1, replicas=1) as cluster:
+        manager, = cluster.managers
+        cluster.topic("create t")
+        cluster.publish("t", [1])
+        back_up(cluster, manager)
+        cluster.publish("t", [2])
+        manager.restart()
+        cluster.await_topic("t", state="ok", end=3)  # A new leader tells the ledger its end before it serves.
+        go_back(manager)
+        manager.start()
+        cluster.await_topic("t", state="sealed", end=2)
+        manager.await_said("topic is sealed")
+        cluster.check_refused("publish t", 1, "data_loss: the topic is sealed")
+        check_numbers(cluster.read("t"), 1, 1)
+        cluster.topic("remove t --yes")
+        cluster.topic("create t")
+        expect(cluster.publish("t", [1]), [1])
+
+
+def topics_are_refused_until_the_upgrade_is_final() -> None:
+    with Topics(replicas=1, start=False) as cluster:
+        cluster.start_on_data_of("0.2.0")
+        for words in ("create t", "ls", "publish t", "read t"):
+            cluster.check_refused(words, 1, "unsupported_version")
+        cluster.check_refused("create t", 1, "baton center finalize")
+        cluster.baton("center", "finalize", "--yes")
+        cluster.topic("create t")
+        expect(cluster.publish("t", [1], managers=cluster.addresses(2)), [1])
+
+
+run([events_need_no_center_and_outlive_a_restart_of_everything, a_topic_that_went_back_is_sealed_with_an_alarm],
+    slow=[topics_are_refused_until_the_upgrade_is_final, publisher_reader_and_subscription_go_on_across_fail_overs,
+          a_new_leader_takes_events_while_the_center_is_down, without_a_majority_a_topic_is_unavailable_and_can_stop_warns_of_that,
+          a_lost_disk_costs_no_event, one_older_directory_of_three_catches_up])

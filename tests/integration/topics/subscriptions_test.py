@@ -1,0 +1,138 @@
+#!/usr/bin/python3
+"""Subscriptions turn events into tasks. The cases share one cluster, and each has topics and queues of its own."""
+import json
+import subprocess
+from pathlib import Path
+
+from topics import Topics, column, span
+from cases import skip
+from centers import INTEGRATION, Row
+from operator_tools import PATIENCE, expect
+from worker import Worker
+
+
+def drain(topic: str, queue: str, count: int) -> list[Row]:
+    """Consumes the queue's tasks, of which there must be no more."""
+    tasks = cluster.consume(queue, count)
+    cluster.await_subscription(topic, queue, lag=0, unfinished=0)
+    return tasks
+
+
+def names(topic: str, offsets: list[int]) -> list[str]:
+    return [f"{topic}@{offset}" for offset in offsets]
+
+
+def a_task_has_the_subject_entity_and_offset_of_its_event() -> None:
+    cluster.topic("create users --compact")
+    cluster.topic("subscribe users -q mirror")
+    cluster.publish("users --entity ann", [{"subject": "user.new", "payload": "Ann"}, {"payload": ""}, {"deleted": True}])
+    expect(column(drain("users", "mirror", 3), "name", "type", "order_key", "payload"),
+           [("users@1", "user.new", "ann", "Ann"), ("users@2", None, "ann", ""), ("users@3 deleted", None, "ann", "")])
+
+
+def queues_fan_out_patterns_route_and_one_queue_takes_several_topics() -> None:
+    for topic in ("shop", "bank"):
+        cluster.topic(f"create {topic}")
+    cluster.publish("shop --subject eu.paid", ["before"])
+    cluster.topic("subscribe shop -q all --from first")
+    cluster.topic("subscribe shop -q paid --match *.paid --match refund.#")
+    cluster.topic("subscribe bank -q paid")
+    cluster.publish("shop", [{"subject": subject, "payload": ""} for subject in ("us.paid", "us.sent", "refund", "eu.sent")])
+    cluster.publish("bank", ["transfer"])
+    expect(column(drain("shop", "all", 5), "name"), names("shop", span(1, 5)))
+    expect(sorted(column(drain("shop", "paid", 3), "name")), ["bank@1", "shop@2", "shop@4"])
+
+
+def a_subscription_stays_ahead_by_its_limit_and_a_seek_replays() -> None:
+    cluster.topic("create log")
+    cluster.topic("subscribe log -q slow --ahead 5")
+    cluster.publish("log", span(1, 12))
+    cluster.await_subscription("log", "slow", position=6, lag=7, unfinished=5, lost=0)
+    expect(column(cluster.consume("slow", 3), "name"), names("log", span(1, 3)))
+    cluster.await_subscription("log", "slow", position=9, lag=4, unfinished=5)
+    cluster.topic("seek log -q slow --to 2 --purge")
+    expect(column(drain("log", "slow", 11), "name"), names("log", span(2, 12)))
+
+
+def without_purge_waiting_tasks_stay_and_with_it_a_running_one_finishes() -> None:
+    cluster.topic("create jobs")
+    cluster.topic("subscribe jobs -q jobs")
+    cluster.publish("jobs", span(1, 3))
+    cluster.await_subscription("jobs", "jobs", unfinished=3)
+    cluster.topic("seek jobs -q jobs --to 1h")
+    expect(column(drain("jobs", "jobs", 6), "name"), names("jobs", span(1, 3)) * 2)
+    cluster.topic("seek jobs -q jobs --to first")
+    worker = Worker(cluster, "jobs", "-n", 1, command="until [ -e {ended} ]; do sleep 0.05; done").await_begun()
+    cluster.topic("seek jobs -q jobs --to end --purge")
+    cluster.await_subscription("jobs", "jobs", position=4, unfinished=1)
+    worker.ended.touch()
+    expect(column(worker.finish(0)[0], "name", "outcome"), [("jobs@1", "done")])
+
+
+def nothing_from_the_old_position_is_created_after_a_seek() -> None:
+    cluster.topic("create busy")
+    cluster.publish("busy", span(1, 30_000))
+    cluster.topic("subscribe busy -q busy --ahead 100000")
+    for _ in range(5):
+        cluster.topic("seek busy -q busy --to first")
+        cluster.topic("seek busy -q busy --to 29991 --purge")
+        expect(column(drain("busy", "busy", 10), "name"), names("busy", span(29_991, 30_000)))
+
+
+def a_replay_of_an_entity_topic_has_only_the_newest_values() -> None:
+    cluster.topic("create stock --compact")
+    cluster.publish("stock", [{"entity": f"e{number % 10}", "payload": str(number)} for number in span(1, 3000)])
+    cluster.topic("subscribe stock -q stock --from first")
+    expect(sorted(column(drain("stock", "stock", 10), "name")), names("stock", span(2991, 3000)))
+    expect(cluster.show("stock")["subscriptions"][0]["lost"], 0)
+
+
+def subscribing_again_keeps_the_position_and_the_queue_outlives_its_subscription() -> None:
+    cluster.topic("create news")
+    cluster.topic("subscribe news -q news --ahead 1")
+    cluster.publish("news", [{"subject": subject, "payload": ""} for subject in "abab"])
+    cluster.await_subscription("news", "news", position=2)
+    cluster.topic("subscribe news -q news --from first --match b")
+    cluster.await_subscription("news", "news", position=5, unfinished=3, match=["b"], ahead=10_000)
+    cluster.topic("unsubscribe news -q news")
+    cluster.publish("news --subject b", ["unheard"])
+    expect(cluster.show("news")["subscriptions"], [])
+    cluster.topic("remove news --yes")
+    expect(column(cluster.rows("consume", "-q", "news", "--wait", "1s"), "name"), names("news", [1, 2, 4]))
+
+
+def events_that_retention_drops_before_their_turn_are_counted_as_lost() -> None:
+    cluster.topic("create brief")
+    cluster.topic("subscribe brief -q late --ahead 2")
+    cluster.publish("brief", span(1, 10))
+    cluster.await_subscription("brief", "late", position=3)
+    cluster.topic("set brief --keep-age 1s")
+    cluster.await_subscription("brief", "late", lag=0, lost=8)
+    cluster.topic("set brief --keep-age 0")
+    cluster.publish("brief", [11])
+    expect(column(drain("brief", "late", 3), "name"), names("brief", [1, 2, 11]))
+    expect(cluster.topic("show brief").splitlines()[-1].split()[:6], ["late", "12", "0", "0", "8", "2"])
+
+
+def the_consume_of_0_1_0_works_on_a_subscribed_queue() -> None:
+    programs = Path(subprocess.check_output(["bash", "-c", "source scripts/lib/old_programs.sh; programs_of 0.1.0"], text=True,
+                                            cwd=INTEGRATION.parents[1]).strip())
+    if not programs.exists():
+        skip("needs the programs that `scripts/go_back.sh --build-only 0.1.0` builds")
+    cluster.topic("create modern --compact")
+    cluster.topic("subscribe modern -q old")
+    cluster.publish("modern --subject a.b --entity e", ["one", "two", {"deleted": True}])
+    words = cluster.command("consume", "-q", "old", "-n", 3, "-o", "jsonl", "--exec", "tr a-z A-Z")[1:]
+    printed = subprocess.check_output([programs / "baton", *words], timeout=PATIENCE)
+    expect(column(map(json.loads, printed.splitlines()), "outcome", "result"), [("done", "ONE"), ("done", "TWO"), ("done", "")])
+    cluster.await_subscription("modern", "old", lag=0, unfinished=0)
+
+
+with Topics() as cluster:
+    cluster.run(
+        [a_task_has_the_subject_entity_and_offset_of_its_event, queues_fan_out_patterns_route_and_one_queue_takes_several_topics,
+         a_subscription_stays_ahead_by_its_limit_and_a_seek_replays],
+        slow=[without_purge_waiting_tasks_stay_and_with_it_a_running_one_finishes, nothing_from_the_old_position_is_created_after_a_seek,
+              a_replay_of_an_entity_topic_has_only_the_newest_values,
+              subscribing_again_keeps_the_position_and_the_queue_outlives_its_subscription,
+              events_that_retention_drops_before_their_turn_are_counted_as_lost, the_consume_of_0_1_0_works_on_a_subscribed_queue])
