@@ -4,7 +4,7 @@
 #   scripts/campaign.sh [--minutes 30] [--only PART,...] [--seed N]
 #
 # The parts are simulation, raft-asserts, restores, every-step, damage, fuzz, planted, go-back, centers, copies,
-# security, tsan and gcc.
+# security, topics, tsan and gcc.
 # --seed draws the same samples as an earlier campaign. Installs what is missing and builds first, which does not count
 # towards the minutes.
 #

@@ -340,6 +340,13 @@ class Security(Copies):
         return f"{self.counts['cases']} cases with TLS and users at real daemons"
 
 
+class Topics(Copies):
+    name = "topics"
+
+    def conclude(self) -> str:
+        return f"{self.counts['cases']} cases with topics at real daemons"
+
+
 class Gcc(Seeded):
     """The library's user needs a build without sanitizers, so scripts/test.sh cannot run it with g++."""
     name, share = "gcc", 0.1
@@ -360,4 +367,4 @@ class Gcc(Seeded):
 
 
 PARTS: list[type[Seeded]] = [Simulation, RaftAsserts, Restores, EveryStep, Damage, Fuzz, Planted, GoBack, Centers, Copies,
-                             Security, ThreadSanitizer, Gcc]
+                             Security, Topics, ThreadSanitizer, Gcc]
