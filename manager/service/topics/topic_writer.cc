@@ -120,7 +120,9 @@ void TopicWriter::store(const TopicCall& call, std::span<const Newest> found,
   if (!runs.ok()) return done(runs.status());
   for (const AdmittedRun& run : runs.value()) {
     if (run.fate == ItemFate::kAppend) {
-      append(request, run.item, run.item + run.count);
+      // A later event is stored, so an earlier try has refused these. They must not come after it.
+      const bool were_refused = &run != &runs.value().back();
+      append(request, run.item, run.item + run.count, were_refused);
       continue;
     }
     for (std::size_t i = run.item; i < run.item + run.count && !request.found.empty(); ++i)
@@ -144,7 +146,7 @@ void TopicWriter::store(const TopicCall& call, std::span<const Newest> found,
 }
 
 // Events that are alike and have no condition share a run.
-void TopicWriter::append(Request& request, std::size_t begin, std::size_t end) {
+void TopicWriter::append(Request& request, std::size_t begin, std::size_t end, bool were_refused) {
   TaskAttributes attributes;
   attributes.producer = ProducerId(from_wire(request.publish.publisher()));
   for (std::size_t i = begin, next = begin + 1; i < end; i = next++) {
@@ -160,6 +162,8 @@ void TopicWriter::append(Request& request, std::size_t begin, std::size_t end) {
                            : "the entity has no value"};
       }
     }
+    if (verdict.ok() && were_refused)
+      verdict = {ErrorCode::kConflict, "an earlier try of this event was refused"};
     if (!verdict.ok()) {
       add_outcome(request.reply.head, 1, verdict,
                   verdict.code() == ErrorCode::kConflict ? current : Offset());

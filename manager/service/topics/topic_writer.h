@@ -38,7 +38,7 @@ class TopicWriter {
 
   [[nodiscard]] Status admit(const TopicCall& call) const;
   void store(const TopicCall& call, std::span<const Newest> found, const TopicDone& done);
-  void append(Request& request, std::size_t begin, std::size_t end);
+  void append(Request& request, std::size_t begin, std::size_t end, bool were_refused);
   [[nodiscard]] Status judge(const Request& request, std::size_t i) const;
   WallTime stamp(const v1::TopicRoute& route);
 
