@@ -70,7 +70,15 @@ void ManagerNode::set_page(const Address& page) { parts_->link.set_page(page); }
 
 Gate& ManagerNode::gate() { return parts_->gate; }
 
-std::vector<v1::TopicInfo> ManagerNode::led_topics() const { return parts_->held_topics.led(); }
+std::vector<LedTopic> ManagerNode::led_topics() const {
+  std::vector<LedTopic> topics;
+  for (const v1::TopicInfo& info : parts_->held_topics.led()) {
+    topics.push_back({info.name(), info.first(), info.end(), info.bytes(), info.sealed()});
+    for (const v1::SubscriptionInfo& one : info.subscription())
+      topics.back().subscriptions.push_back({one.queue(), one.position(), one.lag(), one.lost()});
+  }
+  return topics;
+}
 
 ManagerState ManagerNode::state() const {
   return {parts_->link.is_open(),

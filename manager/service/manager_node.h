@@ -5,6 +5,7 @@
 // once, like kill -9, except that files are closed.
 #pragma once
 
+#include <cstdint>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -17,10 +18,6 @@
 #include "manager/service/manager_options.h"
 #include "manager/service/service_context.h"
 
-namespace baton::v1 {
-class TopicInfo;
-}
-
 namespace baton::manager {
 
 // The current health of a manager.
@@ -31,6 +28,23 @@ struct ManagerState {
   const Histogram& syncs;
   bool leads_shard = true;     // It may append to its own shard.
   bool refuses_tasks = false;  // Its copies have kept it from that for some seconds.
+};
+
+// What the leader of a topic knows of it. The fields are those of TopicInfo in proto/topics.proto.
+struct LedTopic {
+  struct Subscription {
+    std::string queue;
+    std::uint64_t position = 0;
+    std::uint64_t lag = 0;
+    std::uint64_t lost = 0;
+  };
+
+  std::string name;
+  std::uint64_t first = 0;
+  std::uint64_t end = 0;
+  std::uint64_t bytes = 0;
+  bool sealed = false;
+  std::vector<Subscription> subscriptions = {};  // those whose position the ledger has told
 };
 
 struct ManagerParts;
@@ -55,7 +69,7 @@ class ManagerNode {
   void set_page(const Address& page);
   [[nodiscard]] const ManagerMetrics& metrics() const { return metrics_; }
   [[nodiscard]] ManagerState state() const;
-  [[nodiscard]] std::vector<v1::TopicInfo> led_topics() const;
+  [[nodiscard]] std::vector<LedTopic> led_topics() const;
   // For its doors.
   [[nodiscard]] Gate& gate();
   // For the simulation, which compares the copies of shards.

@@ -3,8 +3,6 @@
 #include <memory>
 #include <utility>
 
-#include "proto/topics.pb.h"
-
 #include "common/net/asio_loop.h"
 #include "common/net/local_transport.h"
 #include "programs/node/node_door.h"
@@ -36,25 +34,24 @@ std::vector<http::ReadyCheck> checks_of(const manager::ManagerState& state) {
           {"disk", state.disk_low ? kDiskIsLow : ""}};
 }
 
-void add_topic_metrics(MetricList& list, const v1::TopicInfo& topic) {
-  const MetricList::Labels::value_type name{"topic", topic.name()};
+void add_topic_metrics(MetricList& list, const manager::LedTopic& topic) {
+  const MetricList::Labels::value_type name{"topic", topic.name};
   list.gauge("baton_topic_first_offset", "Retention has dropped the events below this offset.",
-             topic.first(), {name});
-  list.gauge("baton_topic_end_offset", "The offset of the topic's next event.", topic.end(),
-             {name});
+             topic.first, {name});
+  list.gauge("baton_topic_end_offset", "The offset of the topic's next event.", topic.end, {name});
   list.gauge("baton_topic_bytes", "About how much of each copy's disk the topic takes.",
-             topic.bytes(), {name});
+             topic.bytes, {name});
   list.gauge("baton_topic_sealed", "1 if the topic has lost events, and takes no more.",
-             topic.sealed(), {name});
-  for (const v1::SubscriptionInfo& subscription : topic.subscription()) {
-    const MetricList::Labels both{name, {"queue", subscription.queue()}};
+             topic.sealed, {name});
+  for (const manager::LedTopic::Subscription& subscription : topic.subscriptions) {
+    const MetricList::Labels both{name, {"queue", subscription.queue}};
     list.gauge("baton_subscription_position", "The next offset to become a task.",
-               subscription.position(), both);
+               subscription.position, both);
     list.gauge("baton_subscription_lag_events", "Offsets between the position and the topic's end.",
-               subscription.lag(), both);
+               subscription.lag, both);
     list.gauge("baton_subscription_lost_events",
                "Events that were gone before the subscription reached them, since its last seek.",
-               subscription.lost(), both);
+               subscription.lost, both);
   }
 }
 
@@ -86,7 +83,7 @@ void add_manager_metrics(MetricList& list, const manager::ManagerNode& node) {
   list.histogram("baton_sync_seconds", "Time to write and sync one batch.", node.state().syncs);
   list.counter("baton_events_published_total",
                "Events appended to the topics that this manager leads.", counts.events_published);
-  for (const v1::TopicInfo& topic : node.led_topics()) add_topic_metrics(list, topic);
+  for (const manager::LedTopic& topic : node.led_topics()) add_topic_metrics(list, topic);
 }
 
 }  // namespace
