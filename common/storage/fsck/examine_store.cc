@@ -18,7 +18,7 @@ constexpr std::size_t kBatchKeyBytes = 1 + 4 + 8;
 constexpr std::size_t kCacheBytes = std::size_t{1} << 20;
 
 // The first bytes of all keys that Baton writes (docs/internals/storage-format.md).
-constexpr std::string_view kKinds = "abghsdvrS";
+constexpr std::string_view kKinds = "abghsdvreS";
 
 Finding damage(const std::string& file, std::string what) {
   Finding finding;
