@@ -122,6 +122,11 @@ class RaftGroup final : private RaftMesh::Group {
   // REQUIRES: may_change_roster(); at most one voter comes or goes, and not this one.
   void change_roster(const Roster& next, bool end_mark = false);
 
+  // Asks the voters whether it still leads, and writes nothing. Once roll_answered() has reached the
+  // result, no other member had begun to lead at the time of this call.
+  std::uint64_t call_roll();
+  [[nodiscard]] std::uint64_t roll_answered() const;
+
   struct Progress {
     MemberState state = MemberState::kDown;
     Lsn stored;
@@ -148,7 +153,8 @@ class RaftGroup final : private RaftMesh::Group {
     Lsn next;
     Lsn match;
     std::uint64_t round = 1;
-    bool probing = false;  // It gets no entries until it has accepted a heartbeat.
+    std::uint64_t roll_call = 0;  // the last that it has answered
+    bool probing = false;         // It gets no entries until it has accepted a heartbeat.
     bool reading = false;
     bool doubtful = false;
     std::optional<MonoTime> heard_at;
@@ -160,6 +166,8 @@ class RaftGroup final : private RaftMesh::Group {
     Lsn inherited;
     std::map<MemberId, Follower> followers;
     std::deque<std::pair<MonoTime, Lsn>> commits;  // at each beat; the first is about a second old
+    std::uint64_t roll_call = 0;
+    bool calls_roll = false;  // at the end of this turn
     MemberId heir;
     MonoTime heir_until{};
     bool heir_urged = false;
@@ -256,6 +264,7 @@ class RaftGroup final : private RaftMesh::Group {
   MemberId leader_;
   MonoTime leader_heard_at_{};
   std::uint64_t round_ = 0;
+  std::uint64_t roll_call_ = 0;
   bool behind_ = false;
   bool needs_snapshot_ = false;
   Lsn keep_from_;

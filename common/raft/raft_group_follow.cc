@@ -43,6 +43,7 @@ void RaftGroup::on_append(MemberId from, const v1::RaftAppend& append,
   leader_ = from;
   leader_heard_at_ = now();
   round_ = append.round();
+  roll_call_ = append.roll_call();
   behind_ = append.behind();
   keep_from_ = Lsn(append.keep_from());
   trusts_tail_ = false;
@@ -112,6 +113,7 @@ void RaftGroup::answer(MemberId to, Lsn index, bool rejected) {
   v1::RaftMessage message;
   v1::RaftAppended& appended = *message.mutable_appended();
   appended.set_round(to == leader_ || !rejected ? round_ : 0);
+  appended.set_roll_call(to == leader_ ? roll_call_ : 0);
   appended.set_rejected(rejected);
   appended.set_index(index.value());
   appended.set_last(store_->last().index.value());

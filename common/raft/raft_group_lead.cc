@@ -170,6 +170,7 @@ void RaftGroup::send_entries(MemberId id, Follower& follower, std::span<const Ba
   append.set_commit(commit_.value());
   append.set_last(store_->last().index.value());
   append.set_round(follower.round);
+  append.set_roll_call(lead_->roll_call);
   append.set_keep_from(wanted_from().value());
   append.set_behind(follower.match < lead_->commits.front().second);
   append.set_too_far(next != follower.next);
@@ -199,6 +200,7 @@ void RaftGroup::on_appended(MemberId from, const v1::RaftAppended& appended) {
   if (index > store_->last().index) return;
   follower.heard_at = now();
   follower.doubtful = appended.doubtful();
+  follower.roll_call = std::clamp(appended.roll_call(), follower.roll_call, lead_->roll_call);
   core_->on_ack(from, appended.rejected() ? Lsn() : index, now());
   if (!appended.rejected()) {
     follower.match = std::max(follower.match, index);
@@ -224,6 +226,36 @@ void RaftGroup::on_appended(MemberId from, const v1::RaftAppended& appended) {
     }
   }
   go_back(from, follower, std::max(follower.match, index).next());
+}
+
+// ---- the roll call ----
+
+// The number has not been sent before. If this call is lost, the next beat repeats it.
+std::uint64_t RaftGroup::call_roll() {
+  if (!std::exchange(lead_->calls_roll, true)) {
+    loop_.post(gate_.on_loop([this, term = term()] {
+      if (!leads() || term != this->term()) return;
+      lead_->calls_roll = false;
+      ++lead_->roll_call;
+      for (auto& [id, follower] : lead_->followers) {
+        if (roster().votes(id)) send_entries(id, follower);
+      }
+      if (is_sole_voter()) notify();
+    }));
+  }
+  return lead_->roll_call + 1;
+}
+
+std::uint64_t RaftGroup::roll_answered() const {
+  std::vector<std::uint64_t> answered;
+  for (const MemberId voter : roster().voters()) {
+    const auto follower = lead_->followers.find(voter);
+    answered.push_back(voter == self()                      ? lead_->roll_call
+                       : follower != lead_->followers.end() ? follower->second.roll_call
+                                                            : 0);
+  }
+  std::ranges::sort(answered);
+  return answered[(answered.size() - 1) / 2];
 }
 
 // ---- handing over ----

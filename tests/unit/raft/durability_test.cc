@@ -116,3 +116,36 @@ TEST_CASE("a leader whose disk fails says so, and is replaced") {
   REQUIRE(w.soon([&] { return !w.a.process->failure.ok(); }));
   CHECK(&w.await_leader() != &w.a);
 }
+
+TEST_CASE("a roll call needs a majority that hears it, and writes nothing") {
+  RaftWorld w;
+  w.kill(w.c);
+  w.run_for(100ms);
+  const Lsn last = w.a.last();
+
+  const std::uint64_t first = w.a.group().call_roll();
+  CHECK(w.a.group().roll_answered() < first);
+  CHECK(w.soon([&] { return w.a.group().roll_answered() >= first; }, 20ms));
+  CHECK(w.a.last() == last);
+
+  w.isolate(w.b);
+  const std::uint64_t second = w.a.group().call_roll();
+  REQUIRE(w.soon([&] { return !w.a.leads() || w.a.group().roll_answered() >= second; }));
+  CHECK_FALSE(w.a.leads());
+}
+
+TEST_CASE("the answers to an earlier term's roll calls do not count") {
+  RaftWorld w;
+  for (int call = 0; call < 3; ++call) {
+    w.a.group().call_roll();
+    w.run_for(20ms);
+  }
+  w.a.group().hand_over(w.b.id);
+  REQUIRE(w.soon([&] { return w.b.leads(); }));
+  w.run_for(100ms);
+
+  w.isolate(w.b);
+  const std::uint64_t call = w.b.group().call_roll();
+  REQUIRE(w.soon([&] { return !w.b.leads() || w.b.group().roll_answered() >= call; }));
+  CHECK_FALSE(w.b.leads());
+}
