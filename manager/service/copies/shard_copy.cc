@@ -99,6 +99,7 @@ void ShardCopy::on_group_change() {
   group_->release(usable);
   if (group_->leads() && !led_term_) begin_lead();
   if (led_term_) propose(/*all=*/false);
+  answer_roll_calls();
   while (!waiters_.empty() && waiters_.begin()->first <= log_.durable_lsn())
     waiters_.extract(waiters_.begin()).mapped()(Status());
   events_.on_change();
@@ -143,6 +144,8 @@ void ShardCopy::begin_lead() {
 void ShardCopy::end_lead() {
   led_term_ = {};
   gathered_.clear();
+  for (RollCall& call : std::exchange(roll_calls_, {}))
+    waiters_.emplace(call.appended, std::move(call.done));
   for (const auto& [lsn, done] : std::exchange(waiters_, {}))
     done({ErrorCode::kUnavailable, "this manager no longer leads its shard"});
 }
@@ -194,8 +197,14 @@ void ShardCopy::when_durable(Lsn lsn, std::function<void(Status)> done) {
 }
 
 void ShardCopy::confirm_lead(std::function<void(Status)> done) {
-  if (!group_->is_sole_voter()) gather(gathered_.empty() ? 1 : 0, 0);
-  when_committed(std::move(done));
+  if (group_->is_sole_voter()) return when_committed(std::move(done));
+  roll_calls_.push_back({group_->call_roll(), gathering(), std::move(done)});
+}
+
+void ShardCopy::answer_roll_calls() {
+  const std::uint64_t answered = roll_calls_.empty() ? 0 : group_->roll_answered();
+  for (; !roll_calls_.empty() && roll_calls_.front().number <= answered; roll_calls_.pop_front())
+    waiters_.emplace(roll_calls_.front().appended, std::move(roll_calls_.front().done));
 }
 
 void ShardCopy::propose(bool all) {

@@ -87,6 +87,12 @@ class ShardCopy final : public LogWriter {
     std::uint32_t records = 0;
   };
 
+  struct RollCall {
+    std::uint64_t number = 0;
+    Lsn appended;
+    std::function<void(Status)> done;
+  };
+
   ShardCopy(Loop& loop, PayloadLog& log, std::size_t stretch_bytes, Events events)
       : loop_(loop), log_(log), stretch_bytes_(stretch_bytes), events_(std::move(events)) {}
 
@@ -95,6 +101,7 @@ class ShardCopy final : public LogWriter {
   void begin_lead();
   std::string& gather(std::uint32_t records, std::size_t bytes);
   [[nodiscard]] Lsn gathering() const;
+  void answer_roll_calls();
   void propose(bool all);
   void mark(Lsn lsn);
 
@@ -116,6 +123,7 @@ class ShardCopy final : public LogWriter {
   Lsn marked_;
   MonoTime progress_at_{};
   std::multimap<Lsn, std::function<void(Status)>> waiters_;
+  std::deque<RollCall> roll_calls_;
   JobGate gate_;  // must be last, so that it closes before other members are destroyed
 };
 

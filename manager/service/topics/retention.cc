@@ -59,8 +59,9 @@ void Retention::keep_bytes(std::uint64_t bytes) {
   std::uint64_t left = bytes;
   // Returns true if the limit is reached within this stretch.
   const auto ends_in = [&](Offset from, Offset to, std::uint64_t size) {
+    if (from == to) return false;
     if (size < left) return left -= size, false;
-    if (size <= bytes / kManyStretches || from == to) {
+    if (size <= bytes / kManyStretches) {
       raise({.first = from});
     } else {
       cut_within(from, to, static_cast<double>(left) / static_cast<double>(size));
