@@ -182,7 +182,8 @@ void Copies::add(const v1::ShardPlace& place, const v1::PlacedCopy& own) {
   const ShardId shard(place.shard());
   const bool is_alone =
       !has_rivals(place) && (is_topic_shard(shard) ? own.voter() : own.id() == kOwnersCopy);
-  if (is_alone && (!is_topic_shard(shard) ||
+  // After a restore, the topic may have moved to copies that the ledger has not heard of yet.
+  if (is_alone && (!is_topic_shard(shard) || !place.settled() ||
                    std::ranges::count(place.copy(), true, &v1::PlacedCopy::member) > 1))
     return;
   const std::optional<Address>& address = shared_.members.self();

@@ -80,6 +80,9 @@ void ShardLead::review() {
                             .epoch = was_accepted_ ? Epoch(term_.value()) : Epoch(),
                             .knows_end = was_accepted_ && (owns_ || place.sealed())});
   if (hand_over() || !shared_.registered() || (is_topic() && place.copy().empty())) return;
+  // Only a recovery begins a generation of its roster. A restored ledger has forgotten the seal.
+  went_back_ |= is_topic() && !place.sealed() &&
+                copy_.group().committed_roster().generation() > Generation(1);
   tell_ledger(place);
   if (!accepted_) return;
   if (is_topic()) return steer(place);
@@ -206,9 +209,9 @@ Status ShardLead::check_appends() const {
   return {ErrorCode::kNotLeader, "takes no event before three managers have a copy of it"};
 }
 
-// A leader that was deposed commits nothing any more.
+// A leader that was deposed is confirmed by no majority.
 void ShardLead::suspect_went_back(Offset seen) {
-  if (went_back_ || term_ != copy_.led_term()) return;
+  if (went_back_ || !term_ || term_ != copy_.led_term()) return;
   copy_.confirm_lead(
       [this, seen, term = term_, watch = JobGate::Watch(gate_)](const Status& leads) {
         if (watch.open() && leads.ok() && term == term_)
