@@ -99,7 +99,8 @@ bool CatchUp::may_lack_tombstone(const v1::CopyPart& head) {
   else
     clean_below_ =
         fetched_to_ == copy_.group().committed() ? std::min(clean_below_, told) : Offset();
-  return head.collected() && end < told && clean_below_ < told;
+  // What is left of a collected stretch replaces the open one, which was never indexed.
+  return head.collected() && copy_.log().stretches().end_offset() < told && clean_below_ < told;
 }
 
 Status CatchUp::store(CopyLinks::Answer& answer) {
