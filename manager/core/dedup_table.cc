@@ -66,6 +66,8 @@ const DedupTable::Stored* DedupTable::find_slot(ProducerId producer, ProducerSeq
 void DedupTable::record(ProducerId producer, ProducerSeq first, Offset offset,
                         std::span<const std::uint64_t> content_hash, Lsn lsn) {
   Window& window = open_window(producer);
+  // Nothing is admitted while the table is loaded.
+  by_use_.splice(by_use_.end(), by_use_, window.place);
   for (std::size_t i = 0; i < content_hash.size(); ++i) {
     put(window, first.value() + i, {Offset(offset.value() + i), content_hash[i], lsn});
   }

@@ -112,6 +112,19 @@ TEST_CASE("a producer with one number in flight needs few slots, a resolved one 
 }
 
 TEST_CASE(
+    "a table that is loaded keeps the producer that stored last, not the one that came last") {
+  DedupTable table({.producers_max = 2, .slots_max = 1024});
+  const std::uint64_t hash = 1;
+  std::uint64_t seq = 0;
+  for (const std::uint64_t id : {1U, 2U, 1U, 3U}) {
+    ++seq;
+    table.record(ProducerId(Uuid{id, id}), ProducerSeq(seq), Offset(seq), {&hash, 1}, Lsn());
+  }
+  CHECK(table.find(ProducerId(Uuid{1, 1}), ProducerSeq(3)) != nullptr);
+  CHECK(table.find(ProducerId(Uuid{2, 2}), ProducerSeq(2)) == nullptr);
+}
+
+TEST_CASE(
     "a full table forgets the producer that was silent longest, and refuses while all are active") {
   DedupTable table({.producers_max = 2, .slots_max = 1024, .idle_min = std::chrono::seconds(60)});
   const ProducerId first(Uuid{1, 1});
