@@ -16,6 +16,10 @@ void search_time(PayloadLog& log, Offset from, Offset limit, TimedOffset to, Wal
               [=, &log, done = std::move(done)](const Result<EventRange>& read) {
                 if (from >= limit) return done(to);
                 if (!read.ok()) return done(read.status());
+                // It was collected during the read, which says nothing about the next.
+                if (read.value().events.empty() && read.value().damaged.empty() &&
+                    read.value().next < limit)
+                  return search_time(log, from, limit, to, time, done);
                 if (read.value().events.empty()) {
                   // One that cannot be read counts as young, so that retention keeps it.
                   const Offset found =
