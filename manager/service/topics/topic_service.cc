@@ -12,7 +12,12 @@ namespace {
 constexpr std::uint32_t kTopicTimeoutDefaultMs = 5'000;
 constexpr std::uint32_t kTopicTimeoutMaxMs = 60'000;
 constexpr std::size_t kOpenOfConnectionMax = 4096;
+// Publishes, lists and the rest have this much each, so that no reader keeps a publisher out.
 constexpr std::size_t kOpenTopicBytesMax = std::size_t{128} << 20;
+// A list asks about every topic.
+constexpr std::size_t kOpenListsMax = 8;
+// Twice what the longest patterns take.
+constexpr std::size_t kTopicQuestionBytesMax = 8192;
 // Longer than an election takes. A description rather says that there is no leader.
 constexpr Duration kAwaitLeader = std::chrono::seconds(1);
 constexpr Duration kAwaitLeaderToDescribe = std::chrono::milliseconds(200);
@@ -26,6 +31,10 @@ void send_reply(const Reply<v1::TopicAnswer>& reply, const TopicReply& answer) {
         TopicReply(Status(ErrorCode::kRetryLater, "the connection has unread pages")).head);
   const std::string_view payload = answer.payload;
   reply(answer.head, {&payload, 1});
+}
+
+std::size_t budget_of(const v1::TopicRequest& request) {
+  return request.has_publish() ? 0 : request.has_list() ? 1 : 2;
 }
 
 }  // namespace
@@ -57,13 +66,16 @@ void TopicService::on_forwarded(v1::TopicRequest request, std::string_view paylo
       std::bind_front(send_reply, reply));
 }
 
-Status TopicService::admit(const v1::TopicRequest& request, ConnectionId connection) const {
+Status TopicService::admit(const v1::TopicRequest& request, std::size_t bytes,
+                           ConnectionId connection) const {
   if (draining_) return {ErrorCode::kUnavailable, "the manager is stopping"};
   if (!catalog_.version() || !members_.known())
     return {ErrorCode::kUnavailable, "this manager has not reached the center since its start"};
   BATON_RETURN_IF_ERROR(link_.require(needs::kTopics));
   const auto open = open_.find(connection);
-  if (open_bytes_ >= kOpenTopicBytesMax ||
+  if (!request.has_publish() && bytes > kTopicQuestionBytesMax)
+    return {ErrorCode::kTooLarge, "only a publish may have more than 8 KiB"};
+  if (open_bytes_.at(budget_of(request)) >= kOpenTopicBytesMax ||
       (open != open_.end() && open->second >= kOpenOfConnectionMax))
     return {ErrorCode::kRetryLater, "too many requests about topics are open"};
   if (request.what_case() == v1::TopicRequest::WHAT_NOT_SET)
@@ -73,27 +85,27 @@ Status TopicService::admit(const v1::TopicRequest& request, ConnectionId connect
 
 TopicDone TopicService::counted(const v1::TopicRequest& request, std::size_t bytes,
                                 Reply<v1::TopicAnswer> reply) {
-  const std::size_t publishes = request.has_publish() ? 1 : 0;
+  const std::size_t budget = budget_of(request);
+  const std::size_t weight =
+      request.has_list() ? kOpenTopicBytesMax / kOpenListsMax : sizeof(TopicCall) + bytes;
   ++open_[reply.connection()];
-  open_bytes_ += bytes;
-  publishing_ += publishes;
-  return [this, bytes, publishes, reply](const TopicReply& answer) {
+  open_bytes_.at(budget) += weight;
+  return [this, budget, weight, reply](const TopicReply& answer) {
     if (--open_[reply.connection()] == 0) open_.erase(reply.connection());
-    open_bytes_ -= bytes;
-    publishing_ -= publishes;
+    open_bytes_.at(budget) -= weight;
     send_reply(reply, answer);
   };
 }
 
 void TopicService::on_request(v1::TopicRequest request, std::string_view payload,
                               Reply<v1::TopicAnswer> reply) {
-  if (const Status admitted = admit(request, reply.connection()); !admitted.ok())
+  const std::size_t bytes = request.ByteSizeLong() + payload.size();
+  if (const Status admitted = admit(request, bytes, reply.connection()); !admitted.ok())
     return send_reply(reply, admitted);
   request.set_timeout_ms(request.timeout_ms() == 0
                              ? kTopicTimeoutDefaultMs
                              : std::min(request.timeout_ms(), kTopicTimeoutMaxMs));
-  TopicDone done =
-      counted(request, sizeof(TopicCall) + request.ByteSizeLong() + payload.size(), reply);
+  TopicDone done = counted(request, bytes, reply);
   const Caller& caller = context_.caller_of(reply.connection());
   if (request.has_change()) {
     const MonoTime deadline = context_.loop.now() + Millis(request.timeout_ms());
@@ -182,11 +194,12 @@ void TopicService::describe(const v1::TopicRequest& request, const Caller& calle
   if (request.has_show()) describe(topics.at(request.topic()), caller, all);
   for (auto at = topics.lower_bound(request.list().cursor());
        request.has_list() && at != topics.end(); ++at) {
+    if (!caller.sees(at->first)) continue;
     if (all->bytes >= kTopicListBytes) {
       all->reply.head.set_next(at->first);
       break;
     }
-    if (caller.sees(at->first)) describe(at->second, caller, all);
+    describe(at->second, caller, all);
   }
   all->part_done();
 }

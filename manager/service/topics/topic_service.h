@@ -4,6 +4,7 @@
 // It writes changes to the catalog, and gathers descriptions from the leaders and the ledger.
 #pragma once
 
+#include <array>
 #include <cstddef>
 #include <map>
 #include <memory>
@@ -35,7 +36,7 @@ class TopicService {
   // Refuses new requests of clients.
   void drain() { draining_ = true; }
   // Returns true if no client waits for the outcome of a publish.
-  [[nodiscard]] bool idle() const { return publishing_ == 0; }
+  [[nodiscard]] bool idle() const { return open_bytes_.front() == 0; }
 
  private:
   struct Change {
@@ -47,7 +48,8 @@ class TopicService {
   };
   struct Description;
 
-  [[nodiscard]] Status admit(const v1::TopicRequest& request, ConnectionId connection) const;
+  [[nodiscard]] Status admit(const v1::TopicRequest& request, std::size_t bytes,
+                             ConnectionId connection) const;
   TopicDone counted(const v1::TopicRequest& request, std::size_t bytes,
                     Reply<v1::TopicAnswer> reply);
   void route(const Topic& topic, TopicCall call, Duration patience, TopicDone done);
@@ -64,8 +66,7 @@ class TopicService {
   HeldTopics& held_;
   TopicRouter& router_;
   std::map<ConnectionId, std::size_t> open_;
-  std::size_t open_bytes_ = 0;
-  std::size_t publishing_ = 0;
+  std::array<std::size_t, 3> open_bytes_{};  // of publishes, lists and the rest
   bool draining_ = false;
 };
 
