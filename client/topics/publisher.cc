@@ -16,6 +16,8 @@ namespace {
 constexpr std::size_t kPublishPayloadBytes = std::size_t{1} << 20;
 constexpr std::size_t kPublishHeadBytes = kFrameMetadataBytesMax - 2048;
 constexpr std::size_t kNewEventBytes = 28;  // at most, beside its subject and entity
+// A request is tried as long as its newest event.
+constexpr Duration kDeadlineSlack = std::chrono::seconds(1);
 
 Status check_event(const Publishing& publishing) {
   BATON_RETURN_IF_ERROR(validate_topic_name(publishing.topic));
@@ -71,7 +73,8 @@ void Publisher::send(const std::string& topic) {
     NewEvent& event = lane.waiting.front().event;
     heads += kNewEventBytes + event.subject.size() + event.entity.size();
     if (!sent->empty() &&
-        (heads > kPublishHeadBytes || payload.size() + event.payload.size() > kPublishPayloadBytes))
+        (lane.waiting.front().deadline > sent->front().deadline + kDeadlineSlack ||
+         heads > kPublishHeadBytes || payload.size() + event.payload.size() > kPublishPayloadBytes))
       break;
     to_wire(event, *publish.add_event());
     payload += std::exchange(event.payload, {});

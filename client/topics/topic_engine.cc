@@ -13,6 +13,7 @@ constexpr Duration kTopicPauseFirst = std::chrono::milliseconds(10);
 constexpr Duration kTopicPauseMax = std::chrono::milliseconds(500);
 // The topic may be unavailable through every manager, and others share the connection.
 constexpr Duration kStayAtLeast = std::chrono::seconds(1);
+constexpr Duration kStayWhileOthersAreServed = std::chrono::seconds(10);
 
 }  // namespace
 
@@ -20,7 +21,8 @@ void TopicEngine::ask(v1::TopicRequest request, std::string payload, MonoTime de
                       Answered answered) {
   if (stopped_) return;
   const std::uint64_t id = ++last_id_;
-  Question question{std::move(request), std::move(payload), deadline, std::move(answered)};
+  Question question{std::move(request), std::move(payload), env_.loop.now(), deadline,
+                    std::move(answered)};
   if (question.request.has_change()) {
     question.request.mutable_change()->set_id(random_.next() | 1);
     changes_.push_back(id);
@@ -119,14 +121,20 @@ void TopicEngine::on_answer(std::uint64_t id, const Status& status, const Frame&
     revision_ = answer.head.revision();
     return try_at(id, now);
   }
-  if (!is_retriable(answer.status.code())) return finish(id, std::move(answer));
+  if (!is_retriable(answer.status.code())) {
+    served_at_ = now;
+    return finish(id, std::move(answer));
+  }
   // The manager's own reason says more than the end of a last, short try.
   if (status.ok() || question.last_error.ok() || now < question.deadline)
     question.last_error = answer.status;
   question.pause = std::clamp(2 * question.pause, kTopicPauseFirst, kTopicPauseMax);
   try_at(id, now + question.pause);
+  const MonoTime since = std::max(opened_at_, question.asked_at);
   const bool may_move =
-      env_.managers.size() > 1 && channel_->is_open() && now - opened_at_ >= kStayAtLeast;
+      env_.managers.size() > 1 && channel_->is_open() &&
+      now - since >=
+          (served_at_ > since + kStayAtLeast / 2 ? kStayWhileOthersAreServed : kStayAtLeast);
   if (may_move && answer.status.code() == ErrorCode::kUnavailable)
     channel_->channel().reconnect(answer.status);
 }

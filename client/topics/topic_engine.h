@@ -41,6 +41,7 @@ class TopicEngine : public std::enable_shared_from_this<TopicEngine> {
   struct Question {
     v1::TopicRequest request;
     std::string payload;
+    MonoTime asked_at;
     MonoTime deadline;
     Answered answered;
     bool waits = false;  // for the connection, or for earlier changes
@@ -68,6 +69,7 @@ class TopicEngine : public std::enable_shared_from_this<TopicEngine> {
   std::uint64_t revision_ = 0;  // the last that the center told
   std::size_t too_old_ = 0;     // managers in a row
   MonoTime opened_at_{};
+  MonoTime served_at_{};  // the last answer that was final
   bool stopped_ = false;
 };
 
