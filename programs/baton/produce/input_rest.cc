@@ -148,6 +148,7 @@ std::string InputRest::command(const InputPlace& from, std::optional<std::uint64
   std::string text = name_with_parents(command_);
   if (!files && from.line > 1) text += " --from-line " + std::to_string(from.line);
   if (!files && to) text += " --to-line " + std::to_string(*to);
+  if (!target_.empty()) text += " " + shell_word(target_);
   const std::vector<std::string>& paths = input_.paths;
   const std::size_t end = !to ? paths.size() : files ? *to : from.file + 1;
   if (paths.size() > 1 || paths.front() != "-") {

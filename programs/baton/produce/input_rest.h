@@ -26,8 +26,10 @@ class InputRest {
   };
 
   // `command` is the parsed command line. Both arguments must outlive this object.
-  InputRest(const CLI::App& command, const TaskInput& input, std::string items = "tasks")
-      : command_(command), input_(input), items_(std::move(items)) {}
+  // `target` is the word that it has before the files, if any.
+  InputRest(const CLI::App& command, const TaskInput& input, std::string items = "tasks",
+            std::string target = "")
+      : command_(command), input_(input), items_(std::move(items)), target_(std::move(target)) {}
 
   // Call one of these for each task, in input order: made() if it was confirmed, otherwise
   // missed().
@@ -55,6 +57,7 @@ class InputRest {
   const CLI::App& command_;
   const TaskInput& input_;
   const std::string items_;
+  const std::string target_;
   std::vector<Stretch> stretches_;  // Only the first few are kept.
   std::uint64_t left_out_ = 0;      // Missed tasks that are not in stretches_.
   std::uint64_t made_ = 0;

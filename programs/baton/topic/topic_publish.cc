@@ -60,13 +60,20 @@ std::string published_line(const std::string& topic, Offset offset, OutputFormat
   return json_text(Json{{"offset", offset.value()}, {"topic", topic}}) + "\n";
 }
 
+// A refusal says that nothing was written, which is not known.
+Status as_unknown(const Status& why) {
+  return why.code() == ErrorCode::kDeadlineExceeded
+             ? why
+             : Status(ErrorCode::kUnavailable, why.message());
+}
+
 class PublishCommand {
  public:
   PublishCommand(Runtime& runtime, const PublishFlags& flags)
       : runtime_(runtime),
         flags_(flags),
         source_(runtime.loop(), flags.input),
-        rest_(*flags.command, flags.input, "events") {}
+        rest_(*flags.command, flags.input, "events", flags.topic) {}
 
   void start() {
     client_ = runtime_.make_client();
@@ -231,6 +238,7 @@ class PublishCommand {
     summary_ = interrupted_ != 0 ? interrupted_
                : why.ok()        ? (output_ok_ ? 0 : kFailed)
                : confirmed_ > 0  ? kPartlyDone
+               : unknown_ > 0    ? exit_code_of_request(as_unknown(why))
                                  : exit_code_of_request(why);
     return *summary_;
   }
@@ -341,8 +349,10 @@ void add_topic_delete(Program& program, CLI::App& noun) {
       [flags](CommonOptions common) {
         return run_topics(std::move(common), [&](Query& query, client::Topics& topics) {
           topics.publish(flags->topic, flags->event, [&](const client::PublishOutcome& outcome) {
-            if (outcome.state == client::ProduceState::kUnknown)
+            if (outcome.state == client::ProduceState::kUnknown) {
               print_error("outcome unknown: it may or may not be deleted");
+              return query.fail(as_unknown(outcome.status));
+            }
             if (!outcome.confirmed()) return query.fail(outcome.status);
             query.out().write(published_line(flags->topic, outcome.offset, query.format()));
             query.finish();

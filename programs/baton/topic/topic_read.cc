@@ -63,11 +63,17 @@ class TopicPrinter {
     if (!reader.ok()) return runtime_.fail(reader.status());
     reader_ = std::move(reader).value();
     watch_pipe();
+    // The reader reports no trouble that early.
+    if (runtime_.options().timeout < client::kReadPatience) {
+      give_up_ = runtime_.loop().call_after(runtime_.options().timeout, [this] {
+        fail({ErrorCode::kUnavailable, "the topic could not be read within --timeout"});
+      });
+    }
   }
 
  private:
   void on_batch(const client::TopicBatch& batch) {
-    begun_ = true;
+    if (!std::exchange(begun_, true)) runtime_.loop().cancel(std::exchange(give_up_, 0));
     if (batch.gone > 0)
       print_message("note: " + std::to_string(batch.gone) +
                     " events are gone: retention has dropped them");
