@@ -10,8 +10,8 @@ import sys
 
 NOT_FOUND = 3
 
-rating = json.load(sys.stdin)
-film = rating["film"]
+rating = int(sys.stdin.read())
+film = os.environ["BATON_ORDER_KEY"]
 offset = int(os.environ["BATON_TASK_NAME"].removeprefix("ratings@"))
 
 got = subprocess.run(["baton", "topic", "get", "-o", "json", "--", "means", film], capture_output=True, text=True)
@@ -24,8 +24,8 @@ else:
     sys.exit(got.stderr)
 
 if offset > old["counted_to"]:
-    stars, votes = old["stars"] + rating["stars"], old["votes"] + 1
-    new = {"film": film, "mean": stars / votes, "stars": stars, "votes": votes, "counted_to": offset}
+    stars, votes = old["stars"] + rating, old["votes"] + 1
+    new = {"mean": stars / votes, "stars": stars, "votes": votes, "counted_to": offset}
     # After a conflict or an unknown outcome the task fails, and its next attempt reads again.
     publish = ["baton", "topic", "publish", "means", f"--entity={film}", f"--if-offset={read_at}"]
     sys.exit(subprocess.run(publish, input=json.dumps(new), text=True).returncode)

@@ -9,10 +9,11 @@ import sqlite3
 import sys
 
 mean = json.load(sys.stdin)
+film = os.environ["BATON_ORDER_KEY"]
 offset = int(os.environ["BATON_TASK_NAME"].removeprefix("means@"))
 
 with sqlite3.connect("means.db") as database:
     database.execute("CREATE TABLE IF NOT EXISTS means (film TEXT PRIMARY KEY, mean REAL, votes INTEGER, event INTEGER)")
     database.execute("""INSERT INTO means VALUES (?, ?, ?, ?)
                         ON CONFLICT (film) DO UPDATE SET mean = excluded.mean, votes = excluded.votes, event = excluded.event
-                        WHERE excluded.event > event""", (mean["film"], mean["mean"], mean["votes"], offset))
+                        WHERE excluded.event > event""", (film, mean["mean"], mean["votes"], offset))

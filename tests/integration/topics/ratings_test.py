@@ -33,6 +33,7 @@ class Story:
         self.variables = {**os.environ, "PATH": f"{BIN.resolve()}:{os.environ['PATH']}", "BATON_MANAGER": cluster.addresses(),
                           "TMPDIR": str(self.folder)}
         self.ratings = [json.loads(line) for line in (EXAMPLE / "ratings.jsonl").read_text().splitlines()]
+        self.ratings.append({"entity": "Alien", "payload": "5"})  # the page's last
         self.handler, self.sink = (Watched(name, cluster.folder / f"{name}.log") for name in ("handler", "sink"))
 
     def follow(self, heading: str) -> str:
@@ -51,10 +52,10 @@ class Story:
         assert not (self.folder / "means.db").exists()
         self.start_workers()
 
-    def rate(self, publisher: Background, films: list[str], draw: random.Random, count: int) -> None:
-        new = [{"film": draw.choice(films), "stars": draw.randint(1, 5)} for _ in range(count)]
+    def rate(self, publisher: Background, draw: random.Random, count: int) -> None:
+        new = [{"entity": draw.choice(FILMS), "payload": str(draw.randint(1, 5))} for _ in range(count)]
         self.ratings += new
-        publisher.send(json.dumps({"entity": rating["film"], "payload": json.dumps(rating)}) for rating in new)
+        publisher.send(map(json.dumps, new))
 
     def stored(self) -> dict[str, tuple[float, int]]:
         with contextlib.suppress(sqlite3.OperationalError):
@@ -71,7 +72,7 @@ class Story:
             self.cluster.await_subscription(topic, queue, lag=0, unfinished=0, lost=0)
         stars = defaultdict(list)
         for rating in self.ratings:
-            stars[rating["film"]].append(rating["stars"])
+            stars[rating["entity"]].append(int(rating["payload"]))
         expect(self.stored(), {film: (sum(given) / len(given), len(given)) for film, given in stars.items()})
         expect(self.cluster.show("means")["end"], len(self.ratings) + 1)
 
@@ -79,7 +80,7 @@ class Story:
 @contextlib.contextmanager
 def told() -> Iterator[Story]:
     """Follows the page up to the look at the database."""
-    program("jq"), program("sqlite3")
+    program("sqlite3")
     with Topics() as cluster:
         story = Story(cluster)
         story.follow("Set up")
@@ -92,16 +93,16 @@ def told() -> Iterator[Story]:
 
 
 def rate_through_mishaps(story: Story, victims: list[str], count: int) -> None:
-    """Kills the leader of each of these topics in turn. No later rating is for one of the page's films, so only a replay has it."""
+    """Kills the leader of each of these topics in turn. FILMS lacks a film of the page, so only a replay brings that one back."""
     print("seed", seed := int(os.environ.get("BATON_SEED", 1)))
     cluster, draw, before = story.cluster, random.Random(seed), len(story.ratings)
     publisher = cluster.in_background("publisher", "publish ratings --json-lines")
     for topic in victims:
         leader = cluster.leader_of(topic)
-        story.rate(publisher, FILMS, draw, count)
+        story.rate(publisher, draw, count)
         story.await_votes(len(story.ratings) - count + 1)
         with cluster.without(leader):
-            story.rate(publisher, FILMS, draw, count)
+            story.rate(publisher, draw, count)
             story.wipe_the_sink()
             story.check_means()
     expect(list(map(int, publisher.finish())), span(before + 1, len(story.ratings)))
@@ -117,7 +118,7 @@ def no_rating_counts_twice_when_handlers_die_and_all_ratings_are_replayed() -> N
         story.cluster.baton("queue", "set", "to-mean", "--max-attempts", 100)
         rate_through_mishaps(story, ["ratings", "means"] * 2, 15)
         publisher = story.cluster.in_background("more", "publish ratings --json-lines")
-        story.rate(publisher, FILMS, random.Random(2), 30)
+        story.rate(publisher, random.Random(2), 30)
         for left in (25, 15, 5):
             story.await_votes(len(story.ratings) - left)
             story.handler.kill()
