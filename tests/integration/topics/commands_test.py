@@ -1,6 +1,8 @@
 #!/usr/bin/python3
 """The commands that make, fill and read topics. The cases share one cluster, and each has topics of its own."""
 import json
+import os
+import re
 import subprocess
 from concurrent.futures import ThreadPoolExecutor
 from datetime import datetime, timedelta
@@ -8,7 +10,7 @@ from datetime import datetime, timedelta
 from topics import Topics, check_numbers, column, span
 from copies import copies_of
 from operator_tools import PATIENCE, expect
-from trio import await_condition
+from trio import BIN, await_condition
 
 SUBJECTS = ["orders.eu.paid", "orders.us.paid", "orders.eu.north.paid", "orders", "", "users.eu.new"]
 
@@ -149,6 +151,41 @@ def a_pattern_of_many_wildcards_is_answered_in_time() -> None:
     check_numbers(cluster.read("deep --match " + "#.a." * 45 + "a"), 1, 2000)
 
 
+def a_start_within_the_kept_age_has_missed_nothing() -> None:
+    cluster.topic("create aged --keep-age 2s")
+    cluster.publish("aged", "abc")
+    cluster.await_topic("aged", first=4)
+    expect(cluster.outputs("read aged --from 100ms"), (b"", ""))
+    assert "3 events are gone" in cluster.outputs("read aged --from 1h")[1]
+    for queue, start, lost in (("recent", "100ms", 0), ("all", "1h", 3)):
+        cluster.topic(f"subscribe aged -q {queue} --from {start}")
+        cluster.await_subscription("aged", queue, position=4, lost=lost)
+
+
+def readers_add_nothing_to_a_topic() -> None:
+    cluster.topic("create quiet --compact")
+    cluster.publish("quiet --entity e", ["x"])
+    before = cluster.show("quiet")["bytes"]
+    for words in ("read quiet", "get quiet e") * 2:
+        expect(cluster.topic(words), "1\t\te\tx\n")
+    expect(cluster.show("quiet")["bytes"], before)
+
+
+def the_advice_after_an_invalid_line_publishes_the_rest() -> None:
+    cluster.topic("create mended")
+    lines = '{"payload": "1"}\n{"payload": "2"}\n{"payload": "3"}\n'
+    (file := cluster.folder / "my events.jsonl").write_text(lines.replace('"2"', "2"))
+    advice, = re.findall(r"^ +(baton topic publish .*)", cluster.outputs("publish mended --json-lines", file, code=8)[1], re.M)
+    file.write_text(lines)
+    subprocess.run(["sh", "-c", f"{BIN}/{advice}"], env={**os.environ, "BATON_MANAGER": cluster.addresses()}, check=True,
+                   stdout=subprocess.DEVNULL, timeout=PATIENCE)
+    check_numbers(cluster.read("mended"), 1, 3)
+
+
+def a_reader_keeps_a_short_timeout() -> None:
+    cluster.check_refused("read t --timeout 200ms", 5, "could not be read within --timeout", managers=cluster.free_address())
+
+
 def retention_drops_the_oldest_events_and_a_reader_is_told_how_many() -> None:
     cluster.topic("create small --keep-bytes 10KiB")
     cluster.publish("small", [f"{number:1000}" for number in span(1, 100)])
@@ -158,13 +195,15 @@ def retention_drops_the_oldest_events_and_a_reader_is_told_how_many() -> None:
     assert offsets == span(offsets[0], 100) and 9 <= len(offsets) <= 11, offsets
     assert f"{offsets[0] - 11} events are gone" in said, said
     expect(cluster.outputs("read small"), (printed, ""))
+    assert f"{offsets[0] - 1} events are gone" in cluster.outputs("read small --from 1h")[1]
 
 
 with Topics() as cluster:
     cluster.run(
         [a_topic_is_created_listed_changed_and_removed, any_manager_takes_events_and_offsets_have_no_gaps,
          a_reader_chooses_by_start_pattern_and_count, an_entity_topic_has_the_newest_value_of_each_entity,
-         retention_drops_the_oldest_events_and_a_reader_is_told_how_many],
-        slow=[input_is_read_as_produce_reads_it,
-              of_writers_that_have_read_the_same_value_one_wins, what_makes_no_sense_is_refused_with_its_reason,
-              a_reader_that_is_stuck_delays_nobody_and_one_of_a_removed_topic_ends, a_pattern_of_many_wildcards_is_answered_in_time])
+         retention_drops_the_oldest_events_and_a_reader_is_told_how_many, a_reader_keeps_a_short_timeout],
+        slow=[input_is_read_as_produce_reads_it, of_writers_that_have_read_the_same_value_one_wins,
+              what_makes_no_sense_is_refused_with_its_reason, a_reader_that_is_stuck_delays_nobody_and_one_of_a_removed_topic_ends,
+              a_pattern_of_many_wildcards_is_answered_in_time, a_start_within_the_kept_age_has_missed_nothing,
+              the_advice_after_an_invalid_line_publishes_the_rest, readers_add_nothing_to_a_topic])

@@ -3,10 +3,13 @@
 import subprocess
 
 from topics import Topics, check_numbers, column, span
-from centers import run
-from copies import checked
+from backups import restore
+from centers import examine, run
+from copies import await_stored, checked, copies_of, files_with
+from dropped_test import overwrite
 from mishaps import back_up, go_back
-from operator_tools import expect
+from operator_tools import PATIENCE, await_metrics, await_ready, expect
+from trio import await_condition
 
 
 def events_need_no_center_and_outlive_a_restart_of_everything() -> None:
@@ -130,11 +133,112 @@ def a_topic_that_went_back_is_sealed_with_an_alarm() -> None:
         manager.start()
         cluster.await_topic("t", state="sealed", end=2)
         manager.await_said("topic is sealed")
+        await_metrics(manager, {'baton_topic_sealed{topic="t"}': 1})
         cluster.check_refused("publish t", 1, "data_loss: the topic is sealed")
         check_numbers(cluster.read("t"), 1, 1)
         cluster.topic("remove t --yes")
         cluster.topic("create t")
         expect(cluster.publish("t", [1]), [1])
+
+
+def a_recovered_topic_is_sealed_even_for_a_center_from_before() -> None:
+    with Topics() as cluster:
+        cluster.topic("create t")
+        cluster.publish("t", [1, 2])
+        cluster.publish("t --subject the.last", [3])
+        shard, (*lost, survivor) = cluster.show("t")["shard"], cluster.managers
+        await_stored("the.last", survivor)
+        back_up(cluster, cluster.center)
+        for manager in lost:
+            manager.wipe()
+        cluster.await_down(*lost)
+        cluster.await_state(shard, "unavailable")
+        cluster.baton("shard", "recover", shard, "--yes")
+        for is_restored in (False, True):
+            if is_restored:
+                restore(cluster, 2, [cluster.center])
+                await_ready(cluster.center)
+                cluster.await_shards(lambda shards: shards[shard]["sealed"], "the ledger has sealed it again")
+            cluster.await_topic("t", state="sealed", end=4)
+            check_numbers(cluster.read("t"), 1, 3)
+            cluster.check_refused("publish t", 1, "sealed")
+
+
+def a_damaged_event_is_fetched_from_another_copy() -> None:
+    with Topics() as cluster:
+        cluster.topic("create t")
+        payloads = ["the marked payload", *["x" * 200_000] * 30, "the last payload"]
+        cluster.topic("publish t", stdin="\n".join(payloads))
+        await_stored(payloads[-1], *cluster.managers)
+        for manager in cluster.managers[:2]:
+            manager.terminate()
+            path, = files_with(manager, payloads[0])
+            overwrite(path, path.read_bytes().index(payloads[0].encode()), b"T")
+            assert "damage: " in examine(manager, "fsck", 1)
+        cluster.start()
+        for _ in range(3):
+            with cluster.without(cluster.leader_of("t")):
+                pass
+            expect(column(cluster.read("t -n 1 --timeout 60s"), "payload"), payloads[:1])
+
+
+def a_topic_with_one_copy_gets_three_while_events_arrive() -> None:
+    with Topics(replicas=1) as cluster:
+        cluster.topic("create t")
+        shard, first = cluster.show("t")["shard"], cluster.leader_of("t")
+        cluster.baton("manager", "can-stop", first.name, code=4)
+        publisher = cluster.in_background("publisher", "publish t")
+        publisher.send(span(1, 3000))
+        cluster.baton("center", "set", "--replicas", 3)
+        publisher.send(span(3001, 6000))
+        cluster.await_shards(lambda shards: shards[shard]["state"] == "ok" and len(copies_of(shards[shard])) == 3, "it has three copies")
+        with cluster.without(first):
+            expect(list(map(int, publisher.finish())), span(1, 6000))
+            check_numbers(cluster.read("t --timeout 60s"), 1, 6000)
+        cluster.stop_and_verify()
+
+
+def a_restored_center_keeps_the_events_and_feeds_from_its_old_position() -> None:
+    with Topics() as cluster:
+        cluster.topic("create t")
+        cluster.topic("subscribe t -q q")
+        cluster.publish("t", [1])
+        cluster.consume("q", 1)
+        back_up(cluster, cluster.center)
+        cluster.publish("t", [2])
+        cluster.consume("q", 1)
+        restore(cluster, 2, [cluster.center])
+        cluster.start()
+        expect(cluster.publish("t", [3]), [3])
+        check_numbers(cluster.read("t"), 1, 3)
+        cluster.await_subscription("t", "q", lag=0)
+        expect(sorted(column(cluster.rows("consume", "-q", "q", "--wait", "2s"), "name")), ["t@2", "t@3"])
+
+
+def a_topic_that_has_moved_since_the_centers_backup_is_whole_after_the_restore() -> None:
+    with Topics(managers=1, replicas=1) as cluster:
+        first, = cluster.managers
+        for topic in "tuv":
+            cluster.topic(f"create {topic}")
+            cluster.publish(topic, span(1, 3))
+        deleted = {topic: f"copy deleted shard={cluster.show(topic)['shard']}" for topic in "tuv"}
+        back_up(cluster, cluster.center)
+        for name in ("m2", "m3"):
+            cluster.add_manager(name)
+        cluster.start()
+        cluster.baton("center", "set", "--replicas", 3)
+        cluster.add_manager("m4")
+        cluster.start()
+        moved, *_ = await_condition(lambda: [topic for topic in deleted if deleted[topic] in first.said()], PATIENCE, "a topic has left m1")
+        for manager in cluster.managers:
+            manager.kill()
+        restore(cluster, 2, [cluster.center])
+        first.start().await_said(" registered ")
+        cluster.check_refused(f"read {moved} --timeout 3s", 5, "unavailable", managers=first.address)
+        cluster.start()
+        for topic in "tuv":
+            expect(cluster.publish(topic, [4]), [4])
+            check_numbers(cluster.read(topic), 1, 4)
 
 
 def topics_are_refused_until_the_upgrade_is_final() -> None:
@@ -151,4 +255,7 @@ def topics_are_refused_until_the_upgrade_is_final() -> None:
 run([events_need_no_center_and_outlive_a_restart_of_everything, a_topic_that_went_back_is_sealed_with_an_alarm],
     slow=[topics_are_refused_until_the_upgrade_is_final, publisher_reader_and_subscription_go_on_across_fail_overs,
           a_new_leader_takes_events_while_the_center_is_down, without_a_majority_a_topic_is_unavailable_and_can_stop_warns_of_that,
-          a_lost_disk_costs_no_event, one_older_directory_of_three_catches_up])
+          a_lost_disk_costs_no_event, one_older_directory_of_three_catches_up, a_recovered_topic_is_sealed_even_for_a_center_from_before,
+          a_damaged_event_is_fetched_from_another_copy, a_topic_with_one_copy_gets_three_while_events_arrive,
+          a_restored_center_keeps_the_events_and_feeds_from_its_old_position,
+          a_topic_that_has_moved_since_the_centers_backup_is_whole_after_the_restore])

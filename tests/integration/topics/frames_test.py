@@ -1,0 +1,49 @@
+#!/usr/bin/python3
+"""What only a client with frames of its own can ask about a topic."""
+import contextlib
+import subprocess
+import sys
+import tempfile
+from pathlib import Path
+
+ROOT, GENERATED = Path(__file__).resolve().parents[3], tempfile.TemporaryDirectory()
+subprocess.run(["protoc", "--python_out", GENERATED.name, *(f"proto/{name}.proto" for name in ("error", "broker", "events", "topics"))],
+               cwd=ROOT, check=True)
+sys.path[:0] = [GENERATED.name, str(ROOT / "tests/integration/python_client")]
+from topics import Topics, check_numbers
+import baton_client as client
+from centers import run
+from operator_tools import expect
+from proto import broker_pb2 as broker
+from proto import error_pb2 as error
+from proto import topics_pb2 as wire
+from trio import Daemon
+
+
+def ask(manager: Daemon, payload: bytes, **what: object) -> wire.TopicAnswer:
+    with contextlib.closing(client.Connection(manager.address)) as connection:
+        return connection.ask(broker.TOPIC_REQUEST, wire.TopicRequest(topic="t", **what), broker.TOPIC_ANSWER, wire.TopicAnswer, payload)
+
+
+def a_read_may_not_bring_a_large_payload() -> None:
+    with Topics(managers=1, replicas=1) as cluster:
+        cluster.topic("create t")
+        cluster.leader_of("t")
+        expect([ask(cluster.door(), payload, read={}).code for payload in (b"", bytes(1 << 20))], [error.OK, error.TOO_LARGE])
+
+
+def a_repetition_at_the_next_leader_gets_the_first_offset() -> None:
+    with Topics() as cluster:
+        cluster.topic("create t")
+        cluster.publish("t", [1])
+        publish = {"publisher": client.new_uuid(), "seq": 1, "event": [{"length": 1}] * 2}
+        leader = cluster.leader_of("t")
+        first = ask(leader, b"23", publish=publish)
+        expect([(one.code, one.offset, one.count) for one in first.published], [(error.OK, 2, 2)])
+        leader.kill()
+        expect(cluster.publish("t", [4]), [4])
+        expect(ask(cluster.leader_of("t"), b"23", publish=publish), first)
+        check_numbers(cluster.read("t"), 1, 4)
+
+
+run([], slow=[a_read_may_not_bring_a_large_payload, a_repetition_at_the_next_leader_gets_the_first_offset])
