@@ -2,6 +2,7 @@
 // crash, invent or lose an outcome, or hold more claims than it asked for.
 //
 //   input: steps, each an u8 and what it needs; kSteps below names them.
+#include <algorithm>
 #include <array>
 #include <deque>
 #include <map>
@@ -13,7 +14,11 @@
 #include <utility>
 #include <vector>
 
+#include "proto/topics.pb.h"
+
 #include "client/embedded.h"
+#include "client/topics.h"
+#include "common/base/features.h"
 #include "common/base/wire/wire_runs.h"
 #include "tests/fuzz/raw_connection.h"
 
@@ -40,7 +45,9 @@ struct Said {
   // Operations that were answered OK.
   std::set<std::tuple<std::uint64_t, std::uint64_t, int>> accepted;  // task, token, kind
   std::map<std::pair<std::uint64_t, std::uint64_t>, std::set<std::string>>
-      delivered;  // task, token
+      delivered;                                                // task, token
+  std::set<std::pair<std::uint64_t, std::uint32_t>> published;  // first offset, count
+  std::set<std::pair<std::uint64_t, std::string>> events;       // offset, payload
 };
 
 // A manager that holds requests until the input answers them.
@@ -202,6 +209,7 @@ class HostileManager {
 
   void note_answer(const Asked& asked, const RawFrame& frame) {
     note_tasks(frame);
+    if (asked.frame.type == v1::TOPIC_REQUEST) note_topic_answer(frame);
     v1::Produce produce;
     v1::Produced produced;
     if (frame.type == v1::PRODUCED && asked.frame.type == v1::PRODUCE && frame.parse(produced) &&
@@ -235,6 +243,20 @@ class HostileManager {
     }
   }
 
+  void note_topic_answer(const RawFrame& frame) {
+    v1::TopicAnswer answer;
+    if (frame.type != v1::TOPIC_ANSWER || !frame.parse(answer) || answer.code() != v1::OK) return;
+    for (const v1::PublishedRun& run : answer.published()) {
+      if (run.code() == v1::OK) said_.published.emplace(run.offset(), run.count());
+    }
+    std::size_t at = 0;
+    for (const v1::TopicEvent& event : answer.event()) {
+      if (event.length() > frame.payload.size() - at) return;
+      said_.events.emplace(event.offset(), frame.payload.substr(at, event.length()));
+      at += event.length();
+    }
+  }
+
   void note_tasks(const RawFrame& frame) {
     v1::Tasks tasks;
     if (frame.type != v1::TASKS || !frame.parse(tasks)) return;
@@ -260,6 +282,7 @@ class HostileManager {
     hello.set_payload_bytes_max(1 << 20);
     hello.set_frame_bytes_max((1 << 20) + kFrameMetadataBytesMax);
     hello.set_shard(shard_);
+    hello.add_feature(std::string(kTopicFrames));
     return {v1::HELLO_OK, 0, hello.SerializeAsString(), ""};
   }
   RawFrame stored(const RawFrame& question) {
@@ -327,12 +350,18 @@ class Story {
     producing.timeout = kProduceTimeout;
     producing.backpressure = client::Backpressure::kRefuse;
     producer_ = client_->make_producer(producing);
+    topics_ = client_
+                  ->open_topics(
+                      {.timeout = kProduceTimeout, .backpressure = client::Backpressure::kRefuse})
+                  .value();
     consume();
   }
   ~Story() {
     claims_.clear();
     consumer_.reset();
     producer_.reset();
+    reader_.reset();
+    topics_.reset();
     client_.reset();
   }
   Story(const Story&) = delete;
@@ -484,6 +513,56 @@ class Story {
         return admin.center_status(1s, count_answer<client::CenterInfo>());
     }
   }
+  void check_event(const client::TopicEvent& event) const {
+    FUZZ_CHECK(said_.events.contains({event.offset.value(), event.payload}),
+               "an event that no manager sent");
+  }
+  void publish() {
+    ++produced_;
+    topics_->publish(
+        "t", {.payload = "event", .entity = "k", .if_offset = Offset()},
+        [this](const client::PublishOutcome& outcome) {
+          FUZZ_CHECK(++outcomes_ <= produced_, "an outcome too many");
+          FUZZ_CHECK(outcome.confirmed() == outcome.status.ok(), "an outcome against its status");
+          const auto has_it = [&outcome](const auto& run) {
+            return outcome.offset.value() - run.first < run.second;
+          };
+          FUZZ_CHECK(!outcome.confirmed() ||
+                         (outcome.offset && std::ranges::any_of(said_.published, has_it)),
+                     "published, but no manager said so");
+        });
+  }
+  void read_topic() {
+    client::ReadHandlers handlers;
+    handlers.on_events = [this](const client::TopicBatch& batch) {
+      for (const client::TopicEvent& event : batch.events) check_event(event);
+    };
+    handlers.on_refused = [this](const Status&) { reader_.reset(); };
+    reader_ = topics_->read("t", {}, std::move(handlers)).value();
+  }
+  void use_topics() {
+    using Value = std::optional<client::TopicEvent>;
+    switch (in_.below(6)) {
+      case 0:
+        return publish(), publish();
+      case 1:
+        return topics_->get("t", "k",
+                            [this, done = count_answer<Value>()](const Result<Value>& got) {
+                              if (const Value value = got.ok() ? got.value() : Value())
+                                check_event(*value);
+                              done(got);
+                            });
+      case 2:
+        return topics_->show("t", count_answer<client::TopicInfo>());
+      case 3:
+        return topics_->list(count_answer<std::vector<client::TopicInfo>>());
+      case 4:
+        ++asked_;
+        return topics_->remove("t", [this](const Status&) { ++answered_; });
+      default:
+        return read_topic();
+    }
+  }
   void stop_consuming() {
     const bool release = in_.flag();
     if (consumer_) {
@@ -521,7 +600,7 @@ class Story {
       &Story::listen,     &Story::hello_raw,       &Story::hello_well,
       &Story::pass_time,  &Story::other_manager,   &Story::stop_consuming,
       &Story::answer_raw, &Story::answer_all_well, &Story::push_raw,
-      &Story::push_lost};
+      &Story::push_lost,  &Story::use_topics};
 
   FuzzInput in_;
   sim::SimScheduler scheduler_{1};
@@ -535,6 +614,8 @@ class Story {
   std::unique_ptr<client::Client> client_;
   std::unique_ptr<client::Producer> producer_;
   std::unique_ptr<client::Consumer> consumer_;
+  std::unique_ptr<client::Topics> topics_;
+  std::unique_ptr<client::TopicReader> reader_;
   std::vector<client::Claim> claims_;
   std::uint64_t produced_ = 0;
   std::uint64_t outcomes_ = 0;

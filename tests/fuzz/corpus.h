@@ -74,5 +74,6 @@ void client_library_corpus();
 void center_channel_corpus();
 void manager_links_corpus();
 void tls_filter_corpus();
+void topics_corpora();  // for several
 
 }  // namespace baton::fuzz

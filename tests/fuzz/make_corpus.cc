@@ -22,5 +22,6 @@ int main(int argc, char** argv) {
   center_channel_corpus();
   manager_links_corpus();
   tls_filter_corpus();
+  topics_corpora();
   return 0;
 }

@@ -1,5 +1,5 @@
 // T6: the parsers of user input: addresses, durations, sizes, ids, names, flags, configuration and
-// identity files, JSON lines, options, settings, times, rights and secrets. Input must be refused with a message or
+// identity files, JSON lines, options, settings, times, rights, secrets and patterns. Input must be refused with a message or
 // survive a round trip.
 //
 //   input: u8, which parser | the text
@@ -17,6 +17,7 @@
 #include "common/base/limits.h"
 #include "common/base/text/base64.h"
 #include "common/base/text/duration_text.h"
+#include "common/base/text/subject_pattern.h"
 #include "common/base/text/suggest.h"
 #include "common/base/text/time_text.h"
 #include "common/base/text/utf8.h"
@@ -33,6 +34,7 @@
 #include "programs/baton/produce/task_flags.h"
 #include "programs/baton/setting_flags.h"
 #include "tests/fuzz/fuzz_input.h"
+#include "tests/support/plain_match.h"
 
 namespace baton::fuzz {
 namespace {
@@ -277,6 +279,19 @@ void check_rights(std::string_view text) {
   FUZZ_CHECK(!rest.cover(first) || rest.on(queue) == all.on(queue), "a loss that goes unnoticed");
 }
 
+// The first line is a subject, and each further one a pattern.
+void check_patterns(std::string_view text) {
+  std::istringstream lines{std::string(text)};
+  std::string subject;
+  std::getline(lines, subject);
+  std::vector<std::string> patterns;
+  for (std::string line; std::getline(lines, line);) patterns.push_back(line);
+  const Result<SubjectFilter> filter = SubjectFilter::parse(patterns);
+  if (!validate_subject(subject).ok() || !understood(filter)) return;
+  FUZZ_CHECK(filter.value().matches(subject) == testing::plain_match(patterns, subject),
+             "patterns that match against their rule");
+}
+
 void check_secret(std::string_view text) {
   const Result<std::string> secret = parse_secret(text);
   if (understood(secret)) {
@@ -293,7 +308,7 @@ void check_secret(std::string_view text) {
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   using namespace baton::fuzz;
   FuzzInput in(data, size);
-  const std::size_t which = in.below(15);
+  const std::size_t which = in.below(16);
   const std::string_view text = in.rest();
   switch (which) {
     case 0:
@@ -338,6 +353,9 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
       break;
     case 14:
       check_secret(text);
+      break;
+    case 15:
+      check_patterns(text);
       break;
     default:
       check_time(text);

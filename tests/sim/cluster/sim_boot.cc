@@ -53,6 +53,7 @@ Boot boot_manager(const std::string& host, const BootOptions& boot) {
   options.stretch_bytes = boot.stretch_bytes;
   if (boot.copy_election_timeout > Duration(0))
     options.election_timeout = boot.copy_election_timeout;
+  if (boot.tombstone_life > Millis(0)) options.tombstone_life = boot.tombstone_life;
   options.trust_tail = boot.trust_tail;
   if (boot.paces) options.surplus = {.allowance = 1, .saved_max = Duration(0)};
   options.disk_free_min = kDiskFloor;

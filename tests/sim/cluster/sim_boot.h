@@ -52,6 +52,7 @@ struct BootOptions {
   std::vector<std::string> centers{"center"};  // the hosts that managers are given
   std::uint32_t replicas = 1;                  // of a new cluster's shards
   Duration copy_election_timeout{};            // 0 is the managers' default
+  Millis tombstone_life{0};                    // likewise
   bool trust_tail = false;                     // of managers
   std::string anonymous = {};
 };
