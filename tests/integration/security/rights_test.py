@@ -214,7 +214,8 @@ def outcome_of_frames(scene: Scene, secret: str, ask) -> str:
 
 def check_frames(scene: Scene) -> None:
     expect({name.split()[0] for name in QUERIES}, {field.name for field in broker.Query.DESCRIPTOR.oneofs_by_name["what"].fields})
-    expect({name.split()[0] for name in TOPIC_REQUESTS}, {field.name for field in topics.TopicRequest.DESCRIPTOR.oneofs_by_name["what"].fields})
+    kinds = topics.TopicRequest.DESCRIPTOR.oneofs_by_name["what"].fields
+    expect({name.split()[0] for name in TOPIC_REQUESTS}, {field.name for field in kinds})
     expect({name.split()[0] for name in FRAMES}, {name for name, number in broker.FrameType.items() if 16 <= number < 64} - FROM_MANAGERS)
     scene.judge(FRAMES, lambda _, user, queue, ask: outcome_of_frames(
         scene, scene.secrets[user], lambda connection: ask(connection, queue, int(scene.done[queue]))))
