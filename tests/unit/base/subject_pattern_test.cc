@@ -4,6 +4,7 @@
 #include <catch2/catch.hpp>
 
 #include "common/base/random.h"
+#include "common/base/topic_rules.h"
 
 namespace baton::subject_pattern_test {
 namespace {
@@ -78,6 +79,14 @@ TEST_CASE("a malformed subject or pattern is refused with its cause") {
   CHECK_THAT(validate_subject("\xff").message(), Catch::Contains("UTF-8"));
   CHECK(validate_subject("größe.geändert").ok());
   CHECK_FALSE(SubjectFilter::parse(Words(17, "a")).ok());
+}
+
+TEST_CASE("an entity is any text that a handler's environment and a URL can hold") {
+  CHECK(validate_entity("a b/ü\n*").ok());
+  CHECK_THAT(validate_entity(std::string("a\0b", 3)).message(), Catch::Contains("NUL"));
+  CHECK_THAT(validate_entity("..").message(), Catch::Contains("URL"));
+  CHECK_THAT(validate_entity("\xff").message(), Catch::Contains("UTF-8"));
+  CHECK_THAT(validate_entity(std::string(201, 'a')).message(), Catch::Contains("200 bytes"));
 }
 
 }  // namespace
