@@ -1,4 +1,5 @@
 // baton topic create | ls | show | set | remove | subscribe | unsubscribe | seek
+#include <algorithm>
 #include <memory>
 #include <string>
 #include <vector>
@@ -236,6 +237,14 @@ void add_subscribed_queue(CLI::App& command, TopicFlags& flags) {
       ->check([](const std::string& name) { return validate_new_queue_name(name).message(); });
 }
 
+// Bindings add up elsewhere, and --from looks as if it had moved the subscription.
+void note_if_subscribed(const client::TopicInfo& topic, const std::string& queue) {
+  if (std::ranges::count(topic.subscriptions, queue, &client::SubscriptionInfo::queue) == 0) return;
+  print_message(
+      "note: the queue has subscribed before: this replaces its --match and --ahead, and only "
+      "`baton topic seek` moves it");
+}
+
 void add_topic_subscriptions(Program& program, CLI::App& noun) {
   auto flags = std::make_shared<TopicFlags>();
   CLI::App& subscribe = add_topic_change(
@@ -246,8 +255,14 @@ void add_topic_subscriptions(Program& program, CLI::App& noun) {
        .examples = "  baton topic subscribe orders -q billing --match 'orders.*.paid'\n  baton "
                    "topic subscribe prices -q cache --from first"},
       "subscribed", [](auto& topics, const TopicFlags& asked, client::TopicStart from, auto done) {
-        topics.subscribe(asked.topic, asked.queue,
-                         {from, asked.subscribe.match, asked.subscribe.ahead}, done);
+        topics.show(asked.topic,
+                    [&topics, &asked, from, done](const Result<client::TopicInfo>& topic) {
+                      if (!topic.ok() && is_retriable(topic.status().code()))
+                        return done(topic.status());
+                      if (topic.ok()) note_if_subscribed(topic.value(), asked.queue);
+                      topics.subscribe(asked.topic, asked.queue,
+                                       {from, asked.subscribe.match, asked.subscribe.ahead}, done);
+                    });
       });
   add_subscribed_queue(subscribe, *flags);
   add_start_flag(subscribe, "--from", flags->start, "where to begin")->capture_default_str();

@@ -92,7 +92,7 @@ def subscribing_again_keeps_the_position_and_the_queue_outlives_its_subscription
     cluster.topic("subscribe news -q news --ahead 1")
     cluster.publish("news", [{"subject": subject, "payload": ""} for subject in "abab"])
     cluster.await_subscription("news", "news", position=2)
-    cluster.topic("subscribe news -q news --from first --match b")
+    assert "has subscribed before" in cluster.outputs("subscribe news -q news --from first --match b")[1]
     cluster.await_subscription("news", "news", position=5, unfinished=3, match=["b"], ahead=10_000)
     cluster.topic("unsubscribe news -q news")
     cluster.publish("news --subject b", ["unheard"])
