@@ -385,7 +385,11 @@ SimpleOutcome apply_remove(Work& work, const Remove& command) {
   }
   for (auto& [id, shard] : tables.topics) {
     unwant(shard.group, manager.store);
-    if (has_keepers(tables.members, shard)) continue;
+    // It has no event, and the others could never form a majority.
+    const Copy* own = shard.group.in(manager.store);
+    const bool cannot_begin = shard.group.awaits_copies && own != nullptr && own->voter &&
+                              shard.group.led_in == tables.counters.generation;
+    if (!cannot_begin && has_keepers(tables.members, shard)) continue;
     forget_copies(shard.group);
     shard.sealed = true;
   }

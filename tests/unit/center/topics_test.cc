@@ -162,6 +162,17 @@ TEST_CASE("an only voter that went back is refused while a standby may have more
   CHECK(w.leads(w.a, 3, 40, 40, /*voters=*/1) == ErrorCode::kDataLoss);
 }
 
+TEST_CASE("a topic that still awaits its copies is lost with a voter, but not with a standby") {
+  const bool is_voter = GENERATE(false, true);
+  TopicWorld w(3);
+  REQUIRE(w.leads(w.a, 2, 1, 1, 1) == ErrorCode::kOk);
+  TestManager& gone = is_voter ? w.a : w.b;
+  w.stop(gone);
+  REQUIRE(w.tell({}, Remove{gone.name}).ok());
+  CHECK(w.topic().view.sealed == is_voter);
+  CHECK(w.topic().group.copies.empty() == is_voter);
+}
+
 TEST_CASE("a topic outlives a removed manager, unless that had the last copy") {
   const std::uint32_t replicas = GENERATE(1U, 3U);
   TopicWorld w(replicas);
