@@ -60,6 +60,8 @@ void RaftGroup::secede() {
   own.name = options_.store.name;
   own.voter = true;
   store_->set_vote(term().next(), self());
+  if (options_.restored_to && options_.restored_to < store_->last().index)
+    store_->cut(options_.restored_to);
   store_->append(BatchKind::kRoster, encode_roster({next_version(options_.restored), {own}}));
 }
 

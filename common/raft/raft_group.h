@@ -41,7 +41,10 @@ class RaftGroup final : private RaftMesh::Group {
     bool waits = false;        // It neither leads nor votes before stop_waiting().
     // If this is above the roster's, the member drops all others, and goes on alone.
     Generation restored{};
+    Lsn restored_to{};    // If set, it then also drops the entries after this one.
     StoreId directory{};  // its own, for such a roster if it has never had one
+    // Returns true for a data entry that is taken even without room.
+    std::function<bool(const BatchPtr&)> frees_room{};
   };
   struct Events {
     Closure on_change;  // The owner should look at whatever it depends on.

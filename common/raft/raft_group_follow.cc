@@ -59,8 +59,11 @@ void RaftGroup::on_append(MemberId from, const v1::RaftAppend& append,
     return fail_for_history(prev.index);
   if (prev.index < commit_) prev = {store_->term_of(commit_), commit_};
 
-  const auto is_data = [](const BatchPtr& batch) { return batch->header.kind == BatchKind::kData; };
-  if (!has_room_ && std::ranges::any_of(batches, is_data)) batches = {};
+  const auto needs_room = [this](const BatchPtr& batch) {
+    return batch->header.kind == BatchKind::kData &&
+           !(options_.frees_room && options_.frees_room(batch));
+  };
+  if (!has_room_ && std::ranges::any_of(batches, needs_room)) batches = {};
   const bool fits = offer(prev, batches, Lsn(append.commit()));
   needs_snapshot_ = !fits && append.too_far();
   if (fits) return;

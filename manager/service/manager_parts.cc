@@ -201,7 +201,8 @@ CenterDuties::Hooks ManagerParts::duties_hooks() {
 }
 
 LeadContext ManagerParts::lead_context() {
-  LeadContext shared{context, link, members, peers, {}, {}, {}, {}, {}};
+  LeadContext shared{context, link, members, peers, {},
+                     {},      {},   {},      {},    [this] { return disk.is_low(); }};
   shared.registered = [this] { return registrar.registered() && members.is_current(); };
   shared.may_own = [this](ShardId shard) {
     return registrar.may_append() && logs.active()->shard() == shard;

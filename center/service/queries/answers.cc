@@ -5,6 +5,7 @@
 #include "center/core/ledger.h"
 #include "center/storage/outcome_codec.h"
 #include "center/storage/wire_values.h"
+#include "common/base/generations.h"
 #include "common/base/wire/wire_lists.h"
 #include "common/base/wire/wire_options.h"
 
@@ -135,7 +136,8 @@ void encode_members(const Ledger& ledger, v1::MembersAnswer* wire) {
     place->set_settled(shard.settled);
     place->set_closing(group.closing);
     place->set_sealed(shard.view.sealed);
-    place->set_end(shard.missing_from.value());
+    place->set_end(
+        (is_topic_shard(shard.view.shard) ? group.recovery_end : shard.missing_from).value());
     place->set_retired(shard.view.removed);
     place->set_recovers_from(group.recovers_from);
     place->set_recovery(group.recovery);

@@ -73,7 +73,7 @@ void Copies::check(const Status& status) {
   events_.on_failed(status);
 }
 
-Status Copies::open(ShardId shard, Generation restored) {
+Status Copies::open(ShardId shard, Generation restored, Lsn restored_to) {
   const auto fail = [this](const Status& status) { check(status); };
   const auto on_change = [this, shard] {
     Held& held = held_.at(shard);
@@ -86,8 +86,9 @@ Status Copies::open(ShardId shard, Generation restored) {
   };
   Held held;
   BATON_ASSIGN_OR_RETURN(
-      held.copy, ShardCopy::open(logs_, *logs_.stored(shard),
-                                 {mesh_.get(), trusts_tails_, restored}, {on_change, fail}));
+      held.copy,
+      ShardCopy::open(logs_, *logs_.stored(shard),
+                      {mesh_.get(), trusts_tails_, restored, restored_to}, {on_change, fail}));
   held.lead = std::make_unique<ShardLead>(shared_, *held.copy, sender_of(shard));
   held.catch_up = std::make_unique<CatchUp>(context_, *links_, *held.copy, fail);
   held.doubtful = held.copy->group().roster().members.empty();  // as every new copy is
@@ -251,8 +252,11 @@ void Copies::settle_standing(ShardId shard, const v1::ShardPlace& place) {
     context_.logger.warn("recovering shard", {kv("shard", shard)});
     const Generation next =
         std::max(Generation(place.recovery()), group.roster().generation().next());
+    // The ledger voids tasks beyond the end. It knows of no event, so those must go.
+    const Lsn kept =
+        is_topic_shard(shard) ? held_.at(shard).copy->last_below(Offset(place.end())) : Lsn();
     close(shard);
-    return check(open(shard, next));
+    return check(open(shard, next, kept));
   }
   if (!group.waits()) return;
   const bool is_listed =
@@ -298,19 +302,7 @@ bool Copies::may_append(ShardId shard, bool awaits_copies) const {
 
 std::string Copies::voters_without_room(ShardId shard) const {
   const auto held = held_.find(shard);
-  if (held == held_.end() || !held->second.copy->led_term()) return {};
-  const RaftGroup& group = held->second.copy->group();
-  std::string names;
-  std::size_t with_room = 0;
-  for (const MemberId id : group.roster().voters()) {
-    const std::string& name = group.roster().find(id)->name;
-    if (shared_.peers.is_low(name)) {
-      names += (names.empty() ? "" : ", ") + name;
-    } else if (group.progress_of(id).state != MemberState::kDown) {
-      ++with_room;
-    }
-  }
-  return 2 * with_room > group.roster().voters().size() ? "" : names;
+  return held == held_.end() ? "" : held->second.lead->voters_without_room();
 }
 
 bool Copies::may_lead() const { return !shared_.draining && context_.loop.now() >= may_lead_from_; }

@@ -76,7 +76,7 @@ class Copies {
     bool is_orphan = false;    // as last logged
   };
 
-  Status open(ShardId shard, Generation restored = {});
+  Status open(ShardId shard, Generation restored = {}, Lsn restored_to = {});
   void close(ShardId shard);
   void follow(const v1::ShardPlace& place);
   void add(const v1::ShardPlace& place, const v1::PlacedCopy& own);

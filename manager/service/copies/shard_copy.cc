@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "common/base/check.h"
+#include "common/base/generations.h"
 #include "common/storage/log/batch_log_meta.h"
 #include "manager/storage/records/record_codec.h"
 
@@ -38,7 +39,14 @@ Result<std::unique_ptr<ShardCopy>> ShardCopy::open(ShardLogs& logs, PayloadLog& 
                            .trust_tail = options.trust_tail,
                            .waits = true,
                            .restored = options.restored,
+                           .restored_to = options.restored_to,
                            .directory = logs.identity().store};
+  // Without events it has the topic's bounds, by which retention frees the disk.
+  group.frees_room = [shard = log.shard()](const BatchPtr& stored) {
+    if (!is_topic_shard(shard)) return false;
+    const auto batch = TaskBatch::decode(shard, stored);
+    return batch.ok() && batch.value()->first() == batch.value()->end();
+  };
   group.store.name = logs.identity().name;
   group.store.snapshot = log.base().last;
   group.store.snapshot_chain = log.base().chain;
@@ -80,6 +88,16 @@ Offset ShardCopy::tail_end() const {
     if (batch.ok() && batch.value()->has_offsets()) return batch.value()->end();
   }
   return log_.next_offset();
+}
+
+Lsn ShardCopy::last_below(Offset end) const {
+  const RaftStore& store = group_->store();
+  Lsn last = log_.durable_lsn();
+  for (; last < store.last().index; last = last.next()) {
+    const auto batch = TaskBatch::decode(shard(), store.recent(last.next()));
+    if (batch.ok() && batch.value()->has_offsets() && batch.value()->end() > end) break;
+  }
+  return last;
 }
 
 // ---- applying ----

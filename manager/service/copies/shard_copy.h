@@ -27,6 +27,7 @@ class ShardCopy final : public LogWriter {
     RaftMesh* mesh = nullptr;
     bool trust_tail = false;
     Generation restored{};  // see RaftGroup
+    Lsn restored_to{};
   };
   struct Events {
     Closure on_change;  // Often, and never inside a call.
@@ -46,6 +47,8 @@ class ShardCopy final : public LogWriter {
   [[nodiscard]] bool is_idle() const;
   // Returns the first offset that the log lacks, whether committed or not.
   [[nodiscard]] Offset tail_end() const;
+  // Returns the last entry that is applied, or has no offset from `end` on.
+  [[nodiscard]] Lsn last_below(Offset end) const;
 
   // ---- The leader. REQUIRES: led_term(). ----
 

@@ -221,6 +221,22 @@ void ShardLead::suspect_went_back(Offset seen) {
 
 // ---- the group ----
 
+std::string ShardLead::voters_without_room() const {
+  if (!copy_.led_term()) return {};
+  const RaftGroup& group = copy_.group();
+  std::string names;
+  std::size_t with_room = 0;
+  for (const MemberId id : group.roster().voters()) {
+    const std::string& name = group.roster().find(id)->name;
+    if (shared_.peers.is_low(name)) {
+      names += (names.empty() ? "" : ", ") + name;
+    } else if (group.progress_of(id).state != MemberState::kDown) {
+      ++with_room;
+    }
+  }
+  return 2 * with_room > group.roster().voters().size() ? "" : names;
+}
+
 MemberId ShardLead::heir() const {
   if (!copy_.group().leads()) return {};
   const MemberId registered = copy_.group().fittest_voter(
@@ -241,6 +257,10 @@ bool ShardLead::hand_over() {
   } else if (shared_.link.away_for() >= kCenterMissed) {
     next = group.fittest_voter([this](const Member& member) {
       return shared_.peers.may_lead(member.name, kCenterMissed);
+    });
+  } else if (is_topic() && shared_.is_low()) {
+    next = group.fittest_voter([this](const Member& member) {
+      return !shared_.peers.is_low(member.name) && shared_.peers.may_lead(member.name, Duration(0));
     });
   } else if (const v1::ShardPlace& place = shared_.members.place_of(copy_.shard());
              !place.sealed() && !place.closing() && (accepted_ || refused_)) {

@@ -32,6 +32,7 @@ struct LeadContext {
   std::function<void(ShardCopy&)> on_owning;
   std::function<void(Offset created_hi)> on_accepted;
   Closure on_disowned;
+  std::function<bool()> is_low;  // See DiskWatch.
   bool draining = false;
 };
 
@@ -55,6 +56,8 @@ class ShardLead {
   [[nodiscard]] bool appends() const { return owns_ && was_accepted_ && term_ == copy_.led_term(); }
   [[nodiscard]] bool had_all_voters() const { return had_all_voters_; }
   [[nodiscard]] bool is_refused() const { return refused_; }
+  // Returns the names of the others whose disks are low, if it leads and those leave no majority.
+  [[nodiscard]] std::string voters_without_room() const;
   // Returns the voter that would get the lead now, if any.
   [[nodiscard]] MemberId heir() const;
 

@@ -46,6 +46,22 @@ void DiskWatch::change(State state) {
        kv("hint", state == State::kLow ? "consume tasks to free space" : kDiskAdvice)});
 }
 
+bool DiskWatch::take(std::uint64_t bytes) {
+  if (state_ != State::kRoom || disk_.free - floor_ < kWrites * admitted_) return false;
+  admitted_ += bytes;
+  return true;
+}
+
+Status DiskWatch::admit_events(std::uint64_t bytes, const std::string& copies_without_room) {
+  if (copies_without_room.empty() && take(bytes)) return {};
+  const std::string why = copies_without_room.empty()
+                              ? "the disk of manager " + logs_.identity().name +
+                                    " is nearly full: " + disk_text(folder_, disk_, floor_)
+                              : "the disks of its copies are nearly full at " + copies_without_room;
+  return {ErrorCode::kRetryLater,
+          "the topic takes no events, " + why + "; let topics keep less, or " + kDiskAdvice};
+}
+
 Status DiskWatch::admit(std::uint64_t bytes) {
   if (state_ == State::kRoom && !copies_without_room_.empty()) {
     return {ErrorCode::kRetryLater,
@@ -53,10 +69,7 @@ Status DiskWatch::admit(std::uint64_t bytes) {
                 " takes no new tasks, the disks of its copies are nearly full at " +
                 copies_without_room_ + "; consume tasks to free space, or " + kDiskAdvice};
   }
-  if (state_ == State::kRoom && disk_.free - floor_ >= kWrites * admitted_) {
-    admitted_ += bytes;
-    return {};
-  }
+  if (take(bytes)) return {};
   const std::string why =
       "manager " + logs_.identity().name +
       " takes no new tasks, its disk is nearly full: " + disk_text(folder_, disk_, floor_) + "; ";

@@ -37,11 +37,14 @@ class DiskWatch {
 
   // Returns ok if `bytes` may be stored, and counts them as used until the next look().
   Status admit(std::uint64_t bytes);
+  // The same for the events of a topic, which has copies of its own and can go nowhere else.
+  Status admit_events(std::uint64_t bytes, const std::string& copies_without_room);
 
  private:
   enum class State : std::uint8_t { kRoom, kLow, kFull };
 
   void change(State state);
+  bool take(std::uint64_t bytes);
 
   ServiceContext& context_;
   ShardLogs& logs_;

@@ -69,7 +69,7 @@ void TopicWriter::publish(const TopicCallPtr& call, const TopicDone& done) {
   Status admitted = admit(*call);
   if (admitted.ok() && open_bytes_ >= kOpenBytesMax)
     admitted = {ErrorCode::kRetryLater, "events arrive faster than the topic's disks take them"};
-  if (admitted.ok()) admitted = shared_.disk.admit(bytes);
+  if (admitted.ok()) admitted = shared_.disk.admit_events(bytes, lead_.voters_without_room());
   if (!admitted.ok()) return done(admitted);
   open_bytes_ += bytes;
   const TopicDone finish = [this, bytes, done, watch = JobGate::Watch(gate_)](TopicReply reply) {
