@@ -5,6 +5,7 @@
 #include <string>
 #include <utility>
 
+#include "common/base/generations.h"
 #include "common/base/messages.h"
 #include "programs/baton/kit/confirm.h"
 #include "programs/baton/kit/info_json.h"
@@ -65,6 +66,13 @@ struct RecoverFlags {
 
 void tell_recovery(const client::ShardRecovery& recovery, bool dry_run) {
   const std::string shard = "shard " + std::to_string(recovery.shard.value());
+  if (is_topic_shard(recovery.shard)) {
+    return print_message((dry_run ? shard + " would go" : "recovering: " + shard + " goes") +
+                         " on from the copy at " + recovery.manager +
+                         ", sealed for good: its topic can then only be read. That copy lacks " +
+                         std::to_string(recovery.missing) +
+                         " known events, and perhaps those of the last second.");
+  }
   const std::string source = " on from the copy at " + recovery.manager + ", and take";
   const std::string lacks = "lacks " + std::to_string(recovery.missing) + " known task" +
                             (recovery.missing == 1 ? "" : "s");

@@ -5,6 +5,8 @@
 #include <optional>
 #include <tuple>
 
+#include "common/base/generations.h"
+
 namespace baton::center {
 namespace {
 
@@ -37,7 +39,8 @@ void fill_up(const ShardState& shard, Loads& loads, std::vector<PlaceCopy>& plan
   }
 }
 
-// Of the moves that narrow the widest gap, takes the one with the fewest tasks.
+// Of the moves that narrow the widest gap, takes the one with the fewest tasks. A topic may have
+// any size, and comes last.
 std::optional<PlaceCopy> even_out(const std::vector<ShardState>& shards, const Loads& loads) {
   if (loads.empty()) return std::nullopt;
   const auto& [to, fewest] = *std::ranges::min_element(loads, {}, &Loads::value_type::second);
@@ -49,7 +52,8 @@ std::optional<PlaceCopy> even_out(const std::vector<ShardState>& shards, const L
       const auto from = loads.find(copy.copy.store);
       if (from == loads.end() || from->first == shard.shard.owner || from->second < fewest + 2)
         continue;
-      const std::pair rank(from->second, ~shard.shard.view.waiting);
+      const std::pair rank(from->second,
+                           is_topic_shard(shard.shard.view.shard) ? 0 : ~shard.shard.view.waiting);
       if (move && rank <= best) continue;
       move = PlaceCopy{shard.shard.view.shard, to, from->first};
       best = rank;

@@ -174,7 +174,8 @@ Result<RecoverShard> ShardService::plan_recovery(ShardId shard, v1::ShardRecover
   const CopyState* best = found->best();
   if (best == nullptr) {
     return Status(ErrorCode::kConflict,
-                  "no copy of " + name + " is up; if all are gone for good, remove their managers");
+                  "no copy of " + name + " is up; if all are gone for good, remove " +
+                      (is_topic_shard(shard) ? "the topic" : "their managers"));
   }
   const ShardView& view = found->shard.view;
   const std::uint64_t stored = std::max(view.created_hi, view.durable_end).value();
