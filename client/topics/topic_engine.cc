@@ -60,6 +60,7 @@ Status TopicEngine::on_open(const v1::HelloOk& hello) {
   ++env_.metrics.connections_opened;
   too_old_ = 0;
   opened_at_ = env_.loop.now();
+  failing_since_.clear();
   wake_waiting();
   return {};
 }
@@ -123,6 +124,7 @@ void TopicEngine::on_answer(std::uint64_t id, const Status& status, const Frame&
   }
   if (!is_retriable(answer.status.code())) {
     served_at_ = now;
+    failing_since_.erase(question.request.topic());
     return finish(id, std::move(answer));
   }
   // The manager's own reason says more than the end of a last, short try.
@@ -130,7 +132,9 @@ void TopicEngine::on_answer(std::uint64_t id, const Status& status, const Frame&
     question.last_error = answer.status;
   question.pause = std::clamp(2 * question.pause, kTopicPauseFirst, kTopicPauseMax);
   try_at(id, now + question.pause);
-  const MonoTime since = std::max(opened_at_, question.asked_at);
+  const MonoTime since = std::max(
+      opened_at_,
+      failing_since_.try_emplace(question.request.topic(), question.asked_at).first->second);
   const bool may_move =
       env_.managers.size() > 1 && channel_->is_open() &&
       now - since >=

@@ -69,7 +69,8 @@ class TopicEngine : public std::enable_shared_from_this<TopicEngine> {
   std::uint64_t revision_ = 0;  // the last that the center told
   std::size_t too_old_ = 0;     // managers in a row
   MonoTime opened_at_{};
-  MonoTime served_at_{};  // the last answer that was final
+  MonoTime served_at_{};                           // the last answer that was final
+  std::map<std::string, MonoTime> failing_since_;  // by topic, on this connection
   bool stopped_ = false;
 };
 
