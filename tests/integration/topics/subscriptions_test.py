@@ -7,7 +7,7 @@ from pathlib import Path
 from topics import Topics, column, span
 from cases import skip
 from centers import INTEGRATION, Row
-from operator_tools import PATIENCE, expect
+from operator_tools import PATIENCE, await_metrics, expect
 from worker import Worker
 
 
@@ -48,6 +48,7 @@ def a_subscription_stays_ahead_by_its_limit_and_a_seek_replays() -> None:
     cluster.topic("subscribe log -q slow --ahead 5")
     cluster.publish("log", span(1, 12))
     cluster.await_subscription("log", "slow", position=6, lag=7, unfinished=5, lost=0)
+    await_metrics(cluster.leader_of("log"), {'baton_subscription_lag_events{topic="log",queue="slow"}': 7})
     expect(column(cluster.consume("slow", 3), "name"), names("log", span(1, 3)))
     cluster.await_subscription("log", "slow", position=9, lag=4, unfinished=5)
     cluster.topic("seek log -q slow --to 2 --purge")
@@ -108,10 +109,30 @@ def events_that_retention_drops_before_their_turn_are_counted_as_lost() -> None:
     cluster.await_subscription("brief", "late", position=3)
     cluster.topic("set brief --keep-age 1s")
     cluster.await_subscription("brief", "late", lag=0, lost=8)
+    await_metrics(cluster.leader_of("brief"), {'baton_subscription_lost_events{topic="brief",queue="late"}': 8})
     cluster.topic("set brief --keep-age 0")
     cluster.publish("brief", [11])
     expect(column(drain("brief", "late", 3), "name"), names("brief", [1, 2, 11]))
     expect(cluster.topic("show brief").splitlines()[-1].split()[:6], ["late", "12", "0", "0", "8", "2"])
+
+
+def a_full_queue_holds_its_subscription_back_and_no_other() -> None:
+    cluster.topic("create feed")
+    cluster.baton("queue", "set", "narrow", "--max-tasks", 10)
+    for queue in ("narrow", "broad"):
+        cluster.topic(f"subscribe feed -q {queue}")
+    cluster.publish("feed --entity one", span(1, 200))
+    for queue in ("broad", "narrow"):
+        expect(column(drain("feed", queue, 200), "name"), names("feed", span(1, 200)))
+
+
+def the_longest_names_and_the_largest_payload_become_a_task() -> None:
+    topic, queue, subject, entity, payload = "t" * 200, "q" * 200, "s" * 200, "é" * 100, "x" * (1 << 20)
+    cluster.topic(f"create {topic} --compact")
+    cluster.topic(f"subscribe {topic} -q {queue} --match {subject}")
+    cluster.publish(f"{topic} --subject {subject} --entity {entity}", [payload, {"deleted": True}])
+    assert column(drain(topic, queue, 2), "name", "type", "order_key", "payload") == [
+        (topic[:198] + "@1", subject, entity, payload), (topic[:190] + "@2 deleted", subject, entity, "")]
 
 
 def the_consume_of_0_1_0_works_on_a_subscribed_queue() -> None:
@@ -135,4 +156,5 @@ with Topics() as cluster:
         slow=[without_purge_waiting_tasks_stay_and_with_it_a_running_one_finishes, nothing_from_the_old_position_is_created_after_a_seek,
               a_replay_of_an_entity_topic_has_only_the_newest_values,
               subscribing_again_keeps_the_position_and_the_queue_outlives_its_subscription,
-              events_that_retention_drops_before_their_turn_are_counted_as_lost, the_consume_of_0_1_0_works_on_a_subscribed_queue])
+              events_that_retention_drops_before_their_turn_are_counted_as_lost, a_full_queue_holds_its_subscription_back_and_no_other,
+              the_longest_names_and_the_largest_payload_become_a_task, the_consume_of_0_1_0_works_on_a_subscribed_queue])
