@@ -2,10 +2,12 @@
 """The disk of every copy follows retention, compaction and removal."""
 import contextlib
 import random
+import subprocess
 
 from topics import Topics, column, span
-from centers import run
-from operator_tools import PATIENCE, expect
+from centers import run, start
+from copies import NO_ROOM, set_flag
+from operator_tools import PATIENCE, expect, failed_checks
 from trio import Daemon, await_condition
 
 MIB = 1 << 20
@@ -85,6 +87,45 @@ def removing_a_topic_frees_the_disk_also_of_a_manager_that_was_down() -> None:
         cluster.stop_and_verify()
 
 
+def take_room_of(manager: Daemon) -> None:
+    set_flag(manager, "--disk-free-min", NO_ROOM)
+    manager.restart()
+    await_condition(lambda: "disk" in failed_checks(manager), PATIENCE, f"the disk of {manager.name} is low")
+
+
+def retention_and_readers_go_on_while_two_disks_are_full() -> None:
+    with Topics() as cluster:
+        cluster.topic("create t")
+        cluster.publish("t", ["x" * 1000] * 100)
+        leader = cluster.leader_of("t")
+        for manager in cluster.others(leader):
+            take_room_of(manager)
+        probe = cluster.command("produce", "-q", "q", "--timeout", "500ms", managers=leader.address)
+        await_condition(lambda: b"nearly full" in subprocess.run(probe, input=b"x", capture_output=True, check=False).stderr, PATIENCE,
+                        "the leader knows")
+        cluster.await_topic("t", leader=leader.name)
+        cluster.check_refused("publish t --timeout 2s", 5, "nearly full", managers=leader.address)
+        cluster.topic("set t --keep-bytes 10KiB")
+        await_condition(lambda: (cluster.show("t")["first"] or 0) > 85, PATIENCE, "the oldest are dropped")
+        expect(cluster.read("t")[-1]["offset"], 100)
+
+
+def a_leader_whose_disk_is_full_hands_over() -> None:
+    with Topics(start=False) as cluster:
+        full, other, _ = cluster.managers
+        set_flag(full, "--disk-free-min", NO_ROOM)
+        start(*cluster.daemons())
+        await_condition(lambda: len(cluster.shards()) == 3, PATIENCE, "all managers have registered")
+        for topic in "tuv":  # One begins at each manager.
+            cluster.topic(f"create {topic}")
+        shards = {topic: cluster.show(topic)["shard"] for topic in "tuv"}
+        topic, = await_condition(lambda: [topic for topic in shards if f"leading shard shard={shards[topic]} " in full.said()], PATIENCE,
+                                 "it has led a topic")
+        expect(cluster.publish(topic, [1], managers=other.address), [1])
+        assert cluster.leader_of(topic) is not full
+
+
 run([], slow=[the_disk_follows_a_limit_of_bytes_and_all_copies_agree_on_the_first_offset,
               the_disk_follows_a_limit_of_age_and_offsets_go_on_after_all_is_gone, replaced_values_leave_the_disk,
-              removing_a_topic_frees_the_disk_also_of_a_manager_that_was_down])
+              removing_a_topic_frees_the_disk_also_of_a_manager_that_was_down, retention_and_readers_go_on_while_two_disks_are_full,
+              a_leader_whose_disk_is_full_hands_over])

@@ -4,7 +4,7 @@ import subprocess
 
 from topics import Topics, check_numbers, column, span
 from backups import restore
-from centers import examine, run
+from centers import examine, run, start
 from copies import await_stored, checked, copies_of, files_with
 from dropped_test import overwrite
 from mishaps import back_up, go_back
@@ -164,6 +164,51 @@ def a_recovered_topic_is_sealed_even_for_a_center_from_before() -> None:
             cluster.check_refused("publish t", 1, "sealed")
 
 
+def a_recovery_serves_no_event_that_a_later_leader_has_replaced() -> None:
+    with Topics() as cluster:
+        cluster.topic("create t")
+        shard, old = cluster.show("t")["shard"], cluster.leader_of("t")
+        publisher = cluster.in_background("publisher", "publish t", managers=old.address)
+        publisher.send([1])
+        publisher.await_lines(1)
+        others = cluster.others(old)
+        for manager in others:
+            manager.kill()
+        publisher.send(["never confirmed"])
+        await_stored("never confirmed", old)
+        publisher.kill()
+        old.kill()
+        start(*others)
+        expect(cluster.publish("t", [2, 3], managers=others[0].address), [2, 3])
+        for manager in others:
+            manager.kill()
+        old.start()
+        cluster.await_down(*others)
+        cluster.await_shards(lambda shards: copies_of(shards[shard])[old.name] != "down", "the old leader is back")
+        cluster.baton("shard", "recover", shard, "--yes")
+        cluster.await_topic("t", state="sealed")
+        check_numbers(cluster.read("t"), 1, 1)
+
+
+def a_topic_is_lost_with_the_manager_at_which_it_awaited_its_copies() -> None:
+    with Topics() as cluster:
+        cluster.managers[2].kill()
+        cluster.await_down(cluster.managers[2])
+        cluster.topic("create t")
+        founder = cluster.leader_of("t")
+        founder.kill()
+        cluster.managers.remove(founder)
+        cluster.add_manager("m4")
+        start(*cluster.managers[1:])
+        cluster.await_down(founder)
+        cluster.baton("manager", "remove", founder.name)
+        cluster.await_topic("t", state="sealed")
+        cluster.check_refused("publish t", 1, "remove it")
+        cluster.topic("remove t --yes")
+        cluster.topic("create t")
+        expect(cluster.publish("t", [1]), [1])
+
+
 def a_damaged_event_is_fetched_from_another_copy() -> None:
     with Topics() as cluster:
         cluster.topic("create t")
@@ -195,6 +240,19 @@ def a_topic_with_one_copy_gets_three_while_events_arrive() -> None:
         with cluster.without(first):
             expect(list(map(int, publisher.finish())), span(1, 6000))
             check_numbers(cluster.read("t --timeout 60s"), 1, 6000)
+        cluster.stop_and_verify()
+
+
+def each_event_becomes_one_task_while_the_centers_fail_over() -> None:
+    with Topics(centers=3) as cluster:
+        cluster.topic("create t")
+        cluster.topic("subscribe t -q q --ahead 100000")
+        for first in (1, 5001, 10_001):
+            cluster.publish("t", span(first, first + 4999))
+            with cluster.without(cluster.leader()):
+                cluster.leader()
+        cluster.await_subscription("t", "q", lag=0, unfinished=15_000)
+        expect(sorted(int(task["payload"]) for task in cluster.consume("q", 15_000, "-j", 64)), span(1, 15_000))
         cluster.stop_and_verify()
 
 
@@ -257,5 +315,6 @@ run([events_need_no_center_and_outlive_a_restart_of_everything, a_topic_that_wen
           a_new_leader_takes_events_while_the_center_is_down, without_a_majority_a_topic_is_unavailable_and_can_stop_warns_of_that,
           a_lost_disk_costs_no_event, one_older_directory_of_three_catches_up, a_recovered_topic_is_sealed_even_for_a_center_from_before,
           a_damaged_event_is_fetched_from_another_copy, a_topic_with_one_copy_gets_three_while_events_arrive,
-          a_restored_center_keeps_the_events_and_feeds_from_its_old_position,
-          a_topic_that_has_moved_since_the_centers_backup_is_whole_after_the_restore])
+          each_event_becomes_one_task_while_the_centers_fail_over, a_restored_center_keeps_the_events_and_feeds_from_its_old_position,
+          a_topic_that_has_moved_since_the_centers_backup_is_whole_after_the_restore,
+          a_recovery_serves_no_event_that_a_later_leader_has_replaced, a_topic_is_lost_with_the_manager_at_which_it_awaited_its_copies])
