@@ -66,7 +66,7 @@ const isOffered = (action: Action, task: Task) =>
 export const actionsOn = (tasks: Task[]) => ACTIONS.filter((action) => tasks.some((task) => isOffered(action, task)));
 
 /** Runs one action at a time and shows its notice. Returns whether it succeeded. */
-async function perform(meanwhile: string, work: () => Promise<Notice | undefined>): Promise<boolean> {
+export async function perform(meanwhile: string, work: () => Promise<Notice | undefined>): Promise<boolean> {
   if (notice.value?.tone === "busy") return false;
   notice.value = { text: meanwhile, tone: "busy" };
   const outcome = await work().catch((error): Notice => ({ text: errorText(error), tone: "bad" }));
@@ -75,7 +75,7 @@ async function perform(meanwhile: string, work: () => Promise<Notice | undefined
   return outcome?.tone === "good";
 }
 
-async function ask(content: Omit<Question, "answer">): Promise<boolean> {
+export async function ask(content: Omit<Question, "answer">): Promise<boolean> {
   notice.value = undefined;
   const yes = await new Promise<boolean>((answer) => {
     question.value = { ...content, answer };

@@ -93,6 +93,15 @@ export class Cluster {
     await this.call("POST", `/tasks/${taskId}/claims/${token}/${what}`, body);
   }
 
+  async topic(name: string, settings: object = {}): Promise<void> {
+    await this.call("POST", "/topics", { name, ...settings });
+  }
+
+  async publish(topic: string, ...events: object[]): Promise<void> {
+    const answer = await this.call("POST", `/topics/${encodeURIComponent(topic)}/events`, events);
+    assert.doesNotMatch(JSON.stringify(answer), /"error"/);
+  }
+
   async createDead(queue: string, count: number, reason: string): Promise<void> {
     await this.call("POST", "/actions", { action: "kill", taskIds: await this.create(queue, count), reason });
   }

@@ -71,7 +71,7 @@ describe("the page with users", () => {
       await page.getByRole("button", { name: "Resume mail" }).waitFor();
       assert.deepEqual(await page.locator("tbody tr td:first-child a").allInnerTexts(), ["mail", "orders.eu"]);
       assert.equal(await page.getByRole("button", { name: "Pause orders.eu" }).count(), 0);
-      assert.deepEqual(await views(page), ["Tasks", "Queues", "Dead", "Workers", "Events"]);
+      assert.deepEqual(await views(page), ["Tasks", "Queues", "Topics", "Dead", "Workers", "Events"]);
       await page.goto(`${pages[1]}/#/tasks`);
       await page.locator("tbody a[href^='#/tasks/']").first().click();
       await page.getByText("by shop").waitFor();
@@ -94,10 +94,27 @@ describe("the page with users", () => {
       assert.equal(await page.getByRole("checkbox").count(), 0);
     }));
 
+  it("a topic has only the buttons that work, and a subscription needs rights on both sides", () =>
+    as("reader", ["look:news.*", "consume:news.eu", "produce,operate:news.mine"], async (page) => {
+      for (const topic of ["news.eu", "secret"]) await baton("topic", "create", topic);
+      for (const queue of ["news.mine", "news.theirs"]) await baton("topic", "subscribe", "news.eu", "-q", queue);
+      await page.goto(`${pages[0]}/#/topics`);
+      await page.locator("tbody a[href^='#/topics/']").first().waitFor();
+      assert.deepEqual(await page.locator("tbody a").allInnerTexts(), ["news.eu"]);
+      await page.locator("tbody a").click();
+      await page.getByRole("region", { name: "Events" }).getByText("live").waitFor();
+      const buttons = (queue: string) => page.locator("tbody tr", { hasText: queue }).getByRole("button");
+      assert.deepEqual(await buttons("news.mine").allInnerTexts(), ["Seek…", "Unsubscribe"]);
+      await page.getByRole("link", { name: "news.theirs" }).waitFor();
+      assert.equal(await buttons("news.theirs").count(), 0);
+      assert.equal(await page.locator(".title button, .trouble").count(), 0);
+      assert.ok(await page.getByLabel("Kept for", { exact: true }).isDisabled());
+    }));
+
   it("a user who is removed is asked to log in again", () =>
     as("root", ["admin"], async (page) => {
       await page.locator(".sentences li").first().waitFor();
-      assert.equal((await views(page)).length, 8);
+      assert.equal((await views(page)).length, 9);
       await page.goto(`${pages[0]}/#/workers`);
       await page
         .getByText(/baton consume .* --tls-dir DIR --secret-file FILE/)

@@ -26,6 +26,9 @@ async function fill(): Promise<[string, string[]][]> {
     parentToken: running.token,
     payload: "x".repeat(1_000_000),
   });
+  await cluster.topic(LONG_QUEUE);
+  const inPath = encodeURIComponent(LONG_QUEUE);
+  await cluster.call("PUT", `/topics/${inPath}/subscriptions/${inPath}`, { match: ["<img/src=x>.#"] });
   return [
     [HEARD, []],
     ["overview", [hostile("worker"), hostile("error"), "Manager m2"]],
@@ -35,10 +38,12 @@ async function fill(): Promise<[string, string[]][]> {
     [`tasks/${running.taskId}`, [hostile("progress"), child]],
     [`tasks/${child}`, [running.taskId, "16 KiB"]],
     ["queues", [LONG_QUEUE]],
-    [`queues/${encodeURIComponent(LONG_QUEUE)}`, ["round-robin", hostile("error")]],
+    [`queues/${inPath}`, ["round-robin", hostile("error")]],
+    ["topics", [LONG_QUEUE]],
+    [`topics/${inPath}`, ["<img/src=x>.#"]],
     ["dead", [hostile("error")]],
     ["workers", [hostile("worker"), running.taskId]],
-    ["cluster", ["m3"]],
+    ["cluster", ["m3", LONG_QUEUE]],
     ["new", ["Manager m2"]],
   ];
 }
@@ -66,6 +71,7 @@ suite("the views", () => {
       overview: "Nothing needs attention.",
       tasks: `curl ${cluster.address}/api/v1/tasks`,
       "queues?prefix=x": "A queue is created with its first task.",
+      topics: "No topics yet.",
       dead: "No dead tasks.",
       workers: "baton consume -q default",
       "events?queue=x": "Events show here",
@@ -99,7 +105,7 @@ suite("the views", () => {
   });
 
   test("hostile strings in the address are text", async (page) => {
-    for (const view of ["tasks/", "queues/", "tasks?q=", "events?queue="]) {
+    for (const view of ["tasks/", "queues/", "topics/", "tasks?q=", "events?queue="]) {
       await page.goto("about:blank");
       await page.goto(`${cluster.address}/#/${view}${encodeURIComponent(hostile("address"))}`);
       await page.getByRole("main").getByRole("alert").waitFor();

@@ -23,6 +23,8 @@ import type {
   Step,
   Task,
   TaskPage,
+  Topic,
+  TopicEvent,
   Worker,
 } from "./types";
 
@@ -42,6 +44,8 @@ export class Refusal extends Error {
     super(problem.detail);
   }
 }
+
+export const isRefusal = (error: unknown, code: string) => error instanceof Refusal && error.problem.code === code;
 
 /** Builds "?a=1&b=2" from the values that are set, or "" if none is. */
 export function queryText(query: Query): string {
@@ -80,6 +84,14 @@ const post = <T>(path: string, body: object = {}) => send<T>("POST", path, body)
 const task = (id: string) => `/tasks/${encodeURIComponent(id)}`;
 const queue = (name: string) => `/queues/${encodeURIComponent(name)}`;
 
+/** A browser resolves these three, so the request would be one about the topic itself. */
+function inTopic(name: string): string {
+  if (!["", ".", ".."].includes(name)) return encodeURIComponent(name);
+  throw new Refusal(400, { code: "invalid_argument", detail: `no URL can name "${name}"`, hint: "Use baton topic" });
+}
+const topic = (name: string) => `/topics/${encodeURIComponent(name)}`;
+const subscription = (name: string, queue: string) => `${topic(name)}/subscriptions/${inTopic(queue)}`;
+
 export const api = {
   whoAmI: () => get<Caller>("/whoami"),
   logIn: (secret: string) =>
@@ -103,6 +115,18 @@ export const api = {
   setStrategy: (name: string, strategy: string) => send<Queue>("PATCH", queue(name), { strategy }),
   purge: async (name: string, dryRun: boolean) =>
     (await post<{ tasks: number }>(`${queue(name)}/purge`, { dryRun })).tasks,
+
+  topics: async () => (await get<{ topics: Topic[] }>("/topics")).topics,
+  topic: (name: string) => get<Topic>(topic(name)),
+  createTopic: (fields: object) => post<Topic>("/topics", fields),
+  setTopic: (name: string, changes: Settings) => send<Topic>("PATCH", topic(name), changes),
+  removeTopic: (name: string) => request(apiUrl(topic(name)), { method: "DELETE" }),
+  publish: (name: string, event: object) => post<{ offset: number }>(`${topic(name)}/events`, event),
+  readTopic: (name: string, query: Query) => get<unknown>(`${topic(name)}/events`, query),
+  entity: (name: string, id: string) => get<TopicEvent>(`${topic(name)}/entities/${inTopic(id)}`),
+  subscribe: (name: string, queue: string, how: object) => send<Topic>("PUT", subscription(name, queue), how),
+  unsubscribe: (name: string, queue: string) => request(apiUrl(subscription(name, queue)), { method: "DELETE" }),
+  seek: (name: string, queue: string, how: object) => post<Topic>(`${subscription(name, queue)}/seek`, how),
 
   create: (fields: object) => post<{ taskId: string }>("/tasks", fields),
   task: (id: string) => get<Task>(task(id)),
@@ -159,6 +183,8 @@ export async function* actOnDead(action: "redrive" | "discard", group: DeadGroup
     cursor = part.next;
   } while (cursor);
 }
+
+export const tailUrl = (name: string, query: Query) => apiUrl(`${topic(name)}/events`, query);
 
 export const contentUrl = (id: string, part: "payload" | "result") => apiUrl(`${task(id)}/${part}`);
 

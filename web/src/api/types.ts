@@ -289,6 +289,8 @@ export interface CenterMember {
 
 export interface Shard {
   shard: number;
+  /** It has the events of this topic, and no owner. */
+  topic?: string;
   owner?: string;
   leader?: string;
   term: number;
@@ -296,6 +298,43 @@ export interface Shard {
   tasks: number;
   sealed: boolean;
   copies: ({ manager: string } & Pick<CenterMember, "role" | "state" | "lag">)[];
+}
+
+export interface Topic {
+  name: string;
+  shard: number;
+  compact: boolean;
+  /** For both, 0 is no limit. */
+  keepAge: number;
+  keepBytes: number;
+  sealed: boolean;
+  /** Without a leader, the next three are missing too. */
+  leader?: string;
+  first?: number;
+  end?: number;
+  bytes?: number;
+  subscriptions: Subscription[];
+}
+
+/** The optional fields need the center, and `lag` also the topic's leader. */
+export interface Subscription {
+  queue: string;
+  match: string[];
+  ahead: number;
+  position?: number;
+  lag?: number;
+  lost?: number;
+  unfinished?: number;
+}
+
+export interface TopicEvent {
+  offset: number;
+  time: string;
+  subject?: string;
+  entity?: string;
+  deleted?: boolean;
+  payload?: string;
+  payloadBase64?: string;
 }
 
 export interface Audit {

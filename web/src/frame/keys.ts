@@ -7,6 +7,7 @@ export const VIEWS = [
   ["overview", "o"],
   ["tasks", "t"],
   ["queues", "q"],
+  ["topics", "p"],
   ["dead", "d"],
   ["workers", "w"],
   ["events", "e"],

@@ -3,7 +3,7 @@ import type { ComponentChildren } from "preact";
 import type { Explanation } from "../api/types";
 import { secondsSince } from "../live/clock";
 import { center } from "../live/cluster";
-import { toQueue, toTask } from "../route";
+import { toQueue, toTask, toTopic } from "../route";
 import { asSentence, errorText, words } from "../words";
 import { clock, duration, moment, withDurations } from "../words/format";
 
@@ -27,6 +27,12 @@ export const QueueLink = ({ name }: { name?: string }) =>
       {name}
     </a>
   ) : null;
+
+export const TopicLink = ({ name }: { name: string }) => (
+  <a class="foreign" href={toTopic(name)} title={name}>
+    {name}
+  </a>
+);
 
 export function Age({ since }: { since?: string }) {
   if (!since) return null;

@@ -5,7 +5,7 @@ import { center, centers, hasElections, useManagers } from "../live/cluster";
 import { usePoll } from "../live/poll";
 import { NodeLabel } from "../parts/state";
 import { type Column, Placeholder, Table } from "../parts/table";
-import { Age, Facts, Foreign, Section, Trouble } from "../parts/text";
+import { Age, Facts, Foreign, Section, TopicLink, Trouble } from "../parts/text";
 import { words } from "../words";
 import { number, size } from "../words/format";
 
@@ -45,7 +45,16 @@ function Copies({ copies }: Pick<Shard, "copies">) {
 function shardColumns(): Column<Shard>[] {
   const { cluster, labels } = words();
   return [
-    { head: cluster.shard, look: "w-s", cell: ({ shard, sealed }) => shard + (sealed ? ` (${cluster.isSealed})` : "") },
+    {
+      head: cluster.shard,
+      look: "w-m",
+      cell: ({ shard, sealed, topic }) => (
+        <>
+          <p>{shard + (sealed ? ` (${cluster.isSealed})` : "")}</p>
+          {topic && <TopicLink name={topic} />}
+        </>
+      ),
+    },
     { head: labels.state, look: "w-m", cell: ({ state }) => <NodeLabel state={state} /> },
     { head: cluster.owner, look: "w-m wide", cell: ({ owner }) => <Foreign text={owner} /> },
     { head: cluster.copies, cell: ({ copies }) => <Copies copies={copies} /> },

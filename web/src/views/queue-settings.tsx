@@ -1,4 +1,4 @@
-// A queue's settings as a form, in words and units. Only what was edited is sent.
+// The settings of a queue or a topic as a form, in words and units. Only what was edited is sent.
 
 import { useState } from "preact/hooks";
 import { changeSettings } from "../actions";
@@ -16,7 +16,9 @@ type Measure = "count" | "duration" | "size" | "percent" | "factor";
 /** With "unlimited", 0 means that there is no limit, and is shown as an empty field. */
 type Setting = [name: Name, kind: Measure | Choice[], zero?: "unlimited"];
 
-const GROUPS: [keyof Words["settings"]["groups"], Setting[]][] = [
+export type Groups = [keyof Words["settings"]["groups"], Setting[]][];
+
+const GROUPS: Groups = [
   [
     "retries",
     [
@@ -177,26 +179,36 @@ function Field({ setting, edit, onEdit }: { setting: Setting; edit: Edit; onEdit
   );
 }
 
-export function SettingsForm({ queue, current }: { queue: string; current: Settings }) {
+interface FormProps {
+  name: string;
+  current: Settings;
+  /** The defaults of these two are for a queue. */
+  groups?: Groups;
+  change?: typeof changeSettings;
+}
+
+export function SettingsForm({ name, current, groups = GROUPS, change = changeSettings }: FormProps) {
   const { settings } = words();
   const [edits, setEdits] = useState<Partial<Record<Name, Edit>>>({});
-  const changes = GROUPS.flatMap(([, group]) => group).flatMap((setting) => {
-    const [name] = setting;
-    const value = edits[name] && asSent(setting, edits[name]);
-    return value === undefined || value === String(current[name]) ? [] : [[name, value] as const];
-  });
+  const changes = groups
+    .flatMap(([, group]) => group)
+    .flatMap((setting) => {
+      const [key] = setting;
+      const value = edits[key] && asSent(setting, edits[key]);
+      return value === undefined || value === String(current[key]) ? [] : [[key, value] as const];
+    });
 
   async function save(event: Event) {
     event.preventDefault();
-    if (await changeSettings(queue, Object.fromEntries(changes), current)) setEdits({});
+    if (await change(name, Object.fromEntries(changes), current)) setEdits({});
   }
 
   return (
     <Section title={settings.title}>
       <form onSubmit={save}>
         <div class="settings">
-          {GROUPS.map(([group, members]) => (
-            <fieldset key={group} disabled={!may("operate", queue)}>
+          {groups.map(([group, members]) => (
+            <fieldset key={group} disabled={!may("operate", name)}>
               <legend>{settings.groups[group]}</legend>
               {members.map((setting) => (
                 <Field
@@ -209,7 +221,7 @@ export function SettingsForm({ queue, current }: { queue: string; current: Setti
             </fieldset>
           ))}
         </div>
-        {may("operate", queue) && (
+        {may("operate", name) && (
           <div class={changes.length > 0 ? "buttons unsaved" : "buttons"}>
             <button type="button" disabled={changes.length === 0} onClick={() => setEdits({})}>
               {settings.revert}

@@ -254,7 +254,7 @@ export function QueueView({ name }: { name: string }) {
             <Attempts queue={data} />
           </div>
           <StrategyChoice queue={name} current={String(data.settings.strategy)} />
-          <SettingsForm queue={name} current={data.settings} />
+          <SettingsForm name={name} current={data.settings} />
         </>
       ) : (
         <Placeholder />

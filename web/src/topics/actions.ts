@@ -1,0 +1,52 @@
+// The actions on topics that need no form.
+import { ask, perform } from "../actions";
+import { api } from "../api/rest";
+import type { Settings, TopicEvent } from "../api/types";
+import { go, toView } from "../route";
+import { words } from "../words";
+
+/** `work` returns the notice's text. */
+const askAndDo = (title: string, text: string, label: string, work: () => Promise<string>) =>
+  perform(words().acting.working, async () =>
+    (await ask({ title, text, label })) ? { text: await work(), tone: "good" } : undefined,
+  );
+
+export function removeTopic(name: string) {
+  const { topics } = words();
+  return askAndDo(topics.askRemove(name), topics.removeMeans, topics.remove, async () => {
+    await api.removeTopic(name);
+    go(toView("topics"));
+    return topics.removed(name);
+  });
+}
+
+export function unsubscribe(name: string, queue: string) {
+  const { topics } = words();
+  return askAndDo(topics.askUnsubscribe(queue), topics.unsubscribeMeans, topics.unsubscribe, async () => {
+    await api.unsubscribe(name, queue);
+    return topics.unsubscribed(queue);
+  });
+}
+
+/** Deletes only the value that was shown. Its subject takes the tombstone to the same subscriptions. */
+export function deleteValue(name: string, { entity = "", subject, offset }: Omit<TopicEvent, "time">) {
+  const { topics } = words();
+  return askAndDo(topics.askDelete(entity), topics.deleteMeans, topics.delete, async () =>
+    topics.published((await api.publish(name, { entity, subject, deleted: true, ifOffset: offset })).offset),
+  );
+}
+
+export const changeLimits = (name: string, changes: Settings, before: Settings): Promise<boolean> =>
+  perform(words().acting.working, async () => {
+    const { settings, topics } = words();
+    const limit = (amount: unknown) => Number(amount) || Infinity;
+    const drops = Object.entries(changes).some(([key, value]) => limit(value) < limit(before[key]));
+    if (drops && !(await ask({ title: settings.drop, text: topics.dropMeans, label: settings.save }))) return undefined;
+    await api.setTopic(name, changes);
+    const back = Object.fromEntries(Object.keys(changes).map((key) => [key, String(before[key])]));
+    return {
+      text: settings.saved(name, Object.keys(changes).length),
+      tone: "good",
+      undo: drops ? undefined : () => changeLimits(name, back, changes),
+    };
+  });
