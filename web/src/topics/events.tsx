@@ -80,7 +80,7 @@ export function EntityValue({ topic }: { topic: Topic }) {
   );
 }
 
-function eventColumns(show: (event: Kept) => void): Column<Kept>[] {
+function eventColumns(compact: boolean, show: (event: Kept) => void): Column<Kept>[] {
   const { labels, topics } = words();
   return [
     {
@@ -93,8 +93,8 @@ function eventColumns(show: (event: Kept) => void): Column<Kept>[] {
       ),
     },
     { head: labels.time, look: "w-s wide", cell: ({ time }) => <Clock time={time} /> },
-    { head: topics.subject, cell: ({ subject }) => <Foreign text={subject} /> },
-    { head: topics.entity, look: "wide", cell: ({ entity }) => <Foreign text={entity} /> },
+    { head: topics.subject, look: compact ? "wide" : undefined, cell: ({ subject }) => <Foreign text={subject} /> },
+    { head: topics.entity, look: compact ? undefined : "wide", cell: ({ entity }) => <Foreign text={entity} /> },
     {
       head: labels.payload,
       look: "w-half",
@@ -103,12 +103,12 @@ function eventColumns(show: (event: Kept) => void): Column<Kept>[] {
   ];
 }
 
-export function Tail({ topic }: { topic: string }) {
+export function Tail({ topic: { name, compact } }: { topic: Topic }) {
   const { events, frame, queues, topics, views } = words();
   // Each choice is a new object, so that choosing the same again starts anew.
   const [choice, choose] = useState({ from: "end", match: "" });
   const [shown, show] = useState<Kept>();
-  const reader = useMemo(() => new TopicReader(topic, choice.from, choice.match), [choice]);
+  const reader = useMemo(() => new TopicReader(name, choice.from, choice.match), [choice]);
   useLayoutEffect(() => reader.start(), [reader]);
   const [paused, live, gone] = [reader.paused.value, reader.live.value, reader.gone.value];
   const start = (from: string, label: string) => (
@@ -154,7 +154,7 @@ export function Tail({ topic }: { topic: string }) {
       {gone > 0 && <p class="muted">{topics.gone(gone)}</p>}
       <Table
         label={views.events}
-        columns={eventColumns(show)}
+        columns={eventColumns(compact, show)}
         rows={reader.events.value}
         rowKey={({ offset }) => String(offset)}
         empty={<p>{events.none}</p>}

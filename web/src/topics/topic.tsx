@@ -121,7 +121,7 @@ function Parts({ topic }: { topic: Topic }) {
         )}
       </div>
       <Subscriptions topic={topic} />
-      {reads && <Tail topic={name} />}
+      {reads && <Tail topic={topic} />}
     </div>
   );
 }

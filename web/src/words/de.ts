@@ -428,7 +428,7 @@ export const de: Words = {
     ahead: "Offene Aufgaben höchstens",
     unfinished: "Offen / höchstens",
     from: "Beginn",
-    places: "Eine Stelle ist first, end, ein Offset, ein Zeitpunkt oder eine Dauer vor jetzt wie 10m.",
+    places: "Eine Position ist first, end, ein Offset, ein Zeitpunkt oder eine Dauer vor jetzt wie 10m.",
     subscribe: "Abonnieren",
     subscribeMeans: "Jedes passende Ereignis wird eine Aufgabe. Ein bestehendes Abonnement behält seine Position.",
     subscribed: (queue) => `Queue ${queue} hat das Topic abonniert.`,

@@ -425,7 +425,7 @@ export const en = {
     ahead: "Unfinished tasks at most",
     unfinished: "Unfinished / at most",
     from: "Start at",
-    places: "A place is first, end, an offset, a time, or a duration before now such as 10m.",
+    places: "A position is first, end, an offset, a time, or a duration before now such as 10m.",
     subscribe: "Subscribe",
     subscribeMeans: "Each matching event becomes a task. A subscription that exists keeps its position.",
     subscribed: (queue: string) => `Queue ${queue} is subscribed.`,
