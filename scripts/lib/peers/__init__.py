@@ -1,1 +1,1 @@
-"""What scripts/bench_peers.sh, scripts/bench_scale.sh and scripts/failover.sh share: servers, measuring, results and their presentation."""
+"""What scripts/bench_{peers,scale,topics}.sh and scripts/failover.sh share: servers, measuring, results and their presentation."""

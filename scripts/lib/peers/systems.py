@@ -172,8 +172,19 @@ class Nats(Server):
     usage = "a work queue in files; pipelined publishes; a shared pull consumer"
     synced = False
 
+    def __init__(self, nodes: int = 1) -> None:
+        self.nodes = nodes
+
     def launch(self) -> None:
-        self.spawn("nats-server", "--addr", HOST, "--port", self.ports[0], "--jetstream", "--store_dir", self.folder)
+        routes = [f"nats://{HOST}:{port}" for port in self.ports[self.nodes:2 * self.nodes]]
+        for number, route in enumerate(routes):
+            cluster = ("--name", f"n{number}", "--cluster_name", "bench", "--cluster", route, "--routes", ",".join(routes))
+            self.spawn("nats-server", "--addr", HOST, "--port", self.ports[number], "--jetstream", "--store_dir", self.folder / str(number),
+                       *(cluster if self.nodes > 1 else ()))
+        self.address = ",".join(f"{HOST}:{port}" for port in self.ports[:self.nodes])
+        # Until then a request for a stream may get no answer at all.
+        if self.nodes > 1 and not wait_until(lambda: self.output().count("metadata leader") >= self.nodes, 60):
+            raise BenchError(f"the nodes have not formed a cluster:\n{self.output()[-1000:]}")
 
 
 class RabbitMq(Server):

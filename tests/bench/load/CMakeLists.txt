@@ -1,5 +1,5 @@
-# The load generator of scripts/bench_peers.sh and scripts/bench_scale.sh. Start at driver.h.
-add_executable(baton_load baton.cc beanstalkd.cc driver.cc main.cc nats.cc redis.cc socket_client.cc)
+# The load generator of scripts/bench_peers.sh, scripts/bench_scale.sh and scripts/bench_topics.sh. Start at driver.h.
+add_executable(baton_load baton.cc beanstalkd.cc driver.cc main.cc nats.cc redis.cc socket_client.cc topic.cc)
 target_link_libraries(baton_load PRIVATE baton::net CLI11::CLI11 nlohmann_json::nlohmann_json)
 baton_test_code(baton_load FLAGS)
 set_target_properties(baton_load PROPERTIES UNITY_BUILD_BATCH_SIZE 0)

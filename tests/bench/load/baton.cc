@@ -3,33 +3,19 @@
 #include <algorithm>
 #include <map>
 #include <memory>
-#include <random>
 #include <string>
 
 #include "common/base/features.h"
 #include "common/net/frame.h"
-#include "tests/bench/load/socket_client.h"
+#include "tests/bench/load/frame_client.h"
 
 namespace baton::load {
 namespace {
 
-void randomise(v1::Uuid& id) {
-  static std::mt19937_64 random{std::random_device()()};
-  id.set_hi(random());
-  id.set_lo(random());
-}
-
-class BatonClient final : public SocketClient {
+class BatonClient final : public FrameClient {
  public:
-  BatonClient(const ClientOptions& options, Observer& observer) : SocketClient(options, observer) {
-    v1::Hello hello;
-    hello.set_version_min(1);
-    hello.set_version_max(1);
-    hello.set_role(v1::ROLE_CLIENT);
-    hello.set_software("baton_load");
-    if (options_.runs) hello.add_feature(std::string(kRuns));
-    append_frame(output_, v1::HELLO, ++request_, hello);
-    await_answer();
+  BatonClient(const ClientOptions& options, Observer& observer) : FrameClient(options, observer) {
+    say_hello(options_.runs ? kRuns : "");
     randomise(*produce_.mutable_producer());
     produce_.set_queue(options_.queue);
     if (!options_.consumes) return;
@@ -78,31 +64,7 @@ class BatonClient final : public SocketClient {
     return options_.queue + "-" + std::to_string(turn % options_.queues);
   }
 
-  // The result is valid until the next frame of its type, whose parsing reuses its memory.
-  template <typename Message>
-  static const Message& parsed(const Frame& frame) {
-    static Message message;
-    if (!parse_metadata(frame.metadata, message).ok()) unexpected_answer("malformed metadata");
-    return message;
-  }
-
-  template <typename Answer>
-  static void require_ok(const Answer& answer) {
-    if (answer.code() != v1::OK) unexpected_answer(answer.ShortDebugString());
-  }
-
-  bool take_message(std::string_view& input) override {
-    const Status status = decoder_.feed(input, [this](const Frame& frame) {
-      on_frame(frame);
-      return true;
-    });
-    if (!status.ok()) unexpected_answer(status.message());
-    input = {};
-    return true;
-  }
-
-  void on_frame(const Frame& frame) {
-    answered_ = true;
+  void on_frame(const Frame& frame) override {
     switch (frame.type) {
       case v1::HELLO_OK:
         return on_hello(parsed<v1::HelloOk>(frame));
@@ -191,11 +153,9 @@ class BatonClient final : public SocketClient {
     acks_.Clear();
   }
 
-  FrameDecoder decoder_{kFrameBytesHardMax};
   v1::Produce produce_;
   v1::Operations acks_;
   std::size_t payload_bytes_max_ = 0;
-  std::uint64_t request_ = 0;
   std::uint64_t sent_ = 0;  // tasks of a producer, acks of a consumer
   std::uint64_t answered_through_ = 0;
   std::map<std::uint64_t, std::uint64_t> early_;

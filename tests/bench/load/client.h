@@ -33,6 +33,10 @@ struct ClientOptions {
   std::size_t index = 0;   // among the producers, or among the consumers
   std::size_t fetch = 64;  // the most tasks that a consumer holds
   bool runs = true;        // Baton only: use runs if the manager knows them
+  // A topic only: event N is about the entity N * stride % entities.
+  std::uint64_t entities = 0;
+  std::uint64_t stride = 1;
+  std::size_t copies = 0;  // NATS only: not a work queue, but a stream with so many replicas
 };
 
 // One connection: a producer, or a consumer that acks every task as soon as it was delivered.
@@ -52,6 +56,8 @@ class Client {
 
 using Connect = std::unique_ptr<Client>(const ClientOptions& options, Observer& observer);
 Connect connect_baton, connect_beanstalkd, connect_nats, connect_postgres, connect_rabbitmq,
-    connect_redis;
+    connect_redis, connect_topic;
+// Producers publish to a topic, and consumers work on the queue of the same name.
+Connect connect_subscription;
 
 }  // namespace baton::load

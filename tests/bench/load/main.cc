@@ -1,7 +1,7 @@
 // baton_load: drives Baton or another queue with one workload and prints a line of JSON.
 //
 // Exits 1 if the system failed or a task was lost, doubled or corrupted, and 2 for a wrong flag.
-// Run by scripts/bench_peers.sh and scripts/bench_scale.sh.
+// Run by scripts/bench_peers.sh, scripts/bench_scale.sh and scripts/bench_topics.sh.
 #include <chrono>
 #include <exception>
 #include <iostream>
@@ -27,6 +27,8 @@ const std::map<std::string, Connect*> kSystems = {
     {"beanstalkd", connect_beanstalkd},
     {"nats", connect_nats},
     {"redis", connect_redis},
+    {"subscription", connect_subscription},
+    {"topic", connect_topic},
 #ifdef BATON_LOAD_POSTGRES
     {"postgres", connect_postgres},
 #endif
@@ -65,6 +67,9 @@ Workload parse(CLI::App& app, int argc, char** argv) {
   add_count("--window", work.window, 1, 1'024, "Tasks in flight for each client; 64");
   add_count("--fetch", work.client.fetch, 1, 1'024, "Another window for consumers");
   add_count("--queues", work.client.queues, 1, 100'000, "Baton: spread the work over queues");
+  add_count("--entities", work.client.entities, 1, 2'000'000'000, "Topic: write to so many");
+  add_count("--stride", work.client.stride, 1, 2'000'000'000, "Topic: the step between them; 1");
+  add_count("--copies", work.client.copies, 1, 5, "NATS: a stream with so many replicas");
   app.add_flag("!--no-runs", work.client.runs, "Baton: do not announce runs");
   add_seconds(app, "--patience", work.patience, "Give up after this long without progress; 30");
   add_count("--progress", work.progress_step, 1, 2'000'000'000,

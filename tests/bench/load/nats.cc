@@ -1,4 +1,4 @@
-// NATS JetStream: a work queue in files, pipelined publishes and one shared pull consumer.
+// NATS JetStream: a work queue or a stream in files, pipelined publishes and one shared pull consumer.
 //
 // Only the last ack of a write asks for an answer. The protocol is spoken directly, because the
 // threads of libnats would take processor time from the server.
@@ -18,8 +18,10 @@ class NatsClient final : public SocketClient {
     const std::string& queue = options_.queue;
     put(R"(CONNECT {"verbose":false,"headers":true,"no_responders":true})", "\r\n");
     put("SUB ", inbox_, "* 1\r\n");
-    request("STREAM.CREATE." + queue,
-            R"({"retention":"workqueue","storage":"file","name":")" + queue + "\"}");
+    const std::string kind = options_.copies == 0
+                                 ? R"("retention":"workqueue")"
+                                 : R"("num_replicas":)" + std::to_string(options_.copies);
+    request("STREAM.CREATE." + queue, "{" + kind + R"(,"storage":"file","name":")" + queue + "\"}");
     if (!options_.consumes) return;
     request("CONSUMER.DURABLE.CREATE." + queue + ".g",
             R"({"config":{"durable_name":"g","ack_policy":"explicit","max_ack_pending":-1},)"
