@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Tiny runs of scripts/bench_peers.sh, scripts/bench_scale.sh and scripts/failover.sh, with Baton alone."""
+"""Tiny runs of scripts/bench_peers.sh, scripts/bench_scale.sh, scripts/bench_topics.sh and scripts/failover.sh, with Baton alone."""
 import json
 import os
 import signal
@@ -7,6 +7,7 @@ import subprocess
 import sys
 import tempfile
 import unittest
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from xml.etree import ElementTree
 
@@ -90,6 +91,16 @@ class Scripts(unittest.TestCase):
         self.assertEqual((drain["tasks"], steady["lost"], crowd["consumers_served"]), (300, 0, 8))
         self.assertEqual((elections["lost"], grow["tasks"]), (0, 300))
 
+    def test_every_part_of_the_topics_runs(self) -> None:
+        tiny = "topics --no-nats --runs 1 --seconds 0.05 --idle-seconds 0.01 --events 300 --tasks 300 --ledger-events 500 --entities 100"
+        with ThreadPoolExecutor() as pool:
+            outs = pool.map(self.call, (f"{tiny} publish replay deliver --replicas 1", f"{tiny} fan-out ledger --replicas 1",
+                                        f"{tiny} entities idle --replicas 3 --rewrites 1 --topics 2"))
+        last = {figures["part"]: figures for out in outs for figures in map(json.loads, out.splitlines()[1:])}
+        self.assertEqual(list(last), ["publish", "replay", "deliver", "fan-out", "ledger", "entities", "idle"])
+        self.assertEqual((last["fan-out"]["subscriptions"], last["ledger"]["events"]), (10, 500))
+        self.assertGreater(last["idle"]["leads_lost"], 0)
+
     def test_each_kind_of_fail_over_has_a_gap_and_loses_nothing(self) -> None:
         figures = json.loads(self.call("failover --count 1").splitlines()[-1])
         self.assertEqual((figures["lost"], figures["duplicated"]), (0, 0))
@@ -100,7 +111,7 @@ class Scripts(unittest.TestCase):
         for line, cause in (("peers --systems kafka", "no system 'kafka'"), ("peers --workloads=", "choose from cycle-64"),
                             ("peers --runs 0", "whole number"), ("peers --seconds nan", "number of seconds"),
                             ("peers --baton old=nowhere", "no baton-manager"), ("scale all", "no part 'all'"),
-                            ("scale --consumers 5", "--queues")):
+                            ("scale --consumers 5", "--queues"), ("topics --replicas 2", "choose from 1, 3")):
             with self.subTest(line):
                 self.assertIn(cause, self.call(line, code=2))
         self.assertIn("no results to update", self.call("peers --update", code=1))
