@@ -61,6 +61,8 @@ class Simulation(Seeded):
     name, share = "simulation", 40
     SEEDS_PER_JOB = 50
     PLAIN_SEEDS_PER_JOB = 400  # such a run takes a tenth of the time, and some of its events need thousands
+    SHAPES = ("", "", " --centers 3", " --replicas 3", " --replicas 3 --topics", " --centers 5", " --centers 3 --replicas 3",
+              " --topics", " --centers 3 --replicas 3 --topics")
 
     def __init__(self, plan: Plan) -> None:
         super().__init__(plan)
@@ -71,7 +73,7 @@ class Simulation(Seeded):
         return self.release("baton_sim")
 
     def jobs(self) -> Iterator[Job]:
-        for shape in itertools.cycle(("", "", " --centers 3", " --replicas 3", " --centers 5", " --centers 3 --replicas 3")):
+        for shape in itertools.cycle(self.SHAPES):
             first = self.next_seed
             self.next_seed += self.SEEDS_PER_JOB if shape else self.PLAIN_SEEDS_PER_JOB
             yield self.with_release(f"scripts/sim.sh --jobs 1 --seeds {first}..{self.next_seed - 1}{shape}")
@@ -82,7 +84,7 @@ class Simulation(Seeded):
         if piece.get("runs"):
             self.sum.add(piece)
         firsts = {seed: line for line, seed in reversed(re.findall(r"^(seed (\d+): .*)", output, re.MULTILINE))}
-        shape = "".join(re.findall(r" --(?:centers|replicas) \d", job.command))
+        shape = "".join(re.findall(r" --(?:centers \d|replicas \d|topics)", job.command))
         return (self.count("runs", piece.get("runs", 0), job, code)
                 + [Failure(line, f"scripts/sim.sh --seed {seed}{shape}") for seed, line in sorted(firsts.items())])
 

@@ -4,6 +4,12 @@ add_library(baton_sim_cluster STATIC
   ../copies/sim_faults_copies.cc
   ../copies/sim_managers.cc
   ../copies/sim_shard_operator.cc
+  ../topics/sim_subscribers.cc
+  ../topics/sim_topic_operator.cc
+  ../topics/sim_topic_user.cc
+  ../topics/sim_topics.cc
+  ../topics/topic_book.cc
+  ../topics/topic_checkers.cc
   ledger_contents.cc
   raft_watch.cc
   replica_check.cc

@@ -6,6 +6,7 @@
 //   baton_sim --seed N --shrink    the simplest run that goes wrong in the same way
 //   baton_sim --seconds S          from --seed on (default: from the clock) until the time is over
 //   baton_sim --centers 3 ...      any of these with 3 or 5 centers instead of one
+//   baton_sim --topics ...         any of these with topics
 //
 // One line per violation, beginning with its seed. Exit code 1 when there was one, or when
 // something that must happen now and then never did.
@@ -107,6 +108,7 @@ void print_json(const Sum& sum, double wall_seconds) {
   print_list("never_with_agents", missing_agent_events(sum.sometimes, kAgentRunsForSeldom));
   print_list("never_with_centers", missing_center_events(sum.sometimes, kCenterRunsForSeldom));
   print_list("never_with_copies", missing_copy_events(sum.sometimes, kCopyRunsForSeldom));
+  print_list("never_with_topics", missing_topic_events(sum.sometimes, kTopicRunsForSeldom));
   std::printf("}\n");
 }
 
@@ -127,6 +129,7 @@ int run_shrink(std::uint64_t seed, SimShape shape) {
   std::cout << simplest->violation << "\nbaton_sim --seed " << simplest->seed;
   if (shape.centers > 1) std::cout << " --centers " << shape.centers;
   if (shape.replicas > 1) std::cout << " --replicas " << shape.replicas;
+  if (shape.topics) std::cout << " --topics";
   const char* before = " --simplify ";
   for (const Simplification* chosen : simplest->simplified) {
     std::cout << before << chosen->name;
@@ -189,6 +192,7 @@ void declare(CLI::App& app, Flags& flags) {
       ->check(CLI::IsMember({1, 3, 5}));
   app.add_option("--replicas", flags.shape.replicas, "how many copies each shard has")
       ->check(CLI::IsMember({1, 3}));
+  app.add_flag("--topics", flags.shape.topics, "publish, read and subscribe, beside a few tasks");
   app.add_flag("--trace", flags.trace, "print every line of the trace");
   app.add_flag("--frames", flags.frames, "with --trace: every frame that is sent, too");
   app.add_option("--simplify", flags.simplify, "parts of the plan made simpler: NAME,NAME")
@@ -239,7 +243,9 @@ int run_all(const Range& range, const Flags& flags, const SimRunOptions& options
     print_summary(sum, elapsed(), flags.phrases);
   }
   if (single) return sum.bad_runs == 0 ? 0 : 1;
-  auto missing = missing_events(sum.sometimes, sum.runs);
+  // Runs with topics have few tasks, and no life cycle.
+  auto missing = flags.shape.topics ? missing_topic_events(sum.sometimes, sum.runs)
+                                    : missing_events(sum.sometimes, sum.runs);
   for (const auto& what : missing_agent_events(sum.sometimes, sum.sometimes.count(kRunWithAgents)))
     missing.push_back(what);
   for (const auto& what :

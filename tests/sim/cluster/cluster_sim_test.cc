@@ -144,6 +144,27 @@ TEST_CASE(
   CHECK(missing_copy_events(sometimes, kCopyRunsForOften) == std::vector<std::string>{});
 }
 
+TEST_CASE("topics keep one order, feed each event once and judge conditions rightly under faults") {
+  Sometimes sometimes;
+  SimRunOptions options;
+  options.adjust = [](SimPlan& plan) {
+    plan.fault_phase = 12s;
+    plan.topics.change_interval = 300ms;
+  };
+  const auto seeds = [&] {
+    return missing_topic_events(sometimes, kTopicRunsForOften).empty() ? 4U : 40U;
+  };
+  for (std::uint64_t seed = 1; seed <= seeds(); seed++) {
+    options.shape = {.replicas = seed % 2 == 0 ? 3U : 1U, .topics = true};
+    CAPTURE(seed, options.shape.replicas);
+    const SimVerdict verdict = run_seed(seed, options);
+    CHECK(verdict.violations == std::vector<std::string>{});
+    sometimes.add(verdict.sometimes);
+  }
+
+  CHECK(missing_topic_events(sometimes, kTopicRunsForOften) == std::vector<std::string>{});
+}
+
 TEST_CASE("one seed gives one run of a whole cluster, to the last line of its trace") {
   for (const std::uint64_t seed : {11U, 12U, 13U, 3003U}) {
     CAPTURE(seed);

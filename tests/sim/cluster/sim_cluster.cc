@@ -1,11 +1,13 @@
 #include "tests/sim/cluster/sim_cluster.h"
 
 #include <algorithm>
+#include <iterator>
 #include <map>
 #include <set>
 #include <utility>
 
 #include "tests/sim/cluster/replica_check.h"
+#include "tests/sim/topics/sim_topics.h"
 #include "tests/support/draw.h"
 
 namespace baton::sim {
@@ -20,6 +22,7 @@ BootOptions boot_options(const SimPlan& plan) {
   options.centers.resize(plan.centers.managers_know_all ? plan.centers.founders : 1);
   if (plan.copies.on && !plan.copies.grow_after) options.replicas = kCopiesOfShard;
   options.copy_election_timeout = plan.copies.election_timeout;
+  options.tombstone_life = plan.topics.tombstone_life;
   return options;
 }
 
@@ -64,8 +67,12 @@ SimCluster::SimCluster(SimWorld& world)
     shard_operator_ = std::make_unique<SimShardOperator>(world, managers_, addresses);
     copy_check_ = std::make_unique<CopyCheck>(world, centers_, managers_);
   }
+  if (world.plan.topics.on)
+    topics_ = std::make_unique<SimTopics>(world, centers_, managers_, addresses);
   faults_ = std::make_unique<SimFaults>(world, centers_, managers_, daemons(), programs());
 }
+
+SimCluster::~SimCluster() = default;
 
 void SimCluster::add_agents(const std::vector<std::string>& managers) {
   std::vector<SimAgent*> all;
@@ -90,6 +97,7 @@ std::vector<SimClient*> SimCluster::programs() {
   for (const auto& consumer : consumers_) all.push_back(consumer.get());
   for (const auto& rogue : rogues_) all.push_back(rogue.get());
   for (const auto& agent : agents_) all.push_back(agent.get());
+  if (topics_) std::ranges::copy(topics_->programs(), std::back_inserter(all));
   return all;
 }
 
@@ -112,6 +120,7 @@ void SimCluster::start() {
                            [this] { shard_operator_->come_back(); });
     copy_check_->start();
   }
+  if (topics_) topics_->start();
   if (upgrader_)
     world_.scheduler.after(world_.plan.finalize_after, [this] { upgrader_->come_back(); });
 }
@@ -140,6 +149,7 @@ bool SimCluster::run_until(const std::function<bool()>& done, Duration limit) {
 void SimCluster::look_after_daemons() {
   centers_.look_after();
   managers_.look_after();
+  if (topics_) topics_->look_after();
   for (const auto& copy : faults_->copies()) copy->bury_if_dead();
 }
 
@@ -176,6 +186,7 @@ void SimCluster::finish(Duration limit) {
   }
   if (upgrader_ && !run_until([this] { return upgrader_->finished(); }, limit))
     world_.fail("the upgrade cannot be finalized long after healing");
+  if (topics_) topics_->finish([&](const auto& done) { return run_until(done, limit); });
   if (finished && !agents_.empty()) inspect_agents(limit);
   if (finished && shard_operator_) inspect_copies(limit);
   if (center_operator_) inspect_centers(limit);

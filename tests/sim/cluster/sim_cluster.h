@@ -25,9 +25,12 @@
 
 namespace baton::sim {
 
+class SimTopics;
+
 class SimCluster {
  public:
   explicit SimCluster(SimWorld& world);
+  ~SimCluster();
 
   // Starts everything in an order drawn from the seed, then runs the plan: a phase with faults, and
   // a phase after everything is healed in which all that was confirmed must be finished.
@@ -77,6 +80,7 @@ class SimCluster {
   std::vector<std::unique_ptr<SimCenterPoller>> pollers_;
   std::unique_ptr<SimShardOperator> shard_operator_;  // Both are null with one copy.
   std::unique_ptr<CopyCheck> copy_check_;
+  std::unique_ptr<SimTopics> topics_;  // Null without topics.
   std::unique_ptr<SimFaults> faults_;
 };
 

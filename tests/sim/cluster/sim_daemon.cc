@@ -172,7 +172,9 @@ void SimDaemon::on_log(LogLevel level, std::string_view event, const std::string
   // A daemon with a healthy disk must not report damaged data.
   if (env_.stopped() || has_an_excuse() || world_.plan.disks_lie()) return;
   // The others may have collected a damaged record. If its task still needs it, C1 finds the loss.
-  if (has_damage_ && (event == "damaged tail cut" || event == "record damaged")) return;
+  if (has_damage_ && (event == "damaged tail cut" || event == "record damaged" ||
+                      event == "event damaged" || event == "index of a topic is built again"))
+    return;
   if (line.find(kCalendarAlarm) != std::string::npos) return;  // The simulation makes clocks jump.
   world_.fail(host_ + " logs an error: " + line);
 }

@@ -123,6 +123,36 @@ void draw_copies(std::uint64_t seed, SimPlan& plan) {
   if (random.one_in(2)) plan.fault_interval = std::max<Duration>(plan.fault_interval, 1s);
 }
 
+// A few plain tasks remain, which share the managers' shards with those of subscriptions.
+void draw_topics(std::uint64_t seed, SimPlan& plan) {
+  Random random(seed ^ 0x7091c5U);
+  TopicsPlan& topics = plan.topics;
+  topics.on = true;
+  topics.count_max = one_of<std::size_t>(random, {2, 5});
+  topics.users = 2 + random.below(3);
+  topics.entities = one_of<std::uint64_t>(random, {2, 6, 30});
+  topics.interval = one_of<Duration>(random, {60ms, 200ms, 400ms});
+  topics.change_interval = one_of<Duration>(random, {300ms, 1s, 3s});
+  topics.tombstone_life = one_of<Millis>(random, {1s, 1s, 4s});
+  plan.fault_phase = between(random, 10s, 30s);
+  plan.night = Duration(0);
+  plan.producers = plan.consumers = 1;
+  plan.rogues = 0;
+  plan.items_max = 20;
+  plan.payload_bytes_max = std::min<std::size_t>(plan.payload_bytes_max, 4000);
+  plan.stretch_bytes = one_of<std::size_t>(random, {2'000, 2'000, plan.stretch_bytes});
+  if (!random.one_in(4)) plan.fault_interval = between(random, 400ms, 2s);
+  // With clocks that are an hour apart, little ever grows old.
+  plan.life.exact_calendar = !random.one_in(4);
+  if (plan.life.exact_calendar) plan.weights.wall_jump = 0;
+  // A topic with one copy is sealed or loses events then.
+  plan.weights.put_back = plan.weights.copy = plan.weights.damage = 0;
+  if (!plan.copies.on || plan.copies.one_fails || plan.centers.unnoticed) return;
+  // These leave a leader that does not know of its successor.
+  plan.weights.split_managers += 6;
+  plan.weights.pause += 10;
+}
+
 }  // namespace
 
 std::span<const AgentPlan::Part> AgentPlan::parts() {
@@ -263,7 +293,7 @@ SimPlan SimPlan::draw(std::uint64_t seed, SimShape shape) {
   plan.clock_error_ppm = one_of<std::int64_t>(random, {0, 200, 50'000});
   plan.snapshot_log_bytes = one_of<std::uint64_t>(random, {8'000, 40'000, 64'000'000});
   // Relations between tasks are unspecified when disks are restored, copied or damaged.
-  if (!plan.disks_lie()) plan.life = LifePlan::draw(seed);
+  if (!plan.disks_lie() && !shape.topics) plan.life = LifePlan::draw(seed);
   if (plan.life.exact_calendar) plan.weights.wall_jump = 0;
   if (plan.life.calm) {
     FaultWeights weights = no_faults();
@@ -274,11 +304,12 @@ SimPlan SimPlan::draw(std::uint64_t seed, SimShape shape) {
   // A produce with a key must be retried within the key window (see SimTasks).
   if (plan.life.key_windows > 0)
     plan.produce_timeout = std::min<Duration>(plan.produce_timeout, 15s);
-  draw_agents(seed, plan);
+  if (!shape.topics) draw_agents(seed, plan);
   draw_upgrade(seed, plan);
   plan.paces = seed >= kFirstPacingSeed && seed % 4 == 2;
   if (shape.centers > 1) draw_centers(seed, shape.centers, plan);
   if (shape.replicas > 1) draw_copies(seed, plan);
+  if (shape.topics) draw_topics(seed, plan);
   return plan;
 }
 

@@ -192,15 +192,28 @@ struct CopiesPlan {
   bool one_fails = false;
 };
 
+// The topics of a run, if it is `on`.
+struct TopicsPlan {
+  bool on = false;
+  std::size_t count_max = 2;  // The third and later ones may be removed.
+  std::size_t users = 1;
+  std::uint64_t entities = 1;
+  Duration interval{};         // between two turns of a user, on average
+  Duration change_interval{};  // likewise for the operator
+  Millis tombstone_life{0};
+};
+
 // What a seed does not decide.
 struct SimShape {
   std::size_t centers = 1;
   std::size_t replicas = 1;
+  bool topics = false;
 };
 
 struct SimPlan {
   CentersPlan centers;
   CopiesPlan copies;
+  TopicsPlan topics;
   std::size_t managers = 3;
   std::size_t producers = 2;
   std::size_t consumers = 3;

@@ -176,6 +176,25 @@ constexpr std::string_view kSeldomWithCopies[] = {
     "tail of a copy damaged",
     "witness of a shard damaged",
 };
+constexpr std::string_view kOftenWithTopics[] = {
+    "condition failed",         "condition held",
+    "event became a task",      "event confirmed",
+    "events dropped by age",    "reader told of gone events",
+    "subscription lost events", "subscription moved by a seek",
+    "task purged by a seek",
+};
+constexpr std::string_view kSeldomWithTopics[] = {
+    "event confirmed long after it was read",
+    "events dropped by bytes",
+    "mark did not hold",
+    "reader told to start again",
+    "topic removed",
+    "unanswered event turned out to exist",
+};
+constexpr std::string_view kWithCopiesOfTopics[] = {
+    "lead of a topic moved",
+    "two managers believed to lead a topic",
+};
 
 void add_missing(const Sometimes& sometimes, std::span<const std::string_view> names,
                  std::vector<std::string>& missing) {
@@ -200,6 +219,7 @@ void count_what_happened(SimWorld& world, const check::Totals& totals) {
     sometimes.happened(kRunWithCenters);
   }
   if (world.plan.copies.on) sometimes.happened(kRunWithCopies);
+  if (world.plan.topics.on) sometimes.happened(kRunWithTopics);
   if (!world.plan.agents.on()) return;
   sometimes.happened(kRunWithAgents);
   sometimes.happened("agent overloaded by its load", sometimes.count("log: overloaded"));
@@ -335,6 +355,15 @@ std::vector<std::string> missing_copy_events(const Sometimes& sometimes, std::ui
   std::vector<std::string> missing;
   if (runs >= kCopyRunsForOften) add_missing(sometimes, kOftenWithCopies, missing);
   if (runs >= kCopyRunsForSeldom) add_missing(sometimes, kSeldomWithCopies, missing);
+  return missing;
+}
+
+std::vector<std::string> missing_topic_events(const Sometimes& sometimes, std::uint64_t runs) {
+  std::vector<std::string> missing;
+  if (runs >= kTopicRunsForOften) add_missing(sometimes, kOftenWithTopics, missing);
+  if (runs >= kTopicRunsForSeldom) add_missing(sometimes, kSeldomWithTopics, missing);
+  if (runs >= kTopicRunsForOften && sometimes.count(kRunWithCopies) > 0)
+    add_missing(sometimes, kWithCopiesOfTopics, missing);
   return missing;
 }
 

@@ -59,4 +59,10 @@ inline constexpr std::uint64_t kCopyRunsForOften = 40;
 inline constexpr std::uint64_t kCopyRunsForSeldom = 300;
 std::vector<std::string> missing_copy_events(const Sometimes& sometimes, std::uint64_t runs);
 
+// The same for the runs with topics. Some events count only if runs had three copies.
+inline constexpr std::string_view kRunWithTopics = "run with topics";
+inline constexpr std::uint64_t kTopicRunsForOften = 40;
+inline constexpr std::uint64_t kTopicRunsForSeldom = 300;
+std::vector<std::string> missing_topic_events(const Sometimes& sometimes, std::uint64_t runs);
+
 }  // namespace baton::sim

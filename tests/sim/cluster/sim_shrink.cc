@@ -15,7 +15,7 @@ constexpr std::uint64_t kSeedsTried = 12;  // for each simplification
 std::string kind_of(const std::string& violation) {
   const std::size_t end = violation.find_first_not_of("0123456789", 1);
   const bool has_number = end != std::string::npos && end > 1 && violation[end] == ' ';
-  if (has_number && violation.find_first_of("ACL") == 0) return violation.substr(0, end);
+  if (has_number && violation.find_first_of("ACLT") == 0) return violation.substr(0, end);
   // Names of machines and tasks differ from run to run.
   std::string words;
   std::ranges::remove_copy_if(violation.substr(0, 60), std::back_inserter(words),
@@ -67,6 +67,8 @@ constexpr struct {
     {"no-transfers", [](SimPlan& plan) { plan.centers.transfers = 0; }},
     {"no-replacements", [](SimPlan& plan) { plan.centers.replacements = 0; }},
     {"no-polling", [](SimPlan& plan) { plan.centers.polled = false; }},
+    {"two-topics", [](SimPlan& plan) { plan.topics.count_max = 2; }},
+    {"one-user", [](SimPlan& plan) { plan.topics.users = 1; }},
     {"no-pacing", [](SimPlan& plan) { plan.paces = false; }},
     {"no-night", [](SimPlan& plan) { plan.night = Duration(0); }},
     {"small-payloads", [](SimPlan& plan) { plan.payload_bytes_max = 0; }},

@@ -52,7 +52,7 @@ void CopyCheck::compare_dedup_records() {
 void CopyCheck::compare(bool all) {
   if (centers_.ledger() == nullptr) return;
   for (const center::PlacedShard& placed : centers_.ledger()->placed_shards()) {
-    if (placed.view.removed) continue;
+    if (placed.view.removed || is_topic_shard(placed.view.shard)) continue;
     std::vector<Records> reads;
     for (const auto& record : live_records(placed.view.shard)) {
       if (reads.empty() || reads.back().size() == kRecordsPerRead) reads.emplace_back();

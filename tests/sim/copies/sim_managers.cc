@@ -78,6 +78,7 @@ void SimManagers::on_sent(const SimDaemon& manager, v1::FrameType type,
 
 void SimManagers::on_lead(const SimDaemon& manager, const std::string& line) {
   if (manager.manager() == nullptr) return;  // It has lost power.
+  if (line.ends_with("as=topic")) return;
   if (line.ends_with("as=keeper")) return world_.sometimes.happened("keeper led");
   if (!seen(manager).owned.insert(manager.manager()->logs.active()->shard()).second)
     world_.sometimes.happened("deposed owner returned");
