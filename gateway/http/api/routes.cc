@@ -277,6 +277,9 @@ Status run(const Route& route, std::string_view path, Names names, Reply reply,
     input.list.reset();
     input.has_body = false;
   }
+  // A client makes such a path of .../entities/.. before it sends it.
+  if (route.handle == remove_topic && path.ends_with('/'))
+    return {ErrorCode::kNotFound, "to remove the whole topic, leave out the / at the end"};
   if (input.list && !takes_list(route)) return wrong("the body must be an object, not a list");
   Call call{std::move(reply), Fields(std::move(input.fields)), std::move(input.list),
             input.has_body};

@@ -158,7 +158,9 @@ class TopicStream : public std::enable_shared_from_this<TopicStream> {
     if (!begun_) return exchange_->refuse({why});
     std::string out;
     JsonWriter json;
-    append_event(out, "problem", Problem{why}.write(json));
+    // A browser reconnects. No topic reaches this id, so a new one of the name is read from its start.
+    append_event(out, "problem", Problem{why}.write(json),
+                 why.code() == ErrorCode::kNotFound ? std::to_string(kOffsetMax) : "");
     end_with(out);
   }
 

@@ -21,6 +21,7 @@ NewEvent read_event_head(Fields& fields) {
 
 Result<NewEvent> read_new_event(Fields& fields) {
   auto payload = fields.bytes("payload", "payloadBase64");
+  const bool has_payload = payload.has_value();
   NewEvent event = read_event_head(fields);
   event.payload = std::move(payload).value_or("");
   event.entity = fields.word("entity").value_or("");
@@ -28,6 +29,9 @@ Result<NewEvent> read_new_event(Fields& fields) {
   BATON_RETURN_IF_ERROR(fields.check());
   if (fields.empty())
     return wrong(R"(the event is empty: send an object such as {"payload": "hello"})");
+  // Elsewhere a payload of null deletes.
+  if (!event.entity.empty() && !has_payload && !event.deleted)
+    return wrong(R"(an entity's event needs a payload, which may be "", or "deleted": true)");
   return event;
 }
 

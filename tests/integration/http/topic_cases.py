@@ -43,6 +43,7 @@ def topics_are_created_set_listed_and_removed(a, b):
     expect(shown, {"name": "eu/orders", "first": 1, "end": 2, "sealed": False, "subscriptions": []})
     shard, = [shard for shard in a("GET /shards")["shards"] if "topic" in shard]
     expect(shard, {"shard": shown["shard"], "topic": "eu/orders", "owner": None, "leader": shown["leader"]})
+    expect(b.send("DELETE /topics/eu%2Forders/", None).getresponse().status, 404)
     b("DELETE /topics/eu%2Forders", status=204)
     expect(a("GET /topics"), {"topics": []})
 
@@ -102,6 +103,7 @@ def an_entity_is_written_only_over_the_value_that_was_read(a, b):
     tea = "/topics/prices/entities/t%C3%A9"
     a(f"GET {tea}", status=404)
     a(f"PUT {tea}", {"subject": "no.payload"}, 400)
+    a("POST /topics/prices/events", {"entity": "té", "payload": None}, 400)
     expect(a(f"PUT {tea}", {"payload": "3", "ifOffset": 5}, 409), {"offset": 0})
     expect(a(f"PUT {tea}", {"payload": "3", "ifOffset": 0}), {"offset": 1})
     expect(b(f"PUT {tea}", {"payload": "", "ifOffset": 1, "subject": "free"}), {"offset": 2})
@@ -153,6 +155,9 @@ def a_stream_has_offsets_as_ids_and_resumes_at_another_manager(a, b):
     b("GET /topics/nothing/events", status=404, Accept="text/event-stream")
     b("DELETE /topics/live", status=204)
     expect(stream.until(event="problem")[-1], {"code": "not_found"})
+    a("POST /topics", {"name": "live"})
+    publish(a, "live", *["no"] * 7, "yes")
+    expect(told(Events(a, "match=yes", "live", Last_Event_ID=stream.last_id).until(event="caughtUp")), ["restart", 8, "caughtUp"])
 
 
 def a_stream_waits_for_a_slow_reader_and_keeps_nothing_for_it(a, b):
