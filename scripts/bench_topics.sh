@@ -3,7 +3,7 @@
 #
 #   scripts/bench_topics.sh [PART...] [--runs 5] [--seconds 1] [--replicas 1,3] [--no-nats] [FLAGS]
 #
-# Without a part it runs all, in about ten minutes. There is one center, and a manager for each replica. Events have 256 bytes.
+# Without a part it runs all. There is one center, and a manager for each replica. Events have 256 bytes.
 #
 #   publish   four publishers with 256 events in flight each, in turns with NATS JetStream, which does not sync
 #   replay    one reader after a restart, with the topic's files out of the page cache, and then a second time

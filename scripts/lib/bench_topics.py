@@ -173,16 +173,16 @@ def await_steady(figure: Callable[[], int], span: float) -> None:
 
 def entities(flags: argparse.Namespace) -> Iterator[Figures]:
     with cluster(1) as server:
-        topic, disk, rates = new_topic(server, "--compact"), [], []
+        topic = new_topic(server, "--compact")
         strides = (stride for stride in range(1, 10**9, 7918) if math.gcd(stride, flags.entities) == 1)
         for rewrite, stride in zip(range(flags.rewrites + 1), strides):
             # Only the last values have the size that the reader expects, so that it takes an older one for corrupted.
-            rates.append(checked(server, "topic", "fill", topic, tasks=flags.entities, entities=flags.entities, stride=stride,
-                                 bytes=256 if rewrite == flags.rewrites else 255)["rate"])
-            disk.append(server.disk_bytes() / 1e6)
+            figures = checked(server, "topic", "fill", topic, tasks=flags.entities, entities=flags.entities, stride=stride,
+                              bytes=256 if rewrite == flags.rewrites else 255)
+            yield {"rewrite": rewrite, "disk_mb": server.disk_bytes() / 1e6, "manager_mb": resident_mb(server, "m0"),
+                   **{key: figures[key] for key in ("rate", "confirm_max_ms", "server_cpu_us")}}
         await_steady(server.disk_bytes, flags.idle_seconds)
-        yield {"entities": flags.entities, "values_mb": flags.entities * 256 / 1e6, "disk_mb_after_each_round": disk,
-               "disk_mb_at_rest": server.disk_bytes() / 1e6, "manager_mb": resident_mb(server, "m0"), "rate": statistics.median(rates),
+        yield {"entities": flags.entities, "values_mb": flags.entities * 256 / 1e6, "disk_mb_at_rest": server.disk_bytes() / 1e6,
                "read_rate": read_back(server, topic, flags.entities)["rate"]}
 
 
