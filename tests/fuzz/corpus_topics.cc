@@ -129,13 +129,16 @@ void marks_corpus() {
       "catalog_write { write { item { name: 'topic/t' value: '' } item { name: 's' value: '' "
       "position: 1 } purge { queue: 'q' } } founds_topic: true }");
   story.u8(kPass).u8(2);
-  for (int version = 1; version <= 12; ++version) {
-    const std::string number = std::to_string(version);
-    const std::string mark = " mark { item: 's' version: " + number;
-    story.u8(kCommands).u8(2).sized(from_text<v1::ChannelCommands>(
-        "command { created { shard: 1 epoch: 1 from: " + number +
-        " run { count: 1 queue: 'q' waits: true content_hash: 7" + mark + " from: 1 to: 2 } } } }" +
-        "command { move_position {" + mark + " from: 2 to: 9 } lost: 3 } }"));
+  auto commands = from_text<v1::ChannelCommands>(
+      "command { created { shard: 1 epoch: 1 run { count: 1 queue: 'q' waits: true "
+      "content_hash: 7 mark { item: 's' from: 1 to: 2 } } } } "
+      "command { move_position { mark { item: 's' from: 2 to: 9 } lost: 3 } }");
+  for (std::uint64_t version = 1; version <= 12; ++version) {
+    v1::Created& created = *commands.mutable_command(0)->mutable_created();
+    created.set_from(version);
+    created.mutable_run(0)->mutable_mark()->set_version(version);
+    commands.mutable_command(1)->mutable_move_position()->mutable_mark()->set_version(version);
+    story.u8(kCommands).u8(2).sized(commands);
   }
   query("positions { item: 's' queue: 'q' }");
   story.u8(kCommands).u8(3).sized(from_text<v1::ChannelCommands>(
