@@ -14,7 +14,11 @@ constexpr std::uint64_t kUnindexedMax = 500'000;
 }  // namespace
 
 void Entities::go_on() {
-  if (const Offset indexed_to = index_.indexed_to(); indexed_to > recent_from_) {
+  // Forgetting looks at all that is kept, so it waits until there is much to forget.
+  const Offset indexed_to = index_.indexed_to();
+  if (indexed_to > recent_from_ &&
+      (indexed_to >= log_.stretches().end_offset() ||
+       indexed_to.value() - recent_from_.value() >= kUnindexedMax / 4)) {
     std::erase_if(recent_, [&](const auto& entry) { return entry.second.offset < indexed_to; });
     recent_from_ = indexed_to;
   }

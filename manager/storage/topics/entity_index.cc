@@ -1,7 +1,9 @@
 #include "manager/storage/topics/entity_index.h"
 
+#include <algorithm>
 #include <map>
 #include <memory>
+#include <numeric>
 #include <utility>
 
 #include "common/base/bytes.h"
@@ -50,10 +52,15 @@ void EntityIndex::find(std::vector<std::string> entities,
                        std::function<void(Result<std::vector<Newest>>)> done) {
   const auto found = std::make_shared<Result<std::vector<Newest>>>(std::vector<Newest>());
   worker_.run(gate_.job([this, found, entities = std::move(entities)] {
-    for (const std::string& entity : entities) {
-      const Result<Newest> newest = get(entity);
+    // In the order of the keys, each block of a table is read once.
+    std::vector<std::size_t> order(entities.size());
+    std::iota(order.begin(), order.end(), 0);
+    std::ranges::sort(order, {}, [&](std::size_t i) { return std::string_view(entities[i]); });
+    found->value().resize(entities.size());
+    for (const std::size_t i : order) {
+      const Result<Newest> newest = get(entities[i]);
       if (!newest.ok()) return void(*found = newest.status());
-      found->value().push_back(newest.value());
+      found->value()[i] = newest.value();
     }
   }),
               gate_.on_loop([found, done = std::move(done)] { done(std::move(*found)); }));
