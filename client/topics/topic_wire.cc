@@ -16,9 +16,8 @@ Result<TopicStart> parse_topic_start(std::string_view text, WallTime now) {
   if (same_ignoring_case(text, "first")) return TopicStart::first();
   if (same_ignoring_case(text, "end")) return TopicStart::end();
   std::uint64_t offset = 0;
-  const char* end = text.data() + text.size();
-  if (const auto read = std::from_chars(text.data(), end, offset);
-      read.ec == std::errc() && read.ptr == end) {
+  if (const auto read = std::from_chars(text.data(), text.data() + text.size(), offset);
+      read.ec == std::errc() && read.ptr == text.data() + text.size()) {
     if (offset > 0) return TopicStart::at(Offset(offset));
     return Status(ErrorCode::kInvalidArgument,
                   "offsets count from 1; `first` is the oldest that is kept");

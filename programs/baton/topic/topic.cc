@@ -187,16 +187,16 @@ void add_keep_flags(CLI::App& command, TopicFlags& flags) {
 
 void add_topic_settings(Program& program, CLI::App& noun) {
   auto flags = std::make_shared<TopicFlags>();
-  CLI::App& create =
-      add_topic_change(program, noun, flags,
-                       {.name = "create",
-                        .summary = "Create a topic. Without a limit it keeps every event. It may "
-                                   "exist with the same settings.",
-                        .examples = "  baton topic create orders --keep-age 7d --keep-bytes 1GiB\n "
-                                    " baton topic create prices --compact"},
-                       "created", [](auto& topics, const TopicFlags& asked, auto, auto done) {
-                         topics.create(asked.topic, asked.settings, done);
-                       });
+  CLI::App& create = add_topic_change(
+      program, noun, flags,
+      {.name = "create",
+       .summary = "Create a topic. Without a limit it keeps every event. It may "
+                  "exist with the same settings.",
+       .examples = "  baton topic create orders --keep-age 7d --keep-bytes 1GiB\n "
+                   " baton topic create prices --compact"},
+      "created", [](auto& topics, const TopicFlags& asked, auto, const auto& done) {
+        topics.create(asked.topic, asked.settings, done);
+      });
   create.add_flag("--compact", flags->settings.compact,
                   "keep the newest event of each entity, and no others");
   add_keep_flags(create, *flags);
@@ -207,7 +207,7 @@ void add_topic_settings(Program& program, CLI::App& noun) {
       {.name = "set",
        .summary = "Change how long a topic keeps its events.",
        .examples = "  baton topic set orders --keep-age 30d"},
-      "changed", [](auto& topics, const TopicFlags& asked, auto, auto done) {
+      "changed", [](auto& topics, const TopicFlags& asked, auto, const auto& done) {
         client::TopicChange change;
         if (asked.age_flag->count() > 0) change.keep_age = asked.settings.keep_age;
         if (asked.bytes_flag->count() > 0) change.keep_bytes = asked.settings.keep_bytes;
@@ -224,7 +224,7 @@ void add_topic_settings(Program& program, CLI::App& noun) {
            "Remove a topic with its events and subscriptions. Their queues keep their tasks.",
        .examples = "  baton topic remove orders --yes"},
       "removed",
-      [](auto& topics, const TopicFlags& asked, auto, auto done) {
+      [](auto& topics, const TopicFlags& asked, auto, const auto& done) {
         topics.remove(asked.topic, done);
       },
       [flags] { return "remove topic '" + flags->topic + "' with all its events?"; })
@@ -254,7 +254,8 @@ void add_topic_subscriptions(Program& program, CLI::App& noun) {
                   "already,\nit keeps its position, and gets these patterns and this --ahead.",
        .examples = "  baton topic subscribe orders -q billing --match 'orders.*.paid'\n  baton "
                    "topic subscribe prices -q cache --from first"},
-      "subscribed", [](auto& topics, const TopicFlags& asked, client::TopicStart from, auto done) {
+      "subscribed",
+      [](auto& topics, const TopicFlags& asked, client::TopicStart from, const auto& done) {
         topics.show(asked.topic,
                     [&topics, &asked, from, done](const Result<client::TopicInfo>& topic) {
                       if (!topic.ok() && is_retriable(topic.status().code()))
@@ -276,7 +277,7 @@ void add_topic_subscriptions(Program& program, CLI::App& noun) {
       {.name = "unsubscribe",
        .summary = "End a subscription, and forget its position. The queue keeps its tasks.",
        .examples = "  baton topic unsubscribe orders -q billing"},
-      "unsubscribed", [](auto& topics, const TopicFlags& asked, auto, auto done) {
+      "unsubscribed", [](auto& topics, const TopicFlags& asked, auto, const auto& done) {
         topics.unsubscribe(asked.topic, asked.queue, done);
       });
   add_subscribed_queue(unsubscribe, *flags);
@@ -289,7 +290,7 @@ void add_topic_subscriptions(Program& program, CLI::App& noun) {
        .summary = "Move a subscription, to replay events or to skip them. Running tasks finish.",
        .examples = "  baton topic seek prices -q cache --to first --purge\n  baton topic seek "
                    "orders -q billing --to 2026-12-24T18:00:00Z"},
-      "moved", [](auto& topics, const TopicFlags& asked, client::TopicStart to, auto done) {
+      "moved", [](auto& topics, const TopicFlags& asked, client::TopicStart to, const auto& done) {
         topics.seek(asked.topic, asked.queue, to, asked.purge, done);
       });
   add_subscribed_queue(seek, *flags);

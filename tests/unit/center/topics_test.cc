@@ -10,8 +10,8 @@ namespace {
 struct MarkWorld : LedgerDriver {
   MarkWorld() { seek(1); }
 
-  void seek(std::uint64_t position, std::optional<Purge> purge = {}) {
-    REQUIRE(tell({}, WriteCatalog{{{"s", at().version, "", position}}, {}, std::move(purge)}).ok());
+  void seek(std::uint64_t position, const std::optional<Purge>& purge = {}) {
+    REQUIRE(tell({}, WriteCatalog{{{"s", at().version, "", position}}, {}, purge}).ok());
   }
   PositionView at() { return ledger().position_of("s", "q"); }
   Mark mark(std::uint64_t from, std::uint64_t to) { return {"s", at().version, from, to}; }
