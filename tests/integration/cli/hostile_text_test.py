@@ -76,6 +76,8 @@ def every_verb_prints_text() -> None:
         post("/queues/q/claims", {"worker": TEXT, "lease": "30m"})
         dead, cancelled = produce("r"), produce("r")
         TRIO.baton("task", "kill", dead, "--reason", BYTES)
+        TRIO.baton("topic", "create", "t", "--compact")
+        TRIO.baton("topic", "publish", "t", "--entity", TEXT, stdin="x\n")
         shows = {  # These must print the text.
             "produce": ["-q", "q", BYTES], "consume": ["-q", "q", "--task", BYTES], "agent": ["--name", "x", "--allow", BYTES],
             "agent drain": ["w", BYTES], "agent overload": ["w", BYTES], "agent recover": ["w", BYTES],
@@ -89,7 +91,10 @@ def every_verb_prints_text() -> None:
             "fsck": ["--data", folder], "audit verify": ["--data", folder], "fence": [f"none/{BYTES}", 1], "completion": [BYTES],
             "cert init": ["--center", "h", "--manager", "h", "--out", f"certs{BYTES}"], "cert show": [f"certs{BYTES}"],
             "cert add": ["--manager", BYTES, "--out", f"certs{BYTES}"], "cert renew": [BYTES, "--out", f"certs{BYTES}"],
-            "user add": ["u", "--allow", BYTES], "user set": ["u", "--allow", BYTES], "secret add": ["u", "--expires", BYTES]}
+            "user add": ["u", "--allow", BYTES], "user set": ["u", "--allow", BYTES], "secret add": ["u", "--expires", BYTES],
+            "topic publish": ["t", BYTES], "topic read": ["t", "-o", "jsonl"], "topic get": ["t", TEXT + "none"],
+            "topic create": ["u", "--keep-age", BYTES], "topic set": ["t", "--keep-bytes", BYTES],
+            "topic seek": ["t", "-q", "q", "--to", BYTES]}
         others = {
             "agent ls": [], "task cancel": [cancelled, "--reason", BYTES], "task resume": [waiting], "task complete": [claimed],
             "task kill": [dead], "task discard": [claimed], "task retry": [dead], "dead redrive": [dead, "--dry-run"],
@@ -98,7 +103,9 @@ def every_verb_prints_text() -> None:
             "center ls": [], "center remove": [BYTES], "center transfer": [BYTES], "center can-stop": [BYTES],
             "audit status": [], "shard ls": [], "manager can-stop": [BYTES], "task run-now": [waiting],
             "user ls": [], "user show": [BYTES], "user remove": [BYTES], "secret ls": [BYTES], "secret remove": ["admin", BYTES],
-            "whoami": ["--secret-file", BYTES]}
+            "whoami": ["--secret-file", BYTES], "topic subscribe": ["t", "-q", "fed", "--match", "\u202e\u2067.#"],
+            "topic show": ["t"], "topic ls": [], "topic delete": ["t", TEXT], "topic unsubscribe": ["t", "-q", BYTES],
+            "topic remove": [BYTES]}
         verbs = {" ".join(verb.words[1:]) for verb in Command(BIN / "baton", ["baton"]).all() if not verb.verbs}
         assert verbs | {"agent"} == shows.keys() | others.keys(), verbs ^ (shows.keys() | others.keys())
         for verb, words in (shows | others).items():
