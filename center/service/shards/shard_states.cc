@@ -16,12 +16,10 @@ const Holder& holder_of(const Holders& holders, StoreId store) {
 
 const v1::CopyBeat* beat_of(const Holder& holder, ShardId shard, const Copy& copy) {
   if (holder.beats == nullptr) return nullptr;
-  // A manager lists them in order.
-  const auto found =
-      std::ranges::lower_bound(*holder.beats, shard.value(), {}, &v1::CopyBeat::shard);
-  const bool fits =
-      found != holder.beats->end() && found->shard() == shard.value() && found->id() == copy.id;
-  return fits ? &*found : nullptr;
+  const auto found = std::ranges::find_if(*holder.beats, [&](const v1::CopyBeat& beat) {
+    return beat.shard() == shard.value() && beat.id() == copy.id;
+  });
+  return found == holder.beats->end() ? nullptr : &*found;
 }
 
 // The leader knows best, also of a copy that the center does not hear.
