@@ -151,7 +151,8 @@ void TopicService::change(const std::shared_ptr<Change>& change) {
   const v1::TopicRequest& request = change->request;
   Result<TopicPlan> plan = plan_topic_change(held_.catalog(), request.topic(), request.change(),
                                              change->start, change->user);
-  if (!plan.ok() || plan.value().write.write().item().empty()) return change->done(plan.status());
+  if (!plan.ok() || plan.value().write.write().item().empty())
+    return change->is_fresh ? change->done(plan.status()) : refresh(change, left);
   if (plan.value().needs_start) {
     TopicCall locate;
     locate.request.set_timeout_ms(static_cast<std::uint32_t>(left.count()));
@@ -167,6 +168,18 @@ void TopicService::change(const std::shared_ptr<Change>& change) {
   *query.mutable_catalog_write() = std::move(plan.value().write);
   *query.mutable_catalog_write()->mutable_stamp() = request.change().stamp();
   link_.query(query, left, std::bind_front(&TopicService::on_written, this, change));
+}
+
+// Without a write, nothing would show that the catalog here is behind. Pushes precede any answer.
+void TopicService::refresh(const std::shared_ptr<Change>& change, Millis patience) {
+  v1::ChannelQuery query;
+  query.mutable_positions();
+  link_.query(query, patience,
+              [this, change](const Status& status, const v1::ChannelAnswer& answer) {
+                const Status outcome = status.ok() ? status_from_wire(answer) : status;
+                change->is_fresh = outcome.ok();
+                outcome.ok() ? this->change(change) : change->done(outcome);
+              });
 }
 
 void TopicService::on_written(const std::shared_ptr<Change>& change, const Status& status,

@@ -45,6 +45,7 @@ class TopicService {
     MonoTime deadline;
     TopicDone done;
     v1::TopicCursor start{};
+    bool is_fresh = false;  // The center has answered since it came.
   };
   struct Description;
 
@@ -54,6 +55,7 @@ class TopicService {
                     Reply<v1::TopicAnswer> reply);
   void route(const Topic& topic, TopicCall call, Duration patience, TopicDone done);
   void change(const std::shared_ptr<Change>& change);
+  void refresh(const std::shared_ptr<Change>& change, Millis patience);
   void on_written(const std::shared_ptr<Change>& change, const Status& status,
                   const v1::ChannelAnswer& answer);
   void describe(const v1::TopicRequest& request, const Caller& caller, TopicDone done);
