@@ -27,13 +27,11 @@ Json topic_event_json(const client::TopicEvent& event) {
 std::string topic_event_line(const client::TopicEvent& event, OutputFormat format) {
   if (format != OutputFormat::kTable) return json_text(topic_event_json(event)) + "\n";
   static const bool for_people = stdout_is_terminal();
-  const auto field = [](std::string_view bytes) {
-    return for_people ? visible(one_line(bytes)) : one_line(bytes);
-  };
+  const auto field = [](std::string_view bytes) { return visible(one_line(bytes)); };
   const std::string head = std::to_string(event.offset.value()) + "\t" + field(event.subject) +
                            "\t" + field(event.entity);
   if (event.deleted) return head + (for_people ? "\t(deleted)\n" : "\n");
-  return head + "\t" + field(event.payload) + "\n";
+  return head + "\t" + (for_people ? field(event.payload) : one_line(event.payload)) + "\n";
 }
 
 struct TopicReadFlags {

@@ -92,7 +92,7 @@ def every_verb_prints_text() -> None:
             "cert init": ["--center", "h", "--manager", "h", "--out", f"certs{BYTES}"], "cert show": [f"certs{BYTES}"],
             "cert add": ["--manager", BYTES, "--out", f"certs{BYTES}"], "cert renew": [BYTES, "--out", f"certs{BYTES}"],
             "user add": ["u", "--allow", BYTES], "user set": ["u", "--allow", BYTES], "secret add": ["u", "--expires", BYTES],
-            "topic publish": ["t", BYTES], "topic read": ["t", "-o", "jsonl"], "topic get": ["t", TEXT + "none"],
+            "topic publish": ["t", BYTES], "topic read": ["t"], "topic get": ["t", TEXT + "none"],
             "topic create": ["u", "--keep-age", BYTES], "topic set": ["t", "--keep-bytes", BYTES],
             "topic seek": ["t", "-q", "q", "--to", BYTES]}
         others = {
