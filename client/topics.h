@@ -198,8 +198,9 @@ class Topics {
   virtual void show(std::string topic, Callback<TopicInfo> done) = 0;
   virtual void list(Callback<std::vector<TopicInfo>> done) = 0;
 
-  // The events that one thread publishes to one topic keep their order, also across a fail-over, and
-  // none is stored twice. Errors include conflict for `if_offset`, and data_loss for a sealed topic.
+  // The events that one thread publishes to one topic keep their order, also across a fail-over.
+  // A repetition within 60 s and 1 GiB of the topic's log is not stored again.
+  // Errors include conflict for `if_offset`, and data_loss for a sealed topic.
   virtual void publish(std::string topic, NewEvent event,
                        std::function<void(const PublishOutcome&)> done) = 0;
   // Same, but returns a future. Waiting for it inside a callback deadlocks.
