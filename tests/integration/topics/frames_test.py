@@ -46,4 +46,16 @@ def a_repetition_at_the_next_leader_gets_the_first_offset() -> None:
         check_numbers(cluster.read("t"), 1, 4)
 
 
-run([], slow=[a_read_may_not_bring_a_large_payload, a_repetition_at_the_next_leader_gets_the_first_offset])
+def a_refused_event_stays_refused_in_a_repetition_although_its_condition_holds_by_then() -> None:
+    with Topics(managers=1, replicas=1) as cluster:
+        cluster.topic("create t --compact")
+        events = [{"length": 1, "entity": "e", "if_offset": 1}, {"length": 1, "entity": "e"}]
+        publish = {"publisher": client.new_uuid(), "seq": 1, "event": events}
+        for _ in range(2):
+            refused, stored = ask(cluster.leader_of("t"), b"x1", publish=publish).published
+            expect((refused.code, stored.code, stored.offset), (error.CONFLICT, error.OK, 1))
+        check_numbers(cluster.read("t --from 1"), 1, 1)
+
+
+run([], slow=[a_read_may_not_bring_a_large_payload, a_repetition_at_the_next_leader_gets_the_first_offset,
+              a_refused_event_stays_refused_in_a_repetition_although_its_condition_holds_by_then])
