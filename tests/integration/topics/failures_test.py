@@ -1,14 +1,16 @@
 #!/usr/bin/python3
 """Topics while daemons die, come back, and come back with older directories or none."""
 import subprocess
+from contextlib import closing
 
 from topics import Topics, check_numbers, column, span
 from backups import restore
 from centers import examine, run, start
-from copies import await_stored, checked, copies_of, files_with
+from copies import await_stored, checked, copies_of, files_with, set_flag
 from dropped_test import overwrite
 from mishaps import back_up, go_back
 from operator_tools import PATIENCE, await_metrics, await_ready, expect
+from relay import Relay
 from trio import await_condition
 
 
@@ -299,6 +301,22 @@ def a_topic_that_has_moved_since_the_centers_backup_is_whole_after_the_restore()
             check_numbers(cluster.read(topic), 1, 4)
 
 
+def a_manager_that_has_missed_a_removal_does_not_call_a_change_needless() -> None:
+    with Topics(managers=2, replicas=1, start=False) as cluster, closing((relay := Relay(cluster.center)).listener):
+        behind, other = cluster.managers
+        set_flag(behind, "--center", relay.address)
+        cluster.start()
+        cluster.topic("create t")
+        for change, removal in (("subscribe t -q q", "unsubscribe t -q q"), ("create t", "remove t --yes")):
+            cluster.topic(change, managers=behind.address)
+            relay.open.clear()
+            cluster.topic(removal, managers=other.address)
+            cluster.outputs(f"{change} --timeout 1s", code=5, managers=behind.address)
+            relay.open.set()
+        cluster.topic("create t", managers=behind.address)
+        expect(cluster.publish("t", [1], managers=behind.address), [1])
+
+
 def topics_are_refused_until_the_upgrade_is_final() -> None:
     with Topics(replicas=1, start=False) as cluster:
         cluster.start_on_data_of("0.2.0")
@@ -317,4 +335,5 @@ run([events_need_no_center_and_outlive_a_restart_of_everything, a_topic_that_wen
           a_damaged_event_is_fetched_from_another_copy, a_topic_with_one_copy_gets_three_while_events_arrive,
           each_event_becomes_one_task_while_the_centers_fail_over, a_restored_center_keeps_the_events_and_feeds_from_its_old_position,
           a_topic_that_has_moved_since_the_centers_backup_is_whole_after_the_restore,
-          a_recovery_serves_no_event_that_a_later_leader_has_replaced, a_topic_is_lost_with_the_manager_at_which_it_awaited_its_copies])
+          a_recovery_serves_no_event_that_a_later_leader_has_replaced, a_topic_is_lost_with_the_manager_at_which_it_awaited_its_copies,
+          a_manager_that_has_missed_a_removal_does_not_call_a_change_needless])
