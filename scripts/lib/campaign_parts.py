@@ -345,6 +345,9 @@ class Security(Copies):
 class Topics(Copies):
     name = "topics"
 
+    def builds(self) -> list[str]:
+        return [*super().builds(), "scripts/go_back.sh --build-only 0.2.0"]
+
     def conclude(self) -> str:
         return f"{self.counts['cases']} cases with topics at real daemons"
 

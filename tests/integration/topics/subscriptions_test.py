@@ -2,11 +2,9 @@
 """Subscriptions turn events into tasks. The cases share one cluster, and each has topics and queues of its own."""
 import json
 import subprocess
-from pathlib import Path
 
-from topics import Topics, column, span
-from cases import skip
-from centers import INTEGRATION, Row
+from topics import Topics, column, programs_of, span
+from centers import Row
 from operator_tools import PATIENCE, await_metrics, expect
 from worker import Worker
 
@@ -136,10 +134,7 @@ def the_longest_names_and_the_largest_payload_become_a_task() -> None:
 
 
 def the_consume_of_0_1_0_works_on_a_subscribed_queue() -> None:
-    programs = Path(subprocess.check_output(["bash", "-c", "source scripts/lib/old_programs.sh; programs_of 0.1.0"], text=True,
-                                            cwd=INTEGRATION.parents[1]).strip())
-    if not programs.exists():
-        skip("needs the programs that `scripts/go_back.sh --build-only 0.1.0` builds")
+    programs = programs_of("0.1.0")
     cluster.topic("create modern --compact")
     cluster.topic("subscribe modern -q old")
     cluster.publish("modern --subject a.b --entity e", ["one", "two", {"deleted": True}])

@@ -10,7 +10,8 @@ from typing import Any, NoReturn
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "copies"))
 from copies import Copies
-from centers import Row, run
+from cases import skip
+from centers import INTEGRATION, Row, run
 from operator_tools import PATIENCE, expect
 from trio import Daemon, await_condition
 from watched import Watched, check_log
@@ -112,6 +113,15 @@ def await_fields(look: Callable[[], Row], wanted: Row) -> Row:
     seen: Row = {}
     await_condition(lambda: seen.update(look()) or all(seen[name] == wanted[name] for name in wanted), PATIENCE, (wanted, "but", seen))
     return seen
+
+
+def programs_of(release: str) -> Path:
+    """The folder of that release's real programs. Skips the case if they are not built."""
+    programs = Path(subprocess.check_output(["bash", "-c", f"source scripts/lib/old_programs.sh; programs_of {release}"], text=True,
+                                            cwd=INTEGRATION.parents[1]).strip())
+    if not programs.exists():
+        skip(f"needs the programs that `scripts/go_back.sh --build-only {release}` builds")
+    return programs
 
 
 def column(rows: Iterable[Row], *names: str) -> list[Any]:
