@@ -43,7 +43,7 @@ class Story:
     def start_workers(self) -> None:
         for worker, line in zip((self.handler, self.sink), block_below("Start the workers", PAGE).splitlines(), strict=True):
             if not worker.alive():
-                worker.spawn(shlex.split(line.removesuffix("&")), cwd=self.folder, env=self.variables)
+                worker.spawn(shlex.split(line.partition("&")[0]), cwd=self.folder, env=self.variables)
 
     def wipe_the_sink(self) -> None:
         self.sink.expect_exit(143)
@@ -87,7 +87,6 @@ def told() -> Iterator[Story]:
         cluster.baton("queue", "set", "to-mean", "--lease", "3s")
         story.start_workers()
         story.follow("Rate")
-        story.await_votes(len(story.ratings))
         expect(story.follow("Look"), re.findall(r"```text\n(.*?)```", PAGE, re.S)[-1])
         yield story
 
