@@ -73,6 +73,8 @@ suite("topics on the page", () => {
     assert.deepEqual(cells.slice(1, 5), ["*.paid, us.#", "3", "3", "0"]);
     await open(page, "topics");
     assert.equal(await row(page, "sales").locator("td").last().innerText(), "3");
+    await open(page, "queues/billing");
+    await sees(region(page, "Topics"), "Lag 3");
 
     await page.getByRole("link", { name: "sales" }).click();
     await press(page, "Seek billing");
@@ -162,5 +164,44 @@ suite("topics on the page", () => {
     await open(page, "topics");
     await sees(page.getByRole("alert"), "Topics need feature level 6");
     assert.equal(await page.locator(".title button").count(), 0);
+    const asked = page.waitForEvent("requestfinished", (request) => request.url().endsWith("/topics"));
+    await open(page, "overview");
+    await asked;
+    assert.equal(await page.getByRole("alert").count(), 0);
+  });
+
+  test("the overview names the topics and subscriptions that fail", async (page) => {
+    await cluster.topic("big");
+    await cluster.call("PATCH", "/queues/small", { maxBytes: 1024 });
+    await cluster.call("PUT", "/topics/big/subscriptions/small", {});
+    await cluster.publish("big", { payload: "x".repeat(2000) });
+    const big = await shown("big");
+    const like = (name: string, shard: number, how: object) => ({ ...big, name, shard, subscriptions: [], ...how });
+    const topics = [
+      big,
+      like("gone", 101, { sealed: true, leader: undefined }),
+      like("away", 102, { sealed: true, leader: undefined }),
+      like("lossy", 103, { subscriptions: [{ ...big.subscriptions[0], lag: 0, lost: 48 }] }),
+    ];
+    const shards = [
+      { shard: 101, copies: [] },
+      { shard: 102, copies: [{ manager: "m2" }] },
+    ];
+    await page.route("**/api/v1/topics", (route) => route.fulfill({ json: { topics } }));
+    await page.route("**/api/v1/shards", (route) => route.fulfill({ json: { shards } }));
+    await page.clock.install();
+    await open(page, "overview");
+    const item = (text: string) => region(page, "Needs attention").locator("li", { hasText: text });
+    const leadsTo = async (text: string, name: string) =>
+      assert.equal(await item(text).getByRole("link").getAttribute("href"), `#/topics/${name}`);
+    await leadsTo("has lost its last copy", "gone");
+    assert.equal(await item("stands still").count(), 0);
+    await page.clock.fastForward(10_000);
+    await leadsTo("stands still", "big");
+    await leadsTo("is sealed", "away");
+    await leadsTo("has no leader", "away");
+    await leadsTo("has lost 48 events", "lossy");
+    await open(page, "topics");
+    await sees(row(page, "lossy"), "lost events");
   });
 });

@@ -17,18 +17,21 @@ export const kindOf = (topic: Topic) => (topic.compact ? words().topics.ofEntiti
 export const sizeOf = ({ bytes }: Topic) => (bytes === undefined ? "–" : size(bytes));
 export const count = (value?: number) => (value === undefined ? "–" : compact(value));
 
-export function Ailments({ topic: { sealed, leader } }: { topic: Topic }) {
+export function Ailments({ topic: { sealed, leader, subscriptions } }: { topic: Topic }) {
   const { cluster, topics } = words();
+  const hasLost = subscriptions.some(({ lost }) => lost);
   return (
     <>
-      {[sealed && cluster.isSealed, !leader && topics.noLeader].filter(Boolean).map((text) => (
-        <>
-          {" "}
-          <span class="state" data-state="dead">
-            <Mark state="dead" /> {text}
-          </span>
-        </>
-      ))}
+      {[sealed && cluster.isSealed, !leader && topics.noLeader, hasLost && topics.hasLost]
+        .filter(Boolean)
+        .map((text) => (
+          <>
+            {" "}
+            <span class="state" data-state="dead">
+              <Mark state="dead" /> {text}
+            </span>
+          </>
+        ))}
     </>
   );
 }

@@ -21,7 +21,8 @@ import { Mark, NODE_LOOKS } from "../parts/state";
 import { Placeholder } from "../parts/table";
 import { Foreign, Trouble } from "../parts/text";
 import { awayFor } from "../picture/picture";
-import { toQueue, toTasks, toView } from "../route";
+import { toQueue, toTasks, toTopic, toView } from "../route";
+import { useWatchedTopics, type WatchedTopics } from "../topics/watch";
 import { words } from "../words";
 import { duration } from "../words/format";
 
@@ -146,7 +147,38 @@ function failing(queue: Queue): Need {
   };
 }
 
-function needsByKind(queues: Queue[], managers: Manager[], crew: Workers, groups: DeadGroup[]): Need[][] {
+function topicNeeds({ topics, gone }: WatchedTopics) {
+  const { needs } = words();
+  const found: Record<keyof typeof needs.topic, Need[]> = {
+    gone: [],
+    leaderless: [],
+    sealed: [],
+    stalled: [],
+    lost: [],
+  };
+  for (const { name, shard, sealed, leader, staysLeaderless, stalled, subscriptions } of topics) {
+    const add = (kind: keyof typeof found, text: string) =>
+      found[kind].push({ look: "dead", text, advice: needs.advice.topic[kind], address: toTopic(name) });
+    if (gone.includes(shard)) {
+      add("gone", needs.topic.gone(name));
+      continue;
+    }
+    // With one copy there is no election to wait for.
+    if (hasCopies() ? staysLeaderless : !leader) add("leaderless", needs.topic.leaderless(name));
+    if (sealed) add("sealed", needs.topic.sealed(name));
+    for (const queue of stalled) add("stalled", needs.topic.stalled(name, queue));
+    for (const { queue, lost } of subscriptions) if (lost) add("lost", needs.topic.lost(name, queue, lost));
+  }
+  return found;
+}
+
+function needsByKind(
+  queues: Queue[],
+  managers: Manager[],
+  crew: Workers,
+  groups: DeadGroup[],
+  watched: WatchedTopics,
+): Need[][] {
   const { agents, needs, dead } = words();
   const { advice } = needs;
   const { auditViolations = 0, final } = center.value.data ?? {};
@@ -155,7 +187,8 @@ function needsByKind(queues: Queue[], managers: Manager[], crew: Workers, groups
   const waitingFor = ({ up, waiting }: Manager) => (up || hasCopies() ? 0 : waiting);
   const { manager = "", droppedWrites = 0, refusesTasks } = own.value.data ?? {};
   const refuses = refusesTasks && hasCopies();
-  const awayAdvice = refuses || shardsUnavailable ? advice.startIt : advice.away;
+  const topics = topicNeeds(watched);
+  const awayAdvice = refuses || shardsUnavailable || topics.leaderless.length > 0 ? advice.startIt : advice.away;
   const nobody = lacksWorkers(queues, crew);
   const stranded = shardsUnavailable > 0 || managers.some(waitingFor);
   const ready = sum(queues, (queue) => queue.ready);
@@ -186,6 +219,10 @@ function needsByKind(queues: Queue[], managers: Manager[], crew: Workers, groups
       : [],
     weakCenters(),
     auditViolations ? [need("dead", needs.violations(auditViolations), advice.violations, toView("cluster"))] : [],
+    topics.gone,
+    topics.leaderless,
+    topics.sealed,
+    topics.stalled,
     nobody
       ? [need("dead", needs.noWorkers(ready), refuses ? "" : advice.noWorkers, toView("workers"))]
       : queues
@@ -201,6 +238,7 @@ function needsByKind(queues: Queue[], managers: Manager[], crew: Workers, groups
       .sort((a, b) => Number(allFail(b)) - Number(allFail(a)) || b.retrying - a.retrying)
       .map(failing),
     droppedWrites ? [need("dead", needs.dropped(manager, droppedWrites), advice.dropped)] : [],
+    topics.lost,
     tasksThatAre("quarantined"),
     tasksThatAre("held"),
     agentsThatAre("offline"),
@@ -268,17 +306,27 @@ interface NeedsProps {
 export function Needs({ queues, managers, workers, older }: NeedsProps) {
   const { needs } = words();
   const dead = useDeadGroups();
+  const topics = useWatchedTopics();
   const [unfolded, unfold] = useState(false);
   if (center.value.error) return <Outage />;
   if (!queues || !managers || !workers || !(dead.data || dead.error)) return <List />;
-  const kinds = needsByKind(queues, managers, workers, dead.data?.reasons ?? []);
+  const kinds = needsByKind(
+    queues,
+    managers,
+    workers,
+    dead.data?.reasons ?? [],
+    topics.data ?? { topics: [], gone: [] },
+  );
   if (older)
     kinds.push([{ look: "delayed", text: needs.older, advice: needs.advice.older, address: toView("cluster") }]);
   const shown = kinds.flatMap((kind) => (unfolded ? kind : kind.slice(0, SHOWN_OF_A_KIND)));
   const more = kinds.flat().length - shown.length;
+  const error = dead.error ?? topics.error;
+  // The list of topics may wait for a silent leader, which must not hold back the other items.
+  if (shown.length === 0 && !topics.data && !error) return <List />;
   return (
     <>
-      <List needs={shown.length > 0 || dead.error ? shown : [{ look: "done", text: needs.nothing }]}>
+      <List needs={shown.length > 0 || error ? shown : [{ look: "done", text: needs.nothing }]}>
         {more > 0 && (
           <li>
             <button type="button" onClick={() => unfold(true)}>
@@ -287,7 +335,7 @@ export function Needs({ queues, managers, workers, older }: NeedsProps) {
           </li>
         )}
       </List>
-      <Trouble error={dead.error} />
+      <Trouble error={error} />
     </>
   );
 }

@@ -10,8 +10,10 @@ import { byName, hasElections, useWorkers } from "../live/cluster";
 import { usePoll } from "../live/poll";
 import { Mark, NodeLabel } from "../parts/state";
 import { type Column, FilterForm, Pages, Placeholder, Table } from "../parts/table";
-import { Facts, Foreign, QueueLink, Section, Trouble } from "../parts/text";
+import { Facts, Foreign, QueueLink, Section, TopicLink, Trouble } from "../parts/text";
 import { toTasks, toView } from "../route";
+import { count } from "../topics/list";
+import { useTopics } from "../topics/watch";
 import { words } from "../words";
 import { compact, duration, number } from "../words/format";
 import { FailingQueue, isFailing } from "./needs";
@@ -188,6 +190,27 @@ function QueueWorkers({ name }: { name: string }) {
   );
 }
 
+function QueueTopics({ name }: { name: string }) {
+  const { cluster, views } = words();
+  const lines = useTopics().data?.flatMap((topic) =>
+    topic.subscriptions
+      .filter(({ queue }) => queue === name)
+      .map(({ lag }) => (
+        <li key={topic.name}>
+          <p>
+            <TopicLink name={topic.name} />
+          </p>
+          <span class="muted">{`${cluster.lag} ${count(lag)}`}</span>
+        </li>
+      )),
+  );
+  return lines?.length ? (
+    <Section title={views.topics}>
+      <ul class="sentences">{lines}</ul>
+    </Section>
+  ) : null;
+}
+
 function StrategyChoice({ queue, current }: { queue: string; current: string }) {
   const { queues } = words();
   return (
@@ -252,6 +275,7 @@ export function QueueView({ name }: { name: string }) {
           <div class="columns">
             <QueueWorkers name={name} />
             <Attempts queue={data} />
+            <QueueTopics name={name} />
           </div>
           <StrategyChoice queue={name} current={String(data.settings.strategy)} />
           <SettingsForm name={name} current={data.settings} />

@@ -201,7 +201,25 @@ export const de: Words = {
       `Manager ${name} hat beim Start ${counted(n, "unfertigen Schreibvorgang", "unfertige Schreibvorgänge")} verworfen.`,
     upgrade: "Das Upgrade ist nicht abgeschlossen.",
     older: "Das Center ist älter als diese Seite und meldet nicht, was fehlschlägt.",
+    topic: {
+      gone: (topic) => `Topic ${topic} hat seine letzte Kopie verloren.`,
+      leaderless: (topic) => `Topic ${topic} hat keinen Leader.`,
+      sealed: (topic) => `Topic ${topic} ist versiegelt und nimmt keine Ereignisse mehr an.`,
+      stalled: (topic, queue) =>
+        `Das Abonnement von ${queue} auf ${topic} steht still, obwohl die Queue nichts zu tun hat.`,
+      lost: (topic, queue, n) =>
+        `Das Abonnement von ${queue} auf ${topic} hat ${counted(n, "Ereignis", "Ereignisse")} verloren.`,
+    },
     advice: {
+      topic: {
+        gone: "Seine Ereignisse sind weg. Entferne es und lege es neu an.",
+        leaderless: "Niemand kann darin veröffentlichen oder lesen. Starte die Manager, die seine Kopien haben.",
+        sealed:
+          "Was es noch hat, bleibt lesbar. Kopiere das in ein neues Topic, stelle seine Nutzer um und entferne es.",
+        stalled:
+          "Vielleicht ist das nächste Ereignis größer als max_bytes der Queue: Erhöhe das oder versetze das Abonnement dahinter. Der Grund steht im Log des Leaders des Topics.",
+        lost: "Sie wurden verworfen oder beschädigt, bevor es sie erreichte, und es läuft weiter. Erhöhe die Limits des Topics oder starte mehr Worker. Versetzen auf seine Position löscht den Zähler.",
+      },
       older: "Die Arbeit geht weiter. Aktualisiere das Center, um Fehler, Raten und frühere Ereignisse zu sehen.",
       center: "Starte das Center neu oder prüfe das Netz dorthin. Solange es fehlt, geht keine Aufgabe verloren.",
       ifSeveral: "Gibt es mehrere Center, muss mehr als die Hälfte laufen.",
@@ -397,6 +415,7 @@ export const de: Words = {
     bytes: "Größe",
     worstLag: "Größter Rückstand",
     noLeader: "kein Leader",
+    hasLost: "Ereignisse verloren",
     sealedMeans: "Dieses Topic hat Ereignisse verloren und nimmt keine mehr an. Kopiere seinen Inhalt in ein neues.",
     create: "Topic anlegen",
     compact: "Nur das neueste Ereignis jeder Entität aufbewahren",

@@ -199,7 +199,24 @@ export const en = {
       `Manager ${name} dropped ${counted(n, "unfinished write", "unfinished writes")} at a start.`,
     upgrade: "The upgrade is not finished.",
     older: "The center is older than this page, and does not tell which work fails.",
+    topic: {
+      gone: (topic: string) => `Topic ${topic} has lost its last copy.`,
+      leaderless: (topic: string) => `Topic ${topic} has no leader.`,
+      sealed: (topic: string) => `Topic ${topic} is sealed, and takes no more events.`,
+      stalled: (topic: string, queue: string) =>
+        `The subscription of ${queue} to ${topic} stands still, although the queue has nothing to do.`,
+      lost: (topic: string, queue: string, n: number) =>
+        `The subscription of ${queue} to ${topic} has lost ${counted(n, "event", "events")}.`,
+    },
     advice: {
+      topic: {
+        gone: "Its events are gone. Remove it, and create it anew.",
+        leaderless: "Nobody can publish to it or read it. Start the managers that have its copies.",
+        sealed: "What it still has can be read. Copy that into a new topic, move its users there, and remove it.",
+        stalled:
+          "The next event may be larger than the queue's max_bytes: raise that, or seek past it. The log of the topic's leader has the reason.",
+        lost: "They were dropped or damaged before it reached them, and it goes on. Raise the topic's limits or add workers. A seek to its position clears the count.",
+      },
       older: "The work goes on. Upgrade the center to see failures, rates and past events.",
       center: "Start the center again, or check the network to it. No task is lost while it is away.",
       ifSeveral: "If there are several centers, more than half of them must run.",
@@ -395,6 +412,7 @@ export const en = {
     bytes: "Size",
     worstLag: "Largest lag",
     noLeader: "no leader",
+    hasLost: "lost events",
     sealedMeans: "This topic has lost events, and takes no more. Copy what it has into a new one.",
     create: "Create topic",
     compact: "Keep only the newest event of each entity",

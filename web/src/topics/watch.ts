@@ -1,0 +1,32 @@
+// The topics for views that are about something else: polled slowly, and empty where there can be none.
+import { useMemo } from "preact/hooks";
+import { api, isRefusal, Refusal } from "../api/rest";
+import type { Topic } from "../api/types";
+import { usePoll } from "../live/poll";
+import { stallWatcher, type WatchedTopic } from "./stalls";
+
+export interface WatchedTopics {
+  topics: WatchedTopic[];
+  /** The shards that have no copy left. */
+  gone: number[];
+}
+
+/** The user lacks the right, or the manager or the cluster is too old. */
+function noneIfRefused(error: unknown): Topic[] {
+  const status = error instanceof Refusal ? error.status : 0;
+  if (status === 403 || status === 404 || isRefusal(error, "unsupported_version")) return [];
+  throw error;
+}
+
+export const useTopics = () => usePoll(() => api.topics().catch(noneIfRefused), { every: 10 });
+
+export function useWatchedTopics() {
+  const watch = useMemo(stallWatcher, []);
+  async function load(): Promise<WatchedTopics> {
+    const topics = watch(await api.topics().catch(noneIfRefused), Date.now());
+    // Only its shard tells whether the copies of such a topic are away or gone.
+    const shards = topics.some(({ sealed, leader }) => sealed && !leader) ? await api.shards() : [];
+    return { topics, gone: shards.filter(({ copies }) => copies.length === 0).map(({ shard }) => shard) };
+  }
+  return usePoll(load, { every: 10, after: (news) => news.kind === "manager" });
+}
