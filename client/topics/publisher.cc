@@ -65,7 +65,7 @@ void Publisher::send(const std::string& topic) {
   request.set_topic(topic);
   v1::TopicPublish& publish = *request.mutable_publish();
   baton::to_wire(id_, publish.mutable_publisher());
-  publish.set_seq(next_seq_);
+  publish.set_seq(next_seq_++);
   std::string payload;
   const auto sent = std::make_shared<std::vector<Publishing>>();
   for (std::size_t heads = 0; !lane.waiting.empty() && sent->size() < kBatchItemsMax;
@@ -80,7 +80,6 @@ void Publisher::send(const std::string& topic) {
     payload += std::exchange(event.payload, {});
     sent->push_back(std::move(lane.waiting.front()));
   }
-  next_seq_ += sent->size();
   lane.in_flight = true;
   engine_.ask(std::move(request), std::move(payload), sent->back().deadline,
               [self = shared_from_this(), topic, sent](const TopicEngine::Answer& answer) {

@@ -6,6 +6,7 @@ add_library(baton_manager_core STATIC
   delivery_table.cc
   grant_sequence.cc
   log_text.cc
+  publisher_table.cc
   queue_credit.cc
   registration.cc
   result_watch.cc

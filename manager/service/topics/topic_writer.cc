@@ -13,9 +13,6 @@
 namespace baton::manager {
 namespace {
 
-// A manager may lead 256 topics.
-constexpr DedupTable::Options kPublishers{.producers_max = 16'384,
-                                          .slots_max = std::size_t{1} << 18};
 constexpr std::uint64_t kOpenBytesMax = std::uint64_t{32} << 20;
 // The time of events does not follow smaller steps back. A larger one corrects a wrong clock.
 constexpr std::int64_t kSmallStepMs = 60'000;
@@ -26,6 +23,14 @@ Result<std::vector<std::string_view>> cut_events(const TopicCall& call) {
   for (const v1::NewEvent& event : call.request.publish().event())
     lengths.push_back(event.length());
   return cut_payload(call.payload, lengths);
+}
+
+bool is_stored_as(const StoredSpan& stored, std::span<const std::string_view> payloads) {
+  if (stored.item + stored.count > payloads.size()) return false;
+  StoredSpan again{.item = stored.item, .offset = stored.offset};
+  for (const std::string_view payload : payloads.subspan(stored.item, stored.count))
+    again.add(content_hash(payload));
+  return again == stored;
 }
 
 void add_outcome(v1::TopicAnswer& answer, std::size_t count, const Status& status, Offset offset) {
@@ -45,9 +50,9 @@ void add_outcome(v1::TopicAnswer& answer, std::size_t count, const Status& statu
 
 TopicWriter::TopicWriter(const TopicContext& shared, ShardCopy& copy, const ShardLead& lead,
                          Entities& entities)
-    : shared_(shared), copy_(copy), lead_(lead), entities_(entities), dedup_(kPublishers) {
+    : shared_(shared), copy_(copy), lead_(lead), entities_(entities) {
   opened_ = copy.log().recent_runs([this](const StoredRun& run) {
-    dedup_.record(run.attributes.producer, run.attributes.seq, run.first, run.content_hash, Lsn());
+    publishers_.record(run.attributes.producer, run.attributes.seq, run.first, run.content_hash);
   });
 }
 
@@ -109,32 +114,24 @@ void TopicWriter::store(const TopicCall& call, std::span<const Newest> found,
   if (!payloads.ok()) return done(payloads.status());
   Request request{publish, call.request.route().compact(), stamp(call.request.route()),
                   std::move(payloads).value(), found};
-  const ProduceNumbers numbers{ProducerId(from_wire(publish.publisher())),
-                               ProducerSeq(publish.seq()), ProducerSeq(publish.seq()),
-                               request.payloads.size()};
-  // After a change of leader, the table may have forgotten what a late copy repeats.
-  if (!dedup_.is_new_from(numbers.producer, ProducerSeq(publish.seq() + numbers.count)))
-    return done(Status(ErrorCode::kInvalidArgument, "this publisher has sent higher numbers"));
-  const auto runs = admit_produce(dedup_, numbers, shared_.now(),
-                                  [&](std::size_t i) { return content_hash(request.payloads[i]); });
-  if (!runs.ok()) return done(runs.status());
-  for (const AdmittedRun& run : runs.value()) {
-    if (run.fate == ItemFate::kAppend) {
-      // A later event is stored, so an earlier try has refused these. They must not come after it.
-      const bool were_refused = &run != &runs.value().back();
-      append(request, run.item, run.item + run.count, were_refused);
-      continue;
+  const Result<std::vector<StoredSpan>> stored =
+      publishers_.admit(ProducerId(from_wire(publish.publisher())), publish.seq(), shared_.now());
+  if (!stored.ok()) return done(stored.status());
+  const auto is_same = [&](const StoredSpan& span) { return is_stored_as(span, request.payloads); };
+  if (!std::ranges::all_of(stored.value(), is_same))
+    return done(
+        Status(ErrorCode::kInvalidArgument, "other payloads were published with this number"));
+  std::size_t next = 0;
+  for (const StoredSpan& span : stored.value()) {
+    // A later event is stored, so an earlier try has refused these. They must not come after it.
+    append(request, next, span.item, /*were_refused=*/true);
+    for (next = span.item; next < span.item + span.count; ++next) {
+      if (request.compact && publish.event(static_cast<int>(next)).has_if_offset())
+        request.found = request.found.subspan(1);
     }
-    for (std::size_t i = run.item; i < run.item + run.count && !request.found.empty(); ++i)
-      request.found =
-          request.found.subspan(publish.event(static_cast<int>(i)).has_if_offset() ? 1 : 0);
-    add_outcome(
-        request.reply.head, run.count,
-        run.fate == ItemFate::kStored
-            ? Status()
-            : Status(ErrorCode::kInvalidArgument, "another payload was published with this number"),
-        run.offset);
+    add_outcome(request.reply.head, span.count, {}, span.offset);
   }
+  append(request, next, request.payloads.size(), /*were_refused=*/false);
   auto answer = [reply = std::move(request.reply), done](const Status& committed) mutable {
     done(committed.ok()
              ? std::move(reply)
@@ -170,18 +167,17 @@ void TopicWriter::append(Request& request, std::size_t begin, std::size_t end, b
       continue;
     }
     const auto is_alike = [&](const v1::NewEvent& other) {
-      return !other.has_if_offset() && other.deleted() == event.deleted() && !other.deleted() &&
+      return !other.has_if_offset() && !other.deleted() && !event.deleted() &&
              other.length() <= shared_.payload_bytes_max && other.subject() == event.subject() &&
              other.entity() == event.entity();
     };
     while (next < end && is_alike(request.publish.event(static_cast<int>(next)))) ++next;
-    attributes.seq = ProducerSeq(request.publish.seq() + i);
+    attributes.seq = PublisherTable::seq_of(request.publish.seq(), i);
     attributes.options =
         event_options(event.subject(), event.entity(), event.deleted(), request.time);
     const LogWriter::Appended stored =
         copy_.append_tasks(attributes, std::span(request.payloads).subspan(i, next - i));
-    dedup_.record(attributes.producer, attributes.seq, stored.first, stored.content_hash,
-                  stored.lsn);
+    publishers_.record(attributes.producer, attributes.seq, stored.first, stored.content_hash);
     if (request.compact)
       entities_.appended(event.entity(),
                          {Offset(stored.first.value() + next - i - 1), event.deleted()});

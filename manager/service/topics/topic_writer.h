@@ -9,8 +9,7 @@
 #include <string_view>
 #include <vector>
 
-#include "manager/core/dedup_table.h"
-#include "manager/core/produce_admission.h"
+#include "manager/core/publisher_table.h"
 #include "manager/service/copies/shard_lead.h"
 #include "manager/service/topics/entities.h"
 #include "manager/service/topics/topic_call.h"
@@ -46,7 +45,7 @@ class TopicWriter {
   ShardCopy& copy_;
   const ShardLead& lead_;
   Entities& entities_;
-  DedupTable dedup_;
+  PublisherTable publishers_{{}};
   Status opened_;
   WallTime last_stamp_;
   std::uint64_t open_bytes_ = 0;  // of the requests that are not answered

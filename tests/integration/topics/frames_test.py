@@ -57,5 +57,19 @@ def a_refused_event_stays_refused_in_a_repetition_although_its_condition_holds_b
         check_numbers(cluster.read("t --from 1"), 1, 1)
 
 
+def many_publishers_of_large_requests_push_nobody_out() -> None:
+    with Topics(managers=1, replicas=1) as cluster:
+        cluster.topic("create t")
+        leader = cluster.leader_of("t")
+        publish = {"publisher": client.new_uuid(), "seq": 1, "event": [{"length": 1}]}
+        first = ask(leader, b"1", publish=publish)
+        codes = {ask(leader, b"", publish={"publisher": client.new_uuid(), "seq": 1, "event": [{}] * 1024}).code for _ in range(300)}
+        expect(codes, {error.OK})
+        leader.restart()
+        expect(ask(cluster.leader_of("t"), b"1", publish=publish), first)
+        expect(ask(leader, b"2", publish=publish).code, error.INVALID_ARGUMENT)
+
+
 run([], slow=[a_read_may_not_bring_a_large_payload, a_repetition_at_the_next_leader_gets_the_first_offset,
-              a_refused_event_stays_refused_in_a_repetition_although_its_condition_holds_by_then])
+              a_refused_event_stays_refused_in_a_repetition_although_its_condition_holds_by_then,
+              many_publishers_of_large_requests_push_nobody_out])

@@ -6,6 +6,7 @@ baton_add_test(NAME manager_core_test KIND unit
     core/delivery_table_test.cc
     core/log_text_test.cc
     core/order_gate_test.cc
+    core/publisher_table_test.cc
     core/queue_credit_test.cc
     core/registration_test.cc
     core/result_watch_test.cc
