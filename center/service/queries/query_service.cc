@@ -99,7 +99,7 @@ void QueryService::answer_manager(Incarnation asker, const v1::ChannelQuery& que
 // The first manager to tell its clock may be on this machine, and as wrong.
 void QueryService::tell_calendar(v1::MembersAnswer& members) const {
   const Ledger& ledger = host_.ledger();
-  const ManagerLiveness::Middle middle = liveness_.middle_walls(loop_.wall_now(), loop_.now());
+  const ManagerLiveness::Middle middle = liveness_.wide_middle_walls(loop_.wall_now(), loop_.now());
   const bool is_whole = middle.managers > 0 && middle.managers >= ledger.online().size();
   const WallTime known = ledger.entry_time();
   members.set_calendar_ms(is_whole || known == WallTime()

@@ -93,6 +93,17 @@ ManagerLiveness::Middle ManagerLiveness::middle_walls(WallTime own, MonoTime now
   return {{readings[managers / 2]}, {readings[readings.size() / 2]}, managers};
 }
 
+ManagerLiveness::Middle ManagerLiveness::wide_middle_walls(WallTime own, MonoTime now) const {
+  std::vector<WallTime> readings;
+  for (const auto& [manager, wall] : walls(own, now)) readings.push_back({wall});
+  std::ranges::sort(readings);
+  Middle middle = middle_walls(own, now);
+  if (readings.empty()) return middle;
+  middle.low = std::min(middle.low, readings[(readings.size() - 1) / 2]);
+  middle.high = std::max(middle.high, readings[readings.size() / 2]);
+  return middle;
+}
+
 ManagerLiveness::ClockOffsets ManagerLiveness::clock_offsets(WallTime own, MonoTime now) const {
   const std::map<Incarnation, std::int64_t> all = walls(own, now);
   const Middle middle = middle_walls(own, now);

@@ -64,6 +64,8 @@ class ManagerLiveness {
     std::size_t managers = 0;  // that have a part in it
   };
   [[nodiscard]] Middle middle_walls(WallTime own, MonoTime now) const;
+  // The same, widened to the middle of the managers alone: `own` may be the clock of one of them.
+  [[nodiscard]] Middle wide_middle_walls(WallTime own, MonoTime now) const;
 
   // How far each wall clock is ahead of the median.
   struct ClockOffsets {

@@ -58,6 +58,22 @@ def one_machine_whose_clock_is_days_off_deletes_nothing() -> None:
             expect(column(cluster.read("t"), "offset"), span(11, 20))
 
 
+def a_wrong_clock_that_the_center_and_a_manager_share_deletes_nothing_while_another_is_away() -> None:
+    for seconds in (3 * DAY, -3 * DAY):
+        with Clocked() as cluster:
+            cluster.topic("create t --keep-age 5m --keep-bytes 950000")
+            cluster.publish("t", [event := "x" * 100_000] * 10)
+            leader = cluster.leader_of("t")
+            cluster.set_clocks(seconds, [cluster.center, leader])
+            cluster.others(leader)[0].kill()
+            for first in span(2, 11):
+                if first == 9:
+                    cluster.restart_at(0)
+                cluster.publish("t", [event])
+                cluster.await_topic("t", first=first)
+            expect(column(cluster.read("t"), "offset"), span(11, 20))
+
+
 def events_go_when_all_clocks_say_that_they_are_too_old() -> None:
     with Clocked() as cluster:
         cluster.topic("create t --keep-age 36h")
@@ -110,6 +126,8 @@ def a_copy_that_left_with_a_tombstone_in_its_open_stretch_does_not_bring_the_val
 
 if missing := why_not("clock_jump"):
     skip(missing)
-run([], slow=[one_machine_whose_clock_is_days_off_deletes_nothing, events_go_when_all_clocks_say_that_they_are_too_old,
+run([], slow=[one_machine_whose_clock_is_days_off_deletes_nothing,
+              a_wrong_clock_that_the_center_and_a_manager_share_deletes_nothing_while_another_is_away,
+              events_go_when_all_clocks_say_that_they_are_too_old,
               a_tombstone_stays_for_a_day_and_then_a_reader_from_before_must_start_again,
               a_copy_that_left_with_a_tombstone_in_its_open_stretch_does_not_bring_the_value_back])

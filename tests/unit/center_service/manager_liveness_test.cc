@@ -114,6 +114,20 @@ TEST_CASE("calendar time is the median of what all clocks say, carried on to now
   CHECK(liveness.median_wall(later, now + 650ms) == later);
 }
 
+TEST_CASE(
+    "a clock that the center shares with one of two managers is not both ends of the middle") {
+  const MonoTime now{1h};
+  const WallTime right{1'000'000};
+  for (const WallTime wrong : {WallTime{1'000}, WallTime{2'000'000}}) {
+    ManagerLiveness liveness(600ms);
+    liveness.beat(Incarnation(1), beat_with_wall(wrong.ms), wrong, now);
+    liveness.beat(Incarnation(2), beat_with_wall(right.ms), wrong, now);
+
+    CHECK(liveness.wide_middle_walls(wrong, now).low == std::min(right, wrong));
+    CHECK(liveness.wide_middle_walls(wrong, now).high == std::max(right, wrong));
+  }
+}
+
 TEST_CASE("no single clock of the center carries the calendar ahead of the managers' clocks") {
   ManagerLiveness liveness(600ms);
   const MonoTime then{1h};
