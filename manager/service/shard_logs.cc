@@ -1,6 +1,7 @@
 #include "manager/service/shard_logs.h"
 
 #include <algorithm>
+#include <functional>
 #include <tuple>
 #include <utility>
 
@@ -242,13 +243,25 @@ Status ShardLogs::erase(ShardId shard) {
       *outcome = StretchTransfer(*store_, shard).erase(changes);
     }),
                         gate_.on_loop([this, shard, outcome] {
-                          if (outcome->ok()) return void(erasing_.erase(shard));
+                          if (outcome->ok()) return reclaim(erasing_.extract(shard).key());
                           context_.logger.error("copy not deleted",
                                                 {kv("shard", shard), kv("status", *outcome)});
                         }));
   };
   context_.worker.run([] {}, gate_.on_loop(remove));  // behind its reads
   return {};
+}
+
+void ShardLogs::reclaim(ShardId erased) {
+  if (context_.background == nullptr) return;
+  if (!reclaimer_)
+    reclaimer_.emplace(context_.loop, *context_.background,
+                       std::bind_front(&KvStore::compact, store_.get()));
+  const ShardId next(erased.value() + 1);
+  for (const auto& [from, to] : {std::pair(entity_key(erased, {}), entity_key(next, {})),
+                                 std::pair(survivor_key(erased, {}), survivor_key(next, {})),
+                                 std::pair(dedup_key(erased, {}), dedup_key(next, {}))})
+    reclaimer_->add(from, to, store_->table_bytes(from, to));
 }
 
 LogWorkers ShardLogs::workers_of(ShardId shard) {

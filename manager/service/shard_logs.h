@@ -102,6 +102,7 @@ class ShardLogs {
   }
 
  private:
+  void reclaim(ShardId erased);
   ShardLogs(NodeContext context, Random& random, PayloadLog::Options log_options)
       : context_(context), random_(random), log_options_(log_options), env_(context.env) {}
   Status open_store();
@@ -128,6 +129,7 @@ class ShardLogs {
   std::size_t copies_opened_ = 0;
   std::vector<std::string> centers_;
   std::function<void(const Status&)> on_failed_;
+  std::optional<Reclaimer> reclaimer_;  // of erased copies
   JobGate gate_;  // Declared last, so that it closes before the other members are destroyed.
 };
 

@@ -87,6 +87,20 @@ def removing_a_topic_frees_the_disk_also_of_a_manager_that_was_down() -> None:
         cluster.stop_and_verify()
 
 
+def removing_an_entity_topic_frees_its_index() -> None:
+    with Topics(managers=1, replicas=1) as cluster:
+        def in_tables() -> int:
+            with contextlib.suppress(FileNotFoundError):
+                return sum(path.stat().st_size for path in cluster.managers[0].data.rglob("*.ldb"))
+            return MIB
+
+        cluster.topic("create t --compact")
+        cluster.publish("t", [{"entity": f"{number:0200}"[::-1], "payload": "x"} for number in range(120_000)])
+        await_condition(lambda: in_tables() > 10 * MIB, PATIENCE, "the index is in tables")
+        cluster.topic("remove t --yes")
+        await_condition(lambda: in_tables() < MIB, PATIENCE, "the tables are gone")
+
+
 def take_room_of(manager: Daemon) -> None:
     set_flag(manager, "--disk-free-min", NO_ROOM)
     manager.restart()
@@ -128,4 +142,4 @@ def a_leader_whose_disk_is_full_hands_over() -> None:
 run([], slow=[the_disk_follows_a_limit_of_bytes_and_all_copies_agree_on_the_first_offset,
               the_disk_follows_a_limit_of_age_and_offsets_go_on_after_all_is_gone, replaced_values_leave_the_disk,
               removing_a_topic_frees_the_disk_also_of_a_manager_that_was_down, retention_and_readers_go_on_while_two_disks_are_full,
-              a_leader_whose_disk_is_full_hands_over])
+              removing_an_entity_topic_frees_its_index, a_leader_whose_disk_is_full_hands_over])
