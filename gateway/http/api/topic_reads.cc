@@ -145,6 +145,7 @@ class TopicStream : public std::enable_shared_from_this<TopicStream> {
 
   // An EventSource gives up for good after a 503, so even a stream that begins so is kept open.
   void tell_link(const Status& link) {
+    link_down_ = !link.ok();
     send_event("link", JsonWriter()
                            .text("change", link.ok() ? "up" : "down")
                            .text_if_any("reason", link.message()));
@@ -166,6 +167,7 @@ class TopicStream : public std::enable_shared_from_this<TopicStream> {
 
   Status start_again(const Status& why) {
     if (!std::exchange(ready_, true)) send_event("ready", JsonWriter());
+    if (link_down_) tell_link({});  // The next reader does not know.
     send_event("restart", JsonWriter().text("reason", why.message()), "0");
     options_.from = client::TopicStart::first();
     options_.cursor.reset();
@@ -207,6 +209,7 @@ class TopicStream : public std::enable_shared_from_this<TopicStream> {
   bool ready_ = false;
   bool caught_up_ = false;
   bool writing_ = false;
+  bool link_down_ = false;
 };
 
 }  // namespace

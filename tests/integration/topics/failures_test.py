@@ -6,6 +6,7 @@ from contextlib import closing
 from topics import Topics, check_numbers, column, span
 from backups import restore
 from centers import examine, run, start
+from checked_api import Api, Events
 from copies import await_stored, checked, copies_of, files_with, set_flag
 from dropped_test import overwrite
 from mishaps import back_up, go_back
@@ -141,6 +142,19 @@ def a_topic_that_went_back_is_sealed_with_an_alarm() -> None:
         cluster.topic("remove t --yes")
         cluster.topic("create t")
         expect(cluster.publish("t", [1]), [1])
+
+
+def a_stream_that_starts_again_after_an_outage_says_that_its_link_is_up() -> None:
+    with Topics(managers=2, replicas=1) as cluster:
+        cluster.topic("create t")
+        back_up(cluster, leader := cluster.leader_of("t"))
+        cluster.publish("t", [1])
+        stream = Events(Api(cluster.others(leader)[0].http), topic="t")
+        stream.until(event="caughtUp")
+        go_back(leader)
+        expect(stream.next()["change"], "down")
+        leader.start()
+        expect([stream.next().get("change"), stream.next()["event"]], ["up", "restart"])
 
 
 def a_recovered_topic_is_sealed_even_for_a_center_from_before() -> None:

@@ -8,7 +8,7 @@ from collections.abc import Callable, Iterable, Iterator, Sequence
 from pathlib import Path
 from typing import Any, NoReturn
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "copies"))
+sys.path[:0] = [str(Path(__file__).resolve().parents[1] / folder) for folder in ("copies", "http")]
 from copies import Copies
 from cases import skip
 from centers import INTEGRATION, Row, run
