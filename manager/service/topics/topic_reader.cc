@@ -4,6 +4,7 @@
 #include <string>
 #include <utility>
 
+#include "common/base/limits.h"
 #include "common/base/topic_rules.h"
 
 namespace baton::manager {
@@ -23,7 +24,14 @@ Status damaged_event(Offset offset) {
               " is damaged in every copy; a reader can go on at the next offset"};
 }
 
-void add_event(const StoredEvent& event, TopicReply& reply) {
+// It fails if the limit has been lowered since, so that no frame holds the event.
+Status add_event(const StoredEvent& event, std::size_t payload_bytes_max, TopicReply& reply) {
+  if (reply.payload.size() + event.payload().size() > payload_bytes_max + kResultBytesMax) {
+    return {ErrorCode::kTooLarge,
+            "event " + std::to_string(event.offset.value()) + " has " +
+                std::to_string(event.payload().size()) +
+                " bytes: raise the managers' --payload-max, or go on at the next offset"};
+  }
   v1::TopicEvent& head = *reply.head.add_event();
   head.set_offset(event.offset.value());
   head.set_length(static_cast<std::uint32_t>(event.payload().size()));
@@ -32,6 +40,7 @@ void add_event(const StoredEvent& event, TopicReply& reply) {
   head.set_deleted(event.deleted());
   head.set_wall_ms(event.time().ms);
   reply.payload += event.payload();
+  return {};
 }
 
 }  // namespace
@@ -207,7 +216,8 @@ void TopicReader::answer_from(const Wish& wish, const TopicDone& done) {
   cursor.set_next(wish.from.value());
   cursor.set_begun(wish.begun.value());
   if (wish.limit == 0) return done(std::move(reply));
-  page(wish, [reply = std::move(reply), from = wish.from, done](const Result<Page>& read) mutable {
+  page(wish, [reply = std::move(reply), from = wish.from, bytes_max = shared_.payload_bytes_max,
+              done](const Result<Page>& read) mutable {
     if (!read.ok()) return done(read.status());
     const Page& page = read.value();
     if (page.may_lack_tombstones) {
@@ -217,10 +227,17 @@ void TopicReader::answer_from(const Wish& wish, const TopicDone& done) {
                                                    "deletion: start again from the first event"));
     }
     if (page.stops_at_damage && page.next == from) return done(damaged_event(from));
-    for (const StoredEvent& event : page.events) add_event(event, reply);
-    reply.head.mutable_cursor()->set_next(page.next.value());
+    Offset next = page.next;
+    for (const StoredEvent& event : page.events) {
+      const Status added = add_event(event, bytes_max, reply);
+      if (added.ok()) continue;
+      if (reply.head.event().empty()) return done(added);
+      next = event.offset;
+      break;
+    }
+    reply.head.mutable_cursor()->set_next(next.value());
     reply.head.set_gone(page.gone);
-    reply.head.set_caught_up(page.caught_up);
+    reply.head.set_caught_up(page.caught_up && next == page.next);
     done(std::move(reply));
   });
 }
@@ -251,14 +268,14 @@ void TopicReader::get(const TopicCallPtr& call, const TopicDone& done) {
         "only an entity topic knows the newest event of an entity: create one with --compact"};
   if (status.ok()) status = entities_.check();
   if (!status.ok()) return done(status);
-  const auto send = [done](const Result<EventRange>& read) {
+  const auto send = [done, bytes_max = shared_.payload_bytes_max](const Result<EventRange>& read) {
     if (!read.ok()) return done(read.status());
     if (!read.value().damaged.empty()) return done(damaged_event(read.value().damaged.front()));
     if (read.value().events.empty())
       return done(Status(ErrorCode::kRetryLater, "the value has just been replaced"));
     TopicReply reply;
-    add_event(read.value().events.front(), reply);
-    done(std::move(reply));
+    const Status added = add_event(read.value().events.front(), bytes_max, reply);
+    done(added.ok() ? std::move(reply) : TopicReply(added));
   };
   entities_.find({entity}, [this, entity, send, done](const Result<std::vector<Newest>>& found) {
     if (!found.ok() || !copy_.led_term()) return done(found.ok() ? lead_lost() : found.status());

@@ -342,6 +342,20 @@ def topics_are_refused_until_the_upgrade_is_final() -> None:
         expect(cluster.publish("t", [1], managers=cluster.addresses(2)), [1])
 
 
+def an_event_over_a_lowered_limit_is_named_and_the_others_are_read() -> None:
+    with Topics(managers=2, replicas=1, manager_arguments=["--payload-max", "8MiB"]) as cluster:
+        cluster.topic("create t --compact")
+        cluster.publish("t", [{"entity": entity, "payload": "x" * size} for entity, size in zip("abc", (1, 6 << 20, 1))])
+        with cluster.without(*cluster.managers):
+            for manager in cluster.managers:
+                set_flag(manager, "--payload-max", "1MiB")
+        door = cluster.others(cluster.leader_of("t"))[0].address
+        printed, said = cluster.outputs("read t", code=1, managers=door)
+        assert printed == b"1\t\ta\tx\n" and "event 2 has 6291456 bytes" in said, (printed, said)
+        cluster.check_refused("get t b", 1, "--payload-max", managers=door)
+        expect(column(cluster.read("t --from 3", managers=door), "entity"), ["c"])
+
+
 run([events_need_no_center_and_outlive_a_restart_of_everything, a_topic_that_went_back_is_sealed_with_an_alarm],
     slow=[topics_are_refused_until_the_upgrade_is_final, publisher_reader_and_subscription_go_on_across_fail_overs,
           a_new_leader_takes_events_while_the_center_is_down, without_a_majority_a_topic_is_unavailable_and_can_stop_warns_of_that,
@@ -350,4 +364,6 @@ run([events_need_no_center_and_outlive_a_restart_of_everything, a_topic_that_wen
           each_event_becomes_one_task_while_the_centers_fail_over, a_restored_center_keeps_the_events_and_feeds_from_its_old_position,
           a_topic_that_has_moved_since_the_centers_backup_is_whole_after_the_restore,
           a_recovery_serves_no_event_that_a_later_leader_has_replaced, a_topic_is_lost_with_the_manager_at_which_it_awaited_its_copies,
-          a_manager_that_has_missed_a_removal_does_not_call_a_change_needless])
+          a_manager_that_has_missed_a_removal_does_not_call_a_change_needless,
+          a_stream_that_starts_again_after_an_outage_says_that_its_link_is_up,
+          an_event_over_a_lowered_limit_is_named_and_the_others_are_read])
