@@ -101,9 +101,18 @@ Status publish_list(const Call& call, std::vector<std::vector<Field>> items) {
   return {};
 }
 
+// Whoever sends one of these counts on it.
+Status refuse_conditions(const Request& request) {
+  if (request.find_header("idempotency-key") == nullptr &&
+      request.find_header("if-match") == nullptr && request.find_header("if-none-match") == nullptr)
+    return {};
+  return wrong("a topic takes no Idempotency-Key, If-Match or If-None-Match: use ifOffset");
+}
+
 }  // namespace
 
 Status publish_events(Call& call) {
+  BATON_RETURN_IF_ERROR(refuse_conditions(call.request()));
   if (call.list) return publish_list(call, std::move(*call.list));
   BATON_ASSIGN_OR_RETURN(NewEvent event, read_new_event(call.fields));
   // `curl -d "$UNSET"` sends an empty body.
@@ -114,6 +123,7 @@ Status publish_events(Call& call) {
 }
 
 Status set_entity(Call& call) {
+  BATON_RETURN_IF_ERROR(refuse_conditions(call.request()));
   auto payload = call.fields.bytes("payload", "payloadBase64");
   NewEvent event = read_event_head(call.fields);
   BATON_RETURN_IF_ERROR(call.fields.check());
@@ -125,6 +135,7 @@ Status set_entity(Call& call) {
 }
 
 Status delete_entity(Call& call) {
+  BATON_RETURN_IF_ERROR(refuse_conditions(call.request()));
   NewEvent event = read_event_head(call.fields);
   BATON_RETURN_IF_ERROR(call.fields.check());
   event.entity = call.name;
