@@ -142,17 +142,19 @@ groups:
         expr: >-
           max by (topic, queue) (baton_subscription_lost_events or last_over_time(baton_subscription_lost_events[1m])) > 0
           unless max by (topic, queue) (baton_subscription_lost_events or last_over_time(baton_subscription_lost_events[1m]))
-          == max by (topic, queue) (last_over_time(baton_subscription_lost_events[10m] offset 1h))
+          == max by (topic, queue) (last_over_time(baton_subscription_lost_events[1d] offset 1h))
         labels: {severity: critical}
         annotations:
           summary: "Queue {{ $labels.queue }} has missed {{ $value }} events of topic {{ $labels.topic }}"
           description: "They were dropped before they became tasks. Start or add workers, and raise the limits with baton topic set."
       - alert: BatonSubscriptionBehind
-        # The comparison says that it has not reached where the topic ended 15 minutes ago.
+        # The comparison says that it has not reached where the topic ended 15 minutes ago. A topic that ends earlier now was made anew.
         expr: >-
           max by (topic, queue) (baton_subscription_lag_events or last_over_time(baton_subscription_lag_events[1m])) > 0
           and max by (topic, queue) (baton_subscription_position or last_over_time(baton_subscription_position[1m]))
           < on (topic) group_left max by (topic) (last_over_time(baton_topic_end_offset[5m] offset 15m))
+          unless on (topic) max by (topic) (baton_topic_end_offset or last_over_time(baton_topic_end_offset[1m]))
+          < max by (topic) (last_over_time(baton_topic_end_offset[5m] offset 15m))
           unless on (queue) (baton_queue_paused or last_over_time(baton_queue_paused[1m])) == 1
         for: 10m
         labels: {severity: warning}

@@ -225,6 +225,12 @@ tests:
         eval_time: 105m
         exp_samples: [{labels: '{alertname="BatonEventsLost"}', value: 1}]
 
+  - name: an old loss does not alert again an hour after a gap in scraping
+    interval: 1m
+    input_series:
+      - {series: 'baton_subscription_lost_events{topic="t",queue="q"}', values: '4x70 _x20 4x70'}
+    alert_rule_test: [{eval_time: 145m, alertname: BatonEventsLost, exp_alerts: []}]
+
   - name: a subscription that stalls or falls back is behind, and one that is busy or paused is not
     interval: 1m
     input_series:
@@ -243,6 +249,9 @@ tests:
       - {series: 'baton_topic_end_offset{topic="anew"}', values: '900x30 1x30'}
       - {series: 'baton_subscription_position{topic="anew",queue="idle"}', values: '900x30 1x30'}
       - {series: 'baton_subscription_lag_events{topic="anew",queue="idle"}', values: '0x60'}
+      - {series: 'baton_topic_end_offset{topic="again"}', values: '9000+10x30 6+10x29'}
+      - {series: 'baton_subscription_position{topic="again",queue="brisk"}', values: '8995+10x30 1+10x29'}
+      - {series: 'baton_subscription_lag_events{topic="again",queue="brisk"}', values: '5x60'}
     promql_expr_test:
       - {expr: 'ALERTS{alertstate="firing"}', eval_time: 20m, exp_samples: []}
       - expr: count by (alertname, queue) (ALERTS{alertstate="firing"})
