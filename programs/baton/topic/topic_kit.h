@@ -53,7 +53,10 @@ inline void add_match_flag(CLI::App& command, std::vector<std::string>& match) {
       ->type_name("PATTERN")
       ->allow_extra_args(false)
       ->multi_option_policy(CLI::MultiOptionPolicy::TakeAll)
-      ->check([](const std::string& text) {
+      ->check([](const std::string& text) -> std::string {
+        if (text.find(',') != std::string::npos)
+          return "the pattern has a comma: repeat --match for each, and write * for a word with "
+                 "one";
         return SubjectFilter::parse({&text, 1}).status().message();
       });
 }

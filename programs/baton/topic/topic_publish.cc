@@ -37,6 +37,8 @@ Result<client::NewEvent> event_of_json(std::string_view line, client::NewEvent e
   }
   for (const auto& [key, value] : object.items()) {
     if (value.is_null() || key == "offset" || key == "time") continue;
+    if (key == "entity" && value.is_string() && value.get_ref<const std::string&>().empty())
+      return Status(ErrorCode::kInvalidArgument, entity_problem("") + ": leave it out for none");
     if ((key == "subject" && value.is_string()) ||
         (key == "entity" && (value.is_string() || value.is_number_integer()))) {
       (key == "subject" ? event.subject : event.entity) =
@@ -48,8 +50,8 @@ Result<client::NewEvent> event_of_json(std::string_view line, client::NewEvent e
     } else {
       return Status(ErrorCode::kInvalidArgument,
                     "\"" + key +
-                        "\" is none of the texts \"subject\" and \"entity\", the boolean "
-                        "\"deleted\" and the number \"if_offset\"");
+                        "\" is unknown or of a wrong type: \"subject\" and \"entity\" are texts, "
+                        "\"deleted\" is a boolean and \"if_offset\" a whole number");
     }
   }
   return event;

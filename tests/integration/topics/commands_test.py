@@ -121,11 +121,13 @@ def what_makes_no_sense_is_refused_with_its_reason() -> None:
             ("publish plain --entity a --if-offset 0", 2, "--compact"), ("get plain a", 2, "--compact"), ("delete plain a", 2, "--compact"),
             ("publish plain --subject a..b", 2, "--subject"), ("publish plain --subject a.*", 2, "--subject"),
             ("publish plain missing.txt", 3, "missing.txt"), ("read plain --match a*", 2, "--match"),
+            ("subscribe plain -q q --match *.paid,us.sent", 2, "has a comma"),
             ("read plain --from 0", 2, "count from 1"), ("read plain --from 2", 2, "the next event will get 1"),
             ("read plain --from yesterday", 2, "is not first, end"), ("seek plain -q q --to first", 3, "has not subscribed"),
             ("unsubscribe plain -q q", 3, "has not subscribed"), ("subscribe plain -q q --ahead 0", 2, "--ahead")):
         cluster.check_refused(words, code, reason)
     cluster.check_refused("publish things --entity a --if-offset 0", 2, "is for one event", stdin=b"a\nb\n")
+    cluster.check_refused("publish plain --entity a --json-lines", 2, "entity is empty", stdin=b'{"payload": "x", "entity": ""}')
     cluster.check_refused("publish plain", 1, "too_large", stdin=b"x" * (2 << 20))
     cluster.topic("remove nothing --yes --if-exists")
     expect([cluster.show(topic)["end"] for topic in ("plain", "things")], [1, 1])
