@@ -24,13 +24,14 @@ Status check_words(std::string_view text, bool is_pattern) {
     return Status(ErrorCode::kInvalidArgument, (is_pattern ? "the pattern '" : "the subject '") +
                                                    visible(utf8_cut(text, 80)) + "' " + why);
   };
-  const auto is_blank = [](unsigned char byte) { return byte <= ' ' || byte == 0x7f; };
+  const auto is_printable = [](unsigned char byte) { return byte > ' ' && byte < 0x7f; };
   const auto is_plain = [is_pattern](std::string_view word) {
     return word.find_first_of("*#") == std::string_view::npos || (is_pattern && word.size() == 1);
   };
   if (text.size() > kTaskTextBytesMax) return refuse("is over 200 bytes");
   if (!is_utf8(text)) return refuse("is not UTF-8");
-  if (std::ranges::any_of(text, is_blank)) return refuse("has a space or a control character");
+  if (!std::ranges::all_of(text, is_printable) && visible(text).find(' ') != std::string::npos)
+    return refuse("has a space or a control character");
   if (is_pattern && text.empty()) return refuse("is empty; # matches every subject");
   if (!all_words(text, [](std::string_view word) { return !word.empty(); }))
     return refuse("has an empty word: a dot stands between two words");

@@ -74,6 +74,7 @@ TEST_CASE("a malformed subject or pattern is refused with its cause") {
   CHECK_THAT(refusal("a."), Catch::Contains("empty word"));
   CHECK_THAT(refusal(""), Catch::Contains("is empty"));
   CHECK_THAT(refusal("a b"), Catch::Contains("space"));
+  CHECK_THAT(refusal("a\xc2\x9b"), Catch::Contains("control"));
   CHECK_THAT(refusal(std::string(201, 'a')), Catch::Contains("200 bytes"));
   CHECK_THAT(validate_subject("a.*").message(), Catch::Contains("only patterns"));
   CHECK_THAT(validate_subject("\xff").message(), Catch::Contains("UTF-8"));
