@@ -55,6 +55,7 @@ std::string_view next_step(const Status& status, bool reached) {
     case ErrorCode::kUnsupportedVersion:
       return "compare `baton --version` with `baton center status`";
     case ErrorCode::kDataLoss:
+      if (status.message().find("the topic is sealed") != std::string::npos) return "";
       return "if a record is damaged, its manager's log names it";
     case ErrorCode::kUnauthenticated:
       return hint_to_log_in(status.message());

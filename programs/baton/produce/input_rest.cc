@@ -111,7 +111,8 @@ std::string InputRest::advice(const std::optional<InputPlace>& next, bool bad_in
     if (made_ == 0 && futile) return "  nothing was confirmed\n";
     if (made_ == 0) return "  nothing was confirmed: run the same command again\n";
     return "  everything before " + lines_of({from, from, Why::kNotCreated}) +
-           " was produced. To continue:" + command(from, std::nullopt) + "\n";
+           (items_ == "tasks" ? " was produced" : " was published") +
+           ". To continue:" + command(from, std::nullopt) + "\n";
   }
   std::string text;
   for (const Stretch& stretch : stretches_) text += advice_on(stretch);

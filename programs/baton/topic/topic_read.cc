@@ -129,9 +129,10 @@ void add_topic_read(Program& program, CLI::App& noun) {
   CLI::App& command = program.add_command(
       noun,
       {.name = "read",
-       .summary = "Print a topic's events in order: offset, subject, entity and payload, with tabs "
-                  "between them.\nOf an entity topic, values that were replaced before the start "
-                  "are left out.",
+       .summary =
+           "Print a topic's events in order: offset, subject, entity and payload, with tabs "
+           "between them.\nFrom `first` of an entity topic, values that were replaced before "
+           "the start are left out.",
        .examples = "  baton topic read orders --match 'orders.*.paid' --from 1h\n  baton topic "
                    "read orders --from end -f\n  baton topic read prices -o jsonl | jq .payload",
        .formats = {"table", "jsonl"}},
