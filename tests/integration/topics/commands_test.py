@@ -167,6 +167,7 @@ def a_start_within_the_kept_age_has_missed_nothing() -> None:
 def readers_add_nothing_to_a_topic() -> None:
     cluster.topic("create quiet --compact")
     cluster.publish("quiet --entity e", ["x"])
+    await_condition(lambda: cluster.show("quiet")["bytes"] < 200, PATIENCE, "the stretch that gathered the copies is collected")
     before = cluster.show("quiet")["bytes"]
     for words in ("read quiet", "get quiet e") * 2:
         expect(cluster.topic(words), "1\t\te\tx\n")
