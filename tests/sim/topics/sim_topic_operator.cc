@@ -47,8 +47,7 @@ client::Topics::Done SimTopicOperator::next(const std::string& what, Closure the
     world_.trace("the operator is told: " + status.to_string());
     const bool is_early = status.code() == ErrorCode::kUnsupportedVersion &&
                           world_.plan.first_level < kFeatureLevelNewest;
-    // A manager may not have heard of the change before.
-    if (!status.ok() && !is_early && status.code() != ErrorCode::kNotFound)
+    if (!status.ok() && !is_early)
       world_.fail("the operator " + what + ", and is told " + status.to_string());
     if (status.ok() && open_.topic != nullptr && !open_.took_effect)
       world_.fail("T2 the operator " + what + ", which is confirmed and has no effect");
