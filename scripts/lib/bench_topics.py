@@ -71,11 +71,17 @@ def publish(flags: argparse.Namespace) -> Iterator[Figures]:
             read_back(server, topic, figures["tasks"])
             return figures
 
-    def to_nats(replicas: int) -> Figures:
-        with Nats(replicas) as server:
-            figures = checked(server, "nats", "fill", "events", seconds=flags.seconds, copies=replicas)
-            read_back(server, "events", figures["tasks"], "nats", copies=replicas)
-            return figures
+    def to_nats(replicas: int, tries: int = 3) -> Figures:
+        try:
+            with Nats(replicas) as server:
+                figures = checked(server, "nats", "fill", "events", seconds=flags.seconds, copies=replicas)
+                read_back(server, "events", figures["tasks"], "nats", copies=replicas)
+                return figures
+        except BenchError as error:
+            # Now and then, one of three fresh nodes never hears of the leader.
+            if tries == 1 or not any(words in str(error) for words in ("does not answer", "not formed a cluster")):
+                raise
+            return to_nats(replicas, tries - 1)
 
     systems = {"Baton": to_baton} | ({} if flags.no_nats else {f"{Nats.title} {Nats().version()}": to_nats})
     runs = [{(name, replicas): once(replicas) for replicas in flags.replicas for name, once in systems.items()} for _ in range(flags.runs)]

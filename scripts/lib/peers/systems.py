@@ -183,7 +183,7 @@ class Nats(Server):
                        *(cluster if self.nodes > 1 else ()))
         self.address = ",".join(f"{HOST}:{port}" for port in self.ports[:self.nodes])
         # Until then a request for a stream may get no answer at all.
-        if self.nodes > 1 and not wait_until(lambda: self.output().count("metadata leader") >= self.nodes, 60):
+        if self.nodes > 1 and not wait_until(lambda: self.output().count("metadata leader") >= self.nodes, 20):
             raise BenchError(f"the nodes have not formed a cluster:\n{self.output()[-1000:]}")
 
 
