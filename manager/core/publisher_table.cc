@@ -12,6 +12,9 @@ void StoredSpan::add(std::uint64_t content_hash) {
   digest = std::rotl(digest * 0x9e3779b97f4a7c15U, 1) + content_hash;
 }
 
+// Otherwise a stretch's dedup record would drop the start of a request.
+static_assert(kProducerWindow >= kBatchItemsMax);
+
 ProducerSeq PublisherTable::seq_of(std::uint64_t request, std::size_t item) {
   return ProducerSeq(request * kBatchItemsMax + item);
 }
@@ -20,8 +23,7 @@ Result<std::vector<StoredSpan>> PublisherTable::admit(ProducerId publisher, std:
                                                       MonoTime now) {
   if (request == 0 || request >= kProducerSeqEnd / kBatchItemsMax)
     return Status(ErrorCode::kInvalidArgument, "a publish has a number from 1 and below 2^53");
-  while (!by_publisher_.contains(publisher) &&
-         (by_use_.size() >= options_.publishers_max || spans_ >= options_.spans_max)) {
+  while (!has_room_for(publisher, request)) {
     if (now - by_use_.front().used_at < options_.idle_min)
       return Status(ErrorCode::kRetryLater, "too many publishers are active at this topic");
     forget_oldest();
@@ -47,10 +49,18 @@ void PublisherTable::record(ProducerId publisher, ProducerSeq first, Offset offs
     ++spans_;
   }
   for (const std::uint64_t hash : content_hash) last.spans.back().add(hash);
-  // The log may have more than fit.
+  // The log may have more than fit. An admitted request does not reach this bound.
   while (by_use_.size() > 1 &&
-         (by_use_.size() > options_.publishers_max || spans_ > options_.spans_max))
+         (by_use_.size() > options_.publishers_max || spans_ > options_.spans_max + kBatchItemsMax))
     forget_oldest();
+}
+
+bool PublisherTable::has_room_for(ProducerId publisher, std::uint64_t request) const {
+  const auto known = by_publisher_.find(publisher);
+  if (known == by_publisher_.end())
+    return by_use_.size() < options_.publishers_max && spans_ < options_.spans_max;
+  const Last& last = *known->second;
+  return spans_ < options_.spans_max || (request <= last.request && !last.spans.empty());
 }
 
 PublisherTable::Last& PublisherTable::use(ProducerId publisher, std::uint64_t request) {

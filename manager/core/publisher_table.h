@@ -6,7 +6,7 @@
 // the same table from the log.
 //
 // Bounds: publishers_max publishers and spans_max spans. A full table forgets the least recently
-// used publisher if that has been idle for idle_min; otherwise a new one gets retry_later.
+// used publisher if that has been idle for idle_min; otherwise a new request gets retry_later.
 #pragma once
 
 #include <cstdint>
@@ -60,6 +60,7 @@ class PublisherTable {
     MonoTime used_at{};
   };
 
+  [[nodiscard]] bool has_room_for(ProducerId publisher, std::uint64_t request) const;
   Last& use(ProducerId publisher, std::uint64_t request);
   void forget_oldest();
 

@@ -52,9 +52,21 @@ TEST_CASE("a repeated request finds its events, around the refused ones and thos
 TEST_CASE("earlier requests in the log take no room from other publishers") {
   PublisherTable table({.spans_max = 3});
   store(table, 1, 1, 0, 1, 1);
-  for (std::uint64_t i = 2; i < 100; ++i) store(table, 2 + i % 2, i, 0, 1024, 1024 * i);
+  for (std::uint64_t i = 2; i < 2000; ++i) store(table, 2 + i % 2, i, 0, 1, i);
 
   CHECK(stored(table, 1, 1) == Places{{0, 1, 1}});
+}
+
+TEST_CASE("a request with many gaps pushes no active publisher out, and the next must wait") {
+  PublisherTable table({.spans_max = 3});
+  CHECK(stored(table, 1, 1).empty());
+  store(table, 1, 1, 0, 1, 1);
+  CHECK(stored(table, 2, 1).empty());
+  for (std::size_t i = 0; i < 512; ++i) store(table, 2, 1, 2 * i, 1, 2 + i);
+
+  CHECK(stored(table, 1, 1) == Places{{0, 1, 1}});
+  CHECK(code_of(table, 1, 2, kNow) == ErrorCode::kRetryLater);
+  CHECK(code_of(table, 1, 2, kNow + 60s) == ErrorCode::kOk);
 }
 
 TEST_CASE("a full table takes a new publisher only in place of one that has been idle") {
