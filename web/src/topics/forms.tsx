@@ -10,7 +10,7 @@ import { go, toTopic } from "../route";
 import { errorText, words } from "../words";
 import { number } from "../words/format";
 
-export const patternsIn = (text = "") => text.split(/,?\s+/).filter(Boolean);
+export const patternsIn = (text = "") => text.split(/[,\s]+/).filter(Boolean);
 
 interface Closes {
   onClose: () => void;
