@@ -292,10 +292,11 @@ def a_restored_center_keeps_the_events_and_feeds_from_its_old_position() -> None
 def a_topic_that_has_moved_since_the_centers_backup_is_whole_after_the_restore() -> None:
     with Topics(managers=1, replicas=1) as cluster:
         first, = cluster.managers
-        for topic in "tuv":
+        topics = [f"t{number}" for number in range(20)]  # So many that m1 must give one up, after its copies of tasks.
+        for topic in topics:
             cluster.topic(f"create {topic}")
             cluster.publish(topic, span(1, 3))
-        deleted = {topic: f"copy deleted shard={cluster.show(topic)['shard']}" for topic in "tuv"}
+        deleted = {topic: f"copy deleted shard={cluster.show(topic)['shard']}" for topic in topics}
         back_up(cluster, cluster.center)
         for name in ("m2", "m3"):
             cluster.add_manager(name)
@@ -310,7 +311,7 @@ def a_topic_that_has_moved_since_the_centers_backup_is_whole_after_the_restore()
         first.start().await_said(" registered ")
         cluster.check_refused(f"read {moved} --timeout 3s", 5, "unavailable", managers=first.address)
         cluster.start()
-        for topic in "tuv":
+        for topic in topics:
             expect(cluster.publish(topic, [4]), [4])
             check_numbers(cluster.read(topic), 1, 4)
 
