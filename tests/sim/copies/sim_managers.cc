@@ -132,8 +132,12 @@ bool SimManagers::all_well() const {
 bool SimManagers::are_level() const {
   std::map<ShardId, std::vector<Lsn>> ends;
   for (const SimDaemon* daemon : all_) {
-    for (const auto& [shard, log] : daemon->manager()->logs.all())
+    for (const auto& [shard, log] : daemon->manager()->logs.all()) {
+      const auto& closed = log->stretches().all();
+      if (!closed.empty() && !closed.back().empty() && !log->closed_stretch(closed.back().first))
+        return false;
       ends[shard].push_back(log->durable_lsn());
+    }
   }
   return std::ranges::all_of(
       centers_.ledger()->placed_shards(), [&ends](const center::PlacedShard& shard) {

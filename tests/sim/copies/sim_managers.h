@@ -28,7 +28,8 @@ class SimManagers final : public SimGroups {
 
   // Returns true if all take tasks, and each shard has three voters, none of which is doubtful.
   [[nodiscard]] bool all_well() const;
-  // Returns true if all copies of a shard have applied the same batches. REQUIRES: all_well().
+  // Returns true if all copies of a shard have applied the same batches, and have written the records
+  // of the stretches that those close. REQUIRES: all_well().
   [[nodiscard]] bool are_level() const;
   // The manager whose payloads are damaged. No other disk fails then, since damage is found only by chance.
   [[nodiscard]] const SimDaemon* damaged() const { return damaged_; }
