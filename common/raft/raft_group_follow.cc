@@ -96,7 +96,8 @@ void RaftGroup::take(std::span<const BatchPtr> batches) {
     store_->append(batch);
     if (batch->header.kind == BatchKind::kData) last_data_at_ = loop_.now();
   }
-  waits_ = waits_ && is_sole_voter();
+  // A founder that gets its own past from a leader must not go on from there.
+  waits_ = is_sole_voter();
 }
 
 void RaftGroup::fail_for_history(Lsn index) {

@@ -199,7 +199,7 @@ void RaftWorld::damage(RaftMachine& machine) {
 
 void RaftWorld::seat(RaftMachine& machine, MemberId id) {
   kill(machine);
-  machine.id = id;
+  const bool is_new = std::exchange(machine.id, id) != id;
   machine.told = {};
   machine.disk = std::make_unique<sim::SimEnv>(sim::SimEnv::Options{scheduler.random().next()});
   {
@@ -207,7 +207,7 @@ void RaftWorld::seat(RaftMachine& machine, MemberId id) {
     const auto store = Store::open(env, kRaftStore, {.segments = true}).value();
     const StoreId any(Uuid{1, 1});
     const Roster first{.members = {{kFounder, machine.name, {}, any, true}}};
-    REQUIRE(take_seat(*store, 0, id, id == kFounder ? first : Roster{}).ok());
+    REQUIRE(take_seat(*store, 0, id, id == kFounder && is_new ? first : Roster{}).ok());
     Roster three;
     for (std::uint64_t i = 0; i < 3; ++i)
       three.members.push_back({MemberId(i + 1), machines.at(i).name, {}, any, true});

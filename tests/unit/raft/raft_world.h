@@ -133,7 +133,7 @@ class RaftWorld {
   void cut_power(RaftMachine& machine) { end(machine, sim::Death::kMachine); }
   // Kills it, and wipes a sector of kPrecious, which then looks like a torn write.
   void damage(RaftMachine& machine);
-  // Starts it on an empty disk, as that member.
+  // Starts it on an empty disk, as that member. A founder founds a group only the first time.
   void seat(RaftMachine& machine, MemberId id);
   void isolate(const RaftMachine& machine);
   // Delivers a message of log 0 at once, as if `from` had sent it in that term over its open link.

@@ -97,3 +97,22 @@ TEST_CASE("a copy of the founder from before the group grew follows while it wai
   CHECK(w.soon([&] { return w.a.has("without the founder"); }));
   CHECK_FALSE(w.a.group().waits());
 }
+
+TEST_CASE("a founder that gets the whole log again does not lead when it passes its time alone") {
+  RaftWorld w({.voters = 1, .standbys = 2});
+  // More than a leader sends before it has an answer.
+  for (char letter = 'a'; letter < 'p'; ++letter) w.commit(std::string(200'000, letter));
+  w.promote(w.b);
+  w.promote(w.c);
+  w.run_for(100ms);
+  w.kill(w.a);
+  w.commit("without the founder");
+  w.seat(w.a, kFounder);
+  REQUIRE(w.soon([&] { return w.a.group().is_sole_voter(); }));
+
+  w.isolate(w.a);
+
+  CHECK_FALSE(w.soon([&] { return w.a.leads(); }, 1s));
+  w.network.heal();
+  CHECK(w.soon([&] { return w.a.has("without the founder"); }));
+}
