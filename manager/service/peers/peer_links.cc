@@ -19,6 +19,8 @@ constexpr std::size_t kWaitingMax = 1024;
 // The center marks a dead peer offline well before this, so a crash causes no warning.
 constexpr Duration kTellUnreachableAfter = std::chrono::seconds(3);
 constexpr Duration kTellUnreachableEvery = std::chrono::seconds(60);
+// A peer that has lost the connection has forgotten who may lead, and only sending shows that.
+constexpr Duration kOfferLeadEvery = std::chrono::seconds(3);
 
 }  // namespace
 
@@ -272,6 +274,8 @@ void PeerLinks::update() {
 void PeerLinks::beat(const v1::PeerBeat& state) {
   const std::tuple flags(state.full(), state.may_lead(), state.low());
   const auto collected = std::exchange(collected_, {});
+  const bool repeats = state.may_lead() && context_.loop.now() >= repeat_at_;
+  if (repeats) repeat_at_ = context_.loop.now() + kOfferLeadEvery;
   for (auto& [address, link] : links_) {
     if (!link->channel->is_open()) continue;
     v1::PeerBeat beat = state;
@@ -291,7 +295,7 @@ void PeerLinks::beat(const v1::PeerBeat& state) {
     }
     const bool news = std::exchange(link->told_state, flags) != flags || beat.end_size() > 0 ||
                       !collected.empty();
-    if (news) link->channel->send(v1::PEER_BEAT, 0, beat);
+    if (news || repeats) link->channel->send(v1::PEER_BEAT, 0, beat);
   }
 }
 

@@ -44,7 +44,7 @@ class PeerLinks {
   // Opens links to new members and closes links to members that are gone.
   void update();
   // Sends each peer the durable ends of the local shards and this manager's `state`, if they have
-  // changed, and the stretches that it has collected as a leader.
+  // changed, and the stretches that it has collected as a leader. That it may lead is repeated.
   void beat(const v1::PeerBeat& state);
   void note_collected(ShardId shard, Lsn first) { collected_.emplace_back(shard, first); }
   void stop();
@@ -110,6 +110,7 @@ class PeerLinks {
   std::uint64_t last_unplaced_ = 0;
   std::map<std::string, std::unique_ptr<Link>> links_;  // Keyed by address.
   std::vector<std::pair<ShardId, Lsn>> collected_;
+  MonoTime repeat_at_{};
   bool stopped_ = false;
   v1::PeerFetched fetched_;  // Reused to avoid allocations.
 };

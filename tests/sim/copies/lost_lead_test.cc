@@ -192,6 +192,21 @@ TEST_CASE("a consumer that came before the lead is disconnected if its result ca
   CHECK_FALSE(consumer->has(v1::OPERATIONS_DONE));
 }
 
+TEST_CASE("an owner gets its lead back though a keeper has forgotten its connection",
+          "[lost_lead]") {
+  CopiesWorld w;
+  // The connections are drawn at random, and most are pinged.
+  for (int round = 0; round < 30; ++round) {
+    for (int i = 0; i < 5; ++i) w.world.network.half_open_one();
+    w.cut_off_owner();
+    w.await_keeper();
+
+    w.world.network.heal();
+
+    REQUIRE(w.world.scheduler.run_until([&] { return w.managers.all_well(); }, 10s));
+  }
+}
+
 TEST_CASE("a fetch that waits for a dead owner follows its shard to the keeper", "[lost_lead]") {
   CopiesWorld w;
   // One of the two becomes the keeper.
