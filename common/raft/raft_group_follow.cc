@@ -173,7 +173,7 @@ Status RaftGroup::skip_to(LogPosition snapshot, std::uint32_t chain, const Roste
   commit_ = snapshot.index;
   last_data_at_ = loop_.now();
   needs_snapshot_ &= options_.store.keeps_batches;  // Such a snapshot is only a piece.
-  waits_ = waits_ && is_sole_voter();
+  waits_ = is_sole_voter();
   core_voters_.clear();
   refresh_core();
   notify_later();

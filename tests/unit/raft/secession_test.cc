@@ -116,3 +116,25 @@ TEST_CASE("a founder that gets the whole log again does not lead when it passes 
   w.network.heal();
   CHECK(w.soon([&] { return w.a.has("without the founder"); }));
 }
+
+TEST_CASE("a founder does not lead out of a snapshot of its time alone") {
+  RaftWorld w({.voters = 1, .standbys = 2});
+  w.commit("alone");
+  REQUIRE(w.soon([&] { return w.b.has("alone") && w.c.has("alone"); }));
+  for (RaftMachine* machine : {&w.b, &w.c}) machine->process->compact(/*cut_all=*/true);
+  w.promote(w.b);
+  w.promote(w.c);
+  w.run_for(100ms);
+  w.kill(w.a);
+  w.commit("without the founder");
+  w.seat(w.a, kFounder);
+  REQUIRE(w.soon([&] { return w.a.group().needs_snapshot(); }));
+  w.run_for(100ms);
+  w.isolate(w.a);
+
+  REQUIRE(w.a.process->adopt(*w.leader()->process).ok());
+
+  CHECK_FALSE(w.soon([&] { return w.a.leads(); }, 1s));
+  w.network.heal();
+  CHECK(w.soon([&] { return w.a.has("without the founder"); }));
+}
