@@ -261,7 +261,9 @@ void Copies::settle_standing(ShardId shard, const v1::ShardPlace& place) {
   if (!group.waits()) return;
   const bool is_listed =
       std::ranges::count(place.copy(), group.self().value(), &v1::PlacedCopy::id) > 0;
-  const bool may_lead = recovers || (!has_rivals(place) && (is_listed || !place.settled()));
+  // A restored ledger may not know of the leader that this copy follows.
+  const bool is_unrivalled = !has_rivals(place) && !group.leader();
+  const bool may_lead = recovers || (is_unrivalled && (is_listed || !place.settled()));
   may_lead ? group.stop_waiting() : group.doubt_roster();
 }
 
