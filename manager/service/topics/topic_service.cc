@@ -71,6 +71,9 @@ Status TopicService::admit(const v1::TopicRequest& request, std::size_t bytes,
   if (draining_) return {ErrorCode::kUnavailable, "the manager is stopping"};
   if (!catalog_.version() || !members_.known())
     return {ErrorCode::kUnavailable, "this manager has not reached the center since its start"};
+  // The upgrade may have been finished meanwhile.
+  if (!members_.is_current() && !link_.require(needs::kTopics).ok())
+    return {ErrorCode::kUnavailable, "this manager has not reached a center that serves topics"};
   BATON_RETURN_IF_ERROR(link_.require(needs::kTopics));
   const auto open = open_.find(connection);
   if (!request.has_publish() && bytes > kTopicQuestionBytesMax)
