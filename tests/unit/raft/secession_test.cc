@@ -98,16 +98,24 @@ TEST_CASE("a copy of the founder from before the group grew follows while it wai
   CHECK_FALSE(w.a.group().waits());
 }
 
-TEST_CASE("a founder that gets the whole log again does not lead when it passes its time alone") {
-  RaftWorld w({.voters = 1, .standbys = 2});
-  // More than a leader sends before it has an answer.
-  for (char letter = 'a'; letter < 'p'; ++letter) w.commit(std::string(200'000, letter));
+namespace {
+
+void outgrow_and_wipe_founder(RaftWorld& w) {
   w.promote(w.b);
   w.promote(w.c);
   w.run_for(100ms);
   w.kill(w.a);
   w.commit("without the founder");
   w.seat(w.a, kFounder);
+}
+
+}  // namespace
+
+TEST_CASE("a founder that gets the whole log again does not lead when it passes its time alone") {
+  RaftWorld w({.voters = 1, .standbys = 2});
+  // More than a leader sends before it has an answer.
+  for (char letter = 'a'; letter < 'p'; ++letter) w.commit(std::string(200'000, letter));
+  outgrow_and_wipe_founder(w);
   REQUIRE(w.soon([&] { return w.a.group().is_sole_voter(); }));
 
   w.isolate(w.a);
@@ -122,12 +130,7 @@ TEST_CASE("a founder does not lead out of a snapshot of its time alone") {
   w.commit("alone");
   REQUIRE(w.soon([&] { return w.b.has("alone") && w.c.has("alone"); }));
   for (RaftMachine* machine : {&w.b, &w.c}) machine->process->compact(/*cut_all=*/true);
-  w.promote(w.b);
-  w.promote(w.c);
-  w.run_for(100ms);
-  w.kill(w.a);
-  w.commit("without the founder");
-  w.seat(w.a, kFounder);
+  outgrow_and_wipe_founder(w);
   REQUIRE(w.soon([&] { return w.a.group().needs_snapshot(); }));
   w.run_for(100ms);
   w.isolate(w.a);
