@@ -30,8 +30,12 @@ RosterStep next_roster_step(const Roster& roster, MemberId leader, const v1::Sha
   }
 
   // A dead voter goes before its successor comes, which would otherwise be needed for a majority.
+  // But those who stay must be a majority without it, because it cannot come back to help them.
+  const auto heard =
+      voters - static_cast<std::size_t>(std::ranges::count_if(roster.voters(), is_down));
+  const bool may_shrink = voters >= kCopiesOfShard && 2 * heard > voters - 1;
   for (const MemberId id : unwanted) {
-    if (!roster.votes(id) || (voters >= kCopiesOfShard && is_down(id))) return without(id);
+    if (!roster.votes(id) || (may_shrink && is_down(id))) return without(id);
   }
   for (const v1::PlacedCopy& copy : place.copy()) {
     if (!copy.wanted() || copy.name().empty() || roster.find(MemberId(copy.id())) != nullptr)

@@ -64,6 +64,11 @@ TEST_CASE("an unwanted standby or dead voter leaves first, but never the second 
   CHECK(step("Vv", "W-") == "stay");
 }
 
+TEST_CASE("a dead voter stays while a second one is dead, since either may be the one to return") {
+  CHECK(step("Vvv-", "WW-w") == "VVVS");
+  CHECK(step("VvvS", "WW-W") == "VVVV");
+}
+
 TEST_CASE("a member that is newer than the leader's list stays") {
   CHECK(step("VVVS", "WWW") == "stay");
 }
