@@ -28,7 +28,7 @@ class Members {
   // Replaces the list. `own_name` identifies this manager in the answer.
   void update(const v1::MembersAnswer& answer, const std::string& own_name, MonoTime now) {
     known_ = current_ = true;
-    if (answer.calendar_ms() != 0) told_ = {now, answer.calendar_ms(), answer.calendar_low_ms()};
+    if (answer.calendar_ms() != 0) take_calendar(answer, now);
     addresses_.clear();
     places_.clear();
     for (const v1::ShardPlace& place : answer.place()) places_[ShardId(place.shard())] = place;
@@ -119,7 +119,22 @@ class Members {
     std::int64_t low_ms = 0;
   };
 
+  // A time that was delayed on its way is behind, and events that got it would be dropped early.
+  void take_calendar(const v1::MembersAnswer& answer, MonoTime now) {
+    constexpr Millis kJitter{250};
+    constexpr Millis kBelievedAfter{1000};
+    told_.low_ms = answer.calendar_low_ms();
+    if (answer.calendar_ms() + kJitter.count() < calendar(now).value_or(WallTime()).ms) {
+      behind_since_ = behind_since_.value_or(now);
+      if (now - *behind_since_ < kBelievedAfter) return;
+    }
+    behind_since_.reset();
+    told_.at = now;
+    told_.ms = answer.calendar_ms();
+  }
+
   Calendar told_;
+  std::optional<MonoTime> behind_since_;
   std::optional<Address> self_;
   bool known_ = false;
   bool current_ = false;

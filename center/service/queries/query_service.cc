@@ -98,6 +98,7 @@ void QueryService::answer_manager(Incarnation asker, const v1::ChannelQuery& que
 // Events get the later time and are dropped by the earlier, so one wrong clock of two deletes nothing.
 // The first manager to tell its clock may be on this machine, and as wrong.
 void QueryService::tell_calendar(v1::MembersAnswer& members) const {
+  if (liveness_.has_slept(loop_.now())) return;
   const Ledger& ledger = host_.ledger();
   const ManagerLiveness::Middle middle = liveness_.wide_middle_walls(loop_.wall_now(), loop_.now());
   const bool is_whole = middle.managers > 0 && middle.managers >= ledger.online().size();

@@ -33,6 +33,7 @@ std::vector<ShardOffline> ManagerLiveness::check(MonoTime now,
     for (auto& [manager, beat] : beats_) beat.heard_at += asleep;
     grace_until_ = std::max(grace_until_, now + kCheckInterval);
   }
+  if (now - last_check_ > kSleep) awake_at_ = now + 2 * dead_after_;
   last_check_ = now;
   forget_gone(managers);
 

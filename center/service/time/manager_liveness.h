@@ -52,6 +52,10 @@ class ManagerLiveness {
   // Returns the shard's durable end from the last beat of a current incarnation, if there was one.
   [[nodiscard]] std::optional<Offset> durable_end(ShardId shard) const;
   [[nodiscard]] bool has_wall(MonoTime now) const { return !walls({}, now).empty(); }
+  // Returns true while clocks may look behind, because their beats waited for this center.
+  [[nodiscard]] bool has_slept(MonoTime now) const {
+    return now - last_check_ > kSleep || now < awake_at_;
+  }
   // Returns the median of `own` and the wall clocks of the managers with a recent beat. With an
   // even count it is the lower one, because a calendar that is behind only delays tasks.
   [[nodiscard]] WallTime median_wall(WallTime own, MonoTime now) const {
@@ -75,6 +79,8 @@ class ManagerLiveness {
   [[nodiscard]] ClockOffsets clock_offsets(WallTime own, MonoTime now) const;
 
  private:
+  static constexpr Millis kSleep = std::chrono::seconds(1);
+
   void forget_gone(const std::vector<ManagerView>& managers);
   // Returns the wall clocks of the managers with a beat within `dead_after`, extrapolated to `now`.
   [[nodiscard]] std::map<Incarnation, std::int64_t> walls(WallTime own, MonoTime now) const;
@@ -82,6 +88,7 @@ class ManagerLiveness {
   const Duration dead_after_;
   MonoTime last_check_{};
   MonoTime grace_until_{};
+  MonoTime awake_at_{};
   std::map<Incarnation, Beat> beats_;
   std::map<ShardId, MonoTime> proposed_at_;
 };

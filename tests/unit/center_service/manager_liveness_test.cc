@@ -128,6 +128,20 @@ TEST_CASE(
   }
 }
 
+TEST_CASE("a center that has stood still knows it until the beats that waited count no more") {
+  Bench bench;
+  bench.liveness.start(bench.now);
+  bench.run_until(bench.now + 5s, {});
+  CHECK_FALSE(bench.liveness.has_slept(bench.now + 200ms));
+
+  bench.now += 1min;
+  CHECK(bench.liveness.has_slept(bench.now));
+  bench.run_until(bench.now + 700ms, {});
+  CHECK(bench.liveness.has_slept(bench.now));
+  bench.run_until(bench.now + 1s, {});
+  CHECK_FALSE(bench.liveness.has_slept(bench.now));
+}
+
 TEST_CASE("no single clock of the center carries the calendar ahead of the managers' clocks") {
   ManagerLiveness liveness(600ms);
   const MonoTime then{1h};

@@ -145,6 +145,25 @@ TEST_CASE_METHOD(ServiceBench, "the peer service defers payloads that do not fit
   CHECK(outbox.sent[0].payload == "first");
 }
 
+TEST_CASE("the cluster's time goes back only when the center says so for a second") {
+  using namespace std::chrono_literals;
+  Members members;
+  const auto told = [&members](std::int64_t ms, Duration at) {
+    v1::MembersAnswer answer;
+    answer.set_calendar_ms(ms);
+    members.update(answer, "m", MonoTime{at});
+    return members.calendar(MonoTime{at}).value_or(WallTime()).ms;
+  };
+  CHECK(told(100'000, 100s) == 100'000);
+  CHECK(told(101'000, 160s) == 160'000);  // This answer has waited while the manager was stopped.
+  CHECK(told(160'900, 161s) == 160'900);
+
+  CHECK(told(50'000, 162s) == 161'900);
+  CHECK(told(50'100, 162'100ms) == 162'000);
+  CHECK(told(51'000, 163s) == 51'000);
+  CHECK(told(900'000, 164s) == 900'000);
+}
+
 TEST_CASE_METHOD(ServiceBench, "the query service limits open queries per connection") {
   const Members members;
   PeerLinks peers(context, transport, *logs, members, [] {});
