@@ -18,9 +18,9 @@ void RaftWatch::sent(const std::string& host, std::uint64_t life, v1::FrameType 
   }
 }
 
-void RaftWatch::forget(const std::string& host) {
+void RaftWatch::forget(const std::string& host, std::optional<std::uint64_t> group) {
   for (auto& [id, member] : members_) {
-    if (member.host != host) continue;
+    if (member.host != host || id.first != group.value_or(id.first)) continue;
     member.term = member.term_before = 0;
     member.acknowledged = member.acknowledged_before = {};
   }

@@ -5,6 +5,7 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <string>
 #include <utility>
 
@@ -24,7 +25,8 @@ class RaftWatch {
   void sent(const std::string& host, std::uint64_t life, v1::FrameType type,
             const google::protobuf::MessageLite& frame);
   // The daemon on `host` may have forgotten its term and its entries. It must still not vote twice.
-  void forget(const std::string& host);
+  // `group` limits that to one of its groups.
+  void forget(const std::string& host, std::optional<std::uint64_t> group = {});
 
  private:
   using Pair = std::pair<std::uint64_t, std::uint64_t>;

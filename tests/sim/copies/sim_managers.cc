@@ -32,6 +32,11 @@ SimManagers::SimManagers(SimWorld& world, const SimCenters& centers, BootOptions
     if (!world.plan.copies.on) continue;
     daemon.set_replicated(std::bind_front(&SimManagers::on_sent, this, std::cref(daemon)));
     daemon.count_logged({"copy deleted", "record repaired"});
+    // An outdated copy of a topic is fetched anew under its id.
+    daemon.when_logged("copy deleted", [this, &daemon](const std::string& line) {
+      const ShardId shard(static_cast<std::uint32_t>(std::stoul(line.substr(line.rfind('=') + 1))));
+      if (is_topic_shard(shard)) raft_.forget(daemon.host(), shard.value());
+    });
     daemon.when_logged("leading shard",
                        std::bind_front(&SimManagers::on_lead, this, std::cref(daemon)));
   }
