@@ -163,6 +163,9 @@ class PayloadLog final : public LogStore {
   // Has those survivors fetched from other copies and stored. Tells whether all of them answered.
   using Mend = std::function<void(const std::vector<std::string>& keys, std::function<void(bool)>)>;
   void set_mend(Mend mend) { mend_ = std::move(mend); }
+  // Notes that another copy has collected a damaged event. It then reads as collected here too.
+  void note_replaced(Offset offset) { replaced_.insert(offset); }
+  [[nodiscard]] bool was_dropped(Offset offset) const;
   // Tells whether other copies vote, and so have what is committed.
   void set_has_rivals(bool has) { has_rivals_ = has; }
 
@@ -204,7 +207,6 @@ class PayloadLog final : public LogStore {
   Status judge(Offset offset, Status failure);
   void note_damaged(Offset offset);
   // Return true if garbage collection removed the task or result.
-  [[nodiscard]] bool was_dropped(Offset offset) const;
   [[nodiscard]] bool was_dropped(const ResultRecordId& id) const;
 
   // Repairing (payload_log_repair.cc).
@@ -279,6 +281,7 @@ class PayloadLog final : public LogStore {
   BatchCache cache_;
   std::vector<Ahead> ahead_;  // oldest first
   std::set<Offset> known_damaged_;
+  std::set<Offset> replaced_;    // of those
   std::vector<Offset> damaged_;  // not yet returned by take_damaged()
 
   std::deque<Collection> collections_;  // the first is being worked on

@@ -181,7 +181,7 @@ ReadPlace PayloadLog::place_of(Offset offset) const {
 Status PayloadLog::judge(Offset offset, Status failure) {
   if (!is_lost(failure)) return failure;
   const TaskId task(options_.shard, offset);
-  if (was_dropped(offset)) return no_such_task(task);
+  if (was_dropped(offset) || replaced_.contains(offset)) return no_such_task(task);
   // A failed collection write may still have taken effect, so a stopped store cannot decide.
   if (Status stopped = store_.failure(); !stopped.ok()) return stopped;
   note_damaged(offset);

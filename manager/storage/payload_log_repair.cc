@@ -101,7 +101,7 @@ void PayloadLog::mend_suspects() {
       if (!read.ok() && !is_lost(read)) continue;
       suspects_.erase(offsets[i]);
       if (read.ok()) known_damaged_.erase(offsets[i]);
-      if (!read.ok()) damaged_.push_back(offsets[i]);
+      if (!read.ok() && !replaced_.contains(offsets[i])) damaged_.push_back(offsets[i]);
       const StretchRecord* stretch = table_.find(offsets[i]);
       if (read.ok()) spoil(stretch != nullptr ? stretch->first : open_.first());
     }

@@ -24,6 +24,18 @@ void send(v1::CopyPart head, const StretchPart& content, const Reply<v1::CopyPar
   reply(head, values);
 }
 
+// An expired tombstone counts too: the other copy has normally indexed it long before.
+v1::CopyPart name_replaced(const PayloadLog& log, const std::vector<std::string>& keys) {
+  v1::CopyPart head;
+  if (!is_topic_shard(log.shard())) return head;
+  for (const std::string& key : keys) {
+    const std::optional<Offset> offset = task_of_key(log.shard(), key);
+    if (offset && log.was_dropped(*offset)) head.add_replaced(offset->value());
+  }
+  head.set_replaced_below(log.stretches().end_offset().value());
+  return head;
+}
+
 }  // namespace
 
 CatchUp::CatchUp(ServiceContext& context, CopyLinks& links, ShardCopy& copy,
@@ -157,7 +169,7 @@ void CatchUp::mend(std::vector<std::string> keys, std::vector<std::string> membe
         if (!watch.open()) return done(false);
         if (!answer.ok()) return mend(keys, members, false, done);
         StretchPart& found = answer.value().content;
-        asked_all &= found.is_last;
+        asked_all &= found.is_last && take_replaced(answer.value().head, keys);
         if (found.keys.empty()) return mend(keys, members, asked_all, done);
         std::erase_if(
             keys, [&](const std::string& key) { return std::ranges::count(found.keys, key) > 0; });
@@ -170,14 +182,24 @@ void CatchUp::mend(std::vector<std::string> keys, std::vector<std::string> membe
       });
 }
 
+bool CatchUp::take_replaced(const v1::CopyPart& head, std::vector<std::string>& keys) {
+  if (copy_.log().next_offset() < Offset(head.replaced_below())) return head.replaced().empty();
+  for (const std::uint64_t offset : head.replaced()) {
+    if (std::erase(keys, survivor_key(copy_.shard(), Offset(offset))) > 0)
+      copy_.log().note_replaced(Offset(offset));
+  }
+  return true;
+}
+
 // ---- for the others ----
 
 void CatchUp::serve(const v1::CopyFetch& request, Reply<v1::CopyPart> reply) {
   PayloadLog& log = copy_.log();
   if (request.key_size() > 0) {
+    const std::vector<std::string> keys(request.key().begin(), request.key().end());
     return log.read_survivors(
-        {request.key().begin(), request.key().end()}, [reply](const Result<StretchPart>& part) {
-          part.ok() ? send({}, part.value(), reply) : reply.fail(part.status());
+        keys, [reply, head = name_replaced(log, keys)](const Result<StretchPart>& part) {
+          part.ok() ? send(head, part.value(), reply) : reply.fail(part.status());
         });
   }
   const Lsn from(request.from());

@@ -40,6 +40,8 @@ class CatchUp {
   // Asks the members one after the other. `asked_all` says that all before them have answered.
   void mend(std::vector<std::string> keys, std::vector<std::string> members, bool asked_all,
             const std::function<void(bool)>& done);
+  // Strikes out the events that nobody needs. Returns false if this copy lacks what replaces them.
+  bool take_replaced(const v1::CopyPart& head, std::vector<std::string>& keys);
 
   ServiceContext& context_;
   CopyLinks& links_;

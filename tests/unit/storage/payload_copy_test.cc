@@ -192,6 +192,13 @@ TEST_CASE("a damaged record") {
     CHECK(copy.read(Offset(2)).status().code() == ErrorCode::kDataLoss);
     CHECK(copy.damaged() == std::vector{Offset(2)});
   }
+  SECTION("is no loss if another copy has collected it as replaced") {
+    other.keep({Offset(3)});
+    copy.mend_from(&other);
+    copy.log().note_replaced(Offset(2));
+    CHECK(copy.read(Offset(2)).status().code() == ErrorCode::kNotFound);
+    CHECK(copy.damaged().empty());
+  }
   SECTION("is fetched too if it is a result") {
     copy.spoil(Lsn(2), "outcome");
     copy.mend_from(&other);
