@@ -8,18 +8,19 @@ namespace {
 
 constexpr std::size_t kRangeBytes = std::size_t{512} << 10;
 
-// `to` is the best answer so far. What lies between `limit` and it is collected or damaged.
+// `to` is the best answer so far. What lies between `limit` and it is collected or damaged,
+// and what lies between the middle and `probe` is collected.
 void search_time(PayloadLog& log, Offset from, Offset limit, TimedOffset to, WallTime time,
-                 std::function<void(Result<TimedOffset>)> done) {
+                 std::function<void(Result<TimedOffset>)> done, Offset probe = {}) {
   const Offset middle(from.value() + (limit.value() - from.value()) / 2);
-  read_events(log, middle, limit, 1,
+  read_events(log, std::max(middle, probe), limit, 1,
               [=, &log, done = std::move(done)](const Result<EventRange>& read) {
                 if (from >= limit) return done(to);
                 if (!read.ok()) return done(read.status());
-                // It was collected during the read, which says nothing about the next.
+                // It is collected, also if only by other copies. That says nothing about the next.
                 if (read.value().events.empty() && read.value().damaged.empty() &&
                     read.value().next < limit)
-                  return search_time(log, from, limit, to, time, done);
+                  return search_time(log, from, limit, to, time, done, read.value().next);
                 if (read.value().events.empty()) {
                   // One that cannot be read counts as young, so that retention keeps it.
                   const Offset found =

@@ -122,6 +122,20 @@ TEST_CASE("a time is found among whatever survives") {
   }
 }
 
+TEST_CASE("a time is found beside a damaged event that another copy has collected") {
+  TopicRig rig;
+  rig.publish("k", "one", 10);
+  rig.publish("k", "two", 20);
+  rig.publish("k", "three", 30);
+  rig.close_stretch();
+  rig.spoil(Lsn(2), "two");
+  rig.reopen();
+  rig.log().note_replaced(Offset(2));
+
+  CHECK(rig.at_time(4, 5) == 1);
+  CHECK(rig.at_time(4, 15) == 3);
+}
+
 TEST_CASE("the bounds outlive a restart and the collection of their stretch") {
   TopicRig rig;
   CHECK(bounds_of(rig.log()) == TopicBounds());
