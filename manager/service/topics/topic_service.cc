@@ -133,12 +133,14 @@ void TopicService::route(const Topic& topic, TopicCall call, Duration patience, 
         ErrorCode::kDataLoss,
         "topic '" + topic.name + "' is lost with the manager that had its last copy: remove it"));
   if (place.sealed() && call.request.has_publish()) return done(topic_is_sealed());
+  const std::optional<WallTime> now = members_.calendar(context_.loop.now());
+  if (!now && call.request.has_publish())
+    return done(Status(ErrorCode::kRetryLater, "this manager has not heard the cluster's time"));
   call.request.set_topic(topic.name);
   v1::TopicRoute& route = *call.request.mutable_route();
   route.set_shard(topic.shard.value());
   route.set_compact(topic.settings.compact());
-  route.set_calendar_ms(
-      members_.calendar(context_.loop.now()).value_or(context_.loop.wall_now()).ms);
+  route.set_calendar_ms(now.value_or(WallTime()).ms);
   router_.route(std::make_shared<const TopicCall>(std::move(call)), patience, std::move(done));
 }
 
