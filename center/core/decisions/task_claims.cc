@@ -39,7 +39,7 @@ void count_cut_off(Work& work, TaskRow& row) {
   if (work.since(Rules::k5)) ++work.tables.counters.outcomes.uncertain;
 }
 
-// The same for an attempt that an operator ended, which uses up none of the task's expiries.
+// The same for an attempt that was ended on purpose, which uses up none of the task's expiries.
 const TaskRow& count_taken_away(Work& work, std::uint32_t slot) {
   ++work.tables.counters.outcomes.uncertain;
   TaskRow& row = work.tables.rows.edit(slot);
@@ -148,8 +148,7 @@ void time_out_claim(Work& work, std::uint32_t slot, Millis limit) {
 
 bool hold_cut_off_claim(Work& work, std::uint32_t slot) {
   if (!work.since(Rules::k6) || !would_be_held(work.tables, work.tables.rows[slot])) return false;
-  end_as_expiry(work, slot, /*total_over=*/false, Cause::kExpired, Millis(0));
-  return true;
+  return hold_if_wanted(work, count_taken_away(work, slot), Cause::kUncertain);
 }
 
 void requeue_migrating(Work& work, std::uint32_t slot, Cause cause) {

@@ -26,8 +26,8 @@ void expire_claim(Work& work, std::uint32_t slot);
 // The same for a claim whose holder has stopped the work after `limit`.
 void time_out_claim(Work& work, std::uint32_t slot, Millis limit);
 
-// The same for a claim whose holder has stopped the work because the claim seemed lost, but only if
-// that holds the task. Returns true if it did.
+// Holds a task whose holder says that its attempt was cut off, if its queue wants that. No limit
+// counts the attempt. Returns true if the task is held.
 bool hold_cut_off_claim(Work& work, std::uint32_t slot);
 
 // Ends the claim of a task that is to go on at another agent.

@@ -108,7 +108,9 @@ OperationOutcome Oracle::execute_claim(OracleTask& task, TaskId id, const Operat
     case OperationKind::kRelease:
       if (op.cut_off && queue_of(task).settings.on_uncertain == OnUncertain::kHold &&
           !is_gone(id)) {
-        cut_off(id, false, Cause::kExpired, 0);
+        ++task.taken_away;
+        task.reason.reset();
+        move(id, TaskState::kHeld, Cause::kUncertain, task.token, task.session);
         break;
       }
       if (!op.started) --task.attempt;

@@ -84,7 +84,8 @@ TEST_CASE("a release of work that was cut off holds the task, if its queue wants
   REQUIRE(w.operate(w.m, 1, release).code == ErrorCode::kOk);
   w.restart();
   CHECK(w.view(w.task).state == state);
-  CHECK(w.view(w.task).expiries == (state == TaskState::kHeld ? 1 : 0));
+  CHECK(w.view(w.task).expiries == 0);
+  CHECK(w.view(w.task).uncertain == (state == TaskState::kHeld ? 1 : 0));
 }
 
 TEST_CASE("level 5 neither names a time limit nor takes a holder's word for it") {
