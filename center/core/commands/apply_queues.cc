@@ -65,7 +65,9 @@ bool purge_shard(Work& work, QueueId queue, JobTable::Purge& purge, const Shard&
   while (at < end) {
     purge.next = TaskId(shard.id, at);
     if (!work.spend()) return false;
-    if (is_waiting_here(work.tables, purge.next, queue)) {
+    if (purge.spared.contains(purge.next)) {
+      at = shard.tasks.next_live(at.next());
+    } else if (is_waiting_here(work.tables, purge.next, queue)) {
       work.actor = {purge.user, purge.next};
       cancel(work, purge.next, Cause::kPurged, "");
       work.actor = {};
@@ -158,16 +160,15 @@ PurgeOutcome apply_purge(Work& work, const Purge& command) {
   const QueueId id = tables.queues.find(command.queue);
   if (!id) return {{ErrorCode::kNotFound, "no queue '" + command.queue + "'"}, 0};
   Queue& queue = tables.queues.edit(id);
+  const std::uint64_t tasks = queue.ready + queue.delayed + queue.blocked - queue.acked;
+  if (tasks + queue.pending == 0 && work.since(Rules::k6)) return {};  // spares the walk
   // A purge that is already running restarts, and also covers the tasks created since it began.
-  JobTable::Purge& purge = tables.jobs.purges[id];
-  purge.ends.clear();
+  JobTable::Purge& purge = tables.jobs.purges[id] = {};
   for (const Shard& shard : tables.members.shards()) {
     if (!shard.removed && shard.created_hi() > Offset(1)) purge.ends[shard.id] = shard.created_hi();
   }
-  purge.next = TaskId();
   purge.user = command.user;
   queue.purging = true;
-  const std::uint64_t tasks = queue.ready + queue.delayed + queue.blocked - queue.acked;
   continue_purges(work);
   return {{}, tasks};
 }

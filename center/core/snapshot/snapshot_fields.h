@@ -335,6 +335,7 @@ enum class JobKind : std::uint8_t {
   kSurplus = 9,   // subject: queue
   kSweep = 10,    // subject: slot of the ordering key; next: place in its series
   kFairLimit = 11,  // subject: queue; name: the next fairness key
+  kSpared = 12,     // subject: queue; next: a task that its purge leaves; from level 6 on
 };
 struct JobItem {
   JobKind kind = JobKind::kMatchQueue;

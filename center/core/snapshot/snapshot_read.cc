@@ -465,6 +465,9 @@ class SnapshotLoader {
         return t_.members.find_shard(ShardId(job.subject)) != nullptr;
       case JobKind::kPurge:
         return read_purge(job);
+      case JobKind::kSpared:
+        return t_.jobs.purges.contains(QueueId(job.subject)) &&
+               t_.jobs.purges[QueueId(job.subject)].spared.insert(TaskId(job.next)).second;
       case JobKind::kTelling:
         if (job.others.size() != 2 || job.subject < 1 || job.subject > 4) return false;
         t_.jobs.tellings.push_back({TaskId(job.others[0]), static_cast<Ending>(job.subject),

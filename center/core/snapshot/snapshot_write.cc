@@ -429,6 +429,8 @@ class LedgerSnapshot::Pages {
       jobs.back().others.push_back(shard.value());
       jobs.back().others.push_back(end.value());
     }
+    for (const TaskId task : purge.spared)
+      jobs.push_back({JobKind::kSpared, queue.value(), task.value(), {}, {}});
   }
 
   void add_jobs() {

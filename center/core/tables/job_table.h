@@ -33,6 +33,7 @@ struct JobTable {
     std::map<ShardId, Offset> ends;
     TaskId next;
     std::string user;
+    std::set<TaskId> spared;  // They were claimed when it began, and have come back since.
   };
   std::map<QueueId, Purge> purges;
   // A notice to the parent and dependents of a task that ended or was redriven. Delivered in order.

@@ -120,6 +120,8 @@ void leave_claimed(Work& work, const Transition& step, const TaskFacts& facts, A
       work.effects.agents_lost.push_back(step.token);
   }
   remove_claim(work, facts.row);
+  if (tables.queues[step.queue].purging && is_unfinished(step.to) && work.since(Rules::k6))
+    tables.jobs.purges[step.queue].spared.insert(step.first);
   if (!tables.families.families.empty())
     announce_claim_end(work, step.first, step.token, step.cause == Cause::kAck);
   // An acked parent does not hold up its series while it waits for its children. Archives record the

@@ -201,6 +201,24 @@ TEST_CASE("a purge cancels what waits, and neither what is claimed nor what come
         ErrorCode::kNotFound);
 }
 
+TEST_CASE("a task that was claimed at a purge survives it, although it comes back at once") {
+  World w;
+  for (int i = 0; i < 20; ++i) w.world.create(w.m, 1000);
+  const TaskId last = w.world.add(w.m, {.priority = 10});
+  w.world.demand(w.m, 1, 1);
+  const Grant claimed = w.world.grants().at(0);
+  REQUIRE(claimed.task == last);
+
+  REQUIRE(w.world.ask<PurgeOutcome>(Incarnation(), Purge{"q"}).tasks == 20'000);
+  const Operation release = w.world.operation(1, OperationKind::kRelease, claimed);
+  REQUIRE(w.world.operate(w.m, 1, release).code == ErrorCode::kOk);
+  REQUIRE(w.world.ledger().wants_continue());
+  w.world.restart();
+  w.world.settle();
+  CHECK(w.queue().cancelled == 20'000);
+  CHECK(w.world.state(last) == TaskState::kReady);
+}
+
 TEST_CASE("the capacity lent to all managers never exceeds the queue's limit") {
   World w;
   const TestManager n = w.world.manager(2);
