@@ -207,6 +207,9 @@ struct WriteCatalog {
   std::vector<CatalogItem> items;
   StoreId founder{};  // If set, the first item gets a topic's shard, which begins in this store.
   std::optional<Purge> purge{};  // It begins with the write.
+  // At most one of these is set. It happens with the write, and if it fails the write does too.
+  std::optional<SetQueue> set_queue{};
+  std::optional<RemoveQueue> remove_queue{};
 };
 
 // Applies a mark without a task.

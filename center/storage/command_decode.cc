@@ -96,8 +96,9 @@ Result<Command> decode(const v1::RecoverShard& wire) {
       RecoverShard{ShardId(wire.shard()), StoreId(from_wire(wire.store())), Offset(wire.end())});
 }
 
-Result<Mark> decode_mark(const v1::Mark& wire) {
-  BATON_RETURN_IF_ERROR(check(wire.item().size() <= kCatalogNameBytesMax && wire.from() < wire.to(),
+Result<Mark> decode_mark(const v1::Mark& wire, bool may_stay = false) {
+  const bool moves = wire.from() < wire.to() || (may_stay && wire.from() == wire.to());
+  BATON_RETURN_IF_ERROR(check(wire.item().size() <= kCatalogNameBytesMax && moves,
                               "a mark names an item, and moves forward"));
   return mark_from_wire(wire);
 }
@@ -418,11 +419,18 @@ Result<Command> decode(const v1::WriteCatalog& wire) {
     BATON_ASSIGN_OR_RETURN(const Command purge, decode(wire.purge()));
     write.purge = std::get<Purge>(purge);
   }
+  if (wire.has_set_queue()) {
+    BATON_ASSIGN_OR_RETURN(const Command set, decode(wire.set_queue()));
+    write.set_queue = std::get<SetQueue>(set);
+  } else if (wire.has_remove_queue()) {
+    BATON_RETURN_IF_ERROR(validate_queue_name(wire.remove_queue().queue()));
+    write.remove_queue = {wire.remove_queue().queue()};
+  }
   return Command(std::move(write));
 }
 
 Result<Command> decode(const v1::MovePosition& wire) {
-  BATON_ASSIGN_OR_RETURN(Mark mark, decode_mark(wire.mark()));
+  BATON_ASSIGN_OR_RETURN(Mark mark, decode_mark(wire.mark(), wire.lost() > 0));
   return Command(MovePosition{std::move(mark), wire.lost()});
 }
 

@@ -168,6 +168,11 @@ void encode(const WriteCatalog& command, v1::Command* out) {
   v1::WriteCatalog* wire = out->mutable_write_catalog();
   for (const CatalogItem& item : command.items) baton::to_wire(item, wire->add_item());
   if (command.founder) to_wire(command.founder, wire->mutable_founder());
+  if (command.set_queue) {
+    wire->mutable_set_queue()->set_queue(command.set_queue->queue);
+    to_wire(command.set_queue->change, wire->mutable_set_queue()->mutable_settings());
+  }
+  if (command.remove_queue) wire->mutable_remove_queue()->set_queue(command.remove_queue->queue);
   if (!command.purge) return;
   wire->mutable_purge()->set_queue(command.purge->queue);
   user_to_wire(command.purge->user, wire->mutable_purge());

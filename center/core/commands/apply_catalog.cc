@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "center/core/commands/apply_queues.h"
+#include "center/core/commands/queue_removal.h"
 #include "common/base/generations.h"
 
 namespace baton::center {
@@ -67,6 +68,10 @@ SimpleOutcome apply_write_catalog(Work& work, const WriteCatalog& command) {
   if (command.founder) {
     if (Status status = check_founding(work.tables, command); !status.ok()) return {status};
   }
+  SimpleOutcome of_queue;
+  if (command.set_queue) of_queue = apply_set_queue(work, *command.set_queue);
+  if (command.remove_queue) of_queue = apply_remove_queue(work, *command.remove_queue);
+  if (!of_queue.status.ok()) return of_queue;
   counters.catalog_version = version;
   StoreId founder = command.founder;
   for (const CatalogItem& item : command.items)

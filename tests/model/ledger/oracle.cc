@@ -187,6 +187,8 @@ Status Oracle::write_catalog(const WriteCatalog& c) {
     const CatalogVersion stored = catalog.contains(item.name) ? catalog[item.name].version : 0;
     if (stored != item.version || stored == version) return {ErrorCode::kConflict, ""};
   }
+  if (c.set_queue) BATON_RETURN_IF_ERROR(set_queue(*c.set_queue));
+  if (c.remove_queue) BATON_RETURN_IF_ERROR(remove_queue(*c.remove_queue));
   for (const CatalogItem& item : c.items) {
     catalog.erase(item.name);
     if (item.value) catalog[item.name] = {item.name, version, item.value};

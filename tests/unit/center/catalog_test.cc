@@ -14,6 +14,22 @@ struct CatalogWorld : LedgerDriver {
   CatalogVersion now() { return ledger().index().value(); }
 };
 
+TEST_CASE("a write and the change of a queue that it carries happen together or not at all") {
+  CatalogWorld w;
+  const auto write = [&w](const WriteCatalog& command) { return w.tell({}, command).code(); };
+  const SetQueue set{"q", {.ageing = 0}};
+  CHECK(write({.items = {{"a", 7, "1"}}, .set_queue = set}) == ErrorCode::kConflict);
+  CHECK(write({.items = {{"a", 0, "1"}}, .remove_queue = {{"q"}}}) == ErrorCode::kNotFound);
+  CHECK(write({.items = {{"a", 0, "1"}}, .set_queue = {{"q", {.weight = 0}}}}) ==
+        ErrorCode::kInvalidArgument);
+  CHECK(w.all().empty());
+
+  REQUIRE(write({.items = {{"a", 0, "1"}}, .set_queue = set}) == ErrorCode::kOk);
+  CHECK(write({.items = {{"a", w.now()}}, .remove_queue = {{"q"}}}) == ErrorCode::kOk);
+  CHECK(w.all().empty());
+  CHECK(w.tell({}, RemoveQueue{"q"}).code() == ErrorCode::kNotFound);
+}
+
 TEST_CASE("an item's version is the index of its write, and a write states the last one") {
   CatalogWorld w;
   REQUIRE(w.write({{"a", 0, "1"}}) == ErrorCode::kOk);
