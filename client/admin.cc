@@ -52,6 +52,15 @@ Result<std::string> Admin::task_payload_start(TaskId id, std::uint32_t bytes_max
       [&](auto done) { task_payload_start(id, bytes_max, timeout, std::move(done)); });
 }
 
+void Admin::task_content(TaskId, std::uint32_t, Duration, Callback<TaskContent> done) {
+  done(Status(ErrorCode::kUnsupportedVersion, "this Admin cannot read headers"));
+}
+
+Result<TaskContent> Admin::task_content(TaskId id, std::uint32_t bytes_max, Duration timeout) {
+  return wait_for<TaskContent>(
+      [&](auto done) { task_content(id, bytes_max, timeout, std::move(done)); });
+}
+
 Result<LogPage> Admin::task_log(LogRequest request, Duration timeout) {
   return wait_for<LogPage>([&](auto done) { task_log(request, timeout, std::move(done)); });
 }

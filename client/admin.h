@@ -46,6 +46,9 @@ class Admin {
   // Like task_payload(), but returns only the first `bytes_max` bytes, or all if that is 0.
   virtual void task_payload_start(TaskId task, std::uint32_t bytes_max, Duration timeout,
                                   Callback<std::string> done);
+  // Like task_payload_start(), and with the task's headers.
+  virtual void task_content(TaskId task, std::uint32_t bytes_max, Duration timeout,
+                            Callback<TaskContent> done);
   // Waits until the task is done, dead, cancelled, quarantined or void. Fails with
   // deadline_exceeded if that takes longer than `timeout`.
   virtual void wait_task(TaskId task, Duration timeout, Callback<TaskInfo> done) = 0;
@@ -167,6 +170,7 @@ class Admin {
   Result<TaskResult> task_result(TaskId task, Duration timeout);
   Result<std::string> task_payload(TaskId task, Duration timeout);
   Result<std::string> task_payload_start(TaskId task, std::uint32_t bytes_max, Duration timeout);
+  Result<TaskContent> task_content(TaskId task, std::uint32_t bytes_max, Duration timeout);
   Result<TaskInfo> wait_task(TaskId task, Duration timeout);
   Result<Explanation> explain_task(TaskId task, Duration timeout);
   Result<std::vector<ActOutcome>> act(TaskAction action, std::vector<TaskId> tasks,

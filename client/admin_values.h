@@ -22,6 +22,11 @@ struct TaskPage {
   std::uint64_t index = 0;  // the ledger index at which the page was read
 };
 
+struct TaskContent {
+  std::string payload;
+  std::string headers;  // TaskOptions::headers
+};
+
 struct TaskResult {
   TaskId task;
   Token token;

@@ -36,7 +36,7 @@ struct Delivery {
   Millis lease{0};
   std::string payload;
   std::string manager;  // the name of the manager that delivered the task
-  // The producer's options. Only priority, type, name, keys, parent and retry_of are filled in.
+  // The producer's options. Only priority, type, name, keys, parent, retry_of and headers are filled in.
   TaskOptions options;
   // The number of earlier attempts that expired. They may have done some or all of the work.
   std::uint32_t expiries = 0;

@@ -88,13 +88,21 @@ void AdminFacade::task_payload(TaskId task, Duration timeout, Callback<std::stri
 
 void AdminFacade::task_payload_start(TaskId task, std::uint32_t bytes_max, Duration timeout,
                                      Callback<std::string> done) {
+  task_content(task, bytes_max, timeout, [done = std::move(done)](Result<TaskContent> content) {
+    content.ok() ? done(std::move(content.value().payload)) : done(content.status());
+  });
+}
+
+void AdminFacade::task_content(TaskId task, std::uint32_t bytes_max, Duration timeout,
+                               Callback<TaskContent> done) {
   v1::Query query;
   query.mutable_task_payload()->set_task(task.value());
   query.mutable_task_payload()->set_bytes_max(bytes_max);
   // An older manager sends it all.
-  ask<std::string>(std::move(query), timeout, std::move(done),
-                   [bytes_max](const v1::Answer&, std::string_view payload) {
-                     return std::string(bytes_max == 0 ? payload : payload.substr(0, bytes_max));
+  ask<TaskContent>(std::move(query), timeout, std::move(done),
+                   [bytes_max](const v1::Answer& answer, std::string_view payload) {
+                     if (bytes_max != 0) payload = payload.substr(0, bytes_max);
+                     return TaskContent{std::string(payload), answer.headers()};
                    });
 }
 

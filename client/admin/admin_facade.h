@@ -21,6 +21,8 @@ class AdminFacade final : public Admin {
   void task_payload(TaskId task, Duration timeout, Callback<std::string> done) override;
   void task_payload_start(TaskId task, std::uint32_t bytes_max, Duration timeout,
                           Callback<std::string> done) override;
+  void task_content(TaskId task, std::uint32_t bytes_max, Duration timeout,
+                    Callback<TaskContent> done) override;
   void task_log(LogRequest request, Duration timeout, Callback<LogPage> done) override;
   void wait_task(TaskId task, Duration timeout, Callback<TaskInfo> done) override;
   void explain_task(TaskId task, Duration timeout, Callback<Explanation> done) override;

@@ -29,6 +29,8 @@ inline constexpr std::string_view kCopies = "copies";
 inline constexpr std::string_view kUsers = "users";
 // The frames TOPIC_REQUEST and TOPIC_ANSWER (proto/topics.proto). A center knows marks.
 inline constexpr std::string_view kTopicFrames = "topics";
+// The option `headers` of a task.
+inline constexpr std::string_view kTaskHeaders = "headers";
 // The sender can read runs of deliveries, grants, acks, outcomes and payloads (wire_runs.h).
 inline constexpr std::string_view kRuns = "runs";
 

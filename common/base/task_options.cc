@@ -87,6 +87,10 @@ Status validate_task_options(const TaskOptions& options) {
   BATON_RETURN_IF_ERROR(check_text("type", options.type, true));
   BATON_RETURN_IF_ERROR(check_text("name", options.name, true));
   BATON_RETURN_IF_ERROR(validate_labels(options.labels, kTaskLabelsMax));
+  if (options.headers.size() > kHeadersBytesMax) {
+    return invalid("headers have " + std::to_string(options.headers.size()) +
+                   " bytes, the limit is 16 KiB");
+  }
   return check_links(options);
 }
 

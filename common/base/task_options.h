@@ -48,6 +48,7 @@ struct TaskOptions {
   std::string name{};                    // display name
   std::uint32_t max_total_attempts = 0;  // limit on failures plus expiries
   std::vector<std::string> labels{};     // Only an agent with all of these gets the task.
+  std::string headers{};  // Opaque bytes that travel with the payload. The ledger never sees them.
 
   friend bool operator==(const TaskOptions&, const TaskOptions&) = default;
 

@@ -76,12 +76,13 @@ inline constexpr Need kMoreCenters     {"several centers",                      
 inline constexpr Need kMoreCopies      {"copies of payloads",                    k6, kCopies};
 inline constexpr Need kCatalog         {"users",                                 k6, kUsers};
 inline constexpr Need kTopics          {"topics",                                k6, kTopicFrames};
+inline constexpr Need kHeaders         {"headers, and so AMQP",                  k6, kTaskHeaders};
 // clang-format on
 
 // Every feature that the list above names.
-inline constexpr std::array kFeatures{kFeatureLevels, kTaskSearch, kAgents,  kEventFeed,
-                                      kBearerClaims,  kInsight,    kCenters, kCopies,
-                                      kUsers,         kTopicFrames};
+inline constexpr std::array kFeatures{kFeatureLevels, kTaskSearch,  kAgents,     kEventFeed,
+                                      kBearerClaims,  kInsight,     kCenters,    kCopies,
+                                      kUsers,         kTopicFrames, kTaskHeaders};
 
 }  // namespace needs
 
@@ -118,6 +119,7 @@ class PeerFeatures {
 // ---- The need of each kind of request. Where several apply, the one that implies the others. ----
 
 inline const Need& need_of(const TaskOptions& options) {
+  if (!options.headers.empty()) return needs::kHeaders;
   if (!options.labels.empty()) return needs::kLabels;
   if (!options.name.empty() || options.max_total_attempts != 0) return needs::kTitles;
   return options.max_expiries != 0 ? needs::kMaxExpiries : needs::kNothing;

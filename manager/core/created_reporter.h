@@ -31,7 +31,7 @@ struct ReportRun {
   Offset first;
   std::uint32_t count = 0;
   std::string queue;
-  // Omits the idempotency key, because the ledger gets only its hash.
+  // Omits the headers, and the idempotency key, of which the ledger gets only a hash.
   TaskOptions options;
   MachineTime taken;  // When the delay began, if there is one.
   Uuid key_hash;      // Zero if there is no idempotency key. A run with a key has exactly one task.

@@ -29,6 +29,7 @@ inline TaskOptions copy_options(const TaskOptions& stored, const TaskOptions& gi
   inherit(&TaskOptions::type);
   inherit(&TaskOptions::name);
   inherit(&TaskOptions::labels);
+  inherit(&TaskOptions::headers);
   inherit(&TaskOptions::on_failed);
   return copy;
 }

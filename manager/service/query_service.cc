@@ -324,6 +324,7 @@ void QueryService::fetch_payload(const QuestionPtr& question, v1::Answer answer)
     }
     const std::string_view payload = found.value().payload();
     answer.mutable_task()->set_payload_bytes(static_cast<std::uint32_t>(payload.size()));
+    answer.set_headers(found.value().options().headers);
     const std::uint32_t bytes_max = question->query.task_payload().bytes_max();
     send(*question, answer, bytes_max == 0 ? payload : payload.substr(0, bytes_max));
   });

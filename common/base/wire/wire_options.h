@@ -52,6 +52,7 @@ TaskOptions task_options_from_wire(const Message& wire) {
   options.name = wire.name();
   options.max_total_attempts = wire.max_total_attempts();
   options.labels.assign(wire.label().begin(), wire.label().end());
+  options.headers = wire.headers();
   return options;
 }
 
@@ -82,6 +83,7 @@ void to_wire(const TaskOptions& options, Message* out) {
   if (!options.name.empty()) out->set_name(options.name);
   out->set_max_total_attempts(options.max_total_attempts);
   for (const std::string& label : options.labels) out->add_label(label);
+  if (!options.headers.empty()) out->set_headers(options.headers);
 }
 
 // Returns the settings that are present in `wire`.

@@ -13,7 +13,7 @@ namespace {
 bool look_alike(const TaskOptions& a, const TaskOptions& b) {
   const auto shown = [](const TaskOptions& options) {
     return std::tie(options.priority, options.type, options.name, options.key, options.order_key,
-                    options.fair_key, options.parent, options.retry_of);
+                    options.fair_key, options.parent, options.retry_of, options.headers);
   };
   return &a == &b || shown(a) == shown(b);
 }
@@ -26,6 +26,7 @@ void write_shown_options(const TaskOptions& options, v1::TaskOptions& out) {
   if (!options.key.empty()) out.set_key(options.key);
   if (!options.order_key.empty()) out.set_order_key(options.order_key);
   if (!options.fair_key.empty()) out.set_fair_key(options.fair_key);
+  if (!options.headers.empty()) out.set_headers(options.headers);
   out.set_parent(options.parent.value());
   out.set_retry_of(options.retry_of.value());
 }
@@ -35,7 +36,8 @@ std::size_t bytes_in_frame(const Parcel& parcel) {
   const TaskOptions& options = parcel.task.options();
   return parcel.task.payload().size() + parcel.checkpoint.size() +
          parcel.delivery.grant.progress.size() + options.type.size() + options.key.size() +
-         options.order_key.size() + options.fair_key.size() + options.name.size();
+         options.order_key.size() + options.fair_key.size() + options.name.size() +
+         options.headers.size();
 }
 
 }  // namespace

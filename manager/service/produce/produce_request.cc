@@ -71,6 +71,7 @@ void refuse_invalid_items(const OptionsCheck& check, ProduceRequest& request) {
 std::uint64_t ProduceRequest::bytes() const {
   std::uint64_t sum = payloads.size() * RecordHeader::kBytes;
   for (const std::string_view payload : payloads) sum += payload.size();
+  for (const TaskOptions& one : options) sum += one.headers.size();
   return sum;
 }
 

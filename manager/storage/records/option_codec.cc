@@ -26,6 +26,7 @@ enum Tag : std::uint8_t {
   kName = 24,
   kMaxTotalAttempts = 25,
   kLabels = kOptionTagLast,
+  kHeaders = kHeadersTag,
 };
 
 // These are far above the validation limits, so that changing those keeps old records readable.
@@ -100,6 +101,7 @@ void write_options(ByteWriter& out, const TaskOptions& options) {
   std::string labels;
   for (const std::string& label : options.labels) ByteWriter(labels).sized(label);
   text(out, kLabels, labels);
+  text(out, kHeaders, options.headers);
 }
 
 Status read_option(std::uint8_t tag, ByteReader& in, TaskOptions& options) {
@@ -165,6 +167,9 @@ Status read_option(std::uint8_t tag, ByteReader& in, TaskOptions& options) {
       break;
     case kMaxTotalAttempts:
       options.max_total_attempts = read_number(in);
+      break;
+    case kHeaders:
+      options.headers = in.bytes(in.remaining());
       break;
     case kLabels:
       while (in.ok() && !in.at_end()) options.labels.emplace_back(in.sized());

@@ -17,8 +17,10 @@ inline constexpr std::uint8_t kOptionTagFirst = 6;
 inline constexpr std::uint8_t kBlockCrcTag = 21;
 inline constexpr std::uint8_t kDelayTag = 23;
 inline constexpr std::uint8_t kOptionTagLast = 26;
+inline constexpr std::uint8_t kHeadersTag = 29;
 
 constexpr bool is_option_tag(std::uint8_t tag) {
+  if (tag == kHeadersTag) return true;
   return tag >= kOptionTagFirst && tag <= kOptionTagLast && tag != kBlockCrcTag && tag != kDelayTag;
 }
 
