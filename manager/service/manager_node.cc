@@ -70,6 +70,8 @@ void ManagerNode::set_page(const Address& page) { parts_->link.set_page(page); }
 
 Gate& ManagerNode::gate() { return parts_->gate; }
 
+CatalogAccess& ManagerNode::catalog() { return parts_->catalog; }
+
 std::vector<LedTopic> ManagerNode::led_topics() const {
   std::vector<LedTopic> topics;
   for (const v1::TopicInfo& info : parts_->held_topics.led()) {

@@ -12,6 +12,7 @@
 #include <string>
 #include <vector>
 
+#include "common/access/catalog_access.h"
 #include "common/base/status.h"
 #include "common/net/node_context.h"
 #include "manager/service/manager_metrics.h"
@@ -72,6 +73,7 @@ class ManagerNode {
   [[nodiscard]] std::vector<LedTopic> led_topics() const;
   // For its doors.
   [[nodiscard]] Gate& gate();
+  [[nodiscard]] CatalogAccess& catalog();
   // For the simulation, which compares the copies of shards.
   [[nodiscard]] const ManagerParts& parts() const { return *parts_; }
   void announce_drain();

@@ -1,9 +1,13 @@
 #include "manager/service/access/catalog_copy.h"
 
+#include "common/base/wire/wire_catalog.h"
+#include "common/base/wire/wire_ledger.h"
+#include "manager/service/wire.h"
+
 namespace baton::manager {
 namespace {
 
-constexpr Duration kCatalogPageTimeout = std::chrono::seconds(5);
+constexpr Duration kCatalogTimeout = std::chrono::seconds(5);
 constexpr Duration kAskCatalogAgain = std::chrono::milliseconds(200);
 
 void put_items(const v1::CatalogPage& page, CatalogEntries& entries) {
@@ -40,6 +44,9 @@ void CatalogCopy::on_pushed(const v1::CatalogPage& page) {
   if (!follows_) return;
   put_items(page, entries_);
   version_ = page.version();
+  for (const v1::CatalogItem& item : page.item()) {
+    if (watcher_) watcher_(catalog_item_from_wire(item));
+  }
   on_changed_();
 }
 
@@ -52,7 +59,7 @@ void CatalogCopy::ask_page(const std::string& cursor) {
   v1::ChannelQuery query;
   query.mutable_catalog_read()->set_cursor(cursor);
   link_.query(
-      query, kCatalogPageTimeout,
+      query, kCatalogTimeout,
       [this, cursor, channel = channel_](const Status& status, const v1::ChannelAnswer& answer) {
         if (channel != channel_) return;
         if (status.ok() && answer.has_catalog()) return on_page(answer.catalog());
@@ -67,11 +74,68 @@ void CatalogCopy::on_page(const v1::CatalogPage& page) {
   if (!fetched_) return;
   put_items(page, *fetched_);
   if (!page.next().empty()) return ask_page(page.next());
-  entries_ = std::move(*fetched_);
+  const CatalogEntries before = std::exchange(entries_, std::move(*fetched_));
   fetched_.reset();
   version_ = page.version();
   follows_ = true;
+  tell_differences(before);
   on_changed_();
+}
+
+// ---- for a door ----
+
+void CatalogCopy::watch(std::function<void(const CatalogItem&)> changed) {
+  watcher_ = std::move(changed);
+  tell_differences({});
+}
+
+void CatalogCopy::tell_differences(const CatalogEntries& before) const {
+  if (!watcher_) return;
+  for (const auto& [name, entry] : before) {
+    if (!entries_.contains(name)) watcher_({name});
+  }
+  for (const auto& [name, entry] : entries_) {
+    const auto old = before.find(name);
+    if (old == before.end() || old->second.version != entry.version)
+      watcher_({name, entry.version, entry.value});
+  }
+}
+
+Status CatalogCopy::check() const {
+  if (!version_) return {ErrorCode::kUnavailable, "this manager has not reached the center yet"};
+  return link_.require(needs::kHeaders);
+}
+
+void CatalogCopy::write(const CatalogChange& change, std::function<void(const Status&)> done) {
+  v1::ChannelQuery query;
+  v1::WriteCatalog& write = *query.mutable_catalog_write()->mutable_write();
+  for (const CatalogItem& item : change.items) baton::to_wire(item, write.add_item());
+  if (change.set) {
+    write.mutable_set_queue()->set_queue(change.queue);
+    baton::to_wire(*change.set, write.mutable_set_queue()->mutable_settings());
+  }
+  if (change.purge_by) {
+    write.mutable_purge()->set_queue(change.queue);
+    write.mutable_purge()->set_user(*change.purge_by);
+  }
+  if (change.remove) write.mutable_remove_queue()->set_queue(change.queue);
+  link_.query(query, kCatalogTimeout,
+              [done = std::move(done)](const Status& status, const v1::ChannelAnswer& answer) {
+                done(status.ok() ? status_from_wire(answer) : status);
+              });
+}
+
+void CatalogCopy::count(const std::vector<ItemCount>& counts) {
+  v1::ChannelCommands commands;
+  for (const ItemCount& count : counts) {
+    v1::MovePosition& move = *commands.add_command()->mutable_move_position();
+    baton::to_wire(Mark{count.item, count.version}, move.mutable_mark());
+    move.set_lost(count.more);
+    const bool is_last = &count == &counts.back();
+    if (!is_last && commands.command_size() < static_cast<int>(kBatchItemsMax)) continue;
+    if (follows_) link_.send(commands, [](const Status&, const v1::ChannelOutcomes&) {});
+    commands.Clear();
+  }
 }
 
 }  // namespace baton::manager

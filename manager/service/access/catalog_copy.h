@@ -13,6 +13,7 @@
 
 #include "proto/center.pb.h"
 
+#include "common/access/catalog_access.h"
 #include "common/base/catalog_values.h"
 #include "manager/service/center/center_link.h"
 #include "manager/service/service_context.h"
@@ -26,7 +27,7 @@ struct CatalogEntry {
 };
 using CatalogEntries = std::map<std::string, CatalogEntry, std::less<>>;
 
-class CatalogCopy {
+class CatalogCopy final : public CatalogAccess {
  public:
   CatalogCopy(ServiceContext& context, CenterLink& link, std::function<void()> on_changed)
       : context_(context), link_(link), on_changed_(std::move(on_changed)) {}
@@ -42,13 +43,21 @@ class CatalogCopy {
   [[nodiscard]] const CatalogEntries& entries() const { return entries_; }
   [[nodiscard]] const std::string* value(const std::string& name) const;
 
+  void watch(std::function<void(const CatalogItem&)> changed) override;
+  [[nodiscard]] Status check() const override;
+  [[nodiscard]] bool is_current() const override { return follows_; }
+  void write(const CatalogChange& change, std::function<void(const Status&)> done) override;
+  void count(const std::vector<ItemCount>& counts) override;
+
  private:
+  void tell_differences(const CatalogEntries& before) const;
   void ask_page(const std::string& cursor);
   void on_page(const v1::CatalogPage& page);
 
   ServiceContext& context_;
   CenterLink& link_;
   const std::function<void()> on_changed_;
+  std::function<void(const CatalogItem&)> watcher_;
   CatalogEntries entries_;
   std::optional<CatalogVersion> version_;
   std::optional<CatalogEntries> fetched_;  // while pages are coming
