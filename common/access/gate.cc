@@ -77,6 +77,10 @@ Status Gate::renew(Caller& caller) {
 
 Result<Caller> Gate::identify(const Shown& shown) {
   if (!options_.auth) return Caller::anybody();
+  if (shown.checked_by_door) {
+    BATON_ASSIGN_OR_RETURN(const Caller caller, identify({shown.secret_hash, shown.certified}));
+    return Caller{caller.user, Caller::anybody().rights, shown, caller.secret};
+  }
   const bool by_secret = !shown.secret_hash.empty();
   const std::string& user = shown.certified.empty() ? options_.anonymous : shown.certified;
   if (!by_secret && user.empty())

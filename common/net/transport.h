@@ -58,6 +58,8 @@ struct Shown {
   std::string secret_hash = {};
   // The name in a certificate of a user of this cluster. For any other, its URI, which is no name.
   std::string certified = {};
+  // Set by a door in this process that checks the caller's rights itself, on names of its own.
+  bool checked_by_door = false;
 
   friend auto operator<=>(const Shown&, const Shown&) = default;
 };
