@@ -14,6 +14,8 @@ add_library(baton_client STATIC
   consumer/consumer_claims.cc
   consumer/consumer_engine.cc
   consumer/consumer_options.cc
+  door/receiver.cc
+  door/session_pool.cc
   environment.cc
   events/event_engine.cc
   events.cc

@@ -21,6 +21,8 @@ class NumberSet {
     }
     return true;
   }
+  // Returns the number up to which none is missing.
+  [[nodiscard]] std::uint64_t through() const { return below_; }
   void clear() {
     below_ = 0;
     above_.clear();

@@ -9,6 +9,7 @@ namespace {
 
 constexpr Duration kBackoffFirst = std::chrono::milliseconds(50);
 constexpr Duration kBackoffLast = std::chrono::seconds(5);
+constexpr Duration kDoorPingInterval = std::chrono::seconds(5);
 
 }  // namespace
 
@@ -19,6 +20,7 @@ Session::Session(Environment& environment, SessionOptions options, SessionEvents
       random_(environment.random.fork()),
       id_(random_.uuid()),
       cut_off_(options_.cut_off),
+      name_(env_.name),
       lines_(options_.queues),
       sender_(operations_, env_.answer_timeout),
       heartbeats_(leases_, options_.lease, env_.answer_timeout, options_.agent.has_value()) {}
@@ -58,6 +60,11 @@ void Session::start() {
   };
   ChannelOptions options = env_.channel_options(options_.first_manager);
   if (options_.agent) options.retry_max = kAgentHeartbeatEvery / 2;
+  if (options_.of_door) {
+    options.retry_max = std::chrono::seconds(1);
+    options.ping_interval = kDoorPingInterval;
+    options.dead_after = 3 * kDoorPingInterval;
+  }
   channel_ = Channel::create(env_.loop, env_.transport, env_.logger, random_.next(),
                              std::move(options), std::move(events));
   channel_->start();
@@ -90,6 +97,21 @@ void Session::set_window(std::size_t window) {
 void Session::end_wait() {
   ending_ = true;
   hurry_heartbeat();  // tells the ledger that the agent is draining
+  schedule_flush();
+}
+
+void Session::wait_on(const std::vector<std::string>& queues, const std::string& name, bool once) {
+  BATON_CHECK(depth_ == 0);
+  // Only an attach tells the ledger a name, or takes back credit that earlier lines have left.
+  if (open_ && (name != name_ || credit_.ahead() > 1)) {
+    channel_.reset();
+    on_closed();
+    start();
+  }
+  lines_.replace(queues);
+  name_ = name;
+  once_ = once;
+  ending_ = false;
   schedule_flush();
 }
 
@@ -198,11 +220,9 @@ void Session::flush() {
     // The total goes first, so that the ledger adds the raises of these operations to it.
     if (!going_ && !ending_) state_credit();
     if (!going_) send_operations();
-    if (ending_) {
-      end_lines();
-    } else if (!going_) {
-      open_lines();
-    }
+    if (!going_ && !ending_) open_lines();
+    ending_ |= once_ && lines_.any_open();
+    if (ending_) end_lines();
   }
   if (paused) arm(pause_until_);
   // An attached session always monitors its manager with pings. After GOODBYE it does so only while

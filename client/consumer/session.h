@@ -15,6 +15,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <set>
@@ -46,6 +47,9 @@ struct SessionOptions {
   std::optional<CutOff> cut_off;    // if unset, each queue's setting applies
   std::size_t first_manager = 0;    // index of the manager to try first
   std::optional<AgentProfile> agent = {};
+  // For a door, whose manager is in the same process: it pings rarely, and holds a delivery back until
+  // those that were granted before it have come or died.
+  bool of_door = false;
 };
 
 // These callbacks never run inside a call to the session.
@@ -84,6 +88,10 @@ class Session : public std::enable_shared_from_this<Session> {
   void submit(PendingOperation&& operation);
   // Stops requesting tasks. Deliveries can still arrive until may_come() returns false.
   void end_wait();
+  // Requests tasks again, of these queues and under this name. With `once`, it takes only what is
+  // ready, and then ends the wait by itself. REQUIRES: !may_come(), and no callback is running.
+  void wait_on(const std::vector<std::string>& queues, const std::string& name, bool once);
+  [[nodiscard]] bool has_ended_wait() const { return ending_ && !may_come(); }
 
   [[nodiscard]] bool attached() const { return attached_; }
   // Returns true if the last connected manager supports RENEW.
@@ -136,6 +144,7 @@ class Session : public std::enable_shared_from_this<Session> {
   void demand_refused(std::uint64_t request, const Status& status);
   Status on_tasks(const Frame& frame);
   Status take_run(const v1::Delivery& run, std::string_view& payload, MonoTime now);
+  void pass_on_in_order(MonoTime now);
   void end_lines();
   std::uint64_t send_end_wait(const Line& line);
   void wait_over(std::uint64_t request);
@@ -178,6 +187,8 @@ class Session : public std::enable_shared_from_this<Session> {
   Credit credit_;
   CutOffRules cut_off_;
   std::set<std::string> too_old_;  // managers that cannot serve an agent
+  std::string name_;
+  bool once_ = false;
   bool ending_ = false;
   bool unseen_ = false;  // the ledger may have grants that we do not hold
 
@@ -193,6 +204,7 @@ class Session : public std::enable_shared_from_this<Session> {
   std::uint64_t attach_request_ = 0;
   MonoTime attach_sent_at_{};
   NumberSet numbers_;
+  std::map<std::uint64_t, Delivery> early_;  // by number; see SessionOptions::of_door
   OperationSender sender_;
   Heartbeats heartbeats_;
   MonoTime move_at_ = MonoTime::max();  // when to leave a manager that refused the attach

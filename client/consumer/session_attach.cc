@@ -50,6 +50,7 @@ void Session::on_closed() {
   open_ = attached_ = going_ = false;
   attach_request_ = 0;
   lines_.reset();
+  for (const auto& [number, delivery] : std::exchange(early_, {})) disown(delivery.token);
   ends_.clear();
   cut_off_.connection_lost();
   move_at_ = MonoTime::max();
@@ -59,7 +60,7 @@ void Session::on_closed() {
 
 v1::Attach Session::next_attach() {
   v1::Attach attach;
-  to_wire(AttachSession{SessionId(id_), ConnEpoch(++conn_epoch_), leases_.held(), env_.name, false,
+  to_wire(AttachSession{SessionId(id_), ConnEpoch(++conn_epoch_), leases_.held(), name_, false,
                         options_.agent},
           &attach);
   return attach;

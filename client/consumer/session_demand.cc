@@ -78,7 +78,13 @@ Status Session::on_tasks(const Frame& frame) {
   for (const v1::Delivery& run : tasks.delivery()) {
     if (!stopped_) BATON_RETURN_IF_ERROR(take_run(run, payload, now));
   }
+  pass_on_in_order(now);
   return Status();
+}
+
+void Session::pass_on_in_order(MonoTime now) {
+  while (!stopped_ && !early_.empty() && early_.begin()->first <= numbers_.through())
+    events_.on_delivery(std::move(early_.extract(early_.begin()).mapped()), now);
 }
 
 // Takes one task or a run of them, and removes their bytes from the front of `payload`.
@@ -102,7 +108,11 @@ Status Session::take_run(const v1::Delivery& run, std::string_view& payload, Mon
     ++env_.metrics.deliveries;
     credit_.delivered();
     leases_.add(token, delivery.task, *queue, delivery.lease, now);
-    events_.on_delivery(std::move(delivery), now);
+    if (options_.of_door && (!early_.empty() || run.number() + i > numbers_.through())) {
+      early_.emplace(run.number() + i, std::move(delivery));
+    } else {
+      events_.on_delivery(std::move(delivery), now);
+    }
   }
   return Status();
 }
@@ -116,6 +126,7 @@ void Session::end_lines() {
 std::uint64_t Session::send_end_wait(const Line& line) {
   v1::EndWait message;
   message.set_line(line.number);
+  message.set_after_demand(once_);
   const std::uint64_t request = channel_->next_request_id();
   channel_->send(v1::END_WAIT, request, message);
   ends_.insert(request);

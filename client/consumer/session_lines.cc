@@ -7,8 +7,11 @@
 
 namespace baton::client {
 
-SessionLines::SessionLines(const std::vector<std::string>& queues) {
+SessionLines::SessionLines(const std::vector<std::string>& queues) { replace(queues); }
+
+void SessionLines::replace(const std::vector<std::string>& queues) {
   BATON_CHECK(!queues.empty());
+  lines_.clear();
   for (const std::string& queue : queues) lines_.push_back(Line{.queue = queue});
 }
 

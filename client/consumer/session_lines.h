@@ -28,6 +28,8 @@ class SessionLines {
   // REQUIRES: `queues` is not empty.
   explicit SessionLines(const std::vector<std::string>& queues);
 
+  // REQUIRES: the same, and no grant of an earlier line can come any more.
+  void replace(const std::vector<std::string>& queues);
   // Closes all lines and clears their backoffs, for a new connection.
   void reset();
 

@@ -119,7 +119,8 @@ void SessionRelay::demand(ConnectionId connection, std::uint64_t request, Sessio
   mark_lines(session_of(connection), *session);
 }
 
-void SessionRelay::end_wait(ConnectionId connection, std::uint64_t request, LineId line) {
+void SessionRelay::end_wait(ConnectionId connection, std::uint64_t request, LineId line,
+                            bool after_demand) {
   Session* session = find(connection);
   if (session == nullptr) return tell(TellError{connection, request, not_attached()});
   const auto found = session->lines.find(line);
@@ -130,7 +131,7 @@ void SessionRelay::end_wait(ConnectionId connection, std::uint64_t request, Line
     return tell(TellWaitEnded{connection, request, line});
   }
   // A bearer ends a line to learn that no task is ready, so the ledger must see the demand first.
-  if (session->bearer && up_ && found->second.dirty) flush_lines();
+  if ((session->bearer || after_demand) && up_ && found->second.dirty) flush_lines();
   const Line ended = std::move(found->second);
   session->lines.erase(found);
   // The total belongs to the session, so another line can carry this line's unsent total.

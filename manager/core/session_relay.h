@@ -42,7 +42,8 @@ class SessionRelay {
   [[nodiscard]] std::size_t operations_open(ConnectionId connection) const;
   // Overwrites `demand.session` and `demand.conn_epoch` with the connection's.
   void demand(ConnectionId connection, std::uint64_t request, SessionDemand demand);
-  void end_wait(ConnectionId connection, std::uint64_t request, LineId line);
+  void end_wait(ConnectionId connection, std::uint64_t request, LineId line,
+                bool after_demand = false);
   void operations(ConnectionId connection, std::uint64_t request, OpSeq answered_through,
                   std::vector<Operation> operations);
   void heartbeat(ConnectionId connection, std::uint64_t request, std::vector<Token> tokens,

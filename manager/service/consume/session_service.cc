@@ -60,7 +60,8 @@ Status SessionService::on_demand(const v1::Demand& demand, Reply<v1::Tasks> repl
 }
 
 Status SessionService::on_end_wait(const v1::EndWait& end_wait, Reply<v1::WaitEnded> reply) {
-  relay_.end_wait(reply.connection(), reply.request(), LineId(end_wait.line()));
+  relay_.end_wait(reply.connection(), reply.request(), LineId(end_wait.line()),
+                  end_wait.after_demand());
   changed();
   return {};
 }
