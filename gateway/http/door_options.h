@@ -2,16 +2,14 @@
 #pragma once
 
 #include <cstddef>
-#include <cstdint>
 #include <functional>
 #include <optional>
 #include <string>
 #include <vector>
 
 #include "common/access/gate.h"
-#include "common/base/limits.h"
 #include "common/base/loop.h"
-#include "common/net/local_transport.h"
+#include "gateway/own_manager.h"
 
 namespace baton::http {
 
@@ -21,19 +19,7 @@ struct ReadyCheck {
   std::string problem;  // empty if the check passes
 };
 
-// The manager that a door is a client of.
-struct OwnManager {
-  LocalTransport& transport;  // reaches `address` without a socket
-  Address address;
-  std::uint64_t seed = 0;  // for the door's clients; must not be 0
-  std::size_t payload_bytes_max = kPayloadBytesDefaultMax;
-  std::function<std::string()> name = [] { return std::string(); };
-  // Returns nothing while the manager reaches the center.
-  std::function<std::optional<Duration>()> center_away_for = [] { return std::nullopt; };
-  std::function<bool()> lacks_shard = [] { return false; };  // for some seconds, with three copies
-  std::function<bool()> refuses_tasks = [] { return false; };  // for that or another lasting reason
-  std::function<std::uint64_t()> dropped_writes = [] { return 0; };
-};
+using baton::OwnManager;
 
 struct DoorOptions {
   std::vector<std::string> names = {};    // allowed in Host, besides addresses and localhost

@@ -66,6 +66,12 @@ const std::string& ManagerNode::name() const { return logs_->identity().name; }
 
 std::optional<Duration> ManagerNode::center_away_for() const { return parts_->link.away_for(); }
 
+std::vector<std::string> ManagerNode::others_up() const {
+  std::vector<std::string> names;
+  for (const Members::Peer& peer : parts_->members.peers()) names.push_back(peer.name);
+  return names;
+}
+
 void ManagerNode::set_page(const Address& page) { parts_->link.set_page(page); }
 
 Gate& ManagerNode::gate() { return parts_->gate; }

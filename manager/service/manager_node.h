@@ -66,6 +66,8 @@ class ManagerNode {
   [[nodiscard]] const std::string& name() const;
   // Returns how long this manager has not reached the center, or nothing while it does.
   [[nodiscard]] std::optional<Duration> center_away_for() const;
+  // Returns the names of the other managers that the center has last listed as up.
+  [[nodiscard]] std::vector<std::string> others_up() const;
   // Names the manager's HTTP door to the center. Call it before the loop's next turn.
   void set_page(const Address& page);
   [[nodiscard]] const ManagerMetrics& metrics() const { return metrics_; }

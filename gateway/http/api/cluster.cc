@@ -5,20 +5,6 @@
 namespace baton::http {
 namespace {
 
-// Keeps the opening and closing of in-process connections out of the log.
-class InnerLogger final : public Logger {
- public:
-  explicit InnerLogger(Logger& outer) : outer_(outer) {}
-
-  void write(LogLevel level, std::string_view event, std::span<const LogField> fields) override {
-    outer_.write(level == LogLevel::kError ? level : LogLevel::kDebug, event, fields);
-  }
-  [[nodiscard]] bool enabled(LogLevel level) const override { return outer_.enabled(level); }
-
- private:
-  Logger& outer_;
-};
-
 // The ledger compares only the payload of a duplicate. This also compares type and name, as long as
 // the first task is kept.
 client::ProduceCallback comparing_titles(client::Admin& admin, const TaskOptions& options,
