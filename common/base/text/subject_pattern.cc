@@ -50,36 +50,36 @@ Result<SubjectFilter> SubjectFilter::parse(std::span<const std::string> patterns
   SubjectFilter filter;
   for (const std::string& text : patterns) {
     BATON_RETURN_IF_ERROR(check_words(text, true));
-    Pattern& pattern = filter.patterns_.emplace_back();
-    all_words(text, [&pattern](std::string_view word) {
-      if (word == "#" && pattern.end > 0 && pattern.many[pattern.end - 1]) return true;
-      Places& places = word == "#"   ? pattern.many
-                       : word == "*" ? pattern.one
-                                     : pattern.words[std::string(word)];
-      places.set(pattern.end++);
-      return true;
-    });
+    filter.patterns_.emplace_back(text);
   }
   return filter;
 }
 
 bool SubjectFilter::matches(std::string_view subject) const {
-  return patterns_.empty() || std::ranges::any_of(patterns_, [subject](const Pattern& pattern) {
+  return patterns_.empty() || std::ranges::any_of(patterns_, [subject](const WordPattern& pattern) {
            return pattern.matches(subject);
          });
 }
 
+WordPattern::WordPattern(std::string_view text) {
+  all_words(text, [this](std::string_view word) {
+    if (word == "#" && end_ > 0 && many_[end_ - 1]) return true;
+    (word == "#" ? many_ : word == "*" ? one_ : words_[std::string(word)]).set(end_++);
+    return true;
+  });
+}
+
 // It follows all ways through the pattern at once.
-bool SubjectFilter::Pattern::matches(std::string_view subject) const {
-  const auto past_many = [this](const Places& places) { return places | (places & many) << 1; };
+bool WordPattern::matches(std::string_view subject) const {
+  const auto past_many = [this](const Places& places) { return places | (places & many_) << 1; };
   Places reached = past_many(Places(1));
   all_words(subject, [&](std::string_view word) {
-    const auto same = words.find(word);
-    const Places fitting = same == words.end() ? one : one | same->second;
-    reached = past_many((reached & fitting) << 1 | (reached & many));
+    const auto same = words_.find(word);
+    const Places fitting = same == words_.end() ? one_ : one_ | same->second;
+    reached = past_many((reached & fitting) << 1 | (reached & many_));
     return reached.any();
   });
-  return reached[end];
+  return reached[end_];
 }
 
 }  // namespace baton

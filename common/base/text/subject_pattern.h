@@ -22,6 +22,24 @@ namespace baton {
 // not empty and have no space, control character, * or #.
 Status validate_subject(std::string_view subject);
 
+// One pattern, of any bytes. Its words may be empty, as those of an AMQP routing key.
+class WordPattern {
+ public:
+  // REQUIRES: the text has at most 255 bytes.
+  explicit WordPattern(std::string_view text);
+
+  [[nodiscard]] bool matches(std::string_view subject) const;
+
+ private:
+  // Bit i stands for the place before the pattern's word i.
+  using Places = std::bitset<257>;
+
+  std::map<std::string, Places, std::less<>> words_;
+  Places one_;   // *
+  Places many_;  // #, of which no two follow each other
+  std::size_t end_ = 0;
+};
+
 class SubjectFilter {
  public:
   static constexpr std::size_t kPatternsMax = 16;
@@ -34,18 +52,7 @@ class SubjectFilter {
   [[nodiscard]] std::size_t size() const { return patterns_.size(); }
 
  private:
-  // Bit i stands for the place before the pattern's word i.
-  using Places = std::bitset<kTaskTextBytesMax / 2 + 2>;
-  struct Pattern {
-    std::map<std::string, Places, std::less<>> words;
-    Places one;   // *
-    Places many;  // #, of which no two follow each other
-    std::size_t end = 0;
-
-    [[nodiscard]] bool matches(std::string_view subject) const;
-  };
-
-  std::vector<Pattern> patterns_;
+  std::vector<WordPattern> patterns_;
 };
 
 }  // namespace baton
