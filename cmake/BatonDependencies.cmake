@@ -25,3 +25,8 @@ endif()
 add_library(baton::c_raft STATIC IMPORTED GLOBAL)
 set_target_properties(baton::c_raft PROPERTIES
   IMPORTED_LOCATION "${BATON_RAFT_LIBRARY}" INTERFACE_INCLUDE_DIRECTORIES "${BATON_RAFT_INCLUDE}")
+
+# The AMQP door's codec is generated from the specification.
+find_package(Python3 3.11 REQUIRED COMPONENTS Interpreter)
+find_file(BATON_AMQP_SPECIFICATION amqp0-9-1.stripped.extended.xml PATHS /usr/share/amqp/specs/0-9-1-rabbit REQUIRED
+  DOC "Debian's package amqp-specs has it")

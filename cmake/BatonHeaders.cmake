@@ -42,7 +42,8 @@ baton_share_headers(baton_standard_headers
 baton_share_headers(baton_protocol_headers
   HEADERS ${BATON_STANDARD_HEADERS} <proto/broker.pb.h> <proto/center.pb.h> <proto/peer.pb.h>
   LIBRARIES baton::proto
-  FOR baton_net baton_raft baton_log baton_center_storage baton_center_service baton_manager_service baton_client baton_http baton_node)
+  FOR baton_net baton_raft baton_log baton_center_storage baton_center_service baton_manager_service baton_client baton_http
+      baton_amqp baton_node)
 
 # Larger units instantiate and optimise the same templates less often.
 set_target_properties(baton_center_core baton_center_service baton_client baton_commands baton_manager_service

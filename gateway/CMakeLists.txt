@@ -47,3 +47,17 @@ file(READ http/openapi.json openapi)
 file(CONFIGURE OUTPUT "${PROJECT_BINARY_DIR}/generated/openapi.h" @ONLY
   CONTENT "#pragma once\ninline constexpr char kOpenApi[] = R\"json(@openapi@)json\";\n")
 target_include_directories(baton_http SYSTEM PRIVATE "${PROJECT_BINARY_DIR}/generated")
+
+set(methods "${PROJECT_BINARY_DIR}/generated/amqp_methods.h")
+add_custom_command(OUTPUT "${methods}"
+  COMMAND Python3::Interpreter "${CMAKE_CURRENT_SOURCE_DIR}/amqp/wire/generate_methods.py" "${BATON_AMQP_SPECIFICATION}" "${methods}"
+  DEPENDS amqp/wire/generate_methods.py "${BATON_AMQP_SPECIFICATION}"
+  VERBATIM)
+add_library(baton_amqp STATIC "${methods}"
+  amqp/wire/fields.cc
+  amqp/wire/frames.cc
+  amqp/wire/message.cc
+  amqp/wire/refusal.cc)
+add_library(baton::amqp ALIAS baton_amqp)
+set_target_properties(baton_amqp PROPERTIES UNITY_BUILD_BATCH_SIZE 13)
+target_link_libraries(baton_amqp PUBLIC baton::access baton::client PRIVATE baton::warnings)

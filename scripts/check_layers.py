@@ -49,7 +49,8 @@ LAYERS = {
     "agent/host":      (("agent", "agent/executors", "client", "agent/exec", "common/base", "common/net"), ASIO + OS),
     "gateway":         (("common/base", "common/net"), ASIO + OS),
     "gateway/http":    (("gateway", "client", "common/base", "common/net", "common/access"), BEAST + OS),
-    "programs/node":   (("gateway", "gateway/http", "center/core", "center/service", "manager/service", "common/base",
+    "gateway/amqp":    (("gateway", "client", "common/base", "common/net", "common/access", "proto"), ()),
+    "programs/node":   (("gateway", "gateway/http", "gateway/amqp", "center/core", "center/service", "manager/service", "common/base",
                          "common/storage", "common/net", "common/access", "common/daemon"), PROMETHEUS + OS),
     "programs/center": (("center/service", "programs/node", "common/daemon"), ()),
     "programs/manager": (("manager/service", "programs/node", "common/daemon"), ()),
@@ -64,7 +65,7 @@ PRODUCT = ("common/", "center/", "manager/", "client/", "agent/", "gateway/", "p
 ASIO_HOMES = re.compile(r"(common/net|gateway)/asio_|common/daemon/|programs/baton/|agent/exec/"
                         r"|agent/(executors|host)/")
 INCLUDE = re.compile(r'^\s*#\s*include\s+([<"])([^>"]+)[>"]')
-GENERATED = ("version.h", "openapi.h")
+GENERATED = ("version.h", "openapi.h", "amqp_methods.h")
 
 
 def layer_of(path):
