@@ -54,6 +54,13 @@ add_custom_command(OUTPUT "${methods}"
   DEPENDS amqp/wire/generate_methods.py "${BATON_AMQP_SPECIFICATION}"
   VERBATIM)
 add_library(baton_amqp STATIC "${methods}"
+  amqp/routing/arguments.cc
+  amqp/routing/dead_letter.cc
+  amqp/routing/names.cc
+  amqp/routing/plans.cc
+  amqp/routing/registry.cc
+  amqp/routing/router.cc
+  amqp/routing/topology.cc
   amqp/wire/fields.cc
   amqp/wire/frames.cc
   amqp/wire/message.cc

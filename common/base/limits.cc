@@ -4,12 +4,13 @@
 #include <string>
 
 namespace baton {
-namespace {
 
 bool is_name_byte(char c) {
   return (c >= 'A' && c <= 'Z') || (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9') ||
          std::string_view("-_.:/+").find(c) != std::string_view::npos;
 }
+
+namespace {
 
 Status validate_name(std::string_view what, std::string_view name, std::size_t bytes_max) {
   if (name.empty()) return Status(ErrorCode::kInvalidArgument, std::string(what) + " is empty");

@@ -105,7 +105,9 @@ inline constexpr Millis kPingInterval = std::chrono::milliseconds(200);
 inline constexpr Millis kConnectionDeadAfter = std::chrono::milliseconds(600);
 inline constexpr Millis kPeerDeadAfter = kConnectionDeadAfter;  // Its name in 0.1.0.
 
-// Returns invalid_argument unless the name is 1 to 200 bytes of A-Z a-z 0-9 - _ . : / +
+// Returns true for A-Z a-z 0-9 - _ . : / +
+bool is_name_byte(char c);
+// Returns invalid_argument unless the name is 1 to 200 such bytes.
 Status validate_queue_name(std::string_view name);
 // Also refuses "." and "..", which no URL can name. Older queues with these names go on working.
 Status validate_new_queue_name(std::string_view name);

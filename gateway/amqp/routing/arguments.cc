@@ -1,0 +1,128 @@
+#include "gateway/amqp/routing/arguments.h"
+
+#include <algorithm>
+#include <array>
+#include <charconv>
+
+namespace baton::amqp {
+namespace {
+
+struct NumberArgument {
+  std::string_view name;
+  std::optional<std::int64_t> QueueArguments::* field;
+  std::int64_t least;
+  std::int64_t most;
+};
+constexpr std::array kNumberArguments{
+    NumberArgument{"x-message-ttl", &QueueArguments::message_ttl, 0, kTaskSpanMax.count()},
+    NumberArgument{"x-expires", &QueueArguments::expires, 1, kTaskSpanMax.count()},
+    NumberArgument{"x-max-length", &QueueArguments::max_length, 0, INT64_MAX},
+    NumberArgument{"x-max-priority", &QueueArguments::max_priority, 0, UINT8_MAX},
+    NumberArgument{"x-delivery-limit", &QueueArguments::delivery_limit, 0, INT32_MAX}};
+
+struct TextArgument {
+  std::string_view name;
+  std::optional<std::string> QueueArguments::* field;
+};
+constexpr std::array kTextArguments{
+    TextArgument{"x-dead-letter-exchange", &QueueArguments::dead_letter_exchange},
+    TextArgument{"x-dead-letter-routing-key", &QueueArguments::dead_letter_routing_key}};
+
+constexpr std::array<std::string_view, 3> kOverflows{"drop-head", "reject-publish",
+                                                     "reject-publish-dlx"};
+
+Refusal bad_argument(std::string_view name, const std::string& why) {
+  return {Code::kPreconditionFailed, "invalid arg '" + std::string(name) + "': " + why};
+}
+
+Refusal check_unsupported(const Table& table) {
+  if (table.text("x-queue-type") == "stream")
+    return bad_argument("x-queue-type", "Baton has no streams; use a topic");
+  if (table.find("x-max-length-bytes") != nullptr)
+    return bad_argument("x-max-length-bytes", "use x-max-length, or the queue's max_bytes");
+  const Value* single = table.find("x-single-active-consumer");
+  if (single != nullptr && single->is_true())
+    return bad_argument("x-single-active-consumer", "use an exclusive consumer, or `ordered`");
+  return {};
+}
+
+// To Baton 0 means no limit. A task that can be granted at once is, so 1 ms does what 0 asks for.
+Millis as_limit(Millis ttl) { return std::max(ttl, Millis(1)); }
+
+}  // namespace
+
+Refusal QueueArguments::read(const Table& table) {
+  for (const auto& [name, field, least, most] : kNumberArguments) {
+    const Value* value = table.find(name);
+    if (value == nullptr) continue;
+    const std::int64_t number = value->integer().value_or(-1);
+    if (number < least || number > most) {
+      return bad_argument(name, "it must be an integer from " + std::to_string(least) + " to " +
+                                    std::to_string(most));
+    }
+    this->*field = number;
+  }
+  for (const auto& [name, field] : kTextArguments) {
+    const Value* value = table.find(name);
+    if (value == nullptr) continue;
+    if (!value->is_text() || value->bytes.size() > UINT8_MAX)
+      return bad_argument(name, "it must be a text of at most 255 bytes");
+    this->*field = value->bytes;
+  }
+  if (dead_letter_routing_key && !dead_letter_exchange)
+    return bad_argument("x-dead-letter-routing-key", "it needs x-dead-letter-exchange");
+  if (const Value* value = table.find("x-overflow")) {
+    const auto* const found = std::ranges::find(kOverflows, value->bytes);
+    if (found == kOverflows.end())
+      return bad_argument("x-overflow", "it is drop-head, reject-publish or reject-publish-dlx");
+    overflow = static_cast<Overflow>(found - kOverflows.begin());
+  }
+  return check_unsupported(table);
+}
+
+std::string_view QueueArguments::differs_from(const QueueArguments& other) const {
+  for (const NumberArgument& one : kNumberArguments) {
+    if (this->*one.field != other.*one.field) return one.name;
+  }
+  for (const TextArgument& one : kTextArguments) {
+    if (this->*one.field != other.*one.field) return one.name;
+  }
+  return overflow == other.overflow ? "" : "x-overflow";
+}
+
+// A task that outlives its time to live is cancelled. One that must become a dead letter has to die,
+// which the wait timeout makes it do.
+QueueChange QueueArguments::settings(bool adopted) const {
+  QueueChange change;
+  if (!adopted) {
+    change.max_expiries = kMaxAttemptsMax;  // A manager's death is not the message's fault.
+    change.time_to_live = change.wait_timeout = Millis(0);
+  }
+  if (!adopted || max_priority) change.ageing = max_priority ? 0 : kAgeingDefault;
+  if (message_ttl)
+    (dead_letter_exchange ? change.wait_timeout : change.time_to_live) =
+        as_limit(Millis(*message_ttl));
+  return change;
+}
+
+void QueueArguments::fill(const Properties& properties, TaskOptions& options) const {
+  if (max_priority) {
+    const std::int64_t asked =
+        std::min<std::int64_t>(properties.priority.value_or(0), *max_priority);
+    const std::int64_t scaled = *max_priority > 10 ? asked * 10 / (*max_priority + 1) : asked;
+    options.priority = std::min(static_cast<std::uint32_t>(scaled) + 1, kPriorityMax);
+  }
+  const auto own = properties.expiration ? parse_expiration(*properties.expiration) : std::nullopt;
+  if (own && own->count() < message_ttl.value_or(INT64_MAX))
+    (dead_letter_exchange ? options.wait_timeout : options.time_to_live) = as_limit(*own);
+}
+
+std::optional<Millis> parse_expiration(std::string_view text) {
+  std::int64_t ms = -1;
+  const char* end = text.data() + text.size();
+  const bool is_number = std::from_chars(text.data(), end, ms).ptr == end;
+  if (!is_number || ms < 0 || ms > kTaskSpanMax.count()) return std::nullopt;
+  return Millis(ms);
+}
+
+}  // namespace baton::amqp

@@ -1,0 +1,89 @@
+#include "gateway/amqp/routing/registry.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace baton::amqp {
+namespace {
+
+constexpr Duration kChangePatience = std::chrono::seconds(20);
+constexpr Duration kChangePause = std::chrono::milliseconds(100);
+constexpr Duration kCountsKept = std::chrono::seconds(2);
+
+}  // namespace
+
+Registry::Registry(Loop& loop, CatalogAccess& catalog,
+                   std::function<void(const std::string&)> on_queue)
+    : loop_(loop),
+      catalog_(catalog),
+      turns_(loop, [this] { turn(); }),
+      count_turns_(loop, [this] { flush_counts(); }) {
+  catalog_.watch([this, on_queue = std::move(on_queue)](const CatalogItem& item) {
+    topology_.apply(item, loop_.now());
+    // Later, when the other items of the same write are here too.
+    if (item.name.starts_with(kQueueItems))
+      loop_.post(gate_.on_loop(std::bind_front(on_queue, item.name.substr(kQueueItems.size()))));
+  });
+}
+
+void Registry::change(Planner plan, Done done) {
+  if (!done) done = [](const Refusal&) {};
+  waiting_.push_back({std::move(plan), std::move(done), loop_.now() + kChangePatience});
+  turns_.soon();
+}
+
+void Registry::turn() {
+  std::list<Change> changes = std::exchange(waiting_, {});
+  changes.remove_if([this](Change& change) { return begin(change); });
+  waiting_.splice(waiting_.begin(), changes);
+  if (!waiting_.empty()) turns_.by(loop_.now() + kChangePause);
+}
+
+bool Registry::begin(Change& change) {
+  if (loop_.now() < change.not_before) return false;
+  Plan plan = change.plan(topology_);
+  const bool is_done = !plan.refusal && plan.change.items.empty();
+  if (is_done || (plan.refusal && is_current())) return change.done(plan.refusal), true;
+  if (loop_.now() >= change.deadline) {
+    change.done({Code::kConnectionForced, "the center cannot be reached, or is too busy"});
+    return true;
+  }
+  const auto is_busy = [this](const CatalogItem& item) { return writing_.contains(item.name); };
+  if (!is_current() || std::ranges::any_of(plan.change.items, is_busy)) return false;
+  for (const CatalogItem& item : plan.change.items) writing_.insert(item.name);
+  catalog_.write(plan.change, [this, watch = JobGate::Watch(gate_), change = std::move(change),
+                               written = plan.change](const Status& status) {
+    if (watch.open()) on_written(change, written, status);
+  });
+  return true;
+}
+
+void Registry::on_written(Change change, const CatalogChange& written, const Status& status) {
+  for (const CatalogItem& item : written.items) writing_.erase(item.name);
+  turns_.soon();
+  // After a conflict the other write is here by now, or before the next answer. A queue that cannot
+  // be removed gives the same code.
+  const bool was_overtaken = status.code() == ErrorCode::kConflict && !written.remove;
+  if (!was_overtaken && !is_retriable(status.code())) return change.done(Refusal::of(status));
+  if (!was_overtaken) change.not_before = loop_.now() + kChangePause;
+  waiting_.push_front(std::move(change));
+}
+
+std::vector<QueuePtr> Registry::route(std::string_view vhost, const Message& message) {
+  Topology::Routes routes = topology_.route(vhost, message);
+  if (counts_.empty() && !routes.taken.empty()) count_turns_.by(loop_.now() + kCountsKept);
+  for (const Binding* binding : routes.taken) {
+    ItemCount& count = counts_[binding->item];
+    if (count.version != binding->version) count = {binding->item, binding->version};
+    ++count.more;
+  }
+  return std::move(routes.queues);
+}
+
+void Registry::flush_counts() {
+  std::vector<ItemCount> counts;
+  for (auto& [item, count] : std::exchange(counts_, {})) counts.push_back(std::move(count));
+  catalog_.count(counts);
+}
+
+}  // namespace baton::amqp

@@ -1,0 +1,66 @@
+// Registry: a door's Topology, kept up with the catalog, and the writing of plans.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <list>
+#include <map>
+#include <set>
+#include <string>
+
+#include "client/turn_timer.h"
+#include "common/access/catalog_access.h"
+#include "common/base/job_gate.h"
+#include "gateway/amqp/routing/plans.h"
+
+namespace baton::amqp {
+
+class Registry {
+ public:
+  using Planner = std::function<Plan(const Topology&)>;
+  using Done = std::function<void(const Refusal&)>;
+
+  // Both references must outlive this object. `on_queue` hears the name of each queue that is written
+  // from now on.
+  Registry(Loop& loop, CatalogAccess& catalog, std::function<void(const std::string&)> on_queue);
+  ~Registry() { catalog_.watch({}); }
+  Registry(const Registry&) = delete;
+  Registry& operator=(const Registry&) = delete;
+
+  [[nodiscard]] const Topology& topology() const { return topology_; }
+  [[nodiscard]] bool is_current() const { return catalog_.is_current(); }
+
+  // Plans and writes until that succeeds or is refused, or for 20 s. A plan with nothing to do needs
+  // no center. `done` never runs inside this call.
+  void change(Planner plan, Done done = {});
+
+  // Routes the message, and counts it on the bindings that it takes.
+  std::vector<QueuePtr> route(std::string_view vhost, const Message& message);
+  // Hands those counts to the ledger. It also happens by itself, every few seconds.
+  void flush_counts();
+
+ private:
+  struct Change {
+    Planner plan;
+    Done done;
+    MonoTime deadline;
+    MonoTime not_before{};
+  };
+
+  void turn();
+  // Returns false if the change has to wait.
+  bool begin(Change& change);
+  void on_written(Change change, const CatalogChange& written, const Status& status);
+
+  Loop& loop_;
+  CatalogAccess& catalog_;
+  Topology topology_;
+  std::list<Change> waiting_;
+  std::set<std::string> writing_;  // Items. A second write of one would only meet a conflict.
+  std::map<std::string, ItemCount, std::less<>> counts_;
+  client::TurnTimer turns_;
+  client::TurnTimer count_turns_;
+  JobGate gate_;
+};
+
+}  // namespace baton::amqp

@@ -1,0 +1,116 @@
+// Topology: the exchanges, queues and bindings in the catalog, parsed and indexed. Does no I/O.
+//
+// All names here are Baton's (names.h), unless they are said to be the client's.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <optional>
+#include <set>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "proto/exchanges.pb.h"
+
+#include "common/base/catalog_values.h"
+#include "common/base/text/subject_pattern.h"
+#include "common/base/time.h"
+#include "gateway/amqp/routing/arguments.h"
+
+namespace baton::amqp {
+
+inline constexpr std::string_view kExchangeItems = "exchange/";
+inline constexpr std::string_view kQueueItems = "queue/";
+inline constexpr std::string_view kBindingItems = "binding/";
+inline constexpr std::string_view kSlotItems = "slot/";
+
+struct Exchange {
+  CatalogVersion version = 0;  // 0 for one that is built in
+  v1::StoredExchange stored;
+};
+
+struct Queue {
+  std::string name;
+  std::string tasks;  // Baton's queue: `name`, or one of the pool.
+  CatalogVersion version = 0;
+  MonoTime written_at{};  // when this door saw that version, or the deletion
+  v1::StoredQueue stored;
+  QueueArguments arguments;
+
+  [[nodiscard]] bool is_pooled() const { return stored.slot() != 0; }
+  [[nodiscard]] std::uint32_t consumers() const;
+};
+using QueuePtr = std::shared_ptr<const Queue>;
+
+struct Binding {
+  std::string item;
+  CatalogVersion version = 0;
+  v1::StoredBinding stored;
+  Table arguments;
+  std::optional<WordPattern> pattern;  // if its key has a wildcard
+};
+// By item, so that the order is the same in every run.
+using Bindings = std::map<std::string_view, const Binding*>;
+
+struct Slot {
+  CatalogVersion version = 0;
+  std::uint64_t use = 0;
+};
+
+class Topology {
+ public:
+  using Queues = std::map<std::string, QueuePtr, std::less<>>;
+  struct Routes {
+    std::vector<QueuePtr> queues;  // distinct
+    std::vector<const Binding*> taken;
+  };
+
+  // Takes a write or a deletion, and ignores the items of others.
+  void apply(const CatalogItem& item, MonoTime now);
+
+  // These return null if there is none.
+  [[nodiscard]] const Exchange* exchange(std::string_view name) const;
+  [[nodiscard]] QueuePtr queue(std::string_view name) const;
+  [[nodiscard]] const Binding* binding(std::string_view item) const;
+  // Returns the queue as it is now, or null if it was deleted since.
+  [[nodiscard]] QueuePtr current(const Queue& earlier) const;
+
+  // These include deleted queues and void bindings.
+  [[nodiscard]] const Queues& queues() const { return queues_; }
+  [[nodiscard]] const auto& bindings() const { return bindings_; }
+  [[nodiscard]] const Bindings& bindings_from(std::string_view exchange) const;
+  [[nodiscard]] const Bindings& bindings_to(std::string_view name, bool is_exchange) const;
+  [[nodiscard]] bool is_void(const Binding& binding) const;
+
+  [[nodiscard]] Slot slot(std::uint32_t number) const;
+  // Returns the number of the `nth` free slot, counting from 0. Beyond those that exist, all are.
+  [[nodiscard]] std::uint32_t free_slot(std::size_t nth) const;
+
+  // The exchange in `message` is the client's name for it.
+  [[nodiscard]] Routes route(std::string_view vhost, const Message& message) const;
+
+ private:
+  struct Outgoing {
+    Bindings all;
+    std::map<std::string, Bindings, std::less<>> by_key;
+    Bindings with_pattern;
+  };
+  class Router;
+
+  void apply_queue(std::string name, const CatalogItem& item, MonoTime now);
+  void add_binding(const CatalogItem& item, const std::string& value);
+  void remove_binding(const std::string& item);
+
+  std::map<std::string, Exchange, std::less<>> exchanges_;
+  Queues queues_;
+  std::map<std::string, Binding, std::less<>> bindings_;
+  std::map<std::string, Outgoing, std::less<>> from_;
+  std::map<std::string, Bindings, std::less<>> to_queue_;
+  std::map<std::string, Bindings, std::less<>> to_exchange_;
+  std::map<std::uint32_t, Slot> slots_;
+  std::set<std::uint32_t> free_slots_;
+};
+
+}  // namespace baton::amqp
