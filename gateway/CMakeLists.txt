@@ -54,6 +54,10 @@ add_custom_command(OUTPUT "${methods}"
   DEPENDS amqp/wire/generate_methods.py "${BATON_AMQP_SPECIFICATION}"
   VERBATIM)
 add_library(baton_amqp STATIC "${methods}"
+  amqp/cluster/logins.cc
+  amqp/cluster/outbox.cc
+  amqp/cluster/rooms.cc
+  amqp/cluster/subscribers.cc
   amqp/routing/arguments.cc
   amqp/routing/dead_letter.cc
   amqp/routing/names.cc

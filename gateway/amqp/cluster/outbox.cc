@@ -1,0 +1,95 @@
+#include "gateway/amqp/cluster/outbox.h"
+
+#include <utility>
+
+#include "common/base/hashes/key_hash.h"
+#include "gateway/amqp/routing/dead_letter.h"
+
+namespace baton::amqp {
+namespace {
+
+constexpr std::size_t kOutboxTasksMax = 2048;
+constexpr std::size_t kOutboxBytesMax = std::size_t{4} << 20;
+
+}  // namespace
+
+void Outbox::post(Message message, std::string headers, std::vector<QueuePtr> queues,
+                  std::string key, Done done) {
+  waiting_.push_back(
+      std::make_shared<Posting>(Posting{std::move(message), std::move(headers), std::move(queues),
+                                        std::move(key), std::move(done), loop_.now()}));
+  feed();
+}
+
+void Outbox::post_dead_letter(Message message, const Queue& queue, std::string_view reason,
+                              std::string key, Done done) {
+  make_dead_letter(message, queue, reason, loop_.wall_now());
+  std::vector<QueuePtr> queues = registry_.route(queue.stored.vhost(), message);
+  break_circles(message, queues);
+  std::string headers = message.headers();
+  post(std::move(message), std::move(headers), std::move(queues), std::move(key), std::move(done));
+}
+
+void Outbox::feed() {
+  if (std::exchange(is_held_, true)) return;
+  while (!waiting_.empty()) {
+    const std::shared_ptr<Posting> posting = waiting_.front();
+    if (posting->next == posting->queues.size()) {
+      waiting_.pop_front();
+      settle(*posting, {});
+      continue;
+    }
+    if (tasks_ >= kOutboxTasksMax || bytes_ >= kOutboxBytesMax) break;
+    const QueuePtr& queue = posting->queues[posting->next];
+    Rooms::Verdict room = Rooms::Verdict::kTaken;
+    if (Rooms::limits(*queue)) {
+      room = rooms_.take(queue, posting->arrived, [self = shared_from_this()] {
+        self->is_held_ = false;
+        self->feed();
+      });
+    }
+    if (room == Rooms::Verdict::kWait) return;
+    ++posting->next;
+    if (room == Rooms::Verdict::kTaken) {
+      produce(posting, queue);
+      continue;
+    }
+    posting->status = {ErrorCode::kConflict, "the queue is full"};
+    const QueueArguments& arguments = queue->arguments;
+    if (arguments.overflow == Overflow::kRejectPublishDlx && arguments.dead_letter_exchange)
+      post_dead_letter(posting->message, *queue, kMaxLength, posting->key, [](const Status&) {});
+  }
+  is_held_ = false;
+  if (waiting_.empty() && on_room_) std::exchange(on_room_, nullptr)();
+}
+
+void Outbox::produce(const std::shared_ptr<Posting>& posting, const QueuePtr& queue) {
+  const bool is_last = posting->next == posting->queues.size();
+  const auto take = [is_last](std::string& text) { return is_last ? std::move(text) : text; };
+  TaskOptions options{.key = posting->key, .headers = take(posting->headers)};
+  Message::set_use(options.headers, queue->stored.use());
+  // A queue of the pool remembers the keys of its earlier uses.
+  if (queue->is_pooled() && !options.key.empty())
+    options.key = to_string(key_hash(options.key)) + std::to_string(queue->stored.use());
+  queue->arguments.fill(posting->message.properties, options);
+  const std::size_t bytes = posting->message.body.size() + options.headers.size();
+  ++posting->open;
+  ++tasks_;
+  bytes_ += bytes;
+  login_->producers().produce(
+      queue->tasks, take(posting->message.body), std::move(options),
+      [self = shared_from_this(), posting, queue, bytes](const client::ProduceOutcome& outcome) {
+        --self->tasks_;
+        self->bytes_ -= bytes;
+        if (Rooms::limits(*queue)) self->rooms_.settled(queue);
+        self->feed();
+        settle(*posting, outcome.status);
+      });
+}
+
+void Outbox::settle(Posting& posting, const Status& status) {
+  if (!status.ok()) posting.status = status;
+  if (--posting.open == 0) std::exchange(posting.done, nullptr)(posting.status);
+}
+
+}  // namespace baton::amqp
