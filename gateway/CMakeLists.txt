@@ -54,6 +54,8 @@ add_custom_command(OUTPUT "${methods}"
   DEPENDS amqp/wire/generate_methods.py "${BATON_AMQP_SPECIFICATION}"
   VERBATIM)
 add_library(baton_amqp STATIC "${methods}"
+  amqp/chores/janitor.cc
+  amqp/chores/undertaker.cc
   amqp/cluster/logins.cc
   amqp/cluster/outbox.cc
   amqp/cluster/rooms.cc

@@ -1,0 +1,71 @@
+// House: the parts that all connections of one door share. Each uses only those above it.
+#pragma once
+
+#include <algorithm>
+#include <functional>
+#include <memory>
+#include <utility>
+
+#include "gateway/amqp/chores/janitor.h"
+#include "gateway/amqp/cluster/door_options.h"
+
+namespace baton::amqp {
+
+struct House {
+  // `on_queue` hears of each queue that is written.
+  House(Loop& own_loop, Logger& own_logger, DoorOptions own_options, Closure on_queue,
+        std::function<bool(std::uint64_t connection)> is_open)
+      : loop(own_loop),
+        logger(own_logger),
+        options(std::move(own_options)),
+        registry(loop, options.catalog,
+                 [this, on_queue = std::move(on_queue)](const std::string& name) {
+                   subscribers.review(name);
+                   on_queue();
+                 }),
+        janitor({loop, registry, subscribers, undertaker, *own, [this] { return holder(); },
+                 options.manager.others_up, std::move(is_open)}) {}
+
+  [[nodiscard]] const Topology& topology() const { return registry.topology(); }
+  [[nodiscard]] v1::Holder holder() const {
+    v1::Holder door;
+    door.set_manager(options.manager.name());
+    door.set_life(life);
+    return door;
+  }
+  // One name must not give the next away: that of a reply queue is all that guards it.
+  std::string new_name(const std::string& prefix) {
+    return prefix + to_hex(hash_of_secret(to_string(random.uuid())).substr(0, 12));
+  }
+  // Plans a declaration. It takes the first free slot, and if another has taken that, one of the next.
+  Registry::Planner queue_planner(std::string name, v1::StoredQueue wanted, bool is_temporary) {
+    return [this, name = std::move(name), wanted = std::move(wanted), is_temporary,
+            tries = std::make_shared<std::uint64_t>(0)](const Topology& all) {
+      *tries = std::min<std::uint64_t>(2 * *tries + 1, 32);
+      return plan_queue(all, name, wanted, is_temporary, random.below(*tries));
+    };
+  }
+  // `what` completes "user 'x' may not". `name` is Baton's, or empty for all names.
+  Refusal check(const Caller& caller, std::string_view what, RightSet any_of,
+                std::string_view name) const {
+    return Refusal::of(options.gate.check(caller, {what, any_of, Permit::On::kQueue, name}));
+  }
+
+  Loop& loop;
+  Logger& logger;
+  const DoorOptions options;
+  DoorCounts counts;
+  std::size_t receivers = 0;
+  bool is_blocked = false;  // The manager takes no tasks, so publishers wait.
+  Random random{options.manager.seed};
+  const std::uint64_t life = random.next() | 1;
+  Registry registry;
+  Subscribers subscribers{registry, [this] { return holder(); }};
+  Logins logins{loop, logger, options.manager, random};
+  const std::unique_ptr<Login> own = logins.open_own();
+  Rooms rooms{loop, *own};
+  Undertaker undertaker{loop, logger, registry, rooms, logins.open_own()};
+  Janitor janitor;
+};
+
+}  // namespace baton::amqp

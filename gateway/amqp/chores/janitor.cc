@@ -1,0 +1,182 @@
+#include "gateway/amqp/chores/janitor.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "gateway/amqp/routing/dead_letter.h"
+
+namespace baton::amqp {
+namespace {
+
+// The center takes a manager for down within a second. Its clients may be back before this is over.
+constexpr Duration kManagerGoneAfter = std::chrono::seconds(3);
+// For void bindings, and for the dead tasks of a door that died before it had discarded them.
+constexpr Duration kJanitorSweepsEvery = std::chrono::seconds(10);
+// Baton's queue may be in use by others. Then it stays.
+constexpr Duration kRemovalTriedFor = std::chrono::seconds(10);
+constexpr int kRestPerRound = 4;  // times as long as the round took
+constexpr std::uint32_t kQueuesListedAtOnce = 1000;
+
+bool needs_watching(const Queue& queue) {
+  return queue.arguments.dead_letter_exchange ||
+         (queue.arguments.max_length && !Rooms::limits(queue));
+}
+
+}  // namespace
+
+Duration touch_interval(const Queue& queue) {
+  return std::min<Duration>(Millis(queue.arguments.expires.value_or(0)) / 4,
+                            std::chrono::minutes(1));
+}
+
+void Janitor::tick() {
+  const MonoTime now = parts_.loop.now();
+  if (!parts_.registry.is_current()) return up_at_.clear();
+  if (is_busy_ || now < next_round_) return;
+  is_busy_ = true;
+  began_ = now;
+  const v1::Holder door = parts_.door();
+  leads_ = true;
+  for (const std::string& manager : parts_.others_up()) {
+    up_at_[manager] = now;
+    leads_ &= door.manager() < manager;
+  }
+  const bool sweeps = leads_ && now >= next_sweep_;
+  if (sweeps) {
+    next_sweep_ = now + kJanitorSweepsEvery;
+    parts_.registry.change(plan_sweep);
+  }
+  to_count_.clear();
+  for (const auto& [name, queue] : parts_.registry.topology().queues()) {
+    tend(queue, door, sweeps);
+    const bool is_due = sweeps && Undertaker::cares_for(*queue);
+    if (leads_ && !queue->stored.deleted() && (is_due || needs_watching(*queue)))
+      to_count_[queue->tasks] = queue;
+  }
+  count("");
+}
+
+// ---- what the items tell ----
+
+bool Janitor::is_gone(const v1::Holder& holder, const v1::Holder& door) const {
+  if (holder.manager() == door.manager()) {
+    return holder.life() != door.life() ||
+           (holder.connection() != 0 && !parts_.is_open(holder.connection()));
+  }
+  const auto up = up_at_.find(holder.manager());
+  return leads_ && up != up_at_.end() && began_ - up->second > kManagerGoneAfter;
+}
+
+void Janitor::tend(const QueuePtr& queue, const v1::Holder& door, bool sweeps) {
+  const MonoTime now = parts_.loop.now();
+  const auto gone = [this, door](const v1::Holder& holder) { return is_gone(holder, door); };
+  bool needs_clearing = false;
+  const auto look_at = [&](const v1::Holder& holder) {
+    up_at_.try_emplace(holder.manager(), now);
+    needs_clearing |= gone(holder);
+  };
+  if (queue->stored.has_owner()) look_at(queue->stored.owner());
+  for (const v1::Holder& holder : queue->stored.consumers()) {
+    look_at(holder);
+    if (holder.life() == door.life()) parts_.subscribers.review(queue->name);
+  }
+  if (needs_clearing)
+    parts_.registry.change(
+        [queue, gone](const Topology& all) { return plan_clearing(all, *queue, gone); });
+  if (!leads_) return;
+  if (queue->stored.deleted()) {
+    if (now - queue->written_at < 2 * kRemovalTriedFor || sweeps)
+      parts_.login.show_queue(queue->name, std::bind_front(&Janitor::forget, this, queue));
+    return;
+  }
+  const std::optional<std::int64_t> expires = queue->arguments.expires;
+  if (expires && queue->consumers() == 0 &&
+      now - queue->written_at > Millis(*expires) + touch_interval(*queue))
+    parts_.registry.change([queue](const Topology& all) { return plan_expiry(all, *queue); });
+}
+
+// Late publishes and releases may have refilled the queue. For a while they are purged, unless the
+// queue was adopted. After that they count as the tasks of others, and the queue stays for them.
+void Janitor::forget(const QueuePtr& deleted, const Result<client::QueueDetail>& told) {
+  const Duration age = parts_.loop.now() - deleted->written_at;
+  const auto plan = [this, deleted](bool remove) {
+    parts_.registry.change(
+        [=](const Topology& all) { return plan_forgetting(all, *deleted, remove); });
+  };
+  if (!told.ok()) return told.status().code() == ErrorCode::kNotFound ? plan(false) : void();
+  const client::QueueInfo& info = told.value().info;
+  const bool is_own = !deleted->stored.adopted();
+  if (is_own && info.dead > 0) {  // Its last dead letters may be under way at another door.
+    if (age > kManagerGoneAfter) parts_.undertaker.search(deleted);
+  } else if (age > kRemovalTriedFor) {
+    // The last try comes first, and the second plan finds nothing to do if that has worked.
+    if (!is_own || info.claimed == 0) plan(/*remove=*/true), plan(/*remove=*/false);
+  } else if (is_own && info.ready > 0) {
+    parts_.registry.change([=](const Topology& all) { return plan_purge(all, *deleted, ""); });
+  } else if (info.ready + info.claimed + info.dead + info.waiting == 0) {
+    plan(/*remove=*/true);
+  }
+}
+
+void Janitor::clear_connection(std::uint64_t connection, const Ticket& ticket) {
+  const std::uint64_t life = parts_.door().life();
+  for (const auto& [name, queue] : parts_.registry.topology().queues()) {
+    const v1::Holder& owner = queue->stored.owner();
+    if (owner.life() != life || owner.connection() != connection) continue;
+    parts_.registry.change(
+        [seen = queue](const Topology& all) { return plan_queue_deletion(all, *seen, ""); },
+        [ticket](const Refusal&) {});
+  }
+}
+
+// ---- what the counts tell ----
+
+// A page begins at the next queue of interest, so the queues of others cost little.
+void Janitor::count(const std::string& cursor) {
+  const auto next = to_count_.lower_bound(cursor);
+  if (next == to_count_.end()) {
+    next_round_ = parts_.loop.now() + kRestPerRound * (parts_.loop.now() - began_);
+    is_busy_ = false;
+    return;
+  }
+  const auto on_page = [this](const Result<client::QueuePage>& page) {
+    if (!page.ok()) return void(is_busy_ = false);
+    for (const client::QueueInfo& info : page.value().queues) {
+      if (const auto found = to_count_.find(info.name); found != to_count_.end())
+        on_count(found->second, info);
+    }
+    if (page.value().next.empty()) to_count_.clear();
+    count(page.value().next);
+  };
+  parts_.login.admin().list_queues("", kQueuesListedAtOnce, next->first, kAskTimeout, on_page);
+}
+
+void Janitor::on_count(const QueuePtr& queue, const client::QueueInfo& info) {
+  if (!parts_.registry.topology().current(*queue)) return;
+  if (info.dead > 0 && Undertaker::cares_for(*queue)) parts_.undertaker.search(queue);
+  const auto most = static_cast<std::uint64_t>(queue->arguments.max_length.value_or(INT64_MAX));
+  if (info.ready <= most || Rooms::limits(*queue) || trimming_.contains(queue->stored.id())) return;
+  trimming_[queue->stored.id()] = std::make_unique<client::Receiver>(
+      parts_.login.sessions(), "amqp x-max-length", client::Receiver::Events());
+  trim(queue, info.ready - most);
+}
+
+// It claims the surplus, because only the ledger knows which tasks are at the head.
+void Janitor::trim(const QueuePtr& queue, std::uint64_t surplus) {
+  client::Receiver& receiver = *trimming_.at(queue->stored.id());
+  receiver.take(queue->tasks, surplus, [this, queue, surplus, &receiver] {
+    std::uint64_t taken = 0;
+    const bool is_current = parts_.registry.topology().current(*queue) != nullptr;
+    while (const auto task = is_current ? receiver.next() : std::nullopt) {
+      ++taken;
+      const auto on_dead = [this, queue, id = task->task](const client::OperationResult& result) {
+        if (result.status.ok()) parts_.undertaker.bury(queue, {id, kMaxLength});
+      };
+      receiver.end(task->token, client::Receiver::End::kDead, on_dead, std::string(kMaxLength));
+    }
+    taken == 0 || taken >= surplus ? void(trimming_.erase(queue->stored.id()))
+                                   : trim(queue, surplus - taken);
+  });
+}
+
+}  // namespace baton::amqp

@@ -1,0 +1,63 @@
+// Janitor: does what no client asks for.
+//
+// Every door clears what its own manager has left behind. The one at the first manager that is up also
+// clears up after dead managers, expires queues, trims long ones, and finds dead tasks. Two may do so
+// for a moment; only trimming then does more than it should.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <string>
+
+#include "client/door/receiver.h"
+#include "gateway/amqp/chores/undertaker.h"
+#include "gateway/amqp/cluster/subscribers.h"
+
+namespace baton::amqp {
+
+// A queue with x-expires is written again when it is used, but at most this often.
+Duration touch_interval(const Queue& queue);
+
+class Janitor {
+ public:
+  struct Parts {
+    Loop& loop;
+    Registry& registry;
+    Subscribers& subscribers;
+    Undertaker& undertaker;
+    Login& login;
+    std::function<v1::Holder()> door;
+    std::function<std::vector<std::string>()> others_up;
+    std::function<bool(std::uint64_t connection)> is_open;
+  };
+
+  // The parts must outlive this object.
+  explicit Janitor(Parts parts) : parts_(std::move(parts)) {}
+
+  // Call it a few times a second while there are queues or bindings.
+  void tick();
+  // Deletes the exclusive queues of a connection that is ending.
+  void clear_connection(std::uint64_t connection, const Ticket& ticket);
+
+ private:
+  [[nodiscard]] bool is_gone(const v1::Holder& holder, const v1::Holder& door) const;
+  void tend(const QueuePtr& queue, const v1::Holder& door, bool sweeps);
+  void count(const std::string& cursor);
+  void on_count(const QueuePtr& queue, const client::QueueInfo& info);
+  void trim(const QueuePtr& queue, std::uint64_t surplus);
+  void forget(const QueuePtr& deleted, const Result<client::QueueDetail>& told);
+
+  const Parts parts_;
+  bool leads_ = false;
+  bool is_busy_ = false;  // with a round of questions
+  MonoTime began_{};      // that round
+  MonoTime next_round_{};
+  MonoTime next_sweep_{};
+  std::map<std::string, MonoTime> up_at_;     // when each manager that holds something was last up
+  std::map<std::string, QueuePtr> to_count_;  // by Baton's queue
+  std::map<std::uint64_t, std::unique_ptr<client::Receiver>> trimming_;  // by the queue's id
+};
+
+}  // namespace baton::amqp

@@ -1,0 +1,134 @@
+#include "gateway/amqp/chores/undertaker.h"
+
+#include <utility>
+
+#include "gateway/amqp/routing/dead_letter.h"
+
+namespace baton::amqp {
+namespace {
+
+constexpr std::size_t kDeadKeptMax = 65'536;  // for each queue
+constexpr std::size_t kDeadReadAtOnce = 32;
+constexpr std::uint32_t kDeadListedAtOnce = 1000;
+constexpr Duration kRestAfterTrouble = std::chrono::seconds(1);
+constexpr Duration kWarnOfTroubleEvery = std::chrono::minutes(1);
+
+}  // namespace
+
+Undertaker::Undertaker(Loop& loop, Logger& logger, Registry& registry, Rooms& rooms,
+                       std::unique_ptr<Login> login)
+    : loop_(loop),
+      logger_(logger),
+      registry_(registry),
+      login_(std::move(login)),
+      outbox_(std::make_shared<Outbox>(loop, registry, rooms, LoginPtr(LoginPtr(), login_.get()))) {
+}
+
+Undertaker::Job& Undertaker::job_of(const QueuePtr& queue) {
+  const auto [at, is_new] = jobs_.try_emplace(queue->stored.id(), Job{queue, {}, {}});
+  if (is_new) loop_.post(gate_.on_loop([this, &job = at->second] { go_on(job); }));
+  return at->second;
+}
+
+void Undertaker::bury(const QueuePtr& queue, Dead dead) {
+  Job& job = job_of(queue);
+  if (job.dead.size() < kDeadKeptMax) job.dead.push_back(std::move(dead));
+}
+
+void Undertaker::search(const QueuePtr& queue) {
+  if (!jobs_.contains(queue->stored.id())) job_of(queue).cursor = "";
+}
+
+void Undertaker::go_on(Job& job) {
+  const QueuePtr now = registry_.topology().current(*job.queue);
+  if (now) job.queue = now;
+  // An old copy of the catalog may lack the binding that would take them.
+  const bool may_work = registry_.is_current() && (!now || cares_for(*now));
+  if (!may_work || (job.dead.empty() && !job.cursor))
+    return void(jobs_.erase(job.queue->stored.id()));
+  if (job.dead.empty()) return list(job);
+
+  const bool publishes = job.queue->arguments.dead_letter_exchange.has_value();
+  const auto batch = std::make_shared<Batch>(Batch{job, {}, {}, {}, 0, {}});
+  while (!job.dead.empty() && batch->dead.size() < (publishes ? kDeadReadAtOnce : kBatchItemsMax)) {
+    if (!publishes) batch->to_discard.push_back(job.dead.front().task);
+    batch->dead.push_back(std::move(job.dead.front()));
+    job.dead.pop_front();
+  }
+  publishes ? read(batch) : discard(batch);
+}
+
+void Undertaker::list(Job& job) {
+  const auto on_page = [this, &job](const Result<client::TaskPage>& page) {
+    job.cursor.reset();
+    // The tasks may be those of its successor.
+    const auto now = registry_.topology().queues().find(job.queue->name);
+    if (page.ok() && now != registry_.topology().queues().end() &&
+        now->second->stored.id() == job.queue->stored.id()) {
+      for (const client::TaskInfo& task : page.value().tasks)
+        job.dead.push_back({task.task, death_reason(task.reason)});
+      if (!page.value().next.empty()) job.cursor = page.value().next;
+    }
+    go_on(job);
+  };
+  login_->admin().list_tasks(job.queue->tasks, client::TaskState::kDead, kDeadListedAtOnce,
+                             job.cursor.value_or(""), kAskTimeout, on_page);
+}
+
+void Undertaker::read(const std::shared_ptr<Batch>& batch) {
+  batch->contents.resize(batch->open = batch->dead.size());
+  for (std::size_t i = 0; i < batch->dead.size(); ++i) {
+    const auto on_content = [this, batch, i](Result<client::TaskContent> content) {
+      if (content.ok()) {
+        batch->contents[i] = std::move(content).value();
+      } else if (content.status().code() != ErrorCode::kNotFound) {  // Another door was quicker.
+        batch->trouble = content.status();
+      }
+      if (--batch->open == 0) publish(batch);
+    };
+    login_->admin().task_content(batch->dead[i].task, 0, kAskTimeout, on_content);
+  }
+}
+
+void Undertaker::publish(const std::shared_ptr<Batch>& batch) {
+  const Queue& queue = *batch->job.queue;
+  batch->open = 1;
+  for (std::size_t i = 0; i < batch->dead.size(); ++i) {
+    std::optional<client::TaskContent>& content = batch->contents[i];
+    if (!content) continue;
+    const TaskId task = batch->dead[i].task;
+    Message message = message_of(queue, {.headers = content->headers}, std::move(content->payload));
+    if (queue.is_pooled() && message.use > queue.stored.use()) continue;
+    if (batch->dead[i].reason.empty() || (queue.is_pooled() && message.use < queue.stored.use())) {
+      batch->to_discard.push_back(task);
+      continue;
+    }
+    ++batch->open;
+    outbox_->post_dead_letter(std::move(message), queue, batch->dead[i].reason, to_string(task),
+                              [this, batch, task](const Status& status) {
+                                published_ += status.ok() ? 1 : 0;
+                                status.ok() ? batch->to_discard.push_back(task)
+                                            : void(batch->trouble = status);
+                                if (--batch->open == 0) discard(batch);
+                              });
+  }
+  if (--batch->open == 0) discard(batch);
+}
+
+void Undertaker::discard(const std::shared_ptr<Batch>& batch) {
+  if (!batch->trouble.ok() && loop_.now() >= warn_from_) {
+    warn_from_ = loop_.now() + kWarnOfTroubleEvery;
+    logger_.warn("dead letters wait",
+                 {kv("queue", batch->job.queue->name), kv("status", batch->trouble)});
+  }
+  const auto next = [this, batch] {
+    batch->dead.clear();
+    loop_.call_after(batch->trouble.ok() ? Duration(0) : kRestAfterTrouble,
+                     gate_.on_loop([this, &job = batch->job] { go_on(job); }));
+  };
+  if (batch->to_discard.empty()) return next();
+  login_->admin().act(TaskAction::kDiscard, batch->to_discard, "", kAskTimeout,
+                      [next](const auto&) { next(); });
+}
+
+}  // namespace baton::amqp

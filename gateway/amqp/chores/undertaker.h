@@ -1,0 +1,76 @@
+// Undertaker: publishes dead tasks to their queue's dead-letter exchange, and then discards them.
+//
+// The task's id is the idempotency key, so it does no harm if two doors do this at once, or one does
+// it again after a crash. What fails stays dead, and the Janitor brings it back.
+#pragma once
+
+#include <cstdint>
+#include <deque>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "gateway/amqp/cluster/outbox.h"
+#include "gateway/amqp/cluster/pending.h"
+
+namespace baton::amqp {
+
+class Undertaker {
+ public:
+  struct Dead {
+    TaskId task;
+    std::string_view reason;  // One of those in dead_letter.h. Without any it is only discarded.
+    Ticket ticket = {};
+  };
+
+  // The referenced objects must outlive this one. The login is its own, because reading the payload
+  // of a manager that is down delays all other questions.
+  Undertaker(Loop& loop, Logger& logger, Registry& registry, Rooms& rooms,
+             std::unique_ptr<Login> login);
+
+  // An adopted queue keeps its dead tasks for an operator, unless it has an exchange for them.
+  [[nodiscard]] static bool cares_for(const Queue& queue) {
+    return !queue.stored.adopted() || queue.arguments.dead_letter_exchange;
+  }
+  void bury(const QueuePtr& queue, Dead dead);
+  // Buries all that are dead in the queue, unless it is at work there.
+  void search(const QueuePtr& queue);
+
+  [[nodiscard]] std::uint64_t published() const { return published_; }
+
+ private:
+  struct Job {
+    QueuePtr queue;
+    std::deque<Dead> dead;
+    std::optional<std::string> cursor;  // of the search
+  };
+  struct Batch {
+    Job& job;
+    std::vector<Dead> dead;
+    std::vector<std::optional<client::TaskContent>> contents;
+    std::vector<TaskId> to_discard;
+    std::size_t open = 0;
+    Status trouble;
+  };
+
+  Job& job_of(const QueuePtr& queue);
+  void go_on(Job& job);
+  void list(Job& job);
+  void read(const std::shared_ptr<Batch>& batch);
+  void publish(const std::shared_ptr<Batch>& batch);
+  void discard(const std::shared_ptr<Batch>& batch);
+
+  Loop& loop_;
+  Logger& logger_;
+  Registry& registry_;
+  const std::unique_ptr<Login> login_;
+  const std::shared_ptr<Outbox> outbox_;
+  std::map<std::uint64_t, Job> jobs_;  // By the queue's id. Each has one step under way.
+  std::uint64_t published_ = 0;
+  MonoTime warn_from_{};
+  JobGate gate_;
+};
+
+}  // namespace baton::amqp
