@@ -54,6 +54,12 @@ add_custom_command(OUTPUT "${methods}"
   DEPENDS amqp/wire/generate_methods.py "${BATON_AMQP_SPECIFICATION}"
   VERBATIM)
 add_library(baton_amqp STATIC "${methods}"
+  amqp/channel/channel.cc
+  amqp/channel/consuming.cc
+  amqp/channel/declaring.cc
+  amqp/channel/deliveries.cc
+  amqp/channel/publishing.cc
+  amqp/channel/talk.cc
   amqp/chores/janitor.cc
   amqp/chores/undertaker.cc
   amqp/cluster/logins.cc

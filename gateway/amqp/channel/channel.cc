@@ -1,0 +1,122 @@
+#include "gateway/amqp/channel/channel.h"
+
+#include <type_traits>
+
+namespace baton::amqp {
+namespace {
+
+// Longer than the steps of a method take to give up by themselves.
+constexpr Duration kMethodPatience = std::chrono::seconds(45);
+constexpr std::size_t kBacklogEntryBytes = 64;  // so that empty frames count too
+
+}  // namespace
+
+Channel::Channel(Peer& peer, std::uint16_t number)
+    : talk_(peer, number, [this](const Refusal& refusal) { refuse(refusal); }) {
+  ++talk_.house.counts.channels;
+}
+
+Channel::~Channel() {
+  --talk_.house.counts.channels;
+  for (const auto& [type, payload] : backlog_)
+    talk_.peer.backlog_bytes -= payload.size() + kBacklogEntryBytes;
+}
+
+void Channel::on_frame(const Frame& frame) {
+  if (!is_busy()) return handle(frame);
+  backlog_.emplace_back(frame.type, frame.payload);
+  talk_.peer.backlog_bytes += frame.payload.size() + kBacklogEntryBytes;
+}
+
+void Channel::go_on() {
+  while (!talk_.waits() && !backlog_.empty()) {
+    const auto [type, payload] = std::move(backlog_.front());
+    backlog_.pop_front();
+    talk_.peer.backlog_bytes -= payload.size() + kBacklogEntryBytes;
+    handle({type, talk_.number, payload});
+  }
+}
+
+void Channel::check_deadline(MonoTime now) {
+  if (talk_.waits() && now - talk_.waits_since() > kMethodPatience)
+    refuse({Code::kConnectionForced, "the cluster has not answered in time"});
+}
+
+template <class Method>
+Refusal Channel::dispatch(const Method& method) {
+  if constexpr (requires { publishing_.on(method); }) {
+    return publishing_.on(method);
+  } else if constexpr (requires { consuming_.on(method); }) {
+    return consuming_.on(method);
+  } else if constexpr (requires { declaring_.on(method); }) {
+    return declaring_.on(method);
+  } else if constexpr (std::is_same_v<Method, ChannelClose>) {
+    return on(method);
+  } else if constexpr (std::is_same_v<Method, ChannelFlow>) {
+    return method.active ? talk_.send(ChannelFlowOk{true})
+                         : Refusal{Code::kNotImplemented, "active=false"};
+  } else if (Method::kName.starts_with("tx.")) {
+    return {Code::kNotImplemented, "Baton has no transactions; use publisher confirms"};
+  } else if (Method::kId == ChannelOpen::kId) {
+    return {Code::kChannelError, "second 'channel.open' seen"};
+  } else {
+    return {Code::kCommandInvalid, "a client cannot send " + std::string(Method::kName) + " here"};
+  }
+}
+
+void Channel::handle(const Frame& frame) {
+  const bool is_method = frame.type == FrameType::kMethod;
+  const std::uint32_t id = is_method ? Reader(frame.payload).u32() : 0;
+  if (state_ != State::kOpen) {
+    // Both ends may have closed at once. The client's close-ok still comes then.
+    if (state_ == State::kRefused && id == ChannelClose::kId)
+      talk_.peer.send(talk_.number, ChannelCloseOk());
+    if (id == ChannelCloseOk::kId) state_ = State::kOver;
+    return;
+  }
+  Refusal refusal;
+  if (is_method && !publishing_.expects_content()) {
+    method_ = id;
+    refusal = read_method(frame.payload, [this](const auto& method) { return dispatch(method); });
+  } else {
+    refusal = publishing_.on_content(frame);
+  }
+  if (refusal) refuse(refusal);
+}
+
+// The answer waits for the ledger, so that whoever comes next finds what this channel has left.
+Refusal Channel::on(const ChannelClose&) {
+  consuming_.stop();
+  talk_.peer.pending.then(talk_.then([this] {
+    publishing_.confirm();
+    stop();
+    return talk_.send(ChannelCloseOk());
+  }));
+  return {};
+}
+
+void Channel::stop() {
+  state_ = State::kOver;
+  talk_.close();
+  publishing_.stop();
+  consuming_.stop();
+}
+
+void Channel::refuse(const Refusal& refusal) {
+  if (state_ != State::kOpen) return;
+  if (!refusal.ends_only_channel()) return talk_.peer.fail(refusal, method_);
+  if (method_ == ChannelClose::kId) return;  // It is closing already.
+  publishing_.confirm();
+  stop();
+  state_ = State::kRefused;
+  ++talk_.house.counts.errors;
+  talk_.house.logger.debug("amqp channel closed",
+                           {kv("client", talk_.peer.name), kv("reason", refusal.text())});
+  talk_.peer.send(
+      talk_.number,
+      ChannelClose{static_cast<std::uint16_t>(refusal.code), refusal.text(),
+                   static_cast<std::uint16_t>(method_ >> 16), static_cast<std::uint16_t>(method_)});
+  talk_.peer.wake();
+}
+
+}  // namespace baton::amqp

@@ -1,0 +1,57 @@
+// Channel: one channel of a connection. It passes each frame to the part that handles it, keeps those
+// that must wait, and closes.
+#pragma once
+
+#include <cstdint>
+#include <deque>
+#include <string>
+#include <utility>
+
+#include "gateway/amqp/channel/consuming.h"
+#include "gateway/amqp/channel/declaring.h"
+#include "gateway/amqp/channel/publishing.h"
+
+namespace baton::amqp {
+
+class Channel {
+ public:
+  // `peer` must outlive this object.
+  Channel(Peer& peer, std::uint16_t number);
+  ~Channel();
+  Channel(const Channel&) = delete;
+  Channel& operator=(const Channel&) = delete;
+
+  void on_frame(const Frame& frame);
+  // Handles the frames that have waited, as far as it can.
+  void go_on();
+  void on_writable() { consuming_.go_on(); }
+  void check_deadline(MonoTime now);
+  // Stops consuming, but still confirms. For a door that is about to close.
+  void wind_up() { consuming_.stop(); }
+  void confirm() { publishing_.confirm(); }
+  // For a connection that ends. Nothing more is sent.
+  void stop();
+
+  [[nodiscard]] bool is_busy() const { return talk_.waits() || !backlog_.empty(); }
+  // Its number may then be opened again.
+  [[nodiscard]] bool is_over() const { return state_ == State::kOver; }
+
+ private:
+  enum class State : std::uint8_t { kOpen, kRefused, kOver };
+
+  void handle(const Frame& frame);
+  template <class Method>
+  Refusal dispatch(const Method& method);
+  Refusal on(const ChannelClose& method);
+  void refuse(const Refusal& refusal);
+
+  Talk talk_;
+  Declaring declaring_{talk_};
+  Publishing publishing_{talk_};
+  Consuming consuming_{talk_};
+  State state_ = State::kOpen;
+  std::uint32_t method_ = 0;  // the id of the latest
+  std::deque<std::pair<FrameType, std::string>> backlog_;
+};
+
+}  // namespace baton::amqp

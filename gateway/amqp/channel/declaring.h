@@ -1,0 +1,40 @@
+// Declaring: the methods of the classes `exchange` and `queue`.
+#pragma once
+
+#include "gateway/amqp/channel/talk.h"
+
+namespace baton::amqp {
+
+class Declaring {
+ public:
+  explicit Declaring(Talk& talk) : talk_(talk) {}
+
+  Refusal on(const ExchangeDeclare& method);
+  Refusal on(const ExchangeDelete& method);
+  Refusal on(const ExchangeBind& method);
+  Refusal on(const ExchangeUnbind& method);
+  Refusal on(const QueueDeclare& method);
+  Refusal on(const QueueBind& method);
+  Refusal on(const QueueUnbind& method);
+  Refusal on(const QueuePurge& method);
+  Refusal on(const QueueDelete& method);
+
+ private:
+  struct Link {
+    std::string source;  // the client's name for it
+    std::string key;
+    Table arguments;
+    bool is_wanted = true;
+  };
+
+  Refusal link_exchange(const std::string& destination, Link link, std::function<Refusal()> step);
+  Refusal link_queue(const std::string& destination, Link link, std::function<Refusal()> step);
+  Refusal change_link(v1::StoredBinding binding, Link link, std::function<Refusal()> step);
+  Refusal declare(const QueueDeclare& method, v1::StoredQueue wanted,
+                  const QueueArguments& arguments);
+  Refusal tell_declared(const QueueDeclare& method, const QueuePtr& queue);
+
+  Talk& talk_;
+};
+
+}  // namespace baton::amqp

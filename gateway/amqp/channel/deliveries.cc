@@ -1,0 +1,62 @@
+#include "gateway/amqp/channel/deliveries.h"
+
+#include <utility>
+
+#include "gateway/amqp/routing/dead_letter.h"
+
+namespace baton::amqp {
+
+std::optional<Deliveries::Handed> Deliveries::hand_out(client::Receiver& receiver,
+                                                       client::Delivery task, const QueuePtr& queue,
+                                                       bool no_ack) {
+  const Open open{&receiver, task.task, task.token, queue};
+  Message message = message_of(*queue, task.options, std::move(task.payload));
+  if (queue->is_pooled() && message.use != queue->stored.use()) {
+    // One for a later use means that this queue is deleted, which this door is about to hear.
+    message.use < queue->stored.use() ? end(open, End::kDead, {})
+                                      : receiver.end(task.token, End::kUnseen);
+    return std::nullopt;
+  }
+  if (task.attempt - 1 > queue->arguments.delivery_limit.value_or(INT64_MAX))
+    return end(open, End::kDead, kDeliveryLimit), std::nullopt;
+  message.table().set("x-baton-task", Value::of_text(to_string(task.task)));
+  message.table().set("x-baton-token",
+                      Value::of_integer(static_cast<std::int64_t>(task.token.value())));
+  ++talk_.house.counts.delivered;
+  ++last_tag_;
+  no_ack ? end(open, End::kAck, {}) : void(open_.emplace_hint(open_.end(), last_tag_, open));
+  return Handed{last_tag_, task.attempt > 1, std::move(message)};
+}
+
+Refusal Deliveries::settle(std::uint64_t tag, bool multiple, End how) {
+  const bool is_all = multiple && tag == 0;
+  const auto found = open_.find(tag);
+  if (found == open_.end() && !is_all)
+    return {Code::kPreconditionFailed, "unknown delivery tag " + std::to_string(tag)};
+  const auto last = is_all ? open_.end() : std::next(found);
+  for (auto at = multiple ? open_.begin() : found; at != last; at = open_.erase(at))
+    end(at->second, how, kRejected);
+  return {};
+}
+
+void Deliveries::end(const Open& open, End how, std::string_view reason) {
+  House& house = talk_.house;
+  Ticket ticket = talk_.peer.pending.ticket();
+  if (how == End::kAck) {
+    return open.receiver->end(open.token, how,
+                              [&house, ticket](const client::OperationResult& result) {
+                                house.counts.late_acks += result.status.ok() ? 0 : 1;
+                              });
+  }
+  // What a deleted queue has handed out must not come back into the next one of its name.
+  if (!house.topology().current(*open.queue)) how = End::kDead, reason = {};
+  const auto done = [&house, ticket, how, reason, queue = open.queue,
+                     task = open.task](const client::OperationResult& result) {
+    if (how == End::kDead && result.status.ok())
+      house.undertaker.bury(queue, {task, reason, ticket});
+  };
+  open.receiver->end(open.token, how, done,
+                     std::string(reason.empty() ? "its queue was deleted" : reason));
+}
+
+}  // namespace baton::amqp

@@ -1,0 +1,47 @@
+// Deliveries: the messages that one channel has handed out, until their claims are ended.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string_view>
+
+#include "client/door/receiver.h"
+#include "gateway/amqp/channel/talk.h"
+
+namespace baton::amqp {
+
+class Deliveries {
+ public:
+  using End = client::Receiver::End;
+  struct Handed {
+    std::uint64_t tag = 0;
+    bool redelivered = false;
+    Message message;
+  };
+
+  explicit Deliveries(Talk& talk) : talk_(talk) {}
+
+  // Returns nothing if the task is not for the client, and has then ended its claim. With `no_ack` it
+  // is ended too. The receiver must live as long as it has open claims.
+  std::optional<Handed> hand_out(client::Receiver& receiver, client::Delivery task,
+                                 const QueuePtr& queue, bool no_ack);
+  // Ends one delivery, or with `multiple` all up to it; the tag 0 then means all.
+  Refusal settle(std::uint64_t tag, bool multiple, End how);
+
+ private:
+  struct Open {
+    client::Receiver* receiver = nullptr;
+    TaskId task;
+    Token token;
+    QueuePtr queue;
+  };
+
+  void end(const Open& open, End how, std::string_view reason);
+
+  Talk& talk_;
+  std::uint64_t last_tag_ = 0;
+  std::map<std::uint64_t, Open> open_;
+};
+
+}  // namespace baton::amqp

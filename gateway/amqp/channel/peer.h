@@ -1,0 +1,67 @@
+// Peer: what the channels of one connection share, and the sending of their frames.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <string>
+
+#include "gateway/amqp/chores/house.h"
+#include "gateway/amqp/routing/names.h"
+#include "gateway/amqp/wire/frames.h"
+#include "gateway/byte_stream.h"
+
+namespace baton::amqp {
+
+struct Peer {
+  // Beyond this much unread output, nothing is delivered.
+  static constexpr std::size_t kBehindBytes = std::size_t{1} << 20;
+
+  template <class Method>
+  void send(std::uint16_t channel, const Method& method, const Message* content = nullptr) {
+    frames.clear();
+    write_method(frames, channel, method);
+    if (content != nullptr)
+      write_content(frames, channel, content->properties, content->body, frame_bytes_max);
+    stream->write(frames);
+    has_sent = true;
+    if (frames.size() > frame_bytes_max) std::string().swap(frames);
+  }
+  // After true, the channels hear when the client has caught up.
+  bool is_behind() {
+    const bool is = stream->bytes_queued() > kBehindBytes;
+    was_behind |= is;
+    return is;
+  }
+  [[nodiscard]] std::string name_of(std::string_view client_name) const {
+    return baton_name(vhost, client_name);
+  }
+
+  House& house;
+  const std::shared_ptr<ByteStream> stream;
+  v1::Holder holder;  // as the owner of exclusive queues
+  Pending pending;
+  // Closes the connection. Takes the id of the method that caused it, or 0.
+  const std::function<void(const Refusal&, std::uint32_t method)> fail;
+  const Closure wake;  // Makes the connection look whether it can go on.
+
+  // Settled by the handshake.
+  std::size_t frame_bytes_max = 8192;
+  std::string name{};  // for people
+  std::string vhost{};
+  Caller caller{};
+  bool means_global_qos = false;
+  bool takes_cancel = false;
+  LoginPtr login{};
+  std::shared_ptr<Outbox> outbox{};
+
+  bool has_exclusive_queues = false;
+  bool was_behind = false;
+  std::size_t backlog_bytes = 0;     // of frames that wait for their channel
+  std::size_t unfinished_bytes = 0;  // of bodies that have not come whole
+  bool has_sent = false;             // since the last look at the heartbeat
+  std::string frames{};              // reused
+};
+
+}  // namespace baton::amqp

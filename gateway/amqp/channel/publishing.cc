@@ -1,0 +1,179 @@
+#include "gateway/amqp/channel/publishing.h"
+
+#include <utility>
+
+namespace baton::amqp {
+namespace {
+
+// The rest is for x-death.
+constexpr std::size_t kPropertiesBytesMax = kHeadersBytesMax - 2048;
+constexpr std::size_t kUnfinishedBytesMax = 4 * kPayloadBytesHardMax;
+
+Refusal unfit(std::string why) { return {Code::kPreconditionFailed, std::move(why)}; }
+
+}  // namespace
+
+Publishing::Publishing(Talk& talk) : talk_(talk), turns_(talk.house.loop, [this] { confirm(); }) {}
+
+void Publishing::stop() {
+  talk_.peer.unfinished_bytes -= std::exchange(body_bytes_, 0);
+  stage_ = Stage::kIdle;
+  message_ = {};
+  outcomes_.clear();
+}
+
+Refusal Publishing::on(const ConfirmSelect& method) {
+  confirms_ = true;
+  return talk_.answer(method.nowait, ConfirmSelectOk());
+}
+
+// ---- taking a message ----
+
+Refusal Publishing::on(const BasicPublish& method) {
+  if (method.immediate) return {Code::kNotImplemented, "immediate=true"};
+  message_ = {method.exchange, method.routing_key};
+  mandatory_ = method.mandatory;
+  stage_ = Stage::kHeader;
+  return {};
+}
+
+Refusal Publishing::on_content(const Frame& frame) {
+  if (frame.type == FrameType::kHeader && stage_ == Stage::kHeader) {
+    if (Refusal no = on_header(frame.payload)) return no;
+  } else if (frame.type == FrameType::kBody && stage_ == Stage::kBody) {
+    if (frame.payload.size() > body_bytes_ - message_.body.size())
+      return {Code::kFrameError, "the body is longer than its header says"};
+    message_.body += frame.payload;
+  } else {
+    return {Code::kUnexpectedFrame,
+            "a message is basic.publish, a header and its body, in this order"};
+  }
+  if (message_.body.size() < body_bytes_) return {};
+  talk_.peer.unfinished_bytes -= std::exchange(body_bytes_, 0);
+  stage_ = Stage::kIdle;
+  return publish(std::move(message_));
+}
+
+Refusal Publishing::on_header(std::string_view payload) {
+  Reader in(payload);
+  if (in.u16() != kBasicClass) return {Code::kUnexpectedFrame, "a header must be of class basic"};
+  in.u16();
+  const std::uint64_t size = in.u64();
+  if (in.rest().size() > kPropertiesBytesMax) {
+    return unfit("the properties have " + std::to_string(in.rest().size()) +
+                 " bytes with their headers, the limit is 14 KiB");
+  }
+  message_.properties.read(in);
+  if (!in.at_end()) return {Code::kFrameError, "cannot read the properties, or their headers"};
+  if (const std::size_t most = talk_.house.options.manager.payload_bytes_max; size > most) {
+    return unfit("message size " + std::to_string(size) +
+                 " is larger than this manager's --payload-max, " + std::to_string(most));
+  }
+  body_bytes_ = size;
+  talk_.peer.unfinished_bytes += size;
+  stage_ = Stage::kBody;
+  if (talk_.peer.unfinished_bytes <= kUnfinishedBytesMax) return {};
+  return {Code::kResourceError, "the channels of a connection may have begun 64 MiB of messages"};
+}
+
+// To the default exchange, a message needs the right on each queue that it names. The name of a reply
+// queue cannot be guessed, so whoever knows it may answer.
+Refusal Publishing::check_rights(const Message& message) const {
+  const Peer& peer = talk_.peer;
+  if (message.exchange.empty()) {
+    if (peer.caller.has_everywhere({.what = {}, .any_of = right::kProduce})) return {};
+    for (const std::string& key : message.routing_keys()) {
+      if (key.starts_with(kReplyTo)) continue;
+      if (Refusal no = talk_.check("publish", right::kProduce, peer.name_of(key))) return no;
+    }
+    return {};
+  }
+  const std::string name = peer.name_of(message.exchange);
+  if (Refusal no = talk_.check("publish", right::kProduce, name)) return no;
+  const Exchange* exchange = talk_.house.topology().exchange(name);
+  if (exchange == nullptr) return {Code::kNotFound, "no " + quoted("exchange", message.exchange)};
+  if (!exchange->stored.internal()) return {};
+  return {Code::kAccessRefused,
+          "cannot publish to internal " + quoted("exchange", message.exchange)};
+}
+
+Refusal Publishing::check_properties(Message& message) const {
+  Properties& properties = message.properties;
+  if (properties.expiration && !parse_expiration(*properties.expiration))
+    return unfit("invalid " + quoted("expiration", *properties.expiration) +
+                 ": it is milliseconds, up to 10 years");
+  const std::string& user = talk_.peer.caller.user;
+  if (properties.user_id && *properties.user_id != (user.empty() ? "guest" : user))
+    return unfit(quoted("user_id", *properties.user_id) + " is not the user that has logged in");
+  if (properties.reply_to == kReplyTo) {
+    if (talk_.reply_queue.empty()) return unfit("fast reply consumer does not exist");
+    properties.reply_to = talk_.reply_queue;
+  }
+  if (!properties.headers) return {};
+  for (const std::string name : {"CC", "BCC"}) {
+    const Value* keys = properties.headers->find(name);
+    if (keys != nullptr && keys->type != 'A')
+      return unfit("the header " + name + " must be an array");
+  }
+  const Value* key = properties.headers->find("x-baton-key");
+  if (key != nullptr && (!key->is_text() || key->bytes.size() > kTaskTextBytesMax))
+    return unfit("the header x-baton-key must be a text of at most 200 bytes");
+  return {};
+}
+
+Refusal Publishing::publish(Message message) {
+  if (Refusal no = check_rights(message)) return no;
+  if (Refusal no = check_properties(message)) return no;
+  House& house = talk_.house;
+  std::vector<QueuePtr> queues = house.registry.route(talk_.peer.vhost, message);
+  std::string key;
+  if (std::optional<Table>& headers = message.properties.headers) {
+    headers->erase("BCC");
+    key = headers->text("x-baton-key").value_or("");
+  }
+  if (confirms_) outcomes_.push_back(Outcome::kOpen);
+  const std::uint64_t number = confirms_ ? confirmed_ + outcomes_.size() : 0;
+  if (queues.empty()) {
+    ++house.counts.unroutable;
+    on_outcome(number, {});
+    const BasicReturn returned{static_cast<std::uint16_t>(Code::kNoRoute),
+                               Refusal{Code::kNoRoute}.text(), message.exchange,
+                               message.routing_key};
+    return mandatory_ ? talk_.send(returned, &message) : Refusal();
+  }
+  std::string headers = message.headers();
+  const auto tell = talk_.while_open(std::bind_front(&Publishing::on_outcome, this, number));
+  talk_.peer.outbox->post(
+      std::move(message), std::move(headers), std::move(queues), std::move(key),
+      [&house, tell, ticket = talk_.peer.pending.ticket()](const Status& status) {
+        ++(status.ok() ? house.counts.published : house.counts.failed);
+        tell(status);
+      });
+  return {};
+}
+
+// ---- confirms ----
+
+// Without confirms, closing is the only way to say that a message was not stored.
+void Publishing::on_outcome(std::uint64_t number, const Status& status) {
+  if (number != 0) {
+    outcomes_[number - confirmed_ - 1] = status.ok() ? Outcome::kAck : Outcome::kNack;
+    turns_.soon();
+  } else if (!status.ok() && status.code() != ErrorCode::kConflict) {
+    talk_.refuse(Refusal::of({status.code(), "a message was not stored: " + status.message()}));
+  }
+}
+
+void Publishing::confirm() {
+  while (!outcomes_.empty() && outcomes_.front() != Outcome::kOpen) {
+    const Outcome outcome = outcomes_.front();
+    const std::uint64_t first = confirmed_ + 1;
+    for (; !outcomes_.empty() && outcomes_.front() == outcome; ++confirmed_) outcomes_.pop_front();
+    const bool multiple = confirmed_ > first;
+    outcome == Outcome::kAck
+        ? talk_.peer.send(talk_.number, BasicAck{confirmed_, multiple})
+        : talk_.peer.send(talk_.number, BasicNack{confirmed_, multiple, false});
+  }
+}
+
+}  // namespace baton::amqp

@@ -1,0 +1,51 @@
+// Publishing: takes the messages of one channel, and returns or confirms them.
+#pragma once
+
+#include <cstdint>
+#include <deque>
+#include <optional>
+
+#include "gateway/amqp/channel/talk.h"
+
+namespace baton::amqp {
+
+class Publishing {
+ public:
+  explicit Publishing(Talk& talk);
+  ~Publishing() { stop(); }
+  Publishing(const Publishing&) = delete;
+  Publishing& operator=(const Publishing&) = delete;
+
+  Refusal on(const BasicPublish& method);
+  Refusal on(const ConfirmSelect& method);
+  // Takes a frame that is no method.
+  Refusal on_content(const Frame& frame);
+  [[nodiscard]] bool expects_content() const { return stage_ != Stage::kIdle; }
+  // Sends the confirms that are due. It also happens by itself, once a turn.
+  void confirm();
+  // Drops the message that has not come whole, and confirms nothing more.
+  void stop();
+
+ private:
+  enum class Stage : std::uint8_t { kIdle, kHeader, kBody };
+  enum class Outcome : std::uint8_t { kOpen, kAck, kNack };
+
+  Refusal on_header(std::string_view payload);
+  Refusal check_rights(const Message& message) const;
+  Refusal check_properties(Message& message) const;
+  Refusal publish(Message message);
+  void on_outcome(std::uint64_t number, const Status& status);
+
+  Talk& talk_;
+  Stage stage_ = Stage::kIdle;
+  Message message_;
+  bool mandatory_ = false;
+  std::size_t body_bytes_ = 0;  // as announced
+
+  bool confirms_ = false;
+  std::uint64_t confirmed_ = 0;   // Messages count from 1 after confirm.select.
+  std::deque<Outcome> outcomes_;  // of the following ones
+  client::TurnTimer turns_;
+};
+
+}  // namespace baton::amqp
