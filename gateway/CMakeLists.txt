@@ -66,6 +66,9 @@ add_library(baton_amqp STATIC "${methods}"
   amqp/cluster/outbox.cc
   amqp/cluster/rooms.cc
   amqp/cluster/subscribers.cc
+  amqp/connection.cc
+  amqp/door.cc
+  amqp/handshake.cc
   amqp/routing/arguments.cc
   amqp/routing/dead_letter.cc
   amqp/routing/names.cc

@@ -1,0 +1,73 @@
+#include "gateway/amqp/door.h"
+
+#include <utility>
+
+#include "gateway/amqp/connection.h"
+
+namespace baton::amqp {
+namespace {
+
+constexpr Duration kDoorClosePatience = std::chrono::milliseconds(2500);
+
+Refusal stopping() { return {Code::kConnectionForced, "this manager is stopping"}; }
+
+}  // namespace
+
+Door::Door(Loop& loop, Logger& logger, DoorOptions options)
+    : ticks_(loop, [this] { tick(); }),
+      house_(std::make_unique<House>(
+          loop, logger, std::move(options),
+          [this, &loop] { ticks_.by(loop.now() + Connection::kTickEvery); },
+          [this](std::uint64_t connection) { return connections_.contains(connection); })) {}
+
+Door::~Door() = default;
+
+void Door::accept(std::shared_ptr<ByteStream> stream) {
+  Refusal refusal = is_closing_ ? stopping() : Refusal();
+  if (connections_.size() >= house_->options.connections_max)
+    refusal = {Code::kNotAllowed, "too many connections are open: see --amqp-connections-max"};
+  const std::uint64_t number = ++accepted_;
+  connections_[number] =
+      std::make_unique<Connection>(*house_, number, std::move(stream), refusal, [this, number] {
+        connections_.erase(number);
+        if (is_closing_ && connections_.empty()) ticks_.soon();
+      });
+  if (connections_.size() == 1) ticks_.soon();
+}
+
+DoorCounts Door::counts() const {
+  DoorCounts counts = house_->counts;
+  counts.connections = connections_.size();
+  counts.dead_letters = house_->undertaker.published();
+  return counts;
+}
+
+void Door::close(Closure done) {
+  is_closing_ = true;
+  close_by_ = house_->loop.now() + kDoorClosePatience;
+  on_closed_ = std::move(done);
+  house_->registry.flush_counts();
+  for (const auto& [number, connection] : connections_) connection->wind_up(stopping());
+  ticks_.soon();
+}
+
+// It ticks only while there is something to look after.
+void Door::tick() {
+  House& house = *house_;
+  const MonoTime now = house.loop.now();
+  if (is_closing_ && (connections_.empty() || now >= close_by_)) {
+    connections_.clear();
+    if (on_closed_) std::exchange(on_closed_, nullptr)();
+    return;
+  }
+  house.is_blocked = house.options.manager.refuses_tasks();
+  for (const auto& [number, connection] : connections_) connection->tick();
+  house.rooms.sweep();
+  house.logins.sweep();
+  const bool has_items = !house.topology().queues().empty() || !house.topology().bindings().empty();
+  if (has_items && !is_closing_) house.janitor.tick();
+  if (has_items || !connections_.empty() || !house.logins.empty())
+    ticks_.by(now + Connection::kTickEvery);
+}
+
+}  // namespace baton::amqp
