@@ -1,5 +1,6 @@
 #include "common/daemon/daemon.h"
 
+#include <algorithm>
 #include <csignal>
 #include <memory>
 #include <string>
@@ -38,6 +39,7 @@ constexpr Millis kNoticeMax = std::chrono::hours(1);
 struct CommonFlags {
   DaemonFlags daemon;
   DoorFlags door;
+  AmqpFlags amqp;
   Millis notice{0};  // --drain
   LogOptions log;
   bool insecure = false;
@@ -80,6 +82,15 @@ void add_door_flags(CLI::App& app, const DaemonSpec& spec, CommonFlags& flags) {
       ->check(CLI::Range(std::size_t{1}, std::size_t{1'000'000}))
       ->capture_default_str()
       ->needs(http);
+  if (spec.role == Principal::Role::kManager) {
+    CLI::Option* amqp = add_amqp_flags(app, flags.amqp);
+    app.add_option("--amqp-connections-max", flags.amqp.connections_max,
+                   "Maximum number of AMQP connections")
+        ->type_name("N")
+        ->check(CLI::Range(std::size_t{1}, std::size_t{1'000'000}))
+        ->capture_default_str()
+        ->needs(amqp);
+  }
   add_duration_flag(app, "--drain", flags.notice,
                     "After SIGTERM, keep serving for this long while /readyz returns 503");
 }
@@ -102,7 +113,7 @@ void add_security_flags(CLI::App& app, CommonFlags& flags) {
       ->check([](const std::string& name) { return validate_user_name(name).message(); })
       ->needs(auth);
   app.add_flag("--insecure", flags.insecure,
-               "Allow a --listen or --http address that is not loopback, although TLS is not "
+               "Allow listening on an address that is not loopback, although TLS is not "
                "required or --auth is missing");
 }
 
@@ -129,6 +140,7 @@ void add_common_flags(CLI::App& app, const DaemonSpec& spec, CommonFlags& flags)
 }
 
 bool has_door(const CommonFlags& flags) { return !flags.door.listen.host.empty(); }
+bool has_amqp(const CommonFlags& flags) { return !flags.amqp.listen.host.empty(); }
 
 Status check_flags(const CommonFlags& flags) {
   if (flags.notice > kNoticeMax) {
@@ -138,6 +150,8 @@ Status check_flags(const CommonFlags& flags) {
     return Status(ErrorCode::kInvalidArgument, "--tls-dir: the value must not be empty");
   const bool open_to_all = flags.insecure || flags.protection.is_complete();
   BATON_RETURN_IF_ERROR(check_listen_address(flags.daemon.listen, open_to_all));
+  if (has_amqp(flags))
+    BATON_RETURN_IF_ERROR(check_listen_address(flags.amqp.listen, open_to_all, "--amqp"));
   if (!has_door(flags)) return {};
   return check_listen_address(flags.door.listen, open_to_all, "--http");
 }
@@ -174,6 +188,7 @@ class DaemonRun {
     if (!opened.ok()) return refuse_to_start(spec_.name, opened.status());
     node_ = std::move(opened).value();
     if (node_.http) logger_.info("http", {kv("address", node_.http->to_string())});
+    if (node_.amqp) logger_.info("amqp", {kv("address", node_.amqp->to_string())});
     logger_.info("listening",
                  {kv("address", node_.address.to_string()), kv("data", flags_.daemon.data),
                   kv("version", kVersion), kv("commit", kCommit)});
@@ -199,7 +214,7 @@ class DaemonRun {
               "--name is " + name + ", but the certificate is for " + own.uri()};
     }
     flags_.daemon.certified_name = own.name;
-    flags_.door.tls = tls;
+    flags_.door.tls = flags_.amqp.tls = tls;
     flags_.door.anonymous = flags_.daemon.anonymous;
     transport_.use_tls(tls);
     return {};
@@ -207,25 +222,32 @@ class DaemonRun {
 
   void share_files_out() {
     const std::size_t wanted = flags_.daemon.connections_max;
-    const FileBudget files =
-        claim_files(1, wanted, has_door(flags_) ? flags_.door.connections_max : 0);
+    const std::size_t at_doors = (has_door(flags_) ? flags_.door.connections_max : 0) +
+                                 (has_amqp(flags_) ? flags_.amqp.connections_max : 0);
+    const FileBudget files = claim_files(1, wanted, at_doors);
     if (files.connections < wanted) warn_of_few_files(files, wanted, logger_);
     flags_.daemon.connections_max = files.connections;
     flags_.daemon.handshakes_max = files.handshakes;
     transport_.set_sockets_max(files.sockets);
-    if (has_door(flags_)) flags_.daemon.door = door_within(files);
+    if (has_door(flags_))
+      flags_.daemon.door = within(files, at_doors, flags_.door, "HTTP", "--http");
+    if (has_amqp(flags_))
+      flags_.daemon.amqp = within(files, at_doors, flags_.amqp, "AMQP", "--amqp");
   }
 
-  DoorFlags door_within(const FileBudget& files) {
-    DoorFlags door = flags_.door;
-    if (files.door_connections < door.connections_max) {
-      logger_.warn("the file limit is below the HTTP connection limit",
-                   {kv("files_max", files.files_max), kv("lowered_to", files.door_connections),
-                    kv("hint", "raise the hard limit or lower --http-connections-max")});
-    }
-    door.connections_max = files.door_connections;
-    door.sockets_max = files.door_sockets;
+  // The doors share their files by what each wants.
+  template <class Flags>
+  Flags within(const FileBudget& files, std::size_t at_doors, Flags door, const std::string& kind,
+               const std::string& flag) {
+    const std::size_t wanted = door.connections_max;
+    door.connections_max = std::max<std::size_t>(1, files.door_connections * wanted / at_doors);
+    door.sockets_max = std::max(door.connections_max + 1, files.door_sockets * wanted / at_doors);
     door.loop = &loop_;
+    if (door.connections_max < wanted) {
+      logger_.warn("the file limit is below the " + kind + " connection limit",
+                   {kv("files_max", files.files_max), kv("lowered_to", door.connections_max),
+                    kv("hint", "raise the hard limit or lower " + flag + "-connections-max")});
+    }
     return door;
   }
 
@@ -245,7 +267,7 @@ class DaemonRun {
   }
 
   void drain() {
-    loop_.call_after(node_.http ? kDoorCloseMax + kDrainMax : kDrainMax, [this] {
+    loop_.call_after(node_.http || node_.amqp ? kDoorCloseMax + kDrainMax : kDrainMax, [this] {
       logger_.warn("draining took too long");
       exit_code_ = kExitFailure;
       loop_.stop();
@@ -278,6 +300,17 @@ class DaemonRun {
 };
 
 }  // namespace
+
+CLI::Option* add_amqp_flags(CLI::App& app, AmqpFlags& flags) {
+  CLI::Option* amqp =
+      add_address_flag(app, "--amqp", flags.listen, "Where to serve AMQP 0-9-1; off by default")
+          ->default_str("");
+  add_list_flag(app, "--amqp-vhost", flags.vhosts,
+                "Virtual hosts besides /. The names of their queues and exchanges begin with NAME/")
+      ->type_name("NAME[,NAME]")
+      ->needs(amqp);
+  return amqp;
+}
 
 int run_daemon(int argc, char** argv, const DaemonSpec& spec) {
   hold_standard_files();

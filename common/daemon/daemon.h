@@ -19,6 +19,7 @@
 
 namespace CLI {
 class App;
+class Option;
 }  // namespace CLI
 
 namespace baton {
@@ -39,6 +40,18 @@ struct DoorFlags {
   std::string anonymous;        // As in DaemonFlags.
 };
 
+// The AMQP port of a manager.
+struct AmqpFlags {
+  Address listen;
+  std::vector<std::string> vhosts;
+  std::size_t connections_max = 4096;
+  std::size_t sockets_max = 0;  // These three are as in DoorFlags.
+  AsioLoop* loop = nullptr;
+  std::shared_ptr<Tls> tls;
+};
+// Adds --amqp and --amqp-vhost. Returns the first.
+CLI::Option* add_amqp_flags(CLI::App& app, AmqpFlags& flags);
+
 // The flags that every daemon has.
 struct DaemonFlags {
   Address listen;
@@ -46,6 +59,7 @@ struct DaemonFlags {
   std::size_t connections_max = 0;  // Already lowered to fit the file limit.
   std::size_t handshakes_max = 0;   // Additional connections that are still in their handshake.
   std::optional<DoorFlags> door;    // Unset without --http.
+  std::optional<AmqpFlags> amqp;    // Unset without --amqp.
   // The name in the daemon's certificate. A --name that was given is the same.
   std::optional<std::string> certified_name;
   std::string anonymous;  // Empty without --anonymous.
@@ -63,6 +77,7 @@ struct RunningNode {
   std::function<void()> announce_drain = {};
   // Returns true while a manager is registered and leads its shard. Empty for a center.
   std::function<bool()> can_store = {};
+  std::optional<Address> amqp = {};
 };
 
 struct DaemonSpec {

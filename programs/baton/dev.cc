@@ -41,7 +41,7 @@ std::string url_of(Address address) {
   return "http://" + address.to_string() + "/";
 }
 
-void add_http_flags(CLI::App& command, DevFlags& flags) {
+void add_door_flags(CLI::App& command, DevFlags& flags) {
   const auto take = [&flags](const std::string& text) {
     flags.cluster.serves_http = text != "off";
     if (!flags.cluster.serves_http) return;
@@ -54,7 +54,9 @@ void add_http_flags(CLI::App& command, DevFlags& flags) {
                                         "where to serve the page and the REST API, or off "
                                         "(default: 127.0.0.1:8080, or the next free port)")
       ->type_name("HOST:PORT");
-  command.add_flag("--insecure", flags.insecure, "allow an --http address that is not loopback");
+  add_amqp_flags(command, flags.cluster.amqp);
+  command.add_flag("--insecure", flags.insecure,
+                   "allow an --http or --amqp address that is not loopback");
 }
 
 class DevCommand {
@@ -62,8 +64,11 @@ class DevCommand {
   DevCommand(Runtime& runtime, DevFlags flags) : runtime_(runtime), flags_(std::move(flags)) {}
 
   void start() {
-    if (flags_.cluster.http) {
-      const Status allowed = check_listen_address(*flags_.cluster.http, flags_.insecure, "--http");
+    for (const auto& [address, flag] :
+         {std::pair(flags_.cluster.http.value_or(Address()), "--http"),
+          std::pair(flags_.cluster.amqp.listen, "--amqp")}) {
+      if (address.host.empty()) continue;
+      const Status allowed = check_listen_address(address, flags_.insecure, flag);
       if (!allowed.ok()) {
         print_error(allowed.message());
         return runtime_.finish(2);
@@ -127,6 +132,8 @@ class DevCommand {
     print_message(std::string("Baton runs: center") + (flags_.cluster.centers > 1 ? "s " : " ") +
                   joined(cluster_->centers()) + ", managers " + managers);
     if (const auto door = cluster_->http()) print_message("Page and REST API: " + url_of(*door));
+    if (const auto door = cluster_->amqp())
+      print_message("AMQP: amqp://guest:guest@" + door->to_string() + "/");
     for (const Address& door : cluster_->center_doors()) {
       print_message(std::string("Metrics of the cluster") +
                     (flags_.cluster.centers > 1 ? ", if this center leads: " : ": ") +
@@ -215,7 +222,7 @@ void add_dev(Program& program) {
                   "port of the center; the managers use the following ports. 0: any free ports, "
                   "also for HTTP")
       ->check(CLI::Range(0, 65000));
-  add_http_flags(command, *flags);
+  add_door_flags(command, *flags);
   command.add_flag("-v,--verbose", flags->verbose, "log what the nodes do, on stderr");
 }
 

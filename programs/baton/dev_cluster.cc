@@ -19,6 +19,8 @@ constexpr std::size_t kConnectionsExpected = 100;
 constexpr std::uint16_t kHttpPort = 8080;
 constexpr std::uint16_t kCenterHttpPort = 8180;
 
+bool has_amqp(const DevOptions& options) { return !options.amqp.listen.host.empty(); }
+
 Address manager_http_of(const DevOptions& options) {
   return options.http.value_or(
       Address{"127.0.0.1", options.center_port == 0 ? std::uint16_t{0} : kHttpPort});
@@ -108,7 +110,7 @@ Result<std::unique_ptr<DevCluster>> DevCluster::open(
     const std::function<void(const Status&)>& on_failed) {
   const FileBudget files =
       claim_files(options.managers + options.centers, manager::ManagerOptions().connections_max,
-                  options.serves_http ? DoorFlags().connections_max : 0);
+                  options.serves_http || has_amqp(options) ? DoorFlags().connections_max : 0);
   std::unique_ptr<DevCluster> cluster(new DevCluster(loop, files));
   std::error_code error;
   std::filesystem::create_directories(options.data, error);
@@ -180,12 +182,17 @@ Status DevCluster::open_manager(const DevOptions& options, std::size_t number,
   manager.centers = centers();
   manager.data = options.data + "/" + name;
   manager.name_default = std::string(1, static_cast<char>('A' + number - 1));
+  const std::size_t eighths = (8 - options.centers) / (has_amqp(options) ? 2 : 1);
   std::optional<DoorFlags> door;
-  if (options.serves_http && number == 1) {
-    door = door_at(manager_http_of(options),
-                   /*or_next_port=*/!options.http, /*eighths=*/8 - options.centers);
+  if (options.serves_http && number == 1)
+    door = door_at(manager_http_of(options), /*or_next_port=*/!options.http, eighths);
+  std::optional<AmqpFlags> amqp;
+  if (has_amqp(options) && number == 1) {
+    const DoorFlags share = door_at(options.amqp.listen, /*or_next_port=*/false, eighths);
+    amqp = {
+        share.listen, options.amqp.vhosts, share.connections_max, share.sockets_max, &loop_, {}};
   }
-  auto opened = node::open_manager(context_of(*part), manager, door, on_failed);
+  auto opened = node::open_manager(context_of(*part), manager, door, amqp, on_failed);
   if (!opened.ok()) return named(name, opened.status());
   part->node = std::move(opened).value();
   managers_.push_back(std::move(part));

@@ -32,6 +32,7 @@ struct DevOptions {
   bool serves_http = true;  // On the first manager and the centers.
   // The manager's HTTP address. Defaults to the first free port from 8080.
   std::optional<Address> http;
+  AmqpFlags amqp;  // On the first manager, if it has an address.
 };
 
 class DevCluster {
@@ -46,6 +47,7 @@ class DevCluster {
   [[nodiscard]] std::vector<Address> managers() const;
   [[nodiscard]] std::vector<Address> center_doors() const;
   [[nodiscard]] std::optional<Address> http() const { return managers_.front()->node.http; }
+  [[nodiscard]] std::optional<Address> amqp() const { return managers_.front()->node.amqp; }
   // Returns the managers that cannot store tasks yet.
   [[nodiscard]] std::vector<Address> unready_managers() const;
   // Drains the managers first, so that they can still report to the center.

@@ -68,7 +68,8 @@ int main(int argc, char** argv) {
     options.connections_max = flags.connections_max;
     options.handshakes_max = flags.handshakes_max;
     options.payload_bytes_max = static_cast<std::size_t>(payload_max);
-    return baton::node::open_manager(context, options, flags.door, std::move(on_failed));
+    return baton::node::open_manager(context, options, flags.door, flags.amqp,
+                                     std::move(on_failed));
   };
   return baton::run_daemon(argc, argv, spec);
 }

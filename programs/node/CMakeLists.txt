@@ -11,6 +11,6 @@ add_library(baton::node ALIAS baton_node)
 target_include_directories(baton_node SYSTEM PRIVATE "${PROJECT_BINARY_DIR}/generated")
 target_link_libraries(baton_node
   PUBLIC baton::center_service baton::manager_service baton::daemon prometheus-cpp::core
-  PRIVATE baton::http baton::warnings)
+  PRIVATE baton::amqp baton::http baton::warnings)
 # Each daemon links only its own kind of node.
 baton_compile_alone(center_with_door.cc ledger_metrics.cc manager_with_door.cc)

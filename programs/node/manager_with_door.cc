@@ -5,8 +5,11 @@
 
 #include "common/net/asio_loop.h"
 #include "common/net/local_transport.h"
+#include "gateway/amqp/door.h"
+#include "gateway/asio_port.h"
 #include "programs/node/node_door.h"
 #include "programs/node/process_metrics.h"
+#include "version.h"
 
 namespace baton::node {
 namespace {
@@ -17,6 +20,8 @@ struct ManagerParts {
 
   LocalTransport transport;
   std::unique_ptr<manager::ManagerNode> node;
+  std::unique_ptr<amqp::Door> amqp;
+  std::unique_ptr<Listener> amqp_port;
   std::unique_ptr<NodeDoor> door;
 };
 
@@ -86,50 +91,98 @@ void add_manager_metrics(MetricList& list, const manager::ManagerNode& node) {
   for (const manager::LedTopic& topic : node.led_topics()) add_topic_metrics(list, topic);
 }
 
+void add_amqp_metrics(MetricList& list, const amqp::DoorCounts& counts) {
+  list.gauge("baton_amqp_connections", "Open AMQP connections.", counts.connections);
+  list.gauge("baton_amqp_channels", "Their open channels.", counts.channels);
+  list.gauge("baton_amqp_consumers", "Their consumers.", counts.consumers);
+  for (const auto& [outcome, count] :
+       {std::pair("stored", counts.published), std::pair("unroutable", counts.unroutable),
+        std::pair("failed", counts.failed)}) {
+    list.counter("baton_amqp_published_total", "Messages that AMQP clients published here.", count,
+                 {{"outcome", outcome}});
+  }
+  list.counter("baton_amqp_delivered_total", "Messages handed to AMQP clients.", counts.delivered);
+  list.counter("baton_amqp_late_acks_total", "Acks whose claim was over.", counts.late_acks);
+  list.counter("baton_amqp_dead_letters_total", "Dead tasks passed to a dead-letter exchange.",
+               counts.dead_letters);
+  list.counter("baton_amqp_errors_total", "Channels and connections closed for an error.",
+               counts.errors);
+}
+
+OwnManager own_manager(ManagerParts& parts, const manager::ManagerOptions& options) {
+  return {
+      .transport = parts.transport,
+      .address = parts.node->address(),
+      .seed = system_seed() | 1,
+      .payload_bytes_max = options.payload_bytes_max,
+      .name = [&parts] { return parts.node->name(); },
+      .center_away_for = [&parts] { return parts.node->center_away_for(); },
+      .lacks_shard = [&parts] { return parts.node->state().refuses_tasks; },
+      .refuses_tasks =
+          [&parts] {
+            const manager::ManagerState state = parts.node->state();
+            return state.refuses_tasks || state.disk_low ||
+                   (!state.has_center && !state.leads_shard);
+          },
+      .others_up = [&parts] { return parts.node->others_up(); },
+      .dropped_writes = [data = options.data] { return count_dropped_writes(data).value_or(0); }};
+}
+
+Status open_amqp_port(ManagerParts& parts, Logger& logger, const AmqpFlags& flags) {
+  auto port = open_port(*flags.loop, logger, flags.listen, flags.sockets_max, flags.tls,
+                        std::bind_front(&amqp::Door::accept, parts.amqp.get()));
+  if (!port.ok()) return {port.status().code(), "--amqp: " + port.status().message()};
+  parts.amqp_port = std::move(port).value();
+  return {};
+}
+
 }  // namespace
 
 Result<RunningNode> open_manager(NodeContext context, const manager::ManagerOptions& options,
                                  const std::optional<DoorFlags>& door,
+                                 const std::optional<AmqpFlags>& amqp,
                                  std::function<void(const Status&)> on_failed) {
   const auto owner = std::make_shared<ManagerParts>(context);
   ManagerParts& parts = *owner;
-  const NodeContext own = door ? with_transport(context, parts.transport) : context;
-  BATON_ASSIGN_OR_RETURN(parts.node,
-                         manager::ManagerNode::open(own, options, std::move(on_failed)));
-  RunningNode running{.node = owner,
-                      .address = parts.node->address(),
-                      .drain = [&parts](Closure done) { parts.node->drain(std::move(done)); },
-                      .counts = [&parts] { return log_fields(parts.node->metrics()); }};
+  BATON_ASSIGN_OR_RETURN(
+      parts.node, manager::ManagerNode::open(with_transport(context, parts.transport), options,
+                                             std::move(on_failed)));
+  const AmqpFlags amqp_flags = amqp.value_or(AmqpFlags());
+  parts.amqp = std::make_unique<amqp::Door>(
+      context.loop, context.logger,
+      amqp::DoorOptions{own_manager(parts, options), parts.node->gate(), parts.node->catalog(),
+                        amqp_flags.vhosts, amqp_flags.connections_max, options.connections_max / 2,
+                        kVersion});
+  // The door is a client of its node, and needs it for its last answers.
+  const auto drain = [&parts](const Closure& done) {
+    parts.amqp_port.reset();
+    parts.amqp->close([&parts, done] { parts.node->drain(done); });
+  };
+  RunningNode running{
+      .node = owner, .address = parts.node->address(), .drain = drain, .counts = [&parts] {
+        return log_fields(parts.node->metrics());
+      }};
   running.announce_drain = [&parts] { parts.node->announce_drain(); };
   running.can_store = [&parts] {
     const manager::ManagerState state = parts.node->state();
     return state.registered && state.leads_shard;
   };
+  if (amqp) {
+    BATON_RETURN_IF_ERROR(open_amqp_port(parts, context.logger, *amqp));
+    running.amqp = parts.amqp_port->address();
+  }
   if (!door) return running;
-  NodeBehind behind{
-      .role = "manager",
-      .data = options.data,
-      .checks = [&parts] { return checks_of(parts.node->state()); },
-      .add_metrics = [&parts](MetricList& list) { add_manager_metrics(list, *parts.node); },
-      .gate = parts.node->gate(),
-      .refusals = [&parts] { return parts.node->metrics().access; },
-      .manager =
-          http::OwnManager{
-              .transport = parts.transport,
-              .address = running.address,
-              .seed = system_seed() | 1,
-              .payload_bytes_max = options.payload_bytes_max,
-              .name = [&parts] { return parts.node->name(); },
-              .center_away_for = [&parts] { return parts.node->center_away_for(); },
-              .lacks_shard = [&parts] { return parts.node->state().refuses_tasks; },
-              .refuses_tasks =
-                  [&parts] {
-                    const manager::ManagerState state = parts.node->state();
-                    return state.refuses_tasks || state.disk_low ||
-                           (!state.has_center && !state.leads_shard);
-                  },
-              .dropped_writes =
-                  [data = options.data] { return count_dropped_writes(data).value_or(0); }}};
+  NodeBehind behind{.role = "manager",
+                    .data = options.data,
+                    .checks = [&parts] { return checks_of(parts.node->state()); },
+                    .add_metrics =
+                        [&parts](MetricList& list) {
+                          add_manager_metrics(list, *parts.node);
+                          add_amqp_metrics(list, parts.amqp->counts());
+                        },
+                    .gate = parts.node->gate(),
+                    .refusals = [&parts] { return parts.node->metrics().access; },
+                    .manager = own_manager(parts, options)};
   BATON_ASSIGN_OR_RETURN(parts.door,
                          NodeDoor::open(context.logger, *door, std::move(behind), running));
   if (running.http) parts.node->set_page(*running.http);

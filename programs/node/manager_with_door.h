@@ -1,4 +1,5 @@
-// A manager as programs run it: with a door for the API, the page, health and metrics.
+// A manager as programs run it: with a door for the API, the page, health and metrics, and one
+// for AMQP.
 #pragma once
 
 #include <functional>
@@ -9,9 +10,10 @@
 
 namespace baton::node {
 
-// Opens a ManagerNode and, if configured, its door.
+// Opens a ManagerNode and, if configured, its doors.
 Result<RunningNode> open_manager(NodeContext context, const manager::ManagerOptions& options,
                                  const std::optional<DoorFlags>& door,
+                                 const std::optional<AmqpFlags>& amqp,
                                  std::function<void(const Status&)> on_failed);
 
 }  // namespace baton::node
