@@ -62,10 +62,12 @@ Boot boot_manager(const std::string& host, const BootOptions& boot) {
     BATON_ASSIGN_OR_RETURN(auto opened,
                            manager::ManagerNode::open(context, options, std::move(on_failed)));
     const manager::ManagerParts* parts = &opened->parts();
-    Gate* gate = &opened->gate();
+    manager::ManagerNode* own = opened.get();
     RunningNode node = running<manager::ManagerNode>("manager ", std::move(opened));
     node.manager = parts;
-    node.gate = gate;
+    node.gate = &own->gate();
+    node.catalog = &own->catalog();
+    node.others_up = [own] { return own->others_up(); };
     return node;
   };
 }

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "center/service/peers.h"
+#include "common/access/catalog_access.h"
 #include "common/access/gate.h"
 #include "common/base/limits.h"
 #include "common/base/logger.h"
@@ -35,9 +36,11 @@ struct RunningNode {
   std::function<void(std::function<void()> done)> drain;
   // Returns the counters of this life, which the world sums up.
   std::function<std::vector<LogField>()> metrics;
-  const center::CenterNode* center = nullptr;      // if it is one
-  const manager::ManagerParts* manager = nullptr;  // likewise
-  Gate* gate = nullptr;                            // a manager's
+  const center::CenterNode* center = nullptr;                // if it is one
+  const manager::ManagerParts* manager = nullptr;            // likewise
+  Gate* gate = nullptr;                                      // a manager's
+  CatalogAccess* catalog = nullptr;                          // likewise
+  std::function<std::vector<std::string>()> others_up = {};  // likewise
 };
 using OnFailed = std::function<void(const Status&)>;
 // Starts a daemon from the machine's "/data".

@@ -16,6 +16,7 @@ struct ManagerAndDoor {
   testing::AuthTransport outer;
   LocalTransport transport;
   RunningNode manager;
+  std::shared_ptr<amqp::Door> amqp_door;
   std::shared_ptr<http::Door> door;
 };
 
@@ -46,11 +47,22 @@ Boot DoorCluster::with_door(std::size_t i, Boot boot, bool auth) {
     BATON_ASSIGN_OR_RETURN(
         parts->door, http::Door::open(outer.loop, outer.logger, {.manager = own, .gate = gate}));
     doors_[i] = parts->door;
+    amqp_doors_[i] = parts->amqp_door =
+        std::make_shared<amqp::Door>(outer.loop, outer.logger,
+                                     amqp::DoorOptions{{.transport = own.transport,
+                                                        .address = own.address,
+                                                        .seed = outer.seed * 3 + 1,
+                                                        .name = [i] { return host(i); },
+                                                        .others_up = parts->manager.others_up},
+                                                       *parts->manager.gate,
+                                                       *parts->manager.catalog});
     const auto drain = [both = parts.get()](Closure done) {
-      both->door->close([both, done = std::move(done)] { both->manager.drain(done); });
+      both->door->close([both, done = std::move(done)] {
+        both->amqp_door->close([both, done] { both->manager.drain(done); });
+      });
     };
     RunningNode both{parts->manager.what, parts, drain, parts->manager.metrics};
-    if (auth) both.manager = parts->manager.manager;
+    both.manager = parts->manager.manager;
     return both;
   };
 }

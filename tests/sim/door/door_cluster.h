@@ -1,4 +1,4 @@
-// DoorCluster: a center and three managers in a simulated world, each manager with its HTTP door.
+// DoorCluster: a center and three managers in a simulated world, each manager with its doors.
 #pragma once
 
 #include <array>
@@ -7,6 +7,7 @@
 #include <memory>
 #include <string>
 
+#include "gateway/amqp/door.h"
 #include "gateway/http/door.h"
 #include "tests/sim/cluster/sim_daemon.h"
 #include "tests/sim/cluster/sim_world.h"
@@ -25,11 +26,15 @@ class DoorCluster {
   [[nodiscard]] SimDaemon& manager(std::size_t i) { return *managers_.at(i); }
   // The pointer expires when the manager's current life ends.
   [[nodiscard]] std::weak_ptr<http::Door> door(std::size_t i) const { return doors_.at(i); }
+  [[nodiscard]] std::weak_ptr<amqp::Door> amqp_door(std::size_t i) const {
+    return amqp_doors_.at(i);
+  }
 
  private:
   Boot with_door(std::size_t i, Boot boot, bool auth);
 
   std::array<std::weak_ptr<http::Door>, kManagers> doors_;
+  std::array<std::weak_ptr<amqp::Door>, kManagers> amqp_doors_;
   std::unique_ptr<SimDaemon> center_;
   std::array<std::unique_ptr<SimDaemon>, kManagers> managers_;
 };
