@@ -48,11 +48,12 @@ baton_add_fuzz_target(http_requests LIBRARIES baton_fuzz_nodes baton::http nlohm
 baton_add_fuzz_target(segment_scanner LIBRARIES baton::storage)                                     # T10
 baton_add_fuzz_target(tls_filter LIBRARIES baton::cert)                                             # T11
 baton_add_fuzz_target(topic_requests ../sim/cluster/sim_boot.cc LIBRARIES baton_fuzz_nodes)         # T12
+baton_add_fuzz_target(amqp_frames LIBRARIES baton_fuzz_nodes baton::amqp)                           # T13
 
 # Writes the seeds of the corpora from real encodings: fuzz_make_corpus DIR.
 add_executable(fuzz_make_corpus EXCLUDE_FROM_ALL
   make_corpus.cc corpus.cc corpus_clients.cc corpus_ledger.cc corpus_manager.cc corpus_storage.cc
-  corpus_topics.cc)
+  corpus_topics.cc corpus_amqp.cc)
 target_link_libraries(fuzz_make_corpus
-  PRIVATE baton::net baton::center_storage baton::manager_storage baton_ledger_model)
+  PRIVATE baton::net baton::center_storage baton::manager_storage baton::amqp baton_ledger_model)
 baton_test_code(fuzz_make_corpus)

@@ -74,6 +74,7 @@ void client_library_corpus();
 void center_channel_corpus();
 void manager_links_corpus();
 void tls_filter_corpus();
+void amqp_frames_corpus();
 void topics_corpora();  // for several
 
 }  // namespace baton::fuzz

@@ -6,17 +6,9 @@
 
 #include <nlohmann/json.hpp>
 
-#include "center/service/center_node.h"
-#include "common/net/local_transport.h"
 #include "gateway/http/door.h"
-#include "manager/service/manager_node.h"
-#include "tests/fuzz/fuzz_input.h"
-#include "tests/fuzz/raw_connection.h"
+#include "tests/fuzz/small_cluster.h"
 #include "tests/support/memory_stream.h"
-#include "tests/support/sim_env.h"
-#include "tests/support/sim_loop.h"
-#include "tests/support/sim_network.h"
-#include "tests/support/with_auth.h"
 
 namespace baton::fuzz {
 namespace {
@@ -26,39 +18,21 @@ using namespace std::chrono_literals;
 // With `auth` there is the user ann with kAnnsSecret, and a caller who shows nothing is admin.
 const std::string kAnnsSecret = "baton_" + std::string(64, 'a');
 
-class DoorWorld {
+class DoorWorld : SmallCluster {
  public:
-  explicit DoorWorld(bool auth) : guarded_(outer_, auth) {
-    const auto on_failed = [](const Status& status) { FUZZ_CHECK(false, status.to_string()); };
-    center::CenterOptions center;
-    center.data = "/center";
-    center.listen = {"host", 10000};
-    center_ =
-        center::CenterNode::open({loop_, worker_, transport_, env_, logger_, 1}, center, on_failed)
-            .value();
-    manager::ManagerOptions manager;
-    manager.data = "/manager";
-    manager.listen = {"host", 7101};
-    manager.centers = {center.listen};
-    manager.anonymous = "admin";
-    manager_ = manager::ManagerNode::open({loop_, worker_, transport_, env_, logger_, 2}, manager,
-                                          on_failed)
-                   .value();
-    door_ = http::Door::open(loop_, logger_,
-                             {.manager = http::OwnManager{transport_, manager.listen, 3},
-                              .gate = auth ? &manager_->gate() : nullptr})
+  explicit DoorWorld(bool auth) : SmallCluster(auth) {
+    door_ = http::Door::open(loop, logger,
+                             {.manager = own(), .gate = auth ? &manager->gate() : nullptr})
                 .value();
-    scheduler_.run_for(100ms);
     if (!auth) return;
     testing::UserOperator users(
-        {loop_, transport_, logger_, {manager.listen}, "", 1s, 1s, Random(4), {}});
+        {loop, transport, logger, {own().address}, "", 1s, 1s, Random(4), {}});
     int changed = 0;
     const auto count = [&changed](const Status& status) { changed += status.ok() ? 1 : 0; };
     users.change(v1::USER_ADD, "ann", "produce,consume,look:q*", count);
     users.change(v1::USER_ADD_SECRET, "ann", kAnnsSecret, count);
-    FUZZ_CHECK(scheduler_.run_until([&] { return changed == 2; }, 5s), "no user");
+    FUZZ_CHECK(scheduler.run_until([&] { return changed == 2; }, 5s), "no user");
   }
-  ~DoorWorld() { loop_.kill(); }
 
   // Sends the bytes and returns the door's entire output.
   std::string converse(std::string_view bytes, std::size_t at_once) {
@@ -70,7 +44,7 @@ class DoorWorld {
     const auto listen_for = [&](Duration silence) {
       std::string more;
       const auto has_news = [&] { return !(more = caller.receive()).empty() || caller.closed(); };
-      while (scheduler_.run_until(has_news, silence) && !more.empty()) heard += more;
+      while (scheduler.run_until(has_news, silence) && !more.empty()) heard += more;
     };
     listen_for(500ms);
     caller.stop_sending();
@@ -80,17 +54,6 @@ class DoorWorld {
   }
 
  private:
-  sim::SimScheduler scheduler_{1};
-  sim::SimNetwork network_{scheduler_};
-  QuietLogger logger_;
-  sim::SimEnv env_;
-  sim::SimLoop loop_{scheduler_, "host"};
-  sim::SimWorker worker_{loop_, sim::SimWorker::Mode::kInline};
-  sim::SimTransport outer_{network_, loop_, "host"};
-  testing::AuthTransport guarded_;
-  LocalTransport transport_{loop_, guarded_};
-  std::unique_ptr<center::CenterNode> center_;
-  std::unique_ptr<manager::ManagerNode> manager_;
   std::unique_ptr<http::Door> door_;
 };
 

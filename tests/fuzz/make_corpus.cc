@@ -22,6 +22,7 @@ int main(int argc, char** argv) {
   center_channel_corpus();
   manager_links_corpus();
   tls_filter_corpus();
+  amqp_frames_corpus();
   topics_corpora();
   return 0;
 }
