@@ -22,5 +22,6 @@ scripts/lib/campaign.py --dry-run "$@"
 source scripts/lib/packages.sh
 
 install_packages build run test
+install_servers amqp
 install_node
 exec scripts/lib/campaign.py "$@"

@@ -352,6 +352,13 @@ class Topics(Copies):
         return f"{self.counts['cases']} cases with topics at real daemons"
 
 
+class Amqp(Centers):
+    name = "amqp"
+
+    def conclude(self) -> str:
+        return f"{self.counts['cases']} cases with AMQP clients, at Baton and at RabbitMQ"
+
+
 class Gcc(Seeded):
     """The library's user needs a build without sanitizers, so scripts/test.sh cannot run it with g++."""
     name, share = "gcc", 0.1
@@ -372,4 +379,4 @@ class Gcc(Seeded):
 
 
 PARTS: list[type[Seeded]] = [Simulation, RaftAsserts, Restores, EveryStep, Damage, Fuzz, Planted, GoBack, Centers, Copies,
-                             Security, Topics, ThreadSanitizer, Gcc]
+                             Security, Topics, Amqp, ThreadSanitizer, Gcc]

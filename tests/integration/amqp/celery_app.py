@@ -1,0 +1,33 @@
+"""A Celery project that knows nothing of its broker but the address."""
+import os
+
+from celery import Celery
+from celery.exceptions import Reject
+
+app = Celery("project", broker=os.environ["BROKER"], backend="rpc://")
+app.conf.update(task_acks_late=True, worker_prefetch_multiplier=1, task_routes={"celery_app.elsewhere": "other"},
+                broker_transport_options={"confirm_publish": True})
+
+
+@app.task
+def add(a: int, b: int) -> int:
+    return a + b
+
+
+@app.task
+def elsewhere() -> str:
+    return "other"
+
+
+@app.task(bind=True)
+def third_time_lucky(self) -> int:
+    if self.request.retries < 2:
+        raise self.retry(countdown=0.05)
+    return self.request.retries
+
+
+@app.task(bind=True)
+def rejects_once(self) -> bool:
+    if not self.request.delivery_info["redelivered"]:
+        raise Reject(requeue=True)
+    return True

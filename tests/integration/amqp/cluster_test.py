@@ -1,0 +1,205 @@
+#!/usr/bin/python3
+"""What only Baton does with AMQP: its tasks, its names, its limits, and managers that stop."""
+import functools
+import socket
+import struct
+
+import pika
+
+from doors import (Doors, Inbox, await_count, await_events, await_gone, channel_at, count, declare, door_of, drain, fresh, publish,
+                   refused)
+from centers import run
+from copies import NO_ROOM
+from operator_tools import PATIENCE, ask, expect, metrics, post
+from trio import await_condition
+
+
+def state_of(task: str) -> dict:
+    return cluster.rows("task", "show", task)[0]
+
+
+def one_queue_serves_frames_http_and_amqp() -> None:
+    queue = fresh()
+    task, = cluster.produce(queue, ["by frames"])
+    post(cluster.managers[1].http, "/tasks", {"queue": queue, "payload": "by http"})
+    with channel_at(cluster.url()) as channel:
+        method, properties, body = channel.basic_get(queue)
+        expect((body, method.routing_key, properties.headers["x-baton-task"]), (b"by frames", queue, task))
+        expect((state_of(task)["state"], str(state_of(task)["token"])), ("claimed", str(properties.headers["x-baton-token"])))
+        channel.basic_reject(method.delivery_tag, requeue=False)
+        expect(drain(channel, queue), ["by http"])
+        expect(state_of(task)["state"], "dead")  # The queue was adopted, so it stays.
+        publish(channel, queue, "by amqp", "twice")
+        publish(channel, queue, "keyed", "keyed", headers={"x-baton-key": "k"})
+        expect(count(channel, queue), 3)
+    expect([row["payload"] for row in cluster.consume(queue, 3)], ["by amqp", "twice", "keyed"])
+
+
+def a_subscription_of_a_topic_can_be_consumed() -> None:
+    cluster.baton("topic", "create", "orders")
+    cluster.baton("topic", "subscribe", "orders", "-q", "billing")
+    cluster.baton("topic", "publish", "orders", "--subject", "orders.paid", stdin="42")
+    with channel_at(cluster.url()) as channel:
+        inbox = Inbox(channel, "billing")
+        expect((inbox.await_size(1), inbox[0][1].type, inbox[0][1].message_id), (["42"], "orders.paid", "orders@1"))
+
+
+def names_of_any_bytes_become_names_of_baton() -> None:
+    names = {"w1@host": "w1+40host", "a+40": "a+2B40", "a+b c": "a+b+20c", "..": "+2E+2E", "ä": "+C3+A4"}
+    with channel_at(cluster.url()) as channel, channel_at(cluster.url(1, "shop")) as shop:
+        for name in [*names, "@" * 250 + "1", "@" * 250 + "2"]:
+            channel.queue_declare(name)
+            publish(channel, name, name)
+        shop.queue_declare("w1@host")
+        publish(shop, "w1@host", "of the shop")
+        expect((drain(channel, "@" * 250 + "2"), drain(shop, "w1@host")), (["@" * 250 + "2"], ["of the shop"]))
+    ready = {row["name"]: row["ready"] for row in cluster.rows("queue", "ls", "--all")}
+    expect([ready[name] for name in [*names.values(), "shop/w1+40host"]], [1] * len(names) + [0])
+
+
+def what_baton_lacks_is_refused_by_name() -> None:
+    for code, words, mistake in (
+            (540, "publisher confirms", lambda c: c.connection.channel().tx_select()),
+            (406, "streams", lambda c: declare(c, queue_type="stream")),
+            (406, "x-max-length-bytes", lambda c: declare(c, max_length_bytes=1)),
+            (406, "--payload-max", lambda c: publish(c, "q", "x" * (2**20 + 1))),
+            (406, "14 KiB", lambda c: publish(c, "q", "", headers={"a": "x" * 15_000})),
+            (406, "3 KiB", lambda c: declare(c, unknown="x" * 5000)),
+            (404, "amq.tmp.1", lambda c: c.basic_get("amq.tmp.1")),
+            (501, "headers", lambda c: publish(c, "q", "", headers=functools.reduce(lambda inner, _: {"a": inner}, range(40), {})))):
+        with channel_at(cluster.url()) as channel, refused(code, words):
+            mistake(channel)
+    for url, words in ((cluster.url(0, "nowhere"), "--amqp-vhost"), (cluster.url().replace("guest:guest", "a:b"), "guest")):
+        try:
+            pika.BlockingConnection(pika.URLParameters(url))
+            raise AssertionError(f"{url} was let in")
+        except pika.exceptions.AMQPConnectionError as error:
+            assert words in repr(error), repr(error)
+
+
+def strangers_get_an_answer_and_are_sent_away() -> None:
+    def answer_to(sent: bytes) -> bytes:
+        host, port = door_of(cluster.managers[0]).split(":")
+        with socket.create_connection((host, int(port)), PATIENCE) as stranger:
+            stranger.sendall(sent)
+            return b"".join(iter(lambda: stranger.recv(4096), b""))
+
+    expect(answer_to(b"GET / HTTP/1.1\r\n\r\n"), b"AMQP\0\0\x09\x01")
+    assert b"FRAME_ERROR" in answer_to(b"AMQP\0\0\x09\x01" + struct.pack(">BHI", 1, 0, 2**31))
+
+
+def temporary_queues_reuse_a_pool_and_keep_nothing_for_the_next_user() -> None:
+    with channel_at(cluster.url(0)) as here, channel_at(cluster.url(1), confirms=False) as there:
+        for number in range(60):
+            queue = here.queue_declare("", exclusive=True).method.queue
+            publish(here, queue, number, "left over")
+            expect(here.basic_get(queue)[2], str(number).encode())
+            publish(there, queue, "late")  # It races with the deletion.
+            here.queue_delete(queue)
+    assert len([row for row in cluster.rows("queue", "ls", "--all") if row["name"].startswith("amq.tmp.")]) <= 3
+
+
+def a_closed_channel_cuts_its_deliveries_off() -> None:
+    cluster.baton("queue", "set", queue := fresh(), "--on-uncertain", "hold")
+    task, = cluster.produce(queue, ["m"])
+    with channel_at(cluster.url()) as channel:
+        channel.basic_nack(channel.basic_get(queue)[0].delivery_tag)
+        assert channel.basic_get(queue)[0].redelivered
+    expect((state_of(task)["state"], state_of(task)["expiries"]), ("held", 0))
+
+
+def declaring_what_exists_and_publishing_to_nobody_write_nothing() -> None:
+    with Doors(managers=1) as alone, channel_at(alone.url()) as channel:
+        def declare_all() -> None:
+            channel.exchange_declare("x", "topic")
+            channel.queue_declare("q")
+            channel.queue_bind("q", "x", "a.#")
+            publish(channel, "b", "m", exchange="x")
+
+        def syncs() -> float:
+            return sum(metrics(daemon.http)["baton_sync_seconds_count"] for daemon in alone.daemons())
+        declare_all()
+        before = syncs()
+        for _ in range(100):
+            declare_all()
+        assert syncs() - before < 50, syncs() - before  # The ledger's clock may tick.
+
+
+def a_manager_that_stops_confirms_and_gives_back() -> None:
+    with channel_at(cluster.url(0)) as here, channel_at(cluster.url(1)) as there:
+        publish(here, queue := declare(here), "m")
+        mine = here.queue_declare("", exclusive=True).method.queue
+        here.basic_get(queue)
+        expect(cluster.managers[0].terminate(), 0)
+        with refused(320, "stopping"):
+            await_events(here, lambda: False, "the connection is closed")
+        await_gone(there, mine)
+        await_condition(lambda: drain(there, queue) == ["m"], PATIENCE, "the delivery comes again")
+    cluster.start()
+
+
+def a_dead_managers_messages_and_temporary_queues_are_taken_over() -> None:
+    with channel_at(cluster.url(0)) as here, channel_at(cluster.url(1)) as there:
+        grave = declare(here)
+        queue, mortal = declare(here), declare(here, message_ttl=2000, dead_letter_exchange="", dead_letter_routing_key=grave)
+        publish(here, queue, *range(100))
+        publish(here, mortal, *range(100))
+        here.basic_qos(prefetch_count=10)
+        Inbox(here, queue, exclusive=True).await_size(10)
+        mine = here.queue_declare("", exclusive=True).method.queue
+        here.queue_declare(shared := fresh(), auto_delete=True)
+        Inbox(here, shared)
+        cluster.managers[0].kill()
+        await_gone(there, mine)
+        await_gone(there, shared)
+        for name in (queue, grave):
+            await_condition(lambda: there.queue_declare(name, passive=True).method.consumer_count == 0, PATIENCE, "no consumer is left")
+            expect(sorted(map(int, Inbox(there, name).await_size(100))), list(range(100)))
+    cluster.start()
+
+
+def a_delivery_is_kept_past_the_attempt_timeout() -> None:
+    cluster.baton("queue", "set", queue := fresh(), "--attempt-timeout", "3s")
+    task, = cluster.produce(queue, ["m"])
+    with channel_at(cluster.url()) as channel:
+        method, _, _ = channel.basic_get(queue)
+        await_events(channel, lambda: len([row for row in cluster.rows("task", "history", task) if row["cause"] == "extended"]) > 4,
+                     "the claim outlives its first lease")
+        expect((state_of(task)["state"], state_of(task)["attempt"]), ("claimed", 1))
+        channel.basic_ack(method.delivery_tag)
+    expect(state_of(task)["state"], "done")
+
+
+def a_consumer_holds_65535_deliveries() -> None:
+    cluster.produce(queue := fresh(), range(66_000))
+    with channel_at(cluster.url()) as channel:
+        inbox = Inbox(channel, queue)
+        expect(inbox.await_size(65_535), list(map(str, range(65_535))))
+        await_count(channel, queue, 465)
+        channel.basic_ack(0, multiple=True)
+        inbox.await_size(66_000)
+
+
+def a_full_disk_blocks_publishers() -> None:
+    with Doors(managers=1) as alone:
+        manager, = alone.managers
+        manager.arguments[manager.arguments.index("--disk-free-min") + 1] = NO_ROOM
+        manager.restart()
+        await_condition(lambda: "[-]disk" in (said := ask(manager.http, "/readyz?verbose")[1]) and "[+]registered" in said,
+                        PATIENCE, "the disk is full")
+        with channel_at(alone.url() + "?blocked_connection_timeout=0.1") as channel:
+            queue = declare(channel)
+            try:
+                publish(channel, queue, "m")
+                raise AssertionError("the message was confirmed")
+            except pika.exceptions.ConnectionBlockedTimeout:
+                pass
+
+
+with Doors() as cluster:
+    run([one_queue_serves_frames_http_and_amqp, names_of_any_bytes_become_names_of_baton, what_baton_lacks_is_refused_by_name,
+         strangers_get_an_answer_and_are_sent_away, temporary_queues_reuse_a_pool_and_keep_nothing_for_the_next_user,
+         a_closed_channel_cuts_its_deliveries_off, a_manager_that_stops_confirms_and_gives_back],
+        slow=[a_subscription_of_a_topic_can_be_consumed, declaring_what_exists_and_publishing_to_nobody_write_nothing,
+              a_dead_managers_messages_and_temporary_queues_are_taken_over, a_delivery_is_kept_past_the_attempt_timeout,
+              a_consumer_holds_65535_deliveries, a_full_disk_blocks_publishers])

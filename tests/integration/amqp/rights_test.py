@@ -1,0 +1,94 @@
+#!/usr/bin/python3
+"""TLS, log-ins and rights at the AMQP door."""
+import sys
+from pathlib import Path
+
+import pika
+
+from doors import WITH_AMQP, Inbox, await_events, channel_at, door_of, drain, publish, refused
+
+sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "security"))
+from secured import Secured, context_of
+from centers import run
+from operator_tools import expect
+
+
+def log_in(credentials: object, folder: Path | None = None) -> pika.ConnectionParameters:
+    host, port = door_of(cluster.managers[0]).split(":")
+    return pika.ConnectionParameters(host, int(port), credentials=credentials,
+                                     ssl_options=pika.SSLOptions(context_of(folder or cluster.trust_only()), host))
+
+
+def as_new_user(name: str, *allow: str) -> pika.ConnectionParameters:
+    return log_in(pika.PlainCredentials(name, cluster.add_user(name, *allow)))
+
+
+def only_a_user_with_its_own_secret_is_let_in() -> None:
+    secret = cluster.add_user("ann", "look:*")
+    for user, password in (("guest", "guest"), ("ann", "wrong"), ("admin", secret)):
+        try:
+            pika.BlockingConnection(log_in(pika.PlainCredentials(user, password)))
+            raise AssertionError(f"{user} was let in")
+        except pika.exceptions.ProbableAuthenticationError as error:
+            assert "ACCESS_REFUSED" in repr(error), repr(error)
+
+
+def each_method_needs_its_right() -> None:
+    user = as_new_user("bob", "produce,consume,operate:own.*", "look:seen.*", "produce:seen.in")
+    for name in ("seen.x", "seen.in", "other.x"):
+        admin.exchange_declare(name, "fanout")
+    for name in ("seen.q", "other.q"):
+        admin.queue_declare(name)
+    with channel_at(user) as channel:
+        channel.queue_declare("own.q")
+        channel.queue_declare("seen.q")
+        channel.exchange_declare("seen.x", "fanout")
+        channel.queue_declare("own.dying", arguments={"x-dead-letter-exchange": "seen.in"})
+    for mistake in (
+            lambda c: publish(c, "other.q", "m"),
+            lambda c: publish(c, "own.q", "m", headers={"CC": ["other.q"]}),
+            lambda c: publish(c, "", "m", exchange="seen.x"),
+            lambda c: c.basic_get("seen.q"),
+            lambda c: Inbox(c, "seen.q"),
+            lambda c: c.queue_declare("other.q", passive=True),
+            lambda c: c.queue_declare("seen.new"),
+            lambda c: c.queue_declare(""),
+            lambda c: c.queue_purge("seen.q"),
+            lambda c: c.queue_delete("seen.q"),
+            lambda c: c.exchange_declare("seen.new"),
+            lambda c: c.exchange_delete("seen.x"),
+            lambda c: c.queue_bind("own.q", "seen.x"),
+            lambda c: c.exchange_declare("own.x", arguments={"alternate-exchange": "other.x"}),
+            lambda c: c.queue_declare("own.a", arguments={"x-dead-letter-exchange": "other.x"}),
+            lambda c: c.queue_declare("own.b", arguments={"x-dead-letter-exchange": "", "x-dead-letter-routing-key": "other.q"}),
+            lambda c: c.queue_declare("own.c", arguments={"x-dead-letter-exchange": ""})):
+        with channel_at(user) as channel, refused(403, "user 'bob' may not"):
+            mistake(channel)
+
+
+def the_right_on_an_exchange_reaches_its_queues_and_the_history_names_the_user() -> None:
+    admin.exchange_declare("news", "fanout")
+    admin.queue_declare("hidden")
+    admin.queue_bind("hidden", "news")
+    with channel_at(as_new_user("cleo", "produce,consume:news", "consume,operate:amq.gen-*")) as channel:
+        channel.queue_bind(mine := channel.queue_declare("", exclusive=True).method.queue, "news")
+        publish(channel, "", "m", exchange="news", user_id="cleo")
+        expect(drain(channel, mine), ["m"])
+    task = admin.basic_get("hidden")[1].headers["x-baton-task"]
+    expect(cluster.rows("task", "history", task)[0]["user"], "cleo")
+
+
+def a_connection_ends_with_its_users_right() -> None:
+    admin.queue_declare("work")
+    with channel_at(as_new_user("dan", "consume:work")) as channel:
+        publish(admin, "work", "m")
+        Inbox(channel, "work").await_size(1)
+        cluster.baton("user", "set", "dan", "--allow", "look:work")
+        with refused(320, "rights"):
+            await_events(channel, lambda: False, "the connection is closed")
+    Inbox(admin, "work").await_size(1)
+
+
+with Secured(manager_arguments=WITH_AMQP) as cluster, channel_at(log_in(pika.credentials.ExternalCredentials(), cluster.admin)) as admin:
+    run([only_a_user_with_its_own_secret_is_let_in, each_method_needs_its_right,
+         the_right_on_an_exchange_reaches_its_queues_and_the_history_names_the_user], slow=[a_connection_ends_with_its_users_right])
