@@ -62,6 +62,7 @@ Permit permit_for(const v1::Query& r) {
     case Q::kQueueShow:      return reading("see a queue", kLook | kConsume | kOperate, r.queue_show().queue());
     case Q::kQueueList:      return {"list queues",          kLook,    kSomeQueue};
     case Q::kConsumerList:   return {"list consumers",       kLook,    kSomeQueue};
+    case Q::kExchangeList:   return {"list exchanges",       kLook,    kSomeQueue};
     case Q::kQueueSet:       return {"change a queue",       kOperate, kQueue, r.queue_set().queue()};
     case Q::kQueuePurge:     return {"purge a queue",        kOperate, kQueue, r.queue_purge().queue()};
     case Q::kQueueRemove:    return {"remove a queue",       kOperate, kQueue, r.queue_remove().queue()};

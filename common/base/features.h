@@ -31,6 +31,8 @@ inline constexpr std::string_view kUsers = "users";
 inline constexpr std::string_view kTopicFrames = "topics";
 // The option `headers` of a task.
 inline constexpr std::string_view kTaskHeaders = "headers";
+// The query exchange_list.
+inline constexpr std::string_view kExchangeLists = "exchanges";
 // The sender can read runs of deliveries, grants, acks, outcomes and payloads (wire_runs.h).
 inline constexpr std::string_view kRuns = "runs";
 

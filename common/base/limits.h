@@ -113,6 +113,8 @@ Status validate_queue_name(std::string_view name);
 Status validate_new_queue_name(std::string_view name);
 // Applies the same rule, which admits a manager's default name: its listen address.
 Status validate_manager_name(std::string_view name);
+// The same rule again. The AMQP door writes other bytes as +XX.
+Status validate_exchange_name(std::string_view name);
 // Returns invalid_argument unless the name is 1 to 64 bytes of the same characters.
 Status validate_center_name(std::string_view name);
 // Returns invalid_argument unless [seq, seq + count) lies within [1, kProducerSeqEnd).

@@ -47,6 +47,7 @@ inline constexpr Need kFinerEvents     {"events backwards or by stream",        
 inline constexpr Need kCenterList      {"several centers",                       k1, kCenters};
 inline constexpr Need kShardList       {"lists of shards",                       k1, kCopies};
 inline constexpr Need kUserList        {"users",                                 k1, kUsers};
+inline constexpr Need kExchangeList    {"lists of exchanges",                    k1, kExchangeLists};
 
 inline constexpr Need kRealDelays      {"delays that ignore wall clocks",        k5};
 inline constexpr Need kMaxExpiries     {"the option max_expiries",               k5};
@@ -80,9 +81,9 @@ inline constexpr Need kHeaders         {"headers, and so AMQP",                 
 // clang-format on
 
 // Every feature that the list above names.
-inline constexpr std::array kFeatures{kFeatureLevels, kTaskSearch,  kAgents,     kEventFeed,
-                                      kBearerClaims,  kInsight,     kCenters,    kCopies,
-                                      kUsers,         kTopicFrames, kTaskHeaders};
+inline constexpr std::array kFeatures{kFeatureLevels, kTaskSearch,  kAgents,      kEventFeed,
+                                      kBearerClaims,  kInsight,     kCenters,     kCopies,
+                                      kUsers,         kTopicFrames, kTaskHeaders, kExchangeLists};
 
 }  // namespace needs
 
@@ -176,6 +177,7 @@ const Need& need_of_query(const Query& query) {
   if (query.has_shard_list() || query.has_shard_recover()) return needs::kShardList;
   if (query.has_user_change()) return needs::kCatalog;
   if (query.has_user_list() || query.has_who_am_i()) return needs::kUserList;
+  if (query.has_exchange_list()) return needs::kExchangeList;
   if (query.has_task_log()) return needs::kLogs;
   if (query.has_consumer_list())
     return query.consumer_list().agents_only() ? needs::kAgentList : needs::kSearch;

@@ -62,7 +62,8 @@ if(TARGET baton::manager_storage)
     topics/topic_service.cc
     topics/topic_upkeep.cc
     topics/topic_writer.cc
-    wire.cc)
+    wire.cc
+    exchange_service.cc)
   add_library(baton::manager_service ALIAS baton_manager_service)
   target_link_libraries(baton_manager_service
     PUBLIC baton::access baton::manager_core baton::manager_storage baton::net baton::raft baton::storage baton::proto baton::base

@@ -15,6 +15,7 @@
 #include "manager/service/consume/session_service.h"
 #include "manager/service/copies/copies.h"
 #include "manager/service/event_relay.h"
+#include "manager/service/exchange_service.h"
 #include "manager/service/peers/peer_service.h"
 #include "manager/service/produce/produce_service.h"
 #include "manager/service/query_service.h"
@@ -164,6 +165,7 @@ Status Dispatcher::on_peer_frame(ServerConnection& connection, const Frame& fram
 Status Dispatcher::on_query(ConnectionId id, const Frame& frame) {
   v1::Query query;
   return serve<v1::Answer>(id, frame, query, [&](auto reply) {
+    if (query.has_exchange_list()) return services_.exchanges.on_query(query, reply);
     return UserService::serves(query) ? services_.users.on_query(query, reply)
                                       : services_.queries.on_query(query, reply);
   });

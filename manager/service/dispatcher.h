@@ -21,6 +21,7 @@ class CenterDuties;
 class Copies;
 class Courier;
 class EventRelay;
+class ExchangeService;
 class LinkChecks;
 class PeerService;
 class ProduceService;
@@ -37,6 +38,7 @@ class Dispatcher final : private ServerHandler {
     Callers& callers;
     LinkChecks& links;
     UserService& users;
+    ExchangeService& exchanges;
     ProduceService& produce;
     SessionService& sessions;
     Courier& courier;

@@ -61,6 +61,7 @@ ManagerParts::ManagerParts(ServiceContext& shared, Transport& transport, ShardLo
            {transport.protection().auth, options.anonymous}),
       callers(context.loop, gate, dispatcher.server()),
       users(context, link, catalog),
+      exchanges(context, link, catalog),
       sender(context, link, sender_events()),
       sealed(context, logs, link),
       damage(context, logs, sealed, link),
@@ -155,8 +156,8 @@ Dispatcher::Services ManagerParts::services() {
   const auto awaits_leader = [this] {
     return !registrar.registered() && !draining && link.expects_leader();
   };
-  return {gate,    callers, links, users,  produce,      sessions, courier, acts,
-          queries, events,  peers, duties, shard_copies, topics,   greet,   awaits_leader};
+  return {gate,    callers, links, users,  exchanges,    produce, sessions, courier,      acts,
+          queries, events,  peers, duties, shard_copies, topics,  greet,    awaits_leader};
 }
 
 CenterLink::Events ManagerParts::link_events() {

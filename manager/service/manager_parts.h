@@ -6,7 +6,7 @@
 //              ─► PeerService ─► ShardLogs                      │
 //              ─► Copies ─► ShardLogs, and other managers ──────┤
 //              ─► TopicService ─► HeldTopics, or a peer's ──────┤
-//              ─► UserService, LinkChecks ──────────────────────┤
+//              ─► UserService, ExchangeService, LinkChecks ─────┤
 //   Registrar, CenterDuties, QueueRules, CatalogCopy, and more ─┘
 //
 //   grants ─► Courier ─► ShardLogs or PeerLinks ─► consumer
@@ -30,6 +30,7 @@
 #include "manager/service/copies/copies.h"
 #include "manager/service/dispatcher.h"
 #include "manager/service/event_relay.h"
+#include "manager/service/exchange_service.h"
 #include "manager/service/manager_options.h"
 #include "manager/service/members.h"
 #include "manager/service/node_identity.h"
@@ -85,6 +86,7 @@ struct ManagerParts {
   Gate gate;
   Callers callers;
   UserService users;
+  ExchangeService exchanges;
   CreatedSender sender;
   SealedShards sealed;
   DamageReports damage;
