@@ -255,6 +255,10 @@ void Admin::add_secret(std::string, Millis, Duration, Callback<NewSecret> done) 
   done(knows_no_users());
 }
 void Admin::remove_secret(std::string, std::string, Duration, Done done) { done(knows_no_users()); }
+
+void Admin::list_exchanges(std::string, Duration, Callback<Exchanges> done) {
+  done(Status(ErrorCode::kUnsupportedVersion, "this Admin cannot list exchanges"));
+}
 // NOLINTEND(performance-unnecessary-value-param)
 
 Result<Centers> Admin::list_centers(Duration timeout) {
@@ -296,6 +300,11 @@ Result<UserInfo> Admin::who_am_i(Duration timeout) {
 
 Result<Users> Admin::list_users(std::string name, Duration timeout) {
   return wait_for<Users>([&](auto done) { list_users(std::move(name), timeout, std::move(done)); });
+}
+
+Result<Exchanges> Admin::list_exchanges(std::string name, Duration timeout) {
+  return wait_for<Exchanges>(
+      [&](auto done) { list_exchanges(std::move(name), timeout, std::move(done)); });
 }
 
 Status Admin::add_user(std::string name, std::vector<std::string> allow, Duration timeout) {

@@ -164,6 +164,9 @@ class Admin {
   virtual void add_secret(std::string user, Millis valid_for, Duration timeout,
                           Callback<NewSecret> done);
   virtual void remove_secret(std::string user, std::string id, Duration timeout, Done done);
+  // Returns all exchanges by name, or only that one, without what the caller may not look at. The
+  // list has a built-in exchange only if it has bindings. `timeout` is for each 64 bindings.
+  virtual void list_exchanges(std::string name, Duration timeout, Callback<Exchanges> done);
 
   // Blocking versions of the calls above. Do not use them from a callback.
   Result<TaskInfo> task(TaskId task, Duration timeout);
@@ -213,6 +216,7 @@ class Admin {
   Status remove_user(std::string name, Duration timeout);
   Result<NewSecret> add_secret(std::string user, Millis valid_for, Duration timeout);
   Status remove_secret(std::string user, std::string id, Duration timeout);
+  Result<Exchanges> list_exchanges(std::string name, Duration timeout);
 
  protected:
   Admin() = default;

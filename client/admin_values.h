@@ -262,6 +262,27 @@ struct UserInfo {
 };
 using Users = std::vector<UserInfo>;
 
+struct BindingInfo {
+  std::string destination;
+  bool to_exchange = false;  // or else to a queue
+  std::string key;           // any bytes
+  std::string arguments;     // an AMQP field table, without its length
+  std::string pool_queue;    // for a temporary queue: the queue that has its tasks
+  std::uint64_t messages = 0;
+};
+
+// An exchange of the AMQP door.
+struct ExchangeInfo {
+  std::string name;
+  std::string type;  // "direct", "fanout", "topic" or "headers"
+  bool durable = false;
+  bool auto_delete = false;
+  bool internal = false;
+  std::string alternate;              // any bytes; empty if there is none
+  std::vector<BindingInfo> bindings;  // by destination and key
+};
+using Exchanges = std::vector<ExchangeInfo>;
+
 struct NewSecret {
   std::string secret;
   std::string id;

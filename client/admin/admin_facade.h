@@ -74,6 +74,7 @@ class AdminFacade final : public Admin {
   void add_secret(std::string user, Millis valid_for, Duration timeout,
                   Callback<NewSecret> done) override;
   void remove_secret(std::string user, std::string id, Duration timeout, Done done) override;
+  void list_exchanges(std::string name, Duration timeout, Callback<Exchanges> done) override;
 
  private:
   void change_user(v1::UserChange change, Duration timeout, Done done);
