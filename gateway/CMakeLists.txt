@@ -34,13 +34,14 @@ add_library(baton_http STATIC
   http/api/topic_values.cc
   http/api/topic_writes.cc
   http/api/topics.cc
-  http/api/workers.cc)
+  http/api/workers.cc
+  http/api/exchanges.cc)
 add_library(baton::http ALIAS baton_http)
 # Use two unity units, so that only the first parses Beast.
 set_target_properties(baton_http PROPERTIES UNITY_BUILD_BATCH_SIZE 18)
 target_link_libraries(baton_http
   PUBLIC baton::access baton::client
-  PRIVATE baton_page ZLIB::ZLIB baton::warnings)
+  PRIVATE baton::amqp_wire baton_page ZLIB::ZLIB baton::warnings)
 
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS http/openapi.json)
 file(READ http/openapi.json openapi)
@@ -53,7 +54,13 @@ add_custom_command(OUTPUT "${methods}"
   COMMAND Python3::Interpreter "${CMAKE_CURRENT_SOURCE_DIR}/amqp/wire/generate_methods.py" "${BATON_AMQP_SPECIFICATION}" "${methods}"
   DEPENDS amqp/wire/generate_methods.py "${BATON_AMQP_SPECIFICATION}"
   VERBATIM)
-add_library(baton_amqp STATIC "${methods}"
+# The HTTP door and `baton` also read tables and messages.
+add_library(baton_amqp_wire STATIC "${methods}" amqp/wire/fields.cc amqp/wire/json.cc amqp/wire/message.cc)
+add_library(baton::amqp_wire ALIAS baton_amqp_wire)
+target_include_directories(baton_amqp_wire SYSTEM PUBLIC "${PROJECT_BINARY_DIR}/generated")
+target_link_libraries(baton_amqp_wire PUBLIC baton::base PRIVATE baton::warnings)
+
+add_library(baton_amqp STATIC
   amqp/channel/channel.cc
   amqp/channel/consuming.cc
   amqp/channel/declaring.cc
@@ -76,10 +83,8 @@ add_library(baton_amqp STATIC "${methods}"
   amqp/routing/registry.cc
   amqp/routing/router.cc
   amqp/routing/topology.cc
-  amqp/wire/fields.cc
   amqp/wire/frames.cc
-  amqp/wire/message.cc
   amqp/wire/refusal.cc)
 add_library(baton::amqp ALIAS baton_amqp)
 set_target_properties(baton_amqp PROPERTIES UNITY_BUILD_BATCH_SIZE 13)
-target_link_libraries(baton_amqp PUBLIC baton::access baton::client PRIVATE baton::warnings)
+target_link_libraries(baton_amqp PUBLIC baton::access baton::amqp_wire baton::client PRIVATE baton::warnings)

@@ -119,6 +119,11 @@ JsonWriter& JsonWriter::bytes(Key key, std::string_view value) {
                         : text(std::string(key) + "Base64", encode_base64(value));
 }
 
+JsonWriter& JsonWriter::raw(Key key, std::string_view json) {
+  begin(key) += json;
+  return *this;
+}
+
 JsonWriter& JsonWriter::text_if_any(Key key, std::string_view value) {
   return value.empty() ? *this : text(key, value);
 }

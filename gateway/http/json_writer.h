@@ -37,6 +37,8 @@ class JsonWriter {
   JsonWriter& seconds(Key key, Millis value);
   // UTF-8 as text; other bytes under `key` + "Base64".
   JsonWriter& bytes(Key key, std::string_view value);
+  // REQUIRES: `json` is one valid value, on one line.
+  JsonWriter& raw(Key key, std::string_view json);
 
   // These omit a value that is empty or 0.
   JsonWriter& text_if_any(Key key, std::string_view value);

@@ -74,7 +74,7 @@ struct Call {
   TaskId task = {};
   Token token = {};
   std::string topic = {};
-  std::string name = {};  // of a queue, a manager, an agent or an entity
+  std::string name = {};  // of a queue, a manager, an agent, an entity or an exchange
 };
 
 // new_tasks.cc
@@ -88,6 +88,7 @@ Status show_history(Call& call);
 Status explain_task(Call& call);
 Status show_result(Call& call);
 Status show_payload(Call& call);
+Status show_headers(Call& call);
 // Answers with the task and its result.
 void reply_with_task(const Reply& reply, const client::TaskInfo& task);
 // Reads every filter of a list except queue and state.
@@ -147,6 +148,9 @@ Status delete_entity(Call& call);
 // topic_reads.cc
 Status read_topic(Call& call);
 Status show_entity(Call& call);
+
+// exchanges.cc
+Status show_exchanges(Call& call);  // all, or the one in the path
 
 // workers.cc
 Status list_workers(Call& call);

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "common/base/agent_rules.h"
+#include "common/base/limits.h"
 #include "common/base/topic_rules.h"
 #include "common/net/tls/secret.h"
 #include "gateway/http/api/call.h"
@@ -104,6 +105,7 @@ constexpr Route kRoutes[] = {
     {"GET", "/tasks/{id}/explain", explain_task},
     {"GET", "/tasks/{id}/result", show_result},
     {"GET", "/tasks/{id}/payload", show_payload},
+    {"GET", "/tasks/{id}/headers", show_headers},
     {"GET", "/tasks/{id}/logs", show_log},
 
     {"DELETE", "/tasks/{id}", delete_task},
@@ -147,6 +149,9 @@ constexpr Route kRoutes[] = {
     {"GET", "/topics", list_topics},
     {"POST", "/topics", create_topic},
 
+    {"GET", "/exchanges", show_exchanges},
+    {"GET", "/exchanges/{exchange}", show_exchanges},
+
     {"GET", "/events", stream_events},
     {"GET", "/events/past", list_past_events},
     {"GET", "/workers", list_workers},
@@ -177,14 +182,15 @@ Status list_routes(Call& call) {
   return {};
 }
 
-// A proxy may have decoded the %2F in the name of a queue, a manager, a topic or an entity.
+// A proxy may have decoded the %2F in a name.
 enum class Names : std::uint8_t { kOneSegment, kWithSlashes };
 
 // Removes and returns the part of `path` that stands for `wanted`, which `rest` follows in the
 // pattern.
 std::string_view take_part(std::string_view& path, std::string_view wanted, std::string_view rest,
                            Names names) {
-  constexpr std::string_view kWithSlashes[] = {"{queue}", "{name}", "{topic}", "{entity}"};
+  constexpr std::string_view kWithSlashes[] = {"{queue}", "{name}", "{topic}", "{entity}",
+                                               "{exchange}"};
   if (names == Names::kOneSegment || std::ranges::count(kWithSlashes, wanted) == 0)
     return take_until(path, '/');
   if (path.ends_with('/')) path.remove_suffix(1);
@@ -239,6 +245,9 @@ Status read_path(std::string_view pattern, std::string_view path, Names names, C
     } else if (wanted == "{entity}") {
       call.name = percent_decoded(given, false);
       BATON_RETURN_IF_ERROR(validate_entity(call.name));
+    } else if (wanted == "{exchange}") {
+      call.name = percent_decoded(given, false);
+      BATON_RETURN_IF_ERROR(validate_exchange_name(call.name));
     } else if (wanted.starts_with('{')) {
       call.name = percent_decoded(given, false);
       BATON_RETURN_IF_ERROR(wanted == "{queue}" ? validate_queue_name(call.name)

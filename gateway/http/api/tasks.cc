@@ -7,7 +7,9 @@
 #include "client/admin/migration.h"
 #include "client/admin/state_choice.h"
 #include "common/base/limits.h"
+#include "common/base/text/base64.h"
 #include "common/base/text/utf8.h"
+#include "gateway/amqp/wire/json.h"
 #include "gateway/http/api/call.h"
 #include "gateway/http/api/previews.h"
 #include "gateway/http/api/task_fields.h"
@@ -132,6 +134,11 @@ void reply_with_previews(const Reply& reply, const client::TaskPage& page, std::
 Response raw_response(std::string bytes, std::string_view stated_type) {
   const std::string_view text_type = stated_type == kJsonType ? kJsonType : kTextType;
   return {200, is_utf8(bytes) ? text_type : kBytesType, std::move(bytes)};
+}
+
+void write_task_headers(JsonWriter& json, const client::TaskContent& content) {
+  if (const auto message = amqp::message_json(content.headers)) json.raw("amqp", *message);
+  json.text("headersBase64", encode_base64(content.headers));
 }
 
 void write_history(JsonWriter& json, const client::HistoryPage& page) {
@@ -295,6 +302,13 @@ Status show_payload(Call& call) {
         if (reply.passes(found.status()))
           reply.exchange->respond(raw_response(std::move(found).value(), {}));
       });
+  return {};
+}
+
+Status show_headers(Call& call) {
+  BATON_RETURN_IF_ERROR(call.fields.check());
+  call.reply.cluster.contents->admin().task_content(call.task, /*bytes_max=*/1, kAskTimeout,
+                                                    call.reply.with(write_task_headers));
   return {};
 }
 

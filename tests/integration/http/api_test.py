@@ -11,6 +11,7 @@ from typing import Any
 
 from agent_process import AgentProcess
 from checked_api import DOCUMENT, OPERATIONS, SEEN, Api, Events, check, expect, fields_of
+from exchange_cases import exchanges_and_the_headers_of_messages_are_shown
 from scripted_agents import SAVES_WHEN_ALLOWED, running_agent
 from topic_cases import topic_cases
 from trio import Trio, await_condition, run_cases
@@ -30,7 +31,8 @@ def listed(query: str) -> list[str]:
 
 
 def filled(name: str, task: str = NOBODY) -> str:
-    return name.format(id=task, token=1 << 60, queue="nowhere", name="nobody", agent="nobody", topic="nothing", entity="nobody")
+    return name.format(id=task, token=1 << 60, queue="nowhere", name="nobody", agent="nobody", topic="nothing", entity="nobody",
+                       exchange="nothing")
 
 
 def a_task_goes_through_its_statuses_at_any_manager() -> None:
@@ -683,6 +685,7 @@ with Trio(managers=2, http=True) as TRIO:
         the_cluster_is_shown_and_a_lost_manager_removed,
         a_log_is_read_in_pages_and_as_events,
         *topic_cases(A, B),
+        exchanges_and_the_headers_of_messages_are_shown,
         a_manager_whose_shard_lacks_its_copies_says_so,
         so_does_one_that_has_never_reached_the_center,
         an_event_source_stops_after_a_log_without_output,

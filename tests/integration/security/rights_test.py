@@ -105,6 +105,7 @@ QUERIES = {
     "queue_show": ("look consume operate", SEEN, lambda queue, _: {"queue": queue}),
     "queue_list": ("look", SOME, lambda *_: {"limit": 9}),
     "consumer_list": ("look", SOME, lambda *_: {"limit": 9}),
+    "exchange_list": ("look", SOME, nothing),
     **{name: ("operate", NAMED, lambda queue, _: {"queue": queue + ".spare"}) for name in ("queue_set", "queue_purge", "queue_remove")},
     "agent_set": ("operate", ALL, lambda *_: {"name": "nobody", "action": 1}),
     **{name: ("look", ALL, nothing) for name in ("manager_list", "center_status", "center_list", "shard_list", "audit_status")},
@@ -254,7 +255,7 @@ ROUTES = {
     "GET /tasks": ("look", SEEN, "queue={queue}"),
     "GET /tasks/{id}": (ANY, SEEN, ""),
     "GET /tasks/{id}/result": ("look produce", SEEN, ""),
-    **{f"GET /tasks/{{id}}/{name}": ("look", SEEN, "") for name in ("history", "explain", "payload", "logs")},
+    **{f"GET /tasks/{{id}}/{name}": ("look", SEEN, "") for name in ("history", "explain", "payload", "headers", "logs")},
     **{TASK + name: ("operate", SEEN, "") for name in ("cancel", "redrive", "discard", "resume", "complete", "kill", "run-now")},
     TASK + "migrate": ("operate", SEEN, "token=1"),
     "DELETE /tasks/{id}": ("operate", SEEN, ""),
@@ -264,6 +265,7 @@ ROUTES = {
         "GET /dead", "GET /dead/reasons", "POST /dead/redrive", "POST /dead/discard", "GET /past", "GET /events", "GET /events/past")},
     "GET /queues": ("look", SOME, ""),
     "GET /workers": ("look", SOME, ""),
+    **{route: ("look", SOME, "") for route in ("GET /exchanges", "GET /exchanges/{exchange}")},
     "GET /queues/{queue}": ("look consume operate", SEEN, ""),
     "PATCH /queues/{queue}": ("operate", NAMED, "keep=all"),
     **{route: ("operate", NAMED, "") for route in ("DELETE /queues/{queue}", "POST /queues/{queue}/purge")},
@@ -297,7 +299,7 @@ def call(scene: Scene, secret: str, method: str, path: str, daemon=None) -> tupl
 def check_routes(scene: Scene) -> None:
     def outcome_of_route(route: str, user: str, queue: str, query: str) -> str:
         method, path = f"{route}?{query}".format(queue=queue, id=scene.done[queue], token=1, agent="nobody", name="nobody",
-                                                 topic=queue, entity="e").split()
+                                                 topic=queue, entity="e", exchange=queue).split()
         status, body = call(scene, scene.secrets[user], method, "/api/v1" + path)
         problem = body["tasks"][0].get("error", {}) if route == "POST /actions" and status == 200 else body if status >= 400 else {}
         outcome = outcome_of(problem.get("code", "ok"), f"{route}: {problem.get('detail')}")
