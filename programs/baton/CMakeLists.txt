@@ -56,12 +56,13 @@ add_library(baton_commands STATIC
   produce/task_source.cc
   topic/topic.cc
   topic/topic_publish.cc
-  topic/topic_read.cc)
+  topic/topic_read.cc
+  exchange.cc)
 add_library(baton::commands ALIAS baton_commands)
 target_link_libraries(baton_commands
   PUBLIC baton::agent_host baton::client baton::daemon baton::exec baton::fence baton::history
          CLI11::CLI11 nlohmann_json::nlohmann_json
-  PRIVATE baton::access baton::archive baton::cert baton::warnings)
+  PRIVATE baton::access baton::amqp_wire baton::archive baton::cert baton::warnings)
 baton_leave_unoptimised(baton_commands)
 
 if(TARGET baton::center_service AND TARGET baton::manager_service)

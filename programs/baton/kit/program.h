@@ -88,6 +88,7 @@ void add_agent(Program& program);
 void add_task(Program& program);
 void add_queue(Program& program);
 void add_topic(Program& program);
+void add_exchange(Program& program);
 void add_dead(Program& program);
 void add_events(Program& program);
 void add_archive(Program& program);

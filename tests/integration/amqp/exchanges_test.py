@@ -1,0 +1,98 @@
+#!/usr/bin/python3
+"""`baton exchange` shows what AMQP clients have bound. tests/integration/http/exchange_cases.py has the same for REST."""
+import json
+import re
+import sys
+from pathlib import Path
+
+import pika
+
+from trio import await_condition, run_cases
+
+sys.path.append(str(Path(__file__).resolve().parents[1] / "security"))
+from secured import Secured, context_of
+
+HOSTILE = "\x1b[2J\r\n\u202e\x9b"
+
+
+def show(name: str) -> dict:
+    return CLUSTER.rows("exchange", "show", name)[0]
+
+
+def ways(exchange: dict) -> list[tuple]:
+    return [(one["kind"], one["destination"], one["key"], one["messages"]) for one in exchange["bindings"]]
+
+
+def bind(exchange: str, queue: str, key: str | bytes, arguments: dict | None = None) -> None:
+    CHANNEL.queue_declare(queue, durable=True)
+    CHANNEL.queue_bind(queue, exchange, key, arguments)
+
+
+def each_way_has_its_count() -> None:
+    CHANNEL.exchange_declare("shop", "topic", durable=True)
+    CHANNEL.exchange_declare("shop all", "fanout", internal=True)
+    CHANNEL.exchange_bind("shop all", "shop", "#")
+    bind("shop", "paid", "*.paid")
+    for key in ("eu.paid", "us.paid", "eu.sent"):
+        CHANNEL.basic_publish("shop", key, b"x")
+    wanted = [("queue", "paid", "*.paid", 2), ("exchange", "shop+20all", "#", 3)]
+    await_condition(lambda: ways(show("shop")) == wanted, 60, "the counts have reached the ledger")
+    assert [(row["name"], row["type"], row["durable"], row["internal"], row["messages"]) for row in CLUSTER.rows("exchange", "ls")] == [
+        ("shop", "topic", True, False, 5), ("shop+20all", "fanout", False, True, 0)]
+    assert re.search(r"^paid +queue +\*\.paid +- +2$", CLUSTER.baton("exchange", "show", "shop"), re.M)
+    CHANNEL.queue_delete("paid")
+    CHANNEL.queue_declare("paid", durable=True)
+    assert ways(show("shop")) == wanted[1:]
+    CLUSTER.baton("exchange", "show", "sho", code=3)
+
+
+def a_built_in_exchange_is_listed_once_it_has_a_binding() -> None:
+    assert show("amq.match")["bindings"] == []
+    queue = CHANNEL.queue_declare("", exclusive=True).method.queue
+    CHANNEL.queue_bind(queue, "amq.match", "", {"x-match": "any", "size": 3})
+    listed, = (row for row in CLUSTER.rows("exchange", "ls") if row["name"].startswith("amq."))
+    binding, = listed["bindings"]
+    assert (listed["type"], binding["arguments"], binding["pool_queue"]) == ("headers", {"x-match": "any", "size": 3}, "amq.tmp.1")
+
+
+def pages_are_joined() -> None:
+    CHANNEL.exchange_declare("many")
+    CHANNEL.queue_declare("many", durable=True)
+    keys = [f"{number:02}" for number in range(70)]
+    for key in keys:
+        CHANNEL.queue_bind("many", "many", key)
+    listed, = (row for row in CLUSTER.rows("exchange", "ls") if row["name"] == "many")
+    assert [[one["key"] for one in exchange["bindings"]] for exchange in (listed, show("many"))] == [keys, keys]
+
+
+def keys_and_arguments_stay_text() -> None:
+    CHANNEL.exchange_declare("odd", arguments={"alternate-exchange": HOSTILE})
+    bind("odd", "odd.a", HOSTILE, {HOSTILE: HOSTILE})
+    bind("odd", "odd.b", b"\xff")
+    table, text = (CLUSTER.baton("exchange", "show", "odd", "-o", form) for form in ("table", "json"))
+    assert not set(HOSTILE) - set("[2J\n") & set(table + text), (table, text)
+    first, second = json.loads(text)["bindings"]
+    assert (first["key"], first["arguments"], second["key_base64"]) == (HOSTILE, {HOSTILE: HOSTILE}, "/w==")
+
+
+def a_user_sees_only_the_ends_that_it_may_look_at() -> None:
+    CLUSTER.add_user("eye", "look:own.*")
+    for exchange in ("own.x", "other.x"):
+        CHANNEL.exchange_declare(exchange, arguments={"alternate-exchange": "other.rest"})
+        for queue in ("own.q", "other.q"):
+            bind(exchange, queue, "k")
+    seen, = json.loads(CLUSTER.run_as("eye", "exchange", "ls", "-o", "json"))
+    assert (seen["name"], seen["alternate"], ways(seen)) == ("own.x", None, [("queue", "own.q", "k", 0)])
+    CLUSTER.run_as("eye", "exchange", "show", "other.x", code=3)
+
+
+with Secured(manager_arguments=["--amqp", "127.0.0.1:0"]) as CLUSTER:
+    LOG_IN = pika.PlainCredentials("root", CLUSTER.add_user("root", "admin"))
+    HOST, PORT = re.findall(r'\bamqp address="?([\d.]+):(\d+)', CLUSTER.managers[0].said())[-1]
+    TLS = pika.SSLOptions(context_of(CLUSTER.trust_only()), HOST)
+    WHERE = pika.ConnectionParameters(HOST, int(PORT), credentials=LOG_IN, ssl_options=TLS, heartbeat=0)
+    with pika.BlockingConnection(WHERE) as connection:
+        CHANNEL = connection.channel()
+        CHANNEL.confirm_delivery()
+        run_cases([each_way_has_its_count, a_built_in_exchange_is_listed_once_it_has_a_binding, pages_are_joined,
+                   keys_and_arguments_stay_text, a_user_sees_only_the_ends_that_it_may_look_at])
