@@ -32,6 +32,7 @@ export const toTasks = (...terms: string[]) => toView("tasks", { q: terms.join("
 export const toTask = (id: string) => `#/tasks/${id}`;
 export const toQueue = (name: string) => `#/queues/${encodeURIComponent(name)}`;
 export const toTopic = (name: string) => `#/topics/${encodeURIComponent(name)}`;
+export const toExchange = (name: string) => `#/exchanges/${encodeURIComponent(name)}`;
 
 export function go(address: string): void {
   location.hash = address;

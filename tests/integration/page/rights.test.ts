@@ -71,7 +71,7 @@ describe("the page with users", () => {
       await page.getByRole("button", { name: "Resume mail" }).waitFor();
       assert.deepEqual(await page.locator("tbody tr td:first-child a").allInnerTexts(), ["mail", "orders.eu"]);
       assert.equal(await page.getByRole("button", { name: "Pause orders.eu" }).count(), 0);
-      assert.deepEqual(await views(page), ["Tasks", "Queues", "Topics", "Dead", "Workers", "Events"]);
+      assert.deepEqual(await views(page), ["Tasks", "Queues", "Topics", "Exchanges", "Dead", "Workers", "Events"]);
       await page.goto(`${pages[1]}/#/tasks`);
       await page.locator("tbody a[href^='#/tasks/']").first().click();
       await page.getByText("by shop").waitFor();

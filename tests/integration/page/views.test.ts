@@ -72,6 +72,8 @@ suite("the views", () => {
       tasks: `curl ${cluster.address}/api/v1/tasks`,
       "queues?prefix=x": "A queue is created with its first task.",
       topics: "No topics yet.",
+      exchanges: "No exchanges yet.",
+      "exchanges/amq.topic": "Nothing is bound to it.",
       dead: "No dead tasks.",
       workers: "baton consume -q default",
       "events?queue=x": "Events show here",
@@ -102,6 +104,28 @@ suite("the views", () => {
     });
     await press(page, "Keys and filters");
     await assertAccessible(page, "help");
+  });
+
+  test("bindings and headers are text", async (page) => {
+    const binding = { destination: "gen", kind: "queue", key: hostile("key"), arguments: { a: "<img>" }, messages: 7 };
+    const bindings = [{ ...binding, poolQueue: "amq.tmp.1" }];
+    const exchanges = [{ name: LONG_QUEUE, type: "topic", alternate: hostile("alternate"), bindings }];
+    const headers = { amqp: { routingKey: "<img src=x>" }, headersBase64: "QU1RUA==" };
+    await page.route("**/api/v1/exchanges", (route) => route.fulfill({ json: { exchanges } }));
+    await page.route("**/api/v1/exchanges/*", (route) => route.fulfill({ json: exchanges[0] }));
+    await page.route("**/api/v1/tasks/*/headers", (route) => route.fulfill({ json: headers }));
+    const [task] = await cluster.create("headed");
+    for (const [view, text] of Object.entries({
+      exchanges: LONG_QUEUE,
+      "exchanges/shop": hostile("key"),
+      [`tasks/${task}`]: headers.amqp.routingKey,
+    })) {
+      await open(page, view);
+      await sees(page, text);
+      assert.equal(await page.locator("body :is(img, script)").count(), 0, view);
+      await assertFits(page, view);
+      await assertAccessible(page, view);
+    }
   });
 
   test("hostile strings in the address are text", async (page) => {

@@ -9,6 +9,7 @@ import type {
   CenterMember,
   DeadGroup,
   EventPage,
+  Exchange,
   Explanation,
   Info,
   LogPage,
@@ -128,6 +129,9 @@ export const api = {
   unsubscribe: (name: string, queue: string) => request(apiUrl(subscription(name, queue)), { method: "DELETE" }),
   seek: (name: string, queue: string, how: object) => post<Topic>(`${subscription(name, queue)}/seek`, how),
 
+  exchanges: async () => (await get<{ exchanges: Exchange[] }>("/exchanges")).exchanges,
+  exchange: (name: string) => get<Exchange>(`/exchanges/${encodeURIComponent(name)}`),
+
   create: (fields: object) => post<{ taskId: string }>("/tasks", fields),
   task: (id: string) => get<Task>(task(id)),
   explain: (id: string) => get<Explanation>(`${task(id)}/explain`),
@@ -186,9 +190,9 @@ export async function* actOnDead(action: "redrive" | "discard", group: DeadGroup
 
 export const tailUrl = (name: string, query: Query) => apiUrl(`${topic(name)}/events`, query);
 
-export const contentUrl = (id: string, part: "payload" | "result") => apiUrl(`${task(id)}/${part}`);
+export const contentUrl = (id: string, part: "payload" | "result" | "headers") => apiUrl(`${task(id)}/${part}`);
 
-/** A payload or a result; null when it is not kept. */
+/** A payload, a result or headers; null when it is not kept. */
 export async function readContent(url: string): Promise<Uint8Array | null> {
   try {
     return new Uint8Array(await (await request(url)).arrayBuffer());

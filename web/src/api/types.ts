@@ -375,6 +375,27 @@ export interface NodeEvent {
   manager?: string;
 }
 
+export interface Binding {
+  destination: string;
+  kind: "queue" | "exchange";
+  key?: string;
+  keyBase64?: string;
+  arguments: object;
+  messages: number;
+  /** For a temporary queue: the queue that has its tasks. */
+  poolQueue?: string;
+}
+
+export interface Exchange {
+  name: string;
+  type: string;
+  durable: boolean;
+  autoDelete: boolean;
+  internal: boolean;
+  alternate?: string;
+  bindings: Binding[];
+}
+
 export interface EventPage {
   /** Oldest first. */
   events: (TaskEvent | NodeEvent)[];

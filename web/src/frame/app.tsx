@@ -12,6 +12,7 @@ import { TopicView } from "../topics/topic";
 import { ClusterView } from "../views/cluster";
 import { DeadView } from "../views/dead";
 import { EventsView } from "../views/events";
+import { ExchangesView, ExchangeView } from "../views/exchanges";
 import { Outage } from "../views/needs";
 import { NewTaskView } from "../views/new-task";
 import { Overview } from "../views/overview";
@@ -40,6 +41,8 @@ function View({ view, item, query }: Route) {
       return item ? <QueueView name={item} /> : <QueuesView prefix={query.prefix} cursor={query.cursor} />;
     case "topics":
       return item ? <TopicView name={item} /> : <TopicsView />;
+    case "exchanges":
+      return item ? <ExchangeView name={item} /> : <ExchangesView />;
     case "dead":
       return <DeadView />;
     case "workers":

@@ -8,6 +8,7 @@ export const VIEWS = [
   ["tasks", "t"],
   ["queues", "q"],
   ["topics", "p"],
+  ["exchanges", "b"],
   ["dead", "d"],
   ["workers", "w"],
   ["events", "e"],

@@ -1,4 +1,4 @@
-// A payload or a result: its beginning as text, indented JSON or hex, and all of it to download.
+// A payload or a result: its beginning as text, indented JSON or hex, and all of it to download. Also headers.
 import type { ComponentChildren } from "preact";
 import { useMemo } from "preact/hooks";
 import { contentUrl, readContent } from "../api/rest";
@@ -21,6 +21,16 @@ export function beginningOf(bytes: Uint8Array): string {
   }
 }
 
+const Shown = ({ text, copied }: { text: string; copied: string | undefined }) => (
+  <div class="copyable">
+    {/* biome-ignore lint/a11y/noNoninteractiveTabindex: what scrolls must be within reach of the keyboard */}
+    <pre class="content" tabIndex={0}>
+      {text}
+    </pre>
+    {copied !== undefined && <Copy text={copied} />}
+  </div>
+);
+
 interface BytesProps {
   /** All of them, or more than BYTES_SHOWN. */
   data: Uint8Array;
@@ -33,13 +43,7 @@ export function Bytes({ data, length, children }: BytesProps) {
   const formatted = useMemo(() => indented(text), [text]);
   return (
     <>
-      <div class="copyable">
-        {/* biome-ignore lint/a11y/noNoninteractiveTabindex: what scrolls must be within reach of the keyboard */}
-        <pre class="content" tabIndex={0}>
-          {formatted}
-        </pre>
-        {length <= BYTES_SHOWN && <Copy text={text} />}
-      </div>
+      <Shown text={formatted} copied={length <= BYTES_SHOWN ? text : undefined} />
       <small>
         {size(length)}
         {children}
@@ -65,6 +69,18 @@ export function Content({ id, part }: { id: string; part: "payload" | "result" }
           </a>
         </Bytes>
       )}
+    </Section>
+  );
+}
+
+/** The server's own JSON, which keeps every digit. Most tasks have no headers, and the payload tells of trouble. */
+export function TaskHeaders({ id }: { id: string }) {
+  const { data } = usePoll(() => readContent(contentUrl(id, "headers")), { every: Infinity });
+  const text = useMemo(() => (data ? indented(new TextDecoder().decode(data)) : ""), [data]);
+  if (!text || !JSON.parse(text).headersBase64) return null;
+  return (
+    <Section title={words().labels.headers}>
+      <Shown text={text} copied={text} />
     </Section>
   );
 }

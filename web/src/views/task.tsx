@@ -17,7 +17,7 @@ import { toTasks } from "../route";
 import { isTimeout, typeText, words } from "../words";
 import { duration, size } from "../words/format";
 import { PREVIEW, useTaskColumns } from "./task-columns";
-import { Content } from "./task-content";
+import { Content, TaskHeaders } from "./task-content";
 import { History } from "./task-history";
 
 const CHILDREN_SHOWN = 20;
@@ -182,6 +182,7 @@ export function TaskView({ id }: { id: string }) {
             <div class="stack">
               <TaskFacts task={task} waitsFor={explanation.waitsFor} />
               <Content id={id} part="payload" />
+              <TaskHeaders id={id} />
               {task.resultBytes !== undefined && <Content id={id} part="result" />}
             </div>
           </div>

@@ -1,0 +1,107 @@
+// AMQP's exchanges: what is bound to what, and how many messages took each way.
+import { api, isRefusal } from "../api/rest";
+import type { Binding, Exchange } from "../api/types";
+import { usePoll } from "../live/poll";
+import { type Column, Placeholder, Table } from "../parts/table";
+import { Facts, Foreign, QueueLink, Section, Trouble } from "../parts/text";
+import { toExchange } from "../route";
+import { words } from "../words";
+import { compact } from "../words/format";
+
+const ExchangeLink = ({ name }: { name: string }) => (
+  <a class="foreign" href={toExchange(name)} title={name}>
+    {name}
+  </a>
+);
+
+const messagesOf = ({ bindings }: Exchange) => bindings.reduce((sum, { messages }) => sum + messages, 0);
+
+export function ExchangesView() {
+  const { exchanges, labels, views } = words();
+  const { data, error } = usePoll(api.exchanges, { every: 5 });
+  const columns: Column<Exchange>[] = [
+    { head: exchanges.exchange, cell: ({ name }) => <ExchangeLink name={name} /> },
+    { head: labels.type, look: "w-s wide", cell: ({ type }) => type },
+    { head: exchanges.bindings, look: "w-age right", cell: ({ bindings }) => compact(bindings.length) },
+    { head: exchanges.messages, look: "w-age right", cell: (exchange) => compact(messagesOf(exchange)) },
+  ];
+  return (
+    <>
+      <h1>{views.exchanges}</h1>
+      <Trouble error={error} />
+      {(data || !error) && (
+        <Table
+          label={views.exchanges}
+          columns={columns}
+          rows={data}
+          rowKey={({ name }) => name}
+          empty={<p>{exchanges.none}</p>}
+        />
+      )}
+    </>
+  );
+}
+
+function Destination({ binding: { destination, kind, poolQueue } }: { binding: Binding }) {
+  if (kind === "exchange") return <ExchangeLink name={destination} />;
+  if (!poolQueue) return <QueueLink name={destination} />;
+  return (
+    <>
+      <Foreign text={destination} /> <QueueLink name={poolQueue} />
+    </>
+  );
+}
+
+const keyText = ({ key, keyBase64 }: Binding) => key ?? `base64:${keyBase64}`;
+const argumentsText = (binding: Binding) => JSON.stringify(binding.arguments).replace(/^\{\}$/, "");
+
+function Bindings({ bindings }: { bindings: Binding[] }) {
+  const { exchanges, labels } = words();
+  const kinds = { queue: labels.queue, exchange: exchanges.exchange };
+  const columns: Column<Binding>[] = [
+    { head: exchanges.destination, cell: (binding) => <Destination binding={binding} /> },
+    { head: exchanges.kind, look: "w-s wide", cell: ({ kind }) => kinds[kind] },
+    { head: exchanges.key, cell: (binding) => <Foreign text={keyText(binding)} /> },
+    { head: exchanges.arguments, look: "wide", cell: (binding) => <Foreign text={argumentsText(binding)} /> },
+    { head: exchanges.messages, look: "w-age right", cell: ({ messages }) => compact(messages) },
+  ];
+  return (
+    <Section title={exchanges.bindings}>
+      <Table
+        label={exchanges.bindings}
+        columns={columns}
+        rows={bindings}
+        rowKey={(binding) => [binding.kind, binding.destination, keyText(binding), argumentsText(binding)].join(" ")}
+        empty={<p>{exchanges.unbound}</p>}
+      />
+    </Section>
+  );
+}
+
+export function ExchangeView({ name }: { name: string }) {
+  const { exchanges, labels } = words();
+  const { data, error } = usePoll(() => api.exchange(name), { every: 2 });
+  const exchange = isRefusal(error, "not_found") ? undefined : data;
+  // These are AMQP's own words.
+  const flags = [data?.durable && "durable", data?.autoDelete && "auto-delete", data?.internal && "internal"];
+  return (
+    <>
+      <h1>
+        {exchanges.exchange} <Foreign text={name} />
+      </h1>
+      <Trouble error={error} />
+      {!exchange && !error && <Placeholder />}
+      {exchange && (
+        <>
+          <Facts
+            facts={[
+              [labels.type, [exchange.type, ...flags].filter(Boolean).join(", ")],
+              [exchanges.alternate, exchange.alternate],
+            ]}
+          />
+          <Bindings bindings={exchange.bindings} />
+        </>
+      )}
+    </>
+  );
+}
