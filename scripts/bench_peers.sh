@@ -5,7 +5,8 @@
 #
 #   --systems A,B       baton, baton-2, baton-3 (managers), baton-3x3 (and three centers), baton-3x3x3 (and three copies), redis,
 #                       postgres, rabbitmq-quorum, rabbitmq-quorum-3 (nodes), rabbitmq-classic, beanstalkd, nats.
-#                       Default: all, but sizes and backlog with one manager or node only
+#                       Default: all, but sizes and backlog with one manager or node only.
+#                       Only if named: amqp, amqp-3x3x3 (Baton through its AMQP door; no size-1mib or backlog)
 #   --workloads A,B     cycle-64, cycle-256, single, paced-2000, paced-10000, size-64b, size-4kib, size-64kib, size-1mib,
 #                       backlog; or cycle, paced, size for all of a kind. Default: all
 #   --runs N            default: 5 for Baton and Redis in the chart's workloads, otherwise 3

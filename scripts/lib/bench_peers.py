@@ -74,6 +74,8 @@ class Comparison:
             self.stop(*self.running)
 
     def runs_of(self, workload: str, system: str) -> int:
+        if system.startswith("amqp") and (self.flags.systems is None or workload in ("size-1mib", "backlog")):
+            return 0
         if self.flags.systems is None and system.endswith(("-2", "-3", "-3x3", "-3x3x3")) and workload.startswith(("size", "backlog")):
             return 0
         if self.flags.systems is None and "-3x3" in system and not system.startswith("baton-"):

@@ -206,7 +206,7 @@ class RabbitMq(Server):
         for number in range(len(self.nodes)):
             joins = "".join(f"cluster_formation.classic_config.nodes.{n} = {node}\n" for n, node in enumerate(self.nodes[:number + 1], 1))
             (self.folder / f"{number}.conf").write_text(
-                f"listeners.tcp.1 = {HOST}:{self.ports[2 * number]}\ndefault_user = load\ndefault_pass = load\nframe_max = {2 << 20}\n"
+                f"listeners.tcp.1 = {HOST}:{self.ports[2 * number]}\nframe_max = {2 << 20}\n"
                 f"log.console.level = warning\n{joins if number else ''}")
         (self.folder / "plugins").write_text("[].\n")
         (self.folder / ".erlang.cookie").write_text(secrets.token_hex())
@@ -242,6 +242,20 @@ class RabbitMq(Server):
 
         if not wait_until(joined, 120):
             raise BenchError(f"{self.nodes[number]} has not joined the cluster:\n{self.output()[-1000:]}")
+
+
+class BatonByAmqp(Baton):
+    """RabbitMQ's client at the door of the first manager."""
+    adapter = "baton-amqp"
+    usage = RabbitMq.usage
+
+    def start_manager(self, name: str) -> None:
+        self.flags = ("--amqp", f"{HOST}:{self.ports[-1]}") if name == self.managers[0] else ()
+        super().start_manager(name)
+
+    def launch(self) -> None:
+        super().launch()
+        self.address = f"{HOST}:{self.ports[-1]}"
 
 
 class Postgres(Server):
@@ -285,5 +299,7 @@ def all_systems(builds: dict[str, Path]) -> dict[str, Server]:
         for managers, centers, replicas, suffix in ((1, 1, 1, ""), (2, 1, 1, "-2"), (3, 1, 1, "-3"), (3, 3, 1, "-3x3"),
                                                     (3, 3, 3, "-3x3x3")):
             systems[name + suffix] = Baton(programs, managers, title, centers=centers, replicas=replicas)
+    systems["amqp"] = BatonByAmqp(builds["baton"], name="Baton by AMQP")
+    systems["amqp-3x3x3"] = BatonByAmqp(builds["baton"], 3, "Baton by AMQP", centers=3, replicas=3)
     peers = (Redis(), Postgres(), RabbitMq("quorum"), RabbitMq("classic"), Beanstalkd(), Nats())
     return systems | {peer.adapter: peer for peer in peers} | {"rabbitmq-quorum-3": RabbitMq("quorum", nodes=3)}

@@ -33,6 +33,7 @@ const std::map<std::string, Connect*> kSystems = {
     {"postgres", connect_postgres},
 #endif
 #ifdef BATON_LOAD_RABBITMQ
+    {"baton-amqp", connect_rabbitmq},
     {"rabbitmq-classic", connect_rabbitmq},
     {"rabbitmq-quorum", connect_rabbitmq},
 #endif

@@ -34,8 +34,9 @@ class RabbitClient final : public SocketClient {
     await_answer();
     call(AMQP_CONNECTION_START_OK_METHOD,
          amqp_connection_start_ok_t{
-             {}, amqp_text("PLAIN"), amqp_text("\0load\0load"sv), amqp_text("en_US")});
-    method(AMQP_CONNECTION_TUNE_OK_METHOD, amqp_connection_tune_ok_t{1, kFrameMax, 0});
+             {}, amqp_text("PLAIN"), amqp_text("\0guest\0guest"sv), amqp_text("en_US")});
+    const std::uint32_t frame_max = options_.system == "baton-amqp" ? 128 << 10 : kFrameMax;
+    method(AMQP_CONNECTION_TUNE_OK_METHOD, amqp_connection_tune_ok_t{1, frame_max, 0});
     call(AMQP_CONNECTION_OPEN_METHOD, amqp_connection_open_t{amqp_text("/"), {}, 0});
     channel_ = 1;
     call(AMQP_CHANNEL_OPEN_METHOD, amqp_channel_open_t{});
