@@ -14,6 +14,8 @@ constexpr Duration kManagerGoneAfter = std::chrono::seconds(3);
 constexpr Duration kJanitorSweepsEvery = std::chrono::seconds(10);
 // Baton's queue may be in use by others. Then it stays.
 constexpr Duration kRemovalTriedFor = std::chrono::seconds(10);
+// A message that is due before its queue expires must still become a dead letter.
+constexpr Duration kDeathsLate = std::chrono::seconds(2);
 constexpr int kRestPerRound = 4;  // times as long as the round took
 constexpr std::uint32_t kQueuesListedAtOnce = 1000;
 
@@ -31,7 +33,10 @@ Duration touch_interval(const Queue& queue) {
 
 void Janitor::tick() {
   const MonoTime now = parts_.loop.now();
-  if (!parts_.registry.is_current()) return up_at_.clear();
+  if (!parts_.registry.is_current()) {
+    current_since_ = now;
+    return up_at_.clear();
+  }
   if (is_busy_ || now < next_round_) return;
   is_busy_ = true;
   began_ = now;
@@ -89,9 +94,15 @@ void Janitor::tend(const QueuePtr& queue, const v1::Holder& door, bool sweeps) {
       parts_.login.show_queue(queue->name, std::bind_front(&Janitor::forget, this, queue));
     return;
   }
+  if (!queue->arguments.dead_letter_exchange) expire_if_unused(queue, Duration(0));
+}
+
+// Time without a center does not count: nobody could use the queue, and its messages did not expire.
+void Janitor::expire_if_unused(const QueuePtr& queue, Duration grace) {
   const std::optional<std::int64_t> expires = queue->arguments.expires;
+  const Duration unused = began_ - std::max(queue->written_at, current_since_);
   if (expires && queue->consumers() == 0 &&
-      now - queue->written_at > Millis(*expires) + touch_interval(*queue))
+      unused > Millis(*expires) + touch_interval(*queue) + grace)
     parts_.registry.change([queue](const Topology& all) { return plan_expiry(all, *queue); });
 }
 
@@ -154,6 +165,7 @@ void Janitor::count(const std::string& cursor) {
 void Janitor::on_count(const QueuePtr& queue, const client::QueueInfo& info) {
   if (!parts_.registry.topology().current(*queue)) return;
   if (info.dead > 0 && Undertaker::cares_for(*queue)) parts_.undertaker.search(queue);
+  if (info.dead == 0 && queue->arguments.dead_letter_exchange) expire_if_unused(queue, kDeathsLate);
   const auto most = static_cast<std::uint64_t>(queue->arguments.max_length.value_or(INT64_MAX));
   if (info.ready <= most || Rooms::limits(*queue) || trimming_.contains(queue->stored.id())) return;
   trimming_[queue->stored.id()] = std::make_unique<client::Receiver>(

@@ -44,6 +44,7 @@ class Janitor {
  private:
   [[nodiscard]] bool is_gone(const v1::Holder& holder, const v1::Holder& door) const;
   void tend(const QueuePtr& queue, const v1::Holder& door, bool sweeps);
+  void expire_if_unused(const QueuePtr& queue, Duration grace);
   void count(const std::string& cursor);
   void on_count(const QueuePtr& queue, const client::QueueInfo& info);
   void trim(const QueuePtr& queue, std::uint64_t surplus);
@@ -51,8 +52,9 @@ class Janitor {
 
   const Parts parts_;
   bool leads_ = false;
-  bool is_busy_ = false;  // with a round of questions
-  MonoTime began_{};      // that round
+  bool is_busy_ = false;      // with a round of questions
+  MonoTime began_{};          // that round
+  MonoTime current_since_{};  // the catalog
   MonoTime next_round_{};
   MonoTime next_sweep_{};
   std::map<std::string, MonoTime> up_at_;     // when each manager that holds something was last up

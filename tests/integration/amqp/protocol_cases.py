@@ -298,6 +298,13 @@ def a_message_can_wait_in_one_queue_for_its_retry_in_another(here, there) -> Non
 
 
 @case
+def a_delay_queue_hands_its_message_on_before_it_expires(here, there) -> None:
+    inbox = Inbox(there, target := declare(here))
+    publish(here, declare(here, message_ttl=600, expires=900, dead_letter_exchange="", dead_letter_routing_key=target), "m")
+    expect(inbox.await_size(1), ["m"])
+
+
+@case
 def limits_of_time_and_length_drop_messages(here, there) -> None:
     mortal, full = declare(here, message_ttl=50), declare(here, max_length=2, overflow="reject-publish")
     publish(here, mortal, "m")
