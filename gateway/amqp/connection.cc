@@ -9,8 +9,6 @@ namespace {
 constexpr Duration kHandshakePatience = std::chrono::seconds(10);
 constexpr Duration kCloseOkPatience = std::chrono::seconds(1);
 constexpr std::size_t kBacklogBytesMax = std::size_t{1} << 20;
-// A client that does not read while it publishes must get far, or both ends would wait.
-constexpr std::size_t kUnreadBytesMax = 2 * kPayloadBytesHardMax;
 
 std::uint32_t method_of(const Frame& frame) {
   return frame.type == FrameType::kMethod ? Reader(frame.payload).u32() : 0;
@@ -96,7 +94,7 @@ bool Connection::must_wait(const Frame& frame) {
     if (peer_.outbox->is_full()) return peer_.outbox->when_room(gate_.on_loop(peer_.wake)), true;
   }
   if (method == ConnectionClose::kId && is_busy()) return true;
-  return peer_.backlog_bytes > kBacklogBytesMax || peer_.stream->bytes_queued() > kUnreadBytesMax;
+  return peer_.backlog_bytes > kBacklogBytesMax || peer_.is_clogged();
 }
 
 Refusal Connection::on_frame(const Frame& frame) {
@@ -156,7 +154,7 @@ void Connection::turn() {
   std::erase_if(channels_, [](const auto& one) { return one.second->is_over(); });
   if (is_waiting_ || !input_.empty()) input_.erase(0, input_.size() - read(input_).size());
   // What a client has sent before it went is still done.
-  const bool has_work = state_ == State::kOpen &&
+  const bool has_work = state_ == State::kOpen && !peer_.is_clogged() &&
                         (is_busy() || (is_waiting_ && peer_.outbox && peer_.outbox->is_full()));
   if (has_ended_ && !has_work) end();
 }
@@ -187,7 +185,7 @@ void Connection::tick() {
 void Connection::watch_heartbeats(MonoTime now) {
   const Duration every = handshake_.heartbeat;
   if (every == Duration(0)) return;
-  if (is_waiting_ && peer_.stream->bytes_queued() <= kUnreadBytesMax) heard_at_ = now;
+  if (is_waiting_ && !peer_.is_clogged()) heard_at_ = now;
   if (now - heard_at_ > 2 * every) {
     ++peer_.house.counts.errors;
     peer_.house.logger.warn("amqp client missed its heartbeats", {kv("client", peer_.name)});

@@ -29,7 +29,7 @@ void Channel::on_frame(const Frame& frame) {
 }
 
 void Channel::go_on() {
-  while (!talk_.waits() && !backlog_.empty()) {
+  while (!talk_.waits() && !backlog_.empty() && !talk_.peer.is_clogged()) {
     const auto [type, payload] = std::move(backlog_.front());
     backlog_.pop_front();
     talk_.peer.backlog_bytes -= payload.size() + kBacklogEntryBytes;

@@ -17,6 +17,9 @@ namespace baton::amqp {
 struct Peer {
   // Beyond this much unread output, nothing is delivered.
   static constexpr std::size_t kBehindBytes = std::size_t{1} << 20;
+  // And beyond this, no frame is handled. A client that does not read while it publishes must get far,
+  // or both ends would wait.
+  static constexpr std::size_t kUnreadBytesMax = 2 * kPayloadBytesHardMax;
 
   template <class Method>
   void send(std::uint16_t channel, const Method& method, const Message* content = nullptr) {
@@ -34,6 +37,7 @@ struct Peer {
     was_behind |= is;
     return is;
   }
+  [[nodiscard]] bool is_clogged() const { return stream->bytes_queued() > kUnreadBytesMax; }
   [[nodiscard]] std::string name_of(std::string_view client_name) const {
     return baton_name(vhost, client_name);
   }
