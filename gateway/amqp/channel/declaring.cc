@@ -268,17 +268,21 @@ Refusal Declaring::on(const QueuePurge& method) {
 Refusal Declaring::on(const QueueDelete& method) {
   const auto remove = [this, method](const QueuePtr& queue) {
     if (!queue) return talk_.answer(method.no_wait, QueueDeleteOk{0});
-    return talk_.count(queue, [this, method, queue](const Result<std::uint32_t>& ready) -> Refusal {
-      if (!ready.ok()) return Refusal::of(ready.status());
-      if (method.if_empty && ready.value() > 0)
-        return {Code::kPreconditionFailed, quoted("queue", queue->stored.name()) + " not empty"};
-      const auto plan = [method, queue, user = talk_.peer.caller.user](const Topology& all) {
-        return plan_queue_deletion(all, *queue, user, method.if_unused);
-      };
-      return talk_.change(plan, [this, method, count = ready.value()] {
-        return talk_.answer(method.no_wait, QueueDeleteOk{count});
-      });
-    });
+    return talk_.count(
+        queue,
+        [this, method, queue](const Result<std::uint32_t>& ready) -> Refusal {
+          if (!ready.ok()) return Refusal::of(ready.status());
+          if (method.if_empty && ready.value() > 0)
+            return {Code::kPreconditionFailed,
+                    quoted("queue", queue->stored.name()) + " not empty"};
+          const auto plan = [method, queue, user = talk_.peer.caller.user](const Topology& all) {
+            return plan_queue_deletion(all, *queue, user, method.if_unused);
+          };
+          return talk_.change(plan, [this, method, count = ready.value()] {
+            return talk_.answer(method.no_wait, QueueDeleteOk{count});
+          });
+        },
+        /*with_waiting=*/true);
   };
   return talk_.with_queue(method.queue,
                           {"delete a queue", right::kOperate, /*may_be_missing=*/true}, remove);

@@ -46,10 +46,14 @@ Refusal Talk::with_queue(std::string name, const Use& use, const QueueStep& step
 }
 
 Refusal Talk::count(const QueuePtr& queue,
-                    std::function<Refusal(const Result<std::uint32_t>&)> step) {
-  const auto on_count = [step = std::move(step)](const Result<client::QueueDetail>& told) {
+                    std::function<Refusal(const Result<std::uint32_t>&)> step, bool with_waiting) {
+  const auto on_count = [with_waiting,
+                         step = std::move(step)](const Result<client::QueueDetail>& told) {
     if (!told.ok() && told.status().code() != ErrorCode::kNotFound) return step(told.status());
-    const std::uint64_t ready = told.ok() ? told.value().info.ready : 0;
+    if (!told.ok()) return step(0U);
+    const client::QueueInfo& info = told.value().info;
+    const std::uint64_t ready =
+        info.ready + (with_waiting ? info.delayed + info.blocked + info.held : 0);
     return step(static_cast<std::uint32_t>(std::min<std::uint64_t>(ready, UINT32_MAX)));
   };
   peer.pending.then(then([this, queue, on_count] {

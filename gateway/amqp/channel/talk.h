@@ -67,8 +67,10 @@ class Talk {
   Refusal change(Registry::Planner plan, std::function<Refusal()> step);
   // Finds the queue by the client's name for it, and adopts one that Baton has.
   Refusal with_queue(std::string name, const Use& use, const QueueStep& step);
-  // Counts the ready messages, once the ledger has what this connection has sent.
-  Refusal count(const QueuePtr& queue, std::function<Refusal(const Result<std::uint32_t>&)> step);
+  // Counts the ready messages, once the ledger has what this connection has sent. `with_waiting` adds
+  // the delayed, blocked and held tasks of an adopted queue.
+  Refusal count(const QueuePtr& queue, std::function<Refusal(const Result<std::uint32_t>&)> step,
+                bool with_waiting = false);
   // Keeps a queue with x-expires from expiring.
   void touch(const QueuePtr& queue);
   // Returns a new queue's item with what every one has.

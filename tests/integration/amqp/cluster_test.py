@@ -35,6 +35,12 @@ def one_queue_serves_frames_http_and_amqp() -> None:
     expect([row["payload"] for row in cluster.consume(queue, 3)], ["by amqp", "twice", "keyed"])
 
 
+def a_queue_with_a_delayed_task_is_not_empty() -> None:
+    cluster.baton("produce", "-q", queue := fresh(), "--delay", "1h", stdin="m")
+    with channel_at(cluster.url()) as channel, refused(406, "not empty"):
+        channel.queue_delete(queue, if_empty=True)
+
+
 def a_subscription_of_a_topic_can_be_consumed() -> None:
     cluster.baton("topic", "create", "orders")
     cluster.baton("topic", "subscribe", "orders", "-q", "billing")
@@ -199,6 +205,7 @@ def a_full_disk_blocks_publishers() -> None:
 with Doors() as cluster:
     run([one_queue_serves_frames_http_and_amqp, names_of_any_bytes_become_names_of_baton, what_baton_lacks_is_refused_by_name,
          strangers_get_an_answer_and_are_sent_away, temporary_queues_reuse_a_pool_and_keep_nothing_for_the_next_user,
+         a_queue_with_a_delayed_task_is_not_empty,
          a_closed_channel_cuts_its_deliveries_off, a_manager_that_stops_confirms_and_gives_back],
         slow=[a_subscription_of_a_topic_can_be_consumed, declaring_what_exists_and_publishing_to_nobody_write_nothing,
               a_dead_managers_messages_and_temporary_queues_are_taken_over, a_delivery_is_kept_past_the_attempt_timeout,
