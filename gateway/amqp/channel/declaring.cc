@@ -217,13 +217,21 @@ Refusal Declaring::declare(const QueueDeclare& method, v1::StoredQueue wanted,
                            const QueueArguments& arguments) {
   House& house = talk_.house;
   const std::string name = talk_.peer.name_of(wanted.name());
+  // Whoever may only use a queue does not decide what its owner has to declare.
+  const QueuePtr seen = house.topology().queue(name);
+  const bool is_open = seen ? seen->stored.undeclared() : wanted.adopted();
+  wanted.set_undeclared(is_open && !is_temporary(method, arguments) &&
+                        arguments.differs_from({}).empty() &&
+                        talk_.check("declare a queue", right::kOperate, name));
   const auto plan = house.queue_planner(name, wanted, is_temporary(method, arguments));
   const auto check = [&house, caller = talk_.peer.caller, name, wanted, arguments] {
     const QueuePtr known = house.topology().queue(name);
     const bool is_batons = known || (wanted.adopted() && !house.topology().queues().contains(name));
     if (is_batons && arguments.differs_from({}).empty()) return Refusal();
-    const Refusal no = house.check(caller, "declare a queue", right::kOperate, name);
+    Refusal no = house.check(caller, "declare a queue", right::kOperate, name);
     if (no || !arguments.dead_letter_exchange) return no;
+    if (is_batons) no = house.check(caller, "send its tasks elsewhere", right::kConsume, name);
+    if (no) return no;
     return check_target(house, caller, wanted.vhost(), *arguments.dead_letter_exchange,
                         arguments.dead_letter_routing_key);
   };

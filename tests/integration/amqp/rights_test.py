@@ -66,6 +66,15 @@ def each_method_needs_its_right() -> None:
             mistake(channel)
 
 
+def adopting_a_queue_neither_locks_its_owner_out_nor_shows_its_tasks() -> None:
+    cluster.baton("queue", "set", "theirs", "--max-attempts", "3")
+    with channel_at(as_new_user("eve", "look:theirs")) as channel:
+        channel.queue_declare("theirs", durable=False)
+    with channel_at(as_new_user("fay", "operate:theirs", "produce:tap")) as channel, refused(403, "elsewhere"):
+        channel.queue_declare("theirs", arguments={"x-dead-letter-exchange": "tap"})
+    admin.queue_declare("theirs", durable=True)
+
+
 def the_right_on_an_exchange_reaches_its_queues_and_the_history_names_the_user() -> None:
     admin.exchange_declare("news", "fanout")
     admin.queue_declare("hidden")
@@ -91,4 +100,5 @@ def a_connection_ends_with_its_users_right() -> None:
 
 with Secured(manager_arguments=WITH_AMQP) as cluster, channel_at(log_in(pika.credentials.ExternalCredentials(), cluster.admin)) as admin:
     run([only_a_user_with_its_own_secret_is_let_in, each_method_needs_its_right,
+         adopting_a_queue_neither_locks_its_owner_out_nor_shows_its_tasks,
          the_right_on_an_exchange_reaches_its_queues_and_the_history_names_the_user], slow=[a_connection_ends_with_its_users_right])
