@@ -102,7 +102,7 @@ class ExchangeListing {
     } else {
       const auto to = parsed<v1::StoredQueue>("queue/" + stored->destination());
       if (!to || to->deleted() || to->id() != stored->destination_id()) return;
-      if (to->slot() != 0) info.set_pool_queue("amq.tmp." + std::to_string(to->slot()));
+      if (to->slot() != 0) info.set_pool_queue("amq+adhoc." + std::to_string(to->slot()));
     }
     info.set_destination(stored->destination());
     info.set_to_exchange(stored->to_exchange());

@@ -8,7 +8,8 @@
 namespace baton::amqp {
 
 inline constexpr std::string_view kReservedPrefix = "amq.";
-inline constexpr std::string_view kPoolPrefix = "amq.tmp.";
+// No name of a client becomes one of these, and no right on amq.* covers them.
+inline constexpr std::string_view kPoolPrefix = "amq+adhoc.";
 inline constexpr std::string_view kReplyTo = "amq.rabbitmq.reply-to";
 
 // Writes each byte that Baton does not allow, and a + before two hex digits, as +XX. A name that

@@ -71,7 +71,7 @@ def what_baton_lacks_is_refused_by_name() -> None:
             (406, "--payload-max", lambda c: publish(c, "q", "x" * (2**20 + 1))),
             (406, "14 KiB", lambda c: publish(c, "q", "", headers={"a": "x" * 15_000})),
             (406, "3 KiB", lambda c: declare(c, unknown="x" * 5000)),
-            (404, "amq.tmp.1", lambda c: c.basic_get("amq.tmp.1")),
+            (404, "amq+adhoc.1", lambda c: c.basic_get("amq+adhoc.1")),
             (501, "headers", lambda c: publish(c, "q", "", headers=functools.reduce(lambda inner, _: {"a": inner}, range(40), {})))):
         with channel_at(cluster.url()) as channel, refused(code, words):
             mistake(channel)
@@ -102,7 +102,7 @@ def temporary_queues_reuse_a_pool_and_keep_nothing_for_the_next_user() -> None:
             expect(here.basic_get(queue)[2], str(number).encode())
             publish(there, queue, "late")  # It races with the deletion.
             here.queue_delete(queue)
-    assert len([row for row in cluster.rows("queue", "ls", "--all") if row["name"].startswith("amq.tmp.")]) <= 3
+    assert len([row for row in cluster.rows("queue", "ls", "--all") if row["name"].startswith("amq+adhoc.")]) <= 3
 
 
 def a_closed_channel_cuts_its_deliveries_off() -> None:

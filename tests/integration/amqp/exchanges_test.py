@@ -52,7 +52,7 @@ def a_built_in_exchange_is_listed_once_it_has_a_binding() -> None:
     CHANNEL.queue_bind(queue, "amq.match", "", {"x-match": "any", "size": 3})
     listed, = (row for row in CLUSTER.rows("exchange", "ls") if row["name"].startswith("amq."))
     binding, = listed["bindings"]
-    assert (listed["type"], binding["arguments"], binding["pool_queue"]) == ("headers", {"x-match": "any", "size": 3}, "amq.tmp.1")
+    assert (listed["type"], binding["arguments"], binding["pool_queue"]) == ("headers", {"x-match": "any", "size": 3}, "amq+adhoc.1")
 
 
 def pages_are_joined() -> None:

@@ -30,7 +30,7 @@ def exchanges_and_the_headers_of_messages_are_shown() -> None:
             shown, = api("GET /exchanges")["exchanges"]
             expect(shown, {"name": "eu/shop", "type": "direct", "durable": True, "autoDelete": False, "alternate": "amq.fanout"})
             temporary, paid = shown["bindings"]
-            expect(temporary, {"keyBase64": "/w==", "poolQueue": "amq.tmp.1", "arguments": {}, "messages": 0})
+            expect(temporary, {"keyBase64": "/w==", "poolQueue": "amq+adhoc.1", "arguments": {}, "messages": 0})
             expect(paid, {"destination": "paid", "kind": "queue", "key": "paid", "arguments": {"n": 1}, "messages": 1})
             api("GET /exchanges/a%20b", status=400)
 

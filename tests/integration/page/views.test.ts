@@ -108,7 +108,7 @@ suite("the views", () => {
 
   test("bindings and headers are text", async (page) => {
     const binding = { destination: "gen", kind: "queue", key: hostile("key"), arguments: { a: "<img>" }, messages: 7 };
-    const bindings = [{ ...binding, poolQueue: "amq.tmp.1" }];
+    const bindings = [{ ...binding, poolQueue: "amq+adhoc.1" }];
     const exchanges = [{ name: LONG_QUEUE, type: "topic", alternate: hostile("alternate"), bindings }];
     const headers = { amqp: { routingKey: "<img src=x>" }, headersBase64: "QU1RUA==" };
     await page.route("**/api/v1/exchanges", (route) => route.fulfill({ json: { exchanges } }));

@@ -125,7 +125,7 @@ TEST_CASE("the uses of a slot count up, also for a door that has missed one") {
   REQUIRE(w.write(plan_queue_deletion(w, *w.declare("a", true), "")));
   CHECK(!w.write(stale));
   const QueuePtr next = w.declare("b", true);
-  CHECK((next->tasks == "amq.tmp.1" && next->stored.use() == 2));
+  CHECK((next->tasks == "amq+adhoc.1" && next->stored.use() == 2));
 }
 
 TEST_CASE("an auto-delete queue goes with its last consumer, at whichever door that was") {
