@@ -14,10 +14,10 @@ constexpr std::size_t kOutboxBytesMax = std::size_t{4} << 20;
 }  // namespace
 
 void Outbox::post(Message message, std::string headers, std::vector<QueuePtr> queues,
-                  std::string key, Done done) {
-  waiting_.push_back(
-      std::make_shared<Posting>(Posting{std::move(message), std::move(headers), std::move(queues),
-                                        std::move(key), std::move(done), loop_.now()}));
+                  std::string key, Done done, bool is_dead_letter) {
+  waiting_.push_back(std::make_shared<Posting>(
+      Posting{std::move(message), std::move(headers), std::move(queues), std::move(key),
+              std::move(done), loop_.now(), is_dead_letter}));
   feed();
 }
 
@@ -27,7 +27,8 @@ void Outbox::post_dead_letter(Message message, const Queue& queue, std::string_v
   std::vector<QueuePtr> queues = registry_.route(queue.stored.vhost(), message);
   break_circles(message, queues);
   std::string headers = message.headers();
-  post(std::move(message), std::move(headers), std::move(queues), std::move(key), std::move(done));
+  post(std::move(message), std::move(headers), std::move(queues), std::move(key), std::move(done),
+       /*is_dead_letter=*/true);
 }
 
 void Outbox::feed() {
@@ -56,7 +57,8 @@ void Outbox::feed() {
     }
     posting->status = {ErrorCode::kConflict, "the queue is full"};
     const QueueArguments& arguments = queue->arguments;
-    if (arguments.overflow == Overflow::kRejectPublishDlx && arguments.dead_letter_exchange)
+    if (arguments.overflow == Overflow::kRejectPublishDlx && arguments.dead_letter_exchange &&
+        !posting->is_dead_letter)
       post_dead_letter(posting->message, *queue, kMaxLength, posting->key, [](const Status&) {});
   }
   is_held_ = false;

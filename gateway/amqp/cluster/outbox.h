@@ -28,7 +28,7 @@ class Outbox : public std::enable_shared_from_this<Outbox> {
 
   // `headers` are the message's. `key` is the idempotency key, or empty. `done` may run inside the call.
   void post(Message message, std::string headers, std::vector<QueuePtr> queues, std::string key,
-            Done done);
+            Done done, bool is_dead_letter = false);
   // Routes a message that has died in `queue`. One that reaches no queue is dropped, which is ok.
   void post_dead_letter(Message message, const Queue& queue, std::string_view reason,
                         std::string key, Done done);
@@ -45,8 +45,9 @@ class Outbox : public std::enable_shared_from_this<Outbox> {
     std::string key;
     Done done;
     MonoTime arrived;
-    std::size_t next = 0;  // of the queues
-    std::size_t open = 1;  // its tasks without an outcome, and one while it waits here
+    bool is_dead_letter = false;  // It is posted again if a queue is full, so it must not go on.
+    std::size_t next = 0;         // of the queues
+    std::size_t open = 1;         // its tasks without an outcome, and one while it waits here
     Status status{};
   };
 

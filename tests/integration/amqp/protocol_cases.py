@@ -1,4 +1,5 @@
 """What a `pika` client sees. Every case must pass against RabbitMQ too, so none may speak of Baton."""
+import contextlib
 import datetime
 import decimal
 from collections.abc import Callable
@@ -295,6 +296,16 @@ def a_message_can_wait_in_one_queue_for_its_retry_in_another(here, there) -> Non
         there.basic_nack(size, requeue=False)
     inbox.await_size(3)
     expect([(death["queue"], death["count"]) for death in inbox[2][1].headers["x-death"]], [(wait, 2), (work, 2)])
+
+
+@case
+def a_full_queue_can_pass_what_it_rejects_to_its_dead_letter_exchange(here, there) -> None:
+    inbox = Inbox(there, grave := declare(here))
+    full = declare(here, max_length=1, overflow="reject-publish-dlx", dead_letter_exchange="", dead_letter_routing_key=grave)
+    publish(here, full, "kept")
+    with contextlib.suppress(pika.exceptions.NackError):
+        publish(here, full, "rejected")
+    expect((inbox.await_size(1), inbox[0][1].headers["x-first-death-reason"], drain(here, full)), (["rejected"], "maxlen", ["kept"]))
 
 
 @case
