@@ -132,10 +132,13 @@ void Consuming::remove(const std::string& tag) {
 Consuming::Feed* Consuming::feed_for(const Kind& kind) {
   const auto fits = [&kind](const Feed& feed) {
     const bool is_unused = feed.turns.empty() && feed.receiver->open() == 0;
-    return feed.kind == kind &&
-           (is_unused || (kind.prefetch == 0 && feed.turns.size() < kSessionLinesMax));
+    if (is_unused) return feed.kind.is_pooled == kind.is_pooled && feed.kind.gets == kind.gets;
+    return feed.kind == kind && kind.prefetch == 0 && feed.turns.size() < kSessionLinesMax;
   };
-  if (const auto found = std::ranges::find_if(feeds_, fits); found != feeds_.end()) return &*found;
+  if (const auto found = std::ranges::find_if(feeds_, fits); found != feeds_.end()) {
+    found->kind = kind;
+    return &*found;
+  }
   if (talk_.house.receivers >= talk_.house.options.receivers_max) return nullptr;
   ++talk_.house.receivers;
   const auto on_refused = [this](const Status& why) { talk_.refuse(Refusal::of(why)); };
