@@ -24,6 +24,11 @@ bool needs_watching(const Queue& queue) {
          (queue.arguments.max_length && !Rooms::limits(queue));
 }
 
+std::uint64_t surplus_of(const Queue& queue, const client::QueueInfo& info) {
+  const auto most = static_cast<std::uint64_t>(queue.arguments.max_length.value_or(INT64_MAX));
+  return info.ready - std::min(info.ready, most);
+}
+
 }  // namespace
 
 Duration touch_interval(const Queue& queue) {
@@ -166,11 +171,11 @@ void Janitor::on_count(const QueuePtr& queue, const client::QueueInfo& info) {
   if (!parts_.registry.topology().current(*queue)) return;
   if (info.dead > 0 && Undertaker::cares_for(*queue)) parts_.undertaker.search(queue);
   if (info.dead == 0 && queue->arguments.dead_letter_exchange) expire_if_unused(queue, kDeathsLate);
-  const auto most = static_cast<std::uint64_t>(queue->arguments.max_length.value_or(INT64_MAX));
-  if (info.ready <= most || Rooms::limits(*queue) || trimming_.contains(queue->stored.id())) return;
+  const std::uint64_t surplus = surplus_of(*queue, info);
+  if (surplus == 0 || Rooms::limits(*queue) || trimming_.contains(queue->stored.id())) return;
   trimming_[queue->stored.id()] = std::make_unique<client::Receiver>(
       parts_.login.sessions(), "amqp x-max-length", client::Receiver::Events());
-  trim(queue, info.ready - most);
+  trim(queue, surplus);
 }
 
 // It claims the surplus, because only the ledger knows which tasks are at the head.
@@ -186,8 +191,12 @@ void Janitor::trim(const QueuePtr& queue, std::uint64_t surplus) {
       };
       receiver.end(task->token, client::Receiver::End::kDead, on_dead, std::string(kMaxLength));
     }
-    taken == 0 || taken >= surplus ? void(trimming_.erase(queue->stored.id()))
-                                   : trim(queue, surplus - taken);
+    if (taken == 0 || taken >= surplus) return void(trimming_.erase(queue->stored.id()));
+    // Consumers may have taken the rest meanwhile.
+    parts_.login.show_queue(queue->tasks, [this, queue](const Result<client::QueueDetail>& told) {
+      const std::uint64_t left = told.ok() ? surplus_of(*queue, told.value().info) : 0;
+      left == 0 ? void(trimming_.erase(queue->stored.id())) : trim(queue, left);
+    });
   });
 }
 
