@@ -52,6 +52,11 @@ void Generator::add_users(Entry& entry) {
       if (write.items.empty() || chance(50)) write.items.push_back(item);
     }
     if (marks_ && chance(20)) write.purge = Purge{any_queue()};
+    if (marks_ && chance(20)) {
+      write.set_queue = std::get<SetQueue>(set_queue());
+    } else if (marks_ && !write.purge && chance(20)) {
+      write.remove_queue = std::get<RemoveQueue>(remove_queue());
+    }
     entry.batches.push_back({Incarnation(), {write}});
   }
 }
