@@ -52,7 +52,7 @@ struct Operation {
   Millis time_limit{0};        // Time out: the limit that has passed.
   bool result_cut = false;     // Ack.
   bool writer_killed = false;  // Ack.
-  bool cut_off = false;        // Release: the work was stopped because the claim seemed lost.
+  bool cut_off = false;        // Release: nobody knows what the attempt did.
 
   [[nodiscard]] bool ends_claim() const {
     return kind == OperationKind::kAck || kind == OperationKind::kNack ||

@@ -32,8 +32,8 @@ Refusal check_owner(const Queue& queue, const v1::Holder& connection);
 // The remaining ones do nothing if the queue is no longer the one that the caller saw.
 Plan plan_queue_deletion(const Topology& topology, const Queue& seen, const std::string& user,
                          bool if_unused = false);
-// Also purges what has come late into a deleted queue. It writes the item too, so that it cannot hit the next queue of this name or slot. Unlike the others
-// it happens again if its answer was lost.
+// Also purges what has come late into a deleted queue. It writes the item too, so that it cannot hit
+// the next queue of this name or slot. Unlike the others it happens again if its answer was lost.
 Plan plan_purge(const Topology& topology, const Queue& seen, const std::string& user);
 // Records the consumers at one door, and deletes an auto-delete queue that has lost its last.
 Plan plan_consumers(const Topology& topology, const Queue& seen, const v1::Holder& here);
