@@ -66,6 +66,7 @@ def names_of_any_bytes_become_names_of_baton() -> None:
 def what_baton_lacks_is_refused_by_name() -> None:
     for code, words, mistake in (
             (540, "publisher confirms", lambda c: c.connection.channel().tx_select()),
+            (540, "immediate", lambda c: (c._impl._send_method(pika.spec.Basic.Publish(immediate=True)), c.basic_qos())),
             (406, "streams", lambda c: declare(c, queue_type="stream")),
             (406, "x-max-length-bytes", lambda c: declare(c, max_length_bytes=1)),
             (406, "--payload-max", lambda c: publish(c, "q", "x" * (2**20 + 1))),
@@ -186,6 +187,28 @@ def a_consumer_holds_65535_deliveries() -> None:
         inbox.await_size(66_000)
 
 
+def a_silent_client_is_dropped_and_one_too_many_is_refused() -> None:
+    with Doors(managers=1, manager_arguments=["--amqp-connections-max", "1"]) as alone, channel_at(alone.url() + "?heartbeat=2"):
+        try:
+            pika.BlockingConnection(pika.URLParameters(alone.url()))
+            raise AssertionError("a second connection was let in")
+        except pika.exceptions.AMQPConnectionError as error:
+            assert "--amqp-connections-max" in repr(error), repr(error)
+        alone.managers[0].await_said("missed its heartbeats")
+
+
+def a_machine_with_the_leading_center_and_a_manager_dies() -> None:
+    with Doors(centers=3) as nine, channel_at(nine.url(0)) as here, channel_at(nine.url(1)) as there:
+        here.queue_bind(queue := declare(here), "amq.fanout")
+        publish(here, "", *range(50), exchange="amq.fanout")
+        inbox = Inbox(there, queue)
+        inbox.await_size(50)
+        nine.leader().kill()
+        nine.managers[0].kill()
+        publish(there, "", *range(50, 100), exchange="amq.fanout")
+        await_events(there, lambda: {int(body) for _, _, body in inbox} == set(range(100)), "every message arrives")
+
+
 def a_full_disk_blocks_publishers() -> None:
     with Doors(managers=1) as alone:
         manager, = alone.managers
@@ -206,7 +229,9 @@ with Doors() as cluster:
     run([one_queue_serves_frames_http_and_amqp, names_of_any_bytes_become_names_of_baton, what_baton_lacks_is_refused_by_name,
          strangers_get_an_answer_and_are_sent_away, temporary_queues_reuse_a_pool_and_keep_nothing_for_the_next_user,
          a_queue_with_a_delayed_task_is_not_empty,
-         a_closed_channel_cuts_its_deliveries_off, a_manager_that_stops_confirms_and_gives_back],
+         a_closed_channel_cuts_its_deliveries_off, a_manager_that_stops_confirms_and_gives_back,
+         a_dead_managers_messages_and_temporary_queues_are_taken_over],
         slow=[a_subscription_of_a_topic_can_be_consumed, declaring_what_exists_and_publishing_to_nobody_write_nothing,
-              a_dead_managers_messages_and_temporary_queues_are_taken_over, a_delivery_is_kept_past_the_attempt_timeout,
+              a_silent_client_is_dropped_and_one_too_many_is_refused, a_machine_with_the_leading_center_and_a_manager_dies,
+              a_delivery_is_kept_past_the_attempt_timeout,
               a_consumer_holds_65535_deliveries, a_full_disk_blocks_publishers])

@@ -114,6 +114,7 @@ def exchanges_route_by_their_type(here, there) -> None:
 
     expect(reached("direct", ["a", "b", "a", "#"], "a"), [0, 2])
     expect(reached("direct", ["a", "b", "c"], "a", headers={"CC": ["b", "a"]}), [0, 1])
+    expect(reached("direct", ["a", "b", "c"], "a", headers={"BCC": ["c"]}), [0, 2])
     expect(reached("fanout", ["a", "b"], "c"), [0, 1])
     expect(reached("topic", ["a.*.c", "#", "a.#.c.#", "*.c", "a..c", "a*"], "a..c"), [0, 1, 2, 4])
     expect(reached("topic", ["*", "#", ""], ""), [1, 2])
@@ -306,6 +307,18 @@ def a_full_queue_can_pass_what_it_rejects_to_its_dead_letter_exchange(here, ther
     with contextlib.suppress(pika.exceptions.NackError):
         publish(here, full, "rejected")
     expect((inbox.await_size(1), inbox[0][1].headers["x-first-death-reason"], drain(here, full)), (["rejected"], "maxlen", ["kept"]))
+
+
+@case
+def a_message_that_is_returned_too_often_dies(here, there) -> None:
+    graves = Inbox(there, grave := declare(here))
+    queue = declare(here, queue_type="quorum", delivery_limit=1, dead_letter_exchange="", dead_letter_routing_key=grave)
+    publish(here, queue, "m")
+    inbox = Inbox(there, queue)
+    for size in (1, 2):
+        inbox.await_size(size)
+        there.basic_nack(size)
+    expect((graves.await_size(1), graves[0][1].headers["x-first-death-reason"], len(inbox)), (["m"], "delivery_limit", 2))
 
 
 @case
