@@ -47,7 +47,10 @@ Refusal check_unsupported(const Table& table) {
 }
 
 // To Baton 0 means no limit. A task that can be granted at once is, so 1 ms does what 0 asks for.
-Millis as_limit(Millis ttl) { return std::max(ttl, Millis(1)); }
+// The ledger counts from its last tick, so any other gets a tick more, lest it end early.
+Millis as_limit(Millis ttl) {
+  return ttl == Millis(0) ? Millis(1) : std::min<Millis>(ttl + kTickCap, kTaskSpanMax);
+}
 
 }  // namespace
 

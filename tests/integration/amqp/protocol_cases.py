@@ -2,6 +2,7 @@
 import contextlib
 import datetime
 import decimal
+import time
 from collections.abc import Callable
 
 import pika
@@ -319,6 +320,17 @@ def a_message_that_is_returned_too_often_dies(here, there) -> None:
         inbox.await_size(size)
         there.basic_nack(size)
     expect((graves.await_size(1), graves[0][1].headers["x-first-death-reason"], len(inbox)), (["m"], "delivery_limit", 2))
+
+
+@case
+def no_message_expires_early(here, there) -> None:
+    inbox = Inbox(there, grave := declare(here))
+    queue = declare(here, message_ttl=300, dead_letter_exchange="", dead_letter_routing_key=grave)
+    for size in (1, 2, 3):
+        began = time.monotonic()
+        publish(here, queue, "m")
+        inbox.await_size(size)
+        assert time.monotonic() - began >= 0.3
 
 
 @case
