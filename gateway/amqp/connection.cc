@@ -186,7 +186,7 @@ void Connection::watch_heartbeats(MonoTime now) {
   const Duration every = handshake_.heartbeat;
   if (every == Duration(0)) return;
   if (is_waiting_ && !peer_.is_clogged()) heard_at_ = now;
-  if (now - heard_at_ > 2 * every) {
+  if (now - heard_at_ > 3 * every) {  // RabbitMQ takes two to three.
     ++peer_.house.counts.errors;
     peer_.house.logger.warn("amqp client missed its heartbeats", {kv("client", peer_.name)});
     return end();
