@@ -75,7 +75,9 @@ std::string_view Connection::read(std::string_view bytes) {
 }
 
 void Connection::read_header(std::string_view& bytes) {
-  if (!kProtocolHeader.starts_with(bytes.substr(0, kProtocolHeader.size()))) {
+  constexpr std::string_view kOlderHeader{"AMQP\x01\x01\0\x09", 8};  // of 0-9, which means the same
+  const std::string_view begun = bytes.substr(0, kProtocolHeader.size());
+  if (!kProtocolHeader.starts_with(begun) && !kOlderHeader.starts_with(begun)) {
     peer_.stream->write(kProtocolHeader);
     return end();
   }

@@ -30,8 +30,9 @@ void Handshake::begin() {
   // Some clients choose EXTERNAL whenever it is offered.
   const bool has_certificate =
       peer_.house.options.gate.has_auth() && !peer_.stream->shown().certified.empty();
-  peer_.send(0,
-             ConnectionStart{0, 9, about, has_certificate ? "PLAIN EXTERNAL" : "PLAIN", "en_US"});
+  peer_.send(
+      0, ConnectionStart{0, 9, about,
+                         has_certificate ? "PLAIN AMQPLAIN EXTERNAL" : "PLAIN AMQPLAIN", "en_US"});
 }
 
 Refusal Handshake::on_method(std::string_view payload) {
@@ -68,7 +69,11 @@ Refusal Handshake::log_in(std::string_view mechanism, std::string_view response)
     return login_refused(admitted.message());
   std::string_view user = "guest";
   std::string_view secret = "guest";
-  if (mechanism == "PLAIN") {  // identity, user and secret, with a zero byte between them
+  const Table named = mechanism == "AMQPLAIN" ? Table::parse(response).value_or(Table()) : Table();
+  if (mechanism == "AMQPLAIN") {
+    user = named.text("LOGIN").value_or("");
+    secret = named.text("PASSWORD").value_or("");
+  } else if (mechanism == "PLAIN") {  // identity, user and secret, with a zero byte between them
     const std::size_t first = response.find('\0');
     const std::size_t last = response.rfind('\0');
     if (first == last) return login_refused("the response is not that of PLAIN");

@@ -92,7 +92,8 @@ def strangers_get_an_answer_and_are_sent_away() -> None:
             return b"".join(iter(lambda: stranger.recv(4096), b""))
 
     expect(answer_to(b"GET / HTTP/1.1\r\n\r\n"), b"AMQP\0\0\x09\x01")
-    assert b"FRAME_ERROR" in answer_to(b"AMQP\0\0\x09\x01" + struct.pack(">BHI", 1, 0, 2**31))
+    for header in (b"AMQP\0\0\x09\x01", b"AMQP\x01\x01\0\x09"):
+        assert b"FRAME_ERROR" in answer_to(header + struct.pack(">BHI", 1, 0, 2**31))
 
 
 def temporary_queues_reuse_a_pool_and_keep_nothing_for_the_next_user() -> None:

@@ -5,6 +5,7 @@ import decimal
 import time
 from collections.abc import Callable
 
+import amqp
 import pika
 
 from doors import Inbox, await_count, await_events, await_gone, channel_at, count, declare, drain, exists, fresh, publish, refused
@@ -164,6 +165,13 @@ def a_deletion_takes_its_bindings_along(here, there) -> None:
     there.exchange_delete("never-declared")
     with refused(404):
         await_condition(lambda: not gone.exchange_declare(exchange, passive=True), PATIENCE, "the exchange is deleted")
+
+
+@case
+def a_client_can_log_in_by_amqplain(*_) -> None:
+    door = pika.URLParameters(URLS[0])
+    with amqp.Connection(f"{door.host}:{door.port}", login_method="AMQPLAIN") as connection:
+        assert connection.channel().is_open
 
 
 @case
