@@ -9,7 +9,9 @@ namespace baton::amqp {
 std::optional<Deliveries::Handed> Deliveries::hand_out(client::Receiver& receiver,
                                                        client::Delivery task, const QueuePtr& queue,
                                                        bool no_ack) {
-  const Open open{&receiver, task.task, task.token, queue};
+  const std::optional<std::int64_t> limit = queue->arguments.delivery_limit;
+  const std::int64_t returns = task.attempt - 1;
+  const Open open{&receiver, task.task, task.token, queue, limit == returns};
   Message message = message_of(*queue, task.options, std::move(task.payload));
   if (queue->is_pooled() && message.use != queue->stored.use()) {
     // One for a later use means that this queue is deleted, which this door is about to hear.
@@ -17,8 +19,8 @@ std::optional<Deliveries::Handed> Deliveries::hand_out(client::Receiver& receive
                                       : receiver.end(task.token, End::kUnseen);
     return std::nullopt;
   }
-  if (task.attempt - 1 > queue->arguments.delivery_limit.value_or(INT64_MAX))
-    return end(open, End::kDead, kDeliveryLimit), std::nullopt;
+  if (limit && returns > *limit) return end(open, End::kDead, kDeliveryLimit), std::nullopt;
+  if (limit && returns > 0) message.table().set("x-delivery-count", Value::of_integer(returns));
   message.table().set("x-baton-task", Value::of_text(to_string(task.task)));
   message.table().set("x-baton-token",
                       Value::of_integer(static_cast<std::int64_t>(task.token.value())));
@@ -48,6 +50,7 @@ void Deliveries::end(const Open& open, End how, std::string_view reason) {
                                 house.counts.late_acks += result.status.ok() ? 0 : 1;
                               });
   }
+  if (how == End::kRequeue && open.is_last_try) how = End::kDead, reason = kDeliveryLimit;
   // What a deleted queue has handed out must not come back into the next one of its name.
   if (!house.topology().current(*open.queue)) how = End::kDead, reason = {};
   const auto done = [&house, ticket, how, reason, queue = open.queue,

@@ -35,6 +35,7 @@ class Deliveries {
     TaskId task;
     Token token;
     QueuePtr queue;
+    bool is_last_try = false;  // by x-delivery-limit
   };
 
   void end(const Open& open, End how, std::string_view reason);

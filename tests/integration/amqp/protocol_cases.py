@@ -328,6 +328,7 @@ def a_message_that_is_returned_too_often_dies(here, there) -> None:
         inbox.await_size(size)
         there.basic_nack(size)
     expect((graves.await_size(1), graves[0][1].headers["x-first-death-reason"], len(inbox)), (["m"], "delivery_limit", 2))
+    expect(inbox[1][1].headers["x-delivery-count"], 1)
 
 
 @case
