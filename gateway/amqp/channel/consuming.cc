@@ -39,7 +39,8 @@ void Consuming::stop() {
 Refusal Consuming::on(const BasicQos& method) {
   if (method.prefetch_size != 0) return {Code::kNotImplemented, "prefetch_size is not 0"};
   const bool is_global = method.global || talk_.peer.means_global_qos;
-  (is_global ? channel_prefetch_ : consumer_prefetch_) = method.prefetch_count;
+  channel_prefetch_ = is_global ? method.prefetch_count : 0;  // as in RabbitMQ
+  if (!is_global) consumer_prefetch_ = method.prefetch_count;
   turns_.soon();
   return talk_.send(BasicQosOk());
 }
