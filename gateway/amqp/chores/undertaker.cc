@@ -10,6 +10,7 @@ namespace {
 constexpr std::size_t kDeadKeptMax = 65'536;  // for each queue
 constexpr std::size_t kDeadReadAtOnce = 32;
 constexpr std::uint32_t kDeadListedAtOnce = 1000;
+constexpr Duration kBatchSlowAfter = std::chrono::seconds(2);
 constexpr Duration kRestAfterTrouble = std::chrono::seconds(1);
 constexpr Duration kWarnOfTroubleEvery = std::chrono::minutes(1);
 
@@ -32,6 +33,7 @@ Undertaker::Job& Undertaker::job_of(const QueuePtr& queue) {
 
 void Undertaker::bury(const QueuePtr& queue, Dead dead) {
   Job& job = job_of(queue);
+  if (job.is_slow) dead.ticket = {};
   if (job.dead.size() < kDeadKeptMax) job.dead.push_back(std::move(dead));
 }
 
@@ -55,7 +57,25 @@ void Undertaker::go_on(Job& job) {
     batch->dead.push_back(std::move(job.dead.front()));
     job.dead.pop_front();
   }
-  publishes ? read(batch) : discard(batch);
+  if (!publishes) return discard(batch);
+  loop_.call_after(kBatchSlowAfter, gate_.on_loop([this, watched = std::weak_ptr(batch)] {
+    if (const auto slow = watched.lock(); slow && !slow->dead.empty()) on_slow(*slow);
+  }));
+  read(batch);
+}
+
+// Those who have rejected the messages must not wait with them.
+void Undertaker::on_slow(Batch& batch) {
+  batch.job.is_slow = true;
+  for (Dead& dead : batch.dead) dead.ticket = {};
+  for (Dead& dead : batch.job.dead) dead.ticket = {};
+  warn(batch, {ErrorCode::kRetryLater, "a queue that they go to is full, or a manager is away"});
+}
+
+void Undertaker::warn(const Batch& batch, const Status& why) {
+  if (loop_.now() < warn_from_) return;
+  warn_from_ = loop_.now() + kWarnOfTroubleEvery;
+  logger_.warn("dead letters wait", {kv("queue", batch.job.queue->name), kv("status", why)});
 }
 
 void Undertaker::list(Job& job) {
@@ -116,11 +136,7 @@ void Undertaker::publish(const std::shared_ptr<Batch>& batch) {
 }
 
 void Undertaker::discard(const std::shared_ptr<Batch>& batch) {
-  if (!batch->trouble.ok() && loop_.now() >= warn_from_) {
-    warn_from_ = loop_.now() + kWarnOfTroubleEvery;
-    logger_.warn("dead letters wait",
-                 {kv("queue", batch->job.queue->name), kv("status", batch->trouble)});
-  }
+  if (!batch->trouble.ok()) warn(*batch, batch->trouble);
   const auto next = [this, batch] {
     batch->dead.clear();
     loop_.call_after(batch->trouble.ok() ? Duration(0) : kRestAfterTrouble,

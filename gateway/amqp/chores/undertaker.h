@@ -45,6 +45,7 @@ class Undertaker {
     QueuePtr queue;
     std::deque<Dead> dead;
     std::optional<std::string> cursor;  // of the search
+    bool is_slow = false;
   };
   struct Batch {
     Job& job;
@@ -57,6 +58,8 @@ class Undertaker {
 
   Job& job_of(const QueuePtr& queue);
   void go_on(Job& job);
+  void on_slow(Batch& batch);
+  void warn(const Batch& batch, const Status& why);
   void list(Job& job);
   void read(const std::shared_ptr<Batch>& batch);
   void publish(const std::shared_ptr<Batch>& batch);

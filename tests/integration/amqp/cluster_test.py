@@ -41,6 +41,19 @@ def a_queue_with_a_delayed_task_is_not_empty() -> None:
         channel.queue_delete(queue, if_empty=True)
 
 
+def dead_letters_wait_for_a_full_queue() -> None:
+    cluster.baton("queue", "set", grave := fresh(), "--max-tasks", "1")
+    with channel_at(cluster.url()) as channel:
+        channel.queue_declare(grave, durable=True)
+        publish(channel, grave, "first")
+        await_count(channel, grave, 1)
+        publish(channel, queue := declare(channel, dead_letter_exchange="", dead_letter_routing_key=grave), *range(5))
+        for _ in range(5):
+            channel.basic_reject(channel.basic_get(queue)[0].delivery_tag, requeue=False)
+        cluster.managers[0].await_said("dead letters wait")
+        expect(sorted(Inbox(channel, grave, auto_ack=True).await_size(6)), [*"01234", "first"])
+
+
 def a_subscription_of_a_topic_can_be_consumed() -> None:
     cluster.baton("topic", "create", "orders")
     cluster.baton("topic", "subscribe", "orders", "-q", "billing")
@@ -234,5 +247,5 @@ with Doors() as cluster:
          a_dead_managers_messages_and_temporary_queues_are_taken_over],
         slow=[a_subscription_of_a_topic_can_be_consumed, declaring_what_exists_and_publishing_to_nobody_write_nothing,
               a_silent_client_is_dropped_and_one_too_many_is_refused, a_machine_with_the_leading_center_and_a_manager_dies,
-              a_delivery_is_kept_past_the_attempt_timeout,
+              dead_letters_wait_for_a_full_queue, a_delivery_is_kept_past_the_attempt_timeout,
               a_consumer_holds_65535_deliveries, a_full_disk_blocks_publishers])
