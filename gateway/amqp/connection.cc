@@ -36,7 +36,7 @@ Connection::Connection(House& house, std::uint64_t number, std::shared_ptr<ByteS
       heard_at_(house.loop.now()),
       sent_at_(heard_at_),
       turns_(house.loop, [this] { turn(); }) {
-  peer_.name = "amqp " + peer_.stream->remote_host();
+  peer_.name = "amqp " + peer_.stream->remote_host() + " #" + std::to_string(number);
   peer_.stream->start({.on_bytes = [this](std::string_view bytes) { on_bytes(bytes); },
                        .on_end = [this] { has_ended_ = true, turns_.soon(); },
                        .on_writable = [this] { turns_.soon(); },
