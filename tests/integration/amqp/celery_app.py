@@ -1,5 +1,6 @@
 """A Celery project that knows nothing of its broker but the address."""
 import os
+import ssl
 
 from celery import Celery
 from celery.exceptions import Reject
@@ -7,6 +8,8 @@ from celery.exceptions import Reject
 app = Celery("project", broker=os.environ["BROKER"], backend="rpc://")
 app.conf.update(task_acks_late=True, worker_prefetch_multiplier=1, task_routes={"celery_app.elsewhere": "other"},
                 broker_transport_options={"confirm_publish": True})
+if "BROKER_CA" in os.environ:
+    app.conf.broker_use_ssl = {"ca_certs": os.environ["BROKER_CA"], "cert_reqs": ssl.CERT_REQUIRED}
 
 
 @app.task

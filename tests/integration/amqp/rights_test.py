@@ -1,5 +1,6 @@
 #!/usr/bin/python3
 """TLS, log-ins and rights at the AMQP door."""
+import os
 import sys
 from pathlib import Path
 
@@ -9,6 +10,7 @@ from doors import WITH_AMQP, Inbox, await_events, channel_at, door_of, drain, pu
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "security"))
 from secured import Secured, context_of
+import celery_cases
 from centers import run
 from operator_tools import expect
 
@@ -98,7 +100,16 @@ def a_connection_ends_with_its_users_right() -> None:
     Inbox(admin, "work").await_size(1)
 
 
+def celery_works_with_tls_and_the_rights_on_its_own_host() -> None:
+    secret = cluster.add_user("shop", "produce,consume,operate:shop/*")
+    os.environ["BROKER_CA"] = str(cluster.trust_only() / "ca.crt")
+    with celery_cases.Worker(cluster.folder, f"amqps://shop:{secret}@{door_of(cluster.managers[0])}/shop"):
+        for case in celery_cases.CASES:
+            case()
+
+
 with Secured(manager_arguments=WITH_AMQP) as cluster, channel_at(log_in(pika.credentials.ExternalCredentials(), cluster.admin)) as admin:
     run([only_a_user_with_its_own_secret_is_let_in, each_method_needs_its_right,
          adopting_a_queue_neither_locks_its_owner_out_nor_shows_its_tasks,
-         the_right_on_an_exchange_reaches_its_queues_and_the_history_names_the_user], slow=[a_connection_ends_with_its_users_right])
+         the_right_on_an_exchange_reaches_its_queues_and_the_history_names_the_user],
+        slow=[a_connection_ends_with_its_users_right, celery_works_with_tls_and_the_rights_on_its_own_host])
