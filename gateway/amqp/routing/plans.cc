@@ -199,7 +199,8 @@ Plan plan_queue(const Topology& topology, const std::string& name, v1::StoredQue
   if (Refusal no = arguments.read(Table::parse(wanted.arguments()).value_or(Table()))) return {no};
   if (const QueuePtr known = topology.queue(name)) {
     if (wanted.undeclared()) return {};
-    if (!known->stored.undeclared()) return compare(*known, wanted, arguments);
+    if (!known->stored.undeclared())
+      return {compare(*known, wanted, arguments).refusal, {}, std::string(kQueueItems) + name};
     wanted.set_id(known->stored.id());
     wanted.set_adopted(true);
     *wanted.mutable_consumers() = known->stored.consumers();

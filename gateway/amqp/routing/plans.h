@@ -15,6 +15,7 @@ namespace baton::amqp {
 struct Plan {
   Refusal refusal{};
   CatalogChange change{};  // without items if there is nothing to do
+  std::string reads{};     // An item on which it rests without writing it.
 };
 
 Plan plan_exchange(const Topology& topology, const std::string& name,

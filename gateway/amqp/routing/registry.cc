@@ -42,6 +42,8 @@ void Registry::turn() {
 bool Registry::begin(Change& change) {
   if (loop_.now() < change.not_before) return false;
   Plan plan = change.plan(topology_);
+  // A client that comes back at once must not meet the queue that its old connection takes along.
+  if (writing_.contains(plan.reads) && is_current() && loop_.now() < change.deadline) return false;
   const bool is_done = !plan.refusal && plan.change.items.empty();
   if (is_done || (plan.refusal && is_current())) return change.done(plan.refusal), true;
   if (loop_.now() >= change.deadline) {

@@ -244,6 +244,16 @@ def temporary_queues_end_with_their_users(here, there) -> None:
 
 
 @case
+def a_client_that_lost_its_socket_can_declare_its_exclusive_queue_again(*_) -> None:
+    door, queue = pika.URLParameters(URLS[0]), fresh()
+    for _ in range(10):
+        connection = amqp.Connection(f"{door.host}:{door.port}")
+        connection.connect()
+        connection.channel().queue_declare(queue, exclusive=True)
+        connection.collect()
+
+
+@case
 def consumers_are_told_when_their_queue_is_deleted(here, there) -> None:
     cancelled = []
     there.add_on_cancel_callback(cancelled.append)
