@@ -54,8 +54,7 @@ Refusal Handshake::on(const ConnectionStartOk& method) {
   };
   peer_.takes_cancel = can("consumer_cancel_notify");
   takes_blocked = can("connection.blocked");
-  // To a server that is not RabbitMQ, Celery sends global=false and means the whole channel.
-  peer_.means_global_qos = about.text("product") == "py-amqp";
+  peer_.is_py_amqp = about.text("product") == "py-amqp";
   if (const auto name = about.text("connection_name"))
     peer_.name += " " + visible(utf8_cut(*name, 100));
   if (Refusal no = log_in(method.mechanism, method.response)) return no;

@@ -38,7 +38,8 @@ void Consuming::stop() {
 
 Refusal Consuming::on(const BasicQos& method) {
   if (method.prefetch_size != 0) return {Code::kNotImplemented, "prefetch_size is not 0"};
-  const bool is_global = method.global || talk_.peer.means_global_qos;
+  // To a server that is not RabbitMQ, Celery sends global=false and means the whole channel.
+  const bool is_global = method.global || talk_.peer.is_py_amqp;
   channel_prefetch_ = is_global ? method.prefetch_count : 0;  // as in RabbitMQ
   if (!is_global) consumer_prefetch_ = method.prefetch_count;
   turns_.soon();

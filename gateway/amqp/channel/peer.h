@@ -55,7 +55,7 @@ struct Peer {
   std::string name{};  // for people
   std::string vhost{};
   Caller caller{};
-  bool means_global_qos = false;
+  bool is_py_amqp = false;
   bool takes_cancel = false;
   LoginPtr login{};
   std::shared_ptr<Outbox> outbox{};

@@ -39,7 +39,10 @@ Refusal Publishing::on(const BasicPublish& method) {
 
 Refusal Publishing::on_content(const Frame& frame) {
   if (frame.type == FrameType::kHeader && stage_ == Stage::kHeader) {
-    if (Refusal no = on_header(frame.payload)) return no;
+    const Refusal no = on_header(frame.payload);
+    // py-amqp would open the channel again without confirms, and then wait for one for ever.
+    if (no && confirms_ && talk_.peer.is_py_amqp) talk_.peer.fail(no, BasicPublish::kId);
+    if (no) return no;
   } else if (frame.type == FrameType::kBody && stage_ == Stage::kBody) {
     if (frame.payload.size() > body_bytes_ - message_.body.size())
       return {Code::kFrameError, "the body is longer than its header says"};

@@ -18,5 +18,14 @@ def a_worker_goes_on_at_another_manager_and_loses_nothing() -> None:
         expect(len(answers), 20)
 
 
+def a_task_that_is_too_large_fails_alone() -> None:
+    try:
+        celery_cases.project.add.delay("x" * 2**20, "")
+        raise AssertionError("the task was taken")
+    except Exception as error:
+        assert "--payload-max" in str(error), repr(error)
+    expect(celery_cases.project.add.delay(1, 2).get(PATIENCE), 3)
+
+
 with Doors() as cluster, celery_cases.Worker(cluster.folder, f"{cluster.url(0)};{cluster.url(1)}"):
-    run(celery_cases.CASES, slow=[a_worker_goes_on_at_another_manager_and_loses_nothing])
+    run([*celery_cases.CASES, a_task_that_is_too_large_fails_alone], slow=[a_worker_goes_on_at_another_manager_and_loses_nothing])
