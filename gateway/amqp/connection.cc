@@ -93,6 +93,7 @@ bool Connection::must_wait(const Frame& frame) {
     if (peer_.house.is_blocked && !std::exchange(is_blocked_, true) && handshake_.takes_blocked)
       peer_.send(0, ConnectionBlocked{"the manager's disk is nearly full, or it lacks the center"});
     if (is_blocked_) return true;
+    if (peer_.house.is_waking()) return is_held_ = true;
     if (peer_.outbox->is_full()) return peer_.outbox->when_room(gate_.on_loop(peer_.wake)), true;
   }
   if (method == ConnectionClose::kId && is_busy()) return true;
@@ -156,8 +157,9 @@ void Connection::turn() {
   std::erase_if(channels_, [](const auto& one) { return one.second->is_over(); });
   if (is_waiting_ || !input_.empty()) input_.erase(0, input_.size() - read(input_).size());
   // What a client has sent before it went is still done.
-  const bool has_work = state_ == State::kOpen && !peer_.is_clogged() &&
-                        (is_busy() || (is_waiting_ && peer_.outbox && peer_.outbox->is_full()));
+  const bool has_work =
+      state_ == State::kOpen && !peer_.is_clogged() &&
+      (is_busy() || (is_waiting_ && peer_.outbox && (is_held_ || peer_.outbox->is_full())));
   if (has_ended_ && !has_work) end();
 }
 
@@ -176,6 +178,7 @@ void Connection::tick() {
     if (handshake_.takes_blocked) peer_.send(0, ConnectionUnblocked());
     turns_.soon();
   }
+  if (std::exchange(is_held_, false)) turns_.soon();
   // Another manager can take its messages.
   if ((is_blocked_ || peer_.outbox->is_busy()) && house.options.manager.lacks_shard())
     return fail(

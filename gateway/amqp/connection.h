@@ -61,7 +61,8 @@ class Connection {
   bool is_waiting_ = false;  // The next frame cannot be handled yet, so nothing is read.
   bool has_ended_ = false;   // The client sends no more.
   bool is_blocked_ = false;
-  MonoTime deadline_;  // of the handshake, or of closing
+  bool is_held_ = false;  // while the door wakes
+  MonoTime deadline_;     // of the handshake, or of closing
   MonoTime heard_at_;
   MonoTime sent_at_;
   client::TurnTimer turns_;

@@ -18,7 +18,9 @@ Door::Door(Loop& loop, Logger& logger, DoorOptions options)
       house_(std::make_unique<House>(
           loop, logger, std::move(options),
           [this, &loop] { ticks_.by(loop.now() + Connection::kTickEvery); },
-          [this](std::uint64_t connection) { return connections_.contains(connection); })) {}
+          [this](std::uint64_t connection) { return connections_.contains(connection); })) {
+  house_->on_awake = [this] { ticks_.soon(); };
+}
 
 Door::~Door() = default;
 
@@ -60,6 +62,7 @@ void Door::tick() {
     if (on_closed_) std::exchange(on_closed_, nullptr)();
     return;
   }
+  if (!connections_.empty()) (void)house.is_waking();
   house.is_blocked = house.options.manager.refuses_tasks();
   for (const auto& [number, connection] : connections_) connection->tick();
   house.rooms.sweep();

@@ -8,6 +8,7 @@
 
 #include "gateway/amqp/chores/janitor.h"
 #include "gateway/amqp/cluster/door_options.h"
+#include "gateway/amqp/routing/names.h"
 
 namespace baton::amqp {
 
@@ -45,6 +46,19 @@ struct House {
       return plan_queue(all, name, wanted, is_temporary, random.below(*tries));
     };
   }
+  // The center does not wait for a manager that stands still, so that may have missed a binding. It
+  // then routes nothing before it has heard the center again, or for 3 s.
+  bool is_waking() {
+    const MonoTime now = loop.now();
+    if (now - std::exchange(awake_at, now) > std::chrono::milliseconds(400) &&
+        registry.is_current()) {
+      waking_until = now + std::chrono::seconds(3);
+      ++awaited_answers;
+      own->show_queue(pool_queue(1), [this](const auto&) { --awaited_answers, on_awake(); });
+    }
+    if (awaited_answers == 0 && registry.is_current()) waking_until = {};
+    return now < waking_until;
+  }
   // `what` completes "user 'x' may not". `name` is Baton's, or empty for all names.
   Refusal check(const Caller& caller, std::string_view what, RightSet any_of,
                 std::string_view name) const {
@@ -57,6 +71,10 @@ struct House {
   DoorCounts counts;
   std::size_t receivers = 0;
   bool is_blocked = false;  // The manager takes no tasks, so publishers wait.
+  MonoTime awake_at{};
+  MonoTime waking_until{};
+  int awaited_answers = 0;
+  Closure on_awake;
   Random random{options.manager.seed};
   const std::uint64_t life = random.next() | 1;
   Registry registry;

@@ -54,6 +54,16 @@ def dead_letters_wait_for_a_full_queue() -> None:
         expect(sorted(Inbox(channel, grave, auto_ack=True).await_size(6)), [*"01234", "first"])
 
 
+def a_manager_that_stood_still_routes_by_what_was_bound_meanwhile() -> None:
+    with channel_at(cluster.url(0)) as here, channel_at(cluster.url(1), confirms=False) as there:
+        cluster.managers[1].pause()
+        here.queue_bind(queue := declare(here), "amq.direct")
+        publish(there, queue, "m", exchange="amq.direct")
+        cluster.managers[1].resume()
+        await_count(here, queue, 1)
+    cluster.await_ok()
+
+
 def a_subscription_of_a_topic_can_be_consumed() -> None:
     cluster.baton("topic", "create", "orders")
     cluster.baton("topic", "subscribe", "orders", "-q", "billing")
@@ -247,5 +257,6 @@ with Doors() as cluster:
          a_dead_managers_messages_and_temporary_queues_are_taken_over],
         slow=[a_subscription_of_a_topic_can_be_consumed, declaring_what_exists_and_publishing_to_nobody_write_nothing,
               a_silent_client_is_dropped_and_one_too_many_is_refused, a_machine_with_the_leading_center_and_a_manager_dies,
+              a_manager_that_stood_still_routes_by_what_was_bound_meanwhile,
               dead_letters_wait_for_a_full_queue, a_delivery_is_kept_past_the_attempt_timeout,
               a_consumer_holds_65535_deliveries, a_full_disk_blocks_publishers])
