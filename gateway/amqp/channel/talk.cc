@@ -14,6 +14,7 @@ Refusal Talk::change(Registry::Planner plan, std::function<Refusal()> step) {
 v1::StoredQueue Talk::new_queue(std::string name) {
   v1::StoredQueue queue;
   queue.set_id(house.random.next() | 1);
+  queue.set_use(static_cast<std::uint64_t>(house.loop.wall_now().ms));
   queue.set_vhost(peer.vhost);
   queue.set_name(std::move(name));
   return queue;

@@ -197,6 +197,8 @@ Plan plan_queue(const Topology& topology, const std::string& name, v1::StoredQue
                 bool is_temporary, std::size_t nth) {
   QueueArguments arguments;
   if (Refusal no = arguments.read(Table::parse(wanted.arguments()).value_or(Table()))) return {no};
+  const std::uint64_t least_use = wanted.use();
+  wanted.set_use(0);
   if (const QueuePtr known = topology.queue(name)) {
     if (wanted.undeclared()) return {};
     if (!known->stored.undeclared())
@@ -216,7 +218,7 @@ Plan plan_queue(const Topology& topology, const std::string& name, v1::StoredQue
   edit.change().queue = name;
   if (is_temporary) {
     wanted.set_slot(topology.free_slot(nth));
-    wanted.set_use(topology.slot(wanted.slot()).use + 1);
+    wanted.set_use(std::max(least_use, topology.slot(wanted.slot()).use + 1));
     edit.put_slot(wanted.slot(), wanted.use(), /*taken=*/true);
     edit.change().queue = pool_queue(wanted.slot());
     edit.change().purge_by = "";

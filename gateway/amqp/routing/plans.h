@@ -24,7 +24,8 @@ Plan plan_exchange_deletion(const Topology& topology, const std::string& name, b
 // Adds or removes the binding. Its ids are filled in here.
 Plan plan_binding(const Topology& topology, v1::StoredBinding binding, bool is_wanted);
 
-// `wanted` has no slot yet. One that `is_temporary` gets the `nth` that is free.
+// `wanted` has no slot yet. One that `is_temporary` gets the `nth` that is free, and at least the use
+// that `wanted` has. Make that the time, so that a restored catalog gives no use out again.
 Plan plan_queue(const Topology& topology, const std::string& name, v1::StoredQueue wanted,
                 bool is_temporary, std::size_t nth);
 // Refuses a queue that is exclusive to another connection than this one.
