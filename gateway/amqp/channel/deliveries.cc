@@ -13,12 +13,10 @@ std::optional<Deliveries::Handed> Deliveries::hand_out(client::Receiver& receive
   const std::int64_t returns = task.attempt - 1;
   const Open open{&receiver, task.task, task.token, queue, limit == returns};
   Message message = message_of(*queue, task.options, std::move(task.payload));
-  if (queue->is_pooled() && message.use != queue->stored.use()) {
-    // One for a later use means that this queue is deleted, which this door is about to hear.
-    message.use < queue->stored.use() ? end(open, End::kDead, {})
-                                      : receiver.end(task.token, End::kUnseen);
-    return std::nullopt;
-  }
+  if (queue->is_earlier(message.use)) return end(open, End::kDead, {}), std::nullopt;
+  // One for a later use means that this queue is deleted, which this door is about to hear.
+  if (queue->is_pooled() && message.use > queue->stored.use())
+    return receiver.end(task.token, End::kUnseen), std::nullopt;
   if (limit && returns > *limit) return end(open, End::kDead, kDeliveryLimit), std::nullopt;
   if (limit && returns > 0) message.table().set("x-delivery-count", Value::of_integer(returns));
   message.table().set("x-baton-task", Value::of_text(to_string(task.task)));

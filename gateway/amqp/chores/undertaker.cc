@@ -119,7 +119,7 @@ void Undertaker::publish(const std::shared_ptr<Batch>& batch) {
     const TaskId task = batch->dead[i].task;
     Message message = message_of(queue, {.headers = content->headers}, std::move(content->payload));
     if (queue.is_pooled() && message.use > queue.stored.use()) continue;
-    if (batch->dead[i].reason.empty() || (queue.is_pooled() && message.use < queue.stored.use())) {
+    if (batch->dead[i].reason.empty() || queue.is_earlier(message.use)) {
       batch->to_discard.push_back(task);
       continue;
     }

@@ -9,6 +9,8 @@
 namespace baton::amqp {
 namespace {
 
+constexpr int kEarlierUsesMax = 16;
+
 Plan refuse(Code code, std::string why) { return {{code, std::move(why)}}; }
 
 Plan inequivalent(std::string_view argument, std::string_view kind, std::string_view name) {
@@ -198,17 +200,19 @@ Plan plan_queue(const Topology& topology, const std::string& name, v1::StoredQue
   QueueArguments arguments;
   if (Refusal no = arguments.read(Table::parse(wanted.arguments()).value_or(Table()))) return {no};
   const std::uint64_t least_use = wanted.use();
-  wanted.set_use(0);
+  wanted.set_use(wanted.id());
   if (const QueuePtr known = topology.queue(name)) {
     if (wanted.undeclared()) return {};
     if (!known->stored.undeclared())
       return {compare(*known, wanted, arguments).refusal, {}, std::string(kQueueItems) + name};
     wanted.set_id(known->stored.id());
+    wanted.set_use(known->stored.use());
     wanted.set_adopted(true);
     *wanted.mutable_consumers() = known->stored.consumers();
   } else if (topology.queues().contains(name)) {  // Baton's queue is what a deletion has left.
     if (wanted.undeclared()) return refuse(Code::kNotFound, "no " + quoted("queue", wanted.name()));
     wanted.set_adopted(false);
+    *wanted.mutable_earlier_use() = topology.queues().find(name)->second->stored.earlier_use();
   }
   if (wanted.adopted() && is_temporary) {
     return refuse(Code::kPreconditionFailed,
@@ -239,6 +243,10 @@ Plan plan_queue_deletion(const Topology& topology, const Queue& seen, const std:
   v1::StoredQueue rest;
   rest.set_id(queue->stored.id());
   rest.set_adopted(queue->stored.adopted());
+  rest.add_earlier_use(queue->stored.use());
+  for (const std::uint64_t use : queue->stored.earlier_use()) {
+    if (rest.earlier_use_size() < kEarlierUsesMax) rest.add_earlier_use(use);
+  }
   rest.set_deleted(true);
   edit.put_queue(queue->name, queue->is_pooled() ? nullptr : &rest);
   if (queue->is_pooled()) edit.put_slot(queue->stored.slot(), queue->stored.use(), /*taken=*/false);

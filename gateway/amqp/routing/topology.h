@@ -3,6 +3,7 @@
 // All names here are Baton's (names.h), unless they are said to be the client's.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <map>
 #include <memory>
@@ -41,6 +42,10 @@ struct Queue {
 
   [[nodiscard]] bool is_pooled() const { return stored.slot() != 0; }
   [[nodiscard]] std::uint32_t consumers() const;
+  // Returns true for the use of a deleted queue that had this slot or name.
+  [[nodiscard]] bool is_earlier(std::uint64_t use) const {
+    return is_pooled() ? use < stored.use() : std::ranges::count(stored.earlier_use(), use) > 0;
+  }
 };
 using QueuePtr = std::shared_ptr<const Queue>;
 

@@ -180,12 +180,18 @@ def a_dead_managers_messages_and_temporary_queues_are_taken_over() -> None:
         mine = here.queue_declare("", exclusive=True).method.queue
         here.queue_declare(shared := fresh(), auto_delete=True)
         Inbox(here, shared)
+        publish(here, renewed := declare(here), "old")
+        task = here.basic_get(renewed)[1].headers["x-baton-task"]
         cluster.managers[0].kill()
+        there.queue_delete(renewed)
+        there.queue_declare(renewed)
         await_gone(there, mine)
         await_gone(there, shared)
         for name in (queue, grave):
             await_condition(lambda: there.queue_declare(name, passive=True).method.consumer_count == 0, PATIENCE, "no consumer is left")
             expect(sorted(map(int, Inbox(there, name).await_size(100))), list(range(100)))
+        await_condition(lambda: expect(drain(there, renewed), []) or state_of(task)["state"] not in ("claimed", "ready"), PATIENCE,
+                        "the deleted queue's message is dropped")
     cluster.start()
 
 
