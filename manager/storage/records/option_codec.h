@@ -17,7 +17,8 @@ inline constexpr std::uint8_t kOptionTagFirst = 6;
 inline constexpr std::uint8_t kBlockCrcTag = 21;
 inline constexpr std::uint8_t kDelayTag = 23;
 inline constexpr std::uint8_t kOptionTagLast = 26;
-inline constexpr std::uint8_t kHeadersTag = 29;
+inline constexpr std::uint8_t kHeadersTag =
+    30;  // One flipped bit would turn the CRC's tag into 29.
 
 constexpr bool is_option_tag(std::uint8_t tag) {
   if (tag == kHeadersTag) return true;
