@@ -37,8 +37,13 @@ void collect_unset(const google::protobuf::Message& message, std::vector<std::st
       // Runs are unfolded before it sees them.
       static const std::set<std::string> kNotTheLedgers = {
           "baton.v1.TaskOptions.priority", "baton.v1.TaskOptions.delay_ms",
-          "baton.v1.TaskOptions.key", "baton.v1.LedgerOperation.count"};
-      if (field->containing_oneof() == nullptr && !kNotTheLedgers.contains(field->full_name()))
+          "baton.v1.TaskOptions.key", "baton.v1.TaskOptions.headers",
+          "baton.v1.LedgerOperation.count"};
+      const auto* write = dynamic_cast<const v1::WriteCatalog*>(&message);
+      const bool has_its_pair = write != nullptr && field->name().ends_with("_queue") &&
+                                write->has_set_queue() != write->has_remove_queue();
+      if (field->containing_oneof() == nullptr && !has_its_pair &&
+          !kNotTheLedgers.contains(field->full_name()))
         unset.push_back(field->full_name());
     } else if (field->cpp_type() == google::protobuf::FieldDescriptor::CPPTYPE_MESSAGE) {
       collect_unset(reflection->GetMessage(message, field), unset);

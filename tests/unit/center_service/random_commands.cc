@@ -226,11 +226,18 @@ Command RandomCommands::without_user(int kind) {
       return SetReplicas{kCopiesOfShard};
     case 28:
       return RecoverShard{shard(), StoreId(random_.uuid()), offset()};
-    case 29:
-      return WriteCatalog{{{"a/" + name(), number(1000), name(), number(1000), shard()},
-                           {"b/" + name(), number(1000), {}, number(1000), shard()}},
-                          StoreId(random_.uuid()),
-                          Purge{name(), name()}};
+    case 29: {
+      WriteCatalog write{{{"a/" + name(), number(1000), name(), number(1000), shard()},
+                          {"b/" + name(), number(1000), {}, number(1000), shard()}},
+                         StoreId(random_.uuid()),
+                         Purge{name(), name()}};
+      if (number(2) == 1) {
+        write.set_queue = SetQueue{name(), change_to(QueueSettings())};
+      } else {
+        write.remove_queue = RemoveQueue{name()};
+      }
+      return write;
+    }
     case 30:
       return MovePosition{{name(), number(1000), number(1000), 1000 + number(1000)}, number(9)};
     default:
