@@ -114,7 +114,7 @@ describe("the page with users", () => {
   it("a user who is removed is asked to log in again", () =>
     as("root", ["admin"], async (page) => {
       await page.locator(".sentences li").first().waitFor();
-      assert.equal((await views(page)).length, 9);
+      assert.equal((await views(page)).length, 10);
       await page.goto(`${pages[0]}/#/workers`);
       await page
         .getByText(/baton consume .* --tls-dir DIR --secret-file FILE/)
