@@ -52,6 +52,7 @@ Result<std::string> Admin::task_payload_start(TaskId id, std::uint32_t bytes_max
       [&](auto done) { task_payload_start(id, bytes_max, timeout, std::move(done)); });
 }
 
+// NOLINTNEXTLINE(performance-unnecessary-value-param): overriders keep it
 void Admin::task_content(TaskId, std::uint32_t, Duration, Callback<TaskContent> done) {
   done(Status(ErrorCode::kUnsupportedVersion, "this Admin cannot read headers"));
 }

@@ -177,7 +177,9 @@ void Receiver::turn() {
   if (take_ && waiting_ != nullptr && waiting_->session->has_ended_wait()) {
     waiting_ = nullptr;
     turns_.soon();
-    return std::exchange(take_, std::nullopt)->done();
+    const Closure done = std::move(take_->done);
+    take_.reset();
+    return done();
   }
   ready_since_ = ready_.empty() ? MonoTime::max() : std::min(ready_since_, now);
   if (!ready_.empty() && !take_)

@@ -76,7 +76,7 @@ Refusal Declaring::on(const ExchangeDeclare& method) {
     wanted.set_alternate(alternate->bytes);
   }
   const auto check = [&house = talk_.house, caller = talk_.peer.caller, name, wanted] {
-    const Refusal no = house.check(caller, "declare an exchange", right::kOperate, name);
+    Refusal no = house.check(caller, "declare an exchange", right::kOperate, name);
     if (no || !wanted.has_alternate()) return no;
     return check_target(house, caller, wanted.vhost(), wanted.alternate(), std::nullopt);
   };

@@ -122,8 +122,8 @@ void QueueArguments::fill(const Properties& properties, TaskOptions& options) co
 
 std::optional<Millis> parse_expiration(std::string_view text) {
   std::int64_t ms = -1;
-  const char* end = text.data() + text.size();
-  const bool is_number = std::from_chars(text.data(), end, ms).ptr == end;
+  const auto read = std::from_chars(text.data(), text.data() + text.size(), ms);
+  const bool is_number = read.ptr == text.data() + text.size();
   if (!is_number || ms < 0 || ms > kTaskSpanMax.count()) return std::nullopt;
   return Millis(ms);
 }

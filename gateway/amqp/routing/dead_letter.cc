@@ -21,8 +21,8 @@ Table first_death(const Message& message, const Queue& queue, std::string_view r
   std::vector<Value> keys;
   std::size_t bytes = 0;
   for (std::string& key : message.routing_keys()) {
-    if ((bytes += key.size() + 5) <= kDeathKeysBytesMax)
-      keys.push_back(Value::of_text(std::move(key)));
+    bytes += key.size() + 5;
+    if (bytes <= kDeathKeysBytesMax) keys.push_back(Value::of_text(std::move(key)));
   }
   Table death{{{"reason", Value::of_text(std::string(reason))},
                {"queue", Value::of_text(queue.stored.name())},
@@ -38,9 +38,10 @@ Table first_death(const Message& message, const Queue& queue, std::string_view r
 
 Message message_of(const Queue& queue, const TaskOptions& options, std::string payload) {
   std::optional<Message> kept = Message::of_headers(options.headers);
-  Message message = kept ? *std::move(kept) : Message{.routing_key = queue.stored.name()};
+  const bool came_by_amqp = kept.has_value();
+  Message message = std::move(kept).value_or(Message{.routing_key = queue.stored.name()});
   message.body = std::move(payload);
-  if (kept) return message;
+  if (came_by_amqp) return message;
   message.properties.delivery_mode = 2;
   if (!options.type.empty()) message.properties.type = options.type;
   if (!options.name.empty()) message.properties.message_id = options.name;
