@@ -143,8 +143,9 @@ TEST_CASE("a command with a value out of its range is refused, and names it") {
          c.mutable_created()->mutable_run(0)->clear_producer();
          c.mutable_created()->mutable_run(0)->clear_mark();
        }},
-      {"a mark that stands still", 30,
+      {"a mark that stands still and counts nothing", 30,
        [](v1::Command& c) {
+         c.mutable_move_position()->clear_lost();
          v1::Mark& mark = *c.mutable_move_position()->mutable_mark();
          mark.set_to(mark.from());
        }},
