@@ -2,6 +2,7 @@
 import fcntl
 import json
 import os
+import random
 import re
 import shutil
 import signal
@@ -64,6 +65,11 @@ def listen_from(port: int) -> socket.socket:
         with suppress(OSError):
             return socket.create_server(("127.0.0.1", candidate))
     return socket.create_server(("127.0.0.1", 0))
+
+
+def unassigned_port() -> int:
+    """Below the range from which the system gives ports to connections, which could take one before its daemon starts."""
+    return random.randrange(20_000, 30_000)
 
 
 def free_addresses(port: int, count: int) -> list[str]:
@@ -136,7 +142,7 @@ class Cluster:
                                 "--exec", PRETEND_WORK, "--exec-type", "mail", "--compute-time", f"{task_seconds()}s",
                                 first=WORKERS.index(name))
         page_port = number_from("BATON_DEMO_PORT", 8080, 65535)
-        center_port, metrics_port, manager_port = (10000, 10100, 7101) if page_port == 8080 else (0, 0, 0)
+        center_port, metrics_port, manager_port = (10000, 10100, 7101) if page_port == 8080 else (unassigned_port(), 0, 0)
         addresses = self.state["address"]
         if CENTERS[0] not in addresses:  # the first center must know where the others will be
             addresses.update(zip(CENTERS, free_addresses(center_port, len(CENTERS))))
