@@ -87,6 +87,7 @@ Result<v1::HelloOk> FakeCenter::on_hello(ServerConnection& connection, const v1:
     ok.add_feature(std::string(kTaskSearch));
     ok.add_feature(std::string(kAgents));
     ok.add_feature(std::string(kFeatureLevels));
+    ok.add_feature(std::string(kTaskHeaders));
   }
   if (has_event_feed) ok.add_feature(std::string(kEventFeed));
   if (takes_runs) ok.add_feature(std::string(kRuns));

@@ -55,6 +55,21 @@ v1::Winner refused(v1::ErrorCode code) {
   return winner;
 }
 
+TEST_CASE_METHOD(OptionsWorld, "headers of up to 16 KiB reach the consumer, and not the center") {
+  std::vector<v1::TaskOptions> options(1);
+  options[0].set_headers(std::string(kHeadersBytesMax + 1, '\xff'));
+  CHECK(produce_with(1, {"abc"}, options).run(0).code() == v1::INVALID_ARGUMENT);
+
+  options[0].mutable_headers()->pop_back();
+  REQUIRE(produce_with(2, {"abc"}, options).run(0).code() == v1::OK);
+  CHECK(run_at(1).ByteSizeLong() < 100);
+  consume(*producer);
+  center.grant(grant(1, task(1)));
+  v1::Tasks tasks;
+  REQUIRE(parse_metadata(producer->await(v1::TASKS).metadata, tasks).ok());
+  CHECK(tasks.delivery(0).options().headers() == options[0].headers());
+}
+
 TEST_CASE_METHOD(OptionsWorld, "a report contains the task's options") {
   v1::TaskOptions options;
   options.set_priority(9);
