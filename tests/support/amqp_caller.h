@@ -11,10 +11,11 @@
 namespace baton::testing {
 
 // The bytes with which a client logs in as guest and opens channel 1. It need not wait for answers.
-inline std::string amqp_opening() {
+inline std::string amqp_opening(const amqp::Table& client_properties = {}) {
   std::string bytes(amqp::kProtocolHeader);
-  write_method(bytes, 0,
-               amqp::ConnectionStartOk{{}, "PLAIN", std::string("\0guest\0guest", 12), ""});
+  write_method(
+      bytes, 0,
+      amqp::ConnectionStartOk{client_properties, "PLAIN", std::string("\0guest\0guest", 12), ""});
   write_method(bytes, 0, amqp::ConnectionTuneOk());
   write_method(bytes, 0, amqp::ConnectionOpen{"/"});
   write_method(bytes, 1, amqp::ChannelOpen());

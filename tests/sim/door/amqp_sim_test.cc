@@ -176,5 +176,33 @@ TEST_CASE("over AMQP no confirmed message and no dead letter is lost or doubled,
   if (runs >= kRuns) CHECK(seen == std::set<std::string>{"redelivered", "temporary queue"});
 }
 
+TEST_CASE("a publisher is blocked while the disk is full, and then its message is confirmed") {
+  SimWorld world(1, SimPlan::draw(1));
+  DoorCluster cluster(world);
+  world.scheduler.run_for(5s);
+  testing::AmqpCaller caller;
+  cluster.amqp_door(0).lock()->accept(caller.stream());
+  std::string heard;
+  const auto run_for = [&](Duration length) {
+    world.scheduler.run_for(length);
+    REQUIRE(caller.listen(testing::AnyOf{[&](const ConnectionBlocked&) { heard += "blocked "; },
+                                         [&](const ConnectionUnblocked&) { heard += "unblocked "; },
+                                         [&](const BasicAck&) { heard += "confirmed"; }}));
+  };
+  const Table can{{{"connection.blocked", Value::of_bool(true)}}};
+  caller.send(testing::amqp_opening({{{"capabilities", Value::of_table(can)}}}) +
+              amqp_methods(QueueDeclare{.queue = "q"}, ConfirmSelect()));
+  run_for(2s);
+  cluster.manager(0).fill_disk(20'000, 10s);
+  run_for(3s);
+  CHECK(heard.empty());  // Only a connection that publishes is held up.
+
+  caller.send(testing::amqp_publish({.routing_key = "q", .body = "m"}));
+  run_for(3s);
+  CHECK(heard == "blocked ");
+  run_for(10s);
+  CHECK(heard == "blocked unblocked confirmed");
+}
+
 }  // namespace
 }  // namespace baton::sim::amqp_sim_test

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "common/net/local_transport.h"
+#include "manager/service/manager_parts.h"
 #include "tests/support/with_auth.h"
 
 namespace baton::sim {
@@ -47,15 +48,16 @@ Boot DoorCluster::with_door(std::size_t i, Boot boot, bool auth) {
     BATON_ASSIGN_OR_RETURN(
         parts->door, http::Door::open(outer.loop, outer.logger, {.manager = own, .gate = gate}));
     doors_[i] = parts->door;
-    amqp_doors_[i] = parts->amqp_door =
-        std::make_shared<amqp::Door>(outer.loop, outer.logger,
-                                     amqp::DoorOptions{{.transport = own.transport,
-                                                        .address = own.address,
-                                                        .seed = outer.seed * 3 + 1,
-                                                        .name = [i] { return host(i); },
-                                                        .others_up = parts->manager.others_up},
-                                                       *parts->manager.gate,
-                                                       *parts->manager.catalog});
+    const OwnManager behind_amqp{
+        .transport = own.transport,
+        .address = own.address,
+        .seed = outer.seed * 3 + 1,
+        .name = [i] { return host(i); },
+        .refuses_tasks = [manager = parts->manager.manager] { return manager->disk.is_low(); },
+        .others_up = parts->manager.others_up};
+    amqp_doors_[i] = parts->amqp_door = std::make_shared<amqp::Door>(
+        outer.loop, outer.logger,
+        amqp::DoorOptions{behind_amqp, *parts->manager.gate, *parts->manager.catalog});
     const auto drain = [both = parts.get()](Closure done) {
       both->door->close([both, done = std::move(done)] {
         both->amqp_door->close([both, done] { both->manager.drain(done); });
