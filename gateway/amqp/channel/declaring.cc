@@ -230,7 +230,7 @@ Refusal Declaring::declare(const QueueDeclare& method, v1::StoredQueue wanted,
     if (is_batons && arguments.differs_from({}).empty()) return Refusal();
     Refusal no = house.check(caller, "declare a queue", right::kOperate, name);
     if (no || !arguments.dead_letter_exchange) return no;
-    if (is_batons) no = house.check(caller, "send its tasks elsewhere", right::kConsume, name);
+    no = house.check(caller, "send its tasks elsewhere", right::kConsume, name);
     if (no) return no;
     return check_target(house, caller, wanted.vhost(), *arguments.dead_letter_exchange,
                         arguments.dead_letter_routing_key);

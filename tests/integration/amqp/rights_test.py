@@ -72,8 +72,10 @@ def adopting_a_queue_neither_locks_its_owner_out_nor_shows_its_tasks() -> None:
     cluster.baton("queue", "set", "theirs", "--max-attempts", "3")
     with channel_at(as_new_user("eve", "look:theirs")) as channel:
         channel.queue_declare("theirs", durable=False)
-    with channel_at(as_new_user("fay", "operate:theirs", "produce:tap")) as channel, refused(403, "elsewhere"):
-        channel.queue_declare("theirs", arguments={"x-dead-letter-exchange": "tap"})
+    fay = as_new_user("fay", "operate:theirs*", "produce:tap")
+    for name in ("theirs", "theirs.soon"):  # The second is not there, as after a deletion.
+        with channel_at(fay) as channel, refused(403, "elsewhere"):
+            channel.queue_declare(name, arguments={"x-dead-letter-exchange": "tap"})
     admin.queue_declare("theirs", durable=True)
 
 
