@@ -18,12 +18,7 @@ constexpr Duration kWarnOfTroubleEvery = std::chrono::minutes(1);
 
 Undertaker::Undertaker(Loop& loop, Logger& logger, Registry& registry, Rooms& rooms,
                        std::unique_ptr<Login> login)
-    : loop_(loop),
-      logger_(logger),
-      registry_(registry),
-      login_(std::move(login)),
-      outbox_(std::make_shared<Outbox>(loop, registry, rooms, LoginPtr(LoginPtr(), login_.get()))) {
-}
+    : loop_(loop), logger_(logger), registry_(registry), rooms_(rooms), login_(std::move(login)) {}
 
 Undertaker::Job& Undertaker::job_of(const QueuePtr& queue) {
   const auto [at, is_new] = jobs_.try_emplace(queue->stored.id(), Job{queue, {}, {}});
@@ -112,6 +107,9 @@ void Undertaker::read(const std::shared_ptr<Batch>& batch) {
 
 void Undertaker::publish(const std::shared_ptr<Batch>& batch) {
   const Queue& queue = *batch->job.queue;
+  // One for all would let a full queue hold up the dead letters that go elsewhere.
+  const auto outbox =
+      std::make_shared<Outbox>(loop_, registry_, rooms_, LoginPtr(LoginPtr(), login_.get()));
   batch->open = 1;
   for (std::size_t i = 0; i < batch->dead.size(); ++i) {
     std::optional<client::TaskContent>& content = batch->contents[i];
@@ -124,13 +122,13 @@ void Undertaker::publish(const std::shared_ptr<Batch>& batch) {
       continue;
     }
     ++batch->open;
-    outbox_->post_dead_letter(std::move(message), queue, batch->dead[i].reason, to_string(task),
-                              [this, batch, task](const Status& status) {
-                                published_ += status.ok() ? 1 : 0;
-                                status.ok() ? batch->to_discard.push_back(task)
-                                            : void(batch->trouble = status);
-                                if (--batch->open == 0) discard(batch);
-                              });
+    outbox->post_dead_letter(std::move(message), queue, batch->dead[i].reason, to_string(task),
+                             [this, batch, task](const Status& status) {
+                               published_ += status.ok() ? 1 : 0;
+                               status.ok() ? batch->to_discard.push_back(task)
+                                           : void(batch->trouble = status);
+                               if (--batch->open == 0) discard(batch);
+                             });
   }
   if (--batch->open == 0) discard(batch);
 }

@@ -68,8 +68,8 @@ class Undertaker {
   Loop& loop_;
   Logger& logger_;
   Registry& registry_;
+  Rooms& rooms_;
   const std::unique_ptr<Login> login_;
-  const std::shared_ptr<Outbox> outbox_;
   std::map<std::uint64_t, Job> jobs_;  // By the queue's id. Each has one step under way.
   std::uint64_t published_ = 0;
   MonoTime warn_from_{};

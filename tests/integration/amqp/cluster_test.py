@@ -54,6 +54,21 @@ def dead_letters_wait_for_a_full_queue() -> None:
         expect(sorted(Inbox(channel, grave, auto_ack=True).await_size(6)), [*"01234", "first"])
 
 
+def dead_letters_that_wait_hold_up_none_of_other_queues() -> None:
+    cluster.baton("queue", "set", full := fresh(), "--max-tasks", "1")
+    with channel_at(cluster.url()) as channel:
+        channel.queue_declare(full, durable=True)
+        publish(channel, full, "first")
+        await_count(channel, full, 1)
+        for target, bodies in ((full, ["x" * 900_000] * 8), (grave := declare(channel), ["small"])):
+            publish(channel, queue := declare(channel, dead_letter_exchange="", dead_letter_routing_key=target), *bodies)
+            tags = [channel.basic_get(queue)[0].delivery_tag for _ in bodies]
+            channel.basic_nack(tags[-1], multiple=True, requeue=False)
+            expect(count(channel, queue), 0)  # It waits for the dead letters, unless they are stuck.
+        await_condition(lambda: count(channel, grave) == 1, PATIENCE / 3, "it arrives before the others' produces time out")
+        Inbox(channel, full, auto_ack=True).await_size(9)
+
+
 def a_manager_that_stood_still_routes_by_what_was_bound_meanwhile() -> None:
     with channel_at(cluster.url(0)) as here, channel_at(cluster.url(1), confirms=False) as there:
         cluster.managers[1].pause()
@@ -264,5 +279,6 @@ with Doors() as cluster:
         slow=[a_subscription_of_a_topic_can_be_consumed, declaring_what_exists_and_publishing_to_nobody_write_nothing,
               a_silent_client_is_dropped_and_one_too_many_is_refused, a_machine_with_the_leading_center_and_a_manager_dies,
               a_manager_that_stood_still_routes_by_what_was_bound_meanwhile,
-              dead_letters_wait_for_a_full_queue, a_delivery_is_kept_past_the_attempt_timeout,
+              dead_letters_wait_for_a_full_queue, dead_letters_that_wait_hold_up_none_of_other_queues,
+              a_delivery_is_kept_past_the_attempt_timeout,
               a_consumer_holds_65535_deliveries, a_full_disk_blocks_publishers])
