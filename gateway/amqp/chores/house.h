@@ -50,8 +50,7 @@ struct House {
   // then routes nothing before it has heard the center again, or for 3 s.
   bool is_waking() {
     const MonoTime now = loop.now();
-    if (now - std::exchange(awake_at, now) > std::chrono::milliseconds(400) &&
-        registry.is_current()) {
+    if (now - std::exchange(awake_at, now) > std::chrono::milliseconds(400)) {
       waking_until = now + std::chrono::seconds(3);
       ++awaited_answers;
       own->show_queue(pool_queue(1), [this](const auto&) { --awaited_answers, on_awake(); });
