@@ -5,6 +5,11 @@
 #include "gateway/amqp/routing/dead_letter.h"
 
 namespace baton::amqp {
+namespace {
+
+constexpr std::int64_t kHeardWithinMs = 600'000;  // It allows for clocks that differ.
+
+}  // namespace
 
 std::optional<Deliveries::Handed> Deliveries::hand_out(client::Receiver& receiver,
                                                        client::Delivery task, const QueuePtr& queue,
@@ -14,9 +19,13 @@ std::optional<Deliveries::Handed> Deliveries::hand_out(client::Receiver& receive
   const Open open{&receiver, task.task, task.token, queue, limit == returns};
   Message message = message_of(*queue, task.options, std::move(task.payload));
   if (queue->is_earlier(message.use)) return end(open, End::kDead, {}), std::nullopt;
-  // One for a later use means that this queue is deleted, which this door is about to hear.
-  if (queue->is_pooled() && message.use > queue->stored.use())
-    return receiver.end(task.token, End::kUnseen), std::nullopt;
+  // One for a later use means that this queue is deleted, which this door is about to hear. If that
+  // use began long ago, a restore has undone it.
+  if (queue->is_pooled() && message.use > queue->stored.use()) {
+    const bool is_undone =
+        std::cmp_less(message.use, talk_.house.loop.wall_now().ms - kHeardWithinMs);
+    return receiver.end(task.token, is_undone ? End::kAck : End::kUnseen), std::nullopt;
+  }
   if (limit && returns > *limit) return end(open, End::kDead, kDeliveryLimit), std::nullopt;
   if (limit && returns > 0) message.table().set("x-delivery-count", Value::of_integer(returns));
   message.table().set("x-baton-task", Value::of_text(to_string(task.task)));
