@@ -12,7 +12,7 @@ namespace {
 constexpr Duration kManagerGoneAfter = std::chrono::seconds(3);
 // For void bindings, and for the dead tasks of a door that died before it had discarded them.
 constexpr Duration kJanitorSweepsEvery = std::chrono::seconds(10);
-// Baton's queue may be in use by others. Then it stays. The claims of a dead door end sooner.
+// Baton's queue may be in use by others. Then it stays, with what is claimed at that time.
 constexpr Duration kRemovalTriedFor = std::chrono::seconds(20);
 // A message that is due before its queue expires must still become a dead letter.
 constexpr Duration kDeathsLate = std::chrono::seconds(2);

@@ -20,7 +20,7 @@ struct Message {
   std::string routing_key{};
   Properties properties{};
   std::string body{};
-  std::uint64_t use = 0;  // In a queue of the pool: the use of it that the message was sent to.
+  std::uint64_t use = 0;  // the use of its queue that the message was sent to
 
   // Returns nothing if the door has not written these headers. The body is left empty.
   static std::optional<Message> of_headers(std::string_view headers);
