@@ -1,6 +1,7 @@
 """What a Celery project sees. Every case must pass against RabbitMQ too."""
 import importlib
 import os
+import signal
 import sys
 from pathlib import Path
 from typing import Any
@@ -28,12 +29,15 @@ class Worker(Watched):
         global project
         project = importlib.import_module("celery_app")
         self.spawn([sys.executable, "-m", "celery", "-A", "celery_app", "worker", "-n", NAME, "-c", "1", "-E", "-Q", "celery,other",
-                    "-l", "info"], cwd=Path(__file__).parent, stdout=open(os.devnull, "w"))
+                    "-l", "info"], cwd=Path(__file__).parent, stdout=open(os.devnull, "w"), start_new_session=True)
         await_condition(lambda: f"{NAME} ready" in self.said(), PATIENCE, "the worker is ready")
         return self
 
     def __exit__(self, kind: type | None, *_: object) -> None:
-        self.terminate()
+        # Not SIGTERM: Celery raises an exception wherever that finds it, and hangs if py-amqp has read half a frame.
+        self.expect_exit(-signal.SIGKILL)
+        os.killpg(self.process.pid, signal.SIGKILL)
+        self.process.wait()
         project.app.close()
 
 
