@@ -16,7 +16,8 @@ constexpr Duration kJanitorSweepsEvery = std::chrono::seconds(10);
 constexpr Duration kRemovalTriedFor = std::chrono::seconds(20);
 // A message that is due before its queue expires must still become a dead letter.
 constexpr Duration kDeathsLate = std::chrono::seconds(2);
-constexpr int kRestPerRound = 4;  // times as long as the round took
+constexpr int kRestPerRound = 4;                               // times as long as the round took
+constexpr Duration kJanitorRestMax = std::chrono::seconds(1);  // It may have waited for the center.
 constexpr std::uint32_t kQueuesListedAtOnce = 1000;
 
 bool needs_watching(const Queue& queue) {
@@ -151,7 +152,8 @@ void Janitor::clear_connection(std::uint64_t connection, const Ticket& ticket) {
 void Janitor::count(const std::string& cursor) {
   const auto next = to_count_.lower_bound(cursor);
   if (next == to_count_.end()) {
-    next_round_ = parts_.loop.now() + kRestPerRound * (parts_.loop.now() - began_);
+    const MonoTime now = parts_.loop.now();
+    next_round_ = now + std::min(kRestPerRound * (now - began_), kJanitorRestMax);
     is_busy_ = false;
     return;
   }

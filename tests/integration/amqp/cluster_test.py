@@ -1,6 +1,7 @@
 #!/usr/bin/python3
 """What only Baton does with AMQP: its tasks, its names, its limits, and managers that stop."""
 import functools
+import json
 import socket
 import struct
 
@@ -76,6 +77,18 @@ def a_manager_that_stood_still_routes_by_what_was_bound_meanwhile() -> None:
         publish(there, queue, "m", exchange="amq.direct")
         cluster.managers[1].resume()
         await_count(here, queue, 1)
+    cluster.await_ok()
+
+
+def dead_letters_go_on_at_once_after_the_center_stood_still() -> None:
+    with channel_at(cluster.url()) as channel:
+        grave = declare(channel)
+        publish(channel, declare(channel, message_ttl=2000, dead_letter_exchange="", dead_letter_routing_key=grave), *range(30))
+        cluster.center.pause()
+        await_condition(lambda: json.loads(ask(cluster.managers[0].http, "/api/v1/info")[1]).get("centerAwayFor", 0) > 4, PATIENCE,
+                        "the center has been away for a while")
+        cluster.center.resume()
+        await_condition(lambda: count(channel, grave) == 30, 15, "they arrive before four times that is over")
     cluster.await_ok()
 
 
@@ -280,5 +293,5 @@ with Doors() as cluster:
               a_silent_client_is_dropped_and_one_too_many_is_refused, a_machine_with_the_leading_center_and_a_manager_dies,
               a_manager_that_stood_still_routes_by_what_was_bound_meanwhile,
               dead_letters_wait_for_a_full_queue, dead_letters_that_wait_hold_up_none_of_other_queues,
-              a_delivery_is_kept_past_the_attempt_timeout,
+              dead_letters_go_on_at_once_after_the_center_stood_still, a_delivery_is_kept_past_the_attempt_timeout,
               a_consumer_holds_65535_deliveries, a_full_disk_blocks_publishers])
