@@ -7,6 +7,7 @@ namespace baton::amqp {
 namespace {
 
 constexpr Duration kHandshakePatience = std::chrono::seconds(10);
+constexpr Duration kHandshakeTimeLeftMin = std::chrono::seconds(7);
 constexpr Duration kCloseOkPatience = std::chrono::seconds(1);
 constexpr std::size_t kBacklogBytesMax = std::size_t{1} << 20;
 
@@ -96,6 +97,10 @@ bool Connection::must_wait(const Frame& frame) {
     if (peer_.house.is_waking()) return is_held_ = true;
     if (peer_.outbox->is_full()) return peer_.outbox->when_room(gate_.on_loop(peer_.wake)), true;
   }
+  // A manager that has just started is about to hear the center.
+  if (method == ConnectionStartOk::kId && !peer_.house.options.catalog.check().ok() &&
+      deadline_ - peer_.house.loop.now() > kHandshakeTimeLeftMin)
+    return is_held_ = true;
   if (method == ConnectionClose::kId && is_busy()) return true;
   return peer_.backlog_bytes > kBacklogBytesMax || peer_.is_clogged();
 }
@@ -169,6 +174,7 @@ void Connection::tick() {
   House& house = peer_.house;
   const MonoTime now = house.loop.now();
   if (state_ == State::kOver || state_ == State::kWindingUp) return;
+  if (std::exchange(is_held_, false)) turns_.soon();
   if (state_ == State::kClosing || !handshake_.is_done()) return now < deadline_ ? void() : end();
   if (house.options.gate.has_auth()) {
     if (const Status lost = house.options.gate.renew(peer_.caller); !lost.ok())
@@ -178,7 +184,6 @@ void Connection::tick() {
     if (handshake_.takes_blocked) peer_.send(0, ConnectionUnblocked());
     turns_.soon();
   }
-  if (std::exchange(is_held_, false)) turns_.soon();
   // Another manager can take its messages.
   if ((is_blocked_ || peer_.outbox->is_busy()) && house.options.manager.lacks_shard())
     return fail(

@@ -4,6 +4,7 @@ import functools
 import json
 import socket
 import struct
+from concurrent.futures import ThreadPoolExecutor
 
 import pika
 
@@ -267,6 +268,17 @@ def a_machine_with_the_leading_center_and_a_manager_dies() -> None:
         await_events(there, lambda: {int(body) for _, _, body in inbox} == set(range(100)), "every message arrives")
 
 
+def a_log_in_waits_a_moment_for_a_manager_that_has_just_started() -> None:
+    with Doors(managers=1) as alone, ThreadPoolExecutor() as pool:
+        url = alone.url()
+        alone.center.pause()
+        manager = alone.managers[0].restart()
+        client = pool.submit(pika.BlockingConnection, pika.URLParameters(url))
+        await_condition(lambda: client.done() or metrics(manager.http)["baton_amqp_connections"], PATIENCE, "it has connected")
+        alone.center.resume()
+        client.result().close()
+
+
 def a_full_disk_blocks_publishers() -> None:
     with Doors(managers=1) as alone:
         manager, = alone.managers
@@ -294,4 +306,5 @@ with Doors() as cluster:
               a_manager_that_stood_still_routes_by_what_was_bound_meanwhile,
               dead_letters_wait_for_a_full_queue, dead_letters_that_wait_hold_up_none_of_other_queues,
               dead_letters_go_on_at_once_after_the_center_stood_still, a_delivery_is_kept_past_the_attempt_timeout,
-              a_consumer_holds_65535_deliveries, a_full_disk_blocks_publishers])
+              a_consumer_holds_65535_deliveries, a_full_disk_blocks_publishers,
+              a_log_in_waits_a_moment_for_a_manager_that_has_just_started])
