@@ -185,7 +185,8 @@ void Connection::tick() {
     turns_.soon();
   }
   // Another manager can take its messages.
-  if ((is_blocked_ || peer_.outbox->is_busy()) && house.options.manager.lacks_shard())
+  if ((is_blocked_ || peer_.outbox->is_busy()) && house.options.manager.lacks_shard() &&
+      now >= house.settled_at)
     return fail(
         {Code::kConnectionForced, "this manager cannot reach the other copies of its shard"}, 0);
   for (const auto& [number, channel] : channels_) channel->check_deadline(now);

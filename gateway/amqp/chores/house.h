@@ -51,7 +51,7 @@ struct House {
   bool is_waking() {
     const MonoTime now = loop.now();
     if (now - std::exchange(awake_at, now) > std::chrono::milliseconds(400)) {
-      waking_until = now + std::chrono::seconds(3);
+      waking_until = settled_at = now + std::chrono::seconds(3);
       ++awaited_answers;
       own->show_queue(pool_queue(1), [this](const auto&) { --awaited_answers, on_awake(); });
     }
@@ -72,6 +72,7 @@ struct House {
   bool is_blocked = false;  // The manager takes no tasks, so publishers wait.
   MonoTime awake_at{};
   MonoTime waking_until{};
+  MonoTime settled_at{};  // By then it has its shard again, unless it is cut off.
   int awaited_answers = 0;
   Closure on_awake;
   Random random{options.manager.seed};
