@@ -47,7 +47,7 @@ void add_finished(Tables& tables, std::uint32_t slot) {
 
 void update_kept_end(Tables& tables, QueueId id) {
   Queue& queue = tables.queues.edit(id);
-  if (queue.kept_end_ms != 0) tables.kept_ends.erase({queue.kept_end_ms, id});
+  tables.kept_ends.erase({queue.kept_end_ms, id});  // Before the first tick, 0 is a time too.
   queue.kept_end_ms = 0;
   if (queue.done_first == kNoSlot) return;
   queue.kept_end_ms = tables.rows[queue.done_first].deadline_ms + queue.settings.keep_age.count();

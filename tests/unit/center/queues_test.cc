@@ -142,6 +142,19 @@ TEST_CASE("finished tasks are kept as their queue says: by number, by bytes and 
   CHECK(w.world.state(c) == TaskState::kDone);
 }
 
+TEST_CASE("a task that finishes before the first tick may be kept for no time") {
+  World w;
+  REQUIRE(w.world.set({.keep = KeepFinished::kAll}).ok());
+  REQUIRE(w.world.set({.keep_age = 0s}).ok());
+  w.world.demand(w.m, 1, 1);
+  const TaskId task = w.world.add(w.m, {}, "q", 7, 500);
+  w.ack(1, w.world.grants().at(0));
+  w.world.pass(1s);
+
+  CHECK(w.world.ledger().find_queue("q").value().finished_kept_bytes == 0);
+  CHECK(w.world.state(task) == TaskState::kDone);
+}
+
 TEST_CASE("a queue that keeps all finished tasks keeps their payloads too") {
   World w;
   REQUIRE(w.world.set({.keep = KeepFinished::kAll}).ok());
