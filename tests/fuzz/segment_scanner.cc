@@ -6,6 +6,7 @@
 //     1 one byte changes: u16 where, u8 how
 //     2 any number of: u16 where, then u8 odd and sized bytes, or a frame with a right checksum
 #include <algorithm>
+#include <functional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -116,7 +117,10 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   FuzzInput again = in;
   std::string before = write_segment({7, 1, 0x5eed0001cafe1234, false}, again).file;
   if (!recycled) before.assign(before.size(), '\0');
-  Written written = write_segment({7, 2, 0x9b1d77aa40c3e865, recycled}, in);
+  // No producer knows the generation. A fixed one lets the fuzzer forge a frame inside a payload.
+  const std::uint64_t generation =
+      std::hash<std::string_view>()(FuzzInput(data, size).rest()) | std::uint64_t{1} << 63;
+  Written written = write_segment({7, 2, generation, recycled}, in);
   switch (in.below(3)) {
     case 0:
       tear(written, before, in);
