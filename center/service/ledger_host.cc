@@ -115,6 +115,8 @@ void LedgerHost::lead(Term term) {
                   failures_ = {};
                   serving_ = true;
                   logger_.info("serving", {kv("term", term), kv("index", index)});
+                  // One that a crash has cut short may have ended a segment.
+                  save_snapshot_if_due();
                   events_.on_serving();
                 });
 }
@@ -219,11 +221,13 @@ void LedgerHost::save_snapshot() {
     if (!sealed.ok() || failed_) return;  // Reported through on_failed.
     log_->save_snapshot(index, std::move(*source), [this, index](const Status& saved) {
       if (!saved.ok()) return;  // Reported through on_failed.
+      const bool was_alone = is_saving_alone();
       saving_ = false;
       snapshot_index_ = index;
       ++snapshots_;
       archive_->snapshot_saved(index);
       logger_.info("snapshot saved", {kv("index", index), kv("archive_bytes", archive_->bytes())});
+      if (was_alone) events_.on_saved_alone();
       save_snapshot_if_due();
     });
   });

@@ -57,6 +57,8 @@ class LedgerHost {
     std::function<void(const Status&)> on_failed;
     // Called after every entry, also at a follower.
     std::function<void(const Effects&)> on_entry = [](const Effects&) {};
+    // Called when it has written a snapshot without a mark, and before it begins the next.
+    std::function<void()> on_saved_alone = [] {};
   };
   struct Loaded {
     RestoredCenter center;
@@ -126,6 +128,8 @@ class LedgerHost {
   [[nodiscard]] const ReplicatedLog& log() const { return *log_; }
   [[nodiscard]] Lsn snapshot_index() const { return snapshot_index_; }
   [[nodiscard]] std::uint64_t entries() const { return entries_; }
+  // Returns true while it writes a snapshot that no mark has announced.
+  [[nodiscard]] bool is_saving_alone() const { return saving_ && !log_->is_shared(); }
   [[nodiscard]] std::uint64_t snapshots() const { return snapshots_; }
 
  private:

@@ -52,7 +52,8 @@ class GroupLog final : public ReplicatedLog {
   [[nodiscard]] bool is_leader() const override { return announced_; }
   [[nodiscard]] bool has_rivals() const override { return !group_->is_sole_voter(); }
   [[nodiscard]] bool is_shared() const override {
-    return group_->store().roster_at(applied_).members.size() != 1;
+    return group_->store().roster_at(applied_).members.size() != 1 ||
+           group_->roster().members.size() != 1;
   }
   [[nodiscard]] Term term() const override { return group_->term(); }
   [[nodiscard]] Lsn last_index() const override { return group_->usable(); }

@@ -72,7 +72,7 @@ class ReplicatedLog {
   [[nodiscard]] virtual bool is_leader() const = 0;
   // Returns true if another member could lead.
   [[nodiscard]] virtual bool has_rivals() const = 0;
-  // Returns true if there were other members at the last entry that was handed out.
+  // Returns true if there were other members at the last entry that was handed out, or are now.
   [[nodiscard]] virtual bool is_shared() const = 0;
   [[nodiscard]] virtual Term term() const = 0;
   [[nodiscard]] virtual Lsn last_index() const = 0;   // last committed

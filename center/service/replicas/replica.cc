@@ -55,8 +55,9 @@ Status Replica::open_log() {
   fellows_->set_group(group);
   log_->set_on_change([this] { fellows_->on_group_change(); });
   clock_ = std::make_unique<OutageClock>(context_, directory_.store());
-  keeper_ =
-      std::make_unique<RosterKeeper>(context_, directory_, *fellows_, group, events_.on_failed);
+  keeper_ = std::make_unique<RosterKeeper>(
+      context_, directory_, *fellows_, group, [this] { return host_ && host_->is_saving_alone(); },
+      events_.on_failed);
   sender_ = std::make_unique<CatchUpSender>(context_.worker, env_, *log_, path + "/archive");
   receiver_ = std::make_unique<CatchUpReceiver>(
       context_, env_, path, *fellows_, *log_, random_.next(),
@@ -119,7 +120,8 @@ void Replica::start_host() {
                     },
                 .on_applied = events_.on_applied,
                 .on_failed = events_.on_failed,
-                .on_entry = [this](const Effects& effects) { on_entry(effects); }});
+                .on_entry = [this](const Effects& effects) { on_entry(effects); },
+                .on_saved_alone = [this] { keeper_->step(); }});
 }
 
 void Replica::on_entry(const Effects& effects) {

@@ -84,6 +84,10 @@ RosterFacts RosterKeeper::facts() const {
 
 // ---- changes ----
 
+// Until such a snapshot has cut the log, a newcomer would replay across it, and end its archive's
+// segment elsewhere.
+bool RosterKeeper::may_change() const { return group_.may_change_roster() && !is_saving_alone_(); }
+
 void RosterKeeper::change(const v1::CenterChange& change, MonoTime deadline,
                           std::function<void(const Status&)> done) {
   if (const Status valid = check_change(change); !valid.ok()) return done(valid);
@@ -99,7 +103,7 @@ void RosterKeeper::step() {
   if (!left_ && now >= leave_by_ && fellows_.is_stopping(fellows_.options().name)) give_up_lead();
   give_up_lead_if_unreached();
   while (serving_since_ && group_.leads() && !wishes_.empty()) {
-    Outcome outcome = group_.may_change_roster() ? pursue(wishes_.front()) : std::nullopt;
+    Outcome outcome = may_change() ? pursue(wishes_.front()) : std::nullopt;
     if (!outcome && now >= wishes_.front().deadline)
       outcome = Status(ErrorCode::kUnavailable, "the centers have not made this change yet");
     if (!outcome) return;
@@ -108,8 +112,7 @@ void RosterKeeper::step() {
     done(*outcome);
   }
   const Roster& roster = group_.roster();
-  if (!serving_since_ || !group_.may_change_roster() ||
-      (roster.members.size() == 1 && roster.founders.empty()))
+  if (!serving_since_ || !may_change() || (roster.members.size() == 1 && roster.founders.empty()))
     return;
   if (const std::optional<Roster> next = next_roster(facts())) propose(*next);
 }

@@ -107,6 +107,12 @@ TEST_CASE("clusters of three and five centers keep every promise, and end with e
   CHECK(missing_center_events(sometimes, kCenterRunsForOften) == std::vector<std::string>{});
 }
 
+TEST_CASE("a center that is added while the sole one writes a snapshot gets the same archive") {
+  SimRunOptions options;
+  options.shape = {.centers = 5};
+  CHECK(run_seed(888'715'181'329, options).violations == std::vector<std::string>{});
+}
+
 TEST_CASE("centers elect again if the leader's last write is damaged right after a removal") {
   SimRunOptions options;
   options.shape.centers = 3;
