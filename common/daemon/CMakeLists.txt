@@ -15,6 +15,7 @@ add_library(baton_daemon STATIC
   shell/manual_page.cc
   process.cc
   rate_limit.cc
+  service_manager.cc
   shell/shell_files.cc
   side_by_side.cc
   stderr_logger.cc)

@@ -16,6 +16,7 @@
 #include "common/daemon/flags.h"
 #include "common/daemon/log_threads.h"
 #include "common/daemon/process.h"
+#include "common/daemon/service_manager.h"
 #include "common/daemon/shell/shell_files.h"
 #include "common/daemon/stderr_logger.h"
 #include "common/net/asio_loop.h"
@@ -183,8 +184,12 @@ class DaemonRun {
     const NodeContext context{
         loop_,         worker_,      transport_,    *leveldb::Env::Default(), logger_,
         system_seed(), &background_, system_boot(), log_threads_.workers()};
-    Result<RunningNode> opened =
-        spec_.open(context, flags_.daemon, [this](const Status& status) { on_failed(status); });
+    Result<RunningNode> opened = RunningNode();
+    service_.show("reading its data");
+    service_.while_starting([&] {
+      opened =
+          spec_.open(context, flags_.daemon, [this](const Status& status) { on_failed(status); });
+    });
     if (!opened.ok()) return refuse_to_start(spec_.name, opened.status());
     node_ = std::move(opened).value();
     if (node_.http) logger_.info("http", {kv("address", node_.http->to_string())});
@@ -192,6 +197,8 @@ class DaemonRun {
     logger_.info("listening",
                  {kv("address", node_.address.to_string()), kv("data", flags_.daemon.data),
                   kv("version", kVersion), kv("commit", kCommit)});
+    // Not only with a quorum: hosts that boot together would wait for each other.
+    service_.started(loop_, node_.status);
     const MonoTime started = loop_.now();
     loop_.run();
     const std::vector<LogField> counts = node_.counts ? node_.counts() : std::vector<LogField>();
@@ -261,6 +268,7 @@ class DaemonRun {
   void announce_drain(int signal) {
     logger_.info("draining",
                  {kv("signal", ::strsignal(signal)), kv("hint", "a second signal stops at once")});
+    service_.stopping(flags_.notice + 2 * (kDoorCloseMax + kDrainMax));
     if (node_.announce_drain) node_.announce_drain();
     if (flags_.notice == Millis(0)) return drain();
     loop_.call_after(flags_.notice, [this] { drain(); });
@@ -289,6 +297,7 @@ class DaemonRun {
   const DaemonSpec& spec_;
   CommonFlags flags_;
   StderrLogger logger_;
+  ServiceManager service_;
   AsioLoop loop_;
   AsioTransport transport_;
   AsioWorker worker_{loop_};

@@ -78,6 +78,8 @@ struct RunningNode {
   // Returns true while a manager is registered and leads its shard. Empty for a center.
   std::function<bool()> can_store = {};
   std::optional<Address> amqp = {};
+  // Returns "ready: " and the node's role, or "not ready: " and the first check that fails.
+  std::function<std::string()> status = {};
 };
 
 struct DaemonSpec {

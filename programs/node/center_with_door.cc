@@ -71,6 +71,10 @@ Result<RunningNode> open_center(NodeContext context, const center::CenterOptions
                       .drain = [&parts](Closure done) { parts.node->drain(std::move(done)); },
                       .counts = [&parts] { return log_fields(parts.node->metrics()); }};
   running.announce_drain = [&parts] { parts.node->announce_drain(); };
+  running.status = [&parts] {
+    const center::CenterState state = parts.node->state();
+    return status_of(state.serving ? "leader" : "follower", checks_of(state));
+  };
   if (!door) return running;
   // A center that lags, or has no quorum, judges by the users that it knows.
   parts.gate.emplace(

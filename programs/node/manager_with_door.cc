@@ -167,6 +167,9 @@ Result<RunningNode> open_manager(NodeContext context, const manager::ManagerOpti
     const manager::ManagerState state = parts.node->state();
     return state.registered && state.leads_shard;
   };
+  running.status = [&parts] {
+    return status_of("manager " + parts.node->name(), checks_of(parts.node->state()));
+  };
   if (amqp) {
     BATON_RETURN_IF_ERROR(open_amqp_port(parts, context.logger, *amqp));
     running.amqp = parts.amqp_port->address();

@@ -45,6 +45,13 @@ void add_tls_metrics(MetricList& list, Tls& tls, const AccessCounts& refusals, W
 
 }  // namespace
 
+std::string status_of(const std::string& role, const std::vector<http::ReadyCheck>& checks) {
+  for (const http::ReadyCheck& check : checks) {
+    if (!check.problem.empty()) return "not ready: " + check.name + ": " + check.problem;
+  }
+  return "ready: " + role;
+}
+
 NodeDoor::NodeDoor(const DoorFlags& flags, NodeBehind node)
     : loop_(*flags.loop), node_(std::move(node)), tls_(flags.tls), started_(loop_.wall_now()) {}
 

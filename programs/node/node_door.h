@@ -16,6 +16,9 @@ namespace baton::node {
 
 inline constexpr const char* kDiskIsLow = "the disk is nearly full: no new tasks are taken";
 
+// For RunningNode::status.
+std::string status_of(const std::string& role, const std::vector<http::ReadyCheck>& checks);
+
 // The information that a door needs from its node.
 struct NodeBehind {
   std::string role;  // "center", "manager"
