@@ -1,6 +1,7 @@
 # What the main() of every program shares: flags, log, signals, limits.
 add_library(baton_daemon STATIC
   arguments.cc
+  await_address.cc
   await_tls.cc
   shell/command_shape.cc
   shell/completion.cc

@@ -1,6 +1,7 @@
 #include "common/daemon/daemon.h"
 
 #include <algorithm>
+#include <cerrno>
 #include <csignal>
 #include <memory>
 #include <string>
@@ -10,6 +11,7 @@
 #include "common/base/messages.h"
 #include "common/base/text/duration_text.h"
 #include "common/daemon/arguments.h"
+#include "common/daemon/await_address.h"
 #include "common/daemon/await_tls.h"
 #include "common/daemon/config_file.h"
 #include "common/daemon/file_budget.h"
@@ -179,6 +181,7 @@ class DaemonRun {
     leave_no_zombies();
     if (const Status status = start_tls(); !status.ok()) return refuse_to_start(spec_.name, status);
     share_files_out();
+    if (!await_addresses()) return 0;
     const SignalWatch signals(
         loop_, [this](int signal) { announce_drain(signal); }, [this](int) { stop_at_once(); });
     const NodeContext context{
@@ -240,6 +243,19 @@ class DaemonRun {
       flags_.daemon.door = within(files, at_doors, flags_.door, "HTTP", "--http");
     if (has_amqp(flags_))
       flags_.daemon.amqp = within(files, at_doors, flags_.amqp, "AMQP", "--amqp");
+  }
+
+  // It does not extend the start, so a wrong address cannot hold up a boot for ever.
+  bool await_addresses() {
+    // Waiting would hide that the data directory cannot exist, which opening it tells.
+    if (::access(flags_.daemon.data.c_str(), F_OK) != 0 && errno != ENOENT) return true;
+    std::vector<Address> addresses{flags_.daemon.listen};
+    if (has_door(flags_)) addresses.push_back(flags_.door.listen);
+    if (has_amqp(flags_)) addresses.push_back(flags_.amqp.listen);
+    return await_own_addresses(addresses, [this](const Address& address, const std::string& why) {
+      logger_.warn("waiting for its address", {kv("host", address.host), kv("reason", why)});
+      service_.show("waiting for " + address.host + ": " + why);
+    });
   }
 
   // The doors share their files by what each wants.
