@@ -161,7 +161,7 @@ Status check_flags(const CommonFlags& flags) {
 
 // Prints a start-up error as one plain line, not as a log event, and returns the exit code.
 int refuse_to_start(const std::string& name, const Status& status) {
-  print_message(name + ": " + status.message());
+  print_message(std::string(journal_prefix(LogLevel::kError)) + name + ": " + status.message());
   const bool usage =
       status.code() == ErrorCode::kInvalidArgument || status.code() == ErrorCode::kDenied;
   return usage ? kExitUsage : kExitFailure;

@@ -2,12 +2,15 @@
 
 #include <array>
 #include <chrono>
+#include <cstdlib>
 #include <mutex>
 #include <utility>
 
 #include <spdlog/logger.h>
 #include <spdlog/pattern_formatter.h>
 #include <spdlog/sinks/stdout_sinks.h>
+#include <sys/stat.h>
+#include <unistd.h>
 
 #include "common/daemon/log_line.h"
 #include "common/daemon/rate_limit.h"
@@ -31,18 +34,50 @@ spdlog::level::level_enum to_spdlog(LogLevel level) {
 
 MonoTime steady_now() { return MonoTime(std::chrono::steady_clock::now().time_since_epoch()); }
 
+// A child inherits the variable, even if its stderr goes elsewhere.
+bool stderr_is_journal() {
+  const char* stream = std::getenv("JOURNAL_STREAM");
+  struct stat file{};
+  return stream != nullptr && ::fstat(STDERR_FILENO, &file) == 0 &&
+         stream == std::to_string(file.st_dev) + ":" + std::to_string(file.st_ino);
+}
+
+class PriorityFlag final : public spdlog::custom_flag_formatter {
+ public:
+  void format(const spdlog::details::log_msg& message, const std::tm& /*time*/,
+              spdlog::memory_buf_t& out) override {
+    for (const LogLevel level :
+         {LogLevel::kDebug, LogLevel::kInfo, LogLevel::kWarn, LogLevel::kError}) {
+      if (to_spdlog(level) == message.level) out.append(journal_prefix(level));
+    }
+  }
+  [[nodiscard]] std::unique_ptr<custom_flag_formatter> clone() const override {
+    return std::make_unique<PriorityFlag>();
+  }
+};
+
 }  // namespace
+
+std::string_view journal_prefix(LogLevel level) {
+  static const bool is_journal = stderr_is_journal();
+  if (!is_journal) return "";
+  if (level == LogLevel::kError) return "<3>";
+  if (level == LogLevel::kWarn) return "<4>";
+  return level == LogLevel::kInfo ? "<6>" : "<7>";
+}
 
 class StderrLogger::Impl {
  public:
   explicit Impl(const LogOptions& options)
       : log_("stderr", std::make_shared<spdlog::sinks::stderr_sink_mt>()), limit_(options.burst) {
-    // spdlog adds only the timestamp; log_line.h formats the rest.
+    // spdlog adds only the priority and the timestamp; log_line.h formats the rest.
     const char* pattern = options.format == LogFormat::kJson
-                              ? R"({"time":"%Y-%m-%dT%H:%M:%S.%eZ",%v})"
-                              : "%Y-%m-%dT%H:%M:%S.%eZ %v";
-    log_.set_formatter(
-        std::make_unique<spdlog::pattern_formatter>(pattern, spdlog::pattern_time_type::utc, "\n"));
+                              ? R"(%*{"time":"%Y-%m-%dT%H:%M:%S.%eZ",%v})"
+                              : "%*%Y-%m-%dT%H:%M:%S.%eZ %v";
+    auto formatter =
+        std::make_unique<spdlog::pattern_formatter>(spdlog::pattern_time_type::utc, "\n");
+    formatter->add_flag<PriorityFlag>('*').set_pattern(pattern);
+    log_.set_formatter(std::move(formatter));
     log_.set_level(spdlog::level::trace);
   }
 

@@ -30,6 +30,9 @@ struct LogOptions {
 Result<LogLevel> parse_log_level(std::string_view text);
 Result<LogFormat> parse_log_format(std::string_view text);
 
+// Returns what a line begins with to carry its priority if stderr is systemd's journal, else "".
+std::string_view journal_prefix(LogLevel level);
+
 class StderrLogger : public Logger {
  public:
   explicit StderrLogger(LogOptions options);
