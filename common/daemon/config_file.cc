@@ -9,6 +9,7 @@
 
 #include "common/base/text/suggest.h"
 #include "common/base/text/text_decoder.h"
+#include "common/base/text/visible.h"
 #include "common/daemon/arguments.h"
 
 namespace baton {
@@ -256,6 +257,28 @@ std::string ConfigFile::beside_file(const std::string& flag, const std::string& 
   if (path.empty() || !lines_.contains(flag)) return path;
   const std::filesystem::path file = app_.get_option("--config")->as<std::string>();
   return (file.parent_path() / path).string();
+}
+
+std::string ConfigFile::values_and_sources() const {
+  constexpr std::size_t kSourceColumn = 48;
+  std::string text;
+  for (const CLI::Option* option : app_.get_options({})) {
+    if (!option->get_configurable() || option->get_group().empty()) continue;
+    const std::string& name = option->get_lnames().front();
+    std::string value = option->get_items_expected_max() == 0 ? "false" : option->get_default_str();
+    std::string source = "default";
+    if (option->count() > 0) {
+      value = CLI::detail::join(option->results(), ",");
+      const auto line = lines_.find("--" + name);
+      source = line == lines_.end() ? "command line: " : place(line->second);
+      source.resize(source.size() - 2);
+    }
+    std::string line = name;
+    line.append(" = \"").append(value).append("\" ");
+    line.resize(std::max(line.size(), kSourceColumn), ' ');
+    text += visible(line.append("# ").append(source)) + "\n";
+  }
+  return text;
 }
 
 std::string ConfigFile::place_of(const std::string& refusal) const {

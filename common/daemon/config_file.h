@@ -31,6 +31,9 @@ class ConfigFile final : public CLI::Config {
   // folder.
   [[nodiscard]] std::string beside_file(const std::string& flag, const std::string& path) const;
 
+  // Returns a line for each flag: its name, its value and where that comes from.
+  [[nodiscard]] std::string values_and_sources() const;
+
   // Writing config files is not supported.
   std::string to_config(const CLI::App* /*app*/, bool /*defaults*/, bool /*descriptions*/,
                         std::string /*prefix*/) const override {

@@ -7,9 +7,12 @@
 #include <string>
 
 #include <CLI/CLI.hpp>
+#include <unistd.h>
 
 #include "common/base/messages.h"
 #include "common/base/text/duration_text.h"
+#include "common/base/text/time_text.h"
+#include "common/base/text/visible.h"
 #include "common/daemon/arguments.h"
 #include "common/daemon/await_address.h"
 #include "common/daemon/await_tls.h"
@@ -46,6 +49,7 @@ struct CommonFlags {
   Millis notice{0};  // --drain
   LogOptions log;
   bool insecure = false;
+  bool only_checks = false;  // --check-config
   std::string tls_dir;
   Protection protection;
   std::optional<std::string> name;  // --name, which is each daemon's own flag
@@ -58,7 +62,7 @@ ManualFacts manual_of(const DaemonSpec& spec) {
   facts.exit_codes = {
       {"0", "stopped cleanly by a signal"},
       {"1", "failed to start, could not continue (a failed write), or did not drain within 10 s"},
-      {"2", "wrong usage"}};
+      {"2", "wrong usage, or --check-config has found a mistake"}};
   for (const std::string other : {"baton-center", "baton-manager"}) {
     if (other != spec.name) facts.see_also.push_back(other + "(8)");
   }
@@ -137,8 +141,12 @@ void add_common_flags(CLI::App& app, const DaemonSpec& spec, CommonFlags& flags)
   add_door_flags(app, spec, flags);
   add_security_flags(app, flags);
   add_log_flags(app, flags.log);
-  app.set_config("--config", "", "TOML file whose keys are the names of the flags")
+  app.set_config("--config", "", "File of `name = value` lines, named after the flags")
       ->type_name("FILE");
+  app.add_flag("--check-config", flags.only_checks,
+               "Check flags, config file and certificates, print each value with its source, and "
+               "exit with 0 or 2. It opens no port and no data")
+      ->configurable(false);
   app.allow_config_extras(CLI::config_extras_mode::error);  // Reject misspelt keys.
 }
 
@@ -179,8 +187,7 @@ class DaemonRun {
   int run() {
     silence_protobuf();
     leave_no_zombies();
-    if (const Status status = start_tls(); !status.ok()) return refuse_to_start(spec_.name, status);
-    share_files_out();
+    if (const Status status = prepare(); !status.ok()) return refuse_to_start(spec_.name, status);
     if (!await_addresses()) return 0;
     const SignalWatch signals(
         loop_, [this](int signal) { announce_drain(signal); }, [this](int) { stop_at_once(); });
@@ -210,7 +217,26 @@ class DaemonRun {
     return exit_code_;
   }
 
+  // Prints `values`, and what the certificate says.
+  int check(std::string values) {
+    const Status status = prepare();
+    if (const std::shared_ptr<Tls>& tls = flags_.door.tls) {
+      values += "# " + visible(flags_.tls_dir) + "/tls.crt is for " +
+                tls->context().principal().uri() + " until " +
+                rfc3339(tls->context().expires().ms) + "\n";
+    }
+    (void)::write(STDOUT_FILENO, values.data(), values.size());
+    if (!status.ok()) refuse_to_start(spec_.name, status);
+    return status.ok() ? 0 : kExitUsage;
+  }
+
  private:
+  Status prepare() {
+    BATON_RETURN_IF_ERROR(start_tls());
+    share_files_out();
+    return spec_.prepare ? spec_.prepare(flags_.daemon) : Status();
+  }
+
   Status start_tls() {
     if (!flags_.protection.tls) return {};
     Worker& worker = tls_worker_.emplace(loop_, "tls");
@@ -361,7 +387,8 @@ int run_daemon(int argc, char** argv, const DaemonSpec& spec) {
   if (const Status status = check_flags(flags); !status.ok()) {
     return refuse_to_start(spec.name, status);
   }
-  return DaemonRun(spec, flags).run();
+  DaemonRun run(spec, flags);
+  return flags.only_checks ? run.check(config->values_and_sources()) : run.run();
 }
 
 }  // namespace baton

@@ -92,6 +92,8 @@ struct DaemonSpec {
   std::string http_serves = "health and metrics";  // Shown in the help of --http.
   // Adds the daemon's own flags. May be empty.
   std::function<void(CLI::App&)> add_flags;
+  // Takes the flags in and checks them, without touching a port or the data. May be empty.
+  std::function<Status(const DaemonFlags&)> prepare;
   // Starts the node. On error the daemon prints it and exits with 2 for invalid_argument or denied,
   // otherwise 1. A node that later cannot continue (after a failed write, say) calls `on_failed`
   // once, and the daemon exits with 1.

@@ -16,6 +16,8 @@ constexpr Duration kDrainMax = std::chrono::seconds(6);
 constexpr Duration kHandOverAtLatest = std::chrono::seconds(1);
 constexpr Duration kDrainStep = std::chrono::milliseconds(10);
 
+}  // namespace
+
 Status check_manager_options(const ManagerOptions& options) {
   if (options.centers.empty()) {
     return Status(ErrorCode::kInvalidArgument, "the address of the center is missing");
@@ -26,8 +28,6 @@ Status check_manager_options(const ManagerOptions& options) {
   if (options.advertise) BATON_RETURN_IF_ERROR(check_advertise(*options.advertise));
   return {};
 }
-
-}  // namespace
 
 Result<std::unique_ptr<ManagerNode>> ManagerNode::open(
     NodeContext context, const ManagerOptions& options,

@@ -21,6 +21,9 @@
 
 namespace baton::manager {
 
+// Returns invalid_argument for options that ManagerNode::open() would refuse.
+Status check_manager_options(const ManagerOptions& options);
+
 // The current health of a manager.
 struct ManagerState {
   bool has_center = false;

@@ -7,6 +7,7 @@
 #include "common/daemon/daemon.h"
 #include "common/daemon/flags.h"
 #include "programs/node/center_with_door.h"
+#include "programs/node/node_door.h"
 
 int main(int argc, char** argv) {
   baton::center::CenterOptions options;
@@ -73,9 +74,7 @@ int main(int argc, char** argv) {
         ->default_str("")
         ->check(CLI::Range(2U, baton::kGenerationMax.value()));
   };
-  spec.open = [&](baton::NodeContext context, const baton::DaemonFlags& flags,
-                  std::function<void(const baton::Status&)> on_failed)
-      -> baton::Result<baton::RunningNode> {
+  spec.prepare = [&](const baton::DaemonFlags& flags) -> baton::Status {
     options.name = flags.certified_name.value_or(options.name);
     BATON_RETURN_IF_ERROR(baton::validate_center_name(options.name));
     BATON_ASSIGN_OR_RETURN(options.peers, baton::center::parse_peers(peers, options.name));
@@ -86,6 +85,10 @@ int main(int argc, char** argv) {
     if (archive_max_flag->count() > 0) options.archive_bytes_max = archive_max;
     options.connections_max = flags.connections_max;
     options.handshakes_max = flags.handshakes_max;
+    return baton::node::check_door(flags.door);
+  };
+  spec.open = [&](baton::NodeContext context, const baton::DaemonFlags& flags,
+                  std::function<void(const baton::Status&)> on_failed) {
     return baton::node::open_center(context, options, flags.door, std::move(on_failed));
   };
   return baton::run_daemon(argc, argv, spec);

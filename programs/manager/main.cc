@@ -6,6 +6,7 @@
 #include "common/daemon/daemon.h"
 #include "common/daemon/flags.h"
 #include "programs/node/manager_with_door.h"
+#include "programs/node/node_door.h"
 
 int main(int argc, char** argv) {
   baton::manager::ManagerOptions options;
@@ -56,9 +57,7 @@ int main(int argc, char** argv) {
                  "Let this manager's copies vote although the ends of their logs are in doubt. For "
                  "one start, if a voter is gone for good");
   };
-  spec.open = [&](baton::NodeContext context, const baton::DaemonFlags& flags,
-                  std::function<void(const baton::Status&)> on_failed)
-      -> baton::Result<baton::RunningNode> {
+  spec.prepare = [&](const baton::DaemonFlags& flags) -> baton::Status {
     options.name = flags.certified_name.value_or(options.name);
     options.listen = flags.listen;
     if (!advertise.host.empty()) options.advertise = advertise;
@@ -68,6 +67,12 @@ int main(int argc, char** argv) {
     options.connections_max = flags.connections_max;
     options.handshakes_max = flags.handshakes_max;
     options.payload_bytes_max = static_cast<std::size_t>(payload_max);
+    if (!options.name.empty()) BATON_RETURN_IF_ERROR(baton::validate_manager_name(options.name));
+    BATON_RETURN_IF_ERROR(baton::manager::check_manager_options(options));
+    return baton::node::check_door(flags.door);
+  };
+  spec.open = [&](baton::NodeContext context, const baton::DaemonFlags& flags,
+                  std::function<void(const baton::Status&)> on_failed) {
     return baton::node::open_manager(context, options, flags.door, flags.amqp,
                                      std::move(on_failed));
   };

@@ -6,6 +6,7 @@
 
 #include "common/net/tls/tls.h"
 #include "gateway/asio_port.h"
+#include "gateway/http/guard.h"
 #include "programs/node/process_metrics.h"
 #include "version.h"
 
@@ -44,6 +45,10 @@ void add_tls_metrics(MetricList& list, Tls& tls, const AccessCounts& refusals, W
 }
 
 }  // namespace
+
+Status check_door(const std::optional<DoorFlags>& flags) {
+  return flags ? http::Guard::make(flags->names, flags->origins).status() : Status();
+}
 
 std::string status_of(const std::string& role, const std::vector<http::ReadyCheck>& checks) {
   for (const http::ReadyCheck& check : checks) {

@@ -16,6 +16,8 @@ namespace baton::node {
 
 inline constexpr const char* kDiskIsLow = "the disk is nearly full: no new tasks are taken";
 
+// Returns what NodeDoor::open() would find wrong in the flags.
+Status check_door(const std::optional<DoorFlags>& flags);
 // For RunningNode::status.
 std::string status_of(const std::string& role, const std::vector<http::ReadyCheck>& checks);
 
