@@ -43,6 +43,15 @@ Result<std::unique_ptr<Site>> Site::open(Loop& loop, Logger& logger, const DoorO
 Response Site::readiness(const Request& request, bool draining) const {
   std::vector<ReadyCheck> checks = options_.checks ? options_.checks() : std::vector<ReadyCheck>();
   checks.push_back({"draining", draining ? "this daemon was told to stop" : ""});
+  for (std::string_view query = request.query; !query.empty();) {
+    std::string_view value = take_until(query, '&');
+    if (take_until(value, '=') != "exclude") continue;
+    const std::string list = percent_decoded(value, /*plus_is_space=*/true);
+    for (std::string_view names = list; !names.empty();) {
+      const std::string_view name = trimmed(take_until(names, ','));
+      std::erase_if(checks, [name](const ReadyCheck& check) { return check.name == name; });
+    }
+  }
   return readiness_of(checks, request.query.find("verbose") != std::string::npos);
 }
 
