@@ -72,6 +72,7 @@ JsonWriter& write_queue(JsonWriter& json, const client::QueueInfo& queue) {
       .number("bytes", queue.bytes)
       .number("waitingWorkers", queue.waiting)
       .flag("paused", queue.paused)
+      .number("demand", queue.claimed + (queue.paused ? 0 : queue.ready))
       .seconds("oldestReadyAge", queue.oldest_ready)
       .number("failedAttempts", queue.failed_attempts)
       .number("timedOutAttempts", queue.timed_out_attempts)
