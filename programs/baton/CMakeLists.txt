@@ -57,7 +57,8 @@ add_library(baton_commands STATIC
   topic/topic.cc
   topic/topic_publish.cc
   topic/topic_read.cc
-  exchange.cc)
+  exchange.cc
+  check.cc)
 add_library(baton::commands ALIAS baton_commands)
 target_link_libraries(baton_commands
   PUBLIC baton::agent_host baton::client baton::daemon baton::exec baton::fence baton::history

@@ -99,6 +99,7 @@ void add_cert(Program& program);
 void add_user(Program& program);
 void add_secret(Program& program);
 void add_whoami(Program& program);
+void add_check(Program& program);
 void add_dev(Program& program);
 void add_bench(Program& program);
 void add_fsck(Program& program);
