@@ -12,6 +12,7 @@
 
 #include "common/base/messages.h"
 #include "common/base/text/time_text.h"
+#include "common/base/text/visible.h"
 #include "common/daemon/flags.h"
 #include "common/net/tls/tls_filter.h"
 #include "programs/baton/cert/cert_folders.h"
@@ -23,6 +24,7 @@ namespace {
 struct CertFlags {
   std::string root;
   std::string cluster = "baton";
+  std::string kubernetes;  // the namespace
   std::vector<std::string> centers;
   std::vector<std::string> managers;
   std::vector<std::string> users;
@@ -65,6 +67,7 @@ class CertTable {
   }
 
   const WallTime now = AsioLoop().wall_now();
+  std::string next_step;  // said after a success
 
  private:
   Output output_{stdout};
@@ -93,7 +96,7 @@ Status add_to_plan(const CertFlags& flags, cert::ClusterPlan& plan) {
               [&](const std::string& text) { return plan.add_common_host(text); });
 }
 
-Status issue_all(const cert::CertFolders& folders, std::span<const cert::Holder> holders,
+Status issue_all(cert::CertFolders& folders, std::span<const cert::Holder> holders,
                  const CertFlags& flags, CertTable& table) {
   BATON_RETURN_IF_ERROR(folders.save_plan());
   for (const cert::Holder& holder : holders) {
@@ -101,14 +104,18 @@ Status issue_all(const cert::CertFolders& folders, std::span<const cert::Holder>
                            folders.issue(holder, table.now, flags.valid_for));
     BATON_RETURN_IF_ERROR(table.add(folder + "/tls.crt").status());
   }
-  return {};
+  if (!folders.plan().kubernetes_namespace().empty())
+    table.next_step =
+        "Give them to Kubernetes: kubectl apply -f " + visible(flags.root) + "/secrets.yaml";
+  return folders.save_secrets();
 }
 
 Status init_certs(const CertFlags& flags, CertTable& table) {
   cert::ClusterPlan plan(flags.cluster);
+  if (!flags.kubernetes.empty()) BATON_RETURN_IF_ERROR(plan.add_kubernetes(flags.kubernetes));
   BATON_RETURN_IF_ERROR(add_to_plan(flags, plan));
-  const std::size_t centers = flags.centers.size();
-  if ((centers != 1 && centers != 3 && centers != 5) || flags.managers.empty())
+  const std::size_t centers = plan.count(Principal::Role::kCenter);
+  if ((centers != 1 && centers != 3 && centers != 5) || plan.count(Principal::Role::kManager) == 0)
     return {ErrorCode::kInvalidArgument, "a cluster has 1, 3 or 5 centers, and a manager or more"};
   BATON_ASSIGN_OR_RETURN(auto folders, cert::CertFolders::create(flags.root, plan, table.now));
   return issue_all(folders, plan.holders(), flags, table);
@@ -186,11 +193,12 @@ CLI::App& add_cert_verb(Program& program, CLI::App& noun, Program::CommandSpec s
   spec.talks_to_cluster = false;
   return program.add_command(noun, spec, [flags, work, next_step](const CommonOptions& common) {
     CertTable table(common.format);
+    table.next_step = next_step;
     const Status status = flags->valid_for >= std::chrono::seconds(1)
                               ? work(*flags, table)
                               : Status(ErrorCode::kInvalidArgument, "--valid: at least 1s");
     table.finish();
-    status.ok() ? print_message_lines(next_step) : print_error(status.to_string());
+    status.ok() ? print_message_lines(table.next_step) : print_error(status.to_string());
     return exit_code(status.code());
   });
 }
@@ -227,12 +235,17 @@ void add_cert(Program& program) {
        .summary = "Make an authority, a folder with certificates and config files for each host,\n"
                   "and one for the user admin.",
        .examples = "  baton cert init --center h1,h2,h3 --manager h1,h2,h3 --out certs\n"
-                   "  baton cert init --center h1 --manager h1,h2 --also lb.example --out certs"},
+                   "  baton cert init --center h1 --manager h1,h2 --also lb.example --out certs\n"
+                   "  baton cert init --kubernetes baton --user worker,keda --out certs"},
       flags, init_certs,
       "Copy each host's folder to it, and start each daemon there with --config and its file.\n"
       "The folder admin is your --tls-dir, with all rights. Keep it and authority off the "
       "hosts.\n");
   add_issuing_flags(init, *flags, /*takes_daemons=*/true);
+  init.add_option("--kubernetes", flags->kubernetes,
+                  "make those of three centers and three managers in this namespace, and write all "
+                  "as Secrets to secrets.yaml")
+      ->type_name("NAMESPACE");
   init.add_option("--cluster", flags->cluster, "the cluster's name in the certificates")
       ->type_name("NAME")
       ->capture_default_str()

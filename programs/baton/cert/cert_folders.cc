@@ -3,9 +3,12 @@
 #include <cerrno>
 #include <cstring>
 #include <filesystem>
+#include <map>
 
 #include <fcntl.h>
 #include <unistd.h>
+
+#include "common/base/text/base64.h"
 
 namespace baton::cert {
 namespace {
@@ -96,6 +99,29 @@ Result<std::string> CertFolders::issue(const Holder& holder, WallTime now, Milli
   BATON_RETURN_IF_ERROR(write_file(folder + "/tls.key", pair.key, kForOwner));
   BATON_RETURN_IF_ERROR(write_file(folder + "/tls.crt", pair.certificate, kForAll));
   return folder;
+}
+
+Status CertFolders::save_secrets() const {
+  if (plan_.kubernetes_namespace().empty()) return {};
+  std::map<std::string, std::string> secrets;  // the lines of data, by name
+  for (const Holder& holder : plan_.holders()) {
+    const Principal& principal = holder.principal;
+    const bool is_user = principal.role == Principal::Role::kUser;
+    std::string& data =
+        secrets[is_user ? "user-" + principal.name : std::string(to_string(principal.role))];
+    for (const char* file : {"ca.crt", "tls.crt", "tls.key"}) {
+      BATON_ASSIGN_OR_RETURN(const std::string pem,
+                             read_pem_file(fs::path(root_) / holder.folder / file));
+      data +=
+          "  " + (is_user ? "" : principal.name + ".") + file + ": " + encode_base64(pem) + "\n";
+    }
+  }
+  std::string text;
+  for (const auto& [name, data] : secrets) {
+    text += "---\napiVersion: v1\nkind: Secret\nmetadata:\n  name: baton-" + name;
+    text += "\n  namespace: \"" + plan_.kubernetes_namespace() + "\"\ndata:\n" + data;
+  }
+  return write_file(fs::path(root_) / "secrets.yaml", text, kForOwner);
 }
 
 }  // namespace baton::cert

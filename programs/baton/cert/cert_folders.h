@@ -3,6 +3,7 @@
 //   authority/ca.crt, ca.key, plan          stays with the operator
 //   admin/ca.crt, tls.crt, tls.key          and the same in users/NAME
 //   HOST/center.toml, center/ca.crt, ...    and the same for its manager
+//   secrets.yaml                            all but the authority, if it is for Kubernetes
 #pragma once
 
 #include <string>
@@ -26,6 +27,9 @@ class CertFolders {
   // Writes a new key and certificate, and returns their folder. It adds ca.crt and a daemon's config
   // file only if they are missing, because the operator may have changed them.
   Result<std::string> issue(const Holder& holder, WallTime now, Millis valid_for) const;
+  // Writes secrets.yaml from the folders, if the plan is for Kubernetes. There is one Secret for the
+  // centers, one for the managers, and one for each user.
+  Status save_secrets() const;
 
  private:
   CertFolders(std::string root, Authority authority, ClusterPlan plan)

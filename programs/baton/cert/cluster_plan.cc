@@ -53,9 +53,9 @@ Result<Address> parse_place(std::string_view text) {
   return address;
 }
 
-std::string joined(const std::vector<std::string>& words) {
+std::string joined(const std::vector<std::string>& words, const char* between = ",") {
   std::string text;
-  for (const std::string& word : words) text += (text.empty() ? "" : ",") + word;
+  for (const std::string& word : words) text += (text.empty() ? "" : between) + word;
   return text;
 }
 
@@ -64,6 +64,16 @@ std::string listen_on(const Address& address, std::size_t port) {
   const bool is_v6 = address.host.find(':') != std::string::npos;
   const std::string host = address.is_loopback() ? address.host : is_v6 ? "::" : "0.0.0.0";
   return Address{host, static_cast<std::uint16_t>(port)}.to_string();
+}
+
+// Kubernetes takes such a name for any of its objects.
+bool is_kubernetes_name(std::string_view name) {
+  constexpr std::size_t kLabelBytesMax = 63;
+  const auto fits = [](char c) {
+    return (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9') || c == '-';
+  };
+  return !name.empty() && name.size() <= kLabelBytesMax && std::ranges::all_of(name, fits) &&
+         !name.starts_with('-') && !name.ends_with('-');
 }
 
 }  // namespace
@@ -80,6 +90,10 @@ Result<ClusterPlan> ClusterPlan::parse(std::string_view text) {
   ClusterPlan plan(value);
   while (words >> kind) {
     if (!(words >> value)) return wrong(kind, "has no value");
+    if (kind == "kubernetes") {
+      plan.namespace_ = value;
+      continue;
+    }
     BATON_RETURN_IF_ERROR(kind == "also"      ? plan.add_common_host(value)
                           : kind == "center"  ? plan.add_daemon(kCenter, value)
                           : kind == "manager" ? plan.add_daemon(kManager, value)
@@ -91,6 +105,7 @@ Result<ClusterPlan> ClusterPlan::parse(std::string_view text) {
 
 std::string ClusterPlan::text() const {
   std::string text = "cluster " + holders_.front().principal.cluster + "\n";
+  if (!namespace_.empty()) text += "kubernetes " + namespace_ + "\n";
   for (const std::string& host : common_hosts_) text += "also " + host + "\n";
   for (const Holder& holder : holders_) {
     if (holder.folder == kAdminUser) continue;
@@ -108,6 +123,8 @@ Status ClusterPlan::add_daemon(Principal::Role role, std::string_view text) {
   for (std::size_t n = count(role) + 1; !is_named && (name.empty() || has(role, name)); ++n)
     name = (role == kCenter ? "c" : "m") + std::to_string(n);
   BATON_RETURN_IF_ERROR(role == kCenter ? validate_center_name(name) : validate_manager_name(name));
+  if (!namespace_.empty() && !is_kubernetes_name(name))
+    return wrong(name, "cannot name a pod: use small letters and digits, with - between them");
   const std::string noun(to_string(role));
   if (has(role, name))
     return {ErrorCode::kConflict, "there is a " + noun + " " + name + " already"};
@@ -134,6 +151,8 @@ Status ClusterPlan::add_daemon(Principal::Role role, std::string_view text) {
 
 Status ClusterPlan::add_user(const std::string& name) {
   BATON_RETURN_IF_ERROR(validate_user_name(name));
+  if (!namespace_.empty() && !is_kubernetes_name(name))
+    return wrong(name, "cannot name a Secret: use small letters and digits, with - between them");
   if (has(kUser, name))
     return {ErrorCode::kConflict, "the user " + name + " has a certificate already"};
   holders_.push_back(
@@ -145,6 +164,23 @@ Status ClusterPlan::add_common_host(std::string_view text) {
   BATON_ASSIGN_OR_RETURN(std::string host, parse_host(text, /*may_be_pattern=*/true));
   if (std::ranges::count(common_hosts_, host) == 0) common_hosts_.push_back(std::move(host));
   return {};
+}
+
+Status ClusterPlan::add_kubernetes(const std::string& space) {
+  if (!is_kubernetes_name(space))
+    return wrong(space, "is no namespace: up to 63 small letters and digits, with - between them");
+  namespace_ = space;
+  const std::string domain = "." + space + ".svc";
+  for (const Principal::Role role : {kCenter, kManager}) {
+    const std::string set = "baton-" + std::string(to_string(role));
+    for (const char* number : {"-0", "-1", "-2"}) {
+      const std::string pod = set + number;
+      BATON_RETURN_IF_ERROR(add_daemon(role, joined({pod, "=", pod, ".", set, domain}, "")));
+    }
+  }
+  for (const std::string& rest : {std::string(), "." + space, domain, domain + ".cluster.local"})
+    BATON_RETURN_IF_ERROR(add_common_host("baton" + rest));
+  return add_common_host("baton-manager" + domain);
 }
 
 std::size_t ClusterPlan::count(Principal::Role role) const {

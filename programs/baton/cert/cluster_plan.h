@@ -34,6 +34,10 @@ class ClusterPlan {
   // Adds a name by which clients reach every manager.
   Status add_common_host(std::string_view text);
 
+  // Adds the daemons and names of deploy/kubernetes in that namespace.
+  Status add_kubernetes(const std::string& space);
+
+  [[nodiscard]] const std::string& kubernetes_namespace() const { return namespace_; }  // or ""
   [[nodiscard]] const std::vector<Holder>& holders() const { return holders_; }
   [[nodiscard]] std::size_t count(Principal::Role role) const;
   [[nodiscard]] std::vector<std::string> hosts_of(const Holder& holder) const;
@@ -46,6 +50,7 @@ class ClusterPlan {
 
   std::vector<Holder> holders_;
   std::vector<std::string> common_hosts_;
+  std::string namespace_;
 };
 
 inline constexpr std::string_view kAuthorityFolder = "authority";
