@@ -67,7 +67,8 @@ target_link_libraries(baton_commands
 baton_leave_unoptimised(baton_commands)
 
 if(TARGET baton::center_service AND TARGET baton::manager_service)
-  add_executable(baton audit.cc dev.cc dev_agents.cc dev_cluster.cc fsck.cc main.cc)
+  add_executable(baton audit.cc chaos/chaos.cc chaos/chaos_plan.cc chaos/chaos_transport.cc dev.cc dev_agents.cc
+    dev_cluster.cc fsck.cc main.cc)
   target_link_libraries(baton PRIVATE
     baton::commands baton::center_service baton::center_storage baton::manager_service baton::manager_storage
     baton::node baton::warnings)

@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <cstdlib>
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -11,6 +12,7 @@
 #include "common/base/messages.h"
 #include "common/base/status_macros.h"
 #include "common/daemon/flags.h"
+#include "programs/baton/chaos/chaos_transport.h"
 #include "programs/baton/dev_agents.h"
 #include "programs/baton/dev_cluster.h"
 #include "programs/baton/kit/program.h"
@@ -27,6 +29,8 @@ struct DevFlags {
   int port_base = -1;  // -1 if the flag is not given.
   bool verbose = false;
   bool insecure = false;
+  std::optional<ChaosPlan> chaos;
+  std::uint64_t chaos_seed = system_seed() % 1'000'000 + 1;
 };
 
 std::string joined(const std::vector<Address>& addresses) {
@@ -59,6 +63,25 @@ void add_door_flags(CLI::App& command, DevFlags& flags) {
                    "allow an --http or --amqp address that is not loopback");
 }
 
+void add_chaos_flags(CLI::App& command, DevFlags& flags) {
+  const auto take = [&flags](const std::string& text) {
+    Result<ChaosPlan> plan = ChaosPlan::parse(text);
+    if (!plan.ok()) throw CLI::ValidationError("--chaos", plan.status().message());
+    flags.chaos = std::move(plan).value();
+  };
+  CLI::Option* chaos =
+      command
+          .add_option_function<std::string>(
+              "--chaos", take,
+              "test your consumers: delay deliveries by up to a time, let a share of the tasks run "
+              "again, and cut connections before a share of the answers")
+          ->type_name("delay=D,again=P%,cut=P%");
+  add_count_flag(command, "--chaos-seed", flags.chaos_seed,
+                 "hit the same tasks as an earlier run (default: a random one)")
+      ->default_str("")
+      ->needs(chaos);
+}
+
 class DevCommand {
  public:
   DevCommand(Runtime& runtime, DevFlags flags) : runtime_(runtime), flags_(std::move(flags)) {}
@@ -79,6 +102,10 @@ class DevCommand {
       if (!made.ok()) return runtime_.fail(made.status());
       temporary_ = std::move(made).value();
       flags_.cluster.data = temporary_->path();
+    }
+    if (flags_.chaos) {
+      chaos_.emplace(runtime_.loop(), *flags_.chaos, flags_.chaos_seed);
+      flags_.cluster.chaos = {std::bind_front(with_chaos, std::ref(*chaos_)), chaos_->plan.text};
     }
     auto opened = DevCluster::open(runtime_.loop(), flags_.cluster, [this](const Status& status) {
       print_error(status);
@@ -142,6 +169,9 @@ class DevCommand {
     if (agents_)
       print_message("Workers for the queue `default`: " + std::to_string(flags_.agents) +
                     ". They run any script that is sent to them, as you.");
+    if (chaos_)
+      print_message("Chaos: " + chaos_->plan.text + " with --chaos-seed " +
+                    std::to_string(chaos_->seed) + ". The end lists the tasks that were hit.");
     print_message("Data: " + flags_.cluster.data + (temporary_ ? " (removed at the end)" : "") +
                   ". Ctrl-C stops it.");
     const bool usual = cluster_->managers().front().port == kManagerPortDefault;
@@ -155,13 +185,20 @@ class DevCommand {
     print_message("stopping");
     runtime_.loop().cancel(poll_);
     const auto drain = [this] { cluster_->drain([this] { runtime_.finish(0); }); };
-    agents_ ? agents_->stop(drain) : drain();
+    const auto report = [this, drain] {
+      if (chaos_) chaos_client_ = runtime_.make_client({cluster_->managers().front().to_string()});
+      chaos_client_ ? chaos_->report(chaos_client_->admin(), drain) : drain();
+    };
+    if (chaos_) chaos_->calm();
+    agents_ ? agents_->stop(report) : report();
   }
 
   Runtime& runtime_;
   DevFlags flags_;
   std::unique_ptr<exec::TemporaryFolder> temporary_;
+  std::optional<Chaos> chaos_;
   std::unique_ptr<DevCluster> cluster_;
+  std::unique_ptr<client::Client> chaos_client_;
   std::unique_ptr<DevAgents> agents_;  // Null without --agents.
   Loop::TimerId poll_ = 0;
 };
@@ -178,6 +215,7 @@ void add_dev(Program& program) {
                    "data thrown away\n"
                    "  baton dev --agents 3                   with workers for the queue `default`\n"
                    "  baton dev --centers 3 --replicas 3     with three copies of everything\n"
+                   "  baton dev --chaos 'delay=50ms,again=2%,cut=1%'\n"
                    "  baton dev --data ~/baton --managers 1  keeps its data\n"
                    "  baton dev --port-base 0                any free ports; prints "
                    "BATON_MANAGER=... on stdout",
@@ -195,6 +233,7 @@ void add_dev(Program& program) {
         }
         leave_no_zombies();
         ::unsetenv(kTlsDirEnvironment);  // Its agents talk to this cluster, which has no TLS.
+        common.tls_dir = common.secret_file = "";
         Runtime runtime(std::move(common));
         DevCommand dev(runtime, *flags);
         return runtime.run([&] { dev.start(); });
@@ -223,6 +262,7 @@ void add_dev(Program& program) {
                   "also for HTTP")
       ->check(CLI::Range(0, 65000));
   add_door_flags(command, *flags);
+  add_chaos_flags(command, *flags);
   command.add_flag("-v,--verbose", flags->verbose, "log what the nodes do, on stderr");
 }
 

@@ -9,7 +9,6 @@
 #include <leveldb/env.h>
 
 #include "programs/node/center_with_door.h"
-#include "programs/node/manager_with_door.h"
 
 namespace baton::commands {
 namespace {
@@ -192,7 +191,8 @@ Status DevCluster::open_manager(const DevOptions& options, std::size_t number,
     amqp = {
         share.listen, options.amqp.vhosts, share.connections_max, share.sockets_max, &loop_, {}};
   }
-  auto opened = node::open_manager(context_of(*part), manager, door, amqp, on_failed);
+  auto opened =
+      node::open_manager(context_of(*part), manager, door, amqp, on_failed, options.chaos);
   if (!opened.ok()) return named(name, opened.status());
   part->node = std::move(opened).value();
   managers_.push_back(std::move(part));

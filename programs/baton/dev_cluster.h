@@ -16,6 +16,7 @@
 #include "common/daemon/stderr_logger.h"
 #include "common/net/asio_loop.h"
 #include "common/net/asio_transport.h"
+#include "programs/node/manager_with_door.h"
 
 namespace baton::commands {
 
@@ -33,6 +34,7 @@ struct DevOptions {
   // The manager's HTTP address. Defaults to the first free port from 8080.
   std::optional<Address> http;
   AmqpFlags amqp;  // On the first manager, if it has an address.
+  node::ChaosLayer chaos;
 };
 
 class DevCluster {

@@ -19,6 +19,7 @@ struct ManagerParts {
   explicit ManagerParts(NodeContext context) : transport(context.loop, context.transport) {}
 
   LocalTransport transport;
+  std::unique_ptr<Transport> wrapped;  // Null without chaos.
   std::unique_ptr<manager::ManagerNode> node;
   std::unique_ptr<amqp::Door> amqp;
   std::unique_ptr<Listener> amqp_port;
@@ -141,12 +142,14 @@ Status open_amqp_port(ManagerParts& parts, Logger& logger, const AmqpFlags& flag
 Result<RunningNode> open_manager(NodeContext context, const manager::ManagerOptions& options,
                                  const std::optional<DoorFlags>& door,
                                  const std::optional<AmqpFlags>& amqp,
-                                 std::function<void(const Status&)> on_failed) {
+                                 std::function<void(const Status&)> on_failed,
+                                 const ChaosLayer& chaos) {
   const auto owner = std::make_shared<ManagerParts>(context);
   ManagerParts& parts = *owner;
-  BATON_ASSIGN_OR_RETURN(
-      parts.node, manager::ManagerNode::open(with_transport(context, parts.transport), options,
-                                             std::move(on_failed)));
+  if (chaos.wrap) parts.wrapped = chaos.wrap(parts.transport);
+  Transport& transport = parts.wrapped ? *parts.wrapped : parts.transport;
+  BATON_ASSIGN_OR_RETURN(parts.node, manager::ManagerNode::open(with_transport(context, transport),
+                                                                options, std::move(on_failed)));
   const AmqpFlags amqp_flags = amqp.value_or(AmqpFlags());
   parts.amqp = std::make_unique<amqp::Door>(
       context.loop, context.logger,

@@ -10,10 +10,17 @@
 
 namespace baton::node {
 
+// What `baton dev` puts between a manager and its clients, the doors among them.
+struct ChaosLayer {
+  std::function<std::unique_ptr<Transport>(Transport&)> wrap;  // Empty for none.
+  std::string text;                                            // for the page
+};
+
 // Opens a ManagerNode and, if configured, its doors.
 Result<RunningNode> open_manager(NodeContext context, const manager::ManagerOptions& options,
                                  const std::optional<DoorFlags>& door,
                                  const std::optional<AmqpFlags>& amqp,
-                                 std::function<void(const Status&)> on_failed);
+                                 std::function<void(const Status&)> on_failed,
+                                 const ChaosLayer& chaos = {});
 
 }  // namespace baton::node
