@@ -28,6 +28,7 @@ struct OwnManager {
   std::function<bool()> refuses_tasks = [] { return false; };  // for that or another lasting reason
   std::function<std::vector<std::string>()> others_up = [] { return std::vector<std::string>(); };
   std::function<std::uint64_t()> dropped_writes = [] { return 0; };
+  std::string chaos = {};  // the value of `baton dev --chaos`
 };
 
 // Keeps the opening and closing of in-process connections out of the log.

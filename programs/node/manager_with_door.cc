@@ -189,6 +189,7 @@ Result<RunningNode> open_manager(NodeContext context, const manager::ManagerOpti
                     .gate = parts.node->gate(),
                     .refusals = [&parts] { return parts.node->metrics().access; },
                     .manager = own_manager(parts, options)};
+  behind.manager->chaos = chaos.text;
   BATON_ASSIGN_OR_RETURN(parts.door,
                          NodeDoor::open(context.logger, *door, std::move(behind), running));
   if (running.http) parts.node->set_page(*running.http);

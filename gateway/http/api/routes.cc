@@ -34,7 +34,8 @@ Status show_info(Call& call) {
   JsonWriter json;
   json.text("version", kVersion)
       .number("payloadBytesMax", manager.payload_bytes_max)
-      .text_if_any("manager", manager.name());
+      .text_if_any("manager", manager.name())
+      .text_if_any("chaos", manager.chaos);
   if (const auto away = manager.center_away_for())
     json.seconds("centerAwayFor", std::chrono::floor<Millis>(*away));
   if (manager.refuses_tasks()) json.flag("refusesTasks", true);

@@ -238,6 +238,7 @@ export interface Caller {
 /** Of the manager that serves the page. */
 export interface Info {
   manager?: string;
+  chaos?: string;
   centerAwayFor?: number;
   refusesTasks?: boolean;
   droppedWrites?: number;

@@ -73,6 +73,11 @@ function LostConnection() {
   );
 }
 
+function Chaos() {
+  const plan = own.value.data?.chaos;
+  return plan ? <p class="chaos">{words().frame.chaos(plan)}</p> : null;
+}
+
 export function App() {
   const main = useRef<HTMLElement>(null);
   const shown = shownFor(route.value.view);
@@ -100,6 +105,7 @@ export function App() {
         </button>
         <LostConnection />
         <Header />
+        <Chaos />
       </header>
       <main ref={main} tabIndex={-1}>
         {(route.value.view !== "overview" || !mayOpen("overview")) && <Outage />}

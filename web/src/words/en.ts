@@ -46,6 +46,7 @@ export const en = {
     noLeader: "No leading center answers.",
     docs: "Docs",
     noManager: (name: string) => `Manager ${name} does not answer.`,
+    chaos: (plan: string) => `Chaos is on (${plan}): tasks come late or twice, and connections break, on purpose.`,
     reconnecting: (age: string) => `Reconnecting, last update ${age} ago.`,
     noView: "There is nothing at this address.",
     firstPage: "First page",
