@@ -5,7 +5,7 @@ file(COPY "${CMAKE_CURRENT_LIST_DIR}/copyright" DESTINATION "${documents}")
 string(TIMESTAMP date "%a, %d %b %Y %H:%M:%S +0000" UTC)
 file(WRITE "${documents}/changelog" "baton (${CPACK_DEBIAN_PACKAGE_VERSION}) unstable; urgency=medium
 
-  * CHANGELOG.md of the source tree tells what is new.
+  * CHANGELOG.md in this folder tells what is new.
 
  -- ${CPACK_PACKAGE_CONTACT}  ${date}
 ")

@@ -76,19 +76,28 @@ def the_scripts_obey_the_policy() -> None:
     """A stand-in for systemctl lists one running unit of each kind, and notes what it is told to do."""
     stand_ins = {Path("/usr/sbin/systemctl"): """case $1 in
         list-units) for word; do case $word in baton*) echo "$word loaded active" | sed 's/[*]/one/';; esac; done;;
-        daemon-reload) ;;
+        daemon-reload | is-active) ;;
+        show) echo "look $4" >&2; rm /tmp/unready 2>/dev/null || grep -qx "$4" /tmp/ill && echo "not ready: disk" || echo "ready: leader";;
+        try-restart) echo "$*"; grep -qx "$2" /tmp/ill || touch /tmp/unready; grep -x "$2" /tmp/breaks >> /tmp/ill; true;;
         *) echo "$*";;
-    esac""", Path("/usr/sbin/policy-rc.d"): 'exit "$(cat /tmp/policy)"'}
+    esac""", Path("/usr/sbin/sleep"): "", Path("/usr/sbin/policy-rc.d"): 'exit "$(cat /tmp/policy)"'}
     for path, script in stand_ins.items():
         path.write_text(f"#!/bin/sh\n{script}\n")
         path.chmod(0o755)
     Path("/run/systemd/system").mkdir(parents=True)
-    for policy, done in ((101, []), (0, ["try-restart baton-center.service baton-manager@one.service", "stop baton-agent@one.service",
-                                         "stop baton-manager@one.service baton-center.service baton-daemons.target"])):
-        Path("/tmp/policy").write_text(str(policy))
-        said = run("/var/lib/dpkg/info/baton.postinst", "configure", "0.2.0") + run("/var/lib/dpkg/info/baton.prerm", "remove")
-        assert re.findall(r"^(?:try-restart|stop) .*", said, re.MULTILINE) == done, said
+    units = ["baton-center.service", "baton-manager@one.service", "baton-agent@one.service"]
+    steps = [f"{step} {unit}" for unit in units for step in ("look", "try-restart", "look", "look")]  # It needs a moment.
+    stops = ["stop baton-agent@one.service", "stop baton-manager@one.service baton-center.service baton-daemons.target"]
+    for policy, ill, breaks, done in ((0, "", units[1], steps[:6] + [steps[6]] * 121 + stops), (0, "", "", steps + stops),
+                                      (0, units[0], "", steps[:2] + steps[4:] + stops), (101, "", "", steps[::2])):
+        for name, text in (("policy", policy), ("ill", ill), ("breaks", breaks)):
+            Path("/tmp", name).write_text(f"{text}\n")
+        said = run("sh", "-c", "cd /var/lib/dpkg/info; exec 2>&1; ./baton.postinst configure 0.2.0 && ./baton.prerm remove")
+        assert re.findall(r"^(?:try-restart|look|stop) .*", said, re.MULTILINE) == done, said
+        assert (f"{breaks} is not ready" if breaks else "baton center finalize") in said, said
+    assert Path(re.search(r"/usr/share/doc/\S+", said)[0]).exists()
     Path("/run/systemd/system").rmdir()
+    Path("/usr/sbin/sleep").unlink()
 
 
 def start(unit: str, instance: str = "") -> subprocess.Popen:
