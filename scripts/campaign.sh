@@ -3,8 +3,8 @@
 #
 #   scripts/campaign.sh [--minutes 30] [--only PART,...] [--seed N]
 #
-# The parts are simulation, raft-asserts, restores, every-step, damage, fuzz, planted, go-back, centers, copies,
-# security, topics, tsan and gcc.
+# The parts are simulation, raft-asserts, restores, every-step, damage, fuzz, planted, go-back, upgrade, centers,
+# copies, security, topics, amqp, tsan and gcc.
 # --seed draws the same samples as an earlier campaign. Installs what is missing and builds first, which does not count
 # towards the minutes.
 #

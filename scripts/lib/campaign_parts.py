@@ -301,6 +301,23 @@ class GoBack(Seeded):
         return f"the real programs of {', '.join(self.releases) or 'no release'}"
 
 
+class Upgrade(GoBack):
+    name = "upgrade"
+    FROM = ("0.2.0", "0.1.0")
+    required = len(FROM)
+
+    def jobs(self) -> Iterator[Job]:
+        for release in self.FROM:
+            yield self.with_release(f"scripts/upgrade.sh {release}")
+
+    def read(self, job: Job, output: str, code: int | None) -> list[Failure]:
+        tasks = sum(int(count.replace(",", "")) for count in re.findall(r"^([\d,]+) tasks: ", output, re.MULTILINE))
+        return self.count("tasks", tasks, job, code) + first_line(".*: FAILED", job, output, code)
+
+    def conclude(self) -> str:
+        return f"{self.counts['tasks']:,} tasks while going back and forth from {' and '.join(self.FROM)}"
+
+
 class Centers(Seeded):
     """CI leaves out the slow cases of these scripts."""
     name, waits = "centers", True
@@ -378,5 +395,5 @@ class Gcc(Seeded):
         return "the product from cmake without a preset, with g++ 12; either library with either compiler"
 
 
-PARTS: list[type[Seeded]] = [Simulation, RaftAsserts, Restores, EveryStep, Damage, Fuzz, Planted, GoBack, Centers, Copies,
-                             Security, Topics, Amqp, ThreadSanitizer, Gcc]
+PARTS: list[type[Seeded]] = [Simulation, RaftAsserts, Restores, EveryStep, Damage, Fuzz, Planted, GoBack, Upgrade, Centers,
+                             Copies, Security, Topics, Amqp, ThreadSanitizer, Gcc]
