@@ -1,0 +1,12 @@
+# Baton on Kubernetes, with consumers that follow the backlog. Without KEDA, take `consumers` out. See docs/deployment.md.
+#
+#   kubectl apply -k deploy/kubernetes
+#   baton cert init --kubernetes baton --user worker,keda --out certs
+#   kubectl apply -f certs/secrets.yaml
+apiVersion: kustomize.config.k8s.io/v1beta1
+kind: Kustomization
+resources: [cluster, consumers]
+# Say where you have pushed the images of scripts/image.sh. Give each build a tag of its own, or nodes keep an older one.
+images:
+  - {name: baton, newName: baton, newTag: build-1}
+  - {name: baton-agent, newName: baton-agent, newTag: build-1}
