@@ -4,3 +4,4 @@ baton_add_script_test(NAME exactly_once SCRIPT exactly_once.py PROCESSORS 2 LABE
 baton_add_script_test(NAME exactly_once_agents SCRIPT exactly_once.py LABELS slow
   ARGUMENTS --agents --seconds 15 --rate 60 --period 6)
 baton_add_script_test(NAME judgement SCRIPT judgement_test.py KIND checks NEEDS baton_for_scripts)
+baton_add_script_test(NAME chaos SCRIPT chaos_test.py)

@@ -46,7 +46,7 @@ def raises(kind, call, *arguments):
 
 
 def every_block_of_code_is_run_or_says_that_it_is_not():
-    expect(set(BLOCKS), {"row", "table", "file", "http"})
+    expect(set(BLOCKS), {"row", "table", "file", "http", "twice", "chaos", "once"})  # chaos_test.py runs the last three.
     languages = re.findall(r"^```(\w+)$", PAGE, re.MULTILINE)
     expect(sorted(languages), sorted([language for language, _ in BLOCKS.values()] + ["sql", "sql"]))
     assert "not run by the test" in PAGE.split("```sql")[0]

@@ -14,7 +14,7 @@ from checked_api import DOCUMENT, OPERATIONS, SEEN, Api, Events, check, expect, 
 from exchange_cases import exchanges_and_the_headers_of_messages_are_shown
 from scripted_agents import SAVES_WHEN_ALLOWED, running_agent
 from topic_cases import topic_cases
-from trio import Trio, await_condition, run_cases
+from trio import BIN, Trio, await_condition, run_cases
 
 sys.path.append(str(Path(__file__).resolve().parents[1] / "security"))
 from secured import Secured  # noqa: E402  (the path must be set first)
@@ -554,6 +554,18 @@ def so_does_one_that_has_never_reached_the_center() -> None:
         expect(Api(trio.managers[0].start().http)("GET /info"), {"refusesTasks": True})
 
 
+def a_manager_under_chaos_says_so() -> None:
+    expect(A("GET /info"), {"chaos": None})
+    with subprocess.Popen([BIN / "baton", "dev", "--port-base", "0", "--chaos", " delay = 1ms, "], stdout=subprocess.DEVNULL,
+                          stderr=subprocess.PIPE, text=True) as dev:
+        try:
+            address = next(found[1] for line in dev.stderr if (found := re.search("API: http://(.*)/", line)))
+            expect(Api(address)("GET /info"), {"chaos": "delay=1ms"})
+        finally:
+            dev.terminate()
+            dev.communicate()
+
+
 def an_event_source_stops_after_a_log_without_output() -> None:
     task = A.make("default")
     A(f"POST /tasks/{task}/cancel")
@@ -688,6 +700,7 @@ with Trio(managers=2, http=True) as TRIO:
         exchanges_and_the_headers_of_messages_are_shown,
         a_manager_whose_shard_lacks_its_copies_says_so,
         so_does_one_that_has_never_reached_the_center,
+        a_manager_under_chaos_says_so,
         an_event_source_stops_after_a_log_without_output,
         integers_and_lengths_are_described_as_they_are,
         a_caller_learns_who_it_is_and_history_names_it,

@@ -148,6 +148,17 @@ suite("the views", () => {
     });
   });
 
+  test("a banner tells of chaos", async (page) => {
+    await open(page, "queues");
+    assert.equal(await page.locator(".chaos").count(), 0);
+    const info = { ...(await cluster.call<object>("GET", "/info")), chaos: "delay=50ms,again=2%,cut=1%" };
+    await page.route("**/api/v1/info", (route) => route.fulfill({ json: info }));
+    await sees(page.getByRole("banner"), "Chaos is on (delay=50ms,again=2%,cut=1%)");
+    await page.setViewportSize({ width: 390, height: 844 });
+    await assertFits(page, "chaos");
+    await assertAccessible(page, "chaos");
+  });
+
   test("language and theme are the browser's until they are chosen", async (page) => {
     const background = (of: Page) => of.evaluate(() => getComputedStyle(document.body).backgroundColor);
     const [id] = await cluster.create("spoken");
