@@ -4,7 +4,7 @@
 #   scripts/campaign.sh [--minutes 30] [--only PART,...] [--seed N]
 #
 # The parts are simulation, raft-asserts, restores, every-step, damage, fuzz, planted, go-back, upgrade, centers,
-# copies, security, topics, amqp, tsan and gcc.
+# copies, security, topics, amqp, deployment, tsan and gcc.
 # --seed draws the same samples as an earlier campaign. Installs what is missing and builds first, which does not count
 # towards the minutes.
 #
@@ -20,8 +20,11 @@ cd "$(dirname "${BASH_SOURCE[0]}")/.."
 scripts/lib/campaign.py --dry-run "$@"
 # shellcheck source=scripts/lib/packages.sh
 source scripts/lib/packages.sh
+# shellcheck source=scripts/lib/container_tools.sh
+source scripts/lib/container_tools.sh
 
-install_packages build run test
+install_packages build run test image
+install_container_tools
 install_servers amqp
 install_node
 exec scripts/lib/campaign.py "$@"

@@ -376,6 +376,13 @@ class Amqp(Centers):
         return f"{self.counts['cases']} cases with AMQP clients, at Baton and at RabbitMQ"
 
 
+class Deployment(Centers):
+    name = "deployment"
+
+    def conclude(self) -> str:
+        return f"{self.counts['cases']} cases with units, images, Compose and Kubernetes"
+
+
 class Gcc(Seeded):
     """The library's user needs a build without sanitizers, so scripts/test.sh cannot run it with g++."""
     name, share = "gcc", 0.1
@@ -396,4 +403,4 @@ class Gcc(Seeded):
 
 
 PARTS: list[type[Seeded]] = [Simulation, RaftAsserts, Restores, EveryStep, Damage, Fuzz, Planted, GoBack, Upgrade, Centers,
-                             Copies, Security, Topics, Amqp, ThreadSanitizer, Gcc]
+                             Copies, Security, Topics, Amqp, Deployment, ThreadSanitizer, Gcc]

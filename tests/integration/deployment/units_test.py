@@ -1,0 +1,154 @@
+#!/usr/bin/python3
+"""Runs the commands of the systemd units, with a notify socket of its own in place of systemd."""
+import itertools
+import os
+import re
+import signal
+import socket
+import subprocess
+import sys
+import threading
+from pathlib import Path
+
+sys.path[:0] = [str(Path(__file__).resolve().parents[1] / folder) for folder in ("centers", "copies")]
+from namespaces import enter_rig
+from centers import Centers, run
+from operator_tools import DEPLOY, PATIENCE, expect, program
+from trio import BIN, await_condition
+from watched import Watched
+
+UNITS = {"center": "baton-center.service", "manager": "baton-manager@.service", "agent": "baton-agent@.service"}
+WATCHDOG_SECONDS = 0.4
+
+
+def text_of(kind: str) -> str:
+    return (DEPLOY / "systemd" / f"{UNITS[kind]}.in").read_text().replace("@BATON_BIN@", str(BIN)).replace("@BATON_ETC@", "/etc")
+
+
+def setting(kind: str, key: str) -> str | None:
+    found = re.search(rf"^{key}=(.*)$", text_of(kind), re.MULTILINE)
+    return found and found[1]
+
+
+class Unit(Watched):
+    """`told` has the lines that it has sent to the socket. Its log stands for the journal."""
+
+    def __init__(self, cluster: Centers, kind: str, flags: str, path: str = "") -> None:
+        super().__init__(kind, cluster.folder / f"{kind}.log")
+        self.told: list[str] = []
+        self.socket = socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM)
+        path = path or str(cluster.folder / f"{kind}.socket")
+        self.socket.bind(re.sub("^@", "\0", path))
+        threading.Thread(target=self._listen, daemon=True).start()
+        self.log.touch()
+        line = setting(kind, "ExecStart").replace("%i", "one").replace("${STATE_DIRECTORY}", str(cluster.folder / kind))
+        self.spawn(re.sub(r"\$\w+_FLAGS", flags, line).split(), env={
+            **os.environ, "JOURNAL_STREAM": f"{self.log.stat().st_dev}:{self.log.stat().st_ino}",
+            **({"NOTIFY_SOCKET": path, "WATCHDOG_USEC": f"{WATCHDOG_SECONDS * 1e6:.0f}"} if setting(kind, "Type") == "notify" else {})})
+
+    def _listen(self) -> None:
+        while True:
+            self.told += self.socket.recv(4096).decode().split("\n")
+
+    def await_told(self, pattern: str, since: int = 0) -> None:
+        await_condition(lambda: any(re.fullmatch(pattern, line) for line in self.told[since:]), PATIENCE, (pattern, "in", self.told))
+
+
+def nothing_running() -> Centers:
+    return Centers(1, 0, start=False)
+
+
+def the_units_start_in_any_order() -> None:
+    for order in itertools.permutations(UNITS):
+        with nothing_running() as cluster:
+            center, manager = cluster.free_address(), cluster.free_address()
+            flags = {"center": f"--listen {center} --disk-free-min 16MiB", "agent": f"--manager {manager} --allow shell",
+                     "manager": f"--center {center} --listen {manager} --disk-free-min 16MiB"}
+            units = {}
+            for kind in order:
+                unit = units[kind] = Unit(cluster, kind, flags[kind])
+                await_condition(unit.said, PATIENCE, "the agent runs") if kind == "agent" else unit.await_told("READY=1")
+                if kind == "manager" and "center" not in units:
+                    unit.await_told("STATUS=not ready: center: .*")
+            units["center"].await_told("STATUS=ready: leader")
+            units["manager"].await_told("STATUS=ready: manager one")
+            assert "up" in cluster.baton("produce", "-q", "default", "--type", "SHELL", "--wait", "1m", stdin="echo up", managers=manager)
+
+
+def a_center_is_started_without_its_quorum_and_extends_the_start_only_before() -> None:
+    with nothing_running() as cluster:
+        own, *others = (cluster.free_address() for _ in range(3))
+        center = Unit(cluster, "center", f"--name c1 --listen {own} --peers c1={own},c2={others[0]},c3={others[1]}", f"@{cluster.folder}")
+        center.await_told("STATUS=not ready: (ledger|quorum): .*")
+        center.await_told("WATCHDOG=1")
+        expect([line.split("=")[0] for line in center.told if line.startswith(("EXTEND", "READY"))][-2:], ["EXTEND_TIMEOUT_USEC", "READY"])
+
+
+def a_stopped_process_misses_the_watchdog_and_sighup_still_stops_it() -> None:
+    for kind in ("center", "manager"):
+        with nothing_running() as cluster:
+            assert setting(kind, "WatchdogSec")
+            unit = Unit(cluster, kind, "--listen 127.0.0.1:0" + (f" --center {cluster.free_address()}" if kind == "manager" else ""))
+            unit.await_told("WATCHDOG=1")
+            unit.process.send_signal(signal.SIGSTOP)
+            os.waitid(os.P_PID, unit.process.pid, os.WSTOPPED)
+            # Another daemon's beats measure the time.
+            clock = Unit(cluster, "manager" if kind == "center" else "center", "--listen 127.0.0.1:0" + (
+                f" --center {cluster.free_address()}" if kind == "center" else ""))
+            clock.await_told("WATCHDOG=1")
+            before = len(unit.told)
+            await_condition(lambda: clock.told.count("WATCHDOG=1") > 5, PATIENCE, "the watchdog's time is over")
+            expect(unit.told[before:], [])
+            unit.process.send_signal(signal.SIGCONT)
+            unit.await_told("WATCHDOG=1", before)
+            unit.process.send_signal(signal.SIGHUP)
+            unit.await_exit(0)
+            unit.await_told("STOPPING=1")
+
+
+def a_daemon_waits_for_its_address_and_its_name() -> None:
+    with nothing_running() as cluster:
+        (hosts := cluster.folder / "hosts").write_text("")
+        subprocess.run(["mount", "--bind", hosts, "/etc/hosts"], check=True)
+        center = Unit(cluster, "center", "--listen 10.77.1.1:10000 --insecure --disk-free-min 16MiB")
+        manager = Unit(cluster, "manager", "--center center.test:10000 --http own.test:8080 --insecure --disk-free-min 16MiB")
+        never = Watched("never", cluster.folder / "never.log")
+        never.spawn([BIN / "baton-center", "--listen", "10.77.1.2:10000", "--insecure", "--data", cluster.folder / "never"])
+        center.await_told("STATUS=waiting for 10.77.1.1: this machine does not have that address")
+        manager.await_told("STATUS=waiting for own.test: .*")
+        hosts.write_text("127.0.0.1 own.test\n")
+        manager.await_told("READY=1")
+        subprocess.run(["ip", "address", "add", "10.77.1.1/32", "dev", "lo"], check=True)
+        center.await_told("READY=1")
+        hosts.write_text("10.77.1.1 center.test\n")
+        manager.await_told("STATUS=ready: .*")
+        await_condition(lambda: "waiting for its address" in never.said(), PATIENCE, "it waits")
+        expect((never.terminate(), (cluster.folder / "never").exists(), never.said()[0]), (0, False, "2"))  # No journal, no priority.
+
+
+def lines_carry_their_priority() -> None:
+    with nothing_running() as cluster:
+        manager = Unit(cluster, "manager", f"--listen 127.0.0.1:0 --center {cluster.free_address()} --log-format json")
+        await_condition(lambda: "<4>" in manager.said(), PATIENCE, "it warns")
+        expect(set(re.findall(r'^(.*)\{"time":"[^"]*","level":"(\w+)"', manager.said(), re.MULTILINE)), {("<6>", "info"), ("<4>", "warn")})
+        (center := Unit(cluster, "center", "--replicas 2")).await_exit(2)
+        assert center.said().startswith("<3>baton-center: --replicas"), center.said()
+
+
+def the_units_are_valid_confined_and_never_give_up() -> None:
+    with nothing_running() as cluster:
+        for kind, exposure_max in (("center", 1.6), ("manager", 1.6), ("agent", 5.3)):
+            expect([setting(kind, key) for key in ("StartLimitIntervalSec", "Restart", "RestartPreventExitStatus")],
+                   ["0", "on-failure", None])
+            (file := cluster.folder / UNITS[kind].replace("@", "@one")).write_text(text_of(kind))
+            expect(subprocess.run([program("systemd-analyze"), "verify", "--man=no", file], capture_output=True).stderr, b"")
+            said = subprocess.check_output([program("systemd-analyze"), "security", "--offline=true", file], text=True)
+            exposure = float(re.search(r"Overall exposure level for .*: ([\d.]+)", said)[1])
+            print(f"exposure of {UNITS[kind]}: {exposure}")
+            assert exposure <= exposure_max
+
+
+enter_rig()
+run([the_units_start_in_any_order, a_center_is_started_without_its_quorum_and_extends_the_start_only_before,
+     a_stopped_process_misses_the_watchdog_and_sighup_still_stops_it, a_daemon_waits_for_its_address_and_its_name,
+     lines_carry_their_priority, the_units_are_valid_confined_and_never_give_up])
