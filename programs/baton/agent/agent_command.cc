@@ -7,6 +7,7 @@
 
 #include "agent/agent.h"
 #include "agent/exec/claim_words.h"
+#include "common/daemon/service_manager.h"
 #include "programs/baton/consume/consume_command.h"
 
 namespace baton::commands {
@@ -58,6 +59,10 @@ class AgentCommand {
         std::move(events));
     if (const Status started = agent_->start(); !started.ok()) return runtime_.fail(started);
     host_->attach(runtime_.loop(), [this] { on_broken(); });
+    service_.started(runtime_.loop(), [this] {
+      return is_ready_ ? "ready: agent " + setup_.name
+                       : "not ready: it has not reached the cluster";
+    });
     runtime_.set_on_interrupt([this](int) { drain(); });
     runtime_.set_on_second_interrupt([this](int signal) {
       if (std::exchange(exit_code_, 128 + signal) != 0) std::_Exit(exit_code_);
@@ -67,6 +72,7 @@ class AgentCommand {
 
  private:
   void on_ready() {
+    is_ready_ = true;
     const AgentProfile& profile = setup_.agent.profile;
     logger_.info("ready", {kv("name", setup_.name), kv("queues", with_commas(setup_.agent.queues)),
                            kv("slots", profile.slots), kv("types", with_commas(profile.types)),
@@ -133,12 +139,14 @@ class AgentCommand {
   Runtime& runtime_;
   const AgentSetup& setup_;
   Logger& logger_;
+  ServiceManager service_;
   std::unique_ptr<agent::Host> host_;
   std::unique_ptr<client::Client> client_;
   std::unique_ptr<agent::Agent> agent_;
   std::size_t unreported_ = 0;  // Tasks that have ended, and wait for the cluster's answer.
   std::size_t unprinted_bytes_ = 0;
   int exit_code_ = 0;
+  bool is_ready_ = false;
   bool ended_ = false;
 };
 

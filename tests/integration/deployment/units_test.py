@@ -44,7 +44,7 @@ class Unit(Watched):
         line = setting(kind, "ExecStart").replace("%i", "one").replace("${STATE_DIRECTORY}", str(cluster.folder / kind))
         self.spawn(re.sub(r"\$\w+_FLAGS", flags, line).split(), env={
             **os.environ, "JOURNAL_STREAM": f"{self.log.stat().st_dev}:{self.log.stat().st_ino}",
-            **({"NOTIFY_SOCKET": path, "WATCHDOG_USEC": f"{WATCHDOG_SECONDS * 1e6:.0f}"} if setting(kind, "Type") == "notify" else {})})
+            "NOTIFY_SOCKET": path, "WATCHDOG_USEC": f"{WATCHDOG_SECONDS * 1e6:.0f}" if setting(kind, "WatchdogSec") else ""})
 
     def _listen(self) -> None:
         while True:
@@ -67,11 +67,12 @@ def the_units_start_in_any_order() -> None:
             units = {}
             for kind in order:
                 unit = units[kind] = Unit(cluster, kind, flags[kind])
-                await_condition(unit.said, PATIENCE, "the agent runs") if kind == "agent" else unit.await_told("READY=1")
-                if kind == "manager" and "center" not in units:
-                    unit.await_told("STATUS=not ready: center: .*")
+                unit.await_told("READY=1")
+                if "center" not in units:
+                    unit.await_told("STATUS=not ready: " + ("center: .*" if kind == "manager" else "it has not reached the cluster"))
             units["center"].await_told("STATUS=ready: leader")
             units["manager"].await_told("STATUS=ready: manager one")
+            units["agent"].await_told("STATUS=ready: agent one")
             assert "up" in cluster.baton("produce", "-q", "default", "--type", "SHELL", "--wait", "1m", stdin="echo up", managers=manager)
 
 
@@ -138,8 +139,8 @@ def lines_carry_their_priority() -> None:
 def the_units_are_valid_confined_and_never_give_up() -> None:
     with nothing_running() as cluster:
         for kind, exposure_max in (("center", 1.6), ("manager", 1.6), ("agent", 5.3)):
-            expect([setting(kind, key) for key in ("StartLimitIntervalSec", "Restart", "RestartPreventExitStatus")],
-                   ["0", "on-failure", None])
+            expect([setting(kind, key) for key in ("Type", "StartLimitIntervalSec", "Restart", "RestartPreventExitStatus")],
+                   ["notify", "0", "on-failure", None])
             (file := cluster.folder / UNITS[kind].replace("@", "@one")).write_text(text_of(kind))
             expect(subprocess.run([program("systemd-analyze"), "verify", "--man=no", file], capture_output=True).stderr, b"")
             said = subprocess.check_output([program("systemd-analyze"), "security", "--offline=true", file], text=True)
