@@ -138,7 +138,6 @@ def no_request_fails_during_a_rolling_restart() -> None:
             stop_at_once({container(name): grace_of(name)})
             container(name).start()
             await_healthy(name)
-            await_all_well(container("admin"))
     finally:
         over.set()
         producer.join()

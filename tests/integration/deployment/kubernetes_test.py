@@ -174,6 +174,6 @@ def managers_stay_in_the_service_without_centers_and_all_can_stop_at_once() -> N
 
 enter_rig()
 with engine(f"{DOMAIN} svc.cluster.local cluster.local"):
-    run([each_role_has_a_secret_and_none_has_the_authority, the_pods_become_ready_and_the_job_can_be_repeated,
-         a_busy_consumer_counts_and_drains_when_it_is_removed, new_addresses_are_followed,
-         managers_stay_in_the_service_without_centers_and_all_can_stop_at_once])
+    run([each_role_has_a_secret_and_none_has_the_authority],
+        slow=[the_pods_become_ready_and_the_job_can_be_repeated, a_busy_consumer_counts_and_drains_when_it_is_removed,
+              new_addresses_are_followed, managers_stay_in_the_service_without_centers_and_all_can_stop_at_once])
