@@ -219,7 +219,8 @@ class DaemonRun {
 
   // Prints `values`, and what the certificate says.
   int check(std::string values) {
-    const Status status = prepare();
+    Status status = prepare();
+    if (status.ok()) status = check_ports();
     if (const std::shared_ptr<Tls>& tls = flags_.door.tls) {
       values += "# " + visible(flags_.tls_dir) + "/tls.crt is for " +
                 tls->context().principal().uri() + " until " +
@@ -271,17 +272,37 @@ class DaemonRun {
       flags_.daemon.amqp = within(files, at_doors, flags_.amqp, "AMQP", "--amqp");
   }
 
+  [[nodiscard]] std::vector<Address> own_addresses() const {
+    std::vector<Address> addresses{flags_.daemon.listen};
+    if (has_door(flags_)) addresses.push_back(flags_.door.listen);
+    if (has_amqp(flags_)) addresses.push_back(flags_.amqp.listen);
+    return addresses;
+  }
+
+  // At a start, listening finds this.
+  [[nodiscard]] Status check_ports() const {
+    const std::vector<Address> all = own_addresses();
+    for (const Address& one : all) {
+      const auto collides = [&one](const Address& other) {
+        return one.port == other.port && (one.host == other.host || one.is_any());
+      };
+      if (one.port != 0 && std::ranges::count_if(all, collides) > 1) {
+        return {ErrorCode::kInvalidArgument, "port " + std::to_string(one.port) +
+                                                 " is given twice; each listener needs its own"};
+      }
+    }
+    return {};
+  }
+
   // It does not extend the start, so a wrong address cannot hold up a boot for ever.
   bool await_addresses() {
     // Waiting would hide that the data directory cannot exist, which opening it tells.
     if (::access(flags_.daemon.data.c_str(), F_OK) != 0 && errno != ENOENT) return true;
-    std::vector<Address> addresses{flags_.daemon.listen};
-    if (has_door(flags_)) addresses.push_back(flags_.door.listen);
-    if (has_amqp(flags_)) addresses.push_back(flags_.amqp.listen);
-    return await_own_addresses(addresses, [this](const Address& address, const std::string& why) {
-      logger_.warn("waiting for its address", {kv("host", address.host), kv("reason", why)});
-      service_.show("waiting for " + address.host + ": " + why);
-    });
+    return await_own_addresses(
+        own_addresses(), [this](const Address& address, const std::string& why) {
+          logger_.warn("waiting for its address", {kv("host", address.host), kv("reason", why)});
+          service_.show("waiting for " + address.host + ": " + why);
+        });
   }
 
   // The doors share their files by what each wants.

@@ -47,6 +47,8 @@ def a_check_names_each_mistake() -> None:
             ("wrong.toml:2: unknown name 'lissen'", "baton-center --config wrong.toml"),
             ("--peers", "baton-center --data x --name c9 --peers c1=h1:1,c2=h2:1,c3=h3:1"),
             ("not loopback", "baton-center --data x --listen 0.0.0.0:1"),
+            ("port 1 is given twice", "baton-center --data x --listen 127.0.0.1:1 --http 127.0.0.1:1"),
+            ("port 2 is given twice", "baton-manager --data x --center h1:1 --insecure --http 127.0.0.1:2 --amqp 0.0.0.0:2"),
             ("ca.crt", "baton-center --data x --tls-dir nowhere"),
             ("manager", "baton-center --data x --tls-dir other/h1/manager"),
             ("certificate is for", "baton-manager --config other/h1/manager.toml --name m9"),
