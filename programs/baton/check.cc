@@ -119,7 +119,7 @@ void add_check(Program& program) {
   add_list_flag(ready, "--exclude", flags->excluded, "checks that do not count")
       ->type_name("CHECK[,CHECK]")
       ->check([](const std::string& list) {
-        const auto fits = [](char c) { return (c >= 'a' && c <= 'z') || c == ','; };
+        const auto fits = [](char c) { return (c >= 'a' && c <= 'z') || c == ',' || c == ' '; };
         return std::ranges::all_of(list, fits) ? "" : "checks have names like center or disk";
       });
   add_check_verb(program, noun,

@@ -76,7 +76,7 @@ def a_manager_without_a_center_is_live_and_ready_for_producers() -> None:
     await_condition(lambda: ask(manager.http, "/readyz")[0] == 503, PATIENCE, "it misses the center")
     assert "[-]center failed" in program("baton", "check", "ready", "--http", manager.http, code=1).stderr
     program("baton", "check", "live", "--http", manager.http)
-    program("baton", "check", "ready", "--http", manager.http, "--exclude", "center,registered")
+    program("baton", "check", "ready", "--http", manager.http, "--exclude", "center, registered")
     expect([ask(manager.http, f"/readyz?{query}")[0] for query in (
         "exclude=center,registered", "exclude=center%2C+registered&verbose", "exclude=center&exclude=registered", "exclude=center,x")],
         [200, 200, 200, 503])
