@@ -13,7 +13,8 @@ namespace {
 
 // A longer one would let the leases of agents and of the AMQP door run out.
 constexpr Millis kChaosDelayMax = std::chrono::seconds(2);
-constexpr int kChaosCutPercentMax = 50;  // Work must still get done.
+// With more, the HTTP door runs out of tries, and the page says that the center does not answer.
+constexpr int kChaosCutPercentMax = 20;
 
 Status wrong_chaos(const std::string& part, const std::string& wanted) {
   return {ErrorCode::kInvalidArgument, "'" + part + "': write " + wanted};
@@ -39,6 +40,7 @@ Result<ChaosPlan> ChaosPlan::parse(std::string_view text) {
     const std::size_t equals = part.find('=');
     const std::string name = CLI::detail::trim_copy(part.substr(0, equals));
     const std::string value = CLI::detail::trim_copy(part.substr(equals + 1));
+    if (value.find('=') != std::string::npos) return wrong_chaos(part, "commas between the parts");
     if (!seen.insert(name).second) return wrong_chaos(part, name + " only once");
     if (name == "delay") {
       const Result<Millis> delay = parse_duration(value);

@@ -161,9 +161,9 @@ def a_delay_reorders_deliveries() -> None:
 
 
 def a_wrong_plan_is_refused_by_its_cause() -> None:
-    for words, plan in (("such as 0.5%", "again=2"), ("0% to 50%", "cut=99%"), ("up to 2s", "delay=1h"), ("only once", "cut=1%,cut=2%"),
+    for words, plan in (("such as 0.5%", "again=2"), ("0% to 20%", "cut=21%"), ("up to 2s", "delay=1h"), ("only once", "cut=1%,cut=2%"),
                         ("any of delay=", "agian=2%"), ("any of delay=", ","), ("such as 0.5%", "again=nan%"),
-                        ("such as 0.5%", "again=0,5%")):
+                        ("such as 0.5%", "again=0,5%"), ("commas between", "delay=50ms again=2%")):
         done = subprocess.run([BIN / "baton", "dev", "--chaos", plan], capture_output=True, text=True, timeout=PATIENCE)
         assert done.returncode == 2 and words in done.stderr, done
 

@@ -48,7 +48,8 @@ export const de: Words = {
     noLeader: "Kein führendes Center antwortet.",
     docs: "Doku",
     noManager: (name) => `Manager ${name} antwortet nicht.`,
-    chaos: (plan) => `Chaos ist an (${plan}): Aufgaben kommen absichtlich spät oder doppelt, und Verbindungen reißen ab.`,
+    chaos: (plan) =>
+      `Chaos ist an (${plan}): Aufgaben kommen absichtlich spät oder doppelt, und Verbindungen reißen ab. Zeitüberschreitungen nach 3 s gehören dazu.`,
     reconnecting: (age) => `Verbinde neu (letzte Nachricht vor ${age}).`,
     noView: "Unter dieser Adresse gibt es nichts.",
     firstPage: "Erste Seite",

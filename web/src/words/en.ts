@@ -46,7 +46,8 @@ export const en = {
     noLeader: "No leading center answers.",
     docs: "Docs",
     noManager: (name: string) => `Manager ${name} does not answer.`,
-    chaos: (plan: string) => `Chaos is on (${plan}): tasks come late or twice, and connections break, on purpose.`,
+    chaos: (plan: string) =>
+      `Chaos is on (${plan}): tasks come late or twice, and connections break, on purpose. Timeouts after 3 s are part of it.`,
     reconnecting: (age: string) => `Reconnecting, last update ${age} ago.`,
     noView: "There is nothing at this address.",
     firstPage: "First page",

@@ -47,7 +47,8 @@ export const zh: Words = {
     noLeader: "没有主中心节点响应。",
     docs: "文档",
     noManager: (name) => `管理节点 ${name} 没有响应。`,
-    chaos: (plan) => `已开启混沌测试（${plan}）：任务会被故意延迟或重复投递，连接会被故意切断。`,
+    chaos: (plan) =>
+      `已开启混沌测试（${plan}）：任务会被故意延迟或重复投递，连接会被故意切断。3 秒后的超时也由此而来。`,
     reconnecting: (age) => `正在重新连接，上次更新在 ${age}前。`,
     noView: "此地址没有内容。",
     firstPage: "第一页",
