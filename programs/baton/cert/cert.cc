@@ -14,6 +14,7 @@
 #include "common/base/text/time_text.h"
 #include "common/base/text/visible.h"
 #include "common/daemon/flags.h"
+#include "common/daemon/shell/completion_writers.h"
 #include "common/net/tls/tls_filter.h"
 #include "programs/baton/cert/cert_folders.h"
 #include "programs/baton/kit/program.h"
@@ -105,8 +106,8 @@ Status issue_all(cert::CertFolders& folders, std::span<const cert::Holder> holde
     BATON_RETURN_IF_ERROR(table.add(folder + "/tls.crt").status());
   }
   if (!folders.plan().kubernetes_namespace().empty())
-    table.next_step =
-        "Give them to Kubernetes: kubectl apply -f " + visible(flags.root) + "/secrets.yaml";
+    table.next_step = "Give them to Kubernetes: kubectl apply -f " +
+                      baton::quoted(visible(flags.root) + "/secrets.yaml");
   return folders.save_secrets();
 }
 
