@@ -115,8 +115,6 @@ void LedgerHost::lead(Term term) {
                   failures_ = {};
                   serving_ = true;
                   logger_.info("serving", {kv("term", term), kv("index", index)});
-                  // One that a crash has cut short may have ended a segment.
-                  save_snapshot_if_due();
                   events_.on_serving();
                 });
 }
@@ -198,6 +196,13 @@ void LedgerHost::save_snapshot_if_due() {
   if (is_snapshot_due() && !log_->is_shared()) save_snapshot();
 }
 
+// A snapshot without a mark ends a segment at once, and cuts the log later, or after a crash never.
+bool LedgerHost::prepare_for_newcomer() {
+  if (log_->is_shared()) return true;
+  if (!saving_ && archive_->has_early_end()) save_snapshot();
+  return !saving_;
+}
+
 void LedgerHost::on_mark() {
   marking_ = false;
   if (failed_) return;
@@ -221,7 +226,7 @@ void LedgerHost::save_snapshot() {
     if (!sealed.ok() || failed_) return;  // Reported through on_failed.
     log_->save_snapshot(index, std::move(*source), [this, index](const Status& saved) {
       if (!saved.ok()) return;  // Reported through on_failed.
-      const bool was_alone = is_saving_alone();
+      const bool was_alone = !log_->is_shared();
       saving_ = false;
       snapshot_index_ = index;
       ++snapshots_;

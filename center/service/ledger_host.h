@@ -90,6 +90,10 @@ class LedgerHost {
   // that point is linearizable.
   void barrier(std::function<void(Status)> done) { log_->barrier(std::move(done)); }
 
+  // Returns true if a newcomer that replays the log would end its segments where this center did. If
+  // not, a snapshot is on its way, and on_saved_alone follows. REQUIRES: serving().
+  [[nodiscard]] bool prepare_for_newcomer();
+
   // Like HistoryLookups::look_up, but with public indexes, and the manager of the creation event.
   void look_up(TaskId task, std::string_view cursor, std::size_t limit, HistoryLookups::Done done);
 
@@ -128,8 +132,6 @@ class LedgerHost {
   [[nodiscard]] const ReplicatedLog& log() const { return *log_; }
   [[nodiscard]] Lsn snapshot_index() const { return snapshot_index_; }
   [[nodiscard]] std::uint64_t entries() const { return entries_; }
-  // Returns true while it writes a snapshot that no mark has announced.
-  [[nodiscard]] bool is_saving_alone() const { return saving_ && !log_->is_shared(); }
   [[nodiscard]] std::uint64_t snapshots() const { return snapshots_; }
 
  private:

@@ -56,8 +56,8 @@ Status Replica::open_log() {
   log_->set_on_change([this] { fellows_->on_group_change(); });
   clock_ = std::make_unique<OutageClock>(context_, directory_.store());
   keeper_ = std::make_unique<RosterKeeper>(
-      context_, directory_, *fellows_, group, [this] { return host_ && host_->is_saving_alone(); },
-      events_.on_failed);
+      context_, directory_, *fellows_, group,
+      [this] { return host_ && host_->prepare_for_newcomer(); }, events_.on_failed);
   sender_ = std::make_unique<CatchUpSender>(context_.worker, env_, *log_, path + "/archive");
   receiver_ = std::make_unique<CatchUpReceiver>(
       context_, env_, path, *fellows_, *log_, random_.next(),

@@ -84,9 +84,9 @@ RosterFacts RosterKeeper::facts() const {
 
 // ---- changes ----
 
-// Until such a snapshot has cut the log, a newcomer would replay across it, and end its archive's
-// segment elsewhere.
-bool RosterKeeper::may_change() const { return group_.may_change_roster() && !is_saving_alone_(); }
+bool RosterKeeper::may_change() const {
+  return group_.may_change_roster() && prepare_for_newcomer_();
+}
 
 void RosterKeeper::change(const v1::CenterChange& change, MonoTime deadline,
                           std::function<void(const Status&)> done) {
@@ -112,7 +112,7 @@ void RosterKeeper::step() {
     done(*outcome);
   }
   const Roster& roster = group_.roster();
-  if (!serving_since_ || !may_change() || (roster.members.size() == 1 && roster.founders.empty()))
+  if (!serving_since_ || (roster.members.size() == 1 && roster.founders.empty()) || !may_change())
     return;
   if (const std::optional<Roster> next = next_roster(facts())) propose(*next);
 }

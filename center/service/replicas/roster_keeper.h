@@ -17,13 +17,13 @@ class RosterKeeper final : public Centers {
  public:
   // The referenced objects must outlive this one.
   RosterKeeper(const NodeContext& context, CenterDirectory& directory, Fellows& fellows,
-               RaftGroup& group, std::function<bool()> is_saving_alone,
+               RaftGroup& group, std::function<bool()> prepare_for_newcomer,
                std::function<void(const Status&)> on_failed)
       : context_(context),
         directory_(directory),
         fellows_(fellows),
         group_(group),
-        is_saving_alone_(std::move(is_saving_alone)),
+        prepare_for_newcomer_(std::move(prepare_for_newcomer)),
         on_failed_(std::move(on_failed)) {}
 
   // Call these when the ledger of a leader begins and ends serving, and at each review of the fellows.
@@ -74,7 +74,7 @@ class RosterKeeper final : public Centers {
   CenterDirectory& directory_;
   Fellows& fellows_;
   RaftGroup& group_;
-  const std::function<bool()> is_saving_alone_;
+  const std::function<bool()> prepare_for_newcomer_;
   const std::function<void(const Status&)> on_failed_;
   const WallTime up_since_ = context_.loop.wall_now();
   std::optional<MonoTime> serving_since_;

@@ -322,6 +322,12 @@ void Archive::seal(std::function<void(Status)> done) {
   worker_.run([] {}, gate_.on_loop([this, done = std::move(done)] { done(failure_); }));
 }
 
+bool Archive::has_early_end() const {
+  return std::ranges::any_of(segments_, [this](const SegmentInfo& segment) {
+    return segment.last > snapshot_ && segment.bytes < options_.segment_bytes;
+  });
+}
+
 void Archive::snapshot_saved(Lsn index) {
   const Lsn replaced = std::exchange(snapshot_, index);
   drop_oldest();

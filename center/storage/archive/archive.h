@@ -94,6 +94,8 @@ class Archive {
 
   // Ends the segment: posts `done(ok)` once everything appended so far is durable.
   void seal(std::function<void(Status)> done);
+  // Returns true if a segment that was not full has ended since the last saved snapshot.
+  [[nodiscard]] bool has_early_end() const;
   // Call this when the log was truncated at `index`; a restart does not need earlier segments. Also
   // decides whether to keep the replaced snapshot.
   void snapshot_saved(Lsn index);

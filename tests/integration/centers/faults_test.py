@@ -38,6 +38,27 @@ def a_member_that_returns_with_an_old_copy_catches_up_by_transfer() -> None:
         cluster.stop_and_verify()
 
 
+def a_snapshot_that_was_cut_short_leaves_a_newcomer_the_same_archive() -> None:
+    def segments(center: Center) -> list[str]:
+        return sorted(path.name for path in (center.data / "archive").glob("segment-*"))
+    with Centers(1, center_arguments=["--snapshot-log-bytes", "1KiB"]) as cluster:
+        first, folder = cluster.center, cluster.center.data / "snapshots"
+        folder.rmdir()
+        folder.touch()
+        while first.alive():
+            cluster.baton("queue", "set", f"q{time.monotonic_ns()}", "--lease", "1m", "--timeout", "1s", code=None)
+        first.await_exit(1)
+        folder.unlink()
+        folder.mkdir()
+        first.arguments[first.arguments.index("1KiB")] = "64MiB"  # So none is due.
+        cluster.start()
+        newcomer = cluster.new_center("c2")
+        cluster.baton("center", "add", "c2", newcomer.start().address)
+        cluster.await_up()
+        cluster.stop_and_verify()
+        assert len(segments(first)) > 1 and segments(newcomer) == segments(first), (segments(first), segments(newcomer))
+
+
 def grow_and_go_back(cluster: Centers) -> None:
     """Leaves three voters stopped, the first with its directory from before the cluster grew, and without --peers."""
     first, *others = cluster.centers
@@ -299,7 +320,7 @@ def centers_that_are_added_under_full_load_become_voters() -> None:
 
 
 run([a_member_that_returns_with_an_old_copy_catches_up_by_transfer, a_center_with_a_damaged_tail_elects_no_leader_that_lacks_it,
-     a_manager_exits_if_a_sole_voter_with_standbys_went_back],
+     a_manager_exits_if_a_sole_voter_with_standbys_went_back, a_snapshot_that_was_cut_short_leaves_a_newcomer_the_same_archive],
     slow=[an_early_copy_of_a_removed_center_ends_no_manager,
           a_manager_exits_if_a_majority_has_lost_what_it_has_seen, a_leader_that_nobody_can_dial_hands_over,
           new_tasks_wait_while_a_majority_needs_a_full_disk, a_copy_that_has_led_alone_exits_because_its_history_differs,
