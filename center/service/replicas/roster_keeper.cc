@@ -104,6 +104,7 @@ void RosterKeeper::step() {
   give_up_lead_if_unreached();
   while (serving_since_ && group_.leads() && !wishes_.empty()) {
     Outcome outcome = may_change() ? pursue(wishes_.front()) : std::nullopt;
+    if (wishes_.empty()) return;  // A failed write has stopped the center.
     if (!outcome && now >= wishes_.front().deadline)
       outcome = Status(ErrorCode::kUnavailable, "the centers have not made this change yet");
     if (!outcome) return;
