@@ -86,14 +86,15 @@ def the_scripts_obey_the_policy() -> None:
         path.chmod(0o755)
     Path("/run/systemd/system").mkdir(parents=True)
     units = ["baton-center.service", "baton-manager@one.service", "baton-agent@one.service"]
-    steps = [f"{step} {unit}" for unit in units for step in ("look", "try-restart", "look", "look")]  # It needs a moment.
+    looks = [f"look {unit}" for unit in units]
+    steps = [f"{step} {unit}" for unit in units for step in ("try-restart", "look", "look")]  # It needs a moment.
     stops = ["stop baton-agent@one.service", "stop baton-manager@one.service baton-center.service baton-daemons.target"]
-    for policy, ill, breaks, done in ((0, "", units[1], steps[:6] + [steps[6]] * 121 + stops), (0, "", "", steps + stops),
-                                      (0, units[0], "", steps[:2] + steps[4:] + stops), (101, "", "", steps[::2])):
+    for policy, ill, breaks, done in ((0, "", units[1], steps[:4] + [looks[1]] * 121 + stops), (0, "", "", steps + stops),
+                                      (0, units[0], "", steps[:1] + steps[3:] + stops), (101, "", "", looks)):
         for name, text in (("policy", policy), ("ill", ill), ("breaks", breaks)):
             Path("/tmp", name).write_text(f"{text}\n")
         said = run("sh", "-c", "cd /var/lib/dpkg/info; exec 2>&1; ./baton.postinst configure 0.2.0 && ./baton.prerm remove")
-        assert re.findall(r"^(?:try-restart|look|stop) .*", said, re.MULTILINE) == done, said
+        assert re.findall(r"^(?:try-restart|look|stop) .*", said, re.MULTILINE) == looks + done, said
         assert (f"{breaks} is not ready" if breaks else "baton center finalize") in said, said
     assert Path(re.search(r"/usr/share/doc/\S+", said)[0]).exists()
     Path("/run/systemd/system").rmdir()
