@@ -52,13 +52,13 @@ ServiceManager::~ServiceManager() {
   if (socket_ >= 0) ::close(socket_);
 }
 
-void ServiceManager::send(const std::string& lines) const {
-  if (socket_ < 0) return;
+bool ServiceManager::try_send(const std::string& lines) const {
+  if (socket_ < 0) return false;
   sockaddr_un to{.sun_family = AF_UNIX, .sun_path = {}};
   std::ranges::copy(path_, std::begin(to.sun_path));
-  (void)::sendto(socket_, lines.data(), lines.size(), MSG_NOSIGNAL,
-                 reinterpret_cast<const sockaddr*>(&to),
-                 static_cast<socklen_t>(offsetof(sockaddr_un, sun_path) + path_.size()));
+  return ::sendto(socket_, lines.data(), lines.size(), MSG_NOSIGNAL,
+                  reinterpret_cast<const sockaddr*>(&to),
+                  static_cast<socklen_t>(offsetof(sockaddr_un, sun_path) + path_.size())) >= 0;
 }
 
 void ServiceManager::show(const std::string& status) const { send("STATUS=" + visible(status)); }
@@ -78,7 +78,7 @@ void ServiceManager::while_starting(const std::function<void()>& work) const {
 void ServiceManager::started(Loop& loop, std::function<std::string()> status) {
   if (socket_ < 0) return;
   status_ = std::move(status);
-  send("READY=1\nSTATUS=" + visible(status_()));
+  owes_ready_ = !try_send("READY=1\nSTATUS=" + visible(status_()));
   beat(loop);
 }
 
@@ -88,6 +88,7 @@ void ServiceManager::beat(Loop& loop) {
   const Duration pause =
       is_watched ? std::min(kBeatsAtLeastEvery, watchdog_ / 4) : kBeatsAtLeastEvery;
   loop.call_after(pause, [this, &loop, is_watched] {
+    if (owes_ready_) owes_ready_ = !try_send("READY=1");
     send((is_watched ? "WATCHDOG=1\nSTATUS=" : "STATUS=") + visible(status_()));
     beat(loop);
   });
@@ -95,6 +96,7 @@ void ServiceManager::beat(Loop& loop) {
 
 void ServiceManager::stopping(Duration at_most) {
   status_ = [] { return std::string("stopping"); };
+  owes_ready_ = false;
   send("STOPPING=1\nSTATUS=stopping\n" + extension(at_most));
 }
 

@@ -1,7 +1,7 @@
 // ServiceManager: tells systemd how a daemon is doing, as sd_notify(3) describes.
 //
 // Without NOTIFY_SOCKET in the environment it does nothing. A message that cannot be sent at once is
-// dropped.
+// dropped; the start and the status are told again.
 #pragma once
 
 #include <functional>
@@ -27,13 +27,15 @@ class ServiceManager {
   void stopping(Duration at_most);
 
  private:
-  void send(const std::string& lines) const;
+  [[nodiscard]] bool try_send(const std::string& lines) const;
+  void send(const std::string& lines) const { (void)try_send(lines); }
   void beat(Loop& loop);
 
   std::string path_;
   int socket_ = -1;
   Duration watchdog_{0};  // 0 if there is none
   std::function<std::string()> status_;
+  bool owes_ready_ = false;
 };
 
 }  // namespace baton

@@ -33,7 +33,7 @@ def setting(kind: str, key: str) -> str | None:
 class Unit(Watched):
     """`told` has the lines that it has sent to the socket. Its log stands for the journal."""
 
-    def __init__(self, cluster: Centers, kind: str, flags: str, path: str = "") -> None:
+    def __init__(self, cluster: Centers, kind: str, flags: str, path: str = "", sends_to: str = "") -> None:
         super().__init__(kind, cluster.folder / f"{kind}.log")
         self.told: list[str] = []
         self.socket = socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM)
@@ -44,7 +44,7 @@ class Unit(Watched):
         line = setting(kind, "ExecStart").replace("%i", "one").replace("${STATE_DIRECTORY}", str(cluster.folder / kind))
         self.spawn(re.sub(r"\$\w+_FLAGS", flags, line).split(), env={
             **os.environ, "JOURNAL_STREAM": f"{self.log.stat().st_dev}:{self.log.stat().st_ino}",
-            "NOTIFY_SOCKET": path, "WATCHDOG_USEC": f"{WATCHDOG_SECONDS * 1e6:.0f}" if setting(kind, "WatchdogSec") else ""})
+            "NOTIFY_SOCKET": sends_to or path, "WATCHDOG_USEC": f"{WATCHDOG_SECONDS * 1e6:.0f}" if setting(kind, "WatchdogSec") else ""})
 
     def _listen(self) -> None:
         while True:
@@ -83,6 +83,15 @@ def a_center_is_started_without_its_quorum_and_extends_the_start_only_before() -
         center.await_told("STATUS=not ready: (ledger|quorum): .*")
         center.await_told("WATCHDOG=1")
         expect([line.split("=")[0] for line in center.told if line.startswith(("EXTEND", "READY"))][-2:], ["EXTEND_TIMEOUT_USEC", "READY"])
+
+
+def the_start_is_told_again_if_the_socket_did_not_take_it() -> None:
+    with nothing_running() as cluster:
+        early, late = (str(cluster.folder / name) for name in ("early", "late"))
+        manager = Unit(cluster, "manager", f"--listen 127.0.0.1:0 --center {cluster.free_address()}", early, late)
+        await_condition(lambda: "center cannot be reached" in manager.said(), PATIENCE, "its loop runs")
+        os.rename(early, late)
+        manager.await_told("READY=1")
 
 
 def a_stopped_process_misses_the_watchdog_and_sighup_still_stops_it() -> None:
@@ -152,4 +161,4 @@ def the_units_are_valid_confined_and_never_give_up() -> None:
 enter_rig()
 run([the_units_start_in_any_order, a_center_is_started_without_its_quorum_and_extends_the_start_only_before,
      a_stopped_process_misses_the_watchdog_and_sighup_still_stops_it, a_daemon_waits_for_its_address_and_its_name,
-     lines_carry_their_priority, the_units_are_valid_confined_and_never_give_up])
+     the_start_is_told_again_if_the_socket_did_not_take_it, lines_carry_their_priority, the_units_are_valid_confined_and_never_give_up])
