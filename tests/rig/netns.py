@@ -71,7 +71,8 @@ class Network:
     """Machines by name, numbered from 10."""
 
     def __init__(self, names):
-        run("ip", "link", "add", BRIDGE, "type", "bridge")
+        # Without an address of its own it takes the lowest of its ports', and a new machine would cut the others off.
+        run("ip", "link", "add", BRIDGE, "address", "02:00:00:00:00:01", "type", "bridge")
         run("ip", "address", "add", f"{NET}.1/24", "dev", BRIDGE)
         run("ip", "link", "set", BRIDGE, "up")
         self.machines = {name: Machine(name, number) for number, name in enumerate(names, 10)}
