@@ -10,6 +10,10 @@ constexpr std::size_t kChaosHitsMax = 100'000;
 // The ledger keeps the outcome of each such seq for as long as it keeps the session.
 constexpr std::size_t kChaosSeqsOfSessionMax = kSessionOutcomesMax / 2;
 constexpr std::uint64_t kChaosSeqs = std::uint64_t{1} << 62;
+// A client waits ever longer to reconnect, up to 10 s, until a connection has lasted for a second.
+// So one that may replace a cut one is spared for a little longer than that.
+constexpr Duration kReconnectsWithin = std::chrono::seconds(1);
+constexpr Duration kSparedFor = std::chrono::milliseconds(1500);
 constexpr Duration kFateAskedWithin = std::chrono::seconds(5);
 
 std::string fate_of_ack(std::optional<ErrorCode> code) {
@@ -23,6 +27,16 @@ Duration Chaos::draw_delay() {
   if (is_calm_ || plan.delay == Millis(0)) return Duration(0);
   ++delays_;
   return Duration(random_.below(static_cast<std::uint64_t>(Duration(plan.delay).count())));
+}
+
+void Chaos::count_cut() {
+  ++cuts_;
+  last_cut_ = loop.now();
+}
+
+MonoTime Chaos::spare_until() const {
+  const MonoTime now = loop.now();
+  return cuts_ > 0 && now - last_cut_ < kReconnectsWithin ? now + kSparedFor : now;
 }
 
 bool Chaos::draws_cut() { return !is_calm_ && random_.below(ChaosPlan::kWhole) < plan.cut; }

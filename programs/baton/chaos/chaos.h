@@ -31,7 +31,9 @@ class Chaos {
 
   Duration draw_delay();
   bool draws_cut();
-  void count_cut() { ++cuts_; }
+  void count_cut();
+  // Returns the time before which a connection that begins now must not be cut.
+  [[nodiscard]] MonoTime spare_until() const;
 
   // Hears of each delivery, and decides whether it is hit.
   void on_delivery(SessionId session, const std::string& queue, TaskId task, Token token);
@@ -69,6 +71,7 @@ class Chaos {
   std::map<Token, Doomed> doomed_;
   std::uint64_t delays_ = 0;
   std::uint64_t cuts_ = 0;
+  MonoTime last_cut_{};
 };
 
 }  // namespace baton::commands

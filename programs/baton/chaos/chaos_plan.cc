@@ -13,8 +13,7 @@ namespace {
 
 // A longer one would let the leases of agents and of the AMQP door run out.
 constexpr Millis kChaosDelayMax = std::chrono::seconds(2);
-// With more, the HTTP door runs out of tries, and the page says that the center does not answer.
-constexpr int kChaosCutPercentMax = 20;
+constexpr int kChaosCutPercentMax = 20;  // Work must still get done.
 
 Status wrong_chaos(const std::string& part, const std::string& wanted) {
   return {ErrorCode::kInvalidArgument, "'" + part + "': write " + wanted};

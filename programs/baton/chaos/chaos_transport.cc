@@ -103,7 +103,8 @@ class ChaosConnection final : public Connection,
     if (!is_client_) return events_.on_frame(frame);
     const bool is_answered =
         frame.type != v1::PING && frame.type != v1::DEMAND && frame.type != v1::PRODUCER_RESOLVED;
-    if (is_answered && cut_before_ == 0 && chaos_.draws_cut()) cut_before_ = frame.request_id;
+    if (is_answered && cut_before_ == 0 && chaos_.loop.now() >= spared_until_ && chaos_.draws_cut())
+      cut_before_ = frame.request_id;
     if (frame.type == v1::ATTACH)
       session_ = SessionId(from_wire(parsed_as<v1::Attach>(frame.metadata).session()));
     if (frame.type == v1::DEMAND) {
@@ -240,6 +241,7 @@ class ChaosConnection final : public Connection,
 
   Chaos& chaos_;
   const ConnectionPtr inner_;
+  const MonoTime spared_until_ = chaos_.spare_until();
   Events events_;
   bool is_client_ = false;
   bool is_closed_ = false;

@@ -160,6 +160,14 @@ def a_delay_reorders_deliveries() -> None:
         expect(dev.stop(), {})
 
 
+def a_busy_door_answers_each_request_although_its_connection_is_cut() -> None:
+    with dev_with("--chaos", "cut=20%", "--managers", "1") as dev:
+        for _ in range(300):
+            expect(ask(dev.http, "/api/v1/queues")[0], 200)
+        dev.stop()
+        assert re.search(r"connections cut: [1-9]", dev.said()), dev.said()
+
+
 def a_wrong_plan_is_refused_by_its_cause() -> None:
     for words, plan in (("such as 0.5%", "again=2"), ("0% to 20%", "cut=21%"), ("up to 2s", "delay=1h"), ("only once", "cut=1%,cut=2%"),
                         ("any of delay=", "agian=2%"), ("any of delay=", ","), ("such as 0.5%", "again=nan%"),
@@ -169,4 +177,4 @@ def a_wrong_plan_is_refused_by_its_cause() -> None:
 
 
 run_cases([each_door_completes_each_task_once, one_handler_books_twice_and_the_other_once_and_a_seed_hits_the_same_tasks,
-           a_delay_reorders_deliveries, a_wrong_plan_is_refused_by_its_cause])
+           a_delay_reorders_deliveries, a_busy_door_answers_each_request_although_its_connection_is_cut, a_wrong_plan_is_refused_by_its_cause])
