@@ -284,7 +284,9 @@ class DaemonRun {
     const std::vector<Address> all = own_addresses();
     for (const Address& one : all) {
       const auto collides = [&one](const Address& other) {
-        return one.port == other.port && (one.host == other.host || one.is_any());
+        const auto is_v6 = [](const Address& it) { return it.host.find(':') != std::string::npos; };
+        return one.port == other.port &&
+               (one.host == other.host || (one.is_any() && is_v6(one) == is_v6(other)));
       };
       if (one.port != 0 && std::ranges::count_if(all, collides) > 1) {
         return {ErrorCode::kInvalidArgument, "port " + std::to_string(one.port) +

@@ -56,6 +56,7 @@ def a_check_names_each_mistake() -> None:
             ("--advertise", "baton-manager --data x --center h1:1 --advertise 0.0.0.0:1"),
             ("example.org", "baton-manager --data x --center h1:1 --http 127.0.0.1:1 --http-origin example.org")):
         assert words in (said := program(*flags.split(), "--check-config", code=2).stderr), said
+    program("baton-center", "--data", "x", "--insecure", "--listen", "0.0.0.0:1", "--http", "[::1]:1", "--check-config")
 
 
 def demand_counts_claimed_tasks_and_ready_ones_unless_the_queue_is_paused() -> None:
