@@ -323,8 +323,9 @@ void Archive::seal(std::function<void(Status)> done) {
 }
 
 bool Archive::has_early_end() const {
-  return std::ranges::any_of(segments_, [this](const SegmentInfo& segment) {
-    return segment.last > snapshot_ && segment.bytes < options_.segment_bytes;
+  const std::uint64_t full = options_.segment_bytes + encode_segment_footer({}, {}).size();
+  return std::ranges::any_of(segments_, [&](const SegmentInfo& segment) {
+    return segment.last > snapshot_ && segment.bytes < full;
   });
 }
 
