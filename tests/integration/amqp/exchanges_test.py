@@ -7,10 +7,9 @@ from pathlib import Path
 
 import pika
 
-from trio import await_condition, run_cases
-
 sys.path.append(str(Path(__file__).resolve().parents[1] / "security"))
 from secured import Secured, context_of
+from trio import await_condition, run_cases
 
 HOSTILE = "\x1b[2J\r\n\u202e\x9b"
 
