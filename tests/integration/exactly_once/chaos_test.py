@@ -177,4 +177,5 @@ def a_wrong_plan_is_refused_by_its_cause() -> None:
 
 
 run_cases([each_door_completes_each_task_once, one_handler_books_twice_and_the_other_once_and_a_seed_hits_the_same_tasks,
-           a_delay_reorders_deliveries, a_busy_door_answers_each_request_although_its_connection_is_cut, a_wrong_plan_is_refused_by_its_cause])
+           a_delay_reorders_deliveries, a_busy_door_answers_each_request_although_its_connection_is_cut,
+           a_wrong_plan_is_refused_by_its_cause])
