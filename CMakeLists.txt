@@ -26,7 +26,7 @@ add_custom_target(baton_product DEPENDS baton baton_center baton_manager baton_c
 if(PROJECT_IS_TOP_LEVEL)
   add_subdirectory(deploy)
   include(BatonPackage)
-  option(BUILD_TESTING "Build the tests too, as the presets do" OFF)
+  option(BUILD_TESTING "Build the tests too" OFF)
   if(BUILD_TESTING)
     enable_testing()
     add_subdirectory(tests)

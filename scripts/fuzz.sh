@@ -45,7 +45,7 @@ seconds="$2"
 if [[ $step != run ]]; then
   # shellcheck source=scripts/lib/packages.sh
   source scripts/lib/packages.sh
-  install_packages build run
+  install_packages build build-tests run
   cmake --preset fuzz --log-level=WARNING
   scripts/lib/build.py build/fuzz "${targets[@]/#/fuzz_}"
 fi

@@ -39,7 +39,7 @@ class Seeded(Part):
         return self.plan.seconds * self.plan.cores * self.share / self.plan.shares
 
     def release(self, *targets: str) -> list[str]:
-        command = f"cmake --preset release && scripts/lib/build.py build/release {' '.join(targets)}"
+        command = f"source scripts/lib/release.sh && build_release {' '.join(targets)}"
         return [] if os.environ.get("BATON_BIN") else [command]
 
     def with_release(self, command: str) -> Job:

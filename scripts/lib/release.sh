@@ -1,14 +1,18 @@
 # shellcheck shell=bash
 # The current folder is the root of the tree.
 
-# build_release TARGET...: installs what a build needs, and builds these of preset release.
+# build_release TARGET...: installs what a build needs, and builds these of preset release. The tests are configured
+# only for a target other than baton_product. A tree that has had them keeps them, so that nothing is compiled twice.
 build_release() {
   # shellcheck source=scripts/lib/packages.sh
   source scripts/lib/packages.sh
-  install_packages build run
+  local said tests=OFF more=()
+  if [[ "$*" != baton_product || -e build/release/tests/CTestTestfile.cmake ]]; then
+    tests=ON more=(build-tests)
+  fi
+  install_packages build run "${more[@]}" || return
   install_node || echo "Going on without npm: everything works but the page." >&2
-  local said
-  said="$(cmake --preset release 2>&1)" || {
+  said="$(cmake --preset release -DBUILD_TESTING=$tests 2>&1)" || {
     echo "$said" >&2
     return 1
   }

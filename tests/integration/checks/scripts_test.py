@@ -60,14 +60,23 @@ class Packages(unittest.TestCase):
         self.assertNotIn("spin", build)
 
     def test_every_script_that_configures_installs_what_a_build_needs_first(self):
-        # tests/CMakeLists.txt looks for Catch, and is part of every preset.
-        self.assertIn("catch2", self.shell("packages_for build").stdout.split())
         scripts = [path for path in (*SCRIPTS.glob("*.sh"), *SCRIPTS.glob("lib/*.sh"))
                    if "cmake --preset" in path.read_text()]
         self.assertIn("test.sh", [path.name for path in scripts])
         for path in scripts:
             with self.subTest(path.name):
-                self.assertIn("install_packages build", path.read_text().split("cmake --preset")[0])
+                before, after = path.read_text().split("cmake --preset ", 1)
+                self.assertIn("install_packages build" if after.startswith("release") else "install_packages build build-tests", before)
+
+    def test_a_release_build_configures_the_tests_only_for_a_test_program(self):
+        for targets, tests in (("baton_product", "OFF"), ("baton_product baton_sim", "ON")):
+            with self.subTest(targets):
+                self.calls.write_text("")
+                done = self.shell(f"""cd {self.bin}; source {SCRIPTS}/lib/release.sh; source() {{ :; }}; scripts/lib/build.py() {{ :; }}
+                                      cmake() {{ echo "$*" >>"$CALLS"; }}; build_release {targets}""")
+                self.assertEqual(done.returncode, 0, done.stderr)
+                self.assertIn(f"-DBUILD_TESTING={tests}", self.calls.read_text())
+                self.assertEqual("librabbitmq-dev" in self.calls.read_text(), tests == "ON")
 
     def test_nothing_is_asked_when_nothing_is_missing(self):
         done = self.shell("install_packages run", installed="python3")
@@ -126,8 +135,8 @@ class Packages(unittest.TestCase):
     def test_a_release_build_goes_on_when_npm_cannot_be_installed(self):
         done = self.shell(f"""cd {SCRIPTS.parent}; source scripts/lib/release.sh
                               source() {{ :; }}; cmake() {{ :; }}; scripts/lib/build.py() {{ echo built; }}
-                              command() {{ [[ "$2" != npm ]]; }}; build_release""",
-                          installed=" ".join(self.shell("packages_for build run").stdout.split()), apt_status=100)
+                              command() {{ [[ "$2" != npm ]]; }}; build_release baton_product""",
+                          installed=" ".join(self.shell("packages_for build build-tests run").stdout.split()), apt_status=100)
         self.assertEqual((done.returncode, done.stdout), (0, "built\n"), done.stderr)
         self.assertIn("everything works but the page", done.stderr)
 
