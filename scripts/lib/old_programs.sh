@@ -1,9 +1,18 @@
 # shellcheck shell=bash
 # The real programs of earlier releases. The current folder is the root of the tree.
 
-# Oldest first, each with its commit.
-RELEASES=(0.1.0 0.2.0)
-declare -A RELEASE_COMMITS=([0.1.0]=66dd3f7 [0.2.0]=1e82517)
+# The versions in scripts/releases.txt, oldest first, and the commit of each.
+RELEASES=()
+declare -A RELEASE_COMMITS=()
+read_releases() {
+  local version commit
+  while read -r version commit _; do
+    [[ "$version" == [0-9]* ]] || continue
+    RELEASES+=("$version")
+    RELEASE_COMMITS[$version]="$commit"
+  done < "${BASH_SOURCE[0]%/*}/../releases.txt"
+}
+read_releases
 
 # programs_of VERSION: prints the folder of that release's programs, which build_programs_of fills.
 programs_of() {
