@@ -1,9 +1,9 @@
 #!/usr/bin/python3
-"""Runs clang-tidy on every C++ file that was added since 0.2.0, and on the changed lines of the others, tests too.
+"""Runs clang-tidy on every C++ file that was added since the newest release, and on the changed lines of the others, tests too.
 
 A move is no change. BUILD must be configured and have its generated headers. A file that passed is checked again only when
 it, something that it includes, its flags or the checks have changed; all checkouts share that cache.
-Exits 1 on a finding, if a file cannot be checked or if git fails, and 77 without clang-tidy or without the history back to 0.2.0.
+Exits 1 on a finding, if a file cannot be checked or if git fails, and 77 without clang-tidy or without the history of that release.
 """
 import argparse
 import fcntl
@@ -23,11 +23,12 @@ from pathlib import Path
 
 LIB = Path(__file__).resolve().parent / "lib"
 sys.path.insert(0, str(LIB))
+from releases import RELEASES
 from tidy_changes import Lines, changed_lines, has_commit, whole, why_history_is_missing
 from tidy_units import Source, all_reached, carrier_of, changed_since_digest, digest_of, pack, sources_of
 
 SKIPPED = 77
-RELEASE = "1e82517"  # 0.2.0
+RELEASE = RELEASES[-1].commit
 TIDY, COMPILER, CLANG_HEADERS = "clang-tidy-19", "clang++-19", Path("/usr/lib/llvm-19/include")
 PLUGIN = Source(LIB / "tidy_scope.cc", ("-std=c++20", f"-isystem{CLANG_HEADERS}"))
 # Code that was written against a release is kept as it was.
@@ -167,7 +168,7 @@ def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("build", type=Path, metavar="BUILD", help="a build directory, such as build/ci")
     parser.add_argument("files", nargs="*", type=Path, metavar="FILE", help="check all lines of these instead")
-    parser.add_argument("--since", metavar="COMMIT", help="compare with this commit instead of 0.2.0")
+    parser.add_argument("--since", metavar="COMMIT", help="compare with this commit instead of the newest release")
     parser.add_argument("--cache", type=Path, default=CACHE, metavar="DIR", help="where results are kept (%(default)s)")
     parser.add_argument("--root", type=Path, default=LIB.parents[1], help=argparse.SUPPRESS)
     options = parser.parse_intermixed_args()

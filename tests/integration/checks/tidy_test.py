@@ -12,6 +12,9 @@ from pathlib import Path
 from unittest import mock
 
 TREE = Path(__file__).resolve().parents[3]
+sys.path.insert(0, str(TREE / "scripts/lib"))
+from releases import RELEASES
+
 OLD = '#include "a.h"\n#include "b.h"\n\nclass old_mistake {};\nclass One {};\nclass Two {};\n'
 
 
@@ -169,7 +172,7 @@ class Tidy(unittest.TestCase):
         def reason():
             done = self.tidy()
             self.assertEqual(done.returncode, 77, done.stderr)
-            return done.stdout.removeprefix("skipped: needs commit 1e82517 to tell what is new, but ")
+            return done.stdout.removeprefix(f"skipped: needs commit {RELEASES[-1].commit} to tell what is new, but ")
         self.assertEqual(reason(), "this repository has another history\n")
         self.commit()
         self.git("clone", "--depth=1", self.root.as_uri(), self.folder / "shallow")
