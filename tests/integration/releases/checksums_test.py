@@ -11,13 +11,12 @@ from pathlib import Path
 HERE = Path(__file__).resolve().parent
 sys.path.insert(0, str(HERE.parent))
 from cases import run_cases  # noqa: E402  (the path must be set first)
+from levels import FORMATS, RELEASES, ROOT, golden_files
 
-ROOT = HERE.parents[2]
 CHECKSUMS = HERE / "recorded.sha256"
 RECORDED = re.compile(r"\d+([._])\d+\1\d+|^tests/formats/replay/.+/|\.hex$")
-# The formats of the level that is not released yet may still change. A release empties this.
-UNRELEASED = ("tests/formats/ledger_entry_v6", "tests/formats/ledger_snapshot_v7", "tests/formats/stores/identity_v3",
-              "tests/formats/stores/group_records_v1", "tests/formats/stores/roster_batch_v1", "tests/formats/stores/stretch_of_copy_v1")
+# The formats of the level that is not released yet may still change.
+UNRELEASED = tuple(path for level in FORMATS if level > RELEASES[-1].level for path in golden_files(level))
 
 
 def no_recorded_file_has_changed() -> None:
