@@ -15,8 +15,10 @@ from pathlib import Path
 HERE = Path(__file__).resolve().parent
 sys.path.insert(0, str(HERE.parent))
 from directories import DIRECTORIES, SNAPSHOTS, answer, identity_version, opened, stop_and_check, work  # noqa: E402  (after the path)
+from levels import FORMATS, NEWEST_LEVEL
 from trio import Daemon, Trio, await_condition, run_cases  # noqa: E402
 
+IDENTITY = FORMATS[NEWEST_LEVEL]["identity"]
 NEWER = [
     ["produce", "-q", "new", "--max-expiries", "2"],
     ["produce", "-q", "new", "--name", "n"],
@@ -92,7 +94,7 @@ def finalize_under_load_reaches_a_manager_that_was_away() -> None:
             for _ in range(2):
                 assert json.loads(trio.baton("center", "finalize", "--yes", "-o", "json"))["final"]
         assert load.returncode == 0
-        await_condition(lambda: [identity_version(daemon) for daemon in trio.daemons()] == [3, 3, 3, 1], 60, "identities")
+        await_condition(lambda: [identity_version(daemon) for daemon in trio.daemons()] == [IDENTITY] * 3 + [1], 60, "identities")
         for line in NEWER:
             trio.baton(*line, stdin="x")
         away.start()
@@ -100,7 +102,7 @@ def finalize_under_load_reaches_a_manager_that_was_away() -> None:
         for manager in trio.managers:
             sent += trio.produce("load", range(20), managers=manager.address)
         for daemon in trio.daemons():
-            assert identity_version(daemon) == 3 and any(daemon.data.glob("segments/*")), daemon.name
+            assert identity_version(daemon) == IDENTITY and any(daemon.data.glob("segments/*")), daemon.name
             daemon.restart()
         assert sorted(row["id"] for row in trio.consume("load", len(sent))) == sorted(sent)
         stop_and_check(trio)
@@ -111,7 +113,7 @@ def a_config_key_finalizes_at_start() -> None:
         (trio.folder / "center.toml").write_text("finalize = true\n")
         trio.center.arguments += ["--config", str(trio.folder / "center.toml")]
         trio.center.restart()
-        await_condition(lambda: {identity_version(daemon) for daemon in trio.daemons()} == {3}, 60, "identities")
+        await_condition(lambda: {identity_version(daemon) for daemon in trio.daemons()} == {IDENTITY}, 60, "identities")
 
 
 def a_cluster_of_0_2_0_keeps_its_formats_until_finalize() -> None:
@@ -121,7 +123,7 @@ def a_cluster_of_0_2_0_keeps_its_formats_until_finalize() -> None:
         work(trio, "before")
         assert formats() == ({2}, 5), formats()
         trio.baton("center", "finalize", "--yes")
-        await_condition(lambda: formats() == ({3}, 6), 60, "identities and level")
+        await_condition(lambda: formats() == ({IDENTITY}, NEWEST_LEVEL), 60, "identities and level")
         work(trio, "after")
         stop_and_check(trio)
 
