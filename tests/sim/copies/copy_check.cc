@@ -133,12 +133,10 @@ void CopyCheck::judge(const SimDaemon& manager, Records asked, const manager::St
       world_.sometimes.happened(record.result ? "live result compared" : "live task compared");
   }
   if (!found.is_last) return;
-  // A transfer passes a gap on, until a copy that has the record can be asked.
-  const bool has_gaps = std::ranges::any_of(
-      managers_.all(), [this](const SimDaemon* one) { return managers_.is_harmed(*one); });
   for (const auto& [key, record] : asked) {
     // A damaged payload is repaired soon after the start, and a result when it is needed.
-    const bool may_wait = all ? managers_.is_harmed(manager) && record.result : has_gaps;
+    const bool may_wait = (managers_.is_harmed(manager) && (!all || record.result)) ||
+                          (!all && managers_.may_have_gap(manager, record.shard));
     if (!may_wait && is_live(record)) fail("a copy lacks a live record: ", manager, record);
   }
 }

@@ -11,6 +11,9 @@
 namespace baton::sim {
 namespace {
 
+// Enough to reconnect, to retry a fetch, and for two syncs of a slow disk.
+constexpr Duration kRepairTime = 8s;
+
 v1::ChannelBeat beat_of(const manager::ManagerParts& manager) {
   v1::ChannelBeat beat;
   manager.shard_copies.fill(beat);
@@ -53,6 +56,7 @@ std::unique_ptr<SimDaemon> SimManagers::make(const std::string& host) {
 
 void SimManagers::look_after() {
   for (SimDaemon* daemon : all_) daemon->bury_if_dead();
+  if (!repair_deadlines_.empty()) update_repair_deadlines();
   if (world_.plan.copies.one_fails && !world_.healed &&
       world_.scheduler.now() >= checked_at_ + 100ms)
     check_served();
@@ -69,6 +73,12 @@ SimManagers::Seen& SimManagers::seen(const SimDaemon& manager) {
 void SimManagers::on_sent(const SimDaemon& manager, v1::FrameType type,
                           const google::protobuf::MessageLite& message) {
   raft_.sent(manager.host(), manager.lives(), type, message);
+  const auto* fetch =
+      type == v1::COPY_FETCH ? dynamic_cast<const v1::CopyFetch*>(&message) : nullptr;
+  if (fetch != nullptr && fetch->from() != 0 && !harmed_.empty()) {
+    repair_deadlines_[{manager.host(), ShardId(fetch->shard())}] =
+        world_.scheduler.now() + kRepairTime;
+  }
   const auto* part = type == v1::COPY_PART ? dynamic_cast<const v1::CopyPart*>(&message) : nullptr;
   if (part == nullptr || part->last() == 0 || manager.manager() == nullptr) return;
   world_.sometimes.happened(part->collected() ? "collected stretch transferred"
@@ -109,6 +119,24 @@ void SimManagers::check_served() {
         !std::exchange(stalled_, true))
       world_.fail("only one manager fails, but nobody serves shard " + std::to_string(id.value()));
   }
+}
+
+bool SimManagers::all_connected() const {
+  for (const SimDaemon* from : all_) {
+    if (!from->up() || from->paused()) return false;
+    for (const SimDaemon* to : all_) {
+      if (!world_.network.open_way(from->host(), to->host())) return false;
+    }
+  }
+  return true;
+}
+
+// Only one manager may have the missing record, so the time starts again while any is unreachable.
+void SimManagers::update_repair_deadlines() {
+  const SimTime now = world_.scheduler.now();
+  std::erase_if(repair_deadlines_, [now](const auto& entry) { return entry.second < now; });
+  if (all_connected()) return;
+  for (auto& [copy, deadline] : repair_deadlines_) deadline = now + kRepairTime;
 }
 
 bool SimManagers::all_well() const {

@@ -8,6 +8,7 @@
 #include <memory>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "tests/sim/cluster/raft_watch.h"
@@ -36,6 +37,11 @@ class SimManagers final : public SimGroups {
   // Returns true if its disk may have damaged records. A damaged tail may lie in a closed stretch.
   [[nodiscard]] bool is_harmed(const SimDaemon& manager) const {
     return harmed_.contains(manager.host());
+  }
+  // Returns true if a transfer may have left a damaged record out of this copy, and the manager has
+  // not yet had the time to fetch the record from the third copy.
+  [[nodiscard]] bool may_have_gap(const SimDaemon& manager, ShardId shard) const {
+    return repair_deadlines_.contains({manager.host(), shard});
   }
 
   [[nodiscard]] bool may_damage() const override {
@@ -66,6 +72,8 @@ class SimManagers final : public SimGroups {
                const google::protobuf::MessageLite& message);
   void on_lead(const SimDaemon& manager, const std::string& line);
   void check_served();
+  [[nodiscard]] bool all_connected() const;
+  void update_repair_deadlines();
 
   SimWorld& world_;
   const SimCenters& centers_;
@@ -75,7 +83,8 @@ class SimManagers final : public SimGroups {
   std::vector<SimDaemon*> all_;
   std::map<std::string, Seen> seen_;
   std::set<std::string> harmed_;
-  std::set<std::string> trusted_;  // for their next start
+  std::map<std::pair<std::string, ShardId>, SimTime> repair_deadlines_;  // by host and shard
+  std::set<std::string> trusted_;                                        // for their next start
   const SimDaemon* damaged_ = nullptr;
   SimTime spared_until_{0};
   SimTime checked_at_{0};
