@@ -1,6 +1,7 @@
 #!/usr/bin/python3
 """Certificates, authorities and the need for TLS change under load, as docs/security.md says it, and no task fails."""
 import contextlib
+import re
 import shutil
 import ssl
 import threading
@@ -69,7 +70,11 @@ def renewed_files_are_taken_up_also_behind_a_swapped_link() -> None:
             swap_in("fit", cluster.folder / "turn-9")
             await_metrics(manager, {"baton_tls_files_refused": 0})
             await_condition(lambda: "TLS files taken up" in manager.said().rpartition("TLS files refused")[2], PATIENCE, "it says so")
-        assert metrics(manager.http)["baton_center_connections_total"] < 5, "the changes have ended open connections"
+        # On a busy machine either end may drop the link after 600 ms of silence. Nothing else may end it.
+        connections = metrics(manager.http)["baton_center_connections_total"]
+        losses = re.findall(r"center lost .*", manager.said())
+        expect([line for line in losses if not re.search("no sign of life|offline after silence", line)], [])
+        assert connections <= 1 + len(losses), f"{connections} connections after {losses}"
 
 
 def a_plain_cluster_changes_over() -> None:
