@@ -15,7 +15,7 @@ import {
   own,
   useDeadGroups,
 } from "../live/cluster";
-import { journal } from "../live/journal";
+import { catchingUp, journal } from "../live/journal";
 import { sum } from "../live/rate";
 import { Mark, NODE_LOOKS } from "../parts/state";
 import { Placeholder } from "../parts/table";
@@ -226,7 +226,7 @@ function needsByKind(
     nobody
       ? [need("dead", needs.noWorkers(ready), refuses ? "" : advice.noWorkers, toView("workers"))]
       : queues
-          .filter(isUnserved)
+          .filter((queue) => !catchingUp.value && isUnserved(queue))
           .map(({ name, ready }) => need("ready", needs.unserved(name, ready), advice.unserved, toQueue(name))),
     queues
       .filter((queue) => !stranded && isPassedOver(queue, crew.workers))
@@ -324,6 +324,8 @@ export function Needs({ queues, managers, workers, older }: NeedsProps) {
   const error = dead.error ?? topics.error;
   // The list of topics may wait for a silent leader, which must not hold back the other items.
   if (shown.length === 0 && !topics.data && !error) return <List />;
+  // Only the latest events tell whether a worker polls such a queue.
+  if (shown.length === 0 && catchingUp.value && queues.some(isUnserved)) return <List />;
   return (
     <>
       <List needs={shown.length > 0 || error ? shown : [{ look: "done", text: needs.nothing }]}>
