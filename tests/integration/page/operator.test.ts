@@ -132,14 +132,26 @@ suite("the operator's page", () => {
     await poll();
     const poller = setInterval(poll, 2000);
     try {
-      await open(page, "overview");
+      // The page learns of polls from events. It gets none until it has shown what it knows without them.
+      await page.route("**/api/v1/events?*", (route) => route.abort());
+      await page.goto(`${cluster.address}/#/overview`);
+      await sees(needs(page), "mixed: the latest failure: timeout");
+      const everShown = await needs(page).evaluateHandle((list) => {
+        const texts = [list.textContent];
+        const changes = { childList: true, characterData: true, subtree: true };
+        new MutationObserver(() => texts.push(list.textContent)).observe(list, changes);
+        return texts;
+      });
+      await page.unroute("**/api/v1/events?*");
       await assertOrder(
         page,
         "No worker asks for the 1 task ready in forgotten.",
         "mixed: the latest failure: timeout",
       );
       await region(page, "Latest events").locator("tbody tr").first().waitFor();
-      await needs(page).getByText("polled").waitFor({ state: "detached" });
+      const texts = (await everShown.jsonValue()).join("\n");
+      assert.match(texts, /forgotten/);
+      assert.doesNotMatch(texts, /polled/);
     } finally {
       clearInterval(poller);
     }
