@@ -5,14 +5,15 @@
 #include "center/storage/wire_values.h"
 #include "common/base/features.h"
 #include "common/base/wire/wire_features.h"
-#include "common/compat/feature_level.h"
+#include "common/compat/needs.h"
 
 namespace baton::center {
 
 void ManagerConnections::add(ConnectionId id, const v1::Hello& hello) {
   connections_[id] = {.store = StoreId(from_wire(hello.store())),
                       .beats_when_asked = announces(hello, kBeatsWhenAsked)};
-  at(id).knows_newest_level = announces(hello, kNewestLevelFeature);
+  at(id).knows_newest_level = announces(hello, level_feature(kFeatureLevelNewest));
+  at(id).can_keep_copies = announces(hello, level_feature(needs::kMoreCopies.level));
   constexpr std::size_t kAddressBytesMax = 261;  // The longest name of a host, and a port.
   if (const Result<Address> page = parse_address(hello.page());
       page.ok() && hello.page().size() <= kAddressBytesMax)

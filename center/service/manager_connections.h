@@ -29,7 +29,8 @@ struct ManagerConnection {
   bool beats_when_asked = false;     // HELLO listed this feature.
   Incarnation incarnation{};         // Unset until the connection is bound.
   std::size_t unanswered_bytes = 0;  // Size of the commands that await their outcomes.
-  bool knows_newest_level = false;   // HELLO listed kNewestLevelFeature.
+  bool knows_newest_level = false;   // HELLO listed the feature of the newest level.
+  bool can_keep_copies = false;      // HELLO listed the feature of the level that has copies.
   ManagerNotice notice{};
   std::optional<std::string> proven_name{};  // From its certificate.
 };

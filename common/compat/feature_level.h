@@ -5,6 +5,7 @@
 #pragma once
 
 #include <cstdint>
+#include <string>
 
 namespace baton {
 
@@ -12,17 +13,20 @@ namespace baton {
 enum class FeatureLevel : std::uint8_t {
   k1 = 1,  // 0.1.0
   k5 = 5,  // 0.2.0
-  k6 = 6,  // all that comes before the next release
+  k6 = 6,  // 0.3.0
+  k7 = 7,  // all that comes before the next release
 };
-inline constexpr FeatureLevel kFeatureLevelNewest = FeatureLevel::k6;
-// The feature by which a manager tells the center that it knows that level. A later manager must
-// go on announcing the feature of each release, or a center of that release would take it for older.
-inline constexpr char kNewestLevelFeature[] = "level_6";
+inline constexpr FeatureLevel kFeatureLevelNewest = FeatureLevel::k7;
 inline constexpr char kFinalizeAdvice[] =
     "new features wait for `baton center finalize`, after which there is no way back";
 
 constexpr std::uint32_t level_number(FeatureLevel level) {
   return static_cast<std::uint32_t>(level);
+}
+
+// The feature by which a manager tells the center that it knows a level, from level 6 on.
+inline std::string level_feature(FeatureLevel level) {
+  return "level_" + std::to_string(level_number(level));
 }
 
 }  // namespace baton

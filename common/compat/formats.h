@@ -21,7 +21,8 @@ struct Formats {
 };
 using Format = std::uint8_t Formats::*;
 
-// Oldest first. The row of a release never changes.
+// Oldest first. The row of a release never changes. Each level has versions of its own for identity,
+// entry and snapshot, even if their contents stay the same, because the version tells the level.
 inline constexpr std::array kFormats{
     Formats{
         .level = FeatureLevel::k1, .identity = 1, .entry = 1, .snapshot = 2, .archive_segment = 2},
@@ -29,6 +30,8 @@ inline constexpr std::array kFormats{
         .level = FeatureLevel::k5, .identity = 2, .entry = 5, .snapshot = 6, .archive_segment = 4},
     Formats{
         .level = FeatureLevel::k6, .identity = 3, .entry = 6, .snapshot = 7, .archive_segment = 4},
+    Formats{
+        .level = FeatureLevel::k7, .identity = 4, .entry = 7, .snapshot = 8, .archive_segment = 4},
 };
 static_assert(kFormats.back().level == kFeatureLevelNewest);
 

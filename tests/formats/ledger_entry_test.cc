@@ -117,6 +117,14 @@ TEST_CASE("an entry of the ledger's log has the bytes of version 6") {
   check_reads_as(golden("ledger_entry_v6", encode_entry(wire, Rules::k6)), wire, Rules::k6);
 }
 
+TEST_CASE("an entry of version 7 differs from version 6 only in its first byte") {
+  const v1::LedgerEntry wire = entry_in_words("ledger_entry_v6");
+  std::string bytes = from_hex_lines(read("ledger_entry_v6.hex"));
+  bytes[0] = 7;
+  CHECK(encode_entry(wire, Rules::k7) == bytes);
+  check_reads_as(bytes, wire, Rules::k7);
+}
+
 TEST_CASE("entries of the versions 2 to 4 are refused by name") {
   const int version = GENERATE(2, 3, 4);
   std::string bytes = from_hex_lines(read("ledger_entry_v1.hex"));

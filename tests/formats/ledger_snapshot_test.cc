@@ -87,10 +87,11 @@ TEST_CASE("a snapshot with a page of another level is damaged") {
              Catch::StartsWith("data_loss") && Catch::Contains("its version"));
 }
 
-TEST_CASE("titles and bearers have the bytes of the versions 6 and 7") {
-  const Rules rules = GENERATE(Rules::k5, Rules::k6);
-  const char* file =
-      rules == Rules::k5 ? "ledger_snapshot_v6_titles.hex" : "ledger_snapshot_v7.hex";
+TEST_CASE("titles and bearers have the bytes of the versions 6 to 8") {
+  const auto [rules, file] =
+      GENERATE(table<Rules, std::string>({{Rules::k5, "ledger_snapshot_v6_titles.hex"},
+                                          {Rules::k6, "ledger_snapshot_v7.hex"},
+                                          {Rules::k7, "ledger_snapshot_v8.hex"}}));
   test::LedgerDriver world(rules);
   const test::TestManager m = world.manager(1);
   const TaskId task = world.add(m, {.type = "mail", .name = "welcome", .max_total_attempts = 4});
@@ -111,7 +112,7 @@ TEST_CASE("titles and bearers have the bytes of the versions 6 and 7") {
 }
 
 TEST_CASE("the copies of shards have the bytes of version 7") {
-  test::CopiesWorld world;
+  test::CopiesWorld world(Rules::k6);
   world.manager(5);
   world.grow();
   REQUIRE(world.place(world.d, world.c.store).ok());
@@ -129,7 +130,7 @@ TEST_CASE("the copies of shards have the bytes of version 7") {
 }
 
 TEST_CASE("topics and positions have the bytes of version 7") {
-  test::LedgerDriver world;
+  test::LedgerDriver world(Rules::k6);
   const test::TestManager m = world.manager(1);
   REQUIRE(world.tell({}, WriteCatalog{{{"t", 0, "v"}, {"s", 0, "w", 3}}, m.store}).ok());
   const CatalogVersion version = world.ledger().catalog_version();
@@ -191,15 +192,16 @@ TEST_CASE("a snapshot has the bytes of version 6") {
         }) == 513);
 }
 
-TEST_CASE("a snapshot has version 7 from the first entry of level 6 on") {
-  test::LedgerDriver world(Rules::k5);
+TEST_CASE("a snapshot has version 8 from the first entry of level 7 on") {
+  const Rules first = GENERATE(Rules::k5, Rules::k6);
+  test::LedgerDriver world(first);
   const TaskId task = world.add(world.manager(1), {.name = "welcome"});
-  CHECK(pages_of(world.ledger()).at(0).at(4) == 6);
+  CHECK(pages_of(world.ledger()).at(0).at(4) == (first == Rules::k5 ? 6 : 7));
   world.upgrade();
   world.tick(Millis(1));
 
   const Ledger ledger = restored(pages_of(world.ledger()));
-  CHECK(pages_of(ledger).at(0).at(4) == 7);
-  CHECK(ledger.rules() == Rules::k6);
+  CHECK(pages_of(ledger).at(0).at(4) == 8);
+  CHECK(ledger.rules() == Rules::k7);
   CHECK(ledger.find(task).value().name == "welcome");
 }

@@ -272,7 +272,7 @@ TEST_CASE("a batch costs 40 bytes and a task 12 beside its payload and the attri
   CHECK(RecordHeader::kBytes == 12);
 }
 
-TEST_CASE("identity versions 1 to 3 are read and written as ever") {
+TEST_CASE("identity versions 1 to 4 are read and written as ever") {
   Identity identity;
   identity.kind = StoreKind::kManager;
   identity.store = StoreId(Uuid{0x0102030405060708, 0x090a0b0c0d0e0f10});
@@ -290,16 +290,18 @@ TEST_CASE("identity versions 1 to 3 are read and written as ever") {
   CHECK(decode_identity(golden("identity_v2", encode_identity(identity))).value() == identity);
   identity.level = FeatureLevel::k6;
   CHECK(decode_identity(golden("identity_v3", encode_identity(identity))).value() == identity);
+  identity.level = FeatureLevel::k7;
+  CHECK(decode_identity(golden("identity_v4", encode_identity(identity))).value() == identity);
 }
 
 TEST_CASE("an identity of a newer version is refused as such, not as damaged") {
   std::string bytes = encode_identity(Identity{});
-  bytes[8] = 4;
+  bytes[8] = 99;
   bytes.resize(bytes.size() - 4);
   ByteWriter(bytes).u32(crc32c(bytes));
   const Status status = decode_identity(bytes).status();
   CHECK(status.code() == ErrorCode::kUnsupportedVersion);
-  CHECK(status.message().find("format 4") != std::string::npos);
+  CHECK(status.message().find("format 99") != std::string::npos);
 }
 
 TEST_CASE("a batch and a record of a newer version are refused as such") {

@@ -207,7 +207,8 @@ Status Replica::follow_ledger() {
   const FeatureLevel level = host_->ledger().rules();
   if (level <= directory_.identity().level) return {};
   BATON_RETURN_IF_ERROR(directory_.raise_level(level));
-  if (level == kFeatureLevelNewest)
+  // The first entry of a new cluster also raises the level of its members' directories.
+  if (level == kFeatureLevelNewest && host_->ledger().index() > Lsn(1))
     context_.logger.info("upgrade is final", {kv("feature_level", level_number(level))});
   return {};
 }

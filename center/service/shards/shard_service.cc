@@ -29,7 +29,7 @@ Holders ShardService::holders() const {
     Holder& holder = holders[manager.store];
     holder = {manager.name, manager.online, manager.removed};
     const auto connection = connections_.find_open(manager.incarnation);
-    holder.keeps_copies = connection && connections_.at(*connection).knows_newest_level;
+    holder.keeps_copies = connection && connections_.at(*connection).can_keep_copies;
     const ManagerLiveness::Beat* beat = liveness_.find(manager.incarnation);
     holder.just_left = !manager.online && now_ms - manager.since.ms < kMayReturnWithin.count() &&
                        std::ranges::any_of(

@@ -93,7 +93,10 @@ void CenterLink::fill_hello(v1::Hello& hello) {
   hello.add_feature(std::string(kBeatsWhenAsked));
   hello.add_feature(std::string(kRuns));
   hello.add_feature(std::string(kFeatureLevels));
-  hello.add_feature(kNewestLevelFeature);
+  // A center of an earlier release looks for the feature of its own level.
+  for (const Formats& formats : kFormats) {
+    if (formats.level >= FeatureLevel::k6) hello.add_feature(level_feature(formats.level));
+  }
 }
 
 Status CenterLink::on_hello_ok(const v1::HelloOk& hello) {

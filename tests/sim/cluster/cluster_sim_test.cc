@@ -150,6 +150,18 @@ TEST_CASE(
   CHECK(missing_copy_events(sometimes, kCopyRunsForOften) == std::vector<std::string>{});
 }
 
+TEST_CASE("three centers with three copies keep every promise while they leave level 6") {
+  SimRunOptions options;
+  options.shape = {.centers = 3, .replicas = 3};
+  options.adjust = [](SimPlan& plan) {
+    make_eventful_for_copies(plan);
+    plan.fault_phase = 10s;
+    plan.first_level = FeatureLevel::k6;
+    plan.finalize_after = 4s;
+  };
+  CHECK(run_seed(1, options).violations == std::vector<std::string>{});
+}
+
 TEST_CASE("topics keep one order, feed each event once and judge conditions rightly under faults") {
   Sometimes sometimes;
   SimRunOptions options;

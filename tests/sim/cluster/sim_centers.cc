@@ -23,7 +23,7 @@ SimCenters::SimCenters(SimWorld& world, const BootOptions& options) : world_(wor
     };
     SimDaemon& daemon = *daemons_.emplace_back(std::make_unique<SimDaemon>(world, host, boot));
     all_.push_back(&daemon);
-    daemon.when_logged("upgrade is final", [&world](const auto&) { world.finalized = true; });
+    daemon.when_logged("upgrade is final", [&world](const auto&) { world.has_level_6 = true; });
     if (!world.plan.centers.several()) continue;
     daemon.count_logged({"caught up by transfer", "tail in doubt"});
     daemon.set_replicated([this, &daemon](v1::FrameType type, const auto& message) {

@@ -357,7 +357,7 @@ void SimDaemon::excuse_dropped_tasks() {
   if (!tasks) return;
   world_.trace(host_ + " has dropped and kept a damaged commit");
   world_.sometimes.happened("damaged commit dropped and kept");
-  if (!world_.finalized) dropped_before_final_.insert(tasks->begin(), tasks->end());
+  if (!world_.has_level_6) dropped_before_final_.insert(tasks->begin(), tasks->end());
   world_.dropped.merge(*tasks);
 }
 

@@ -35,11 +35,16 @@ void draw_agents(std::uint64_t seed, SimPlan& plan) {
   if (agents.labels > 0) plan.life.copies = 0;
 }
 
-// Starts every fourth run at a lower feature level.
+// Starts every fourth run at feature level 1 or 5, and every eighth run of a campaign at level 6.
 void draw_upgrade(std::uint64_t seed, SimPlan& plan) {
-  if (seed < kFirstAgentSeed || seed % 4 != 1) return;
+  const bool from_level_6 = seed >= kFirstFreshSeed && seed % 8 == 3;
+  if (!from_level_6 && (seed < kFirstAgentSeed || seed % 4 != 1)) return;
   Random random(seed ^ 0x1e7e1U);
   plan.finalize_after = below(random, plan.fault_phase);
+  if (from_level_6) {
+    plan.first_level = FeatureLevel::k6;
+    return;
+  }
   plan.first_level = plan.agents.on() || random.one_in(3) ? FeatureLevel::k5 : FeatureLevel::k1;
   if (plan.first_level != FeatureLevel::k1 || plan.life.delays + plan.life.pauses_until == 0)
     return;
@@ -66,7 +71,7 @@ void draw_centers(std::uint64_t seed, std::size_t count, SimPlan& plan) {
   CentersPlan& centers = plan.centers;
   centers.count = count;
   centers.founders = one_of<std::size_t>(random, {1, 3, count, count, count});
-  if (plan.first_level < kFeatureLevelNewest) centers.founders = 1;
+  if (plan.first_level < FeatureLevel::k6) centers.founders = 1;
   centers.election_timeout = one_of<Duration>(random, {200ms, 300ms, 300ms, 1s});
   if (plan.night > Duration(0)) centers.election_timeout = 3s;  // Heartbeats are costly.
   centers.lag_bytes_max = one_of<std::uint64_t>(random, {0, 0, 10'000, 256'000'000});
@@ -95,7 +100,7 @@ void draw_copies(std::uint64_t seed, SimPlan& plan) {
     const std::uint64_t bursts = plan.items_max / plan.producers / (1 + plan.burst_max / 2);
     plan.produce_interval = plan.fault_phase / static_cast<int>(1 + bursts);
   }
-  if (plan.first_level < kFeatureLevelNewest || random.one_in(3))
+  if (plan.first_level < FeatureLevel::k6 || random.one_in(3))
     copies.grow_after = below(random, plan.fault_phase / 2);
   copies.election_timeout = one_of<Duration>(random, {300ms, 600ms, 600ms, 1s});
   if (plan.night > Duration(0)) copies.election_timeout = 3s;

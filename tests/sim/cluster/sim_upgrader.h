@@ -20,7 +20,7 @@ class SimUpgrader final : public SimClient {
     client().admin().finalize(
         std::chrono::seconds(5), [this](const Result<client::CenterInfo>& center) {
           if (!center.ok()) return exit_soon(std::chrono::milliseconds(200));
-          finished_ = world_.finalized = true;
+          finished_ = world_.has_level_6 = true;
           if (!world_.healed) world_.sometimes.happened("upgrade finalized under faults");
           if (center.value().feature_level != level_number(kFeatureLevelNewest))
             world_.fail("finalize succeeded without raising the level");

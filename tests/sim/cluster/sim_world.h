@@ -88,7 +88,7 @@ struct SimWorld {
   // Those that were dropped below level 6, and then came back with an older disk. Their ids may
   // belong to other tasks by then, which then get these payloads (docs/guarantees.md).
   std::set<StoredPayload> revived;
-  bool finalized = plan.first_level == kFeatureLevelNewest;
+  bool has_level_6 = plan.first_level >= FeatureLevel::k6;
   // A copy of a directory registered while the original was cut off. Tasks that the original had
   // stored but not reported may since have been stored elsewhere (docs/internals/models, "What the
   // rules do not promise").

@@ -46,7 +46,7 @@ client::Topics::Done SimTopicOperator::next(const std::string& what, Closure the
   return [this, what, then = std::move(then)](const Status& status) {
     world_.trace("the operator is told: " + status.to_string());
     const bool is_early = status.code() == ErrorCode::kUnsupportedVersion &&
-                          world_.plan.first_level < kFeatureLevelNewest;
+                          world_.plan.first_level < FeatureLevel::k6;
     if (!status.ok() && !is_early)
       world_.fail("the operator " + what + ", and is told " + status.to_string());
     if (status.ok() && open_.topic != nullptr && !open_.took_effect)

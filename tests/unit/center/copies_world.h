@@ -9,7 +9,7 @@
 namespace baton::center::test {
 
 struct CopiesWorld : LedgerDriver {
-  CopiesWorld() {
+  explicit CopiesWorld(Rules rules = kRulesNewest) : LedgerDriver(rules) {
     REQUIRE(tell({}, SetReplicas{3}).ok());
     REQUIRE(place(b).ok());
     REQUIRE(place(c).ok());

@@ -55,7 +55,8 @@ void TestManager::start(const Address& center) {
     if (beats_when_asked) hello.add_feature(std::string(kBeatsWhenAsked));
     if (takes_runs) hello.add_feature(std::string(kRuns));
     if (level > FeatureLevel::k1) hello.add_feature(std::string(kFeatureLevels));
-    if (level == kFeatureLevelNewest) hello.add_feature(kNewestLevelFeature);
+    if (level >= FeatureLevel::k6) hello.add_feature("level_6");
+    if (level >= FeatureLevel::k7) hello.add_feature("level_7");
   };
   events.on_open = [](const v1::HelloOk&) { return Status(); };
   events.on_frame = [this](const Frame& frame) { on_frame(frame); };

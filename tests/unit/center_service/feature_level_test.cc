@@ -54,12 +54,12 @@ TEST_CASE("a new cluster has the newest level and log segments", "[level]") {
 }
 
 TEST_CASE("a restart keeps the level, unless it is told to finalize", "[level]") {
-  const FeatureLevel first = GENERATE(FeatureLevel::k1, FeatureLevel::k5);
+  const FeatureLevel first = GENERATE(FeatureLevel::k1, FeatureLevel::k5, FeatureLevel::k6);
   LevelWorld world(first);
   world.restart_center();
   CHECK(world.level() == first);
   CHECK(world.directory_level() == first);
-  CHECK(world.has_segment_files() == (first == FeatureLevel::k5));
+  CHECK(world.has_segment_files() == (first >= FeatureLevel::k5));
 
   world.options.finalize = true;
   world.restart_center();
@@ -68,10 +68,10 @@ TEST_CASE("a restart keeps the level, unless it is told to finalize", "[level]")
 }
 
 TEST_CASE("finalize names a connected older manager, which may still join later", "[level]") {
-  const FeatureLevel first = GENERATE(FeatureLevel::k1, FeatureLevel::k5);
+  const FeatureLevel first = GENERATE(FeatureLevel::k1, FeatureLevel::k5, FeatureLevel::k6);
   LevelWorld world(first);
   TestManager& old = world.join_manager("old");
-  old.level = GENERATE(FeatureLevel::k1, FeatureLevel::k5);
+  old.level = GENERATE(FeatureLevel::k1, FeatureLevel::k5, FeatureLevel::k6);
   world.reconnect(old);
   old.register_again();
   const v1::ChannelAnswer refused = world.manager->ask(finalize_query());
@@ -94,7 +94,7 @@ TEST_CASE("finalize names a connected older manager, which may still join later"
 }
 
 TEST_CASE("a power cut at any step of finalize leaves one level and all tasks", "[level]") {
-  const FeatureLevel first = GENERATE(FeatureLevel::k1, FeatureLevel::k5);
+  const FeatureLevel first = GENERATE(FeatureLevel::k1, FeatureLevel::k5, FeatureLevel::k6);
   bool was_cut = true;
   for (std::uint64_t step = 1; was_cut; ++step) {
     CAPTURE(step);
@@ -109,7 +109,7 @@ TEST_CASE("a power cut at any step of finalize leaves one level and all tasks", 
     was_cut = world.env.stopped();
     world.kill_center(sim::Death::kMachine);
     const bool was_shut = world.directory_level() == kFeatureLevelNewest;
-    CHECK((was_shut || first == FeatureLevel::k5 || !world.has_segment_files()));
+    CHECK((was_shut || first >= FeatureLevel::k5 || !world.has_segment_files()));
 
     REQUIRE(world.start_center().to_string() == "ok");
     const bool is_final = world.level() == kFeatureLevelNewest;
