@@ -165,8 +165,11 @@ void CenterNode::on_review() {
     channels_->start(host, replica_->keeper(),
                      {directory_->identity().cluster, options_.manager_dead_after});
   }
-  if (ChannelService* service = channels_->service())
+  if (ChannelService* service = channels_->service()) {
     service->tell_centers(replica_->fellows().addresses());
+    if (options_.finalize && replica_->may_serve())
+      service->finalizer().finalize_if_centers_upgraded();
+  }
   tell_room();
   channels_->review();
 }

@@ -46,7 +46,7 @@ ChannelService::ChannelService(Loop& loop, Logger& logger, LedgerHost& host, Out
       idle_(host),
       commands_(host.ledger(), connections_, proposer_, order_, idle_, pushes_, access_, metrics_),
       timekeeper_(loop, logger, host, liveness_, idle_, connections_, proposer_, metrics_),
-      finalizer_(host, proposer_, timekeeper_, connections_, outbox),
+      finalizer_(host, proposer_, timekeeper_, connections_, centers, outbox),
       shards_(host, proposer_, liveness_, connections_),
       queries_(loop, host, proposer_, order_, finalizer_, centers, shards_, access_, liveness_,
                ListQueries(loop, host, liveness_, connections_, centers),

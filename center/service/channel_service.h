@@ -64,6 +64,7 @@ class ChannelService {
 
   // Call it whenever they may have changed. A manager must know a center before it can need it.
   void tell_centers(std::vector<std::string> addresses);
+  [[nodiscard]] Finalizer& finalizer() { return finalizer_; }
   [[nodiscard]] const ShardService& shards() const { return shards_; }
   void set_disk_low(std::string why) { commands_.set_disk_low(std::move(why)); }
   // Refuses new managers and commands. Calls `done` once the commands in flight are answered, which

@@ -1,13 +1,49 @@
 #include "center/service/finalizer.h"
 
+#include <algorithm>
 #include <string>
 #include <utility>
 
 namespace baton::center {
 
+Status check_center_versions(const v1::CenterPage& centers) {
+  if (centers.center().empty()) return {ErrorCode::kUnavailable, "this center no longer leads"};
+  std::string names;
+  for (const v1::CenterMember& center : centers.center()) {
+    const bool is_known = center.feature_level_max() != 0;
+    if (!is_known && center.state() != v1::CENTER_DOWN)
+      return {ErrorCode::kRetryLater,
+              "the version of center " + center.name() + " is not known yet"};
+    if (is_known && center.feature_level_max() < level_number(kFeatureLevelNewest))
+      names += (names.empty() ? "" : ", ") + center.name();
+  }
+  if (names.empty()) return {};
+  return {ErrorCode::kConflict, "upgrade these older centers first: " + names};
+}
+
 void Finalizer::finalize(std::function<void(const Status&)> done) {
   if (host_.ledger().rules() == kRulesNewest) return done(Status());
+  if (const Status ready = check_center_versions(list_centers()); !ready.ok()) return done(ready);
   if (const Status ready = check_managers(); !ready.ok()) return done(ready);
+  raise_level(std::move(done));
+}
+
+void Finalizer::finalize_if_centers_upgraded() {
+  if (host_.level() == kFeatureLevelNewest) return;
+  const v1::CenterPage page = list_centers();
+  const auto is_upgraded = [](const v1::CenterMember& center) {
+    return center.feature_level_max() >= level_number(kFeatureLevelNewest);
+  };
+  if (std::ranges::all_of(page.center(), is_upgraded)) raise_level([](const Status&) {});
+}
+
+v1::CenterPage Finalizer::list_centers() const {
+  v1::CenterPage page;
+  centers_.list(page);
+  return page;
+}
+
+void Finalizer::raise_level(std::function<void(const Status&)> done) {
   host_.raise_level();
   // Any entry would do. A tick also records this machine's wall clock, which level 1 does not.
   proposer_.push_own(timekeeper_.calendar_tick(),

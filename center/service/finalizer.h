@@ -6,6 +6,7 @@
 
 #include <functional>
 
+#include "center/service/centers.h"
 #include "center/service/entry_proposer.h"
 #include "center/service/ledger_host.h"
 #include "center/service/manager_connections.h"
@@ -15,22 +16,32 @@
 
 namespace baton::center {
 
+// Returns conflict if a center runs an older program, which would stop at the first entry of the
+// newest level, or retry_later if a center that is up has not told its version yet.
+Status check_center_versions(const v1::CenterPage& centers);
+
 class Finalizer {
  public:
   // The referenced objects must outlive this one.
   Finalizer(LedgerHost& host, EntryProposer& proposer, const Timekeeper& timekeeper,
-            ManagerConnections& connections, Outbox& outbox)
+            ManagerConnections& connections, const Centers& centers, Outbox& outbox)
       : host_(host),
         proposer_(proposer),
         timekeeper_(timekeeper),
         connections_(connections),
+        centers_(centers),
         outbox_(outbox) {}
 
   // Calls `done`, now or later, with ok once the ledger has the newest level, with conflict if an
-  // older manager is connected, or with retry_later if one is reconnecting. REQUIRES: the host is serving.
+  // older daemon is connected, or with retry_later if one is reconnecting. REQUIRES: the host is serving.
   void finalize(std::function<void(const Status&)> done);
+  // For --finalize: raises the level if every center is known to run the newest program, whatever
+  // the managers run. REQUIRES: the host is serving.
+  void finalize_if_centers_upgraded();
 
  private:
+  [[nodiscard]] v1::CenterPage list_centers() const;
+  void raise_level(std::function<void(const Status&)> done);
   [[nodiscard]] Status check_managers() const;
   void tell_managers(Lsn index);
 
@@ -38,6 +49,7 @@ class Finalizer {
   EntryProposer& proposer_;
   const Timekeeper& timekeeper_;
   ManagerConnections& connections_;
+  const Centers& centers_;
   Outbox& outbox_;
 };
 

@@ -86,7 +86,9 @@ Millis LedgerHost::clock() const {
 // starts a grace period in which no lease expires, so that consumers can reconnect.
 void LedgerHost::lead(Term term) {
   if (failed_) return;
-  level_ = std::max(ledger_.index() ? ledger_.rules() : options_.first_level, options_.level_min);
+  level_ = ledger_.index() ? ledger_.rules() : options_.first_level;
+  // Other centers may still run an older program, so with them the Finalizer raises the level.
+  if (!log_->is_shared()) level_ = std::max(level_, options_.level_min);
   const Generation wanted = std::max(options_.restored, options_.restores_to);
   const Generation begins = wanted > ledger_.generation() ? wanted : Generation();
   if (begins && !needs::kRestore.is_met_at(level_)) {

@@ -38,7 +38,7 @@ class LedgerHost {
     std::uint64_t snapshot_log_bytes = 0;  // Log growth that triggers a snapshot.
     ClusterId cluster;                     // From the data directory; used in the first TermStart.
     Uuid boot{};                           // See NodeContext::boot.
-    // The level of a new ledger, and the level to which an existing one is raised when it starts.
+    // The level of a new ledger, and the level to which a sole center raises it when it starts.
     Rules first_level = kRulesNewest;
     Rules level_min = Rules::k1;
     std::uint32_t replicas = 1;  // See CenterOptions.

@@ -4,6 +4,7 @@
 #include <catch2/catch.hpp>
 
 #include "center/core/ledger.h"
+#include "center/service/finalizer.h"
 #include "center/storage/command_codec.h"
 #include "center/storage/entry_codec.h"
 #include "center/storage/entry_level.h"
@@ -91,6 +92,23 @@ TEST_CASE("finalize names a connected older manager, which may still join later"
   world.reconnect(old);
   CHECK(old.register_again().result() == v1::REGISTERED);
   CHECK(world.manager->ask(finalize_query()).code() == v1::OK);
+}
+
+TEST_CASE("finalize names an older center, and does not wait for one that is down", "[level]") {
+  const auto with_follower = [](std::uint32_t level, v1::CenterState state) {
+    v1::CenterPage page;
+    page.add_center()->set_feature_level_max(level_number(kFeatureLevelNewest));
+    v1::CenterMember& follower = *page.add_center();
+    follower.set_name("c2");
+    follower.set_feature_level_max(level);
+    follower.set_state(state);
+    return check_center_versions(page);
+  };
+  CHECK(with_follower(6, v1::CENTER_UP).to_string() ==
+        "conflict: upgrade these older centers first: c2");
+  CHECK(with_follower(0, v1::CENTER_BEHIND).code() == ErrorCode::kRetryLater);
+  CHECK(with_follower(0, v1::CENTER_DOWN).ok());
+  CHECK(with_follower(level_number(kFeatureLevelNewest), v1::CENTER_UP).ok());
 }
 
 TEST_CASE("a power cut at any step of finalize leaves one level and all tasks", "[level]") {
