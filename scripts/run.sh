@@ -2,12 +2,13 @@
 # Installs what is missing, builds release (which takes minutes the first time), starts a center and three
 # managers and runs the main job.
 #
-#   scripts/run.sh [--limit N] [--keep]
+#   scripts/run.sh [--limit N | --all] [--keep]
 #
-# The main job: the path of every header under /usr/include is a task, pushed to manager A; consumers at B
+# The main job: the path of a header under /usr/include is a task, pushed to manager A; consumers at B
 # and C run sha256sum on each; the results are compared, task by task, with computing them directly.
 #
-#   --limit N   only the first N headers
+#   --limit N   take the first N headers (default: 2000)
+#   --all       take all headers
 #   --keep      leave the cluster running on the default ports, so that `baton` needs no flags; its page is at
 #               http://127.0.0.1:8080/, or the next free port
 set -euo pipefail
@@ -18,5 +19,12 @@ fi
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 # shellcheck source=scripts/lib/release.sh
 source scripts/lib/release.sh
+# A mistyped flag should not have to wait for the build.
+if [[ $# != 0 ]]; then
+  # shellcheck source=scripts/lib/packages.sh
+  source scripts/lib/packages.sh
+  [[ -x /usr/bin/python3 ]] || install_packages run
+  scripts/lib/main_job.py --check "$@"
+fi
 use_release_binaries
 exec scripts/lib/main_job.py "$@"

@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 """The main job of scripts/run.sh: three managers share real work, and nothing is done twice.
 
-Starts a center and managers A, B and C on loopback; pushes the path of every header under /usr/include
+Starts a center and managers A, B and C on loopback; pushes the paths of 2,000 headers under /usr/include
 to A; consumers at B and C compute their SHA-256 with `baton consume --exec`; compares every result with
 hashlib. Prints a table; exit 1 if a task is missing, came twice or has a wrong result, or if a daemon fails.
 """
@@ -261,9 +261,15 @@ def tell_how_to_go_on(cluster):
 
 def main():
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("--limit", type=int, default=0, metavar="N", help="only the first N headers")
+    parser.add_argument("--limit", type=int, default=2000, metavar="N", help="take the first N headers (default: %(default)s)")
+    parser.add_argument("--all", action="store_const", const=0, dest="limit", help="take all headers")
+    parser.add_argument("--check", action="store_true", help=argparse.SUPPRESS)  # Only checks the other flags.
     parser.add_argument("--keep", action="store_true", help="leave the cluster running on the default ports")
     options = parser.parse_args()
+    if options.limit < 0:
+        parser.error("--limit must not be negative")
+    if options.check:
+        return 0
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(143))
 
     paths = headers(options.limit)

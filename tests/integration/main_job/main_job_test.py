@@ -110,10 +110,12 @@ def forty_headers_are_all_there_and_none_twice():
 
 
 def broken_off_at_work_it_leaves_nothing():
-    for number, code in ((signal.SIGINT, 130), (signal.SIGTERM, 143)):
-        with Job(SCRIPTS / "lib/main_job.py") as job:
+    for number, code, flags in ((signal.SIGINT, 130, []), (signal.SIGTERM, 143, ["--all"])):
+        with Job(SCRIPTS / "lib/main_job.py", *flags) as job:
             job.start().await_consumers().process.send_signal(number)
             _, err = job.finish(code)
+            tasks = int(re.search(r"Pushing (\d+) tasks", err)[1])
+            assert tasks > 2000 if flags else tasks == 2000, err
             assert "Traceback" not in err, err
             job.await_nothing_left()
 
