@@ -21,20 +21,37 @@ packages_for() {
   done <"$baton_packages_file" | sort -u
 }
 
-# is_new_enough PACKAGE VERSION
+# is_new_enough ENTRY VERSION. An entry is one name of packages.txt, or several joined by |.
 is_new_enough() {
   local oldest
-  oldest="$(awk -v name="$1" '$1 == name { print $2 }' "$baton_packages_file")"
-  [[ -z "$oldest" ]] || dpkg --compare-versions "$2" ge "$oldest~"
+  oldest="$(oldest_version "$1")"
+  [[ -n "$2" ]] && { [[ -z "$oldest" ]] || dpkg --compare-versions "$2" ge "$oldest~"; }
 }
 
+oldest_version() { awk -v entry="$1" '$1 == entry { print $2; exit }' "$baton_packages_file"; }
+
 missing_packages() {
-  local package state version
-  for package in $(packages_for "$@"); do
-    read -r state version < <(dpkg-query -W -f '${db:Status-Status} ${Version}\n' "$package" 2>/dev/null) || true
-    [[ "$state" == installed ]] && is_new_enough "$package" "$version" || echo "$package"
+  local entry package state version
+  for entry in $(packages_for "$@"); do
+    for package in ${entry//|/ }; do
+      read -r state version < <(dpkg-query -W -f '${db:Status-Status} ${Version}\n' "$package" 2>/dev/null) || true
+      if [[ "$state" == installed ]] && is_new_enough "$entry" "$version"; then continue 2; fi
+    done
+    echo "$entry"
   done
 }
+
+# cannot_install WHY ENTRY...: says what is needed and where to read on, and fails.
+cannot_install() {
+  local entry oldest
+  echo "error: $1. Baton needs these packages, as Debian names them:"
+  for entry in "${@:2}"; do
+    oldest="$(oldest_version "$entry")"
+    echo "  ${entry//|/ or }${oldest:+, version $oldest}"
+  done
+  echo 'Read on under "Other systems" in docs/install.md.'
+  return 1
+} >&2
 
 as_root() {
   if [[ "$(id -u)" == 0 ]]; then "$@"; else sudo "$@"; fi
@@ -85,13 +102,9 @@ has_backports() { [[ -n "$(source_of bookworm-backports)" ]]; }
 
 # Adds the backports suite, which lies where the machine's own does. apt takes from it only what it is asked for.
 add_backports() (
-  has_backports || apt update >&2 || exit # It may be configured, but not fetched.
   has_backports && exit
   address="$(source_of bookworm)"
-  if [[ -z "$address" ]]; then
-    echo "error: this machine's $1 is too old, and it has no source for Debian 12 to take a backport from" >&2
-    exit 1
-  fi
+  [[ -n "$address" ]] || exit 1 # This is not Debian 12.
   echo "Adding Debian's backports as $baton_backports, for $1" >&2
   # A source that does not exist would fail every later update.
   trap 'has_backports || as_root rm -f "$baton_backports"' EXIT
@@ -102,13 +115,40 @@ add_backports() (
   exit 1
 )
 
-# Prints the name by which apt finds a version of the package that is new enough.
-name_for_apt() {
-  if is_new_enough "$1" "$(LC_ALL=C apt-cache policy "$1" | sed -n 's/^ *Candidate: \([0-9].*\)/\1/p')"; then
-    echo "$1"
-  else
-    add_backports "$1" && echo "$1/bookworm-backports"
+# names_for_apt ENTRY...: prints a line for each, with the name of a package that apt has and that is new enough. The
+# line is empty if there is none.
+names_for_apt() {
+  local entry package candidates names
+  read -ra names <<<"${*//|/ }"
+  candidates="$(LC_ALL=C apt-cache policy "${names[@]}" | awk '/^[^ ]/ { name = $1 } /^ *Candidate: [0-9]/ { print name, $2 }')"
+  for entry in "$@"; do
+    for package in ${entry//|/ } ""; do
+      if is_new_enough "$entry" "$(awk -v name="$package:" '$1 == name { print $2 }' <<<"$candidates")"; then break; fi
+    done
+    echo "$package"
+  done
+}
+
+# find_packages ENTRY...: prints what to ask apt for, or fails and names all that this system cannot get.
+find_packages() {
+  local entries=("$@") names at unavailable=()
+  mapfile -t names < <(names_for_apt "$@")
+  # Download the package lists only if needed, as on a fresh machine. A broken source need not be one that matters.
+  if [[ " ${names[*]} " == *"  "* ]]; then
+    apt update >&2 || true
+    mapfile -t names < <(names_for_apt "$@")
   fi
+  for at in "${!entries[@]}"; do
+    if [[ -n "${names[at]}" ]]; then
+      echo "${names[at]}"
+    elif [[ -n "$(oldest_version "${entries[at]}")" ]] && add_backports "${entries[at]}"; then
+      echo "${entries[at]%%|*}/bookworm-backports"
+    else
+      unavailable+=("${entries[at]}")
+    fi
+  done
+  [[ ${#unavailable[@]} == 0 ]] ||
+    cannot_install "this system's apt sources lack some packages, or have only older versions" "${unavailable[@]}"
 }
 
 # Fails with a message if installing the packages would remove others.
@@ -126,26 +166,16 @@ refuse_conflicts() {
 }
 
 install_packages() {
-  local missing at
+  local missing found
   mapfile -t missing < <(missing_packages "$@")
   [[ ${#missing[@]} == 0 ]] && return
-  if ! command -v apt-get >/dev/null; then
-    echo "error: these Debian packages are missing, and there is no apt-get: ${missing[*]}" >&2
-    return 1
+  command -v apt-get >/dev/null || cannot_install "this system has no apt-get" "${missing[@]}" || return
+  if [[ "$(id -u)" != 0 ]] && ! { command -v sudo >/dev/null && sudo true; }; then
+    cannot_install "this user cannot install packages. Run the script once as root, or with the right to sudo" "${missing[@]}" || return
   fi
-  if [[ "$(id -u)" != 0 ]] && ! command -v sudo >/dev/null; then
-    echo "error: packages are missing and this user cannot install them (no sudo). As root run:" >&2
-    echo "  apt-get install --no-remove --no-install-recommends ${missing[*]}" >&2
-    echo "Take those that have a version in scripts/packages.txt from bookworm-backports." >&2
-    return 1
-  fi
+  found="$(find_packages "${missing[@]}")" || return
+  mapfile -t missing <<<"$found"
   echo "Installing ${#missing[@]} packages: ${missing[*]}" >&2
-  # Download the package lists only if needed, as on a fresh machine.
-  if ! apt-cache show "${missing[@]}" >/dev/null 2>&1; then apt update >&2 || return; fi
-  for at in "${!missing[@]}"; do
-    grep -q "^${missing[at]} " "$baton_packages_file" || continue
-    missing[at]="$(name_for_apt "${missing[at]}")" || return
-  done
   refuse_conflicts "${missing[@]}" || return
   forbid_services
   local status=0
@@ -155,7 +185,7 @@ install_packages() {
   fi
   allow_services
   if [[ $status != 0 ]]; then
-    echo "error: apt-get could not install ${missing[*]}; its own words are above" >&2
+    echo "error: apt-get could not install ${missing[*]}; its own words are above. docs/install.md has other ways." >&2
   fi
   return $status
 }

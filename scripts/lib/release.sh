@@ -14,6 +14,7 @@ build_release() {
   install_node || echo "Going on without npm: everything works but the page." >&2
   said="$(cmake --preset release -DBUILD_TESTING=$tests 2>&1)" || {
     echo "$said" >&2
+    echo 'error: CMake cannot configure the build, for the reason above. Read on under "Other systems" in docs/install.md.' >&2
     return 1
   }
   scripts/lib/build.py build/release "$@"

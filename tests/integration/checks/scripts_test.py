@@ -15,6 +15,7 @@ SCRIPTS = Path(__file__).resolve().parents[3] / "scripts"
 # Stand-ins for dpkg-query and apt-get: the test machine's own packages must not matter, nor change.
 DPKG_QUERY = """#!/bin/sh
 for last; do :; done
+if [ "$last" = libraft-dev ]; then VERSION=$RAFT; else VERSION=99; fi
 case " $INSTALLED " in *" $last "*) echo "installed $VERSION";; *) exit 1;; esac
 """
 APT_GET = """#!/bin/sh
@@ -24,7 +25,11 @@ case " $*" in *" -s "*) printf '%s' "$SIMULATED"; exit;; esac
 echo "may services start: $?" >> "$CALLS"
 exit "$APT_STATUS"
 """
-APT_CACHE = '#!/bin/sh\necho "  Candidate: 1.0"\n'
+APT_CACHE = """#!/bin/sh
+for name; do
+  case " $UNKNOWN " in *" $name "*) ;; *) printf '%s:\\n  Candidate: 99\\n' "$name";; esac
+done
+"""
 SUDO = "#!/bin/sh\nexec \"$@\"\n"
 
 
@@ -42,10 +47,10 @@ class Packages(unittest.TestCase):
 
         self.policy = self.bin / "policy"
 
-    def shell(self, script, installed="", simulated="", apt_status=0, version="1.0"):
-        environment = {**os.environ, "PATH": f"{self.bin}:{os.environ['PATH']}", "INSTALLED": installed,
+    def shell(self, script, installed="", simulated="", apt_status=0, raft="99", unknown=""):
+        environment = {**os.environ, "PATH": f"{self.bin}:{os.environ['PATH']}", "INSTALLED": installed.replace("|", " "),
                        "CALLS": str(self.calls), "SIMULATED": simulated, "POLICY": str(self.policy),
-                       "APT_STATUS": str(apt_status), "VERSION": version}
+                       "APT_STATUS": str(apt_status), "RAFT": raft, "UNKNOWN": unknown}
         source = f"set -euo pipefail; source {SCRIPTS}/lib/packages.sh; baton_policy={self.policy}; "
         return subprocess.run(["bash", "-c", source + script], capture_output=True, text=True, env=environment, check=False)
 
@@ -167,7 +172,7 @@ class Packages(unittest.TestCase):
         own.write_text(sources)
         done = self.shell(f"""export APT_CONFIG={root}/conf; baton_backports={added}; apt update >&2; echo '{unfetched}' >>{own}
                               exec 3>&1; apt_install() {{ echo "$*" >&3; }}; install_packages build""",
-                          installed=" ".join(self.shell("packages_for build").stdout.split()), version="0.15.0-1")
+                          installed=" ".join(self.shell("packages_for build").stdout.split()), raft="0.15.0-1")
         return done, added.read_text() if added.exists() else None
 
     def test_a_package_that_is_too_old_comes_from_the_backports_beside_the_machines_own_source(self):
@@ -199,7 +204,28 @@ class Packages(unittest.TestCase):
     def test_a_machine_without_a_source_for_debian_12_is_told_what_is_too_old(self):
         done, _ = self.install_raft(self.publish("debian", "other", "Debian", "0.15.0-1"))
         self.assertEqual(done.returncode, 1)
-        self.assertIn("libraft-dev is too old", done.stderr)
+        self.assertRegex(done.stderr, r"only older versions.*\n  libraft-dev, version 0.22.1\n.*docs/install.md")
+
+    def test_boost_is_installed_under_the_name_that_the_system_has(self):
+        for unknown, wanted in (("", "libboost1.81-dev"), ("libboost1.81-dev", "libboost-dev")):
+            with self.subTest(wanted):
+                self.calls.write_text("")
+                self.assertEqual(self.shell("install_packages build", unknown=unknown).returncode, 0)
+                self.assertEqual({word for word in self.calls.read_text().split() if "boost" in word}, {wanted})
+                self.assertNotIn("boost", self.shell("missing_packages build", installed=wanted).stdout)
+
+    def test_all_that_a_system_lacks_is_named_before_anything_is_installed(self):
+        done = self.shell("install_packages build", unknown="clang-19 amqp-specs")
+        self.assertEqual(done.returncode, 1)
+        self.assertRegex(done.stderr, r":\n  amqp-specs\n  clang-19\n.*docs/install.md")
+        self.assertNotIn("install", self.calls.read_text())
+
+    def test_without_apt_or_the_right_to_use_it_the_packages_are_named(self):
+        for lack, why in (("command() { false; }", "no apt-get"), ("sudo() { false; }", "cannot install")):
+            with self.subTest(why):
+                done = self.shell(f"{lack}; install_packages run")
+                self.assertEqual((done.returncode, self.calls.read_text()), (1, ""))
+                self.assertRegex(done.stderr, rf"{why}.*\n  python3\n.*docs/install.md")
 
     def test_a_conflict_is_named_and_nothing_is_done(self):
         done = self.shell("install_packages run", simulated="Remv libboost1.74-dev [1.74]\n")
