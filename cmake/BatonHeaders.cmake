@@ -31,10 +31,10 @@ endfunction()
 
 set(BATON_STANDARD_HEADERS <algorithm> <array> <chrono> <cstdint> <cstdio> <deque> <functional> <map> <memory> <optional>
   <set> <span> <string> <string_view> <unordered_map> <utility> <variant> <vector>)
-baton_share_headers(baton_flag_headers OPTIONS $<$<CONFIG:Debug>:-O0>
+baton_share_headers(baton_flag_headers OPTIONS -O0
   HEADERS ${BATON_STANDARD_HEADERS} <CLI/CLI.hpp> <nlohmann/json.hpp>
   LIBRARIES CLI11::CLI11 nlohmann_json::nlohmann_json
-  FOR baton_agent_host baton_daemon baton_commands baton baton_center baton_manager)
+  FOR baton_daemon baton_commands baton baton_center baton_manager)
 baton_share_headers(baton_standard_headers
   HEADERS ${BATON_STANDARD_HEADERS}
   FOR baton_base baton_history baton_storage baton_center_core baton_manager_core baton_manager_storage baton_exec
@@ -42,9 +42,10 @@ baton_share_headers(baton_standard_headers
 baton_share_headers(baton_protocol_headers
   HEADERS ${BATON_STANDARD_HEADERS} <proto/broker.pb.h> <proto/center.pb.h> <proto/peer.pb.h>
   LIBRARIES baton::proto
-  FOR baton_net baton_raft baton_log baton_center_storage baton_center_service baton_manager_service baton_client baton_http
-      baton_amqp baton_node)
+  FOR baton_access baton_net baton_raft baton_log baton_center_storage baton_center_service baton_manager_service baton_client
+      baton_http baton_amqp baton_node)
 
 # Larger units instantiate and optimise the same templates less often.
-set_target_properties(baton_center_core baton_center_service baton_client baton_commands baton_manager_service
-  baton_manager_storage PROPERTIES UNITY_BUILD_BATCH_SIZE 24)
+set_target_properties(baton_center_core baton_center_service baton_center_storage baton_client baton_commands
+  baton_commands_hot baton_daemon baton_manager_core baton_manager_service baton_manager_storage baton_net
+  PROPERTIES UNITY_BUILD_BATCH_SIZE 24)

@@ -2,6 +2,7 @@
 set(CMAKE_CXX_STANDARD 20)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
 set(CMAKE_CXX_EXTENSIONS OFF)
+set(CMAKE_CXX_SCAN_FOR_MODULES OFF)  # Baton has none, and the scanner is a further package.
 set(CMAKE_POSITION_INDEPENDENT_CODE ON)
 set(CMAKE_RUNTIME_OUTPUT_DIRECTORY "${PROJECT_BINARY_DIR}/bin")
 
@@ -47,10 +48,22 @@ if(BATON_CCACHE AND CMAKE_GENERATOR STREQUAL Ninja AND NOT CMAKE_CXX_COMPILER_LA
     bash "${CMAKE_CURRENT_LIST_DIR}/relative_unit.sh" "${PROJECT_SOURCE_DIR}" "${BATON_CCACHE}")
 endif()
 
-# For setup code. In a sanitized build, optimising the templates of CLI11 and nlohmann-json costs
-# more time than it saves.
-function(baton_leave_unoptimised target)
+# For code that parses flags, sets a program up or prints a table. Optimising the templates of CLI11 and nlohmann-json
+# there takes minutes and gains nothing.
+function(baton_never_optimise target)
+  target_compile_options(${target} PRIVATE -O0)
+endfunction()
+
+# For code that users need optimised, but that the tests run only briefly.
+function(baton_optimise_only_in_release target)
   target_compile_options(${target} PRIVATE $<$<CONFIG:Debug>:-O0>)
+endfunction()
+
+# Of an inline function or a template, the linker keeps the first copy that it sees. So a program names its optimised
+# libraries here, or they would call the slow copies from its unoptimised files.
+function(baton_link_first program)
+  list(TRANSFORM ARGN REPLACE ".+" "$<TARGET_FILE:baton_\\0>")
+  target_link_options(${program} PRIVATE -Wl,--whole-archive ${ARGN} -Wl,--no-whole-archive)
 endfunction()
 
 # The presets use unity builds, which halve the build time. This excludes sources whose private

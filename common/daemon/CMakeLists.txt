@@ -25,5 +25,5 @@ target_include_directories(baton_daemon SYSTEM PRIVATE "${PROJECT_BINARY_DIR}/ge
 target_link_libraries(baton_daemon
   PUBLIC baton::base baton::net CLI11::CLI11
   PRIVATE baton::warnings baton::storage spdlog::spdlog)
-baton_leave_unoptimised(baton_daemon)
+baton_never_optimise(baton_daemon)
 baton_compile_alone(shell/completion_fish.cc shell/completion_zsh.cc)

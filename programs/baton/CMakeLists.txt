@@ -2,69 +2,74 @@
 add_subdirectory(archive)
 add_subdirectory(cert)
 add_subdirectory(fence)
-add_library(baton_commands STATIC
-  agent/agent.cc
+# The part of the verbs that runs once for each task or event, and is therefore optimised.
+add_library(baton_commands_hot STATIC
   agent/agent_command.cc
-  archive/archive.cc
-  agent/agent_operator.cc
-  kit/async_output.cc
-  bench/bench.cc
   bench/bench_history.cc
   bench/bench_run.cc
   bench/bench_workload.cc
+  consume/consume_command.cc
+  events.cc
+  kit/async_output.cc
+  kit/info_json.cc
+  kit/input_reader.cc
+  kit/log_format.cc
+  kit/output.cc
+  kit/payload_json.cc
+  produce/produce_run.cc
+  produce/result_waiter.cc
+  produce/task_source.cc
+  topic/topic_publish.cc
+  topic/topic_read.cc
+  produce/task_flags.cc)
+target_link_libraries(baton_commands_hot PRIVATE baton_commands baton::amqp_wire baton::warnings)
+baton_optimise_only_in_release(baton_commands_hot)
+
+add_library(baton_commands STATIC
+  agent/agent.cc
+  archive/archive.cc
+  agent/agent_operator.cc
+  bench/bench.cc
   task/bulk.cc
   center.cc
   cert/cert.cc
   completion.cc
   kit/confirm.cc
   consume/consume.cc
-  consume/consume_command.cc
   task/dead.cc
   task/dead_show.cc
-  events.cc
   fence/fence.cc
   fence/fence_keeper.cc
-  kit/info_json.cc
-  kit/input_reader.cc
   produce/input_rest.cc
   produce/known_key.cc
   kit/list_flags.cc
   task/listed_actions.cc
-  kit/log_format.cc
   manager.cc
   user.cc
-  kit/output.cc
   bench/own_trio.cc
-  kit/payload_json.cc
   produce/produce.cc
-  produce/produce_run.cc
   kit/program.cc
   kit/progress.cc
   queue.cc
-  produce/result_waiter.cc
   kit/runtime.cc
   setting_flags.cc
   shard.cc
   task/task.cc
   task/task_actions.cc
-  produce/task_flags.cc
   task/task_history.cc
   kit/task_ids.cc
   task/task_logs.cc
   task/task_migrate.cc
   task/task_retry.cc
-  produce/task_source.cc
   topic/topic.cc
-  topic/topic_publish.cc
-  topic/topic_read.cc
   exchange.cc
   check.cc)
 add_library(baton::commands ALIAS baton_commands)
 target_link_libraries(baton_commands
   PUBLIC baton::agent_host baton::client baton::daemon baton::exec baton::fence baton::history
          CLI11::CLI11 nlohmann_json::nlohmann_json
-  PRIVATE baton::access baton::amqp_wire baton::archive baton::cert baton::warnings)
-baton_leave_unoptimised(baton_commands)
+  PRIVATE baton_commands_hot baton::access baton::amqp_wire baton::archive baton::cert baton::warnings)
+baton_never_optimise(baton_commands)
 
 if(TARGET baton::center_service AND TARGET baton::manager_service)
   add_executable(baton audit.cc chaos/chaos.cc chaos/chaos_plan.cc chaos/chaos_transport.cc dev.cc dev_agents.cc
@@ -72,7 +77,9 @@ if(TARGET baton::center_service AND TARGET baton::manager_service)
   target_link_libraries(baton PRIVATE
     baton::commands baton::center_service baton::center_storage baton::manager_service baton::manager_storage
     baton::node baton::warnings)
-  baton_leave_unoptimised(baton)
+  baton_never_optimise(baton)
+  baton_link_first(baton ${common_libraries} ${center_libraries} ${manager_libraries}
+    agent agent_host archive commands_hot exec history)
   install(TARGETS baton RUNTIME)
   baton_shell_files(baton)
 endif()

@@ -1,6 +1,7 @@
 add_executable(baton_center main.cc)
 set_target_properties(baton_center PROPERTIES OUTPUT_NAME baton-center)
 target_link_libraries(baton_center PRIVATE baton::node baton::daemon baton::warnings)
-baton_leave_unoptimised(baton_center)
+baton_never_optimise(baton_center)
+baton_link_first(baton_center ${common_libraries} ${center_libraries})
 install(TARGETS baton_center)
 baton_shell_files(baton_center)

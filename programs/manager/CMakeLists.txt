@@ -1,6 +1,7 @@
 add_executable(baton_manager main.cc)
 set_target_properties(baton_manager PROPERTIES OUTPUT_NAME baton-manager)
 target_link_libraries(baton_manager PRIVATE baton::node baton::daemon baton::warnings)
-baton_leave_unoptimised(baton_manager)
+baton_never_optimise(baton_manager)
+baton_link_first(baton_manager ${common_libraries} ${manager_libraries})
 install(TARGETS baton_manager)
 baton_shell_files(baton_manager)
