@@ -26,6 +26,8 @@ OUTPUT = re.compile(r"Building CXX object (\S+)")
 HEADERS, SOURCE, OTHER = 1.5, 10.0, 0.2
 GUESS_COUNTS = 20.0  # the weight of the first estimate, in seconds of building
 TERMINAL_SECONDS, PIPE_SECONDS = 0.5, 20.0
+# The compiler allocates so much that huge pages and a larger cache of free blocks save it a tenth of its time.
+FAST_MALLOC = {"GLIBC_TUNABLES": "glibc.malloc.hugetlb=1:glibc.malloc.top_pad=67108864:glibc.malloc.tcache_count=1000"}
 
 
 def source_bytes(file: Path) -> int:
@@ -123,7 +125,7 @@ def build(folder: Path, targets: list[str]) -> int:
     line = Line(len(steps))
     ninja = subprocess.Popen(["ninja", "-C", folder, "-j", str(cores), *targets],
                              stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True,
-                             errors="replace", env={**os.environ, "NINJA_STATUS": MARK})
+                             errors="replace", env={**FAST_MALLOC, **os.environ, "NINJA_STATUS": MARK})
     lines: queue.Queue = queue.Queue()
     threading.Thread(target=read_lines, args=(ninja.stdout, lines), daemon=True).start()
     while True:
