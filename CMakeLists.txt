@@ -6,6 +6,7 @@ list(APPEND CMAKE_MODULE_PATH "${PROJECT_SOURCE_DIR}/cmake")
 include(BatonOptions)
 include(BatonDependencies)
 include(BatonShellFiles)
+include(BatonSystemUpgrades)
 include(BatonVersion)
 
 add_subdirectory(proto)
