@@ -22,4 +22,7 @@ inline std::uint64_t number_from_environment(const char* name, std::uint64_t oth
   return number;
 }
 
+// The campaign sets BATON_SLOW=1, and then gets the runs that take too long for CI.
+inline bool is_slow_run() { return number_from_environment("BATON_SLOW", 0) != 0; }
+
 }  // namespace baton::testing

@@ -126,7 +126,9 @@ Complaint run(std::uint64_t seed, std::uint64_t entries, Rules first, Uses uses)
   return {};
 }
 
-void check_runs(Rules rules, std::uint64_t usual_runs, Uses uses = {}) {
+// CI takes a third of the runs.
+void check_runs(Rules rules, std::uint64_t all_runs, Uses uses = {}) {
+  const std::uint64_t usual_runs = testing::is_slow_run() ? all_runs : (all_runs + 2) / 3;
   const std::uint64_t first = testing::number_from_environment("BATON_SEED", 1);
   const std::uint64_t runs = testing::number_from_environment("BATON_SEED", 0) != 0
                                  ? 1

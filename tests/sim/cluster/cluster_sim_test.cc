@@ -15,7 +15,8 @@ namespace {
 // BATON_SIM_SEED sets the first seed and BATON_SIM_RUNS the number of runs.
 TEST_CASE("whole clusters keep every promise under faults") {
   const std::uint64_t first = testing::number_from_environment("BATON_SIM_SEED", 1);
-  const std::uint64_t runs = testing::number_from_environment("BATON_SIM_RUNS", 60);
+  const std::uint64_t runs = testing::number_from_environment(
+      "BATON_SIM_RUNS", testing::is_slow_run() ? 60 : kRunsForOften);
   Sometimes sometimes;
   for (std::uint64_t seed = first; seed < first + runs; seed++) {
     CAPTURE(seed);
