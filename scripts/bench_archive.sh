@@ -17,6 +17,9 @@ if [[ -n "${3:-}" ]]; then older=("$(realpath -e "$3")"); fi
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 # shellcheck source=scripts/lib/release.sh
 source scripts/lib/release.sh
+# shellcheck source=scripts/lib/packages.sh
+source scripts/lib/packages.sh
+install_packages postgres
 use_release_binaries
 PYTHONPATH="$PWD/tests/integration:$PWD/tests/integration/postgres" PYTHONDONTWRITEBYTECODE=1 \
   exec scripts/lib/bench_archive.py "${1:-10}" "${2:-20000}" "${older[@]}"

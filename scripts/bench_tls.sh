@@ -15,5 +15,8 @@ fi
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 # shellcheck source=scripts/lib/release.sh
 source scripts/lib/release.sh
+# shellcheck source=scripts/lib/packages.sh
+source scripts/lib/packages.sh
+install_packages tls
 use_release_binaries
 PYTHONPATH="$PWD/tests/integration:$PWD/tests/integration/security" PYTHONDONTWRITEBYTECODE=1 exec scripts/lib/bench_tls.py "${1:-5}" "${@:2}"

@@ -3,13 +3,15 @@
 #
 #   scripts/models.sh [--quick | --full] [MODEL]
 #
-# Needs spin and gcc, and installs neither. Ends with a table and one line that sums up. --quick is what ctest runs;
-# --full adds the largest configurations (up to 9 GB, and an hour). Exit 1 if anything is not as expected, 77 if spin
-# or a C compiler is missing.
+# Installs spin and gcc if they are missing. Ends with a table and one line that sums up. --quick is what ctest runs;
+# --full adds the largest configurations (up to 9 GB, and an hour). Exit 1 if anything is not as expected.
 set -euo pipefail
 if [[ "${1:-}" == -h || "${1:-}" == --help ]]; then
   sed -n '2,/^[^#]/{s/^# \{0,1\}//p}' "$0"
   exit 0
 fi
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
+# shellcheck source=scripts/lib/packages.sh
+source scripts/lib/packages.sh
+install_packages models
 exec tests/integration/models/check_models.py "$@"

@@ -15,6 +15,8 @@ cd "$(dirname "${BASH_SOURCE[0]}")/.."
 # shellcheck source=scripts/lib/release.sh
 source scripts/lib/release.sh
 use_release_binaries
+# shellcheck source=scripts/lib/packages.sh
+source scripts/lib/packages.sh
 install_packages package
 export PYTHONDONTWRITEBYTECODE=1
 tests/integration/package/package_test.py build/release

@@ -45,7 +45,8 @@ if [[ $step != run ]]; then
   source scripts/lib/packages.sh
   # shellcheck source=scripts/lib/sources.sh
   source scripts/lib/sources.sh
-  install_packages build build-tests test
+  install_packages build build-tests test package archive image
+  install_node
   build_leveldb
   cmake --preset tsan --log-level=WARNING
   # Tests name the targets that they need as fixtures.
