@@ -1,0 +1,75 @@
+#!/usr/bin/env bash
+# Runs a command in a clone of this checkout's last commit, on a Debian that has only its base system and git.
+#
+#   scripts/fresh.sh scripts/run.sh                    on Debian 12
+#   SUITE=trixie scripts/fresh.sh scripts/run.sh       on Debian 13
+#   scripts/fresh.sh 'scripts/run.sh && scripts/test.sh'
+#
+# That system sees none of this machine's packages, caches or builds. It shares the network, and uses the same sources
+# for apt and npm. The base system is kept in ~/.cache/baton/fresh. KEEP=1 also keeps the system that the command ran on.
+#
+# Exits with the command's code, or with 77 and "skipped: why" if this machine cannot do it. It needs root.
+set -euo pipefail
+if [[ $# != 1 || "$1" == -h || "$1" == --help ]]; then
+  sed -n '2,/^[^#]/{s/^# \{0,1\}//p}' "$0"
+  exit $(($# == 1 ? 0 : 2))
+fi
+cd "$(dirname "${BASH_SOURCE[0]}")/.."
+# shellcheck source=scripts/lib/packages.sh
+source scripts/lib/packages.sh
+suite="${SUITE:-bookworm}"
+base="${XDG_CACHE_HOME:-$HOME/.cache}/baton/fresh/$suite.tar"
+
+skip() {
+  echo "skipped: $1"
+  exit 77
+}
+
+make_base_system() {
+  local own_suite address
+  own_suite="$(sed -n 's/^VERSION_CODENAME=//p' /etc/os-release)"
+  [[ -n "$(source_of "$own_suite")" ]] || apt update >&2
+  address="$(source_of "$own_suite")"
+  echo "Making a base system of Debian $suite, once" >&2
+  # Without an address, as on Ubuntu, debootstrap takes Debian's own.
+  debootstrap --variant=minbase --include=git,ca-certificates "$suite" "$root" ${address:+"$address"} | tail -n 3 >&2
+  mkdir -p "${base%/*}"
+  tar -C "$root" -cpf "$base.$$" .
+  mv "$base.$$" "$base"
+}
+
+# enter ROOT COMMAND...: runs in new namespaces. After a chroot, unlike a pivot_root, the tests could make no user namespace.
+# shellcheck disable=SC2317  # unshare calls it
+enter() {
+  mount --bind "$1" "$1"
+  cd "$1"
+  mount -t proc proc proc
+  mount -t tmpfs tmpfs run
+  mount --rbind /dev dev
+  mount --rbind /sys sys
+  pivot_root . mnt
+  cd /baton
+  /bin/umount --lazy /mnt
+  # This shell stays process 1, and collects the orphans.
+  /usr/bin/env -i HOME=/root LANG=C.UTF-8 PATH=/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin "${@:2}"
+  exit
+}
+
+[[ "$(id -u)" == 0 ]] || skip "needs root, for debootstrap and mounts"
+install_packages fresh
+unshare --mount --pid --fork true || skip "this machine allows no mount and process namespaces"
+root="$(mktemp -d "${TMPDIR:-/var/tmp}/baton-fresh.XXXXXX")"
+trap 'if [[ -n "${KEEP:-}" ]]; then echo "The system is kept in $root" >&2; else rm -rf --one-file-system "$root"; fi' EXIT
+chmod 755 "$root"
+if [[ -e "$base" ]]; then tar -C "$root" -xpf "$base"; else make_base_system; fi
+cp -L /etc/hosts /etc/resolv.conf "$root/etc/"
+cp -L "${SSL_CERT_FILE:-/etc/ssl/certs/ca-certificates.crt}" "$root/etc/ssl/host.crt"
+git clone --quiet --no-hardlinks . "$root/baton"
+registry="$(npm config get registry 2>/dev/null || true)"
+
+SECONDS=0 code=0
+export -f enter
+unshare --mount --pid --fork --kill-child bash -ec 'enter "$@"' enter "$root" \
+  NODE_EXTRA_CA_CERTS=/etc/ssl/host.crt ${registry:+"npm_config_registry=$registry"} /bin/bash -c "$1" || code=$?
+echo "On a bare Debian $suite, '$1' ended with $code after $SECONDS s"
+exit $code
