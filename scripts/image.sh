@@ -32,6 +32,8 @@ cd "$(dirname "${BASH_SOURCE[0]}")/.."
 tree="$PWD"
 # shellcheck source=scripts/lib/packages.sh
 source scripts/lib/packages.sh
+# shellcheck source=scripts/lib/bundle.sh
+source scripts/lib/bundle.sh
 install_packages image
 if [[ -z "$build" ]]; then
   # shellcheck source=scripts/lib/release.sh
@@ -48,22 +50,14 @@ fi
 umask 022
 echo '*.tar' >.dockerignore
 rm -rf client daemons system state baton.tar baton-agent.tar
-mkdir -p client/{bin,lib,licenses} daemons/bin state/data system/{etc/ssl/certs,usr/share,usr/lib/ssl}
+mkdir -p client/bin daemons/bin state/data system/{etc/ssl/certs,usr/share,usr/lib/ssl}
 
-# The programs bring their own loader and libraries, so that they run on any base. `baton archive` loads libpq itself.
-libpq="$(dpkg -L libpq5 | grep '/libpq\.so\.5$')"
+# The programs bring their own loader and libraries, so that they run on any base.
 loader="$(patchelf --print-interpreter "$build/bin/baton")"
-mapfile -t libraries < <(ldd "$build"/bin/baton{,-center,-manager} "$libpq" | awk '$2 == "=>" { print $3 }' | sort -u)
-for library in "${libraries[@]}" "$libpq" "$loader"; do
-  cp -L "$library" client/lib/
-  package="$(dpkg -S "*/$(basename "$(realpath "$library")")" | sed -n '1s/:.*//p')"
-  cp "/usr/share/doc/$package/copyright" "client/licenses/$package" || true # A slim system has dropped some.
-done
-cp "$tree/deploy/debian/copyright" client/licenses/baton
+mapfile -t libraries < <(libraries_of "$build")
+copy_libraries client "${libraries[@]}" "$loader"
 for program in client/bin/baton daemons/bin/baton-{center,manager}; do
-  strip -o "$program" "$build/bin/${program##*/}"
-  # Unlike RUNPATH, RPATH also holds for what the libraries need.
-  patchelf --set-interpreter "/opt/baton/lib/${loader##*/}" --force-rpath --set-rpath /opt/baton/lib "$program"
+  copy_program "$build/bin/${program##*/}" "$program" /opt/baton/lib --set-interpreter "/opt/baton/lib/${loader##*/}"
 done
 
 cp -a /usr/share/zoneinfo system/usr/share/

@@ -2,26 +2,31 @@
 # Makes a Debian package of Baton: daemons with their systemd units, the command line client, the C++ library, manual
 # pages and completions. Prints its path.
 #
-#   scripts/package.sh [--build FOLDER] [--output FOLDER]
+#   scripts/package.sh [--tar] [--build FOLDER] [--output FOLDER]
 #
+#   --tar             make an archive instead: the three programs and their libraries, to be unpacked anywhere
 #   --build FOLDER    pack what was built there, instead of building preset release
 #   --output FOLDER   put the package there (default: build)
 #
-# Install it with `apt-get install ./baton_VERSION_ARCHITECTURE.deb`. It starts no daemon: /etc/default/baton says how.
+# Install the package with `apt-get install ./baton_VERSION_ARCHITECTURE.deb`. It starts no daemon: /etc/default/baton says how.
 set -euo pipefail
 if [[ "${1:-}" == -h || "${1:-}" == --help ]]; then
   sed -n '2,/^[^#]/{s/^# \{0,1\}//p}' "$0"
   exit 0
 fi
-build="" output=""
+build="" output="" kind=package
 while [[ $# != 0 ]]; do
   case "$1" in
+    --tar)
+      kind=archive
+      shift
+      ;;
     --build | --output)
       if [[ -z "${2:-}" ]]; then
         echo "error: $1 needs a folder" >&2
         exit 2
       fi
-      if [[ "$1" == --build ]]; then build="$(realpath "$2")"; else output="$(realpath "$2")"; fi
+      if [[ "$1" == --build ]]; then build="$(realpath "$2")"; else output="$(realpath -m "$2")"; fi
       shift 2
       ;;
     *)
@@ -33,7 +38,9 @@ done
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 # shellcheck source=scripts/lib/packages.sh
 source scripts/lib/packages.sh
-install_packages package
+# shellcheck source=scripts/lib/bundle.sh
+source scripts/lib/bundle.sh
+install_packages "$kind"
 if [[ -z "$build" ]]; then
   # shellcheck source=scripts/lib/release.sh
   source scripts/lib/release.sh
@@ -48,11 +55,32 @@ if [[ "$commits" != 0 ]] && ! git describe --exact-match --match "v$version" >/d
 fi
 scratch="$(mktemp -d)"
 trap 'rm -rf "$scratch"' EXIT
-if ! cpack --config "$build/CPackConfig.cmake" -B "$scratch" -D CPACK_DEBIAN_PACKAGE_VERSION="$version" >"$scratch/log" 2>&1; then
-  cat "$scratch/log" >&2
-  exit 1
-fi
-package="$(ls "$scratch"/*.deb)"
+
+make_package() {
+  if ! cpack --config "$build/CPackConfig.cmake" -B "$scratch" -D CPACK_DEBIAN_PACKAGE_VERSION="$version" >"$scratch/log" 2>&1; then
+    cat "$scratch/log" >&2
+    exit 1
+  fi
+  package="$(ls "$scratch"/*.deb)"
+}
+
+# glibc stays the system's, because it must match the system's loader.
+make_archive() {
+  local name libraries program glibc
+  name="baton-$version-linux-$(uname -m)"
+  mapfile -t libraries < <(libraries_of "$build" | grep -vFf <(dpkg -L libc6 | grep -o '/lib[^/]*\.so\.[0-9]*$'))
+  copy_libraries "$scratch/$name" "${libraries[@]}"
+  mkdir "$scratch/$name/bin"
+  for program in baton baton-center baton-manager; do
+    copy_program "$build/bin/$program" "$scratch/$name/bin/$program" "\$ORIGIN/../lib"
+  done
+  glibc="$(objdump -p "$scratch/$name"/{bin,lib}/* | sed -n 's/.* GLIBC_\([0-9.]*\)$/\1/p' | sort -V | tail -n 1)"
+  echo "The archive runs with glibc $glibc or later." >&2
+  package="$scratch/$name.tar.gz"
+  tar -C "$scratch" --owner=0 --group=0 --mode=u=rwX,go=rX -czf "$package" "$name"
+}
+
+if [[ $kind == archive ]]; then make_archive; else make_package; fi
 mkdir -p "${output:=$PWD/build}"
 mv "$package" "$output/"
 echo "$output/$(basename "$package")"

@@ -13,7 +13,7 @@ cd "$(dirname "${BASH_SOURCE[0]}")/.."
 # shellcheck source=scripts/lib/packages.sh
 source scripts/lib/packages.sh
 
-install_packages build build-tests test lint package image
+install_packages build build-tests test lint package archive image
 install_node
 cmake --preset ci
 exec scripts/lib/run_tests.py build/ci "$@"

@@ -1,0 +1,39 @@
+#!/usr/bin/python3
+"""The archive runs wherever it is unpacked, and takes nothing but glibc from the system.
+
+Usage: tar_test.py BUILD. Packs what is in BUILD.
+"""
+import os
+import re
+import subprocess
+import sys
+import tarfile
+import tempfile
+from pathlib import Path
+
+TREE = Path(__file__).resolve().parents[3]
+GLIBC = re.compile(r"(ld-linux.*|libc|libm|libresolv)\.so\.\d")
+
+
+def loaded_by(*command):
+    done = subprocess.run(command, env={"LD_DEBUG": "files"}, capture_output=True, text=True, timeout=120, check=False)
+    return {Path(name) for name in re.findall("calling init: (.*)", done.stderr)}
+
+
+with tempfile.TemporaryDirectory(prefix="baton-tar-") as temporary:
+    packed = subprocess.check_output([TREE / "scripts/package.sh", "--tar", "--build", sys.argv[1], "--output", temporary],
+                                     text=True, umask=0o077).strip()
+    with tarfile.open(packed) as archive:
+        archive.extractall(f"{temporary}/my programs: ü")
+        assert all(member.mode & 0o044 == 0o044 and member.uid == 0 for member in archive), "another user could not read it"
+    folder, = Path(temporary, "my programs: ü").iterdir()
+    link = Path(temporary, "baton")
+    link.symlink_to(folder / "bin/baton")
+
+    usual = {library for program in folder.glob("bin/*") for library in loaded_by(program, "--version")}
+    with_sql = loaded_by(link, "archive", "--once", "--postgres", "no address at all")
+    assert "libpq.so.5" in {library.name for library in with_sql - usual}, with_sql
+    for library in usual | with_sql:
+        assert library.resolve().is_relative_to(folder.resolve()) != bool(GLIBC.fullmatch(library.name)), library
+
+    subprocess.run([TREE / "scripts/lib/main_job.py", "--limit", "10"], env={**os.environ, "BATON_BIN": f"{folder}/bin"}, check=True)
