@@ -7,6 +7,8 @@ baton_add_script_test(NAME scripts SCRIPT scripts_test.py KIND checks)
 baton_add_script_test(NAME build_progress SCRIPT build_test.py KIND checks)
 baton_add_script_test(NAME dependencies SCRIPT dependencies_test.py KIND checks
   ARGUMENTS "${BATON_RAFT_INCLUDE}/raft.h" "${BATON_RAFT_LIBRARY}")
+baton_add_script_test(NAME build_packages SCRIPT build_packages_test.py KIND checks NEEDS baton_for_scripts
+  ARGUMENTS "${PROJECT_BINARY_DIR}")
 baton_add_script_test(NAME planted_bugs SCRIPT planted_bugs_test.py KIND checks)
 baton_add_script_test(NAME simulation SCRIPT simulation_test.py KIND checks NEEDS baton_sim)
 baton_add_script_test(NAME lint SCRIPT ../../../scripts/lint.py KIND checks)
