@@ -11,12 +11,17 @@ build_release() {
     tests=ON more=(build-tests)
   fi
   install_packages build run "${more[@]}" || return
-  install_node || echo "Going on without npm: everything works but the page." >&2
   said="$(cmake --preset release -DBUILD_TESTING=$tests 2>&1)" || {
     echo "$said" >&2
     echo 'error: CMake cannot configure the build, for the reason above. Read on under "Other systems" in docs/install.md.' >&2
     return 1
   }
+  # Debian's npm is hundreds of packages, which apt unpacks on one core. The other cores can compile meanwhile, and the
+  # build below reports any error of theirs.
+  command -v npm >/dev/null || scripts/lib/build.py build/release baton_proto >/dev/null 2>&1 &
+  local compiling=$!
+  install_node || echo "Going on without npm: everything works but the page." >&2
+  wait $compiling || true
   scripts/lib/build.py build/release "$@"
 }
 
