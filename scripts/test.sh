@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
-# Installs what is missing, builds preset `ci` (sanitizers, warnings are errors) and runs every test.
+# Installs what is missing, builds preset `ci` (sanitizers, warnings are errors) and runs the tests. The slow cases with
+# real daemons are left to scripts/campaign.sh.
 #
 #   scripts/test.sh [CTEST ARGUMENTS]     for example: scripts/test.sh -R integration
 #
