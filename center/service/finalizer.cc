@@ -1,6 +1,5 @@
 #include "center/service/finalizer.h"
 
-#include <algorithm>
 #include <string>
 #include <utility>
 
@@ -11,10 +10,13 @@ Status check_center_versions(const v1::CenterPage& centers) {
   std::string names;
   for (const v1::CenterMember& center : centers.center()) {
     const bool is_known = center.feature_level_max() != 0;
-    if (!is_known && center.state() != v1::CENTER_DOWN)
+    if (!is_known && center.state() == v1::CENTER_DOWN)
+      return {ErrorCode::kConflict,
+              "center " + center.name() + " is down: start it with the new version, or remove it"};
+    if (!is_known)
       return {ErrorCode::kRetryLater,
               "the version of center " + center.name() + " is not known yet"};
-    if (is_known && center.feature_level_max() < level_number(kFeatureLevelNewest))
+    if (center.feature_level_max() < level_number(kFeatureLevelNewest))
       names += (names.empty() ? "" : ", ") + center.name();
   }
   if (names.empty()) return {};
@@ -23,24 +25,20 @@ Status check_center_versions(const v1::CenterPage& centers) {
 
 void Finalizer::finalize(std::function<void(const Status&)> done) {
   if (host_.ledger().rules() == kRulesNewest) return done(Status());
-  if (const Status ready = check_center_versions(list_centers()); !ready.ok()) return done(ready);
+  if (const Status ready = check_centers(); !ready.ok()) return done(ready);
   if (const Status ready = check_managers(); !ready.ok()) return done(ready);
   raise_level(std::move(done));
 }
 
 void Finalizer::finalize_if_centers_upgraded() {
-  if (host_.level() == kFeatureLevelNewest) return;
-  const v1::CenterPage page = list_centers();
-  const auto is_upgraded = [](const v1::CenterMember& center) {
-    return center.feature_level_max() >= level_number(kFeatureLevelNewest);
-  };
-  if (std::ranges::all_of(page.center(), is_upgraded)) raise_level([](const Status&) {});
+  if (host_.level() < kFeatureLevelNewest && check_centers().ok())
+    raise_level([](const Status&) {});
 }
 
-v1::CenterPage Finalizer::list_centers() const {
+Status Finalizer::check_centers() const {
   v1::CenterPage page;
   centers_.list(page);
-  return page;
+  return check_center_versions(page);
 }
 
 void Finalizer::raise_level(std::function<void(const Status&)> done) {

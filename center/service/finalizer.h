@@ -16,8 +16,8 @@
 
 namespace baton::center {
 
-// Returns conflict if a center runs an older program, which would stop at the first entry of the
-// newest level, or retry_later if a center that is up has not told its version yet.
+// Returns ok if every center is known to run the newest program. An older one would stop at the
+// first entry of the newest level.
 Status check_center_versions(const v1::CenterPage& centers);
 
 class Finalizer {
@@ -40,7 +40,7 @@ class Finalizer {
   void finalize_if_centers_upgraded();
 
  private:
-  [[nodiscard]] v1::CenterPage list_centers() const;
+  [[nodiscard]] Status check_centers() const;
   void raise_level(std::function<void(const Status&)> done);
   [[nodiscard]] Status check_managers() const;
   void tell_managers(Lsn index);

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "common/base/messages.h"
+#include "common/compat/formats.h"
 #include "common/daemon/flags.h"
 #include "programs/baton/kit/confirm.h"
 #include "programs/baton/kit/info_json.h"
@@ -188,6 +189,23 @@ void add_center_set(Program& program, CLI::App& noun) {
       ->required();
 }
 
+// A leader that has not been upgraded is at its own newest level already, and so reports success.
+void report_final_level(Query& query, std::uint32_t level) {
+  const Json result{{"feature_level", level}, {"final", true}};
+  if (known_level(level) == kFeatureLevelNewest || known_level(level) < FeatureLevel::k6)
+    return query.print_and_finish(result);
+  query.admin().list_centers(query.timeout(), [&query, level,
+                                               result](Result<client::Centers> centers) {
+    if (!centers.ok()) return query.fail(centers.status());
+    for (const client::CenterMember& center : centers.value()) {
+      if (center.feature_level_max > level)
+        return query.fail({ErrorCode::kConflict,
+                           "upgrade the leading center first: it is older than " + center.name});
+    }
+    query.print_and_finish(result);
+  });
+}
+
 int finalize(CommonOptions common, bool yes) {
   const char* question =
       "finish the upgrade, so that older versions of Baton refuse this cluster's data?";
@@ -195,8 +213,7 @@ int finalize(CommonOptions common, bool yes) {
   return run_query(std::move(common), [](Query& query) {
     query.admin().finalize(query.timeout(), [&query](Result<client::CenterInfo> center) {
       if (!center.ok()) return query.fail(center.status());
-      query.print_and_finish(
-          Json{{"feature_level", center.value().feature_level}, {"final", true}});
+      report_final_level(query, center.value().feature_level);
     });
   });
 }

@@ -64,8 +64,8 @@ int main(int argc, char** argv) {
         app, "--snapshot-log-bytes", options.snapshot_log_bytes,
         "Write a snapshot after this much log; smaller values speed up a restart");
     app.add_flag("--finalize", options.finalize,
-                 "Finish an upgrade at start, like `baton center finalize`; older versions of "
-                 "Baton then refuse the cluster's data");
+                 "Finish an upgrade once all centers are upgraded, like `baton center finalize`; "
+                 "older versions of Baton then refuse the cluster's data");
     app.add_option("--restored", restored,
                    "The data comes from a backup, or the other centers are gone for good: end all "
                    "claims, seal all shards and begin "

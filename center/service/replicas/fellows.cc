@@ -225,6 +225,8 @@ std::string Fellows::obstacle_to_founding() const {
                     options_.peers.end(),
                     [](const std::string& theirs, const auto& own) { return theirs == own.first; }))
       return "the --peers of " + name + " has other names";
+    if (report->feature_level_max() < level_number(kFeatureLevelNewest))
+      return name + " runs an older version of Baton";
   }
   const std::string& founder = options_.peers.begin()->first;
   return founder == options_.name ? "" : founder + " founds the cluster";

@@ -94,7 +94,7 @@ TEST_CASE("finalize names a connected older manager, which may still join later"
   CHECK(world.manager->ask(finalize_query()).code() == v1::OK);
 }
 
-TEST_CASE("finalize names an older center, and does not wait for one that is down", "[level]") {
+TEST_CASE("finalize names a center that is older, or down", "[level]") {
   const auto with_follower = [](std::uint32_t level, v1::CenterState state) {
     v1::CenterPage page;
     page.add_center()->set_feature_level_max(level_number(kFeatureLevelNewest));
@@ -107,7 +107,8 @@ TEST_CASE("finalize names an older center, and does not wait for one that is dow
   CHECK(with_follower(6, v1::CENTER_UP).to_string() ==
         "conflict: upgrade these older centers first: c2");
   CHECK(with_follower(0, v1::CENTER_BEHIND).code() == ErrorCode::kRetryLater);
-  CHECK(with_follower(0, v1::CENTER_DOWN).ok());
+  CHECK_THAT(with_follower(0, v1::CENTER_DOWN).to_string(),
+             Catch::StartsWith("conflict: center c2 is down"));
   CHECK(with_follower(level_number(kFeatureLevelNewest), v1::CENTER_UP).ok());
 }
 
