@@ -1,7 +1,7 @@
 # Every library that Baton uses, with the oldest version it is known to work with (all are in Debian 12).
 set(CMAKE_FIND_PACKAGE_TARGETS_GLOBAL ON)  # a project that embeds Baton links them too
 find_package(Threads REQUIRED)
-find_package(Boost 1.81 REQUIRED)
+find_package(Boost 1.81 CONFIG REQUIRED)
 find_package(Protobuf 3.21 REQUIRED)
 find_package(Snappy 1.1 CONFIG REQUIRED)  # LevelDB's package links it but does not find it
 find_package(leveldb 1.23 CONFIG REQUIRED)

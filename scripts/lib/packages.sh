@@ -171,7 +171,9 @@ install_packages() {
   [[ ${#missing[@]} == 0 ]] && return
   command -v apt-get >/dev/null || cannot_install "this system has no apt-get" "${missing[@]}" || return
   if [[ "$(id -u)" != 0 ]] && ! { command -v sudo >/dev/null && sudo true; }; then
-    cannot_install "this user cannot install packages. Run the script once as root, or with the right to sudo" "${missing[@]}" || return
+    cannot_install "this user cannot install packages" "${missing[@]}" ||
+      echo "Root can install them from this checkout with: bash -c 'source scripts/lib/packages.sh && install_packages $*'" >&2
+    return 1
   fi
   found="$(find_packages "${missing[@]}")" || return
   mapfile -t missing <<<"$found"

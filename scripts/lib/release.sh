@@ -7,8 +7,9 @@ build_release() {
   # shellcheck source=scripts/lib/packages.sh
   source scripts/lib/packages.sh
   local said tests=OFF more=()
-  if [[ "$*" != baton_product || -e build/release/tests/CTestTestfile.cmake ]]; then
+  if [[ "$*" != baton_product || -e build/release/with-tests ]]; then
     tests=ON more=(build-tests)
+    mkdir -p build/release && touch build/release/with-tests
   fi
   install_packages build run "${more[@]}" || return
   said="$(cmake --preset release -DBUILD_TESTING=$tests 2>&1)" || {

@@ -15,7 +15,7 @@ SCRIPTS = Path(__file__).resolve().parents[3] / "scripts"
 # Stand-ins for dpkg-query and apt-get: the test machine's own packages must not matter, nor change.
 DPKG_QUERY = """#!/bin/sh
 for last; do :; done
-if [ "$last" = libraft-dev ]; then VERSION=$RAFT; else VERSION=99; fi
+if [ "$last" = libraft-dev ]; then VERSION=$RAFT; else VERSION=9:99; fi
 case " $INSTALLED " in *" $last "*) echo "installed $VERSION";; *) exit 1;; esac
 """
 APT_GET = """#!/bin/sh
@@ -27,7 +27,7 @@ exit "$APT_STATUS"
 """
 APT_CACHE = """#!/bin/sh
 for name; do
-  case " $UNKNOWN " in *" $name "*) ;; *) printf '%s:\\n  Candidate: 99\\n' "$name";; esac
+  case " $UNKNOWN " in *" $name "*) ;; *) printf '%s:\\n  Candidate: 9:99\\n' "$name";; esac
 done
 """
 SUDO = "#!/bin/sh\nexec \"$@\"\n"
