@@ -3,7 +3,7 @@
 
 scripts/lib/run_tests.py FOLDER [CTEST ARGUMENTS]
 
-Each test names its targets (baton_register_test in tests/CMakeLists.txt). Without arguments all tests run, and only the
+Each test names its targets (baton_register_test in tests/CMakeLists.txt). Without arguments all of ctest's tests run, and only the
 product is built first: the tests that wait for real daemons run while the other tests compile.
 Ends with ctest's summary and its exit code."""
 import json
@@ -13,6 +13,7 @@ import subprocess
 import sys
 from pathlib import Path
 
+import daemon_cases
 import skipped
 from build import build
 
@@ -23,8 +24,14 @@ def chosen_targets(ctest: list[str]) -> list[str]:
                    if field["name"] == "FIXTURES_REQUIRED" for target in field["value"]})
 
 
+def print_left_out(folder: Path) -> None:
+    skipped.main(folder)
+    if ran := daemon_cases.ran_in((folder / "Testing/Temporary/LastTest.log").read_text(errors="replace")):
+        print(f"\n{daemon_cases.table(ran)}\nThe campaign also runs earlier releases, RabbitMQ and the long random tests.\n")
+
+
 def run(folder: Path, ctest: list[str], environment: dict[str, str]) -> int:
-    """Passes ctest's output on, and puts the reasons for what was skipped before its summary."""
+    """Passes ctest's output on, and puts what was skipped or left to the campaign before its summary."""
     summary: list[str] = []
     with subprocess.Popen(ctest, stdout=subprocess.PIPE, text=True, errors="replace", env=os.environ | environment) as running:
         for line in running.stdout or ():
@@ -32,9 +39,11 @@ def run(folder: Path, ctest: list[str], environment: dict[str, str]) -> int:
                 summary.append(line)
             else:
                 print(line, end="", flush=True)
-    if summary:
-        skipped.main(folder)
-    print(*summary, sep="", end="")
+    try:
+        if summary:
+            print_left_out(folder)
+    finally:
+        print(*summary, sep="", end="")
     return running.returncode
 
 
