@@ -8,7 +8,6 @@
 #include <utility>
 
 #include "common/base/messages.h"
-#include "common/compat/formats.h"
 #include "common/daemon/flags.h"
 #include "programs/baton/kit/confirm.h"
 #include "programs/baton/kit/info_json.h"
@@ -191,18 +190,16 @@ void add_center_set(Program& program, CLI::App& noun) {
 
 // A leader that has not been upgraded is at its own newest level already, and so reports success.
 void report_final_level(Query& query, std::uint32_t level) {
-  const Json result{{"feature_level", level}, {"final", true}};
-  if (known_level(level) == kFeatureLevelNewest || known_level(level) < FeatureLevel::k6)
-    return query.print_and_finish(result);
-  query.admin().list_centers(query.timeout(), [&query, level,
-                                               result](Result<client::Centers> centers) {
-    if (!centers.ok()) return query.fail(centers.status());
-    for (const client::CenterMember& center : centers.value()) {
-      if (center.feature_level_max > level)
+  query.admin().list_centers(query.timeout(), [&query,
+                                               level](const Result<client::Centers>& centers) {
+    // Before 0.3.0 there is only one center, and no list.
+    for (const client::CenterMember& center : centers.ok() ? centers.value() : client::Centers()) {
+      if (center.feature_level_max > level) {
         return query.fail({ErrorCode::kConflict,
                            "upgrade the leading center first: it is older than " + center.name});
+      }
     }
-    query.print_and_finish(result);
+    query.print_and_finish(Json{{"feature_level", level}, {"final", true}});
   });
 }
 
