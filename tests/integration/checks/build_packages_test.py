@@ -47,7 +47,7 @@ def with_dependencies(wanted):
 
 
 def files_used(build):
-    output_of("cmake", "--preset", "release", "-B", build, "-DBATON_CCACHE=OFF")
+    output_of("cmake", "--preset", "release", "-B", build, "-DBATON_CCACHE=OFF", "-DBATON_PACKAGE_DATABASE=")
     found = re.findall(r"^(\w+):(?:FILE)?PATH=(/.*)", (build / "CMakeCache.txt").read_text(), re.MULTILINE)
     files = {path for name, path in found if not name.startswith("CMAKE_INSTALL_")}
     commands = output_of("ninja", "-C", build, "-t", "commands", "baton_product")
