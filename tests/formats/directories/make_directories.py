@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 """Makes the data directories of a small cluster in which there is a bit of everything, for later releases to open.
 
-    BATON_BIN=<folder of a release's programs> make_directories.py 0.2.0 [--from 0.1.0 [--finalize]]
+    BATON_BIN=<folder of a release's programs> make_directories.py 0.2.0 [--from 0.1.0 [--finalize] | --three-machines]
 
 writes a folder with directories.tar.xz (center, m1, m2, m3) and told.json: what the cluster said of it all, before it
 ended. Run once for a release, with its own programs; tests/integration/releases opens the directories.
@@ -11,6 +11,8 @@ ended. Run once for a release, with its own programs; tests/integration/releases
                              `baton archive` had written of it some time before.
 0.2.0-from-0.1.0             The directories of 0.1.0 after more work, all stopped.
 0.2.0-from-0.1.0-finalized   The same after `baton center finalize` and yet more work. m2 is killed, the others are stopped.
+0.3.0-three-machines         Three centers (c1, c2, c3) and three copies, with topics, users and AMQP. c3 and m3 are killed and
+                             miss the last work. Then c1 and m1 are stopped, and c2 and m2 are killed.
 """
 import argparse
 import io
@@ -34,6 +36,7 @@ from agent_process import AgentProcess  # noqa: E402  (the paths must be set fir
 from directories import identity_version, opened  # noqa: E402
 from operator_tools import post  # noqa: E402
 from postgres_server import PROGRAMS, PostgresServer  # noqa: E402
+from three_machines import add_exchanges, add_topics, add_users, answers, await_sent, send, three_machines
 from trio import BIN, Daemon, Trio, await_condition  # noqa: E402
 from worker import Worker  # noqa: E402
 
@@ -41,6 +44,8 @@ from worker import Worker  # noqa: E402
 FOREVER = "3600d"
 # So small that the archive has a finished segment and a snapshot that was replaced.
 CENTER = ["--snapshot-log-bytes", "16KiB", "--archive-max", "256KiB"]
+# An upgraded cluster also needs room for the history of the earlier release.
+UPGRADED_CENTER = ["--snapshot-log-bytes", "16KiB", "--archive-max", "768KiB"]
 KEPT = ("--keep", "all", "--keep-age", FOREVER, "--key-window", FOREVER)
 # For an agent. It saves at the start and when it is asked to, and only ends in an attempt that finds a checkpoint.
 ENDS_NEXT_TIME = """[ -s "$BATON_CHECKPOINT_FILE" ] && exec cat "$BATON_CHECKPOINT_FILE"
@@ -356,18 +361,23 @@ def work_after_upgrade(trio: Trio, queue: str) -> None:
 
 
 def record_upgraded(release: str, earlier: str, finalize: bool) -> None:
-    with opened(HERE / earlier, CENTER) as (trio, _):
-        await_condition(lambda: trio.queue("families")["claimed"] == 0, 120, "the old claims have expired")
+    with opened(HERE / earlier, UPGRADED_CENTER) as (trio, before):
+        old_identity = identity_version(trio.center)
+        await_condition(lambda: not any(row["claimed"] for row in trio.rows("queue", "ls") if row["name"] != "web"), 120,
+                        "the old claims have expired, except the long one over HTTP")
         work_after_upgrade(trio, "upgraded")
         await_snapshot(trio)
         if finalize:
             trio.baton("center", "finalize", "--yes")
-            await_condition(lambda: 1 not in map(identity_version, trio.daemons()), 60, "all daemons are finalized")
-            name_some(trio)
-            employ_agents(trio)
+            await_condition(lambda: old_identity not in map(identity_version, trio.daemons()), 60, "all daemons are finalized")
+            if "agents" in before:
+                add_topics(trio)
+            else:
+                name_some(trio)
+                employ_agents(trio)
             await_snapshot(trio)
         work_after_upgrade(trio, "lately")
-        told = what_is_told(trio)
+        told = what_is_told(trio) | {"bearer_claims": before.get("bearer_claims", [])}
         if finalize:
             trio.managers[1].kill()
         for daemon in reversed(trio.daemons()):
@@ -375,14 +385,42 @@ def record_upgraded(release: str, earlier: str, finalize: bool) -> None:
         save(trio, told, f"{release}-from-{earlier}" + ("-finalized" if finalize else ""))
 
 
+def record_three_machines(release: str) -> None:
+    with three_machines(CENTER) as cluster:
+        set_queues(cluster)
+        fill_a_stretch(cluster)
+        finish_some(cluster)
+        secrets = add_users(cluster)
+        add_topics(cluster)
+        add_exchanges(cluster)
+        sent = ["before the snapshot", "without the third machine"]
+        send(cluster, sent[0])
+        await_snapshot(cluster)
+        stopped, killed, behind = zip(cluster.managers, cluster.centers)
+        for daemon in behind:
+            daemon.kill()
+        cluster.await_shards(lambda shards: all(row["leader"] in ("m1", "m2") for row in shards.values()), "the others lead")
+        send(cluster, sent[1])
+        await_sent(cluster, len(sent))
+        told = what_is_told(cluster) | answers(cluster) | {"secrets": secrets, "sent": sent}
+        for daemon in stopped:
+            assert daemon.terminate() == 0
+        for daemon in killed:
+            daemon.kill()
+        save(cluster, told, f"{release}-three-machines")
+
+
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("release")
     parser.add_argument("--from", dest="earlier")
     parser.add_argument("--finalize", action="store_true")
+    parser.add_argument("--three-machines", action="store_true")
     arguments = parser.parse_args()
     os.environ["PATH"] = f"{BIN}:{os.environ['PATH']}"  # for the commands of consumers
-    if arguments.earlier:
+    if arguments.three_machines:
+        record_three_machines(arguments.release)
+    elif arguments.earlier:
         record_upgraded(arguments.release, arguments.earlier, arguments.finalize)
     else:
         record_new(arguments.release)

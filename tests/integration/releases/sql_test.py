@@ -12,6 +12,7 @@ from pathlib import Path
 HERE = Path(__file__).resolve().parent
 sys.path[:0] = [str(HERE.parent), str(HERE.parent / "postgres")]
 from directories import DIRECTORIES, opened  # noqa: E402  (the paths must be set first)
+from levels import RELEASES
 from postgres_server import PostgresServer  # noqa: E402
 from trio import Trio, run_cases  # noqa: E402
 
@@ -34,19 +35,17 @@ def archive_and_ask(trio: Trio, queries: Path) -> None:
 
 
 def old_tables_are_continued_and_new_ones_are_like_them() -> None:
-    releases = sorted(HERE.glob("sql_[0-9]*"))
-    assert releases, "nothing is recorded"
-    for release in releases:
-        recording = DIRECTORIES / release.name.removeprefix("sql_").replace("_", ".")
+    for release in RELEASES[1:]:  # The first had no archiver.
+        recording, queries = DIRECTORIES / release.version, HERE / f"sql_{release.version.replace('.', '_')}/queries.sql"
         start_over((recording / "tables.sql").read_text(encoding="utf-8"))
         columns = set(SERVER.rows(COLUMNS))
         answers = set(SERVER.rows("SELECT * FROM baton.answers"))  # The user's own view of finished tasks.
         with opened(recording) as (trio, _):
-            archive_and_ask(trio, release / "queries.sql")
+            archive_and_ask(trio, queries)
             assert answers and answers <= set(SERVER.rows("SELECT * FROM baton.answers"))
             assert columns <= set(SERVER.rows(COLUMNS))
             start_over()
-            archive_and_ask(trio, release / "queries.sql")
+            archive_and_ask(trio, queries)
             missing = columns - set(SERVER.rows(COLUMNS))
             assert not missing, f"new tables have no {missing}"
 

@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 """An upgraded cluster keeps its formats until `baton center finalize`.
 
-It starts from the directories of 0.1.0 and 0.2.0. go_back_test.py goes there and back with the real programs of a release.
+It starts from the directories of each release. go_back_test.py goes there and back with the real programs of a release.
 """
 import json
 import subprocess
@@ -15,7 +15,7 @@ from pathlib import Path
 HERE = Path(__file__).resolve().parent
 sys.path.insert(0, str(HERE.parent))
 from directories import DIRECTORIES, SNAPSHOTS, answer, identity_version, opened, stop_and_check, work  # noqa: E402  (after the path)
-from levels import FORMATS, NEWEST_LEVEL
+from levels import FORMATS, NEWEST_LEVEL, RELEASES, Release
 from trio import Daemon, Trio, await_condition, run_cases  # noqa: E402
 
 IDENTITY = FORMATS[NEWEST_LEVEL]["identity"]
@@ -116,17 +116,22 @@ def a_config_key_finalizes_at_start() -> None:
         await_condition(lambda: {identity_version(daemon) for daemon in trio.daemons()} == {IDENTITY}, 60, "identities")
 
 
-def a_cluster_of_0_2_0_keeps_its_formats_until_finalize() -> None:
-    with opened(DIRECTORIES / "0.2.0", SNAPSHOTS) as (trio, _):
+def check_keeps_formats(release: Release) -> None:
+    with opened(DIRECTORIES / release.version, SNAPSHOTS) as (trio, _):
         def formats() -> tuple[set[int], int]:
             return {identity_version(daemon) for daemon in trio.daemons()}, answer(trio, "center", "status")["feature_level"]
         work(trio, "before")
-        assert formats() == ({2}, 5), formats()
+        assert formats() == ({FORMATS[release.level]["identity"]}, release.level), formats()
         trio.baton("center", "finalize", "--yes")
         await_condition(lambda: formats() == ({IDENTITY}, NEWEST_LEVEL), 60, "identities and level")
         work(trio, "after")
         stop_and_check(trio)
 
 
+def a_cluster_of_each_later_release_keeps_its_formats_until_finalize() -> None:
+    for release in RELEASES[1:]:
+        check_keeps_formats(release)
+
+
 run_cases([nothing_newer_is_written_before_finalize, finalize_under_load_reaches_a_manager_that_was_away,
-           a_config_key_finalizes_at_start, a_cluster_of_0_2_0_keeps_its_formats_until_finalize])
+           a_config_key_finalizes_at_start, a_cluster_of_each_later_release_keeps_its_formats_until_finalize])

@@ -1,0 +1,62 @@
+#!/usr/bin/python3
+"""Today's programs serve what three machines of a release have stored, before and after `baton center finalize`.
+
+Usage: three_machines_test.py VERSION.
+"""
+import sys
+
+from three_machines import PROPERTIES, amqp_channel, check_recorded_state, opened_machines, send
+from directories import answer, check_same, identity_version
+from doors import Inbox
+from levels import FORMATS, NEWEST_LEVEL
+from operator_tools import PATIENCE, expect
+from secured import Secured
+from trio import await_condition, run_cases
+
+VERSION = sys.argv.pop(1)
+
+
+def check_level(cluster: Secured, level: int) -> None:
+    status = answer(cluster, "center", "status")
+    expect((status["feature_level"], status["voters"], status["replicas"]), (level, 3, 3))
+    await_condition(lambda: set(map(identity_version, cluster.daemons())) == {FORMATS[level]["identity"]}, PATIENCE,
+                    f"all directories are at level {level}")
+
+
+def check_arrivals(cluster: Secured, texts: list[str]) -> None:
+    cluster.await_known("billing", len(texts))
+    expect(sorted(row["payload"] for row in cluster.consume("billing", len(texts))), sorted(texts))
+    with amqp_channel(cluster) as channel:
+        for queue in ("paid", "large"):
+            inbox = Inbox(channel, queue, auto_ack=True)
+            expect(sorted(inbox.await_size(len(texts))), sorted(texts))
+            for method, properties, _ in inbox:
+                expect((method.exchange, method.routing_key), ("sales", "eu.paid"))
+                check_same(PROPERTIES, vars(properties), queue)  # A delivery adds headers of its own.
+
+
+def all_is_served_before_and_after_finalize_and_without_one_machine() -> None:
+    with opened_machines(VERSION) as (cluster, told):
+        check_recorded_state(cluster, told)
+        check_level(cluster, told["center"][0]["feature_level"])
+        cluster.baton("center", "finalize", "--yes")
+        check_level(cluster, NEWEST_LEVEL)
+
+        cluster.leader().kill()
+        cluster.managers[2].kill()
+        cluster.await_shards(lambda shards: all(row["leader"] in ("m1", "m2") for row in shards.values()), "the others lead")
+        check_recorded_state(cluster, told)
+        send(cluster, "today")
+        check_arrivals(cluster, [*told["sent"], "today"])
+        cluster.start()
+        cluster.stop_and_verify()
+
+
+def subscriptions_and_bindings_work_before_finalize() -> None:
+    with opened_machines(VERSION) as (cluster, told):
+        send(cluster, "today")
+        check_arrivals(cluster, [*told["sent"], "today"])
+        check_level(cluster, told["center"][0]["feature_level"])
+
+
+run_cases([all_is_served_before_and_after_finalize_and_without_one_machine, subscriptions_and_bindings_work_before_finalize])
