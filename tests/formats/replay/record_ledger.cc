@@ -3,6 +3,7 @@
 //
 // Run once for a release, by its own code. `simulated-SEED` is the log of a simulated cluster;
 // `modelled-SEED` one that the generator of the ledger's model made, for what is too rare there.
+// `replicated-SEED` simulates three centers and three copies, and `topics-SEED` adds topics to that.
 //
 //   baton_record_ledger DIR NAME...
 //       records each to DIR/NAME.gz, and to DIR/uses.txt what they make use of
@@ -51,8 +52,8 @@ void read_segment(leveldb::Env& env, const std::string& path, Entries& entries) 
 }
 
 // The archive of the cluster's center keeps every entry as it was in the log.
-Entries simulate(std::uint64_t seed) {
-  sim::SimWorld world(seed, sim::SimPlan::draw(seed));
+Entries simulate(std::uint64_t seed, sim::SimShape shape) {
+  sim::SimWorld world(seed, sim::SimPlan::draw(seed, shape));
   sim::SimCluster cluster(world);
   cluster.run();
   cluster.run_for(std::chrono::minutes(1));  // Let the last entries reach the archive.
@@ -114,9 +115,11 @@ Entries entries_of(std::string_view name) {
       std::from_chars(name.data() + dash + 1, name.data() + name.size(), seed);
   const std::string_view kind = name.substr(0, dash);
   const bool right = error == std::errc() && end == name.data() + name.size();
-  if (right && kind == "simulated") return simulate(seed);
+  if (right && kind == "simulated") return simulate(seed, {});
+  if (right && (kind == "replicated" || kind == "topics"))
+    return simulate(seed, {.centers = 3, .replicas = 3, .topics = kind == "topics"});
   if (right && kind == "modelled") return model(seed);
-  throw std::runtime_error("neither simulated-SEED nor modelled-SEED: " + std::string(name));
+  throw std::runtime_error("not a name such as simulated-17: " + std::string(name));
 }
 
 void look(std::string_view name) {
@@ -144,7 +147,8 @@ void record_all(const std::string& directory, const std::vector<std::string>& na
 int main(int argc, char** argv) {
   const std::vector<std::string> names(argv + std::min(argc, 2), argv + argc);
   if (names.empty()) {
-    std::cerr << "usage: baton_record_ledger DIR|--look simulated-SEED|modelled-SEED...\n";
+    std::cerr << "usage: baton_record_ledger DIR|--look KIND-SEED...\n"
+                 "KIND is simulated, replicated, topics or modelled.\n";
     return 2;
   }
   try {
