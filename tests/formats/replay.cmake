@@ -11,4 +11,5 @@ baton_test_code(baton_record_ledger)
 baton_add_test(NAME ledger_replay_test KIND format
   SOURCES replay/ledger_replay_test.cc
   LIBRARIES baton_ledger_recording baton::center_storage)
-target_compile_definitions(ledger_replay_test PRIVATE BATON_RECORDINGS_DIR="${CMAKE_CURRENT_SOURCE_DIR}/replay")
+target_compile_definitions(ledger_replay_test PRIVATE BATON_RECORDINGS_DIR="${CMAKE_CURRENT_SOURCE_DIR}/replay"
+  BATON_RELEASE_LIST="${PROJECT_SOURCE_DIR}/scripts/releases.txt")

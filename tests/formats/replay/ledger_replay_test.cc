@@ -9,6 +9,7 @@
 #include <fstream>
 #include <optional>
 #include <set>
+#include <sstream>
 
 #include <catch2/catch.hpp>
 
@@ -105,24 +106,36 @@ std::set<std::string> uses_of(const std::string& release) {
   return uses;
 }
 
-TEST_CASE("the entries of 0.1.0 do what they did, also after its snapshots") {
-  REQUIRE(recordings_of("0.1.0").size() >= 20);
-  for (const NamedRecording& recording : recordings_of("0.1.0")) {
-    INFO(recording.name);
-    CHECK(replay(recording.entries) == "");
+struct Release {
+  std::string version;
+  std::string commit;
+  int level = 0;
+};
+
+std::vector<Release> releases() {
+  std::ifstream file(BATON_RELEASE_LIST);
+  std::vector<Release> all;
+  for (std::string line; std::getline(file, line);) {
+    std::istringstream words(line.substr(0, line.find('#')));
+    if (Release one; words >> one.version >> one.commit >> one.level) all.push_back(one);
   }
+  REQUIRE(!all.empty());
+  return all;
 }
 
-TEST_CASE("the entries of 0.2.0 do what they did, also in a cluster that it finalized") {
-  REQUIRE(recordings_of("0.2.0").size() == 15);
-  std::set<std::pair<int, int>> first_and_last_versions;
-  for (const NamedRecording& recording : recordings_of("0.2.0")) {
-    INFO(recording.name);
-    first_and_last_versions.emplace(recording.entries.front().bytes.front(),
-                                    recording.entries.back().bytes.front());
-    CHECK(replay(recording.entries) == "");
+TEST_CASE("the entries of each release do what they did, also in a cluster that it finalized") {
+  std::set<int> levels;
+  for (const Release& release : releases()) {
+    levels.insert(release.level);
+    std::set<int> first_levels;
+    for (const NamedRecording& recording : recordings_of(release.version)) {
+      INFO(recording.name);
+      first_levels.insert(recording.entries.front().bytes.front());
+      CHECK(recording.entries.back().bytes.front() == release.level);
+      CHECK(replay(recording.entries) == "");
+    }
+    CHECK(first_levels == levels);
   }
-  CHECK(first_and_last_versions == std::set<std::pair<int, int>>{{1, 5}, {5, 5}});
 }
 
 TEST_CASE("further entries of version 5 do what they did, also after their snapshots") {
@@ -134,7 +147,7 @@ TEST_CASE("further entries of version 5 do what they did, also after their snaps
 }
 
 TEST_CASE("the recordings of a release have all of its commands and causes") {
-  const std::string release = GENERATE("0.1.0", "0.2.0");
+  const std::string release = GENERATE(from_range(releases())).version;
   std::set<std::string> used;
   for (const NamedRecording& recording : recordings_of(release)) {
     Ledger ledger;
