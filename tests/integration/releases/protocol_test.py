@@ -37,10 +37,13 @@ REQUESTS = [broker.Hello, broker.Ping, broker.Produce, broker.ProducerResolved, 
             broker.EndWait, broker.Operations, broker.Heartbeat, broker.Act, broker.Query]
 if "proto/events.proto" in FILES:
     REQUESTS.append(importlib.import_module("proto.events_pb2").Follow)
-# Fields that only managers send, or that are unused.
+if "proto/topics.proto" in FILES:
+    REQUESTS.append(importlib.import_module("proto.topics_pb2").TopicRequest)
+# Fields that only daemons send, or that are unused.
 NOT_A_CLIENTS = {f"Hello.{name}" for name in ("feature", "credentials_kind", "credentials", "cluster", "cluster.hi",
                                               "cluster.lo", "name", "store", "store.hi", "store.lo", "generation_seen",
-                                              "index_seen")}
+                                              "index_seen", "page", "life", "life.hi", "life.lo", "to", "protection",
+                                              "protection.tls", "protection.tls_optional", "protection.auth")}
 
 
 def all_fields(descriptor: Any, path: str) -> Iterator[str]:
