@@ -27,6 +27,8 @@ RELEASE = HERE / f"command_line_{sys.argv.pop(1).replace('.', '_')}"
 PROGRAMS = ("baton", "baton-center", "baton-manager")
 # Abbreviations used in the command lines.
 GENERAL = {"G": "--manager $BATON_MANAGER --timeout 20s -v", "G2": "--manager $BATON_MANAGER -v"}
+GENERAL["S2"] = "--manager $(cat secured) --tls-dir trust --secret-file secret -v"
+GENERAL["S"] = GENERAL["S2"] + " --timeout 20s"
 
 
 def flags() -> dict[str, list[list[str]]]:
@@ -37,7 +39,7 @@ def flags() -> dict[str, list[list[str]]]:
 
 def session(release: Path = RELEASE) -> list[tuple[int, str, str]]:
     """The exit code, the command and what it printed, of each line."""
-    text = re.sub(r"\$(G2?)\b", lambda short: GENERAL[short.group(1)], (release / "session.txt").read_text())
+    text = re.sub(r"\$([GS]2?)\b", lambda short: GENERAL[short.group(1)], (release / "session.txt").read_text())
     return [(int(code), command, said) for code, command, said in re.findall(r"^(\d+) (.*)(?:\n> (.*))?", text, re.MULTILINE)]
 
 

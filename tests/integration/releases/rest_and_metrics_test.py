@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 """Programs that were written for a release's REST API, and dashboards for its metrics, work with today's daemons.
 
-rest_* has a release's openapi.json, and requests for all of its operations. metrics_* has its series by daemon.
+rest_* has a release's openapi.json, and requests for the operations that it added. metrics_* has its series by daemon.
 """
 import json
 import re
@@ -15,6 +15,7 @@ HERE = Path(__file__).resolve().parent
 sys.path[:0] = [str(HERE.parent / folder) for folder in ("", "http", "operations")]
 from agent_process import AgentProcess  # noqa: E402  (the paths must be set first)
 from checked_api import SEEN, Api, Events, operations_of  # noqa: E402
+from levels import RELEASES
 from operator_tools import ask, await_ready  # noqa: E402
 from trio import Trio, await_condition, run_cases  # noqa: E402
 
@@ -24,9 +25,8 @@ PROSE = {"description", "summary", "title", "$comment"}
 
 
 def recorded(kind: str) -> list[Path]:
-    folders = sorted(HERE.glob(f"{kind}_[0-9]*"))
-    assert folders, f"nothing is recorded of {kind}"
-    return folders
+    """The folders of all releases but the first, which had no HTTP."""
+    return [HERE / f"{kind}_{release.version.replace('.', '_')}" for release in RELEASES[1:]]
 
 
 def breaks(was: Any, now: Any, path: str, in_request: bool = False) -> Iterator[str]:
@@ -63,7 +63,7 @@ def all_that_was_described_still_is() -> None:
 
 
 def every_request_is_answered_as_it_was() -> None:
-    for release in recorded("rest"):
+    for number, release in enumerate(recorded("rest"), 1):
         operations = operations_of(json.loads((release / "openapi.json").read_text()))
         if release.name == "rest_0_2_0":  # Its own answer to `Prefer: wait` matched two of these choices.
             choices = operations["POST /tasks"]["responses"]["200"]["content"]["application/json"]["schema"]
@@ -73,8 +73,9 @@ def every_request_is_answered_as_it_was() -> None:
         with Trio(managers=2, http=True) as trio, AgentProcess(trio, "ada", *flags), AgentProcess(trio, "bob", *flags):
             await_ready(*trio.daemons())
             a, b = (Api(manager.http, operations) for manager in trio.managers)
-            use_all = runpy.run_path(str(release / "usage.py"))["use_all"]
-            use_all(a, b, Events, lambda condition: await_condition(condition, 60, release.name))
+            for folder in recorded("rest")[:number]:
+                use_all = runpy.run_path(str(folder / "usage.py"))["use_all"]
+                use_all(a, b, Events, lambda condition: await_condition(condition, 60, folder.name))
         unused = operations.keys() - {seen.rpartition(" ")[0] for seen in SEEN}
         assert not unused, f"never asked: {unused}"
 
