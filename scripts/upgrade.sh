@@ -1,8 +1,9 @@
 #!/usr/bin/env bash
 # Rehearses an upgrade under load: an older Baton runs, the daemons change to today's one at a time, go back, go forward
-# again, and the upgrade is finalized. Clients of both versions work all the while.
+# again, and the upgrade is finalized. Clients of both versions work all the while. From 0.3.0 on, the cluster has the
+# daemons of three machines: three centers, and three managers with three copies.
 #
-#   scripts/upgrade.sh OLD_REF      a release such as 0.2.0, or any commit
+#   scripts/upgrade.sh OLD_REF      a release such as 0.3.0, or any commit
 #
 # OLD_REF is built once from git history, into ${XDG_CACHE_HOME:-~/.cache}/baton/releases. Exit 1 if a request failed, or
 # a task was lost or done twice. BATON_BIN names a folder of today's binaries to use instead of building.
@@ -12,7 +13,7 @@ if [[ "${1:-}" == -h || "${1:-}" == --help ]]; then
   exit 0
 fi
 if [[ $# != 1 || -z "$1" ]]; then
-  echo "error: name one release or commit, as in: scripts/upgrade.sh 0.2.0" >&2
+  echo "error: name one release or commit, as in: scripts/upgrade.sh 0.3.0" >&2
   exit 2
 fi
 [[ -z "${BATON_BIN:-}" ]] || BATON_BIN="$(realpath "$BATON_BIN")"

@@ -18,6 +18,7 @@ from cases import skip  # noqa: E402
 from directories import (DIRECTORIES, SNAPSHOTS, answer, check_tasks, identity_version, opened,  # noqa: E402
                          stop_and_check, up, work)
 from postgres_server import PostgresServer  # noqa: E402
+from three_machines import await_sent, check_recorded_state, opened_machines, send
 from trio import BIN, Daemon, StartError, Trio, await_condition, run_cases  # noqa: E402
 
 if not os.environ.get("BATON_OLD_BIN"):
@@ -74,7 +75,7 @@ def older_programs_take_the_data_back_until_finalize() -> None:
 
 def older_programs_take_their_recorded_directories_back() -> None:
     """Those that the release has left, and those that a later one has used without finalizing them."""
-    recordings = [*DIRECTORIES.glob(f"{VERSION}*"), *DIRECTORIES.glob(f"*-from-{VERSION}")]
+    recordings = [*DIRECTORIES.glob(VERSION), *DIRECTORIES.glob(f"{VERSION}-from-*"), *DIRECTORIES.glob(f"*-from-{VERSION}")]
     assert recordings, f"nothing is recorded of {VERSION}"
     for recording in sorted(recordings):
         print(f"  {recording.name}", flush=True)
@@ -118,5 +119,21 @@ def an_older_manager_and_archiver_go_on_after_a_restore() -> None:
         await_condition(lambda: up(trio) == {"m1", "m2"}, 60, "both managers have a new shard")
 
 
+def three_older_machines_take_their_recorded_directories_back() -> None:
+    with opened_machines(VERSION) as (cluster, told):
+        work(cluster, "today")
+        left = cluster.produce("left", range(50))
+        for daemon in cluster.daemons():
+            daemon.kill()
+        switch(cluster.daemons(), OLD)
+        cluster.start()
+        check_recorded_state(cluster, told)
+        assert sorted(row["id"] for row in cluster.consume("left", len(left))) == sorted(left)
+        send(cluster, "back")
+        await_sent(cluster, len(told["sent"]) + 1)
+        cluster.stop_and_verify()
+
+
+WITH_COPIES = [three_older_machines_take_their_recorded_directories_back] if (DIRECTORIES / f"{VERSION}-three-machines").exists() else []
 run_cases([older_programs_take_the_data_back_until_finalize, older_programs_take_their_recorded_directories_back,
-           an_older_manager_and_archiver_go_on_after_a_restore])
+           an_older_manager_and_archiver_go_on_after_a_restore, *WITH_COPIES])

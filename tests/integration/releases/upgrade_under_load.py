@@ -1,56 +1,123 @@
 #!/usr/bin/python3
 """The run of scripts/upgrade.sh. BATON_OLD_BIN names the folder of the older programs."""
 import os
+import subprocess
 import sys
+from collections.abc import Iterator, Sequence
+from contextlib import contextmanager
 from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "centers"))
-from centers import Load, examine
+sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "copies"))
+from copies import Copies
+from centers import Load, Row, examine
 from operator_tools import PATIENCE, expect
 from trio import BIN, Daemon, Trio, await_condition, run_cases
 
 OLD = Path(os.environ["BATON_OLD_BIN"])
+HAS_COPIES = "--replicas" in subprocess.check_output([OLD / "baton-center", "--help"], text=True)
 
 
-def take(daemon: Daemon, programs: Path) -> None:
+def use(daemon: Daemon, programs: Path) -> Daemon:
     daemon.program = str(programs.resolve() / Path(daemon.program).name)
-    daemon.start()
+    return daemon
+
+
+def await_up(cluster: Trio) -> None:
+    await_condition(lambda: [row["state"] for row in cluster.rows("manager", "ls", code=None)] == ["up"] * 3, PATIENCE, "all are up")
+    if isinstance(cluster, Copies):
+        cluster.await_up()
+        cluster.await_ok()
+
+
+def status(cluster: Trio) -> Row:
+    return cluster.rows("center", "status")[0]
+
+
+@contextmanager
+def older_cluster() -> Iterator[Trio]:
+    """Three managers, with three centers and three copies if the older programs support them. Checks the data at the end."""
+    with Copies(centers=3, managers=0, start=False) if HAS_COPIES else Trio(managers=0, start=False) as cluster:
+        for center in cluster.daemons():
+            use(center, OLD).start()
+        for name in ("m1", "m2", "m3"):
+            use(cluster.add_manager(name), OLD).start()
+        await_up(cluster)
+        yield cluster
+        if isinstance(cluster, Copies):
+            cluster.stop_and_verify()
+        else:
+            for daemon in reversed(cluster.daemons()):
+                expect(daemon.terminate(), 0)
+                examine(daemon, "fsck")
+            examine(cluster.center, "audit verify")
+
+
+def roll(cluster: Trio, daemons: Sequence[Daemon], programs: Path, *loads: Load) -> None:
+    """Restarts one daemon at a time. A restarted center gets the lead, so that each version leads the other."""
+    for daemon in daemons:
+        expect(daemon.terminate(), 0)
+        use(daemon, programs).start()
+        await_up(cluster)
+        if HAS_COPIES and daemon not in cluster.managers:
+            cluster.baton("center", "transfer", daemon.name)
+            await_up(cluster)
+        for load in loads:
+            load.await_progress(20)
 
 
 def an_upgrade_can_go_back_and_forth_under_load() -> None:
-    with Trio(managers=0, start=False) as trio:
-        take(trio.center, OLD)
-        for name in ("m1", "m2", "m3"):
-            take(trio.add_manager(name), OLD)
-
-        def await_up() -> None:
-            await_condition(lambda: [row["state"] for row in trio.rows("manager", "ls", code=None)] == ["up"] * 3, PATIENCE, "all are up")
-
-        def status() -> dict:
-            return trio.rows("center", "status")[0]
-        await_up()
-        with Load(trio, "old", programs=OLD) as old, Load(trio, "new") as new:
-            # The package takes the center first. Going back takes it last, so each mix is seen.
-            for step, programs, daemons in (("forward", BIN, trio.daemons()), ("back", OLD, [*trio.managers, trio.center]),
-                                            ("forward again", BIN, [*trio.managers, trio.center])):
-                for daemon in daemons:
-                    expect(daemon.terminate(), 0)
-                    take(daemon, programs)
-                    await_up()
-                    old.await_progress(20)
-                    new.await_progress(20)
+    with older_cluster() as cluster:
+        managers = cluster.managers
+        centers = [daemon for daemon in cluster.daemons() if daemon not in managers]
+        # The package upgrades a machine's center and then its manager. The other orders give the remaining mixes.
+        by_machine = [daemon for number, manager in enumerate(managers) for daemon in (*centers[number:number + 1], manager)]
+        with Load(cluster, "old", programs=OLD) as old, Load(cluster, "new") as new:
+            for step, programs, daemons in (("forward", BIN, by_machine), ("back", OLD, managers + centers),
+                                            ("forward again", BIN, managers + centers)):
+                roll(cluster, daemons, programs, old, new)
                 print(f"{step}: {len(old.confirmed()) + len(new.confirmed()):,} tasks so far", flush=True)
-            before = status()["feature_level"]
-            trio.baton("center", "finalize", "--yes")
-            expect(status()["final"], True)
-            print(f"finalized: from level {before} to {status()['feature_level']}", flush=True)
+            before = status(cluster)["feature_level"]
+            cluster.baton("center", "finalize", "--yes")
+            expect(status(cluster)["final"], True)
+            print(f"finalized: from level {before} to {status(cluster)['feature_level']}", flush=True)
             old.await_progress(20)
             new.await_progress(20)
         print(f"{len(old.confirmed()) + len(new.confirmed()):,} tasks: 0 failed, 0 lost, 0 delivered twice", flush=True)
-        for daemon in [*trio.managers, trio.center]:
-            expect(daemon.terminate(), 0)
-            examine(daemon, "fsck")
-        examine(trio.center, "audit verify")
 
 
-run_cases([an_upgrade_can_go_back_and_forth_under_load])
+def finalizing_waits_for_the_last_older_center() -> None:
+    with older_cluster() as cluster, Load(cluster) as load:
+        first, last, third = cluster.centers
+        level = status(cluster)["feature_level"]
+        for center in cluster.centers:
+            center.arguments.append("--finalize")
+        roll(cluster, [*cluster.managers, first, third], BIN, load)
+        if int(cluster.members()["c1"]["featureLevelMax"]) > level:  # An older commit may have today's level.
+            refusal = subprocess.run(cluster.command("center", "finalize", "--yes"), capture_output=True, text=True, check=False)
+            assert refusal.returncode == 4 and "upgrade these older centers first: c2" in refusal.stderr, refusal
+        expect(last.terminate(), 0)
+        cluster.await_rows("state", c2="down")
+        load.await_progress(400)
+        expect(status(cluster)["feature_level"], level)
+        use(last, BIN).start()
+        await_condition(lambda: status(cluster)["final"], PATIENCE, "the leader finalizes")
+        await_up(cluster)
+
+
+def a_newer_center_gives_copies_to_a_replaced_older_manager() -> None:
+    with older_cluster() as cluster:
+        roll(cluster, cluster.centers, BIN)
+        owner, _, replaced = cluster.managers
+        [task] = cluster.produce("kept", ["from before"], managers=owner.address)
+        replaced.wipe()
+        cluster.await_down(replaced)
+        cluster.baton("manager", "remove", replaced.name)
+        replaced.start()
+        cluster.await_even()
+        owner.kill()  # The task's shard now has a majority only with the new copy.
+        cluster.check_delivers("kept", {task: "from before"})
+        cluster.start()
+
+
+WITH_COPIES = [finalizing_waits_for_the_last_older_center, a_newer_center_gives_copies_to_a_replaced_older_manager]
+run_cases([an_upgrade_can_go_back_and_forth_under_load, *(WITH_COPIES if HAS_COPIES else [])])
