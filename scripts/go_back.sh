@@ -28,6 +28,9 @@ for version in "${versions[@]}"; do
 done
 [[ $build_only == no ]] || exit 0
 
+# shellcheck source=scripts/lib/packages.sh
+source scripts/lib/packages.sh
+install_packages postgres
 use_release_binaries
 code=0
 for version in "${versions[@]}"; do
