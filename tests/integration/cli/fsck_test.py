@@ -197,11 +197,11 @@ def a_newer_format_is_not_judged():
     folder = FIXTURE.copy(FIXTURE.manager)
     file = folder / "identity"
     now = file.read_bytes()
-    newer = now[:8] + struct.pack("<I", 4) + now[12:-4]
+    newer = now[:8] + struct.pack("<I", 99) + now[12:-4]
     file.write_bytes(newer + struct.pack("<I", crc32c(newer)))
     code, out, err = fsck(folder)
     assert code == 1 and not out and err.startswith("error: unsupported_version: "), (code, out, err)
-    assert "format 4" in err, err
+    assert "format 99" in err, err
 
 
 def an_older_identity_is_named():
