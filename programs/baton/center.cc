@@ -193,6 +193,8 @@ void report_final_level(Query& query, std::uint32_t level) {
   query.admin().list_centers(query.timeout(), [&query,
                                                level](const Result<client::Centers>& centers) {
     // Before 0.3.0 there is only one center, and no list.
+    if (!centers.ok() && centers.status().code() != ErrorCode::kUnsupportedVersion)
+      return query.fail(centers.status());
     for (const client::CenterMember& center : centers.ok() ? centers.value() : client::Centers()) {
       if (center.feature_level_max > level) {
         return query.fail({ErrorCode::kConflict,
