@@ -19,11 +19,12 @@ add_library(baton_daemon STATIC
   service_manager.cc
   shell/shell_files.cc
   side_by_side.cc
-  stderr_logger.cc)
+  stderr_logger.cc
+  "${PROJECT_BINARY_DIR}/generated/commit.cc")
 add_library(baton::daemon ALIAS baton_daemon)
 target_include_directories(baton_daemon SYSTEM PRIVATE "${PROJECT_BINARY_DIR}/generated")
 target_link_libraries(baton_daemon
   PUBLIC baton::base baton::net CLI11::CLI11
   PRIVATE baton::warnings baton::storage spdlog::spdlog)
 baton_never_optimise(baton_daemon)
-baton_compile_alone(shell/completion_fish.cc shell/completion_zsh.cc)
+baton_compile_alone(shell/completion_fish.cc shell/completion_zsh.cc "${PROJECT_BINARY_DIR}/generated/commit.cc")
