@@ -7,11 +7,12 @@ add_library(baton_test_main STATIC support/catch_main.cc)
 set_source_files_properties(support/catch_main.cc PROPERTIES COMPILE_OPTIONS "$<$<CONFIG:Debug>:-O0>;-fno-sanitize=all")
 target_link_libraries(baton_test_main PUBLIC Catch2::Catch2)
 
-# Most test code runs so briefly that optimising it would cost more than it saves, and UBSan covers only the code under test.
-set(BATON_CHEAP_FLAGS $<$<CONFIG:Debug>:-O0>)
+# UBSan covers only the code under test.
 if(BATON_SANITIZE MATCHES "undefined")
-  list(APPEND BATON_CHEAP_FLAGS -fno-sanitize=undefined)
+  add_compile_options(-fno-sanitize=undefined)
 endif()
+# Most test code runs so briefly that optimising it would cost more than it saves.
+set(BATON_CHEAP_FLAGS $<$<CONFIG:Debug>:-O0>)
 set(headers ${BATON_STANDARD_HEADERS} <filesystem> <fstream> <future> <sstream> <thread> <catch2/catch.hpp>
   <proto/broker.pb.h> <proto/center.pb.h> <proto/peer.pb.h>)
 baton_share_headers(baton_test_headers HEADERS ${headers} LIBRARIES baton::proto OPTIONS ${BATON_CHEAP_FLAGS})
@@ -19,7 +20,7 @@ baton_share_headers(baton_test_flag_headers HEADERS ${headers} <CLI/CLI.hpp> <nl
   LIBRARIES baton::proto CLI11::CLI11 OPTIONS ${BATON_CHEAP_FLAGS})
 
 # baton_test_code(TARGET [HOT|FLAGS]): says how test code is compiled.
-# HOT runs for long, and is compiled as the product is. FLAGS includes CLI11, which every user of that header pays for.
+# HOT runs for long, and is optimised as the product is. FLAGS includes CLI11, which every user of that header pays for.
 function(baton_test_code target)
   target_include_directories(${target} PUBLIC "${PROJECT_SOURCE_DIR}")
   target_link_libraries(${target} PRIVATE baton::proto baton::warnings)
