@@ -28,5 +28,4 @@ add_library(baton_agent_host STATIC
   host/write_watch.cc)
 add_library(baton::agent_host ALIAS baton_agent_host)
 target_link_libraries(baton_agent_host PUBLIC baton::agent PRIVATE nlohmann_json::nlohmann_json baton::warnings)
-set_target_properties(baton_agent_host PROPERTIES UNITY_BUILD_BATCH_SIZE 0)  # one unit, so that Asio is parsed once
-baton_optimise_only_in_release(baton_agent_host)
+baton_never_optimise(baton_agent_host)  # starting a process takes far longer than this code

@@ -61,4 +61,3 @@ if(NOT PROJECT_IS_TOP_LEVEL)
 endif()
 
 include(install.cmake)
-baton_compile_alone(consumer/session.cc admin/query_engine.cc)

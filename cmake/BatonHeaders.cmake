@@ -1,4 +1,4 @@
-# Precompiles the common third-party headers, whose parsing takes a third of a build.
+# Precompiles the headers that most files include, whose parsing takes a third of a build.
 
 # baton_share_headers(NAME HEADERS <a> <b> ... [LIBRARIES that have them ...] [OPTIONS flags ...] [FOR targets ...])
 function(baton_share_headers name)
@@ -10,6 +10,7 @@ function(baton_share_headers name)
   file(CONFIGURE OUTPUT "${source}" CONTENT "// A target has a source.\n")
   add_library(${name} OBJECT "${source}")
   target_link_libraries(${name} PRIVATE ${ARG_LIBRARIES})
+  target_include_directories(${name} PRIVATE "${PROJECT_SOURCE_DIR}")
   target_compile_options(${name} PRIVATE ${ARG_OPTIONS})
   target_precompile_headers(${name} PRIVATE ${ARG_HEADERS})
   set_target_properties(${name} PROPERTIES CXX_COMPILER_LAUNCHER "")
@@ -30,22 +31,24 @@ function(baton_use_headers name)
 endfunction()
 
 set(BATON_STANDARD_HEADERS <algorithm> <array> <chrono> <cstdint> <cstdio> <deque> <functional> <map> <memory> <optional>
-  <set> <span> <string> <string_view> <unordered_map> <utility> <variant> <vector>)
+  <set> <span> <string> <string_view> <unordered_map> <utility> <variant> <vector>
+  <common/base/agent_values.h> <common/base/catalog_values.h> <common/base/ledger_values.h> <common/base/list_values.h>
+  <common/base/logger.h> <common/base/loop.h> <common/base/queue_settings.h> <common/base/task_options.h>)
 baton_share_headers(baton_flag_headers OPTIONS -O0
   HEADERS ${BATON_STANDARD_HEADERS} <CLI/CLI.hpp> <nlohmann/json.hpp>
   LIBRARIES CLI11::CLI11 nlohmann_json::nlohmann_json
-  FOR baton_daemon baton_commands baton baton_center baton_manager)
+  FOR baton_agent_host baton_cert baton_daemon baton_commands baton baton_center baton_manager)
 baton_share_headers(baton_standard_headers
   HEADERS ${BATON_STANDARD_HEADERS}
   FOR baton_base baton_history baton_storage baton_center_core baton_manager_core baton_manager_storage baton_exec
       baton_agent baton_fence)
+baton_share_headers(baton_protobuf_headers
+  HEADERS <google/protobuf/descriptor.h> <google/protobuf/extension_set.h> <google/protobuf/map_field_inl.h>
+          <google/protobuf/message.h> <google/protobuf/wire_format.h>
+  LIBRARIES protobuf::libprotobuf
+  FOR baton_proto)
 baton_share_headers(baton_protocol_headers
   HEADERS ${BATON_STANDARD_HEADERS} <proto/broker.pb.h> <proto/center.pb.h> <proto/peer.pb.h>
   LIBRARIES baton::proto
   FOR baton_access baton_net baton_raft baton_log baton_center_storage baton_center_service baton_manager_service baton_client
       baton_http baton_amqp baton_node)
-
-# Larger units instantiate and optimise the same templates less often.
-set_target_properties(baton_center_core baton_center_service baton_center_storage baton_client baton_commands
-  baton_commands_hot baton_daemon baton_manager_core baton_manager_service baton_manager_storage baton_net
-  PROPERTIES UNITY_BUILD_BATCH_SIZE 24)

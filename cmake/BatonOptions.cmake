@@ -66,8 +66,13 @@ function(baton_link_first program)
   target_link_options(${program} PRIVATE -Wl,--whole-archive ${ARGN} -Wl,--no-whole-archive)
 endfunction()
 
-# The presets use unity builds, which halve the build time. This excludes sources whose private
-# names clash with others in their target.
+# The presets use unity builds, which halve the build time: a large unit instantiates and optimises each template once.
+# This size makes two units of the largest libraries.
+if(NOT DEFINED CMAKE_UNITY_BUILD_BATCH_SIZE)
+  set(CMAKE_UNITY_BUILD_BATCH_SIZE 36)
+endif()
+
+# Keeps sources out of the unity build.
 function(baton_compile_alone)
   set_source_files_properties(${ARGN} PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 endfunction()

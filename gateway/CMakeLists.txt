@@ -37,8 +37,6 @@ add_library(baton_http STATIC
   http/api/workers.cc
   http/api/exchanges.cc)
 add_library(baton::http ALIAS baton_http)
-# Use two unity units, so that only the first parses Beast.
-set_target_properties(baton_http PROPERTIES UNITY_BUILD_BATCH_SIZE 18)
 target_link_libraries(baton_http
   PUBLIC baton::access baton::client
   PRIVATE baton::amqp_wire baton_page ZLIB::ZLIB baton::warnings)
@@ -86,5 +84,4 @@ add_library(baton_amqp STATIC
   amqp/wire/frames.cc
   amqp/wire/refusal.cc)
 add_library(baton::amqp ALIAS baton_amqp)
-set_target_properties(baton_amqp PROPERTIES UNITY_BUILD_BATCH_SIZE 13)
 target_link_libraries(baton_amqp PUBLIC baton::access baton::amqp_wire baton::client PRIVATE baton::warnings)

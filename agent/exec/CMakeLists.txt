@@ -17,4 +17,3 @@ add_library(baton_exec STATIC
   time_limit.cc)
 add_library(baton::exec ALIAS baton_exec)
 target_link_libraries(baton_exec PUBLIC baton::client PRIVATE baton::warnings)
-set_target_properties(baton_exec PROPERTIES UNITY_BUILD_BATCH_SIZE 0)  # one unit, so that Asio is parsed once

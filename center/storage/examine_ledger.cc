@@ -31,7 +31,7 @@ constexpr char kAdviceArchive[] =
 constexpr char kAdviceOldSegment[] =
     "this part of the history is damaged, but no task is lost: restore the file from a copy";
 
-std::string entry_number(Lsn index) { return "entry " + std::to_string(index.value()); }
+std::string entry_text(Lsn index) { return "entry " + std::to_string(index.value()); }
 
 class LedgerExamination {
  public:
@@ -126,9 +126,8 @@ class LedgerExamination {
       // A member keeps older entries for the others.
       if (const Lsn first = state.value().first;
           first != place_.index.next() && (!group.value() || first > place_.index)) {
-        tell(Status(ErrorCode::kDataLoss, "the log begins at " + entry_number(state.value().first) +
-                                              ", the snapshot ends at " +
-                                              entry_number(place_.index)),
+        tell(Status(ErrorCode::kDataLoss, "the log begins at " + entry_text(state.value().first) +
+                                              ", the snapshot ends at " + entry_text(place_.index)),
              "", kAdviceRefused);
         return;
       }
@@ -198,14 +197,14 @@ class LedgerExamination {
     }
     if (!names.empty() && !reached && ledger_ && report_.archive_first) {
       tell(Status(ErrorCode::kDataLoss,
-                  "does not fit the ledger's snapshot at " + entry_number(snapshot_head_.index)),
+                  "does not fit the ledger's snapshot at " + entry_text(snapshot_head_.index)),
            folder, kAdviceArchive);
     }
     if (report_.snapshot_index && report_.archive_first != Lsn(1)) {
       Finding found;
       found.kind = Finding::Kind::kNote;
       found.file = folder;
-      found.what = report_.archive_first ? "begins with " + entry_number(report_.archive_first)
+      found.what = report_.archive_first ? "begins with " + entry_text(report_.archive_first)
                                          : "is empty, although the ledger has a snapshot";
       found.advice = "older segments were dropped when it was full, or were removed by hand";
       tell_(found);
@@ -267,14 +266,14 @@ class LedgerExamination {
     if (segment.last <= snapshot_head_.index) return;
     // Only synced entries are archived.
     if (report_.replayed && segment.last > report_.last_index) {
-      tell(Status(ErrorCode::kDataLoss, "has lost its end: " + segment.path + " goes on to " +
-                                            entry_number(segment.last)),
+      tell(Status(ErrorCode::kDataLoss,
+                  "has lost its end: " + segment.path + " goes on to " + entry_text(segment.last)),
            "", kAdviceRefused);
     }
     for (const Archive::Position& position : hashes_) {
       if (position.index != segment.last || position.hash == segment.after) continue;
       tell(Status(ErrorCode::kDataLoss,
-                  "differs from the replayed log at " + entry_number(segment.last)),
+                  "differs from the replayed log at " + entry_text(segment.last)),
            segment.path, kAdviceArchive);
     }
   }

@@ -14,8 +14,8 @@ constexpr std::size_t kQuestionsMax = 1024;
 // With this many requests open, new waits go to separate engines to leave room for other queries.
 constexpr std::size_t kCrowded = 32;
 constexpr std::size_t kWaitEnginesMax = 8;
-constexpr Duration kBackoffFirst = std::chrono::milliseconds(50);
-constexpr Duration kBackoffLast = std::chrono::seconds(2);
+constexpr Duration kRetryFirst = std::chrono::milliseconds(50);
+constexpr Duration kRetryLast = std::chrono::seconds(2);
 
 // A wait is sent in parts of answer_timeout / kWaitParts, so that the manager never seems silent.
 constexpr int kWaitParts = 2;
@@ -264,7 +264,7 @@ void QueryEngine::retry(Question& question, Status why) {
   question.may_have_happened |= why.code() != ErrorCode::kRetryLater;
   question.last_error = why;
   const Duration backoff =
-      std::min<Duration>(kBackoffFirst * (1 << std::min(failures_, 6)), kBackoffLast);
+      std::min<Duration>(kRetryFirst * (1 << std::min(failures_, 6)), kRetryLast);
   const bool others = ++failures_ < static_cast<int>(env_.managers.size());
   pause_until_ = env_.loop.now() + (others ? Duration(0) : backoff);
   if (env_.managers.size() > 1 && channel_->is_open()) channel_->reconnect(std::move(why));

@@ -12,4 +12,3 @@ add_library(baton_raft STATIC
 add_library(baton::raft ALIAS baton_raft)
 target_include_directories(baton_raft PUBLIC "${PROJECT_SOURCE_DIR}")
 target_link_libraries(baton_raft PUBLIC baton::base baton::net baton::proto baton::storage PRIVATE baton::c_raft baton::warnings)
-set_target_properties(baton_raft PROPERTIES UNITY_BUILD_BATCH_SIZE 24)

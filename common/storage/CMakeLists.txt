@@ -39,4 +39,4 @@ add_library(baton_storage STATIC
 add_library(baton::storage ALIAS baton_storage)
 target_include_directories(baton_storage PUBLIC "${PROJECT_SOURCE_DIR}")
 target_link_libraries(baton_storage PUBLIC baton::base leveldb::leveldb PRIVATE baton::warnings)
-baton_compile_alone(files/table_file.cc)
+baton_compile_alone(files/table_file.cc files/table_format.cc fsck/examined_dir.cc)

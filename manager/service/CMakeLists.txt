@@ -69,4 +69,3 @@ if(TARGET baton::manager_storage)
     PUBLIC baton::access baton::manager_core baton::manager_storage baton::net baton::raft baton::storage baton::proto baton::base
     PRIVATE baton::warnings)
 endif()
-baton_compile_alone(shards/live_audit.cc query_service.cc produce/queue_rules.cc)

@@ -75,7 +75,7 @@ class QueueLister {
   std::uint64_t listed_ = 0;
 };
 
-void add_list(Program& program, CLI::App& noun) {
+void add_queue_list(Program& program, CLI::App& noun) {
   struct Options {
     std::string prefix;
     PageFlags pages;
@@ -383,7 +383,7 @@ void add_remove(Program& program, CLI::App& noun) {
 
 void add_queue(Program& program) {
   CLI::App& noun = program.add_noun("queue", "Inspect, configure and pause queues");
-  add_list(program, noun);
+  add_queue_list(program, noun);
   add_show(program, noun);
   add_set(program, noun);
   add_pause(program, noun);

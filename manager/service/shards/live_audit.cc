@@ -9,7 +9,7 @@ namespace {
 
 // Leave the first minute to more urgent queries.
 constexpr Duration kBeginAfter = std::chrono::minutes(1);
-constexpr Duration kQueryTimeout = std::chrono::seconds(5);
+constexpr Duration kAuditTimeout = std::chrono::seconds(5);
 // Limits the answer, which contains at most half as many runs.
 constexpr std::uint64_t kOffsetsPerQuestion = 65'536;
 
@@ -38,7 +38,7 @@ void LiveAudit::ask(LogStore& log, Offset from, Offset to) {
   asking_ = true;
   // Ignore an answer that predates a collection or the ledger position that allowed it: it may list
   // records as live that were rightly dropped since.
-  link_.query(query, kQueryTimeout,
+  link_.query(query, kAuditTimeout,
               [this, shard = log.shard(), from, to, seen = link_.index_seen(),
                collected = context_.metrics.stretches_collected](const Status& status,
                                                                  const v1::ChannelAnswer& answer) {

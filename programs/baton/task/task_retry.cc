@@ -19,7 +19,7 @@
 namespace baton::commands {
 namespace {
 
-constexpr std::size_t kPieceMax = 256;
+constexpr std::size_t kRetriesAtOnce = 256;
 
 struct RetryOptions {
   std::vector<std::string> ids;
@@ -78,7 +78,7 @@ class RetryCommand {
   };
 
   void next() {
-    ids_->next(kPieceMax, [this](Result<std::vector<TaskId>> ids) {
+    ids_->next(kRetriesAtOnce, [this](Result<std::vector<TaskId>> ids) {
       if (!ids.ok()) broken_ = ids.status();
       if (!ids.ok() || ids.value().empty()) return finish();
       copies_.clear();

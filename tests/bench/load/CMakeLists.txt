@@ -2,7 +2,6 @@
 add_executable(baton_load baton.cc beanstalkd.cc driver.cc main.cc nats.cc redis.cc socket_client.cc topic.cc)
 target_link_libraries(baton_load PRIVATE baton::net CLI11::CLI11 nlohmann_json::nlohmann_json)
 baton_test_code(baton_load FLAGS)
-set_target_properties(baton_load PROPERTIES UNITY_BUILD_BATCH_SIZE 0)
 
 # An adapter is left out if its library is missing.
 function(baton_load_adapter name library header)
