@@ -87,9 +87,23 @@ apt_install() (
 )
 
 apt() {
-  as_root env DEBIAN_FRONTEND=noninteractive NEEDRESTART_MODE=l \
+  as_root env DEBIAN_FRONTEND=noninteractive NEEDRESTART_MODE=l LC_ALL=C.UTF-8 LANGUAGE= \
     apt-get -q -y -o DPkg::Lock::Timeout=300 -o Dpkg::Use-Pty=0 "$@"
 }
+
+# Downloads the package lists. apt does not wait for their lock, which a machine's own updater holds after a boot.
+update_lists() {
+  local said deadline=$((SECONDS + 300))
+  until said="$(apt update 2>&1)"; do
+    if [[ "$said" != *"Could not get lock"* ]] || ((SECONDS >= deadline)); then
+      printf '%s\nwarning: apt-get could not update its package lists, so it may not find all packages.\n' "$said"
+      return 100 # as apt-get does
+    fi
+    echo "Another program is updating apt's package lists. Waiting for it to end."
+    sleep 5
+  done
+  echo "$said"
+} >&2
 
 # Prints the address from which the machine has fetched Debian's SUITE, if any. Vendors use the same names for theirs.
 source_of() {
@@ -109,7 +123,8 @@ add_backports() (
   # A source that does not exist would fail every later update.
   trap 'has_backports || as_root rm -f "$baton_backports"' EXIT
   echo "deb $address bookworm-backports main" | as_root tee "$baton_backports" >/dev/null
-  apt update >&2 || true
+  as_root chmod 644 "$baton_backports" # sudo keeps a strict umask, and this user must read the file.
+  update_lists || true
   has_backports && exit
   echo "error: $address gives no bookworm-backports. Add a source that has them, for $1" >&2
   exit 1
@@ -135,7 +150,7 @@ find_packages() {
   mapfile -t names < <(names_for_apt "$@")
   # Download the package lists only if needed, as on a fresh machine. A broken source need not be one that matters.
   if [[ " ${names[*]} " == *"  "* ]]; then
-    apt update >&2 || true
+    update_lists || true
     mapfile -t names < <(names_for_apt "$@")
   fi
   for at in "${!entries[@]}"; do
@@ -183,7 +198,7 @@ install_packages() {
   local status=0
   if ! apt_install "${missing[@]}" >&2; then
     # Old lists name files that the mirror no longer has.
-    { apt update && apt_install "${missing[@]}"; } >&2 || status=$?
+    { update_lists && apt_install "${missing[@]}"; } >&2 || status=$?
   fi
   allow_services
   if [[ $status != 0 ]]; then

@@ -180,6 +180,21 @@ class Packages(unittest.TestCase):
         done, added = self.install_raft(self.publish("other", "bookworm-security", "Debian", "0.15.0-1") + own)
         self.assertEqual((done.returncode, done.stdout, added), (0, "libraft-dev/bookworm-backports\n", backports), done.stderr)
 
+    def test_every_user_can_read_the_added_source(self):
+        self.addCleanup(os.umask, os.umask(0o077))
+        self.install_raft(self.debian()[0])
+        self.assertEqual([stat.S_IMODE(path.stat().st_mode) for path in self.bin.rglob("baton.list")], [0o644])
+
+    def test_it_waits_while_another_program_updates_the_package_lists(self):
+        done = self.shell("""apt() { [[ -z $UNKNOWN ]] || { echo "E: Could not get lock"; return 100; }; }
+                             sleep() { UNKNOWN=; }; install_packages run""", unknown="python3")
+        self.assertEqual(done.returncode, 0, done.stderr)
+        self.assertIn("Waiting for it", done.stderr)
+
+    def test_a_failed_update_is_named_before_the_packages_that_it_hides(self):
+        done = self.shell("install_packages run", unknown="python3", apt_status=100)
+        self.assertRegex(done.stderr, "could not update its package lists.*\nerror: ")
+
     def test_no_source_is_added_if_the_machine_has_the_backports_or_needs_none(self):
         for sources, name in (("".join(self.debian()), "libraft-dev/bookworm-backports"),
                               (self.publish("debian", "trixie", "Debian", "0.22.1-1"), "libraft-dev")):
