@@ -5,10 +5,11 @@ scripts/lib/build.py FOLDER TARGET...
 
 FOLDER must be configured for Ninja. Progress is one updating line on a terminal, and occasional
 lines elsewhere. Compiler output is passed through, and an up-to-date build prints nothing. Exits
-with Ninja's code.
+with Ninja's code. CMAKE_BUILD_PARALLEL_LEVEL sets the number of compilers that run at once.
 
 Estimates are based on source size and corrected by the time that earlier steps took."""
 import json
+import math
 import os
 import queue
 import re
@@ -26,6 +27,7 @@ OUTPUT = re.compile(r"Building CXX object (\S+)")
 HEADERS, SOURCE, OTHER = 1.5, 10.0, 0.2
 GUESS_COUNTS = 20.0  # the weight of the first estimate, in seconds of building
 TERMINAL_SECONDS, PIPE_SECONDS = 0.5, 20.0
+COMPILER_BYTES = 1500 << 20  # the memory that one of the largest units needs
 # The compiler allocates so much that huge pages and a larger cache of free blocks save it a tenth of its time.
 FAST_MALLOC = {"GLIBC_TUNABLES": "glibc.malloc.hugetlb=1:glibc.malloc.top_pad=67108864:glibc.malloc.tcache_count=1000"}
 
@@ -118,9 +120,27 @@ def read_lines(stream, lines: queue.Queue) -> None:
     lines.put(None)
 
 
+def numbers_in(file: Path) -> list[int]:
+    """Returns nothing if the file is missing or says "max"."""
+    try:
+        return [int(word) for word in file.read_text().split()]
+    except (OSError, ValueError):
+        return []
+
+
+def compilers_at_once(cores: int, memory: int, cgroup: Path = Path("/sys/fs/cgroup")) -> int:
+    """A container sees the cores and the memory of its host, but may use only what its cgroup allows."""
+    if (wanted := os.environ.get("CMAKE_BUILD_PARALLEL_LEVEL", "")).isdecimal():
+        return max(1, int(wanted))
+    if share := numbers_in(cgroup / "cpu.max"):
+        quota, period = share
+        cores = min(cores, math.ceil(quota / period))
+    return max(1, min(cores, min([memory, *numbers_in(cgroup / "memory.max")]) // COMPILER_BYTES))
+
+
 def build(folder: Path, targets: list[str]) -> int:
     steps = planned(folder, targets)
-    cores = len(os.sched_getaffinity(0))
+    cores = compilers_at_once(len(os.sched_getaffinity(0)), os.sysconf("SC_PHYS_PAGES") * os.sysconf("SC_PAGE_SIZE"))
     remaining = Remaining(steps, cores)
     line = Line(len(steps))
     ninja = subprocess.Popen(["ninja", "-C", folder, "-j", str(cores), *targets],

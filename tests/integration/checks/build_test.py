@@ -4,10 +4,12 @@ build."""
 import os
 import pty
 import re
+import runpy
 import subprocess
 import tempfile
 import unittest
 from pathlib import Path
+from unittest import mock
 
 BUILD = Path(__file__).resolve().parents[3] / "scripts/lib/build.py"
 NINJA = """rule compile
@@ -45,6 +47,17 @@ class Progress(unittest.TestCase):
         self.write("next.ninja", one, two)
         self.write("build.ninja", one, two)
         return subprocess.run([BUILD, self.folder, "all"], capture_output=True, text=True, check=False, **options)
+
+    @mock.patch.dict(os.environ, CMAKE_BUILD_PARALLEL_LEVEL="")
+    def test_no_more_compilers_run_than_the_machine_and_the_container_allow(self) -> None:
+        compilers = runpy.run_path(str(BUILD))["compilers_at_once"]
+        self.assertEqual([compilers(64, gib << 30, self.folder) for gib in (1, 8, 256)], [1, 5, 64])
+        for cpu, memory, wanted in (("max 100000", "max", 64), ("250000 100000", "max", 3), ("max 100000", 4 << 30, 2)):
+            (self.folder / "cpu.max").write_text(f"{cpu}\n")
+            (self.folder / "memory.max").write_text(f"{memory}\n")
+            self.assertEqual(compilers(64, 256 << 30, self.folder), wanted)
+        os.environ["CMAKE_BUILD_PARALLEL_LEVEL"] = "7"
+        self.assertEqual(compilers(64, 256 << 30, self.folder), 7)
 
     def test_it_says_once_how_long_a_short_build_takes(self) -> None:
         done = self.build()
