@@ -82,6 +82,13 @@ def answer(trio: Trio, *arguments: str) -> Any:
     return json.loads(trio.baton(*arguments, "-o", "json"))
 
 
+def check_queues_and_events(trio: Trio, told: Told) -> None:
+    for queue in told["queues"]:
+        check_same(queue["settings"], answer(trio, "queue", "show", queue["name"])["settings"], queue["name"])
+    events = {event["cursor"]: event for event in trio.rows("events")}
+    check_same({event["cursor"]: event for event in told.get("events", [])}, events, "events")
+
+
 def check_tasks(trio: Trio, tasks: list[Told]) -> None:
     # Their leases go on.
     for task in sorted(tasks, key=lambda task: task["show"]["state"] not in ("claimed", "pending")):

@@ -11,7 +11,7 @@ from typing import Any
 HERE = Path(__file__).resolve().parent
 sys.path[:0] = [str(HERE.parent), str(HERE.parent / "operations")]
 from agent_process import AgentProcess  # noqa: E402  (the paths must be set first)
-from directories import DIRECTORIES, Told, answer, check_same, check_tasks, opened, stop_and_check  # noqa: E402
+from directories import DIRECTORIES, Told, answer, check_queues_and_events, check_same, check_tasks, opened, stop_and_check  # noqa: E402
 from operator_tools import post  # noqa: E402
 from trio import Trio, await_condition, run_cases  # noqa: E402
 
@@ -29,13 +29,10 @@ def of_queue(told: Told, queue: str) -> list[str]:
 def all_is_as_it_was_told() -> None:
     with opened(RECORDING) as (trio, told):
         check_tasks(trio, told["tasks"])
-        for queue in told["queues"]:
-            check_same(queue["settings"], answer(trio, "queue", "show", queue["name"])["settings"], queue["name"])
         for kind, verb in (("center", "center status"), ("agents", "agent ls")):
             if kind in told:
                 check_same(told[kind], trio.rows(*verb.split()), verb)
-        events = {event["cursor"]: event for event in trio.rows("events")}
-        check_same({event["cursor"]: event for event in told.get("events", [])}, events, "events")
+        check_queues_and_events(trio, told)
 
 
 def work_goes_on() -> None:

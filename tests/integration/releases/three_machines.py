@@ -14,7 +14,7 @@ from pika.adapters.blocking_connection import BlockingChannel
 
 sys.path[:0] = [str(Path(__file__).resolve().parents[1] / folder) for folder in ("amqp", "security")]
 from doors import WITH_AMQP, channel_at, door_of, publish
-from directories import DIRECTORIES, SNAPSHOTS, Told, check_same, check_tasks
+from directories import DIRECTORIES, SNAPSHOTS, Told, check_queues_and_events, check_same, check_tasks
 from operator_tools import PATIENCE
 from secured import Secured, context_of
 from trio import await_condition
@@ -106,6 +106,7 @@ def answers(cluster: Secured) -> Told:
 
 def check_recorded_state(cluster: Secured, told: Told) -> None:
     check_tasks(cluster, told["tasks"])
+    check_queues_and_events(cluster, told)
     for question, rows in answers(cluster).items():
         assert len(rows) == len(told[question]), f"{question}: {rows} instead of {told[question]}"
         check_same(told[question], rows, question)
