@@ -14,7 +14,15 @@ cd "$(dirname "${BASH_SOURCE[0]}")/.."
 # shellcheck source=scripts/lib/packages.sh
 source scripts/lib/packages.sh
 
-install_packages build build-tests test lint package archive image
-install_node
+install_packages build build-tests
+tools=(test lint package archive image)
+# apt unpacks on one core, so the others compile meanwhile. The build below reports any error of theirs.
+if [[ -n "$(missing_packages "${tools[@]}")" ]]; then
+  (cmake --preset ci && exec scripts/lib/build.py build/ci baton_center_core) >/dev/null 2>&1 &
+fi
+status=0
+install_packages "${tools[@]}" && install_node || status=$?
+wait
+[[ $status == 0 ]] || exit $status
 cmake --preset ci
 exec scripts/lib/run_tests.py build/ci "$@"
