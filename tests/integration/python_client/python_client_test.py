@@ -125,6 +125,7 @@ def a_repeated_produce_names_the_same_tasks_at_every_manager():
         assert refusal(producer.send_request, producer.request("q", other, 1), other) == "CONFLICT"
 
         # Retry at another manager, as after a disconnect. The ledger returns the original tasks.
+        a.query(task_show=broker.TaskShow(task=ids[-1]))  # The ledger keeps the copy that it hears of first.
         producer.connection = b
         moved = producer.request("q", payloads, 1, moved=True, maybe_at=[a.hello.shard])
         assert producer.send_request(moved, payloads) == ids

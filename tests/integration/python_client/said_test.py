@@ -55,6 +55,7 @@ def the_shard_of_produced_is_the_managers_own_also_for_moved_tasks() -> None:
         first, second = (connect(manager) for manager in trio.managers)
         producer = Producer(first)
         [task] = producer.send_request(producer.request("q", [b"x"], 1), [b"x"])
+        first.query(task_show=broker.TaskShow(task=task))  # The ledger keeps the copy that it hears of first.
         moved = producer.request("q", [b"x"], 1, moved=True, maybe_at=[first.hello.shard])
         answer = second.ask(broker.PRODUCE, moved, broker.PRODUCED, broker.Produced, b"x")
         expect(answer.run[0].first_task, task)

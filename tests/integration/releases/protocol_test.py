@@ -105,6 +105,7 @@ def produce(a: Connection, b: Connection) -> dict[str, int]:
     # The answer was lost, and another manager is asked: the same task.
     request = producer.request("all", [b"moved"], producer.resolved_below)
     [first] = producer.send_request(request, [b"moved"])
+    a.query(task_show=broker.TaskShow(task=first))  # The ledger keeps the copy that it hears of first.
     producer.connection = b
     moved = producer.request("all", [b"moved"], producer.resolved_below, moved=True, maybe_at=[a.hello.shard])
     assert producer.send_request(moved, [b"moved"]) == [first]
