@@ -4,6 +4,8 @@ import re
 import shlex
 import shutil
 import subprocess
+import tempfile
+import threading
 from collections.abc import Iterator
 from functools import cache
 from pathlib import Path
@@ -14,6 +16,7 @@ from patches import ROOT, Broken, Bug
 FAST_OPTIONS = ["-O0", "-g0", "-w"]
 # Without this, clang refuses a header that was precompiled with another -O.
 KEEP_PRECOMPILED_HEADER = ["-Xclang", "-fno-validate-pch"]
+UNOPTIMISED = tempfile.TemporaryDirectory(prefix="baton-unoptimised-")
 
 
 def run(build: Path, command: list[str], failure: str) -> str:
@@ -47,23 +50,35 @@ class Unit:
             paths[option] = words.pop(words.index(option) + 1)
             words.remove(option)
         self.compiler, *self.options = words
+        self.lock = threading.Lock()
         self.object = paths["-o"]
         self.sources = [Path(paths["-c"])]
         if self.sources[0].parent.name == "Unity":
             self.sources = list(map(Path, re.findall(r'^#include "(.*)"$', self.sources[0].read_text(), re.MULTILINE)))
 
-    def compile(self, build: Path, copies: dict[Path, Path], output: Path) -> None:
-        """Compiles with the patched copies, which lie below the folder of `output`, in place of their originals."""
+    def compile(self, build: Path, sources: list[Path], output: Path) -> None:
+        """Compiles these sources with the unit's options. Headers below the folder of `output` replace their originals."""
         source = output.with_suffix(".cc")
-        source.write_text("".join(f'#include "{copies.get(part, part)}"\n' for part in self.sources))
+        source.write_text("".join(f'#include "{part}"\n' for part in sources))
         options = self.options + FAST_OPTIONS + (KEEP_PRECOMPILED_HEADER if "-include-pch" in self.options else [])
         run(build, [self.compiler, f"-I{output.parent}", *options, "-c", str(source), "-o", str(output)], "does not compile")
+
+    def unoptimised(self, build: Path) -> Path:
+        """The correct unit with no call inlined, so that the linker can replace its functions. It is compiled once for all bugs."""
+        output = Path(UNOPTIMISED.name) / f"{id(self)}.o"
+        with self.lock:
+            if not output.exists():
+                self.compile(build, self.sources, output)
+        return output
+
+
+unit_of = cache(Unit)
 
 
 def affected_units(bug: Bug, build: Path) -> Iterator[Unit]:
     files = {ROOT / file for file in bug.files}
     includers = {name for file in files if file.suffix == ".h" for name in includers_of(build, file)}
-    for unit in (Unit(command) for command in commands_of(build, bug.program) if " -c " in command):
+    for unit in (unit_of(command) for command in commands_of(build, bug.program) if " -c " in command):
         if unit.object in includers or files.intersection(unit.sources):
             yield unit
 
@@ -89,12 +104,16 @@ def plant(bug: Bug, build: Path, folder: Path) -> Path:
     objects: list[Path] = []
     for unit in affected_units(bug, build):
         objects.append(folder / f"{len(objects)}.o")
-        unit.compile(build, copies, objects[-1])
+        if len(unit.sources) == 1 or any(file.suffix == ".h" for file in copies):
+            unit.compile(build, [copies.get(part, part) for part in unit.sources], objects[-1])
+        else:  # A whole unit takes many times as long as the patched files alone.
+            unit.compile(build, [copies[part] for part in unit.sources if part in copies], objects[-1])
+            objects.append(unit.unoptimised(build))
         link = link.replace(f" {unit.object} ", " ")
     if not objects:
         raise Broken(f"{', '.join(bug.files)} is in no object of {bug.program}")
-    # The objects come before the libraries, so the linker prefers them to the originals there.
+    # The linker keeps the first definition of a function, so the patched ones come before the originals.
     program = folder / bug.program
-    link = link.replace(f"-o bin/{bug.program}", shlex.join(map(str, [*objects, "-o", program])), 1)
+    link = link.replace(f"-o bin/{bug.program}", shlex.join(map(str, ["-Wl,--allow-multiple-definition", *objects, "-o", program])), 1)
     run(build, ["sh", "-c", link], "does not link")
     return program
