@@ -77,7 +77,7 @@ ManagerParts::ManagerParts(ServiceContext& shared, Transport& transport, ShardLo
       peers(context, logs, members, frame_bytes_max_of(options.payload_bytes_max)),
       courier(context, dispatcher.server(), logs, peer_links, records, relay,
               frame_bytes_max_of(options.payload_bytes_max), [this] { sessions.changed(); }),
-      sessions(context, dispatcher.server(), logs, link, relay, results, courier,
+      sessions(context, dispatcher.server(), logs, link, relay, results, courier, disk,
                [this] { return offer_shard(); }),
       queries(context, logs, link, records, members),
       acts(context, logs, peer_links, link, [this] { return registrar.registered(); }),

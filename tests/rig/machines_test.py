@@ -5,6 +5,7 @@ Run by tests/rig/enter.py.
 """
 import os
 import re
+import shutil
 import subprocess
 import time
 from contextlib import ExitStack, contextmanager
@@ -232,10 +233,29 @@ def a_disk_filled_by_tasks_is_emptied_by_consumers():
         assert two.alive() and one.alive()
 
 
+def results_stop_before_the_disk_is_full_and_go_on_when_fewer_are_kept():
+    with small_disk("results", 160) as place, ExitStack() as stack:
+        center = local(folder("roomy"), "baton-center", "center", "--disk-free-min", "16MiB")
+        stack.enter_context(placed(center))
+        manager = local(place, "baton-manager", "m", "--name", "m", "--center", center.address)
+        stack.enter_context(placed(manager))
+        at = ["--manager", manager.address]
+        baton("produce", "-q", "q", *at, stdin="x\n" * 200)
+        consumer = stack.enter_context(subprocess.Popen(
+            [BIN / "baton", "consume", "-q", "q", "-n", "200", "--exec", "head -c 1000000 /dev/urandom", *at], stdout=subprocess.DEVNULL))
+        stack.callback(consumer.kill)
+        await_condition(lambda: not manager.alive() or shutil.disk_usage(place).free < 20 * MIB, 120, "the results fill the disk")
+        manager.await_said("results, checkpoints and logs are refused")
+        manager.restart()
+        baton("queue", "set", "q", "--keep-count", 1, "--timeout", "30s", *at)
+        assert consumer.wait(timeout=200) == 0
+
+
 if __name__ == "__main__":
     NETWORK = Network(["c", "a", "b"])
     run_cases([managers_on_all_addresses_reach_each_other, a_manager_beside_the_center_tells_the_address_of_its_machine,
                an_address_that_nobody_can_know_is_asked_for, a_manager_that_cannot_be_reached_is_named_by_the_others,
                an_advertised_address_that_nobody_can_use_is_refused, an_empty_small_disk_takes_tasks,
                a_disk_that_others_have_filled_refuses_at_once_and_takes_acks,
-               a_disk_filled_by_tasks_is_emptied_by_consumers])
+               a_disk_filled_by_tasks_is_emptied_by_consumers,
+               results_stop_before_the_disk_is_full_and_go_on_when_fewer_are_kept])

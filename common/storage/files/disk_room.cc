@@ -24,6 +24,10 @@ std::uint64_t disk_floor(std::uint64_t total) {
   return std::clamp(total / 8, kFloorLeast, kFloorMost);
 }
 
+std::uint64_t result_floor(const DiskFacts& disk, std::uint64_t floor) {
+  return std::min(floor, disk_floor(disk.total)) / 4;
+}
+
 bool is_disk_low(const DiskFacts& disk, std::uint64_t floor, bool was_low) {
   return disk.free < floor + (was_low ? floor / 32 : 0);
 }

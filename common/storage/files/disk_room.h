@@ -19,6 +19,10 @@ struct DiskFacts {
 // store needs to keep working.
 std::uint64_t disk_floor(std::uint64_t total);
 
+// Returns the free space below which results, checkpoints and logs are refused too. What is left
+// then is for collecting garbage. A floor above the default one does not raise it.
+std::uint64_t result_floor(const DiskFacts& disk, std::uint64_t floor);
+
 // Returns true if free space is below the floor. Leaving that state takes an extra margin, so that
 // the answer does not flap as files come and go.
 bool is_disk_low(const DiskFacts& disk, std::uint64_t floor, bool was_low);

@@ -10,12 +10,14 @@
 namespace baton::manager {
 
 OperationIntake::OperationIntake(ServiceContext& context, ShardLogs& logs, const CenterLink& link,
-                                 ResultWatch& results, std::function<bool()> may_append,
+                                 ResultWatch& results, DiskWatch& disk,
+                                 std::function<bool()> may_append,
                                  std::function<void(Request)> on_ready)
     : context_(context),
       logs_(logs),
       link_(link),
       results_(results),
+      disk_(disk),
       may_append_(std::move(may_append)),
       on_ready_(std::move(on_ready)) {}
 
@@ -80,6 +82,7 @@ Status OperationIntake::store_record(std::string_view bytes, const std::string& 
             "lead its shard"};
   }
   if (log->is_stalled()) return {ErrorCode::kUnavailable, kShardStalled};
+  BATON_RETURN_IF_ERROR(disk_.admit_result(bytes.size()));
   ResultRecord record{operation.task, operation.token, operation.record_kind(), std::string(bytes)};
   if (operation.kind == OperationKind::kAck) record.content_type = content_type;
   operation.result = {log->shard(), log->append_result(record),

@@ -22,6 +22,7 @@
 #include "common/base/operation.h"
 #include "manager/core/result_watch.h"
 #include "manager/service/center/center_link.h"
+#include "manager/service/produce/disk_watch.h"
 #include "manager/service/service_context.h"
 #include "manager/service/shard_logs.h"
 
@@ -41,7 +42,7 @@ class OperationIntake {
 
   // `may_append` returns whether the active shard accepts records.
   OperationIntake(ServiceContext& context, ShardLogs& logs, const CenterLink& link,
-                  ResultWatch& results, std::function<bool()> may_append,
+                  ResultWatch& results, DiskWatch& disk, std::function<bool()> may_append,
                   std::function<void(Request)> on_ready);
 
   // Sorts the operations of `wire` into `request` and passes it to `on_ready`, possibly before
@@ -74,6 +75,7 @@ class OperationIntake {
   ShardLogs& logs_;
   const CenterLink& link_;
   ResultWatch& results_;
+  DiskWatch& disk_;
   const std::function<bool()> may_append_;
   const std::function<void(Request)> on_ready_;
   std::map<ConnectionId, std::deque<std::shared_ptr<Waiting>>> waiting_;  // No deque is empty.

@@ -16,14 +16,14 @@ namespace baton::manager {
 
 SessionService::SessionService(ServiceContext& context, Outbox& outbox, ShardLogs& logs,
                                CenterLink& link, SessionRelay& relay, ResultWatch& results,
-                               Courier& courier, std::function<bool()> may_append)
+                               Courier& courier, DiskWatch& disk, std::function<bool()> may_append)
     : context_(context),
       outbox_(outbox),
       link_(link),
       relay_(relay),
       results_(results),
       courier_(courier),
-      intake_(context, logs, link, results, std::move(may_append),
+      intake_(context, logs, link, results, disk, std::move(may_append),
               [this](OperationIntake::Request request) { forward(std::move(request)); }),
       channel_(context.logger, link, relay, results,
                {.on_outcomes = [this] { flush(); }, .on_resynced = [this] { changed(); }}) {}

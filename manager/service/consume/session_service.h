@@ -29,7 +29,7 @@ class SessionService {
  public:
   // `may_append` returns whether the active shard accepts records.
   SessionService(ServiceContext& context, Outbox& outbox, ShardLogs& logs, CenterLink& link,
-                 SessionRelay& relay, ResultWatch& results, Courier& courier,
+                 SessionRelay& relay, ResultWatch& results, Courier& courier, DiskWatch& disk,
                  std::function<bool()> may_append);
 
   // These return an error only for a malformed request (see common/net/reply.h).

@@ -1,5 +1,6 @@
 #include "manager/service/produce/disk_watch.h"
 
+#include <algorithm>
 #include <utility>
 
 namespace baton::manager {
@@ -8,6 +9,9 @@ namespace {
 // A payload may take room twice: in LevelDB's log and later in a table, or as zeros in a log segment
 // and again on a copy-on-write file system.
 constexpr std::uint64_t kWrites = 2;
+// A task that ends with a small result usually frees more than it takes, so these go on for longer.
+constexpr std::uint64_t kSmallResultBytes = 1024;
+constexpr std::uint64_t kSmallResultFloor = std::uint64_t{32} << 20;
 // Measuring the store blocks the loop. Measure a large store less often: listing its files is slow,
 // and it takes longer to shrink.
 constexpr Duration kCountEvery = std::chrono::seconds(1);
@@ -60,6 +64,26 @@ Status DiskWatch::admit_events(std::uint64_t bytes, const std::string& copies_wi
                               : "the disks of its copies are nearly full at " + copies_without_room;
   return {ErrorCode::kRetryLater,
           "the topic takes no events, " + why + "; let topics keep less, or " + kDiskAdvice};
+}
+
+Status DiskWatch::admit_result(std::uint64_t bytes) {
+  std::uint64_t floor = result_floor(disk_, floor_);
+  if (bytes <= kSmallResultBytes) floor = std::min(floor, kSmallResultFloor);
+  if (disk_.free >= floor + kWrites * (admitted_ + bytes)) {
+    admitted_ += bytes;
+    return {};
+  }
+  constexpr const char* kAdvice =
+      "make room on that disk, purge a queue, or lower a queue's keep_count or keep_bytes";
+  // Without this test, a burst between two measurements would be reported as a full disk.
+  if (is_low()) {
+    context_.logger.warn(
+        "disk full, results, checkpoints and logs are refused",
+        {kv("folder", folder_), kv("free_bytes", disk_.free), kv("hint", kAdvice)});
+  }
+  return {ErrorCode::kRetryLater, "manager " + logs_.identity().name +
+                                      " takes no results, checkpoints or logs, its disk is full: " +
+                                      disk_text(folder_, disk_, floor) + "; " + kAdvice};
 }
 
 Status DiskWatch::admit(std::uint64_t bytes) {

@@ -1,8 +1,9 @@
-// DiskWatch: decides whether the disk has room for new tasks.
+// DiskWatch: decides whether the disk has room for new tasks and results.
 //
 // Tasks are admitted while free space is above the floor. Below it they get retry_later if
 // consuming the stored tasks would free enough space, or if another manager may have room.
-// Otherwise waiting cannot help and they are denied. Operations that free space are never refused.
+// Otherwise waiting cannot help and they are denied. Results may use most of the floor, because
+// finishing tasks frees space. Operations that store nothing are never refused.
 #pragma once
 
 #include <cstdint>
@@ -39,6 +40,8 @@ class DiskWatch {
   Status admit(std::uint64_t bytes);
   // The same for the events of a topic, which has copies of its own and can go nowhere else.
   Status admit_events(std::uint64_t bytes, const std::string& copies_without_room);
+  // The same for a result, a checkpoint or a chunk of a log. A refusal is retry_later.
+  Status admit_result(std::uint64_t bytes);
 
  private:
   enum class State : std::uint8_t { kRoom, kLow, kFull };

@@ -17,6 +17,7 @@ class SessionServiceTest {
 
   SessionServiceTest() {
     REQUIRE(logs->open_shard(task.shard()).ok());
+    room.look();
     service.channel_up();
     v1::Attach attach;
     to_wire(AttachSession{session, ConnEpoch(1), {}, "test"}, &attach);
@@ -76,8 +77,9 @@ class SessionServiceTest {
                   relay,
                   kFrameBytesHardMax,
                   [this] { service.changed(); }};
-  SessionService service{context, outbox,  *logs,   link,
-                         relay,   results, courier, [] { return true; }};
+  DiskWatch room{context, *logs, "/data", std::nullopt};
+  SessionService service{
+      context, outbox, *logs, link, relay, results, courier, room, [] { return true; }};
 };
 
 TEST_CASE_METHOD(SessionServiceTest, "an ack waits until the checkpoint before it is durable") {
