@@ -14,6 +14,7 @@ constexpr const char* kLock = "LOCK";
 constexpr const char* kIdentity = "identity";
 constexpr const char* kIdentityScratch = "identity.tmp";
 constexpr const char* kStore = "store";
+constexpr const char* kBallast = "ballast";
 
 // A compaction temporarily doubles the space of its tables, up to a dozen memtables. On a small
 // disk that must fit into the reserve (see disk_room.h).
@@ -23,6 +24,11 @@ constexpr std::size_t kSmallTable = std::size_t{2} << 20;
 
 // The key under which the store records which data directory it belongs to.
 constexpr std::string_view kOwnerKey = "aowner";
+
+// A start turns LevelDB's log into a table and begins a log segment. On a small disk both are small.
+std::uint64_t ballast_bytes(std::uint64_t disk_bytes) {
+  return std::uint64_t{disk_bytes < kSmallDisk ? 16U : 64U} << 20;
+}
 
 Status refuse(ErrorCode code, const std::string& path, const std::string& why) {
   return Status(code, "the data directory " + path + " " + why);
@@ -76,10 +82,10 @@ leveldb::Status create_directories(DurableEnv& env, const std::string& path) {
 }
 
 // Returns true for what a new file system has, and for what a first start can leave before it has
-// written the identity.
+// written the identity. A ballast holds no data.
 bool may_precede_creation(const std::string& name) {
   return name == "." || name == ".." || name == "lost+found" || name == kLock ||
-         name == kIdentityScratch;
+         name == kIdentityScratch || name == kBallast;
 }
 
 }  // namespace
@@ -91,7 +97,16 @@ Result<std::unique_ptr<DataDir>> DataDir::open(DurableEnv& env, std::string path
   BATON_RETURN_IF_ERROR(dir->lock());
   BATON_RETURN_IF_ERROR(dir->read_identity(kind));
   if (!dir->identity_.store) BATON_RETURN_IF_ERROR(dir->create_identity(kind, random));
+  if (env.free_bytes(dir->path_) < ballast_bytes(env.total_bytes(dir->path_)))
+    static_cast<void>(env.allocate(dir->file(kBallast), 0));  // There may be none.
   return dir;
+}
+
+void DataDir::keep_ballast(const DiskFacts& disk) {
+  const std::uint64_t bytes = ballast_bytes(disk.total);
+  if (tried_ballast_ || disk.free < bytes + disk_floor(disk.total)) return;
+  tried_ballast_ = true;
+  static_cast<void>(env_.allocate(file(kBallast), bytes));  // Not every file system can.
 }
 
 DataDir::~DataDir() {

@@ -5,6 +5,7 @@
 //   store/     the Store
 //   segments/  its log segments, from identity version 2 on
 //   dropped/   what starts have cut from the ends of logs (dropped_writes.h)
+//   ballast    holds disk space, which a start on a full disk takes back
 // A daemon may keep further files of its own beside them.
 //
 // Every error is one sentence for the operator that names the path and the problem. A directory
@@ -19,6 +20,7 @@
 
 #include "common/base/random.h"
 #include "common/base/status.h"
+#include "common/storage/files/disk_room.h"
 #include "common/storage/files/durable_env.h"
 #include "common/storage/identity.h"
 #include "common/storage/segments/store.h"
@@ -60,6 +62,9 @@ class DataDir {
   // `store` continue in log segments. The identity is saved first, so that an older Baton refuses the
   // directory before it holds anything new. A level that is not higher changes nothing.
   Status raise_level(Store& store, FeatureLevel level = kFeatureLevelNewest);
+  // Allocates the ballast once the disk has room for it. Call this with each measurement of the
+  // disk. It blocks only that once.
+  void keep_ballast(const DiskFacts& disk);
 
  private:
   DataDir(DurableEnv& env, std::string path) : env_(env), path_(std::move(path)) {}
@@ -73,6 +78,7 @@ class DataDir {
   const std::string path_;
   leveldb::FileLock* lock_ = nullptr;
   Identity identity_;
+  bool tried_ballast_ = false;
   std::uint64_t changes_ = 0;
   std::mutex writing_;
   std::uint64_t change_written_ = 0;  // guarded by writing_

@@ -251,6 +251,27 @@ def results_stop_before_the_disk_is_full_and_go_on_when_fewer_are_kept():
         assert consumer.wait(timeout=200) == 0
 
 
+def both_daemons_start_on_disks_without_a_free_byte():
+    with small_disk("no-byte-c", 160) as one, small_disk("no-byte-m", 160) as two, ExitStack() as stack:
+        center = local(folder("logs"), "baton-center", "center")
+        center.data = one / "data"
+        stack.enter_context(placed(center))
+        manager = local(center.folder, "baton-manager", "m", "--name", "m", "--center", center.address)
+        manager.data = two / "data"
+        stack.enter_context(placed(manager))
+        at = ["--manager", manager.address]
+        baton("produce", "-q", "q", *at, stdin=f"{'x' * 900_000}\n" * 40)
+        baton("queue", "show", "q", *at)
+        for daemon, place in ((center, one), (manager, two)):
+            daemon.kill()
+            fill(place, 0)
+            daemon.start()
+        baton("consume", "-q", "q", "-n", 1, *at)
+        baton("queue", "set", "q", "--max-attempts", 2, *at)
+        baton("queue", "purge", "q", "--yes", *at)
+        await_condition(lambda: shutil.disk_usage(two).free > 32 * MIB, 120, "the purge frees the disk")
+
+
 if __name__ == "__main__":
     NETWORK = Network(["c", "a", "b"])
     run_cases([managers_on_all_addresses_reach_each_other, a_manager_beside_the_center_tells_the_address_of_its_machine,
@@ -258,4 +279,4 @@ if __name__ == "__main__":
                an_advertised_address_that_nobody_can_use_is_refused, an_empty_small_disk_takes_tasks,
                a_disk_that_others_have_filled_refuses_at_once_and_takes_acks,
                a_disk_filled_by_tasks_is_emptied_by_consumers,
-               results_stop_before_the_disk_is_full_and_go_on_when_fewer_are_kept])
+               results_stop_before_the_disk_is_full_and_go_on_when_fewer_are_kept, both_daemons_start_on_disks_without_a_free_byte])

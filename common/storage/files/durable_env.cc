@@ -309,6 +309,17 @@ std::uint64_t DurableEnv::total_bytes(const std::string& directory) const {
   return std::uint64_t{facts.f_blocks} * facts.f_frsize;
 }
 
+bool DurableEnv::allocate(const std::string& name, std::uint64_t bytes) const {
+  if (extras_ != nullptr) return false;
+  if (bytes == 0) return ::unlink(name.c_str()) == 0;
+  const int fd = ::open(name.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
+  if (fd < 0) return false;
+  // The file's size stays 0, so a backup has nothing to copy.
+  const int result = ::fallocate(fd, FALLOC_FL_KEEP_SIZE, 0, static_cast<off_t>(bytes));
+  ::close(fd);
+  return result == 0;
+}
+
 leveldb::Status DurableEnv::sync_directory(const std::string& directory) {
   if (leveldb::Status stopped = latch_->check(); !stopped.ok()) return stopped;
   return latch_->note(extras_ != nullptr ? extras_->sync_directory(directory)

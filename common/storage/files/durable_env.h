@@ -64,6 +64,9 @@ class DurableEnv final : public leveldb::EnvWrapper {
   // Returns the space available to an unprivileged process in `directory`, or 0 if unknown.
   [[nodiscard]] std::uint64_t free_bytes(const std::string& directory) const;
   [[nodiscard]] std::uint64_t total_bytes(const std::string& directory) const;
+  // Makes the empty file `name` occupy `bytes` of the disk, or none if that is 0. Returns false if
+  // the file system cannot do so, which does not stop the store. Only the real one is asked.
+  [[nodiscard]] bool allocate(const std::string& name, std::uint64_t bytes) const;
   // Makes every name in `directory` durable.
   leveldb::Status sync_directory(const std::string& directory);
   // Creates `directory`, or makes its name durable if a killed process has created it.

@@ -25,6 +25,7 @@ void DiskWatch::look() {
   disk_.stored = stored;
   floor_ = configured_floor_.value_or(disk_floor(disk_.total));
   logs_.set_disk_floor(floor_);
+  logs_.keep_ballast(disk_);
   admitted_ = 0;
   if (!is_disk_low(disk_, floor_, state_ != State::kRoom)) return change(State::kRoom);
   const MonoTime now = context_.loop.now();
