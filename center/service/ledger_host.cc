@@ -189,7 +189,8 @@ void LedgerHost::look_up(TaskId task, std::string_view cursor, std::size_t limit
 }
 
 bool LedgerHost::is_snapshot_due() const {
-  return !saving_ && serving_ && schedule_.is_due(log_->bytes_since_snapshot());
+  return !saving_ && serving_ && schedule_.is_due(log_->bytes_since_snapshot()) &&
+         loop_.now() >= no_snapshot_until_;
 }
 
 // A snapshot ends the archive's segment, and where segments end must be the same for all centers. So
@@ -201,6 +202,7 @@ void LedgerHost::save_snapshot_if_due() {
 // A snapshot without a mark ends a segment at once, and cuts the log later, or after a crash never.
 bool LedgerHost::prepare_for_newcomer() {
   if (log_->is_shared()) return true;
+  if (loop_.now() < no_snapshot_until_) return !archive_->has_early_end();
   if (!saving_ && archive_->has_early_end()) save_snapshot();
   return !saving_;
 }
@@ -227,6 +229,12 @@ void LedgerHost::save_snapshot() {
   archive_->seal([this, index, source](const Status& sealed) {
     if (!sealed.ok() || failed_) return;  // Reported through on_failed.
     log_->save_snapshot(index, std::move(*source), [this, index](const Status& saved) {
+      if (saved.code() == ErrorCode::kRetryLater) {
+        constexpr Duration kTryAgainAfter = std::chrono::minutes(1);
+        saving_ = false;
+        no_snapshot_until_ = loop_.now() + kTryAgainAfter;
+        return logger_.warn("snapshot postponed", {kv("reason", saved)});
+      }
       if (!saved.ok()) return;  // Reported through on_failed.
       const bool was_alone = !log_->is_shared();
       saving_ = false;

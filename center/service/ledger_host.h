@@ -169,7 +169,8 @@ class LedgerHost {
   bool serving_ = false;
   bool failed_ = false;
   bool saving_ = false;
-  bool marking_ = false;  // A marked entry is on its way.
+  MonoTime no_snapshot_until_{};  // Set when a snapshot has not fitted on the disk.
+  bool marking_ = false;          // A marked entry is on its way.
   bool several_ = false;
   Lsn inherited_;
   Lsn snapshot_index_;

@@ -190,7 +190,7 @@ void GroupLog::save_snapshot(Lsn index, std::unique_ptr<SnapshotSource> source,
       [this, covered = bytes_since_snapshot_, done = std::move(done)](const Status& status) {
         if (status.ok()) bytes_since_snapshot_ -= covered;
         done(status);
-        if (!status.ok()) fail(status);
+        if (!status.ok() && status.code() != ErrorCode::kRetryLater) fail(status);
       });
 }
 

@@ -81,6 +81,7 @@ class ReplicatedLog {
 
   // Writes a snapshot of the state at `index`, a few pages per loop turn, then drops the entries it
   // covers. Only one may be in progress. The old snapshot is kept until the new one is synced.
+  // Ends with retry_later, and changes nothing, if the disk has no room for it.
   virtual void save_snapshot(Lsn index, std::unique_ptr<SnapshotSource> source,
                              std::function<void(Status)> done) = 0;
 };

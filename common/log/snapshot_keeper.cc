@@ -10,6 +10,8 @@ namespace {
 
 // Snapshot bytes produced per loop turn and written with one sync.
 constexpr std::size_t kPageBytesPerTurn = std::size_t{512} << 10;
+// The free space that a snapshot leaves to the log, as a multiple of what it is about to write.
+constexpr std::uint64_t kRoomPerByte = 8;
 
 }  // namespace
 
@@ -65,7 +67,7 @@ void SnapshotKeeper::save_next_pages() {
     pages.push_back(std::move(*page));
   }
   if (!pages.empty())
-    return run([this, pages = std::move(pages)] { return saving_->file->write_pages(pages); },
+    return run([this, pages = std::move(pages)] { return write_if_room(pages); },
                &SnapshotKeeper::save_next_pages);
   run(
       [this]() -> Status {
@@ -75,6 +77,17 @@ void SnapshotKeeper::save_next_pages() {
         return {};
       },
       &SnapshotKeeper::switch_to_new);
+}
+
+// A write that fails would stop the store, and the same snapshot would be due after every start.
+Status SnapshotKeeper::write_if_room(const std::vector<std::string>& pages) {
+  std::uint64_t bytes = 0;
+  for (const std::string& page : pages) bytes += page.size();
+  if (env_.free_bytes(folders_.own) >= kRoomPerByte * bytes)
+    return saving_->file->write_pages(pages);
+  saving_->file.reset();
+  BATON_RETURN_IF_ERROR(from_leveldb(env_.RemoveFile(path_of(saving_->place.index))));
+  return {ErrorCode::kRetryLater, "the disk has no room for a snapshot in " + folders_.own};
 }
 
 void SnapshotKeeper::switch_to_new() {

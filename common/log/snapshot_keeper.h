@@ -60,6 +60,7 @@ class SnapshotKeeper {
 
   void run(std::function<Status()> job, void (SnapshotKeeper::*next)());
   void save_next_pages();
+  Status write_if_room(const std::vector<std::string>& pages);
   void switch_to_new();
   void end_saving();
   [[nodiscard]] Status put_away(Lsn replaced) const;

@@ -587,6 +587,33 @@ TEST_CASE("below the disk floor reports of new tasks are postponed, acks go on")
   CHECK(manager.send({created(manager, Offset(4), 1, "q")}).outcome(0).created().code() == v1::OK);
 }
 
+TEST_CASE("a snapshot that does not fit on the disk is postponed, and the center serves on") {
+  CenterWorld world;
+  TestManager& manager = with_three_tasks(world, 1);
+  std::vector<v1::Command> reports;
+  for (std::uint64_t i = 0; i < 200; ++i)
+    reports.push_back(
+        created(manager, Offset(4 + i), 1, std::string(100, 'q') + std::to_string(i)));
+  manager.send(reports);
+  world.run(3s);
+  world.kill_center();
+  world.options.snapshot_log_bytes = 2048;
+  REQUIRE(world.start_center().ok());
+  world.env.set_capacity(world.env.disk().used_bytes() + 100'000);
+  world.reconnect(manager);
+
+  const auto acked = manager.send({attach(kSession, 2, {Token(manager.grants[0].token())}),
+                                   ack(kSession, 1, manager.grants[0])});
+  CHECK(acked.outcome(1).operations().outcome(0).code() == v1::OK);
+  CHECK(world.logger.contains("snapshot postponed"));
+  CHECK(world.center->metrics().snapshots == 0);
+
+  world.env.set_capacity(std::uint64_t{1} << 40);
+  world.run(65s);
+  CHECK(world.center->metrics().snapshots > 0);
+  CHECK(world.failures.empty());
+}
+
 TEST_CASE("after a failed write nothing more is answered, and the node says so once") {
   CenterWorld world;
   TestManager& manager = with_three_tasks(world, 1);
