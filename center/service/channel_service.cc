@@ -40,7 +40,7 @@ ChannelService::ChannelService(Loop& loop, Logger& logger, LedgerHost& host, Out
       connections_(outbox, host.ledger(), [this](Incarnation manager) { on_bound(manager); }),
       pushes_(outbox, connections_, metrics_),
       proposer_(
-          loop, host,
+          loop, host, [this] { timekeeper_.before_entry(); },
           [this](const v1::Register& request) { return timekeeper_.before_register(request); },
           std::bind_front(&ChannelService::answer_entry, this)),
       idle_(host),

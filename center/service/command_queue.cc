@@ -98,7 +98,8 @@ bool CommandQueue::take_frame(const CommandFramePtr& frame, Budget& budget, Merg
     v1::Command& command = *frame->commands.Mutable(frame->taken);
     const std::size_t weight = command_weight(command);
     const std::size_t bytes = command.ByteSizeLong();
-    const bool first = merged.entry.batch_size() == 0;  // The first command may exceed the budget.
+    // The first command of a manager may exceed the budget.
+    const bool first = budget.bytes == kEntryBytesMax;
     if (!first && (weight > budget.weight || bytes > budget.bytes)) return false;
     budget.weight -= std::min(weight, budget.weight);
     budget.bytes -= std::min(bytes, budget.bytes);

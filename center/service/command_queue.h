@@ -79,6 +79,8 @@ class CommandQueue {
 
   [[nodiscard]] bool empty() const { return own_.empty() && urgent_.empty() && bulk_.empty(); }
 
+  [[nodiscard]] bool has_own() const { return !own_.empty(); }
+
   // Returns the next entry. A frame may be split across entries. REQUIRES: !empty().
   MergedEntry take();
 

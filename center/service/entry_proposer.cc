@@ -46,6 +46,9 @@ void EntryProposer::schedule_pump() {
 
 void EntryProposer::pump() {
   while (host_.serving() && !queue_.empty() && in_flight_ < kInFlightMax) {
+    // A tick spends the entry's budget on unfinished jobs, as a Continue does. While there are such
+    // jobs, the entries between two Continues keep their budget for grants.
+    if (queue_.has_own() || !continue_in_flight_) before_entry_();
     MergedEntry merged = queue_.take();
     ++in_flight_;
     v1::LedgerEntry entry = std::exchange(merged.entry, {});

@@ -23,11 +23,13 @@ class EntryProposer {
   // unknown; the connections are closed in that case, and the managers retry.
   using Applied = std::function<void(const MergedEntry&, Lsn, const Effects&)>;
 
-  // `host` and `loop` must outlive the proposer.
-  EntryProposer(Loop& loop, LedgerHost& host, CommandQueue::BeforeRegister before_register,
-                Applied applied)
+  // `host` and `loop` must outlive the proposer. `before_entry` runs before an entry is built, and
+  // what it gives to push_own() becomes part of that entry.
+  EntryProposer(Loop& loop, LedgerHost& host, Closure before_entry,
+                CommandQueue::BeforeRegister before_register, Applied applied)
       : loop_(loop),
         host_(host),
+        before_entry_(std::move(before_entry)),
         queue_(std::move(before_register)),
         applied_(std::move(applied)) {}
 
@@ -50,6 +52,7 @@ class EntryProposer {
 
   Loop& loop_;
   LedgerHost& host_;
+  const Closure before_entry_;
   CommandQueue queue_;
   const Applied applied_;
   int in_flight_ = 0;

@@ -243,6 +243,8 @@ void open_queues(Work& work, std::int64_t elapsed_ms) {
   end_pauses(tables.pause_ends, tables.counters.calendar.ms);
   end_pauses(tables.pause_real_ends, tables.counters.real_ms);
   for (const QueueId id : tables.rated_queues) {
+    // Under load there is a tick every millisecond, so an idle queue must cost little.
+    if (tables.queues[id].rate_credit == rate_credit_max(tables.queues[id].settings)) continue;
     Queue& queue = tables.queues.edit(id);
     const bool waited = waits_for_rate(tables, id);
     queue.rate_credit = std::min(rate_credit_max(queue.settings),

@@ -77,18 +77,23 @@ void TickProposer::arm(MonoTime at) {
   });
 }
 
-void TickProposer::propose() {
+Millis TickProposer::take_elapsed() {
   const MonoTime now = loop_.now();
-  Millis elapsed{0};
-  if (counting_) {
-    elapsed = std::chrono::duration_cast<Millis>(now - counted_until_);
-    // Below the cap, the fraction of a millisecond carries over to the next tick.
-    counted_until_ = elapsed > kTickCap ? now : counted_until_ + elapsed;
-    elapsed = std::min(elapsed, kTickCap);
-  } else {
-    counting_ = true;
-    counted_until_ = now;
-  }
+  const auto elapsed = std::chrono::duration_cast<Millis>(now - counted_until_);
+  // Below the cap, the fraction of a millisecond carries over to the next tick.
+  counted_until_ = elapsed > kTickCap ? now : counted_until_ + elapsed;
+  return std::min(elapsed, kTickCap);
+}
+
+std::optional<Tick> TickProposer::catch_up() {
+  if (!running_ || !counting_ || loop_.now() - counted_until_ < kTickGapMin) return std::nullopt;
+  return Tick{take_elapsed(), world_.wall()};
+}
+
+void TickProposer::propose() {
+  const Millis elapsed = counting_ ? take_elapsed() : Millis(0);
+  if (!counting_) counted_until_ = loop_.now();
+  counting_ = true;
   in_flight_ = true;
   world_.propose(Tick{elapsed, world_.wall()}, [this, turn = term_turn_] {
     if (turn != term_turn_) return;

@@ -1,12 +1,13 @@
 // TickProposer: turns this center's monotonic time into the ledger's lease time.
 //
-// Ticks cover disjoint intervals measured within one term. At most one is in flight, and none
-// exceeds kTickCap. Lease time therefore never runs ahead of real time, and time without a leader
+// Ticks cover disjoint intervals measured within one term. At most one is proposed at a time, and
+// none exceeds kTickCap. Lease time therefore never runs ahead of real time, and time without a leader
 // does not count. If nothing depends on lease time, a tick is proposed only when a calendar or
 // real-time deadline is due. (LedgerHost stamps every entry with real time.)
 #pragma once
 
 #include <functional>
+#include <optional>
 
 #include "center/core/ledger.h"
 #include "common/base/loop.h"
@@ -34,6 +35,10 @@ class TickProposer {
   void stop();
   // Reads the ledger's plan again. Call this after each entry.
   void update();
+  // Returns a tick with the time that no tick has counted yet, if that is at least a millisecond.
+  // The caller must put it into the entry that it is building, ahead of the managers' commands.
+  // Otherwise a limit that begins in that entry would be charged with time from before its start.
+  std::optional<Tick> catch_up();
 
  private:
   // These return when the next tick is due for lease time, the calendar and real time.
@@ -43,6 +48,7 @@ class TickProposer {
   void on_timer();
   void arm(MonoTime at);
   void propose();
+  Millis take_elapsed();
 
   Loop& loop_;
   const World world_;

@@ -44,6 +44,13 @@ void Timekeeper::propose_tick(Tick tick, std::function<void()> done) {
                      [done = std::move(done)](Lsn, const Outcome*) { done(); });
 }
 
+void Timekeeper::before_entry() {
+  std::optional<Tick> tick = ticks_.catch_up();
+  if (!tick) return;
+  tick->heard = idle_.take_heard();
+  proposer_.push_own(with_own_clock(std::move(*tick)));
+}
+
 // Updates the calendar without adding lease time. An idle ledger does not tick, but needs the date to
 // record when a manager came up or went down.
 Tick Timekeeper::calendar_tick() const { return with_own_clock({Millis(0), wall()}); }

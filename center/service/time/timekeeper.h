@@ -36,6 +36,8 @@ class Timekeeper {
   void stop_liveness_checks() { loop_.cancel(std::exchange(liveness_timer_, 0)); }
   void on_applied(const Effects& effects);
 
+  // Brings lease time up to date in the entry that is about to be built.
+  void before_entry();
   // Returns the commands that must precede this register in its entry.
   [[nodiscard]] std::vector<Command> before_register(const v1::Register& request) const;
   // Returns a tick that adds no lease time.

@@ -569,6 +569,29 @@ TEST_CASE("a manager of another cluster is refused") {
              Catch::StartsWith("foreign cluster: manager m1 belongs to cluster"));
 }
 
+TEST_CASE("a task's limits keep their length, however long ago the last tick was") {
+  const auto set_limit =
+      GENERATE(&v1::TaskOptions::set_time_to_live_ms, &v1::TaskOptions::set_wait_timeout_ms,
+               &v1::TaskOptions::set_total_timeout_ms);
+  const bool is_ticking = GENERATE(false, true);
+  CenterWorld world;
+  REQUIRE(world.start_center().ok());
+  TestManager& manager = world.join_manager("m1");
+  if (is_ticking) manager.send({attach(kSession, 1)});
+  world.run(20'700ms);
+  v1::Query status;
+  status.mutable_center_status();
+
+  v1::Command report = created(manager, Offset(1), 1, "q");
+  (report.mutable_created()->mutable_run(0)->mutable_options()->*set_limit)(1000);
+  REQUIRE(manager.send({report}).outcome(0).created().code() == v1::OK);
+
+  world.run(970ms);
+  CHECK(manager.ask_client(status).answer().center().tasks_waiting() == 1);
+  world.run(60ms);
+  CHECK(manager.ask_client(status).answer().center().tasks_waiting() == 0);
+}
+
 TEST_CASE("below the disk floor reports of new tasks are postponed, acks go on") {
   CenterWorld world;
   TestManager& manager = with_three_tasks(world, 1);

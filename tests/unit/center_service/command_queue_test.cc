@@ -97,6 +97,17 @@ TEST_CASE("an entry touches no more tasks than it may, and a frame goes on in th
   CHECK(queue.empty());
 }
 
+TEST_CASE("a tick in every entry does not starve a command that is larger than an entry") {
+  CommandQueue queue = queue_without_registers();
+  v1::Command large = ack_of(1);
+  large.mutable_operations()->mutable_operation(0)->set_reason(
+      std::string(CommandQueue::kEntryBytesMax, 'r'));
+  queue.push(frame_of(1, {large}));
+  queue.push_own(Tick{});
+
+  CHECK(requests(queue.take()) == std::vector<std::uint64_t>{0, 1});
+}
+
 TEST_CASE("an entry is bounded in bytes") {
   CommandQueue queue = queue_without_registers();
   for (std::uint64_t i = 1; i <= 30; ++i) {
