@@ -41,7 +41,8 @@ struct ClientOptions {
   // The name shown for this client in claims and logs. If empty, "pid-<process id>" is used.
   std::string name = {};
 
-  // The client tries the next manager if connecting takes longer than this.
+  // The client gives up on a manager if connecting takes longer than this. After half a second it
+  // tries the next manager beside it, and keeps the first that answers.
   Duration connect_timeout = std::chrono::seconds(2);
 
   // If a connected manager does not answer a request within this time, the client retries the

@@ -5,6 +5,7 @@
 // behaves like kRefuse. Destroying a producer or consumer stops it immediately.
 #pragma once
 
+#include <functional>
 #include <memory>
 
 #include "client/baton.h"
@@ -19,6 +20,8 @@ struct EmbeddedContext {
   Loop& loop;
   Transport& transport;
   Logger& logger;
+  // Is told each manager that was passed over because another answered first.
+  std::function<void(const Address&)> on_silent = {};
 };
 
 // Returns the same errors as Client::open. REQUIRES: options.seed is not 0.

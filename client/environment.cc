@@ -16,6 +16,8 @@ ChannelOptions Environment::channel_options(std::size_t first) const {
     options.addresses.push_back(managers[(first + i) % managers.size()]);
   }
   options.connect_timeout = connect_timeout;
+  options.next_address_after = std::chrono::milliseconds(500);
+  options.on_silent = on_silent;
   options.software = "baton client";
   options.what = "manager";
   options.secret = secret;

@@ -27,7 +27,8 @@ struct Environment {
   Duration answer_timeout;
   Random random;
   ClientMetrics metrics;
-  std::function<std::string()> secret = {};  // See ChannelOptions.
+  std::function<std::string()> secret = {};            // See ChannelOptions.
+  std::function<void(const Address&)> on_silent = {};  // Likewise.
 
   // Returns the options for a channel that tries managers[first] first.
   [[nodiscard]] ChannelOptions channel_options(std::size_t first = 0) const;

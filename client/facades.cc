@@ -139,7 +139,8 @@ class ClientCore {
  public:
   ClientCore(Loop& loop, Transport& transport, Logger& logger, bool own_thread,
              const ClientOptions& options, std::vector<Address> managers,
-             std::function<std::string()> secret)
+             std::function<std::string()> secret,
+             std::function<void(const Address&)> on_silent = {})
       : home_(std::make_shared<Home>(loop, own_thread)),
         environment_{loop,
                      transport,
@@ -150,7 +151,8 @@ class ClientCore {
                      options.answer_timeout,
                      Random(options.seed),
                      {},
-                     std::move(secret)} {}
+                     std::move(secret),
+                     std::move(on_silent)} {}
   // REQUIRES: the loop's thread has been started.
   void start() {
     home_->run([this] {
@@ -290,7 +292,7 @@ Result<std::unique_ptr<Client>> open_embedded(const EmbeddedContext& context,
   BATON_ASSIGN_OR_RETURN(auto secret, secret_source(options));
   auto core = std::make_unique<ClientCore>(context.loop, context.transport, context.logger, false,
                                            normal(std::move(options)), std::move(managers),
-                                           std::move(secret));
+                                           std::move(secret), context.on_silent);
   core->start();
   return std::unique_ptr<Client>(std::make_unique<EmbeddedClient>(std::move(core)));
 }

@@ -36,15 +36,22 @@ Channel::Channel(Loop& loop, Transport& transport, Logger& logger, std::uint64_t
       events_(std::move(events)),
       policy_(Random(seed), options_.retry_max) {}
 
-Channel::~Channel() { cancel_timers(); }
+Channel::~Channel() {
+  cancel_timers();
+  for (const auto& [number, attempt] : attempts_) loop_.cancel(attempt.hello_timer);
+}
+
+template <class Call>
+auto Channel::guarded(std::uint64_t number, Call call) {
+  return [this, alive = std::weak_ptr<char>(alive_), number, call](auto&&... args) {
+    if (!alive.expired() && (number == connection_number_ || attempts_.contains(number)))
+      call(std::forward<decltype(args)>(args)...);
+  };
+}
 
 template <class Call>
 auto Channel::guarded(Call call) {
-  return [this, alive = std::weak_ptr<char>(alive_), connection = connection_number_,
-          call](auto&&... args) {
-    if (!alive.expired() && connection == connection_number_)
-      call(std::forward<decltype(args)>(args)...);
-  };
+  return guarded(connection_number_, std::move(call));
 }
 
 // ---- connecting ---------------------------------------------------------------------------------
@@ -56,42 +63,88 @@ void Channel::start() {
 
 void Channel::attempt() {
   state_ = State::kConnecting;
-  ++connection_number_;
-  address_ = options_.addresses[next_address_++ % options_.addresses.size()];
-  transport_.connect(
-      address_, options_.connect_timeout,
-      guarded([this](Result<ConnectionPtr> result) { on_connected(std::move(result)); }));
+  const std::size_t all = options_.addresses.size();
+  if (attempts_.size() >= all) return;  // The first that ends schedules the next.
+  const auto is_there = [this](const auto& open) { return open.second.index == address_index_; };
+  address_index_ = next_address_++ % all;
+  while (std::ranges::any_of(attempts_, is_there)) address_index_ = next_address_++ % all;
+  address_ = options_.addresses[address_index_];
+  const std::uint64_t number = ++last_number_;
+  attempts_.emplace(number, Attempt{address_, address_index_});
+  if (options_.next_address_after && all > 1)
+    timer_ = loop_.call_after(*options_.next_address_after, guarded([this] { on_slow_attempt(); }));
+  transport_.connect(address_, options_.connect_timeout,
+                     guarded(number, std::bind_front(&Channel::on_connected, this, number)));
 }
 
-void Channel::on_connected(Result<ConnectionPtr> result) {
-  if (!result.ok()) return end_connection(result.status());
-  connection_ = std::move(result).value();
-  state_ = State::kHello;
+void Channel::on_slow_attempt() {
+  timer_ = 0;
+  // A refusal from another daemon tells the user more than this does.
+  if (last_error_.ok() || last_error_.code() == ErrorCode::kDeadlineExceeded) {
+    std::string silent;
+    for (const auto& [number, open] : attempts_)
+      silent += (silent.empty() ? "" : ", ") + open.address.to_string();
+    last_error_ = Status(ErrorCode::kDeadlineExceeded, "no answer from " + silent);
+  }
+  attempt();
+}
+
+void Channel::on_connected(std::uint64_t number, Result<ConnectionPtr> result) {
+  if (!result.ok()) return fail_attempt(number, result.status());
+  Attempt& attempt = attempts_.at(number);
+  attempt.connection = std::move(result).value();
+  const auto on_any_frame = [this, number](const Frame& frame) {
+    if (number != connection_number_) return on_hello_answer(number, frame);
+    on_frame(frame);
+  };
+  const auto on_end = [this, number](const Status& reason) {
+    if (number != connection_number_) return fail_attempt(number, reason);
+    end_connection(told_reason_.ok() ? reason : told_reason_);
+  };
   // HELLO_OK lists the other daemons, so it needs a higher limit than HELLO.
-  connection_->set_frame_bytes_max(kFrameMetadataBytesMax);
-  connection_->start({guarded([this](const Frame& frame) { on_frame(frame); }),
-                      guarded([this](const Status& reason) {
-                        end_connection(told_reason_.ok() ? reason : told_reason_);
-                      })});
-  if (Status said = say_hello(); !said.ok()) return end_connection(std::move(said));
-  timer_ =
-      loop_.call_after(options_.hello_timeout, guarded([this] {
-                         end_connection(Status(ErrorCode::kDeadlineExceeded,
-                                               "no answer to HELLO from " + address_.to_string()));
-                       }));
+  attempt.connection->set_frame_bytes_max(kFrameMetadataBytesMax);
+  attempt.connection->start({guarded(number, on_any_frame), guarded(number, on_end)});
+  if (Status said = say_hello(attempt); !said.ok()) return fail_attempt(number, std::move(said));
+  const auto time_out = [this, number, from = attempt.address.to_string()] {
+    fail_attempt(number, {ErrorCode::kDeadlineExceeded, "no answer to HELLO from " + from});
+  };
+  attempt.hello_timer = loop_.call_after(options_.hello_timeout, guarded(number, time_out));
 }
 
-Status Channel::say_hello() {
+void Channel::make_current(std::uint64_t number) {
+  BATON_CHECK(connection_number_ == 0);
+  Attempt attempt = std::move(attempts_.extract(number).mapped());
+  loop_.cancel(attempt.hello_timer);
+  connection_number_ = number;
+  connection_ = std::move(attempt.connection);
+  address_ = attempt.address;
+  address_index_ = attempt.index;
+}
+
+void Channel::fail_attempt(std::uint64_t number, Status reason) {
+  make_current(number);
+  end_connection(std::move(reason));
+}
+
+void Channel::drop_attempts() {
+  for (auto& [number, attempt] : std::exchange(attempts_, {})) {
+    loop_.cancel(attempt.hello_timer);
+    close(std::move(attempt.connection), {ErrorCode::kUnavailable, "the attempt was given up"});
+  }
+}
+
+Status Channel::say_hello(Attempt& attempt) {
   v1::Hello hello;
   if (events_.fill_hello) events_.fill_hello(hello);
   if (options_.role != v1::ROLE_CLIENT) {
-    BATON_RETURN_IF_ERROR(
-        admit(hello.to().empty() ? std::nullopt : std::optional<std::string_view>(hello.to())));
+    BATON_RETURN_IF_ERROR(attempt.connection->admit(
+        options_.other_role.value_or(options_.role),
+        hello.to().empty() ? std::nullopt : std::optional<std::string_view>(hello.to())));
   }
   if (options_.secret) {
-    if (!connection_->is_encrypted() && !address_.is_loopback()) {
-      return {ErrorCode::kUnauthenticated,
-              "a secret is not sent in plain to " + address_.to_string() + ": use --tls-dir"};
+    if (!attempt.connection->is_encrypted() && !attempt.address.is_loopback()) {
+      return {ErrorCode::kUnauthenticated, "a secret is not sent in plain to " +
+                                               attempt.address.to_string() + ": use --tls-dir"};
     }
     hello.set_credentials_kind(std::string(kSecretKind));
     hello.set_credentials(options_.secret());
@@ -100,38 +153,47 @@ Status Channel::say_hello() {
   hello.set_version_max(kProtocolVersion);
   hello.set_role(options_.role);
   hello.set_software(options_.software);
-  hello_request_ = next_request_id();
-  send_frame(v1::HELLO, hello_request_, hello);
+  attempt.hello_request = next_request_id();
+  attempt.connection->send(v1::HELLO, attempt.hello_request, hello, {});
   return {};
 }
 
-void Channel::on_hello_answer(const Frame& frame) {
+void Channel::on_hello_answer(std::uint64_t number, const Frame& frame) {
   if (frame.type == v1::ERROR) {
     v1::Error error;
     const Status parsed = parse_metadata(frame.metadata, error);
-    retry_after_ = Millis(error.retry_after_ms());
+    retry_at_ = std::max(retry_at_, loop_.now() + Millis(error.retry_after_ms()));
     refused_hello_ = true;
     if (parsed.ok() && events_.on_refused) {
       loop_.post([this, alive = std::weak_ptr<char>(alive_), error] {
         if (!alive.expired()) events_.on_refused(error);
       });
     }
-    return end_connection(parsed.ok() ? from_error(error) : parsed);
+    return fail_attempt(number, parsed.ok() ? from_error(error) : parsed);
   }
   v1::HelloOk answer;
-  if (frame.type != v1::HELLO_OK || frame.request_id != hello_request_) {
-    return end_connection(Status(ErrorCode::kBadFrame, "the first frame was not HELLO_OK"));
+  if (frame.type != v1::HELLO_OK || frame.request_id != attempts_.at(number).hello_request) {
+    return fail_attempt(number, Status(ErrorCode::kBadFrame, "the first frame was not HELLO_OK"));
   }
   if (const Status parsed = parse_metadata(frame.metadata, answer); !parsed.ok())
-    return end_connection(parsed);
+    return fail_attempt(number, parsed);
   if (answer.version() != kProtocolVersion) {
-    return end_connection(Status(ErrorCode::kUnsupportedVersion,
-                                 "the daemon chose version " + std::to_string(answer.version())));
+    return fail_attempt(number,
+                        Status(ErrorCode::kUnsupportedVersion,
+                               "the daemon chose version " + std::to_string(answer.version())));
   }
-  on_hello_ok(answer);
+  on_hello_ok(number, answer);
 }
 
-void Channel::on_hello_ok(const v1::HelloOk& answer) {
+void Channel::on_hello_ok(std::uint64_t number, const v1::HelloOk& answer) {
+  make_current(number);
+  for (const auto& [other, attempt] : attempts_) {
+    if (other < number && options_.on_silent) options_.on_silent(attempt.address);
+  }
+  drop_attempts();
+  // The addresses that were tried after this one are next in turn again.
+  if (number != last_number_) next_address_ = address_index_ + 1;
+  bytes_sent_ = connection_->bytes_queued();
   loop_.cancel(std::exchange(timer_, 0));
   // Cap the daemon's limit, so that it cannot make us buffer arbitrary amounts.
   const std::uint64_t stated =
@@ -147,10 +209,9 @@ void Channel::on_hello_ok(const v1::HelloOk& answer) {
   if (!events_.on_open) return;
 
   const std::weak_ptr<char> alive = alive_;
-  const std::uint64_t connection = connection_number_;
   const Status accepted = events_.on_open(answer);
-  if (alive.expired() || connection != connection_number_ || accepted.ok()) return;
-  state_ = State::kHello;  // report a failed attempt, not a closed channel
+  if (alive.expired() || number != connection_number_ || accepted.ok()) return;
+  state_ = State::kConnecting;  // report a failed attempt, not a closed channel
   end_connection(accepted);
 }
 
@@ -172,7 +233,6 @@ void Channel::send_frame(v1::FrameType type, std::uint64_t request_id,
 
 void Channel::on_frame(const Frame& frame) {
   heard_at_ = loop_.now();
-  if (state_ == State::kHello) return on_hello_answer(frame);
   switch (frame.type) {
     case v1::PONG:
       return;
@@ -263,7 +323,8 @@ void Channel::on_ping_time(MonoTime due) {
 // ---- the end of a connection --------------------------------------------------------------------
 
 void Channel::reconnect(Status reason) {
-  if (state_ == State::kIdle || state_ == State::kWaiting || state_ == State::kStopped) return;
+  if (state_ != State::kOpen && attempts_.empty()) return;
+  drop_attempts();
   end_connection(std::move(reason));
 }
 
@@ -272,6 +333,7 @@ void Channel::stop(Status reason) {
   const bool was_open = state_ == State::kOpen;
   if (!was_open) last_error_ = reason;
   options_.addresses.clear();  // no further attempt
+  drop_attempts();
   end_connection(std::move(reason));
 }
 
@@ -287,16 +349,19 @@ void Channel::cancel_timers() {
   loop_.cancel(std::exchange(ping_timer_, 0));
 }
 
+void Channel::close(ConnectionPtr connection, const Status& reason) {
+  if (!connection) return;
+  connection->close(reason);
+  // Destroy the connection later, because we may be inside one of its callbacks.
+  loop_.post([connection = std::move(connection)] {});
+}
+
 void Channel::end_connection(Status reason) {
   const bool was_open = state_ == State::kOpen;
   const bool stopping = options_.addresses.empty();
   cancel_timers();
-  ++connection_number_;  // ignore further callbacks from this connection
-  if (connection_) {
-    connection_->close(reason);
-    // Destroy the connection later, because we may be inside one of its callbacks.
-    loop_.post([connection = std::exchange(connection_, nullptr)] {});
-  }
+  connection_number_ = 0;  // ignore further callbacks from this connection
+  close(std::exchange(connection_, nullptr), reason);
   last_error_ = reason;
   told_reason_ = Status();
   leaving_ = false;
@@ -313,7 +378,7 @@ void Channel::end_connection(Status reason) {
       if (!alive.expired() && state_ != State::kStopped) events_.on_locked_out(reason);
     });
   }
-  state_ = stopping ? State::kStopped : State::kWaiting;
+  state_ = stopping ? State::kStopped : State::kConnecting;
   if (!stopping) schedule_attempt();
 }
 
@@ -323,11 +388,11 @@ bool Channel::counts_as_locked_out(bool was_open, const Status& reason) {
   const bool never_open = frame_bytes_max_ == 0;
   const bool refused = reason.code() == ErrorCode::kUnauthenticated && (answered || never_open);
   const std::size_t all = options_.addresses.size();
-  round_.push_back(refused ? std::optional(loop_.now()) : std::nullopt);
-  while (round_.size() > (was_open ? 0 : all)) round_.erase(round_.begin());
+  round_[address_index_] = refused ? std::optional(loop_.now()) : std::nullopt;
+  round_.erase(round_.lower_bound(was_open ? 0 : all), round_.end());
   const auto refusals_since = [this](MonoTime since) {
     return static_cast<std::size_t>(
-        std::ranges::count_if(round_, [since](const auto& at) { return at >= since; }));
+        std::ranges::count_if(round_, [since](const auto& at) { return at.second >= since; }));
   };
   const std::size_t refusals = refusals_since(MonoTime::min());
   if (2 * refusals <= all) {
@@ -356,7 +421,7 @@ void Channel::schedule_attempt() {
   Duration delay = policy_.next_delay();
   // The back-off must not put off the verdict on a log-in, since a worker's commands run until then.
   if (most_refuse_since_.value_or(kDecided) != kDecided) delay = std::min(delay, kAskAgainAfter);
-  delay = std::max(delay, std::exchange(retry_after_, Duration(0)));
+  delay = std::max(delay, retry_at_ - loop_.now());
   timer_ = loop_.call_after(delay, guarded([this] {
                               timer_ = 0;
                               attempt();

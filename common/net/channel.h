@@ -8,6 +8,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <span>
@@ -35,6 +36,12 @@ struct ChannelOptions {
   std::string software = "baton";
   Duration connect_timeout = std::chrono::seconds(2);
   Duration hello_timeout = std::chrono::seconds(5);
+  // If an attempt has had no answer for this long, the next address is tried beside it, and the
+  // first daemon that answers is kept. If unset, one attempt runs at a time.
+  std::optional<Duration> next_address_after = {};
+  // Is told each address that was still silent when a later attempt succeeded. It must not call the
+  // channel.
+  std::function<void(const Address&)> on_silent = {};
   Duration retry_max = std::chrono::seconds(10);  // the longest pause between attempts
   Duration ping_interval = kPingInterval;         // while something is outstanding
   // The connection is dropped after this much silence while an answer is outstanding.
@@ -122,27 +129,38 @@ class Channel {
 
  private:
   enum class State : std::uint8_t {
-    kIdle,     // not started
-    kWaiting,  // backing off before the next attempt
-    kConnecting,
-    kHello,  // connected, no HELLO_OK yet
+    kIdle,        // not started
+    kConnecting,  // attempts are under way, or it backs off before the next
     kOpen,
     kStopped,
+  };
+
+  // One try at one address, until it fails or HELLO_OK arrives.
+  struct Attempt {
+    Address address;
+    std::size_t index = 0;          // into options_.addresses
+    ConnectionPtr connection = {};  // null until it is established
+    std::uint64_t hello_request = 0;
+    Loop::TimerId hello_timer = 0;
   };
 
   Channel(Loop& loop, Transport& transport, Logger& logger, std::uint64_t seed,
           ChannelOptions options, ChannelEvents events);
 
   void attempt();
-  void on_connected(Result<ConnectionPtr> result);
-  Status say_hello();
+  void on_slow_attempt();
+  void on_connected(std::uint64_t number, Result<ConnectionPtr> result);
+  Status say_hello(Attempt& attempt);
+  void fail_attempt(std::uint64_t number, Status reason);
+  void make_current(std::uint64_t number);
+  void drop_attempts();
   void send_frame(v1::FrameType type, std::uint64_t request_id,
                   const google::protobuf::MessageLite& metadata,
                   std::span<const std::string_view> payload = {});
 
   void on_frame(const Frame& frame);
-  void on_hello_answer(const Frame& frame);
-  void on_hello_ok(const v1::HelloOk& answer);
+  void on_hello_answer(std::uint64_t number, const Frame& frame);
+  void on_hello_ok(std::uint64_t number, const v1::HelloOk& answer);
   void on_goodbye(const Frame& frame);
   void on_connection_error(const Frame& frame);
 
@@ -151,6 +169,7 @@ class Channel {
   [[nodiscard]] bool bytes_moved();
 
   void end_connection(Status reason);
+  void close(ConnectionPtr connection, const Status& reason);
   bool counts_as_locked_out(bool was_open, const Status& reason);
   void tell_end(bool was_open, const Status& reason);
   void schedule_attempt();
@@ -159,6 +178,9 @@ class Channel {
   // Wraps a callback so that it does nothing once the channel or the current connection is gone.
   template <class Call>
   auto guarded(Call call);
+  // The same for the attempt with this number, and for the connection that it becomes.
+  template <class Call>
+  auto guarded(std::uint64_t number, Call call);
 
   Loop& loop_;
   Transport& transport_;
@@ -171,20 +193,23 @@ class Channel {
   State state_ = State::kIdle;
   std::size_t next_address_ = 0;  // index into options_.addresses, modulo its size
   Address address_;
+  std::size_t address_index_ = 0;
   ConnectionPtr connection_;
-  std::uint64_t connection_number_ = 0;  // incremented by each attempt and each disconnect
+  std::map<std::uint64_t, Attempt> attempts_;  // by number; at most one for each address
+  std::uint64_t last_number_ = 0;
+  std::uint64_t connection_number_ =
+      0;  // that of the connection's attempt, or 0 without a connection
   Status last_error_;
-  // The last failure at each address: its time if the log-in was refused.
-  std::vector<std::optional<MonoTime>> round_;
+  // The last failure at each address, by index: its time if the log-in was refused.
+  std::map<std::size_t, std::optional<MonoTime>> round_;
   std::optional<MonoTime> most_refuse_since_;
   bool refused_hello_ = false;  // in the last attempt
   Status told_reason_;          // the daemon's reason for closing, from ERROR or GOODBYE
   std::uint64_t last_request_id_ = 0;
-  std::uint64_t hello_request_ = 0;
   std::size_t frame_bytes_max_ = 0;
-  Duration retry_after_{0};
+  MonoTime retry_at_{};  // as a daemon that is full has asked
   MonoTime opened_at_{};
-  Loop::TimerId timer_ = 0;  // the backoff, HELLO timeout or GOODBYE timeout
+  Loop::TimerId timer_ = 0;  // the wait before the next attempt, or the GOODBYE timeout
 
   bool outstanding_ = false;
   bool leaving_ = false;  // GOODBYE was received

@@ -120,7 +120,12 @@ std::unique_ptr<client::Client> Runtime::make_client(std::vector<std::string> ma
   options.managers = std::move(managers);
   options.name = std::move(name);
   options.seed = system_seed() | 1U;  // Avoid 0, which means "unset".
-  auto opened = client::open_embedded({loop_, transport_, logger_}, std::move(options));
+  const auto on_silent = [this](const Address& manager) {
+    if (silent_managers_.insert(manager.to_string()).second)
+      print_message("note: the manager at " + manager.to_string() +
+                    " does not answer; using another");
+  };
+  auto opened = client::open_embedded({loop_, transport_, logger_, on_silent}, std::move(options));
   if (opened.ok()) return std::move(opened).value();
   fail(opened.status());
   return nullptr;

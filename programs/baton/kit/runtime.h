@@ -6,6 +6,7 @@
 
 #include <functional>
 #include <memory>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -76,6 +77,7 @@ class Runtime {
  private:
   CommonOptions options_;
   std::string piped_secret_;  // A pipe can be read only once, and a run may have several clients.
+  std::set<std::string> silent_managers_;  // Each is named only once.
   StderrLogger logger_;
   AsioLoop loop_;
   AsioTransport transport_;

@@ -5,6 +5,7 @@ import json
 import os
 import pty
 import signal
+import socket
 import subprocess
 import sys
 import tempfile
@@ -190,6 +191,14 @@ def nobody_there_is_exit_code_5_with_the_next_step():
     expect(run("queue", "ls", "--timeout", "500ms", environment={"BATON_MANAGER": NOBODY})[0], 5)
 
 
+def a_manager_that_hangs_is_named_and_stops_no_command():
+    with socket.create_server(("127.0.0.1", 0)) as listener:
+        silent = f"127.0.0.1:{listener.getsockname()[1]}"
+        for words in (["center", "ls"], ["topic", "ls"], ["produce", "-q", "hangs"], ["consume", "-q", "hangs", "-n", "1"]):
+            code, _, err = run(*words, "--manager", f"{silent},{TRIO.addresses()}", stdin="x\n")
+            assert (code, err.count(f"{silent} does not answer")) == (0, 1), (words, code, err)
+
+
 def a_consumer_that_waits_for_ever_says_that_nobody_is_there():
     process = subprocess.Popen([str(BIN / "baton"), "consume", "-q", "x", "--manager", NOBODY], text=True,
                                stdout=subprocess.PIPE, stderr=subprocess.PIPE)
@@ -297,4 +306,4 @@ if __name__ == "__main__":
             the_next_manager_of_the_list_answers, an_empty_queue_is_exit_code_6, a_wait_of_zero_takes_what_is_there_and_ends,
             some_confirmed_and_some_not_is_exit_code_8, one_task_can_be_asked_for,
             a_progress_line_is_for_terminals_only, ids_of_a_slow_input_are_printed_while_it_is_still_open,
-            a_bench_run_finds_nothing_lost_twice_or_damaged])
+            a_manager_that_hangs_is_named_and_stops_no_command, a_bench_run_finds_nothing_lost_twice_or_damaged])

@@ -166,6 +166,63 @@ TEST_CASE("silence instead of HELLO_OK ends the attempt after 5 s") {
   CHECK(world.take_log() == "failed(no answer to HELLO from a:1) ");
 }
 
+TEST_CASE("further addresses are tried beside a silent one, and the first to answer is kept") {
+  std::vector<Address> silent;
+  ChannelOptions options;
+  options.next_address_after = milliseconds(500);
+  options.on_silent = [&](const Address& address) { silent.push_back(address); };
+  const std::vector<Address> all{kA, kB, kC};
+  ChannelWorld world(all, 7, options);
+  world.channel->start();
+  world.loop.advance(milliseconds(499));
+  CHECK(world.transport.connects == std::vector<Address>{kA});
+  world.loop.advance(milliseconds(3000));
+  REQUIRE(world.transport.connects == all);
+  CHECK(world.channel->last_error().message() == "no answer from a:1, b:2, c:3");
+
+  const unsigned first = GENERATE(0U, 1U, 2U);
+  const auto connection = world.transport.connections[first].lock();
+  v1::HelloOk answer;
+  answer.set_version(kProtocolVersion);
+  connection->deliver(v1::HELLO_OK, connection->sent.front().request_id, answer);
+  world.loop.advance(milliseconds(10'000));
+  CHECK(world.take_log() == "open() ");
+  CHECK(world.channel->address() == all[first]);
+  CHECK(silent == std::vector<Address>(all.begin(), all.begin() + first));
+  for (unsigned i = 0; i < 3; ++i) CHECK(world.transport.connections[i].expired() == (i != first));
+
+  connection->break_off(Status(ErrorCode::kUnavailable, "reset"));
+  world.loop.advance(milliseconds(100));
+  CHECK(world.transport.connects.back() == all[(first + 1) % 3]);
+}
+
+TEST_CASE("a slow daemon is still awaited when the attempt beside it fails") {
+  ChannelOptions options;
+  options.next_address_after = milliseconds(500);
+  ChannelWorld world({kA, kB}, 7, options);
+  world.transport.reachable = [](const Address& address) { return address == kA; };
+  world.channel->start();
+  world.loop.advance(milliseconds(4000));
+  CHECK(world.take_log().starts_with("failed("));
+  world.answer_hello("a");
+  CHECK(world.take_log() == "open(a) ");
+  CHECK(world.channel->address() == kA);
+}
+
+TEST_CASE("a daemon is asked again while another is silent, and its refusals count once") {
+  ChannelOptions options;
+  options.next_address_after = milliseconds(500);
+  ChannelWorld world({kA, kB}, 7, options);
+  world.channel->start();
+  for (int i = 0; i < 3; ++i) {
+    world.loop.advance(milliseconds(900));
+    world.transport.last()->deliver(v1::ERROR, 0, error_of(v1::UNAUTHENTICATED, "who"));
+  }
+  world.loop.run_posted();
+  CHECK(world.transport.connects == std::vector<Address>{kA, kB, kB, kB});
+  CHECK(world.take_log() == "failed(who) failed(who) failed(who) ");
+}
+
 TEST_CASE("the handshake fails on a wrong frame, a wrong version or garbage") {
   for (int wrong = 0; wrong < 3; ++wrong) {
     ChannelWorld world;
