@@ -49,9 +49,11 @@ const std::string& date_of(ServerState& server) {
 
 }  // namespace
 
-Conversation::Conversation(ServerState& server, std::shared_ptr<ByteStream> stream, Closure on_over)
+Conversation::Conversation(ServerState& server, std::shared_ptr<ByteStream> stream, Handler handle,
+                           Closure on_over)
     : server_(server),
       stream_(std::move(stream)),
+      handle_(std::move(handle)),
       on_over_(std::move(on_over)),
       since_(server.loop.now()) {}
 
@@ -89,7 +91,7 @@ void Conversation::advance() {
   while (!exchange_ && !last_ && !behind() && !bytes.empty() && gets_turn() &&
          read_request(bytes)) {
     begin_exchange();
-    server_.handle(ExchangePtr(exchange_));
+    handle_(ExchangePtr(exchange_));
     if (winding_up_) run_hook(&Exchange::Hooks::on_closing);
   }
   unread_.erase(0, unread_.size() - bytes.size());

@@ -23,7 +23,6 @@ namespace baton::http {
 struct ServerState {
   Loop& loop;
   std::size_t body_bytes_max;
-  std::function<void(const ExchangePtr&)> handle;
   Worker* worker = nullptr;    // if null, the loop does all work
   bool draining = false;       // every response closes its connection
   std::size_t body_bytes = 0;  // total over all unanswered requests
@@ -35,8 +34,11 @@ struct ServerState {
 
 class Conversation : public std::enable_shared_from_this<Conversation> {
  public:
-  // `on_over` runs once, and may drop the conversation.
-  Conversation(ServerState& server, std::shared_ptr<ByteStream> stream, Closure on_over);
+  using Handler = std::function<void(const ExchangePtr&)>;
+
+  // `handle` gets each request. `on_over` runs once, and may drop the conversation.
+  Conversation(ServerState& server, std::shared_ptr<ByteStream> stream, Handler handle,
+               Closure on_over);
   ~Conversation();
 
   void start();
@@ -70,6 +72,7 @@ class Conversation : public std::enable_shared_from_this<Conversation> {
 
   ServerState& server_;
   std::shared_ptr<ByteStream> stream_;  // null once the conversation is over
+  const Handler handle_;
   const Closure on_over_;
   std::string unread_;
   std::optional<RequestReader> reader_;  // while a request is coming

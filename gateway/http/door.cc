@@ -28,9 +28,9 @@ Result<std::unique_ptr<Door>> Door::open(Loop& loop, Logger& logger, DoorOptions
 Door::Door(Loop& loop, Logger& logger, const DoorOptions& options, std::unique_ptr<Site> site)
     : logger_(logger),
       connections_max_(options.connections_max),
+      extra_connections_max_(options.extra_connections_max),
       site_(std::move(site)),
-      server_{loop, body_bytes_max_of(options),
-              [this](const ExchangePtr& exchange) { serve(exchange); }, options.worker} {}
+      server_{loop, body_bytes_max_of(options), options.worker} {}
 
 Door::~Door() {
   server_.loop.cancel(deadline_timer_);
@@ -39,17 +39,18 @@ Door::~Door() {
 
 void Door::accept(std::shared_ptr<ByteStream> stream) {
   const std::uint64_t number = ++accepted_;
-  const auto conversation = std::make_shared<Conversation>(server_, std::move(stream),
-                                                           [this, number] { forget(number); });
+  const auto conversation = std::make_shared<Conversation>(
+      server_, std::move(stream), std::bind_front(&Door::serve, this, number),
+      [this, number] { forget(number); });
   conversations_[number] = conversation;
   conversation->start();
   if (closing_) {
     conversation->refuse({{ErrorCode::kUnavailable, "this daemon is stopping"}});
-  } else if (conversations_.size() > connections_max_) {
-    conversation->refuse(
-        {{ErrorCode::kRetryLater, "too many connections are open"},
-         "Reuse connections, try another manager, or raise --http-connections-max.",
-         503});
+  } else if (is_over_limit()) {
+    // Only its request tells whether this is a probe. A probe asks at once, so the oldest gives way.
+    extra_.insert(number);
+    if (extra_.size() > extra_connections_max_)
+      std::shared_ptr(conversations_.at(*extra_.begin()))->abort();
   }
   watch_deadlines();
 }
@@ -71,7 +72,18 @@ void Door::close(Closure done) {
   report_if_closed();
 }
 
-void Door::serve(const ExchangePtr& exchange) {
+void Door::serve(std::uint64_t number, const ExchangePtr& exchange) {
+  const bool was_extra = extra_.erase(number) > 0;
+  if (was_extra && is_over_limit()) {
+    exchange->request.keep_alive = false;
+    const std::string& path = exchange->request.path;
+    if (path != "/livez" && path != "/readyz" && path != "/metrics") {
+      return exchange->refuse(
+          {{ErrorCode::kRetryLater, "too many connections are open"},
+           "Reuse connections, try another manager, or raise --http-connections-max.",
+           503});
+    }
+  }
   if (logger_.enabled(LogLevel::kDebug)) {
     logger_.debug("request",
                   {kv("method", exchange->request.method), kv("path", exchange->request.path),
@@ -81,6 +93,7 @@ void Door::serve(const ExchangePtr& exchange) {
 }
 
 void Door::forget(std::uint64_t number) {
+  extra_.erase(number);
   conversations_.erase(number);
   report_if_closed();
 }

@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <set>
 
 #include "common/base/logger.h"
 #include "common/base/loop.h"
@@ -41,7 +42,10 @@ class Door {
 
  private:
   Door(Loop& loop, Logger& logger, const DoorOptions& options, std::unique_ptr<Site> site);
-  void serve(const ExchangePtr& exchange);
+  void serve(std::uint64_t number, const ExchangePtr& exchange);
+  [[nodiscard]] bool is_over_limit() const {
+    return conversations_.size() - extra_.size() > connections_max_;
+  }
   void forget(std::uint64_t number);
   void report_if_closed();
   void watch_deadlines();
@@ -49,10 +53,13 @@ class Door {
 
   Logger& logger_;
   const std::size_t connections_max_;
+  const std::size_t extra_connections_max_;
   const std::unique_ptr<Site> site_;
   ServerState server_;
   // Destroyed before the site.
   std::map<std::uint64_t, std::shared_ptr<Conversation>> conversations_;
+  std::set<std::uint64_t>
+      extra_;  // The conversations beyond the limit that have sent no request yet.
   std::uint64_t accepted_ = 0;
   Loop::TimerId deadline_timer_ = 0;
   Loop::TimerId close_timer_ = 0;

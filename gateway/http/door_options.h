@@ -25,6 +25,8 @@ struct DoorOptions {
   std::vector<std::string> names = {};    // allowed in Host, besides addresses and localhost
   std::vector<std::string> origins = {};  // allowed to use the API: "https://app.example"
   std::size_t connections_max = 4096;
+  // How many further connections may wait to send a request, which must be a probe or a scrape.
+  std::size_t extra_connections_max = 32;
   std::function<std::vector<ReadyCheck>()> checks = {};  // the door adds "draining" itself
   std::function<std::string()> metrics = {};             // in the text format of Prometheus
   std::optional<OwnManager> manager = {};                // if unset, only health and metrics

@@ -73,6 +73,9 @@ Status NodeDoor::open_door(Logger& logger, const DoorFlags& flags) {
   http::DoorOptions options{.names = flags.names,
                             .origins = flags.origins,
                             .connections_max = flags.connections_max,
+                            // The other spare sockets are for accepting and closing.
+                            .extra_connections_max = std::max<std::size_t>(
+                                1, (flags.sockets_max - flags.connections_max) / 2),
                             .checks = node_.checks,
                             .metrics = [this] { return scrape(); },
                             .manager = node_.manager};

@@ -4,6 +4,8 @@ import socket
 import subprocess
 import sys
 from concurrent.futures import ThreadPoolExecutor
+from contextlib import ExitStack, closing
+from http.client import HTTPConnection
 
 from checked_api import ROOT, Api, Events, expect
 from trio import Trio, await_condition, run_cases
@@ -117,6 +119,21 @@ def one_connection_too_many_is_told_so() -> None:
             expect(Api(trio.managers[0].http)("GET /info", status=503), {"code": "retry_later"})
 
 
+def probes_and_scrapes_are_answered_however_many_connections_are_idle() -> None:
+    limit = ["--http-connections-max", "2"]
+    with Trio(managers=1, http=True, center_arguments=limit, manager_arguments=limit) as trio, ExitStack() as idle:
+        trio.produce("q", ["x"])
+        for daemon in trio.daemons():
+            host, port = daemon.http.split(":")
+            for _ in range(200):
+                idle.enter_context(socket.create_connection((host, int(port))))
+            for path in ("/livez", "/readyz", "/metrics"):
+                with closing(HTTPConnection(daemon.http, timeout=30)) as probe:
+                    probe.request("GET", path)
+                    answer = probe.getresponse()
+                    expect((answer.status, answer.headers["Connection"]), (200, "close"))
+
+
 run_cases([
     a_claim_outlives_the_manager_that_handed_it_out,
     the_urllib_example_survives_kill_9,
@@ -125,4 +142,5 @@ run_cases([
     a_full_queue_holds_up_no_other,
     large_results_reach_many_callers_at_once,
     one_connection_too_many_is_told_so,
+    probes_and_scrapes_are_answered_however_many_connections_are_idle,
 ])

@@ -56,9 +56,10 @@ struct Talk {
   testing::MemoryCaller caller;
   int handled = 0;
   ExchangePtr waiting;
-  ServerState server{loop, 1 << 20, [this](const ExchangePtr& exchange) { handle(exchange); }};
-  std::shared_ptr<Conversation> conversation =
-      std::make_shared<Conversation>(server, caller.stream(), [this] { conversation.reset(); });
+  ServerState server{loop, 1 << 20};
+  std::shared_ptr<Conversation> conversation = std::make_shared<Conversation>(
+      server, caller.stream(), [this](const ExchangePtr& exchange) { handle(exchange); },
+      [this] { conversation.reset(); });
 };
 
 std::string get(const std::string& path) { return "GET " + path + " HTTP/1.1\r\nHost: x\r\n\r\n"; }
@@ -169,15 +170,16 @@ TEST_CASE("a proxy's prefix is taken only if it is a plain path") {
 TEST_CASE("costly requests take turns, and leave the loop to others in between") {
   WorkingLoop loop;
   std::string order;
-  ServerState server{loop, 0, [&](const ExchangePtr& exchange) {
-                       loop.worked += LoopShare::kStretchMax;
-                       order += exchange->request.path;
-                       exchange->respond({204});
-                     }};
+  ServerState server{loop, 0};
+  const auto handle = [&](const ExchangePtr& exchange) {
+    loop.worked += LoopShare::kStretchMax;
+    order += exchange->request.path;
+    exchange->respond({204});
+  };
   std::array<testing::MemoryCaller, 2> callers;
   std::vector<std::shared_ptr<Conversation>> conversations;
   for (testing::MemoryCaller& caller : callers) {
-    conversations.push_back(std::make_shared<Conversation>(server, caller.stream(), [] {}));
+    conversations.push_back(std::make_shared<Conversation>(server, caller.stream(), handle, [] {}));
     conversations.back()->start();
   }
   callers[0].send(get("/a") + get("/a") + get("/a"));
