@@ -59,6 +59,7 @@ Refusal Consuming::on(const BasicConsume& method) {
 }
 
 Refusal Consuming::consume_replies(const BasicConsume& method, const std::string& tag) {
+  if (Refusal no = talk_.check_anywhere("wait for replies", right::kProduce)) return no;
   if (!method.no_ack) return {Code::kPreconditionFailed, "reply consumer cannot acknowledge"};
   if (!talk_.reply_queue.empty()) return {Code::kPreconditionFailed, "reply consumer already set"};
   v1::StoredQueue wanted = talk_.new_queue(talk_.house.new_name(std::string(kReplyTo) + "."));

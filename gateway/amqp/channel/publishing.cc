@@ -80,14 +80,16 @@ Refusal Publishing::on_header(std::string_view payload) {
 }
 
 // To the default exchange, a message needs the right on each queue that it names. The name of a reply
-// queue cannot be guessed, so whoever knows it may answer.
+// queue cannot be guessed, so any producer or consumer that knows it may answer.
 Refusal Publishing::check_rights(const Message& message) const {
   const Peer& peer = talk_.peer;
   if (message.exchange.empty()) {
     if (peer.caller.has_everywhere({.what = {}, .any_of = right::kProduce})) return {};
     for (const std::string& key : message.routing_keys()) {
-      if (key.starts_with(kReplyTo)) continue;
-      if (Refusal no = talk_.check("publish", right::kProduce, peer.name_of(key))) return no;
+      Refusal no = key.starts_with(kReplyTo)
+                       ? talk_.check_anywhere("reply", right::kProduce | right::kConsume)
+                       : talk_.check("publish", right::kProduce, peer.name_of(key));
+      if (no) return no;
     }
     return {};
   }

@@ -38,6 +38,11 @@ class Talk {
   Refusal check(std::string_view what, RightSet any_of, std::string_view name) const {
     return house.check(peer.caller, what, any_of, name);
   }
+  // For reply queues, which no pattern of rights can name. One of the rights on any queue will do.
+  Refusal check_anywhere(std::string_view what, RightSet any_of) const {
+    return Refusal::of(
+        house.options.gate.check(peer.caller, {what, any_of, Permit::On::kSomeQueue}));
+  }
 
   // Returns a callback that must be called once. It runs `step` unless the channel has closed since,
   // and closes the channel if that returns a refusal.

@@ -68,6 +68,22 @@ def each_method_needs_its_right() -> None:
             mistake(channel)
 
 
+def only_producers_and_consumers_may_use_reply_queues() -> None:
+    replies = "amq.rabbitmq.reply-to"
+    admin.queue_declare("calls")
+    with channel_at(as_new_user("caller", "produce:calls")) as caller, channel_at(as_new_user("server", "consume:calls")) as server:
+        answers, calls = Inbox(caller, replies, auto_ack=True), Inbox(server, "calls", auto_ack=True)
+        publish(caller, "calls", "question", reply_to=replies)
+        calls.await_size(1)
+        address = calls[0][1].reply_to
+        for user in (as_new_user("nobody"), as_new_user("reader", "look:*")):
+            for mistake in (lambda c: Inbox(c, replies, auto_ack=True), lambda c: publish(c, address, "m")):
+                with channel_at(user) as channel, refused(403, "may not"):
+                    mistake(channel)
+        publish(server, address, "answer")
+        expect(answers.await_size(1), ["answer"])
+
+
 def adopting_a_queue_neither_locks_its_owner_out_nor_shows_its_tasks() -> None:
     cluster.baton("queue", "set", "theirs", "--max-attempts", "3")
     with channel_at(as_new_user("eve", "look:theirs")) as channel:
@@ -111,7 +127,7 @@ def celery_works_with_tls_and_the_rights_on_its_own_host() -> None:
 
 
 with Secured(manager_arguments=WITH_AMQP) as cluster, channel_at(log_in(pika.credentials.ExternalCredentials(), cluster.admin)) as admin:
-    run([only_a_user_with_its_own_secret_is_let_in, each_method_needs_its_right,
+    run([only_a_user_with_its_own_secret_is_let_in, each_method_needs_its_right, only_producers_and_consumers_may_use_reply_queues,
          adopting_a_queue_neither_locks_its_owner_out_nor_shows_its_tasks,
          the_right_on_an_exchange_reaches_its_queues_and_the_history_names_the_user],
         slow=[a_connection_ends_with_its_users_right, celery_works_with_tls_and_the_rights_on_its_own_host])
