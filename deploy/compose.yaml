@@ -106,7 +106,7 @@ services:
       - |
         baton user ls --timeout 10m >/dev/null
         baton user show worker 2>/dev/null || baton user add worker --allow 'consume:default' --timeout 1m
-        baton user show prometheus 2>/dev/null || baton user add prometheus --allow 'look:*' --timeout 1m
+        baton user show prometheus 2>/dev/null || baton user add prometheus --allow metrics --timeout 1m
 
   worker-1:
     <<: *agent

@@ -17,6 +17,8 @@ namespace {
 constexpr std::array<std::string_view, 5> kRightNames{"produce", "consume", "look", "operate",
                                                       "admin"};
 
+constexpr std::string_view kMetricsRight = "metrics";
+
 Status bad_right(std::string why) { return {ErrorCode::kInvalidArgument, std::move(why)}; }
 
 std::string quoted_right(std::string_view text) { return "'" + visible(utf8_cut(text, 80)) + "'"; }
@@ -31,14 +33,23 @@ Result<RightSet> parse_right_names(std::string_view list) {
   for (RightSet rights = 0;;) {
     const std::size_t comma = list.find(',');
     const std::string_view word = without_spaces(list.substr(0, comma));
+    if (same_ignoring_case(word, kMetricsRight))
+      return bad_right("metrics is a right on the whole cluster: give it alone, without a pattern");
     const auto* known = std::ranges::find_if(
         kRightNames, [word](std::string_view name) { return same_ignoring_case(name, word); });
     if (known == kRightNames.end())
-      return bad_right(quoted_right(word) + " is none of " + names_of(right::kAny, ", "));
+      return bad_right(quoted_right(word) + " is none of " + names_of(right::kAny, ", ") +
+                       ", metrics");
     rights |= 1U << (known - kRightNames.begin());
     if (comma == std::string_view::npos) return rights;
     list.remove_prefix(comma + 1);
   }
+}
+
+bool is_metrics_right(std::string_view text) {
+  const std::size_t colon = text.find(':');
+  return same_ignoring_case(without_spaces(text.substr(0, colon)), kMetricsRight) &&
+         (colon == std::string_view::npos || without_spaces(text.substr(colon + 1)) == "*");
 }
 
 // A queue's name may have colons, a right's has none.
@@ -80,14 +91,18 @@ Rights Rights::all() {
 
 Result<Rights> Rights::parse(std::span<const std::string> texts) {
   std::map<std::pair<std::string, bool>, RightSet> merged;
+  Rights rights;
   for (const std::string& text : texts) {
+    if (is_metrics_right(text)) {
+      rights.has_metrics_ = true;
+      continue;
+    }
     const Result<QueueRights> one = parse_queue_rights(text);
     if (!one.ok())
       return bad_right("the right " + quoted_right(text) + ": " + one.status().message());
     merged[{one.value().name, one.value().is_prefix}] |= one.value().rights;
     if (merged.size() > kPatternsMax) return bad_right("a user may have 100 patterns at most");
   }
-  Rights rights;
   for (const auto& [pattern, set] : merged)
     rights.patterns_.push_back({pattern.first, pattern.second, set});
   return (rights.on_all() & right::kAdmin) != 0 ? all() : rights;
@@ -99,6 +114,7 @@ std::vector<std::string> Rights::texts() const {
   texts.reserve(patterns_.size());
   for (const QueueRights& one : patterns_)
     texts.push_back(names_of(one.rights, ",") + ":" + one.name + (one.is_prefix ? "*" : ""));
+  if (has_metrics_) texts.emplace_back(kMetricsRight);
   return texts;
 }
 

@@ -42,7 +42,7 @@ class Rights {
 
   Rights() = default;  // none
   static Rights all();
-  // Each text is "admin", or RIGHT[,RIGHT]:PATTERN. Fails with invalid_argument.
+  // Each text is "admin", "metrics", or RIGHT[,RIGHT]:PATTERN. Fails with invalid_argument.
   static Result<Rights> parse(std::span<const std::string> texts);
   // Returns one text for each pattern, in their order.
   [[nodiscard]] std::vector<std::string> texts() const;
@@ -51,12 +51,15 @@ class Rights {
   [[nodiscard]] RightSet on(std::string_view queue) const;
   [[nodiscard]] RightSet on_all() const { return on({}); }
   [[nodiscard]] RightSet on_some() const;
-  // Returns true if these allow all that `other` allows.
+  // The right "metrics" is not a right on any queue, so it reveals no task.
+  [[nodiscard]] bool has_metrics() const { return has_metrics_; }
+  // Returns true if these allow all that `other` allows on queues.
   [[nodiscard]] bool cover(const Rights& other) const;
   [[nodiscard]] const std::vector<QueueRights>& patterns() const { return patterns_; }
 
  private:
   std::vector<QueueRights> patterns_;  // Distinct, and sorted by name.
+  bool has_metrics_ = false;
 };
 
 }  // namespace baton

@@ -78,6 +78,8 @@ inline constexpr Need kMoreCopies      {"copies of payloads",                   
 inline constexpr Need kCatalog         {"users",                                 k6, kUsers};
 inline constexpr Need kTopics          {"topics",                                k6, kTopicFrames};
 inline constexpr Need kHeaders         {"headers, and so AMQP",                  k6, kTaskHeaders};
+
+inline constexpr Need kMetricsRight    {"the right metrics",                     k7};
 // clang-format on
 
 // Every feature that the list above names.

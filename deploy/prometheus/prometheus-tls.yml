@@ -1,6 +1,6 @@
 # prometheus.yml for a cluster with TLS and --auth. Beside this file it needs the cluster's ca.crt, and a secret:
 #
-#   baton user add prometheus --allow 'look:*'
+#   baton user add prometheus --allow metrics
 #   (umask 077; baton secret add prometheus > prometheus.secret)
 #
 # Name the targets as their certificates do.

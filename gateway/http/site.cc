@@ -63,9 +63,10 @@ Result<Caller> Site::log_in(const Exchange& exchange) const {
 void Site::serve_metrics(Exchange& exchange) const {
   const Result<Caller> caller = log_in(exchange);
   if (!caller.ok()) return refuse_log_in(exchange, caller.status());
-  if (options_.gate != nullptr) {
+  if (options_.gate != nullptr && !caller.value().rights->has_metrics()) {
     if (Status allowed = options_.gate->check(caller.value(), permit_for_metrics()); !allowed.ok())
-      return exchange.refuse({std::move(allowed)});
+      return exchange.refuse(
+          {std::move(allowed), "The right 'metrics' allows this and nothing else."});
   }
   respond_to_reads(exchange, {200, "text/plain; version=0.0.4; charset=utf-8", options_.metrics()});
 }

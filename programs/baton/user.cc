@@ -160,9 +160,10 @@ struct UserVerbs {
   }
   CLI::Option* add_allow(CLI::App& verb) const {
     return verb
-        .add_option("--allow", flags->allow,
-                    "produce, consume, look or operate on a queue, on PREFIX* or on *; or admin.\n"
-                    "Repeat it for each pattern")
+        .add_option(
+            "--allow", flags->allow,
+            "produce, consume, look or operate on a queue, on PREFIX* or on *; metrics; or admin.\n"
+            "Repeat it for each pattern")
         ->type_name("RIGHT[,RIGHT]:PATTERN")
         ->allow_extra_args(false)
         ->check(

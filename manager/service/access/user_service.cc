@@ -53,6 +53,10 @@ Status UserService::on_query(const v1::Query& query, Reply<v1::Answer> reply) {
 Status UserService::write(const std::shared_ptr<Change>& change) {
   if (!catalog_.follows()) return catalog_away();
   BATON_RETURN_IF_ERROR(link_.require(needs::kCatalog));
+  const auto& allow = change->query.user_change().allow();
+  const Result<Rights> rights = Rights::parse(std::vector(allow.begin(), allow.end()));
+  if (rights.ok() && rights.value().has_metrics())
+    BATON_RETURN_IF_ERROR(link_.require(needs::kMetricsRight));
   const Duration left = change->deadline - context_.loop.now();
   if (changing_ >= kChangingMax || left < Millis(1))
     return {ErrorCode::kRetryLater, "too many users are being changed at once"};

@@ -10,7 +10,7 @@ from directories import answer, check_same, identity_version
 from doors import Inbox
 from levels import FORMATS, NEWEST_LEVEL
 from operator_tools import PATIENCE, expect
-from secured import Secured
+from secured import Secured, run_program
 from trio import await_condition, run_cases
 
 VERSION = sys.argv.pop(1)
@@ -39,6 +39,8 @@ def all_is_served_before_and_after_finalize_and_without_one_machine() -> None:
     with opened_machines(VERSION) as (cluster, told):
         check_recorded_state(cluster, told)
         check_level(cluster, told["center"][0]["feature_level"])
+        if told["center"][0]["feature_level"] < 7:  # Older daemons could not read such a user.
+            assert "finalize" in run_program("baton", *cluster.command("user", "add", "scraper", "--allow", "metrics")[1:], code=1)
         cluster.baton("center", "finalize", "--yes")
         check_level(cluster, NEWEST_LEVEL)
 

@@ -37,7 +37,7 @@ def secrets_and_certificates_pass_through_haproxy() -> None:
 
 def prometheus_scrapes_with_a_secret() -> None:
     with Secured(managers=3) as cluster:
-        cluster.add_user("prometheus", "look:*")
+        cluster.add_user("prometheus", "metrics")
         for file in (cluster.admin / "ca.crt", DEPLOY / "prometheus/alerts.yml"):
             shutil.copy(file, cluster.folder)
         ours = dict(zip((8180, 8080, 8081, 8082), (daemon.http for daemon in cluster.daemons())))

@@ -25,6 +25,18 @@ def ask_as(cluster: Secured, daemon: Daemon, headers: dict[str, str], path: str,
         return ask_on(connection, path, body, **headers)
 
 
+def the_right_metrics_allows_scrapes_and_shows_no_task() -> None:
+    with Secured() as cluster:
+        scraper = bearer(cluster.add_user("scraper", " Metrics:* "))
+        expect(cluster.rows("user", "show", "scraper")[0]["allow"], ["metrics"])
+        task = cluster.produce("q", ["private"])[0]
+        for daemon in cluster.daemons():
+            expect(ask_as(cluster, daemon, scraper, "/metrics")[0], 200)
+        expect(ask_as(cluster, cluster.managers[0], scraper, f"/api/v1/tasks/{task}")[0], 404)
+        cluster.run_as("scraper", "queue", "ls", code=7)
+        assert "give it alone" in run_program("baton", "user", "add", "x", "--allow", "metrics:q", code=2)
+
+
 def a_producer_may_fill_its_queues_and_is_refused_all_else_in_a_sentence() -> None:
     with Secured() as cluster:
         secrets = [cluster.add_user("shop", "produce:orders.*"), cluster.add_user("mill", "consume:orders.*", "produce:bills"),
@@ -343,7 +355,7 @@ def many_users_change_at_once_under_load_while_the_leader_dies() -> None:
 
 
 if __name__ == "__main__":
-    run([a_producer_may_fill_its_queues_and_is_refused_all_else_in_a_sentence,
+    run([a_producer_may_fill_its_queues_and_is_refused_all_else_in_a_sentence, the_right_metrics_allows_scrapes_and_shows_no_task,
          each_port_takes_a_right_secret_and_says_what_is_wrong_with_others,
          a_secret_file_works_as_people_save_it_and_is_never_quoted, a_loss_closes_connections_and_streams_at_every_manager,
          what_is_still_allowed_goes_on_after_a_loss, managers_check_by_themselves_and_catch_up_on_what_they_missed,
