@@ -76,7 +76,7 @@ Status NodeDoor::open_door(Logger& logger, const DoorFlags& flags) {
                             // The other spare sockets are for accepting and closing.
                             .extra_connections_max = std::max<std::size_t>(
                                 1, (flags.sockets_max - flags.connections_max) / 2),
-                            .checks = node_.checks,
+                            .checks = [this] { return checks(); },
                             .metrics = [this] { return scrape(); },
                             .manager = node_.manager};
   if (node_.gate.has_auth()) options.gate = &node_.gate;
@@ -117,6 +117,17 @@ void NodeDoor::join(RunningNode& running) {
   };
 }
 
+std::vector<http::ReadyCheck> NodeDoor::checks() const {
+  std::vector<http::ReadyCheck> checks = node_.checks();
+  if (!tls_) return checks;
+  // Probes come in plain, and the links that are open stay open, so no other check would notice.
+  const TlsContext& used = tls_->context();
+  const bool has_expired = std::min(used.expires(), used.authority_expires()) <= loop_.wall_now();
+  checks.push_back(
+      {"certificate", has_expired ? "this daemon's certificate or its issuer has expired" : ""});
+  return checks;
+}
+
 std::string NodeDoor::scrape() {
   const MonoTime began = loop_.now();
   if (began < scrape_again_at_) return scraped_;
@@ -141,7 +152,7 @@ void NodeDoor::add_own_metrics(MetricList& list) const {
     list.gauge("baton_ready", "1 while this check of /readyz passes.", passes, {{"check", name}});
   };
   add_check("draining", !draining_);
-  for (const http::ReadyCheck& check : node_.checks()) add_check(check.name, check.problem.empty());
+  for (const http::ReadyCheck& check : checks()) add_check(check.name, check.problem.empty());
   const http::DoorCounts counts = door_->counts();
   list.gauge("baton_http_connections", "Open HTTP connections.", counts.connections);
   for (std::size_t i = 0; i < std::size(counts.responses); ++i) {

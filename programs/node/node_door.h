@@ -44,6 +44,7 @@ class NodeDoor {
   Status open_door(Logger& logger, const DoorFlags& flags);
   Status listen(Logger& logger, const DoorFlags& flags);
   void join(RunningNode& running);
+  [[nodiscard]] std::vector<http::ReadyCheck> checks() const;
   std::string scrape();
   void add_own_metrics(MetricList& list) const;
 

@@ -1,6 +1,7 @@
 #!/usr/bin/python3
 """Certificates, authorities and the need for TLS change under load, as docs/security.md says it, and no task fails."""
 import contextlib
+import http.client
 import re
 import shutil
 import ssl
@@ -11,8 +12,14 @@ from pathlib import Path
 
 from secured import AUTH, OPTIONAL, Secured, cert, run_program
 from centers import Load, run
-from operator_tools import PATIENCE, await_metrics, expect, metrics
+from operator_tools import PATIENCE, ask_on, await_metrics, expect, metrics
 from trio import Daemon, await_condition
+
+
+def readiness(daemon: Daemon) -> str:
+    """Asks in plain, as a probe does."""
+    with contextlib.closing(http.client.HTTPConnection(daemon.http, timeout=PATIENCE)) as connection:
+        return ask_on(connection, "/readyz?verbose")[1]
 
 
 def await_shown(daemon: Daemon, folder: Path) -> None:
@@ -41,6 +48,16 @@ def arrivals(cluster: Secured) -> Iterator[None]:
         finally:
             over.set()
         arriving.result()
+
+
+def a_daemon_is_not_ready_while_its_certificate_has_expired() -> None:
+    with Secured() as cluster:
+        cert("renew", "--out", cluster.certs, "--valid", "8s")
+        for daemon in cluster.daemons():
+            await_condition(lambda: "[-]certificate" in readiness(daemon), PATIENCE, f"{daemon.name} is not ready")
+        cert("renew", "--out", cluster.certs)
+        for daemon in cluster.daemons():
+            await_condition(lambda: "[-]" not in readiness(daemon), PATIENCE, f"{daemon.name} is ready again")
 
 
 def renewed_files_are_taken_up_also_behind_a_swapped_link() -> None:
@@ -143,4 +160,5 @@ def the_authority_is_replaced() -> None:
 
 if __name__ == "__main__":
     run([renewed_files_are_taken_up_also_behind_a_swapped_link, a_plain_cluster_changes_over,
+         a_daemon_is_not_ready_while_its_certificate_has_expired,
          data_that_is_not_finalized_takes_tls_and_admin_but_no_other_user], slow=[the_authority_is_replaced])
