@@ -7,6 +7,7 @@
 #include "common/base/agent_rules.h"
 #include "common/base/generations.h"
 #include "common/base/limits.h"
+#include "common/base/text/setting_text.h"
 #include "common/base/text/visible.h"
 #include "manager/service/peers/log_fetch.h"
 #include "manager/service/wire.h"
@@ -91,6 +92,27 @@ Status check_queue_set(const v1::QueueSet& set) {
   if (!change.backoff_min)
     settings.backoff_min = std::min(settings.backoff_min, settings.backoff_max);
   return validate_queue_settings(settings);
+}
+
+// The history of tasks does not tell who has changed their queue, so the log does.
+void log_queue_change(Logger& logger, const v1::Query& query, const std::string& user) {
+  if (query.has_queue_purge())
+    logger.info("queue purged", {kv("queue", query.queue_purge().queue()), kv("by", user)});
+  if (query.has_queue_remove())
+    logger.info("queue removed", {kv("queue", query.queue_remove().queue()), kv("by", user)});
+  if (!query.has_queue_set()) return;
+  const QueueChange change = queue_change_from_wire(query.queue_set().settings());
+  std::string settings;
+  for_each_setting([&](const char* name, auto, auto wanted) {
+    if (!(change.*wanted)) return;
+    settings.append(settings.empty() ? "" : " ")
+        .append(name)
+        .append("=")
+        .append(setting_text(change, name));
+  });
+  if (settings.empty()) return;
+  logger.info("queue changed",
+              {kv("queue", query.queue_set().queue()), kv("change", settings), kv("by", user)});
 }
 
 }  // namespace
@@ -233,6 +255,7 @@ void QueryService::on_answer(const QuestionPtr& question, const Status& status,
     return ask_again(question, outcome);
   }
   if (!outcome.ok()) return fail(*question, outcome);
+  log_queue_change(context_.logger, question->query, question->user);
   if (answer.what_case() == v1::ChannelAnswer::kResult) {
     return fetch_result(question, answer);
   }

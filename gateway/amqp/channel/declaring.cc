@@ -265,7 +265,8 @@ Refusal Declaring::on(const QueuePurge& method) {
       const auto plan = [queue, user = talk_.peer.caller.user](const Topology& all) {
         return plan_purge(all, *queue, user);
       };
-      return talk_.change(plan, [this, no_wait, count = ready.value()] {
+      return talk_.change(plan, [this, queue, no_wait, count = ready.value()] {
+        talk_.log_change("queue purged", *queue);
         return talk_.answer(no_wait, QueuePurgeOk{count});
       });
     });
@@ -286,7 +287,8 @@ Refusal Declaring::on(const QueueDelete& method) {
           const auto plan = [method, queue, user = talk_.peer.caller.user](const Topology& all) {
             return plan_queue_deletion(all, *queue, user, method.if_unused);
           };
-          return talk_.change(plan, [this, method, count = ready.value()] {
+          return talk_.change(plan, [this, queue, method, count = ready.value()] {
+            talk_.log_change("queue removed", *queue);
             return talk_.answer(method.no_wait, QueueDeleteOk{count});
           });
         },

@@ -38,6 +38,11 @@ class Talk {
   Refusal check(std::string_view what, RightSet any_of, std::string_view name) const {
     return house.check(peer.caller, what, any_of, name);
   }
+  // Logs who has changed a queue, unless it is a temporary one.
+  void log_change(std::string_view event, const Queue& queue) const {
+    if (!queue.is_pooled())
+      house.logger.info(event, {kv("queue", queue.tasks), kv("by", peer.caller.user)});
+  }
   // For reply queues, which no pattern of rights can name. One of the rights on any queue will do.
   Refusal check_anywhere(std::string_view what, RightSet any_of) const {
     return Refusal::of(

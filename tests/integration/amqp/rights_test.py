@@ -46,6 +46,10 @@ def each_method_needs_its_right() -> None:
         channel.queue_declare("seen.q")
         channel.exchange_declare("seen.x", "fanout")
         channel.queue_declare("own.dying", arguments={"x-dead-letter-exchange": "seen.in"})
+        channel.queue_purge("own.dying")
+        channel.queue_delete("own.dying")
+    for event in ("purged", "removed"):
+        cluster.managers[0].await_said(f"queue {event} queue=own.dying by=bob")
     for mistake in (
             lambda c: publish(c, "other.q", "m"),
             lambda c: publish(c, "own.q", "m", headers={"CC": ["other.q"]}),

@@ -37,6 +37,17 @@ def the_right_metrics_allows_scrapes_and_shows_no_task() -> None:
         assert "give it alone" in run_program("baton", "user", "add", "x", "--allow", "metrics:q", code=2)
 
 
+def the_log_names_who_changed_a_queue() -> None:
+    with Secured() as cluster:
+        cluster.add_user("ops", "operate:mail")
+        for words in (["set", "mail", "--max-attempts", 2], ["pause", "mail"], ["purge", "mail", "--yes"], ["remove", "mail", "--yes"]):
+            cluster.run_as("ops", "queue", *words, managers=cluster.managers[0].address)
+        cluster.managers[0].await_said("queue removed")
+        lines = [line for line in cluster.managers[0].said().splitlines() if "queue=mail" in line and "by=ops" in line]
+        for words in ("max_attempts=2", "paused=true", "queue purged", "queue removed"):
+            assert any(words in line for line in lines), (words, lines)
+
+
 def a_producer_may_fill_its_queues_and_is_refused_all_else_in_a_sentence() -> None:
     with Secured() as cluster:
         secrets = [cluster.add_user("shop", "produce:orders.*"), cluster.add_user("mill", "consume:orders.*", "produce:bills"),
@@ -356,7 +367,7 @@ def many_users_change_at_once_under_load_while_the_leader_dies() -> None:
 
 if __name__ == "__main__":
     run([a_producer_may_fill_its_queues_and_is_refused_all_else_in_a_sentence, the_right_metrics_allows_scrapes_and_shows_no_task,
-         each_port_takes_a_right_secret_and_says_what_is_wrong_with_others,
+         each_port_takes_a_right_secret_and_says_what_is_wrong_with_others, the_log_names_who_changed_a_queue,
          a_secret_file_works_as_people_save_it_and_is_never_quoted, a_loss_closes_connections_and_streams_at_every_manager,
          what_is_still_allowed_goes_on_after_a_loss, managers_check_by_themselves_and_catch_up_on_what_they_missed,
          a_task_whose_right_is_lost_while_it_runs_is_stopped_and_counts_as_begun,
