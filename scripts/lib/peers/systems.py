@@ -25,6 +25,8 @@ class Baton(Server):
     usage = "the wire protocol, with deduplication; each ack asks for the next task"
     CENTERS = ("center", "center2", "center3")
 
+    scratch = ("ballast",)
+
     def __init__(self, programs: Path, managers: int = 1, name: str = "Baton", flags: tuple[str, ...] = (), centers: int = 1,
                  replicas: int = 1) -> None:
         self.programs = programs

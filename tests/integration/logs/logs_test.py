@@ -79,7 +79,7 @@ def dropped_output_frees_the_disk_although_small_tasks_around_it_live() -> None:
         store = trio.managers[0].data
 
         def mebibytes() -> int:
-            return int(subprocess.run(["du", "-sm", store], capture_output=True, check=False).stdout.split()[0])
+            return int(subprocess.run(["du", "-sm", "--exclude=ballast", store], capture_output=True, check=False).stdout.split()[0])
 
         await_condition(lambda: time.sleep(0.5) or mebibytes() < 22, 90, "most of the 36 MB are freed")
         assert len(trio.consume("waiting", 1200)) == 1200

@@ -18,7 +18,7 @@ def bytes_of(manager: Daemon) -> int:
     total = 0
     for path in manager.data.rglob("*"):
         with contextlib.suppress(FileNotFoundError):
-            total += path.stat().st_blocks * 512
+            total += path.stat().st_blocks * 512 if path.name != "ballast" else 0
     return total
 
 
