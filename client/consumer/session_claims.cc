@@ -63,18 +63,23 @@ void Session::send_operations_now(MonoTime now) {
 
 Status Session::on_operations_done(const Frame& frame) {
   if (!sender_.awaits(frame.request_id)) return Status();
-  bool retries = false;
+  Status retried;
   const auto on_outcome = [&](OpSeq seq, const OperationResult& result) {
     if (stopped_) return;
     if (!may_repeat(result.status.code())) return operation_answered(seq, result);
     operations_.send_again(seq);
     ++env_.metrics.operations_repeated;
-    retries = true;
+    retried = result.status;
   };
   BATON_RETURN_IF_ERROR(sender_.on_done(frame, on_outcome));
   if (stopped_) return Status();
-  if (retries) {
+  if (!retried.ok()) {
     pause(env_.loop.now());
+    // This manager's disk may be full, while another has room for the results.
+    constexpr int kRefusalsMax = 4;
+    if (retried.code() == ErrorCode::kRetryLater && failures_ >= kRefusalsMax &&
+        env_.managers.size() > 1)
+      move_on(retried);
   } else {
     failures_ = 0;
   }

@@ -251,6 +251,20 @@ def results_stop_before_the_disk_is_full_and_go_on_when_fewer_are_kept():
         assert consumer.wait(timeout=200) == 0
 
 
+def a_consumer_takes_its_results_to_a_manager_with_room():
+    with small_disk("no-results", 160) as place, ExitStack() as stack:
+        center = local(folder("with-room"), "baton-center", "center", "--disk-free-min", "16MiB")
+        stack.enter_context(placed(center))
+        full = local(place, "baton-manager", "full", "--center", center.address)
+        other = local(center.folder, "baton-manager", "other", "--center", center.address, "--disk-free-min", "16MiB")
+        stack.enter_context(placed(full, other))
+        baton("produce", "-q", "q", "--manager", other.address, stdin="x\n")
+        fill(place, 8 * MIB)
+        full.await_said("disk almost full")
+        baton("consume", "-q", "q", "-n", 1, "--exec", "cat", "--manager", f"{full.address},{other.address}")
+        full.await_said("results, checkpoints and logs are refused")
+
+
 def both_daemons_start_on_disks_without_a_free_byte():
     with small_disk("no-byte-c", 160) as one, small_disk("no-byte-m", 160) as two, ExitStack() as stack:
         center = local(folder("logs"), "baton-center", "center")
@@ -279,4 +293,5 @@ if __name__ == "__main__":
                an_advertised_address_that_nobody_can_use_is_refused, an_empty_small_disk_takes_tasks,
                a_disk_that_others_have_filled_refuses_at_once_and_takes_acks,
                a_disk_filled_by_tasks_is_emptied_by_consumers,
-               results_stop_before_the_disk_is_full_and_go_on_when_fewer_are_kept, both_daemons_start_on_disks_without_a_free_byte])
+               results_stop_before_the_disk_is_full_and_go_on_when_fewer_are_kept, both_daemons_start_on_disks_without_a_free_byte,
+               a_consumer_takes_its_results_to_a_manager_with_room])

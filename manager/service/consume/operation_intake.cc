@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "common/base/limits.h"
 #include "common/base/log_chunk.h"
 #include "manager/service/consume/session_checks.h"
 #include "manager/service/wire.h"
@@ -27,7 +28,8 @@ void OperationIntake::submit(Request request, const v1::Operations& wire,
   request.accepted.reserve(sum_of_run_sizes(wire.operation()));
   for (std::size_t i = 0; i < payloads.size(); ++i) {
     const v1::Operation& one = wire.operation(static_cast<int>(i));
-    const Result<Operation> operation = accept(one, payloads[i]);
+    const Result<Operation> operation =
+        one.kind() == v1::SAVE ? accept_save(request, one, payloads[i]) : accept(one, payloads[i]);
     if (operation.ok()) {
       last_lsn = std::max(last_lsn, operation.value().result.lsn);
       unfold_run(operation.value(), run_size(one), request.accepted);
@@ -55,6 +57,26 @@ Result<Operation> OperationIntake::accept(const v1::Operation& wire, std::string
   if (!payload.empty() && (wire.kind() == v1::ACK || wire.kind() == v1::SAVE)) {
     BATON_RETURN_IF_ERROR(store_record(payload, wire.content_type(), operation));
   }
+  return operation;
+}
+
+// A save waits for the postponed ones of its claim, or their repeats would overwrite it.
+Result<Operation> OperationIntake::accept_save(const Request& request, const v1::Operation& wire,
+                                               std::string_view payload) {
+  std::map<OpSeq, Token>& postponed = postponed_saves_[request.connection];
+  const OpSeq seq(wire.seq());
+  const Token token(wire.token());
+  postponed.erase(postponed.begin(), postponed.upper_bound(request.answered_through));
+  postponed.erase(seq);
+  const bool overtakes =
+      std::any_of(postponed.begin(), postponed.lower_bound(seq),
+                  [token](const auto& earlier) { return earlier.second == token; });
+  Result<Operation> operation =
+      overtakes
+          ? Status(ErrorCode::kRetryLater, "an earlier checkpoint of this claim waits for room")
+          : accept(wire, payload);
+  if (operation.status().code() == ErrorCode::kRetryLater && postponed.size() < kBatchItemsMax)
+    postponed.emplace(seq, token);
   return operation;
 }
 

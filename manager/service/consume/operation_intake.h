@@ -51,6 +51,8 @@ class OperationIntake {
   void submit(Request request, const v1::Operations& wire,
               std::span<const std::string_view> payloads);
 
+  void on_closed(ConnectionId connection) { postponed_saves_.erase(connection); }
+
   [[nodiscard]] bool idle() const { return unfinished_ == 0; }
   // Returns how many operations of the connection wait for the disk.
   [[nodiscard]] std::size_t waiting(ConnectionId connection) const;
@@ -62,6 +64,8 @@ class OperationIntake {
   };
 
   Result<Operation> accept(const v1::Operation& wire, std::string_view payload);
+  Result<Operation> accept_save(const Request& request, const v1::Operation& wire,
+                                std::string_view payload);
   Status store_chunk(std::string_view bytes, Operation& operation);
   Status store_record(std::string_view bytes, const std::string& content_type,
                       Operation& operation);
@@ -79,6 +83,8 @@ class OperationIntake {
   const std::function<bool()> may_append_;
   const std::function<void(Request)> on_ready_;
   std::map<ConnectionId, std::deque<std::shared_ptr<Waiting>>> waiting_;  // No deque is empty.
+  // The saves that got retry_later, and that their client may still repeat.
+  std::map<ConnectionId, std::map<OpSeq, Token>> postponed_saves_;
   std::set<Token> writing_chunks_;  // The claims with a chunk that is not durable yet.
   std::size_t unfinished_ = 0;      // The waiting requests.
 };

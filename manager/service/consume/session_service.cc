@@ -140,6 +140,7 @@ void SessionService::abandon_records(const std::vector<Operation>& operations) {
 
 void SessionService::on_closed(ConnectionId connection) {
   relay_.closed(connection);
+  intake_.on_closed(connection);
   refused_.erase(refused_.lower_bound({connection, 0}), refused_.lower_bound({connection + 1, 0}));
   changed();
 }

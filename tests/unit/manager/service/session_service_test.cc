@@ -95,6 +95,26 @@ TEST_CASE_METHOD(SessionServiceTest, "an ack waits until the checkpoint before i
   CHECK(forwarded(3).at(0).seq == OpSeq(2));
 }
 
+TEST_CASE_METHOD(SessionServiceTest, "no checkpoint overtakes one that a full disk has postponed") {
+  const auto save = [this](std::uint64_t seq) {
+    submit({{.seq = OpSeq(seq), .kind = OperationKind::kSave, .task = task, .checkpoint = true}},
+           "state");
+    settle();
+  };
+  env.set_capacity(env.disk().used_bytes() + (1U << 20));
+  room.look();
+  save(1);
+  CHECK(outbox.messages<v1::OperationsDone>().at(0).outcome(0).code() == v1::RETRY_LATER);
+
+  env.set_capacity(std::uint64_t{1} << 40);
+  room.look();
+  save(2);
+  CHECK(relay.unanswered() == 0);
+  save(1);
+  save(2);
+  CHECK(relay.unanswered() == 2);
+}
+
 TEST_CASE_METHOD(SessionServiceTest, "local refusals and the ledger's outcomes share one answer") {
   submit({{.seq = OpSeq(1), .task = TaskId()}, {.seq = OpSeq(2), .task = task}});
   REQUIRE(forwarded(2).size() == 1);
