@@ -1,6 +1,8 @@
 #include "gateway/asio_port.h"
 
 #include <chrono>
+#include <list>
+#include <optional>
 #include <string>
 #include <utility>
 
@@ -22,10 +24,15 @@ constexpr int kUnsentBytesMax = 32 << 10;
 constexpr Duration kLingerSilence = std::chrono::seconds(5);
 constexpr Duration kLingerMax = std::chrono::minutes(5);
 
+class Socket;
+// The sockets of one port that wait for the other end to close, oldest first.
+using Lingering = std::list<std::weak_ptr<Socket>>;
+
 // Pending Asio handlers keep the socket alive, possibly after its owner has dropped it.
 class Socket final : public ByteStream, public std::enable_shared_from_this<Socket> {
  public:
-  explicit Socket(AsioSocketPtr socket) : shared_(socket->shared()), socket_(std::move(socket)) {
+  Socket(AsioSocketPtr socket, std::shared_ptr<Lingering> lingering)
+      : shared_(socket->shared()), socket_(std::move(socket)), lingering_(std::move(lingering)) {
     (void)::setsockopt(socket_->tcp().native_handle(), IPPROTO_TCP, TCP_NOTSENT_LOWAT,
                        &kUnsentBytesMax, sizeof kUnsentBytesMax);
     error_code ignored;
@@ -53,6 +60,7 @@ class Socket final : public ByteStream, public std::enable_shared_from_this<Sock
   // lose the last response. Many clients read it only after they have sent their whole request.
   void close() override {
     if (std::exchange(closing_, true)) return;
+    place_ = lingering_->insert(lingering_->end(), weak_from_this());
     linger(shared_->loop.now() + kLingerMax);
     set_reading(true);
     flush_soon();
@@ -65,6 +73,14 @@ class Socket final : public ByteStream, public std::enable_shared_from_this<Sock
 
   void drop() {
     if (!closing_) shut();
+  }
+
+  void shut() {
+    closing_ = true;
+    socket_->close();
+    if (place_) lingering_->erase(*place_);
+    place_.reset();
+    shared_->loop.cancel(std::exchange(close_timer_, 0));
   }
 
  private:
@@ -135,14 +151,10 @@ class Socket final : public ByteStream, public std::enable_shared_from_this<Sock
     if (tell) events_.on_broken();
   }
 
-  void shut() {
-    closing_ = true;
-    socket_->close();
-    shared_->loop.cancel(std::exchange(close_timer_, 0));
-  }
-
   const std::shared_ptr<AsioShared> shared_;
   const AsioSocketPtr socket_;
+  const std::shared_ptr<Lingering> lingering_;
+  std::optional<Lingering::iterator> place_;
   std::string host_;
   Events events_;
   std::string out_;
@@ -163,11 +175,17 @@ Result<std::unique_ptr<Listener>> open_port(
   const auto shared = std::make_shared<AsioShared>(loop, logger, AsioTransportOptions());
   shared->sockets_max = sockets_max;
   shared->tls = std::move(tls);
-  return accept_sockets(shared, address,
-                        [on_accept = std::move(on_accept)](AsioSocketPtr accepted) {
-                          const auto socket = std::make_shared<Socket>(std::move(accepted));
-                          on_accept({socket.get(), [socket](ByteStream*) { socket->drop(); }});
-                        });
+  const auto lingering = std::make_shared<Lingering>();
+  shared->end_lingering_socket = [lingering] {
+    const std::shared_ptr<Socket> oldest = lingering->empty() ? nullptr : lingering->front().lock();
+    if (oldest) oldest->shut();
+    return oldest != nullptr;
+  };
+  return accept_sockets(
+      shared, address, [lingering, on_accept = std::move(on_accept)](AsioSocketPtr accepted) {
+        const auto socket = std::make_shared<Socket>(std::move(accepted), lingering);
+        on_accept({socket.get(), [socket](ByteStream*) { socket->drop(); }});
+      });
 }
 
 }  // namespace baton

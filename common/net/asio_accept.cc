@@ -28,7 +28,7 @@ class AcceptLoop : public std::enable_shared_from_this<AcceptLoop> {
         on_accept_(std::move(on_accept)) {}
 
   void accept_next() {
-    if (shared_->sockets >= shared_->sockets_max) return accept_later();
+    if (shared_->sockets >= shared_->sockets_max && !make_room()) return accept_later();
     acceptor.async_accept([self = shared_from_this()](const error_code& error, tcp::socket socket) {
       self->accepted(error, std::move(socket));
     });
@@ -65,6 +65,14 @@ class AcceptLoop : public std::enable_shared_from_this<AcceptLoop> {
       return accept_next();
     shared_->logger.error("cannot accept connections", {kv("error", error.message())});
     accept_later();
+  }
+
+  bool make_room() {
+    if (!shared_->end_lingering_socket) return false;
+    if (shared_->end_lingering_socket()) return true;
+    if (shaking_.size() < kTlsHandshakesMin) return false;
+    give_up(shaking_.begin()->first, "too many connections");
+    return true;
   }
 
   void accept_later() {

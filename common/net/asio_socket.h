@@ -8,6 +8,7 @@
 #include <array>
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <limits>
 #include <memory>
 #include <span>
@@ -42,7 +43,10 @@ struct AsioShared {
   Logger& logger;
   const AsioTransportOptions options;
   const std::shared_ptr<AsioLookup> lookup;
-  std::shared_ptr<Tls> tls;               // null without TLS
+  std::shared_ptr<Tls> tls;  // null without TLS
+  // Set at a port that must stay open to probes when it has run out of sockets. It ends a socket
+  // that is only waiting to be closed, and returns false if there is none.
+  std::function<bool()> end_lingering_socket;
   std::vector<char> read_buffer;          // valid inside one read callback
   std::vector<char> decrypted;            // the same; empty until TLS needs it
   std::vector<std::string> send_buffers;  // empty, and not in use by a stream

@@ -24,7 +24,6 @@ class Baton(Server):
     confirmed = "synced; so are each delivery and each ack"
     usage = "the wire protocol, with deduplication; each ack asks for the next task"
     CENTERS = ("center", "center2", "center3")
-
     scratch = ("ballast",)
 
     def __init__(self, programs: Path, managers: int = 1, name: str = "Baton", flags: tuple[str, ...] = (), centers: int = 1,

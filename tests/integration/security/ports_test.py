@@ -4,6 +4,7 @@ import contextlib
 import http.client
 import os
 import shutil
+import socket
 import subprocess
 from pathlib import Path
 
@@ -164,7 +165,19 @@ def a_client_of_0_1_0_works_only_while_plain_links_do() -> None:
             await_condition(lambda: metrics(cluster.door().http)["baton_tls_plain_connections"] == 0, PATIENCE, "it has left")
 
 
+def neither_silent_nor_refused_callers_keep_a_probe_out() -> None:
+    with Secured(manager_arguments=["--http-connections-max", "200"]) as cluster, contextlib.ExitStack() as callers:
+        manager = cluster.managers[0]
+        host, port = manager.http.split(":")
+        for request in (b"GET /livez HTTP/1.1\r\nHost: localhost\r\n\r\n", b""):
+            for _ in range(400):
+                callers.enter_context(socket.create_connection((host, int(port)))).sendall(request)
+            # A probe that had to wait for the sockets of the others would wait for many seconds.
+            with contextlib.closing(http.client.HTTPConnection(manager.http, timeout=8)) as probe:
+                expect(ask_on(probe, "/livez")[0], 200)
+
+
 if __name__ == "__main__":
     run([only_a_users_certificate_gets_in_and_the_others_learn_why, commands_inherit_the_folder_and_large_payloads_pass,
-         a_manager_needs_the_certificate_of_its_own_name],
+         a_manager_needs_the_certificate_of_its_own_name, neither_silent_nor_refused_callers_keep_a_probe_out],
         slow=[a_company_issues_the_certificates_below_its_own_root, a_client_of_0_1_0_works_only_while_plain_links_do])
