@@ -158,6 +158,7 @@ struct Tick {
   Millis own_off{0};  // How far the center's clock is ahead of the median.
   // The agents whose heartbeats the service has answered itself, by IdleAgent::serial, sorted.
   std::vector<std::uint64_t> heard{};
+  bool sets_back = false;  // The calendar becomes `wall`, even if that is earlier.
 };
 
 struct Remove {

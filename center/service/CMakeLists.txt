@@ -9,6 +9,7 @@ add_library(baton_center_service STATIC
   change_order.cc
   channel_server.cc
   channel_service.cc
+  time/calendar.cc
   time/clock_watch.cc
   time/idle_heartbeats.cc
   ready_times.cc

@@ -36,7 +36,7 @@ ChannelService::ChannelService(Loop& loop, Logger& logger, LedgerHost& host, Out
               {[&host] { return host.ledger().catalog_version(); },
                [&host](const std::string& name) { return host.ledger().catalog_value(name); }},
               {}),
-      liveness_(options.manager_dead_after),
+      liveness_(options.manager_dead_after, host.boot()),
       connections_(outbox, host.ledger(), [this](Incarnation manager) { on_bound(manager); }),
       pushes_(outbox, connections_, metrics_),
       proposer_(
@@ -48,8 +48,8 @@ ChannelService::ChannelService(Loop& loop, Logger& logger, LedgerHost& host, Out
       timekeeper_(loop, logger, host, liveness_, idle_, connections_, proposer_, metrics_),
       finalizer_(host, proposer_, timekeeper_, connections_, centers, outbox),
       shards_(host, proposer_, liveness_, connections_),
-      queries_(loop, host, proposer_, order_, finalizer_, centers, shards_, access_, liveness_,
-               ListQueries(loop, host, liveness_, connections_, centers),
+      queries_(loop, host, proposer_, order_, finalizer_, centers, shards_, access_,
+               timekeeper_.calendar(), ListQueries(loop, host, liveness_, connections_, centers),
                [this](Incarnation manager, std::uint64_t number) {
                  return pushes_.ask_for_beat(host_.ledger().index(), manager, number);
                }) {}

@@ -86,6 +86,7 @@ class LedgerHost {
   // proposal is applied. REQUIRES: serving().
   [[nodiscard]] Rules level() const { return level_; }
   void raise_level() { level_ = kRulesNewest; }
+  [[nodiscard]] Uuid boot() const { return options_.boot; }
   // Calls `done(ok)` once all earlier proposals are applied and this center still leads. A read at
   // that point is linearizable.
   void barrier(std::function<void(Status)> done) { log_->barrier(std::move(done)); }

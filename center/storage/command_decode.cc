@@ -335,7 +335,8 @@ Result<Command> decode(const v1::Tick& wire) {
   return Command(Tick{Millis(wire.elapsed_ms()),
                       WallTime{wire.wall_ms()},
                       Millis(wire.own_off_ms()),
-                      {wire.heard().begin(), wire.heard().end()}});
+                      {wire.heard().begin(), wire.heard().end()},
+                      wire.sets_back()});
 }
 
 Result<Command> decode(const v1::Remove& wire) {

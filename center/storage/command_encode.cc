@@ -151,6 +151,7 @@ void encode(const Tick& command, v1::Command* out) {
   out->mutable_tick()->set_wall_ms(command.wall.ms);
   out->mutable_tick()->set_own_off_ms(command.own_off.count());
   out->mutable_tick()->mutable_heard()->Add(command.heard.begin(), command.heard.end());
+  out->mutable_tick()->set_sets_back(command.sets_back);
 }
 
 void encode(const Remove& command, v1::Command* out) {

@@ -28,4 +28,7 @@ struct WallTime {
   friend constexpr auto operator<=>(WallTime, WallTime) = default;
 };
 
+// Returns true if a stored time can only have come from a clock that was wrong.
+constexpr bool is_from_future(WallTime stored, WallTime now) { return stored.ms > now.ms + 60'000; }
+
 }  // namespace baton

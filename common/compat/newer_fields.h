@@ -82,15 +82,21 @@ void clear_fields_of_level_6(Command& command) {
   if (command.has_tick()) command.mutable_tick()->clear_heard();
 }
 
+template <class Command>
+void clear_fields_of_level_7(Command& command) {
+  if (command.has_tick()) command.mutable_tick()->clear_sets_back();
+}
+
 // Clears every field of a v1::LedgerEntry that came after `level`.
 template <class Entry>
 void clear_newer_fields(Entry& entry, FeatureLevel level) {
-  if (level >= FeatureLevel::k6) return;
+  if (level >= FeatureLevel::k7) return;
   const bool before_5 = level < FeatureLevel::k5;
   if (before_5) entry.clear_clock_ms();
   for (auto& batch : *entry.mutable_batch()) {
     for (auto& command : *batch.mutable_command()) {
-      clear_fields_of_level_6(command);
+      clear_fields_of_level_7(command);
+      if (level < FeatureLevel::k6) clear_fields_of_level_6(command);
       if (before_5) clear_fields_of_level_5(command);
     }
   }

@@ -113,7 +113,8 @@ void set_calendar(Work& work, const Tick& command) {
   counters.last_wall = command.wall;
   counters.own_wall = WallTime{command.wall.ms + command.own_off.count()};
   counters.wall_at_ms = counters.real_ms;
-  counters.calendar = std::max(counters.calendar, command.wall);
+  const bool sets_back = command.sets_back && work.since(Rules::k7);
+  counters.calendar = sets_back ? command.wall : std::max(counters.calendar, command.wall);
 }
 
 // Returns how long no center was leading. Uses the monotonic clock unless the machine has rebooted.

@@ -90,23 +90,9 @@ void QueryService::answer_manager(Incarnation asker, const v1::ChannelQuery& que
     v1::HelloOk hello;
     centers_.introduce(hello);
     *answer.mutable_members()->mutable_center() = hello.center();
-    tell_calendar(*answer.mutable_members());
+    calendar_.tell(*answer.mutable_members());
   }
   reply(answer);
-}
-
-// Events get the later time and are dropped by the earlier, so one wrong clock of two deletes nothing.
-// The first manager to tell its clock may be on this machine, and as wrong.
-void QueryService::tell_calendar(v1::MembersAnswer& members) const {
-  if (liveness_.has_slept(loop_.now())) return;
-  const Ledger& ledger = host_.ledger();
-  const ManagerLiveness::Middle middle = liveness_.wide_middle_walls(loop_.wall_now(), loop_.now());
-  const bool is_whole = middle.managers > 0 && middle.managers >= ledger.online().size();
-  const WallTime known = ledger.entry_time();
-  members.set_calendar_ms(is_whole || known == WallTime()
-                              ? middle.high.ms
-                              : std::max(middle.high.ms, known.ms + host_.since_entry().count()));
-  if (is_whole) members.set_calendar_low_ms(middle.low.ms);
 }
 
 void QueryService::on_query(Incarnation asker, const v1::ChannelQuery& query, QueryReply reply) {

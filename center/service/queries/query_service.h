@@ -17,6 +17,7 @@
 #include "center/service/queries/query_reply.h"
 #include "center/service/queries/task_queries.h"
 #include "center/service/shards/shard_service.h"
+#include "center/service/time/calendar.h"
 
 namespace baton::center {
 
@@ -28,7 +29,7 @@ class QueryService {
   // The referenced objects must outlive this one.
   QueryService(Loop& loop, LedgerHost& host, EntryProposer& proposer, ChangeOrder& order,
                Finalizer& finalizer, Centers& centers, const ShardService& shards, Gate& access,
-               const ManagerLiveness& liveness, ListQueries lists, FreshView::Ask ask)
+               const Calendar& calendar, ListQueries lists, FreshView::Ask ask)
       : loop_(loop),
         host_(host),
         proposer_(proposer),
@@ -37,7 +38,7 @@ class QueryService {
         centers_(centers),
         shards_(shards),
         access_(access),
-        liveness_(liveness),
+        calendar_(calendar),
         lists_(std::move(lists)),
         tasks_(loop, host, access),
         catalog_(loop, host, proposer, order, shards),
@@ -59,7 +60,6 @@ class QueryService {
 
  private:
   void answer_manager(Incarnation asker, const v1::ChannelQuery& query, QueryReply reply);
-  void tell_calendar(v1::MembersAnswer& members) const;
   void answer_client(const v1::Query& asked, const Caller& caller, MonoTime deadline,
                      QueryReply reply);
   template <class Read>
@@ -80,7 +80,7 @@ class QueryService {
   Centers& centers_;
   const ShardService& shards_;
   Gate& access_;
-  const ManagerLiveness& liveness_;
+  const Calendar& calendar_;
   const ListQueries lists_;
   TaskQueries tasks_;
   CatalogWrites catalog_;

@@ -31,7 +31,8 @@ Holders ShardService::holders() const {
     const auto connection = connections_.find_open(manager.incarnation);
     holder.keeps_copies = connection && connections_.at(*connection).can_keep_copies;
     const ManagerLiveness::Beat* beat = liveness_.find(manager.incarnation);
-    holder.just_left = !manager.online && now_ms - manager.since.ms < kMayReturnWithin.count() &&
+    holder.just_left = !manager.online && !is_from_future(manager.since, {now_ms}) &&
+                       now_ms - manager.since.ms < kMayReturnWithin.count() &&
                        std::ranges::any_of(
                            ledger_.placed_shards(),
                            [&](const PlacedShard& shard) {

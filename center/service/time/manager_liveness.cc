@@ -1,9 +1,31 @@
 #include "center/service/time/manager_liveness.h"
 
 #include <algorithm>
+#include <cstdlib>
 #include <set>
 
+#include "center/storage/wire_values.h"
+
 namespace baton::center {
+namespace {
+
+bool clocks_agree(WallTime a, WallTime b) {
+  return std::abs(a.ms - b.ms) <= ManagerLiveness::kClocksAgreeWithin.count();
+}
+
+// REQUIRES: there is a reading.
+ManagerLiveness::Middle middle_of(std::vector<WallTime> readings) {
+  std::ranges::sort(readings);
+  const WallTime low = readings[(readings.size() - 1) / 2];
+  const auto agreeing =
+      std::ranges::count_if(readings, [low](WallTime one) { return clocks_agree(one, low); });
+  return {.low = low,
+          .high = readings[readings.size() / 2],
+          .clocks = readings.size(),
+          .agreeing = static_cast<std::size_t>(agreeing)};
+}
+
+}  // namespace
 
 void ManagerLiveness::start(MonoTime now) {
   last_check_ = now;
@@ -20,6 +42,7 @@ void ManagerLiveness::beat(Incarnation manager, const v1::ChannelBeat& beat, Wal
   known.wall = WallTime{beat.wall_ms()};
   known.wall_at = now;
   known.own_wall = own;
+  known.boot = from_wire(beat.boot());
   known.sessions = beat.sessions();
   known.copies.emplace(beat.copy().begin(), beat.copy().end());
   if (beat.shard() != 0) known.durable_end[ShardId(beat.shard())] = Offset(beat.durable_end());
@@ -87,30 +110,46 @@ std::map<Incarnation, std::int64_t> ManagerLiveness::walls(WallTime own, MonoTim
 }
 
 ManagerLiveness::Middle ManagerLiveness::middle_walls(WallTime own, MonoTime now) const {
-  std::vector<std::int64_t> readings{own.ms};
-  for (const auto& [manager, wall] : walls(own, now)) readings.push_back(wall);
-  std::ranges::sort(readings);
-  const std::size_t managers = readings.size() - 1;
-  return {{readings[managers / 2]}, {readings[readings.size() / 2]}, managers};
+  const std::map<Incarnation, std::int64_t> all = walls(own, now);
+  std::vector<WallTime> clocks{own};
+  std::vector<Uuid> boots{boot_};
+  for (const auto& [manager, wall] : all) {
+    const Uuid boot = beats_.at(manager).boot;
+    std::size_t same = 0;
+    while (same < clocks.size() &&
+           !(boot && boot == boots[same] && clocks_agree(clocks[same], {wall})))
+      ++same;
+    if (same < clocks.size()) continue;
+    clocks.push_back({wall});
+    boots.push_back(boot);
+  }
+  Middle middle = middle_of(std::move(clocks));
+  middle.managers = all.size();
+  return middle;
 }
 
 ManagerLiveness::Middle ManagerLiveness::wide_middle_walls(WallTime own, MonoTime now) const {
   std::vector<WallTime> readings;
   for (const auto& [manager, wall] : walls(own, now)) readings.push_back({wall});
-  std::ranges::sort(readings);
   Middle middle = middle_walls(own, now);
   if (readings.empty()) return middle;
-  middle.low = std::min(middle.low, readings[(readings.size() - 1) / 2]);
-  middle.high = std::max(middle.high, readings[readings.size() / 2]);
+  const Middle of_managers = middle_of(std::move(readings));
+  middle.low = std::min(middle.low, of_managers.low);
+  middle.high = std::max(middle.high, of_managers.high);
   return middle;
 }
 
 ManagerLiveness::ClockOffsets ManagerLiveness::clock_offsets(WallTime own, MonoTime now) const {
   const std::map<Incarnation, std::int64_t> all = walls(own, now);
-  const Middle middle = middle_walls(own, now);
-  // With two middle readings, take the value between them that is closest to ours. If only two
-  // clocks disagree, either may be wrong, and naming the manager is the more useful report.
-  const std::int64_t most = std::clamp(own, middle.low, middle.high).ms;
+  std::vector<WallTime> readings{own};
+  for (const auto& [manager, wall] : all) readings.push_back({wall});
+  const Middle of_daemons = middle_of(std::move(readings));
+  const Middle of_clocks = middle_walls(own, now);
+  // In a tie between clocks, either may be wrong. Naming the fewer daemons is then the more useful
+  // report, and naming a manager is more useful than naming this center.
+  const std::int64_t most =
+      std::clamp(std::clamp(own, of_daemons.low, of_daemons.high), of_clocks.low, of_clocks.high)
+          .ms;
   ClockOffsets offsets{Millis(own.ms - most), {}};
   for (const auto& [manager, wall] : all) offsets.managers[manager] = Millis(wall - most);
   return offsets;

@@ -25,6 +25,7 @@ class ManagerLiveness {
     WallTime wall;       // The manager's wall clock in its last beat.
     MonoTime wall_at{};  // When that beat arrived.
     WallTime own_wall;   // The center's wall clock at that time.
+    Uuid boot;           // The boot id of the manager's machine, if it has told that.
     std::map<ShardId, Offset> durable_end;
     std::uint64_t sessions = 0;
     std::optional<std::vector<v1::CopyBeat>> copies;  // Unset before the first beat.
@@ -34,7 +35,12 @@ class ManagerLiveness {
   // Silence is ignored for this long after a start, because managers reconnect with backoff.
   static constexpr Millis kStartGrace = std::chrono::seconds(2);
 
-  explicit ManagerLiveness(Duration dead_after) : dead_after_(dead_after) {}
+  // Wall clocks agree if they are at most this far apart.
+  static constexpr Millis kClocksAgreeWithin = std::chrono::seconds(10);
+
+  // `boot` is the boot id of this center's machine.
+  explicit ManagerLiveness(Duration dead_after, Uuid boot = {})
+      : dead_after_(dead_after), boot_(boot) {}
 
   // Starts the grace period. Call this when leadership begins.
   void start(MonoTime now);
@@ -51,13 +57,13 @@ class ManagerLiveness {
   [[nodiscard]] const Beat* find(Incarnation manager) const;
   // Returns the shard's durable end from the last beat of a current incarnation, if there was one.
   [[nodiscard]] std::optional<Offset> durable_end(ShardId shard) const;
-  [[nodiscard]] bool has_wall(MonoTime now) const { return !walls({}, now).empty(); }
   // Returns true while clocks may look behind, because their beats waited for this center.
   [[nodiscard]] bool has_slept(MonoTime now) const {
     return now - last_check_ > kSleep || now < awake_at_;
   }
   // Returns the median of `own` and the wall clocks of the managers with a recent beat. With an
-  // even count it is the lower one, because a calendar that is behind only delays tasks.
+  // even count it is the lower one, because a calendar that is behind only delays tasks. Daemons
+  // with the same boot id whose clocks agree count as one clock.
   [[nodiscard]] WallTime median_wall(WallTime own, MonoTime now) const {
     return middle_walls(own, now).low;
   }
@@ -66,9 +72,12 @@ class ManagerLiveness {
     WallTime low;
     WallTime high;
     std::size_t managers = 0;  // that have a part in it
+    std::size_t clocks = 0;
+    std::size_t agreeing = 0;  // the clocks that agree with `low`
   };
   [[nodiscard]] Middle middle_walls(WallTime own, MonoTime now) const;
-  // The same, widened to the middle of the managers alone: `own` may be the clock of one of them.
+  // The same, widened to the middle of the managers alone: a manager that tells no boot id may
+  // share the clock `own`.
   [[nodiscard]] Middle wide_middle_walls(WallTime own, MonoTime now) const;
 
   // How far each wall clock is ahead of the median.
@@ -86,6 +95,7 @@ class ManagerLiveness {
   [[nodiscard]] std::map<Incarnation, std::int64_t> walls(WallTime own, MonoTime now) const;
 
   const Duration dead_after_;
+  const Uuid boot_;
   MonoTime last_check_{};
   MonoTime grace_until_{};
   MonoTime awake_at_{};

@@ -1,8 +1,9 @@
 #include "center/service/time/timekeeper.h"
 
-#include <algorithm>
+#include <string>
 
 #include "center/storage/wire_values.h"
+#include "common/base/text/time_text.h"
 
 namespace baton::center {
 
@@ -19,9 +20,10 @@ Timekeeper::Timekeeper(Loop& loop, Logger& logger, const LedgerHost& host,
       connections_(connections),
       proposer_(proposer),
       metrics_(metrics),
+      calendar_(loop, host, liveness),
       clocks_(logger),
       ticks_(loop, {.plan = [this] { return ledger_.tick_plan(); },
-                    .wall = [this] { return wall(); },
+                    .wall = [this] { return calendar_.now(); },
                     .propose = std::bind_front(&Timekeeper::propose_tick, this)}) {}
 
 void Timekeeper::start() {
@@ -53,20 +55,20 @@ void Timekeeper::before_entry() {
 
 // Updates the calendar without adding lease time. An idle ledger does not tick, but needs the date to
 // record when a manager came up or went down.
-Tick Timekeeper::calendar_tick() const { return with_own_clock({Millis(0), wall()}); }
+Tick Timekeeper::calendar_tick() const { return with_own_clock({Millis(0), calendar_.now()}); }
 
-// The calendar never goes back. So a center that takes over lets it run on until every manager has
-// told its clock: the first may be on this machine, and as wrong.
-WallTime Timekeeper::wall() const {
-  const WallTime known = ledger_.entry_time();
-  const auto is_awaited = [this](const ManagerView& manager) {
-    const auto* beat = liveness_.find(manager.incarnation);
-    return manager.online && (beat == nullptr || beat->wall == WallTime());
-  };
-  if (host_.is_one_of_several() && known != WallTime() &&
-      (!liveness_.has_wall(loop_.now()) || std::ranges::any_of(ledger_.managers(), is_awaited)))
-    return {known.ms + host_.since_entry().count()};
-  return liveness_.median_wall(loop_.wall_now(), loop_.now());
+void Timekeeper::set_calendar_back() {
+  Tick tick = calendar_tick();
+  tick.sets_back = true;
+  const std::string from = rfc3339(ledger_.times().calendar.ms);
+  if (host_.level() < Rules::k7) {
+    return logger_.warn(
+        "calendar is ahead of the clocks, and can be set back after `baton center finalize`",
+        {kv("calendar", from)});
+  }
+  logger_.warn("calendar set back to the time on which most clocks agree",
+               {kv("from", from), kv("to", rfc3339(tick.wall.ms))});
+  proposer_.push_own(tick);
 }
 
 Tick Timekeeper::with_own_clock(Tick tick) const {
@@ -78,6 +80,7 @@ void Timekeeper::check_liveness() {
   const std::vector<ManagerView> managers = ledger_.managers();
   const std::vector<ShardOffline> silent = liveness_.check(loop_.now(), managers);
   clocks_.check(loop_, liveness_, managers);
+  if (calendar_.check()) set_calendar_back();
   if (!silent.empty()) proposer_.push_own(calendar_tick());
   for (const ShardOffline& offline : silent) {
     ++metrics_.shards_declared_offline;

@@ -1,7 +1,7 @@
 // Timekeeper: proposes the center's commands that depend on clocks: ticks, and declaring the shards
 // of a silent or restarted manager offline.
 //
-// TickProposer and ManagerLiveness decide when; this class turns their decisions into commands.
+// TickProposer, Calendar and ManagerLiveness decide; this class turns their decisions into commands.
 #pragma once
 
 #include <functional>
@@ -14,6 +14,7 @@
 #include "center/service/center_metrics.h"
 #include "center/service/entry_proposer.h"
 #include "center/service/manager_connections.h"
+#include "center/service/time/calendar.h"
 #include "center/service/time/clock_watch.h"
 #include "center/service/time/idle_heartbeats.h"
 #include "center/service/time/manager_liveness.h"
@@ -42,10 +43,11 @@ class Timekeeper {
   [[nodiscard]] std::vector<Command> before_register(const v1::Register& request) const;
   // Returns a tick that adds no lease time.
   [[nodiscard]] Tick calendar_tick() const;
+  [[nodiscard]] const Calendar& calendar() const { return calendar_; }
 
  private:
   void propose_tick(Tick tick, std::function<void()> done);
-  [[nodiscard]] WallTime wall() const;
+  void set_calendar_back();
   [[nodiscard]] Tick with_own_clock(Tick tick) const;
 
   void check_liveness();
@@ -61,6 +63,7 @@ class Timekeeper {
   ManagerConnections& connections_;
   EntryProposer& proposer_;
   CenterMetrics& metrics_;
+  Calendar calendar_;
   ClockWatch clocks_;
   TickProposer ticks_;
   Loop::TimerId liveness_timer_ = 0;

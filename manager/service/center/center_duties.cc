@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "common/base/limits.h"
+#include "common/base/wire/wire_uuid.h"
 
 namespace baton::manager {
 namespace {
@@ -29,6 +30,7 @@ void CenterDuties::beat(std::uint64_t asked) {
   beat.set_incarnation(link_.incarnation().value());
   beat.set_shard(log->shard().value());
   beat.set_wall_ms(context_.loop.wall_now().ms);
+  if (context_.boot) to_wire(context_.boot, beat.mutable_boot());
   beat.set_durable_end(log->durable_end().value());
   beat.set_sessions(hooks_.sessions());
   beat.set_asked(asked);

@@ -136,8 +136,11 @@ Command Generator::center_command() {
   }
   if (chance(50)) {
     const std::int64_t ahead = chance(10) ? roll(3000) : 0;
-    return Tick{Millis(random_.below(1500)), WallTime{1'000'000 + oracle_.now + ahead},
-                Millis(roll(400) - 200)};
+    return Tick{Millis(random_.below(1500)),
+                WallTime{1'000'000 + oracle_.now + ahead},
+                Millis(roll(400) - 200),
+                {},
+                oracle_.now % 3 == 0};
   }
   if (chance(4)) return TermStart{Term(2), ClusterId(uuid(1, 2))};
   if (chance(5)) return Continue{};

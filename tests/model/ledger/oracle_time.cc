@@ -64,7 +64,7 @@ void Oracle::tick(const Tick& c) {
   }
   own_wall_ = c.wall.ms + c.own_off.count();
   wall_at_ = real;
-  calendar = std::max(calendar, c.wall.ms);
+  if (c.wall.ms > calendar || (c.sets_back && since(Rules::k7))) calendar = c.wall.ms;
   open_queues(elapsed);
   do_due();
 }

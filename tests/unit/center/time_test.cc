@@ -288,4 +288,16 @@ TEST_CASE("a clock that jumps raises an alarm, time that merely passed does not"
   CHECK(world.effects().calendar_jumped);
 }
 
+TEST_CASE("only a tick that says so sets the calendar back, and only from level 7") {
+  const Rules rules = GENERATE(Rules::k6, Rules::k7);
+  LedgerDriver world(rules);
+  const WallTime right{5'000'000};
+  const WallTime wrong{9'000'000};
+  world.send(Incarnation(), Tick{Millis(0), wrong});
+  world.send(Incarnation(), Tick{Millis(0), right});
+  CHECK(world.ledger().times().calendar == wrong);
+  world.send(Incarnation(), Tick{.wall = right, .sets_back = true});
+  CHECK(world.ledger().times().calendar == (rules == Rules::k7 ? right : wrong));
+}
+
 }  // namespace time_test

@@ -83,7 +83,8 @@ void TestManager::send_beat(std::uint64_t answered) {
   v1::ChannelBeat message;
   message.set_incarnation(incarnation.value());
   message.set_shard(shard.value());
-  message.set_wall_ms(loop_.wall_now().ms);
+  message.set_wall_ms(loop_.wall_now().ms + clock_off.count());
+  to_wire(boot, message.mutable_boot());
   message.set_durable_end(durable_end.value());
   message.set_asked(answered);
   channel_->send(v1::CHANNEL_BEAT, 0, message);
@@ -246,7 +247,8 @@ Status CenterWorld::start_center() {
   loop = std::make_unique<sim::SimLoop>(scheduler, "center");
   worker = std::make_unique<sim::SimWorker>(*loop, worker_mode, sync_delay_max);
   transport = std::make_unique<sim::SimTransport>(network, *loop, "center");
-  NodeContext context{*loop, *worker, *transport, env, logger, scheduler.random().next()};
+  NodeContext context{*loop,   *worker, *transport, env, logger, scheduler.random().next(),
+                      nullptr, boot};
   BATON_ASSIGN_OR_RETURN(center, CenterNode::open(context, options, [this](const Status& status) {
                            failures.push_back(status);
                          }));

@@ -87,6 +87,9 @@ class TestManager {
   std::uint64_t index_seen = 0;
   std::uint32_t generation_seen = 0;
 
+  Uuid boot;
+  Millis clock_off{0};  // How far its wall clock is ahead.
+
   bool beats_when_asked = false;             // Announced as a feature in HELLO.
   bool takes_runs = false;                   // Likewise.
   FeatureLevel level = kFeatureLevelNewest;  // The newest that its HELLO knows of.
@@ -136,6 +139,7 @@ class CenterWorld {
   sim::SimEnv env;
   CapturingLogger logger;
   CenterOptions options;
+  Uuid boot;
   sim::SimWorker::Mode worker_mode = sim::SimWorker::Mode::kMixed;
   Duration sync_delay_max = 800us;
   std::unique_ptr<sim::SimLoop> loop;

@@ -192,7 +192,8 @@ Command RandomCommands::without_user(int kind) {
       return Tick{Millis(static_cast<std::int64_t>(number(1000))),
                   WallTime{1'790'000'000'000},
                   -lease(),
-                  {3, 700}};
+                  {3, 700},
+                  true};
     case 16:
       return Remove{name()};
     case 17:
