@@ -80,6 +80,7 @@ EventFeed::~EventFeed() {
 
 void EventFeed::add(const AppliedEntry& applied) {
   memory_.end = applied.index.next();
+  if (applied.facts) now_ = std::max(applied.facts->time, applied.times.calendar);
   if (asked_at_ && questions_.empty() && loop_.now() - *asked_at_ > kMemoryUnaskedMax) {
     asked_at_.reset();
     memory_.entries.clear();
@@ -285,7 +286,8 @@ void EventFeed::read_archive() {
     };
     const auto [index, n] = question->after;
     if (question->last == 0) {
-      lookups_.look_up({index, question->since, question->filter.task}, done);
+      const WallTime now = question->since == WallTime() ? WallTime() : now_;
+      lookups_.look_up({index, question->since, question->filter.task, now}, done);
     } else {
       lookups_.look_back(n == 0 ? Lsn(index.value() - 1) : index, question->filter.task, done);
     }

@@ -105,6 +105,7 @@ class EventFeed {
 
   FeedStretch memory_;  // Ends with the last applied entry.
   std::size_t memory_bytes_ = 0;
+  WallTime now_;                      // The time of that entry, or 0 if it has none.
   std::optional<MonoTime> asked_at_;  // Time of the last request. Unset while nothing is kept.
 
   std::map<Key, Place> questions_;

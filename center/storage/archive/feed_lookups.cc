@@ -4,6 +4,7 @@
 #include <deque>
 #include <iterator>
 #include <map>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -30,22 +31,39 @@ WallTime time_of_record(const ArchivedEntry& record) {
   return record.facts ? record.facts->time : record.times.calendar;
 }
 
+bool is_misdated(WallTime time, const FeedLookups::Wanted& wanted) {
+  return wanted.now != WallTime() && is_from_future(time, wanted.now);
+}
+
+// Counts segments from the oldest on. Those between the two counts begin with a misdated entry.
+struct OlderSegments {
+  std::size_t surely = 0;
+  std::size_t at_most = 0;
+};
+
 // Returns how many segments begin before `since`.
-Result<std::size_t> count_older(leveldb::Env& env, const std::vector<SegmentInfo>& segments,
-                                WallTime since) {
-  std::size_t low = 0;
-  for (std::size_t high = segments.size(); low < high;) {
-    const std::size_t middle = (low + high) / 2;
-    BATON_ASSIGN_OR_RETURN(const auto file, open_segment_file(env, segments[middle].path));
-    BATON_ASSIGN_OR_RETURN(const ArchivedEntry first,
-                           read_archived_entry(*file, segments[middle], kSegmentHeaderBytes));
-    if (time_of_record(first) < since) {
-      low = middle + 1;
+Result<OlderSegments> count_older(leveldb::Env& env, const std::vector<SegmentInfo>& segments,
+                                  const FeedLookups::Wanted& wanted) {
+  OlderSegments older;
+  for (std::size_t high = segments.size(); older.at_most < high;) {
+    const std::size_t middle = (older.at_most + high) / 2;
+    // The nearest segment with a usable time stands in for the middle one.
+    std::size_t probe = middle + 1;
+    std::optional<WallTime> time;
+    while (!time && probe > older.at_most) {
+      const SegmentInfo& segment = segments[--probe];
+      BATON_ASSIGN_OR_RETURN(const auto file, open_segment_file(env, segment.path));
+      BATON_ASSIGN_OR_RETURN(const ArchivedEntry first,
+                             read_archived_entry(*file, segment, kSegmentHeaderBytes));
+      if (!is_misdated(time_of_record(first), wanted)) time = time_of_record(first);
+    }
+    if (time && *time >= wanted.since) {
+      high = probe;
     } else {
-      high = middle;
+      older = {time ? probe + 1 : older.surely, middle + 1};
     }
   }
-  return low;
+  return older;
 }
 
 // Returns true only if the index proves that the segment does not mention the task.
@@ -158,6 +176,7 @@ struct FeedLookups::Lookup {
   Done done;
   bool backwards = false;
   std::size_t segments_passed = 0;
+  std::pair<Lsn, Lsn> misdated{};  // Whole segments in [first, second) need not be read.
   Found found{};
   Status status{};  // The result of the last job.
 
@@ -193,7 +212,8 @@ struct FeedLookups::Lookup {
       BATON_ASSIGN_OR_RETURN(const ArchivedEntry* record, next_record(reader, segment.info, map));
       transitions += record->transitions.size();
       if (record->index < wanted.from) continue;
-      if (!has_found() && time_of_record(*record) < wanted.since) {
+      const WallTime time = time_of_record(*record);
+      if (!has_found() && (time < wanted.since || is_misdated(time, wanted))) {
         wanted.from = record->index.next();
       } else {
         extend(found.stretch, *record, map);
@@ -281,6 +301,7 @@ void FeedLookups::advance() {
   if (lookup.backwards) return go_back();
   Lsn& from = lookup.wanted.from;
   if (!from) return find_segment_by_time();
+  if (from >= lookup.misdated.first) from = std::max(from, lookup.misdated.second);
   if (from < archive_.first_index()) {
     from = archive_.first_index();
     lookup.found.gap = true;
@@ -324,8 +345,10 @@ void FeedLookups::go_back() {
 void FeedLookups::find_segment_by_time() {
   run(archive_.first_index(), [this, segments = archive_.readable_segments()]() -> Status {
     Wanted& wanted = lookup_->wanted;
-    BATON_ASSIGN_OR_RETURN(const std::size_t older, count_older(env_, segments, wanted.since));
-    wanted.from = older == 0 ? Lsn(1) : segments[older - 1].first;
+    BATON_ASSIGN_OR_RETURN(const OlderSegments older, count_older(env_, segments, wanted));
+    wanted.from = older.surely == 0 ? Lsn(1) : segments[older.surely - 1].first;
+    if (older.at_most > older.surely)
+      lookup_->misdated = {segments[older.surely].first, segments[older.at_most - 1].first};
     return Status();
   });
 }

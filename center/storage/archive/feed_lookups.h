@@ -20,7 +20,8 @@ class FeedLookups {
   struct Wanted {
     Lsn from;  // If unset, start with the first entry at or after `since`.
     WallTime since;
-    TaskId task;  // If set, segments that do not mention the task may be skipped.
+    TaskId task;     // If set, segments that do not mention the task may be skipped.
+    WallTime now{};  // If set, no entry that a wrong clock has dated after it is the first.
   };
   struct Found {
     FeedStretch stretch;  // Covers at least one entry, unless the archive ends earlier.

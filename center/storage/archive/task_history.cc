@@ -155,9 +155,16 @@ HistoryEvent TaskHistoryReader::event_of(const ArchivedEntry& record, const Entr
   if (transition.cause == Cause::kRestored && record.facts)
     event.times.calendar = std::max(event.times.calendar, record.facts->time);
   if (transition.from == TaskState::kNone) {
-    event.times.calendar.ms = std::max(event.times.calendar.ms, stored_ms(entry, task_.shard()));
+    WallTime stored{stored_ms(entry, task_.shard())};
+    if (record.facts && record.facts->time.ms != 0 && is_from_future(stored, record.facts->time))
+      stored = record.facts->time;
+    event.times.calendar = std::max(event.times.calendar, stored);
   }
   if (event.times.calendar.ms != 0) {
+    // Small differences between clocks are evened out, but a calendar that was set back shows.
+    if (is_from_future({cursor_.latest_ms}, event.times.calendar) && record.facts &&
+        is_from_future({cursor_.latest_ms}, record.facts->time))
+      cursor_.latest_ms = 0;
     cursor_.latest_ms = std::max(cursor_.latest_ms, event.times.calendar.ms);
     event.times.calendar.ms = cursor_.latest_ms;
   }

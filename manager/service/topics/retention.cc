@@ -39,10 +39,11 @@ void Retention::keep_age(Millis age, WallTime now) {
   const Offset end = copy_.log().next_offset();
   const WallTime cut{now.ms - age.count()};
   const Millis step = std::min(age / 100, kRetentionStepMax);
-  if (first == end || oldest_.time >= cut || shared_.now() < age_at_ + step) return;
+  const bool is_young = oldest_.time >= cut && !is_from_future(oldest_.time, now);
+  if (first == end || is_young || shared_.now() < age_at_ + step) return;
   age_at_ = shared_.now();
   ++busy_;
-  find_time(copy_.log(), first, end, cut,
+  find_time(copy_.log(), first, end, cut, now,
             [this, watch = JobGate::Watch(gate_)](const Result<TimedOffset>& found) {
               if (!watch.open()) return;
               --busy_;
@@ -108,6 +109,7 @@ void Retention::expire_tombstones(WallTime now) {
   if (shared_.now() < expire_at_ || std::ranges::any_of(group.roster().members, catches_up)) return;
   Offset from{1};
   for (const TimedOffset& tombstone : upkeep_.tombstones()) {
+    if (is_from_future(tombstone.time, now)) continue;  // It goes with the next that expires.
     if (tombstone.time.ms > now.ms - shared_.tombstone_life.count()) break;
     from = tombstone.offset.next();
   }

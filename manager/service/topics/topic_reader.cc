@@ -192,7 +192,7 @@ void TopicReader::locate(const v1::TopicStart& start,
       const WallTime now =
           shared_.members.calendar(shared_.now()).value_or(shared_.context.loop.wall_now());
       const Offset before_all = start.wall_ms() <= now.ms - safe_age_.count() ? Offset(1) : first;
-      return find_time(log, first, end, WallTime{start.wall_ms()},
+      return find_time(log, first, end, WallTime{start.wall_ms()}, now,
                        [=](const Result<TimedOffset>& found) {
                          if (!watch.open()) return;
                          if (!found.ok()) return done(found.status());

@@ -8,30 +8,51 @@ namespace {
 
 constexpr std::size_t kRangeBytes = std::size_t{512} << 10;
 
-// `to` is the best answer so far. What lies between `limit` and it is collected or damaged,
-// and what lies between the middle and `probe` is collected.
-void search_time(PayloadLog& log, Offset from, Offset limit, TimedOffset to, WallTime time,
-                 std::function<void(Result<TimedOffset>)> done, Offset probe = {}) {
-  const Offset middle(from.value() + (limit.value() - from.value()) / 2);
-  read_events(log, std::max(middle, probe), limit, 1,
-              [=, &log, done = std::move(done)](const Result<EventRange>& read) {
-                if (from >= limit) return done(to);
-                if (!read.ok()) return done(read.status());
-                // It is collected, also if only by other copies. That says nothing about the next.
-                if (read.value().events.empty() && read.value().damaged.empty() &&
-                    read.value().next < limit)
-                  return search_time(log, from, limit, to, time, done, read.value().next);
-                if (read.value().events.empty()) {
-                  // One that cannot be read counts as young, so that retention keeps it.
-                  const Offset found =
-                      read.value().damaged.empty() ? to.offset : read.value().damaged.front();
-                  return search_time(log, from, middle, {found, to.time}, time, done);
-                }
-                const StoredEvent& event = read.value().events.front();
-                event.time() < time
-                    ? search_time(log, event.offset.next(), limit, to, time, done)
-                    : search_time(log, from, middle, {event.offset, event.time()}, time, done);
-              });
+// A bisection by time. An event from the future says nothing about where the time lies. The first
+// pass takes such events for old. If the event before its answer is one of them, a second pass takes
+// them for young, so that nothing before them is missed.
+struct TimeSearch {
+  Offset from;
+  Offset limit;
+  TimedOffset best;  // What lies between `limit` and it is collected or damaged.
+  WallTime time;
+  WallTime now;
+  std::function<void(Result<TimedOffset>)> done;
+  Offset old_below = from;  // behind the last event that is known to be old
+  bool future_is_old = true;
+};
+
+// What lies between the middle and `probe` is collected.
+void search_time(PayloadLog& log, TimeSearch search, Offset probe = {}) {
+  if (search.from >= search.limit && search.from != search.old_below) {
+    search.from = search.old_below;
+    search.future_is_old = false;
+  }
+  const Offset limit = search.limit;
+  const Offset middle(search.from.value() + (limit.value() - search.from.value()) / 2);
+  const auto go_on = [&log, middle,
+                      search = std::move(search)](const Result<EventRange>& read) mutable {
+    if (search.from >= search.limit) return search.done(search.best);
+    if (!read.ok()) return search.done(read.status());
+    const EventRange& range = read.value();
+    // It is collected, also if only by other copies. That says nothing about the next.
+    if (range.events.empty() && range.damaged.empty() && range.next < search.limit)
+      return search_time(log, std::move(search), range.next);
+    if (range.events.empty()) {
+      // One that cannot be read counts as young, so that retention keeps it.
+      if (!range.damaged.empty()) search.best.offset = range.damaged.front();
+      search.limit = middle;
+    } else if (const StoredEvent& event = range.events.front(); event.time() < search.time) {
+      search.from = search.old_below = event.offset.next();
+    } else if (search.future_is_old && is_from_future(event.time(), search.now)) {
+      search.from = event.offset.next();
+    } else {
+      search.limit = middle;
+      search.best = {event.offset, event.time()};
+    }
+    search_time(log, std::move(search));
+  };
+  read_events(log, std::max(middle, probe), limit, 1, go_on);
 }
 
 }  // namespace
@@ -101,9 +122,9 @@ void read_events(PayloadLog& log, Offset from, Offset to, std::size_t count,
                  });
 }
 
-void find_time(PayloadLog& log, Offset from, Offset to, WallTime time,
+void find_time(PayloadLog& log, Offset from, Offset to, WallTime time, WallTime now,
                std::function<void(Result<TimedOffset>)> done) {
-  search_time(log, from, to, {to}, time, std::move(done));
+  search_time(log, {from, to, {to}, time, now, std::move(done)});
 }
 
 }  // namespace baton::manager

@@ -56,11 +56,12 @@ void read_events(PayloadLog& log, Offset from, Offset to, std::size_t count,
                  std::function<void(Result<EventRange>)> done);
 
 // The first event of [from, to) at `time` or later, or `to` and no time if there is none.
+// Events that a wrong clock has dated after `now` count only if no older event follows them.
 struct TimedOffset {
   Offset offset;
   WallTime time{};
 };
-void find_time(PayloadLog& log, Offset from, Offset to, WallTime time,
+void find_time(PayloadLog& log, Offset from, Offset to, WallTime time, WallTime now,
                std::function<void(Result<TimedOffset>)> done);
 
 }  // namespace baton::manager

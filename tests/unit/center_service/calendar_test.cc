@@ -86,6 +86,15 @@ TEST_CASE("a minute after most clocks are right again, the calendar is set back"
   CHECK(world.logger.contains("calendar set back"));
   CHECK(world.state_of(world.produce_for_an_hour_from_now()) == v1::DELAYED);
   CHECK(world.state_of(released) == v1::READY);
+
+  world.first().send({attach(kSession, 1), demand(kSession, 1, 1, "q", 1)});
+  world.run(1s);
+  v1::Query query;
+  query.mutable_task_history()->set_task(released.value());
+  query.mutable_task_history()->set_limit(10);
+  const v1::HistoryPage history = world.first().ask_client(query).answer().history();
+  REQUIRE(history.event_size() == 3);
+  CHECK(std::abs(history.event(2).wall_ms() - world.true_ms()) < 5000);
 }
 
 TEST_CASE("one clock of two does not set the calendar back") {

@@ -103,10 +103,11 @@ struct Bench {
                          label, who));
     }
   }
-  // Entry i has the time kStartMs + 10 * i.
+  // Entry i has the time kStartMs + clock_off_ms + 10 * i.
+  std::int64_t clock_off_ms = 0;
   void apply(bool with_facts = true) {
     const Lsn index(head() + 1);
-    facts.time.ms = kStartMs + 10 * static_cast<std::int64_t>(index.value());
+    facts.time.ms = kStartMs + clock_off_ms + 10 * static_cast<std::int64_t>(index.value());
     const std::string bytes(1000, 'e');
     AppliedEntry applied{index, Term(1), bytes, entry, transitions, {}};
     if (with_facts) applied.facts = facts;

@@ -157,6 +157,21 @@ TEST_CASE("a reader may begin at a time") {
   }
 }
 
+TEST_CASE("a reader may begin before or after entries that a wrong clock has dated") {
+  Bench bench;
+  for (const std::int64_t off : {0, 9'000'000, 0, 9'000'000, 0}) {
+    bench.clock_off_ms = off;
+    bench.fill(70);
+  }
+
+  for (const std::uint64_t index : {1U, 70U, 141U, 145U, 210U, 281U, 340U}) {
+    v1::Follow follow;
+    follow.set_since_wall_ms(kStartMs + 10 * static_cast<std::int64_t>(index));
+    INFO(index);
+    CHECK(bench.read(follow) == bench.all_from(index));
+  }
+}
+
 TEST_CASE("what the archive has dropped is named as missing") {
   Bench bench(0, 20'000, 60'000);
   bench.fill(200);

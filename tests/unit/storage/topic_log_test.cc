@@ -46,8 +46,9 @@ class TopicRig : public testing::PayloadLogRig {
         .value();
   }
   std::uint64_t at_time(std::uint64_t end, std::int64_t time) {
-    return await<TimedOffset>(
-               [&](auto done) { find_time(log(), Offset(1), Offset(end), WallTime{time}, done); })
+    return await<TimedOffset>([&](auto done) {
+             find_time(log(), Offset(1), Offset(end), WallTime{time}, WallTime{1000}, done);
+           })
         .value()
         .offset.value();
   }
@@ -119,6 +120,21 @@ TEST_CASE("a time is found among whatever survives") {
       CAPTURE(kept, time);
       CHECK(rig.at_time(6, time) == (first == live.end() ? 6 : first->value()));
     }
+  }
+}
+
+TEST_CASE("a time is found before and after events that a wrong clock has dated") {
+  constexpr std::int64_t kEvents = 9;
+  const std::int64_t first_wrong = GENERATE(1, 2, 5, 7);
+  const std::int64_t last_wrong = first_wrong + GENERATE(0, 2);
+  const auto is_wrong = [&](std::int64_t n) { return n >= first_wrong && n <= last_wrong; };
+  TopicRig rig;
+  for (std::int64_t n = 1; n <= kEvents; ++n)
+    rig.publish("", "v", n + (is_wrong(n) ? 9'000'000 : 0));
+  for (std::int64_t time = 1; time <= kEvents + 1; ++time) {
+    CAPTURE(first_wrong, last_wrong, time);
+    const std::int64_t expected = is_wrong(time - 1) ? first_wrong : time;
+    CHECK(rig.at_time(kEvents + 1, time) == static_cast<std::uint64_t>(expected));
   }
 }
 
