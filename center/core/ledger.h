@@ -115,6 +115,11 @@ class Ledger {
   // Returns true if the task's shard was sealed without its payload.
   [[nodiscard]] bool is_missing(TaskId task) const;
   [[nodiscard]] LedgerTotals totals() const;
+  [[nodiscard]] SharedUse shared_use() const;
+  [[nodiscard]] std::size_t count_queues() const;  // those that are listed; scans all queues
+  [[nodiscard]] bool knows_queue_name(std::string_view name) const;
+  // Returns true if no room can be made for another idempotency key. May scan all queues.
+  [[nodiscard]] bool are_keys_used_up() const;
   [[nodiscard]] StuckTotals stuck_totals() const;
   [[nodiscard]] OutcomeTotals outcome_totals() const;
   [[nodiscard]] ConsumerTotals consumer_totals() const;              // scans all sessions

@@ -204,6 +204,13 @@ struct LedgerTotals {
   Millis lease_time{0};
 };
 
+// How much there is of what all users share.
+struct SharedUse {
+  std::size_t queue_names = 0;  // also those that only a consumer has named, which are not listed
+  std::size_t keys = 0;
+  std::size_t catalog_bytes = 0;
+};
+
 // Tasks in all queues that wait for an operator or for other tasks.
 struct StuckTotals {
   std::uint64_t held = 0;

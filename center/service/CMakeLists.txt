@@ -13,6 +13,7 @@ add_library(baton_center_service STATIC
   time/clock_watch.cc
   time/idle_heartbeats.cc
   ready_times.cc
+  cluster_room.cc
   figures/past_keeper.cc
   figures/queue_failures.cc
   command_queue.cc

@@ -57,6 +57,7 @@ struct CenterOptions {
   Peers peers;  // Empty, or includes this center.
   Duration election_timeout = kElectionTimeoutDefault;
   bool trust_tail = false;
+  std::size_t queues_max = kQueuesMaxDefault;
   // The most log that is kept for a center that lags. Tests keep less.
   std::uint64_t lag_bytes_max = std::uint64_t{256} << 20;
 };

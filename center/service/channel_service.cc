@@ -44,12 +44,15 @@ ChannelService::ChannelService(Loop& loop, Logger& logger, LedgerHost& host, Out
           [this](const v1::Register& request) { return timekeeper_.before_register(request); },
           std::bind_front(&ChannelService::answer_entry, this)),
       idle_(host),
-      commands_(host.ledger(), connections_, proposer_, order_, idle_, pushes_, access_, metrics_),
+      room_(loop, host.ledger(), options.queues_max),
+      commands_(host.ledger(), connections_, proposer_, order_, idle_, pushes_, access_, room_,
+                metrics_),
       timekeeper_(loop, logger, host, liveness_, idle_, connections_, proposer_, metrics_),
       finalizer_(host, proposer_, timekeeper_, connections_, centers, outbox),
       shards_(host, proposer_, liveness_, connections_),
       queries_(loop, host, proposer_, order_, finalizer_, centers, shards_, access_,
-               timekeeper_.calendar(), ListQueries(loop, host, liveness_, connections_, centers),
+               timekeeper_.calendar(), room_,
+               ListQueries(loop, host, liveness_, connections_, centers),
                [this](Incarnation manager, std::uint64_t number) {
                  return pushes_.ask_for_beat(host_.ledger().index(), manager, number);
                }) {}

@@ -35,6 +35,7 @@ class ChannelService {
   struct Options {
     ClusterId cluster;  // From the data directory.
     Duration manager_dead_after = kConnectionDeadAfter;
+    std::size_t queues_max = kQueuesMaxDefault;
   };
 
   // One serves for one term. The referenced objects must outlive it. REQUIRES: the host is serving.
@@ -96,6 +97,7 @@ class ChannelService {
   EntryProposer proposer_;
   ChangeOrder order_;
   IdleHeartbeats idle_;
+  ClusterRoom room_;
   CommandService commands_;
   Timekeeper timekeeper_;
   Finalizer finalizer_;

@@ -109,6 +109,7 @@ Status CommandService::admit(const ManagerConnection& connection, Incarnation in
     ++metrics_.created_postponed;
     return Status(ErrorCode::kRetryLater, disk_low_);
   }
+  if (command.has_demand()) BATON_RETURN_IF_ERROR(room_.check_queue(command));
   return check_command(command);
 }
 

@@ -10,6 +10,7 @@
 
 #include "center/service/center_metrics.h"
 #include "center/service/change_order.h"
+#include "center/service/cluster_room.h"
 #include "center/service/entry_proposer.h"
 #include "center/service/manager_connections.h"
 #include "center/service/pushes.h"
@@ -26,7 +27,7 @@ class CommandService {
   // The referenced objects must outlive this one.
   CommandService(const Ledger& ledger, ManagerConnections& connections, EntryProposer& proposer,
                  ChangeOrder& order, IdleHeartbeats& idle, Pushes& pushes, Gate& access,
-                 CenterMetrics& metrics)
+                 ClusterRoom& room, CenterMetrics& metrics)
       : ledger_(ledger),
         connections_(connections),
         proposer_(proposer),
@@ -34,6 +35,7 @@ class CommandService {
         idle_(idle),
         pushes_(pushes),
         access_(access),
+        room_(room),
         metrics_(metrics) {}
 
   // `bytes` is the encoded size of the request.
@@ -61,6 +63,7 @@ class CommandService {
   IdleHeartbeats& idle_;
   Pushes& pushes_;
   Gate& access_;
+  ClusterRoom& room_;
   CenterMetrics& metrics_;
   std::string disk_low_;
 };

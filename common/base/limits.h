@@ -82,6 +82,7 @@ inline constexpr Millis kKeyWindowMin = std::chrono::seconds(60);  // covers a p
 inline constexpr Millis kKeyWindowDefault = std::chrono::hours(24);
 inline constexpr std::uint64_t kKeysPerQueueMax = 1'000'000;  // idempotency keys remembered
 inline constexpr std::uint64_t kKeysMax = 10'000'000;
+inline constexpr std::size_t kQueuesMaxDefault = 100'000;          // in a cluster
 inline constexpr Millis kKeepAgeDefault = std::chrono::hours(24);  // for finished tasks
 inline constexpr std::uint64_t kKeepCountDefault = 100'000;
 inline constexpr std::uint64_t kKeepCountMax = 1'000'000;

@@ -246,6 +246,7 @@ void ManagerParts::stop_appending(const char* why) {
 }
 
 void ManagerParts::on_members() {
+  rules.set_room(members.room());
   peer_links.update();
   topic_router.on_members();
   shard_copies.review();

@@ -29,6 +29,7 @@ class Members {
   void update(const v1::MembersAnswer& answer, const std::string& own_name, MonoTime now) {
     known_ = current_ = true;
     if (answer.calendar_ms() != 0) take_calendar(answer, now);
+    if (answer.has_room()) room_ = answer.room();
     addresses_.clear();
     places_.clear();
     for (const v1::ShardPlace& place : answer.place()) places_[ShardId(place.shard())] = place;
@@ -96,6 +97,9 @@ class Members {
     return told_.low_ms == 0 ? std::nullopt : std::optional(WallTime{told_.low_ms});
   }
 
+  // What the center has last told the managers to refuse.
+  [[nodiscard]] const v1::ClusterRoom& room() const { return room_; }
+
   using Peer = Place;
   // The other managers that are up, and those that are down.
   [[nodiscard]] const std::vector<Peer>& peers() const { return peers_; }
@@ -133,6 +137,7 @@ class Members {
     told_.ms = answer.calendar_ms();
   }
 
+  v1::ClusterRoom room_;
   Calendar told_;
   std::optional<MonoTime> behind_since_;
   std::optional<Address> self_;

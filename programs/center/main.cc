@@ -63,6 +63,11 @@ int main(int argc, char** argv) {
     baton::add_bytes_flag(
         app, "--snapshot-log-bytes", options.snapshot_log_bytes,
         "Write a snapshot after this much log; smaller values speed up a restart");
+    app.add_option("--queues-max", options.queues_max,
+                   "Refuse new queues once the cluster has this many. Give all centers the same")
+        ->type_name("N")
+        ->capture_default_str()
+        ->check(CLI::Range(1, 10'000'000));
     app.add_flag("--finalize", options.finalize,
                  "Finish an upgrade once all centers are upgraded, like `baton center finalize`; "
                  "older versions of Baton then refuse the cluster's data");

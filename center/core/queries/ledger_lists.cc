@@ -6,6 +6,7 @@
 #include "center/core/commands/apply_queues.h"
 #include "center/core/ledger.h"
 #include "center/core/tables/tables.h"
+#include "center/core/tasks/task_keys.h"
 #include "center/core/tasks/task_sieve.h"
 #include "center/core/tasks/task_view.h"
 
@@ -158,6 +159,26 @@ QueuePage Ledger::list_queues(std::string_view prefix, std::string_view cursor,
     page.queues.push_back(view_of(*tables_, queue));
   }
   return page;
+}
+
+SharedUse Ledger::shared_use() const {
+  return {tables_->queues.by_name().size(), tables_->keys.size(), tables_->catalog.bytes()};
+}
+
+std::size_t Ledger::count_queues() const {
+  std::size_t count = 0;
+  for (auto at = tables_->queues.by_name().begin(); !at.done(); ++at)
+    count += tables_->queues[at->second].is_shown() ? 1 : 0;
+  return count;
+}
+
+bool Ledger::knows_queue_name(std::string_view name) const {
+  return static_cast<bool>(tables_->queues.find(name));
+}
+
+bool Ledger::are_keys_used_up() const {
+  const std::size_t excess = tables_->keys.excess();
+  return rules() >= Rules::k7 && spare_keys(*tables_, excess).size() < excess;
 }
 
 CatalogVersion Ledger::catalog_version() const { return tables_->counters.catalog_version; }

@@ -308,7 +308,8 @@ class SnapshotLoader {
   bool read_key(SnapshotReader& ar) {
     KeyTable::Item item;
     fields(ar, item);
-    if (!ar.ok() || !t_.queues.exists(item.queue) || t_.keys.size() >= kKeysMax) return false;
+    const bool fits = ar.since(Rules::k7) || t_.keys.excess() == 0;
+    if (!ar.ok() || !t_.queues.exists(item.queue) || !fits) return false;
     t_.keys.restore(item);
     return true;
   }

@@ -52,19 +52,40 @@ KeyTable::Known KeyTable::find(QueueId queue, const Uuid& hash, std::int64_t now
 }
 
 void KeyTable::add(QueueId queue, const Uuid& hash, const Known& known, std::int64_t now_ms,
-                   const Limits& limits) {
+                   const Limits& limits, bool may_overflow) {
+  const auto is_full = [&] { return !may_overflow && excess() > 0; };
   // The key's old entry stays in the list until it is evicted.
   if (const std::uint32_t slot = find_slot(queue, hash); slot != kNoSlot) unindex(slot);
   const std::uint64_t count = std::min<std::uint64_t>(limits.count, kKeysPerQueueMax);
   for (int i = 0; i < kPushedOut; ++i) {
     const List list = this->list(queue);
     if (list.size == 0) break;
-    const bool too_many = list.size >= count || size_ >= kKeysMax;
+    const bool too_many = list.size >= count || is_full();
     if (!too_many && !is_over(entries_[list.first].at_s, now_ms, limits)) break;
     forget_oldest(queue);
   }
-  if (size_ >= kKeysMax) return;  // other queues use all the space, so the key is not remembered
+  if (is_full()) return;
   append({queue, hash, known.task, known.content_hash, seconds_up(now_ms), known.cancelled});
+}
+
+std::vector<QueueId> KeyTable::find_spare(std::size_t count, std::int64_t now_ms,
+                                          const std::function<Limits(QueueId)>& limits_of) const {
+  std::vector<QueueId> spare;
+  std::vector<std::pair<std::size_t, QueueId>> beyond_share;
+  for (std::uint32_t id = 1; id < lists_.size() && spare.size() < count; ++id) {
+    std::size_t left = lists_[id].size;
+    if (left == 0) continue;
+    const Limits limits = limits_of(QueueId(id));
+    for (std::uint32_t slot = lists_[id].first;
+         left > 0 && spare.size() < count && is_over(entries_[slot].at_s, now_ms, limits);
+         slot = entries_[slot].newer, --left)
+      spare.emplace_back(id);
+    if (left > share()) beyond_share.emplace_back(left - share(), QueueId(id));
+  }
+  std::ranges::sort(beyond_share, std::greater<>());
+  for (const auto& [keys, queue] : beyond_share)
+    spare.insert(spare.end(), std::min(keys, count - spare.size()), queue);
+  return spare;
 }
 
 void KeyTable::forget_cancelled(TaskId task) {
@@ -134,7 +155,8 @@ KeyTable::List KeyTable::list(QueueId queue) const {
 std::int64_t KeyTable::effective_window_ms(QueueId queue, std::int64_t now_ms,
                                            const Limits& limits) const {
   const List list = this->list(queue);
-  const bool full = list.size > 0 && (list.size >= limits.count || size_ >= kKeysMax);
+  const bool gives_way = size_ + kEvictedAtOnce >= capacity_ && list.size >= share();
+  const bool full = list.size > 0 && (list.size >= limits.count || gives_way);
   if (!full) return limits.window_ms;
   const std::int64_t reach = now_ms - std::int64_t{entries_[list.first].at_s} * 1000;
   return std::clamp<std::int64_t>(reach, 0, limits.window_ms);

@@ -1,14 +1,18 @@
 // KeyTable: maps idempotency keys to tasks.
 //
 // Keys are 128-bit hashes and belong to a queue. A queue remembers a key for its window, up to a
-// maximum count; the cluster remembers at most kKeysMax. The oldest key is evicted first. Eviction
-// is lazy, to bound the work per entry: lookups ignore expired keys, and each new key evicts at
-// most a few. A lowered limit therefore takes effect gradually.
+// maximum count. The oldest key is evicted first. Eviction is lazy, to bound the work per entry:
+// lookups ignore expired keys, and each new key evicts at most a few. A lowered limit therefore
+// takes effect gradually.
+//
+// The cluster has room for kKeysMax keys. From Rules::k7 on, a full table gives up spare keys. If it
+// has none, it still remembers new keys, and the managers stop accepting them within a second.
 //
 // A key takes 44 bytes, or at most 67 including the indexes by hash and by task.
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <vector>
 
 #include "center/core/tables/row_table.h"
@@ -16,6 +20,7 @@
 #include "center/core/tables/task_value.h"
 #include "common/base/containers/paged_vector.h"
 #include "common/base/ids.h"
+#include "common/base/limits.h"
 
 namespace baton::center {
 
@@ -36,13 +41,27 @@ class KeyTable {
     std::int64_t window_ms = 0;
     std::uint64_t count = 0;
   };
+  // A full table gives up so many keys at a time, since finding them visits every queue.
+  static constexpr std::size_t kEvictedAtOnce = 1024;
+
+  KeyTable() = default;
+  explicit KeyTable(std::size_t capacity) : capacity_(capacity) {}
 
   // The task of the result is unset if the key is unknown or has expired.
   [[nodiscard]] Known find(QueueId queue, const Uuid& hash, std::int64_t now_ms,
                            const Limits& limits) const;
   // Maps the key to a task, replacing any earlier mapping. Evicts a few expired or surplus keys.
+  // Unless it `may_overflow`, a full table evicts keys of this queue, or else ignores the new key.
   void add(QueueId queue, const Uuid& hash, const Known& known, std::int64_t now_ms,
-           const Limits& limits);
+           const Limits& limits, bool may_overflow);
+
+  // Returns how many keys must go so that a new one fits.
+  [[nodiscard]] std::size_t excess() const { return size_ < capacity_ ? 0 : size_ - capacity_ + 1; }
+  // Finds up to `count` spare keys, and returns the queue of each, for forget_oldest(). They are
+  // expired keys, and then those that a queue has beyond its share, the largest queue first.
+  [[nodiscard]] std::vector<QueueId> find_spare(
+      std::size_t count, std::int64_t now_ms,
+      const std::function<Limits(QueueId)>& limits_of) const;
 
   // Marks the task's key, if it has one, as belonging to a cancelled task.
   void forget_cancelled(TaskId task);
@@ -103,7 +122,10 @@ class KeyTable {
   // Removes the entry from both indexes. It stays in its queue's list.
   void unindex(std::uint32_t slot);
   void append(const Item& item);
+  // So many keys a queue may keep, however full the table is.
+  [[nodiscard]] std::size_t share() const { return capacity_ / 100; }
 
+  std::size_t capacity_ = kKeysMax;
   PagedVector<Entry> entries_;
   std::vector<std::uint32_t> free_;
   SlotIndex by_hash_;

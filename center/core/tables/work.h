@@ -25,6 +25,7 @@ struct Work {
   std::uint32_t budget = kEntryTasksMax;
   // True if the entry has a clock reading. Otherwise ticks advance real time along with lease time.
   bool is_timed = false;
+  bool may_find_spare_keys = true;  // until a search in this entry has taken the last ones
 
   // Candidates for grants, collected for the next settle_matches().
   std::vector<TaskId> wanted_tasks;           // ready, and a line waits for just this one

@@ -32,9 +32,20 @@ KeyTable::Known find_key(const Work& work, QueueId queue, const Uuid& hash) {
   return may_be_free && has_failed(tables, known) ? KeyTable::Known() : known;
 }
 
+std::vector<QueueId> spare_keys(const Tables& tables, std::size_t count) {
+  return tables.keys.find_spare(count, tables.counters.led_ms(),
+                                [&](QueueId queue) { return key_limits(tables, queue); });
+}
+
 void name_task(Work& work, QueueId queue, const Uuid& hash, const KeyTable::Known& task) {
-  work.tables.keys.add(queue, hash, task, work.tables.counters.led_ms(),
-                       key_limits(work.tables, queue));
+  Tables& tables = work.tables;
+  if (work.since(Rules::k7) && tables.keys.excess() > 0 && work.may_find_spare_keys) {
+    const std::vector<QueueId> spare = spare_keys(tables, KeyTable::kEvictedAtOnce);
+    for (const QueueId owner : spare) tables.keys.forget_oldest(owner);
+    work.may_find_spare_keys = spare.size() == KeyTable::kEvictedAtOnce;
+  }
+  tables.keys.add(queue, hash, task, tables.counters.led_ms(), key_limits(tables, queue),
+                  /*may_overflow=*/work.since(Rules::k7));
 }
 
 }  // namespace baton::center

@@ -6,6 +6,8 @@
 namespace baton::center {
 
 KeyTable::Limits key_limits(const Tables& tables, QueueId queue);
+// See KeyTable::find_spare().
+std::vector<QueueId> spare_keys(const Tables& tables, std::size_t count);
 
 // Returns the last task that was given the key, in whatever state, or no task.
 KeyTable::Known last_named(const Work& work, QueueId queue, const Uuid& hash);

@@ -20,6 +20,7 @@ void CatalogWrites::write(const v1::CatalogWrite& request, QueryReply reply) {
   }
   const Result<Command> command = decode_command(wire);
   if (!command.ok()) return reply.refuse(command.status());
+  if (const Status room = room_.check_queue(wire); !room.ok()) return reply.refuse(room);
   Subjects subjects;
   for (const v1::CatalogItem& item : request.write().item())
     subjects.push_back(subject_named("catalog", item.name()));
@@ -27,11 +28,15 @@ void CatalogWrites::write(const v1::CatalogWrite& request, QueryReply reply) {
     subjects.push_back(subject_named("queue", request.write().purge().queue()));
   if (const Status admitted = order_.admit(request.stamp(), subjects); !admitted.ok())
     return reply.refuse_overtaken(admitted, host_.ledger().index(), order_.revision());
-  proposer_.push_own(command.value(), [this, reply](Lsn, const Outcome* outcome) {
-    if (const Status status = status_of_own(outcome); !status.ok()) return reply.refuse(status);
-    spreading_.push_back({host_.ledger().catalog_version(), loop_.now() + kSpreadMax, reply});
-    loop_.call_after(kSpreadMax, gate_.on_loop([this] { answer_spread(); }));
-  });
+  const Result<std::size_t> reserved = room_.reserve_catalog(request.write());
+  if (!reserved.ok()) return reply.refuse(reserved.status());
+  proposer_.push_own(
+      command.value(), [this, reply, bytes = reserved.value()](Lsn, const Outcome* outcome) {
+        room_.release_catalog(bytes);
+        if (const Status status = status_of_own(outcome); !status.ok()) return reply.refuse(status);
+        spreading_.push_back({host_.ledger().catalog_version(), loop_.now() + kSpreadMax, reply});
+        loop_.call_after(kSpreadMax, gate_.on_loop([this] { answer_spread(); }));
+      });
 }
 
 void CatalogWrites::on_beat(Incarnation manager, CatalogVersion copied) {

@@ -8,6 +8,7 @@
 #include "proto/center.pb.h"
 
 #include "center/service/change_order.h"
+#include "center/service/cluster_room.h"
 #include "center/service/entry_proposer.h"
 #include "center/service/queries/query_reply.h"
 #include "center/service/shards/shard_service.h"
@@ -21,8 +22,13 @@ class CatalogWrites {
 
   // The referenced objects must outlive this one.
   CatalogWrites(Loop& loop, const LedgerHost& host, EntryProposer& proposer, ChangeOrder& order,
-                const ShardService& shards)
-      : loop_(loop), host_(host), proposer_(proposer), order_(order), shards_(shards) {}
+                const ShardService& shards, ClusterRoom& room)
+      : loop_(loop),
+        host_(host),
+        proposer_(proposer),
+        order_(order),
+        shards_(shards),
+        room_(room) {}
 
   void write(const v1::CatalogWrite& request, QueryReply reply);
   void on_beat(Incarnation manager, CatalogVersion copied);
@@ -41,6 +47,7 @@ class CatalogWrites {
   EntryProposer& proposer_;
   ChangeOrder& order_;
   const ShardService& shards_;
+  ClusterRoom& room_;
   std::list<Spreading> spreading_;                // Oldest first.
   std::map<Incarnation, CatalogVersion> copied_;  // Kept only while something spreads.
   JobGate gate_;  // Declared last, so that it closes before the other members are destroyed.

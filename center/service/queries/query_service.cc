@@ -91,6 +91,7 @@ void QueryService::answer_manager(Incarnation asker, const v1::ChannelQuery& que
     centers_.introduce(hello);
     *answer.mutable_members()->mutable_center() = hello.center();
     calendar_.tell(*answer.mutable_members());
+    *answer.mutable_members()->mutable_room() = room_.summary();
   }
   reply(answer);
 }
@@ -151,7 +152,8 @@ void QueryService::read_or_change(const v1::Query& query, QueryReply reply, cons
   } else {
     // Use the decoder of replay, so that the log never gets a command that cannot be read back.
     const Result<Command> command = decode_command(change);
-    const Status possible = command.ok() ? shards_.check(query) : command.status();
+    Status possible = command.ok() ? shards_.check(query) : command.status();
+    if (possible.ok()) possible = room_.check_queue(change);
     const Status admitted =
         possible.ok() ? order_.admit(query.stamp(), subjects_of_query(query)) : possible;
     if (admitted.ok()) return propose(command.value(), reply);

@@ -29,7 +29,7 @@ class QueryService {
   // The referenced objects must outlive this one.
   QueryService(Loop& loop, LedgerHost& host, EntryProposer& proposer, ChangeOrder& order,
                Finalizer& finalizer, Centers& centers, const ShardService& shards, Gate& access,
-               const Calendar& calendar, ListQueries lists, FreshView::Ask ask)
+               const Calendar& calendar, ClusterRoom& room, ListQueries lists, FreshView::Ask ask)
       : loop_(loop),
         host_(host),
         proposer_(proposer),
@@ -39,9 +39,10 @@ class QueryService {
         shards_(shards),
         access_(access),
         calendar_(calendar),
+        room_(room),
         lists_(std::move(lists)),
         tasks_(loop, host, access),
-        catalog_(loop, host, proposer, order, shards),
+        catalog_(loop, host, proposer, order, shards, room),
         fresh_(loop, host, std::move(ask)) {}
 
   // `asker` is unset if the manager has not registered. Calls `reply` once, now or later, unless the
@@ -81,6 +82,7 @@ class QueryService {
   const ShardService& shards_;
   Gate& access_;
   const Calendar& calendar_;
+  ClusterRoom& room_;
   const ListQueries lists_;
   TaskQueries tasks_;
   CatalogWrites catalog_;

@@ -148,7 +148,10 @@ ProduceOutcome ProduceService::refusal(const ProduceRequest& request) {
             .message = "this manager does not know the rules of the queues yet",
             .retry_after_ms = kProduceRetryAfterMs / 10};
   }
-  if (const Status name = rules_.check_name(request.queue); !name.ok()) {
+  // A queue that has got tasks from here needs no question to the center, which may be away.
+  const bool exists = !rules_.has_room_for_queues() && sender_.reporter() != nullptr &&
+                      sender_.reporter()->find_queue(request.queue);
+  if (const Status name = exists ? Status() : rules_.check_name(request.queue); !name.ok()) {
     return {.code = name.code(),
             .message = name.message(),
             .retry_after_ms = is_retriable(name.code()) ? kProduceRetryAfterMs / 10 : 0};
@@ -318,6 +321,12 @@ ProduceOutcome ProduceService::judge(const ProduceRequest& request, std::size_t 
                   std::to_string(closed->value()),
               kProduceRetryAfterMs / 10};
     }
+  }
+  if (rules_.are_keys_used_up() && !request.options_of(item).key.empty()) {
+    return {1, ErrorCode::kRetryLater, TaskId(),
+            "the cluster cannot remember more idempotency keys until some expire: lower the "
+            "key_window of queues that have many",
+            kProduceRetryAfterMs};
   }
   if (request.queue_limited && !rules_.may_ever_take(attributes_.queue, bytes)) {
     return {1, ErrorCode::kTooLarge, TaskId(), rules_.final_refusal(attributes_.queue)};

@@ -64,9 +64,15 @@ void QueueRules::on_page(const v1::QueueRulesAnswer& page) {
   borrow();
 }
 
+void QueueRules::set_room(const v1::ClusterRoom& room) {
+  if (!has_room_for_queues() && room.no_new_queue().empty()) old_names_.clear();
+  room_ = room;
+}
+
 Status QueueRules::check_name(const std::string& queue) {
   Status as_new = queue.starts_with('.') ? validate_new_queue_name(queue) : Status();
-  if (as_new.ok()) return {};
+  if (as_new.ok() && has_room_for_queues()) return {};
+  if (as_new.ok()) as_new = {ErrorCode::kTooLarge, room_.no_new_queue()};
   const auto [known, is_first] = old_names_.try_emplace(queue);
   if (const std::optional<bool> exists = known->second) return *exists ? Status() : as_new;
   if (is_first) ask_whether_exists(queue);
@@ -81,7 +87,7 @@ void QueueRules::ask_whether_exists(const std::string& queue) {
                 const auto code = answer.code() == v1::OK ? answer.answer().code() : answer.code();
                 if (status.ok() && (code == v1::OK || code == v1::NOT_FOUND)) {
                   old_names_[queue] = code == v1::OK;
-                  // Below level 6 it can still be created.
+                  // Another manager may still create it.
                   if (code != v1::OK)
                     context_.call_after(kQueryTimeout, [this, queue] { old_names_.erase(queue); });
                 } else {

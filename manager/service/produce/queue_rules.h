@@ -36,8 +36,12 @@ class QueueRules {
   [[nodiscard]] const QueueRule* find(std::string_view queue) const {
     return credit_.find_rule(queue);
   }
-  // Returns invalid_argument if no queue of that name exists and no new one may have it, or
-  // retry_later while the center is asked about that.
+  void set_room(const v1::ClusterRoom& room);
+  [[nodiscard]] bool has_room_for_queues() const { return room_.no_new_queue().empty(); }
+  [[nodiscard]] bool are_keys_used_up() const { return room_.keys_used_up(); }
+  // Fails if no queue of that name exists, and none may be created: with invalid_argument because of
+  // the name, or with too_large because of the cluster's limit. Returns retry_later while the center
+  // is asked whether it exists.
   Status check_name(const std::string& queue);
   // See QueueCredit::take() and stored(). If take() finds too little credit, it borrows more.
   bool take(std::string_view queue, std::uint64_t payload_bytes);
@@ -65,7 +69,8 @@ class QueueRules {
   ServiceContext& context_;
   CenterLink& link_;
   QueueCredit credit_;
-  // Whether the names that only older queues may have exist. Unset while the center is asked.
+  v1::ClusterRoom room_;
+  // Whether queues exist that could not be created now. Unset while the center is asked.
   std::map<std::string, std::optional<bool>> old_names_;
   bool known_ = false;
   bool registered_ = false;  // Applies to the current channel.

@@ -18,6 +18,7 @@ baton_add_test(NAME ledger_test KIND unit
     newest_test.cc
     order_test.cc
     produce_test.cc
+    key_table_test.cc
     queue_removal_test.cc
     queues_test.cc
     restore_test.cc

@@ -246,6 +246,7 @@ void FakeCenter::on_question(ServerConnection& connection, const Frame& frame) {
   answer.set_index(index - answers_behind);
   if (query.has_members()) {
     for (const v1::Member& member : members) *answer.mutable_members()->add_member() = member;
+    *answer.mutable_members()->mutable_room() = cluster_room;
     answer.mutable_members()->mutable_center()->Add(centers.begin(), centers.end());
   } else if (query.has_resync()) {
     for (const v1::ResyncSession& session : query.resync().session()) {

@@ -51,6 +51,7 @@ class FakeCenter final : private ServerHandler {
   // The outcomes of acts on each task. The last one repeats. The default is cancelled.
   std::map<std::uint64_t, std::deque<v1::ActedItem>> acted;
   std::vector<v1::Member> members;
+  v1::ClusterRoom cluster_room;
   std::map<std::uint64_t, v1::ResyncState> resyncs;  // By the low half of the session id.
   std::function<v1::ChannelAnswer(const v1::Query&)> on_query;
   std::function<v1::LiveAnswer(const v1::Live&)> on_live;

@@ -688,5 +688,19 @@ TEST_CASE_METHOD(CopyWorld, "without the center only the copies in a request are
   CHECK(produced.run(1).code() == v1::UNAVAILABLE);
 }
 
+TEST_CASE_METHOD(OptionsWorld,
+                 "while the cluster's keys are used up, only tasks with a key must wait") {
+  center.cluster_room.set_keys_used_up(true);
+  run_for(std::chrono::seconds(2));
+  const v1::Produced first = produce_with(1, {"a", "b"}, {with_key("k"), {}});
+  CHECK(first.run(0).code() == v1::RETRY_LATER);
+  CHECK_THAT(first.run(0).message(), Catch::Contains("idempotency keys"));
+  CHECK(first.run(1).code() == v1::OK);
+
+  center.cluster_room.Clear();
+  run_for(std::chrono::seconds(2));
+  CHECK(produce_with(1, {"a"}, {with_key("k")}).run(0).code() == v1::OK);
+}
+
 }  // namespace
 }  // namespace baton::manager

@@ -1,0 +1,71 @@
+#include "center/service/cluster_room.h"
+
+#include <algorithm>
+#include <string_view>
+
+namespace baton::center {
+namespace {
+
+// Returns how full the catalog may be after this item has grown. An item of AMQP that exists may grow
+// for longer, because consuming from a queue and deleting it both add to its item.
+std::size_t catalog_limit_for(std::string_view item, bool is_new) {
+  if (item.starts_with("user/") || item.starts_with("secret/")) return kCatalogBytesMax;
+  const bool of_topic = item.starts_with("topic/") || item.starts_with("subscription/");
+  constexpr std::size_t kReserve = ClusterRoom::kCatalogReserveBytes;
+  if (of_topic) return kCatalogBytesMax - kReserve;
+  return kCatalogBytesMax - 2 * kReserve + (is_new ? 0 : kReserve / 4);
+}
+
+}  // namespace
+
+std::string ClusterRoom::no_new_queue() const {
+  return "the cluster has reached its limit of " + std::to_string(queues_max_) +
+         " queues: remove unused queues, or raise --queues-max of the centers";
+}
+
+const v1::ClusterRoom& ClusterRoom::summary() {
+  constexpr Millis kFreshFor{500};
+  const bool may_be_full = ledger_.shared_use().queue_names >= queues_max_;
+  if (!may_be_full) summary_.clear_no_new_queue();
+  if (summed_at_ && loop_.now() - *summed_at_ < kFreshFor) return summary_;
+  summed_at_ = loop_.now();
+  summary_.set_no_new_queue(may_be_full && ledger_.count_queues() >= queues_max_ ? no_new_queue()
+                                                                                 : "");
+  summary_.set_keys_used_up(ledger_.are_keys_used_up());
+  return summary_;
+}
+
+Status ClusterRoom::check_queue(const v1::Command& command) {
+  if (ledger_.shared_use().queue_names < queues_max_) return {};
+  // A name that only consumers have used takes memory too, but must not keep a producer out.
+  const std::string& demanded = command.demand().queue();
+  if (!demanded.empty() && !ledger_.knows_queue_name(demanded))
+    return {ErrorCode::kRetryLater, no_new_queue()};
+  const std::string& name = command.has_set_queue() ? command.set_queue().queue()
+                                                    : command.write_catalog().set_queue().queue();
+  if (name.empty() || ledger_.find_queue(name).ok() || summary().no_new_queue().empty()) return {};
+  return {ErrorCode::kTooLarge, no_new_queue()};
+}
+
+Result<std::size_t> ClusterRoom::reserve_catalog(const v1::WriteCatalog& write) {
+  std::size_t before = 0;
+  std::size_t after = 0;
+  std::size_t limit = kCatalogBytesMax;
+  for (const v1::CatalogItem& item : write.item()) {
+    const std::string* stored = ledger_.catalog_value(item.name());
+    if (stored != nullptr) before += item.name().size() + stored->size();
+    if (!item.has_value()) continue;
+    after += item.name().size() + item.value().size();
+    limit = std::min(limit, catalog_limit_for(item.name(), stored == nullptr));
+  }
+  if (after <= before) return std::size_t{0};
+  if (ledger_.shared_use().catalog_bytes + catalog_reserved_ + after - before > limit) {
+    return Status(ErrorCode::kTooLarge,
+                  "the catalog is full at " + std::to_string(limit >> 20) +
+                      " MiB: free some with `baton exchange remove` or `baton exchange unbind`");
+  }
+  catalog_reserved_ += after - before;
+  return after - before;
+}
+
+}  // namespace baton::center

@@ -1,0 +1,60 @@
+// The limits on what all users share.
+#include "center/service/cluster_room.h"
+
+#include <catch2/catch.hpp>
+
+#include "tests/support/manual_loop.h"
+#include "tests/unit/center/ledger_driver.h"
+
+namespace baton::center::cluster_room_test {
+namespace {
+
+// Returns how many MiB of such items fit, while none of the writes is applied.
+std::size_t fill(ClusterRoom& room, const std::string& name) {
+  v1::WriteCatalog write;
+  v1::CatalogItem& item = *write.add_item();
+  item.set_name(name);
+  item.set_value(std::string(4096 - name.size(), 'v'));
+  std::size_t items = 0;
+  while (room.reserve_catalog(write).ok()) ++items;
+  return items / 256;
+}
+
+TEST_CASE("bindings leave room in the catalog for topics, and topics for users") {
+  const baton::testing::ManualLoop loop;
+  test::LedgerDriver world;
+  REQUIRE(
+      world.tell(Incarnation(), WriteCatalog{{{"binding/old", 0, std::string(4085, 'v')}}}).ok());
+  ClusterRoom room(loop, world.ledger(), 1);
+
+  CHECK(fill(room, "binding/x 1") == 55);
+  CHECK(fill(room, "exchange/x") == 0);
+  CHECK(fill(room, "subscription/t q") == 4);
+  CHECK(fill(room, "secret/1") == 4);
+
+  v1::WriteCatalog removal;
+  removal.add_item()->set_name("binding/old");
+  CHECK(room.reserve_catalog(removal).ok());
+  room.release_catalog(std::size_t{9} << 20);
+  CHECK(fill(room, "binding/x 1") == 1);
+}
+
+TEST_CASE("at the limit of queues, no setting, declaration or consumer adds one") {
+  const baton::testing::ManualLoop loop;
+  test::LedgerDriver world;
+  test::TestManager manager = world.manager(1);
+  world.create(manager, 1, "old");
+  ClusterRoom room(loop, world.ledger(), 1);
+  const std::string name = GENERATE("old", "new");
+  std::array<v1::Command, 3> commands;
+  commands[0].mutable_set_queue()->set_queue(name);
+  commands[1].mutable_write_catalog()->mutable_set_queue()->set_queue(name);
+  commands[2].mutable_demand()->set_queue(name);
+
+  for (const v1::Command& command : commands)
+    CHECK(room.check_queue(command).ok() == (name == "old"));
+  CHECK_THAT(room.summary().no_new_queue(), Catch::Contains("--queues-max"));
+}
+
+}  // namespace
+}  // namespace baton::center::cluster_room_test
