@@ -260,6 +260,13 @@ void Admin::remove_secret(std::string, std::string, Duration, Done done) { done(
 void Admin::list_exchanges(std::string, Duration, Callback<Exchanges> done) {
   done(Status(ErrorCode::kUnsupportedVersion, "this Admin cannot list exchanges"));
 }
+void Admin::remove_exchange(std::string, Duration, Callback<std::uint64_t> done) {
+  done(Status(ErrorCode::kUnsupportedVersion, "this Admin cannot change exchanges"));
+}
+void Admin::unbind(std::string, std::string, std::optional<std::string>, Duration,
+                   Callback<std::uint64_t> done) {
+  done(Status(ErrorCode::kUnsupportedVersion, "this Admin cannot change exchanges"));
+}
 // NOLINTEND(performance-unnecessary-value-param)
 
 Result<Centers> Admin::list_centers(Duration timeout) {
@@ -306,6 +313,16 @@ Result<Users> Admin::list_users(std::string name, Duration timeout) {
 Result<Exchanges> Admin::list_exchanges(std::string name, Duration timeout) {
   return wait_for<Exchanges>(
       [&](auto done) { list_exchanges(std::move(name), timeout, std::move(done)); });
+}
+Result<std::uint64_t> Admin::remove_exchange(std::string name, Duration timeout) {
+  return wait_for<std::uint64_t>(
+      [&](auto done) { remove_exchange(std::move(name), timeout, std::move(done)); });
+}
+Result<std::uint64_t> Admin::unbind(std::string exchange, std::string destination,
+                                    std::optional<std::string> key, Duration timeout) {
+  return wait_for<std::uint64_t>([&](auto done) {
+    unbind(std::move(exchange), std::move(destination), std::move(key), timeout, std::move(done));
+  });
 }
 
 Status Admin::add_user(std::string name, std::vector<std::string> allow, Duration timeout) {

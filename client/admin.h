@@ -167,6 +167,11 @@ class Admin {
   // Returns all exchanges by name, or only that one, without what the caller may not look at. The
   // list has a built-in exchange only if it has bindings. `timeout` is for each 64 bindings.
   virtual void list_exchanges(std::string name, Duration timeout, Callback<Exchanges> done);
+  // These two return how many bindings they have removed. After an error, some may be gone.
+  virtual void remove_exchange(std::string name, Duration timeout, Callback<std::uint64_t> done);
+  // An empty `destination` means any, and so does an unset `key`.
+  virtual void unbind(std::string exchange, std::string destination, std::optional<std::string> key,
+                      Duration timeout, Callback<std::uint64_t> done);
 
   // Blocking versions of the calls above. Do not use them from a callback.
   Result<TaskInfo> task(TaskId task, Duration timeout);
@@ -217,6 +222,9 @@ class Admin {
   Result<NewSecret> add_secret(std::string user, Millis valid_for, Duration timeout);
   Status remove_secret(std::string user, std::string id, Duration timeout);
   Result<Exchanges> list_exchanges(std::string name, Duration timeout);
+  Result<std::uint64_t> remove_exchange(std::string name, Duration timeout);
+  Result<std::uint64_t> unbind(std::string exchange, std::string destination,
+                               std::optional<std::string> key, Duration timeout);
 
  protected:
   Admin() = default;

@@ -1,4 +1,4 @@
-// AdminFacade::list_exchanges(): reads all pages, and joins the rows of each exchange.
+// AdminFacade's calls about exchanges, each of which takes one request for each page of bindings.
 #include <algorithm>
 #include <map>
 #include <memory>
@@ -60,6 +60,25 @@ void ask_for_exchanges(QueryEngine& engine, const std::shared_ptr<ExchangeReadin
              });
 }
 
+void change_exchange(QueryEngine& engine, const v1::Query& query, std::uint64_t removed,
+                     Duration timeout, const Admin::Callback<std::uint64_t>& done) {
+  const v1::ExchangeChange& change = query.exchange_change();
+  Status valid = validate_exchange_name(change.name());
+  if (valid.ok() && !change.destination().empty())
+    valid = validate_queue_name(change.destination());
+  if (!valid.ok()) return done(valid);
+  engine.ask(query, timeout,
+             [=, &engine](const Status& status, const v1::Answer& answer, std::string_view) {
+               if (!status.ok()) return done(status);
+               const v1::ExchangeChanged& changed = answer.exchange_changed();
+               if (changed.next() <= query.exchange_change().cursor())
+                 return done(removed + changed.bindings());
+               v1::Query next = query;
+               next.mutable_exchange_change()->set_cursor(changed.next());
+               change_exchange(engine, next, removed + changed.bindings(), timeout, done);
+             });
+}
+
 }  // namespace
 
 void AdminFacade::list_exchanges(std::string name, Duration timeout, Callback<Exchanges> done) {
@@ -69,6 +88,29 @@ void AdminFacade::list_exchanges(std::string name, Duration timeout, Callback<Ex
   reading->query.mutable_exchange_list()->set_name(std::move(name));
   home_->post([engine = engine_, reading, valid] {
     valid.ok() ? ask_for_exchanges(*engine, reading) : reading->done(valid);
+  });
+}
+
+void AdminFacade::remove_exchange(std::string name, Duration timeout,
+                                  Callback<std::uint64_t> done) {
+  v1::Query query;
+  query.mutable_exchange_change()->set_name(std::move(name));
+  query.mutable_exchange_change()->set_remove(true);
+  home_->post([engine = engine_, query, timeout, done = std::move(done)] {
+    change_exchange(*engine, query, 0, timeout, done);
+  });
+}
+
+void AdminFacade::unbind(std::string exchange, std::string destination,
+                         std::optional<std::string> key, Duration timeout,
+                         Callback<std::uint64_t> done) {
+  v1::Query query;
+  v1::ExchangeChange& change = *query.mutable_exchange_change();
+  change.set_name(std::move(exchange));
+  change.set_destination(std::move(destination));
+  if (key) change.set_key(*std::move(key));
+  home_->post([engine = engine_, query, timeout, done = std::move(done)] {
+    change_exchange(*engine, query, 0, timeout, done);
   });
 }
 

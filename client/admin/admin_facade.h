@@ -75,6 +75,9 @@ class AdminFacade final : public Admin {
                   Callback<NewSecret> done) override;
   void remove_secret(std::string user, std::string id, Duration timeout, Done done) override;
   void list_exchanges(std::string name, Duration timeout, Callback<Exchanges> done) override;
+  void remove_exchange(std::string name, Duration timeout, Callback<std::uint64_t> done) override;
+  void unbind(std::string exchange, std::string destination, std::optional<std::string> key,
+              Duration timeout, Callback<std::uint64_t> done) override;
 
  private:
   void change_user(v1::UserChange change, Duration timeout, Done done);

@@ -66,6 +66,7 @@ Permit permit_for(const v1::Query& r) {
     case Q::kQueueSet:       return {"change a queue",       kOperate, kQueue, r.queue_set().queue()};
     case Q::kQueuePurge:     return {"purge a queue",        kOperate, kQueue, r.queue_purge().queue()};
     case Q::kQueueRemove:    return {"remove a queue",       kOperate, kQueue, r.queue_remove().queue()};
+    case Q::kExchangeChange: return {"change an exchange",   kOperate, kQueue, r.exchange_change().name()};
     case Q::kAgentSet:       return {"give an agent orders", kOperate, kAllQueues};
     case Q::kManagerList:    return {"list managers",        kLook,    kAllQueues};
     case Q::kCenterStatus:   return {"see the center",       kLook,    kAllQueues};

@@ -48,6 +48,7 @@ inline constexpr Need kCenterList      {"several centers",                      
 inline constexpr Need kShardList       {"lists of shards",                       k1, kCopies};
 inline constexpr Need kUserList        {"users",                                 k1, kUsers};
 inline constexpr Need kExchangeList    {"lists of exchanges",                    k1, kExchangeLists};
+inline constexpr Need kExchangeChange  {"changes of exchanges",                  k1, kExchangeChanges};
 
 inline constexpr Need kRealDelays      {"delays that ignore wall clocks",        k5};
 inline constexpr Need kMaxExpiries     {"the option max_expiries",               k5};
@@ -83,9 +84,10 @@ inline constexpr Need kMetricsRight    {"the right metrics",                    
 // clang-format on
 
 // Every feature that the list above names.
-inline constexpr std::array kFeatures{kFeatureLevels, kTaskSearch,  kAgents,      kEventFeed,
-                                      kBearerClaims,  kInsight,     kCenters,     kCopies,
-                                      kUsers,         kTopicFrames, kTaskHeaders, kExchangeLists};
+inline constexpr std::array kFeatures{kFeatureLevels,  kTaskSearch,  kAgents,      kEventFeed,
+                                      kBearerClaims,   kInsight,     kCenters,     kCopies,
+                                      kUsers,          kTopicFrames, kTaskHeaders, kExchangeLists,
+                                      kExchangeChanges};
 
 }  // namespace needs
 
@@ -180,6 +182,7 @@ const Need& need_of_query(const Query& query) {
   if (query.has_user_change()) return needs::kCatalog;
   if (query.has_user_list() || query.has_who_am_i()) return needs::kUserList;
   if (query.has_exchange_list()) return needs::kExchangeList;
+  if (query.has_exchange_change()) return needs::kExchangeChange;
   if (query.has_task_log()) return needs::kLogs;
   if (query.has_consumer_list())
     return query.consumer_list().agents_only() ? needs::kAgentList : needs::kSearch;

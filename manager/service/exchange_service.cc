@@ -19,6 +19,33 @@ namespace {
 constexpr Millis kCountTimeoutDefault = std::chrono::seconds(5);
 constexpr Millis kCountTimeoutMax = std::chrono::seconds(60);
 
+Millis timeout_of_exchange_query(const v1::Query& query) {
+  return query.timeout_ms() == 0 ? kCountTimeoutDefault
+                                 : std::min(Millis(query.timeout_ms()), kCountTimeoutMax);
+}
+
+template <class Stored>
+std::optional<Stored> parsed_item(const CatalogCopy& catalog, const std::string& item) {
+  const std::string* value = catalog.value(item);
+  Stored stored;
+  if (value == nullptr || !stored.ParseFromString(*value)) return std::nullopt;
+  return stored;
+}
+
+std::optional<v1::StoredExchange> find_exchange(const CatalogCopy& catalog,
+                                                const std::string& name) {
+  if (auto declared = parsed_item<v1::StoredExchange>(catalog, "exchange/" + name)) return declared;
+  const std::string in_vhost = name.substr(name.rfind('/') + 1);
+  for (const std::string type : {"direct", "fanout", "topic", "headers", "match"}) {
+    if (in_vhost != "amq." + type) continue;
+    v1::StoredExchange built_in;
+    built_in.set_type(type == "match" ? "headers" : type);
+    built_in.set_durable(true);
+    return built_in;
+  }
+  return std::nullopt;
+}
+
 // One page of the list. What exists, and which bindings are void, is decided as in the door's
 // Topology.
 class ExchangeListing {
@@ -35,7 +62,7 @@ class ExchangeListing {
       return {};
     }
     BATON_RETURN_IF_ERROR(validate_exchange_name(name));
-    const auto found = exchange(name);
+    const auto found = find_exchange(catalog_, name);
     if (!found || !caller_.sees(name))
       return {ErrorCode::kNotFound, "there is no exchange '" + name + "'"};
     row_of(name, *found);
@@ -44,27 +71,6 @@ class ExchangeListing {
   }
 
  private:
-  template <class Stored>
-  [[nodiscard]] std::optional<Stored> parsed(const std::string& item) const {
-    const std::string* value = catalog_.value(item);
-    Stored stored;
-    if (value == nullptr || !stored.ParseFromString(*value)) return std::nullopt;
-    return stored;
-  }
-
-  [[nodiscard]] std::optional<v1::StoredExchange> exchange(const std::string& name) const {
-    if (auto declared = parsed<v1::StoredExchange>("exchange/" + name)) return declared;
-    const std::string in_vhost = name.substr(name.rfind('/') + 1);
-    for (const std::string type : {"direct", "fanout", "topic", "headers", "match"}) {
-      if (in_vhost != "amq." + type) continue;
-      v1::StoredExchange built_in;
-      built_in.set_type(type == "match" ? "headers" : type);
-      built_in.set_durable(true);
-      return built_in;
-    }
-    return std::nullopt;
-  }
-
   // Returns false if the page is full before the items with this prefix end.
   bool add_items(const std::string& prefix, const std::string& cursor) {
     const CatalogEntries& entries = catalog_.entries();
@@ -79,7 +85,7 @@ class ExchangeListing {
         return false;
       }
       const std::string name(seen);
-      const auto source = exchange(name);
+      const auto source = find_exchange(catalog_, name);
       if (!source) continue;
       if (item.starts_with("binding/")) {
         add_binding(item, name, *source);
@@ -92,15 +98,15 @@ class ExchangeListing {
 
   void add_binding(const std::string& item, const std::string& name,
                    const v1::StoredExchange& source) {
-    const auto stored = parsed<v1::StoredBinding>(item);
+    const auto stored = parsed_item<v1::StoredBinding>(catalog_, item);
     if (!stored || stored->source_id() != source.id() || !caller_.sees(stored->destination()))
       return;
     v1::BindingInfo info;
     if (stored->to_exchange()) {
-      const auto to = exchange(stored->destination());
+      const auto to = find_exchange(catalog_, stored->destination());
       if (!to || to->id() != stored->destination_id()) return;
     } else {
-      const auto to = parsed<v1::StoredQueue>("queue/" + stored->destination());
+      const auto to = parsed_item<v1::StoredQueue>(catalog_, "queue/" + stored->destination());
       if (!to || to->deleted() || to->id() != stored->destination_id()) return;
       if (to->slot() != 0) info.set_pool_queue("amq+adhoc." + std::to_string(to->slot()));
     }
@@ -142,17 +148,97 @@ void put_message_counts(const v1::PositionsAnswer& counts, v1::ExchangePage& pag
   }
 }
 
+// Adds the next deletions to `write`. Bindings to a removed exchange become void, and a door sweeps them.
+Result<v1::ExchangeChanged> plan_exchange_change(const CatalogCopy& catalog,
+                                                 const v1::ExchangeChange& change,
+                                                 v1::WriteCatalog& write) {
+  BATON_RETURN_IF_ERROR(validate_exchange_name(change.name()));
+  const auto exchange = find_exchange(catalog, change.name());
+  if (!exchange)
+    return Status(ErrorCode::kNotFound, "there is no exchange '" + change.name() + "'");
+  const CatalogEntries& entries = catalog.entries();
+  const auto own = entries.find("exchange/" + change.name());
+  if (change.remove() && own == entries.end())
+    return Status(
+        ErrorCode::kInvalidArgument,
+        "a built-in exchange cannot be removed, but `baton exchange unbind` removes its bindings");
+  const auto erase = [&write](CatalogEntries::const_iterator entry) {
+    v1::CatalogItem& item = *write.add_item();
+    item.set_name(entry->first);
+    item.set_version(entry->second.version);
+  };
+  const std::string prefix = "binding/" + change.name() + " ";
+  auto at = entries.lower_bound(std::max(prefix, change.cursor()));
+  bool keeps_a_binding = at != entries.lower_bound(prefix);
+  v1::ExchangeChanged changed;
+  for (; at != entries.end() && at->first.starts_with(prefix); ++at) {
+    if (changed.bindings() + 1 == kCatalogWriteItemsMax) {
+      changed.set_next(at->first);
+      return changed;
+    }
+    const auto binding =
+        parsed_item<v1::StoredBinding>(catalog, at->first).value_or(v1::StoredBinding());
+    const bool matches =
+        (change.destination().empty() || change.destination() == binding.destination()) &&
+        (!change.has_key() || change.key() == binding.key());
+    keeps_a_binding |= !matches;
+    if (!matches && !change.remove()) continue;
+    erase(at);
+    changed.set_bindings(changed.bindings() + 1);
+  }
+  if (change.remove() || (exchange->auto_delete() && changed.bindings() > 0 && !keeps_a_binding))
+    erase(own);
+  return changed;
+}
+
 }  // namespace
 
 Status ExchangeService::on_query(const v1::Query& query, Reply<v1::Answer> reply) {
-  if (const Status status = list(query, reply); !status.ok()) reply.fail(status);
+  Status status;
+  if (!catalog_.follows()) {
+    status = {ErrorCode::kUnavailable, "the center cannot be reached"};
+  } else if (counting_ >= kCountingMax) {
+    status = {ErrorCode::kRetryLater, "too many requests about exchanges wait for the center"};
+  } else {
+    status = query.has_exchange_list() ? list(query, reply) : change(query, reply);
+  }
+  if (!status.ok()) reply.fail(status);
+  return {};
+}
+
+Status ExchangeService::change(const v1::Query& query, Reply<v1::Answer> reply) {
+  v1::ChannelQuery request;
+  v1::CatalogWrite& write = *request.mutable_catalog_write();
+  *write.mutable_stamp() = query.stamp();
+  v1::Answer answer;
+  BATON_ASSIGN_OR_RETURN(
+      *answer.mutable_exchange_changed(),
+      plan_exchange_change(catalog_, query.exchange_change(), *write.mutable_write()));
+  if (write.write().item().empty()) {
+    reply(answer);
+    return {};
+  }
+  ++counting_;
+  const auto on_written = [this, answer, reply, asked = query.exchange_change(),
+                           by = context_.caller_of(reply.connection()).user](
+                              const Status& status, const v1::ChannelAnswer& told) {
+    --counting_;
+    if (status.ok() && told.answer().revision() != 0) return reply(told.answer());
+    const Status outcome = status.ok() ? status_from_wire(told) : status;
+    if (outcome.code() == ErrorCode::kConflict)
+      return reply.fail({ErrorCode::kRetryLater, outcome.message()});
+    if (!outcome.ok()) return reply.fail(outcome);
+    const bool is_gone = asked.remove() && answer.exchange_changed().next().empty();
+    context_.logger.info(is_gone ? "exchange removed" : "bindings removed",
+                         {kv("exchange", asked.name()),
+                          kv("bindings", answer.exchange_changed().bindings()), kv("by", by)});
+    reply(answer);
+  };
+  link_.query(request, timeout_of_exchange_query(query), on_written);
   return {};
 }
 
 Status ExchangeService::list(const v1::Query& query, Reply<v1::Answer> reply) {
-  if (!catalog_.follows()) return {ErrorCode::kUnavailable, "the center cannot be reached"};
-  if (counting_ >= kCountingMax)
-    return {ErrorCode::kRetryLater, "too many lists of exchanges are being read at once"};
   const auto answer = std::make_shared<v1::Answer>();
   v1::ChannelQuery counted;
   ExchangeListing listing(catalog_, context_.caller_of(reply.connection()),
@@ -162,11 +248,8 @@ Status ExchangeService::list(const v1::Query& query, Reply<v1::Answer> reply) {
     reply(*answer);
     return {};
   }
-  const Millis timeout = query.timeout_ms() == 0
-                             ? kCountTimeoutDefault
-                             : std::min(Millis(query.timeout_ms()), kCountTimeoutMax);
   ++counting_;
-  link_.query(counted, timeout,
+  link_.query(counted, timeout_of_exchange_query(query),
               [this, answer, reply](const Status& status, const v1::ChannelAnswer& told) {
                 --counting_;
                 const Status outcome = status.ok() ? status_from_wire(told) : status;

@@ -1,5 +1,5 @@
-// ExchangeService: lists AMQP's exchanges and bindings (proto/exchanges.proto) from this manager's
-// copy of the catalog. The counts of messages are not in the copy, so it asks the center for them.
+// ExchangeService: lists and removes AMQP's exchanges and bindings (proto/exchanges.proto), by this
+// manager's copy of the catalog. The counts of messages are not in the copy, so it asks the center for them.
 #pragma once
 
 #include <cstddef>
@@ -15,16 +15,17 @@ namespace baton::manager {
 
 class ExchangeService {
  public:
-  static constexpr std::size_t kCountingMax = 128;  // pages that wait for the center
+  static constexpr std::size_t kCountingMax = 128;  // requests that wait for the center
 
   ExchangeService(ServiceContext& context, CenterLink& link, const CatalogCopy& catalog)
       : context_(context), link_(link), catalog_(catalog) {}
 
-  // REQUIRES: query.has_exchange_list().
+  // REQUIRES: query.has_exchange_list() or query.has_exchange_change().
   Status on_query(const v1::Query& query, Reply<v1::Answer> reply);
 
  private:
   Status list(const v1::Query& query, Reply<v1::Answer> reply);
+  Status change(const v1::Query& query, Reply<v1::Answer> reply);
 
   ServiceContext& context_;
   CenterLink& link_;

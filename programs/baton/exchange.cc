@@ -1,13 +1,15 @@
-// baton exchange ls | show
+// baton exchange ls | show | remove | unbind
 
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 
 #include "common/base/limits.h"
 #include "common/base/text/visible.h"
 #include "gateway/amqp/wire/json.h"
+#include "programs/baton/kit/confirm.h"
 #include "programs/baton/kit/program.h"
 #include "programs/baton/kit/query.h"
 
@@ -99,10 +101,79 @@ int run_exchange_verb(CommonOptions common, const std::string& name,
   });
 }
 
+void add_exchange_name(CLI::App& command, std::string& name) {
+  command.add_option("NAME", name, "the exchange, as `baton exchange ls` writes it")
+      ->required()
+      ->check([](const std::string& text) { return validate_exchange_name(text).message(); });
+}
+
+struct UnbindFlags {
+  bool removes_exchange = false;
+  std::string name{};
+  std::string destination{};
+  std::optional<std::string> key{};
+  bool yes = false;
+
+  [[nodiscard]] std::string question() const {
+    if (removes_exchange) return "remove exchange '" + name + "' with all its bindings?";
+    return "remove all bindings of exchange '" + name + "'" +
+           (destination.empty() ? "" : " to '" + destination + "'") +
+           (key ? " with the key '" + visible(*key) + "'?" : "?");
+  }
+};
+
+int remove_bindings(CommonOptions common, const UnbindFlags& flags) {
+  if (const auto code = refuse_unconfirmed(flags.yes, flags.question(), DryRun::kAbsent))
+    return *code;
+  return run_query(std::move(common), [&flags](Query& query) {
+    const auto done = [&](const Result<std::uint64_t>& removed) {
+      if (!removed.ok()) return query.fail(removed.status());
+      if (removed.value() == 0 && !flags.removes_exchange)
+        return query.fail({ErrorCode::kNotFound, "the exchange has no such binding"});
+      query.print_and_finish({{"exchange", flags.name}, {"bindings_removed", removed.value()}});
+    };
+    flags.removes_exchange
+        ? query.admin().remove_exchange(flags.name, query.timeout(), done)
+        : query.admin().unbind(flags.name, flags.destination, flags.key, query.timeout(), done);
+  });
+}
+
+void add_exchange_changes(Program& program, CLI::App& noun) {
+  const auto add = [&](const Program::CommandSpec& spec,
+                       const std::shared_ptr<UnbindFlags>& flags) -> CLI::App& {
+    CLI::App& command = program.add_command(noun, spec, [flags](CommonOptions common) {
+      return remove_bindings(std::move(common), *flags);
+    });
+    add_exchange_name(command, flags->name);
+    command.add_flag("-y,--yes", flags->yes,
+                     "do not ask for confirmation; required without a terminal");
+    return command;
+  };
+  add({.name = "remove",
+       .summary = "Remove an exchange with its bindings. The queues keep their messages.",
+       .examples = "  baton exchange remove orders.old --yes"},
+      std::make_shared<UnbindFlags>(UnbindFlags{.removes_exchange = true}));
+  const auto flags = std::make_shared<UnbindFlags>();
+  CLI::App& unbind =
+      add({.name = "unbind",
+           .summary = "Remove the bindings of an exchange that match, or all of them.",
+           .examples = "  baton exchange unbind amq.topic billing --key 'orders.#'\n"
+                       "  baton exchange unbind amq.headers --yes"},
+          flags);
+  unbind.add_option("DESTINATION", flags->destination, "only bindings to this queue or exchange")
+      ->check([](const std::string& text) { return validate_queue_name(text).message(); });
+  unbind
+      .add_option_function<std::string>(
+          "--key", [flags](const std::string& key) { flags->key = key; },
+          "only bindings with this key")
+      ->type_name("KEY");
+}
+
 }  // namespace
 
 void add_exchange(Program& program) {
-  CLI::App& noun = program.add_noun("exchange", "Show what AMQP clients have bound to what");
+  CLI::App& noun =
+      program.add_noun("exchange", "Show and remove what AMQP clients have bound to what");
   program.add_command(noun,
                       {.name = "ls",
                        .summary = "List the exchanges, and how many messages took their bindings.",
@@ -119,9 +190,8 @@ void add_exchange(Program& program) {
       [name](CommonOptions common) {
         return run_exchange_verb(std::move(common), *name, print_exchange);
       });
-  show.add_option("NAME", *name, "the exchange, as `baton exchange ls` writes it")
-      ->required()
-      ->check([](const std::string& text) { return validate_exchange_name(text).message(); });
+  add_exchange_name(show, *name);
+  add_exchange_changes(program, noun);
 }
 
 }  // namespace baton::commands

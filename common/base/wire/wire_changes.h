@@ -39,6 +39,7 @@ Subjects subjects_of_query(const Query& query) {
   if (query.has_agent_set()) return named("agent", query.agent_set().name());
   if (query.has_manager_remove()) return named("manager", query.manager_remove().name());
   if (query.has_center_change()) return named("center", query.center_change().name());
+  if (query.has_exchange_change()) return named("exchange", query.exchange_change().name());
   if (query.has_user_change()) return named("user", query.user_change().name());
   return {};
 }

@@ -45,6 +45,26 @@ def each_way_has_its_count() -> None:
     CLUSTER.baton("exchange", "show", "sho", code=3)
 
 
+def an_operator_removes_bindings_and_exchanges() -> None:
+    CHANNEL.exchange_declare("junk", "direct")
+    for number in range(70):
+        bind("junk", "many", str(number))
+    for key in ("gone", "kept"):
+        bind("junk", "few", key)
+    CLUSTER.baton("exchange", "remove", "junk", code=2)
+    assert CLUSTER.rows("exchange", "unbind", "junk", "few", "--key", "gone", "--yes") == [{"exchange": "junk", "bindings_removed": 1}]
+    assert CLUSTER.rows("exchange", "unbind", "junk", "many", "--yes")[0]["bindings_removed"] == 70
+    CLUSTER.baton("exchange", "unbind", "junk", "many", "--yes", code=3)
+    assert ways(show("junk")) == [("queue", "few", "kept", 0)]
+    assert CLUSTER.rows("exchange", "remove", "junk", "--yes")[0]["bindings_removed"] == 1
+    CLUSTER.baton("exchange", "show", "junk", code=3)
+    CLUSTER.baton("exchange", "remove", "amq.topic", "--yes", code=2)
+    CHANNEL.exchange_declare("junk", "fanout", auto_delete=True)
+    bind("junk", "few", "")
+    CLUSTER.baton("exchange", "unbind", "junk", "--yes")
+    CLUSTER.baton("exchange", "show", "junk", code=3)
+
+
 def a_built_in_exchange_is_listed_once_it_has_a_binding() -> None:
     assert show("amq.match")["bindings"] == []
     queue = CHANNEL.queue_declare("", exclusive=True).method.queue
@@ -94,4 +114,4 @@ with Secured(manager_arguments=["--amqp", "127.0.0.1:0"]) as CLUSTER:
         CHANNEL = connection.channel()
         CHANNEL.confirm_delivery()
         run_cases([each_way_has_its_count, a_built_in_exchange_is_listed_once_it_has_a_binding, pages_are_joined,
-                   keys_and_arguments_stay_text, a_user_sees_only_the_ends_that_it_may_look_at])
+                   keys_and_arguments_stay_text, a_user_sees_only_the_ends_that_it_may_look_at, an_operator_removes_bindings_and_exchanges])

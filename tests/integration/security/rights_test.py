@@ -107,6 +107,7 @@ QUERIES = {
     "consumer_list": ("look", SOME, lambda *_: {"limit": 9}),
     "exchange_list": ("look", SOME, nothing),
     **{name: ("operate", NAMED, lambda queue, _: {"queue": queue + ".spare"}) for name in ("queue_set", "queue_purge", "queue_remove")},
+    "exchange_change": ("operate", NAMED, lambda queue, _: {"name": queue + ".spare", "remove": True}),
     "agent_set": ("operate", ALL, lambda *_: {"name": "nobody", "action": 1}),
     **{name: ("look", ALL, nothing) for name in ("manager_list", "center_status", "center_list", "shard_list", "audit_status")},
     "manager_remove": ("", ALL, lambda *_: {"name": "nobody"}),
