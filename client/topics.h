@@ -52,7 +52,7 @@ Result<TopicStart> parse_topic_start(std::string_view text, WallTime now);
 struct SubscribeOptions {
   TopicStart from = {};                 // A subscription that exists keeps its position.
   std::vector<std::string> match = {};  // As in ReadOptions.
-  std::uint64_t ahead = 10'000;         // It stops while the queue has so many unfinished tasks.
+  std::uint64_t ahead = 10'000;  // So many unblocked tasks stop it, or ten times as many blocked.
 };
 
 struct SubscriptionInfo {

@@ -109,6 +109,7 @@ struct PositionView {
   std::uint64_t position = 0;
   std::uint64_t lost = 0;
   std::uint64_t unfinished = 0;  // tasks of the queue that was asked about
+  std::uint64_t blocked = 0;  // those of them that have not run, because they wait for other tasks
 };
 
 // A shard with its copies.

@@ -192,8 +192,10 @@ PositionView Ledger::position_of(const std::string& item, std::string_view queue
   const CatalogTable::Stored* stored = tables_->catalog.by_name().find(item);
   if (stored == nullptr) return {};
   const QueueId id = tables_->queues.find(queue);
-  return {stored->version, stored->position, stored->lost,
-          id ? tables_->queues[id].unfinished() : 0};
+  if (!id) return {stored->version, stored->position, stored->lost};
+  const Queue& fed = tables_->queues[id];
+  return {stored->version, stored->position, stored->lost, fed.unfinished(),
+          fed.blocked - fed.acked};
 }
 
 CatalogPage Ledger::list_catalog(const std::string& cursor, std::size_t bytes) const {

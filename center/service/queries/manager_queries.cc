@@ -102,6 +102,7 @@ void answer_positions(const Ledger& ledger, const v1::Positions& query, v1::Chan
     item.set_position(view.position);
     item.set_lost(view.lost);
     item.set_unfinished(view.unfinished);
+    item.set_blocked(view.blocked);
   }
 }
 

@@ -18,6 +18,8 @@ constexpr Duration kRoomHolds = std::chrono::seconds(1);
 constexpr Duration kMoveEvery = std::chrono::seconds(1);
 constexpr Duration kWarnOfFeederEvery = std::chrono::minutes(1);
 constexpr std::uint64_t kFedInFlightMax = 2 * kBatchItemsMax;
+// Tasks behind an ordering key have a limit of their own, so that one entity does not stop the others.
+constexpr std::uint64_t kBlockedPerAhead = 10;
 
 // The topic's name is cut if the task's would be too long.
 std::string task_name(const std::string& topic, const StoredEvent& event) {
@@ -130,7 +132,11 @@ void Feeder::on_position(const v1::ItemPosition& told) {
   }
   lost_told_ = told.lost();
   const std::uint64_t ahead = subscription_.stored.ahead();
-  room_ = ahead - std::min(ahead, told.unfinished() + in_flight_);
+  const auto room_below = [this](std::uint64_t limit, std::uint64_t tasks) {
+    return limit - std::min(limit, tasks + in_flight_);
+  };
+  room_ = std::min(room_below(ahead, told.unfinished() - told.blocked()),
+                   room_below(kBlockedPerAhead * ahead, told.blocked()));
   room_until_ = shared_.now() + kRoomHolds;
   room_ == 0 ? pause() : go_on();
 }

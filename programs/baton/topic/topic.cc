@@ -269,7 +269,8 @@ void add_topic_subscriptions(Program& program, CLI::App& noun) {
   add_start_flag(subscribe, "--from", flags->start, "where to begin")->capture_default_str();
   add_match_flag(subscribe, flags->subscribe.match);
   add_count_flag(subscribe, "--ahead", flags->subscribe.ahead,
-                 "stop while the queue has this many unfinished tasks");
+                 "stop while the queue has this many unfinished tasks; ten times as many more may "
+                 "wait behind their entities");
 
   flags = std::make_shared<TopicFlags>();
   CLI::App& unsubscribe = add_topic_change(

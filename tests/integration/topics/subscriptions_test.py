@@ -144,10 +144,21 @@ def the_consume_of_0_1_0_works_on_a_subscribed_queue() -> None:
     cluster.await_subscription("modern", "old", lag=0, unfinished=0)
 
 
+def a_failing_entity_holds_up_only_itself_until_ten_times_ahead_are_blocked() -> None:
+    cluster.topic("create stuck")
+    cluster.topic("subscribe stuck -q stuck --ahead 3")
+    cluster.publish("stuck --entity bad", span(1, 20))
+    cluster.publish("stuck --entity good", ["x"])
+    cluster.publish("stuck --entity bad", span(22, 50))
+    cluster.await_subscription("stuck", "stuck", unfinished=32, position=33)
+    expect([cluster.queue("stuck")[state] for state in ("ready", "blocked")], [2, 30])
+
+
 with Topics() as cluster:
     cluster.run(
         [a_task_has_the_subject_entity_and_offset_of_its_event, queues_fan_out_patterns_route_and_one_queue_takes_several_topics,
-         a_subscription_stays_ahead_by_its_limit_and_a_seek_replays],
+         a_subscription_stays_ahead_by_its_limit_and_a_seek_replays,
+         a_failing_entity_holds_up_only_itself_until_ten_times_ahead_are_blocked],
         slow=[without_purge_waiting_tasks_stay_and_with_it_a_running_one_finishes, nothing_from_the_old_position_is_created_after_a_seek,
               a_replay_of_an_entity_topic_has_only_the_newest_values,
               subscribing_again_keeps_the_position_and_the_queue_outlives_its_subscription,
