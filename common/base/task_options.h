@@ -7,6 +7,7 @@
 
 #include <cstdint>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "common/base/ids.h"
@@ -60,6 +61,9 @@ struct TaskOptions {
   // Returns true if an option is set that a daemon without the "task_search" feature would ignore.
   [[nodiscard]] bool needs_task_search() const { return !name.empty() || max_total_attempts != 0; }
 };
+
+// Returns true for the name that a subscription gives the task of a tombstone: "TOPIC@OFFSET deleted".
+bool is_tombstone_name(std::string_view name);
 
 // Returns invalid_argument, naming the option and its range, if an option is invalid. A manager
 // calls this before it stores a task, so the ledger never has to reject a confirmed one.

@@ -22,8 +22,10 @@ void write_claims(JsonWriter& json, const std::vector<client::Delivery>& deliver
         .number("expiries", claim.expiries)
         .seconds("lease", claim.lease)
         .text_if_any("taskName", claim.options.name)
+        .text_if_any("orderKey", claim.options.order_key)
         .text_if_any("taskType", claim.options.type)
         .bytes("payload", claim.payload);
+    if (is_tombstone_name(claim.options.name)) json.flag("tombstone", true);
     if (claim.time_limit > Millis(0)) json.seconds("timeLimit", claim.time_limit);
     if (!claim.checkpoint.empty()) json.bytes("checkpoint", claim.checkpoint);
     write_progress(json, claim.percent.value_or(0), claim.progress).end();

@@ -90,6 +90,7 @@ JsonWriter& write_task(JsonWriter& json, const client::TaskInfo& task) {
       .number("childrenOpen", task.children_open)
       .number("childrenFailed", task.children_failed)
       .number("blockedOn", task.blocked_on);
+  if (is_tombstone_name(task.name)) json.flag("tombstone", true);
   if (!task.labels.empty()) {
     json.list("labels");
     for (const std::string& label : task.labels) json.text({}, label);

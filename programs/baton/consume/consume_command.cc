@@ -27,6 +27,7 @@ void put_options(Json& object, const client::Delivery& task) {
   if (!options.name.empty()) object["name"] = options.name;
   if (!options.key.empty()) put_bytes(object, "key", options.key);
   if (!options.order_key.empty()) object["order_key"] = options.order_key;
+  if (task.is_tombstone()) object["tombstone"] = true;
   if (!options.fair_key.empty()) object["fair_key"] = options.fair_key;
   if (options.parent) object["parent"] = to_string(options.parent);
   if (options.retry_of) object["retry_of"] = to_string(options.retry_of);

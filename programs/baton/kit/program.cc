@@ -183,6 +183,8 @@ ManualFacts manual_facts() {
       {"BATON_QUEUE", "the task's queue; set by baton consume --exec"},
       {"BATON_TASK_TYPE", "the task's type, if any; set by baton consume --exec"},
       {"BATON_TASK_NAME", "the task's name, if any; set by baton consume --exec"},
+      {"BATON_TOMBSTONE",
+       "1 if the task deletes its entity, else empty; set by baton consume --exec"},
       {"BATON_ORDER_KEY", "the task's ordering key or entity, if any; set by baton consume --exec"},
       {"BATON_CHECKPOINT_FILE",
        "a file with the checkpoint of an earlier attempt; write to it to save a new one"},

@@ -5,7 +5,7 @@ import subprocess
 
 from topics import Topics, column, programs_of, span
 from centers import Row
-from operator_tools import PATIENCE, await_metrics, expect
+from operator_tools import PATIENCE, await_metrics, expect, post
 from worker import Worker
 
 
@@ -154,10 +154,23 @@ def a_failing_entity_holds_up_only_itself_until_ten_times_ahead_are_blocked() ->
     expect([cluster.queue("stuck")[state] for state in ("ready", "blocked")], [2, 30])
 
 
+def the_task_of_a_tombstone_says_so_to_every_kind_of_worker() -> None:
+    cluster.topic("create gone --compact")
+    for queue in ("gone.json", "gone.exec", "gone.http"):
+        cluster.topic(f"subscribe gone -q {queue}")
+    cluster.publish("gone", [{"entity": "a", "deleted": True}, {"entity": "b", "payload": ""}])
+    expect([task.get("tombstone") for task in cluster.consume("gone.json", 2)], [True, None])
+    seen = cluster.folder / "tombstones"
+    cluster.baton("consume", "-q", "gone.exec", "-n", 2, "--exec", f'echo "$BATON_ORDER_KEY$BATON_TOMBSTONE" >> {seen}')
+    expect(sorted(seen.read_text().split()), ["a1", "b"])
+    claim, = post(cluster.door().http, "/queues/gone.http/claims", {"wait": 20})["claims"]
+    expect((claim["orderKey"], claim["tombstone"]), ("a", True))
+
+
 with Topics() as cluster:
     cluster.run(
         [a_task_has_the_subject_entity_and_offset_of_its_event, queues_fan_out_patterns_route_and_one_queue_takes_several_topics,
-         a_subscription_stays_ahead_by_its_limit_and_a_seek_replays,
+         a_subscription_stays_ahead_by_its_limit_and_a_seek_replays, the_task_of_a_tombstone_says_so_to_every_kind_of_worker,
          a_failing_entity_holds_up_only_itself_until_ten_times_ahead_are_blocked],
         slow=[without_purge_waiting_tasks_stay_and_with_it_a_running_one_finishes, nothing_from_the_old_position_is_created_after_a_seek,
               a_replay_of_an_entity_topic_has_only_the_newest_values,
