@@ -36,17 +36,20 @@ struct TopicChange {
 
 // A place in a topic. The leader looks it up after all that was confirmed before the call.
 struct TopicStart {
-  enum class Kind : std::uint8_t { kFirst, kEnd, kOffset, kTime };
+  enum class Kind : std::uint8_t { kFirst, kEnd, kOffset, kTime, kLast };
   Kind kind = Kind::kEnd;
-  Offset offset = {};  // from 1 to the end
-  WallTime time = {};  // the first event that was published then or later
+  Offset offset = {};       // from 1 to the end
+  WallTime time = {};       // the first event that was published then or later
+  std::uint64_t count = 0;  // so many events before the end
 
   static TopicStart first() { return {Kind::kFirst}; }
   static TopicStart end() { return {Kind::kEnd}; }
   static TopicStart at(Offset offset) { return {Kind::kOffset, offset}; }
   static TopicStart at(WallTime time) { return {Kind::kTime, {}, time}; }
+  static TopicStart last(std::uint64_t count) { return {Kind::kLast, {}, {}, count}; }
 };
-// Parses "first", "end", an offset, a time (RFC 3339), or a duration before `now` such as "10m".
+// Parses "first", "end", an offset, "-3" for the last three events, a time (RFC 3339), or a duration
+// before `now` such as "10m".
 Result<TopicStart> parse_topic_start(std::string_view text, WallTime now);
 
 struct SubscribeOptions {

@@ -16,8 +16,11 @@ Result<TopicStart> parse_topic_start(std::string_view text, WallTime now) {
   if (same_ignoring_case(text, "first")) return TopicStart::first();
   if (same_ignoring_case(text, "end")) return TopicStart::end();
   std::uint64_t offset = 0;
-  if (const auto read = std::from_chars(text.data(), text.data() + text.size(), offset);
+  const bool counts_back = text.starts_with('-');
+  if (const auto read =
+          std::from_chars(text.data() + (counts_back ? 1 : 0), text.data() + text.size(), offset);
       read.ec == std::errc() && read.ptr == text.data() + text.size()) {
+    if (counts_back) return offset == 0 ? TopicStart::end() : TopicStart::last(offset);
     if (offset > 0) return TopicStart::at(Offset(offset));
     return Status(ErrorCode::kInvalidArgument,
                   "offsets count from 1; `first` is the oldest that is kept");
@@ -26,15 +29,20 @@ Result<TopicStart> parse_topic_start(std::string_view text, WallTime now) {
     return TopicStart::at(WallTime{now.ms - ago.value().count()});
   if (const Result<WallTime> time = parse_rfc3339(text); time.ok())
     return TopicStart::at(time.value());
-  return Status(ErrorCode::kInvalidArgument, "'" + visible(utf8_cut(text, 80)) +
-                                                 "' is not first, end, an offset, a time with its "
-                                                 "zone (2026-12-24T18:00:00Z) or a duration (10m)");
+  return Status(ErrorCode::kInvalidArgument,
+                "'" + visible(utf8_cut(text, 80)) +
+                    "' is not first, end, an offset, -N for the last N events, a time with its "
+                    "zone (2026-12-24T18:00:00Z) or a duration (10m)");
 }
 
 void write_start(const TopicStart& start, v1::TopicStart& wire) {
   if (start.kind == TopicStart::Kind::kFirst) wire.set_first(true);
   if (start.kind == TopicStart::Kind::kOffset) wire.set_offset(start.offset.value());
   if (start.kind == TopicStart::Kind::kTime) wire.set_wall_ms(start.time.ms);
+  if (start.kind == TopicStart::Kind::kLast && start.count > 0) {
+    wire.set_offset(0);
+    wire.set_last(start.count);
+  }
 }
 
 TopicInfo read_topic(const v1::TopicInfo& wire) {

@@ -187,6 +187,11 @@ void TopicReader::locate(const v1::TopicStart& start,
     const Offset first = bounds_of(log).first;
     const Offset end = log.next_offset();
     if (start.first()) return done(Wish{first, end, {}});
+    if (start.last() > 0) {
+      const Offset from = std::max(first, start_of_last(log, start.last()));
+      // Like a reader from the first event, this one has no values that a tombstone would delete.
+      return done(Wish{from, from < bounds_of(log).tombstones_from ? end : Offset(), {}});
+    }
     if (start.at_case() == v1::TopicStart::kWallMs) {
       // The times of dropped events are gone with them. If one may be meant, all count.
       const WallTime now =

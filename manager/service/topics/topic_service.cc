@@ -18,8 +18,9 @@ constexpr std::size_t kOpenTopicBytesMax = std::size_t{128} << 20;
 constexpr std::size_t kOpenListsMax = 8;
 // Twice what the longest patterns take.
 constexpr std::size_t kTopicQuestionBytesMax = 8192;
-// Longer than an election takes. A description rather says that there is no leader.
+// Longer than an election takes, or a first connection to the leader.
 constexpr Duration kAwaitLeader = std::chrono::seconds(1);
+// If the ledger knows of no leader that is up, a description rather says so.
 constexpr Duration kAwaitLeaderToDescribe = std::chrono::milliseconds(200);
 constexpr std::uint32_t kDescribeTimeoutMs = 1'000;
 constexpr std::size_t kTopicListBytes = std::size_t{512} << 10;
@@ -242,12 +243,14 @@ void TopicService::describe(const Topic& topic, const Caller& caller,
   all->bytes += info->ByteSizeLong();
   all->awaited += query.has_positions() ? 2 : 1;
   TopicCall show;
-  show.request.set_timeout_ms(kDescribeTimeoutMs);
+  const bool is_led = members_.find(topic.shard) != nullptr && members_.find(topic.shard)->online;
+  show.request.set_timeout_ms((is_led ? 2 : 1) * kDescribeTimeoutMs);
   show.request.mutable_show();
-  route(topic, std::move(show), kAwaitLeaderToDescribe, [all, info](const TopicReply& told) {
-    if (told.head.topic_size() == 1) info->MergeFrom(told.head.topic(0));
-    all->part_done();
-  });
+  route(topic, std::move(show), is_led ? kAwaitLeader : kAwaitLeaderToDescribe,
+        [all, info](const TopicReply& told) {
+          if (told.head.topic_size() == 1) info->MergeFrom(told.head.topic(0));
+          all->part_done();
+        });
   if (!query.has_positions()) return;
   link_.query(query, Millis(kDescribeTimeoutMs),
               [all, info](const Status&, const v1::ChannelAnswer& answer) {

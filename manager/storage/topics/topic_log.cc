@@ -1,6 +1,7 @@
 #include "manager/storage/topics/topic_log.h"
 
 #include <algorithm>
+#include <ranges>
 #include <utility>
 
 namespace baton::manager {
@@ -92,6 +93,23 @@ std::vector<Offset> kept_offsets(const PayloadLog& log, Offset from, Offset to, 
   }
   add(table.end_offset(), to);
   return kept;
+}
+
+Offset start_of_last(const PayloadLog& log, std::uint64_t count) {
+  Offset start;
+  const auto take = [&](Offset begin, Offset end) {
+    const std::uint64_t taken = std::min(count, end.value() - begin.value());
+    if (taken > 0) start = Offset(end.value() - taken);
+    count -= taken;
+  };
+  take(log.stretches().end_offset(), log.next_offset());
+  for (const StretchRecord& stretch : log.stretches().all() | std::views::reverse) {
+    if (count == 0) break;
+    if (!stretch.collected) take(stretch.from, stretch.to);
+    for (const OffsetRun& run : stretch.survivors | std::views::reverse)
+      take(run.first, Offset(run.first.value() + run.count));
+  }
+  return count == 0 ? start : Offset();
 }
 
 void read_events(PayloadLog& log, Offset from, Offset to, std::size_t count,

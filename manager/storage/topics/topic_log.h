@@ -44,6 +44,9 @@ struct StoredEvent {
 // Returns the first `count` offsets of [from, to) that are not collected.
 std::vector<Offset> kept_offsets(const PayloadLog& log, Offset from, Offset to, std::size_t count);
 
+// Returns the offset from which on `count` events are not collected, or 0 if there are fewer.
+Offset start_of_last(const PayloadLog& log, std::uint64_t count);
+
 // What is kept of the offsets below `next`.
 struct EventRange {
   std::vector<StoredEvent> events;

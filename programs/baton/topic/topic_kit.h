@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "client/topics.h"
+#include "common/base/messages.h"
 #include "common/base/text/subject_pattern.h"
 #include "common/base/topic_rules.h"
 #include "programs/baton/kit/program.h"
@@ -39,7 +40,9 @@ inline CLI::Option* add_start_flag(CLI::App& command, const std::string& flag, s
                                    const std::string& help) {
   return command
       .add_option(flag, start,
-                  help + ": first, end, an offset, a time (RFC 3339) or this long ago (10m)")
+                  help +
+                      ": first, end, an offset, -N for the last N events, a time (RFC 3339) or "
+                      "this long ago (10m)")
       ->type_name("START")
       ->check([](const std::string& text) {
         return client::parse_topic_start(text, {}).status().message();
@@ -57,6 +60,9 @@ inline void add_match_flag(CLI::App& command, std::vector<std::string>& match) {
         if (text.find(',') != std::string::npos)
           return "the pattern has a comma: repeat --match for each, and write * for a word with "
                  "one";
+        if (text == ">" || text.ends_with(".>"))
+          print_message(
+              "note: > is an ordinary word in a pattern: write # for any number of words");
         return SubjectFilter::parse({&text, 1}).status().message();
       });
 }

@@ -90,6 +90,8 @@ TEST_CASE("an event keeps its subject, entity and time, also as a survivor") {
   CHECK_FALSE(range.events[0].deleted());
   CHECK(range.events[1].deleted());
   CHECK(rig.events(1, 4, 1).next == Offset(3));
+  CHECK(start_of_last(rig.log(), 2) == Offset(2));
+  CHECK(start_of_last(rig.log(), 3) == Offset());
 }
 
 TEST_CASE("a damaged event is named, and its neighbours are read") {
