@@ -62,6 +62,8 @@ add_library(baton_commands STATIC
   task/task_migrate.cc
   task/task_retry.cc
   topic/topic.cc
+  topic/topic_seek.cc
+  topic/topic_set.cc
   exchange.cc
   check.cc)
 add_library(baton::commands ALIAS baton_commands)

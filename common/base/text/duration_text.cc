@@ -33,6 +33,9 @@ std::size_t count_leading(std::string_view text, std::string_view characters) {
 
 // Returns 0 for an unknown unit.
 std::uint64_t duration_unit(std::string_view name) {
+  // These two are never printed, since programs read what earlier releases have printed.
+  if (name == "w") return 7 * kDurationUnits.front().size;
+  if (name == "y") return 365 * kDurationUnits.front().size;
   for (const Unit& unit : kDurationUnits) {
     if (unit.name == name) return unit.size;
   }

@@ -9,9 +9,10 @@
 
 namespace baton::commands {
 
+bool can_ask() { return ::isatty(STDIN_FILENO) == 1 && ::isatty(STDERR_FILENO) == 1; }
+
 std::optional<int> refuse_unconfirmed(bool yes, const std::string& question, DryRun dry_run) {
-  const bool terminal = ::isatty(STDIN_FILENO) == 1 && ::isatty(STDERR_FILENO) == 1;
-  return refuse_unconfirmed(yes, question, stdin, terminal, dry_run);
+  return refuse_unconfirmed(yes, question, stdin, can_ask(), dry_run);
 }
 
 std::optional<int> refuse_unconfirmed(bool yes, const std::string& question, std::FILE* input,

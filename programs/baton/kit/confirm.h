@@ -10,6 +10,9 @@ namespace baton::commands {
 // Whether the command has the flag --dry-run.
 enum class DryRun : bool { kAbsent, kOffered };
 
+// Returns true if there is a terminal at which to ask.
+bool can_ask();
+
 // Returns nullopt if `yes` is set or the user confirms. Otherwise explains on stderr and returns
 // the exit code: 1 if the user declined, 2 if there is no terminal.
 std::optional<int> refuse_unconfirmed(bool yes, const std::string& question,

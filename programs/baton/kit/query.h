@@ -14,6 +14,11 @@ class Query {
  public:
   explicit Query(Runtime& runtime) : runtime_(runtime), client_(runtime.make_client()) {}
 
+  // A part may use those that came before it.
+  ~Query() {
+    while (!parts_.empty()) parts_.pop_back();
+  }
+
   [[nodiscard]] bool ready() const { return client_ != nullptr; }
   [[nodiscard]] client::Admin& admin() { return client_->admin(); }
   [[nodiscard]] Duration timeout() const { return runtime_.options().timeout; }

@@ -1,4 +1,4 @@
-// baton topic create | ls | show | set | remove | subscribe | unsubscribe | seek
+// baton topic create | ls | show | remove | subscribe | unsubscribe
 #include <algorithm>
 #include <memory>
 #include <string>
@@ -17,12 +17,9 @@ namespace {
 struct TopicFlags {
   std::string topic;
   client::TopicSettings settings;
-  const CLI::Option* age_flag = nullptr;
-  const CLI::Option* bytes_flag = nullptr;
   std::string queue;
   std::string start = "end";
   client::SubscribeOptions subscribe;
-  bool purge = false;
   bool if_exists = false;
   bool yes = false;
 };
@@ -150,7 +147,7 @@ CLI::App& add_topic_change(Program& program, CLI::App& noun, const TopicFlagsPtr
                            Program::CommandSpec spec, const std::string& said, const TopicAct& act,
                            const std::function<std::string()>& question = {}) {
   spec.formats = {};
-  spec.timeout_default = std::chrono::seconds(10);
+  spec.timeout_default = kTopicChangeTimeout;
   CLI::App& command = program.add_command(noun, spec, [=](CommonOptions common) {
     const std::string asked = question ? question() : "";
     if (const auto code = refuse_unconfirmed(flags->yes || asked.empty(), asked, DryRun::kAbsent))
@@ -176,15 +173,6 @@ CLI::App& add_topic_change(Program& program, CLI::App& noun, const TopicFlagsPtr
   return command;
 }
 
-void add_keep_flags(CLI::App& command, TopicFlags& flags) {
-  flags.age_flag = add_duration_flag(command, "--keep-age", flags.settings.keep_age,
-                                     "drop events that are older; 0: no limit")
-                       ->default_str("");
-  flags.bytes_flag = add_bytes_flag(command, "--keep-bytes", flags.settings.keep_bytes,
-                                    "drop the oldest events beyond this size; 0: no limit")
-                         ->default_str("");
-}
-
 void add_topic_settings(Program& program, CLI::App& noun) {
   auto flags = std::make_shared<TopicFlags>();
   CLI::App& create = add_topic_change(
@@ -199,22 +187,9 @@ void add_topic_settings(Program& program, CLI::App& noun) {
       });
   create.add_flag("--compact", flags->settings.compact,
                   "keep the newest event of each entity, and no others");
-  add_keep_flags(create, *flags);
+  add_keep_flags(create, flags->settings);
 
-  flags = std::make_shared<TopicFlags>();
-  CLI::App& set = add_topic_change(
-      program, noun, flags,
-      {.name = "set",
-       .summary = "Change how long a topic keeps its events.",
-       .examples = "  baton topic set orders --keep-age 30d"},
-      "changed", [](auto& topics, const TopicFlags& asked, auto, const auto& done) {
-        client::TopicChange change;
-        if (asked.age_flag->count() > 0) change.keep_age = asked.settings.keep_age;
-        if (asked.bytes_flag->count() > 0) change.keep_bytes = asked.settings.keep_bytes;
-        if (change.keep_age || change.keep_bytes) return topics.set(asked.topic, change, done);
-        done(Status(ErrorCode::kInvalidArgument, "give --keep-age or --keep-bytes"));
-      });
-  add_keep_flags(set, *flags);
+  add_topic_set(program, noun);
 
   flags = std::make_shared<TopicFlags>();
   add_topic_change(
@@ -229,12 +204,6 @@ void add_topic_settings(Program& program, CLI::App& noun) {
       },
       [flags] { return "remove topic '" + flags->topic + "' with all its events?"; })
       .add_flag("--if-exists", flags->if_exists, "succeed if there is no such topic");
-}
-
-void add_subscribed_queue(CLI::App& command, TopicFlags& flags) {
-  command.add_option("-q,--queue", flags.queue, "the subscription's queue")
-      ->required()
-      ->check([](const std::string& name) { return validate_new_queue_name(name).message(); });
 }
 
 // Bindings add up elsewhere, and --from looks as if it had moved the subscription.
@@ -265,7 +234,7 @@ void add_topic_subscriptions(Program& program, CLI::App& noun) {
                                        {from, asked.subscribe.match, asked.subscribe.ahead}, done);
                     });
       });
-  add_subscribed_queue(subscribe, *flags);
+  add_subscribed_queue(subscribe, flags->queue);
   add_start_flag(subscribe, "--from", flags->start, "where to begin")->capture_default_str();
   add_match_flag(subscribe, flags->subscribe.match);
   add_count_flag(subscribe, "--ahead", flags->subscribe.ahead,
@@ -281,24 +250,8 @@ void add_topic_subscriptions(Program& program, CLI::App& noun) {
       "unsubscribed", [](auto& topics, const TopicFlags& asked, auto, const auto& done) {
         topics.unsubscribe(asked.topic, asked.queue, done);
       });
-  add_subscribed_queue(unsubscribe, *flags);
+  add_subscribed_queue(unsubscribe, flags->queue);
   unsubscribe.add_flag("--if-exists", flags->if_exists, "succeed if there is no such subscription");
-
-  flags = std::make_shared<TopicFlags>();
-  CLI::App& seek = add_topic_change(
-      program, noun, flags,
-      {.name = "seek",
-       .summary = "Move a subscription, to replay events or to skip them. Running tasks finish.",
-       .examples = "  baton topic seek prices -q cache --to first --purge\n  baton topic seek "
-                   "orders -q billing --to 2026-12-24T18:00:00Z"},
-      "moved", [](auto& topics, const TopicFlags& asked, client::TopicStart to, const auto& done) {
-        topics.seek(asked.topic, asked.queue, to, asked.purge, done);
-      });
-  add_subscribed_queue(seek, *flags);
-  add_start_flag(seek, "--to", flags->start, "where to go on")->required();
-  seek.add_flag(
-      "--purge", flags->purge,
-      "cancel all tasks that wait in the queue, also those of other topics and producers");
 }
 
 }  // namespace
@@ -313,6 +266,7 @@ void add_topic(Program& program) {
   add_topic_get(program, noun);
   add_topic_delete(program, noun);
   add_topic_subscriptions(program, noun);
+  add_topic_seek(program, noun);
 }
 
 }  // namespace baton::commands

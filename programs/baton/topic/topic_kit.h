@@ -19,6 +19,13 @@ void add_topic_publish(Program& program, CLI::App& noun);
 void add_topic_delete(Program& program, CLI::App& noun);
 void add_topic_read(Program& program, CLI::App& noun);
 void add_topic_get(Program& program, CLI::App& noun);
+void add_topic_seek(Program& program, CLI::App& noun);
+void add_topic_set(Program& program, CLI::App& noun);
+
+inline constexpr std::chrono::seconds kTopicChangeTimeout{10};
+
+void add_keep_flags(CLI::App& command, client::TopicSettings& settings);
+void add_subscribed_queue(CLI::App& command, std::string& queue);
 
 // Like run_query(), with the client's topics.
 inline int run_topics(CommonOptions common,

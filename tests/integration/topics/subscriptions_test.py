@@ -6,6 +6,8 @@ import subprocess
 from topics import Topics, column, programs_of, span
 from centers import Row
 from operator_tools import PATIENCE, await_metrics, expect, post
+from terminal import Terminal
+from trio import await_condition
 from worker import Worker
 
 
@@ -167,11 +169,42 @@ def the_task_of_a_tombstone_says_so_to_every_kind_of_worker() -> None:
     expect((claim["orderKey"], claim["tombstone"]), ("a", True))
 
 
+def a_seek_warns_of_a_dead_task_and_can_discard_it() -> None:
+    cluster.topic("create stars")
+    cluster.baton("queue", "set", "stars", "--on-dead", "hold")
+    cluster.topic("subscribe stars -q stars")
+    cluster.publish("stars --entity dune", [5, 3, 4])
+    cluster.consume("stars", 1)
+    second, = cluster.rows("task", "ls", "-q", "stars", "--state", "ready")
+    cluster.baton("task", "kill", second["id"])
+    assert "still has 1 dead and 0 held tasks" in cluster.outputs("seek stars -q stars --to first --purge")[1]
+    said = cluster.outputs("seek stars -q stars --to first --purge --discard-dead")[1]
+    assert "discarded: 1" in said and "warning" not in said, said
+    expect(column(drain("stars", "stars", 3), "payload"), ["5", "3", "4"])
+
+
+def the_last_events_are_read_and_a_lower_limit_asks_before_it_drops_them() -> None:
+    cluster.topic("create tail")
+    cluster.publish("tail", ["x" * 1000] * 10)
+    expect(column(cluster.read("tail --from -3"), "offset"), [8, 9, 10])
+    expect(column(cluster.read("tail --from -30"), "offset"), span(1, 10))
+    assert "write # for" in cluster.outputs("read tail --match orders.>")[1]
+    expect(cluster.outputs("set tail --keep-age 1y --keep-bytes 1GiB")[1], "topic tail: changed\n")
+    with Terminal(cluster.command("topic", "set", "tail", "--keep-bytes", "3600")) as terminal:
+        assert "drop about 7 of the 10 events" in terminal.await_text("[y/N]")
+        terminal.type("n")
+        terminal.await_text("nothing was done")
+    expect(cluster.show("tail")["keep_bytes"], 1 << 30)
+    await_condition(lambda: not cluster.read("tail --from 1s"), PATIENCE, "the events are a second old")
+    assert "drop about 10 of the 10 events" in cluster.outputs("set tail --keep-age 1s")[1]
+
+
 with Topics() as cluster:
     cluster.run(
         [a_task_has_the_subject_entity_and_offset_of_its_event, queues_fan_out_patterns_route_and_one_queue_takes_several_topics,
          a_subscription_stays_ahead_by_its_limit_and_a_seek_replays, the_task_of_a_tombstone_says_so_to_every_kind_of_worker,
-         a_failing_entity_holds_up_only_itself_until_ten_times_ahead_are_blocked],
+         a_failing_entity_holds_up_only_itself_until_ten_times_ahead_are_blocked, a_seek_warns_of_a_dead_task_and_can_discard_it,
+         the_last_events_are_read_and_a_lower_limit_asks_before_it_drops_them],
         slow=[without_purge_waiting_tasks_stay_and_with_it_a_running_one_finishes, nothing_from_the_old_position_is_created_after_a_seek,
               a_replay_of_an_entity_topic_has_only_the_newest_values,
               subscribing_again_keeps_the_position_and_the_queue_outlives_its_subscription,
