@@ -214,7 +214,7 @@ struct TimedOut {
   friend bool operator==(const TimedOut&, const TimedOut&) = default;
 };
 
-// An attempt that was nacked, or whose time limit or lease ran out.
+// An attempt that was nacked or given back once more, or whose time limit or lease ran out.
 struct FailedAttempt {
   std::uint64_t transition = 0;  // the index in the entry of the one that ended its claim
   bool timed_out = false;

@@ -42,8 +42,9 @@ struct LogView {
 
 struct QueueView : client::QueueInfo {
   QueueId id;
-  std::uint64_t died = 0;  // Total since the queue was created.
-  Millis longest_wait{0};  // The ledger leaves it unset: see ReadyTimes in the service.
+  std::uint64_t died = 0;       // Total since the queue was created.
+  double key_window_ratio = 1;  // `key_window` as a share of the setting.
+  Millis longest_wait{0};       // The ledger leaves it unset: see ReadyTimes in the service.
 
   // Returns `oldest_ready` as of `later` after the last entry.
   [[nodiscard]] Millis oldest_ready_after(Millis later) const {
@@ -54,6 +55,7 @@ struct QueueView : client::QueueInfo {
 struct QueueLoad {
   std::uint64_t waiting = 0;  // ready or delayed
   std::uint64_t claimed = 0;
+  std::uint64_t due = 0;  // unfinished and not delayed; 0 for the cluster
 };
 
 struct TaskPage {

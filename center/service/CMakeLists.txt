@@ -16,6 +16,7 @@ add_library(baton_center_service STATIC
   cluster_room.cc
   figures/past_keeper.cc
   figures/queue_failures.cc
+  figures/queue_progress.cc
   command_queue.cc
   command_service.cc
   entry_proposer.cc

@@ -53,7 +53,6 @@ Address CenterNode::address() const { return channels_->address(); }
 
 CenterState CenterNode::state() const {
   static const Ledger kNoLedger;
-  static const QueueFailures kNoFailures;
   const LedgerHost* host = replica_->host();
   const RaftGroup* group = replica_->group();
   const bool serving = channels_->service() != nullptr;
@@ -70,7 +69,7 @@ CenterState CenterNode::state() const {
           directory_->store().syncs(),
           times_,
           *ready_,
-          host != nullptr ? host->failures() : kNoFailures,
+          host != nullptr ? &host->figures() : nullptr,
           serving ? channels_->service()->shards().count() : std::array<std::size_t, 3>()};
 }
 

@@ -32,7 +32,7 @@ namespace baton::center {
 class CenterDirectory;
 class ChannelServer;
 class Ledger;
-class QueueFailures;
+class LedgerFigures;
 class ReadyTimes;
 class Replica;
 
@@ -75,8 +75,8 @@ struct CenterState {
   Millis since_entry{0};  // Time since the last entry. Valid only while serving.
   const Histogram& syncs;
   const TaskTimes& times;
-  const ReadyTimes& ready;  // Valid only while serving.
-  const QueueFailures& failures;
+  const ReadyTimes& ready;              // Valid only while serving.
+  const LedgerFigures* figures;         // Not null while serving.
   std::array<std::size_t, 3> shards{};  // By v1::ShardState. Valid only while serving.
 };
 

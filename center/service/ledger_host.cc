@@ -113,8 +113,7 @@ void LedgerHost::lead(Term term) {
                     logger_.warn("--replicas does nothing once the cluster is founded",
                                  {kv("hint", "run `baton center set --replicas 3`")});
                   }
-                  past_.start(loop_.now());
-                  failures_ = {};
+                  figures_.begin_term();
                   serving_ = true;
                   logger_.info("serving", {kv("term", term), kv("index", index)});
                   events_.on_serving();
@@ -155,12 +154,8 @@ void LedgerHost::apply(Lsn index, Term term, std::string_view bytes) {
   schedule_.applied(effects_->transitions);
   ++entries_;
   events_.on_entry(*effects_);
-  if (serving_) {
-    const MonoTime now = loop_.now();
-    failures_.add(ledger_, *effects_, now);
-    past_.add(*effects_, now);
-    events_.on_applied(*effects_);
-  }
+  figures_.add(*effects_, loop_.now());
+  if (serving_) events_.on_applied(*effects_);
   save_snapshot_if_due();
 }
 

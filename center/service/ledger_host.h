@@ -19,8 +19,7 @@
 #include "center/core/ledger.h"
 #include "center/service/entry_recorder.h"
 #include "center/service/event_feed.h"
-#include "center/service/figures/past_keeper.h"
-#include "center/service/figures/queue_failures.h"
+#include "center/service/figures/ledger_figures.h"
 #include "center/service/snapshot_schedule.h"
 #include "center/storage/archive/archive.h"
 #include "center/storage/archive/history_lookups.h"
@@ -128,8 +127,7 @@ class LedgerHost {
   [[nodiscard]] Millis since_entry() const {
     return ledger_.rules() == Rules::k1 ? Millis(0) : clock() - ledger_.clock();
   }
-  [[nodiscard]] const QueueFailures& failures() const { return failures_; }
-  [[nodiscard]] const PastKeeper& past() const { return past_; }  // REQUIRES: serving().
+  [[nodiscard]] const LedgerFigures& figures() const { return figures_; }
   [[nodiscard]] const ReplicatedLog& log() const { return *log_; }
   [[nodiscard]] Lsn snapshot_index() const { return snapshot_index_; }
   [[nodiscard]] std::uint64_t entries() const { return entries_; }
@@ -163,8 +161,7 @@ class LedgerHost {
   const std::unique_ptr<EntryRecorder> recorder_;
   const Effects* effects_ = nullptr;  // The effects of the last entry.
   SnapshotSchedule schedule_;
-  QueueFailures failures_;
-  PastKeeper past_{ledger_};
+  LedgerFigures figures_{ledger_, loop_.now()};
   Lsn audited_from_;  // The first entry that the auditor checked.
   Rules level_ = Rules::k1;
   bool serving_ = false;

@@ -112,6 +112,19 @@ enum class ExplainCode : std::uint8_t {
   kNoAgent = 22,   // No live agent serves its type and labels.
 };
 
+// A queue is flowing unless it has had tasks that are due for a minute, and has finished none.
+enum class QueueFlow : std::uint8_t {
+  kFlowing = 0,
+  kBusy = 1,     // Its tasks only take long.
+  kSlow = 2,     // Some tasks are running, but the oldest waits for something else.
+  kStopped = 3,  // No task is running, or the attempts keep failing.
+};
+constexpr const char* to_string(QueueFlow flow) {
+  if (flow == QueueFlow::kStopped) return "stopped";
+  if (flow == QueueFlow::kSlow) return "slow";
+  return flow == QueueFlow::kBusy ? "busy" : "flowing";
+}
+
 struct QueueInfo {
   std::string name;
   std::uint64_t ready = 0;
@@ -132,12 +145,18 @@ struct QueueInfo {
   Millis oldest_ready{0};   // Age of the oldest ready task; 0 if none is ready.
 
   std::uint64_t retrying = 0;  // Delayed tasks that wait for a retry.
-  // The rest counts from the start of the center.
+  // The next five count from the start of the center.
   std::uint64_t failed_attempts = 0;     // Attempts that were nacked.
   std::uint64_t timed_out_attempts = 0;  // Attempts whose time limit or lease ran out.
   std::uint64_t failures_in_a_row = 0;   // Attempts of both kinds since the last ack.
   std::string last_failure = {};         // The first 200 bytes of the latest one's reason.
   Millis last_failure_age{0};
+
+  QueueFlow flow = QueueFlow::kFlowing;  // The next four are unset while it is flowing.
+  Millis stalled_for{0};
+  TaskId stalled_task{};  // The oldest task that is due. Unset while the center has not found it.
+  ExplainCode stalled_because = ExplainCode::kTurn;
+  std::string stalled_reason = {};  // The first 300 bytes of that task's explanation.
 
   [[nodiscard]] bool has_failure() const { return failed_attempts + timed_out_attempts > 0; }
 };

@@ -45,7 +45,8 @@ class QueueLister {
                {"retrying", "RETRYING", true},
                {"failed_attempts", "FAILED", true},
                {"timed_out_attempts", "TIMED_OUT", true},
-               {"last_failure", "LAST_FAILURE", true}}) {}
+               {"last_failure", "LAST_FAILURE", true},
+               {"flow", "FLOW", true}}) {}
 
   void next_page(const std::string& cursor) {
     const auto limit =

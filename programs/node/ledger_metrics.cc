@@ -6,7 +6,7 @@
 #include <string>
 #include <utility>
 
-#include "center/service/figures/queue_failures.h"
+#include "center/service/figures/ledger_figures.h"
 #include "center/service/ready_times.h"
 #include "common/base/agent_rules.h"
 
@@ -33,6 +33,13 @@ void add_totals(MetricList& list, const center::Ledger& ledger) {
   list.counter("baton_claims_uncertain_total", "Attempts that were cut off.", outcomes.uncertain);
   list.gauge("baton_ledger_memory_bytes", "Memory used by the ledger's tables.",
              totals.memory_bytes);
+  const center::SharedUse shared = ledger.shared_use();
+  list.gauge("baton_catalog_bytes", "Size of the users, topics and AMQP declarations, of 64 MiB.",
+             shared.catalog_bytes);
+  list.gauge("baton_idempotency_keys", "Idempotency keys in memory, expired ones too.",
+             shared.keys);
+  list.gauge("baton_idempotency_keys_used_up",
+             "1 while tasks with a key are refused for lack of room.", ledger.are_keys_used_up());
   list.gauge("baton_feature_level", "The cluster's feature level.", level_number(ledger.rules()));
   list.gauge("baton_upgrade_final", "0 after an upgrade, until it is finalized.",
              ledger.rules() == kFeatureLevelNewest);
@@ -90,6 +97,12 @@ void add_queue(MetricList& list, const center::QueueView& queue, Millis since_en
   list.gauge("baton_queue_payload_bytes", "Total payload size of the queue's unfinished tasks.",
              queue.bytes, {name});
   list.gauge("baton_queue_paused", "1 while the queue is paused.", queue.paused, {name});
+  list.gauge("baton_queue_stalled_seconds",
+             "While the queue is stopped or slow, the time for which it has finished no task.",
+             std::chrono::duration<double>(queue.stalled_for).count(), {name});
+  list.gauge("baton_queue_key_window_ratio",
+             "How far back the queue's idempotency keys reach, as a share of its key_window.",
+             queue.key_window_ratio, {name});
 }
 
 }  // namespace
@@ -103,7 +116,8 @@ void LedgerMetrics::add(MetricList& list, const center::CenterState& state, Mono
              all.queues.size());
   for (center::QueueView& queue : all.queues) {
     queue.longest_wait = state.ready.longest_wait(ledger, queue.id, state.since_entry, now);
-    state.failures.fill(queue, now);
+    state.figures->fill(queue, now);
+    if (queue.flow == client::QueueFlow::kBusy) queue.stalled_for = {};
   }
   for (const center::QueueView& queue : top_.choose(std::move(all.queues), now)) {
     add_queue(list, queue, state.since_entry);

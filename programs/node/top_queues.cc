@@ -34,8 +34,8 @@ void TopQueues::look_at(const std::vector<QueueView>& queues, MonoTime now) {
       seen.growth[i] = first_call_ ? 0 : growth_of(was.ever[i], seen.ever[i]);
       seen.activity += static_cast<double>(seen.growth[i]);
     }
-    const auto there =
-        static_cast<double>(queue.ready + queue.retrying + queue.claimed + queue.held);
+    const auto there = static_cast<double>(queue.ready + queue.retrying + queue.claimed +
+                                           queue.held + queue.blocked);
     seen.rank = (1 + seen.activity + there) * (was.named ? kLeadOfNamed : 1);
   }
   first_call_ = false;
@@ -52,6 +52,8 @@ void TopQueues::add_to_others(const QueueView& queue, QueueView& others) {
   others.failures_in_a_row = std::max(others.failures_in_a_row, queue.failures_in_a_row);
   others.oldest_ready = std::max(others.oldest_ready, queue.oldest_ready);
   others.longest_wait = std::max(others.longest_wait, queue.longest_wait);
+  if (!queue.paused) others.stalled_for = std::max(others.stalled_for, queue.stalled_for);
+  others.key_window_ratio = std::min(others.key_window_ratio, queue.key_window_ratio);
 }
 
 std::vector<QueueView> TopQueues::choose(std::vector<QueueView> queues, MonoTime now) {

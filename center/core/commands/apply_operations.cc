@@ -101,6 +101,11 @@ void take_output(Work& work, std::uint32_t slot, const Operation& operation) {
   work.effects.outputs.push_back(output);
 }
 
+// A worker that stops gives a task back once. A worker that cannot handle it does so every time.
+bool is_given_back_often(const TaskRow& row) {
+  return row.attempt >= 3U + row.failures + row.expiries;
+}
+
 Verdict execute_on_claim(Work& work, std::uint32_t slot, const Operation& operation) {
   switch (operation.kind) {
     case OperationKind::kAck:
@@ -112,6 +117,8 @@ Verdict execute_on_claim(Work& work, std::uint32_t slot, const Operation& operat
       return Verdict::kOk;
     case OperationKind::kRelease:
       if (operation.cut_off && hold_cut_off_claim(work, slot)) return Verdict::kOk;
+      if (operation.started && is_given_back_often(work.tables.rows[slot]))
+        work.see_failure(/*timed_out=*/false, "the task is given back again and again");
       requeue(work, slot, Cause::kReleased,
               operation.started ? Attempt::kCounts : Attempt::kTakenBack);
       return Verdict::kOk;

@@ -125,6 +125,7 @@ QueueView view_of(const Tables& tables, const Queue& queue) {
   const QueueSettings& settings = queue.settings;
   view.key_window = Millis(tables.keys.effective_window_ms(
       queue.id, tables.counters.led_ms(), {settings.key_window.count(), settings.key_count}));
+  view.key_window_ratio = std::chrono::duration<double>(view.key_window) / settings.key_window;
   return view;
 }
 

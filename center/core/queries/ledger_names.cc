@@ -46,7 +46,8 @@ std::optional<QueueLoad> Ledger::load_of(QueueId queue) const {
   if (!queue) return QueueLoad{tables_->counters.waiting, tables_->counters.claimed};
   const QueueTable& queues = tables_->queues;
   if (!queues.exists(queue) || queues[queue].stay != QueueStay::kHere) return std::nullopt;
-  return QueueLoad{queues[queue].ready + queues[queue].delayed, queues[queue].claimed};
+  const Queue& own = queues[queue];
+  return QueueLoad{own.ready + own.delayed, own.claimed, own.unfinished() - own.delayed};
 }
 
 QueueId Ledger::queue_of(TaskId task) const {

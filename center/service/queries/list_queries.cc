@@ -114,7 +114,7 @@ void ListQueries::show_past(const v1::PastShow& query, v1::Answer& answer) const
     queue = found.value().queue.id;
   }
   const auto span = query.day() ? client::PastSpan::kDay : client::PastSpan::kHour;
-  client::Past past = host_.past().read(queue, span, loop_.now());
+  client::Past past = host_.figures().past(queue, span, loop_.now());
   past.end = loop_.wall_now();
   baton::to_wire(past, answer.mutable_past());
 }
@@ -145,7 +145,7 @@ void ListQueries::list_queues(const v1::QueueList& query, const Caller& caller,
                               v1::Answer& answer) const {
   QueuePage page = find_queues(ledger(), query, caller);
   for (QueueView& queue : page.queues) {
-    host_.failures().fill(queue, loop_.now());
+    host_.figures().fill(queue, loop_.now(), caller.sight());
     encode_view(queue, host_.since_entry(), answer.mutable_queues()->add_queue());
   }
   answer.mutable_queues()->set_next(page.next);
@@ -155,7 +155,9 @@ void ListQueries::show_queue(const std::string& queue, v1::Answer& answer) const
   const Result<QueueDetailView> found = ledger().find_queue(queue);
   if (!found.ok()) return set_status(found.status(), &answer);
   QueueDetailView detail = found.value();
-  host_.failures().fill(detail.queue, loop_.now());
+  // The caller may have a right on this queue alone.
+  host_.figures().fill(detail.queue, loop_.now(),
+                       [&queue](std::string_view name) { return name == queue; });
   encode_view(detail, host_.since_entry(), answer.mutable_queue());
 }
 

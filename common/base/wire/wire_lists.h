@@ -180,6 +180,12 @@ client::QueueInfo queue_info_from_wire(const Message& wire) {
   info.failures_in_a_row = wire.failures_in_a_row();
   info.last_failure = wire.last_failure();
   info.last_failure_age = millis_from_wire(wire.last_failure_ms());
+  info.flow = static_cast<client::QueueFlow>(wire.flow());
+  info.stalled_for = millis_from_wire(wire.stalled_ms());
+  info.stalled_task = TaskId(wire.stalled_task());
+  if (info.stalled_task)
+    info.stalled_because = static_cast<client::ExplainCode>(wire.stalled_because());
+  info.stalled_reason = wire.stalled_reason();
   return info;
 }
 
@@ -208,6 +214,12 @@ void to_wire(const client::QueueInfo& info, Message* out) {
   out->set_failures_in_a_row(info.failures_in_a_row);
   out->set_last_failure(info.last_failure);
   out->set_last_failure_ms(static_cast<std::uint64_t>(info.last_failure_age.count()));
+  out->set_flow(static_cast<decltype(out->flow())>(info.flow));
+  out->set_stalled_ms(static_cast<std::uint64_t>(info.stalled_for.count()));
+  if (!info.stalled_task) return;
+  out->set_stalled_task(info.stalled_task.value());
+  out->set_stalled_because(static_cast<decltype(out->stalled_because())>(info.stalled_because));
+  out->set_stalled_reason(info.stalled_reason);
 }
 
 template <class Message>

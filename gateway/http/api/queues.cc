@@ -76,7 +76,17 @@ JsonWriter& write_queue(JsonWriter& json, const client::QueueInfo& queue) {
       .seconds("oldestReadyAge", queue.oldest_ready)
       .number("failedAttempts", queue.failed_attempts)
       .number("timedOutAttempts", queue.timed_out_attempts)
-      .number("failuresInARow", queue.failures_in_a_row);
+      .number("failuresInARow", queue.failures_in_a_row)
+      .text("flow", to_string(queue.flow));
+  if (queue.flow != client::QueueFlow::kFlowing) {
+    json.object("stalled").seconds("duration", queue.stalled_for);
+    if (queue.stalled_task) {
+      json.id("taskId", queue.stalled_task.value())
+          .text("because", to_string(queue.stalled_because))
+          .text("reason", queue.stalled_reason);
+    }
+    json.end();
+  }
   if (!queue.has_failure()) return json;
   return json.object("lastFailure")
       .text("reason", queue.last_failure)

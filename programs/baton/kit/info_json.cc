@@ -114,6 +114,11 @@ Json to_json(const client::QueueInfo& queue) {
     json["last_failure"] = queue.last_failure;
     json["last_failure_age_ms"] = queue.last_failure_age.count();
   }
+  if (queue.flow != client::QueueFlow::kFlowing) {
+    json["flow"] = to_string(queue.flow);
+    json["stalled_ms"] = queue.stalled_for.count();
+    put_if(json, "stalled_reason", queue.stalled_reason);
+  }
   return json;
 }
 

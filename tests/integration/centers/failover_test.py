@@ -146,6 +146,15 @@ def failures_of_an_earlier_lead_do_not_return() -> None:
         expect(cluster.queue("q")["failures_in_a_row"], 0)
 
 
+def the_charts_outlast_an_election() -> None:
+    with Centers() as cluster:
+        cluster.produce("q", ["x"] * 3)
+        cluster.consume("q", 2)
+        cluster.baton("center", "transfer")
+        past = json.loads(ask(cluster.managers[0].http, "/api/v1/past")[1])
+        expect((sum(past["created"]), sum(past["done"])), (3, 2))
+
+
 def a_manager_knows_an_added_center_before_that_can_lead() -> None:
     with Centers(centers=1) as cluster:
         for center in [cluster.new_center(name).start() for name in ("c2", "c3")]:
@@ -155,7 +164,7 @@ def a_manager_knows_an_added_center_before_that_can_lead() -> None:
         cluster.leader()
 
 
-run([a_manager_knows_an_added_center_before_that_can_lead,
+run([a_manager_knows_an_added_center_before_that_can_lead, the_charts_outlast_an_election,
      claims_keys_and_cursors_outlive_a_leader_that_is_killed_paused_or_stopped,
      a_manager_remembers_the_centers_and_takes_plain_tasks_without_a_majority,
      clocks_that_are_an_hour_apart_end_no_delay_early_and_stretch_none],

@@ -1,8 +1,7 @@
 // Tests the figures that the center keeps outside the ledger.
 #include <catch2/catch.hpp>
 
-#include "center/service/figures/past_keeper.h"
-#include "center/service/figures/queue_failures.h"
+#include "center/service/figures/ledger_figures.h"
 #include "tests/unit/center/ledger_driver.h"
 
 namespace figures_test {
@@ -11,6 +10,7 @@ using namespace baton;
 using namespace baton::center;
 using namespace std::chrono_literals;
 using client::PastSpan;
+using client::QueueFlow;
 using Steps = std::vector<client::PastStep>;
 
 // A ledger whose entries the figures see only where a test calls see().
@@ -24,6 +24,7 @@ struct Figures : test::LedgerDriver {
   void see() {
     failures.add(ledger(), effects(), now);
     keeper.add(effects(), now);
+    progress.add(effects(), now);
   }
   void make(std::uint32_t count, const std::string& queue = "q") {
     create(m, count, queue);
@@ -47,6 +48,7 @@ struct Figures : test::LedgerDriver {
   QueueView shown(const std::string& queue = "q") {
     QueueView view = ledger().find_queue(queue).value().queue;
     failures.fill(view, now);
+    progress.fill(view, now, 0ms, {});
     return view;
   }
   Steps past(const std::string& queue, PastSpan span = PastSpan::kHour) {
@@ -68,6 +70,7 @@ struct Figures : test::LedgerDriver {
   MonoTime now{1h};
   QueueFailures failures;
   PastKeeper keeper{ledger()};
+  QueueProgress progress{ledger(), now};
   std::uint64_t seq = 0;
   std::uint64_t credit = 0;
   std::uint32_t lines = 0;
@@ -215,6 +218,83 @@ TEST_CASE("after a start, a queue in which nothing moves has a past") {
   w.now += 10s;
   CHECK(w.past("q") == Steps(2, {0, 0, 0, 7, 0}));
   CHECK(w.past("") == w.past("q"));
+}
+
+TEST_CASE(
+    "a queue stops a minute after its first task is due, and is busy while a worker is at it") {
+  Figures w;
+  w.now += 1h;
+  w.make(2);
+  w.now += 59s;
+  CHECK(w.shown().flow == QueueFlow::kFlowing);
+  w.make(1);
+  w.now += 1s;
+  CHECK(w.shown().flow == QueueFlow::kStopped);
+  CHECK(w.shown().stalled_for == 1min);
+  CHECK_THAT(w.shown().stalled_reason, Catch::StartsWith("no consumer waits"));
+
+  const Grant grant = w.claim();
+  w.now += 1h;
+  CHECK(w.shown().flow == QueueFlow::kBusy);
+  w.end({w.ending(OperationKind::kAck, grant)});
+  CHECK(w.shown().flow == QueueFlow::kFlowing);
+}
+
+TEST_CASE("tasks behind a dead one stop their queue, and tasks behind a delayed one are not due") {
+  Figures w;
+  REQUIRE(w.set({.on_dead = OnDead::kHoldKey}).ok());
+  const auto add = [&w](const TaskOptions& options) {
+    const TaskId task = w.add(w.m, options);
+    w.see();
+    return task;
+  };
+  add({.delay = 24h, .order_key = "later"});
+  add({.order_key = "later"});
+  w.now += 2min;
+  CHECK(w.shown().flow == QueueFlow::kFlowing);
+
+  add({.order_key = "k"});
+  const TaskId behind = add({.order_key = "k"});
+  w.end({w.ending(OperationKind::kNack, w.claim(), "fatal")});
+  w.now += 1min;
+  CHECK(w.shown().flow == QueueFlow::kStopped);
+  CHECK(w.shown().stalled_task == behind);
+  CHECK_THAT(w.shown().stalled_reason, Catch::Contains("which is dead, has the ordering key 'k'"));
+
+  w.make(1);
+  w.claim();
+  CHECK(w.shown().flow == QueueFlow::kSlow);
+}
+
+TEST_CASE("a task that is given back again and again fails, and its queue is not busy") {
+  Figures w;
+  w.make(1);
+  for (const std::uint64_t failures : {0U, 0U, 1U, 2U}) {
+    w.now += 15s;
+    Operation release = w.ending(OperationKind::kRelease, w.claim());
+    release.started = true;
+    w.end({release});
+    CHECK(w.shown().failed_attempts == failures);
+  }
+  w.claim();
+  CHECK(w.shown().flow == QueueFlow::kStopped);
+  CHECK(w.shown().last_failure == "the task is given back again and again");
+}
+
+TEST_CASE("a center that applies entries late charts them at their own time") {
+  Figures w;
+  w.lead(1, 1h, WallTime{1'000'000});
+  LedgerFigures follower(w.ledger(), w.now);
+  for (const std::uint32_t tasks : {3U, 4U}) {
+    w.make(tasks);
+    follower.add(w.effects(), w.now);
+    w.wait(20s);
+  }
+  follower.begin_term();
+  const Steps steps = follower.past(QueueId(), PastSpan::kHour, w.now).steps;
+  REQUIRE(steps.size() == 3);
+  CHECK(steps[0].created == 3);
+  CHECK(steps[2].created == 4);
 }
 
 }  // namespace figures_test

@@ -1,0 +1,137 @@
+#include "center/service/figures/queue_progress.h"
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
+#include "common/base/text/utf8.h"
+
+namespace baton::center {
+namespace {
+
+using client::QueueFlow;
+
+// With so many setbacks, a running task is not taken for a long one.
+constexpr std::uint32_t kSetbacksOfFailing = 3;
+// A page of 1,000 queues must fit in a frame.
+constexpr std::size_t kStalledReasonBytes = 300;
+// A search may take some milliseconds.
+constexpr int kSearchesPerSecond = 8;
+constexpr std::uint64_t kTasksPerSearch = 256;
+constexpr int kBlockersFollowed = 16;
+
+}  // namespace
+
+QueueProgress::QueueProgress(const Ledger& ledger, MonoTime now) : ledger_(ledger) {
+  for (QueueId queue(1); !ledger.queue_name(queue).empty(); queue = queue.next())
+    note_due(queue, now);
+}
+
+QueueProgress::Row& QueueProgress::row_of(QueueId queue) {
+  if (queue.value() >= rows_.size()) rows_.resize(queue.value() + 1);
+  return rows_[queue.value()];
+}
+
+void QueueProgress::note_due(QueueId queue, MonoTime now) {
+  Row& row = row_of(queue);
+  if (ledger_.load_of(queue).value_or(QueueLoad()).due == 0) {
+    row = {};
+  } else if (!row.since) {
+    row.since = now;
+  }
+}
+
+void QueueProgress::add(const Effects& effects, MonoTime now) {
+  QueueId last;
+  for (const Transition& step : effects.transitions) {
+    if (!step.queue || step.from == step.to) continue;
+    if (std::exchange(last, step.queue) != step.queue) note_due(step.queue, now);
+    Row& row = row_of(step.queue);
+    if (!row.since) continue;
+    if (step.cause == Cause::kAck || step.to == TaskState::kDone || step.to == TaskState::kDead) {
+      row.since = now;
+      row.setbacks = 0;
+    } else if (step.from == TaskState::kClaimed && step.to != TaskState::kCancelled &&
+               step.cause != Cause::kMigrated) {
+      if (now - row.setback_at > kStalledAfter) row.setbacks = 0;
+      if (std::exchange(row.setback_at, now) != now) ++row.setbacks;
+    }
+  }
+}
+
+QueueProgress::Wait QueueProgress::wait_of(TaskId task) const {
+  const QueueId queue = ledger_.queue_of(task);
+  for (int i = 0; i < kBlockersFollowed; ++i) {
+    const Result<Explanation> said = ledger_.explain(task);
+    if (!said.ok()) return Wait::kOther;
+    const ExplainCode code = said.value().because;
+    if (code == ExplainCode::kDelayed) return Wait::kTime;
+    // The children of a task, and its blockers in other queues, are judged where they are.
+    if (code == ExplainCode::kRunning || code == ExplainCode::kChildren) return Wait::kWork;
+    if (code == ExplainCode::kNoConsumer || code == ExplainCode::kTurn ||
+        code == ExplainCode::kRateLimit || code == ExplainCode::kInFlightLimit ||
+        code == ExplainCode::kFairKeyLimit)
+      return ledger_.queue_of(task) == queue ? Wait::kWorker : Wait::kWork;
+    task = said.value().other;
+    if (!task || code == ExplainCode::kDeadlock || code == ExplainCode::kDecision) break;
+  }
+  return Wait::kOther;
+}
+
+// A ready task comes first, since others may wait for it. Of the rest, it prefers one that is stuck.
+TaskId QueueProgress::oldest_waiting(const QueueView& view, const Row& row, MonoTime now) const {
+  std::pair<Millis, TaskId> oldest{Millis(-1), TaskId()};
+  ledger_.visit_oldest_ready(
+      view.id, [&](TaskId task, Millis age) { oldest = std::max(oldest, {age, task}); });
+  if (view.ready > 0 || view.blocked + view.held == 0) return oldest.second;
+
+  if (row.found) {
+    const Result<TaskView> task = ledger_.find(row.found);
+    const TaskState state = task.ok() ? task.value().state : TaskState::kNone;
+    if (state != TaskState::kBlocked && state != TaskState::kHeld)
+      row.found = {}, row.search_at = now;
+  }
+  if (now < row.search_at || (row.found && wait_of(row.found) == Wait::kOther)) return row.found;
+  if (now >= searches_counted_until_)
+    searches_ = 0, searches_counted_until_ = now + std::chrono::seconds(1);
+  if (++searches_ > kSearchesPerSecond) return row.found;
+
+  const bool of_held = view.held > 0;
+  const TaskPage page =
+      ledger_.list_tasks(view.name, of_held ? TaskState::kHeld : TaskState::kBlocked, {},
+                         row.search_from ? to_string(row.search_from) : "",
+                         of_held ? 1 : std::min(view.blocked, kTasksPerSearch));
+  for (const TaskView& task : page.tasks) {
+    if (!row.found || wait_of(task.task) > wait_of(row.found)) row.found = task.task;
+  }
+  const bool is_over = page.next.empty() || (row.found && wait_of(row.found) == Wait::kOther);
+  row.search_from = is_over ? TaskId() : parse_task_id(page.next).value();
+  if (is_over) row.search_at = now + kStalledAfter;
+  return row.found;
+}
+
+void QueueProgress::fill(QueueView& view, MonoTime now, Millis later,
+                         const Ledger::Sees& sees) const {
+  if (view.id.value() >= rows_.size()) return;
+  const Row& row = rows_[view.id.value()];
+  if (!row.since || now - *row.since < kStalledAfter) return;
+  const bool keeps_failing =
+      row.setbacks >= kSetbacksOfFailing && now - row.setback_at <= kStalledAfter;
+  const TaskId task = oldest_waiting(view, row, now);
+  const Wait wait = task ? wait_of(task) : Wait::kWork;
+  if (wait == Wait::kTime && view.claimed == 0) return;  // So no task is due.
+
+  if (keeps_failing || (view.claimed == 0 && wait >= Wait::kWorker)) {
+    view.flow = QueueFlow::kStopped;
+  } else {
+    view.flow = wait == Wait::kOther ? QueueFlow::kSlow : QueueFlow::kBusy;
+  }
+  view.stalled_for = std::chrono::floor<Millis>(now - *row.since);
+  const Result<Explanation> said = task ? ledger_.explain(task, later, sees) : Explanation();
+  if (!said.ok()) return;
+  view.stalled_task = task;
+  view.stalled_because = said.value().because;
+  view.stalled_reason = utf8_cut(said.value().sentence, kStalledReasonBytes);
+}
+
+}  // namespace baton::center

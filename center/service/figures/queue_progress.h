@@ -1,0 +1,53 @@
+// QueueProgress: tells which queues have stopped, whatever the cause is.
+//
+// There is one rule: a queue has stalled if it has had tasks that are due for a minute, and has
+// finished none. The explanation of its oldest task then says whether it is busy, slow or stopped.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "center/core/ledger.h"
+
+namespace baton::center {
+
+class QueueProgress {
+ public:
+  static constexpr Millis kStalledAfter = std::chrono::minutes(1);
+
+  // The ledger must outlive this object. Its tasks that are due count from `now`.
+  QueueProgress(const Ledger& ledger, MonoTime now);
+
+  // REQUIRES: `effects` are those of the ledger's last entry.
+  void add(const Effects& effects, MonoTime now);
+  // Sets `flow` and the fields that begin with `stalled`. `later` and `sees` are as for explain().
+  void fill(QueueView& view, MonoTime now, Millis later, const Ledger::Sees& sees) const;
+
+ private:
+  struct Row {
+    std::optional<MonoTime> since;  // unset while no task is due
+    // The entries since then in which claims have ended without finishing their tasks, and the last.
+    std::uint32_t setbacks = 0;
+    MonoTime setback_at{};
+    // Blocked and held tasks have no index, so the search for one is rare, and its result is kept.
+    mutable TaskId found;
+    mutable TaskId search_from;
+    mutable MonoTime search_at{};
+  };
+  // What a task waits for in the end, behind the tasks that block it.
+  enum class Wait : std::uint8_t { kTime, kWork, kWorker, kOther };
+
+  Row& row_of(QueueId queue);
+  void note_due(QueueId queue, MonoTime now);
+  [[nodiscard]] Wait wait_of(TaskId task) const;
+  [[nodiscard]] TaskId oldest_waiting(const QueueView& view, const Row& row, MonoTime now) const;
+
+  const Ledger& ledger_;
+  std::vector<Row> rows_;  // by queue id
+  mutable MonoTime searches_counted_until_{};
+  mutable int searches_ = 0;
+};
+
+}  // namespace baton::center
