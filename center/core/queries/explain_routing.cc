@@ -20,7 +20,8 @@ struct AgentSurvey {
   std::vector<const Agent*> unfit;      // live agents of the queue that lack the type or a label
 };
 
-AgentSurvey survey_agents(const Tables& tables, const Queue& queue, const Needs& needs) {
+AgentSurvey survey_agents(const Tables& tables, const Queue& queue, const Needs& needs,
+                          bool names_others) {
   AgentSurvey survey;
   for (auto at = tables.agents.by_name().begin(); !at.done(); ++at) {
     const Agent& agent = tables.agents[at->second];
@@ -33,6 +34,13 @@ AgentSurvey survey_agents(const Tables& tables, const Queue& queue, const Needs&
         on_queue = agent.online;
         survey.waits = survey.waits || (fits && tables.lines[slot].waiting);
       }
+      // An agent without room opens no lines when it changes its manager.
+      const Session& session = tables.sessions[agent.session];
+      session.claims.for_each([&](Token, std::uint32_t row) {
+        const bool may_serve = (names_others && session.lines.empty()) ||
+                               facts_of(tables, tables.rows[row].task).queue == queue.id;
+        on_queue = on_queue || (agent.online && may_serve);
+      });
     }
     if (fits) (on_queue ? survey.occupied : survey.elsewhere).push_back(&agent);
     if (!fits && on_queue) survey.unfit.push_back(&agent);
@@ -91,7 +99,7 @@ std::optional<Explanation> explain_routing(const Tables& tables, const Queue& qu
   const Needs& needs = needs_of(tables, task);
   const bool only_agents = !needs.labels.empty();
   if (!only_agents && plain_consumer_waits(tables, queue)) return std::nullopt;
-  const AgentSurvey survey = survey_agents(tables, queue, needs);
+  const AgentSurvey survey = survey_agents(tables, queue, needs, names_others);
   if (survey.waits) return std::nullopt;
   if (!survey.occupied.empty()) {
     const auto why = [](const Agent& agent) { return standing_or(agent, "is full"); };

@@ -267,4 +267,13 @@ TEST_CASE_METHOD(RoutingWorld, "explain says why fitting agents take nothing", "
   CHECK_THAT(why(task).sentence, Catch::Contains("'a1' is offline"));
 }
 
+TEST_CASE_METHOD(RoutingWorld, "explain knows a full agent that has attached anew", "[routing]") {
+  agent(1, {1, {"a"}});
+  const Token held = view(add(m, {.type = "a"})).token;
+  const AttachSession again{test::session_of(1),   ConnEpoch(2), {held}, "a1", false,
+                            AgentProfile{1, {"a"}}};
+  REQUIRE(ask<AttachOutcome>(m.incarnation, again).status.ok());
+  CHECK_THAT(why(add(m, {.type = "a"})).sentence, Catch::EndsWith("'a1' is full"));
+}
+
 }  // namespace routing_test
