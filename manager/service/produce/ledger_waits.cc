@@ -20,7 +20,9 @@ std::string refusal_text(ErrorCode code, bool keyed) {
     return "another task was produced with this sequence number";
   }
   if (code == ErrorCode::kTooLarge) {
-    return "the parent has " + std::to_string(kChildrenMax) + " children that have not ended";
+    return "the parent has " + std::to_string(kChildrenMax) +
+           " children that have not ended, which is the most: wait for some to end, or spawn fewer "
+           "and let each of them spawn a share";
   }
   return "the ledger refused the task";
 }
