@@ -11,6 +11,7 @@
 #include "common/base/text/suggest.h"
 #include "common/base/text/time_text.h"
 #include "common/base/text/utf8.h"
+#include "programs/baton/kit/json_numbers.h"
 #include "programs/baton/kit/payload_json.h"
 
 namespace baton::commands {
@@ -209,7 +210,7 @@ Status unknown_key(const std::string& key) {
 // Converts a JSON value to the text that the flag would take, or nullopt if there is none.
 std::optional<std::string> flag_text(const Json& value) {
   if (value.is_string()) return value.get<std::string>();
-  if (value.is_number_integer()) return value.dump();
+  if (const std::optional<Json> number = as_integer(value)) return number->dump();
   if (value.is_boolean()) return value.get<bool>() ? "true" : "false";
   if (!value.is_array()) return std::nullopt;
   std::string list;

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "common/base/messages.h"
+#include "programs/baton/kit/json_numbers.h"
 #include "programs/baton/produce/input_rest.h"
 #include "programs/baton/produce/task_source.h"
 #include "programs/baton/topic/topic_kit.h"
@@ -39,14 +40,15 @@ Result<client::NewEvent> event_of_json(std::string_view line, client::NewEvent e
     if (value.is_null() || key == "offset" || key == "time") continue;
     if (key == "entity" && value.is_string() && value.get_ref<const std::string&>().empty())
       return Status(ErrorCode::kInvalidArgument, entity_problem("") + ": leave it out for none");
+    const Json number = as_integer(value).value_or(Json());
     if ((key == "subject" && value.is_string()) ||
-        (key == "entity" && (value.is_string() || value.is_number_integer()))) {
+        (key == "entity" && (value.is_string() || number.is_number()))) {
       (key == "subject" ? event.subject : event.entity) =
-          value.is_string() ? value.get<std::string>() : value.dump();
+          value.is_string() ? value.get<std::string>() : number.dump();
     } else if (key == "deleted" && value.is_boolean()) {
       event.deleted = value.get<bool>();
-    } else if (key == "if_offset" && value.is_number_unsigned()) {
-      event.if_offset = Offset(value.get<std::uint64_t>());
+    } else if (key == "if_offset" && number.is_number_unsigned()) {
+      event.if_offset = Offset(number.get<std::uint64_t>());
     } else {
       return Status(ErrorCode::kInvalidArgument,
                     "\"" + key +
