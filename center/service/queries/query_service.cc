@@ -44,6 +44,7 @@ bool needs_fresh_view(const v1::Query& query) {
     case v1::Query::kQueuePurge:
     case v1::Query::kQueueRemove:
     case v1::Query::kCenterStatus:
+    case v1::Query::kManagerRemove:  // so that no manager counts as up which has just fallen silent
       return true;
     default:
       return false;
