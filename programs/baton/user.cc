@@ -58,7 +58,16 @@ client::Admin::Done finishing(Query& query, std::string message) {
   return [&query, message = std::move(message)](const Status& status) {
     if (!status.ok()) return query.fail(status);
     print_message(message);
-    query.finish();
+    query.admin().list_managers(query.timeout(), [&query](const auto& managers) {
+      for (const auto& manager :
+           managers.ok() ? managers.value() : std::vector<client::ManagerInfo>()) {
+        if (manager.up) continue;
+        print_message("warning: manager " + manager.name +
+                      " cannot be reached. If it is running, it goes by the old users and secrets "
+                      "until it reaches the center");
+      }
+      query.finish();
+    });
   };
 }
 
