@@ -28,6 +28,9 @@ class CenterDirectory {
   // Creates the store, if this is the first call for a new directory.
   Status open_store();
   [[nodiscard]] Store& store() { return *store_; }
+  [[nodiscard]] Status check_present(const DiskFacts& disk) const {
+    return directory_->check_present(disk);
+  }
   void keep_ballast(const DiskFacts& disk) { directory_->keep_ballast(disk); }
 
   // Begins a cluster that has no other centers. Call it before open_store().

@@ -188,6 +188,7 @@ void CenterNode::check_disk() {
 }
 
 void CenterNode::judge_disk(const DiskFacts& disk) {
+  if (const Status present = directory_->check_present(disk); !present.ok()) return fail(present);
   directory_->keep_ballast(disk);
   const std::uint64_t floor = options_.disk_free_min.value_or(disk_floor(disk.total));
   const bool low = is_disk_low(disk, floor, !disk_low_.empty());

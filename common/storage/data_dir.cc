@@ -109,6 +109,12 @@ void DataDir::keep_ballast(const DiskFacts& disk) {
   static_cast<void>(env_.allocate(file(kBallast), bytes));  // Not every file system can.
 }
 
+Status DataDir::check_present(const DiskFacts& disk) const {
+  if (disk.total != 0 || env_.FileExists(file(kIdentity))) return {};
+  return {ErrorCode::kDataLoss,
+          "the data directory " + path_ + " was deleted, moved or unmounted while it was in use"};
+}
+
 DataDir::~DataDir() {
   if (lock_ != nullptr) env_.UnlockFile(lock_);
 }

@@ -44,6 +44,8 @@ class DataDir {
 
   [[nodiscard]] const std::string& path() const { return path_; }
   [[nodiscard]] const Identity& identity() const { return identity_; }
+  // Returns data_loss if `disk` could not be measured because the directory is no longer there.
+  [[nodiscard]] Status check_present(const DiskFacts& disk) const;
   // Replaces the identity durably. On error, identity() is unchanged. Blocks while it writes one
   // small file, which is rare outside startup, enrolment and sealing.
   Status save(const Identity& identity);

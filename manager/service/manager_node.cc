@@ -98,6 +98,10 @@ ManagerState ManagerNode::state() const {
 }
 
 void ManagerNode::tick() {
+  if (const Status present = logs_->check_present(); !present.ok()) {
+    if (const auto on_failed = std::exchange(on_failed_, nullptr)) on_failed(present);
+    return;
+  }
   ++ticks_;
   parts_->callers.check_expiries();
   parts_->dispatcher.release_held();

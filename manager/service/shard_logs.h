@@ -96,6 +96,7 @@ class ShardLogs {
   [[nodiscard]] const Histogram& syncs() const { return store_->syncs(); }
   // Keeps spare and prepared log segments out of the last `bytes` of the disk.
   void set_disk_floor(std::uint64_t bytes);
+  [[nodiscard]] Status check_present() const { return data_dir_->check_present(disk()); }
   void keep_ballast(const DiskFacts& disk) { data_dir_->keep_ballast(disk); }
   [[nodiscard]] DiskFacts disk() const { return store_->disk(); }
   [[nodiscard]] std::uint64_t stored_bytes(std::uint64_t enough) const {
