@@ -209,23 +209,4 @@ void list_reasons(Query& query, const TaskListing& listing, const PageFlags& pag
   query.own(std::make_unique<ReasonLister>(query, listing, pages.rows_max())).next_page("");
 }
 
-void show_task(Query& query, TaskId task) {
-  query.admin().task(task, query.timeout(), [&query](Result<client::TaskInfo> info) {
-    if (!info.ok()) return query.fail(info.status());
-    Json json = to_json(info.value());
-    if (!info.value().has_result || info.value().state != client::TaskState::kDone)
-      return query.print_and_finish(json);
-    query.admin().task_result(info.value().task, query.timeout(),
-                              [&query, json](Result<client::TaskResult> result) mutable {
-                                // The result's manager may be down; still show the rest.
-                                if (result.ok()) {
-                                  put_result(json, result.value());
-                                } else {
-                                  json["result_error"] = result.status().to_string();
-                                }
-                                query.print_and_finish(json);
-                              });
-  });
-}
-
 }  // namespace baton::commands

@@ -46,7 +46,5 @@ struct PageFlags {
 void list_tasks(Query& query, const TaskListing& listing, const PageFlags& pages);
 // Prints how many of the matching tasks have each reason, and finishes the query like list_tasks().
 void list_reasons(Query& query, const TaskListing& listing, const PageFlags& pages);
-// Prints one task with its result, and finishes the query.
-void show_task(Query& query, TaskId task);
 
 }  // namespace baton::commands

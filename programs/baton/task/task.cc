@@ -9,6 +9,7 @@
 
 #include "client/admin/state_choice.h"
 #include "common/base/limits.h"
+#include "gateway/amqp/wire/json.h"
 #include "programs/baton/kit/info_json.h"
 #include "programs/baton/kit/list_flags.h"
 #include "programs/baton/kit/program.h"
@@ -35,8 +36,44 @@ TaskId task_id(const std::string& text) {
 
 // ---- one task -----------------------------------------------------------------------------------
 
+// The managers that have the headers and the result may be down. The rest is shown all the same.
+void show_with_headers(Query& query, const client::TaskInfo& task, Json json) {
+  if (!task.payload_kept) return query.print_and_finish(json);
+  const Duration patience = std::min<Duration>(query.timeout(), std::chrono::seconds(1));
+  query.admin().task_content(
+      task.task, 1, patience,
+      [&query, json = std::move(json)](const Result<client::TaskContent>& content) mutable {
+        const std::string headers = content.ok() ? content.value().headers : "";
+        if (const auto message = amqp::message_json(headers)) {
+          json["amqp"] = Json::parse(*message, nullptr, false);
+        } else if (!headers.empty()) {
+          put_bytes(json, "headers", headers);
+        }
+        query.print_and_finish(json);
+      });
+}
+
+void show_with_result(Query& query, const client::TaskInfo& task) {
+  if (!task.has_result || task.state != client::TaskState::kDone)
+    return show_with_headers(query, task, to_json(task));
+  query.admin().task_result(task.task, query.timeout(),
+                            [&query, task](const Result<client::TaskResult>& result) {
+                              Json json = to_json(task);
+                              if (result.ok()) {
+                                put_result(json, result.value());
+                              } else {
+                                json["result_error"] = result.status().to_string();
+                              }
+                              show_with_headers(query, task, std::move(json));
+                            });
+}
+
 int show(CommonOptions common, TaskId task) {
-  return run_query(std::move(common), [&](Query& query) { show_task(query, task); });
+  return run_query(std::move(common), [&](Query& query) {
+    query.admin().task(task, query.timeout(), [&query](const Result<client::TaskInfo>& info) {
+      info.ok() ? show_with_result(query, info.value()) : query.fail(info.status());
+    });
+  });
 }
 
 // Prints the raw bytes, or `json` with the bytes under `key`.

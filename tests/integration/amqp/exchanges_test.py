@@ -65,6 +65,15 @@ def an_operator_removes_bindings_and_exchanges() -> None:
     CLUSTER.baton("exchange", "show", "junk", code=3)
 
 
+def task_show_has_the_headers_of_a_message() -> None:
+    CHANNEL.queue_declare("headed", durable=True)
+    CHANNEL.basic_publish("", "headed", b"x", pika.BasicProperties(headers={"trace": HOSTILE}))
+    task, = CLUSTER.rows("task", "ls", "-q", "headed")
+    assert CLUSTER.rows("task", "show", task["id"])[0]["amqp"]["headers"] == {"trace": HOSTILE}
+    table = CLUSTER.baton("task", "show", task["id"])
+    assert "trace" in table and not set(table) & set("\x1b\r\u202e\x9b"), table
+
+
 def a_built_in_exchange_is_listed_once_it_has_a_binding() -> None:
     assert show("amq.match")["bindings"] == []
     queue = CHANNEL.queue_declare("", exclusive=True).method.queue
@@ -114,4 +123,5 @@ with Secured(manager_arguments=["--amqp", "127.0.0.1:0"]) as CLUSTER:
         CHANNEL = connection.channel()
         CHANNEL.confirm_delivery()
         run_cases([each_way_has_its_count, a_built_in_exchange_is_listed_once_it_has_a_binding, pages_are_joined,
-                   keys_and_arguments_stay_text, a_user_sees_only_the_ends_that_it_may_look_at, an_operator_removes_bindings_and_exchanges])
+                   keys_and_arguments_stay_text, a_user_sees_only_the_ends_that_it_may_look_at, an_operator_removes_bindings_and_exchanges,
+                   task_show_has_the_headers_of_a_message])
