@@ -12,6 +12,7 @@
 #include "common/base/limits.h"
 #include "common/base/messages.h"
 #include "programs/baton/kit/progress.h"
+#include "programs/baton/kit/silence_note.h"
 #include "programs/baton/produce/input_rest.h"
 #include "programs/baton/produce/known_key.h"
 #include "programs/baton/produce/result_waiter.h"
@@ -99,6 +100,7 @@ class ProduceCommand {
       const std::uint64_t number = next_++;
       SourceTask task = std::move(waiting_.front());
       waiting_.pop_front();
+      silence_.sent();
       slots_.push_back({task.place, std::nullopt, std::nullopt});
       producer_->produce(
           options_.queue, std::move(task.payload), *task.options,
@@ -119,6 +121,7 @@ class ProduceCommand {
 
   void on_outcome(std::uint64_t number, const client::ProduceOutcome& outcome) {
     if (ended_) return;
+    silence_.answered();
     slots_[number - first_slot_].outcome = outcome;
     if (interrupted_ != 0 && !outcome_awaited()) return end_interrupted();
     if (!waits() || !outcome.confirmed()) return print_ready();
@@ -318,6 +321,7 @@ class ProduceCommand {
   TaskSource source_;
   InputRest rest_;
   Progress progress_;
+  SilenceNote silence_{runtime_.loop()};
   std::unique_ptr<client::Client> client_;
   std::unique_ptr<client::Producer> producer_;
   std::unique_ptr<ResultWaiter> waiter_;  // Null without --wait.

@@ -8,6 +8,7 @@
 
 #include "common/base/messages.h"
 #include "programs/baton/kit/json_numbers.h"
+#include "programs/baton/kit/silence_note.h"
 #include "programs/baton/produce/input_rest.h"
 #include "programs/baton/produce/task_source.h"
 #include "programs/baton/topic/topic_kit.h"
@@ -145,6 +146,7 @@ class PublishCommand {
       return stop_at_waiting(
           {event.status().code(), place_text(line.place) + ": " + event.status().message()});
     if (!flags_.json_lines) event.value().payload = std::move(line.payload);
+    silence_.sent();
     Slot& slot = slots_.emplace_back(Slot{line.place});
     waiting_.pop_front();
     topics_->publish(flags_.topic, std::move(event).value(),
@@ -164,7 +166,7 @@ class PublishCommand {
   void print_ready() {
     prints_soon_ = false;
     std::string text;
-    for (; !slots_.empty(); slots_.pop_front()) {
+    for (; !slots_.empty(); slots_.pop_front(), silence_.answered()) {
       const Slot& slot = slots_.front();
       if (!slot.outcome) break;
       text += account(slot.place, *slot.outcome);
@@ -254,7 +256,8 @@ class PublishCommand {
   std::unique_ptr<client::Client> client_;
   std::unique_ptr<client::Topics> topics_;
   std::deque<SourceTask> waiting_;  // Read but not published; at most one chunk of input.
-  std::deque<Slot> slots_;          // Published but not printed, in input order.
+  SilenceNote silence_{runtime_.loop()};
+  std::deque<Slot> slots_;  // Published but not printed, in input order.
   bool reading_ = false;
   bool input_ended_ = false;
   bool prints_soon_ = false;
