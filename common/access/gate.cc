@@ -90,8 +90,14 @@ Result<Caller> Gate::identify(const Shown& shown) {
   if (by_secret) return identify_secret(shown);
   if (auto rights = rights_of(user)) return Caller{user, std::move(rights), shown};
   if (shown.certified.empty())
-    return not_logged_in("log in: the user '" + user + "' of --anonymous does not exist");
-  return not_logged_in("the certificate is for '" + user + "', which is no user of this cluster");
+    return not_known("log in: the user '" + user + "' of --anonymous does not exist");
+  return not_known("the certificate is for '" + user + "', which is no user of this cluster");
+}
+
+Status Gate::not_known(std::string why) const {
+  if (!catalog_.may_be_behind()) return not_logged_in(std::move(why));
+  return {ErrorCode::kUnavailable,
+          "this center cannot check the log-in until it has caught up with a leader"};
 }
 
 Result<Caller> Gate::identify_secret(const Shown& shown) {
@@ -100,7 +106,7 @@ Result<Caller> Gate::identify_secret(const Shown& shown) {
       name == nullptr ? v1::StoredUser() : stored(*name).value_or(v1::StoredUser());
   const auto secret = std::ranges::find(user.secret(), shown.secret_hash, &v1::StoredSecret::hash);
   if (secret == user.secret().end())
-    return not_logged_in("the secret is not known: it is wrong, or it was removed");
+    return not_known("the secret is not known: it is wrong, or it was removed");
   Caller caller{*name, named(*name).rights, shown, *secret};
   if (!caller.has_expired(loop_.wall_now())) return caller;
   return not_logged_in("this secret of user '" + *name + "' expired at " +

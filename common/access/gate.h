@@ -65,6 +65,7 @@ class Gate {
   struct Catalog {
     std::function<std::optional<CatalogVersion>()> version;  // nothing while it is not known
     std::function<const std::string*(const std::string& name)> value;
+    std::function<bool()> may_be_behind = [] { return false; };
   };
 
   // The referenced objects must outlive this one.
@@ -93,6 +94,7 @@ class Gate {
 
  private:
   Result<Caller> identify(const Shown& shown);
+  [[nodiscard]] Status not_known(std::string why) const;
   Result<Caller> identify_secret(const Shown& shown);
   [[nodiscard]] std::optional<v1::StoredUser> stored(const std::string& user) const;
   std::shared_ptr<const Rights> rights_of(const std::string& user);  // null if there is none

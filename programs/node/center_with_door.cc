@@ -82,6 +82,10 @@ Result<RunningNode> open_center(NodeContext context, const center::CenterOptions
       Gate::Catalog{[&parts] { return parts.node->state().ledger.catalog_version(); },
                     [&parts](const std::string& name) {
                       return parts.node->state().ledger.catalog_value(name);
+                    },
+                    [&parts] {
+                      const center::CenterState state = parts.node->state();
+                      return !state.serving && !state.following;
                     }},
       Gate::Options{context.transport.protection().auth, door->anonymous});
   NodeBehind behind{
