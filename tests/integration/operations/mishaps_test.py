@@ -1,0 +1,91 @@
+#!/usr/bin/python3
+"""What commands and daemons say when a limit is reached, or a part of the cluster is missing."""
+import re
+import shutil
+import sys
+from pathlib import Path
+
+sys.path.append(str(Path(__file__).resolve().parents[1] / "security"))
+from secured import Secured, run_program
+from centers import run
+from copies import Copies
+from operator_tools import PATIENCE, ask, ask_on, expect, metrics
+from trio import Trio, await_condition
+
+
+def said(cluster, *words, code=0, stdin="", managers=None):
+    return run_program("baton", *cluster.command(*words, managers=managers)[1:], code=code, input=stdin)
+
+
+def at_the_limit_of_queues_the_old_ones_work_and_no_door_adds_one():
+    with Trio(managers=2, http=True) as cluster:
+        first, second = cluster.managers
+        for queue in ("a", "b", "c"):
+            said(cluster, "produce", "-q", queue, stdin="x\n", managers=first.address)
+        expect(len(cluster.rows("queue", "ls")), 3)
+        for daemon in (cluster.center, second):
+            daemon.kill()
+        cluster.center.arguments += ["--queues-max", "2"]
+        for daemon in (cluster.center, second):
+            daemon.start()
+
+        said(cluster, "produce", "-q", "c", stdin="x\n", managers=second.address)
+        assert "limit of 2 queues" in said(cluster, "produce", "-q", "new", stdin="x\n", code=1, managers=second.address)
+        assert "--queues-max" in said(cluster, "queue", "set", "new", "--max-attempts", 1, code=1)
+        assert "--queues-max" in ask(second.http, "/api/v1/tasks", {"queue": "new"})[1]
+        expect(metrics(cluster.center.http)["baton_queues"], 3)
+
+        for queue in ("a", "b"):
+            cluster.baton("queue", "purge", queue, "--yes")
+            cluster.baton("queue", "remove", queue, "--yes")
+        await_condition(lambda: ask(second.http, "/api/v1/tasks", {"queue": "new"})[0] == 201, PATIENCE, "there is room again")
+
+
+def a_whole_number_may_have_a_decimal_point():
+    with Trio(managers=1) as cluster:
+        task = cluster.baton("produce", "-q", "q", "--json-lines", stdin='{"payload": "x", "priority": 7.0, "ttl": "10y"}').strip()
+        expect(cluster.rows("task", "show", task)[0]["priority"], 7)
+        said(cluster, "produce", "-q", "q", "--json-lines", stdin='{"payload": "x", "priority": 7.5}', code=2)
+
+
+def a_daemon_whose_directory_is_gone_says_so_and_exits():
+    with Trio(managers=1) as cluster:
+        cluster.produce("q", ["x"])
+        for daemon in (cluster.managers[0], cluster.center):
+            daemon.pause()
+            shutil.rmtree(daemon.data)
+            daemon.resume()
+            daemon.await_exit(1)
+            assert "disk almost full" not in daemon.said() and re.search(f"cannot go on .*{daemon.data}", daemon.said()), daemon.said()
+
+
+def a_manager_that_has_just_fallen_silent_counts_for_no_majority():
+    with Copies() as cluster:
+        first, paused, dead = cluster.managers
+        dead.kill()
+        await_condition(lambda: metrics(cluster.center.http)['baton_manager_up{manager="m3"}'] == 0, PATIENCE, "m3 is down")
+        paused.pause()
+        assert "no majority" in said(cluster, "manager", "remove", dead.name, code=4, managers=first.address)
+        paused.kill()
+        assert "nothing has been confirmed" in said(cluster, "produce", "-q", "q", "--timeout", "7s", stdin="x\n", code=5,
+                                                    managers=first.address)
+
+
+def nobody_is_told_that_a_daemon_which_is_cut_off_knows_the_users():
+    with Secured(centers=3, managers=2) as cluster:
+        secret = cluster.add_user("prometheus", "metrics")
+        cluster.add_user("leaver", "look:*")
+        cluster.managers[1].pause()
+        await_condition(lambda: metrics(cluster.leader().http)['baton_manager_up{manager="m2"}'] == 0, PATIENCE, "m2 is down")
+        assert "manager m2 cannot be reached" in said(cluster, "user", "remove", "leaver", managers=cluster.managers[0].address)
+        for center in cluster.centers:
+            center.kill()
+        cluster.center.start()
+        status, text = ask_on(cluster.https(cluster.center), "/metrics", Authorization=f"Bearer {secret}")
+        expect(status, 503)
+        assert "until it has caught up" in text
+
+
+run([at_the_limit_of_queues_the_old_ones_work_and_no_door_adds_one, a_whole_number_may_have_a_decimal_point,
+     a_daemon_whose_directory_is_gone_says_so_and_exits, a_manager_that_has_just_fallen_silent_counts_for_no_majority,
+     nobody_is_told_that_a_daemon_which_is_cut_off_knows_the_users])
