@@ -222,6 +222,7 @@ std::uint32_t Ledger::replicas() const { return tables_->counters.replicas; }
 const Lineage& Ledger::lineage() const { return tables_->counters.lineage; }
 std::uint64_t Ledger::state_hash() const { return tables_->counters.state_hash; }
 
+Uuid Ledger::boot() const { return tables_->counters.boot; }
 Millis Ledger::clock() const { return Millis(tables_->counters.clock_ms); }
 Term Ledger::term() const { return tables_->counters.term; }
 Millis Ledger::real_time() const { return Millis(tables_->counters.real_ms); }

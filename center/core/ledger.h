@@ -53,6 +53,7 @@ class Ledger {
 
   // Returns the center's last monotonic clock reading, or 0 if no entry had one.
   [[nodiscard]] Millis clock() const;
+  [[nodiscard]] Uuid boot() const;         // The boot id of the machine with that clock.
   [[nodiscard]] Millis real_time() const;  // At the last entry. Delays are measured in it.
   [[nodiscard]] TickPlan tick_plan() const;
   // Returns true if work is left over, so that the service must propose a Continue.

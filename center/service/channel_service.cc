@@ -171,6 +171,9 @@ void ChannelService::on_commands(v1::ChannelCommands&& request, std::size_t byte
                                  Reply<v1::ChannelOutcomes> reply) {
   metrics_.commands += static_cast<std::uint64_t>(request.command_size());
   if (draining_) return commands_.refuse(stopping(), reply);
+  for (v1::Command& command : *request.mutable_command()) {
+    if (command.has_created()) timekeeper_.calendar().correct(*command.mutable_created());
+  }
   commands_.on_commands(std::move(request), bytes, reply);
 }
 

@@ -101,6 +101,7 @@ void LedgerHost::lead(Term term) {
   const ClusterId cluster = ledger_.cluster() ? ledger_.cluster() : options_.cluster;
   const std::optional<Millis> away = options_.away(ledger_);
   several_ = away.has_value();
+  rebooted_ = !several_ && ledger_.boot() != options_.boot;
   inherited_ = ledger_.index();
   encode_command(TermStart{term, cluster, options_.boot, clock(), loop_.wall_now(), begins, away,
                            ledger_.cluster() || options_.replicas == 1 ? 0 : options_.replicas},

@@ -120,6 +120,8 @@ class LedgerHost {
   // The last entry before this term, and whether other centers may have written some. REQUIRES: serving().
   [[nodiscard]] Lsn inherited() const { return inherited_; }
   [[nodiscard]] bool is_one_of_several() const { return several_; }
+  // Returns true if only this machine's wall clock has measured the time before this term.
+  [[nodiscard]] bool has_rebooted() const { return rebooted_; }
   // Returns true if it has applied all that it can, and is not saving a snapshot.
   [[nodiscard]] bool is_idle() const { return !saving_ && ledger_.index() == log_->last_index(); }
   [[nodiscard]] const Ledger& ledger() const { return ledger_; }
@@ -170,6 +172,7 @@ class LedgerHost {
   MonoTime no_snapshot_until_{};  // Set when a snapshot has not fitted on the disk.
   bool marking_ = false;          // A marked entry is on its way.
   bool several_ = false;
+  bool rebooted_ = false;
   Lsn inherited_;
   Lsn snapshot_index_;
   std::uint64_t entries_ = 0;

@@ -27,10 +27,27 @@ WallTime Calendar::now() const {
   if (host_.is_one_of_several() &&
       (middle.managers == 0 || std::ranges::any_of(host_.ledger().managers(), is_awaited)))
     return known;
-  const bool jumps_alone = middle.clocks == 1 && is_from_future(middle.low, known);
+  // After a reboot `known` rests on the same clock. That matters only if it would release something.
+  WallTime trusted = known;
+  if (host_.has_rebooted() && compared_at_ == began_at_) {
+    const std::optional<WallTime> next = host_.ledger().tick_plan().calendar_deadline;
+    if (next && *next <= known) trusted = host_.ledger().times().calendar;
+  }
+  const bool jumps_alone = middle.clocks == 1 && is_from_future(middle.low, trusted);
   const bool waits =
       jumps_alone && loop_.now() - compared_at_ < kPatience && misses_a_manager(middle);
-  return waits ? known : middle.low;
+  return waits ? trusted : middle.low;
+}
+
+void Calendar::correct(v1::Created& report) const {
+  const auto correct_time = [this](auto& dated) {
+    const WallTime stored{dated.wall_ms()};
+    if (!is_from_future(stored, running())) return;
+    const WallTime latest = std::max(now(), host_.ledger().times().calendar);
+    if (is_from_future(stored, latest)) dated.set_wall_ms(latest.ms);
+  };
+  correct_time(report);
+  for (v1::CreatedRun& run : *report.mutable_run()) correct_time(run);
 }
 
 // Events are dropped by the earlier of the two middle clocks. They are stamped by the one that has

@@ -29,6 +29,8 @@ class Calendar {
   [[nodiscard]] WallTime now() const;
   // Adds the times by which managers stamp and drop the events of topics.
   void tell(v1::MembersAnswer& members) const;
+  // Dates the tasks of a report now, if their manager has dated them in the future.
+  void correct(v1::Created& report) const;
   // Call this several times a second. Returns true if the ledger's calendar is to be set back to
   // now(), at most once in kPatience.
   [[nodiscard]] bool check();
@@ -41,8 +43,9 @@ class Calendar {
   const Loop& loop_;
   const LedgerHost& host_;
   const ManagerLiveness& liveness_;
-  MonoTime compared_at_ = loop_.now();   // when there last was a second clock, or none was missing
-  MonoTime not_ahead_at_ = loop_.now();  // when there last was no reason to set the calendar back
+  const MonoTime began_at_ = loop_.now();
+  MonoTime compared_at_ = began_at_;   // when there last was a second clock, or none was missing
+  MonoTime not_ahead_at_ = began_at_;  // when there last was no reason to set the calendar back
   // The last time on which the middle clocks agreed while no manager was missing.
   std::optional<std::pair<WallTime, MonoTime>> agreed_;
 };

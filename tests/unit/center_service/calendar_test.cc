@@ -65,6 +65,26 @@ TEST_CASE("the center's machine does not move the calendar while other managers 
   CHECK(world.state_of(task) == v1::DELAYED);
 }
 
+TEST_CASE("a sole center that boots with a clock that is ahead waits for a manager's") {
+  Machines world;
+  const TaskId task = world.produce_for_an_hour_from_now();
+  world.kill_center();
+  world.boot = Uuid{9, 9};
+  REQUIRE(world.start_center().ok());
+  world.loop->jump_wall(kYear.count());
+  world.run(5s);
+  CHECK(world.center->state().ledger.find(task).value().state == TaskState::kDelayed);
+}
+
+TEST_CASE("a task that its manager has dated in the future gets the cluster's time") {
+  Machines world;
+  v1::Command report = created(world.first(), Offset(1), 1, "q");
+  report.mutable_created()->set_wall_ms(world.true_ms() + kYear.count());
+  world.first().send({report});
+  const TaskView task = world.center->state().ledger.find({world.first().shard, Offset(1)}).value();
+  CHECK(std::abs(task.created.ms - world.true_ms()) < 1000);
+}
+
 TEST_CASE("of two clocks, events get the time of the one that has not jumped") {
   Machines world;
   world.set_clocks(1, GENERATE(kYear, -kYear));
