@@ -146,7 +146,7 @@ struct QueueInfo {
 
   std::uint64_t retrying = 0;  // Delayed tasks that wait for a retry.
   // The next five count from the start of the center.
-  std::uint64_t failed_attempts = 0;     // Attempts that were nacked.
+  std::uint64_t failed_attempts = 0;     // Nacks, and tasks given back again and again.
   std::uint64_t timed_out_attempts = 0;  // Attempts whose time limit or lease ran out.
   std::uint64_t failures_in_a_row = 0;   // Attempts of both kinds since the last ack.
   std::string last_failure = {};         // The first 200 bytes of the latest one's reason.

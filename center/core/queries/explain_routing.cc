@@ -36,11 +36,12 @@ AgentSurvey survey_agents(const Tables& tables, const Queue& queue, const Needs&
       }
       // An agent without room opens no lines when it changes its manager.
       const Session& session = tables.sessions[agent.session];
-      session.claims.for_each([&](Token, std::uint32_t row) {
-        const bool may_serve = (names_others && session.lines.empty()) ||
-                               facts_of(tables, tables.rows[row].task).queue == queue.id;
-        on_queue = on_queue || (agent.online && may_serve);
-      });
+      if (agent.online && session.lines.empty()) {
+        session.claims.for_each([&](Token, std::uint32_t row) {
+          on_queue =
+              on_queue || names_others || facts_of(tables, tables.rows[row].task).queue == queue.id;
+        });
+      }
     }
     if (fits) (on_queue ? survey.occupied : survey.elsewhere).push_back(&agent);
     if (!fits && on_queue) survey.unfit.push_back(&agent);

@@ -34,10 +34,14 @@ class LedgerFigures {
   // Failures are counters of the leader's metrics, which must not report those of another leader.
   void begin_term() { failures_ = {}; }
 
-  // Sets the fields of `view` that the ledger leaves unset, but for `longest_wait`.
-  void fill(QueueView& view, MonoTime now, const Ledger::Sees& sees = {}) const {
+  // Sets the fields of `view` that tell of failures and of its flow.
+  void fill(QueueView& view, MonoTime now) const {
     failures_.fill(view, now);
-    progress_.fill(view, time_at(now), std::chrono::floor<Millis>(now - applied_at_), sees);
+    progress_.fill(view, time_at(now));
+  }
+  // Adds why a queue that fill() has found stalled is so.
+  void explain(QueueView& view, MonoTime now, const Ledger::Sees& sees) const {
+    progress_.explain(view, std::chrono::floor<Millis>(now - applied_at_), sees);
   }
   // See PastKeeper::read().
   [[nodiscard]] client::Past past(std::optional<QueueId> queue, client::PastSpan span,

@@ -11,8 +11,10 @@ namespace {
 
 using client::QueueFlow;
 
-// With so many setbacks, a running task is not taken for a long one.
-constexpr std::uint32_t kSetbacksOfFailing = 3;
+// After three failed attempts, a running task is not taken for a long one. A claim that ends in
+// another way weighs less, because workers give their tasks back when they restart.
+constexpr std::uint32_t kWeightOfFailure = 10;
+constexpr std::uint32_t kSetbacksOfFailing = 3 * kWeightOfFailure;
 // A page of 1,000 queues must fit in a frame.
 constexpr std::size_t kStalledReasonBytes = 300;
 // A search may take some milliseconds.
@@ -53,8 +55,11 @@ void QueueProgress::add(const Effects& effects, MonoTime now) {
       row.setbacks = 0;
     } else if (step.from == TaskState::kClaimed && step.to != TaskState::kCancelled &&
                step.cause != Cause::kMigrated) {
-      if (now - row.setback_at > kStalledAfter) row.setbacks = 0;
-      if (std::exchange(row.setback_at, now) != now) ++row.setbacks;
+      const auto index = static_cast<std::uint64_t>(&step - effects.transitions.data());
+      const bool failed =
+          std::ranges::binary_search(effects.failures, index, {}, &FailedAttempt::transition);
+      // The claims of a worker that has died end together, and count once.
+      if (std::exchange(row.setback_at, now) != now) row.setbacks += failed ? kWeightOfFailure : 1;
     }
   }
 }
@@ -94,31 +99,43 @@ TaskId QueueProgress::oldest_waiting(const QueueView& view, const Row& row, Mono
   if (now < row.search_at || (row.found && wait_of(row.found) == Wait::kOther)) return row.found;
   if (now >= searches_counted_until_)
     searches_ = 0, searches_counted_until_ = now + std::chrono::seconds(1);
-  if (++searches_ > kSearchesPerSecond) return row.found;
+  // Half of the searches are reserved for queues of which nothing is known.
+  if (searches_ >= kSearchesPerSecond / (row.found ? 2 : 1)) return row.found;
+  ++searches_;
 
   const bool of_held = view.held > 0;
   const TaskPage page =
       ledger_.list_tasks(view.name, of_held ? TaskState::kHeld : TaskState::kBlocked, {},
                          row.search_from ? to_string(row.search_from) : "",
                          of_held ? 1 : std::min(view.blocked, kTasksPerSearch));
+  Wait worst = row.found ? wait_of(row.found) : Wait::kTime;
   for (const TaskView& task : page.tasks) {
-    if (!row.found || wait_of(task.task) > wait_of(row.found)) row.found = task.task;
+    const bool has_working_children =
+        task.children_open > 0 && task.children_failed == 0 && !of_held;
+    const Wait wait = has_working_children ? Wait::kWork : wait_of(task.task);
+    if (!row.found || wait > worst) row.found = task.task, worst = wait;
+    if (worst == Wait::kOther) break;
   }
-  const bool is_over = page.next.empty() || (row.found && wait_of(row.found) == Wait::kOther);
+  const bool is_over = page.next.empty() || worst == Wait::kOther;
   row.search_from = is_over ? TaskId() : parse_task_id(page.next).value();
   if (is_over) row.search_at = now + kStalledAfter;
   return row.found;
 }
 
-void QueueProgress::fill(QueueView& view, MonoTime now, Millis later,
-                         const Ledger::Sees& sees) const {
+void QueueProgress::fill(QueueView& view, MonoTime now) const {
   if (view.id.value() >= rows_.size()) return;
   const Row& row = rows_[view.id.value()];
   if (!row.since || now - *row.since < kStalledAfter) return;
+  // The attempts have stopped failing once they last three times as long as those that failed.
   const bool keeps_failing =
-      row.setbacks >= kSetbacksOfFailing && now - row.setback_at <= kStalledAfter;
+      row.setbacks >= kSetbacksOfFailing &&
+      now - row.setback_at <=
+          std::max<Duration>(kStalledAfter,
+                             (row.setback_at - *row.since) / row.setbacks * kSetbacksOfFailing);
   const TaskId task = oldest_waiting(view, row, now);
-  const Wait wait = task ? wait_of(task) : Wait::kWork;
+  // Very many queues may lack a worker, and they need no explanation to be judged.
+  const bool lacks_worker = view.ready > 0 && view.claimed == 0;
+  const Wait wait = lacks_worker ? Wait::kWorker : task ? wait_of(task) : Wait::kWork;
   if (wait == Wait::kTime && view.claimed == 0) return;  // So no task is due.
 
   if (keeps_failing || (view.claimed == 0 && wait >= Wait::kWorker)) {
@@ -127,9 +144,13 @@ void QueueProgress::fill(QueueView& view, MonoTime now, Millis later,
     view.flow = wait == Wait::kOther ? QueueFlow::kSlow : QueueFlow::kBusy;
   }
   view.stalled_for = std::chrono::floor<Millis>(now - *row.since);
-  const Result<Explanation> said = task ? ledger_.explain(task, later, sees) : Explanation();
-  if (!said.ok()) return;
   view.stalled_task = task;
+}
+
+void QueueProgress::explain(QueueView& view, Millis later, const Ledger::Sees& sees) const {
+  if (!view.stalled_task) return;
+  const Result<Explanation> said = ledger_.explain(view.stalled_task, later, sees);
+  if (!said.ok()) return;
   view.stalled_because = said.value().because;
   view.stalled_reason = utf8_cut(said.value().sentence, kStalledReasonBytes);
 }

@@ -6,7 +6,6 @@
 
 #include <cstdint>
 #include <optional>
-#include <string>
 #include <vector>
 
 #include "center/core/ledger.h"
@@ -22,13 +21,15 @@ class QueueProgress {
 
   // REQUIRES: `effects` are those of the ledger's last entry.
   void add(const Effects& effects, MonoTime now);
-  // Sets `flow` and the fields that begin with `stalled`. `later` and `sees` are as for explain().
-  void fill(QueueView& view, MonoTime now, Millis later, const Ledger::Sees& sees) const;
+  // Sets `flow`, `stalled_for` and `stalled_task`.
+  void fill(QueueView& view, MonoTime now) const;
+  // Adds the explanation of that task. `later` and `sees` are as for Ledger::explain().
+  void explain(QueueView& view, Millis later, const Ledger::Sees& sees) const;
 
  private:
   struct Row {
     std::optional<MonoTime> since;  // unset while no task is due
-    // The entries since then in which claims have ended without finishing their tasks, and the last.
+    // The weight of the claims that have ended since then without finishing, and when the last did.
     std::uint32_t setbacks = 0;
     MonoTime setback_at{};
     // Blocked and held tasks have no index, so the search for one is rare, and its result is kept.

@@ -66,7 +66,7 @@ void narrow_to_sight(ConsumerInfo& consumer, const Caller& caller) {
 void ListQueries::fill(const v1::Query& query, const Caller& caller, v1::Answer& answer) const {
   switch (query.what_case()) {
     case v1::Query::kQueueShow:
-      return show_queue(query.queue_show().queue(), answer);
+      return show_queue(query.queue_show().queue(), answer, &caller);
     case v1::Query::kTaskList:
       return list_tasks(query.task_list(), caller, answer);
     case v1::Query::kQueueList:
@@ -145,19 +145,24 @@ void ListQueries::list_queues(const v1::QueueList& query, const Caller& caller,
                               v1::Answer& answer) const {
   QueuePage page = find_queues(ledger(), query, caller);
   for (QueueView& queue : page.queues) {
-    host_.figures().fill(queue, loop_.now(), caller.sight());
+    host_.figures().fill(queue, loop_.now());
+    host_.figures().explain(queue, loop_.now(), caller.sight());
     encode_view(queue, host_.since_entry(), answer.mutable_queues()->add_queue());
   }
   answer.mutable_queues()->set_next(page.next);
 }
 
-void ListQueries::show_queue(const std::string& queue, v1::Answer& answer) const {
+void ListQueries::show_queue(const std::string& queue, v1::Answer& answer,
+                             const Caller* caller) const {
   const Result<QueueDetailView> found = ledger().find_queue(queue);
   if (!found.ok()) return set_status(found.status(), &answer);
   QueueDetailView detail = found.value();
-  // The caller may have a right on this queue alone.
-  host_.figures().fill(detail.queue, loop_.now(),
-                       [&queue](std::string_view name) { return name == queue; });
+  host_.figures().fill(detail.queue, loop_.now());
+  if (caller != nullptr && caller->sees(queue)) {
+    host_.figures().explain(detail.queue, loop_.now(), caller->sight());
+  } else {
+    detail.queue.stalled_task = {};
+  }
   encode_view(detail, host_.since_entry(), answer.mutable_queue());
 }
 

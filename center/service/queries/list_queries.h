@@ -28,7 +28,9 @@ class ListQueries {
 
   // Any other kind of query gets invalid_argument. Lists have only what the caller may see.
   void fill(const v1::Query& query, const Caller& caller, v1::Answer& answer) const;
-  void show_queue(const std::string& queue, v1::Answer& answer) const;
+  // Only a `caller` who may look at the queue learns why it has stalled.
+  void show_queue(const std::string& queue, v1::Answer& answer,
+                  const Caller* caller = nullptr) const;
   void show_agent(const std::string& name, v1::Answer& answer) const;
 
  private:

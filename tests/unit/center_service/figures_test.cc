@@ -48,7 +48,8 @@ struct Figures : test::LedgerDriver {
   QueueView shown(const std::string& queue = "q") {
     QueueView view = ledger().find_queue(queue).value().queue;
     failures.fill(view, now);
-    progress.fill(view, now, 0ms, {});
+    progress.fill(view, now);
+    progress.explain(view, 0ms, {});
     return view;
   }
   Steps past(const std::string& queue, PastSpan span = PastSpan::kHour) {
@@ -269,16 +270,20 @@ TEST_CASE("tasks behind a dead one stop their queue, and tasks behind a delayed 
 TEST_CASE("a task that is given back again and again fails, and its queue is not busy") {
   Figures w;
   w.make(1);
-  for (const std::uint64_t failures : {0U, 0U, 1U, 2U}) {
-    w.now += 15s;
+  const Millis attempt = GENERATE(15s, 90s);
+  for (const std::uint64_t failures : {0U, 0U, 1U, 2U, 3U}) {
+    w.now += attempt;
     Operation release = w.ending(OperationKind::kRelease, w.claim());
     release.started = true;
     w.end({release});
     CHECK(w.shown().failed_attempts == failures);
   }
   w.claim();
+  w.now += attempt;
   CHECK(w.shown().flow == QueueFlow::kStopped);
   CHECK(w.shown().last_failure == "the task is given back again and again");
+  w.now += 10 * attempt;
+  CHECK(w.shown().flow == QueueFlow::kBusy);
 }
 
 TEST_CASE("a center that applies entries late charts them at their own time") {
