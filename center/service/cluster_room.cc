@@ -6,8 +6,10 @@
 namespace baton::center {
 namespace {
 
+constexpr std::size_t kDeletionMarkBytes = 16;
+
 // Returns how full the catalog may be after this item has grown. An item of AMQP that exists may grow
-// for longer, because consuming from a queue and deleting it both add to its item.
+// for longer, because consuming from a queue adds to its item.
 std::size_t catalog_limit_for(std::string_view item, bool is_new) {
   if (item.starts_with("user/") || item.starts_with("secret/")) return kCatalogBytesMax;
   const bool of_topic = item.starts_with("topic/") || item.starts_with("subscription/");
@@ -40,9 +42,16 @@ Status ClusterRoom::check_queue(const v1::Command& command) {
   // A name that only consumers have used takes memory too, but must not keep a producer out.
   const std::string& demanded = command.demand().queue();
   if (!demanded.empty() && !ledger_.knows_queue_name(demanded))
-    return {ErrorCode::kRetryLater, no_new_queue()};
-  const std::string& name = command.has_set_queue() ? command.set_queue().queue()
-                                                    : command.write_catalog().set_queue().queue();
+    return {
+        ErrorCode::kRetryLater,
+        "queue '" + demanded +
+            "' does not exist yet, and consumers cannot name more queues than --queues-max allows"};
+  std::string name = command.has_set_queue() ? command.set_queue().queue()
+                                             : command.write_catalog().set_queue().queue();
+  for (const v1::CatalogItem& item : command.write_catalog().item()) {
+    if (item.name().starts_with("subscription/") && item.version() == 0)
+      name = item.name().substr(item.name().find(' ') + 1);
+  }
   if (name.empty() || ledger_.find_queue(name).ok() || summary().no_new_queue().empty()) return {};
   return {ErrorCode::kTooLarge, no_new_queue()};
 }
@@ -58,7 +67,9 @@ Result<std::size_t> ClusterRoom::reserve_catalog(const v1::WriteCatalog& write) 
     after += item.name().size() + item.value().size();
     limit = std::min(limit, catalog_limit_for(item.name(), stored == nullptr));
   }
-  if (after <= before) return std::size_t{0};
+  // Marking a queue as deleted adds a few bytes before it frees them all.
+  const bool of_queue = before > 0 && limit < kCatalogBytesMax - kCatalogReserveBytes;
+  if (after <= before + (of_queue ? kDeletionMarkBytes : 0)) return std::size_t{0};
   if (ledger_.shared_use().catalog_bytes + catalog_reserved_ + after - before > limit) {
     return Status(ErrorCode::kTooLarge,
                   "the catalog is full at " + std::to_string(limit >> 20) +

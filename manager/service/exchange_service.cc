@@ -149,7 +149,7 @@ void put_message_counts(const v1::PositionsAnswer& counts, v1::ExchangePage& pag
 }
 
 // Adds the next deletions to `write`. Bindings to a removed exchange become void, and a door sweeps them.
-Result<v1::ExchangeChanged> plan_exchange_change(const CatalogCopy& catalog,
+Result<v1::ExchangeChanged> plan_exchange_change(const CatalogCopy& catalog, const Caller& caller,
                                                  const v1::ExchangeChange& change,
                                                  v1::WriteCatalog& write) {
   BATON_RETURN_IF_ERROR(validate_exchange_name(change.name()));
@@ -179,6 +179,7 @@ Result<v1::ExchangeChanged> plan_exchange_change(const CatalogCopy& catalog,
     const auto binding =
         parsed_item<v1::StoredBinding>(catalog, at->first).value_or(v1::StoredBinding());
     const bool matches =
+        (caller.rights->on(binding.destination()) & right::kOperate) != 0 &&
         (change.destination().empty() || change.destination() == binding.destination()) &&
         (!change.has_key() || change.key() == binding.key());
     keeps_a_binding |= !matches;
@@ -211,9 +212,9 @@ Status ExchangeService::change(const v1::Query& query, Reply<v1::Answer> reply) 
   v1::CatalogWrite& write = *request.mutable_catalog_write();
   *write.mutable_stamp() = query.stamp();
   v1::Answer answer;
-  BATON_ASSIGN_OR_RETURN(
-      *answer.mutable_exchange_changed(),
-      plan_exchange_change(catalog_, query.exchange_change(), *write.mutable_write()));
+  BATON_ASSIGN_OR_RETURN(*answer.mutable_exchange_changed(),
+                         plan_exchange_change(catalog_, context_.caller_of(reply.connection()),
+                                              query.exchange_change(), *write.mutable_write()));
   if (write.write().item().empty()) {
     reply(answer);
     return {};

@@ -52,6 +52,8 @@ def an_operator_removes_bindings_and_exchanges() -> None:
     for key in ("gone", "kept"):
         bind("junk", "few", key)
     CLUSTER.baton("exchange", "remove", "junk", code=2)
+    CLUSTER.add_user("tenant", "operate:junk")
+    CLUSTER.run_as("tenant", "exchange", "unbind", "junk", "--yes", code=3)
     assert CLUSTER.rows("exchange", "unbind", "junk", "few", "--key", "gone", "--yes") == [{"exchange": "junk", "bindings_removed": 1}]
     assert CLUSTER.rows("exchange", "unbind", "junk", "many", "--yes")[0]["bindings_removed"] == 70
     CLUSTER.baton("exchange", "unbind", "junk", "many", "--yes", code=3)

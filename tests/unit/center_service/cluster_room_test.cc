@@ -39,17 +39,18 @@ TEST_CASE("bindings leave room in the catalog for topics, and topics for users")
   CHECK(fill(room, "binding/x 1") == 1);
 }
 
-TEST_CASE("at the limit of queues, no setting, declaration or consumer adds one") {
+TEST_CASE("at the limit of queues, no setting, declaration, consumer or subscription adds one") {
   const baton::testing::ManualLoop loop;
   test::LedgerDriver world;
   test::TestManager manager = world.manager(1);
   world.create(manager, 1, "old");
   ClusterRoom room(loop, world.ledger(), 1);
   const std::string name = GENERATE("old", "new");
-  std::array<v1::Command, 3> commands;
+  std::array<v1::Command, 4> commands;
   commands[0].mutable_set_queue()->set_queue(name);
   commands[1].mutable_write_catalog()->mutable_set_queue()->set_queue(name);
   commands[2].mutable_demand()->set_queue(name);
+  commands[3].mutable_write_catalog()->add_item()->set_name("subscription/t " + name);
 
   for (const v1::Command& command : commands)
     CHECK(room.check_queue(command).ok() == (name == "old"));
