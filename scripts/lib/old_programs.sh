@@ -20,9 +20,11 @@ programs_of() {
 }
 
 # build_programs_of VERSION: builds them from git history, unless they are there. The folder appears whole or not at all.
+# The newest release also leaves its Debian package beside that folder, as baton.deb.
 build_programs_of() (
-  local commit="${RELEASE_COMMITS[$1]:-}" programs tree
+  local commit="${RELEASE_COMMITS[$1]:-}" programs tree package=""
   programs="$(programs_of "$1")"
+  [[ "$1" != "${RELEASES[-1]}" ]] || ! command -v dpkg > /dev/null || package="${programs%/*}/baton.deb"
   if [[ -z "$commit" ]]; then
     echo "There is no release '$1'. There are: ${RELEASES[*]}" >&2
     exit 1
@@ -30,7 +32,7 @@ build_programs_of() (
   mkdir -p "${programs%/*}"
   exec 8> "${programs%/*}/lock"
   flock 8
-  [[ ! -d "$programs" ]] || exit 0
+  [[ ! -d "$programs" || ! -e "${package:-$programs}" ]] || exit 0
   # If git refuses the checkout, it says why.
   [[ ! -e .git ]] || git rev-parse --git-dir > /dev/null || exit 1
   if ! git cat-file -e "$commit^{commit}" 2> /dev/null; then
@@ -47,5 +49,9 @@ build_programs_of() (
   # Not optimised, which takes a fraction of the time: the programs only have to be right.
   cmake -S "$tree" --preset release -DBUILD_TESTING=OFF -DCMAKE_BUILD_TYPE=None -DCMAKE_UNITY_BUILD=ON > /dev/null
   scripts/lib/build.py "$tree/build/release" baton baton_center baton_manager
-  mv "$tree/build/release/bin" "$programs"
+  if [[ -n "$package" ]]; then
+    scripts/lib/build.py "$tree/build/release" baton_product
+    mv "$("$tree/scripts/package.sh" --build "$tree/build/release")" "$package"
+  fi
+  [[ -d "$programs" ]] || mv "$tree/build/release/bin" "$programs"
 )
