@@ -117,7 +117,7 @@ void AsioDial::shake_hands(std::size_t at, AsioSocketPtr socket) {
         try_next();
       });
   Tls& tls = *shared_->tls;
-  handshake_->start_dialled(tls.is_daemon() ? TlsFilter::of_daemon(tls.context())
+  handshake_->start_dialled(tls.is_daemon() ? TlsFilter::of_daemon(tls.context(), address_.host)
                                             : TlsFilter::of_client(tls.context(), address_.host));
 }
 

@@ -20,6 +20,19 @@ bool refuses_certificate(int alert) {
          alert == SSL_AD_CERTIFICATE_REQUIRED;
 }
 
+std::string as_in_certificates(std::string host) {
+  host = host.substr(0, host.find('%'));  // the interface of a link-local address
+  if (host.size() > 1 && host.ends_with('.')) host.pop_back();
+  return host;
+}
+
+// RFC 6066 allows no address there.
+void send_server_name(SSL* ssl, std::string host) {
+  const Owned<ASN1_OCTET_STRING, ASN1_OCTET_STRING_free> address(a2i_IPADDRESS(host.c_str()));
+  if (!host.empty() && !address)
+    SSL_ctrl(ssl, SSL_CTRL_SET_TLSEXT_HOSTNAME, TLSEXT_NAMETYPE_host_name, host.data());
+}
+
 }  // namespace
 
 // Lets OpenSSL read input_ and write output_, which saves the copies of its memory BIOs.
@@ -76,8 +89,7 @@ std::unique_ptr<TlsFilter> TlsFilter::accepting(const TlsContext& context) {
 
 std::unique_ptr<TlsFilter> TlsFilter::of_client(const TlsContext& context, std::string host) {
   std::unique_ptr<TlsFilter> filter(new TlsFilter(context));
-  host = host.substr(0, host.find('%'));  // the interface of a link-local address
-  if (host.size() > 1 && host.ends_with('.')) host.pop_back();
+  host = as_in_certificates(std::move(host));
   X509_VERIFY_PARAM* wanted = SSL_get0_param(filter->ssl_);
   if (X509_VERIFY_PARAM_set1_ip_asc(wanted, host.c_str()) == 1) return filter;
   // The subject is free text, which a company may let its users choose.
@@ -87,12 +99,13 @@ std::unique_ptr<TlsFilter> TlsFilter::of_client(const TlsContext& context, std::
   if (host.empty() || host.starts_with('.') ||
       X509_VERIFY_PARAM_set1_host(wanted, host.data(), host.size()) != 1)
     filter->failure_ = {ErrorCode::kInvalidArgument, "no certificate can have this host name"};
-  SSL_ctrl(filter->ssl_, SSL_CTRL_SET_TLSEXT_HOSTNAME, TLSEXT_NAMETYPE_host_name, host.data());
+  send_server_name(filter->ssl_, std::move(host));
   return filter;
 }
 
-std::unique_ptr<TlsFilter> TlsFilter::of_daemon(const TlsContext& context) {
+std::unique_ptr<TlsFilter> TlsFilter::of_daemon(const TlsContext& context, std::string host) {
   std::unique_ptr<TlsFilter> filter(new TlsFilter(context));
+  send_server_name(filter->ssl_, as_in_certificates(std::move(host)));
   SSL_set_alpn_protos(filter->ssl_, reinterpret_cast<const unsigned char*>(kDaemonProtocols.data()),
                       kDaemonProtocols.size());
   return filter;

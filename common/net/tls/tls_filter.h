@@ -27,7 +27,8 @@ class TlsFilter {
   // A client verifies that the certificate is for `host`.
   static std::unique_ptr<TlsFilter> of_client(const TlsContext& context, std::string host);
   // A daemon looks at principal() instead, because it often knows only the other's address.
-  static std::unique_ptr<TlsFilter> of_daemon(const TlsContext& context);
+  // Both send a host name as SNI, by which a proxy may route.
+  static std::unique_ptr<TlsFilter> of_daemon(const TlsContext& context, std::string host = {});
   ~TlsFilter();
   TlsFilter(const TlsFilter&) = delete;
   TlsFilter& operator=(const TlsFilter&) = delete;

@@ -2,13 +2,15 @@
 """`baton cert`, judged by `openssl`, and the flags that daemons refuse."""
 import json
 import shutil
+import socket
 import tempfile
 import time
 from pathlib import Path
 
 from secured import cert, issue, openssl, run_program
 from centers import run
-from operator_tools import expect
+from operator_tools import PATIENCE, expect, running
+from trio import BIN
 
 FOLDER = Path(tempfile.mkdtemp(prefix="baton-test-")) / "a folder"
 FILES = (".toml", "/ca.crt", "/tls.crt", "/tls.key")  # of a daemon
@@ -97,9 +99,21 @@ def a_daemon_does_not_start_half_protected() -> None:
         assert words in said, said
 
 
+def a_daemon_sends_the_name_that_it_dials_but_no_address() -> None:
+    out = made("names")
+    for host, is_sent in (("localhost", True), ("127.0.0.1", False)):
+        with socket.create_server(("127.0.0.1", 0)) as center, running([
+                BIN / "baton-manager", "--listen", "127.0.0.1:0", "--center", f"{host}:{center.getsockname()[1]}", "--data", out / "data",
+                "--tls-dir", out / "h1/manager"], out / "log"):
+            center.settimeout(PATIENCE)
+            with center.accept()[0] as link:
+                expect(host.encode() in link.recv(4096), is_sent)
+
+
 if __name__ == "__main__":
     try:
         run([init_makes_a_folder_for_each_host_that_openssl_accepts, add_and_renew_change_only_what_they_name,
-             show_refuses_what_no_handshake_would_take, a_start_waits_for_the_rest_of_a_copy, a_daemon_does_not_start_half_protected])
+             show_refuses_what_no_handshake_would_take, a_start_waits_for_the_rest_of_a_copy, a_daemon_does_not_start_half_protected,
+             a_daemon_sends_the_name_that_it_dials_but_no_address])
     finally:
         shutil.rmtree(FOLDER.parent)
