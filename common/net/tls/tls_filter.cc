@@ -6,6 +6,7 @@
 #include <openssl/ssl.h>
 
 #include "common/base/check.h"
+#include "common/base/text/visible.h"
 #include "common/net/tls/certificate.h"
 
 namespace baton {
@@ -31,6 +32,19 @@ void send_server_name(SSL* ssl, std::string host) {
   const Owned<ASN1_OCTET_STRING, ASN1_OCTET_STRING_free> address(a2i_IPADDRESS(host.c_str()));
   if (!host.empty() && !address)
     SSL_ctrl(ssl, SSL_CTRL_SET_TLSEXT_HOSTNAME, TLSEXT_NAMETYPE_host_name, host.data());
+}
+
+// Lists the hosts in the other end's certificate, also if that was refused.
+std::string names_shown(const SSL* ssl) {
+  constexpr std::size_t kTextBytesMax = 1024;
+  const X509* shown = sk_X509_value(SSL_get0_verified_chain(ssl), 0);
+  if (shown == nullptr) return "";
+  std::string text;
+  for (const std::string& host : hosts_of(*shown)) {
+    if (text.size() > kTextBytesMax) return text + ", ...";
+    text += (text.empty() ? "; it is for " : ", ") + visible(host);
+  }
+  return text.empty() ? "; it has no host among its alternative names" : text;
 }
 
 }  // namespace
@@ -165,9 +179,12 @@ Status TlsFilter::fail() {
   const int alert = ERR_GET_REASON(ERR_peek_last_error()) - SSL_AD_REASON_OFFSET;
   const std::string reason = take_openssl_reason();
   if (const long verdict = SSL_get_verify_result(ssl_); verdict != X509_V_OK) {
+    const bool is_for_others =
+        verdict == X509_V_ERR_HOSTNAME_MISMATCH || verdict == X509_V_ERR_IP_ADDRESS_MISMATCH;
     failure_ = {ErrorCode::kUnauthenticated,
                 std::string("the other end's certificate does not pass: ") +
-                    X509_verify_cert_error_string(verdict)};
+                    X509_verify_cert_error_string(verdict) +
+                    (is_for_others ? names_shown(ssl_) : "")};
   } else if (refuses_certificate(alert)) {
     failure_ = {
         ErrorCode::kUnauthenticated,

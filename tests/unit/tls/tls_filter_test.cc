@@ -64,6 +64,18 @@ TEST_CASE("a client takes a certificate only for the host that it dialled") {
   }
 }
 
+TEST_CASE("a client that dialled another host learns the names in the certificate") {
+  const Issuer issuer;
+  const auto refusal = [&, host = GENERATE(as<std::string>(), "h2.test", "10.0.0.2")](
+                           const std::vector<std::string>& names) {
+    return connected(issuer.trust(), issuer.files(manager("m1"), names), host)
+        .client.failure.message();
+  };
+  CHECK_THAT(refusal({"h1.test", "10.0.0.1"}), Contains("mismatch; it is for h1.test, 10.0.0.1"));
+  CHECK_THAT(refusal({}), Contains("mismatch; it has no host"));
+  CHECK(refusal(std::vector<std::string>(500, "h1.test")).size() < 1200);
+}
+
 TEST_CASE("both ends learn whose certificate was refused") {
   const Issuer issuer;
   const auto spoiled = [&, expired = GENERATE(true, false)](const Principal& principal) {
