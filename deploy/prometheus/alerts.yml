@@ -171,10 +171,10 @@ groups:
           summary: "More than 5% of attempts are cut off"
           description: "Workers die, or leases or timeouts are too short. Work may be done twice."
       - alert: BatonCertificateEnding
-        expr: baton_tls_remaining_seconds <= 30 * 86400
+        expr: baton_tls_remaining_seconds <= 30 * 86400 unless baton_tls_remaining_seconds > baton_tls_lifetime_seconds / 10
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.file }} of {{ $labels.instance }} ends within 30 days"
+          summary: "{{ $labels.file }} of {{ $labels.instance }} ends in {{ $value | humanizeDuration }}"
           description: "baton cert renew makes a new tls.crt. docs/security.md tells how to replace an authority."
       - alert: BatonTlsFilesRefused
         expr: baton_tls_files_refused == 1

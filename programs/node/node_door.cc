@@ -22,10 +22,12 @@ constexpr Duration kRestMax = std::chrono::seconds(10);
 
 void add_tls_metrics(MetricList& list, Tls& tls, const AccessCounts& refusals, WallTime now) {
   const TlsContext& used = tls.context();
-  for (const auto& [file, expires] :
-       {std::pair("tls.crt", used.expires()), std::pair("ca.crt", used.authority_expires())}) {
+  for (const auto& [file, valid] :
+       {std::pair("tls.crt", used.validity()), std::pair("ca.crt", used.authority_validity())}) {
     list.gauge("baton_tls_remaining_seconds", "Until the certificate or an issuer of it ends.",
-               static_cast<double>(expires.ms - now.ms) / 1000, {{"file", file}});
+               static_cast<double>(valid.until.ms - now.ms) / 1000, {{"file", file}});
+    list.gauge("baton_tls_lifetime_seconds", "From the start to the end of that certificate.",
+               static_cast<double>(valid.until.ms - valid.from.ms) / 1000, {{"file", file}});
   }
   list.gauge("baton_tls_files_refused", "1 while the files in --tls-dir cannot be used, else 0.",
              tls.refuses_files());
@@ -122,7 +124,8 @@ std::vector<http::ReadyCheck> NodeDoor::checks() const {
   if (!tls_) return checks;
   // Probes come in plain, and the links that are open stay open, so no other check would notice.
   const TlsContext& used = tls_->context();
-  const bool has_expired = std::min(used.expires(), used.authority_expires()) <= loop_.wall_now();
+  const bool has_expired =
+      std::min(used.expires(), used.authority_validity().until) <= loop_.wall_now();
   checks.push_back(
       {"certificate", has_expired ? "this daemon's certificate or its issuer has expired" : ""});
   return checks;

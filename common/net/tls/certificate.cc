@@ -47,6 +47,12 @@ std::vector<std::string> names_of(const X509& certificate, int wanted) {
   return names;
 }
 
+WallTime wall_time_of(const ASN1_TIME* written) {
+  std::tm time{};
+  if (ASN1_TIME_to_tm(written, &time) != 1) return {};
+  return {std::int64_t{::timegm(&time)} * 1000};
+}
+
 }  // namespace
 
 Result<std::string> read_pem_file(const std::string& path) {
@@ -118,10 +124,11 @@ std::string subject_of(const X509& certificate) {
   return text.data();
 }
 
+WallTime start_of(const X509& certificate) {
+  return wall_time_of(X509_get0_notBefore(&certificate));
+}
 WallTime expiry_of(const X509& certificate) {
-  std::tm time{};
-  if (ASN1_TIME_to_tm(X509_get0_notAfter(&certificate), &time) != 1) return {};
-  return {std::int64_t{::timegm(&time)} * 1000};
+  return wall_time_of(X509_get0_notAfter(&certificate));
 }
 
 std::string take_openssl_reason() {

@@ -38,6 +38,7 @@ std::optional<Principal> principal_of(const X509& certificate);
 // Returns its host names and addresses.
 std::vector<std::string> hosts_of(const X509& certificate);
 std::string subject_of(const X509& certificate);  // for people
+WallTime start_of(const X509& certificate);
 WallTime expiry_of(const X509& certificate);
 
 // Returns OpenSSL's reason for this thread's last failure, and forgets it.

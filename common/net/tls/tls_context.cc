@@ -64,14 +64,18 @@ void configure(SSL_CTX* context) {
   SSL_CTX_set_verify(context, SSL_VERIFY_PEER, nullptr);
 }
 
-// Returns when the authority ends, or the first of the trusted ones above it.
-WallTime first_end_from(X509* authority, X509_STORE_CTX& trusted) {
-  WallTime end = expiry_of(*authority);
+Validity validity_of(const X509& certificate) {
+  return {start_of(certificate), expiry_of(certificate)};
+}
+
+// Looks at the authority and at the trusted ones above it.
+Validity first_end_from(X509* authority, X509_STORE_CTX& trusted) {
+  Validity end = validity_of(*authority);
   Certificate above;
   for (int i = 0; i < kIssuersMax && X509_self_signed(authority, 0) != 1; ++i) {
     if (X509_STORE_CTX_get1_issuer(&authority, &trusted, authority) != 1) break;
     above.reset(authority);
-    end = std::min(end, expiry_of(*above));
+    end = std::min(end, validity_of(*above));
   }
   ERR_clear_error();
   return end;
@@ -127,7 +131,7 @@ Status TlsContext::use_own_pair() {
     return unusable(path("tls.key") + " is not the key of the first certificate in " +
                     path("tls.crt"));
   }
-  expires_ = expiry_of(*chain.front());
+  validity_ = validity_of(*chain.front());
   bool taken = SSL_CTX_use_cert_and_key(native(), chain.front().get(), key.get(), nullptr, 1) == 1;
   for (std::size_t i = 1; taken && i < chain.size(); ++i)
     taken = SSL_CTX_add1_chain_cert(native(), chain[i].get()) == 1;
@@ -143,11 +147,12 @@ Status TlsContext::check_daemon(Principal::Role role) {
                     (named ? ", but has " + named->uri() : ""));
   }
   principal_ = *named;
-  BATON_RETURN_IF_ERROR(check_chain(X509_PURPOSE_SSL_SERVER));
-  return check_chain(X509_PURPOSE_SSL_CLIENT);
+  BATON_RETURN_IF_ERROR(check_chain(X509_PURPOSE_SSL_SERVER).status());
+  BATON_ASSIGN_OR_RETURN(authority_validity_, check_chain(X509_PURPOSE_SSL_CLIENT));
+  return {};
 }
 
-Status TlsContext::check_chain(int purpose) {
+Result<Validity> TlsContext::check_chain(int purpose) const {
   STACK_OF(X509)* between = nullptr;
   SSL_CTX_get0_chain_certs(native(), static_cast<void*>(&between));
   const Owned<X509_STORE_CTX, X509_STORE_CTX_free> check(X509_STORE_CTX_new());
@@ -159,7 +164,7 @@ Status TlsContext::check_chain(int purpose) {
     const int error = X509_STORE_CTX_get_error(check.get());
     const bool by_clock =
         error == X509_V_ERR_CERT_HAS_EXPIRED || error == X509_V_ERR_CERT_NOT_YET_VALID;
-    return {
+    return Status{
         by_clock ? ErrorCode::kUnavailable : ErrorCode::kInvalidArgument,
         path("tls.crt") + " does not pass with " + path("ca.crt") + ": " +
             X509_verify_cert_error_string(error) +
@@ -168,15 +173,12 @@ Status TlsContext::check_chain(int purpose) {
   }
   const STACK_OF(X509)* chain = X509_STORE_CTX_get0_chain(check.get());
   const int top = sk_X509_num(chain) - 1;
-  authority_expires_ = first_end_from(sk_X509_value(chain, top), *check);
-  for (int i = 1; i < top; ++i)
-    authority_expires_ = std::min(authority_expires_, expiry_of(*sk_X509_value(chain, i)));
+  Validity first = first_end_from(sk_X509_value(chain, top), *check);
+  for (int i = 1; i < top; ++i) first = std::min(first, validity_of(*sk_X509_value(chain, i)));
   // That chain ends at the first authority in ca.crt. A client may need all that we send.
-  for (int i = 0; i < sk_X509_num(between); ++i) {
-    authority_expires_ =
-        std::min(authority_expires_, first_end_from(sk_X509_value(between, i), *check));
-  }
-  return {};
+  for (int i = 0; i < sk_X509_num(between); ++i)
+    first = std::min(first, first_end_from(sk_X509_value(between, i), *check));
+  return first;
 }
 
 }  // namespace baton

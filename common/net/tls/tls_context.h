@@ -26,6 +26,13 @@ struct TlsFiles {
   friend bool operator==(const TlsFiles&, const TlsFiles&) = default;
 };
 
+// When a certificate is valid. Of two, the lesser ends first.
+struct Validity {
+  WallTime from;
+  WallTime until;
+  friend bool operator<(const Validity& a, const Validity& b) { return a.until < b.until; }
+};
+
 class TlsContext {
  public:
   using Ptr = std::shared_ptr<const TlsContext>;
@@ -38,12 +45,13 @@ class TlsContext {
   [[nodiscard]] const TlsFiles& files() const { return files_; }
   [[nodiscard]] ssl_ctx_st* native() const { return native_.get(); }
 
-  [[nodiscard]] WallTime expires() const { return expires_; }  // if it has a certificate
+  [[nodiscard]] WallTime expires() const { return validity_.until; }  // if it has a certificate
 
   // These are for daemons.
   [[nodiscard]] const Principal& principal() const { return principal_; }
-  // Returns when the first of the authorities above the certificate expires.
-  [[nodiscard]] WallTime authority_expires() const { return authority_expires_; }
+  [[nodiscard]] Validity validity() const { return validity_; }
+  // Returns that of the authority above the certificate that expires first.
+  [[nodiscard]] Validity authority_validity() const { return authority_validity_; }
 
  private:
   TlsContext() = default;
@@ -51,13 +59,14 @@ class TlsContext {
   Status trust_authorities();
   Status use_own_pair();
   Status check_daemon(Principal::Role role);
-  Status check_chain(int purpose);
+  // Returns the validity of the authority that expires first.
+  [[nodiscard]] Result<Validity> check_chain(int purpose) const;
 
   TlsFiles files_;
   std::shared_ptr<ssl_ctx_st> native_;
   Principal principal_;
-  WallTime expires_;
-  WallTime authority_expires_;
+  Validity validity_;
+  Validity authority_validity_;
 };
 
 }  // namespace baton

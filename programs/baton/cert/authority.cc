@@ -30,7 +30,9 @@ Certificate new_certificate(const std::string& common_name, EVP_PKEY& key, WallT
   BATON_CHECK(made && serial && BN_rand(serial.get(), kSerialBits, 0, 0) == 1);
   X509_set_version(made.get(), X509_VERSION_3);
   BN_to_ASN1_INTEGER(serial.get(), X509_get_serialNumber(made.get()));
-  ASN1_TIME_set(X509_getm_notBefore(made.get()), (now.ms - kBackdated.count()) / 1000);
+  // A short certificate must not begin with most of its lifetime gone, or it would raise an alert.
+  const auto backdated_ms = std::min<std::int64_t>(kBackdated.count(), until.ms - now.ms);
+  ASN1_TIME_set(X509_getm_notBefore(made.get()), (now.ms - backdated_ms) / 1000);
   ASN1_TIME_set(X509_getm_notAfter(made.get()), until.ms / 1000);
   X509_NAME_add_entry_by_NID(X509_get_subject_name(made.get()), NID_commonName, MBSTRING_ASC,
                              reinterpret_cast<const unsigned char*>(common_name.data()),

@@ -205,6 +205,18 @@ tests:
           - {labels: '{alertname="BatonCertificateEnding"}', value: 1}
           - {labels: '{alertname="BatonTlsFilesRefused"}', value: 1}
 
+  - name: a short certificate warns in the last tenth of its lifetime, and a long one no earlier than 30 days ahead
+    interval: 1m
+    input_series:
+      - {series: 'up{job="baton-center"}', values: '1x20'}
+      - {series: 'baton_tls_remaining_seconds{instance="m1",file="tls.crt"}', values: '8641x10 8640x10'}
+      - {series: 'baton_tls_lifetime_seconds{instance="m1",file="tls.crt"}', values: '86400x20'}
+      - {series: 'baton_tls_remaining_seconds{instance="m1",file="ca.crt"}', values: '2592001x10 2592000x10'}
+      - {series: 'baton_tls_lifetime_seconds{instance="m1",file="ca.crt"}', values: '315360000x20'}
+    promql_expr_test:
+      - {expr: 'count_over_time(ALERTS{alertstate="firing"}[10m])', eval_time: 10m, exp_samples: []}
+      - {expr: 'count(ALERTS{alertname="BatonCertificateEnding"})', eval_time: 20m, exp_samples: [{labels: '{}', value: 2}]}
+
   - name: a sealed topic and lost events alert across a change of leader, the loss for an hour
     interval: 1m
     input_series:

@@ -60,6 +60,13 @@ def a_daemon_is_not_ready_while_its_certificate_has_expired() -> None:
             await_condition(lambda: "[-]" not in readiness(daemon), PATIENCE, f"{daemon.name} is ready again")
 
 
+def a_new_certificate_of_an_hour_has_half_of_its_lifetime_left() -> None:
+    with Secured() as cluster:
+        cert("renew", "--out", cluster.certs, "--valid", "1h")
+        await_metrics(cluster.center, {'baton_tls_lifetime_seconds{file="tls.crt"}': 7200,
+                                       'baton_tls_lifetime_seconds{file="ca.crt"}': 3651 * 86400})
+
+
 def renewed_files_are_taken_up_also_behind_a_swapped_link() -> None:
     with Secured() as cluster:
         manager, link = cluster.door(), cluster.folder / "mounted"
@@ -160,5 +167,5 @@ def the_authority_is_replaced() -> None:
 
 if __name__ == "__main__":
     run([renewed_files_are_taken_up_also_behind_a_swapped_link, a_plain_cluster_changes_over,
-         a_daemon_is_not_ready_while_its_certificate_has_expired,
+         a_daemon_is_not_ready_while_its_certificate_has_expired, a_new_certificate_of_an_hour_has_half_of_its_lifetime_left,
          data_that_is_not_finalized_takes_tls_and_admin_but_no_other_user], slow=[the_authority_is_replaced])

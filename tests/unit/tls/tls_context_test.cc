@@ -27,7 +27,7 @@ TEST_CASE("a daemon learns its name and its days from its files") {
   const auto context = TlsContext::make(issuer.files(manager("m1")), kManager).value();
   CHECK(context->principal() == manager("m1"));
   CHECK(context->expires().ms / 1000 == issuer.now.ms / 1000 + 86'400);
-  CHECK(context->authority_expires() == issuer.authority.expires());
+  CHECK(context->authority_validity().until == issuer.authority.expires());
 }
 
 TEST_CASE("a key exchange in a finite field is refused, and one on a curve is not") {
