@@ -208,7 +208,7 @@ class DaemonRun {
                  {kv("address", node_.address.to_string()), kv("data", flags_.daemon.data),
                   kv("version", kVersion), kv("commit", kCommit)});
     // Not only with a quorum: hosts that boot together would wait for each other.
-    service_.started(loop_, node_.status);
+    service_.started(loop_, [this] { return status_line(); });
     const MonoTime started = loop_.now();
     loop_.run();
     const std::vector<LogField> counts = node_.counts ? node_.counts() : std::vector<LogField>();
@@ -236,6 +236,12 @@ class DaemonRun {
     BATON_RETURN_IF_ERROR(start_tls());
     share_files_out();
     return spec_.prepare ? spec_.prepare(flags_.daemon) : Status();
+  }
+
+  std::string status_line() {
+    const std::shared_ptr<Tls>& tls = flags_.door.tls;
+    const std::string problem = tls ? tls->context().problem_at(loop_.wall_now()) : "";
+    return problem.empty() ? node_.status() : "not ready: certificate: " + problem;
   }
 
   Status start_tls() {

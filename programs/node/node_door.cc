@@ -123,11 +123,7 @@ std::vector<http::ReadyCheck> NodeDoor::checks() const {
   std::vector<http::ReadyCheck> checks = node_.checks();
   if (!tls_) return checks;
   // Probes come in plain, and the links that are open stay open, so no other check would notice.
-  const TlsContext& used = tls_->context();
-  const bool has_expired =
-      std::min(used.expires(), used.authority_validity().until) <= loop_.wall_now();
-  checks.push_back(
-      {"certificate", has_expired ? "this daemon's certificate or its issuer has expired" : ""});
+  checks.push_back({"certificate", tls_->context().problem_at(loop_.wall_now())});
   return checks;
 }
 

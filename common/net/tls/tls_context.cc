@@ -109,6 +109,11 @@ Result<TlsContext::Ptr> TlsContext::make(TlsFiles files, Principal::Role role) {
   return Ptr(context);
 }
 
+std::string TlsContext::problem_at(WallTime now) const {
+  if (now < std::min(validity_, authority_validity_).until) return "";
+  return "this daemon's certificate or its issuer has expired";
+}
+
 Status TlsContext::trust_authorities() {
   BATON_ASSIGN_OR_RETURN(const auto all, parse_certificates(files_.authorities, path("ca.crt")));
   X509_STORE* store = SSL_CTX_get_cert_store(native());

@@ -52,6 +52,8 @@ class TlsContext {
   [[nodiscard]] Validity validity() const { return validity_; }
   // Returns that of the authority above the certificate that expires first.
   [[nodiscard]] Validity authority_validity() const { return authority_validity_; }
+  // Returns why the daemon is not ready, or "" while its certificate and all issuers are valid.
+  [[nodiscard]] std::string problem_at(WallTime now) const;
 
  private:
   TlsContext() = default;

@@ -136,6 +136,17 @@ def a_daemon_waits_for_its_address_and_its_name() -> None:
         expect((never.terminate(), (cluster.folder / "never").exists(), never.said()[0]), (0, False, "2"))  # No journal, no priority.
 
 
+def the_status_names_an_expired_certificate() -> None:
+    with nothing_running() as cluster:
+        def cert(*words: str) -> None:
+            subprocess.run([BIN / "baton", "cert", *words, "--out", cluster.folder / "certs"], check=True, capture_output=True)
+        cert("init", "--center", "h1", "--manager", "h1")
+        center = Unit(cluster, "center", f"--listen 127.0.0.1:0 --disk-free-min 16MiB --tls-dir {cluster.folder}/certs/h1/center")
+        center.await_told("STATUS=ready: leader")
+        cert("renew", "c1", "--valid", "4s")
+        center.await_told("STATUS=not ready: certificate: .* has expired")
+
+
 def lines_carry_their_priority() -> None:
     with nothing_running() as cluster:
         manager = Unit(cluster, "manager", f"--listen 127.0.0.1:0 --center {cluster.free_address()} --log-format json")
@@ -161,4 +172,5 @@ def the_units_are_valid_confined_and_never_give_up() -> None:
 enter_rig()
 run([the_units_start_in_any_order, a_center_is_started_without_its_quorum_and_extends_the_start_only_before,
      a_stopped_process_misses_the_watchdog_and_sighup_still_stops_it, a_daemon_waits_for_its_address_and_its_name,
-     the_start_is_told_again_if_the_socket_did_not_take_it, lines_carry_their_priority, the_units_are_valid_confined_and_never_give_up])
+     the_start_is_told_again_if_the_socket_did_not_take_it, lines_carry_their_priority, the_units_are_valid_confined_and_never_give_up,
+     the_status_names_an_expired_certificate])
