@@ -109,6 +109,8 @@ Result<TlsContext::Ptr> TlsContext::make(TlsFiles files, Principal::Role role) {
   return Ptr(context);
 }
 
+Status TlsContext::check_as_caller() const { return check_chain(X509_PURPOSE_SSL_CLIENT).status(); }
+
 std::string TlsContext::problem_at(WallTime now) const {
   if (now < std::min(validity_, authority_validity_).until) return "";
   return "this daemon's certificate or its issuer has expired";
@@ -169,12 +171,13 @@ Result<Validity> TlsContext::check_chain(int purpose) const {
     const int error = X509_STORE_CTX_get_error(check.get());
     const bool by_clock =
         error == X509_V_ERR_CERT_HAS_EXPIRED || error == X509_V_ERR_CERT_NOT_YET_VALID;
-    return Status{
-        by_clock ? ErrorCode::kUnavailable : ErrorCode::kInvalidArgument,
-        path("tls.crt") + " does not pass with " + path("ca.crt") + ": " +
-            X509_verify_cert_error_string(error) +
-            (X509_STORE_CTX_get_error_depth(check.get()) > 0 ? ", at an authority" : "") +
-            (error == X509_V_ERR_INVALID_PURPOSE ? "; it needs serverAuth and clientAuth" : "")};
+    const char* uses =
+        principal_.name.empty() ? "; it needs clientAuth" : "; it needs serverAuth and clientAuth";
+    return Status{by_clock ? ErrorCode::kUnavailable : ErrorCode::kInvalidArgument,
+                  path("tls.crt") + " does not pass with " + path("ca.crt") + ": " +
+                      X509_verify_cert_error_string(error) +
+                      (X509_STORE_CTX_get_error_depth(check.get()) > 0 ? ", at an authority" : "") +
+                      (error == X509_V_ERR_INVALID_PURPOSE ? uses : "")};
   }
   const STACK_OF(X509)* chain = X509_STORE_CTX_get0_chain(check.get());
   const int top = sk_X509_num(chain) - 1;

@@ -46,6 +46,8 @@ class TlsContext {
   [[nodiscard]] ssl_ctx_st* native() const { return native_.get(); }
 
   [[nodiscard]] WallTime expires() const { return validity_.until; }  // if it has a certificate
+  // Fails as a daemon with the same ca.crt would for this caller. REQUIRES: it has a certificate.
+  [[nodiscard]] Status check_as_caller() const;
 
   // These are for daemons.
   [[nodiscard]] const Principal& principal() const { return principal_; }

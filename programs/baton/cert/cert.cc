@@ -162,7 +162,19 @@ std::vector<std::string> tls_dirs_in(const std::filesystem::path& folder, int de
   return found;
 }
 
-// Fails as a daemon or client would that is given this folder.
+// `init` puts a daemon's folder beside its config file, and names both after the role.
+Principal::Role role_for(const std::string& folder, const std::optional<Principal>& certified) {
+  std::error_code error;
+  const std::filesystem::path path = std::filesystem::canonical(folder, error);
+  for (const Principal::Role role : {Principal::Role::kCenter, Principal::Role::kManager}) {
+    if (path.filename().string().starts_with(to_string(role)) &&
+        std::filesystem::exists(path.string() + ".toml", error))
+      return role;
+  }
+  return certified.value_or(Principal()).role;
+}
+
+// Fails if a daemon or client would not start with this folder, or could not log in with it.
 Status show_tls_dir(const std::string& folder, bool with_authorities, CertTable& table) {
   BATON_ASSIGN_OR_RETURN(TlsFiles files, TlsFiles::read(folder));
   if (with_authorities || !files.certificate)
@@ -172,9 +184,14 @@ Status show_tls_dir(const std::string& folder, bool with_authorities, CertTable&
     BATON_ASSIGN_OR_RETURN(principal, table.add(folder + "/tls.crt"));
   }
   BATON_ASSIGN_OR_RETURN(const auto context,
-                         tried_context(std::move(files), principal.value_or(Principal()).role));
-  if (!context->files().certificate || table.now < context->expires()) return {};
-  return {ErrorCode::kConflict, folder + "/tls.crt has expired"};
+                         tried_context(std::move(files), role_for(folder, principal)));
+  if (!context->files().certificate) return {};
+  if (context->expires() <= table.now)
+    return {ErrorCode::kConflict, folder + "/tls.crt has expired"};
+  if (principal) return context->check_as_caller();
+  return {ErrorCode::kConflict, folder +
+                                    "/tls.crt needs one URI baton://CLUSTER/ROLE/NAME among its "
+                                    "alternative names, where ROLE is center, manager or user"};
 }
 
 Status show_certs(const CertFlags& flags, CertTable& table) {

@@ -71,6 +71,20 @@ def show_refuses_what_no_handshake_would_take() -> None:
     assert "has expired" in cert("show", issue(FOLDER / "old", authority, "subjectAltName=URI:baton://baton/user/eye", days=-1), code=4)
 
 
+def show_refuses_what_a_daemon_would_not_start_with_or_let_in() -> None:
+    out = made("refused")
+    for number, (words, *extensions) in enumerate((
+            ("needs one URI", "subjectAltName=DNS:h1"),
+            ("needs one URI", "subjectAltName=URI:baton://baton/managers/m1"),
+            ("needs one URI", "subjectAltName=URI:baton://baton/manager/m1,URI:baton://baton/center/c1"),
+            ("it needs clientAuth", "subjectAltName=URI:baton://baton/user/eye", "extendedKeyUsage=serverAuth"))):
+        assert words in cert("show", issue(out / str(number), out / "authority", *extensions, key=("ed25519",)), code=4)
+    shutil.copytree(out / "h1/center", out / "h1/manager", dirs_exist_ok=True)
+    assert "but has baton://baton/center/c1" in cert("show", f"{out}/h1/manager/", code=4)
+    shutil.copy(made("foreign") / "admin/ca.crt", out / "admin")
+    assert "does not pass with" in cert("show", out / "admin", code=4)
+
+
 def a_start_waits_for_the_rest_of_a_copy() -> None:
     out = made("copy")
     shutil.copy2(out / "h1/manager/tls.key", out / "admin")
@@ -114,6 +128,6 @@ if __name__ == "__main__":
     try:
         run([init_makes_a_folder_for_each_host_that_openssl_accepts, add_and_renew_change_only_what_they_name,
              show_refuses_what_no_handshake_would_take, a_start_waits_for_the_rest_of_a_copy, a_daemon_does_not_start_half_protected,
-             a_daemon_sends_the_name_that_it_dials_but_no_address])
+             a_daemon_sends_the_name_that_it_dials_but_no_address, show_refuses_what_a_daemon_would_not_start_with_or_let_in])
     finally:
         shutil.rmtree(FOLDER.parent)
