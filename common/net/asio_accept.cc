@@ -5,6 +5,7 @@
 #include <utility>
 
 #include <boost/asio/ip/address.hpp>
+#include <boost/asio/ip/v6_only.hpp>
 
 #include "common/net/asio_handshake.h"
 
@@ -154,9 +155,17 @@ Result<tcp::endpoint> resolve_now(AsioLoop& loop, const Address& address) {
 }
 
 // Stops at the first step that fails and returns its error.
-error_code bind_to(tcp::acceptor& acceptor, const tcp::endpoint& endpoint) {
+error_code bind_to(tcp::acceptor& acceptor, tcp::endpoint endpoint) {
   error_code error;
   acceptor.open(endpoint.protocol(), error);
+  // [::] means every address, whatever the system's default, and also on a kernel without IPv6.
+  if (endpoint.address() == asio::ip::address_v6::any()) {
+    if (!error) acceptor.set_option(asio::ip::v6_only(false), error);
+    if (error == asio::error::address_family_not_supported) {
+      endpoint.address(asio::ip::address_v4::any());
+      acceptor.open(endpoint.protocol(), error);
+    }
+  }
   if (!error) acceptor.set_option(tcp::acceptor::reuse_address(true), error);
   if (!error) acceptor.bind(endpoint, error);
   if (!error) acceptor.listen(asio::socket_base::max_listen_connections, error);

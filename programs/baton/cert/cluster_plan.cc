@@ -61,8 +61,9 @@ std::string joined(const std::vector<std::string>& words, const char* between = 
 
 // A machine may not have the address by which others reach it, and its own name may mean loopback.
 std::string listen_on(const Address& address, std::size_t port) {
-  const bool is_v6 = address.host.find(':') != std::string::npos;
-  const std::string host = address.is_loopback() ? address.host : is_v6 ? "::" : "0.0.0.0";
+  // A name may stand for either kind of address, and [::] takes both.
+  const bool is_v4 = is_ip_address(address.host) && address.host.find(':') == std::string::npos;
+  const std::string host = address.is_loopback() ? address.host : is_v4 ? "0.0.0.0" : "::";
   return Address{host, static_cast<std::uint16_t>(port)}.to_string();
 }
 

@@ -12,6 +12,7 @@ from pathlib import Path
 
 sys.path[:0] = [str(Path(__file__).resolve().parents[1] / folder) for folder in ("centers", "copies")]
 from namespaces import enter_rig
+from cases import skip
 from centers import Centers, run
 from operator_tools import DEPLOY, PATIENCE, expect, program
 from trio import BIN, await_condition
@@ -147,6 +148,18 @@ def the_status_names_an_expired_certificate() -> None:
         center.await_told("STATUS=not ready: certificate: .* has expired")
 
 
+def the_config_for_a_host_name_listens_on_both_kinds_of_address() -> None:
+    if not (default := Path("/proc/sys/net/ipv6/bindv6only")).exists():
+        skip("needs IPv6")
+    default.write_text("1")  # It holds only in this network namespace.
+    with nothing_running() as cluster:
+        subprocess.run([BIN / "baton", "cert", "init", "--center", "h1", "--manager", "h1", "--out", cluster.folder / "certs"],
+                       check=True, capture_output=True)
+        Unit(cluster, "center", f"--config {cluster.folder}/certs/h1/center.toml").await_told("READY=1")
+        for address in itertools.product(("127.0.0.1", "::1"), (10000, 8180)):
+            socket.create_connection(address).close()
+
+
 def lines_carry_their_priority() -> None:
     with nothing_running() as cluster:
         manager = Unit(cluster, "manager", f"--listen 127.0.0.1:0 --center {cluster.free_address()} --log-format json")
@@ -173,4 +186,4 @@ enter_rig()
 run([the_units_start_in_any_order, a_center_is_started_without_its_quorum_and_extends_the_start_only_before,
      a_stopped_process_misses_the_watchdog_and_sighup_still_stops_it, a_daemon_waits_for_its_address_and_its_name,
      the_start_is_told_again_if_the_socket_did_not_take_it, lines_carry_their_priority, the_units_are_valid_confined_and_never_give_up,
-     the_status_names_an_expired_certificate])
+     the_status_names_an_expired_certificate, the_config_for_a_host_name_listens_on_both_kinds_of_address])
