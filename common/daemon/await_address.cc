@@ -1,5 +1,6 @@
 #include "common/daemon/await_address.h"
 
+#include <array>
 #include <cerrno>
 #include <chrono>
 #include <utility>
@@ -30,7 +31,31 @@ std::string why_missing(const std::string& host) {
   return is_missing ? "this machine does not have that address" : "";
 }
 
+// Returns the address that listening would take, in one spelling. An unknown name stays as it is.
+std::string numeric_host(const std::string& host) {
+  addrinfo* found = nullptr;
+  const addrinfo any_family{};
+  if (::getaddrinfo(host.c_str(), nullptr, &any_family, &found) != 0) return host;
+  std::array<char, NI_MAXHOST> text{};
+  ::getnameinfo(found->ai_addr, found->ai_addrlen, text.data(), text.size(), nullptr, 0,
+                NI_NUMERICHOST);
+  ::freeaddrinfo(found);
+  const std::string numeric = text.data();
+  return numeric.starts_with("::ffff:") ? numeric.substr(numeric.rfind(':') + 1) : numeric;
+}
+
+bool includes_host(const std::string& wide, const std::string& host) {
+  return wide == host || wide == "::" || (wide == "0.0.0.0" && host.find(':') == std::string::npos);
+}
+
 }  // namespace
+
+bool listeners_collide(const Address& one, const Address& other) {
+  if (one.port == 0 || one.port != other.port) return false;
+  const std::string first = numeric_host(one.host);
+  const std::string second = numeric_host(other.host);
+  return includes_host(first, second) || includes_host(second, first);
+}
 
 bool await_own_addresses(
     const std::vector<Address>& addresses,

@@ -15,4 +15,7 @@ bool await_own_addresses(
     const std::vector<Address>& addresses,
     const std::function<void(const Address&, const std::string& why)>& on_wait);
 
+// Returns true if a process could not listen on both. It may look up their names.
+bool listeners_collide(const Address& one, const Address& other);
+
 }  // namespace baton

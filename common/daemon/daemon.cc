@@ -220,7 +220,7 @@ class DaemonRun {
   // Prints `values`, and what the certificate says.
   int check(std::string values) {
     Status status = prepare();
-    if (status.ok()) status = check_ports();
+    if (status.ok()) status = check_ports_and_data();
     if (const std::shared_ptr<Tls>& tls = flags_.door.tls) {
       values += "# " + visible(flags_.tls_dir) + "/tls.crt is for " +
                 tls->context().principal().uri() + " until " +
@@ -285,16 +285,16 @@ class DaemonRun {
     return addresses;
   }
 
-  // At a start, listening finds this.
-  [[nodiscard]] Status check_ports() const {
+  // A start finds these mistakes when it opens the ports and the data.
+  [[nodiscard]] Status check_ports_and_data() const {
+    if (::access((flags_.daemon.data + "/.").c_str(), F_OK) != 0 && errno == ENOTDIR)
+      return {ErrorCode::kInvalidArgument, "--data: " + flags_.daemon.data + " is not a directory"};
     const std::vector<Address> all = own_addresses();
     for (const Address& one : all) {
       const auto collides = [&one](const Address& other) {
-        const auto is_v6 = [](const Address& it) { return it.host.find(':') != std::string::npos; };
-        return one.port == other.port &&
-               (one.host == other.host || (one.is_any() && is_v6(one) == is_v6(other)));
+        return &one != &other && listeners_collide(one, other);
       };
-      if (one.port != 0 && std::ranges::count_if(all, collides) > 1) {
+      if (std::ranges::any_of(all, collides)) {
         return {ErrorCode::kInvalidArgument, "port " + std::to_string(one.port) +
                                                  " is given twice; each listener needs its own"};
       }

@@ -3,6 +3,7 @@
 import json
 import os
 import re
+import socket
 import subprocess
 import sys
 from pathlib import Path
@@ -49,6 +50,11 @@ def a_check_names_each_mistake() -> None:
             ("not loopback", "baton-center --data x --listen 0.0.0.0:1"),
             ("port 1 is given twice", "baton-center --data x --listen 127.0.0.1:1 --http 127.0.0.1:1"),
             ("port 2 is given twice", "baton-manager --data x --center h1:1 --insecure --http 127.0.0.1:2 --amqp 0.0.0.0:2"),
+            *(("port 3 is given twice", f"baton-center --data x --insecure --listen {one}:3 --http {other}:3") for one, other in (
+                ("[::]", "127.0.0.1"), ("0.0.0.0", "[::]"), ("[::1]", "[0::1]"), ("[::ffff:127.0.0.1]", "127.0.0.1"),
+                ("localhost", socket.getaddrinfo("localhost", 3)[0][4][0].replace("::1", "[::1]")))),
+            ("is not a directory", "baton-center --data wrong.toml"),
+            ("is not a directory", "baton-center --data wrong.toml/below"),
             ("ca.crt", "baton-center --data x --tls-dir nowhere"),
             ("manager", "baton-center --data x --tls-dir other/h1/manager"),
             ("certificate is for", "baton-manager --config other/h1/manager.toml --name m9"),
