@@ -244,7 +244,11 @@ std::vector<CLI::ConfigItem> ConfigFile::from_config(std::istream& input) const 
       if (!settings.empty() && settings.back().name == name)
         throw Mistake{entry.line, "'" + name + "' is already set"};
       // The first occurrence of a name wins, and the command line overrides the file.
-      if (app_.get_option(flag)->count() == 0) lines_.emplace(flag, entry.line);
+      if (app_.get_option(flag)->count() == 0) {
+        lines_.emplace(flag, entry.line);
+      } else {
+        unused_.try_emplace(flag, entry.line, entry.value);
+      }
       settings.push_back({{}, name, {as_written(entry.value)}});
     }
   } catch (const Mistake& mistake) {
@@ -278,7 +282,25 @@ std::string ConfigFile::values_and_sources() const {
     line.resize(std::max(line.size(), kSourceColumn), ' ');
     text += visible(line.append("# ").append(source)) + "\n";
   }
+  for (const std::string& sentence : overridden()) text += "# " + visible(sentence) + "\n";
   return text;
+}
+
+std::vector<std::string> ConfigFile::overridden() const {
+  std::vector<std::string> sentences;
+  for (const auto& [flag, written] : unused_) {
+    const auto& [line, value] = written;
+    const std::string used = CLI::detail::join(app_.get_option(flag)->results(), ",");
+    if (used == value) continue;
+    sentences.push_back(place(line)
+                            .append("'")
+                            .append(value)
+                            .append("' is not used, because the command line has ")
+                            .append(flag)
+                            .append(" ")
+                            .append(used));
+  }
+  return sentences;
 }
 
 std::string ConfigFile::place_of(const std::string& refusal) const {

@@ -9,6 +9,7 @@
 #include <istream>
 #include <map>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include <CLI/CLI.hpp>
@@ -34,6 +35,9 @@ class ConfigFile final : public CLI::Config {
   // Returns a line for each flag: its name, its value and where that comes from.
   [[nodiscard]] std::string values_and_sources() const;
 
+  // Returns a sentence for each line of the file to which the command line gives another value.
+  [[nodiscard]] std::vector<std::string> overridden() const;
+
   // Writing config files is not supported.
   std::string to_config(const CLI::App* /*app*/, bool /*defaults*/, bool /*descriptions*/,
                         std::string /*prefix*/) const override {
@@ -46,6 +50,8 @@ class ConfigFile final : public CLI::Config {
 
   const CLI::App& app_;
   mutable std::map<std::string, std::size_t> lines_;  // The line that set each flag.
+  // The line and the value for each flag that the command line has set too.
+  mutable std::map<std::string, std::pair<std::size_t, std::string>> unused_;
 };
 
 }  // namespace baton

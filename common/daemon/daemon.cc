@@ -52,7 +52,8 @@ struct CommonFlags {
   bool only_checks = false;  // --check-config
   std::string tls_dir;
   Protection protection;
-  std::optional<std::string> name;  // --name, which is each daemon's own flag
+  std::optional<std::string> name;      // --name, which is each daemon's own flag
+  std::vector<std::string> overridden;  // See ConfigFile::overridden().
 };
 
 ManualFacts manual_of(const DaemonSpec& spec) {
@@ -202,6 +203,8 @@ class DaemonRun {
     });
     if (!opened.ok()) return refuse_to_start(spec_.name, opened.status());
     node_ = std::move(opened).value();
+    for (const std::string& sentence : flags_.overridden)
+      logger_.warn("config file overridden", {kv("reason", sentence)});
     if (node_.http) logger_.info("http", {kv("address", node_.http->to_string())});
     if (node_.amqp) logger_.info("amqp", {kv("address", node_.amqp->to_string())});
     logger_.info("listening",
@@ -410,6 +413,7 @@ int run_daemon(int argc, char** argv, const DaemonSpec& spec) {
                                              config->place_of(error.what()) + error.what()));
   }
   flags.tls_dir = config->beside_file("--tls-dir", flags.tls_dir);
+  flags.overridden = config->overridden();
   flags.protection.tls = app.count("--tls-dir") > 0;
   if (const CLI::Option* name = app.get_option_no_throw("--name"); name && name->count() > 0)
     flags.name = name->as<std::string>();

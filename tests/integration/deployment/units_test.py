@@ -160,6 +160,16 @@ def the_config_for_a_host_name_listens_on_both_kinds_of_address() -> None:
             socket.create_connection(address).close()
 
 
+def a_line_of_the_config_file_that_the_unit_overrides_is_named() -> None:
+    with nothing_running() as cluster:
+        (file := cluster.folder / "manager.toml").write_text(f"name = one\ndata = elsewhere\ncenter = {cluster.free_address()}\n")
+        (manager := Unit(cluster, "manager", f"--listen 127.0.0.1:0 --config {file}")).await_told("READY=1")
+        sentence = f"{file}:2: 'elsewhere' is not used, because the command line has --data {cluster.folder}/manager"
+        await_condition(lambda: "listening" in manager.said(), PATIENCE, "it has logged its start")
+        expect(re.findall(r'^<4>.*config file overridden.*"(.*)"', manager.said(), re.MULTILINE), [sentence])
+        assert sentence in subprocess.check_output([*manager.process.args, "--check-config"], text=True)
+
+
 def lines_carry_their_priority() -> None:
     with nothing_running() as cluster:
         manager = Unit(cluster, "manager", f"--listen 127.0.0.1:0 --center {cluster.free_address()} --log-format json")
@@ -186,4 +196,5 @@ enter_rig()
 run([the_units_start_in_any_order, a_center_is_started_without_its_quorum_and_extends_the_start_only_before,
      a_stopped_process_misses_the_watchdog_and_sighup_still_stops_it, a_daemon_waits_for_its_address_and_its_name,
      the_start_is_told_again_if_the_socket_did_not_take_it, lines_carry_their_priority, the_units_are_valid_confined_and_never_give_up,
-     the_status_names_an_expired_certificate, the_config_for_a_host_name_listens_on_both_kinds_of_address])
+     the_status_names_an_expired_certificate, the_config_for_a_host_name_listens_on_both_kinds_of_address,
+     a_line_of_the_config_file_that_the_unit_overrides_is_named])
