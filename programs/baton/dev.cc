@@ -224,6 +224,9 @@ void add_dev(Program& program) {
       [flags](CommonOptions common) {
         if (flags->cluster.managers < flags->cluster.replicas)
           return usage_error("dev", "--replicas 3 needs at least three managers");
+        if (const std::uint64_t most = flags->cluster.payload_bytes_max;
+            most == 0 || most > kPayloadBytesHardMax)
+          return usage_error("dev", "--payload-max: 1 byte to 16MiB");
         flags->cluster.log_level =
             flags->verbose || common.verbose ? LogLevel::kInfo : LogLevel::kWarn;
         if (flags->port_base >= 0) {
@@ -261,6 +264,8 @@ void add_dev(Program& program) {
                   "port of the center; the managers use the following ports. 0: any free ports, "
                   "also for HTTP")
       ->check(CLI::Range(0, 65000));
+  add_bytes_flag(command, "--payload-max", flags->cluster.payload_bytes_max,
+                 "largest payload of a task, up to 16MiB");
   add_door_flags(command, *flags);
   add_chaos_flags(command, *flags);
   command.add_flag("-v,--verbose", flags->verbose, "log what the nodes do, on stderr");

@@ -178,6 +178,7 @@ Status DevCluster::open_manager(const DevOptions& options, std::size_t number,
   manager.listen.port = options.manager_port == 0
                             ? std::uint16_t{0}
                             : static_cast<std::uint16_t>(options.manager_port + number - 1);
+  manager.payload_bytes_max = static_cast<std::size_t>(options.payload_bytes_max);
   manager.centers = centers();
   manager.data = options.data + "/" + name;
   manager.name_default = std::string(1, static_cast<char>('A' + number - 1));

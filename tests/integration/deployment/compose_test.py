@@ -84,6 +84,17 @@ def the_image_runs_as_its_user_and_has_what_ldd_does_not_show() -> None:
     print(f"baton.tar has {(folder('image') / 'baton.tar').stat().st_size / 1e6:.0f} MB")
 
 
+def baton_dev_runs_in_the_image_with_a_larger_payload_limit() -> None:
+    dev = Container("dev", "baton", ["baton", "dev", "--managers", "1", "--payload-max", "3MiB"], [(volume("dev"), "/data", True)], {})
+    dev.start()
+    await_condition(lambda: "Baton runs" in dev.said() or not dev.alive(), PATIENCE, "it has started")
+    assert dev.alive(), dev.said()
+    dev.run("baton", "produce", "-q", "large", stdin="x" * (3 << 20))
+    assert "16MiB" in dev.run("baton", "dev", "--payload-max", "17MiB", code=2).stderr
+    stop_at_once({dev: PATIENCE})
+    expect(os.listdir(volume("dev")), ["lost+found"])
+
+
 def every_service_is_confined_and_publishes_on_loopback() -> None:
     for name, service in SERVICES.items():
         assert service["read_only"] and all(entry.startswith("127.0.0.1:") for entry in service.get("ports", ())), name
@@ -163,5 +174,5 @@ def all_can_stop_at_once_and_come_back_in_any_order() -> None:
 enter_rig()
 with engine():
     run([the_image_runs_as_its_user_and_has_what_ldd_does_not_show, every_service_is_confined_and_publishes_on_loopback,
-         up_gives_a_cluster_behind_the_proxy],
+         baton_dev_runs_in_the_image_with_a_larger_payload_limit, up_gives_a_cluster_behind_the_proxy],
         slow=[no_request_fails_during_a_rolling_restart, new_addresses_are_followed, all_can_stop_at_once_and_come_back_in_any_order])
