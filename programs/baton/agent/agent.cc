@@ -134,7 +134,7 @@ void add_limit_flags(CLI::App& verb, AgentFlags& flags) {
       ->default_str("");
   add_kill_grace_flag(verb, flags.agent.kill_grace);
   add_bytes_flag(verb, "--memory-limit", flags.host.limits.memory_bytes,
-                 "memory for one task; 0: no limit (default: half of the machine's)")
+                 "memory for one task; 0: no limit (default: half of the machine's or container's)")
       ->default_str("");
   verb.add_option("--process-limit", flags.host.limits.processes,
                   "processes and threads of one task; 0: no limit")

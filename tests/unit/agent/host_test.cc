@@ -179,6 +179,26 @@ TEST_CASE_METHOD(Scratch, "the load meter reports the time since its last measur
   CHECK(meter.measure().cpu_percent == 75);
 }
 
+TEST_CASE_METHOD(Scratch, "the load meter goes by the memory limit of its container") {
+  for (const char* name : {"/self", "/pod/agent", "/memory"})
+    std::filesystem::create_directories(path + name);
+  put("meminfo", "MemTotal:  1000 kB\nMemAvailable:  900 kB\n");
+  put("self/cgroup", GENERATE(as<std::string>(), "0::/pod/agent\n", "4:memory:/docker/1f\n0::/\n"));
+  put("pod/agent/memory.max", "max\n");
+  put("memory/memory.limit_in_bytes", "9223372036854771712\n");
+  LoadMeter meter(path, path);
+  CHECK(meter.memory_bytes() == 1'024'000);
+
+  put("pod/memory.max", "1000\n");
+  put("pod/memory.current", "900\n");
+  put("pod/memory.stat", "inactive_file 200\nactive_file 100\n");
+  put("memory/memory.limit_in_bytes", "1000\n");
+  put("memory/memory.usage_in_bytes", "900\n");
+  put("memory/memory.stat", "active_file 1\ntotal_inactive_file 200\ntotal_active_file 100\n");
+  CHECK(meter.memory_bytes() == 1000);
+  CHECK(meter.measure().memory_percent == 60);
+}
+
 TEST_CASE_METHOD(Scratch, "a work directory has one agent, also after it was removed") {
   const std::string work = path + "/a/b/";
   const auto first = WorkDirectory::open(work).value();
