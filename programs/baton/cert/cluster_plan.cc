@@ -179,9 +179,7 @@ Status ClusterPlan::add_kubernetes(const std::string& space) {
       BATON_RETURN_IF_ERROR(add_daemon(role, joined({pod, "=", pod, ".", set, domain}, "")));
     }
   }
-  for (const std::string& rest : {std::string(), "." + space, domain, domain + ".cluster.local"})
-    BATON_RETURN_IF_ERROR(add_common_host("baton" + rest));
-  return add_common_host("baton-manager" + domain);
+  return {};
 }
 
 std::size_t ClusterPlan::count(Principal::Role role) const {
@@ -202,6 +200,17 @@ std::vector<std::string> ClusterPlan::hosts_of(const Holder& holder) const {
       if (std::ranges::count(hosts, host) == 0) hosts.push_back(host);
     }
   };
+  // These are not kept in the plan, so that renewing also gives them to an older cluster.
+  if (!namespace_.empty()) {
+    const auto add_service = [&](const std::string& name) {
+      const std::string in_space = name + "." + namespace_;
+      add({name, in_space, in_space + ".svc", in_space + ".svc.cluster.local"});
+    };
+    const std::string set = "baton-" + std::string(to_string(holder.principal.role));
+    if (holder.principal.role == kManager) add_service("baton");
+    add_service(set);
+    add_service(holder.principal.name + "." + set);
+  }
   if (holder.principal.role == kManager) add(common_hosts_);
   add({"localhost", "127.0.0.1", "::1"});  // for work on the machine, and for tunnels
   return hosts;

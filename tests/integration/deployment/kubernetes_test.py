@@ -134,6 +134,16 @@ def the_pods_become_ready_and_the_job_can_be_repeated() -> None:
         job().await_exit(0)
 
 
+def every_usual_name_of_a_service_passes_tls_and_http() -> None:
+    tls = tls_of(files_of({"secretName": "baton-user-admin", "defaultMode": 0o400}, 0))
+    for role, port, path, *more in (("baton-center", 8180, "/metrics"), ("baton-manager", 8080, "/api/v1/queues", "baton")):
+        pod = pods(role)[1]
+        for name in (role, f"{pod.name}.{role}", *more):
+            for rest in ("", f".{SPACE}", f".{SPACE}.svc", f".{DOMAIN}"):
+                status, text = request(pod.machine.address, port, path, tls=tls, name=name + rest)
+                assert status == 200, (name + rest, text)
+
+
 def a_busy_consumer_counts_and_drains_when_it_is_removed() -> None:
     expect(demand(), 0)
     script = "echo begun; until [ -e /data/go ]; do sleep 0.1; done"
@@ -176,4 +186,5 @@ enter_rig()
 with engine(f"{DOMAIN} svc.cluster.local cluster.local"):
     run([each_role_has_a_secret_and_none_has_the_authority],
         slow=[the_pods_become_ready_and_the_job_can_be_repeated, a_busy_consumer_counts_and_drains_when_it_is_removed,
+              every_usual_name_of_a_service_passes_tls_and_http,
               new_addresses_are_followed, managers_stay_in_the_service_without_centers_and_all_can_stop_at_once])

@@ -32,6 +32,17 @@ TEST_CASE("daemons get names, ports and folders of their own, and the plan is re
         Hosts{"h1.example", "localhost", "127.0.0.1", "::1"});
 }
 
+TEST_CASE("a pod has every usual name of its services, also by a plan that lists none") {
+  const ClusterPlan plan =
+      ClusterPlan::parse("cluster baton kubernetes shop center c=h1 manager m=h2").value();
+  for (const std::string rest : {"", ".shop", ".shop.svc", ".shop.svc.cluster.local"}) {
+    for (const char* name : {"baton-center", "c.baton-center"})
+      CHECK_THAT(plan.hosts_of(plan.holders()[1]), Catch::VectorContains(name + rest));
+    for (const char* name : {"baton", "baton-manager", "m.baton-manager"})
+      CHECK_THAT(plan.hosts_of(plan.holders()[2]), Catch::VectorContains(name + rest));
+  }
+}
+
 TEST_CASE("a host stays text in a path, a certificate and a config file, or is refused") {
   ClusterPlan plan("shop");
   REQUIRE(plan.add_daemon(kManager, "h1:7101").ok());
