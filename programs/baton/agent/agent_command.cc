@@ -5,6 +5,8 @@
 #include <utility>
 #include <vector>
 
+#include <unistd.h>
+
 #include "agent/agent.h"
 #include "agent/exec/claim_words.h"
 #include "common/daemon/service_manager.h"
@@ -15,6 +17,7 @@ namespace {
 
 // How long to wait for a stuck reader of our output at the end.
 constexpr Duration kLastRowsPatience = std::chrono::seconds(1);
+constexpr Duration kSecretLookedAtEvery = std::chrono::seconds(1);
 // With a stuck reader, rows beyond this are dropped.
 constexpr std::size_t kUnprintedBytesMax = std::size_t{64} << 20;
 
@@ -63,6 +66,7 @@ class AgentCommand {
       return is_ready_ ? "ready: agent " + setup_.name
                        : "not ready: it has not reached the cluster";
     });
+    watch_secret_file(/*was_readable=*/true);
     runtime_.set_on_interrupt([this](int) { drain(); });
     runtime_.set_on_second_interrupt([this](int signal) {
       if (std::exchange(exit_code_, 128 + signal) != 0) std::_Exit(exit_code_);
@@ -71,6 +75,16 @@ class AgentCommand {
   }
 
  private:
+  // The client keeps the last secret that it could read, and is locked out when that is removed.
+  void watch_secret_file(bool was_readable) {
+    const std::string& file = runtime_.options().secret_file;
+    if (file.empty()) return;
+    const bool is_readable = ::access(file.c_str(), R_OK) == 0;
+    if (was_readable && !is_readable)
+      logger_.warn("the secret file cannot be read, the earlier secret stays", {kv("file", file)});
+    runtime_.loop().call_after(kSecretLookedAtEvery, [=, this] { watch_secret_file(is_readable); });
+  }
+
   void on_ready() {
     is_ready_ = true;
     const AgentProfile& profile = setup_.agent.profile;
@@ -154,6 +168,11 @@ class AgentCommand {
 
 int run_agent(const AgentSetup& setup, CommonOptions common) {
   StderrLogger logger(setup.log);
+  if (const char* copies = std::getenv("CREDENTIALS_DIRECTORY");
+      copies != nullptr && common.secret_file.starts_with(copies)) {
+    logger.warn("a secret from LoadCredential changes only with a restart",
+                {kv("hint", "see /etc/baton-agents in docs/deployment.md")});
+  }
   agent::HostOptions options = setup.host;
   options.managers = with_commas(common.managers);
   auto host = agent::Host::open(std::move(options), logger);
