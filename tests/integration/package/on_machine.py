@@ -60,6 +60,14 @@ def agents_stop_before_the_daemons() -> None:
     assert named("baton-agent@.service", "TasksMax") == {"infinity"}
 
 
+def each_agent_has_a_user_that_systemd_takes() -> None:
+    assert "%i" in command_of("baton-agent@.service", "one", Path("/nonexistent"), AGENT_FLAGS="")[1]
+    run("systemctl", "enable", *(f"baton-agent@{name}" for name in ("a" * 19, "a" * 20, "a.example")))
+    run("/var/lib/dpkg/info/baton.postinst", "configure", "0.3.0")
+    chosen = {file.read_text() for file in Path("/etc/systemd/system").glob("baton-agent@*.d/*.conf")}
+    assert len(chosen) == 2 and all(re.fullmatch(r"\[Service\]\nUser=[\w-]{1,31}\n", text) for text in chosen), chosen
+
+
 def an_agent_takes_the_operators_flags() -> None:
     words, _ = command_of("baton-agent@.service", "one", Path("/nonexistent"), AGENT_FLAGS="--drain 1ms --work-dir /tmp/other")
     with subprocess.Popen(words, stderr=subprocess.PIPE, text=True) as agent:
@@ -137,6 +145,7 @@ def main() -> None:
     assert daemons() == [], "no daemon was started"
     units_are_valid()
     agents_stop_before_the_daemons()
+    each_agent_has_a_user_that_systemd_takes()
     units_work()
     the_scripts_obey_the_policy()
     said = run("/usr/share/doc/baton/examples/main_job.py", "--limit", "40")
