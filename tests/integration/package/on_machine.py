@@ -147,11 +147,14 @@ def main() -> None:
     agents_stop_before_the_daemons()
     each_agent_has_a_user_that_systemd_takes()
     units_work()
+    run("systemctl", "enable", "baton-center", "baton-manager@one")
     the_scripts_obey_the_policy()
     said = run("/usr/share/doc/baton/examples/main_job.py", "--limit", "40")
     assert "All there, none twice." in said, said
     run("dpkg", "--purge", "baton")
     assert not Path("/usr/bin/baton").exists() and not Path("/etc/default/baton").exists()
+    assert not (left := run("find", "/etc/systemd", "-name", "baton-*")), left
+    assert not Path("/etc/baton-agents").exists()
     assert any(Path("/var/lib/baton/center").iterdir()), "what was kept stays"
     print("installed, did the main job, removed; its data is kept")
 
