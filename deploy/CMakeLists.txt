@@ -8,8 +8,12 @@ install(FILES "${PROJECT_SOURCE_DIR}/client/example/count_letters.cc" "${PROJECT
   DESTINATION "${CMAKE_INSTALL_DOCDIR}/examples/client" COMPONENT client)
 install(DIRECTORY "${PROJECT_SOURCE_DIR}/docs" DESTINATION "${CMAKE_INSTALL_DOCDIR}" COMPONENT service
   PATTERN __pycache__ EXCLUDE)
-install(FILES "${PROJECT_SOURCE_DIR}/README.md" "${PROJECT_SOURCE_DIR}/CHANGELOG.md" DESTINATION "${CMAKE_INSTALL_DOCDIR}"
-  COMPONENT service)
+# The README, and the files outside docs and deploy that links lead to.
+foreach(file README.md CHANGELOG.md ARCHITECTURE.md CONTRIBUTING.md center/README.md center/core/README.md client/README.md
+    manager/README.md gateway/http/openapi.json scripts/releases.txt tests/integration/topics/ratings_test.py)
+  cmake_path(GET file PARENT_PATH folder)
+  install(FILES "${PROJECT_SOURCE_DIR}/${file}" DESTINATION "${CMAKE_INSTALL_DOCDIR}/${folder}" COMPONENT service)
+endforeach()
 install(DIRECTORY ./ DESTINATION "${CMAKE_INSTALL_DOCDIR}/deploy" COMPONENT service  # The docs link to these.
   REGEX "/(debian|systemd|CMakeLists.txt|install.cmake.in)$" EXCLUDE)
 install(DIRECTORY prometheus grafana DESTINATION "${CMAKE_INSTALL_DOCDIR}/examples" COMPONENT service)

@@ -13,6 +13,7 @@ import sys
 from pathlib import Path
 
 UNITS = Path("/usr/lib/systemd/system")
+DOCS = Path("/usr/share/doc/baton")
 
 
 def run(*command: object, code: int = 0) -> str:
@@ -38,6 +39,12 @@ def command_of(unit: str, instance: str, state: Path, **flags: str) -> tuple[lis
         whole = re.fullmatch(r"\$(\w+)", word)  # without braces it is split into words
         words += variables[whole[1]].split() if whole else [re.sub(r"\$\{(\w+)\}", lambda name: variables[name[1]], word)]
     return words, re.search(r"^User=(.*)$", text, re.MULTILINE)[1]
+
+
+def the_links_of_the_docs_lead_somewhere() -> None:
+    links = [file.parent / target for file in DOCS.rglob("*.md") for target in re.findall(r"\]\(([\w./@-]+)[#)]", file.read_text())]
+    dead = [str(link) for link in links if not link.exists()]
+    assert links and not dead, dead
 
 
 def units_are_valid() -> None:
@@ -143,6 +150,7 @@ def main() -> None:
     package = sys.argv[1]
     run("dpkg", "--install", package)  # fails if a dependency is missing
     assert daemons() == [], "no daemon was started"
+    the_links_of_the_docs_lead_somewhere()
     units_are_valid()
     agents_stop_before_the_daemons()
     each_agent_has_a_user_that_systemd_takes()
