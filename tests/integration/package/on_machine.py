@@ -47,6 +47,14 @@ def the_links_of_the_docs_lead_somewhere() -> None:
     assert links and not dead, dead
 
 
+def repeating_the_copy_of_the_docs_renews_the_certificates() -> None:
+    line = re.search(r"^.*cp -r.* /etc/baton.*", (DOCS / "docs/deployment.md").read_text(), re.MULTILINE)[0]
+    for verb in ("init --center h1 --manager h1", "renew"):
+        run("sh", "-ec", f"baton cert {verb} --out /tmp/certs; cd /tmp/certs; {line}")
+        for role in ("center", "manager"):
+            run("diff", "-r", f"/tmp/certs/h1/{role}", f"/etc/baton/{role}")
+
+
 def units_are_valid() -> None:
     if Path("/usr/bin/systemd-analyze").exists():
         said = run("systemd-analyze", "verify", UNITS / "baton-center.service", UNITS / "baton-manager@one.service",
@@ -151,6 +159,7 @@ def main() -> None:
     run("dpkg", "--install", package)  # fails if a dependency is missing
     assert daemons() == [], "no daemon was started"
     the_links_of_the_docs_lead_somewhere()
+    repeating_the_copy_of_the_docs_renews_the_certificates()
     units_are_valid()
     agents_stop_before_the_daemons()
     each_agent_has_a_user_that_systemd_takes()
