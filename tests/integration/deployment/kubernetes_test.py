@@ -3,7 +3,6 @@
 import base64
 import functools
 import json
-import os
 import re
 import signal
 import subprocess
@@ -17,14 +16,13 @@ import yaml
 sys.path[:0] = [str(Path(__file__).resolve().parents[1] / folder) for folder in ("centers", "copies")]
 from namespaces import enter_rig
 from centers import run
-from engine import Container, addresses, await_all_well, check_moves, engine, folder, request, stop_at_once, tls_of, volume
+from engine import addresses, await_all_well, check_moves, engine, folder, request, stop_at_once, tls_of, volume
 from operator_tools import DEPLOY, PATIENCE, expect
+from pods import DOMAIN, SEARCH, SPACE, Pod, files_of
 from trio import BIN, await_condition
 
-SPACE = "baton"
 OBJECTS = {(one["kind"], one["metadata"]["name"]): one for file in (DEPLOY / "kubernetes").glob("*/*.yaml")
            for one in yaml.safe_load_all(file.read_text()) if "metadata" in one}
-DOMAIN = f"{SPACE}.svc.cluster.local"
 
 
 def cert(*words: str) -> dict[str, dict[str, bytes]]:
@@ -42,54 +40,19 @@ def secrets() -> dict[str, dict[str, bytes]]:
     return cert(*re.search(r"baton cert (.*) --out", (DEPLOY / "kubernetes/kustomization.yaml").read_text())[1].split())
 
 
-def files_of(secret: dict, group: int) -> Path:
-    """As the kubelet writes them: they belong to root and to the pod's fsGroup."""
-    (place := Path(tempfile.mkdtemp(dir=folder("secrets")))).chmod(0o755)
-    data = secrets()[secret["secretName"]]
-    for item in secret.get("items") or [{"key": key, "path": key} for key in data]:
-        (file := place / item["path"]).parent.mkdir(exist_ok=True)
-        file.write_bytes(data[item["key"]])
-        file.chmod(secret["defaultMode"])
-        os.chown(file, 0, group)
-    return place
-
-
-class Pod(Container):
-    def __init__(self, kind: str, owner: str, name: str) -> None:
-        spec = OBJECTS[kind, owner]["spec"]
-        pod = spec["template"]["spec"]
-        self.spec, = pod["containers"]
-        self.grace = pod.get("terminationGracePeriodSeconds", 30)
-        variables: dict[str, str] = {}
-
-        def filled(text: str) -> str:
-            return re.sub(r"\$\((\w+)\)", lambda found: variables[found[1]], text)
-        for entry in self.spec["env"]:
-            variables[entry["name"]] = filled(entry["value"]) if "value" in entry else {
-                "metadata.name": name, "metadata.namespace": SPACE}[entry["valueFrom"]["fieldRef"]["fieldPath"]]
-        given = {one["name"]: files_of(one["secret"], pod["securityContext"]["fsGroup"]) for one in pod["volumes"] if "secret" in one}
-        mounts = [(given.get(one["name"]) or volume(f"{name}-{one['name']}"), one["mountPath"], not one.get("readOnly"))
-                  for one in self.spec["volumeMounts"]]
-        super().__init__(name, self.spec["image"], list(map(filled, self.spec["command"])), mounts,
-                         {**variables, "BATON_CENTER_PORT": "tcp://10.0.0.1:10000"}, f"{name}.{spec.get('serviceName', 'none')}.{DOMAIN}")
-
-    def passes(self, probe: str) -> bool:
-        get = self.spec[f"{probe}Probe"]["httpGet"]
-        port, = (one["containerPort"] for one in self.spec["ports"] if one["name"] == get["port"])
-        return request(self.machine.address, port, get["path"], name=self.machine.address)[0] == 200
-
-    def await_ready(self) -> None:
-        await_condition(lambda: all(map(self.passes, ("startup", "liveness", "readiness"))), PATIENCE, f"{self.name} is ready")
+def pod_of(kind: str, owner: str, name: str) -> Pod:
+    spec = OBJECTS[kind, owner]["spec"]
+    return Pod(name, {**spec["template"]["spec"], "subdomain": spec.get("serviceName", "none")}, secrets())
 
 
 @functools.cache
 def pods(owner: str) -> list[Pod]:
-    return [Pod("StatefulSet", owner, f"{owner}-{number}") for number in range(OBJECTS["StatefulSet", owner]["spec"]["replicas"])]
+    return [pod_of("StatefulSet", owner, f"{owner}-{number}") for number in range(OBJECTS["StatefulSet", owner]["spec"]["replicas"])]
 
 
 @functools.cache
 def job() -> Pod:
-    return Pod("Job", "baton-users", "baton-users")
+    return pod_of("Job", "baton-users", "baton-users")
 
 
 def fill_service() -> None:
@@ -135,7 +98,7 @@ def the_pods_become_ready_and_the_job_can_be_repeated() -> None:
 
 
 def every_usual_name_of_a_service_passes_tls_and_http() -> None:
-    tls = tls_of(files_of({"secretName": "baton-user-admin", "defaultMode": 0o400}, 0))
+    tls = tls_of(files_of({"secretName": "baton-user-admin", "defaultMode": 0o400}, secrets()))
     for role, port, path, *more in (("baton-center", 8180, "/metrics"), ("baton-manager", 8080, "/api/v1/queues", "baton")):
         pod = pods(role)[1]
         for name in (role, f"{pod.name}.{role}", *more):
@@ -149,7 +112,7 @@ def a_busy_consumer_counts_and_drains_when_it_is_removed() -> None:
     script = "echo begun; until [ -e /data/go ]; do sleep 0.1; done"
     task = job().run("baton", "produce", "-q", "default", "--type", "SHELL", stdin=script).stdout.strip()
     await_condition(lambda: demand() == 1, PATIENCE, "the task is counted")
-    (worker := Pod("Deployment", "baton-worker", "baton-worker-x")).start()
+    (worker := pod_of("Deployment", "baton-worker", "baton-worker-x")).start()
     await_condition(lambda: "begun" in job().run("baton", "task", "logs", task, code=None).stdout, PATIENCE, "it runs")
     expect(demand(), 1)
     worker.send(signal.SIGTERM)
@@ -183,7 +146,7 @@ def managers_stay_in_the_service_without_centers_and_all_can_stop_at_once() -> N
 
 
 enter_rig()
-with engine(f"{DOMAIN} svc.cluster.local cluster.local"):
+with engine(SEARCH):
     run([each_role_has_a_secret_and_none_has_the_authority],
         slow=[the_pods_become_ready_and_the_job_can_be_repeated, a_busy_consumer_counts_and_drains_when_it_is_removed,
               every_usual_name_of_a_service_passes_tls_and_http,

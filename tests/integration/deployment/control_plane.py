@@ -1,0 +1,49 @@
+"""A real etcd and API server of Kubernetes on loopback. scripts/lib/container_tools.sh installs them."""
+import contextlib
+import os
+import socket
+import subprocess
+from collections.abc import Iterator
+from pathlib import Path
+
+import yaml
+
+from operator_tools import PATIENCE, program, running
+from trio import await_condition
+
+os.environ["PATH"] += f":{os.environ.get('XDG_CACHE_HOME') or Path.home() / '.cache'}/baton/container-tools/bin"
+os.environ["KUBECONFIG"] = os.devnull  # Never the user's own cluster.
+TOKEN = "token"
+
+
+def free_port() -> int:
+    """These programs cannot share a port with a socket that holds it."""
+    with socket.create_server(("127.0.0.1", 0)) as probe:
+        return probe.getsockname()[1]
+
+
+def kubectl(*words: object, stdin: str = "") -> subprocess.CompletedProcess:
+    return subprocess.run([program("kubectl"), *words], input=stdin, capture_output=True, text=True)
+
+
+@contextlib.contextmanager
+def api_server(folder: Path) -> Iterator[str]:
+    """Yields its address, and points KUBECONFIG at it."""
+    etcd, server = map(program, ("etcd", "kube-apiserver"))
+    store, peer, api = (f"127.0.0.1:{free_port()}" for _ in range(3))
+    subprocess.run(["openssl", "genrsa", "-out", folder / "key", "2048"], check=True, capture_output=True)
+    (folder / "tokens").write_text(f"{TOKEN},admin,1,system:masters\n")
+    (folder / "config").write_text(yaml.safe_dump({
+        "clusters": [{"name": "test", "cluster": {"server": f"https://{api}", "insecure-skip-tls-verify": True}}],
+        "users": [{"name": "test", "user": {"token": TOKEN}}],
+        "contexts": [{"name": "test", "context": {"cluster": "test", "user": "test"}}], "current-context": "test"}))
+    os.environ.update(KUBECONFIG=f"{folder}/config", KUBECACHEDIR=f"{folder}/cache")
+    with (running([etcd, f"--data-dir={folder}/etcd", f"--listen-client-urls=http://{store}", f"--advertise-client-urls=http://{store}",
+                   f"--listen-peer-urls=http://{peer}"], folder / "etcd.log"),
+          running([server, f"--etcd-servers=http://{store}", "--bind-address=127.0.0.1", f"--secure-port={api.split(':')[1]}",
+                   "--advertise-address=127.0.0.1", "--endpoint-reconciler-type=none", f"--cert-dir={folder}",
+                   f"--token-auth-file={folder}/tokens", f"--service-account-key-file={folder}/key",
+                   f"--service-account-signing-key-file={folder}/key", "--service-account-issuer=baton",
+                   "--service-cluster-ip-range=10.96.0.0/16"], folder / "server.log")):
+        await_condition(lambda: kubectl("get", "--raw=/readyz").returncode == 0, 2 * PATIENCE, "the API server is ready")
+        yield api
