@@ -15,6 +15,7 @@ foreach(file README.md CHANGELOG.md ARCHITECTURE.md CONTRIBUTING.md center/READM
   install(FILES "${PROJECT_SOURCE_DIR}/${file}" DESTINATION "${CMAKE_INSTALL_DOCDIR}/${folder}" COMPONENT service)
 endforeach()
 install(DIRECTORY ./ DESTINATION "${CMAKE_INSTALL_DOCDIR}/deploy" COMPONENT service  # The docs link to these.
-  REGEX "/(debian|systemd|CMakeLists.txt|install.cmake.in)$" EXCLUDE)
+  REGEX "/(debian|systemd|CMakeLists.txt|install.cmake.in)$" EXCLUDE
+  PATTERN "*.sh" PERMISSIONS OWNER_READ OWNER_WRITE OWNER_EXECUTE GROUP_READ GROUP_EXECUTE WORLD_READ WORLD_EXECUTE)
 install(DIRECTORY prometheus grafana DESTINATION "${CMAKE_INSTALL_DOCDIR}/examples" COMPONENT service)
 install(FILES haproxy.cfg haproxy-tls.cfg DESTINATION "${CMAKE_INSTALL_DOCDIR}/examples" COMPONENT service)

@@ -3,6 +3,8 @@
 #   kubectl apply -k deploy/kubernetes
 #   baton cert init --kubernetes baton --user worker,keda --out certs
 #   kubectl apply -f certs/secrets.yaml
+#
+# After applying a new tag or any other change to the daemons, run upgrade.sh. They do not restart by themselves.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources: [cluster, consumers]

@@ -36,6 +36,8 @@ spec:
   serviceName: baton-manager
   replicas: 3
   podManagementPolicy: Parallel # None is ready before the others run.
+  # ../upgrade.sh replaces the pods. With Parallel, a RollingUpdate would stop one while another is down.
+  updateStrategy: {type: OnDelete, rollingUpdate: null}
   minReadySeconds: 10
   selector: {matchLabels: {app.kubernetes.io/name: baton-manager}}
   template:
