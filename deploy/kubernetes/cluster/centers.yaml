@@ -64,8 +64,8 @@ spec:
             - baton-center
             - --name=$(POD)
             - --data=/data
-            - --listen=0.0.0.0:10000
-            - --http=0.0.0.0:8180
+            - --listen=[::]:10000
+            - --http=[::]:8180
             - "--peers=baton-center-0=baton-center-0.baton-center.$(NAMESPACE).svc:10000,\
               baton-center-1=baton-center-1.baton-center.$(NAMESPACE).svc:10000,\
               baton-center-2=baton-center-2.baton-center.$(NAMESPACE).svc:10000"

@@ -76,14 +76,14 @@ spec:
             - baton-manager
             - --name=$(POD)
             - --data=/data
-            - --listen=0.0.0.0:7101
+            - --listen=[::]:7101
             - --advertise=$(POD).baton-manager.$(NAMESPACE).svc:7101
-            - --http=0.0.0.0:8080
+            - --http=[::]:8080
             - "--http-name=baton,baton.$(NAMESPACE),baton.$(NAMESPACE).svc,baton.$(NAMESPACE).svc.cluster.local,\
               baton-manager,baton-manager.$(NAMESPACE),baton-manager.$(NAMESPACE).svc,baton-manager.$(NAMESPACE).svc.cluster.local,\
               $(POD).baton-manager,$(POD).baton-manager.$(NAMESPACE),$(POD).baton-manager.$(NAMESPACE).svc,\
               $(POD).baton-manager.$(NAMESPACE).svc.cluster.local"
-            - --amqp=0.0.0.0:5671
+            - --amqp=[::]:5671
             - "--center=baton-center-0.baton-center.$(NAMESPACE).svc:10000,\
               baton-center-1.baton-center.$(NAMESPACE).svc:10000,\
               baton-center-2.baton-center.$(NAMESPACE).svc:10000"

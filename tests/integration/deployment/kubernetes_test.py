@@ -107,6 +107,12 @@ def every_usual_name_of_a_service_passes_tls_and_http() -> None:
                 assert status == 200, (name + rest, text)
 
 
+def the_pods_listen_on_ipv6_too() -> None:
+    for pod in (pods("baton-center")[0], pods("baton-manager")[0]):
+        for port in pod.spec["ports"]:
+            pod.machine.run("bash", "-c", f": < /dev/tcp/::1/{port['containerPort']}")
+
+
 def a_busy_consumer_counts_and_drains_when_it_is_removed() -> None:
     expect(demand(), 0)
     script = "echo begun; until [ -e /data/go ]; do sleep 0.1; done"
@@ -149,5 +155,5 @@ enter_rig()
 with engine(SEARCH):
     run([each_role_has_a_secret_and_none_has_the_authority],
         slow=[the_pods_become_ready_and_the_job_can_be_repeated, a_busy_consumer_counts_and_drains_when_it_is_removed,
-              every_usual_name_of_a_service_passes_tls_and_http,
+              every_usual_name_of_a_service_passes_tls_and_http, the_pods_listen_on_ipv6_too,
               new_addresses_are_followed, managers_stay_in_the_service_without_centers_and_all_can_stop_at_once])
