@@ -113,6 +113,22 @@ def the_pods_listen_on_ipv6_too() -> None:
             pod.machine.run("bash", "-c", f": < /dev/tcp/::1/{port['containerPort']}")
 
 
+def each_pod_can_be_scraped_as_its_monitor_says() -> None:
+    job().run("baton", "user", "add", "prometheus", "--allow", "metrics")
+    known, files = cert("add", "--user", "prometheus"), folder("prometheus")
+    for role in ("baton-center", "baton-manager"):
+        monitor, labels = OBJECTS["PodMonitor", role]["spec"], OBJECTS["StatefulSet", role]["spec"]["template"]["metadata"]["labels"]
+        endpoint, = monitor["podMetricsEndpoints"]
+        expect((monitor["selector"]["matchLabels"], labels[monitor["jobLabel"]], endpoint["scheme"]), (labels, role, "https"))
+        tls = endpoint["tlsConfig"]
+        for name, source in (("ca.crt", tls["ca"]["secret"]), ("tls.crt", tls["cert"]["secret"]), ("tls.key", tls["keySecret"])):
+            (files / name).write_bytes(known[source["name"]][source["key"]])
+        for pod in pods(role):
+            port, = (one["containerPort"] for one in pod.spec["ports"] if one["name"] == endpoint["port"])
+            await_condition(lambda: "baton_build_info" in request(pod.machine.address, port, endpoint["path"], tls=tls_of(files),
+                            name=tls["serverName"], Host=f"{pod.machine.address}:{port}")[1], PATIENCE, f"{pod.name} is scraped")
+
+
 def a_busy_consumer_counts_and_drains_when_it_is_removed() -> None:
     expect(demand(), 0)
     script = "echo begun; until [ -e /data/go ]; do sleep 0.1; done"
@@ -156,4 +172,5 @@ with engine(SEARCH):
     run([each_role_has_a_secret_and_none_has_the_authority],
         slow=[the_pods_become_ready_and_the_job_can_be_repeated, a_busy_consumer_counts_and_drains_when_it_is_removed,
               every_usual_name_of_a_service_passes_tls_and_http, the_pods_listen_on_ipv6_too,
+              each_pod_can_be_scraped_as_its_monitor_says,
               new_addresses_are_followed, managers_stay_in_the_service_without_centers_and_all_can_stop_at_once])
