@@ -61,13 +61,18 @@ def base_with_a_shell() -> str:
     return archive
 
 
-@functools.cache
-def images() -> dict[str, str]:
-    """Returns a container of buildah for `baton` and for `baton-agent`."""
-    archives = subprocess.check_output([INTEGRATION.parents[1] / "scripts/image.sh", "--build", BIN.parent, "--output", folder("image"),
-                                        "--agent", base_with_a_shell()], text=True).split()
+def build_images(programs: Path, *flags: str) -> dict[str, str]:
+    """Returns a container of buildah for each image that scripts/image.sh makes."""
+    archives = subprocess.check_output([INTEGRATION.parents[1] / "scripts/image.sh", "--build", programs.parent,
+                                        "--output", folder("image"), *flags], text=True).split()
     return {Path(archive).stem: buildah("from", "--quiet", "--ulimit", "nofile=4096:4096", "--ulimit", "nproc=1024:1024",
                                         f"oci-archive:{archive}") for archive in archives}
+
+
+@functools.cache
+def images() -> dict[str, str]:
+    """Has `baton` and `baton-agent`. A test may add others."""
+    return build_images(BIN, "--agent", base_with_a_shell())
 
 
 @functools.cache

@@ -1,0 +1,39 @@
+"""The load on a cluster that something else runs and upgrades."""
+import contextlib
+import threading
+from collections.abc import Callable, Iterator
+from concurrent.futures import ThreadPoolExecutor
+
+from centers import Load
+from operator_tools import PATIENCE, expect
+from trio import Trio, await_condition
+
+
+class Clients(Trio):
+    """Starts no daemon. Its commands go to `managers`."""
+
+    def __init__(self, managers: str) -> None:
+        super().__init__(managers=0, start=False)
+        self._addresses = managers
+
+    def addresses(self, first: int = 0) -> str:
+        return self._addresses
+
+    def await_copies(self) -> None:
+        await_condition(lambda: [row["state"] for row in self.rows("shard", "ls", code=None)] == ["ok"] * 3, PATIENCE, "all shards are ok")
+
+    @contextlib.contextmanager
+    def at_work(self, ask: Callable[[], str]) -> Iterator[None]:
+        """Runs a producer and a consumer that stay connected, and calls `ask` again and again. That returns "", or why it has failed."""
+        over = threading.Event()
+        with Load(self, rate=100) as load, ThreadPoolExecutor() as pool:
+            answers = pool.submit(lambda: [ask() for _ in iter(lambda: over.wait(0.1), True)])
+            try:
+                yield
+                load.await_progress()
+            finally:
+                over.set()
+        failures = list(filter(None, answers.result()))
+        print(f"{len(failures)} of {len(answers.result()):,} single requests failed, and 0 of {len(load.confirmed()):,} streamed tasks",
+              flush=True)
+        expect(failures, [])

@@ -1,0 +1,115 @@
+#!/usr/bin/python3
+"""Kubernetes' real controllers take real daemons from the newest release's manifests and image to today's, under load.
+
+scripts/rehearse.sh runs it, and sets BATON_OLD_BIN and BATON_OLD_COMMIT. The cases build on each other.
+"""
+import json
+import os
+import random
+import shutil
+import subprocess
+import sys
+from pathlib import Path
+
+sys.path[:0] = [str(Path(__file__).resolve().parents[1] / folder) for folder in ("centers", "copies")]
+from namespaces import enter_rig
+from cases import run_cases, skip
+from clients import Clients
+from control_plane import api_server, kubectl
+from engine import addresses, build_images, engine, folder, images, request, tls_of
+from kubelet import Kubelet
+from operator_tools import DEPLOY, PATIENCE, expect, running
+from pods import DOMAIN, SEARCH, SPACE
+from trio import BIN, await_condition
+
+OLD = Path(os.environ["BATON_OLD_BIN"])
+FIRST_PODS = ("baton-center-0", "baton-manager-0")
+
+
+def kube(*words: object, stdin: str = "") -> str:
+    done = kubectl("-n", SPACE, *words, stdin=stdin)
+    assert done.returncode == 0, done
+    return done.stdout
+
+
+def apply_secrets(programs: Path, *verb: str) -> None:
+    subprocess.run([programs / "baton", "cert", *verb, "--out", folder("certs")], check=True, capture_output=True)
+    kube("apply", "-f", folder("certs") / "secrets.yaml")
+
+
+def await_ready(count: int) -> None:
+    await_condition(lambda: len(kubelet.ready) == count, PATIENCE, f"{count} pods are ready")
+
+
+def post_a_task() -> str:
+    """Asks any pod of the service `baton`, and does not try again."""
+    status, text = request(random.choice(addresses[f"baton.{DOMAIN}"]), 8080, "/api/v1/tasks", {"queue": "single", "payload": "x"},
+                           tls_of(folder("admin")), "baton")
+    return "" if status == 201 else f"{status} {text}"
+
+
+def the_release_founds_a_cluster() -> None:
+    files = subprocess.check_output(["git", "archive", f"{os.environ['BATON_OLD_COMMIT']}:deploy/kubernetes/cluster"], cwd=DEPLOY.parent)
+    subprocess.run(["tar", "-x", "-C", folder("old")], input=files, check=True)
+    kube("apply", "-f", folder("old") / "namespace.yaml")
+    apply_secrets(OLD, "init", "--kubernetes", SPACE)
+    os.environ["BATON_TLS_DIR"] = str(shutil.copytree(folder("certs/admin"), folder("admin"), dirs_exist_ok=True))
+    kube("apply", "-f", "-", stdin=kube("kustomize", folder("old")).replace("image: baton", "image: baton:old"))
+    await_ready(6)
+    clients.await_copies()
+
+
+def an_upgrade_stops_no_second_pod_and_fails_no_request() -> None:
+    kubelet.broken.update(FIRST_PODS)
+    await_ready(4)
+    with clients.at_work(post_a_task):
+        apply_secrets(BIN, "renew")
+        kube("apply", "-k", DEPLOY / "kubernetes/cluster")
+        kube("patch", "statefulsets", "baton-center", "baton-manager", "-p", '{"spec": {"minReadySeconds": 4}}')  # It saves half a minute.
+        with running([DEPLOY / "kubernetes/upgrade.sh"], folder("logs") / "upgrade.log") as script:
+            for name in FIRST_PODS:
+                kind = name.removesuffix("-0")
+                await_condition(lambda: f"waiting for {name}" in script.said(), 2 * PATIENCE, f"it waits for {name}")
+                # The others serve. Meanwhile a script or controller that did not wait would stop one of them.
+                expect([post_a_task() for _ in range(50)], [""] * 50)
+                expect([stop for stop in kubelet.stops if stop[0].startswith(kind)], [])
+                kubelet.broken.remove(name)
+            script.await_exit(0, 2 * PATIENCE)
+            print(script.said(), end="")
+        expect([others for _, others in kubelet.stops], [2] * 4)
+        expect([pod.image for pod in kubelet.ready.values()], ["baton"] * 6)
+        clients.baton("center", "finalize", "--yes")
+
+
+def the_cluster_comes_back_after_all_pods_have_stopped() -> None:
+    tasks = clients.produce("kept", ["x"], managers="baton-manager:7101")
+    kube("delete", "pods", "--all")
+    await_ready(6)
+    expect([row["id"] for row in clients.consume("kept", 1)], tasks)
+
+
+def todays_manifests_found_a_cluster() -> None:
+    kube("delete", "statefulsets", "--all")
+    kube("delete", "pods", "--all")
+    expect(json.loads(kube("get", "pods", "-o", "json"))["items"], [])
+    shutil.rmtree(folder("volumes"))
+    kube("apply", "-k", DEPLOY / "kubernetes/cluster")
+    await_ready(6)
+    expect((post_a_task(), clients.queue("kept")), ("", None))
+
+
+if not shutil.which("kube-controller-manager"):
+    skip("needs Kubernetes' programs, which scripts/rehearse.sh installs if micromamba is there")
+enter_rig()
+images()["baton:old"] = build_images(OLD)["baton"]
+with (engine(SEARCH), api_server(folder("api")) as api,
+      running(["kube-controller-manager", f"--kubeconfig={os.environ['KUBECONFIG']}", "--controllers=statefulset,serviceaccount,disruption",
+               "--leader-elect=false", "--secure-port=0"], folder("api") / "controllers.log"),
+      Kubelet(api).running() as kubelet, Clients(f"baton-manager.{SPACE}.svc:7101") as clients):
+    subprocess.run(["mount", "--bind", folder("etc") / "resolv.conf", "/etc/resolv.conf"], check=True)  # Only the rig sees this.
+    try:
+        run_cases([the_release_founds_a_cluster, an_upgrade_stops_no_second_pod_and_fails_no_request,
+                   the_cluster_comes_back_after_all_pods_have_stopped, todays_manifests_found_a_cluster])
+    except SystemExit as end:
+        if end.code:  # Any exception makes the blocks above print their logs.
+            raise

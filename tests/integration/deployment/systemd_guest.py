@@ -1,0 +1,144 @@
+#!/usr/bin/python3
+"""Runs in the guest of systemd_trial.py: installs the newest release, upgrades it under load, and uses today's units.
+
+The host h1 has a center, three managers with three copies, and two agents, with TLS and users. The cases build on each other.
+"""
+import os
+import re
+import subprocess
+import sys
+from pathlib import Path
+
+sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "centers"))
+from clients import Clients
+from cases import run_cases
+from operator_tools import PATIENCE, expect
+from trio import await_condition
+from watched import check_log
+
+MANAGERS = "h1:7101,h1:7102,h1:7103"
+AGENTS = ("baton-agent@a1", "baton-agent@a2.example")  # No Unix user can be named after the second.
+UNITS = ("baton-center", "baton-manager@m1", "baton-manager@m2", "baton-manager@m3", *AGENTS)
+
+
+def sh(script: str) -> str:
+    done = subprocess.run(["sh", "-ec", script], capture_output=True, text=True)
+    assert done.returncode == 0, f"{script}: exit {done.returncode}\n{done.stdout[-1000:]}{done.stderr[-1000:]}"
+    return done.stdout
+
+
+def shown(key: str, *units: str) -> list[str]:
+    return sh(f"systemctl show --value --property={key} {' '.join(units)}").removesuffix("\n").split("\n\n")
+
+
+def await_ready(*units: str) -> None:
+    await_condition(lambda: all(text.startswith("ready") for text in shown("StatusText", *units)), PATIENCE, f"{units} are ready")
+
+
+def await_logged(unit: str, words: str) -> None:
+    await_condition(lambda: words in sh(f"journalctl -p warning -u {unit}"), PATIENCE, f"{unit} warns: {words}")
+
+
+def from_the_docs(pattern: str) -> str:
+    return re.search(pattern, Path("/usr/share/doc/baton/docs/deployment.md").read_text(), re.MULTILINE)[0]
+
+
+def run_a_task() -> str:
+    done = subprocess.run(clients.command("produce", "-q", "default", "--type", "SHELL", "--wait", "1m"), input="echo ran",
+                          capture_output=True, text=True)
+    return "" if done.returncode == 0 and "ran" in done.stdout else repr(done)
+
+
+def the_release_is_installed_and_runs() -> None:
+    expect(Path("/proc/1/comm").read_text(), "systemd\n")
+    sh(f"""dpkg --install old.deb
+        baton cert init --center h1 --manager h1,h1,h1 --out certs
+        cp -r certs/h1 /etc/baton; chown -R baton: /etc/baton
+        echo 'CENTER_FLAGS="--config /etc/baton/center.toml"' >> /etc/default/baton
+        echo 'MANAGER_FLAGS="--config /etc/baton/manager.toml"' >> /etc/default/baton
+        for n in 2 3; do echo "MANAGER_FLAGS='--config /etc/baton/manager-$n.toml'" > /etc/default/baton-manager-m$n; done
+        systemctl enable --now {' '.join(UNITS[:4])}""")
+    clients.await_copies()
+    sh("baton user add agents --allow 'consume:*'; umask 077; baton secret add agents > agents.secret")
+    for unit, queue in zip(AGENTS, ("first", "second")):
+        (drop_ins := Path(f"/etc/systemd/system/{unit}.service.d")).mkdir()
+        (drop_ins / "queues.conf").write_text(f'[Service]\nMemoryMax=400M\nEnvironment="AGENT_FLAGS=-q default -q {queue}"\n')
+        (drop_ins / "login.conf").write_text(f"""[Service]
+            LoadCredential=ca.crt:/etc/baton/manager/ca.crt
+            LoadCredential=secret:{Path.cwd()}/agents.secret
+            Environment=BATON_MANAGER={MANAGERS} BATON_TLS_DIR=%d BATON_SECRET_FILE=%d/secret""")
+    sh(f"systemctl enable --now {' '.join(AGENTS)}")
+    await_ready(*UNITS)
+
+
+def the_package_is_upgraded_under_load() -> None:
+    with clients.at_work(run_a_task):
+        assert "baton center finalize" in (said := sh("dpkg --install --force-confold new.deb 2>&1")), said[-1000:]
+        clients.await_copies()
+        clients.baton("center", "finalize", "--yes")
+    assert not any("deleted" in os.readlink(f"/proc/{pid}/exe") for pid in shown("MainPID", *UNITS)), "an old program still runs"
+    expect(set(shown("NRestarts", *UNITS)), {"0"})
+    await_logged("baton-manager@m1", "'/var/lib/baton/manager' is not used")
+    await_logged(AGENTS[0], "LoadCredential")
+
+
+def a_task_cannot_read_the_secret_of_another_agent() -> None:
+    sh(f"rm /etc/systemd/system/{AGENTS[0]}.service.d/login.conf; systemctl stop {AGENTS[0]}")
+    sh(from_the_docs(r"^install -d [^`]*"))
+    await_ready(AGENTS[0])
+    expect(len(set(shown("UID", *AGENTS))), 2)
+    files = f"/proc/{shown('MainPID', AGENTS[0])[0]}/root/run/baton-login/secret /run/baton-login/secret /etc/baton-agents/a1/secret"
+    secret = Path("agents.secret").read_text().strip()
+    expect([secret in clients.baton("produce", "-q", queue, "--type", "SHELL", "--wait", "1m", stdin=f"cat {files} || true")
+            for queue in ("first", "second")], [True, False])
+
+
+def the_secret_of_an_agent_changes_while_its_task_runs() -> None:
+    sh(f"systemctl stop {AGENTS[1]}")
+    before, pipe = shown("MainPID", AGENTS[0]), Path("/var/lib/baton-agent-a1/go")
+    task = clients.baton("produce", "-q", "first", "--type", "SHELL", stdin=f"mkfifo {pipe}; cat {pipe}").strip()
+    await_condition(pipe.exists, PATIENCE, "the task runs")
+    old, = clients.rows("secret", "ls", "agents")
+    sh("baton secret add agents > agents.secret; chmod 600 /etc/baton-agents/a1/secret")
+    await_logged(AGENTS[0], "the secret file cannot be read")
+    sh(from_the_docs(r"^install -D .*"))
+    links = f"ss -Htnp | awk '/pid={before[0]},/ {{ print $4 }}'"
+    first = set(sh(links).split())
+    clients.baton("secret", "remove", "agents", old["id"])
+    await_condition(lambda: set(sh(links).split()) - first, PATIENCE, "the agent has connected anew")
+    sh(f"echo go | timeout {PATIENCE} tee {pipe}")
+    await_condition(lambda: clients.rows("task", "show", task)[0]["state"] == "done", PATIENCE, "the task is done")
+    expect((clients.rows("task", "show", task)[0]["attempt"], run_a_task(), shown("MainPID", AGENTS[0])), (1, "", before))
+
+
+def a_task_may_use_half_of_the_memory_of_its_unit() -> None:
+    said = clients.baton("produce", "-q", "first", "--type", "SHELL", "--wait", "1m",
+                         stdin='cat "/sys/fs/cgroup$(cut -d: -f3 /proc/self/cgroup)/memory.max"')
+    assert str(200 << 20) in said, said
+
+
+def a_daemon_listens_on_every_address_of_a_kernel_without_ipv6() -> None:
+    assert not Path("/proc/net/if_inet6").exists()
+    sh("sed -i 's/0[.]0[.]0[.]0/[::]/' /etc/baton/manager.toml; systemctl restart baton-manager@m1")
+    await_ready("baton-manager@m1")
+    clients.baton("whoami", managers="h1:7101")
+
+
+def a_purge_stops_all_and_leaves_no_link() -> None:
+    sh("dpkg --purge baton")
+    expect((set(shown("MainPID", *UNITS)), sh("find /etc/systemd -name 'baton*' -type l")), ({"0"}, ""))
+    check_log("the journal", sh("journalctl -u 'baton-*'"))
+
+
+if "User Mode Linux" not in Path("/proc/cpuinfo").read_text():
+    sys.exit("error: this installs packages, so it runs only in the guest of systemd_trial.py")
+os.environ["BATON_TLS_DIR"] = os.path.abspath("certs/admin")
+try:
+    with Clients(MANAGERS) as clients:
+        run_cases([the_release_is_installed_and_runs, the_package_is_upgraded_under_load, a_task_cannot_read_the_secret_of_another_agent,
+                   the_secret_of_an_agent_changes_while_its_task_runs, a_task_may_use_half_of_the_memory_of_its_unit,
+                   a_daemon_listens_on_every_address_of_a_kernel_without_ipv6, a_purge_stops_all_and_leaves_no_link])
+except SystemExit as end:
+    if end.code:
+        print(sh("journalctl -p warning -n 100"))
+    raise
