@@ -151,6 +151,32 @@ class Deployment(Centers):
         return f"{self.counts['cases']} cases with units, images, Compose and Kubernetes"
 
 
+class Systemd(Centers):
+    """Its script installs User Mode Linux, so that a machine without that package skips only this part."""
+    name = "systemd"
+    packages: tuple[str, ...] = ("rig", "package")
+    requests = "no request was counted"
+
+    def builds(self) -> list[str]:
+        return [*super().builds(), f"scripts/go_back.sh --build-only {RELEASES[-1].version}"]
+
+    def jobs(self) -> Iterator[Job]:
+        yield self.with_release(f"scripts/rehearse.sh {self.name}", "upgrade")
+
+    def read(self, job: Job, output: str, code: int | None) -> list[Failure]:
+        if found := re.search(r"^\d+ of .* requests failed.*", output, re.MULTILINE):
+            self.requests = found[0]
+        return super().read(job, output, code)
+
+    def conclude(self) -> str:
+        return f"{self.counts['cases']} cases; in the upgrade from {RELEASES[-1].version}, {self.requests}"
+
+
+class Rollout(Systemd):
+    name = "rollout"
+    packages = Deployment.packages
+
+
 class AddressSanitizer(Centers):
     """Runs the cases that CI leaves out with CI's programs. Each campaign takes as many as its time allows."""
     name, share = "asan", 2
