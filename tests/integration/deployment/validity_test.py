@@ -1,6 +1,7 @@
 #!/usr/bin/python3
 """Compose and a real API server of Kubernetes accept the files of deploy. scripts/lib/container_tools.sh installs them."""
 import os
+import re
 import subprocess
 import sys
 from pathlib import Path
@@ -46,6 +47,16 @@ def an_api_server_takes_the_manifests_and_the_secrets() -> None:
                 assert words in complaints(list(yaml.safe_load_all(yaml.safe_dump_all(objects).replace(right, wrong))))
 
 
+def a_server_side_apply_leaves_rolling_updates_after_the_patch_of_the_docs() -> None:
+    with Centers(1, 0, start=False) as scratch, api_server(scratch.folder):
+        text = kubectl("kustomize", DEPLOY / "kubernetes/cluster").stdout
+        earlier = list(yaml.safe_load_all(text))
+        expect([one["spec"].pop("updateStrategy")["type"] for one in earlier if one["kind"] == "StatefulSet"], ["OnDelete"] * 2)
+        expect(kubectl("apply", "--server-side", "-f", "-", stdin=yaml.safe_dump_all(earlier)).stderr, "")
+        subprocess.check_output(re.search("kubectl -n baton patch .*", (DEPLOY.parent / "docs/deployment.md").read_text())[0], shell=True)
+        expect(kubectl("apply", "--server-side", "-f", "-", stdin=text).stderr, "")
+
+
 def check_selectors(objects: list[dict]) -> None:
     """The server does not look at what a service, a budget or a policy selects."""
     templates = [one["spec"]["template"] for one in objects if one["kind"] == "StatefulSet"]
@@ -58,4 +69,5 @@ def check_selectors(objects: list[dict]) -> None:
             assert all(port["port"] in ports for rule in one["spec"].get("ingress", ()) for port in rule["ports"]), one
 
 
-run([compose_takes_its_file, an_api_server_takes_the_manifests_and_the_secrets])
+run([compose_takes_its_file, an_api_server_takes_the_manifests_and_the_secrets,
+     a_server_side_apply_leaves_rolling_updates_after_the_patch_of_the_docs])
