@@ -35,8 +35,8 @@ class Socket final : public ByteStream, public std::enable_shared_from_this<Sock
       : shared_(socket->shared()), socket_(std::move(socket)), lingering_(std::move(lingering)) {
     (void)::setsockopt(socket_->tcp().native_handle(), IPPROTO_TCP, TCP_NOTSENT_LOWAT,
                        &kUnsentBytesMax, sizeof kUnsentBytesMax);
-    error_code ignored;
-    host_ = socket_->tcp().remote_endpoint(ignored).address().to_string();
+    const Result<Address> remote = parse_address(socket_->remote_address());
+    host_ = remote.ok() ? remote.value().host : "unknown";
   }
 
   void start(Events events) override {

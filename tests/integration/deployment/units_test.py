@@ -155,9 +155,12 @@ def the_config_for_a_host_name_listens_on_both_kinds_of_address() -> None:
     with nothing_running() as cluster:
         subprocess.run([BIN / "baton", "cert", "init", "--center", "h1", "--manager", "h1", "--out", cluster.folder / "certs"],
                        check=True, capture_output=True)
-        Unit(cluster, "center", f"--config {cluster.folder}/certs/h1/center.toml").await_told("READY=1")
+        (center := Unit(cluster, "center", f"--config {cluster.folder}/certs/h1/center.toml")).await_told("STATUS=ready.*")
         for address in itertools.product(("127.0.0.1", "::1"), (10000, 8180)):
             socket.create_connection(address).close()
+        subprocess.check_output(["curl", "-s", "--noproxy", "*", "--cacert", cluster.folder / "certs/admin/ca.crt",
+                                 "-H", "Authorization: Bearer wrong", "https://127.0.0.1:8180/metrics"])
+        expect(await_condition(lambda: re.findall(r"from=(\S+) ", center.said()), PATIENCE, "it logs the caller"), ["127.0.0.1"])
 
 
 def a_line_of_the_config_file_that_the_unit_overrides_is_named() -> None:
