@@ -13,7 +13,8 @@ groups:
           summary: "No center answers"
           description: "Managers still take tasks, but nothing is claimed or completed. Start the center, or more than half of several."
       - alert: BatonNoLeader
-        expr: max by (job) (baton_center_leader) == 0
+        # A center that has started without a majority may be unable to check Prometheus' secret.
+        expr: max by (job) (baton_center_leader or 0 * last_over_time(baton_center_leader[1d])) == 0
         for: 1m
         labels: {severity: critical}
         annotations:
@@ -101,6 +102,35 @@ groups:
         annotations:
           summary: "Tasks of queue {{ $labels.queue }} wait for a decision"
           description: "baton task ls --state held names them."
+      - alert: BatonQueueStalled
+        expr: >-
+          max without (instance) ((baton_queue_stalled_seconds or last_over_time(baton_queue_stalled_seconds[1m])) > 0
+          unless (baton_queue_paused or last_over_time(baton_queue_paused[1m])) == 1)
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "Queue {{ $labels.queue }} has tasks that are due, and finishes none"
+          description: "baton queue show says what its oldest task waits for."
+      - alert: BatonKeyWindowShrunk
+        expr: min without (instance) (baton_queue_key_window_ratio or last_over_time(baton_queue_key_window_ratio[1m])) < 0.9
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "Queue {{ $labels.queue }} forgets idempotency keys before its key_window ends"
+          description: "It has more keys than its key_count or the cluster allows. baton queue show says how far they reach back. If that is enough, lower its key_window."
+      - alert: BatonKeysUsedUp
+        expr: max without (instance) (max_over_time(baton_idempotency_keys_used_up[5m])) == 1
+        labels: {severity: critical}
+        annotations:
+          summary: "Tasks with an idempotency key are refused"
+          description: "The cluster remembers 10 million keys, and none has expired. Lower the key_window of queues that have many."
+      - alert: BatonCatalogFilling
+        expr: max without (instance) (baton_catalog_bytes or last_over_time(baton_catalog_bytes[1m])) > 48 * 1024 * 1024
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "The catalog is three quarters full"
+          description: "From 56 MiB on, AMQP clients can declare nothing. baton exchange ls shows where the bindings are, and baton exchange unbind removes them."
       - alert: BatonQueueBehind
         expr: >-
           max without (instance) ((baton_queue_ready_wait_seconds or last_over_time(baton_queue_ready_wait_seconds[1m])) > 900

@@ -19,6 +19,11 @@ tests:
       - {series: 'baton_queue_ready_wait_seconds{queue="a"}', values: '5x30 1000x40'}
       - {series: 'baton_queue_oldest_ready_age_seconds{queue="a"}', values: '1000x70'}  # its tasks had a delay
       - {series: 'baton_queue_paused{queue="a"}', values: '0x70'}
+      - {series: 'baton_queue_stalled_seconds{queue="a"}', values: '0x30 60+60x40'}
+      - {series: 'baton_queue_stalled_seconds{queue="paused"}', values: '60+60x70'}
+      - {series: 'baton_queue_key_window_ratio{queue="a"}', values: '1x30 0.5x40'}
+      - {series: 'baton_idempotency_keys_used_up', values: '0x30 1x40'}
+      - {series: 'baton_catalog_bytes', values: '1000x30 55000000x40'}
       - {series: 'baton_queue_ready_wait_seconds{queue="paused"}', values: '1000x70'}
       - {series: 'baton_queue_paused{queue="paused"}', values: '1x70'}
       - {series: 'baton_queue_finished_total{queue="a",outcome="done"}', values: '0+100x70'}
@@ -42,7 +47,7 @@ tests:
         exp_samples: []
       - expr: count(count by (alertname) (ALERTS{alertstate="firing"}))
         eval_time: 60m
-        exp_samples: [{labels: '{}', value: 16}]
+        exp_samples: [{labels: '{}', value: 20}]
       - expr: count by (queue) (ALERTS{alertname="BatonQueueFailing",alertstate="firing"})
         eval_time: 60m
         exp_samples: [{labels: '{queue="a"}', value: 1}, {labels: '{queue="backs_off"}', value: 1}]
@@ -61,6 +66,13 @@ tests:
       - {series: 'baton_center_tolerates{instance="c1"}', values: '0x60'}
     promql_expr_test:
       - {expr: 'count_over_time(ALERTS[1h])', eval_time: 60m, exp_samples: []}
+
+  - name: no center leads if the only one that is left cannot be scraped
+    interval: 1m
+    input_series:
+      - {series: 'baton_center_leader{instance="c1"}', values: '1x10 stale'}
+    promql_expr_test:
+      - {expr: 'count(ALERTS{alertname="BatonNoLeader",alertstate="firing"})', eval_time: 30m, exp_samples: [{labels: '{}', value: 1}]}
 
   - name: of three centers the leader dies after 20 minutes, and the next one after 40
     interval: 1m
