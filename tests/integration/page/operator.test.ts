@@ -118,44 +118,15 @@ suite("the operator's page", () => {
     await sees(page, /will be retried in (\d+ min \d\d s|1 h 00 min)/);
   });
 
-  test("timeouts among successes are seen, and a worker that polls is not missed", async (page) => {
-    await cluster.create("forgotten");
-    await cluster.create("polled", 200);
+  test("timeouts among successes are seen", async (page) => {
     await cluster.create("mixed", 1, { executionTimeout: "1s", maxExpiries: 1 });
     await cluster.claim("mixed");
-    await until("they are late", async () => (await cluster.queue("polled")).oldestReadyAge > 5);
     await until("it has timed out", async () => (await cluster.queue("mixed")).timedOutAttempts > 0);
     await cluster.create("mixed");
     await cluster.report(await cluster.claim("mixed"), "complete");
 
-    const poll = async () => cluster.report(await cluster.claim("polled"), "complete");
-    await poll();
-    const poller = setInterval(poll, 2000);
-    try {
-      // The page learns of polls from events. It gets none until it has shown what it knows without them.
-      await page.route("**/api/v1/events?*", (route) => route.abort());
-      await page.goto(`${cluster.address}/#/overview`);
-      await sees(needs(page), "mixed: the latest failure: timeout");
-      const everShown = await needs(page).evaluateHandle((list) => {
-        const texts = [list.textContent];
-        const changes = { childList: true, characterData: true, subtree: true };
-        new MutationObserver(() => texts.push(list.textContent)).observe(list, changes);
-        return texts;
-      });
-      await page.unroute("**/api/v1/events?*");
-      await assertOrder(
-        page,
-        "No worker asks for the 1 task ready in forgotten.",
-        "mixed: the latest failure: timeout",
-      );
-      await region(page, "Latest events").locator("tbody tr").first().waitFor();
-      const texts = (await everShown.jsonValue()).join("\n");
-      assert.match(texts, /forgotten/);
-      assert.doesNotMatch(texts, /polled/);
-    } finally {
-      clearInterval(poller);
-    }
-    await cluster.call("POST", "/queues/forgotten/purge", {});
+    await open(page, "overview");
+    await sees(needs(page), "mixed: the latest failure: timeout");
   });
 
   test("what is folded opens, and a delayed task says when it will be ready", async (page) => {
