@@ -2,7 +2,6 @@
 import { computed, signal } from "@preact/signals";
 import { findEvents } from "../api/rest";
 import type { EventPage, NodeEvent, Skipped, TaskEvent } from "../api/types";
-import { visible } from "./clock";
 import { listen, streamFilter, streamUrl } from "./stream";
 
 export const ENTRIES_MAX = 200;
@@ -33,8 +32,6 @@ export const asJournal = ({ events, before }: EventPage): Journal => ({
 const heard = signal<Entry[]>([]);
 /** Undefined until the archive has answered. */
 const earlier = signal<Journal | undefined>(undefined);
-/** True while recent events may be missing because the archive has yet to answer. */
-export const catchingUp = signal(true);
 /** How many events there were, with those that the server only counted. */
 export const happened = signal(0);
 
@@ -60,12 +57,10 @@ async function readEarlier(cursor: string, beginning: number): Promise<void> {
   });
   if (beginning !== beginnings) return;
   earlier.value = past;
-  catchingUp.value = false;
 }
 
 /** Whenever the stream begins, the archive has what the page has missed. Until it answers, the old rows stay. */
 function begin(cursor: string): void {
-  catchingUp.value = true;
   const shown = journal.peek();
   heard.value = [];
   earlier.value = shown;
@@ -78,13 +73,7 @@ listen((news) => {
   heard.value = [entryOf(news), ...heard.value.slice(0, ENTRIES_MAX - 1)];
 });
 
-// A hidden tab has no stream, so it misses events.
-visible.subscribe(() => {
-  catchingUp.value = true;
-});
-
 streamUrl.subscribe(() => {
-  catchingUp.value = true;
   beginnings++;
   heard.value = [];
   earlier.value = undefined;

@@ -15,7 +15,6 @@ import {
   own,
   useDeadGroups,
 } from "../live/cluster";
-import { catchingUp, journal } from "../live/journal";
 import { sum } from "../live/rate";
 import { Mark, NODE_LOOKS } from "../parts/state";
 import { Placeholder } from "../parts/table";
@@ -54,22 +53,9 @@ const allFail = (queue: Queue) => queue.failuresInARow >= STREAK_MIN && failedWi
 
 export const isFailing = (queue: Queue) => failedWithin(queue, FAILURE_SECONDS) || allFail(queue);
 
-const wasJustServed = ({ name }: Queue) =>
-  journal
-    .peek()
-    ?.entries.some(
-      ({ news }) =>
-        news.kind === "task" &&
-        news.cause === "granted" &&
-        news.queue === name &&
-        secondsSince(news.time ?? 0) < POLL_SECONDS,
-    );
-
 /** The time that a task has waited through an outage says nothing about the workers. */
 const isLate = (queue: Queue) =>
   !queue.paused && Math.min(queue.oldestReadyAge, secondsSince(backSince)) > UNSERVED_SECONDS;
-const isUnserved = (queue: Queue) =>
-  isLate(queue) && queue.waitingWorkers + queue.claimed === 0 && !wasJustServed(queue);
 const isPassedOver = (queue: Queue, workers: Worker[]) =>
   isLate(queue) && workers.some(({ agent, state, queues }) => agent && state === "idle" && queues.includes(queue.name));
 
@@ -223,11 +209,7 @@ function needsByKind(
     topics.leaderless,
     topics.sealed,
     topics.stalled,
-    nobody
-      ? [need("dead", needs.noWorkers(ready), refuses ? "" : advice.noWorkers, toView("workers"))]
-      : queues
-          .filter((queue) => !catchingUp.value && isUnserved(queue))
-          .map(({ name, ready }) => need("ready", needs.unserved(name, ready), advice.unserved, toQueue(name))),
+    nobody ? [need("dead", needs.noWorkers(ready), refuses ? "" : advice.noWorkers, toView("workers"))] : [],
     queues
       .filter((queue) => !stranded && isPassedOver(queue, crew.workers))
       .map((queue) =>
@@ -324,8 +306,6 @@ export function Needs({ queues, managers, workers, older }: NeedsProps) {
   const error = dead.error ?? topics.error;
   // The list of topics may wait for a silent leader, which must not hold back the other items.
   if (shown.length === 0 && !topics.data && !error) return <List />;
-  // Only the latest events tell whether a worker polls such a queue.
-  if (shown.length === 0 && catchingUp.value && queues.some(isUnserved)) return <List />;
   return (
     <>
       <List needs={shown.length > 0 || error ? shown : [{ look: "done", text: needs.nothing }]}>

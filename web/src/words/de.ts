@@ -248,7 +248,6 @@ export const de: Words = {
       violations:
         "Die Arbeit geht weiter, aber eine Zusage ist vielleicht verletzt. Bewahre das Datenverzeichnis des Centers auf und melde es.",
       noWorkers: "Neue Aufgaben werden weiter angenommen. Starte einen Worker, dann laufen sie.",
-      unserved: "Sie bleiben erhalten. Starte einen Worker für diese Queue.",
       passedOver: "Sie bleiben erhalten. Prüfe Typen, Labels und die Limits der Queue.",
       allFail:
         "Jede Aufgabe wird wiederholt, bis ihre Versuche verbraucht sind. Pausiere die Queue, während du die Ursache behebst.",
@@ -272,7 +271,6 @@ export const de: Words = {
     dead: (queue, n) => `${deadTasks(n)} in ${queue}:`,
     paused: (queue, n) => `Queue ${queue} ist pausiert. ${tasksWait(n)}.`,
     passedOver: (queue, n) => `${tasksWait(n)} in ${queue}, obwohl ein Agent frei ist.`,
-    unserved: (queue, n) => `${tasksWait(n)} in ${queue}, aber kein Worker fragt danach.`,
     offline: (name) => `Agent ${name} ist offline.`,
     overloaded: (name) => `Agent ${name} ist überlastet und bekommt keine neuen Aufgaben.`,
   },

@@ -244,7 +244,6 @@ export const en = {
         "The work goes on, but may stop if one more manager fails. Start the missing manager, give a full disk room, or wait for the copies to catch up.",
       violations: "The work goes on, but a promise may be broken. Keep the center's data directory, and report it.",
       noWorkers: "New tasks are still taken and kept. Start a worker, and they run.",
-      unserved: "They are kept. Start a worker for this queue.",
       passedOver: "They are kept. Check their types and labels, and the queue's limits.",
       allFail:
         "Each task is tried until its attempts are spent. Pause the queue to save them while you mend the cause.",
@@ -271,7 +270,6 @@ export const en = {
     paused: (queue: string, n: number) => `Queue ${queue} is paused with ${tasks(n)} ready.`,
     passedOver: (queue: string, n: number) =>
       `${counted(n, "task waits", "tasks wait")} in ${queue} although an agent is idle.`,
-    unserved: (queue: string, n: number) => `No worker asks for the ${tasks(n)} ready in ${queue}.`,
     offline: (name: string) => `Agent ${name} is offline.`,
     overloaded: (name: string) => `Agent ${name} is overloaded and gets no new tasks.`,
   },
