@@ -35,6 +35,20 @@ function hasCurve(canvas: HTMLCanvasElement): boolean {
   return false;
 }
 
+/** The center takes a minute to call a queue stalled, so these answers replace the manager's. They are read at each request. */
+async function answerWith(page: Page, answers: Record<string, object>): Promise<void> {
+  const pathOf = (url: URL) => url.pathname.replace("/api/v1/", "");
+  await page.route(
+    (url) => pathOf(url) in answers,
+    (route) => route.fulfill({ json: answers[pathOf(new URL(route.request().url()))] }),
+  );
+}
+
+async function queueLike(name: string, fields: Partial<Queue>, because?: string, reason?: string): Promise<Queue> {
+  const stalled = fields.flow && { duration: 75, taskId: "17", because, reason };
+  return { ...(await cluster.queue("model")), name, stalled, ...fields };
+}
+
 suite("the operator's page", () => {
   test("a rate takes the window and the unit that make it true", async () => {
     const past = (steps: number, count: (age: number) => number): Past => {
@@ -127,6 +141,31 @@ suite("the operator's page", () => {
 
     await open(page, "overview");
     await sees(needs(page), "mixed: the latest failure: timeout");
+  });
+
+  test("a stopped or slow queue has one item with its cause, and a busy one has none", async (page) => {
+    const failures = { failuresInARow: 190, lastFailure: { reason: "given back", age: 0 } };
+    const keyed = await queueLike("keyed", { flow: "slow", claimed: 1, blocked: 9 }, "order_key", "task 16 is <dead>");
+    const queues = [
+      keyed,
+      await queueLike("lengthy", { flow: "busy", claimed: 1, ready: 5 }, "no_consumer", "all are at work"),
+      await queueLike("nacked", { flow: "stopped", claimed: 1, ...failures }, "no_consumer", "all are at work"),
+      await queueLike("parked", { flow: "stopped", paused: true, ready: 1 }, "paused", "it is paused"),
+      await queueLike("unsure", { flow: "stopped", held: 1 }, "decision", "a person decides"),
+    ];
+    await answerWith(page, { queues: { queues }, "queues/keyed": keyed, workers: { workers: [] } });
+    await open(page, "overview");
+    await sees(needs(page), /Queue keyed is slow.*1 min 15 s.*17 Task 16 is <dead>/);
+    await sees(needs(page), /Queue nacked has stopped.*given back/);
+    for (const { name, flow } of queues)
+      assert.equal(await needs(page).locator("li", { hasText: name }).count(), flow === "busy" ? 0 : 1, name);
+    assert.doesNotMatch(await needs(page).innerText(), /All work|No worker/);
+    await sees(figure(page, "Failing"), "3 queues");
+    await open(page, "queues");
+    assert.match(await row(page, "unsure").innerText(), /stopped.*A person decides/s);
+    await sees(row(page, "lengthy"), "busy");
+    await open(page, "queues/keyed");
+    await sees(needs(page), "Task 16 is <dead>");
   });
 
   test("what is folded opens, and a delayed task says when it will be ready", async (page) => {

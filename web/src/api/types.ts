@@ -146,6 +146,10 @@ export interface Queue {
   timedOutAttempts: number;
   failuresInARow: number;
   lastFailure?: { reason: string; age: number };
+  /** The center's verdict; an older center gives none. */
+  flow?: "flowing" | "busy" | "slow" | "stopped";
+  /** Unless it is flowing: for how long it has finished no task, and the explanation of its oldest task. */
+  stalled?: { duration: number; taskId?: string; because?: string; reason?: string };
 }
 
 export type Settings = Record<string, string | number | boolean>;

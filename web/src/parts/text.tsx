@@ -52,7 +52,7 @@ export const Clock = ({ time }: { time?: string }) =>
     </time>
   ) : null;
 
-export const explanationText = ({ because, sentence }: Explanation) =>
+export const explanationText = ({ because, sentence }: Pick<Explanation, "because" | "sentence">) =>
   words().because[because] ?? asSentence(withDurations(sentence));
 
 /** Why a view has no fresh answer, unless the line on top of the page says so already. */

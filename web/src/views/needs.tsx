@@ -18,7 +18,7 @@ import {
 import { sum } from "../live/rate";
 import { Mark, NODE_LOOKS } from "../parts/state";
 import { Placeholder } from "../parts/table";
-import { Foreign, Trouble } from "../parts/text";
+import { explanationText, Foreign, TaskLink, Trouble } from "../parts/text";
 import { awayFor } from "../picture/picture";
 import { toQueue, toTasks, toTopic, toView } from "../route";
 import { useWatchedTopics, type WatchedTopics } from "../topics/watch";
@@ -53,11 +53,25 @@ const allFail = (queue: Queue) => queue.failuresInARow >= STREAK_MIN && failedWi
 
 export const isFailing = (queue: Queue) => failedWithin(queue, FAILURE_SECONDS) || allFail(queue);
 
+export const isStalled = ({ flow }: Queue) => flow === "stopped" || flow === "slow";
+
+/** Why the oldest task of a stalled queue waits. Behind attempts that fail, waiting for a worker is not the cause. */
+export function stallCause(queue: Queue): string | undefined {
+  const { because = "", reason } = queue.stalled ?? {};
+  if (!isStalled(queue) || !reason) return undefined;
+  if (isFailing(queue) && queue.claimed + queue.waitingWorkers > 0 && ["no_consumer", "turn"].includes(because))
+    return undefined;
+  return explanationText({ because, sentence: reason });
+}
+
 /** The time that a task has waited through an outage says nothing about the workers. */
 const isLate = (queue: Queue) =>
   !queue.paused && Math.min(queue.oldestReadyAge, secondsSince(backSince)) > UNSERVED_SECONDS;
+/** The center does not report a task that is left behind while its queue finishes others. */
 const isPassedOver = (queue: Queue, workers: Worker[]) =>
-  isLate(queue) && workers.some(({ agent, state, queues }) => agent && state === "idle" && queues.includes(queue.name));
+  !queue.stalled &&
+  isLate(queue) &&
+  workers.some(({ agent, state, queues }) => agent && state === "idle" && queues.includes(queue.name));
 
 const isGone = ({ state, agent, claims, queues, silentFor }: Worker) =>
   state === "away" || state === "offline" || (!agent && claims + queues.length === 0 && silentFor > POLL_SECONDS);
@@ -133,6 +147,29 @@ function failing(queue: Queue): Need {
   };
 }
 
+function stalled(queue: Queue): Need {
+  const { needs, dead, queues } = words();
+  const { name, flow, paused, lastFailure } = queue;
+  const { duration: seconds = 0, taskId } = queue.stalled ?? {};
+  const cause = stallCause(queue);
+  const failure = isFailing(queue) ? lastFailure : undefined;
+  const text = needs[flow === "slow" ? "slow" : "stopped"](name, duration(seconds));
+  return {
+    look: flow === "slow" || paused ? "held" : "dead",
+    text: failure ? `${text} ${queues.lastFailure(duration(failure.age))}:` : text,
+    quote: failure && (failure.reason || dead.noReason),
+    advice:
+      cause && taskId ? (
+        <>
+          {needs.oldestTask} <TaskLink id={taskId} /> <bdi>{cause}</bdi>
+        </>
+      ) : (
+        failure && needs.advice.allFail
+      ),
+    address: toQueue(name),
+  };
+}
+
 function topicNeeds({ topics, gone }: WatchedTopics) {
   const { needs } = words();
   const found: Record<keyof typeof needs.topic, Need[]> = {
@@ -180,9 +217,10 @@ function needsByKind(
   const ready = sum(queues, (queue) => queue.ready);
   const need = (look: State, text: string, advice: string, address?: string): Need => ({ look, text, advice, address });
   const tasksOf = (queue: Queue, state: State) => toTasks(term("queue", queue.name), term("state", state));
+  const isToldAs = (queue: Queue, because: string) => isStalled(queue) && queue.stalled?.because === because;
   const tasksThatAre = (state: "held" | "quarantined") =>
     queues
-      .filter((queue) => queue[state])
+      .filter((queue) => queue[state] && !isToldAs(queue, state === "held" ? "decision" : state))
       .map((queue) => need(state, needs[state](queue.name, queue[state]), advice[state], tasksOf(queue, state)));
   const agentsThatAre = (state: "offline" | "overloaded") =>
     crew.workers
@@ -211,12 +249,17 @@ function needsByKind(
     topics.stalled,
     nobody ? [need("dead", needs.noWorkers(ready), refuses ? "" : advice.noWorkers, toView("workers"))] : [],
     queues
+      .filter(({ flow }) => flow === "stopped")
+      .sort((a, b) => Number(a.paused) - Number(b.paused))
+      .map(stalled),
+    queues.filter(({ flow }) => flow === "slow").map(stalled),
+    queues
       .filter((queue) => !stranded && isPassedOver(queue, crew.workers))
       .map((queue) =>
         need("ready", needs.passedOver(queue.name, queue.ready), advice.passedOver, tasksOf(queue, "ready")),
       ),
     queues
-      .filter(isFailing)
+      .filter((queue) => isFailing(queue) && !isStalled(queue))
       .sort((a, b) => Number(allFail(b)) - Number(allFail(a)) || b.retrying - a.retrying)
       .map(failing),
     droppedWrites ? [need("dead", needs.dropped(manager, droppedWrites), advice.dropped)] : [],
@@ -226,7 +269,7 @@ function needsByKind(
     agentsThatAre("offline"),
     agentsThatAre("overloaded"),
     queues
-      .filter(({ paused }) => paused)
+      .filter((queue) => queue.paused && !isToldAs(queue, "paused"))
       .map(({ name, ready }) => need("held", needs.paused(name, ready), advice.paused, toQueue(name))),
     groups.map(({ queue, count, reason, varies }) => ({
       ...need("dead", needs.dead(queue, count), advice.dead, toView("dead")),
@@ -274,8 +317,10 @@ export function Outage() {
   return lost ? <List needs={[lost]} /> : null;
 }
 
-export const FailingQueue = ({ queue }: { queue: Queue }) =>
-  isFailing(queue) && !center.value.error ? <List needs={[{ ...failing(queue), address: undefined }]} /> : null;
+export function QueueNeeds({ queue }: { queue: Queue }) {
+  const need = isStalled(queue) ? stalled(queue) : isFailing(queue) && failing(queue);
+  return need && !center.value.error ? <List needs={[{ ...need, address: undefined }]} /> : null;
+}
 
 interface NeedsProps {
   queues?: Queue[];

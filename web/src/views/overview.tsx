@@ -12,7 +12,7 @@ import { toQueue, toTasks, toView } from "../route";
 import { words } from "../words";
 import { duration, number } from "../words/format";
 import { LatestEvents } from "./events";
-import { isFailing, Needs } from "./needs";
+import { isFailing, isStalled, Needs } from "./needs";
 
 interface FigureProps {
   name: string;
@@ -62,6 +62,8 @@ function Done({ past }: { past?: Past }) {
   );
 }
 
+const fails = (queue: Queue) => isFailing(queue) || (isStalled(queue) && !queue.paused);
+
 function Figures({ queues, past, older }: { queues?: Queue[]; past?: Past; older: boolean }) {
   const { labels, overview } = words();
   const { claimed, waiting } = center.value.data ?? {};
@@ -89,7 +91,7 @@ function Figures({ queues, past, older }: { queues?: Queue[]; past?: Past; older
       <Done past={past} />
       <Figure
         name={overview.failing}
-        value={queues && !older ? overview.queues(queues.filter(isFailing).length) : undefined}
+        value={queues && !older ? overview.queues(queues.filter(fails).length) : undefined}
         past={past}
         line={{ state: "dead", values: past ? perSecond(past, "failed") : [] }}
       >

@@ -16,25 +16,33 @@ import { count } from "../topics/list";
 import { useTopics } from "../topics/watch";
 import { words } from "../words";
 import { compact, duration, number } from "../words/format";
-import { FailingQueue, isFailing } from "./needs";
+import { isFailing, QueueNeeds, stallCause } from "./needs";
 import { QueuePast } from "./queue-past";
 import { SettingsForm } from "./queue-settings";
 
+const STANDINGS = { paused: "held", busy: "claimed", slow: "held", stopped: "dead" } as const;
+
+function Standing({ queue: { paused, flow = "flowing" } }: { queue: Queue }) {
+  const standing = paused ? "paused" : flow;
+  if (standing === "flowing") return null;
+  return (
+    <span class="state" data-state={STANDINGS[standing]}>
+      <Mark state={STANDINGS[standing]} /> {words().queues[standing]}
+    </span>
+  );
+}
+
 function QueueName({ queue }: { queue: Queue }) {
+  const cause = stallCause(queue) ?? (isFailing(queue) && queue.lastFailure?.reason);
   return (
     <>
-      <QueueLink name={queue.name} />{" "}
-      {queue.paused && (
-        <span class="state" data-state="held">
-          <Mark state="held" /> {words().queues.paused}
-        </span>
-      )}
+      <QueueLink name={queue.name} /> <Standing queue={queue} />
       {(["claimed", "delayed"] as const).map(
         (count) => queue[count] > 0 && <p class="narrow muted">{`${countName(count)} ${compact(queue[count])}`}</p>,
       )}
-      {isFailing(queue) && (
+      {cause && (
         <p class="muted">
-          <Foreign text={queue.lastFailure?.reason} />
+          <Foreign text={cause} />
         </p>
       )}
     </>
@@ -238,18 +246,13 @@ function StrategyChoice({ queue, current }: { queue: string; current: string }) 
 }
 
 export function QueueView({ name }: { name: string }) {
-  const { actions, labels, queues, views } = words();
+  const { actions, labels, views } = words();
   const { data, error } = usePoll(() => api.queue(name), { every: 2 });
   return (
     <>
       <div class="title">
         <h1>
-          {labels.queue} <Foreign text={name} />{" "}
-          {data?.paused && (
-            <span class="state" data-state="held">
-              <Mark state="held" /> {queues.paused}
-            </span>
-          )}
+          {labels.queue} <Foreign text={name} /> {data && <Standing queue={data} />}
         </h1>
         <div class="buttons">
           <a class="button" href={toTasks(term("queue", name))}>
@@ -270,7 +273,7 @@ export function QueueView({ name }: { name: string }) {
       {data ? (
         <>
           <Counts queue={data} />
-          <FailingQueue queue={data} />
+          <QueueNeeds queue={data} />
           <QueuePast queue={name} />
           <div class="columns">
             <QueueWorkers name={name} />

@@ -195,6 +195,9 @@ export const de: Words = {
         ? `Die Arbeit geht weiter, und ${counted(n, "weiteres Center darf", "weitere Center dürfen")} ausfallen.`
         : "Die Arbeit geht weiter, steht aber still, wenn noch ein Center ausfällt.",
     twoVoters: "Nur zwei Center wählen, also darf keines ausfallen.",
+    stopped: (queue, age) => `Queue ${queue} steht still: Seit ${age} wurde keine Aufgabe fertig.`,
+    slow: (queue, age) => `Queue ${queue} stockt: Seit ${age} wurde keine Aufgabe fertig.`,
+    oldestTask: "Ihre älteste Aufgabe:",
     noWorkers: (n) => `Kein Worker ist verbunden, also läuft nichts.${n ? ` ${tasksWait(n)}.` : ""}`,
     failing: (queue, n, failed) => {
       const retrying = n ? [`${tasksWait(n)} auf eine Wiederholung`] : [];
@@ -249,8 +252,7 @@ export const de: Words = {
         "Die Arbeit geht weiter, aber eine Zusage ist vielleicht verletzt. Bewahre das Datenverzeichnis des Centers auf und melde es.",
       noWorkers: "Neue Aufgaben werden weiter angenommen. Starte einen Worker, dann laufen sie.",
       passedOver: "Sie bleiben erhalten. Prüfe Typen, Labels und die Limits der Queue.",
-      allFail:
-        "Jede Aufgabe wird wiederholt, bis ihre Versuche verbraucht sind. Pausiere die Queue, während du die Ursache behebst.",
+      allFail: "Pausiere die Queue, während du die Ursache behebst, damit keine Aufgabe ihre Versuche verbraucht.",
       someFail: "Eine Aufgabe läuft wieder, bis ihre Versuche verbraucht sind. Bleibt die Ursache, behebe sie vorher.",
       dropped:
         "Er arbeitet, aber bestätigte Aufgaben können fehlen. Sieh in dropped/ in seinem Datenverzeichnis nach und lösche dann die Dateien.",
@@ -387,6 +389,9 @@ export const de: Words = {
     pause: "Pausieren",
     resume: "Fortsetzen",
     paused: "pausiert",
+    busy: "beschäftigt",
+    slow: "stockt",
+    stopped: "steht still",
     retrying: "Wieder\u00adholung",
     failedAttempts: "Fehlschläge seit dem Start des Centers",
     failedSinceElection: "Fehlschläge seit der letzten Wahl",

@@ -192,6 +192,9 @@ export const en = {
         ? `The work goes on, and ${counted(n, "more center", "more centers")} may fail.`
         : "The work goes on, but stops if one more center fails.",
     twoVoters: "Only two centers vote, so neither may fail.",
+    stopped: (queue: string, age: string) => `Queue ${queue} has stopped: it has finished no task for ${age}.`,
+    slow: (queue: string, age: string) => `Queue ${queue} is slow: it has finished no task for ${age}.`,
+    oldestTask: "Its oldest task:",
     noWorkers: (n: number) =>
       `No worker is connected, so nothing runs.${n ? ` ${counted(n, "task is", "tasks are")} ready.` : ""}`,
     failing: (queue: string, n: number, failed?: "all" | "some") => {
@@ -245,8 +248,7 @@ export const en = {
       violations: "The work goes on, but a promise may be broken. Keep the center's data directory, and report it.",
       noWorkers: "New tasks are still taken and kept. Start a worker, and they run.",
       passedOver: "They are kept. Check their types and labels, and the queue's limits.",
-      allFail:
-        "Each task is tried until its attempts are spent. Pause the queue to save them while you mend the cause.",
+      allFail: "Pause the queue while you mend the cause, so that no task uses up its attempts.",
       someFail:
         "A task runs again until its attempts are spent. If the reason is not a passing one, mend it before then.",
       dropped:
@@ -384,6 +386,9 @@ export const en = {
     pause: "Pause",
     resume: "Resume",
     paused: "paused",
+    busy: "busy",
+    slow: "slow",
+    stopped: "stopped",
     retrying: "retrying",
     failedAttempts: "Failed since the center started",
     failedSinceElection: "Failed since the last election",

@@ -190,6 +190,9 @@ export const zh: Words = {
     tolerates: (n) =>
       n ? `工作仍在继续，还可容忍 ${number(n)} 个中心节点故障。` : "工作仍在继续，但再有一个中心节点故障就会停止。",
     twoVoters: "只有两个中心节点参与投票，任何一个都不能故障。",
+    stopped: (queue, age) => `队列 ${queue} 已停止：已有 ${age}没有任务结束。`,
+    slow: (queue, age) => `队列 ${queue} 进展缓慢：已有 ${age}没有任务结束。`,
+    oldestTask: "最早的任务：",
     noWorkers: (n) => `没有已连接的工作节点，任务无法运行。${n ? `${tasks(n)}已就绪。` : ""}`,
     failing: (queue, n, failed) => {
       const retrying = n ? [`${tasks(n)}等待重试`] : [];
@@ -236,7 +239,7 @@ export const zh: Words = {
       violations: "工作仍在继续，但某项保证可能已被破坏。请保留中心节点的数据目录并报告此问题。",
       noWorkers: "新任务仍会被接收并保存。启动一个工作节点后它们就会运行。",
       passedOver: "任务会被保留。请检查类型、标签和队列限额。",
-      allFail: "每个任务都会重试到次数用尽。修复原因期间可暂停队列以保留次数。",
+      allFail: "修复原因期间请暂停队列，以免任务用尽尝试次数。",
       someFail: "任务会重新运行，直到次数用尽。若原因不是暂时的，请在此之前修复。",
       dropped: "它仍在工作，但已确认的任务可能丢失。请查看其数据目录中的 dropped/，然后删除这些文件。",
       quarantined: "其他任务照常运行。请重新创建这些任务并丢弃原任务。",
@@ -368,6 +371,9 @@ export const zh: Words = {
     pause: "暂停",
     resume: "恢复",
     paused: "已暂停",
+    busy: "忙碌",
+    slow: "缓慢",
+    stopped: "已停止",
     retrying: "等待重试",
     failedAttempts: "中心节点启动以来的失败",
     failedSinceElection: "上次选举以来的失败",
