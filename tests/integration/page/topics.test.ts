@@ -59,6 +59,19 @@ suite("topics on the page", () => {
     await sees(page, "No topics yet.");
   });
 
+  test("blocked tasks and lag count as waiting", async (page) => {
+    await cluster.topic("votes");
+    await cluster.publish("votes", ...Array(30).fill({ entity: "a", payload: "x" }));
+    await cluster.call("PUT", "/topics/votes/subscriptions/tally", { from: "first", ahead: 2 });
+    await until("the subscription waits", async () => (await cluster.queue("tally")).blocked === 20);
+    await open(page, "overview");
+    for (const text of [/^30$/, "20 blocked", "9 still in topics"]) await sees(page.locator(".figures"), text);
+    await open(page, "queues");
+    await sees(row(page, "tally"), "9 still in topics");
+    await open(page, "topics/votes");
+    await sees(row(page, "tally"), /21 \/ 2\s*\+ 20 blocked/);
+  });
+
   test("a queue subscribes, lags, is moved with a purge, and unsubscribes", async (page) => {
     await cluster.topic("sales");
     await cluster.publish("sales", ...Array(5).fill({ subject: "eu.paid", payload: "x" }));

@@ -147,7 +147,7 @@ export function SubscribeForm({ topic, onClose }: Closes & { topic: string }) {
       <Field name="match" label={topics.patterns} placeholder="orders.*.paid, refunds.#" />
       <Field name="from" label={topics.from} placeholder="end" />
       <Field name="ahead" label={topics.ahead} placeholder="10000" />
-      <p class="muted">{`${topics.subscribeMeans} ${topics.places}`}</p>
+      <p class="muted">{`${topics.aheadMeans} ${topics.subscribeMeans} ${topics.places}`}</p>
     </FormDialog>
   );
 }

@@ -13,6 +13,9 @@ import { EntityValue, Tail } from "./events";
 import { Opener, PublishForm, SeekForm, SubscribeForm } from "./forms";
 import { Ailments, count, kindOf, sizeOf, TOPIC_PACE, TopicTrouble } from "./list";
 
+// Tasks that wait behind an ordering key have a limit of their own.
+const BLOCKED_PER_AHEAD = 10;
+
 const LIMITS: Groups = [
   [
     "kept",
@@ -24,7 +27,7 @@ const LIMITS: Groups = [
 ];
 
 function subscriptionColumns(topic: string, seek: (queue: string) => void): Column<Subscription>[] {
-  const { cluster, labels, topics } = words();
+  const { cluster, labels, overview, topics } = words();
   const patterns = ({ match }: Subscription) => <Foreign text={match.join(", ") || "#"} />;
   return [
     {
@@ -47,7 +50,12 @@ function subscriptionColumns(topic: string, seek: (queue: string) => void): Colu
     {
       head: topics.unfinished,
       look: "w-id right widest",
-      cell: ({ unfinished, ahead }) => `${count(unfinished)} / ${count(ahead)}`,
+      cell: ({ unfinished, ahead }) => (
+        <>
+          {`${count(unfinished)} / ${count(ahead)}`}
+          <p class="muted">+ {overview.blocked(ahead * BLOCKED_PER_AHEAD)}</p>
+        </>
+      ),
     },
     {
       head: <span class="spoken">{labels.actions}</span>,

@@ -3,6 +3,7 @@ import { useMemo } from "preact/hooks";
 import { api, isRefusal, Refusal } from "../api/rest";
 import type { Topic } from "../api/types";
 import { usePoll } from "../live/poll";
+import { sum } from "../live/rate";
 import { stallWatcher, type WatchedTopic } from "./stalls";
 
 export interface WatchedTopics {
@@ -30,3 +31,10 @@ export function useWatchedTopics() {
   }
   return usePoll(load, { every: 10, after: (news) => news.kind === "manager" });
 }
+
+/** The subscriptions that feed this queue, or any queue. */
+export const feeding = (topics: Topic[] = [], queue?: string) =>
+  topics.flatMap(({ subscriptions }) => subscriptions.filter((one) => !queue || one.queue === queue));
+
+/** The events that have yet to become tasks of this queue, or of any queue. */
+export const lagOf = (topics?: Topic[], queue?: string) => sum(feeding(topics, queue), ({ lag = 0 }) => lag);

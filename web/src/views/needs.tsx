@@ -15,13 +15,14 @@ import {
   own,
   useDeadGroups,
 } from "../live/cluster";
+import type { Answer } from "../live/poll";
 import { sum } from "../live/rate";
 import { Mark, NODE_LOOKS } from "../parts/state";
 import { Placeholder } from "../parts/table";
 import { explanationText, Foreign, TaskLink, Trouble } from "../parts/text";
 import { awayFor } from "../picture/picture";
 import { toQueue, toTasks, toTopic, toView } from "../route";
-import { useWatchedTopics, type WatchedTopics } from "../topics/watch";
+import type { WatchedTopics } from "../topics/watch";
 import { words } from "../words";
 import { duration } from "../words/format";
 
@@ -326,14 +327,14 @@ interface NeedsProps {
   queues?: Queue[];
   managers?: Manager[];
   workers?: Workers;
+  topics: Answer<WatchedTopics>;
   /** The center is of an earlier version than the page. */
   older: boolean;
 }
 
-export function Needs({ queues, managers, workers, older }: NeedsProps) {
+export function Needs({ queues, managers, workers, topics, older }: NeedsProps) {
   const { needs } = words();
   const dead = useDeadGroups();
-  const topics = useWatchedTopics();
   const [unfolded, unfold] = useState(false);
   if (center.value.error) return <Outage />;
   if (!queues || !managers || !workers || !(dead.data || dead.error)) return <List />;

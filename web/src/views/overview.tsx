@@ -9,6 +9,7 @@ import { Chart, type Line } from "../parts/chart";
 import { Trouble } from "../parts/text";
 import { Picture } from "../picture/picture";
 import { toQueue, toTasks, toView } from "../route";
+import { lagOf, useWatchedTopics } from "../topics/watch";
 import { words } from "../words";
 import { duration, number } from "../words/format";
 import { LatestEvents } from "./events";
@@ -64,9 +65,9 @@ function Done({ past }: { past?: Past }) {
 
 const fails = (queue: Queue) => isFailing(queue) || (isStalled(queue) && !queue.paused);
 
-function Figures({ queues, past, older }: { queues?: Queue[]; past?: Past; older: boolean }) {
+function Figures({ queues, lag, past, older }: { queues?: Queue[]; lag: number; past?: Past; older: boolean }) {
   const { labels, overview } = words();
-  const { claimed, waiting } = center.value.data ?? {};
+  const { claimed, waiting, blocked = 0 } = center.value.data ?? {};
   const oldest = queues?.filter((queue) => queue.ready).sort((a, b) => b.oldestReadyAge - a.oldestReadyAge)[0];
   const retrying = sum(queues ?? [], (queue) => queue.retrying);
   const dead = sum(queues ?? [], (queue) => queue.dead);
@@ -82,11 +83,13 @@ function Figures({ queues, past, older }: { queues?: Queue[]; past?: Past; older
       </Figure>
       <Figure
         name={labels.waiting}
-        value={number(waiting)}
+        value={number(waiting === undefined ? undefined : waiting + blocked + lag)}
         past={past}
         line={{ state: "ready", values: past?.waiting ?? [] }}
       >
-        {oldest && <a href={toQueue(oldest.name)}>{overview.oldest(duration(oldest.oldestReadyAge))}</a>}
+        {oldest && <a href={toQueue(oldest.name)}>{overview.oldest(duration(oldest.oldestReadyAge))}</a>}{" "}
+        {blocked > 0 && <a href={toTasks("state:blocked,pending")}>{overview.blocked(blocked)}</a>}{" "}
+        {lag > 0 && <a href={toView("topics")}>{overview.inTopics(lag)}</a>}
       </Figure>
       <Done past={past} />
       <Figure
@@ -108,14 +111,15 @@ export function Overview() {
   const managers = useManagers();
   const workers = useWorkers().data;
   const past = usePast();
+  const topics = useWatchedTopics();
   // Such a center counts no failures either, which must not pass for none.
   const older = past.error instanceof Refusal && past.error.problem.code === "unsupported_version";
   return (
     <>
       <h1 class="spoken">{views.overview}</h1>
       <Trouble error={error ?? managers.error} />
-      <Figures queues={data?.queues} past={past.data} older={older} />
-      <Needs queues={data?.queues} managers={managers.data} workers={workers} older={older} />
+      <Figures queues={data?.queues} lag={lagOf(topics.data?.topics)} past={past.data} older={older} />
+      <Needs queues={data?.queues} managers={managers.data} workers={workers} topics={topics} older={older} />
       {workers?.next && <p class="muted">{queues.firstWorkers(workers.workers.length)}</p>}
       {data?.next && <p class="muted">{overview.firstQueues(data.queues.length)}</p>}
       <Picture managers={managers.data} workers={workers} workerPlaces={6} />

@@ -44,7 +44,7 @@ function Panel({
 
 /** The legends tell the present, so they come from the hour whatever is drawn. */
 function Charts({ drawn, hour }: { drawn?: Past; hour?: Past }) {
-  const { labels, overview, past, rates } = words();
+  const { overview, past, rates } = words();
   const values = (counter: Counter) => (drawn ? perSecond(drawn, counter) : []);
   const unit = unitFor(Math.max(...COUNTERS.flatMap(([counter]) => values(counter))));
   const flows = COUNTERS.map(([counter, state]) => {
@@ -69,7 +69,7 @@ function Charts({ drawn, hour }: { drawn?: Past; hour?: Past }) {
       <Panel
         title={past.level}
         past={drawn}
-        lines={[level("waiting", "ready", labels.waiting), level("running", "claimed", overview.running)]}
+        lines={[level("waiting", "ready", past.waiting), level("running", "claimed", overview.running)]}
       />
     </div>
   );

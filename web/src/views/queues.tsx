@@ -3,7 +3,7 @@
 import { purge, setPaused, setStrategy } from "../actions";
 import { queuesOf } from "../agents/standing";
 import { api } from "../api/rest";
-import { type Queue, STRATEGIES } from "../api/types";
+import { type Queue, STRATEGIES, type Topic } from "../api/types";
 import { term } from "../filter";
 import { may } from "../live/caller";
 import { byName, hasElections, useWorkers } from "../live/cluster";
@@ -13,7 +13,7 @@ import { type Column, FilterForm, Pages, Placeholder, Table } from "../parts/tab
 import { Facts, Foreign, QueueLink, Section, TopicLink, Trouble } from "../parts/text";
 import { toTasks, toView } from "../route";
 import { count } from "../topics/list";
-import { useTopics } from "../topics/watch";
+import { lagOf, useTopics } from "../topics/watch";
 import { words } from "../words";
 import { compact, duration, number } from "../words/format";
 import { isFailing, QueueNeeds, stallCause } from "./needs";
@@ -32,14 +32,15 @@ function Standing({ queue: { paused, flow = "flowing" } }: { queue: Queue }) {
   );
 }
 
-function QueueName({ queue }: { queue: Queue }) {
+function QueueName({ queue, lag = 0 }: { queue: Queue; lag?: number }) {
   const cause = stallCause(queue) ?? (isFailing(queue) && queue.lastFailure?.reason);
   return (
     <>
       <QueueLink name={queue.name} /> <Standing queue={queue} />
-      {(["claimed", "delayed"] as const).map(
+      {(["claimed", "delayed", "blocked"] as const).map(
         (count) => queue[count] > 0 && <p class="narrow muted">{`${countName(count)} ${compact(queue[count])}`}</p>,
       )}
+      {lag > 0 && <p class="muted">{words().overview.inTopics(lag)}</p>}
       {cause && (
         <p class="muted">
           <Foreign text={cause} />
@@ -74,7 +75,7 @@ function CountLink({ queue, count }: { queue: Queue; count: Count }) {
   );
 }
 
-function queueColumns(): Column<Queue>[] {
+function queueColumns(topics?: Topic[]): Column<Queue>[] {
   const { labels } = words();
   const countOf = (count: Count, look: string): Column<Queue> => ({
     head: countName(count),
@@ -82,11 +83,11 @@ function queueColumns(): Column<Queue>[] {
     cell: (queue) => <CountLink queue={queue} count={count} />,
   });
   return [
-    { head: labels.queue, cell: (queue) => <QueueName queue={queue} /> },
+    { head: labels.queue, cell: (queue) => <QueueName queue={queue} lag={lagOf(topics, queue.name)} /> },
     countOf("ready", "slim"),
-    countOf("delayed", "wide"),
+    countOf("delayed", "widest"),
     countOf("retrying", ""),
-    countOf("blocked", "widest"),
+    countOf("blocked", "wide"),
     countOf("claimed", "wide"),
     countOf("held", "widest"),
     countOf("dead", "slim"),
@@ -107,6 +108,7 @@ function queueColumns(): Column<Queue>[] {
 export function QueuesView({ prefix, cursor }: { prefix?: string; cursor?: string }) {
   const { queues, views } = words();
   const { data, error } = usePoll(() => api.queues({ prefix, cursor, limit: 100 }), { every: 2 });
+  const topics = useTopics().data;
   return (
     <>
       <div class="title">
@@ -116,7 +118,7 @@ export function QueuesView({ prefix, cursor }: { prefix?: string; cursor?: strin
       <Trouble error={error} />
       <Table
         label={views.queues}
-        columns={queueColumns()}
+        columns={queueColumns(topics)}
         rows={data?.queues}
         rowKey={(queue) => queue.name}
         empty={
