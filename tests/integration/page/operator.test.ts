@@ -1,7 +1,7 @@
 // The operator's question, in the situations that raise it: is work getting done, and if not, what is in the way?
 import assert from "node:assert/strict";
 import type { Locator, Page } from "playwright-core";
-import type { Past, Queue, Settings, Task } from "../../../web/src/api/types";
+import type { Manager, Past, Queue, Settings, Task } from "../../../web/src/api/types";
 import { isYounger, perSecond, quietFor, rate } from "../../../web/src/live/rate";
 import { assertAccessible } from "./checks";
 import { until } from "./cluster";
@@ -120,7 +120,14 @@ suite("the operator's page", () => {
     await open(page, "overview");
     await cluster.order("kill", "sender");
     await cluster.order("kill", "m3");
-    await assertOrder(page, "Manager m3 has been away", "No worker is connected", failing, "4 dead tasks in old");
+    await assertOrder(
+      page,
+      "All work has stopped.",
+      "Manager m3 has been away",
+      "No worker is connected",
+      failing,
+      "4 dead tasks in old",
+    );
     await assertOnScreen(needs(page).getByText("New tasks are still taken and kept. Start a worker"));
     await cluster.order("start", "m3");
 
@@ -166,6 +173,34 @@ suite("the operator's page", () => {
     await sees(row(page, "lengthy"), "busy");
     await open(page, "queues/keyed");
     await sees(needs(page), "Task 16 is <dead>");
+  });
+
+  test("if all work has stopped, the first item says so, and none says that it goes on", async (page) => {
+    const { managers } = await cluster.call<{ managers: Manager[] }>("GET", "/managers");
+    const center = { ...(await cluster.call<object>("GET", "/center")), voters: 3, tolerates: 0 };
+    const past = { ...(await cluster.call<Past>("GET", "/past")), done: [0] };
+    const answers = {
+      past,
+      center,
+      centers: { centers: [{ name: "c1", role: "voter", state: "down" }] },
+      managers: { managers: managers.map((one) => ({ ...one, up: one.name === "m1" })) },
+      workers: { workers: [] },
+      queues: { queues: [await queueLike("stuck", { flow: "stopped", held: 1, quarantined: 1 })] },
+    };
+    await answerWith(page, answers);
+    const firstIs = async (text: string) => {
+      await page.clock.fastForward(5000);
+      await sees(needs(page).getByRole("listitem").first(), text);
+      await sees(needs(page), "Center c1 is down.");
+      assert.doesNotMatch(await needs(page).innerText(), /goes on|as usual|others run/);
+    };
+    await page.clock.install();
+    await open(page, "overview");
+    await firstIs("All work has stopped.");
+    past.done = [1];
+    await firstIs("has been away");
+    Object.assign(center, { replicas: 3, shardsUnavailable: 3 });
+    await firstIs("All work has stopped.");
   });
 
   test("what is folded opens, and a delayed task says when it will be ready", async (page) => {
@@ -324,7 +359,10 @@ suite("the operator's page", () => {
     await cluster.order("kill", "center");
     await page.goto(`${cluster.address}/#/overview`);
     const first = needs(page).getByRole("listitem").first();
-    await sees(first, /^The center has been away for \d+ s\. No task can start\. New ones are still taken\./);
+    await sees(
+      first,
+      /^All work has stopped\. The center has been away for \d+ s\. No task can start\. New ones are still taken\./,
+    );
     await assertOnScreen(first);
     await sees(page.locator(".caption"), "The latest events cannot be read now.");
     await page.getByLabel("Language").selectOption("de");

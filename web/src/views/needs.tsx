@@ -1,8 +1,8 @@
-// What is in the way of the work, in the order of harm. Each item says what still works and what to do.
+// What is in the way of the work, in the order of harm. No item promises that other work goes on, since it cannot know.
 import type { ComponentChildren } from "preact";
 import { useState } from "preact/hooks";
-import { Refusal } from "../api/rest";
-import { type DeadGroup, isAgent, type Manager, type Queue, type State, type Worker } from "../api/types";
+import { LIMIT_MAX, Refusal } from "../api/rest";
+import { type DeadGroup, isAgent, type Manager, type Past, type Queue, type State, type Worker } from "../api/types";
 import { term } from "../filter";
 import { secondsSince } from "../live/clock";
 import {
@@ -16,7 +16,7 @@ import {
   useDeadGroups,
 } from "../live/cluster";
 import type { Answer } from "../live/poll";
-import { sum } from "../live/rate";
+import { quietFor, sum, UNIT_SECONDS } from "../live/rate";
 import { Mark, NODE_LOOKS } from "../parts/state";
 import { Placeholder } from "../parts/table";
 import { explanationText, Foreign, TaskLink, Trouble } from "../parts/text";
@@ -83,6 +83,22 @@ const lacksWorkers = (queues: Queue[], { workers, next }: Workers) =>
   workers.every(isGone) &&
   (queues.some(isLate) || workers.some(({ agent, claims, left }) => !left && (agent || claims > 0)));
 
+/** With three copies, one manager alone has a majority in no shard. */
+const lacksManagers = (managers: Manager[]) =>
+  hasCopies() && Boolean(center.value.data?.shardsUnavailable) && managers.filter(({ up }) => up).length < 2;
+
+/** Some work has stopped, and no other runs. A quick queue is empty at most moments, so only the past tells of its work. */
+function nothingMoves(queues: Queue[], topics: WatchedTopics | undefined, past: Past): boolean {
+  return (
+    (queues.some(({ flow }) => flow === "stopped") ||
+      Boolean(topics?.topics.some((topic) => topic.stalled.length > 0))) &&
+    queues.every(({ flow, claimed }) => flow === "stopped" || claimed === 0) &&
+    // The queues beyond the listed ones may have running tasks.
+    (queues.length < LIMIT_MAX || !center.value.data?.claimed) &&
+    (quietFor(past, "done") ?? Infinity) >= UNIT_SECONDS.minute - past.step
+  );
+}
+
 /** The loss of the page's own manager or of the center. Nothing else is known then. */
 function outage(): Need | undefined {
   const { needs, labels } = words();
@@ -93,10 +109,15 @@ function outage(): Need | undefined {
     const away = data?.centerAwayFor;
     const age = away === undefined ? undefined : duration(away + secondsSince(time));
     const taking = needs.taking(!own.value.error && !data?.refusesTasks);
-    if (hasElections()) return { look: "dead", text: needs.noLeader(age) + taking, advice: needs.advice.majority };
+    if (hasElections())
+      return {
+        look: "dead",
+        text: `${needs.allStopped} ${needs.noLeader(age)}${taking}`,
+        advice: needs.advice.majority,
+      };
     // A page that was loaded during the outage does not know how many centers there are.
     const advice = center.value.data ? needs.advice.center : `${needs.advice.center} ${needs.advice.ifSeveral}`;
-    return { look: "dead", text: needs.center(age) + taking, advice };
+    return { look: "dead", text: `${needs.allStopped} ${needs.center(age)}${taking}`, advice };
   }
   // A door on loopback, as behind a proxy, would lead to the reader's own machine.
   const reached = (page?: string) => page && (!LOOPBACK.test(page) || LOOPBACK.test(location.host));
@@ -212,7 +233,6 @@ function needsByKind(
   const { manager = "", droppedWrites = 0, refusesTasks } = own.value.data ?? {};
   const refuses = refusesTasks && hasCopies();
   const topics = topicNeeds(watched);
-  const awayAdvice = refuses || shardsUnavailable || topics.leaderless.length > 0 ? advice.startIt : advice.away;
   const nobody = lacksWorkers(queues, crew);
   const stranded = shardsUnavailable > 0 || managers.some(waitingFor);
   const ready = sum(queues, (queue) => queue.ready);
@@ -238,7 +258,9 @@ function needsByKind(
       : [],
     managers
       .filter(({ up }) => !up)
-      .map((one) => need("dead", needs.away(one.name, awayFor(one), waitingFor(one)), awayAdvice, toView("cluster"))),
+      .map((one) =>
+        need("dead", needs.away(one.name, awayFor(one), waitingFor(one)), advice.startIt, toView("cluster")),
+      ),
     shardsDegraded
       ? [need("held", needs.degraded(shardsDegraded), refuses ? "" : advice.degraded, toView("cluster"))]
       : [],
@@ -327,12 +349,13 @@ interface NeedsProps {
   queues?: Queue[];
   managers?: Manager[];
   workers?: Workers;
+  past?: Past;
   topics: Answer<WatchedTopics>;
   /** The center is of an earlier version than the page. */
   older: boolean;
 }
 
-export function Needs({ queues, managers, workers, topics, older }: NeedsProps) {
+export function Needs({ queues, managers, workers, topics, past, older }: NeedsProps) {
   const { needs } = words();
   const dead = useDeadGroups();
   const [unfolded, unfold] = useState(false);
@@ -345,6 +368,8 @@ export function Needs({ queues, managers, workers, topics, older }: NeedsProps) 
     dead.data?.reasons ?? [],
     topics.data ?? { topics: [], gone: [] },
   );
+  if (lacksManagers(managers) || lacksWorkers(queues, workers) || (past && nothingMoves(queues, topics.data, past)))
+    kinds.unshift([{ look: "dead", text: needs.allStopped }]);
   if (older)
     kinds.push([{ look: "delayed", text: needs.older, advice: needs.advice.older, address: toView("cluster") }]);
   const shown = kinds.flatMap((kind) => (unfolded ? kind : kind.slice(0, SHOWN_OF_A_KIND)));

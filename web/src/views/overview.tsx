@@ -119,7 +119,14 @@ export function Overview() {
       <h1 class="spoken">{views.overview}</h1>
       <Trouble error={error ?? managers.error} />
       <Figures queues={data?.queues} lag={lagOf(topics.data?.topics)} past={past.data} older={older} />
-      <Needs queues={data?.queues} managers={managers.data} workers={workers} topics={topics} older={older} />
+      <Needs
+        queues={data?.queues}
+        managers={managers.data}
+        workers={workers}
+        topics={topics}
+        past={past.data}
+        older={older}
+      />
       {workers?.next && <p class="muted">{queues.firstWorkers(workers.workers.length)}</p>}
       {data?.next && <p class="muted">{overview.firstQueues(data.queues.length)}</p>}
       <Picture managers={managers.data} workers={workers} workerPlaces={6} />

@@ -179,6 +179,7 @@ export const de: Words = {
   needs: {
     title: "Was zu tun ist",
     nothing: "Es ist nichts zu tun.",
+    allStopped: "Die gesamte Arbeit steht still.",
     look: "Ansehen",
     more: (n) => `Und ${number(n)} weitere.`,
     center: (age) =>
@@ -195,8 +196,8 @@ export const de: Words = {
     },
     tolerates: (n) =>
       n
-        ? `Die Arbeit geht weiter, und ${counted(n, "weiteres Center darf", "weitere Center dürfen")} ausfallen.`
-        : "Die Arbeit geht weiter, steht aber still, wenn noch ein Center ausfällt.",
+        ? `${counted(n, "weiteres Center darf", "weitere Center dürfen")} ausfallen.`
+        : "Kein weiteres Center darf ausfallen.",
     twoVoters: "Nur zwei Center wählen, also darf keines ausfallen.",
     stopped: (queue, age) => `Queue ${queue} steht still: Seit ${age} wurde keine Aufgabe fertig.`,
     slow: (queue, age) => `Queue ${queue} stockt: Seit ${age} wurde keine Aufgabe fertig.`,
@@ -228,9 +229,9 @@ export const de: Words = {
           "Was es noch hat, bleibt lesbar. Kopiere das in ein neues Topic, stelle seine Nutzer um und entferne es.",
         stalled:
           "Vielleicht ist das nächste Ereignis größer als max_bytes der Queue: Erhöhe das oder versetze das Abonnement dahinter. Der Grund steht im Log des Leaders des Topics.",
-        lost: "Sie wurden verworfen oder beschädigt, bevor es sie erreichte, und es läuft weiter. Erhöhe die Limits des Topics oder starte mehr Worker. Versetzen auf seine Position löscht den Zähler.",
+        lost: "Sie wurden verworfen oder beschädigt, bevor es sie erreichte. Erhöhe die Limits des Topics oder starte mehr Worker. Versetzen auf seine Position löscht den Zähler.",
       },
-      older: "Die Arbeit geht weiter. Aktualisiere das Center, um Fehler, Raten und frühere Ereignisse zu sehen.",
+      older: "Aktualisiere das Center, um Fehler, Raten und frühere Ereignisse zu sehen.",
       center: "Starte das Center neu oder prüfe das Netz dorthin. Solange es fehlt, geht keine Aufgabe verloren.",
       ifSeveral: "Gibt es mehrere Center, muss mehr als die Hälfte laufen.",
       majority:
@@ -238,34 +239,32 @@ export const de: Words = {
       standby: "Es ist nur Reserve, die Arbeit hängt nicht von ihm ab.",
       centerDown: "Starte es neu oder prüfe das Netz dorthin.",
       catchingUp: "Es holt von selbst auf. Dauert das an, prüfe seine Platte und sein Log.",
-      twoVoters: "Die Arbeit geht weiter. Nimm ein drittes dazu: baton center add NAME HOST:PORT",
+      twoVoters: "Nimm ein drittes dazu: baton center add NAME HOST:PORT",
       own: "Die Aufgaben, die er speichert, warten auf ihn.",
       startOwn: "Starte ihn neu oder prüfe dein Netz.",
       ownWithCopies: "Die anderen Manager vergeben seine Aufgaben, solange deren Shard eine Mehrheit hat.",
       others: "Die anderen haben diese Seite auch:",
-      away: "Die anderen Manager nehmen und vergeben Aufgaben wie sonst. Starte ihn mit seinem Datenverzeichnis neu.",
       startIt: "Starte ihn mit seinem Datenverzeichnis neu.",
       refuses:
         "Entweder fehlen seinem Shard Kopien (er braucht zwei von drei, ein neuer alle drei), oder seine Platte ist voll. Das gilt auch für Ergebnisse.",
       unavailable:
         "Ein solcher Shard nimmt keine Aufgaben an, und die darin müssen vielleicht warten. Starte die fehlenden Manager. Sind sie für immer weg: baton shard recover SHARD",
       degraded:
-        "Die Arbeit geht weiter, kann aber stillstehen, wenn noch ein Manager ausfällt. Starte den fehlenden Manager, schaffe Platz auf einer vollen Platte oder warte, bis die Kopien aufgeholt haben.",
-      violations:
-        "Die Arbeit geht weiter, aber eine Zusage ist vielleicht verletzt. Bewahre das Datenverzeichnis des Centers auf und melde es.",
+        "Ein solcher Shard kann stillstehen, wenn noch ein Manager ausfällt. Starte den fehlenden Manager, schaffe Platz auf einer vollen Platte oder warte, bis die Kopien aufgeholt haben.",
+      violations: "Eine Zusage ist vielleicht verletzt. Bewahre das Datenverzeichnis des Centers auf und melde es.",
       noWorkers: "Neue Aufgaben werden weiter angenommen. Starte einen Worker, dann laufen sie.",
       passedOver: "Sie bleiben erhalten. Prüfe Typen, Labels und die Limits der Queue.",
       allFail: "Pausiere die Queue, während du die Ursache behebst, damit keine Aufgabe ihre Versuche verbraucht.",
       someFail: "Eine Aufgabe läuft wieder, bis ihre Versuche verbraucht sind. Bleibt die Ursache, behebe sie vorher.",
       dropped:
-        "Er arbeitet, aber bestätigte Aufgaben können fehlen. Sieh in dropped/ in seinem Datenverzeichnis nach und lösche dann die Dateien.",
-      quarantined: "Die anderen laufen. Lege diese neu an und verwirf sie.",
-      held: "Die anderen laufen. Setze diese fort oder markiere sie als erledigt oder tot.",
-      offline: "Andere Worker übernehmen seine Aufgaben. Starte ihn auf seinem Rechner neu.",
-      overloaded: "Seine Aufgaben laufen weiter oder ziehen um. Entlaste seinen Rechner oder gib ihn frei.",
+        "Bestätigte Aufgaben können fehlen. Sieh in dropped/ in seinem Datenverzeichnis nach und lösche dann die Dateien.",
+      quarantined: "Lege diese neu an und verwirf sie.",
+      held: "Setze diese fort oder markiere sie als erledigt oder tot.",
+      offline: "Seine Aufgaben werden anderen Workern angeboten. Starte ihn auf seinem Rechner neu.",
+      overloaded: "Entlaste seinen Rechner oder gib ihn frei.",
       paused: "Sie nimmt weiter Aufgaben an. Setze sie fort, damit diese laufen.",
       dead: "Sie bleiben erhalten. Starte sie neu, wenn die Ursache behoben ist, oder verwirf sie.",
-      upgrade: "Bis auf die neuesten Funktionen geht alles. Wenn du nicht mehr zurück willst: baton center finalize",
+      upgrade: "Die neuesten Funktionen sind noch aus. Wenn du nicht mehr zurück willst: baton center finalize",
     },
     violations: (n) => `Das Audit fand ${counted(n, "Verstoß", "Verstöße")}.`,
     away: (name, age, n) => `Seit ${age} fehlt Manager ${name}.${n ? ` ${tasksWait(n)} auf ihn.` : ""}`,

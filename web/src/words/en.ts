@@ -177,6 +177,7 @@ export const en = {
   needs: {
     title: "Needs attention",
     nothing: "Nothing needs attention.",
+    allStopped: "All work has stopped.",
     look: "Show",
     more: (n: number) => `And ${number(n)} more.`,
     center: (age?: string) =>
@@ -191,9 +192,7 @@ export const en = {
       doubtful: (name: string) => `Center ${name} may have lost entries, and does not vote.`,
     },
     tolerates: (n: number): string =>
-      n
-        ? `The work goes on, and ${counted(n, "more center", "more centers")} may fail.`
-        : "The work goes on, but stops if one more center fails.",
+      n ? `${counted(n, "more center", "more centers")} may fail.` : "The ledger stops if one more center fails.",
     twoVoters: "Only two centers vote, so neither may fail.",
     stopped: (queue: string, age: string) => `Queue ${queue} has stopped: it has finished no task for ${age}.`,
     slow: (queue: string, age: string) => `Queue ${queue} is slow: it has finished no task for ${age}.`,
@@ -225,9 +224,9 @@ export const en = {
         sealed: "What it still has can be read. Copy that into a new topic, move its users there, and remove it.",
         stalled:
           "The next event may be larger than the queue's max_bytes: raise that, or seek past it. The log of the topic's leader has the reason.",
-        lost: "They were dropped or damaged before it reached them, and it goes on. Raise the topic's limits or add workers. A seek to its position clears the count.",
+        lost: "They were dropped or damaged before it reached them. Raise the topic's limits or add workers. A seek to its position clears the count.",
       },
-      older: "The work goes on. Upgrade the center to see failures, rates and past events.",
+      older: "Upgrade the center to see failures, rates and past events.",
       center: "Start the center again, or check the network to it. No task is lost while it is away.",
       ifSeveral: "If there are several centers, more than half of them must run.",
       majority:
@@ -235,34 +234,32 @@ export const en = {
       standby: "It is a standby, so the work does not depend on it.",
       centerDown: "Start it again, or check the network to it.",
       catchingUp: "It catches up by itself. If that lasts, check its disk and its log.",
-      twoVoters: "The work goes on. Add a third: baton center add NAME HOST:PORT",
+      twoVoters: "Add a third: baton center add NAME HOST:PORT",
       own: "The tasks that it stores wait for it.",
       startOwn: "Start it again, or check your network.",
       ownWithCopies: "The other managers serve its tasks if their shard has a majority.",
       others: "The others have this page too:",
-      away: "The other managers take and hand out tasks as usual. Start it again on its data directory.",
       startIt: "Start it again on its data directory.",
       refuses:
         "Either its shard lacks copies (it needs two of three, or all three when it is new), or its disk is full. The same holds for results.",
       unavailable:
         "Such a shard takes no tasks, and those in it may have to wait. Start the missing managers. If those are gone for good: baton shard recover SHARD",
       degraded:
-        "The work goes on, but may stop if one more manager fails. Start the missing manager, give a full disk room, or wait for the copies to catch up.",
-      violations: "The work goes on, but a promise may be broken. Keep the center's data directory, and report it.",
+        "Such a shard may stop if one more manager fails. Start the missing manager, give a full disk room, or wait for the copies to catch up.",
+      violations: "A promise may be broken. Keep the center's data directory, and report it.",
       noWorkers: "New tasks are still taken and kept. Start a worker, and they run.",
       passedOver: "They are kept. Check their types and labels, and the queue's limits.",
       allFail: "Pause the queue while you mend the cause, so that no task uses up its attempts.",
       someFail:
         "A task runs again until its attempts are spent. If the reason is not a passing one, mend it before then.",
-      dropped:
-        "It works, but confirmed tasks may be lost. Look into dropped/ in its data directory, then remove the files.",
-      quarantined: "The others run. Create these again, and discard them.",
-      held: "The others run. Resume these, or mark them as done or dead.",
-      offline: "Other workers take its tasks. Start it again on its machine.",
-      overloaded: "Its tasks go on or migrate. Lower its machine's load, or recover it.",
+      dropped: "Confirmed tasks may be lost. Look into dropped/ in its data directory, then remove the files.",
+      quarantined: "Create these again, and discard them.",
+      held: "Resume these, or mark them as done or dead.",
+      offline: "Its tasks are offered to other workers. Start it again on its machine.",
+      overloaded: "Lower its machine's load, or recover it.",
       paused: "It still takes tasks. Resume it to let them run.",
       dead: "They are kept. Redrive them once the cause is mended, or discard them.",
-      upgrade: "All but the newest features work. Once you will not go back, run: baton center finalize",
+      upgrade: "The newest features are off. Once you will not go back, run: baton center finalize",
     },
     violations: (n: number) => `The audit found ${counted(n, "violation", "violations")}.`,
     away: (name: string, age: string, n: number) =>
