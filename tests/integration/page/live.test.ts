@@ -232,13 +232,18 @@ suite("the live page", () => {
     await sees(page.locator(".node.leads"), `Center ${first}`);
     await page.getByText("follows").nth(1).waitFor();
 
+    await cluster.create("charted");
+    await cluster.report(await cluster.claim("charted"), "complete");
     await cluster.order("kill", first);
     await sees(needs, new RegExp(`Center ${first} is down.*stops if one more center fails`));
     await sees(page.locator(".node.down"), `Center ${first}`);
     const second = (await status()).name;
     await sees(page.locator(".node.leads"), `Center ${second}`);
     await sees(events, "A center has been elected leader");
+    assert.doesNotMatch(await page.locator(".figures").innerText(), /election/);
     await assertAccessible(page, "three centers");
+    await open(page, "queues/charted");
+    await sees(page.locator(".legend"), /Done 1 an? /);
     await open(page, "cluster");
     const centers = page.getByRole("table", { name: "Centers" });
     await sees(centers.getByRole("row", { name: `${first} down Voter` }), first);

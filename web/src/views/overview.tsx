@@ -2,7 +2,7 @@
 import type { ComponentChildren } from "preact";
 import { api, LIMIT_MAX, Refusal } from "../api/rest";
 import type { Past, Queue } from "../api/types";
-import { center, hasElections, useManagers, usePast, useWorkers } from "../live/cluster";
+import { center, useManagers, usePast, useWorkers } from "../live/cluster";
 import { anyNews, usePoll } from "../live/poll";
 import { isYounger, perSecond, quietFor, rate, sum, UNIT_SECONDS } from "../live/rate";
 import { Chart, type Line } from "../parts/chart";
@@ -55,10 +55,7 @@ function Done({ past }: { past?: Past }) {
     >
       {quiet && quiet >= UNIT_SECONDS.minute
         ? overview.quietFor(duration(quiet))
-        : done &&
-          (isYounger(past, done.unit)
-            ? overview[hasElections() ? "sinceElection" : "sinceStart"]
-            : overview.window[done.unit])}
+        : done && (isYounger(past, done.unit) ? overview.sinceStart : overview.window[done.unit])}
     </Figure>
   );
 }

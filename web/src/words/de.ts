@@ -150,7 +150,6 @@ export const de: Words = {
     done: "Erledigt",
     window: { second: "in den letzten Sekunden", minute: "in der letzten Minute", hour: "in der letzten Stunde" },
     sinceStart: "seit dem Start des Centers",
-    sinceElection: "seit der letzten Wahl",
     quietFor: (age) => `keine seit ${age}`,
     retrying: (n) => `${number(n)} in Wiederholung`,
     blocked: (n) => `${number(n)} blockiert`,

@@ -148,7 +148,6 @@ export const en = {
     done: "Done",
     window: { second: "in the last seconds", minute: "in the last minute", hour: "in the last hour" },
     sinceStart: "since the center started",
-    sinceElection: "since the last election",
     quietFor: (age: string) => `none for ${age}`,
     retrying: (n: number) => `${number(n)} retrying`,
     blocked: (n: number) => `${number(n)} blocked`,

@@ -149,7 +149,6 @@ export const zh: Words = {
     done: "完成",
     window: { second: "最近几秒", minute: "最近一分钟", hour: "最近一小时" },
     sinceStart: "自中心节点启动以来",
-    sinceElection: "自上次选举以来",
     quietFor: (age) => `已有 ${age}没有任务完成`,
     retrying: (n) => `${number(n)} 个等待重试`,
     blocked: (n) => `${number(n)} 个被阻塞`,
