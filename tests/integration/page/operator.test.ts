@@ -203,6 +203,40 @@ suite("the operator's page", () => {
     await firstIs("All work has stopped.");
   });
 
+  test("the busiest queues, topics and exchanges show rates", async (page) => {
+    const quick = await queueLike("quick", {});
+    const queues = [...[1, 2, 3, 4, 5].map((ready) => ({ ...quick, name: `idle${ready}`, ready })), quick];
+    const topic = { name: "t", shard: 9, leader: "m1", end: 1, keepAge: 0, keepBytes: 0, subscriptions: [] };
+    const binding = { destination: "q", kind: "queue", key: "", arguments: {}, messages: 0 };
+    const exchange = { name: "x", type: "topic", bindings: [binding] };
+    await answerWith(page, {
+      queues: { queues },
+      topics: { topics: [topic] },
+      "topics/t": topic,
+      exchanges: { exchanges: [exchange] },
+      "exchanges/x": exchange,
+    });
+    let now = Date.now();
+    await page.clock.setFixedTime(now);
+    for (const view of ["topics", "topics/t", "exchanges", "exchanges/x", "overview"]) {
+      await open(page, view);
+      quick.done += 70;
+      topic.end += 70;
+      binding.messages += 70;
+      now += 10_000;
+      await page.clock.setFixedTime(now);
+      await page.clock.fastForward(5000);
+      await sees(page.locator("table, .facts"), /^7 a second$/);
+    }
+    assert.deepEqual(await region(page, "Busiest queues").getByRole("link").allInnerTexts(), [
+      "quick",
+      "idle5",
+      "idle4",
+      "idle3",
+      "idle2",
+    ]);
+  });
+
   test("what is folded opens, and a delayed task says when it will be ready", async (page) => {
     const queues = ["fold-1", "fold-2", "fold-3", "fold-4"];
     for (const queue of queues) {

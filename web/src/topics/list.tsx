@@ -2,6 +2,7 @@
 import { api, isRefusal } from "../api/rest";
 import type { Topic } from "../api/types";
 import { maySome } from "../live/caller";
+import { rateText, useGrowth } from "../live/growth";
 import { usePoll } from "../live/poll";
 import { Command } from "../parts/copy";
 import { Mark } from "../parts/state";
@@ -51,8 +52,8 @@ function worstLag({ subscriptions }: Topic): number | undefined {
   return lags.length > 0 ? Math.max(...lags) : undefined;
 }
 
-function topicColumns(): Column<Topic>[] {
-  const { cluster, topics } = words();
+function topicColumns(rateOf: (shard: number) => number | undefined): Column<Topic>[] {
+  const { cluster, labels, topics } = words();
   return [
     {
       head: topics.topic,
@@ -65,8 +66,9 @@ function topicColumns(): Column<Topic>[] {
     },
     { head: topics.kind, look: "w-s wide", cell: kindOf },
     { head: cluster.roles.leader, look: "w-m wide", cell: ({ leader }) => <Foreign text={leader} /> },
-    { head: topics.first, look: "w-age right wide", cell: ({ first }) => first ?? "–" },
-    { head: topics.end, look: "w-age right", cell: ({ end }) => end ?? "–" },
+    { head: topics.first, look: "w-age right widest", cell: ({ first }) => first ?? "–" },
+    { head: topics.end, look: "w-age right widest", cell: ({ end }) => end ?? "–" },
+    { head: labels.rate, look: "w-age right", cell: ({ shard }) => rateText(rateOf(shard)) },
     { head: topics.bytes, look: "w-s right", cell: sizeOf },
     { head: topics.worstLag, look: "w-age right", cell: (topic) => count(worstLag(topic)) },
   ];
@@ -74,7 +76,11 @@ function topicColumns(): Column<Topic>[] {
 
 export function TopicsView() {
   const { topics, views } = words();
-  const { data, error } = usePoll(api.topics, TOPIC_PACE);
+  const { data, time, error } = usePoll(api.topics, TOPIC_PACE);
+  const rateOf = useGrowth(
+    time,
+    data?.map(({ shard, end }) => [shard, end]),
+  );
   return (
     <>
       <div class="title">
@@ -87,7 +93,7 @@ export function TopicsView() {
       {(data || !error) && (
         <Table
           label={views.topics}
-          columns={topicColumns()}
+          columns={topicColumns(rateOf)}
           rows={data}
           rowKey={({ name }) => name}
           empty={<p>{topics.none}</p>}

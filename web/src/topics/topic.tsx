@@ -3,6 +3,7 @@ import { useState } from "preact/hooks";
 import { api, isRefusal } from "../api/rest";
 import type { Subscription, Topic } from "../api/types";
 import { may, maySome } from "../live/caller";
+import { rateText, useGrowth } from "../live/growth";
 import { usePoll } from "../live/poll";
 import { type Column, Placeholder, Table } from "../parts/table";
 import { Facts, Foreign, QueueLink } from "../parts/text";
@@ -104,8 +105,9 @@ function Subscriptions({ topic: { name, subscriptions } }: { topic: Topic }) {
   );
 }
 
-function Parts({ topic }: { topic: Topic }) {
-  const { cluster, topics } = words();
+function Parts({ topic, time }: { topic: Topic; time?: number }) {
+  const { cluster, labels, topics } = words();
+  const rateOf = useGrowth(time, [[topic.shard, topic.end]]);
   const { name, compact, keepAge, keepBytes } = topic;
   const reads = may("look", name) || may("consume", name);
   return (
@@ -117,6 +119,7 @@ function Parts({ topic }: { topic: Topic }) {
             [topics.kind, kindOf(topic)],
             [topics.first, topic.first],
             [topics.end, topic.end],
+            [labels.rate, rateText(rateOf(topic.shard))],
             [topics.bytes, sizeOf(topic)],
             [cluster.roles.leader, topic.leader],
             [cluster.shard, topic.shard],
@@ -136,7 +139,7 @@ function Parts({ topic }: { topic: Topic }) {
 
 export function TopicView({ name }: { name: string }) {
   const { topics } = words();
-  const { data, error } = usePoll(() => api.topic(name), TOPIC_PACE);
+  const { data, time, error } = usePoll(() => api.topic(name), TOPIC_PACE);
   const topic = isRefusal(error, "not_found") ? undefined : data;
   return (
     <>
@@ -160,7 +163,7 @@ export function TopicView({ name }: { name: string }) {
       </div>
       <TopicTrouble error={error} />
       {/* The shard tells a topic from an earlier one of its name. */}
-      {topic ? <Parts key={topic.shard} topic={topic} /> : !error && <Placeholder />}
+      {topic ? <Parts key={topic.shard} topic={topic} time={time} /> : !error && <Placeholder />}
     </>
   );
 }

@@ -1,6 +1,7 @@
 // AMQP's exchanges: what is bound to what, and how many messages took each way.
 import { api, isRefusal } from "../api/rest";
 import type { Binding, Exchange } from "../api/types";
+import { rateText, useGrowth } from "../live/growth";
 import { usePoll } from "../live/poll";
 import { type Column, Placeholder, Table } from "../parts/table";
 import { Facts, Foreign, QueueLink, Section, Trouble } from "../parts/text";
@@ -18,12 +19,17 @@ const messagesOf = ({ bindings }: Exchange) => bindings.reduce((sum, { messages 
 
 export function ExchangesView() {
   const { exchanges, labels, views } = words();
-  const { data, error } = usePoll(api.exchanges, { every: 5 });
+  const { data, time, error } = usePoll(api.exchanges, { every: 5 });
+  const rateOf = useGrowth(
+    time,
+    data?.map((exchange) => [exchange.name, messagesOf(exchange)]),
+  );
   const columns: Column<Exchange>[] = [
     { head: exchanges.exchange, cell: ({ name }) => <ExchangeLink name={name} /> },
     { head: labels.type, look: "w-s wide", cell: ({ type }) => type },
     { head: exchanges.bindings, look: "w-age right", cell: ({ bindings }) => compact(bindings.length) },
     { head: exchanges.messages, look: "w-age right", cell: (exchange) => compact(messagesOf(exchange)) },
+    { head: labels.rate, look: "w-age right", cell: ({ name }) => rateText(rateOf(name)) },
   ];
   return (
     <>
@@ -54,9 +60,15 @@ function Destination({ binding: { destination, kind, poolQueue } }: { binding: B
 
 const keyText = ({ key, keyBase64 }: Binding) => key ?? `base64:${keyBase64}`;
 const argumentsText = (binding: Binding) => JSON.stringify(binding.arguments).replace(/^\{\}$/, "");
+const identity = (binding: Binding) =>
+  [binding.kind, binding.destination, keyText(binding), argumentsText(binding)].join(" ");
 
-function Bindings({ bindings }: { bindings: Binding[] }) {
+function Bindings({ bindings, time }: { bindings: Binding[]; time?: number }) {
   const { exchanges, labels } = words();
+  const rateOf = useGrowth(
+    time,
+    bindings.map((binding) => [identity(binding), binding.messages]),
+  );
   const kinds = { queue: labels.queue, exchange: exchanges.exchange };
   const columns: Column<Binding>[] = [
     { head: exchanges.destination, cell: (binding) => <Destination binding={binding} /> },
@@ -64,6 +76,7 @@ function Bindings({ bindings }: { bindings: Binding[] }) {
     { head: exchanges.key, cell: (binding) => <Foreign text={keyText(binding)} /> },
     { head: exchanges.arguments, look: "wide", cell: (binding) => <Foreign text={argumentsText(binding)} /> },
     { head: exchanges.messages, look: "w-age right", cell: ({ messages }) => compact(messages) },
+    { head: labels.rate, look: "w-age right", cell: (binding) => rateText(rateOf(identity(binding))) },
   ];
   return (
     <Section title={exchanges.bindings}>
@@ -71,7 +84,7 @@ function Bindings({ bindings }: { bindings: Binding[] }) {
         label={exchanges.bindings}
         columns={columns}
         rows={bindings}
-        rowKey={(binding) => [binding.kind, binding.destination, keyText(binding), argumentsText(binding)].join(" ")}
+        rowKey={identity}
         empty={<p>{exchanges.unbound}</p>}
       />
     </Section>
@@ -80,7 +93,7 @@ function Bindings({ bindings }: { bindings: Binding[] }) {
 
 export function ExchangeView({ name }: { name: string }) {
   const { exchanges, labels } = words();
-  const { data, error } = usePoll(() => api.exchange(name), { every: 2 });
+  const { data, time, error } = usePoll(() => api.exchange(name), { every: 2 });
   const exchange = isRefusal(error, "not_found") ? undefined : data;
   // These are AMQP's own words.
   const flags = [data?.durable && "durable", data?.autoDelete && "auto-delete", data?.internal && "internal"];
@@ -99,7 +112,7 @@ export function ExchangeView({ name }: { name: string }) {
               [exchanges.alternate, exchange.alternate],
             ]}
           />
-          <Bindings bindings={exchange.bindings} />
+          <Bindings bindings={exchange.bindings} time={time} />
         </>
       )}
     </>

@@ -14,6 +14,7 @@ import { words } from "../words";
 import { duration, number } from "../words/format";
 import { LatestEvents } from "./events";
 import { isFailing, isStalled, Needs } from "./needs";
+import { BusiestQueues } from "./queues";
 
 interface FigureProps {
   name: string;
@@ -104,7 +105,11 @@ function Figures({ queues, lag, past, older }: { queues?: Queue[]; lag: number; 
 
 export function Overview() {
   const { overview, queues, views } = words();
-  const { data, error } = usePoll(() => api.queues({ limit: LIMIT_MAX }), { every: 5, after: anyNews, soonest: 3 });
+  const { data, time, error } = usePoll(() => api.queues({ limit: LIMIT_MAX }), {
+    every: 5,
+    after: anyNews,
+    soonest: 3,
+  });
   const managers = useManagers();
   const workers = useWorkers().data;
   const past = usePast();
@@ -127,6 +132,7 @@ export function Overview() {
       {workers?.next && <p class="muted">{queues.firstWorkers(workers.workers.length)}</p>}
       {data?.next && <p class="muted">{overview.firstQueues(data.queues.length)}</p>}
       <Picture managers={managers.data} workers={workers} workerPlaces={6} />
+      <BusiestQueues queues={data?.queues} time={time} topics={topics.data?.topics} />
       <LatestEvents rows={8} />
     </>
   );

@@ -7,6 +7,7 @@ import { type Queue, STRATEGIES, type Topic } from "../api/types";
 import { term } from "../filter";
 import { may } from "../live/caller";
 import { byName, hasElections, useWorkers } from "../live/cluster";
+import { rateText, useGrowth } from "../live/growth";
 import { usePoll } from "../live/poll";
 import { Mark, NodeLabel } from "../parts/state";
 import { type Column, FilterForm, Pages, Placeholder, Table } from "../parts/table";
@@ -133,6 +134,49 @@ export function QueuesView({ prefix, cursor }: { prefix?: string; cursor?: strin
       <Pages next={data?.next} />
       {may("look") && <QueuePast />}
     </>
+  );
+}
+
+const BUSIEST_SHOWN = 5;
+
+/** The queues that create and complete the most tasks. Among equals, those with the most running and waiting tasks. */
+export function BusiestQueues({ queues = [], time, topics }: { queues?: Queue[]; time?: number; topics?: Topic[] }) {
+  const { labels, overview, past } = words();
+  const created = useGrowth(
+    time,
+    queues.map((queue) => [queue.name, queue.created]),
+  );
+  const done = useGrowth(
+    time,
+    queues.map((queue) => [queue.name, queue.done]),
+  );
+  const rows = queues
+    .map((queue) => ({
+      ...queue,
+      traffic: (created(queue.name) ?? 0) + (done(queue.name) ?? 0),
+      waiting: queue.ready + queue.delayed + queue.blocked + lagOf(topics, queue.name),
+    }))
+    .sort((a, b) => b.traffic - a.traffic || b.claimed - a.claimed || b.waiting - a.waiting || b.done - a.done)
+    .slice(0, BUSIEST_SHOWN);
+  if (rows.length === 0) return null;
+  const columns: Column<(typeof rows)[number]>[] = [
+    {
+      head: labels.queue,
+      cell: (queue) => (
+        <>
+          <QueueLink name={queue.name} /> <Standing queue={queue} />
+        </>
+      ),
+    },
+    { head: overview.running, look: "w-age right wide", cell: ({ claimed }) => compact(claimed) },
+    { head: labels.waiting, look: "w-age right", cell: ({ waiting }) => compact(waiting) },
+    { head: past.created, look: "w-id right wide", cell: ({ name }) => rateText(created(name)) },
+    { head: past.done, look: "w-id right", cell: ({ name }) => rateText(done(name)) },
+  ];
+  return (
+    <Section title={overview.busiest}>
+      <Table label={overview.busiest} columns={columns} rows={rows} rowKey={({ name }) => name} />
+    </Section>
   );
 }
 
