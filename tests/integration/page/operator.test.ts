@@ -237,6 +237,34 @@ suite("the operator's page", () => {
     ]);
   });
 
+  test("exchanges and their queues have the names that clients wrote", async (page) => {
+    const hashed = `a++${"41".repeat(16)}`;
+    const names = {
+      "+3Cimg+3E": "<img>",
+      "a+2B20": "a+20",
+      "a+FF": "a+FF",
+      "a+E2+80+AE": "a+E2+80+AE",
+      [hashed]: hashed,
+    };
+    const bindings = Object.keys(names).map((destination) => ({
+      destination,
+      kind: "queue",
+      key: "",
+      arguments: {},
+      messages: 0,
+    }));
+    const exchange = { name: "shop/my+20caf+C3+A9", type: "topic", bindings };
+    await answerWith(page, {
+      exchanges: { exchanges: [exchange] },
+      [`exchanges/${encodeURIComponent(exchange.name)}`]: exchange,
+    });
+    await open(page, "exchanges");
+    await page.getByRole("link", { name: "shop/my café" }).click();
+    await sees(page.locator("h1"), "shop/my café");
+    await sees(page, "<img>");
+    assert.deepEqual(await page.locator("tbody a").allInnerTexts(), Object.values(names));
+  });
+
   test("what is folded opens, and a delayed task says when it will be ready", async (page) => {
     const queues = ["fold-1", "fold-2", "fold-3", "fold-4"];
     for (const queue of queues) {

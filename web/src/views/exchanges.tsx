@@ -5,13 +5,26 @@ import { rateText, useGrowth } from "../live/growth";
 import { usePoll } from "../live/poll";
 import { type Column, Placeholder, Table } from "../parts/table";
 import { Facts, Foreign, QueueLink, Section, Trouble } from "../parts/text";
-import { toExchange } from "../route";
+import { toExchange, toQueue } from "../route";
 import { words } from "../words";
 import { compact } from "../words/format";
 
-const ExchangeLink = ({ name }: { name: string }) => (
-  <a class="foreign" href={toExchange(name)} title={name}>
-    {name}
+/** Undoes the +XX of Baton's form of an AMQP name, except in a final hash and where the result could not be read. */
+function asWritten(name: string): string {
+  return name.replace(/\+\+[0-9a-f]{16,}$|(\+[0-9A-F]{2})+/g, (escaped) => {
+    try {
+      const text = decodeURIComponent(escaped.replaceAll("+", "%"));
+      return /\p{C}/u.test(text) ? escaped : text;
+    } catch {
+      return escaped;
+    }
+  });
+}
+
+/** The title is the name that commands and rights know. */
+const AmqpLink = ({ name, to }: { name: string; to: (name: string) => string }) => (
+  <a class="foreign" href={to(name)} title={name}>
+    <bdi>{asWritten(name)}</bdi>
   </a>
 );
 
@@ -25,7 +38,7 @@ export function ExchangesView() {
     data?.map((exchange) => [exchange.name, messagesOf(exchange)]),
   );
   const columns: Column<Exchange>[] = [
-    { head: exchanges.exchange, cell: ({ name }) => <ExchangeLink name={name} /> },
+    { head: exchanges.exchange, cell: ({ name }) => <AmqpLink to={toExchange} name={name} /> },
     { head: labels.type, look: "w-s wide", cell: ({ type }) => type },
     { head: exchanges.bindings, look: "w-age right", cell: ({ bindings }) => compact(bindings.length) },
     { head: exchanges.messages, look: "w-age right", cell: (exchange) => compact(messagesOf(exchange)) },
@@ -49,11 +62,11 @@ export function ExchangesView() {
 }
 
 function Destination({ binding: { destination, kind, poolQueue } }: { binding: Binding }) {
-  if (kind === "exchange") return <ExchangeLink name={destination} />;
-  if (!poolQueue) return <QueueLink name={destination} />;
+  if (kind === "exchange") return <AmqpLink to={toExchange} name={destination} />;
+  if (!poolQueue) return <AmqpLink to={toQueue} name={destination} />;
   return (
     <>
-      <Foreign text={destination} /> <QueueLink name={poolQueue} />
+      <Foreign text={asWritten(destination)} /> <QueueLink name={poolQueue} />
     </>
   );
 }
@@ -100,7 +113,7 @@ export function ExchangeView({ name }: { name: string }) {
   return (
     <>
       <h1>
-        {exchanges.exchange} <Foreign text={name} />
+        {exchanges.exchange} <Foreign text={asWritten(name)} />
       </h1>
       <Trouble error={error} />
       {!exchange && !error && <Placeholder />}
