@@ -97,7 +97,9 @@ function countAskAndDo(action: Action | "purge", makePlan: () => Promise<Plan>):
   return perform(acting.counting, async () => {
     const { count, remark, carryOut } = await makePlan();
     if (count === 0) return { text: acting.nothing, tone: "bad" };
-    if (!(await ask({ title: title(count), text: [means, remark].filter(Boolean).join(" "), label }))) return undefined;
+    const warning = (action === "redrive" || action === "resume") && acting.replayed;
+    if (!(await ask({ title: title(count), text: [means, remark, warning].filter(Boolean).join(" "), label })))
+      return undefined;
 
     notice.value = { text: acting.working, tone: "busy" };
     const tally = { done: 0, trouble: "" };

@@ -102,6 +102,37 @@ suite("topics on the page", () => {
     await sees(page, "No queue gets tasks from this topic.");
   });
 
+  test("a seek warns of dead and held tasks and ends them, and a redrive warns of a replay", async (page) => {
+    await cluster.topic("ratings");
+    await cluster.call("PATCH", "/queues/rate", { onDead: "hold", onUncertain: "hold", maxAttempts: 1 });
+    await cluster.create("rate", 1, { executionTimeout: "1s" });
+    await cluster.claim("rate");
+    await cluster.publish("ratings", ...Array(3).fill({ entity: "a", payload: "5" }));
+    await cluster.call("PUT", "/topics/ratings/subscriptions/rate", { from: "first" });
+    await cluster.report(await cluster.claim("rate"), "fail");
+    await open(page, "overview");
+    await sees(region(page, "Needs attention"), /1 dead task in rate.*would falsify the replay/);
+    await open(page, "dead");
+    await press(page, "Redrive");
+    await sees(page.getByRole("dialog"), "falsifies the replay");
+    await press(page, "Go back");
+
+    await until("one task is held", async () => (await cluster.queue("rate")).held === 1);
+    await open(page, "topics/ratings");
+    await press(page, "Seek rate");
+    await sees(page.getByRole("dialog"), /1 dead and 1 held tasks stay.*block.*falsify/);
+    for (const label of ["Also cancel", "Also end"]) await page.getByLabel(label).check();
+    const steps: string[] = [];
+    page.on("request", (request) => steps.push(...(request.url().match(/tasks(?=\?)|seek$|actions$/) ?? [])));
+    await fillIn(page, { "New position": "first" }, "Yes, seek");
+    await isTold(page, "was moved.");
+    assert.deepEqual(steps, ["tasks", "seek", "actions", "actions"]);
+    await until("only the replay is left", async () => {
+      const { dead, held, ready, blocked } = await cluster.queue("rate");
+      return dead + held === 0 && ready === 1 && blocked === 2;
+    });
+  });
+
   test("the tail filters, pauses without a gap, and is bounded", async (page) => {
     const downFrom = (newest: number, count: number) => Array.from({ length: count }, (_, index) => newest - index);
     await cluster.topic("clicks");

@@ -9,6 +9,7 @@ import { refreshAll, usePoll } from "../live/poll";
 import { go, toTopic } from "../route";
 import { errorText, words } from "../words";
 import { number } from "../words/format";
+import { seek } from "./actions";
 
 export const patternsIn = (text = "") => text.split(/[,\s]+/).filter(Boolean);
 
@@ -155,10 +156,9 @@ export function SubscribeForm({ topic, onClose }: Closes & { topic: string }) {
 export function SeekForm({ topic, queue, onClose }: Closes & { topic: string; queue: string }) {
   const { acting, topics } = words();
   const waiting = usePoll(() => api.purge(queue, true), { every: 2 });
-  const send: FormProps["send"] = async ({ to, purge }) => {
-    await api.seek(topic, queue, { to, purge: Boolean(purge) });
-    return topics.moved(queue);
-  };
+  const { dead = 0, held = 0 } = usePoll(() => api.queue(queue), { every: 2 }).data ?? {};
+  const send: FormProps["send"] = ({ to, purge, discard }) =>
+    seek(topic, queue, { to, purge: Boolean(purge) }, Boolean(discard));
   return (
     <FormDialog title={topics.askSeek(queue)} label={acting.yes(topics.seek)} send={send} onClose={onClose}>
       <Field name="to" label={topics.to} required />
@@ -167,6 +167,17 @@ export function SeekForm({ topic, queue, onClose }: Closes & { topic: string; qu
         <input type="checkbox" name="purge" />
         {topics.purge(number(waiting.data))}
       </label>
+      {dead + held > 0 && (
+        <>
+          <p class="trouble" role="alert">
+            {topics.stay(dead, held)} {topics.tickBoth}
+          </p>
+          <label class="check">
+            <input type="checkbox" name="discard" />
+            {topics.discard}
+          </label>
+        </>
+      )}
       <p>{topics.seekMeans}</p>
     </FormDialog>
   );

@@ -22,7 +22,7 @@ import { Placeholder } from "../parts/table";
 import { explanationText, Foreign, TaskLink, Trouble } from "../parts/text";
 import { awayFor } from "../picture/picture";
 import { toQueue, toTasks, toTopic, toView } from "../route";
-import type { WatchedTopics } from "../topics/watch";
+import { feeding, type WatchedTopics } from "../topics/watch";
 import { words } from "../words";
 import { duration } from "../words/format";
 
@@ -222,7 +222,7 @@ function needsByKind(
   managers: Manager[],
   crew: Workers,
   groups: DeadGroup[],
-  watched: WatchedTopics,
+  watched?: WatchedTopics,
 ): Need[][] {
   const { agents, needs, dead } = words();
   const { advice } = needs;
@@ -232,17 +232,25 @@ function needsByKind(
   const waitingFor = ({ up, waiting }: Manager) => (up || hasCopies() ? 0 : waiting);
   const { manager = "", droppedWrites = 0, refusesTasks } = own.value.data ?? {};
   const refuses = refusesTasks && hasCopies();
-  const topics = topicNeeds(watched);
+  const topics = topicNeeds(watched ?? { topics: [], gone: [] });
   const nobody = lacksWorkers(queues, crew);
   const stranded = shardsUnavailable > 0 || managers.some(waitingFor);
   const ready = sum(queues, (queue) => queue.ready);
   const need = (look: State, text: string, advice: string, address?: string): Need => ({ look, text, advice, address });
   const tasksOf = (queue: Queue, state: State) => toTasks(term("queue", queue.name), term("state", state));
   const isToldAs = (queue: Queue, because: string) => isStalled(queue) && queue.stalled?.because === because;
+  const adviceOn = (state: "dead" | "held" | "quarantined", queue: string) =>
+    !watched
+      ? ""
+      : feeding(watched.topics, queue).length > 0 && state !== "quarantined"
+        ? advice.replayed
+        : advice[state];
   const tasksThatAre = (state: "held" | "quarantined") =>
     queues
       .filter((queue) => queue[state] && !isToldAs(queue, state === "held" ? "decision" : state))
-      .map((queue) => need(state, needs[state](queue.name, queue[state]), advice[state], tasksOf(queue, state)));
+      .map((queue) =>
+        need(state, needs[state](queue.name, queue[state]), adviceOn(state, queue.name), tasksOf(queue, state)),
+      );
   const agentsThatAre = (state: "offline" | "overloaded") =>
     crew.workers
       .filter((worker) => worker.state === state && !worker.left && !nobody)
@@ -295,7 +303,7 @@ function needsByKind(
       .filter((queue) => queue.paused && !isToldAs(queue, "paused"))
       .map(({ name, ready }) => need("held", needs.paused(name, ready), advice.paused, toQueue(name))),
     groups.map(({ queue, count, reason, varies }) => ({
-      ...need("dead", needs.dead(queue, count), advice.dead, toView("dead")),
+      ...need("dead", needs.dead(queue, count), adviceOn("dead", queue), toView("dead")),
       quote: varies ? `${reason} (${dead.varies})` : reason || dead.noReason,
     })),
     final === false ? [need("delayed", needs.upgrade, advice.upgrade, toView("cluster"))] : [],
@@ -361,13 +369,7 @@ export function Needs({ queues, managers, workers, topics, past, older }: NeedsP
   const [unfolded, unfold] = useState(false);
   if (center.value.error) return <Outage />;
   if (!queues || !managers || !workers || !(dead.data || dead.error)) return <List />;
-  const kinds = needsByKind(
-    queues,
-    managers,
-    workers,
-    dead.data?.reasons ?? [],
-    topics.data ?? { topics: [], gone: [] },
-  );
+  const kinds = needsByKind(queues, managers, workers, dead.data?.reasons ?? [], topics.data);
   if (lacksManagers(managers) || lacksWorkers(queues, workers) || (past && nothingMoves(queues, topics.data, past)))
     kinds.unshift([{ look: "dead", text: needs.allStopped }]);
   if (older)

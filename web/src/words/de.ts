@@ -265,6 +265,8 @@ export const de: Words = {
       overloaded: "Entlaste seinen Rechner oder gib ihn frei.",
       paused: "Sie nimmt weiter Aufgaben an. Setze sie fort, damit diese laufen.",
       dead: "Sie bleiben erhalten. Starte sie neu, wenn die Ursache behoben ist, oder verwirf sie.",
+      replayed:
+        "Hat das Abonnement ihre Ereignisse erneut abgespielt, beende diese Aufgaben: Sie würden das Ergebnis verfälschen. Sonst starte sie neu, wenn die Ursache behoben ist.",
       upgrade: "Die neuesten Funktionen sind noch aus. Wenn du nicht mehr zurück willst: baton center finalize",
     },
     violations: (n) => `Das Audit fand ${counted(n, "Verstoß", "Verstöße")}.`,
@@ -485,6 +487,10 @@ export const de: Words = {
       "Rückwärts werden Ereignisse noch einmal zu Aufgaben, vorwärts werden sie übersprungen. Aufgaben in Arbeit laufen weiter.",
     purge: (count) => `Auch alle wartenden Aufgaben der Queue abbrechen (jetzt ${count})`,
     moved: (queue) => `Das Abonnement von ${queue} wurde versetzt.`,
+    stay: (dead, held) =>
+      `${number(dead)} tote und ${number(held)} angehaltene Aufgaben bleiben in der Queue. Sie können das erneute Abspielen ihrer Entitäten blockieren und es verfälschen, wenn sie wieder laufen.`,
+    tickBoth: "Kreuze zum erneuten Abspielen beides an.",
+    discard: "Auch alle toten und angehaltenen Aufgaben der Queue endgültig beenden",
     fromEnd: "Ab jetzt",
     fromFirst: "Von Anfang an",
     tooFast: "Pausiert, weil Ereignisse schneller kamen, als man sie lesen kann. Fortsetzen zeigt die nächsten.",
@@ -685,6 +691,7 @@ export const de: Words = {
     back: "Zurück",
     yes: (label) => `Ja, ${label.toLowerCase()}`,
     wholeGroup: "Das gilt auch für Aufgaben, die bis zur Bestätigung zu dieser Gruppe kommen.",
+    replayed: "Hat ein Abonnement das Ereignis einer solchen Aufgabe erneut abgespielt, verfälscht sie das Ergebnis.",
     undo: "Rückgängig",
     nothing: "Das trifft auf keine Aufgabe zu.",
     passedOver: (n) => `Auf ${number(n)} weitere trifft das nicht zu.`,

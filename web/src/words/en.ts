@@ -260,6 +260,8 @@ export const en = {
       overloaded: "Lower its machine's load, or recover it.",
       paused: "It still takes tasks. Resume it to let them run.",
       dead: "They are kept. Redrive them once the cause is mended, or discard them.",
+      replayed:
+        "If the subscription has replayed their events, end these tasks: running them would falsify the replay. Otherwise, run them again once the cause is mended.",
       upgrade: "The newest features are off. Once you will not go back, run: baton center finalize",
     },
     violations: (n: number) => `The audit found ${counted(n, "violation", "violations")}.`,
@@ -478,6 +480,10 @@ export const en = {
     seekMeans: "Going back turns events into tasks again. Going forward skips events. Claimed tasks keep running.",
     purge: (count: string) => `Also cancel all tasks that wait in the queue (now ${count})`,
     moved: (queue: string) => `The subscription of ${queue} was moved.`,
+    stay: (dead: number, held: number) =>
+      `${number(dead)} dead and ${number(held)} held tasks stay in the queue. They may block the replay of their entities, and falsify it if they run again.`,
+    tickBoth: "For a replay, tick both boxes.",
+    discard: "Also end all dead and held tasks of the queue, for good",
     fromEnd: "From now",
     fromFirst: "From the first",
     tooFast: "Paused, since events came faster than they can be read. Resume shows the next ones.",
@@ -682,6 +688,7 @@ export const en = {
     back: "Go back",
     yes: (label: string) => `Yes, ${label.toLowerCase()}`,
     wholeGroup: "Tasks that join this group before you confirm are included.",
+    replayed: "If a subscription has replayed the event of such a task, running the task falsifies the replay.",
     undo: "Undo",
     nothing: "There is no task that this applies to.",
     passedOver: (n: number) => `It does not apply to ${counted(n, "other", "others")}.`,
