@@ -133,6 +133,26 @@ suite("topics on the page", () => {
     });
   });
 
+  test("lower retention says how many events it drops, and starts from the largest units", async (page) => {
+    await cluster.topic("audit");
+    await cluster.publish("audit", ...Array(50).fill({ payload: "x".repeat(1000) }));
+    await open(page, "topics/audit");
+    const drops = async (label: string, amount: string, count: number) => {
+      await page.getByLabel(label, { exact: true }).fill(amount);
+      await press(page, "Save");
+      await sees(page.getByRole("dialog"), `about ${count} of 50 events`);
+      await press(page, "Go back");
+    };
+    const unit = page.getByLabel("Unit: Size of all that is kept");
+    assert.equal(await unit.inputValue(), String(2 ** 30));
+    assert.equal(await page.getByLabel("Unit: Kept for").inputValue(), "86400");
+    await unit.selectOption("B");
+    await drops("Size of all that is kept", String(Math.ceil(Number((await shown("audit")).bytes) * 0.21)), 40);
+    await page.getByLabel("Unit: Kept for").selectOption("s");
+    await drops("Kept for", "0.001", 50);
+    assert.equal((await shown("audit")).keepBytes, 0);
+  });
+
   test("the tail filters, pauses without a gap, and is bounded", async (page) => {
     const downFrom = (newest: number, count: number) => Array.from({ length: count }, (_, index) => newest - index);
     await cluster.topic("clicks");

@@ -123,7 +123,8 @@ export const api = {
   setTopic: (name: string, changes: Settings) => send<Topic>("PATCH", topic(name), changes),
   removeTopic: (name: string) => request(apiUrl(topic(name)), { method: "DELETE" }),
   publish: (name: string, event: object) => post<{ offset: number }>(`${topic(name)}/events`, event),
-  readTopic: (name: string, query: Query) => get<unknown>(`${topic(name)}/events`, query),
+  readTopic: (name: string, query: Query) =>
+    get<{ events: TopicEvent[]; next: number }>(`${topic(name)}/events`, query),
   entity: (name: string, id: string) => get<TopicEvent>(`${topic(name)}/entities/${inTopic(id)}`),
   subscribe: (name: string, queue: string, how: object) => send<Topic>("PUT", subscription(name, queue), how),
   unsubscribe: (name: string, queue: string) => request(apiUrl(subscription(name, queue)), { method: "DELETE" }),

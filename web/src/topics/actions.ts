@@ -56,12 +56,28 @@ export function deleteValue(name: string, { entity = "", subject, offset }: Omit
   );
 }
 
+/** How many events the limits would drop. It takes all events to be of one size. */
+async function lossText(name: string, { keepAge, keepBytes }: Settings): Promise<string> {
+  const { topics } = words();
+  const { leader, first = 0, end = 0, bytes = 0 } = await api.topic(name);
+  if (!leader) return topics.unknownLoss;
+  const all = end - first;
+  let kept = Number(keepBytes) && bytes > Number(keepBytes) ? Math.floor((all * Number(keepBytes)) / bytes) : all;
+  if (Number(keepAge)) {
+    const { events, next } = await api.readTopic(name, { from: `${Math.round(Number(keepAge) * 1000)}ms`, limit: 1 });
+    kept = Math.min(kept, Math.max(0, end - (events[0]?.offset ?? next)));
+  }
+  return topics.loss(all - kept, all);
+}
+
 export const changeLimits = (name: string, changes: Settings, before: Settings): Promise<boolean> =>
   perform(words().acting.working, async () => {
     const { settings, topics } = words();
     const limit = (amount: unknown) => Number(amount) || Infinity;
     const drops = Object.entries(changes).some(([key, value]) => limit(value) < limit(before[key]));
-    if (drops && !(await ask({ title: settings.drop, text: topics.dropMeans, label: settings.save }))) return undefined;
+    const loss = drops && (await lossText(name, changes).catch(() => topics.unknownLoss));
+    if (loss && !(await ask({ title: settings.drop, text: `${loss} ${topics.dropMeans}`, label: settings.save })))
+      return undefined;
     await api.setTopic(name, changes);
     const back = Object.fromEntries(Object.keys(changes).map((key) => [key, String(before[key])]));
     return {

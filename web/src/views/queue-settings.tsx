@@ -107,12 +107,13 @@ interface Edit {
   worth?: number;
 }
 
-/** In the largest unit that leaves a whole number. */
-function asShown([, kind, zero]: Setting, value: Settings[string]): Edit {
+/** In the largest unit that leaves a whole number. An unset limit on what is kept gets the largest, which drops least. */
+function asShown([name, kind, zero]: Setting, value: Settings[string]): Edit {
   if (Array.isArray(kind)) return { text: String(value) };
   const amount = Number(value);
   const units = unitsOf(kind).map(([, worth]) => worth);
-  const worth = units.findLast((unit) => amount > 0 && amount % unit === 0) ?? units[0] ?? 1;
+  const worth =
+    units.findLast((unit) => (amount > 0 || name.startsWith("keep")) && amount % unit === 0) ?? units[0] ?? 1;
   return { text: zero && amount === 0 ? "" : String(amount / worth), worth };
 }
 

@@ -446,6 +446,8 @@ export const de: Words = {
     created: (topic) => `Topic ${topic} wurde angelegt.`,
     dropMeans:
       "Ereignisse über dem neuen Limit werden endgültig verworfen, auch wenn ein Abonnement sie noch nicht erreicht hat.",
+    loss: (n, all) => `Das verwirft jetzt etwa ${number(n)} von ${counted(all, "Ereignis", "Ereignissen")}.`,
+    unknownLoss: "Wie viele Ereignisse das verwirft, lässt sich nicht feststellen.",
     remove: "Entfernen",
     askRemove: (topic) => `Das Topic ${topic} entfernen?`,
     removeMeans: "Seine Ereignisse und Abonnements sind dann endgültig weg. Die Queues behalten ihre Aufgaben.",

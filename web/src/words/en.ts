@@ -440,6 +440,8 @@ export const en = {
     compact: "Keep only the newest event of each entity",
     created: (topic: string) => `Topic ${topic} was created.`,
     dropMeans: "Events above the new limit are dropped for good, even if a subscription has not reached them.",
+    loss: (n: number, all: number) => `This drops about ${number(n)} of ${counted(all, "event", "events")} now.`,
+    unknownLoss: "The page cannot tell how many events this drops.",
     remove: "Remove",
     askRemove: (topic: string) => `Remove the topic ${topic}?`,
     removeMeans: "Its events and subscriptions are gone for good. The queues keep their tasks.",

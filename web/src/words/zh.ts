@@ -425,6 +425,8 @@ export const zh: Words = {
     compact: "只保留每个实体的最新事件",
     created: (topic) => `主题 ${topic} 已创建。`,
     dropMeans: "超出新限额的事件会被永久丢弃，即使订阅尚未读到它们。",
+    loss: (n, all) => `这会立即丢弃 ${number(all)} 个事件中的约 ${number(n)} 个。`,
+    unknownLoss: "无法确定会丢弃多少事件。",
     remove: "移除",
     askRemove: (topic) => `移除主题 ${topic}？`,
     removeMeans: "其事件和订阅将永久消失。队列中的任务会保留。",
