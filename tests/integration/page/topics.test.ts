@@ -211,6 +211,10 @@ suite("topics on the page", () => {
     await press(page.getByRole("dialog"), "Yes, delete");
     await sees(value, "This entity has no value.");
     await sees(tail(page), "deleted");
+
+    await cluster.call("PUT", "/topics/means/subscriptions/sink", { from: 3 });
+    await open(page, `tasks/${(await cluster.claim("sink")).taskId}`);
+    await sees(page.locator(".facts"), "Tombstone");
   });
 
   test("a sealed topic takes no event, and a cluster before level 6 says what is missing", async (page) => {

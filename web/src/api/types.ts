@@ -47,6 +47,7 @@ export interface Task {
   resultCut?: boolean;
   writerKilled?: boolean;
   orderKey?: string;
+  tombstone?: boolean;
   fairKey?: string;
   parent?: string;
   retryOf?: string;

@@ -74,6 +74,7 @@ function TaskFacts({ task, waitsFor }: { task: Task; waitsFor?: string }) {
         [names.readyIn, span(task.readyIn)],
         [names.expiresIn, span(task.expiresIn)],
         [labels.orderKey, task.orderKey],
+        [names.tombstone, task.tombstone && names.deletesEntity],
         [names.fairKey, task.fairKey],
         [names.parent, link(task.parent)],
         [names.copyOf, link(task.retryOf)],

@@ -304,6 +304,8 @@ export const de: Words = {
     parent: "Gehört zu",
     copyOf: "Kopie von",
     fairKey: "Fairness-Schlüssel",
+    tombstone: "Löschmarke",
+    deletesEntity: "Ihr Ereignis löscht die Entität.",
     progress: "Fortschritt",
     readyIn: "Bereit in",
     leaseLeft: "Lease noch",

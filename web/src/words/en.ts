@@ -301,6 +301,8 @@ export const en = {
     parent: "Parent",
     copyOf: "Copy of",
     fairKey: "Fairness key",
+    tombstone: "Tombstone",
+    deletesEntity: "Its event deletes the entity.",
     progress: "Progress",
     readyIn: "Ready in",
     leaseLeft: "Lease left",

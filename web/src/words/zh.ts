@@ -289,6 +289,8 @@ export const zh: Words = {
     parent: "父任务",
     copyOf: "复制自",
     fairKey: "公平键",
+    tombstone: "删除标记",
+    deletesEntity: "其事件会删除该实体。",
     progress: "进度",
     readyIn: "距就绪",
     leaseLeft: "租约剩余",
