@@ -156,13 +156,13 @@ suite("the operator's page", () => {
     const queues = [
       keyed,
       await queueLike("lengthy", { flow: "busy", claimed: 1, ready: 5 }, "no_consumer", "all are at work"),
-      await queueLike("nacked", { flow: "stopped", claimed: 1, ...failures }, "no_consumer", "all are at work"),
+      await queueLike("nacked", { flow: "stopped", ready: 1, ...failures }, "no_consumer", "all are at work"),
       await queueLike("parked", { flow: "stopped", paused: true, ready: 1 }, "paused", "it is paused"),
       await queueLike("unsure", { flow: "stopped", held: 1 }, "decision", "a person decides"),
     ];
     await answerWith(page, { queues: { queues }, "queues/keyed": keyed, workers: { workers: [] } });
     await open(page, "overview");
-    await sees(needs(page), /Queue keyed is slow.*1 min 15 s.*17 Task 16 is <dead>/);
+    await sees(needs(page), /Queue keyed is slow.*1 min 15 s.*Its oldest task: Task 16 is <dead>/);
     await sees(needs(page), /Queue nacked has stopped.*given back/);
     for (const { name, flow } of queues)
       assert.equal(await needs(page).locator("li", { hasText: name }).count(), flow === "busy" ? 0 : 1, name);

@@ -19,9 +19,9 @@ import type { Answer } from "../live/poll";
 import { quietFor, sum, UNIT_SECONDS } from "../live/rate";
 import { Mark, NODE_LOOKS } from "../parts/state";
 import { Placeholder } from "../parts/table";
-import { explanationText, Foreign, TaskLink, Trouble } from "../parts/text";
+import { explanationText, Foreign, Trouble } from "../parts/text";
 import { awayFor } from "../picture/picture";
-import { toQueue, toTasks, toTopic, toView } from "../route";
+import { toQueue, toTask, toTasks, toTopic, toView } from "../route";
 import { feeding, type WatchedTopics } from "../topics/watch";
 import { words } from "../words";
 import { duration } from "../words/format";
@@ -60,8 +60,8 @@ export const isStalled = ({ flow }: Queue) => flow === "stopped" || flow === "sl
 export function stallCause(queue: Queue): string | undefined {
   const { because = "", reason } = queue.stalled ?? {};
   if (!isStalled(queue) || !reason) return undefined;
-  if (isFailing(queue) && queue.claimed + queue.waitingWorkers > 0 && ["no_consumer", "turn"].includes(because))
-    return undefined;
+  const isServed = queue.claimed + queue.waitingWorkers > 0 || (queue.lastFailure?.age ?? Infinity) < POLL_SECONDS;
+  if (isFailing(queue) && isServed && ["no_consumer", "turn"].includes(because)) return undefined;
   return explanationText({ because, sentence: reason });
 }
 
@@ -183,7 +183,7 @@ function stalled(queue: Queue): Need {
     advice:
       cause && taskId ? (
         <>
-          {needs.oldestTask} <TaskLink id={taskId} /> <bdi>{cause}</bdi>
+          <a href={toTask(taskId)}>{needs.oldestTask}</a> <bdi>{cause}</bdi>
         </>
       ) : (
         failure && needs.advice.allFail
