@@ -199,7 +199,9 @@ suite("the operator's page", () => {
     await firstIs("All work has stopped.");
     past.done = [1];
     await firstIs("has been away");
-    Object.assign(center, { replicas: 3, shardsUnavailable: 3 });
+    Object.assign(center, { replicas: 3, shardsUnavailable: 3, claimed: 0 });
+    await firstIs("3 shards have no majority");
+    past.done = [1, 0, 0];
     await firstIs("All work has stopped.");
   });
 

@@ -83,9 +83,12 @@ const lacksWorkers = (queues: Queue[], { workers, next }: Workers) =>
   workers.every(isGone) &&
   (queues.some(isLate) || workers.some(({ agent, claims, left }) => !left && (agent || claims > 0)));
 
-/** With three copies, one manager alone has a majority in no shard. */
-const lacksManagers = (managers: Manager[]) =>
-  hasCopies() && Boolean(center.value.data?.shardsUnavailable) && managers.filter(({ up }) => up).length < 2;
+/** With three copies, one manager alone takes no task and no result. It can still hand out the tasks that it has. */
+function lacksManagers(managers: Manager[], past: Past): boolean {
+  const { shardsUnavailable, claimed } = center.value.data ?? {};
+  if (!hasCopies() || !shardsUnavailable || managers.filter(({ up }) => up).length > 1) return false;
+  return (quietFor(past, "done") ?? Infinity) >= (claimed ? UNIT_SECONDS.minute : past.step);
+}
 
 /** Some work has stopped, and no other runs. A quick queue is empty at most moments, so only the past tells of its work. */
 function nothingMoves(queues: Queue[], topics: WatchedTopics | undefined, past: Past): boolean {
@@ -370,7 +373,10 @@ export function Needs({ queues, managers, workers, topics, past, older }: NeedsP
   if (center.value.error) return <Outage />;
   if (!queues || !managers || !workers || !(dead.data || dead.error)) return <List />;
   const kinds = needsByKind(queues, managers, workers, dead.data?.reasons ?? [], topics.data);
-  if (lacksManagers(managers) || lacksWorkers(queues, workers) || (past && nothingMoves(queues, topics.data, past)))
+  if (
+    lacksWorkers(queues, workers) ||
+    (past && (lacksManagers(managers, past) || nothingMoves(queues, topics.data, past)))
+  )
     kinds.unshift([{ look: "dead", text: needs.allStopped }]);
   if (older)
     kinds.push([{ look: "delayed", text: needs.older, advice: needs.advice.older, address: toView("cluster") }]);
