@@ -168,6 +168,7 @@ struct PastStep {
   std::uint64_t failed = 0;   // Attempts that failed or timed out.
   std::uint64_t waiting = 0;  // Ready and delayed tasks at the end of the step.
   std::uint64_t running = 0;  // Claimed tasks at the end of the step.
+  std::uint64_t blocked = 0;  // Blocked tasks at the end of the step.
 
   friend bool operator==(const PastStep&, const PastStep&) = default;
 };

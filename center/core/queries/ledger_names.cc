@@ -47,7 +47,8 @@ std::optional<QueueLoad> Ledger::load_of(QueueId queue) const {
   const QueueTable& queues = tables_->queues;
   if (!queues.exists(queue) || queues[queue].stay != QueueStay::kHere) return std::nullopt;
   const Queue& own = queues[queue];
-  return QueueLoad{own.ready + own.delayed, own.claimed, own.unfinished() - own.delayed};
+  return QueueLoad{own.ready + own.delayed, own.claimed, own.unfinished() - own.delayed,
+                   own.blocked + own.pending};
 }
 
 QueueId Ledger::queue_of(TaskId task) const {

@@ -33,7 +33,9 @@ void PastKeeper::start(MonoTime now) {
   std::vector<std::pair<std::uint64_t, QueueId>> loaded;
   for (QueueId queue(1); !ledger_.queue_name(queue).empty(); queue = QueueId(queue.value() + 1)) {
     const QueueLoad load = ledger_.load_of(queue).value_or(QueueLoad());
-    if (load.waiting + load.claimed > 0) loaded.emplace_back(load.waiting + load.claimed, queue);
+    note_blocked(queue, load.blocked);
+    if (const std::uint64_t tasks = load.waiting + load.claimed + load.blocked; tasks > 0)
+      loaded.emplace_back(tasks, queue);
   }
   std::sort(loaded.rbegin(), loaded.rend());
   loaded.resize(std::min(loaded.size(), kQueuesMax));
@@ -79,13 +81,24 @@ void PastKeeper::count(const Transition& step, QueueId queue, std::uint32_t task
   if (failed) news.counts.failed += tasks;
 }
 
+void PastKeeper::note_blocked(QueueId queue, std::uint64_t tasks) {
+  if (queue.value() >= blocked_in_.size()) blocked_in_.resize(queue.value() + 1);
+  blocked_ += tasks;
+  blocked_ -= std::exchange(blocked_in_[queue.value()], tasks);
+}
+
 void PastKeeper::record(const News& news) {
   const auto add_to = [&](Timeline& timeline, const QueueLoad& load) {
     const client::PastStep& counts = news.counts;
-    timeline.add({counts.created, counts.done, counts.failed, load.waiting, load.claimed}, now_);
+    timeline.add(
+        {counts.created, counts.done, counts.failed, load.waiting, load.claimed, load.blocked},
+        now_);
   };
-  add_to(cluster_, ledger_.load_of(QueueId()).value_or(QueueLoad()));
   const std::optional<QueueLoad> load = ledger_.load_of(news.queue);
+  note_blocked(news.queue, load ? load->blocked : 0);
+  QueueLoad all = ledger_.load_of(QueueId()).value_or(QueueLoad());
+  all.blocked = blocked_;
+  add_to(cluster_, all);
   if (!news.queue || !load) return;
   if (Kept* kept = find_place(news.queue, news.transitions)) add_to(kept->timeline, *load);
 }

@@ -10,6 +10,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <vector>
 
 #include "center/core/ledger.h"
 #include "center/service/figures/timeline.h"
@@ -57,6 +58,7 @@ class PastKeeper {
 
   void set_time(MonoTime now);
   void count(const Transition& step, QueueId queue, std::uint32_t tasks, bool failed, News& news);
+  void note_blocked(QueueId queue, std::uint64_t tasks);
   void record(const News& news);
   Kept* find_place(QueueId queue, std::uint64_t transitions);
   bool make_room(double activity);
@@ -67,6 +69,9 @@ class PastKeeper {
   Millis now_{0};  // since `started_`
   std::int64_t step_ = 0;
   Timeline cluster_;
+  // The ledger has no sum of blocked tasks.
+  std::vector<std::uint64_t> blocked_in_;  // by queue id
+  std::uint64_t blocked_ = 0;
   std::map<QueueId, Kept> kept_;
   std::map<QueueId, Activity> rivals_;
   // The least activity among `kept_` when it was last looked for in this step. It spares most searches.

@@ -27,13 +27,17 @@ class Timeline {
                                            : Scale{std::chrono::minutes(5), 288};
   }
 
-  // Adds the counts of `news` to the current steps. Its `waiting` and `running` replace theirs.
+  // Adds the counts of `news` to the current steps. Its levels of tasks replace theirs.
   void add(const client::PastStep& news, Millis now) {
     for (Ring& ring : rings_) {
       ring.advance(now);
       client::PastStep& step = ring.steps.back();
-      step = {step.created + news.created, step.done + news.done, step.failed + news.failed,
-              news.waiting, news.running};
+      step = {step.created + news.created,
+              step.done + news.done,
+              step.failed + news.failed,
+              news.waiting,
+              news.running,
+              news.blocked};
     }
   }
 
@@ -57,7 +61,9 @@ class Timeline {
         last = current;
       }
       for (last = std::max(last, current - scale.steps); last < current; ++last) {
-        steps.push_back({.waiting = steps.back().waiting, .running = steps.back().running});
+        steps.push_back({.waiting = steps.back().waiting,
+                         .running = steps.back().running,
+                         .blocked = steps.back().blocked});
         if (std::ssize(steps) > scale.steps) steps.pop_front();
       }
     }

@@ -229,8 +229,8 @@ client::Past past_from_wire(const Message& wire) {
   const int steps = std::min({wire.created_size(), wire.done_size(), wire.failed_size(),
                               wire.waiting_size(), wire.running_size()});
   for (int i = 0; i < steps; ++i) {
-    past.steps.push_back(
-        {wire.created(i), wire.done(i), wire.failed(i), wire.waiting(i), wire.running(i)});
+    past.steps.push_back({wire.created(i), wire.done(i), wire.failed(i), wire.waiting(i),
+                          wire.running(i), i < wire.blocked_size() ? wire.blocked(i) : 0});
   }
   return past;
 }
@@ -246,6 +246,7 @@ void to_wire(const client::Past& past, Message* out) {
     out->add_failed(step.failed);
     out->add_waiting(step.waiting);
     out->add_running(step.running);
+    out->add_blocked(step.blocked);
   }
 }
 

@@ -132,6 +132,7 @@ void write_past(JsonWriter& json, const client::Past& past) {
   write("failed", &client::PastStep::failed);
   write("waiting", &client::PastStep::waiting);
   write("running", &client::PastStep::running);
+  write("blocked", &client::PastStep::blocked);
 }
 
 void change_and_show(const Reply& reply, const std::string& queue, const QueueChange& change) {

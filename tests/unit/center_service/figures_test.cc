@@ -260,6 +260,7 @@ TEST_CASE("tasks behind a dead one stop their queue, and tasks behind a delayed 
   w.now += 1min;
   CHECK(w.shown().flow == QueueFlow::kStopped);
   CHECK(w.shown().stalled_task == behind);
+  CHECK(w.past("").back().blocked == 2);
   CHECK_THAT(w.shown().stalled_reason, Catch::Contains("which is dead, has the ordering key 'k'"));
 
   w.make(1);

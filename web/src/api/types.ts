@@ -167,6 +167,7 @@ export interface Past {
   failed: number[];
   waiting: number[];
   running: number[];
+  blocked?: number[];
 }
 
 export const STRATEGIES = ["round-robin", "random", "least-load"];

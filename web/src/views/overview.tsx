@@ -83,7 +83,7 @@ function Figures({ queues, lag, past, older }: { queues?: Queue[]; lag: number; 
         name={labels.waiting}
         value={number(waiting === undefined ? undefined : waiting + blocked + lag)}
         past={past}
-        line={{ state: "ready", values: past?.waiting ?? [] }}
+        line={{ state: "ready", values: past?.waiting.map((tasks, step) => tasks + (past.blocked?.[step] ?? 0)) ?? [] }}
       >
         {oldest && <a href={toQueue(oldest.name)}>{overview.oldest(duration(oldest.oldestReadyAge))}</a>}{" "}
         {blocked > 0 && <a href={toTasks("state:blocked,pending")}>{overview.blocked(blocked)}</a>}{" "}
