@@ -118,6 +118,8 @@ class Ledger {
   [[nodiscard]] LedgerTotals totals() const;
   [[nodiscard]] SharedUse shared_use() const;
   [[nodiscard]] std::size_t count_queues() const;  // those that are listed; scans all queues
+  // Returns true if a consumer of the queue holds a claim, of any queue. May scan all lines.
+  [[nodiscard]] bool has_working_consumer(QueueId queue) const;
   [[nodiscard]] bool knows_queue_name(std::string_view name) const;
   // Returns true if no room can be made for another idempotency key. May scan all queues.
   [[nodiscard]] bool are_keys_used_up() const;

@@ -173,6 +173,17 @@ std::size_t Ledger::count_queues() const {
   return count;
 }
 
+bool Ledger::has_working_consumer(QueueId queue) const {
+  std::uint32_t left = tables_->lines.count(queue);
+  for (std::uint32_t slot = 0; left > 0 && slot < tables_->lines.slots(); ++slot) {
+    const Line& line = tables_->lines[slot];
+    if (!line.id || line.queue != queue) continue;
+    if (!tables_->sessions[line.session].claims.empty()) return true;
+    --left;
+  }
+  return false;
+}
+
 bool Ledger::knows_queue_name(std::string_view name) const {
   return static_cast<bool>(tables_->queues.find(name));
 }

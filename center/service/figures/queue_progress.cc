@@ -134,11 +134,12 @@ void QueueProgress::fill(QueueView& view, MonoTime now) const {
                              (row.setback_at - *row.since) / row.setbacks * kSetbacksOfFailing);
   const TaskId task = oldest_waiting(view, row, now);
   // Very many queues may lack a worker, and they need no explanation to be judged.
-  const bool lacks_worker = view.ready > 0 && view.claimed == 0;
+  const bool lacks_worker =
+      view.ready > 0 && view.claimed == 0 && !ledger_.has_working_consumer(view.id);
   const Wait wait = lacks_worker ? Wait::kWorker : task ? wait_of(task) : Wait::kWork;
   if (wait == Wait::kTime && view.claimed == 0) return;  // So no task is due.
 
-  if (keeps_failing || (view.claimed == 0 && wait >= Wait::kWorker)) {
+  if (keeps_failing || lacks_worker || (view.claimed == 0 && wait == Wait::kOther)) {
     view.flow = QueueFlow::kStopped;
   } else {
     view.flow = wait == Wait::kOther ? QueueFlow::kSlow : QueueFlow::kBusy;

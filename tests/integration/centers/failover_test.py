@@ -155,6 +155,36 @@ def the_charts_outlast_an_election() -> None:
         expect((sum(past["created"]), sum(past["done"])), (3, 2))
 
 
+def after_a_minute_every_door_of_the_next_leader_shows_which_queues_have_stopped() -> None:
+    with Centers() as cluster:
+        door = cluster.managers[0].http
+        for queue in ("long", "forgotten", "polled", "given-back"):
+            cluster.produce(queue, ["x"])
+        Worker(cluster, "long", "-q", "second", command="until [ -e {ended} ]; do sleep 0.1; done").await_begun()
+        cluster.produce("second", ["x"])
+        cluster.baton("queue", "set", "held-up", "--on-dead", "hold")
+        holder, _ = cluster.baton("produce", "-q", "held-up", "--order-key", "k", stdin="1\n2\n").split()
+        cluster.baton("task", "kill", holder)
+        cluster.baton("center", "transfer")
+
+        def has_stalled() -> bool:
+            cluster.produce("polled", ["x"])
+            cluster.consume("polled", 1)
+            task, token = claim(cluster, "given-back")
+            post(door, f"/tasks/{task}/claims/{token}/release", {})
+            return "flow" in cluster.queue("held-up")
+
+        await_condition(has_stalled, 60 + PATIENCE, "a minute has passed")
+        flows = {"long": "busy", "second": "busy", "polled": "flowing"} | dict.fromkeys(("forgotten", "given-back", "held-up"), "stopped")
+        expect({row["name"]: row.get("flow", "flowing") for row in cluster.rows("queue", "ls")}, flows)
+        queues = {queue["name"]: queue for queue in json.loads(ask(door, "/api/v1/queues")[1])["queues"]}
+        expect({name: queue["flow"] for name, queue in queues.items()}, flows)
+        assert f"task {holder}, which is dead" in queues["held-up"]["stalled"]["reason"] and queues["given-back"]["failuresInARow"] > 0
+        scraped = metrics(cluster.leader().http)
+        for name, flow in flows.items():
+            expect(scraped[f'baton_queue_stalled_seconds{{queue="{name}"}}'] >= 60, flow == "stopped")
+
+
 def a_manager_knows_an_added_center_before_that_can_lead() -> None:
     with Centers(centers=1) as cluster:
         for center in [cluster.new_center(name).start() for name in ("c2", "c3")]:
@@ -169,4 +199,5 @@ run([a_manager_knows_an_added_center_before_that_can_lead, the_charts_outlast_an
      a_manager_remembers_the_centers_and_takes_plain_tasks_without_a_majority,
      clocks_that_are_an_hour_apart_end_no_delay_early_and_stretch_none],
     slow=[without_a_majority_requests_that_need_the_ledger_end_as_unavailable, failures_of_an_earlier_lead_do_not_return,
-          a_machine_whose_clock_is_wrong_does_not_set_the_calendar_when_it_takes_the_lead])
+          a_machine_whose_clock_is_wrong_does_not_set_the_calendar_when_it_takes_the_lead,
+          after_a_minute_every_door_of_the_next_leader_shows_which_queues_have_stopped])
