@@ -78,4 +78,8 @@ std::uint64_t LoadMeter::memory_bytes() const {
   return std::ranges::min(memory_uses(proc_, cgroups_), {}, &MemoryUse::limit).limit;
 }
 
+std::uint64_t LoadMeter::task_bytes_default() const {
+  return std::min(memory_uses(proc_, cgroups_).front().limit / 2, memory_bytes() / 10 * 9);
+}
+
 }  // namespace baton::agent

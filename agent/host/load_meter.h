@@ -17,6 +17,8 @@ class LoadMeter {
       : proc_(std::move(proc)), cgroups_(std::move(cgroups)) {}
   // The processors' share is the average since the last call. Unreadable values are 0.
   MachineLoad measure();
+  // Returns half of the machine's memory, or less if the agent would not survive that in its container.
+  [[nodiscard]] std::uint64_t task_bytes_default() const;
   // Returns the most that this process and its children can use.
   [[nodiscard]] std::uint64_t memory_bytes() const;
 

@@ -55,7 +55,7 @@ Status complete_setup(AgentFlags& flags, const CommonOptions& common) {
   if (flags.verb->count("--drain") > 0) flags.drain = flags.drain_value;
   agent::HostOptions& host = flags.host;
   if (flags.verb->count("--memory-limit") == 0)
-    host.limits.memory_bytes = agent::LoadMeter().memory_bytes() / 2 >> 20 << 20;  // Whole MiB.
+    host.limits.memory_bytes = agent::LoadMeter().task_bytes_default() >> 20 << 20;  // Whole MiB.
   if (host.limits.memory_bytes > 0 && host.limits.memory_bytes < (1U << 20))
     return {ErrorCode::kInvalidArgument, "--memory-limit: at least 1MiB; is the unit missing?"};
   if (host.work_directory.empty()) host.work_directory = default_work_directory(flags.name);
@@ -134,7 +134,8 @@ void add_limit_flags(CLI::App& verb, AgentFlags& flags) {
       ->default_str("");
   add_kill_grace_flag(verb, flags.agent.kill_grace);
   add_bytes_flag(verb, "--memory-limit", flags.host.limits.memory_bytes,
-                 "memory for one task; 0: no limit (default: half of the machine's or container's)")
+                 "memory for one task; 0: no limit (default: half of the machine's, and at most 90 "
+                 "% of the container's)")
       ->default_str("");
   verb.add_option("--process-limit", flags.host.limits.processes,
                   "processes and threads of one task; 0: no limit")

@@ -111,10 +111,10 @@ def the_secret_of_an_agent_changes_while_its_task_runs() -> None:
     expect((clients.rows("task", "show", task)[0]["attempt"], run_a_task(), shown("MainPID", AGENTS[0])), (1, "", before))
 
 
-def a_task_may_use_half_of_the_memory_of_its_unit() -> None:
+def a_task_may_use_most_of_the_memory_of_its_unit() -> None:
     said = clients.baton("produce", "-q", "first", "--type", "SHELL", "--wait", "1m",
                          stdin='cat "/sys/fs/cgroup$(cut -d: -f3 /proc/self/cgroup)/memory.max"')
-    assert str(200 << 20) in said, said
+    assert str(360 << 20) in said, said
 
 
 def a_daemon_listens_on_every_address_of_a_kernel_without_ipv6() -> None:
@@ -136,7 +136,7 @@ os.environ["BATON_TLS_DIR"] = os.path.abspath("certs/admin")
 try:
     with Clients(MANAGERS) as clients:
         run_cases([the_release_is_installed_and_runs, the_package_is_upgraded_under_load, a_task_cannot_read_the_secret_of_another_agent,
-                   the_secret_of_an_agent_changes_while_its_task_runs, a_task_may_use_half_of_the_memory_of_its_unit,
+                   the_secret_of_an_agent_changes_while_its_task_runs, a_task_may_use_most_of_the_memory_of_its_unit,
                    a_daemon_listens_on_every_address_of_a_kernel_without_ipv6, a_purge_stops_all_and_leaves_no_link])
 except SystemExit as end:
     if end.code:

@@ -188,6 +188,7 @@ TEST_CASE_METHOD(Scratch, "the load meter goes by the memory limit of its contai
   put("memory/memory.limit_in_bytes", "9223372036854771712\n");
   LoadMeter meter(path, path);
   CHECK(meter.memory_bytes() == 1'024'000);
+  CHECK(meter.task_bytes_default() == 512'000);
 
   put("pod/memory.max", "1000\n");
   put("pod/memory.current", "900\n");
@@ -196,6 +197,7 @@ TEST_CASE_METHOD(Scratch, "the load meter goes by the memory limit of its contai
   put("memory/memory.usage_in_bytes", "900\n");
   put("memory/memory.stat", "active_file 1\ntotal_inactive_file 200\ntotal_active_file 100\n");
   CHECK(meter.memory_bytes() == 1000);
+  CHECK(meter.task_bytes_default() == 900);
   CHECK(meter.measure().memory_percent == 60);
 }
 
