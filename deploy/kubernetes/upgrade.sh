@@ -24,6 +24,9 @@ evict() {
   if answer="$(kubectl create --raw "/api/v1/namespaces/$namespace/pods/$1/eviction" -f - 2>&1 <<< '{"apiVersion": "policy/v1",
       "kind": "Eviction", "metadata": {"name": "'"$1"'"}, "deleteOptions": {"preconditions": {"uid": "'"$2"'"}}}')"; then
     say "replacing $1"
+  elif [[ "$answer" == *"(Forbidden)"* ]]; then
+    echo "$answer" >&2
+    exit 1
   else
     say "waiting to replace $1: $answer"
   fi

@@ -11,7 +11,9 @@ spec:
       path: /metrics
       scheme: https
       interval: 15s
-      relabelings: [{sourceLabels: [__meta_kubernetes_pod_name], targetLabel: instance}]
+      relabelings:
+        - {sourceLabels: [__meta_kubernetes_pod_name], targetLabel: instance}
+        - {action: labeldrop, regex: pod}  # The alerts expect that only `instance` tells the pods apart.
       tlsConfig:
         serverName: baton-center
         ca: {secret: {name: baton-user-prometheus, key: ca.crt}}
@@ -29,7 +31,9 @@ spec:
       path: /metrics
       scheme: https
       interval: 15s
-      relabelings: [{sourceLabels: [__meta_kubernetes_pod_name], targetLabel: instance}]
+      relabelings:
+        - {sourceLabels: [__meta_kubernetes_pod_name], targetLabel: instance}
+        - {action: labeldrop, regex: pod}  # The alerts expect that only `instance` tells the pods apart.
       tlsConfig:
         serverName: baton-manager
         ca: {secret: {name: baton-user-prometheus, key: ca.crt}}
