@@ -97,7 +97,8 @@ function countAskAndDo(action: Action | "purge", makePlan: () => Promise<Plan>):
   return perform(acting.counting, async () => {
     const { count, remark, carryOut } = await makePlan();
     if (count === 0) return { text: acting.nothing, tone: "bad" };
-    const warning = (action === "redrive" || action === "resume") && acting.replayed;
+    const topics = action === "redrive" || action === "resume" ? await api.topics().catch(() => []) : [];
+    const warning = topics.some(({ subscriptions }) => subscriptions.length > 0) && acting.replayed;
     if (!(await ask({ title: title(count), text: [means, remark, warning].filter(Boolean).join(" "), label })))
       return undefined;
 

@@ -69,7 +69,7 @@ suite("topics on the page", () => {
     await open(page, "queues");
     await sees(row(page, "tally"), "9 still in topics");
     await open(page, "topics/votes");
-    await sees(row(page, "tally"), /21 \/ 2\s*\+ 20 blocked/);
+    await sees(row(page, "tally"), /21 \/ 2\s*\+ ≤ 20 blocked/);
   });
 
   test("a queue subscribes, lags, is moved with a purge, and unsubscribes", async (page) => {

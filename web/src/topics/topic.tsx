@@ -54,7 +54,7 @@ function subscriptionColumns(topic: string, seek: (queue: string) => void): Colu
       cell: ({ unfinished, ahead }) => (
         <>
           {`${count(unfinished)} / ${count(ahead)}`}
-          <p class="muted">+ {overview.blocked(ahead * BLOCKED_PER_AHEAD)}</p>
+          <p class="muted">+ ≤ {overview.blocked(ahead * BLOCKED_PER_AHEAD)}</p>
         </>
       ),
     },

@@ -62,7 +62,8 @@ export function stallCause(queue: Queue): string | undefined {
   if (!isStalled(queue) || !reason) return undefined;
   const isServed = queue.claimed + queue.waitingWorkers > 0 || (queue.lastFailure?.age ?? Infinity) < POLL_SECONDS;
   if (isFailing(queue) && isServed && ["no_consumer", "turn"].includes(because)) return undefined;
-  return explanationText({ because, sentence: reason });
+  // The center names the agents that have no room, for which the page has no words of its own.
+  return explanationText({ because: reason.startsWith("no agent") ? "" : because, sentence: reason });
 }
 
 /** The time that a task has waited through an outage says nothing about the workers. */
@@ -93,7 +94,7 @@ function lacksManagers(managers: Manager[], past: Past): boolean {
 /** Some work has stopped, and no other runs. A quick queue is empty at most moments, so only the past tells of its work. */
 function nothingMoves(queues: Queue[], topics: WatchedTopics | undefined, past: Past): boolean {
   return (
-    (queues.some(({ flow }) => flow === "stopped") ||
+    (queues.some(({ flow, paused }) => flow === "stopped" && !paused) ||
       Boolean(topics?.topics.some((topic) => topic.stalled.length > 0))) &&
     queues.every(({ flow, claimed }) => flow === "stopped" || claimed === 0) &&
     // The queues beyond the listed ones may have running tasks.
@@ -383,11 +384,12 @@ export function Needs({ queues, managers, workers, topics, past, older }: NeedsP
   const shown = kinds.flatMap((kind) => (unfolded ? kind : kind.slice(0, SHOWN_OF_A_KIND)));
   const more = kinds.flat().length - shown.length;
   const error = dead.error ?? topics.error;
+  const isPartial = queues.length >= LIMIT_MAX;
   // The list of topics may wait for a silent leader, which must not hold back the other items.
   if (shown.length === 0 && !topics.data && !error) return <List />;
   return (
     <>
-      <List needs={shown.length > 0 || error ? shown : [{ look: "done", text: needs.nothing }]}>
+      <List needs={shown.length > 0 || error || isPartial ? shown : [{ look: "done", text: needs.nothing }]}>
         {more > 0 && (
           <li>
             <button type="button" onClick={() => unfold(true)}>

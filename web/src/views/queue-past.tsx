@@ -44,7 +44,7 @@ function Panel({
 
 /** The legends tell the present, so they come from the hour whatever is drawn. */
 function Charts({ drawn, hour }: { drawn?: Past; hour?: Past }) {
-  const { overview, past, rates } = words();
+  const { overview, past, rates, states } = words();
   const values = (counter: Counter) => (drawn ? perSecond(drawn, counter) : []);
   const unit = unitFor(Math.max(...COUNTERS.flatMap(([counter]) => values(counter))));
   const flows = COUNTERS.map(([counter, state]) => {
@@ -57,10 +57,10 @@ function Charts({ drawn, hour }: { drawn?: Past; hour?: Past }) {
       dashed: counter === "created",
     };
   });
-  const level = (key: "waiting" | "running", state: State, name: string) => ({
+  const level = (key: "waiting" | "running" | "blocked", state: State, name: string) => ({
     state,
     name,
-    now: number(hour?.[key].at(-1)),
+    now: number(hour?.[key]?.at(-1)),
     values: drawn?.[key] ?? [],
   });
   return (
@@ -69,7 +69,11 @@ function Charts({ drawn, hour }: { drawn?: Past; hour?: Past }) {
       <Panel
         title={past.level}
         past={drawn}
-        lines={[level("waiting", "ready", past.waiting), level("running", "claimed", overview.running)]}
+        lines={[
+          level("waiting", "ready", past.waiting),
+          level("running", "claimed", overview.running),
+          ...(drawn?.blocked?.some(Boolean) ? [level("blocked", "blocked", states.blocked)] : []),
+        ]}
       />
     </div>
   );
