@@ -322,7 +322,11 @@ class DaemonRun {
                const std::string& flag) {
     const std::size_t wanted = door.connections_max;
     door.connections_max = std::max<std::size_t>(1, files.door_connections * wanted / at_doors);
-    door.sockets_max = std::max(door.connections_max + 1, files.door_sockets * wanted / at_doors);
+    // The spare sockets are shared equally, since probes need them however low the limit is.
+    const std::size_t doors = wanted == at_doors ? 1 : 2;
+    door.sockets_max =
+        door.connections_max +
+        std::max<std::size_t>(2, (files.door_sockets - files.door_connections) / doors);
     door.loop = &loop_;
     if (door.connections_max < wanted) {
       logger_.warn("the file limit is below the " + kind + " connection limit",

@@ -33,7 +33,9 @@ Usual usual_of(ErrorCode code) {
       return {409,
               "Stop working on this task: the claim has ended, and somebody else may have it."};
     case ErrorCode::kTooLarge:
-      return {413, "Send less at once, or store the data elsewhere and send its address."};
+      return {413,
+              "The message names the limit. If it is one of size, send less at once, or store the "
+              "data elsewhere and send its address."};
     case ErrorCode::kRetryLater:
       return {429, "Nothing was changed. Wait a moment and try again."};
     case ErrorCode::kUnavailable:

@@ -121,7 +121,8 @@ def one_connection_too_many_is_told_so() -> None:
 
 def probes_and_scrapes_are_answered_however_many_connections_are_idle() -> None:
     limit = ["--http-connections-max", "2"]
-    with Trio(managers=1, http=True, center_arguments=limit, manager_arguments=limit) as trio, ExitStack() as idle:
+    with_amqp = [*limit, "--amqp", "127.0.0.1:0"]
+    with Trio(managers=1, http=True, center_arguments=limit, manager_arguments=with_amqp) as trio, ExitStack() as idle:
         trio.produce("q", ["x"])
         for daemon in trio.daemons():
             host, port = daemon.http.split(":")
