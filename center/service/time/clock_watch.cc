@@ -13,6 +13,8 @@ void ClockWatch::check(const Loop& loop, const ManagerLiveness& liveness,
   const ManagerLiveness::ClockOffsets offsets = liveness.clock_offsets(loop.wall_now(), loop.now());
   // Two clocks cannot show which one is wrong. Wait for the other managers to come back.
   if (offsets.managers.size() < 2 && managers.size() > 1) return;
+  const ManagerLiveness::Middle middle = liveness.middle_walls(loop.wall_now(), loop.now());
+  if (offsets.managers.size() < managers.size() && 2 * middle.agreeing <= middle.clocks) return;
   judge("center", offsets.own);
   for (const ManagerView& manager : managers) {
     const auto off = offsets.managers.find(manager.incarnation);

@@ -54,10 +54,11 @@ TEST_CASE("the center's machine does not move the calendar while other managers 
   const TaskId task = world.produce_for_an_hour_from_now();
   world.set_clocks(1, kYear);
   CHECK(world.logger.contains("whose=center"));
-  CHECK_FALSE(world.logger.contains("whose=manager m2"));
 
   world.managers[2]->stop_beating();
   world.run(90s);
+  CHECK_FALSE(world.logger.contains("whose=manager m2"));
+  CHECK_FALSE(world.logger.contains("agrees with the others again"));
   CHECK(world.state_of(task) == v1::DELAYED);
 
   world.managers[1]->stop_beating();
