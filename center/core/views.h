@@ -55,8 +55,9 @@ struct QueueView : client::QueueInfo {
 struct QueueLoad {
   std::uint64_t waiting = 0;  // ready or delayed
   std::uint64_t claimed = 0;
-  std::uint64_t due = 0;      // unfinished and not delayed; 0 for the cluster
-  std::uint64_t blocked = 0;  // 0 for the cluster
+  std::uint64_t due = 0;       // unfinished and not delayed; 0 for the cluster
+  std::uint64_t blocked = 0;   // 0 for the cluster
+  std::uint64_t retrying = 0;  // 0 for the cluster
 };
 
 struct TaskPage {

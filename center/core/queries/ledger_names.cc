@@ -48,7 +48,7 @@ std::optional<QueueLoad> Ledger::load_of(QueueId queue) const {
   if (!queues.exists(queue) || queues[queue].stay != QueueStay::kHere) return std::nullopt;
   const Queue& own = queues[queue];
   return QueueLoad{own.ready + own.delayed, own.claimed, own.unfinished() - own.delayed,
-                   own.blocked + own.pending};
+                   own.blocked + own.pending, own.retrying};
 }
 
 QueueId Ledger::queue_of(TaskId task) const {

@@ -36,11 +36,13 @@ QueueProgress::Row& QueueProgress::row_of(QueueId queue) {
 
 void QueueProgress::note_due(QueueId queue, MonoTime now) {
   Row& row = row_of(queue);
-  if (ledger_.load_of(queue).value_or(QueueLoad()).due == 0) {
+  const QueueLoad load = ledger_.load_of(queue).value_or(QueueLoad());
+  if (load.due + load.retrying == 0) {
     row = {};
-  } else if (!row.since) {
-    row.since = now;
+  } else if (!row.has_due && row.setbacks < kSetbacksOfFailing) {
+    row.since = now;  // Backoffs count only once the attempts keep failing.
   }
+  row.has_due = load.due > 0;
 }
 
 void QueueProgress::add(const Effects& effects, MonoTime now) {
@@ -127,11 +129,12 @@ void QueueProgress::fill(QueueView& view, MonoTime now) const {
   const Row& row = rows_[view.id.value()];
   if (!row.since || now - *row.since < kStalledAfter) return;
   // The attempts have stopped failing once they last three times as long as those that failed.
+  const Duration usual =
+      (row.setback_at - *row.since) / std::max(row.setbacks, 1U) * kWeightOfFailure;
   const bool keeps_failing =
       row.setbacks >= kSetbacksOfFailing &&
-      now - row.setback_at <=
-          std::max<Duration>(kStalledAfter,
-                             (row.setback_at - *row.since) / row.setbacks * kSetbacksOfFailing);
+      (!row.has_due || now - row.setback_at <= std::max<Duration>(kStalledAfter, 3 * usual));
+  if (!row.has_due && !keeps_failing) return;
   const TaskId task = oldest_waiting(view, row, now);
   // Very many queues may lack a worker, and they need no explanation to be judged.
   const bool lacks_worker =
@@ -145,7 +148,8 @@ void QueueProgress::fill(QueueView& view, MonoTime now) const {
     view.flow = wait == Wait::kOther ? QueueFlow::kSlow : QueueFlow::kBusy;
   }
   view.stalled_for = std::chrono::floor<Millis>(now - *row.since);
-  view.stalled_task = task;
+  // Behind attempts that keep failing, waiting for a worker is not the cause.
+  if (!keeps_failing || lacks_worker || wait == Wait::kOther) view.stalled_task = task;
 }
 
 void QueueProgress::explain(QueueView& view, Millis later, const Ledger::Sees& sees) const {

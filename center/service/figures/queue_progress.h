@@ -28,7 +28,8 @@ class QueueProgress {
 
  private:
   struct Row {
-    std::optional<MonoTime> since;  // unset while no task is due
+    std::optional<MonoTime> since;  // unset while no task is due or waits for a retry
+    bool has_due = false;
     // The weight of the claims that have ended since then without finishing, and when the last did.
     std::uint32_t setbacks = 0;
     MonoTime setback_at{};

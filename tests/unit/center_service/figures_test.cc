@@ -287,6 +287,21 @@ TEST_CASE("a task that is given back again and again fails, and its queue is not
   CHECK(w.shown().flow == QueueFlow::kBusy);
 }
 
+TEST_CASE("a queue that only waits for a retry has stopped once three attempts have failed") {
+  Figures w;
+  REQUIRE(w.set({.max_attempts = 100}).ok());
+  w.make(1);
+  for (const QueueFlow flow : {QueueFlow::kFlowing, QueueFlow::kFlowing, QueueFlow::kStopped}) {
+    const Grant grant = w.claim();
+    w.end({w.ending(OperationKind::kNack, grant)});
+    w.now += 2min;
+    CHECK(w.shown().flow == flow);
+    w.act(TaskAction::kRunNow, grant.task);
+    w.see();
+    CHECK(w.shown().flow == flow);
+  }
+}
+
 TEST_CASE("a center that applies entries late charts them at their own time") {
   Figures w;
   w.lead(1, 1h, WallTime{1'000'000});
