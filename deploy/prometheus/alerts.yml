@@ -110,7 +110,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Queue {{ $labels.queue }} has tasks that are due, and finishes none"
-          description: "baton queue show says what its oldest task waits for."
+          description: "baton queue show says what its oldest task waits for, or why its attempts fail."
       - alert: BatonKeyWindowShrunk
         expr: min without (instance) (baton_queue_key_window_ratio or last_over_time(baton_queue_key_window_ratio[1m])) < 0.9
         for: 10m

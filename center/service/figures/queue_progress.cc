@@ -41,6 +41,8 @@ void QueueProgress::note_due(QueueId queue, MonoTime now) {
     row = {};
   } else if (!row.has_due && row.setbacks < kSetbacksOfFailing) {
     row.since = now;  // Backoffs count only once the attempts keep failing.
+  } else if (!row.has_due && load.due > 0) {
+    row.setback_at = now;  // The backoff is no part of the next attempt.
   }
   row.has_due = load.due > 0;
 }

@@ -27,7 +27,8 @@ WallTime Calendar::now() const {
   if (host_.is_one_of_several() &&
       (middle.managers == 0 || std::ranges::any_of(host_.ledger().managers(), is_awaited)))
     return known;
-  // After a reboot `known` rests on the same clock. That matters only if it would release something.
+  // After a reboot `known` rests on the same clock. Holding the calendar misdates the first entries,
+  // so that is done only if a task or a pause would be released.
   WallTime trusted = known;
   if (host_.has_rebooted() && compared_at_ == began_at_) {
     const std::optional<WallTime> next = host_.ledger().tick_plan().calendar_deadline;
@@ -43,7 +44,8 @@ void Calendar::correct(v1::Created& report) const {
   const auto correct_time = [this](auto& dated) {
     const WallTime stored{dated.wall_ms()};
     if (!is_from_future(stored, running())) return;
-    const WallTime latest = std::max(now(), host_.ledger().times().calendar);
+    const WallTime latest = std::max({now(), host_.ledger().times().calendar,
+                                      liveness_.middle_walls(loop_.wall_now(), loop_.now()).low});
     if (is_from_future(stored, latest)) dated.set_wall_ms(latest.ms);
   };
   correct_time(report);

@@ -300,6 +300,8 @@ TEST_CASE("a queue that only waits for a retry has stopped once three attempts h
     w.see();
     CHECK(w.shown().flow == flow);
   }
+  w.claim();
+  CHECK(w.shown().flow == QueueFlow::kStopped);
 }
 
 TEST_CASE("a center that applies entries late charts them at their own time") {
