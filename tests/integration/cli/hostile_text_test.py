@@ -94,7 +94,7 @@ def every_verb_prints_text() -> None:
             "user add": ["u", "--allow", BYTES], "user set": ["u", "--allow", BYTES], "secret add": ["u", "--expires", BYTES],
             "topic publish": ["t", BYTES], "topic read": ["t"], "topic get": ["t", TEXT + "none"],
             "topic create": ["u", "--keep-age", BYTES], "topic set": ["t", "--keep-bytes", BYTES],
-            "topic seek": ["t", "-q", "q", "--to", BYTES]}
+            "topic seek": ["t", "-q", "q", "--to", BYTES], "exchange unbind": ["x", "--key", BYTES]}
         others = {
             "agent ls": [], "task cancel": [cancelled, "--reason", BYTES], "task resume": [waiting], "task complete": [claimed],
             "task kill": [dead], "task discard": [claimed], "task retry": [dead], "dead redrive": [dead, "--dry-run"],
@@ -106,7 +106,7 @@ def every_verb_prints_text() -> None:
             "whoami": ["--secret-file", BYTES], "topic subscribe": ["t", "-q", "fed", "--match", "\u202e\u2067.#"],
             "topic show": ["t"], "topic ls": [], "topic delete": ["t", TEXT], "topic unsubscribe": ["t", "-q", BYTES],
             "topic remove": [BYTES], "exchange ls": [], "exchange show": [BYTES], "check ready": ["--exclude", BYTES],
-            "check live": ["--http", BYTES]}
+            "check live": ["--http", BYTES], "exchange remove": [BYTES]}
         verbs = {" ".join(verb.words[1:]) for verb in Command(BIN / "baton", ["baton"]).all() if not verb.verbs}
         assert verbs | {"agent"} == shows.keys() | others.keys(), verbs ^ (shows.keys() | others.keys())
         for verb, words in (shows | others).items():

@@ -14,6 +14,7 @@ from checked_api import DOCUMENT, OPERATIONS, SEEN, Api, Events, check, expect, 
 from exchange_cases import exchanges_and_the_headers_of_messages_are_shown
 from scripted_agents import SAVES_WHEN_ALLOWED, running_agent
 from topic_cases import topic_cases
+from stall_cases import a_queue_behind_a_dead_tombstone_has_stopped_and_says_why
 from trio import BIN, Trio, await_condition, run_cases
 
 sys.path.append(str(Path(__file__).resolve().parents[1] / "security"))
@@ -685,6 +686,7 @@ with Trio(managers=2, http=True) as TRIO:
         more_dead_tasks_than_one_request_takes_have_a_cursor,
         queues_are_set_paused_purged_and_removed,
         a_cut_result_says_so_and_has_no_type,
+        a_queue_behind_a_dead_tombstone_has_stopped_and_says_why,
         a_task_has_the_attempt_limits_of_the_manual,
         reasons_are_exact_unless_similar_ones_are_asked_for,
         events_go_on_without_a_gap_at_another_manager,
