@@ -43,10 +43,11 @@ Channel::~Channel() {
 
 template <class Call>
 auto Channel::guarded(std::uint64_t number, Call call) {
-  return [this, alive = std::weak_ptr<char>(alive_), number, call](auto&&... args) {
-    if (!alive.expired() && (number == connection_number_ || attempts_.contains(number)))
-      call(std::forward<decltype(args)>(args)...);
-  };
+  return
+      [this, alive = std::weak_ptr<char>(alive_), number, call = std::move(call)](auto&&... args) {
+        if (!alive.expired() && (number == connection_number_ || attempts_.contains(number)))
+          call(std::forward<decltype(args)>(args)...);
+      };
 }
 
 template <class Call>

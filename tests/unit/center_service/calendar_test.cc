@@ -88,7 +88,7 @@ TEST_CASE("a task that its manager has dated in the future gets the cluster's ti
 
 TEST_CASE("of two clocks, events get the time of the one that has not jumped") {
   Machines world;
-  world.set_clocks(1, GENERATE(kYear, -kYear));
+  world.set_clocks(1, GENERATE(1, -1) * kYear);
   world.managers[2]->stop_beating();
   world.run(5s);
   CHECK(world.error_of_events() < 1s);

@@ -614,6 +614,7 @@ TEST_CASE("a snapshot that does not fit on the disk is postponed, and the center
   CenterWorld world;
   TestManager& manager = with_three_tasks(world, 1);
   std::vector<v1::Command> reports;
+  reports.reserve(200);
   for (std::uint64_t i = 0; i < 200; ++i)
     reports.push_back(
         created(manager, Offset(4 + i), 1, std::string(100, 'q') + std::to_string(i)));
