@@ -14,6 +14,18 @@ bool Calendar::misses_a_manager(const ManagerLiveness::Middle& middle) const {
 }
 
 WallTime Calendar::now() const {
+  return last_.emplace(Reading{decide(), loop_.wall_now(), loop_.now()}).time;
+}
+
+// Of this machine's two clocks, the one that has moved less counts.
+WallTime Calendar::recent() const {
+  if (!last_ || loop_.now() - last_->at > kCheckInterval) return now();
+  const Millis passed = std::chrono::floor<Millis>(loop_.now() - last_->at);
+  return {last_->time.ms + std::clamp<std::int64_t>(loop_.wall_now().ms - last_->own_clock.ms, 0,
+                                                    passed.count() + 1)};
+}
+
+WallTime Calendar::decide() const {
   const ManagerLiveness::Middle middle = liveness_.middle_walls(loop_.wall_now(), loop_.now());
   const WallTime known = running();
   // At level 1 the time of an entry stands still while nothing ticks.
@@ -71,6 +83,8 @@ void Calendar::tell(v1::MembersAnswer& members) const {
 
 bool Calendar::check() {
   const MonoTime at = loop_.now();
+  if (at < check_at_) return false;
+  check_at_ = at + kCheckInterval;
   const ManagerLiveness::Middle middle = liveness_.middle_walls(loop_.wall_now(), at);
   const ManagerLiveness::Middle wide = liveness_.wide_middle_walls(loop_.wall_now(), at);
   const bool is_whole = !misses_a_manager(middle);

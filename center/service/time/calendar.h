@@ -27,6 +27,8 @@ class Calendar {
 
   // Returns the time for the next tick.
   [[nodiscard]] WallTime now() const;
+  // Returns the last result of now(), carried on to this moment. It is cheap enough for every entry.
+  [[nodiscard]] WallTime recent() const;
   // Adds the times by which managers stamp and drop the events of topics.
   void tell(v1::MembersAnswer& members) const;
   // Dates the tasks of a report now, if their manager has dated them in the future.
@@ -36,6 +38,15 @@ class Calendar {
   [[nodiscard]] bool check();
 
  private:
+  static constexpr Millis kCheckInterval{500};
+
+  struct Reading {
+    WallTime time;
+    WallTime own_clock;
+    MonoTime at;
+  };
+
+  [[nodiscard]] WallTime decide() const;
   // Returns the time of the last entry, carried on by the monotonic clock, or 0 if there is none.
   [[nodiscard]] WallTime running() const;
   [[nodiscard]] bool misses_a_manager(const ManagerLiveness::Middle& middle) const;
@@ -43,6 +54,8 @@ class Calendar {
   const Loop& loop_;
   const LedgerHost& host_;
   const ManagerLiveness& liveness_;
+  mutable std::optional<Reading> last_;
+  MonoTime check_at_{};
   const MonoTime began_at_ = loop_.now();
   MonoTime compared_at_ = began_at_;   // when there last was a second clock, or none was missing
   MonoTime not_ahead_at_ = began_at_;  // when there last was no reason to set the calendar back

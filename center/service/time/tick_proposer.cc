@@ -85,9 +85,9 @@ Millis TickProposer::take_elapsed() {
   return std::min(elapsed, kTickCap);
 }
 
-std::optional<Tick> TickProposer::catch_up() {
+std::optional<Millis> TickProposer::catch_up() {
   if (!running_ || !counting_ || loop_.now() - counted_until_ < kTickGapMin) return std::nullopt;
-  return Tick{take_elapsed(), world_.wall()};
+  return take_elapsed();
 }
 
 void TickProposer::propose() {

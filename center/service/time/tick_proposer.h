@@ -35,10 +35,10 @@ class TickProposer {
   void stop();
   // Reads the ledger's plan again. Call this after each entry.
   void update();
-  // Returns a tick with the time that no tick has counted yet, if that is at least a millisecond.
-  // The caller must put it into the entry that it is building, ahead of the managers' commands.
+  // Returns the time that no tick has counted yet, if that is at least a millisecond.
+  // The caller must put it into a tick of the entry that it is building, ahead of the managers' commands.
   // Otherwise a limit that begins in that entry would be charged with time from before its start.
-  std::optional<Tick> catch_up();
+  std::optional<Millis> catch_up();
 
  private:
   // These return when the next tick is due for lease time, the calendar and real time.

@@ -47,10 +47,9 @@ void Timekeeper::propose_tick(Tick tick, std::function<void()> done) {
 }
 
 void Timekeeper::before_entry() {
-  std::optional<Tick> tick = ticks_.catch_up();
-  if (!tick) return;
-  tick->heard = idle_.take_heard();
-  proposer_.push_own(with_own_clock(std::move(*tick)));
+  if (const std::optional<Millis> elapsed = ticks_.catch_up())
+    proposer_.push_own(
+        with_own_clock({*elapsed, calendar_.recent(), Millis(0), idle_.take_heard()}));
 }
 
 // Updates the calendar without adding lease time. An idle ledger does not tick, but needs the date to
