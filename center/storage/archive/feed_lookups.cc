@@ -176,6 +176,7 @@ struct FeedLookups::Lookup {
   Done done;
   bool backwards = false;
   std::size_t segments_passed = 0;
+  bool has_failed_once = false;
   std::pair<Lsn, Lsn> misdated{};  // Whole segments in [first, second) need not be read.
   Found found{};
   Status status{};  // The result of the last job.
@@ -360,7 +361,9 @@ void FeedLookups::run(Lsn oldest, std::function<Status()> job) {
                 // full archive has dropped the segment.
                 const bool goes_on =
                     lookup_->status.ok() || lookup_->has_found() || archive_.first_index() > oldest;
-                goes_on ? advance() : finish(lookup_->status);
+                // An error ends the reader for good, and a disk may fail a single read.
+                goes_on || !std::exchange(lookup_->has_failed_once, true) ? advance()
+                                                                          : finish(lookup_->status);
               }));
 }
 

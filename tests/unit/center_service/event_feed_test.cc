@@ -203,6 +203,15 @@ TEST_CASE("the feed returns the events before a damaged record, then names the s
   CHECK_THAT(status.message(), Catch::Contains(path));
 }
 
+TEST_CASE("one failed read of the archive does not end a reader") {
+  Bench bench(0);
+  bench.fill(50);
+  bench.run();
+  bench.disk.fail_read_at(bench.disk.reads() + 1);
+  CHECK(bench.read(after(1)) == bench.all);
+  CHECK(bench.disk.faults_met() == 1);
+}
+
 TEST_CASE("events of entries of older rules have no queue and no type") {
   Bench bench(0);
   bench.create(1, 3, {});
