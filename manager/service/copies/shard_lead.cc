@@ -22,6 +22,14 @@ constexpr Duration kHurryPauseFirst = std::chrono::seconds(1);
 constexpr Duration kHurryPauseMax = std::chrono::seconds(10);
 constexpr Duration kTellEndEvery = std::chrono::seconds(1);
 
+bool ledger_names_another(const Members& members, ShardId shard, MemberId self) {
+  const Members::Place* leader = members.find(shard);
+  return leader != nullptr &&
+         std::ranges::none_of(members.place_of(shard).copy(), [&](const v1::PlacedCopy& copy) {
+           return copy.id() == self.value() && copy.name() == leader->name;
+         });
+}
+
 }  // namespace
 
 Status topic_is_sealed() {
@@ -76,9 +84,12 @@ void ShardLead::review() {
     if (owns) shared_.on_owning(copy_);
   }
   roster_seen_ = copy_.group().committed_roster().version;
+  // A successor may have committed this copy's tail. The center names it before it grants from that.
+  const bool is_latest =
+      was_accepted_ && !ledger_names_another(shared_.members, copy_.shard(), copy_.group().self());
   copy_.log().set_standing({.leads = true,
                             .epoch = was_accepted_ ? Epoch(term_.value()) : Epoch(),
-                            .knows_end = was_accepted_ && (owns_ || place.sealed())});
+                            .knows_end = is_latest && (owns_ || place.sealed())});
   if (hand_over() || !shared_.registered() || (is_topic() && place.copy().empty())) return;
   // Only a recovery begins a generation of its roster. A restored ledger has forgotten the seal.
   went_back_ |= is_topic() && !place.sealed() &&

@@ -207,6 +207,24 @@ TEST_CASE("an owner gets its lead back though a keeper has forgotten its connect
   }
 }
 
+TEST_CASE("an owner knows its shard's end only until the center names a keeper", "[lost_lead]") {
+  CopiesWorld w;
+  const auto& owner = *w.owner.manager();
+  const auto& log = *owner.logs.active();
+  // Only in some rounds does it hear of the keeper before it steps down.
+  for (int round = 0; round < 30; ++round) {
+    w.until([&] { return log.knows_end(); });
+    w.cut_off_owner();
+
+    w.until(
+        [&] { return !owner.members.served_by(owner.logs.identity().name).contains(log.shard()); });
+
+    REQUIRE_FALSE(log.knows_end());
+    w.await_keeper();
+    w.let_owner_lead_again();
+  }
+}
+
 TEST_CASE("a fetch that waits for a dead owner follows its shard to the keeper", "[lost_lead]") {
   CopiesWorld w;
   // One of the two becomes the keeper.
