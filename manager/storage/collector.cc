@@ -68,12 +68,13 @@ Status Collector::copy_from_log(const Job& job, Outcome& outcome) {
     if (!checked.ok()) damaged_batches_.push_back(lsn);
     const std::shared_ptr<const TaskBatch> batch =
         checked.ok() ? checked.value() : TaskBatch::salvage(shard_, std::move(raw).value());
+    const bool may_keep = batch->attributes_verified() || !job.has_rivals;
     const auto begin = std::lower_bound(missing.begin(), missing.end(), batch->first());
     const auto end = std::lower_bound(begin, missing.end(), batch->end());
     std::vector<Offset> lost;
     for (auto offset = begin; offset != end; ++offset) {
       const Result<std::string> value = encode_survivor(shard_, *offset, *batch);
-      if (value.ok() && (batch->attributes_verified() || !job.has_rivals)) {
+      if (value.ok() && may_keep) {
         BATON_RETURN_IF_ERROR(put(changes, survivor_key(shard_, *offset), value.value()));
       } else {
         lost.push_back(*offset);
@@ -85,7 +86,7 @@ Status Collector::copy_from_log(const Job& job, Outcome& outcome) {
          std::ranges::equal_range(results, lsn, {}, &ResultRecordId::lsn)) {
       // A lost result stays listed in the stretch record, so that reading it returns data_loss.
       const Result<std::string> value = encode_result_survivor(shard_, id, *batch);
-      if (!value.ok()) continue;
+      if (!value.ok() || !may_keep) continue;
       BATON_RETURN_IF_ERROR(put(changes, result_survivor_key(shard_, id), value.value()));
     }
   }

@@ -128,9 +128,12 @@ Result<std::string> RecordFinder::as_survivor(const ReadPlace& place, Batches& n
 
 Result<std::string> RecordFinder::as_survivor(const ResultRecordId& id) const {
   Result<std::string> value = reader_.get_raw(id.lsn);
-  if (value.ok())
-    value =
-        encode_result_survivor(shard_, id, *TaskBatch::salvage(shard_, std::move(value).value()));
+  if (value.ok()) {
+    const auto batch = TaskBatch::salvage(shard_, std::move(value).value());
+    // Other damage may lie in the envelope, or hide a later checkpoint of the same claim.
+    value = batch->attributes_verified() ? encode_result_survivor(shard_, id, *batch)
+                                         : Status(ErrorCode::kDataLoss, "its batch is damaged");
+  }
   if (!is_damage(value.status())) return value;
   BATON_ASSIGN_OR_RETURN(std::string kept, store_.get(result_survivor_key(shard_, id)));
   BATON_RETURN_IF_ERROR(decode_result_survivor(shard_, id, kept).status());

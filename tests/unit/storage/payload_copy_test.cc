@@ -232,6 +232,29 @@ TEST_CASE("a record whose producer may be damaged is not passed on, and kept onl
   CHECK(offered() == (has_rivals ? 0 : 1));
 }
 
+TEST_CASE("a result with a damaged envelope is not passed on, and kept only by a sole copy") {
+  Copy copy(3, Medium::kLevelDb);
+  Copy other(3);
+  copy.spoil(copy.result.lsn, kBatchMagic);
+  const auto offered = [&copy] {
+    std::size_t records = 0;
+    copy.log().read_survivors(
+        {result_survivor_key(kShard, copy.result)},
+        [&](const Result<StretchPart>& part) { records = part.value().keys.size(); });
+    copy.settle();
+    return records;
+  };
+  CHECK(offered() == 0);
+  const bool has_rivals = GENERATE(false, true);
+  copy.log().set_has_rivals(has_rivals);
+
+  copy.keep({Offset(2)});
+
+  CHECK(offered() == (has_rivals ? 0 : 1));
+  copy.mend_from(&other);
+  CHECK(copy.read_record(copy.result).value().bytes == "outcome");
+}
+
 TEST_CASE("an erased copy leaves no record, and its shard can begin anew") {
   Copy copy(3, GENERATE(Medium::kLevelDb, Medium::kSegments));
   if (GENERATE(false, true)) copy.keep({Offset(2)});
