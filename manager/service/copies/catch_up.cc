@@ -6,6 +6,7 @@
 #include "common/base/generations.h"
 #include "common/base/limits.h"
 #include "manager/storage/records/payload_keys.h"
+#include "manager/storage/records/task_batch.h"
 #include "manager/storage/topics/topic_log.h"
 
 namespace baton::manager {
@@ -34,6 +35,24 @@ v1::CopyPart name_replaced(const PayloadLog& log, const std::vector<std::string>
   }
   head.set_replaced_below(log.stretches().end_offset().value());
   return head;
+}
+
+// Returns true if the stretch may lack a tombstone by a bound that the log has not taken. A start
+// forgets how much of the tail is committed, but what was collected because of it stays so.
+bool is_below_unswept_tail(const ShardCopy& copy, const StretchRecord& stretch) {
+  if (copy.led_term() || !stretch.collected) return false;
+  const RaftStore& store = copy.group().store();
+  const Offset safe = std::max(stretch.from, copy.log().swept_to());
+  for (Lsn lsn = copy.log().durable_lsn().next(); lsn <= store.last().index; lsn = lsn.next()) {
+    const BatchPtr entry = store.recent(lsn);
+    if (entry == nullptr) return true;  // It is committed, and the log is about to take it.
+    const auto batch = TaskBatch::decode(copy.shard(), entry);
+    if (!batch.ok()) continue;
+    for (const TaskBatch::ResultPlace& bounds : batch.value()->results()) {
+      if (Offset(bounds.token.value()) > safe) return true;  // See record_of().
+    }
+  }
+  return false;
 }
 
 }  // namespace
@@ -211,15 +230,17 @@ void CatchUp::serve(const v1::CopyFetch& request, Reply<v1::CopyPart> reply) {
                   if (!part.ok()) return reply.fail(part.status());
                   if (!watch.open())
                     return reply.fail({ErrorCode::kUnavailable, "the copy has left"});
-                  const Offset tombstones_from = is_topic_shard(copy_.shard())
-                                                     ? bounds_of(copy_.log()).tombstones_from
-                                                     : Offset();
-                  if (copy_.log().swept_to() < tombstones_from)
-                    return reply.fail({ErrorCode::kRetryLater, "the topic is being swept"});
                   const StretchRecord& stretch = part.value().stretch;
                   v1::CopyPart head;
+                  if (is_topic_shard(copy_.shard())) {
+                    // After a start it can be above the log's bound.
+                    const Offset swept_to = copy_.log().swept_to();
+                    if (swept_to < bounds_of(copy_.log()).tombstones_from ||
+                        is_below_unswept_tail(copy_, stretch))
+                      return reply.fail({ErrorCode::kRetryLater, "the topic is being swept"});
+                    head.set_tombstones_from(swept_to.value());
+                  }
                   head.set_last(stretch.last.value());
-                  head.set_tombstones_from(tombstones_from.value());
                   head.set_collected(stretch.collected);
                   if (part.value().content.is_last) {
                     head.set_stretch(encode_stretch(stretch));
