@@ -46,6 +46,7 @@ add_library(baton_client STATIC
   admin/state_choice.cc
   threads.cc
   topics/publisher.cc
+  topics/replay.cc
   topics/topic_engine.cc
   topics/topic_pages.cc
   topics/topic_wire.cc

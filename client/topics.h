@@ -195,7 +195,7 @@ class Topics {
                          Done done) = 0;
   virtual void unsubscribe(std::string topic, std::string queue, Done done) = 0;
   // Nothing from the old position is created afterwards. With `purge`, the queue's waiting tasks are
-  // cancelled in the same step.
+  // cancelled in the same step. To go back, prefer seek_for_replay() below.
   virtual void seek(std::string topic, std::string queue, TopicStart to, bool purge, Done done) = 0;
 
   virtual void show(std::string topic, Callback<TopicInfo> done) = 0;
@@ -221,5 +221,29 @@ class Topics {
  protected:
   Topics() = default;
 };
+
+class Admin;
+
+struct SeekRequest {
+  std::string topic = {};
+  std::string queue = {};
+  TopicStart to = {};
+  bool purge = false;
+  bool discard_dead = false;  // Ends the tasks of the queue that are dead or held before the seek.
+  Duration timeout = std::chrono::seconds(60);  // for each call of the Admin
+};
+
+struct SeekOutcome {
+  std::uint64_t discarded = 0;
+  // These tasks stay. They may block the replay of their entities, and falsify it if they run again.
+  // Both counts are 0 if the queue cannot be looked at.
+  std::uint64_t dead = 0;
+  std::uint64_t held = 0;
+};
+
+// Does what `baton topic seek` does: Topics::seek(), and then counts or ends the queue's dead and held
+// tasks. Until `done` has run, destroy `topics` and `admin` only together, on the client's thread.
+void seek_for_replay(Topics& topics, Admin& admin, SeekRequest request,
+                     Topics::Callback<SeekOutcome> done);
 
 }  // namespace baton::client

@@ -124,9 +124,24 @@ Status unsubscribe_queue(Call& call) {
 Status seek_subscription(Call& call) {
   const auto to = read_topic_start(call.fields, "to", call.now());
   const bool purge = call.fields.flag("purge").value_or(false);
+  const bool discard_dead = call.fields.flag("discardDead").value_or(false);
   BATON_RETURN_IF_ERROR(call.fields.check());
   if (!to) return wrong("to: it is missing: give first, end, an offset or a time");
-  call.topics().seek(call.topic, call.name, *to, purge, then_show_topic(call));
+  const auto on_moved = [reply = call.reply,
+                         name = call.topic](const Result<client::SeekOutcome>& moved) {
+    if (!reply.passes(moved.status())) return;
+    const auto write = [old = moved.value()](JsonWriter& json, const client::TopicInfo& topic) {
+      write_topic(json, topic)
+          .object("oldTasks")
+          .number("discarded", old.discarded)
+          .number("dead", old.dead)
+          .number("held", old.held)
+          .end();
+    };
+    reply.cluster.topics->show(name, reply.with(write));
+  };
+  client::seek_for_replay(call.topics(), call.admin(),
+                          {call.topic, call.name, *to, purge, discard_dead, kAskTimeout}, on_moved);
   return {};
 }
 

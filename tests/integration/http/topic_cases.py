@@ -137,7 +137,12 @@ def a_subscription_fills_its_queue_and_is_moved(a, b):
     a(f"POST {path}/seek", status=400)
     a(f"POST {path}/seek", {"to": 4, "purge": True})
     await_subscription(position=5, lag=0, unfinished=1)
-    expect(b.claim("fed.q", lease="1h"), {"taskName": "fed@4", "taskType": "c.paid", "payload": "c.paid"})
+    a("PATCH /queues/fed.q", {"maxAttempts": 1})
+    claim = b.claim("fed.q", lease="1h")
+    expect(claim, {"taskName": "fed@4", "taskType": "c.paid", "payload": "c.paid"})
+    b(f"POST {claim['url']}/fail")
+    expect(a(f"POST {path}/seek", {"to": "end"})["oldTasks"], {"discarded": 0, "dead": 1, "held": 0})
+    expect(a(f"POST {path}/seek", {"to": "end", "discardDead": True})["oldTasks"], {"discarded": 1, "dead": 0, "held": 0})
     b(f"DELETE {path}", status=204)
     a(f"POST {path}/seek", {"to": "first"}, 404)
 

@@ -110,6 +110,8 @@ def rate_through_mishaps(story: Story, victims: list[str], count: int) -> None:
 def the_means_are_right_after_the_leader_was_killed_and_the_sink_wiped() -> None:
     with told() as story:
         rate_through_mishaps(story, ["ratings"], 5)
+        story.cluster.topic("delete means Alien")
+        await_condition(lambda: "Alien" not in (story.stored() or ["Alien"]), PATIENCE, "the sink has deleted the film")
 
 
 def no_rating_counts_twice_when_handlers_die_and_all_ratings_are_replayed() -> None:

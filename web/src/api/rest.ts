@@ -128,7 +128,8 @@ export const api = {
   entity: (name: string, id: string) => get<TopicEvent>(`${topic(name)}/entities/${inTopic(id)}`),
   subscribe: (name: string, queue: string, how: object) => send<Topic>("PUT", subscription(name, queue), how),
   unsubscribe: (name: string, queue: string) => request(apiUrl(subscription(name, queue)), { method: "DELETE" }),
-  seek: (name: string, queue: string, how: object) => post<Topic>(`${subscription(name, queue)}/seek`, how),
+  seek: (name: string, queue: string, how: object) =>
+    post<{ oldTasks: { dead: number; held: number } }>(`${subscription(name, queue)}/seek`, how),
 
   exchanges: async () => (await get<{ exchanges: Exchange[] }>("/exchanges")).exchanges,
   exchange: (name: string) => get<Exchange>(`/exchanges/${encodeURIComponent(name)}`),

@@ -1,6 +1,6 @@
 // The actions on topics that need no form.
 import { ask, perform } from "../actions";
-import { actOnTasks, api, findTasks, Refusal } from "../api/rest";
+import { api } from "../api/rest";
 import type { Settings, TopicEvent } from "../api/types";
 import { go, toView } from "../route";
 import { words } from "../words";
@@ -28,23 +28,10 @@ export function unsubscribe(name: string, queue: string) {
   });
 }
 
-/**
- * The old tasks are listed before the seek, so that no task of the replay is among them. They are ended after it,
- * so that the tasks behind them are purged before they can run. Returns the notice's text.
- */
-export async function seek(topic: string, queue: string, how: object, discard: boolean): Promise<string> {
+/** Returns the notice's text. */
+export async function seek(topic: string, queue: string, how: object): Promise<string> {
   const { topics } = words();
-  const old = discard ? (await findTasks({ queue, state: "dead,held" }, Infinity, Infinity)).tasks : [];
-  await api.seek(topic, queue, how);
-  for (const [state, action] of [
-    ["dead", "discard"],
-    ["held", "cancel"],
-  ] as const) {
-    const ids = old.filter((task) => task.state === state).map((task) => task.taskId);
-    for await (const { error } of actOnTasks(action, ids, false))
-      if (error && !["conflict", "not_found"].includes(error.code)) throw new Refusal(503, error);
-  }
-  const { dead, held } = await api.queue(queue).catch(() => ({ dead: 0, held: 0 }));
+  const { dead, held } = (await api.seek(topic, queue, how)).oldTasks;
   return dead + held > 0 ? `${topics.moved(queue)} ${topics.stay(dead, held)}` : topics.moved(queue);
 }
 

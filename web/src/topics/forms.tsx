@@ -158,7 +158,7 @@ export function SeekForm({ topic, queue, onClose }: Closes & { topic: string; qu
   const waiting = usePoll(() => api.purge(queue, true), { every: 2 });
   const { dead = 0, held = 0 } = usePoll(() => api.queue(queue), { every: 2 }).data ?? {};
   const send: FormProps["send"] = ({ to, purge, discard }) =>
-    seek(topic, queue, { to, purge: Boolean(purge) }, Boolean(discard));
+    seek(topic, queue, { to, purge: Boolean(purge), discardDead: Boolean(discard) });
   return (
     <FormDialog title={topics.askSeek(queue)} label={acting.yes(topics.seek)} send={send} onClose={onClose}>
       <Field name="to" label={topics.to} required />
