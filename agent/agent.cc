@@ -57,6 +57,9 @@ Status Agent::start() {
     context_.logger.warn("not connected, still trying",
                          {kv("reason", why.ok() ? "no answer" : why.message())});
   };
+  handlers.on_retrying = [this](const Status& why) {
+    context_.logger.warn("request refused, still trying", {kv("reason", why.message())});
+  };
   handlers.on_uncertain = [this](const client::Claim& claim) {
     context_.logger.warn("lease not renewed, task keeps running",
                          {kv("task", claim.delivery().task)});

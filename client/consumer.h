@@ -233,6 +233,9 @@ struct ConsumerHandlers {
   // For agents: called with the ledger's first orders, and whenever they change. `hand_over` names
   // only claims that are open.
   std::function<void(const AgentOrders&)> on_orders = {};
+  // Called when the cluster keeps answering retry_later, at most once a minute for each connection.
+  // For example, a full disk takes no results. The consumer keeps trying.
+  std::function<void(const Status&)> on_retrying = {};
 };
 
 class Consumer {

@@ -63,6 +63,10 @@ void ConsumerEngine::start() {
     events.on_refused = [weak](const Status& status) {
       if (const auto self = weak.lock()) self->on_refused(status);
     };
+    events.on_retrying = [weak](const Status& why) {
+      const auto self = weak.lock();
+      if (self && self->handlers_.on_retrying) self->handlers_.on_retrying(why);
+    };
     events.measure_load = [weak] {
       const auto self = weak.lock();
       return self ? self->measure_load() : AgentLoad();

@@ -243,6 +243,16 @@ Duration Session::backoff(int& failures) {
 
 void Session::pause(MonoTime now) { pause_until_ = now + backoff(failures_); }
 
+void Session::report_retries(const Status& why, int failures) {
+  constexpr int kFailuresReported = 4;
+  const MonoTime now = env_.loop.now();
+  if (stopped_ || !events_.on_retrying || why.code() != ErrorCode::kRetryLater ||
+      failures < kFailuresReported || now < report_retries_from_)
+    return;
+  report_retries_from_ = now + std::chrono::minutes(1);
+  events_.on_retrying(why);
+}
+
 // ---- time -----------------------------------------------------------------------------------
 
 MonoTime Session::answer_due() const {

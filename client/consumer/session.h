@@ -69,6 +69,8 @@ struct SessionEvents {
   // For agents: called before every heartbeat, and with every answer to one.
   std::function<AgentLoad()> measure_load;
   std::function<void(AgentOrders)> on_orders;
+  // See ConsumerHandlers::on_retrying. It may be empty.
+  std::function<void(const Status&)> on_retrying = {};
 };
 
 class Session : public std::enable_shared_from_this<Session> {
@@ -125,6 +127,7 @@ class Session : public std::enable_shared_from_this<Session> {
   void flush();
   Duration backoff(int& failures);
   void pause(MonoTime now);
+  void report_retries(const Status& why, int failures);
 
   // ---- connections (session_attach.cc) ---------------------------------------------------------
   Status on_open(const v1::HelloOk& hello);
@@ -210,6 +213,7 @@ class Session : public std::enable_shared_from_this<Session> {
   MonoTime move_at_ = MonoTime::max();  // when to leave a manager that refused the attach
   Status refusal_;                      // why it refused
 
+  MonoTime report_retries_from_{};
   int failures_ = 0;        // consecutive temporary errors
   MonoTime pause_until_{};  // no operations or demands are sent before this time
   bool restate_ = false;    // the ledger may not have our credit

@@ -75,6 +75,8 @@ Status Session::on_operations_done(const Frame& frame) {
   if (stopped_) return Status();
   if (!retried.ok()) {
     pause(env_.loop.now());
+    report_retries(retried, failures_);
+    if (stopped_) return Status();
     // This manager's disk may be full, while another has room for the results.
     constexpr int kRefusalsMax = 4;
     if (retried.code() == ErrorCode::kRetryLater && failures_ >= kRefusalsMax &&

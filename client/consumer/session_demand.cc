@@ -58,6 +58,7 @@ void Session::demand_refused(std::uint64_t request, const Status& status) {
   send_end_wait(*line);  // the manager may keep a line that the ledger refused
   SessionLines::close(*line);
   line->not_before = env_.loop.now() + backoff(line->failures);
+  report_retries(status, line->failures);
 }
 
 Status Session::on_tasks(const Frame& frame) {

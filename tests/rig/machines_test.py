@@ -242,10 +242,12 @@ def results_stop_before_the_disk_is_full_and_go_on_when_fewer_are_kept():
         at = ["--manager", manager.address]
         baton("produce", "-q", "q", *at, stdin="x\n" * 200)
         consumer = stack.enter_context(subprocess.Popen(
-            [BIN / "baton", "consume", "-q", "q", "-n", "200", "--exec", "head -c 1000000 /dev/urandom", *at], stdout=subprocess.DEVNULL))
+            [BIN / "baton", "consume", "-q", "q", "-n", "200", "--exec", "head -c 1000000 /dev/urandom", *at],
+            stdout=subprocess.DEVNULL, stderr=stack.enter_context((said := center.folder / "consume.log").open("w"))))
         stack.callback(consumer.kill)
         await_condition(lambda: not manager.alive() or shutil.disk_usage(place).free < 20 * MIB, 120, "the results fill the disk")
         manager.await_said("results, checkpoints and logs are refused")
+        await_condition(lambda: "its disk is full" in said.read_text(), 60, "the consumer says why it waits")
         manager.restart()
         baton("queue", "set", "q", "--keep-count", 1, "--timeout", "30s", *at)
         assert consumer.wait(timeout=200) == 0

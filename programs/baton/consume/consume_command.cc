@@ -82,20 +82,22 @@ void ConsumeCommand::start() {
   client_ = runtime_.make_client();
   if (!client_) return;
   if (support_) start_runner();
-  auto made = client_->make_consumer(
-      consumer, {[this](client::Claim claim) { on_task(std::move(claim)); },
-                 [this](const client::Claim& claim) { on_superseded(claim); },
-                 [this](const client::ConsumerSummary& summary) { on_end(summary); },
-                 [this](const Status& why) {
-                   // An unreachable cluster must not look like an empty queue.
-                   print_message("no manager can be reached, still trying: " + managers(" ") +
-                                 " (" + (why.ok() ? "no answer" : why.to_string()) + ")");
-                 },
-                 [](const client::Claim& claim) {
-                   exec::say(claim,
-                             "the cluster is not answering and the lease may have expired; the "
-                             "command keeps running");
-                 }});
+  client::ConsumerHandlers handlers;
+  handlers.on_task = [this](client::Claim claim) { on_task(std::move(claim)); };
+  handlers.on_superseded = [this](const client::Claim& claim) { on_superseded(claim); };
+  handlers.on_end = [this](const client::ConsumerSummary& summary) { on_end(summary); };
+  // An unreachable cluster must not look like an empty queue.
+  handlers.on_cut_off = [this](const Status& why) {
+    print_message("no manager can be reached, still trying: " + managers(" ") + " (" +
+                  (why.ok() ? "no answer" : why.to_string()) + ")");
+  };
+  handlers.on_uncertain = [](const client::Claim& claim) {
+    exec::say(
+        claim,
+        "the cluster is not answering and the lease may have expired; the command keeps running");
+  };
+  handlers.on_retrying = [](const Status& why) { print_message("still trying: " + why.message()); };
+  auto made = client_->make_consumer(consumer, std::move(handlers));
   if (!made.ok()) return runtime_.fail(made.status());
   consumer_ = std::move(made).value();
   runtime_.set_on_interrupt([this](int signal) { interrupt(signal); });

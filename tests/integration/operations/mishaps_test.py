@@ -11,6 +11,7 @@ from centers import run
 from copies import Copies
 from operator_tools import PATIENCE, ask, ask_on, expect, metrics
 from trio import Trio, await_condition
+from watched import Watched
 
 
 def said(cluster, *words, code=0, stdin="", managers=None):
@@ -34,6 +35,10 @@ def at_the_limit_of_queues_the_old_ones_work_and_no_door_adds_one():
         assert "--queues-max" in said(cluster, "queue", "set", "new", "--max-attempts", 1, code=1)
         assert "--queues-max" in ask(second.http, "/api/v1/tasks", {"queue": "new"})[1]
         expect(metrics(cluster.center.http)["baton_queues"], 3)
+        consumer = Watched("consumer", cluster.folder / "consumer.log")
+        consumer.spawn(cluster.command("consume", "-q", "new"))
+        await_condition(lambda: "--queues-max" in consumer.said(), PATIENCE, "the consumer says why it waits")
+        consumer.kill()
 
         for queue in ("a", "b"):
             cluster.baton("queue", "purge", queue, "--yes")
