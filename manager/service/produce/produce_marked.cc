@@ -11,6 +11,7 @@ Result<std::size_t> ProduceService::store_marked(const std::string& queue, const
                                                  MarkedDone done) {
   ProduceRequest request;
   request.queue = queue;
+  request.of_subscription = true;
   request.options.resize(1);
   request.caller.arrived = request.caller.confirm_from = context_.loop.now();
   for (const MarkedTask& task : tasks) request.payloads.push_back(task.payload);

@@ -149,8 +149,10 @@ ProduceOutcome ProduceService::refusal(const ProduceRequest& request) {
             .retry_after_ms = kProduceRetryAfterMs / 10};
   }
   // A queue that has got tasks from here needs no question to the center, which may be away.
-  const bool exists = !rules_.has_room_for_queues() && sender_.reporter() != nullptr &&
-                      sender_.reporter()->find_queue(request.queue);
+  // A subscription was held to the limit of queues when it was made.
+  const bool exists =
+      request.of_subscription || (!rules_.has_room_for_queues() && sender_.reporter() != nullptr &&
+                                  sender_.reporter()->find_queue(request.queue));
   if (const Status name = exists ? Status() : rules_.check_name(request.queue); !name.ok()) {
     return {.code = name.code(),
             .message = name.message(),

@@ -24,6 +24,8 @@ def at_the_limit_of_queues_the_old_ones_work_and_no_door_adds_one():
         for queue in ("a", "b", "c"):
             said(cluster, "produce", "-q", queue, stdin="x\n", managers=first.address)
         expect(len(cluster.rows("queue", "ls")), 3)
+        cluster.baton("topic", "create", "news")
+        cluster.baton("topic", "subscribe", "news", "-q", "fed")
         for daemon in (cluster.center, second):
             daemon.kill()
         cluster.center.arguments += ["--queues-max", "2"]
@@ -40,7 +42,10 @@ def at_the_limit_of_queues_the_old_ones_work_and_no_door_adds_one():
         await_condition(lambda: "--queues-max" in consumer.said(), PATIENCE, "the consumer says why it waits")
         consumer.kill()
 
-        for queue in ("a", "b"):
+        cluster.baton("topic", "publish", "news", stdin="x\n")
+        await_condition(lambda: len(cluster.rows("queue", "ls")) == 4, PATIENCE, "the older subscription gets its queue")
+
+        for queue in ("a", "b", "fed"):
             cluster.baton("queue", "purge", queue, "--yes")
             cluster.baton("queue", "remove", queue, "--yes")
         await_condition(lambda: ask(second.http, "/api/v1/tasks", {"queue": "new"})[0] == 201, PATIENCE, "there is room again")
