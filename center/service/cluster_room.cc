@@ -71,9 +71,10 @@ Result<std::size_t> ClusterRoom::reserve_catalog(const v1::WriteCatalog& write) 
   const bool of_queue = before > 0 && limit < kCatalogBytesMax - kCatalogReserveBytes;
   if (after <= before + (of_queue ? kDeletionMarkBytes : 0)) return std::size_t{0};
   if (ledger_.shared_use().catalog_bytes + catalog_reserved_ + after - before > limit) {
-    return Status(ErrorCode::kTooLarge,
-                  "the catalog is full at " + std::to_string(limit >> 20) +
-                      " MiB: free some with `baton exchange remove` or `baton exchange unbind`");
+    return Status(
+        ErrorCode::kTooLarge,
+        "the catalog is full at " + std::to_string(limit >> 20) +
+            " MiB: free some with `baton exchange remove`, `exchange unbind` or `queue remove`");
   }
   catalog_reserved_ += after - before;
   return after - before;

@@ -4,6 +4,7 @@
 #include <optional>
 #include <string>
 
+#include "center/service/queries/declared_queues.h"
 #include "center/service/queries/manager_queries.h"
 #include "center/storage/command_codec.h"
 #include "common/base/generations.h"
@@ -52,15 +53,15 @@ bool needs_fresh_view(const v1::Query& query) {
 }
 
 // Returns a command without a kind if the query changes nothing.
-v1::Command requested_change(const v1::Query& query, const std::string& user) {
+Result<v1::Command> requested_change(const Ledger& ledger, const v1::Query& query,
+                                     const std::string& user) {
+  if (query.has_queue_remove()) return plan_queue_removal(ledger, query.queue_remove().queue());
   v1::Command wire;
   if (query.has_manager_remove()) wire.mutable_remove()->set_name(query.manager_remove().name());
   if (query.has_queue_purge()) {
     wire.mutable_purge()->set_queue(query.queue_purge().queue());
     wire.mutable_purge()->set_user(user);
   }
-  if (query.has_queue_remove())
-    wire.mutable_remove_queue()->set_queue(query.queue_remove().queue());
   if (query.has_center_set()) *wire.mutable_set_replicas() = query.center_set();
   if (query.has_agent_set()) *wire.mutable_set_agent() = query.agent_set();
   if (query.has_queue_set()) {
@@ -142,7 +143,9 @@ void QueryService::answer_client(const v1::Query& asked, const Caller& caller, M
 
 void QueryService::read_or_change(const v1::Query& query, QueryReply reply, const Caller& caller) {
   v1::ChannelAnswer answer = client_answer_at(host_.ledger().index());
-  const v1::Command change = requested_change(query, caller.user);
+  const Result<v1::Command> requested = requested_change(host_.ledger(), query, caller.user);
+  if (!requested.ok()) return reply.refuse(requested.status());
+  const v1::Command& change = requested.value();
   if (query.has_shard_list()) {
     shards_.list(query.shard_list(), *answer.mutable_answer()->mutable_shards());
   } else if (change.kind_case() == v1::Command::KIND_NOT_SET) {

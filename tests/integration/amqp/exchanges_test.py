@@ -67,6 +67,18 @@ def an_operator_removes_bindings_and_exchanges() -> None:
     CLUSTER.baton("exchange", "show", "junk", code=3)
 
 
+def removing_a_queue_removes_its_declaration() -> None:
+    CHANNEL.exchange_declare("left", "fanout")
+    for queue, flags in (("left.durable", {"durable": True}), ("left.owned", {"exclusive": True}), ("left.unused", {"auto_delete": True})):
+        CHANNEL.queue_declare(queue, **flags)
+        CHANNEL.queue_bind(queue, "left", "")
+    _, owned, unused = (one["pool_queue"] for one in show("left")["bindings"])
+    for queue, code in (("left.durable", 0), (owned, 4), (unused, 0), ("left.unused", 3)):
+        CLUSTER.baton("queue", "remove", queue, "--yes", code=code)
+    await_condition(lambda: ways(show("left")) == [("queue", "left.owned", "", 0)], 60, "their bindings are gone")
+    CHANNEL.queue_declare("left.durable", durable=True, arguments={"x-max-length": 1})  # It would differ from the first.
+
+
 def task_show_has_the_headers_of_a_message() -> None:
     CHANNEL.queue_declare("headed", durable=True)
     CHANNEL.basic_publish("", "headed", b"x", pika.BasicProperties(headers={"trace": HOSTILE}))
@@ -126,4 +138,4 @@ with Secured(manager_arguments=["--amqp", "127.0.0.1:0"]) as CLUSTER:
         CHANNEL.confirm_delivery()
         run_cases([each_way_has_its_count, a_built_in_exchange_is_listed_once_it_has_a_binding, pages_are_joined,
                    keys_and_arguments_stay_text, a_user_sees_only_the_ends_that_it_may_look_at, an_operator_removes_bindings_and_exchanges,
-                   task_show_has_the_headers_of_a_message])
+                   removing_a_queue_removes_its_declaration, task_show_has_the_headers_of_a_message])
