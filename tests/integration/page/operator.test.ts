@@ -175,6 +175,17 @@ suite("the operator's page", () => {
     await sees(needs(page), "Task 16 is <dead>");
   });
 
+  test("a stopped queue is seen on a later page of the list", async (page) => {
+    const last = await queueLike("last", { flow: "stopped", held: 1 }, "decision", "a person decides");
+    await page.route(/\/api\/v1\/queues\?/, (route) =>
+      route.fulfill({
+        json: route.request().url().includes("cursor=") ? { queues: [last] } : { queues: [], next: "l" },
+      }),
+    );
+    await open(page, "overview");
+    await sees(needs(page), "Queue last has stopped");
+  });
+
   test("if all work has stopped, the first item says so, and none says that it goes on", async (page) => {
     const { managers } = await cluster.call<{ managers: Manager[] }>("GET", "/managers");
     const center = { ...(await cluster.call<object>("GET", "/center")), voters: 3, tolerates: 0 };

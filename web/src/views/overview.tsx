@@ -103,9 +103,22 @@ function Figures({ queues, lag, past, older }: { queues?: Queue[]; lag: number; 
   );
 }
 
+/** Any queue may be the one that has stopped. The pauses keep a cluster with very many from being burdened. */
+async function allQueues(): Promise<{ queues: Queue[] }> {
+  const queues: Queue[] = [];
+  let cursor: string | undefined;
+  do {
+    if (cursor) await new Promise((resolve) => setTimeout(resolve, 100));
+    const page = await api.queues({ limit: LIMIT_MAX, cursor });
+    queues.push(...page.queues);
+    cursor = page.next;
+  } while (cursor);
+  return { queues };
+}
+
 export function Overview() {
-  const { overview, queues, views } = words();
-  const { data, time, error } = usePoll(() => api.queues({ limit: LIMIT_MAX }), {
+  const { queues, views } = words();
+  const { data, time, error } = usePoll(allQueues, {
     every: 5,
     after: anyNews,
     soonest: 3,
@@ -130,7 +143,6 @@ export function Overview() {
         older={older}
       />
       {workers?.next && <p class="muted">{queues.firstWorkers(workers.workers.length)}</p>}
-      {data?.next && <p class="muted">{overview.firstQueues(data.queues.length)}</p>}
       <Picture managers={managers.data} workers={workers} workerPlaces={6} />
       <BusiestQueues queues={data?.queues} time={time} topics={topics.data?.topics} />
       <LatestEvents rows={8} />

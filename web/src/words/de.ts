@@ -159,7 +159,6 @@ export const de: Words = {
     busiest: "Aktivste Queues",
     queues: (n) => counted(n, "Queue", "Queues"),
     deadTasks,
-    firstQueues: (n) => `Hier zählen nur die ersten ${number(n)} Queues.`,
   },
   picture: {
     title: "Das System jetzt",

@@ -157,7 +157,6 @@ export const en = {
     busiest: "Busiest queues",
     queues: (n: number) => counted(n, "queue", "queues"),
     deadTasks,
-    firstQueues: (n: number) => `Only the first ${number(n)} queues are counted here.`,
   },
   picture: {
     title: "The system now",

@@ -158,7 +158,6 @@ export const zh: Words = {
     busiest: "最繁忙的队列",
     queues: (n) => `${number(n)} 个队列`,
     deadTasks,
-    firstQueues: (n) => `此处只统计前 ${number(n)} 个队列。`,
   },
   picture: {
     title: "系统现状",
