@@ -65,6 +65,7 @@ class Credit {
     return static_cast<std::size_t>(std::max<std::int64_t>(known_ - came_, 0));
   }
 
+  [[nodiscard]] bool attached_with_claims() const { return held_ > 0; }
   [[nodiscard]] std::int64_t total() const { return window_ - held_ + answered_ + died_; }
 
  private:

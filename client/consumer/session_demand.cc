@@ -22,9 +22,10 @@ void Session::open_lines() {
   const MonoTime now = env_.loop.now();
   for (Line* line : lines_.to_open(now)) {
     const auto total = credit_.take_opening();
-    if (!total) return;
+    // A busy worker names its queues all the same, or those without a claim would seem to lack one.
+    if (!total && !(lines_.size() > 1 && credit_.attached_with_claims())) return;
     lines_.open(*line);
-    line->opening = send_demand(*line, *total);
+    line->opening = send_demand(*line, total.value_or(0));
   }
   if (const MonoTime next = lines_.next_try(now); next != MonoTime::max()) arm(next);
 }

@@ -33,6 +33,7 @@ class SessionLines {
   // Closes all lines and clears their backoffs, for a new connection.
   void reset();
 
+  [[nodiscard]] std::size_t size() const { return lines_.size(); }
   [[nodiscard]] bool any_open() const { return first_open() != nullptr; }
   // Returns the line on which increased credit is stated, or null if no line is open.
   [[nodiscard]] const Line* first_open() const;

@@ -391,5 +391,15 @@ TEST_CASE("a consumer names 1 to 64 queues, each once, and one when it waits for
   CHECK(refusal(one).ok());
 }
 
+TEST_CASE("a consumer without room names all its queues again on a new connection") {
+  ConsumerWorld world;
+  world.start_attached(options_of({"mail", "bulk"}, 1));
+  deliver(world.greeted, 1, {{1, 71, "a letter", line(demands(world.manager(), 2).at("mail"))}});
+  world.await_claims(1);
+  world.manager().drop_connections();
+  TurnLedger(world.manager()).attach();
+  for (const auto& [queue, demand] : demands(world.manager(), 2)) CHECK(total(demand) == 0);
+}
+
 }  // namespace
 }  // namespace baton::client
