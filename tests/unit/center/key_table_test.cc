@@ -3,6 +3,8 @@
 
 #include <catch2/catch.hpp>
 
+#include "center/core/tasks/task_keys.h"
+
 namespace baton::center::key_table_test {
 namespace {
 
@@ -58,6 +60,22 @@ TEST_CASE("in a full table only the window of a large queue has shrunk") {
   keys.add(2, 5, 0);
   CHECK(keys.table.effective_window_ms(QueueId(1), 20'000, kMinute) == 20'000);
   CHECK(keys.table.effective_window_ms(QueueId(2), 20'000, kMinute) == 60'000);
+}
+
+TEST_CASE("the ledger makes room for the key of a small queue at the cost of a large one") {
+  Tables tables;
+  tables.counters.rules = Rules::k7;
+  tables.keys = KeyTable(1000);
+  Effects effects;
+  Work work(tables, effects);
+  const QueueId large = tables.queues.intern("large");
+  const QueueId small = tables.queues.intern("small");
+  for (std::uint64_t key = 1; key <= 1001; ++key)
+    name_task(work, key <= 1000 ? large : small, Uuid{key, key}, {TaskId(key)});
+
+  CHECK(tables.keys.find(small, Uuid{1001, 1001}, 0, kMinute).task == TaskId(1001));
+  CHECK(tables.keys.find(large, Uuid{1000, 1000}, 0, kMinute).task == TaskId(1000));
+  CHECK_FALSE(tables.keys.find(large, Uuid{1, 1}, 0, kMinute).task);
 }
 
 }  // namespace
