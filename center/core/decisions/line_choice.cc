@@ -54,6 +54,26 @@ std::uint32_t local_line(const Tables& tables, const Queue& queue, TaskId task) 
   return local;
 }
 
+// Returns the line of a plain consumer without claims, if possible at the manager that stores the
+// task. An agent before that line keeps its turn. Returns kNoSlot if all plain consumers have claims.
+std::uint32_t idle_line(const Tables& tables, const Queue& queue, TaskId task) {
+  const std::uint32_t home = tables.members.shard(task.shard()).server();
+  std::uint32_t agent = kNoSlot;
+  std::uint32_t chosen = kNoSlot;
+  std::uint32_t seen = 0;
+  each_taker(tables, queue, task, kContendersMax, [&](std::uint32_t slot, const Session& session) {
+    if (++seen > kLinesLookedAt && chosen != kNoSlot) return true;
+    if (tables.agents.of(session) != nullptr) {
+      if (agent == kNoSlot) agent = slot;
+      return seen == 1 || chosen != kNoSlot;
+    }
+    if (!session.claims.empty()) return false;
+    if (chosen == kNoSlot || session.manager == home) chosen = agent == kNoSlot ? slot : agent;
+    return agent != kNoSlot || session.manager == home;
+  });
+  return chosen;
+}
+
 // Counts the ready tasks that any plain consumer could take right after this one, including it.
 // Returns 0 if a limit, a fairness key or the strategy has a say in each grant.
 std::uint64_t count_alike(const Tables& tables, const Queue& queue, TaskId task) {
@@ -76,7 +96,10 @@ std::uint64_t count_alike(const Tables& tables, const Queue& queue, TaskId task)
 std::uint32_t choose_line(const Tables& tables, const Queue& queue, TaskId task) {
   const Strategy strategy = queue.settings.strategy;
   if (strategy == Strategy::kRoundRobin) {
-    if (const std::uint32_t local = local_line(tables, queue, task); local != kNoSlot) return local;
+    const std::uint32_t preferred = tables.counters.rules >= Rules::k7
+                                        ? idle_line(tables, queue, task)
+                                        : local_line(tables, queue, task);
+    if (preferred != kNoSlot) return preferred;
   }
   const Ranking& ranking = *strategies()[static_cast<std::size_t>(strategy)].ranking;
   std::uint32_t best = kNoSlot;
@@ -113,8 +136,8 @@ void RingLines::begin_round(TaskId task) {
   share_ = 1;
   turns_left_ = queue.ring_size;
   const std::uint64_t tasks = count_alike(tables_, queue, task);
-  // In a short ring every task finds the local lines, so only they take turns.
-  const bool is_short = queue.ring_size <= kLinesLookedAt;
+  // Before Rules::k7, every task finds the local lines of a short ring, so only they take turns.
+  const bool is_short = tables_.counters.rules < Rules::k7 && queue.ring_size <= kLinesLookedAt;
   if (tasks < kShareMin * (is_short ? 1 : queue.ring_size)) return;
   const std::uint32_t home = tables_.members.shard(shard_).server();
   std::uint32_t local = 0;

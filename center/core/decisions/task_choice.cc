@@ -7,6 +7,12 @@ namespace {
 
 constexpr std::uint32_t kOvertakenMax = 1024;
 
+// With a longer backlog, long runs and tasks at the consumer's own manager matter more than the order.
+bool keeps_exact_order(const Tables& tables, const Queue& queue) {
+  constexpr std::uint64_t kExactOrderBelow = 10'000;
+  return tables.counters.rules >= Rules::k7 && queue.ready < kExactOrderBelow;
+}
+
 // A part of a reach is the number of some needs, or one of these.
 constexpr std::uint32_t kBarePart = NeedsTable::kNone;
 constexpr std::uint32_t kTypedPart = kNoSlot;
@@ -52,6 +58,7 @@ bool each_level(Queue& queue, const Reach& reach, Visit&& visit) {
 // the reach offers the tasks of its own first lane, and the earliest lane wins.
 struct LaneSearch {
   const Tables& tables;
+  bool is_exact = false;                            // There is then no `local` task.
   std::uint32_t manager = MemberTable::kNoManager;  // if set, its bars apply and `local` is found
   const RingTasks::Skipped* skipped = nullptr;
 
@@ -114,9 +121,11 @@ struct LaneSearch {
     if (key != fair_key) oldest = local = std::nullopt;
     fair_key = key;
     turn = lane.turn();
-    const Candidate head{shard.tasks.order(task.offset()), task, part};
+    const Candidate head{
+        is_exact ? shard.tasks.exact_order(task.offset()) : shard.tasks.order(task.offset()), task,
+        part};
     if (!oldest || head < *oldest) oldest = head;
-    if (shard.server() == manager && (!local || head < *local)) local = head;
+    if (!is_exact && shard.server() == manager && (!local || head < *local)) local = head;
   }
 };
 
@@ -125,7 +134,8 @@ struct LaneSearch {
 std::optional<TaskId> choose_task(Tables& tables, QueueId id, const Session& session) {
   Queue& queue = tables.queues.edit(id);
   const Reach reach = reach_of(tables, queue, session);
-  LaneSearch found{.tables = tables, .manager = session.manager};
+  LaneSearch found{
+      .tables = tables, .is_exact = keeps_exact_order(tables, queue), .manager = session.manager};
   Lane* lane = nullptr;
   each_level(queue, reach, [&](Level& level) {
     if (found.search(level, reach)) lane = &level.edit_lane(found.fair_key);
@@ -152,7 +162,9 @@ RingTasks::RingTasks(Tables& tables, QueueId queue)
       reach_(at_start_) {}
 
 std::optional<TaskId> RingTasks::next() {
-  LaneSearch found{.tables = tables_, .skipped = &skipped_};
+  LaneSearch found{.tables = tables_,
+                   .is_exact = keeps_exact_order(tables_, tables_.queues[queue_]),
+                   .skipped = &skipped_};
   each_level(tables_.queues.edit(queue_), at_start_,
              [&](Level& level) { return found.search(level, reach_); });
   if (!found.oldest) return std::nullopt;

@@ -13,8 +13,8 @@
 
 namespace baton::center {
 
-// Chooses the task for a session that has credit. A task at the session's manager may overtake
-// older ones, but only a limited number of times.
+// Chooses the task for a session that has credit. In a long backlog, a task at the session's manager may
+// overtake older ones, but only a limited number of times.
 std::optional<TaskId> choose_task(Tables& tables, QueueId queue, const Session& session);
 
 // Chooses one task after another for the lines that wait in a queue's ring. While it is in use, no

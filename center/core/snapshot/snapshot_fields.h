@@ -100,6 +100,16 @@ void fields(Archive& ar, TaskPageItem& item, TaskPages::Page& page) {
   if (!ar.since(Rules::k5)) return;
   for (TaskPages::Steps& steps : item.steps)
     ar.list(steps, [](auto& a, std::uint64_t& step) { a(step); });
+  if (!ar.since(Rules::k7)) return;
+  auto arrivals = page.arrivals ? *page.arrivals : std::vector<TaskPages::Arrival>();
+  ar.list(arrivals, [](auto& a, TaskPages::Arrival& arrival) {
+    std::uint64_t order = arrival.order;
+    std::uint64_t place = arrival.place;
+    a(order), a(place);
+    if constexpr (Archive::kReads) arrival = TaskPages::Arrival::of(order, place);
+  });
+  if (Archive::kReads && !arrivals.empty())
+    page.arrivals = decltype(page.arrivals)(std::move(arrivals));
 }
 
 template <class Archive>

@@ -49,6 +49,19 @@ TaskValue TaskPages::get(Offset offset) const {
   return page->values ? (*page->values)[offset.value() % kPageTasks] : page->uniform;
 }
 
+std::uint64_t TaskPages::exact_order(Offset offset) const {
+  if (const Cow<std::vector<Arrival>>& arrivals = find(offset.value())->arrivals) {
+    const std::uint64_t place = offset.value() % kPageTasks;
+    const auto after = std::ranges::partition_point(
+        *arrivals, [place](Arrival one) { return one.place <= place; });
+    if (after != arrivals->begin())
+      return std::prev(after)->order + place - std::prev(after)->place;
+  }
+  const std::uint64_t first_of_run =
+      std::max<std::uint64_t>(1, offset.value() / kRunTasks * kRunTasks);
+  return order(offset) + offset.value() - first_of_run;
+}
+
 WallTime TaskPages::created(Offset offset) const {
   const Page* page = find(offset.value());
   if (page == nullptr) return {};
@@ -176,6 +189,10 @@ void TaskPages::append(std::uint64_t count, TaskValue value, std::uint64_t order
       if (at == 1 || at % kRunTasks == 0)
         page.order[at % kPageTasks / kRunTasks] = order + (at - end_);
     }
+    if (rules >= Rules::k7 && exact_order(Offset(end_)) != order) {
+      if (!page.arrivals) page.arrivals = Cow<std::vector<Arrival>>(std::vector<Arrival>());
+      page.arrivals.edit().push_back(Arrival::of(order, end_ % kPageTasks));
+    }
     set_created(page, end_, part, created, rules);
     end_ += part;
     order += part;
@@ -274,6 +291,7 @@ std::size_t TaskPages::memory_bytes() const {
   for (const auto& page : pages_) {
     if (!page) continue;
     bytes += sizeof(Page) + (page->values ? sizeof(Values) : 0);
+    if (page->arrivals) bytes += page->arrivals->capacity() * sizeof(Arrival);
     for (std::size_t run = 0; run < kRuns; ++run) {
       if (page->steps[run]) bytes += page->steps[run]->capacity() * sizeof(std::uint64_t);
       if (page->extras[run].numbers) bytes += sizeof(Column::Numbers);

@@ -51,12 +51,23 @@ class TaskPages {
     return static_cast<std::uint64_t>(stored.ms) * kRunTasks + offset % kRunTasks;
   }
 
+  // From Rules::k7 on, a page records each offset before which another shard has created tasks.
+  struct Arrival {
+    std::uint64_t order : 52;  // of the task at `place`; it grows by one for each task behind that
+    std::uint64_t place : 12;
+
+    static Arrival of(std::uint64_t order, std::uint64_t place) {
+      return {order & (UINT64_MAX >> 12), place & (kPageTasks - 1)};
+    }
+  };
+
   struct Page {
     std::uint32_t live = 0;  // the number of tasks that are not finished
     TaskValue uniform;       // the value of all known offsets while `values` is null
     Times created{};         // the latest timestamp in each block, for tasks without a step
     std::array<Cow<Steps>, kRuns> steps;  // sorted by position
     std::array<std::uint64_t, kRuns> order{};
+    Cow<std::vector<Arrival>> arrivals;  // sorted by place; null if there are none
     // An extra stores a time as milliseconds after one of these bases. A base is 0 until the first
     // task needs it.
     std::array<std::int64_t, kRuns> calendar_base{};
@@ -72,10 +83,12 @@ class TaskPages {
   // REQUIRES: offset < end().
   [[nodiscard]] TaskValue get(Offset offset) const;
   void set(Offset offset, TaskValue value);
-  // Returns the task's rank across shards; lower is older. REQUIRES: it is not finished.
+  // Returns the rank of the task's run across shards; lower is older. REQUIRES: it is not finished.
   [[nodiscard]] std::uint64_t order(Offset offset) const {
     return find(offset.value())->order[offset.value() % kPageTasks / kRunTasks];
   }
+  // Like order(), but the task's own rank. It may be too low for a task from before Rules::k7.
+  [[nodiscard]] std::uint64_t exact_order(Offset offset) const;
   // Returns when the task was stored, or zero if its page was freed. Under Rules::k1 this is the
   // latest time in the task's block.
   [[nodiscard]] WallTime created(Offset offset) const;

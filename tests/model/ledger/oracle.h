@@ -370,6 +370,7 @@ class Oracle {
     std::size_t owed = 0;  // to that line
   };
   bool match_lane(const std::string& queue, const OracleLane& lane, Round& round);
+  [[nodiscard]] bool is_in_short_backlog(TaskId id) const;
   std::vector<std::size_t> shares_from(TaskId first);
   void match_session(const SessionId& id);
   void update_waiting(const SessionId& id);

@@ -119,9 +119,15 @@ void Oracle::match_task(TaskId id) {
   }
 }
 
+bool Oracle::is_in_short_backlog(TaskId id) const {
+  return since(Rules::k7) && of_queue.at(tasks.at(id).queue).ready() < 10'000;
+}
+
 std::vector<TaskId> Oracle::oldest_first(const std::set<TaskId>& ready) const {
   std::map<std::tuple<std::uint64_t, TaskId>, TaskId> sorted;
-  for (const TaskId id : ready) sorted[{tasks.at(id).order, id}] = id;
+  const bool exact = !ready.empty() && is_in_short_backlog(*ready.begin());
+  for (const TaskId id : ready)
+    sorted[{exact ? tasks.at(id).exact_order : tasks.at(id).order, id}] = id;
   std::vector<TaskId> order;
   for (const auto& [place, id] : sorted) order.push_back(id);
   return order;
@@ -155,7 +161,7 @@ std::vector<std::size_t> Oracle::shares_from(TaskId first) {
   std::size_t local = 0;
   for (const auto& [session, line] : lines) {
     if (sessions[session].agent) plain = false;
-    if (sessions[session].manager == shards[first.shard()].server()) ++local;
+    if (sessions[session].manager == shards[first.shard()].server() && !since(Rules::k7)) ++local;
   }
   std::size_t alike = 0;
   for (const TaskId id : level.lanes[""].tasks) {
@@ -219,7 +225,8 @@ std::optional<TaskId> Oracle::pick_from(OracleLane& lane, const SessionId& sessi
   const TaskId oldest = waiting.front();
   const auto own = std::find_if(waiting.begin(), waiting.end(),
                                 [&](TaskId id) { return shards[id.shard()].server() == manager; });
-  const bool overtakes = own != waiting.end() && own->shard() != oldest.shard();
+  const bool overtakes =
+      own != waiting.end() && own->shard() != oldest.shard() && !is_in_short_backlog(oldest);
   if (lane.overtaken == 0 || has(Mistake::kNoPayback)) lane.repaying = false;
   if (lane.overtaken == 1024 && since(Rules::k5)) lane.repaying = true;
   if (overtakes && lane.overtaken < 1024 && !lane.repaying && !has(Mistake::kNoLocality)) {

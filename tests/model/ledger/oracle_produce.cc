@@ -128,6 +128,7 @@ void Oracle::append(const Arrival& arrival) {
   const std::uint64_t stretch = std::max<std::uint64_t>(1, id.offset().value() / 1024 * 1024);
   const auto first = tasks.find(TaskId(id.shard(), Offset(stretch)));
   if (first != tasks.end()) task.order = first->second.order;
+  task.exact_order = since(Rules::k7) ? created_ : task.order + id.offset().value() - stretch;
 }
 
 void Oracle::append_void(const Arrival& arrival, Cause cause) {

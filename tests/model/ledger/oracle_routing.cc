@@ -51,11 +51,19 @@ std::pair<SessionId, LineId> Oracle::by_strategy(TaskId task, const Ring& lines)
   }
   if (strategy == Strategy::kLeastLoad && !has(Mistake::kNoLeastLoad))
     return std::ranges::min(lines, {}, [&](const auto& line) { return load_of(line.first); });
+  const auto is_busy = [&](const auto& line) {
+    return since(Rules::k7) && !sessions[line.first].agent &&
+           std::ranges::any_of(claimed_,
+                               [&](TaskId id) { return tasks[id].session == line.first; });
+  };
   // A local plain consumer may overtake up to 15 other plain consumers.
   for (std::size_t i = 0; i < lines.size() && i < 16 && !sessions[lines[i].first].agent; ++i) {
+    if (is_busy(lines[i])) continue;
     if (sessions[lines[i].first].manager == shards[task.shard()].server()) return lines[i];
   }
-  return lines.front();
+  const bool one_is_idle = std::ranges::any_of(
+      lines, [&](const auto& line) { return !sessions[line.first].agent && !is_busy(line); });
+  return one_is_idle ? *std::ranges::find_if_not(lines, is_busy) : lines.front();
 }
 
 std::uint64_t Oracle::load_of(const SessionId& id) const {

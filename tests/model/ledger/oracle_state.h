@@ -24,6 +24,7 @@ struct OracleTask {
   std::uint32_t priority = 0;
   TaskState state = TaskState::kNone;
   std::uint64_t order = 0;
+  std::uint64_t exact_order = 0;
   Token token;
   SessionId session;
   GrantNumber number;
