@@ -50,6 +50,8 @@ struct TaskOptions {
   std::uint32_t max_total_attempts = 0;  // limit on failures plus expiries
   std::vector<std::string> labels{};     // Only an agent with all of these gets the task.
   std::string headers{};  // Opaque bytes that travel with the payload. The ledger never sees them.
+  // The total timeout then ends no running attempt. The task dies if it waits or comes back after it.
+  bool soft_total_timeout = false;
 
   friend bool operator==(const TaskOptions&, const TaskOptions&) = default;
 

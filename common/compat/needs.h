@@ -81,6 +81,7 @@ inline constexpr Need kTopics          {"topics",                               
 inline constexpr Need kHeaders         {"headers, and so AMQP",                  k6, kTaskHeaders};
 
 inline constexpr Need kMetricsRight    {"the right metrics",                     k7};
+inline constexpr Need kSoftTimeout     {"the option soft_total_timeout",         k7, kExchangeChanges};
 // clang-format on
 
 // Every feature that the list above names.
@@ -124,6 +125,7 @@ class PeerFeatures {
 // ---- The need of each kind of request. Where several apply, the one that implies the others. ----
 
 inline const Need& need_of(const TaskOptions& options) {
+  if (options.soft_total_timeout) return needs::kSoftTimeout;
   if (!options.headers.empty()) return needs::kHeaders;
   if (!options.labels.empty()) return needs::kLabels;
   if (!options.name.empty() || options.max_total_attempts != 0) return needs::kTitles;

@@ -85,6 +85,10 @@ void clear_fields_of_level_6(Command& command) {
 template <class Command>
 void clear_fields_of_level_7(Command& command) {
   if (command.has_tick()) command.mutable_tick()->clear_sets_back();
+  if (!command.has_created()) return;
+  for (auto& run : *command.mutable_created()->mutable_run()) {
+    if (run.has_options()) run.mutable_options()->clear_soft_total_timeout();
+  }
 }
 
 // Clears every field of a v1::LedgerEntry that came after `level`.

@@ -20,6 +20,7 @@ inline TaskOptions copy_options(const TaskOptions& stored, const TaskOptions& gi
   inherit(&TaskOptions::wait_timeout);
   inherit(&TaskOptions::attempt_timeout);
   inherit(&TaskOptions::total_timeout);
+  inherit(&TaskOptions::soft_total_timeout);
   inherit(&TaskOptions::max_attempts);
   inherit(&TaskOptions::max_expiries);
   inherit(&TaskOptions::max_total_attempts);

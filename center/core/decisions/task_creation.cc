@@ -52,6 +52,7 @@ void fill_options(Work& work, const TaskOptions& options, const QueueSettings& s
       options.wait_timeout == Millis(0) ? settings.wait_timeout : options.wait_timeout;
   row.time_to_live_at_ms = in_lease(work, options.time_to_live, settings.time_to_live);
   row.total_at_ms = in_lease(work, options.total_timeout, settings.total_timeout);
+  row.soft_total = options.soft_total_timeout && work.since(Rules::k7);
   row.wait_timeout_ms = wait.count();
   row.attempt_timeout_ms = options.attempt_timeout.count();
   row.max_attempts = options.max_attempts;

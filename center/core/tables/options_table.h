@@ -33,13 +33,15 @@ struct OptionsRow {
   // The value of Family::decision when the parent counted this task's death, or 0 if it has not.
   std::uint32_t failed_in = 0;
   FailurePolicy on_failed = FailurePolicy::kDefault;
-  bool has_delay = false;  // ready_at_ms is real time
-  bool unborn = false;     // a pending child whose parent has not been acked yet
+  bool has_delay = false;   // ready_at_ms is real time
+  bool unborn = false;      // a pending child whose parent has not been acked yet
+  bool soft_total = false;  // total_at_ms does not apply while the task is claimed
   TaskId parent;
   Token parent_token;
   TaskId retry_of;
 
   [[nodiscard]] bool in_use() const { return static_cast<bool>(task); }
+  [[nodiscard]] std::int64_t total_at_for_claims() const { return soft_total ? 0 : total_at_ms; }
   // Returns the earliest deadline that applies while the task waits in state `in`, or 0.
   [[nodiscard]] std::int64_t waiting_end_ms(TaskState in) const {
     std::int64_t end = 0;

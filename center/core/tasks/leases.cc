@@ -22,7 +22,7 @@ std::int64_t own_end_ms(const Tables& tables, const TaskRow& row) {
   const OptionsRow& options = tables.task_options[row.options];
   const std::int64_t attempt =
       options.attempt_timeout_ms == 0 ? kNoEnd : row.claimed_at_ms + options.attempt_timeout_ms;
-  const std::int64_t total = options.total_at_ms == 0 ? kNoEnd : options.total_at_ms;
+  const std::int64_t total = options.total_at_for_claims() == 0 ? kNoEnd : options.total_at_ms;
   return std::min(attempt, total);
 }
 

@@ -48,7 +48,7 @@ void add_options(const Tables& tables, const TaskFacts& facts, TaskView& view) {
   std::int64_t end = facts.mortal_at_ms;
   if (const OptionsRow* options = options_of(tables, facts); options != nullptr) {
     end = options->waiting_end_ms(facts.state);
-    if (facts.state == TaskState::kClaimed) end = options->total_at_ms;
+    if (facts.state == TaskState::kClaimed) end = options->total_at_for_claims();
     view.not_before = not_before_of(tables.counters, options->ready_at_ms, options->has_delay);
     view.blocked_on = options->after_open;
   }

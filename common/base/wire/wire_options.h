@@ -53,6 +53,7 @@ TaskOptions task_options_from_wire(const Message& wire) {
   options.max_total_attempts = wire.max_total_attempts();
   options.labels.assign(wire.label().begin(), wire.label().end());
   options.headers = wire.headers();
+  options.soft_total_timeout = wire.soft_total_timeout();
   return options;
 }
 
@@ -83,6 +84,7 @@ void to_wire(const TaskOptions& options, Message* out) {
   if (!options.name.empty()) out->set_name(options.name);
   out->set_max_total_attempts(options.max_total_attempts);
   for (const std::string& label : options.labels) out->add_label(label);
+  out->set_soft_total_timeout(options.soft_total_timeout);
   if (!options.headers.empty()) out->set_headers(options.headers);
 }
 

@@ -27,6 +27,7 @@ enum Tag : std::uint8_t {
   kMaxTotalAttempts = 25,
   kLabels = kOptionTagLast,
   kHeaders = kHeadersTag,
+  kSoftTotalTimeout = kSoftTotalTimeoutTag,
 };
 
 // These are far above the validation limits, so that changing those keeps old records readable.
@@ -102,6 +103,7 @@ void write_options(ByteWriter& out, const TaskOptions& options) {
   for (const std::string& label : options.labels) ByteWriter(labels).sized(label);
   text(out, kLabels, labels);
   text(out, kHeaders, options.headers);
+  number(out, kSoftTotalTimeout, options.soft_total_timeout ? 1 : 0);
 }
 
 Status read_option(std::uint8_t tag, ByteReader& in, TaskOptions& options) {
@@ -170,6 +172,9 @@ Status read_option(std::uint8_t tag, ByteReader& in, TaskOptions& options) {
       break;
     case kHeaders:
       options.headers = in.bytes(in.remaining());
+      break;
+    case kSoftTotalTimeout:
+      options.soft_total_timeout = read_number(in) != 0;
       break;
     case kLabels:
       while (in.ok() && !in.at_end()) options.labels.emplace_back(in.sized());

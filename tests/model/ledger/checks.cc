@@ -242,8 +242,8 @@ Complaint same_wishes(const TaskView& view, const TaskId id, const OracleTask& t
   BATON_SAME("progress", view.progress, task.progress);
   BATON_SAME("percent", view.percent, task.percent);
   BATON_SAME("checkpoint", view.checkpoint_bytes, task.checkpoint.bytes);
-  const std::int64_t end =
-      task.state == TaskState::kClaimed ? task.total_at : expected.waiting_end(task);
+  const std::int64_t end = task.state == TaskState::kClaimed ? (task.soft_total ? 0 : task.total_at)
+                                                             : expected.waiting_end(task);
   BATON_SAME("expires in", view.expires_in.count(),
              end == 0 ? 0 : std::max<std::int64_t>(1, end - expected.now));
   return {};

@@ -70,6 +70,7 @@ void Generator::add_times(TaskOptions& options) {
   if (chance(40)) options.time_to_live = span();
   if (chance(30)) options.wait_timeout = span();
   if (chance(30)) options.total_timeout = span();
+  options.soft_total_timeout = options.total_timeout.count() % 3 == 1;
   if (chance(30)) options.attempt_timeout = span();
   if (chance(30)) options.max_attempts = static_cast<std::uint32_t>(1 + random_.below(4));
   if (chance(15)) options.max_expiries = static_cast<std::uint32_t>(1 + random_.below(3));

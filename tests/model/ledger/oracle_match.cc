@@ -62,7 +62,7 @@ void Oracle::grant(TaskId id, const SessionId& session_id, LineId line_id) {
   if (line.lease == 0 && session.agent) lease = 6000;
   const std::int64_t attempt = task.options.attempt_timeout.count();
   if (attempt != 0) lease = std::min(lease, std::max<std::int64_t>(3000, attempt));
-  if (task.total_at != 0)
+  if (task.total_at != 0 && !task.soft_total)
     lease = std::min(lease, std::max<std::int64_t>(3000, task.total_at - now));
   if (attempt != 0 && session.bearer) lease = std::min(lease, attempt);
   had_turn(task);

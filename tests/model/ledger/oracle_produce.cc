@@ -180,6 +180,7 @@ void Oracle::append_task(const Arrival& arrival, const std::string& manager) {
   };
   if (run.options.delay > Millis(0)) task.delay_end = real + run.options.delay.count();
   if (!has(Mistake::kImmortal)) task.ttl_at = in(run.options.time_to_live, settings.time_to_live);
+  task.soft_total = run.options.soft_total_timeout && since(Rules::k7);
   if (!has(Mistake::kTotalIsForgotten))
     task.total_at = in(run.options.total_timeout, settings.total_timeout);
   const Millis own = run.options.wait_timeout;

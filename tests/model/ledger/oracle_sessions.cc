@@ -135,7 +135,7 @@ std::int64_t Oracle::attempt_end(const OracleTask& task) const {
   const Millis own = task.options.attempt_timeout;
   const Millis timeout = own == Millis(0) ? of_queue.at(task.queue).settings.attempt_timeout : own;
   const std::int64_t end = task.claimed_at + timeout.count();
-  return task.total_at != 0 ? std::min(end, task.total_at) : end;
+  return task.total_at != 0 && !task.soft_total ? std::min(end, task.total_at) : end;
 }
 
 HeartbeatOutcome Oracle::heartbeat(const SessionHeartbeat& c) {

@@ -46,8 +46,9 @@ struct OracleTask {
   // Unset timeouts default to those of the queue.
   TaskOptions options;
   std::uint32_t bytes = 0;
-  std::int64_t delay_end = 0;   // real time; 0: it has no delay
-  std::int64_t ttl_at = 0;      // lease time; 0: never
+  std::int64_t delay_end = 0;  // real time; 0: it has no delay
+  std::int64_t ttl_at = 0;     // lease time; 0: never
+  bool soft_total = false;
   std::int64_t total_at = 0;    // lease time; 0: never
   std::int64_t wait_until = 0;  // lease time; set while the task is ready
   std::int64_t wait_timeout = 0;

@@ -39,6 +39,7 @@ TaskOptions RandomCommands::options() {
   options.wait_timeout = span();
   options.attempt_timeout = span();
   options.total_timeout = span();
+  options.soft_total_timeout = true;
   options.max_attempts = static_cast<std::uint32_t>(number(kMaxAttemptsMax));
   options.max_expiries = static_cast<std::uint32_t>(number(kMaxAttemptsMax));
   options.max_total_attempts = static_cast<std::uint32_t>(number(kMaxAttemptsMax));
