@@ -27,7 +27,8 @@ inline constexpr std::size_t kConsumerNameBytesMax = 200;
 inline constexpr std::size_t kPayloadBytesDefaultMax = std::size_t{1} << 20;
 inline constexpr std::size_t kPayloadBytesHardMax = std::size_t{16} << 20;
 inline constexpr std::size_t kResultBytesMax = std::size_t{1} << 20;
-inline constexpr std::size_t kHeadersBytesMax = std::size_t{16} << 10;
+inline constexpr std::size_t kHeadersBytesMax = std::size_t{192} << 10;
+inline constexpr std::size_t kHeadersBytesMaxAtLevel6 = std::size_t{16} << 10;
 inline constexpr std::size_t kReasonBytesMax = 1024;   // for a nack or an operator's action
 inline constexpr std::size_t kTaskTextBytesMax = 200;  // a key, a type, a content type, progress
 // Room for metadata beside the largest payload of a frame.

@@ -89,7 +89,7 @@ Status validate_task_options(const TaskOptions& options) {
   BATON_RETURN_IF_ERROR(validate_labels(options.labels, kTaskLabelsMax));
   if (options.headers.size() > kHeadersBytesMax) {
     return invalid("headers have " + std::to_string(options.headers.size()) +
-                   " bytes, the limit is 16 KiB");
+                   " bytes, the limit is 192 KiB");
   }
   return check_links(options);
 }

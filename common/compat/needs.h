@@ -81,6 +81,7 @@ inline constexpr Need kTopics          {"topics",                               
 inline constexpr Need kHeaders         {"headers, and so AMQP",                  k6, kTaskHeaders};
 
 inline constexpr Need kMetricsRight    {"the right metrics",                     k7};
+inline constexpr Need kLargeHeaders    {"headers above 16 KiB",                  k7, kTaskHeaders};
 inline constexpr Need kSoftTimeout     {"the option soft_total_timeout",         k7, kExchangeChanges};
 // clang-format on
 
@@ -126,6 +127,7 @@ class PeerFeatures {
 
 inline const Need& need_of(const TaskOptions& options) {
   if (options.soft_total_timeout) return needs::kSoftTimeout;
+  if (options.headers.size() > kHeadersBytesMaxAtLevel6) return needs::kLargeHeaders;
   if (!options.headers.empty()) return needs::kHeaders;
   if (!options.labels.empty()) return needs::kLabels;
   if (!options.name.empty() || options.max_total_attempts != 0) return needs::kTitles;

@@ -32,7 +32,8 @@ inline constexpr std::uint8_t kFrameVersion = 1;
 // The frame limit before the handshake: enough for a HELLO, but too small to abuse.
 inline constexpr std::size_t kFrameBytesBeforeHello = 4096;
 // The largest frame that any flag can allow, header excluded.
-inline constexpr std::size_t kFrameBytesHardMax = frame_bytes_max_of(kPayloadBytesHardMax);
+inline constexpr std::size_t kFrameBytesHardMax =
+    frame_bytes_max_of(kPayloadBytesHardMax) + kHeadersBytesMax;
 // Between copies, a frame may have a batch that was made of such a frame, and others beside it.
 inline constexpr std::size_t kCopyFrameBytesMax = 2 * kFrameBytesHardMax;
 

@@ -22,6 +22,7 @@ struct ServerOptions {
   std::size_t frame_bytes_max = kPayloadBytesDefaultMax + kFrameMetadataBytesMax;
   // A client's metadata has its own limit, because parsing can take many times its size in memory.
   std::size_t client_metadata_bytes_max = kFrameMetadataBytesMax;
+  std::size_t headers_bytes_max = 0;  // PRODUCE may have so much more metadata.
   // Limits on unread output. Above the soft limit the server stops reading from the connection.
   // Above the hard limit plus one frame it closes the connection.
   std::size_t queue_bytes_soft = std::size_t{1} << 20;

@@ -22,7 +22,9 @@ ServerOptions server_options(const ManagerOptions& manager) {
   options.peers_beyond_max = kPeersBeyondMax;
   options.handshakes_max = manager.handshakes_max;
   options.payload_bytes_max = manager.payload_bytes_max;
-  options.frame_bytes_max = frame_bytes_max_of(manager.payload_bytes_max);
+  options.headers_bytes_max = kHeadersBytesMax;
+  // Frames are filled to the lower limit. Only a single task with large headers can exceed that.
+  options.frame_bytes_max = frame_bytes_max_of(manager.payload_bytes_max) + kHeadersBytesMax;
   return options;
 }
 

@@ -65,7 +65,7 @@ void PayloadLog::find_tasks(const std::vector<Offset>& offsets, std::size_t byte
     if (reader.has(offset)) {
       Result<StoredTask>& task = tasks.emplace_back(reader.read(offset));
       if (task.ok()) {
-        bytes += task.value().payload().size();
+        bytes += task.value().bytes();
       } else {
         task = judge(offset, task.status());
       }

@@ -78,7 +78,7 @@ std::vector<Result<StoredTask>> RecordFinder::read(const std::vector<ReadPlace>&
     }
     if (!task.ok()) continue;
     if (!kept) task = task.value().detached();
-    bytes += task.value().payload().size();
+    bytes += task.value().bytes();
   }
   return found;
 }

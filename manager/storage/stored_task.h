@@ -23,6 +23,10 @@ class StoredTask {
   // The tasks of one stored run return the same object, and those without options no_options().
   [[nodiscard]] const TaskOptions& options() const { return options_ ? *options_ : no_options(); }
   static const TaskOptions& no_options();
+  // What counts against limits of memory.
+  [[nodiscard]] std::size_t bytes() const {
+    return payload_.size() + (options_ ? options_->headers.size() : 0);
+  }
 
   // Returns a copy that does not hold the task's whole batch in memory.
   [[nodiscard]] StoredTask detached() const { return {std::string(payload_), options()}; }

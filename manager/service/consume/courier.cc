@@ -73,7 +73,7 @@ void Courier::on_tasks(std::uint64_t fetch, bool local, LogStore::Tasks tasks) {
   std::size_t bytes = 0;
   for (const Result<StoredTask>& task : tasks) {
     codes_.push_back(task.ok() ? ErrorCode::kOk : task.status().code());
-    if (task.ok()) bytes += task.value().payload().size();
+    if (task.ok()) bytes += task.value().bytes();
   }
   std::vector<DeliveryTable::Item> items = table_.finish(fetch, codes_, bytes);
 

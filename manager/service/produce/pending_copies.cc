@@ -44,7 +44,7 @@ void PendingCopies::on_fetched(const std::shared_ptr<Copying>& copying, std::siz
                                Result<StoredTask> task) {
   ProduceRequest& request = copying->request;
   --copying->open;
-  const std::size_t bytes = task.ok() ? task.value().payload().size() : 0;
+  const std::size_t bytes = task.ok() ? task.value().bytes() : 0;
   // Always accept the first original, so that every request makes progress.
   const bool too_many = copying->bytes > 0 && copying_bytes_ + bytes > limits_.bytes_max;
   if (task.ok() && !too_many) {

@@ -70,6 +70,9 @@ Status ProduceService::on_produce(const v1::Produce& produce, std::string_view p
     refuse_all(request_, {.code = links.undecided.code(), .message = links.undecided.message()});
   } else if (!request_.has_copies()) {
     handle(request_);
+  } else if (request_.options.size() == 1 &&
+             request_.options[0].headers.size() * request_.payloads.size() > kPayloadBytesHardMax) {
+    reply.fail({ErrorCode::kTooLarge, "the copies of one request may have 16 MiB of headers"});
   } else if (!copies_.is_full()) {
     copies_.add(request_);
   } else {

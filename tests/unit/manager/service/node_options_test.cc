@@ -55,7 +55,7 @@ v1::Winner refused(v1::ErrorCode code) {
   return winner;
 }
 
-TEST_CASE_METHOD(OptionsWorld, "headers of up to 16 KiB reach the consumer, and not the center") {
+TEST_CASE_METHOD(OptionsWorld, "headers of up to 192 KiB reach the consumer, and not the center") {
   std::vector<v1::TaskOptions> options(1);
   options[0].set_headers(std::string(kHeadersBytesMax + 1, '\xff'));
   CHECK(produce_with(1, {"abc"}, options).run(0).code() == v1::INVALID_ARGUMENT);
