@@ -175,6 +175,7 @@ Result<std::unique_ptr<Listener>> open_port(
   const auto shared = std::make_shared<AsioShared>(loop, logger, AsioTransportOptions());
   shared->sockets_max = sockets_max;
   shared->tls = std::move(tls);
+  shared->is_door = true;
   const auto lingering = std::make_shared<Lingering>();
   shared->end_lingering_socket = [lingering] {
     const std::shared_ptr<Socket> oldest = lingering->empty() ? nullptr : lingering->front().lock();

@@ -51,6 +51,7 @@ struct CommonFlags {
   bool insecure = false;
   bool only_checks = false;  // --check-config
   std::string tls_dir;
+  std::string tls_min = "1.2";
   Protection protection;
   std::optional<std::string> name;      // --name, which is each daemon's own flag
   std::vector<std::string> overridden;  // See ConfigFile::overridden().
@@ -111,6 +112,10 @@ void add_security_flags(CLI::App& app, CommonFlags& flags) {
   app.add_flag("--tls-optional", flags.protection.tls_optional,
                "Also take and make plain links, while a running cluster changes over to TLS")
       ->needs(tls);
+  app.add_option("--tls-min", flags.tls_min,
+                 "The oldest version of TLS on the HTTP and AMQP ports. The other port needs 1.3")
+      ->check(CLI::IsMember({"1.2", "1.3"}))
+      ->capture_default_str();
   CLI::Option* auth =
       app.add_flag("--auth", flags.protection.auth,
                    "Let only callers in who log in, and hold each to its user's rights")
@@ -418,6 +423,7 @@ int run_daemon(int argc, char** argv, const DaemonSpec& spec) {
   }
   flags.tls_dir = config->beside_file("--tls-dir", flags.tls_dir);
   flags.overridden = config->overridden();
+  flags.protection.doors_take_tls_1_2 = flags.tls_min == "1.2";
   flags.protection.tls = app.count("--tls-dir") > 0;
   if (const CLI::Option* name = app.get_option_no_throw("--name"); name && name->count() > 0)
     flags.name = name->as<std::string>();

@@ -72,7 +72,8 @@ void AsioHandshake::await_turn(HandshakeQueue::Rank rank) {
 void AsioHandshake::take_turn() {
   if (!filter_) {
     if (has_hung_up(socket_->tcp())) return finish(hung_up());
-    filter_ = TlsFilter::accepting(shared_->tls->context());
+    filter_ = TlsFilter::accepting(
+        shared_->tls->context(), shared_->is_door && shared_->tls->protection().doors_take_tls_1_2);
   }
   error_code seen_next_time;
   input_ = answered_ ? peek(seen_next_time) : "";

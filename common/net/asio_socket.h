@@ -44,6 +44,7 @@ struct AsioShared {
   const AsioTransportOptions options;
   const std::shared_ptr<AsioLookup> lookup;
   std::shared_ptr<Tls> tls;  // null without TLS
+  bool is_door = false;      // an HTTP or AMQP port
   // Set at a port that must stay open to probes when it has run out of sockets. It ends a socket
   // that is only waiting to be closed, and returns false if there is none.
   std::function<bool()> end_lingering_socket;

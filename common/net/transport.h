@@ -48,6 +48,7 @@ struct Protection {
   bool tls = false;
   bool tls_optional = false;
   bool auth = false;
+  bool doors_take_tls_1_2 = true;  // All other links need 1.3.
 
   // Returns true if strangers may reach its ports.
   [[nodiscard]] bool is_complete() const { return tls && !tls_optional && auth; }

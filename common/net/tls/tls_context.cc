@@ -19,6 +19,8 @@ constexpr std::size_t kAuthoritiesNamedMax = 8;
 // The first is the fastest with AES instructions, and strong enough for the keys' curve.
 constexpr const char* kCiphers =
     "TLS_AES_128_GCM_SHA256:TLS_AES_256_GCM_SHA384:TLS_CHACHA20_POLY1305_SHA256";
+// Only those with forward secrecy and authenticated encryption.
+constexpr const char* kCiphersOf12 = "ECDHE+AESGCM:ECDHE+CHACHA20";
 
 Status unusable(std::string why) { return {ErrorCode::kInvalidArgument, std::move(why)}; }
 
@@ -55,7 +57,10 @@ void configure(SSL_CTX* context) {
   refuse_finite_fields(context);
   SSL_CTX_set_min_proto_version(context, TLS1_3_VERSION);
   SSL_CTX_set_ciphersuites(context, kCiphers);
+  SSL_CTX_set_cipher_list(context, kCiphersOf12);
+  SSL_CTX_set_options(context, SSL_OP_NO_RENEGOTIATION);
   // A resumed session would outlive a change of the authorities.
+  SSL_CTX_set_options(context, SSL_OP_NO_TICKET);
   SSL_CTX_set_num_tickets(context, 0);
   SSL_CTX_set_session_cache_mode(context, SSL_SESS_CACHE_OFF);
   SSL_CTX_set_mode(context, SSL_MODE_RELEASE_BUFFERS | SSL_MODE_NO_AUTO_CHAIN);

@@ -95,9 +95,10 @@ TlsFilter::TlsFilter(const TlsContext& context) : ssl_(SSL_new(context.native())
 
 TlsFilter::~TlsFilter() { SSL_free(ssl_); }
 
-std::unique_ptr<TlsFilter> TlsFilter::accepting(const TlsContext& context) {
+std::unique_ptr<TlsFilter> TlsFilter::accepting(const TlsContext& context, bool takes_1_2) {
   std::unique_ptr<TlsFilter> filter(new TlsFilter(context));
   SSL_set_accept_state(filter->ssl_);
+  if (takes_1_2) SSL_set_min_proto_version(filter->ssl_, TLS1_2_VERSION);
   return filter;
 }
 

@@ -1,4 +1,4 @@
-// TlsFilter: one end of a TLS 1.3 connection, as a filter over bytes. It knows no socket.
+// TlsFilter: one end of a TLS connection, as a filter over bytes. It knows no socket.
 //
 // It may be used on any thread, but on one at a time. A failure is final.
 #pragma once
@@ -23,7 +23,8 @@ class TlsFilter {
   // The most that decrypt() yields beyond the size of its input: the rest of an earlier record.
   static constexpr std::size_t kRecordBytesMax = std::size_t{16} << 10;
 
-  static std::unique_ptr<TlsFilter> accepting(const TlsContext& context);
+  // All three speak only TLS 1.3, unless `takes_1_2` is set.
+  static std::unique_ptr<TlsFilter> accepting(const TlsContext& context, bool takes_1_2 = false);
   // A client verifies that the certificate is for `host`.
   static std::unique_ptr<TlsFilter> of_client(const TlsContext& context, std::string host);
   // A daemon looks at principal() instead, because it often knows only the other's address.

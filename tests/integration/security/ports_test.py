@@ -30,8 +30,8 @@ def curl(daemon: Daemon, folder: Path, path: str) -> str:
                           capture_output=True, text=True, check=False).stdout
 
 
-def shakes_hands(address: str, folder: Path, version: str) -> bool:
-    return subprocess.run(["openssl", "s_client", "-connect", address, "-CAfile", folder / "ca.crt", "-verify_return_error", version,
+def shakes_hands(address: str, folder: Path, *offer: str) -> bool:
+    return subprocess.run(["openssl", "s_client", "-connect", address, "-CAfile", folder / "ca.crt", "-verify_return_error", *offer,
                            "-verify_ip", "127.0.0.1"], stdin=subprocess.DEVNULL, capture_output=True, check=False).returncode == 0
 
 
@@ -71,7 +71,12 @@ def only_a_users_certificate_gets_in_and_the_others_learn_why() -> None:
             found = metrics(daemon.http)
             assert days_left(daemon, "tls.crt") == 365 and found["baton_unauthenticated_total"] >= 7, found
             for address in (daemon.address, daemon.http):
-                expect([shakes_hands(address, cluster.admin, version) for version in ("-tls1_3", "-tls1_2")], [True, False])
+                expect([shakes_hands(address, cluster.admin, version) for version in ("-tls1_3", "-tls1_2")],
+                       [True, address == daemon.http])
+        assert not shakes_hands(manager.http, cluster.admin, "-tls1_2", "-cipher", "ALL:!AESGCM:!CHACHA20")
+        manager.arguments += ["--tls-min", "1.3"]
+        manager.restart()
+        expect([shakes_hands(manager.http, cluster.admin, version) for version in ("-tls1_3", "-tls1_2")], [True, False])
 
 
 def commands_inherit_the_folder_and_large_payloads_pass() -> None:
