@@ -64,13 +64,13 @@ add_library(baton_amqp STATIC
   amqp/channel/declaring.cc
   amqp/channel/deliveries.cc
   amqp/channel/publishing.cc
-  amqp/channel/talk.cc
-  amqp/chores/janitor.cc
-  amqp/chores/undertaker.cc
+  amqp/channel/channel_state.cc
+  amqp/broker/maintenance.cc
+  amqp/broker/dead_lettering.cc
   amqp/cluster/logins.cc
   amqp/cluster/outbox.cc
-  amqp/cluster/rooms.cc
-  amqp/cluster/subscribers.cc
+  amqp/cluster/length_limits.cc
+  amqp/cluster/consumers.cc
   amqp/connection.cc
   amqp/door.cc
   amqp/handshake.cc

@@ -23,31 +23,31 @@ v1::Holder holder_of(std::uint64_t connection) {
 
 }  // namespace
 
-Connection::Connection(House& house, std::uint64_t number, std::shared_ptr<ByteStream> stream,
+Connection::Connection(Broker& broker, std::uint64_t number, std::shared_ptr<ByteStream> stream,
                        Refusal refusal, Closure on_over)
-    : peer_{house,
-            std::move(stream),
-            holder_of(number),
-            Pending(house.loop),
-            std::bind_front(&Connection::fail, this),
-            [this] { turns_.soon(); }},
+    : connection_{broker,
+                  std::move(stream),
+                  holder_of(number),
+                  Pending(broker.loop),
+                  std::bind_front(&Connection::fail, this),
+                  [this] { turns_.soon(); }},
       refusal_(std::move(refusal)),
       on_over_(std::move(on_over)),
-      deadline_(house.loop.now() + kHandshakePatience),
-      heard_at_(house.loop.now()),
+      deadline_(broker.loop.now() + kHandshakePatience),
+      heard_at_(broker.loop.now()),
       sent_at_(heard_at_),
-      turns_(house.loop, [this] { turn(); }) {
-  peer_.name = "amqp " + peer_.stream->remote_host() + " #" + std::to_string(number);
-  peer_.stream->start({.on_bytes = [this](std::string_view bytes) { on_bytes(bytes); },
-                       .on_end = [this] { has_ended_ = true, turns_.soon(); },
-                       .on_writable = [this] { turns_.soon(); },
-                       .on_broken = [this] { has_ended_ = true, turns_.soon(); }});
+      turns_(broker.loop, [this] { turn(); }) {
+  connection_.name = "amqp " + connection_.stream->remote_host() + " #" + std::to_string(number);
+  connection_.stream->start({.on_bytes = [this](std::string_view bytes) { on_bytes(bytes); },
+                             .on_end = [this] { has_ended_ = true, turns_.soon(); },
+                             .on_writable = [this] { turns_.soon(); },
+                             .on_broken = [this] { has_ended_ = true, turns_.soon(); }});
 }
 
 // ---- reading ----
 
 void Connection::on_bytes(std::string_view bytes) {
-  heard_at_ = peer_.house.loop.now();
+  heard_at_ = connection_.broker.loop.now();
   if (input_.empty()) {
     input_ = read(bytes);
   } else {
@@ -60,7 +60,7 @@ std::string_view Connection::read(std::string_view bytes) {
   if (state_ == State::kNew) read_header(bytes);
   is_waiting_ = false;
   while (state_ == State::kOpen || state_ == State::kClosing) {
-    const CutFrame cut = cut_frame(bytes, peer_.frame_bytes_max);
+    const CutFrame cut = cut_frame(bytes, connection_.frame_bytes_max);
     if (cut.refusal) {  // Where the next frame begins is anybody's guess.
       fail(cut.refusal, 0);
       end();
@@ -71,7 +71,7 @@ std::string_view Connection::read(std::string_view bytes) {
     if (const Refusal refusal = on_frame(cut.frame)) fail(refusal, method_of(cut.frame));
   }
   if (state_ == State::kOver) return {};
-  peer_.stream->set_reading(!is_waiting_ && state_ != State::kWindingUp);
+  connection_.stream->set_reading(!is_waiting_ && state_ != State::kWindingUp);
   return bytes;
 }
 
@@ -79,7 +79,7 @@ void Connection::read_header(std::string_view& bytes) {
   constexpr std::string_view kOlderHeader{"AMQP\x01\x01\0\x09", 8};  // of 0-9, which means the same
   const std::string_view begun = bytes.substr(0, kProtocolHeader.size());
   if (!kProtocolHeader.starts_with(begun) && !kOlderHeader.starts_with(begun)) {
-    peer_.stream->write(kProtocolHeader);
+    connection_.stream->write(kProtocolHeader);
     return end();
   }
   if (bytes.size() < kProtocolHeader.size()) return;
@@ -90,25 +90,28 @@ void Connection::read_header(std::string_view& bytes) {
 
 bool Connection::must_wait(const Frame& frame) {
   const std::uint32_t method = method_of(frame);
-  if (method == BasicPublish::kId && peer_.outbox) {
-    if (peer_.house.is_blocked && !std::exchange(is_blocked_, true) && handshake_.takes_blocked)
-      peer_.send(0, ConnectionBlocked{"the manager's disk is nearly full, or it lacks the center"});
+  if (method == BasicPublish::kId && connection_.outbox) {
+    if (connection_.broker.is_blocked && !std::exchange(is_blocked_, true) &&
+        handshake_.takes_blocked)
+      connection_.send(
+          0, ConnectionBlocked{"the manager's disk is nearly full, or it lacks the center"});
     if (is_blocked_) return true;
-    if (peer_.house.is_waking()) return is_held_ = true;
-    if (peer_.outbox->is_full()) return peer_.outbox->when_room(gate_.on_loop(peer_.wake)), true;
+    if (connection_.broker.is_waking()) return is_held_ = true;
+    if (connection_.outbox->is_full())
+      return connection_.outbox->when_room(gate_.on_loop(connection_.wake)), true;
   }
   // A manager that has just started is about to hear the center.
-  if (method == ConnectionStartOk::kId && !peer_.house.options.catalog.check().ok() &&
-      deadline_ - peer_.house.loop.now() > kHandshakeTimeLeftMin)
+  if (method == ConnectionStartOk::kId && !connection_.broker.options.catalog.check().ok() &&
+      deadline_ - connection_.broker.loop.now() > kHandshakeTimeLeftMin)
     return is_held_ = true;
   if (method == ConnectionClose::kId && is_busy()) return true;
-  return peer_.backlog_bytes > kBacklogBytesMax || peer_.is_clogged();
+  return connection_.backlog_bytes > kBacklogBytesMax || connection_.is_clogged();
 }
 
 Refusal Connection::on_frame(const Frame& frame) {
   const std::uint32_t method = frame.channel == 0 ? method_of(frame) : 0;
   if (state_ == State::kClosing) {
-    if (method == ConnectionClose::kId) peer_.send(0, ConnectionCloseOk());
+    if (method == ConnectionClose::kId) connection_.send(0, ConnectionCloseOk());
     if (method == ConnectionClose::kId || method == ConnectionCloseOk::kId) end();
     return {};
   }
@@ -120,8 +123,8 @@ Refusal Connection::on_frame(const Frame& frame) {
     // The answer waits for the ledger, so that whoever comes next finds what this one has left.
     release();
     state_ = State::kWindingUp;
-    peer_.pending.then(gate_.on_loop([this] {
-      peer_.send(0, ConnectionCloseOk());
+    connection_.pending.then(gate_.on_loop([this] {
+      connection_.send(0, ConnectionCloseOk());
       end();
     }));
     return {};
@@ -143,8 +146,8 @@ Refusal Connection::on_channel_frame(const Frame& frame) {
   if (method != ChannelOpen::kId) return {Code::kChannelError, "expected 'channel.open'"};
   if (frame.channel > handshake_.channels_max)
     return {Code::kNotAllowed, "the channel's number is above channel_max"};
-  channels_[frame.channel] = std::make_unique<Channel>(peer_, frame.channel);
-  peer_.send(frame.channel, ChannelOpenOk());
+  channels_[frame.channel] = std::make_unique<Channel>(connection_, frame.channel);
+  connection_.send(frame.channel, ChannelOpenOk());
   return {};
 }
 
@@ -154,39 +157,40 @@ bool Connection::is_busy() const {
 
 void Connection::turn() {
   if (state_ == State::kOver) return;
-  const bool has_caught_up = std::exchange(peer_.was_behind, false) && !peer_.is_behind();
+  const bool has_caught_up =
+      std::exchange(connection_.was_behind, false) && !connection_.is_behind();
   for (const auto& [number, channel] : channels_) {
-    if (state_ == State::kOpen) channel->go_on();
+    if (state_ == State::kOpen) channel->handle_backlog();
     if (has_caught_up) channel->on_writable();
   }
   std::erase_if(channels_, [](const auto& one) { return one.second->is_over(); });
   if (is_waiting_ || !input_.empty()) input_.erase(0, input_.size() - read(input_).size());
   // What a client has sent before it went is still done.
-  const bool has_work =
-      state_ == State::kOpen && !peer_.is_clogged() &&
-      (is_busy() || (is_waiting_ && peer_.outbox && (is_held_ || peer_.outbox->is_full())));
+  const bool has_work = state_ == State::kOpen && !connection_.is_clogged() &&
+                        (is_busy() || (is_waiting_ && connection_.outbox &&
+                                       (is_held_ || connection_.outbox->is_full())));
   if (has_ended_ && !has_work) end();
 }
 
 // ---- time ----
 
 void Connection::tick() {
-  House& house = peer_.house;
-  const MonoTime now = house.loop.now();
+  Broker& broker = connection_.broker;
+  const MonoTime now = broker.loop.now();
   if (state_ == State::kOver || state_ == State::kWindingUp) return;
   if (std::exchange(is_held_, false)) turns_.soon();
   if (state_ == State::kClosing || !handshake_.is_done()) return now < deadline_ ? void() : end();
-  if (house.options.gate.has_auth()) {
-    if (const Status lost = house.options.gate.renew(peer_.caller); !lost.ok())
+  if (broker.options.gate.has_auth()) {
+    if (const Status lost = broker.options.gate.renew(connection_.caller); !lost.ok())
       return fail({Code::kConnectionForced, lost.message()}, 0);
   }
-  if (!house.is_blocked && std::exchange(is_blocked_, false)) {
-    if (handshake_.takes_blocked) peer_.send(0, ConnectionUnblocked());
+  if (!broker.is_blocked && std::exchange(is_blocked_, false)) {
+    if (handshake_.takes_blocked) connection_.send(0, ConnectionUnblocked());
     turns_.soon();
   }
   // Another manager can take its messages.
-  if ((is_blocked_ || peer_.outbox->is_busy()) && house.options.manager.lacks_shard() &&
-      now >= house.settled_at)
+  if ((is_blocked_ || connection_.outbox->is_busy()) && broker.options.manager.lacks_shard() &&
+      now >= broker.settled_at)
     return fail(
         {Code::kConnectionForced, "this manager cannot reach the other copies of its shard"}, 0);
   for (const auto& [number, channel] : channels_) channel->check_deadline(now);
@@ -196,17 +200,18 @@ void Connection::tick() {
 void Connection::watch_heartbeats(MonoTime now) {
   const Duration every = handshake_.heartbeat;
   if (every == Duration(0)) return;
-  if (is_waiting_ && !peer_.is_clogged()) heard_at_ = now;
+  if (is_waiting_ && !connection_.is_clogged()) heard_at_ = now;
   if (now - heard_at_ > 3 * every) {  // RabbitMQ takes two to three.
-    ++peer_.house.counts.errors;
-    peer_.house.logger.warn("amqp client missed its heartbeats", {kv("client", peer_.name)});
+    ++connection_.broker.counts.errors;
+    connection_.broker.logger.warn("amqp client missed its heartbeats",
+                                   {kv("client", connection_.name)});
     return end();
   }
-  if (std::exchange(peer_.has_sent, false)) sent_at_ = now;
+  if (std::exchange(connection_.has_sent, false)) sent_at_ = now;
   if (now - sent_at_ < every / 2 - kTickEvery) return;
   std::string beat;
   write_frame(beat, FrameType::kHeartbeat, 0, [](Writer&) {});
-  peer_.stream->write(beat);
+  connection_.stream->write(beat);
   sent_at_ = now;
 }
 
@@ -214,46 +219,47 @@ void Connection::watch_heartbeats(MonoTime now) {
 
 void Connection::release() {
   for (const auto& [number, channel] : channels_) channel->stop();
-  if (std::exchange(peer_.has_exclusive_queues, false))
-    peer_.house.janitor.clear_connection(peer_.holder.connection(), peer_.pending.ticket());
+  if (std::exchange(connection_.has_exclusive_queues, false))
+    connection_.broker.maintenance.clear_connection(connection_.holder.connection(),
+                                                    connection_.pending.ticket());
 }
 
 void Connection::wind_up(const Refusal& why) {
   if (state_ == State::kNew) return end();
   if (state_ != State::kOpen) return;
   state_ = State::kWindingUp;
-  peer_.stream->set_reading(false);
+  connection_.stream->set_reading(false);
   for (const auto& [number, channel] : channels_) channel->wind_up();
-  peer_.pending.then(gate_.on_loop([this, why] {
+  connection_.pending.then(gate_.on_loop([this, why] {
     for (const auto& [number, channel] : channels_) channel->confirm();
     release();
-    peer_.pending.then(gate_.on_loop([this, why] { fail(why, 0); }));
+    connection_.pending.then(gate_.on_loop([this, why] { fail(why, 0); }));
   }));
 }
 
 void Connection::fail(const Refusal& refusal, std::uint32_t method) {
   if (state_ == State::kClosing || state_ == State::kOver) return;
-  House& house = peer_.house;
+  Broker& broker = connection_.broker;
   const bool is_error = state_ != State::kWindingUp;
-  house.counts.errors += is_error ? 1 : 0;
+  broker.counts.errors += is_error ? 1 : 0;
   if (is_error)
-    house.logger.warn("amqp connection closed",
-                      {kv("client", peer_.name), kv("reason", refusal.text())});
+    broker.logger.warn("amqp connection closed",
+                       {kv("client", connection_.name), kv("reason", refusal.text())});
   release();
   state_ = State::kClosing;
-  deadline_ = house.loop.now() + kCloseOkPatience;
-  peer_.send(0, ConnectionClose{static_cast<std::uint16_t>(refusal.code), refusal.text(),
-                                static_cast<std::uint16_t>(method >> 16),
-                                static_cast<std::uint16_t>(method)});
-  peer_.stream->set_reading(true);
+  deadline_ = broker.loop.now() + kCloseOkPatience;
+  connection_.send(0, ConnectionClose{static_cast<std::uint16_t>(refusal.code), refusal.text(),
+                                      static_cast<std::uint16_t>(method >> 16),
+                                      static_cast<std::uint16_t>(method)});
+  connection_.stream->set_reading(true);
   turns_.soon();
 }
 
 void Connection::end() {
   if (std::exchange(state_, State::kOver) == State::kOver) return;
   release();
-  peer_.stream->close();
-  peer_.house.loop.post(gate_.on_loop(on_over_));
+  connection_.stream->close();
+  connection_.broker.loop.post(gate_.on_loop(on_over_));
 }
 
 }  // namespace baton::amqp

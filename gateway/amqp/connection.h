@@ -16,9 +16,9 @@ class Connection {
  public:
   static constexpr Duration kTickEvery = std::chrono::milliseconds(250);
 
-  // `house` must outlive this object. `on_over` runs once, in a turn of its own, and may destroy it.
+  // `broker` must outlive this object. `on_over` runs once, in a turn of its own, and may destroy it.
   // With `refusal`, the client is only told that.
-  Connection(House& house, std::uint64_t number, std::shared_ptr<ByteStream> stream,
+  Connection(Broker& broker, std::uint64_t number, std::shared_ptr<ByteStream> stream,
              Refusal refusal, Closure on_over);
 
   // Call it every kTickEvery.
@@ -50,10 +50,10 @@ class Connection {
   void fail(const Refusal& refusal, std::uint32_t method);
   void end();
 
-  Peer peer_;
+  ConnectionState connection_;
   const Refusal refusal_;
   const Closure on_over_;
-  Handshake handshake_{peer_};
+  Handshake handshake_{connection_};
   State state_ = State::kNew;
   std::map<std::uint16_t, std::unique_ptr<Channel>> channels_;
 

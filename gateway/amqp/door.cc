@@ -15,22 +15,22 @@ Refusal stopping() { return {Code::kConnectionForced, "this manager is stopping"
 
 Door::Door(Loop& loop, Logger& logger, DoorOptions options)
     : ticks_(loop, [this] { tick(); }),
-      house_(std::make_unique<House>(
+      broker_(std::make_unique<Broker>(
           loop, logger, std::move(options),
           [this, &loop] { ticks_.by(loop.now() + Connection::kTickEvery); },
           [this](std::uint64_t connection) { return connections_.contains(connection); })) {
-  house_->on_awake = [this] { ticks_.soon(); };
+  broker_->on_awake = [this] { ticks_.soon(); };
 }
 
 Door::~Door() = default;
 
 void Door::accept(std::shared_ptr<ByteStream> stream) {
   Refusal refusal = is_closing_ ? stopping() : Refusal();
-  if (connections_.size() >= house_->options.connections_max)
+  if (connections_.size() >= broker_->options.connections_max)
     refusal = {Code::kNotAllowed, "too many connections are open: see --amqp-connections-max"};
   const std::uint64_t number = ++accepted_;
   connections_[number] =
-      std::make_unique<Connection>(*house_, number, std::move(stream), refusal, [this, number] {
+      std::make_unique<Connection>(*broker_, number, std::move(stream), refusal, [this, number] {
         connections_.erase(number);
         if (is_closing_ && connections_.empty()) ticks_.soon();
       });
@@ -38,38 +38,39 @@ void Door::accept(std::shared_ptr<ByteStream> stream) {
 }
 
 DoorCounts Door::counts() const {
-  DoorCounts counts = house_->counts;
+  DoorCounts counts = broker_->counts;
   counts.connections = connections_.size();
-  counts.dead_letters = house_->undertaker.published();
+  counts.dead_letters = broker_->dead_lettering.published();
   return counts;
 }
 
 void Door::close(Closure done) {
   is_closing_ = true;
-  close_by_ = house_->loop.now() + kDoorClosePatience;
+  close_by_ = broker_->loop.now() + kDoorClosePatience;
   on_closed_ = std::move(done);
-  house_->registry.flush_counts();
+  broker_->registry.flush_counts();
   for (const auto& [number, connection] : connections_) connection->wind_up(stopping());
   ticks_.soon();
 }
 
 // It ticks only while there is something to look after.
 void Door::tick() {
-  House& house = *house_;
-  const MonoTime now = house.loop.now();
+  Broker& broker = *broker_;
+  const MonoTime now = broker.loop.now();
   if (is_closing_ && (connections_.empty() || now >= close_by_)) {
     connections_.clear();
     if (on_closed_) std::exchange(on_closed_, nullptr)();
     return;
   }
-  if (!connections_.empty()) (void)house.is_waking();
-  house.is_blocked = house.options.manager.refuses_tasks();
+  if (!connections_.empty()) (void)broker.is_waking();
+  broker.is_blocked = broker.options.manager.refuses_tasks();
   for (const auto& [number, connection] : connections_) connection->tick();
-  house.rooms.sweep();
-  house.logins.sweep();
-  const bool has_items = !house.topology().queues().empty() || !house.topology().bindings().empty();
-  if (has_items && !is_closing_) house.janitor.tick();
-  if (has_items || !connections_.empty() || !house.logins.empty())
+  broker.length_limits.sweep();
+  broker.logins.sweep();
+  const bool has_items =
+      !broker.topology().queues().empty() || !broker.topology().bindings().empty();
+  if (has_items && !is_closing_) broker.maintenance.tick();
+  if (has_items || !connections_.empty() || !broker.logins.empty())
     ticks_.by(now + Connection::kTickEvery);
 }
 

@@ -16,7 +16,7 @@
 namespace baton::amqp {
 
 class Connection;
-struct House;
+struct Broker;
 
 class Door {
  public:
@@ -35,7 +35,7 @@ class Door {
   void tick();
 
   client::TurnTimer ticks_;
-  const std::unique_ptr<House> house_;
+  const std::unique_ptr<Broker> broker_;
   std::map<std::uint64_t, std::unique_ptr<Connection>> connections_;
   std::uint64_t accepted_ = 0;
   bool is_closing_ = false;

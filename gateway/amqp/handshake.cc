@@ -26,11 +26,11 @@ void Handshake::begin() {
     capabilities.set(name, Value::of_bool(true));
   const Table about{{{"capabilities", Value::of_table(capabilities)},
                      {"product", Value::of_text("Baton")},
-                     {"version", Value::of_text(peer_.house.options.version)}}};
+                     {"version", Value::of_text(connection_.broker.options.version)}}};
   // Some clients choose EXTERNAL whenever it is offered.
   const bool has_certificate =
-      peer_.house.options.gate.has_auth() && !peer_.stream->shown().certified.empty();
-  peer_.send(
+      connection_.broker.options.gate.has_auth() && !connection_.stream->shown().certified.empty();
+  connection_.send(
       0, ConnectionStart{0, 9, about,
                          has_certificate ? "PLAIN AMQPLAIN EXTERNAL" : "PLAIN AMQPLAIN", "en_US"});
 }
@@ -52,19 +52,19 @@ Refusal Handshake::on(const ConnectionStartOk& method) {
     const Value* value = capabilities.find(name);
     return value != nullptr && value->is_true();
   };
-  peer_.takes_cancel = can("consumer_cancel_notify");
+  connection_.takes_cancel = can("consumer_cancel_notify");
   takes_blocked = can("connection.blocked");
-  peer_.is_py_amqp = about.text("product") == "py-amqp";
+  connection_.is_py_amqp = about.text("product") == "py-amqp";
   if (const auto name = about.text("connection_name"))
-    peer_.name += " " + visible(utf8_cut(*name, 100));
+    connection_.name += " " + visible(utf8_cut(*name, 100));
   if (Refusal no = log_in(method.mechanism, method.response)) return no;
   expected_ = ConnectionTuneOk::kId;
-  peer_.send(0, ConnectionTune{channels_max, kFrameBytesOffered, kHeartbeatSecondsOffered});
+  connection_.send(0, ConnectionTune{channels_max, kFrameBytesOffered, kHeartbeatSecondsOffered});
   return {};
 }
 
 Refusal Handshake::log_in(std::string_view mechanism, std::string_view response) {
-  if (const Status admitted = peer_.stream->admit(); !admitted.ok())
+  if (const Status admitted = connection_.stream->admit(); !admitted.ok())
     return login_refused(admitted.message());
   std::string_view user = "guest";
   std::string_view secret = "guest";
@@ -81,19 +81,19 @@ Refusal Handshake::log_in(std::string_view mechanism, std::string_view response)
   } else if (mechanism != "EXTERNAL") {
     return login_refused("use the mechanism PLAIN, not " + quoted("mechanism", mechanism));
   }
-  Gate& gate = peer_.house.options.gate;
+  Gate& gate = connection_.broker.options.gate;
   const bool is_guest = user == "guest" && secret == "guest";
   if (!gate.has_auth() && !is_guest)
     return login_refused("this manager runs without --auth, so log in as guest, password guest");
-  Shown shown = gate.has_auth() ? peer_.stream->shown() : Shown();
+  Shown shown = gate.has_auth() ? connection_.stream->shown() : Shown();
   if (!is_guest) shown.secret_hash = hash_of_secret(secret);
-  Result<Caller> caller = gate.log_in(shown, peer_.stream->remote_host());
+  Result<Caller> caller = gate.log_in(shown, connection_.stream->remote_host());
   if (caller.status().code() == ErrorCode::kUnauthenticated)
     return login_refused(caller.status().message());
   if (!caller.ok()) return Refusal::of(caller.status());
   if (!is_guest && caller.value().user != user)
     return login_refused("the secret is not that of " + quoted("user", user));
-  peer_.caller = std::move(caller).value();
+  connection_.caller = std::move(caller).value();
   return {};
 }
 
@@ -103,7 +103,7 @@ Refusal Handshake::on(const ConnectionTuneOk& method) {
     return {Code::kNotAllowed, "frame_max must be from 4,096 to 131,072"};
   if (method.channel_max > channels_max)
     return {Code::kNotAllowed, "channel_max may be 2,047 at most"};
-  peer_.frame_bytes_max = frame_bytes;
+  connection_.frame_bytes_max = frame_bytes;
   if (method.channel_max != 0) channels_max = method.channel_max;
   heartbeat = std::chrono::seconds(method.heartbeat);
   expected_ = ConnectionOpen::kId;
@@ -111,19 +111,20 @@ Refusal Handshake::on(const ConnectionTuneOk& method) {
 }
 
 Refusal Handshake::on(const ConnectionOpen& method) {
-  House& house = peer_.house;
+  Broker& broker = connection_.broker;
   const std::string& vhost = method.virtual_host;
-  if (vhost != "/" && std::ranges::count(house.options.vhosts, vhost) == 0)
+  if (vhost != "/" && std::ranges::count(broker.options.vhosts, vhost) == 0)
     return {Code::kNotAllowed,
             quoted("vhost", vhost) + " not found: use /, or add it with --amqp-vhost"};
-  if (Refusal no = Refusal::of(house.options.catalog.check())) return no;
-  peer_.login = house.logins.of(peer_.caller.shown);
-  if (!peer_.login) return {Code::kNotAllowed, "too many different users are logged in"};
-  peer_.vhost = vhost_prefix(vhost);
-  peer_.outbox = std::make_shared<Outbox>(house.loop, house.registry, house.rooms, peer_.login);
-  peer_.holder.MergeFrom(house.holder());
+  if (Refusal no = Refusal::of(broker.options.catalog.check())) return no;
+  connection_.login = broker.logins.of(connection_.caller.shown);
+  if (!connection_.login) return {Code::kNotAllowed, "too many different users are logged in"};
+  connection_.vhost = vhost_prefix(vhost);
+  connection_.outbox = std::make_shared<Outbox>(broker.loop, broker.registry, broker.length_limits,
+                                                connection_.login);
+  connection_.holder.MergeFrom(broker.holder());
   expected_ = 0;
-  peer_.send(0, ConnectionOpenOk());
+  connection_.send(0, ConnectionOpenOk());
   return {};
 }
 

@@ -4,17 +4,17 @@
 #include <cstdint>
 #include <string_view>
 
-#include "gateway/amqp/channel/peer.h"
+#include "gateway/amqp/channel/connection_state.h"
 
 namespace baton::amqp {
 
 class Handshake {
  public:
-  explicit Handshake(Peer& peer) : peer_(peer) {}
+  explicit Handshake(ConnectionState& connection) : connection_(connection) {}
 
   // Answers the protocol header.
   void begin();
-  // Takes the payload of a method on channel 0, and fills the peer in.
+  // Takes the payload of a method on channel 0, and fills the connection in.
   Refusal on_method(std::string_view payload);
   [[nodiscard]] bool is_done() const { return expected_ == 0; }
 
@@ -28,7 +28,7 @@ class Handshake {
   Refusal on(const ConnectionOpen& method);
   Refusal log_in(std::string_view mechanism, std::string_view response);
 
-  Peer& peer_;
+  ConnectionState& connection_;
   std::uint32_t expected_ = ConnectionStartOk::kId;
 };
 

@@ -11,34 +11,34 @@ constexpr std::size_t kBacklogEntryBytes = 64;  // so that empty frames count to
 
 }  // namespace
 
-Channel::Channel(Peer& peer, std::uint16_t number)
-    : talk_(peer, number, [this](const Refusal& refusal) { refuse(refusal); }) {
-  ++talk_.house.counts.channels;
+Channel::Channel(ConnectionState& connection, std::uint16_t number)
+    : channel_(connection, number, [this](const Refusal& refusal) { refuse(refusal); }) {
+  ++channel_.broker.counts.channels;
 }
 
 Channel::~Channel() {
-  --talk_.house.counts.channels;
+  --channel_.broker.counts.channels;
   for (const auto& [type, payload] : backlog_)
-    talk_.peer.backlog_bytes -= payload.size() + kBacklogEntryBytes;
+    channel_.connection.backlog_bytes -= payload.size() + kBacklogEntryBytes;
 }
 
 void Channel::on_frame(const Frame& frame) {
   if (!is_busy()) return handle(frame);
   backlog_.emplace_back(frame.type, frame.payload);
-  talk_.peer.backlog_bytes += frame.payload.size() + kBacklogEntryBytes;
+  channel_.connection.backlog_bytes += frame.payload.size() + kBacklogEntryBytes;
 }
 
-void Channel::go_on() {
-  while (!talk_.waits() && !backlog_.empty() && !talk_.peer.is_clogged()) {
+void Channel::handle_backlog() {
+  while (!channel_.waits() && !backlog_.empty() && !channel_.connection.is_clogged()) {
     const auto [type, payload] = std::move(backlog_.front());
     backlog_.pop_front();
-    talk_.peer.backlog_bytes -= payload.size() + kBacklogEntryBytes;
-    handle({type, talk_.number, payload});
+    channel_.connection.backlog_bytes -= payload.size() + kBacklogEntryBytes;
+    handle({type, channel_.number, payload});
   }
 }
 
 void Channel::check_deadline(MonoTime now) {
-  if (talk_.waits() && now - talk_.waits_since() > kMethodPatience)
+  if (channel_.waits() && now - channel_.waits_since() > kMethodPatience)
     refuse({Code::kConnectionForced, "the cluster has not answered in time"});
 }
 
@@ -53,7 +53,7 @@ Refusal Channel::dispatch(const Method& method) {
   } else if constexpr (std::is_same_v<Method, ChannelClose>) {
     return on(method);
   } else if constexpr (std::is_same_v<Method, ChannelFlow>) {
-    return method.active ? talk_.send(ChannelFlowOk{true})
+    return method.active ? channel_.send(ChannelFlowOk{true})
                          : Refusal{Code::kNotImplemented, "active=false"};
   } else if (Method::kName.starts_with("tx.")) {
     return {Code::kNotImplemented, "Baton has no transactions; use publisher confirms"};
@@ -70,7 +70,7 @@ void Channel::handle(const Frame& frame) {
   if (state_ != State::kOpen) {
     // Both ends may have closed at once. The client's close-ok still comes then.
     if (state_ == State::kRefused && id == ChannelClose::kId)
-      talk_.peer.send(talk_.number, ChannelCloseOk());
+      channel_.connection.send(channel_.number, ChannelCloseOk());
     if (id == ChannelCloseOk::kId) state_ = State::kOver;
     return;
   }
@@ -87,36 +87,36 @@ void Channel::handle(const Frame& frame) {
 // The answer waits for the ledger, so that whoever comes next finds what this channel has left.
 Refusal Channel::on(const ChannelClose&) {
   consuming_.stop();
-  talk_.peer.pending.then(talk_.then([this] {
+  channel_.connection.pending.then(channel_.then([this] {
     publishing_.confirm();
     stop();
-    return talk_.send(ChannelCloseOk());
+    return channel_.send(ChannelCloseOk());
   }));
   return {};
 }
 
 void Channel::stop() {
   state_ = State::kOver;
-  talk_.close();
+  channel_.close();
   publishing_.stop();
   consuming_.stop();
 }
 
 void Channel::refuse(const Refusal& refusal) {
   if (state_ != State::kOpen) return;
-  if (!refusal.ends_only_channel()) return talk_.peer.fail(refusal, method_);
+  if (!refusal.ends_only_channel()) return channel_.connection.fail(refusal, method_);
   if (method_ == ChannelClose::kId) return;  // It is closing already.
   publishing_.confirm();
   stop();
   state_ = State::kRefused;
-  ++talk_.house.counts.errors;
-  talk_.house.logger.debug("amqp channel closed",
-                           {kv("client", talk_.peer.name), kv("reason", refusal.text())});
-  talk_.peer.send(
-      talk_.number,
+  ++channel_.broker.counts.errors;
+  channel_.broker.logger.debug("amqp channel closed", {kv("client", channel_.connection.name),
+                                                       kv("reason", refusal.text())});
+  channel_.connection.send(
+      channel_.number,
       ChannelClose{static_cast<std::uint16_t>(refusal.code), refusal.text(),
                    static_cast<std::uint16_t>(method_ >> 16), static_cast<std::uint16_t>(method_)});
-  talk_.peer.wake();
+  channel_.connection.wake();
 }
 
 }  // namespace baton::amqp

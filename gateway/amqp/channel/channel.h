@@ -15,16 +15,16 @@ namespace baton::amqp {
 
 class Channel {
  public:
-  // `peer` must outlive this object.
-  Channel(Peer& peer, std::uint16_t number);
+  // `connection` must outlive this object.
+  Channel(ConnectionState& connection, std::uint16_t number);
   ~Channel();
   Channel(const Channel&) = delete;
   Channel& operator=(const Channel&) = delete;
 
   void on_frame(const Frame& frame);
   // Handles the frames that have waited, as far as it can.
-  void go_on();
-  void on_writable() { consuming_.go_on(); }
+  void handle_backlog();
+  void on_writable() { consuming_.resume(); }
   void check_deadline(MonoTime now);
   // Stops consuming, but still confirms. For a door that is about to close.
   void wind_up() { consuming_.stop(); }
@@ -32,7 +32,7 @@ class Channel {
   // For a connection that ends. Nothing more is sent.
   void stop();
 
-  [[nodiscard]] bool is_busy() const { return talk_.waits() || !backlog_.empty(); }
+  [[nodiscard]] bool is_busy() const { return channel_.waits() || !backlog_.empty(); }
   // Its number may then be opened again.
   [[nodiscard]] bool is_over() const { return state_ == State::kOver; }
 
@@ -45,10 +45,10 @@ class Channel {
   Refusal on(const ChannelClose& method);
   void refuse(const Refusal& refusal);
 
-  Talk talk_;
-  Declaring declaring_{talk_};
-  Publishing publishing_{talk_};
-  Consuming consuming_{talk_};
+  ChannelState channel_;
+  Declaring declaring_{channel_};
+  Publishing publishing_{channel_};
+  Consuming consuming_{channel_};
   State state_ = State::kOpen;
   std::uint32_t method_ = 0;  // the id of the latest
   std::deque<std::pair<FrameType, std::string>> backlog_;

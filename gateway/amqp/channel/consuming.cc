@@ -21,12 +21,12 @@ std::size_t left_of(std::size_t limit, std::size_t used) { return limit - std::m
 
 }  // namespace
 
-Consuming::Consuming(Talk& talk)
-    : talk_(talk), deliveries_(talk), turns_(talk.house.loop, [this] { deliver(); }) {}
+Consuming::Consuming(ChannelState& channel)
+    : channel_(channel), deliveries_(channel), turns_(channel.broker.loop, [this] { deliver(); }) {}
 
 Consuming::~Consuming() {
   stop();
-  talk_.house.receivers -= feeds_.size();
+  channel_.broker.receivers -= feeds_.size();
 }
 
 void Consuming::stop() {
@@ -39,56 +39,59 @@ void Consuming::stop() {
 Refusal Consuming::on(const BasicQos& method) {
   if (method.prefetch_size != 0) return {Code::kNotImplemented, "prefetch_size is not 0"};
   // To a server that is not RabbitMQ, Celery sends global=false and means the whole channel.
-  const bool is_global = method.global || talk_.peer.is_py_amqp;
+  const bool is_global = method.global || channel_.connection.is_py_amqp;
   channel_prefetch_ = is_global ? method.prefetch_count : 0;  // as in RabbitMQ
   if (!is_global) consumer_prefetch_ = method.prefetch_count;
   turns_.soon();
-  return talk_.send(BasicQosOk());
+  return channel_.send(BasicQosOk());
 }
 
 Refusal Consuming::on(const BasicConsume& method) {
   std::string tag = method.consumer_tag;
-  if (tag.empty()) tag = talk_.house.new_name("amq.ctag-");
+  if (tag.empty()) tag = channel_.broker.new_name("amq.ctag-");
   if (consumers_.contains(tag))
     return {Code::kNotAllowed, "attempt to reuse " + quoted("consumer tag", tag)};
   if (consumers_.size() >= kConsumersMax)
     return {Code::kResourceError, "a channel may have 1,024 consumers"};
   if (method.queue == kReplyTo) return consume_replies(method, tag);
-  return talk_.with_queue(method.queue, {"consume", right::kConsume},
-                          std::bind_front(&Consuming::consume, this, method, tag));
+  return channel_.with_queue(method.queue, {"consume", right::kConsume},
+                             std::bind_front(&Consuming::consume, this, method, tag));
 }
 
 Refusal Consuming::consume_replies(const BasicConsume& method, const std::string& tag) {
-  if (Refusal no = talk_.check_anywhere("wait for replies", right::kProduce)) return no;
+  if (Refusal no = channel_.check_anywhere("wait for replies", right::kProduce)) return no;
   if (!method.no_ack) return {Code::kPreconditionFailed, "reply consumer cannot acknowledge"};
-  if (!talk_.reply_queue.empty()) return {Code::kPreconditionFailed, "reply consumer already set"};
-  v1::StoredQueue wanted = talk_.new_queue(talk_.house.new_name(std::string(kReplyTo) + "."));
+  if (!channel_.reply_queue.empty())
+    return {Code::kPreconditionFailed, "reply consumer already set"};
+  v1::StoredQueue wanted =
+      channel_.new_queue(channel_.broker.new_name(std::string(kReplyTo) + "."));
   wanted.set_auto_delete(true);
-  *wanted.mutable_owner() = talk_.peer.holder;
-  talk_.peer.has_exclusive_queues = true;
-  const std::string name = talk_.peer.name_of(wanted.name());
-  return talk_.change(talk_.house.queue_planner(name, wanted, /*is_temporary=*/true),
-                      [this, method, tag, name]() -> Refusal {
-                        const QueuePtr queue = talk_.house.topology().queue(name);
-                        if (!queue) return {Code::kNotFound, "the reply queue was deleted at once"};
-                        talk_.reply_queue = queue->stored.name();
-                        return consume(method, tag, queue);
-                      });
+  *wanted.mutable_owner() = channel_.connection.holder;
+  channel_.connection.has_exclusive_queues = true;
+  const std::string name = channel_.connection.name_of(wanted.name());
+  return channel_.change(channel_.broker.queue_planner(name, wanted, /*is_temporary=*/true),
+                         [this, method, tag, name]() -> Refusal {
+                           const QueuePtr queue = channel_.broker.topology().queue(name);
+                           if (!queue)
+                             return {Code::kNotFound, "the reply queue was deleted at once"};
+                           channel_.reply_queue = queue->stored.name();
+                           return consume(method, tag, queue);
+                         });
 }
 
 Refusal Consuming::consume(const BasicConsume& method, const std::string& tag,
                            const QueuePtr& queue) {
-  Subscribers& subscribers = talk_.house.subscribers;
-  Subscribers::Id id = 0;
-  if (Refusal no = subscribers.add(queue, method.exclusive,
-                                   talk_.while_open([this, tag] { on_gone(tag); }), id))
+  Consumers& consumers = channel_.broker.consumers;
+  Consumers::Id id = 0;
+  if (Refusal no = consumers.add(queue, method.exclusive,
+                                 channel_.while_open([this, tag] { on_gone(tag); }), id))
     return no;
   consumers_[tag] = {tag, queue, id};
-  ++talk_.house.counts.consumers;
-  subscribers.record(
-      queue, talk_.then([this, method, tag, queue](const Refusal& refusal) -> Refusal {
+  ++channel_.broker.counts.consumers;
+  consumers.record(
+      queue, channel_.then([this, method, tag, queue](const Refusal& refusal) -> Refusal {
         if (refusal || !consumers_.contains(tag)) return refusal;  // The door may be closing.
-        if (!talk_.house.topology().current(*queue))
+        if (!channel_.broker.topology().current(*queue))
           return {Code::kNotFound, "no " + quoted("queue", queue->stored.name())};
         Consumer& consumer = consumers_.at(tag);
         consumer.feed = feed_for({method.no_ack ? std::uint16_t{0} : consumer_prefetch_,
@@ -96,15 +99,16 @@ Refusal Consuming::consume(const BasicConsume& method, const std::string& tag,
         if (consumer.feed == nullptr) return too_many_receivers();
         consumer.feed->turns[queue->tasks].push_back(&consumer);
         tell_queues(*consumer.feed);
-        return talk_.answer(method.no_wait, BasicConsumeOk{tag});
+        return channel_.answer(method.no_wait, BasicConsumeOk{tag});
       }));
   return {};
 }
 
 Refusal Consuming::on(const BasicCancel& method) {
   if (consumers_.contains(method.consumer_tag)) remove(method.consumer_tag);
-  talk_.peer.pending.then(talk_.then(
-      [this, method] { return talk_.answer(method.no_wait, BasicCancelOk{method.consumer_tag}); }));
+  channel_.connection.pending.then(channel_.then([this, method] {
+    return channel_.answer(method.no_wait, BasicCancelOk{method.consumer_tag});
+  }));
   return {};
 }
 
@@ -112,17 +116,19 @@ void Consuming::on_gone(const std::string& tag) {
   const auto found = consumers_.find(tag);
   if (found == consumers_.end() || found->second.feed == nullptr) return;
   remove(tag);
-  if (talk_.peer.takes_cancel) talk_.peer.send(talk_.number, BasicCancel{tag, /*no_wait=*/true});
+  if (channel_.connection.takes_cancel)
+    channel_.connection.send(channel_.number, BasicCancel{tag, /*no_wait=*/true});
 }
 
 void Consuming::remove(const std::string& tag) {
   const auto node = consumers_.extract(tag);
   const Consumer& consumer = node.mapped();
   const QueuePtr& queue = consumer.queue;
-  --talk_.house.counts.consumers;
-  talk_.house.subscribers.remove(*queue, consumer.id);
-  talk_.house.subscribers.record(queue, [ticket = talk_.peer.pending.ticket()](const Refusal&) {});
-  if (queue->stored.name() == talk_.reply_queue) talk_.reply_queue.clear();
+  --channel_.broker.counts.consumers;
+  channel_.broker.consumers.remove(*queue, consumer.id);
+  channel_.broker.consumers.record(
+      queue, [ticket = channel_.connection.pending.ticket()](const Refusal&) {});
+  if (queue->stored.name() == channel_.reply_queue) channel_.reply_queue.clear();
   if (consumer.feed == nullptr) return;
   std::deque<Consumer*>& turns = consumer.feed->turns[queue->tasks];
   std::erase(turns, &consumer);
@@ -142,13 +148,13 @@ Consuming::Feed* Consuming::feed_for(const Kind& kind) {
     found->kind = kind;
     return &*found;
   }
-  if (talk_.house.receivers >= talk_.house.options.receivers_max) return nullptr;
-  ++talk_.house.receivers;
-  const auto on_refused = [this](const Status& why) { talk_.refuse(Refusal::of(why)); };
-  Login& login = kind.is_pooled ? *talk_.house.own : *talk_.peer.login;
+  if (channel_.broker.receivers >= channel_.broker.options.receivers_max) return nullptr;
+  ++channel_.broker.receivers;
+  const auto on_refused = [this](const Status& why) { channel_.refuse(Refusal::of(why)); };
+  Login& login = kind.is_pooled ? *channel_.broker.own : *channel_.connection.login;
   return &feeds_.emplace_back(Feed{kind,
                                    std::make_unique<client::Receiver>(
-                                       login.sessions(), talk_.peer.name,
+                                       login.sessions(), channel_.connection.name,
                                        client::Receiver::Events{[this] { deliver(); }, on_refused}),
                                    {}});
 }
@@ -157,12 +163,12 @@ void Consuming::tell_queues(Feed& feed) {
   std::vector<std::string> queues;
   queues.reserve(feed.turns.size());
   for (const auto& [queue, consumers] : feed.turns) queues.push_back(queue);
-  feed.receiver->set_queues(std::move(queues), talk_.peer.pending.ticket());
+  feed.receiver->set_queues(std::move(queues), channel_.connection.pending.ticket());
   turns_.soon();
 }
 
 std::size_t Consuming::room_of(const Feed& feed, std::size_t channel_open) const {
-  if (talk_.peer.is_behind()) return 0;
+  if (channel_.connection.is_behind()) return 0;
   const std::size_t own = left_of(feed.kind.prefetch == 0 ? kOpenDeliveriesMax : feed.kind.prefetch,
                                   feed.receiver->open());
   if (feed.kind.no_ack || channel_prefetch_ == 0) return own;
@@ -184,10 +190,10 @@ void Consuming::deliver() {
       if (!handed) continue;
       open += feed.kind.no_ack ? 0 : 1;
       const Message& message = handed->message;
-      talk_.peer.send(talk_.number,
-                      BasicDeliver{consumer.tag, handed->tag, handed->redelivered, message.exchange,
-                                   message.routing_key},
-                      &message);
+      channel_.connection.send(channel_.number,
+                               BasicDeliver{consumer.tag, handed->tag, handed->redelivered,
+                                            message.exchange, message.routing_key},
+                               &message);
     }
   }
   for (Feed& feed : feeds_) feed.receiver->set_limit(feed.receiver->open() + room_of(feed, open));
@@ -198,33 +204,33 @@ void Consuming::deliver() {
 // ---- single messages ----
 
 Refusal Consuming::on(const BasicGet& method) {
-  return talk_.with_queue(method.queue, {"consume", right::kConsume},
-                          [this, no_ack = method.no_ack](const QueuePtr& queue) {
-                            talk_.touch(queue);
-                            return get(queue, no_ack, kGetTries);
-                          });
+  return channel_.with_queue(method.queue, {"consume", right::kConsume},
+                             [this, no_ack = method.no_ack](const QueuePtr& queue) {
+                               channel_.touch(queue);
+                               return get(queue, no_ack, kGetTries);
+                             });
 }
 
 Refusal Consuming::get(const QueuePtr& queue, bool no_ack, int tries) {
-  if (tries == 0) return talk_.send(BasicGetEmpty());
-  return talk_.count(queue, [=, this](const Result<std::uint32_t>& ready) -> Refusal {
+  if (tries == 0) return channel_.send(BasicGetEmpty());
+  return channel_.count(queue, [=, this](const Result<std::uint32_t>& ready) -> Refusal {
     if (!ready.ok()) return Refusal::of(ready.status());
-    if (ready.value() == 0 || !talk_.house.topology().current(*queue))
-      return talk_.send(BasicGetEmpty());
+    if (ready.value() == 0 || !channel_.broker.topology().current(*queue))
+      return channel_.send(BasicGetEmpty());
     const Feed* feed = feed_for({.is_pooled = queue->is_pooled(), .gets = true});
     if (feed == nullptr) return too_many_receivers();
     client::Receiver& receiver = *feed->receiver;
     if (receiver.open() >= kOpenDeliveriesMax)
       return {Code::kPreconditionFailed, "a channel may have got 65,535 messages without an ack"};
-    receiver.take(queue->tasks, 1, talk_.then([=, this, &receiver] {
+    receiver.take(queue->tasks, 1, channel_.then([=, this, &receiver] {
       std::optional<client::Delivery> task = receiver.next();
       if (!task) return get(queue, no_ack, tries - 1);
       const auto handed = deliveries_.hand_out(receiver, *std::move(task), queue, no_ack);
       if (!handed) return get(queue, no_ack, tries);
       const Message& message = handed->message;
-      return talk_.send(BasicGetOk{handed->tag, handed->redelivered, message.exchange,
-                                   message.routing_key, ready.value() - 1},
-                        &message);
+      return channel_.send(BasicGetOk{handed->tag, handed->redelivered, message.exchange,
+                                      message.routing_key, ready.value() - 1},
+                           &message);
     }));
     return {};
   });
@@ -256,7 +262,7 @@ Refusal Consuming::on(const BasicRecoverAsync& method) {
 
 Refusal Consuming::on(const BasicRecover& method) {
   if (Refusal no = on(BasicRecoverAsync{method.requeue})) return no;
-  return talk_.send(BasicRecoverOk());
+  return channel_.send(BasicRecoverOk());
 }
 
 }  // namespace baton::amqp

@@ -18,7 +18,7 @@ namespace baton::amqp {
 
 class Consuming {
  public:
-  explicit Consuming(Talk& talk);
+  explicit Consuming(ChannelState& channel);
   ~Consuming();
   Consuming(const Consuming&) = delete;
   Consuming& operator=(const Consuming&) = delete;
@@ -35,7 +35,7 @@ class Consuming {
   Refusal on(const BasicRecoverAsync& method);
 
   // Call it when the client has read some of its output.
-  void go_on() { turns_.soon(); }
+  void resume() { turns_.soon(); }
   // Cancels all consumers, and gives back what was delivered, as cut off.
   void stop();
 
@@ -57,7 +57,7 @@ class Consuming {
   struct Consumer {
     std::string tag;
     QueuePtr queue;
-    Subscribers::Id id = 0;
+    Consumers::Id id = 0;
     Feed* feed = nullptr;  // null until its consume-ok
   };
 
@@ -72,7 +72,7 @@ class Consuming {
   [[nodiscard]] std::size_t room_of(const Feed& feed, std::size_t channel_open) const;
   void deliver();
 
-  Talk& talk_;
+  ChannelState& channel_;
   std::uint16_t channel_prefetch_ = 0;  // 0 means no limit
   std::uint16_t consumer_prefetch_ = 0;
   std::list<Feed> feeds_;

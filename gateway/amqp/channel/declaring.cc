@@ -28,11 +28,11 @@ bool is_temporary(const QueueDeclare& method, const QueueArguments& arguments) {
 
 // Whoever names a place for messages to go must be allowed to send them there. The default exchange
 // leads to the queue that the key names, and without a key to any.
-Refusal check_target(const House& house, const Caller& caller, const std::string& vhost,
+Refusal check_target(const Broker& broker, const Caller& caller, const std::string& vhost,
                      const std::string& exchange, const std::optional<std::string>& key) {
   const std::string& name = exchange.empty() && key ? *key : exchange;
-  return house.check(caller, "send messages on to it", right::kProduce,
-                     name.empty() ? "" : baton_name(vhost, name));
+  return broker.check(caller, "send messages on to it", right::kProduce,
+                      name.empty() ? "" : baton_name(vhost, name));
 }
 
 // Declaring what exists needs any right, but a plan that changes something needs more.
@@ -50,12 +50,12 @@ Registry::Planner guarded(Registry::Planner planner, std::function<Refusal()> ch
 
 Refusal Declaring::on(const ExchangeDeclare& method) {
   if (method.exchange.empty()) return on_default_exchange();
-  const std::string name = talk_.peer.name_of(method.exchange);
-  if (Refusal no = talk_.check("declare an exchange", right::kAny, name)) return no;
+  const std::string name = channel_.connection.name_of(method.exchange);
+  if (Refusal no = channel_.check("declare an exchange", right::kAny, name)) return no;
   const auto done = [this, no_wait = method.no_wait] {
-    return talk_.answer(no_wait, ExchangeDeclareOk());
+    return channel_.answer(no_wait, ExchangeDeclareOk());
   };
-  const bool exists = talk_.house.topology().exchange(name) != nullptr;
+  const bool exists = channel_.broker.topology().exchange(name) != nullptr;
   if (method.passive)
     return exists ? done() : Refusal{Code::kNotFound, "no " + quoted("exchange", method.exchange)};
   if (!is_one_of(method.type, kExchangeTypes))
@@ -64,8 +64,8 @@ Refusal Declaring::on(const ExchangeDeclare& method) {
     return reserved("exchange", method.exchange);
 
   v1::StoredExchange wanted;
-  wanted.set_id(talk_.house.random.next() | 1);
-  wanted.set_vhost(talk_.peer.vhost);
+  wanted.set_id(channel_.broker.random.next() | 1);
+  wanted.set_vhost(channel_.connection.vhost);
   wanted.set_type(method.type);
   wanted.set_durable(method.durable);
   wanted.set_auto_delete(method.auto_delete);
@@ -75,25 +75,26 @@ Refusal Declaring::on(const ExchangeDeclare& method) {
       return {Code::kPreconditionFailed, "invalid arg 'alternate-exchange': it must be a name"};
     wanted.set_alternate(alternate->bytes);
   }
-  const auto check = [&house = talk_.house, caller = talk_.peer.caller, name, wanted] {
-    Refusal no = house.check(caller, "declare an exchange", right::kOperate, name);
+  const auto check = [&broker = channel_.broker, caller = channel_.connection.caller, name,
+                      wanted] {
+    Refusal no = broker.check(caller, "declare an exchange", right::kOperate, name);
     if (no || !wanted.has_alternate()) return no;
-    return check_target(house, caller, wanted.vhost(), wanted.alternate(), std::nullopt);
+    return check_target(broker, caller, wanted.vhost(), wanted.alternate(), std::nullopt);
   };
   const auto plan = [name, wanted](const Topology& all) {
     return plan_exchange(all, name, wanted);
   };
-  return talk_.change(guarded(plan, check), done);
+  return channel_.change(guarded(plan, check), done);
 }
 
 Refusal Declaring::on(const ExchangeDelete& method) {
   if (method.exchange.empty()) return on_default_exchange();
   if (method.exchange.starts_with(kReservedPrefix)) return reserved("exchange", method.exchange);
-  const std::string name = talk_.peer.name_of(method.exchange);
-  if (Refusal no = talk_.check("delete an exchange", right::kOperate, name)) return no;
-  return talk_.change(
+  const std::string name = channel_.connection.name_of(method.exchange);
+  if (Refusal no = channel_.check("delete an exchange", right::kOperate, name)) return no;
+  return channel_.change(
       [=](const Topology& all) { return plan_exchange_deletion(all, name, method.if_unused); },
-      [this, method] { return talk_.answer(method.no_wait, ExchangeDeleteOk()); });
+      [this, method] { return channel_.answer(method.no_wait, ExchangeDeleteOk()); });
 }
 
 // ---- bindings ----
@@ -101,57 +102,57 @@ Refusal Declaring::on(const ExchangeDelete& method) {
 Refusal Declaring::on(const ExchangeBind& method) {
   return link_exchange(
       method.destination, {method.source, method.routing_key, method.arguments},
-      [this, no_wait = method.no_wait] { return talk_.answer(no_wait, ExchangeBindOk()); });
+      [this, no_wait = method.no_wait] { return channel_.answer(no_wait, ExchangeBindOk()); });
 }
 
 Refusal Declaring::on(const ExchangeUnbind& method) {
   return link_exchange(
       method.destination,
       {method.source, method.routing_key, method.arguments, /*is_wanted=*/false},
-      [this, no_wait = method.no_wait] { return talk_.answer(no_wait, ExchangeUnbindOk()); });
+      [this, no_wait = method.no_wait] { return channel_.answer(no_wait, ExchangeUnbindOk()); });
 }
 
 Refusal Declaring::on(const QueueBind& method) {
   return link_queue(
       method.queue, {method.exchange, method.routing_key, method.arguments},
-      [this, no_wait = method.no_wait] { return talk_.answer(no_wait, QueueBindOk()); });
+      [this, no_wait = method.no_wait] { return channel_.answer(no_wait, QueueBindOk()); });
 }
 
 Refusal Declaring::on(const QueueUnbind& method) {
   return link_queue(method.queue,
                     {method.exchange, method.routing_key, method.arguments, /*is_wanted=*/false},
-                    [this] { return talk_.send(QueueUnbindOk()); });
+                    [this] { return channel_.send(QueueUnbindOk()); });
 }
 
 Refusal Declaring::link_exchange(const std::string& destination, Link link,
                                  std::function<Refusal()> step) {
   if (destination.empty() || link.source.empty()) return on_default_exchange();
   v1::StoredBinding binding;
-  binding.set_destination(talk_.peer.name_of(destination));
+  binding.set_destination(channel_.connection.name_of(destination));
   binding.set_to_exchange(true);
-  if (Refusal no = talk_.check("bind to it", right::kProduce, binding.destination())) return no;
+  if (Refusal no = channel_.check("bind to it", right::kProduce, binding.destination())) return no;
   return change_link(std::move(binding), std::move(link), std::move(step));
 }
 
 Refusal Declaring::link_queue(const std::string& destination, Link link,
                               std::function<Refusal()> step) {
   if (link.source.empty()) return on_default_exchange();
-  if (destination.empty() && link.key.empty()) link.key = talk_.last_queue;
-  const Talk::Use use{"bind to it", right::kProduce | right::kOperate, !link.is_wanted};
-  return talk_.with_queue(destination, use,
-                          [this, link, step = std::move(step)](const QueuePtr& queue) {
-                            if (!queue) return step();
-                            v1::StoredBinding binding;
-                            binding.set_destination(queue->name);
-                            return change_link(std::move(binding), link, step);
-                          });
+  if (destination.empty() && link.key.empty()) link.key = channel_.last_queue;
+  const ChannelState::Use use{"bind to it", right::kProduce | right::kOperate, !link.is_wanted};
+  return channel_.with_queue(destination, use,
+                             [this, link, step = std::move(step)](const QueuePtr& queue) {
+                               if (!queue) return step();
+                               v1::StoredBinding binding;
+                               binding.set_destination(queue->name);
+                               return change_link(std::move(binding), link, step);
+                             });
 }
 
 Refusal Declaring::change_link(v1::StoredBinding binding, Link link,
                                std::function<Refusal()> step) {
-  binding.set_source(talk_.peer.name_of(link.source));
-  if (Refusal no = talk_.check("bind from it", right::kConsume, binding.source())) return no;
-  const Exchange* source = talk_.house.topology().exchange(binding.source());
+  binding.set_source(channel_.connection.name_of(link.source));
+  if (Refusal no = channel_.check("bind from it", right::kConsume, binding.source())) return no;
+  const Exchange* source = channel_.broker.topology().exchange(binding.source());
   const Value* match = link.arguments.find("x-match");
   if (source != nullptr && source->stored.type() == "headers" && match != nullptr &&
       !is_one_of(match->bytes, kMatchKinds))
@@ -159,28 +160,28 @@ Refusal Declaring::change_link(v1::StoredBinding binding, Link link,
   std::ranges::sort(link.arguments.fields);  // Their order does not make it another binding.
   binding.set_key(link.key);
   binding.set_arguments(link.arguments.bytes());
-  return talk_.change([binding, is_wanted = link.is_wanted](
-                          const Topology& all) { return plan_binding(all, binding, is_wanted); },
-                      std::move(step));
+  return channel_.change([binding, is_wanted = link.is_wanted](
+                             const Topology& all) { return plan_binding(all, binding, is_wanted); },
+                         std::move(step));
 }
 
 // ---- queues ----
 
 Refusal Declaring::on(const QueueDeclare& method) {
-  const Topology& topology = talk_.house.topology();
+  const Topology& topology = channel_.broker.topology();
   if (method.queue.starts_with(kReplyTo)) {  // A server asks whether its caller is still there.
-    if (method.queue != kReplyTo && !topology.queue(talk_.peer.name_of(method.queue)))
+    if (method.queue != kReplyTo && !topology.queue(channel_.connection.name_of(method.queue)))
       return {Code::kNotFound, "no " + quoted("queue", method.queue)};
-    return talk_.answer(method.no_wait, QueueDeclareOk{method.queue, 0, 1});
+    return channel_.answer(method.no_wait, QueueDeclareOk{method.queue, 0, 1});
   }
   if (method.passive) {
-    return talk_.with_queue(method.queue, {"declare a queue", right::kAny},
-                            std::bind_front(&Declaring::tell_declared, this, method));
+    return channel_.with_queue(method.queue, {"declare a queue", right::kAny},
+                               std::bind_front(&Declaring::tell_declared, this, method));
   }
-  v1::StoredQueue wanted =
-      talk_.new_queue(method.queue.empty() ? talk_.house.new_name("amq.gen-") : method.queue);
-  const std::string name = talk_.peer.name_of(wanted.name());
-  if (Refusal no = talk_.check("declare a queue", right::kAny, name)) return no;
+  v1::StoredQueue wanted = channel_.new_queue(
+      method.queue.empty() ? channel_.broker.new_name("amq.gen-") : method.queue);
+  const std::string name = channel_.connection.name_of(wanted.name());
+  if (Refusal no = channel_.check("declare a queue", right::kAny, name)) return no;
   const bool is_known = topology.queue(name) != nullptr;
   if (method.queue.starts_with(kReservedPrefix)) return reserved("queue", method.queue);
   QueueArguments arguments;
@@ -188,17 +189,17 @@ Refusal Declaring::on(const QueueDeclare& method) {
   wanted.set_durable(method.durable && !method.exclusive);
   wanted.set_auto_delete(method.auto_delete);
   wanted.set_arguments(method.arguments.bytes());
-  if (method.exclusive) *wanted.mutable_owner() = talk_.peer.holder;
-  talk_.peer.has_exclusive_queues |= method.exclusive;
+  if (method.exclusive) *wanted.mutable_owner() = channel_.connection.holder;
+  channel_.connection.has_exclusive_queues |= method.exclusive;
   if (is_known || method.queue.empty()) return declare(method, wanted, arguments);
   if (const auto deleted = topology.queues().find(name); deleted != topology.queues().end()) {
     if (!is_temporary(method, arguments)) return declare(method, wanted, arguments);
     // Its item is the last that tells of Baton's queue, which a temporary one does not use.
-    talk_.house.registry.change(
+    channel_.broker.registry.change(
         [rest = deleted->second](const Topology& all) {
           return plan_forgetting(all, *rest, /*remove=*/true);
         },
-        talk_.then([=, this](const Refusal&) { return declare(method, wanted, arguments); }));
+        channel_.then([=, this](const Refusal&) { return declare(method, wanted, arguments); }));
     return {};
   }
 
@@ -209,93 +210,95 @@ Refusal Declaring::on(const QueueDeclare& method) {
     queue.set_adopted(found.ok());
     return declare(method, queue, arguments);
   };
-  talk_.house.own->show_queue(name, talk_.then(adopt));
+  channel_.broker.own->show_queue(name, channel_.then(adopt));
   return {};
 }
 
 Refusal Declaring::declare(const QueueDeclare& method, v1::StoredQueue wanted,
                            const QueueArguments& arguments) {
-  House& house = talk_.house;
-  const std::string name = talk_.peer.name_of(wanted.name());
+  Broker& broker = channel_.broker;
+  const std::string name = channel_.connection.name_of(wanted.name());
   // Whoever may only use a queue does not decide what its owner has to declare.
-  const QueuePtr seen = house.topology().queue(name);
+  const QueuePtr seen = broker.topology().queue(name);
   const bool is_open = seen ? seen->stored.undeclared() : wanted.adopted();
   wanted.set_undeclared(is_open && !is_temporary(method, arguments) &&
                         arguments.differs_from({}).empty() &&
-                        talk_.check("declare a queue", right::kOperate, name));
-  const auto plan = house.queue_planner(name, wanted, is_temporary(method, arguments));
-  const auto check = [&house, caller = talk_.peer.caller, name, wanted, arguments] {
-    const QueuePtr known = house.topology().queue(name);
-    const bool is_batons = known || (wanted.adopted() && !house.topology().queues().contains(name));
+                        channel_.check("declare a queue", right::kOperate, name));
+  const auto plan = broker.queue_planner(name, wanted, is_temporary(method, arguments));
+  const auto check = [&broker, caller = channel_.connection.caller, name, wanted, arguments] {
+    const QueuePtr known = broker.topology().queue(name);
+    const bool is_batons =
+        known || (wanted.adopted() && !broker.topology().queues().contains(name));
     if (is_batons && arguments.differs_from({}).empty()) return Refusal();
-    Refusal no = house.check(caller, "declare a queue", right::kOperate, name);
+    Refusal no = broker.check(caller, "declare a queue", right::kOperate, name);
     if (no || !arguments.dead_letter_exchange) return no;
-    no = house.check(caller, "send its tasks elsewhere", right::kConsume, name);
+    no = broker.check(caller, "send its tasks elsewhere", right::kConsume, name);
     if (no) return no;
-    return check_target(house, caller, wanted.vhost(), *arguments.dead_letter_exchange,
+    return check_target(broker, caller, wanted.vhost(), *arguments.dead_letter_exchange,
                         arguments.dead_letter_routing_key);
   };
-  return talk_.change(guarded(plan, check), [this, method, name, id = wanted.id()]() -> Refusal {
-    const QueuePtr queue = talk_.house.topology().queue(name);
+  return channel_.change(guarded(plan, check), [this, method, name, id = wanted.id()]() -> Refusal {
+    const QueuePtr queue = channel_.broker.topology().queue(name);
     if (!queue) return {Code::kNotFound, quoted("queue", name) + " was deleted at once"};
     if (queue->stored.id() != id || queue->stored.adopted()) return tell_declared(method, queue);
-    talk_.last_queue = queue->stored.name();
-    return talk_.answer(method.no_wait, QueueDeclareOk{queue->stored.name(), 0, 0});
+    channel_.last_queue = queue->stored.name();
+    return channel_.answer(method.no_wait, QueueDeclareOk{queue->stored.name(), 0, 0});
   });
 }
 
 // Publishers declare too, and they can work without the center.
 Refusal Declaring::tell_declared(const QueueDeclare& method, const QueuePtr& queue) {
-  talk_.last_queue = queue->stored.name();
-  talk_.touch(queue);
+  channel_.last_queue = queue->stored.name();
+  channel_.touch(queue);
   if (method.no_wait) return {};
-  return talk_.count(
+  return channel_.count(
       queue, [this, queue, passive = method.passive](const Result<std::uint32_t>& ready) {
         if (!ready.ok() && passive) return Refusal::of(ready.status());
-        const QueuePtr now = talk_.house.topology().current(*queue);
-        return talk_.send(QueueDeclareOk{queue->stored.name(), ready.ok() ? ready.value() : 0,
-                                         now ? now->consumers() : 0});
+        const QueuePtr now = channel_.broker.topology().current(*queue);
+        return channel_.send(QueueDeclareOk{queue->stored.name(), ready.ok() ? ready.value() : 0,
+                                            now ? now->consumers() : 0});
       });
 }
 
 Refusal Declaring::on(const QueuePurge& method) {
   const auto purge = [this, no_wait = method.no_wait](const QueuePtr& queue) {
-    return talk_.count(queue, [this, queue, no_wait](const Result<std::uint32_t>& ready) {
+    return channel_.count(queue, [this, queue, no_wait](const Result<std::uint32_t>& ready) {
       if (!ready.ok()) return Refusal::of(ready.status());
-      const auto plan = [queue, user = talk_.peer.caller.user](const Topology& all) {
+      const auto plan = [queue, user = channel_.connection.caller.user](const Topology& all) {
         return plan_purge(all, *queue, user);
       };
-      return talk_.change(plan, [this, queue, no_wait, count = ready.value()] {
-        talk_.log_change("queue purged", *queue);
-        return talk_.answer(no_wait, QueuePurgeOk{count});
+      return channel_.change(plan, [this, queue, no_wait, count = ready.value()] {
+        channel_.log_change("queue purged", *queue);
+        return channel_.answer(no_wait, QueuePurgeOk{count});
       });
     });
   };
-  return talk_.with_queue(method.queue, {"purge a queue", right::kOperate}, purge);
+  return channel_.with_queue(method.queue, {"purge a queue", right::kOperate}, purge);
 }
 
 Refusal Declaring::on(const QueueDelete& method) {
   const auto remove = [this, method](const QueuePtr& queue) {
-    if (!queue) return talk_.answer(method.no_wait, QueueDeleteOk{0});
-    return talk_.count(
+    if (!queue) return channel_.answer(method.no_wait, QueueDeleteOk{0});
+    return channel_.count(
         queue,
         [this, method, queue](const Result<std::uint32_t>& ready) -> Refusal {
           if (!ready.ok()) return Refusal::of(ready.status());
           if (method.if_empty && ready.value() > 0)
             return {Code::kPreconditionFailed,
                     quoted("queue", queue->stored.name()) + " not empty"};
-          const auto plan = [method, queue, user = talk_.peer.caller.user](const Topology& all) {
+          const auto plan = [method, queue,
+                             user = channel_.connection.caller.user](const Topology& all) {
             return plan_queue_deletion(all, *queue, user, method.if_unused);
           };
-          return talk_.change(plan, [this, queue, method, count = ready.value()] {
-            talk_.log_change("queue removed", *queue);
-            return talk_.answer(method.no_wait, QueueDeleteOk{count});
+          return channel_.change(plan, [this, queue, method, count = ready.value()] {
+            channel_.log_change("queue removed", *queue);
+            return channel_.answer(method.no_wait, QueueDeleteOk{count});
           });
         },
         /*with_waiting=*/true);
   };
-  return talk_.with_queue(method.queue,
-                          {"delete a queue", right::kOperate, /*may_be_missing=*/true}, remove);
+  return channel_.with_queue(method.queue,
+                             {"delete a queue", right::kOperate, /*may_be_missing=*/true}, remove);
 }
 
 }  // namespace baton::amqp

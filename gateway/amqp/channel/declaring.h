@@ -1,13 +1,13 @@
 // Declaring: the methods of the classes `exchange` and `queue`.
 #pragma once
 
-#include "gateway/amqp/channel/talk.h"
+#include "gateway/amqp/channel/channel_state.h"
 
 namespace baton::amqp {
 
 class Declaring {
  public:
-  explicit Declaring(Talk& talk) : talk_(talk) {}
+  explicit Declaring(ChannelState& channel) : channel_(channel) {}
 
   Refusal on(const ExchangeDeclare& method);
   Refusal on(const ExchangeDelete& method);
@@ -34,7 +34,7 @@ class Declaring {
                   const QueueArguments& arguments);
   Refusal tell_declared(const QueueDeclare& method, const QueuePtr& queue);
 
-  Talk& talk_;
+  ChannelState& channel_;
 };
 
 }  // namespace baton::amqp

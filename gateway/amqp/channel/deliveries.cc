@@ -23,7 +23,7 @@ std::optional<Deliveries::Handed> Deliveries::hand_out(client::Receiver& receive
   // use began long ago, a restore has undone it.
   if (queue->is_pooled() && message.use > queue->stored.use()) {
     const bool is_undone =
-        std::cmp_less(message.use, talk_.house.loop.wall_now().ms - kHeardWithinMs);
+        std::cmp_less(message.use, channel_.broker.loop.wall_now().ms - kHeardWithinMs);
     return receiver.end(task.token, is_undone ? End::kAck : End::kUnseen), std::nullopt;
   }
   if (limit && returns > *limit) return end(open, End::kDead, kDeliveryLimit), std::nullopt;
@@ -31,7 +31,7 @@ std::optional<Deliveries::Handed> Deliveries::hand_out(client::Receiver& receive
   message.table().set("x-baton-task", Value::of_text(to_string(task.task)));
   message.table().set("x-baton-token",
                       Value::of_integer(static_cast<std::int64_t>(task.token.value())));
-  ++talk_.house.counts.delivered;
+  ++channel_.broker.counts.delivered;
   ++last_tag_;
   no_ack ? end(open, End::kAck, {}) : void(open_.emplace_hint(open_.end(), last_tag_, open));
   return Handed{last_tag_, task.attempt > 1, std::move(message)};
@@ -49,21 +49,21 @@ Refusal Deliveries::settle(std::uint64_t tag, bool multiple, End how) {
 }
 
 void Deliveries::end(const Open& open, End how, std::string_view reason) {
-  House& house = talk_.house;
-  Ticket ticket = talk_.peer.pending.ticket();
+  Broker& broker = channel_.broker;
+  Ticket ticket = channel_.connection.pending.ticket();
   if (how == End::kAck) {
     return open.receiver->end(open.token, how,
-                              [&house, ticket](const client::OperationResult& result) {
-                                house.counts.late_acks += result.status.ok() ? 0 : 1;
+                              [&broker, ticket](const client::OperationResult& result) {
+                                broker.counts.late_acks += result.status.ok() ? 0 : 1;
                               });
   }
   if (how == End::kRequeue && open.is_last_try) how = End::kDead, reason = kDeliveryLimit;
   // What a deleted queue has handed out must not come back into the next one of its name.
-  if (!house.topology().current(*open.queue)) how = End::kDead, reason = {};
-  const auto done = [&house, ticket, how, reason, queue = open.queue,
+  if (!broker.topology().current(*open.queue)) how = End::kDead, reason = {};
+  const auto done = [&broker, ticket, how, reason, queue = open.queue,
                      task = open.task](const client::OperationResult& result) {
     if (how == End::kDead && result.status.ok())
-      house.undertaker.bury(queue, {task, reason, ticket});
+      broker.dead_lettering.add(queue, {task, reason, ticket});
   };
   open.receiver->end(open.token, how, done,
                      std::string(reason.empty() ? "its queue was deleted" : reason));

@@ -7,7 +7,7 @@
 #include <string_view>
 
 #include "client/door/receiver.h"
-#include "gateway/amqp/channel/talk.h"
+#include "gateway/amqp/channel/channel_state.h"
 
 namespace baton::amqp {
 
@@ -20,7 +20,7 @@ class Deliveries {
     Message message;
   };
 
-  explicit Deliveries(Talk& talk) : talk_(talk) {}
+  explicit Deliveries(ChannelState& channel) : channel_(channel) {}
 
   // Returns nothing if the task is not for the client, and has then ended its claim. With `no_ack` it
   // is ended too. The receiver must live as long as it has open claims.
@@ -40,7 +40,7 @@ class Deliveries {
 
   void end(const Open& open, End how, std::string_view reason);
 
-  Talk& talk_;
+  ChannelState& channel_;
   std::uint64_t last_tag_ = 0;
   std::map<std::uint64_t, Open> open_;
 };

@@ -13,10 +13,11 @@ Refusal unfit(std::string why) { return {Code::kPreconditionFailed, std::move(wh
 
 }  // namespace
 
-Publishing::Publishing(Talk& talk) : talk_(talk), turns_(talk.house.loop, [this] { confirm(); }) {}
+Publishing::Publishing(ChannelState& channel)
+    : channel_(channel), turns_(channel.broker.loop, [this] { confirm(); }) {}
 
 void Publishing::stop() {
-  talk_.peer.unfinished_bytes -= std::exchange(body_bytes_, 0);
+  channel_.connection.unfinished_bytes -= std::exchange(body_bytes_, 0);
   stage_ = Stage::kIdle;
   message_ = {};
   outcomes_.clear();
@@ -24,7 +25,7 @@ void Publishing::stop() {
 
 Refusal Publishing::on(const ConfirmSelect& method) {
   confirms_ = true;
-  return talk_.answer(method.nowait, ConfirmSelectOk());
+  return channel_.answer(method.nowait, ConfirmSelectOk());
 }
 
 // ---- taking a message ----
@@ -41,7 +42,8 @@ Refusal Publishing::on_content(const Frame& frame) {
   if (frame.type == FrameType::kHeader && stage_ == Stage::kHeader) {
     const Refusal no = on_header(frame.payload);
     // py-amqp would open the channel again without confirms, and then wait for one for ever.
-    if (no && confirms_ && talk_.peer.is_py_amqp) talk_.peer.fail(no, BasicPublish::kId);
+    if (no && confirms_ && channel_.connection.is_py_amqp)
+      channel_.connection.fail(no, BasicPublish::kId);
     if (no) return no;
   } else if (frame.type == FrameType::kBody && stage_ == Stage::kBody) {
     if (frame.payload.size() > body_bytes_ - message_.body.size())
@@ -52,7 +54,7 @@ Refusal Publishing::on_content(const Frame& frame) {
             "a message is basic.publish, a header and its body, in this order"};
   }
   if (message_.body.size() < body_bytes_) return {};
-  talk_.peer.unfinished_bytes -= std::exchange(body_bytes_, 0);
+  channel_.connection.unfinished_bytes -= std::exchange(body_bytes_, 0);
   stage_ = Stage::kIdle;
   return publish(std::move(message_));
 }
@@ -68,34 +70,34 @@ Refusal Publishing::on_header(std::string_view payload) {
   }
   message_.properties.read(in);
   if (!in.at_end()) return {Code::kFrameError, "cannot read the properties, or their headers"};
-  if (const std::size_t most = talk_.house.options.manager.payload_bytes_max; size > most) {
+  if (const std::size_t most = channel_.broker.options.manager.payload_bytes_max; size > most) {
     return unfit("message size " + std::to_string(size) +
                  " is larger than this manager's --payload-max, " + std::to_string(most));
   }
   body_bytes_ = size;
-  talk_.peer.unfinished_bytes += size;
+  channel_.connection.unfinished_bytes += size;
   stage_ = Stage::kBody;
-  if (talk_.peer.unfinished_bytes <= kUnfinishedBytesMax) return {};
+  if (channel_.connection.unfinished_bytes <= kUnfinishedBytesMax) return {};
   return {Code::kResourceError, "the channels of a connection may have begun 64 MiB of messages"};
 }
 
 // To the default exchange, a message needs the right on each queue that it names. The name of a reply
 // queue cannot be guessed, so any producer or consumer that knows it may answer.
 Refusal Publishing::check_rights(const Message& message) const {
-  const Peer& peer = talk_.peer;
+  const ConnectionState& connection = channel_.connection;
   if (message.exchange.empty()) {
-    if (peer.caller.has_everywhere({.what = {}, .any_of = right::kProduce})) return {};
+    if (connection.caller.has_everywhere({.what = {}, .any_of = right::kProduce})) return {};
     for (const std::string& key : message.routing_keys()) {
       Refusal no = key.starts_with(kReplyTo)
-                       ? talk_.check_anywhere("reply", right::kProduce | right::kConsume)
-                       : talk_.check("publish", right::kProduce, peer.name_of(key));
+                       ? channel_.check_anywhere("reply", right::kProduce | right::kConsume)
+                       : channel_.check("publish", right::kProduce, connection.name_of(key));
       if (no) return no;
     }
     return {};
   }
-  const std::string name = peer.name_of(message.exchange);
-  if (Refusal no = talk_.check("publish", right::kProduce, name)) return no;
-  const Exchange* exchange = talk_.house.topology().exchange(name);
+  const std::string name = connection.name_of(message.exchange);
+  if (Refusal no = channel_.check("publish", right::kProduce, name)) return no;
+  const Exchange* exchange = channel_.broker.topology().exchange(name);
   if (exchange == nullptr) return {Code::kNotFound, "no " + quoted("exchange", message.exchange)};
   if (!exchange->stored.internal()) return {};
   return {Code::kAccessRefused,
@@ -107,12 +109,12 @@ Refusal Publishing::check_properties(Message& message) const {
   if (properties.expiration && !parse_expiration(*properties.expiration))
     return unfit("invalid " + quoted("expiration", *properties.expiration) +
                  ": it is milliseconds, up to 10 years");
-  const std::string& user = talk_.peer.caller.user;
+  const std::string& user = channel_.connection.caller.user;
   if (properties.user_id && *properties.user_id != (user.empty() ? "guest" : user))
     return unfit(quoted("user_id", *properties.user_id) + " is not the user that has logged in");
   if (properties.reply_to == kReplyTo) {
-    if (talk_.reply_queue.empty()) return unfit("fast reply consumer does not exist");
-    properties.reply_to = talk_.reply_queue;
+    if (channel_.reply_queue.empty()) return unfit("fast reply consumer does not exist");
+    properties.reply_to = channel_.reply_queue;
   }
   if (!properties.headers) return {};
   for (const std::string name : {"CC", "BCC"}) {
@@ -129,8 +131,8 @@ Refusal Publishing::check_properties(Message& message) const {
 Refusal Publishing::publish(Message message) {
   if (Refusal no = check_rights(message)) return no;
   if (Refusal no = check_properties(message)) return no;
-  House& house = talk_.house;
-  std::vector<QueuePtr> queues = house.registry.route(talk_.peer.vhost, message);
+  Broker& broker = channel_.broker;
+  std::vector<QueuePtr> queues = broker.registry.route(channel_.connection.vhost, message);
   std::string key;
   if (std::optional<Table>& headers = message.properties.headers) {
     headers->erase("BCC");
@@ -139,19 +141,19 @@ Refusal Publishing::publish(Message message) {
   if (confirms_) outcomes_.push_back(Outcome::kOpen);
   const std::uint64_t number = confirms_ ? confirmed_ + outcomes_.size() : 0;
   if (queues.empty()) {
-    ++house.counts.unroutable;
+    ++broker.counts.unroutable;
     on_outcome(number, {});
     const BasicReturn returned{static_cast<std::uint16_t>(Code::kNoRoute),
                                Refusal{Code::kNoRoute}.text(), message.exchange,
                                message.routing_key};
-    return mandatory_ ? talk_.send(returned, &message) : Refusal();
+    return mandatory_ ? channel_.send(returned, &message) : Refusal();
   }
   std::string headers = message.headers();
-  const auto tell = talk_.while_open(std::bind_front(&Publishing::on_outcome, this, number));
-  talk_.peer.outbox->post(
+  const auto tell = channel_.while_open(std::bind_front(&Publishing::on_outcome, this, number));
+  channel_.connection.outbox->post(
       std::move(message), std::move(headers), std::move(queues), std::move(key),
-      [&house, tell, ticket = talk_.peer.pending.ticket()](const Status& status) {
-        ++(status.ok() ? house.counts.published : house.counts.failed);
+      [&broker, tell, ticket = channel_.connection.pending.ticket()](const Status& status) {
+        ++(status.ok() ? broker.counts.published : broker.counts.failed);
         tell(status);
       });
   return {};
@@ -165,7 +167,7 @@ void Publishing::on_outcome(std::uint64_t number, const Status& status) {
     outcomes_[number - confirmed_ - 1] = status.ok() ? Outcome::kAck : Outcome::kNack;
     turns_.soon();
   } else if (!status.ok() && status.code() != ErrorCode::kConflict) {
-    talk_.refuse(Refusal::of({status.code(), "a message was not stored: " + status.message()}));
+    channel_.refuse(Refusal::of({status.code(), "a message was not stored: " + status.message()}));
   }
 }
 
@@ -176,8 +178,8 @@ void Publishing::confirm() {
     for (; !outcomes_.empty() && outcomes_.front() == outcome; ++confirmed_) outcomes_.pop_front();
     const bool multiple = confirmed_ > first;
     outcome == Outcome::kAck
-        ? talk_.peer.send(talk_.number, BasicAck{confirmed_, multiple})
-        : talk_.peer.send(talk_.number, BasicNack{confirmed_, multiple, false});
+        ? channel_.connection.send(channel_.number, BasicAck{confirmed_, multiple})
+        : channel_.connection.send(channel_.number, BasicNack{confirmed_, multiple, false});
   }
 }
 

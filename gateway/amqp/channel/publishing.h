@@ -5,13 +5,13 @@
 #include <deque>
 #include <optional>
 
-#include "gateway/amqp/channel/talk.h"
+#include "gateway/amqp/channel/channel_state.h"
 
 namespace baton::amqp {
 
 class Publishing {
  public:
-  explicit Publishing(Talk& talk);
+  explicit Publishing(ChannelState& channel);
   ~Publishing() { stop(); }
   Publishing(const Publishing&) = delete;
   Publishing& operator=(const Publishing&) = delete;
@@ -36,7 +36,7 @@ class Publishing {
   Refusal publish(Message message);
   void on_outcome(std::uint64_t number, const Status& status);
 
-  Talk& talk_;
+  ChannelState& channel_;
   Stage stage_ = Stage::kIdle;
   Message message_;
   bool mandatory_ = false;

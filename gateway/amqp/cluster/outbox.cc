@@ -42,16 +42,16 @@ void Outbox::feed() {
     }
     if (tasks_ >= kOutboxTasksMax || bytes_ >= kOutboxBytesMax) break;
     const QueuePtr& queue = posting->queues[posting->next];
-    Rooms::Verdict room = Rooms::Verdict::kTaken;
-    if (Rooms::limits(*queue)) {
-      room = rooms_.take(queue, posting->arrived, [self = shared_from_this()] {
+    LengthLimits::Verdict room = LengthLimits::Verdict::kTaken;
+    if (LengthLimits::limits(*queue)) {
+      room = length_limits_.take(queue, posting->arrived, [self = shared_from_this()] {
         self->is_held_ = false;
         self->feed();
       });
     }
-    if (room == Rooms::Verdict::kWait) return;
+    if (room == LengthLimits::Verdict::kWait) return;
     ++posting->next;
-    if (room == Rooms::Verdict::kTaken) {
+    if (room == LengthLimits::Verdict::kTaken) {
       produce(posting, queue);
       continue;
     }
@@ -83,7 +83,7 @@ void Outbox::produce(const std::shared_ptr<Posting>& posting, const QueuePtr& qu
       [self = shared_from_this(), posting, queue, bytes](const client::ProduceOutcome& outcome) {
         --self->tasks_;
         self->bytes_ -= bytes;
-        if (Rooms::limits(*queue)) self->rooms_.settled(queue);
+        if (LengthLimits::limits(*queue)) self->length_limits_.settled(queue);
         self->feed();
         settle(*posting, outcome.status);
       });

@@ -11,8 +11,8 @@
 #include <string>
 #include <vector>
 
+#include "gateway/amqp/cluster/length_limits.h"
 #include "gateway/amqp/cluster/logins.h"
-#include "gateway/amqp/cluster/rooms.h"
 #include "gateway/amqp/routing/registry.h"
 
 namespace baton::amqp {
@@ -23,8 +23,8 @@ class Outbox : public std::enable_shared_from_this<Outbox> {
   using Done = std::function<void(const Status&)>;
 
   // The referenced objects must outlive the login.
-  Outbox(Loop& loop, Registry& registry, Rooms& rooms, LoginPtr login)
-      : loop_(loop), registry_(registry), rooms_(rooms), login_(std::move(login)) {}
+  Outbox(Loop& loop, Registry& registry, LengthLimits& length_limits, LoginPtr login)
+      : loop_(loop), registry_(registry), length_limits_(length_limits), login_(std::move(login)) {}
 
   // `headers` are the message's. `key` is the idempotency key, or empty. `done` may run inside the call.
   void post(Message message, std::string headers, std::vector<QueuePtr> queues, std::string key,
@@ -57,7 +57,7 @@ class Outbox : public std::enable_shared_from_this<Outbox> {
 
   Loop& loop_;
   Registry& registry_;
-  Rooms& rooms_;
+  LengthLimits& length_limits_;
   const LoginPtr login_;
   std::deque<std::shared_ptr<Posting>> waiting_;
   std::size_t tasks_ = 0;  // in flight

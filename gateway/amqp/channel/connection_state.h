@@ -1,4 +1,4 @@
-// Peer: what the channels of one connection share, and the sending of their frames.
+// ConnectionState: what the channels of one connection share, and the sending of their frames.
 #pragma once
 
 #include <cstddef>
@@ -7,14 +7,14 @@
 #include <memory>
 #include <string>
 
-#include "gateway/amqp/chores/house.h"
+#include "gateway/amqp/broker/broker.h"
 #include "gateway/amqp/routing/names.h"
 #include "gateway/amqp/wire/frames.h"
 #include "gateway/byte_stream.h"
 
 namespace baton::amqp {
 
-struct Peer {
+struct ConnectionState {
   // Beyond this much unread output, nothing is delivered.
   static constexpr std::size_t kBehindBytes = std::size_t{1} << 20;
   // And beyond this, no frame is handled. A client that does not read while it publishes must get far,
@@ -42,7 +42,7 @@ struct Peer {
     return baton_name(vhost, client_name);
   }
 
-  House& house;
+  Broker& broker;
   const std::shared_ptr<ByteStream> stream;
   v1::Holder holder;  // as the owner of exclusive queues
   Pending pending;

@@ -1,7 +1,7 @@
-// Undertaker: publishes dead tasks to their queue's dead-letter exchange, and then discards them.
+// DeadLettering: publishes dead tasks to their queue's dead-letter exchange, and then discards them.
 //
 // The task's id is the idempotency key, so it does no harm if two doors do this at once, or one does
-// it again after a crash. What fails stays dead, and the Janitor brings it back.
+// it again after a crash. What fails stays dead, and Maintenance brings it back.
 #pragma once
 
 #include <cstdint>
@@ -17,7 +17,7 @@
 
 namespace baton::amqp {
 
-class Undertaker {
+class DeadLettering {
  public:
   struct Dead {
     TaskId task;
@@ -27,15 +27,15 @@ class Undertaker {
 
   // The referenced objects must outlive this one. The login is its own, because reading the payload
   // of a manager that is down delays all other questions.
-  Undertaker(Loop& loop, Logger& logger, Registry& registry, Rooms& rooms,
-             std::unique_ptr<Login> login);
+  DeadLettering(Loop& loop, Logger& logger, Registry& registry, LengthLimits& length_limits,
+                std::unique_ptr<Login> login);
 
   // An adopted queue keeps its dead tasks for an operator, unless it has an exchange for them.
   [[nodiscard]] static bool cares_for(const Queue& queue) {
     return !queue.stored.adopted() || queue.arguments.dead_letter_exchange;
   }
-  void bury(const QueuePtr& queue, Dead dead);
-  // Buries all that are dead in the queue, unless it is at work there.
+  void add(const QueuePtr& queue, Dead dead);
+  // Adds all that are dead in the queue, unless it is at work there.
   void search(const QueuePtr& queue);
 
   [[nodiscard]] std::uint64_t published() const { return published_; }
@@ -57,7 +57,7 @@ class Undertaker {
   };
 
   Job& job_of(const QueuePtr& queue);
-  void go_on(Job& job);
+  void start_next_batch(Job& job);
   void on_slow(Batch& batch);
   void warn(const Batch& batch, const Status& why);
   void list(Job& job);
@@ -68,7 +68,7 @@ class Undertaker {
   Loop& loop_;
   Logger& logger_;
   Registry& registry_;
-  Rooms& rooms_;
+  LengthLimits& length_limits_;
   const std::unique_ptr<Login> login_;
   std::map<std::uint64_t, Job> jobs_;  // By the queue's id. Each has one step under way.
   std::uint64_t published_ = 0;

@@ -1,4 +1,4 @@
-// Subscribers: the consumers at this door, which it keeps on record in the items of their queues.
+// Consumers: the consumers at this door, which it keeps on record in the items of their queues.
 //
 // That is how other doors count them, and how auto-delete and exclusive consumers work everywhere.
 #pragma once
@@ -13,12 +13,12 @@
 
 namespace baton::amqp {
 
-class Subscribers {
+class Consumers {
  public:
   using Id = std::uint64_t;
 
   // `door` returns the manager's name and the door's life.
-  Subscribers(Registry& registry, std::function<v1::Holder()> door)
+  Consumers(Registry& registry, std::function<v1::Holder()> door)
       : registry_(registry), door_(std::move(door)) {}
 
   // Fails if an exclusive consumer here is in the way; record() finds those elsewhere. `on_gone` runs
@@ -28,7 +28,7 @@ class Subscribers {
   // Brings the queue's item up to date.
   void record(const QueuePtr& queue, Registry::Done done);
   // Call it when the queue was written, or its record may be wrong.
-  void review(const std::string& name);
+  void reconcile(const std::string& name);
 
  private:
   using Key = std::pair<std::string, std::uint64_t>;  // the queue's name and id

@@ -1,4 +1,4 @@
-#include "gateway/amqp/chores/janitor.h"
+#include "gateway/amqp/broker/maintenance.h"
 
 #include <algorithm>
 #include <utility>
@@ -11,18 +11,19 @@ namespace {
 // The center takes a manager for down within a second. Its clients may be back before this is over.
 constexpr Duration kManagerGoneAfter = std::chrono::seconds(3);
 // For void bindings, and for the dead tasks of a door that died before it had discarded them.
-constexpr Duration kJanitorSweepsEvery = std::chrono::seconds(10);
+constexpr Duration kMaintenanceSweepsEvery = std::chrono::seconds(10);
 // Baton's queue may be in use by others. Then it stays, with what is claimed at that time.
 constexpr Duration kRemovalTriedFor = std::chrono::seconds(20);
 // A message that is due before its queue expires must still become a dead letter.
 constexpr Duration kDeathsLate = std::chrono::seconds(2);
-constexpr int kRestPerRound = 4;                               // times as long as the round took
-constexpr Duration kJanitorRestMax = std::chrono::seconds(1);  // It may have waited for the center.
+constexpr int kRestPerRound = 4;  // times as long as the round took
+constexpr Duration kMaintenanceRestMax =
+    std::chrono::seconds(1);  // It may have waited for the center.
 constexpr std::uint32_t kQueuesListedAtOnce = 1000;
 
 bool needs_watching(const Queue& queue) {
   return queue.arguments.dead_letter_exchange ||
-         (queue.arguments.max_length && !Rooms::limits(queue));
+         (queue.arguments.max_length && !LengthLimits::limits(queue));
 }
 
 std::uint64_t surplus_of(const Queue& queue, const client::QueueInfo& info) {
@@ -37,7 +38,7 @@ Duration touch_interval(const Queue& queue) {
                             std::chrono::minutes(1));
 }
 
-void Janitor::tick() {
+void Maintenance::tick() {
   const MonoTime now = parts_.loop.now();
   if (!parts_.registry.is_current()) {
     current_since_ = now;
@@ -54,13 +55,13 @@ void Janitor::tick() {
   }
   const bool sweeps = leads_ && now >= next_sweep_;
   if (sweeps) {
-    next_sweep_ = now + kJanitorSweepsEvery;
+    next_sweep_ = now + kMaintenanceSweepsEvery;
     parts_.registry.change(plan_sweep);
   }
   to_count_.clear();
   for (const auto& [name, queue] : parts_.registry.topology().queues()) {
     tend(queue, door, sweeps);
-    const bool is_due = sweeps && Undertaker::cares_for(*queue);
+    const bool is_due = sweeps && DeadLettering::cares_for(*queue);
     if (leads_ && !queue->stored.deleted() && (is_due || needs_watching(*queue)))
       to_count_[queue->tasks] = queue;
   }
@@ -69,7 +70,7 @@ void Janitor::tick() {
 
 // ---- what the items tell ----
 
-bool Janitor::is_gone(const v1::Holder& holder, const v1::Holder& door) const {
+bool Maintenance::is_gone(const v1::Holder& holder, const v1::Holder& door) const {
   if (holder.manager() == door.manager()) {
     return holder.life() != door.life() ||
            (holder.connection() != 0 && !parts_.is_open(holder.connection()));
@@ -78,7 +79,7 @@ bool Janitor::is_gone(const v1::Holder& holder, const v1::Holder& door) const {
   return leads_ && up != up_at_.end() && began_ - up->second > kManagerGoneAfter;
 }
 
-void Janitor::tend(const QueuePtr& queue, const v1::Holder& door, bool sweeps) {
+void Maintenance::tend(const QueuePtr& queue, const v1::Holder& door, bool sweeps) {
   const MonoTime now = parts_.loop.now();
   const auto gone = [this, door](const v1::Holder& holder) { return is_gone(holder, door); };
   bool needs_clearing = false;
@@ -89,7 +90,7 @@ void Janitor::tend(const QueuePtr& queue, const v1::Holder& door, bool sweeps) {
   if (queue->stored.has_owner()) look_at(queue->stored.owner());
   for (const v1::Holder& holder : queue->stored.consumers()) {
     look_at(holder);
-    if (holder.life() == door.life()) parts_.subscribers.review(queue->name);
+    if (holder.life() == door.life()) parts_.consumers.reconcile(queue->name);
   }
   if (needs_clearing)
     parts_.registry.change(
@@ -97,14 +98,14 @@ void Janitor::tend(const QueuePtr& queue, const v1::Holder& door, bool sweeps) {
   if (!leads_) return;
   if (queue->stored.deleted()) {
     if (now - queue->written_at < 2 * kRemovalTriedFor || sweeps)
-      parts_.login.show_queue(queue->name, std::bind_front(&Janitor::forget, this, queue));
+      parts_.login.show_queue(queue->name, std::bind_front(&Maintenance::forget, this, queue));
     return;
   }
   if (!queue->arguments.dead_letter_exchange) expire_if_unused(queue, Duration(0));
 }
 
 // Time without a center does not count: nobody could use the queue, and its messages did not expire.
-void Janitor::expire_if_unused(const QueuePtr& queue, Duration grace) {
+void Maintenance::expire_if_unused(const QueuePtr& queue, Duration grace) {
   const std::optional<std::int64_t> expires = queue->arguments.expires;
   const Duration unused = began_ - std::max(queue->written_at, current_since_);
   if (expires && queue->consumers() == 0 &&
@@ -114,7 +115,7 @@ void Janitor::expire_if_unused(const QueuePtr& queue, Duration grace) {
 
 // Late publishes and releases may have refilled the queue. For a while they are purged, unless the
 // queue was adopted. After that they count as the tasks of others, and the queue stays for them.
-void Janitor::forget(const QueuePtr& deleted, const Result<client::QueueDetail>& told) {
+void Maintenance::forget(const QueuePtr& deleted, const Result<client::QueueDetail>& told) {
   const Duration age = parts_.loop.now() - deleted->written_at;
   const auto plan = [this, deleted](bool remove) {
     parts_.registry.change(
@@ -124,7 +125,7 @@ void Janitor::forget(const QueuePtr& deleted, const Result<client::QueueDetail>&
   const client::QueueInfo& info = told.value().info;
   const bool is_own = !deleted->stored.adopted();
   if (is_own && info.dead > 0) {  // Its last dead letters may be under way at another door.
-    if (age > kManagerGoneAfter) parts_.undertaker.search(deleted);
+    if (age > kManagerGoneAfter) parts_.dead_lettering.search(deleted);
   } else if (age > kRemovalTriedFor) {
     // The last try comes first, and the second plan finds nothing to do if that has worked.
     if (!is_own || info.claimed == 0) plan(/*remove=*/true), plan(/*remove=*/false);
@@ -135,7 +136,7 @@ void Janitor::forget(const QueuePtr& deleted, const Result<client::QueueDetail>&
   }
 }
 
-void Janitor::clear_connection(std::uint64_t connection, const Ticket& ticket) {
+void Maintenance::clear_connection(std::uint64_t connection, const Ticket& ticket) {
   const std::uint64_t life = parts_.door().life();
   for (const auto& [name, queue] : parts_.registry.topology().queues()) {
     const v1::Holder& owner = queue->stored.owner();
@@ -149,11 +150,11 @@ void Janitor::clear_connection(std::uint64_t connection, const Ticket& ticket) {
 // ---- what the counts tell ----
 
 // A page begins at the next queue of interest, so the queues of others cost little.
-void Janitor::count(const std::string& cursor) {
+void Maintenance::count(const std::string& cursor) {
   const auto next = to_count_.lower_bound(cursor);
   if (next == to_count_.end()) {
     const MonoTime now = parts_.loop.now();
-    next_round_ = now + std::min(kRestPerRound * (now - began_), kJanitorRestMax);
+    next_round_ = now + std::min(kRestPerRound * (now - began_), kMaintenanceRestMax);
     is_busy_ = false;
     return;
   }
@@ -169,19 +170,20 @@ void Janitor::count(const std::string& cursor) {
   parts_.login.admin().list_queues("", kQueuesListedAtOnce, next->first, kAskTimeout, on_page);
 }
 
-void Janitor::on_count(const QueuePtr& queue, const client::QueueInfo& info) {
+void Maintenance::on_count(const QueuePtr& queue, const client::QueueInfo& info) {
   if (!parts_.registry.topology().current(*queue)) return;
-  if (info.dead > 0 && Undertaker::cares_for(*queue)) parts_.undertaker.search(queue);
+  if (info.dead > 0 && DeadLettering::cares_for(*queue)) parts_.dead_lettering.search(queue);
   if (info.dead == 0 && queue->arguments.dead_letter_exchange) expire_if_unused(queue, kDeathsLate);
   const std::uint64_t surplus = surplus_of(*queue, info);
-  if (surplus == 0 || Rooms::limits(*queue) || trimming_.contains(queue->stored.id())) return;
+  if (surplus == 0 || LengthLimits::limits(*queue) || trimming_.contains(queue->stored.id()))
+    return;
   trimming_[queue->stored.id()] = std::make_unique<client::Receiver>(
       parts_.login.sessions(), "amqp x-max-length", client::Receiver::Events());
   trim(queue, surplus);
 }
 
 // It claims the surplus, because only the ledger knows which tasks are at the head.
-void Janitor::trim(const QueuePtr& queue, std::uint64_t surplus) {
+void Maintenance::trim(const QueuePtr& queue, std::uint64_t surplus) {
   client::Receiver& receiver = *trimming_.at(queue->stored.id());
   receiver.take(queue->tasks, surplus, [this, queue, surplus, &receiver] {
     std::uint64_t taken = 0;
@@ -189,7 +191,7 @@ void Janitor::trim(const QueuePtr& queue, std::uint64_t surplus) {
     while (const auto task = is_current ? receiver.next() : std::nullopt) {
       ++taken;
       const auto on_dead = [this, queue, id = task->task](const client::OperationResult& result) {
-        if (result.status.ok()) parts_.undertaker.bury(queue, {id, kMaxLength});
+        if (result.status.ok()) parts_.dead_lettering.add(queue, {id, kMaxLength});
       };
       receiver.end(task->token, client::Receiver::End::kDead, on_dead, std::string(kMaxLength));
     }

@@ -1,4 +1,4 @@
-// House: the parts that all connections of one door share. Each uses only those above it.
+// Broker: the parts that all connections of one door share. Each uses only those above it.
 #pragma once
 
 #include <algorithm>
@@ -6,26 +6,26 @@
 #include <memory>
 #include <utility>
 
-#include "gateway/amqp/chores/janitor.h"
+#include "gateway/amqp/broker/maintenance.h"
 #include "gateway/amqp/cluster/door_options.h"
 #include "gateway/amqp/routing/names.h"
 
 namespace baton::amqp {
 
-struct House {
+struct Broker {
   // `on_queue` hears of each queue that is written.
-  House(Loop& own_loop, Logger& own_logger, DoorOptions own_options, Closure on_queue,
-        std::function<bool(std::uint64_t connection)> is_open)
+  Broker(Loop& own_loop, Logger& own_logger, DoorOptions own_options, Closure on_queue,
+         std::function<bool(std::uint64_t connection)> is_open)
       : loop(own_loop),
         logger(own_logger),
         options(std::move(own_options)),
         registry(loop, options.catalog,
                  [this, on_queue = std::move(on_queue)](const std::string& name) {
-                   subscribers.review(name);
+                   consumers.reconcile(name);
                    on_queue();
                  }),
-        janitor({loop, registry, subscribers, undertaker, *own, [this] { return holder(); },
-                 options.manager.others_up, std::move(is_open)}) {}
+        maintenance({loop, registry, consumers, dead_lettering, *own, [this] { return holder(); },
+                     options.manager.others_up, std::move(is_open)}) {}
 
   [[nodiscard]] const Topology& topology() const { return registry.topology(); }
   [[nodiscard]] v1::Holder holder() const {
@@ -78,12 +78,12 @@ struct House {
   Random random{options.manager.seed};
   const std::uint64_t life = random.next() | 1;
   Registry registry;
-  Subscribers subscribers{registry, [this] { return holder(); }};
+  Consumers consumers{registry, [this] { return holder(); }};
   Logins logins{loop, logger, options.manager, random};
   const std::unique_ptr<Login> own = logins.open_own();
-  Rooms rooms{loop, *own};
-  Undertaker undertaker{loop, logger, registry, rooms, logins.open_own()};
-  Janitor janitor;
+  LengthLimits length_limits{loop, *own};
+  DeadLettering dead_lettering{loop, logger, registry, length_limits, logins.open_own()};
+  Maintenance maintenance;
 };
 
 }  // namespace baton::amqp

@@ -1,4 +1,4 @@
-#include "gateway/amqp/chores/undertaker.h"
+#include "gateway/amqp/broker/dead_lettering.h"
 
 #include <utility>
 
@@ -16,27 +16,31 @@ constexpr Duration kWarnOfTroubleEvery = std::chrono::minutes(1);
 
 }  // namespace
 
-Undertaker::Undertaker(Loop& loop, Logger& logger, Registry& registry, Rooms& rooms,
-                       std::unique_ptr<Login> login)
-    : loop_(loop), logger_(logger), registry_(registry), rooms_(rooms), login_(std::move(login)) {}
+DeadLettering::DeadLettering(Loop& loop, Logger& logger, Registry& registry,
+                             LengthLimits& length_limits, std::unique_ptr<Login> login)
+    : loop_(loop),
+      logger_(logger),
+      registry_(registry),
+      length_limits_(length_limits),
+      login_(std::move(login)) {}
 
-Undertaker::Job& Undertaker::job_of(const QueuePtr& queue) {
+DeadLettering::Job& DeadLettering::job_of(const QueuePtr& queue) {
   const auto [at, is_new] = jobs_.try_emplace(queue->stored.id(), Job{queue, {}, {}});
-  if (is_new) loop_.post(gate_.on_loop([this, &job = at->second] { go_on(job); }));
+  if (is_new) loop_.post(gate_.on_loop([this, &job = at->second] { start_next_batch(job); }));
   return at->second;
 }
 
-void Undertaker::bury(const QueuePtr& queue, Dead dead) {
+void DeadLettering::add(const QueuePtr& queue, Dead dead) {
   Job& job = job_of(queue);
   if (job.is_slow) dead.ticket = {};
   if (job.dead.size() < kDeadKeptMax) job.dead.push_back(std::move(dead));
 }
 
-void Undertaker::search(const QueuePtr& queue) {
+void DeadLettering::search(const QueuePtr& queue) {
   if (!jobs_.contains(queue->stored.id())) job_of(queue).cursor = "";
 }
 
-void Undertaker::go_on(Job& job) {
+void DeadLettering::start_next_batch(Job& job) {
   const QueuePtr now = registry_.topology().current(*job.queue);
   if (now) job.queue = now;
   // An old copy of the catalog may lack the binding that would take them.
@@ -60,20 +64,20 @@ void Undertaker::go_on(Job& job) {
 }
 
 // Those who have rejected the messages must not wait with them.
-void Undertaker::on_slow(Batch& batch) {
+void DeadLettering::on_slow(Batch& batch) {
   batch.job.is_slow = true;
   for (Dead& dead : batch.dead) dead.ticket = {};
   for (Dead& dead : batch.job.dead) dead.ticket = {};
   warn(batch, {ErrorCode::kRetryLater, "a queue that they go to is full, or a manager is away"});
 }
 
-void Undertaker::warn(const Batch& batch, const Status& why) {
+void DeadLettering::warn(const Batch& batch, const Status& why) {
   if (loop_.now() < warn_from_) return;
   warn_from_ = loop_.now() + kWarnOfTroubleEvery;
   logger_.warn("dead letters wait", {kv("queue", batch.job.queue->name), kv("status", why)});
 }
 
-void Undertaker::list(Job& job) {
+void DeadLettering::list(Job& job) {
   const auto on_page = [this, &job](const Result<client::TaskPage>& page) {
     job.cursor.reset();
     // The tasks may be those of its successor.
@@ -84,13 +88,13 @@ void Undertaker::list(Job& job) {
         job.dead.push_back({task.task, death_reason(task.reason)});
       if (!page.value().next.empty()) job.cursor = page.value().next;
     }
-    go_on(job);
+    start_next_batch(job);
   };
   login_->admin().list_tasks(job.queue->tasks, client::TaskState::kDead, kDeadListedAtOnce,
                              job.cursor.value_or(""), kAskTimeout, on_page);
 }
 
-void Undertaker::read(const std::shared_ptr<Batch>& batch) {
+void DeadLettering::read(const std::shared_ptr<Batch>& batch) {
   batch->contents.resize(batch->open = batch->dead.size());
   for (std::size_t i = 0; i < batch->dead.size(); ++i) {
     const auto on_content = [this, batch, i](Result<client::TaskContent> content) {
@@ -105,11 +109,11 @@ void Undertaker::read(const std::shared_ptr<Batch>& batch) {
   }
 }
 
-void Undertaker::publish(const std::shared_ptr<Batch>& batch) {
+void DeadLettering::publish(const std::shared_ptr<Batch>& batch) {
   const Queue& queue = *batch->job.queue;
   // One for all would let a full queue hold up the dead letters that go elsewhere.
-  const auto outbox =
-      std::make_shared<Outbox>(loop_, registry_, rooms_, LoginPtr(LoginPtr(), login_.get()));
+  const auto outbox = std::make_shared<Outbox>(loop_, registry_, length_limits_,
+                                               LoginPtr(LoginPtr(), login_.get()));
   batch->open = 1;
   for (std::size_t i = 0; i < batch->dead.size(); ++i) {
     std::optional<client::TaskContent>& content = batch->contents[i];
@@ -133,12 +137,12 @@ void Undertaker::publish(const std::shared_ptr<Batch>& batch) {
   if (--batch->open == 0) discard(batch);
 }
 
-void Undertaker::discard(const std::shared_ptr<Batch>& batch) {
+void DeadLettering::discard(const std::shared_ptr<Batch>& batch) {
   if (!batch->trouble.ok()) warn(*batch, batch->trouble);
   const auto next = [this, batch] {
     batch->dead.clear();
     loop_.call_after(batch->trouble.ok() ? Duration(0) : kRestAfterTrouble,
-                     gate_.on_loop([this, &job = batch->job] { go_on(job); }));
+                     gate_.on_loop([this, &job = batch->job] { start_next_batch(job); }));
   };
   if (batch->to_discard.empty()) return next();
   login_->admin().act(TaskAction::kDiscard, batch->to_discard, "", kAskTimeout,

@@ -1,4 +1,4 @@
-// Janitor: does what no client asks for.
+// Maintenance: does what no client asks for.
 //
 // Every door clears what its own manager has left behind. The one at the first manager that is up also
 // clears up after dead managers, expires queues, trims long ones, and finds dead tasks. Two may do so
@@ -12,21 +12,21 @@
 #include <string>
 
 #include "client/door/receiver.h"
-#include "gateway/amqp/chores/undertaker.h"
-#include "gateway/amqp/cluster/subscribers.h"
+#include "gateway/amqp/broker/dead_lettering.h"
+#include "gateway/amqp/cluster/consumers.h"
 
 namespace baton::amqp {
 
 // A queue with x-expires is written again when it is used, but at most this often.
 Duration touch_interval(const Queue& queue);
 
-class Janitor {
+class Maintenance {
  public:
   struct Parts {
     Loop& loop;
     Registry& registry;
-    Subscribers& subscribers;
-    Undertaker& undertaker;
+    Consumers& consumers;
+    DeadLettering& dead_lettering;
     Login& login;
     std::function<v1::Holder()> door;
     std::function<std::vector<std::string>()> others_up;
@@ -34,7 +34,7 @@ class Janitor {
   };
 
   // The parts must outlive this object.
-  explicit Janitor(Parts parts) : parts_(std::move(parts)) {}
+  explicit Maintenance(Parts parts) : parts_(std::move(parts)) {}
 
   // Call it a few times a second while there are queues or bindings.
   void tick();

@@ -1,10 +1,10 @@
-#include "gateway/amqp/cluster/subscribers.h"
+#include "gateway/amqp/cluster/consumers.h"
 
 #include <vector>
 
 namespace baton::amqp {
 
-Refusal Subscribers::add(const QueuePtr& queue, bool exclusive, Closure on_gone, Id& id) {
+Refusal Consumers::add(const QueuePtr& queue, bool exclusive, Closure on_gone, Id& id) {
   Here& here = queues_[{queue->name, queue->stored.id()}];
   if (here.exclusive || (exclusive && !here.on_gone.empty()))
     return {Code::kAccessRefused, quoted("queue", queue->stored.name()) + " in exclusive use"};
@@ -13,13 +13,13 @@ Refusal Subscribers::add(const QueuePtr& queue, bool exclusive, Closure on_gone,
   return {};
 }
 
-void Subscribers::remove(const Queue& queue, Id id) {
+void Consumers::remove(const Queue& queue, Id id) {
   const auto here = queues_.find({queue.name, queue.stored.id()});
   here->second.on_gone.erase(id);
   if (here->second.on_gone.empty()) queues_.erase(here);
 }
 
-Plan Subscribers::plan(const Queue& queue) const {
+Plan Consumers::plan(const Queue& queue) const {
   v1::Holder holder = door_();
   if (const auto here = queues_.find({queue.name, queue.stored.id()}); here != queues_.end()) {
     holder.set_count(static_cast<std::uint32_t>(here->second.on_gone.size()));
@@ -28,11 +28,11 @@ Plan Subscribers::plan(const Queue& queue) const {
   return plan_consumers(registry_.topology(), queue, holder);
 }
 
-void Subscribers::record(const QueuePtr& queue, Registry::Done done) {
+void Consumers::record(const QueuePtr& queue, Registry::Done done) {
   registry_.change([this, queue](const Topology&) { return plan(*queue); }, std::move(done));
 }
 
-void Subscribers::review(const std::string& name) {
+void Consumers::reconcile(const std::string& name) {
   const QueuePtr queue = registry_.topology().queue(name);
   const Plan needed = queue ? plan(*queue) : Plan();
   if (!needed.change.items.empty() && registry_.is_current()) record(queue, {});

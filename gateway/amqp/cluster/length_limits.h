@@ -1,4 +1,4 @@
-// Rooms: how many more messages this door may put into each queue that rejects when it is full.
+// LengthLimits: how many more messages this door may put into each queue that rejects when it is full.
 //
 // Only ready messages count, as in RabbitMQ. Doors do not share the room out, so a queue can overshoot
 // by what others take within a second. Baton's max_tasks is the limit that never does.
@@ -13,12 +13,12 @@
 
 namespace baton::amqp {
 
-class Rooms {
+class LengthLimits {
  public:
   enum class Verdict : std::uint8_t { kTaken, kFull, kWait };
 
   // `login` must not outlive this object.
-  Rooms(Loop& loop, Login& login) : loop_(loop), login_(login) {}
+  LengthLimits(Loop& loop, Login& login) : loop_(loop), login_(login) {}
 
   [[nodiscard]] static bool limits(const Queue& queue) {
     return queue.arguments.max_length && queue.arguments.overflow != Overflow::kDropHead;

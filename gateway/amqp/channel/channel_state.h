@@ -1,4 +1,4 @@
-// Talk: what the parts of one channel share: its number, its answers, and waiting for the cluster.
+// ChannelState: what the parts of one channel share: its number, its answers, and waiting for the cluster.
 //
 // A channel handles one method at a time. A handler that needs an answer wraps its next step in
 // then(), and later frames of the channel wait until every such step has run.
@@ -10,11 +10,11 @@
 #include <string>
 #include <utility>
 
-#include "gateway/amqp/channel/peer.h"
+#include "gateway/amqp/channel/connection_state.h"
 
 namespace baton::amqp {
 
-class Talk {
+class ChannelState {
  public:
   using QueueStep = std::function<Refusal(const QueuePtr&)>;
   struct Use {
@@ -23,12 +23,16 @@ class Talk {
     bool may_be_missing = false;  // The step then gets null.
   };
 
-  Talk(Peer& own_peer, std::uint16_t own_number, std::function<void(const Refusal&)> own_refuse)
-      : peer(own_peer), house(peer.house), number(own_number), refuse(std::move(own_refuse)) {}
+  ChannelState(ConnectionState& own_connection, std::uint16_t own_number,
+               std::function<void(const Refusal&)> own_refuse)
+      : connection(own_connection),
+        broker(connection.broker),
+        number(own_number),
+        refuse(std::move(own_refuse)) {}
 
   template <class Method>
   Refusal send(const Method& method, const Message* content = nullptr) {
-    peer.send(number, method, content);
+    connection.send(number, method, content);
     return {};
   }
   template <class Method>
@@ -36,28 +40,28 @@ class Talk {
     return no_wait ? Refusal() : send(method);
   }
   Refusal check(std::string_view what, RightSet any_of, std::string_view name) const {
-    return house.check(peer.caller, what, any_of, name);
+    return broker.check(connection.caller, what, any_of, name);
   }
   // Logs who has changed a queue, unless it is a temporary one.
   void log_change(std::string_view event, const Queue& queue) const {
     if (!queue.is_pooled())
-      house.logger.info(event, {kv("queue", queue.tasks), kv("by", peer.caller.user)});
+      broker.logger.info(event, {kv("queue", queue.tasks), kv("by", connection.caller.user)});
   }
   // For reply queues, which no pattern of rights can name. One of the rights on any queue will do.
   Refusal check_anywhere(std::string_view what, RightSet any_of) const {
     return Refusal::of(
-        house.options.gate.check(peer.caller, {what, any_of, Permit::On::kSomeQueue}));
+        broker.options.gate.check(connection.caller, {what, any_of, Permit::On::kSomeQueue}));
   }
 
   // Returns a callback that must be called once. It runs `step` unless the channel has closed since,
   // and closes the channel if that returns a refusal.
   template <class Step>
   auto then(Step step) {
-    if (waits_++ == 0) waits_since_ = house.loop.now();
+    if (waits_++ == 0) waits_since_ = broker.loop.now();
     return [this, open = std::weak_ptr(open_), step = std::move(step)](const auto&... answer) {
       if (open.expired()) return;
       --waits_;
-      peer.wake();
+      connection.wake();
       if (const Refusal refusal = step(answer...)) refuse(refusal);
     };
   }
@@ -86,8 +90,8 @@ class Talk {
   // Returns a new queue's item with what every one has.
   v1::StoredQueue new_queue(std::string name);
 
-  Peer& peer;
-  House& house;
+  ConnectionState& connection;
+  Broker& broker;
   const std::uint16_t number;
   const std::function<void(const Refusal&)> refuse;
   std::string last_queue;   // What an empty name stands for.

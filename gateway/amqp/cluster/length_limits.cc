@@ -1,4 +1,4 @@
-#include "gateway/amqp/cluster/rooms.h"
+#include "gateway/amqp/cluster/length_limits.h"
 
 #include <utility>
 
@@ -9,7 +9,7 @@ constexpr Duration kRoomHolds = std::chrono::seconds(1);
 
 }  // namespace
 
-Rooms::Verdict Rooms::take(const QueuePtr& queue, MonoTime arrived, Closure wake) {
+LengthLimits::Verdict LengthLimits::take(const QueuePtr& queue, MonoTime arrived, Closure wake) {
   Room& room = rooms_[queue->stored.id()];
   if (room.waiting.empty() && loop_.now() < room.good_until) {
     if (room.left > 0) return --room.left, ++room.in_flight, Verdict::kTaken;
@@ -20,13 +20,13 @@ Rooms::Verdict Rooms::take(const QueuePtr& queue, MonoTime arrived, Closure wake
   return Verdict::kWait;
 }
 
-void Rooms::settled(const QueuePtr& queue) {
+void LengthLimits::settled(const QueuePtr& queue) {
   Room& room = rooms_.at(queue->stored.id());
   if (--room.in_flight == 0 && !room.waiting.empty()) ask(queue);
 }
 
 // Nothing is in flight, so no message is counted twice. Without the center, tasks are still taken.
-void Rooms::ask(const QueuePtr& queue) {
+void LengthLimits::ask(const QueuePtr& queue) {
   const auto on_count = [this, queue,
                          asked = loop_.now()](const Result<client::QueueDetail>& told) {
     Room& room = rooms_.at(queue->stored.id());
@@ -39,7 +39,7 @@ void Rooms::ask(const QueuePtr& queue) {
   login_.admin().show_queue(queue->tasks, kRoomHolds, on_count);
 }
 
-void Rooms::sweep() {
+void LengthLimits::sweep() {
   std::erase_if(rooms_, [now = loop_.now()](const auto& one) {
     return one.second.in_flight == 0 && one.second.waiting.empty() && now >= one.second.good_until;
   });
