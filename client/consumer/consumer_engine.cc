@@ -74,11 +74,11 @@ void ConsumerEngine::start() {
     events.on_orders = [weak](AgentOrders orders) {
       if (const auto self = weak.lock()) self->orders_ = std::move(orders);
     };
-    places_.push_back(
-        {std::make_shared<Session>(env_,
-                                   SessionOptions{options_.queues, options_.lease, options_.task,
-                                                  options_.cut_off, i, options_.agent},
-                                   std::move(events))});
+    places_.push_back({std::make_shared<Session>(
+        env_,
+        SessionOptions{options_.queues, options_.lease, options_.task, options_.cut_off, i,
+                       options_.agent, options_.concurrency == 1},
+        std::move(events))});
   }
   idle_since_ = cut_off_since_ = env_.loop.now();
   wait_not_before_ = idle_since_ + kFirstAttachMax;

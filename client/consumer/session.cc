@@ -75,6 +75,7 @@ void Session::shutdown() {
   // Acks that were only waiting for company must not be lost.
   if (attached_ && operations_.has_to_send()) send_operations_now(env_.loop.now());
   for (const Token token : operations_.unstarted()) disown(token);
+  for (const auto& [number, delivery] : early_) disown(delivery.token);
   if (attached_ && (unseen_ || options_.agent)) take_leave();
   stopped_ = true;
   env_.loop.cancel(timer_);
@@ -263,6 +264,8 @@ MonoTime Session::answer_due() const {
 
 void Session::on_timer() {
   const MonoTime now = env_.loop.now();
+  if (!early_.empty() && now >= early_until_) pass_on_in_order(UINT64_MAX, now);
+  if (stopped_) return;
   const LeaseTable::Expired expired =
       leases_.expire(now, [this](const std::string& queue) { return cut_off_.goes_on(queue); });
   for (const Token token : expired.lost) {
@@ -287,6 +290,7 @@ MonoTime Session::next_check(MonoTime now) const {
   MonoTime next = leases_.deadline();
   if (!open_) return next;
   next = std::min(next, answer_due());
+  if (!early_.empty()) next = std::min(next, early_until_);
   if (attached_ && !going_) next = std::min(next, heartbeats_.send_due());
   if (pause_until_ > now) next = std::min(next, pause_until_);
   return std::min(next, move_at_);

@@ -47,8 +47,10 @@ struct SessionOptions {
   std::optional<CutOff> cut_off;    // if unset, each queue's setting applies
   std::size_t first_manager = 0;    // index of the manager to try first
   std::optional<AgentProfile> agent = {};
-  // For a door, whose manager is in the same process: it pings rarely, and holds a delivery back until
-  // those that were granted before it have come or died.
+  // Holds a delivery back until those that were granted before it have come or died. A payload from
+  // another manager takes longer than a local one. That manager may hang, so only a door waits for over 100 ms.
+  bool keeps_order = false;
+  // For a door, whose manager is in the same process: it pings rarely.
   bool of_door = false;
 };
 
@@ -147,7 +149,7 @@ class Session : public std::enable_shared_from_this<Session> {
   void demand_refused(std::uint64_t request, const Status& status);
   Status on_tasks(const Frame& frame);
   Status take_run(const v1::Delivery& run, std::string_view& payload, MonoTime now);
-  void pass_on_in_order(MonoTime now);
+  void pass_on_in_order(std::uint64_t through, MonoTime now);
   void end_lines();
   std::uint64_t send_end_wait(const Line& line);
   void wait_over(std::uint64_t request);
@@ -207,7 +209,8 @@ class Session : public std::enable_shared_from_this<Session> {
   std::uint64_t attach_request_ = 0;
   MonoTime attach_sent_at_{};
   NumberSet numbers_;
-  std::map<std::uint64_t, Delivery> early_;  // by number; see SessionOptions::of_door
+  std::map<std::uint64_t, Delivery> early_;  // by number; see SessionOptions::keeps_order
+  MonoTime early_until_ = MonoTime::max();
   OperationSender sender_;
   Heartbeats heartbeats_;
   MonoTime move_at_ = MonoTime::max();  // when to leave a manager that refused the attach

@@ -80,13 +80,17 @@ Status Session::on_tasks(const Frame& frame) {
   for (const v1::Delivery& run : tasks.delivery()) {
     if (!stopped_) BATON_RETURN_IF_ERROR(take_run(run, payload, now));
   }
-  pass_on_in_order(now);
+  pass_on_in_order(numbers_.through(), now);
   return Status();
 }
 
-void Session::pass_on_in_order(MonoTime now) {
-  while (!stopped_ && !early_.empty() && early_.begin()->first <= numbers_.through())
+void Session::pass_on_in_order(std::uint64_t through, MonoTime now) {
+  while (!stopped_ && !early_.empty() && early_.begin()->first <= through) {
+    const Token token = early_.begin()->second.token;
+    const bool was_lost = lost(token);
     events_.on_delivery(std::move(early_.extract(early_.begin()).mapped()), now);
+    if (was_lost && !stopped_) events_.on_lost(token, std::nullopt);
+  }
 }
 
 // Takes one task or a run of them, and removes their bytes from the front of `payload`.
@@ -110,7 +114,8 @@ Status Session::take_run(const v1::Delivery& run, std::string_view& payload, Mon
     ++env_.metrics.deliveries;
     credit_.delivered();
     leases_.add(token, delivery.task, *queue, delivery.lease, now);
-    if (options_.of_door && (!early_.empty() || run.number() + i > numbers_.through())) {
+    if (options_.keeps_order && (!early_.empty() || run.number() + i > numbers_.through())) {
+      if (early_.empty() && !options_.of_door) arm(early_until_ = now + Millis(100));
       early_.emplace(run.number() + i, std::move(delivery));
     } else {
       events_.on_delivery(std::move(delivery), now);

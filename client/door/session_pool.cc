@@ -71,8 +71,12 @@ void SessionPool::open(Lane& lane, const std::vector<std::string>& queues) {
     give_back(lane);
   };
   // The door's caller cannot be told to stop, so an ack is tried for as long as it takes.
-  const SessionOptions options{
-      .queues = queues, .lease = kLease, .task = {}, .cut_off = CutOff::kFinish, .of_door = true};
+  const SessionOptions options{.queues = queues,
+                               .lease = kLease,
+                               .task = {},
+                               .cut_off = CutOff::kFinish,
+                               .keeps_order = true,
+                               .of_door = true};
   lane.session = std::make_shared<Session>(*env_, options, std::move(events));
   lane.session->start();
 }
