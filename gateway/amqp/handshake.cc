@@ -46,11 +46,10 @@ Refusal Handshake::on_method(std::string_view payload) {
 
 Refusal Handshake::on(const ConnectionStartOk& method) {
   const Table& about = method.client_properties;
-  const Value* listed = about.find("capabilities");
-  const auto can = [capabilities =
-                        listed == nullptr ? Table() : listed->table()](const char* name) {
-    const Value* value = capabilities.find(name);
-    return value != nullptr && value->is_true();
+  const std::optional<Value> listed = about.find("capabilities");
+  const auto can = [capabilities = !listed ? Table() : listed->table()](const char* name) {
+    const std::optional<Value> value = capabilities.find(name);
+    return value && value->is_true();
   };
   connection_.takes_cancel = can("consumer_cancel_notify");
   takes_blocked = can("connection.blocked");

@@ -46,7 +46,10 @@ Refusal Consuming::on(const BasicQos& method) {
   return channel_.send(BasicQosOk());
 }
 
-Refusal Consuming::on(const BasicConsume& method) {
+Refusal Consuming::on(const BasicConsume& sent) {
+  // Its arguments mean nothing to Baton, so they are not kept while it waits.
+  const BasicConsume method{sent.queue,  sent.consumer_tag, sent.no_local,
+                            sent.no_ack, sent.exclusive,    sent.no_wait};
   std::string tag = method.consumer_tag;
   if (tag.empty()) tag = channel_.broker.new_name("amq.ctag-");
   if (consumers_.contains(tag))

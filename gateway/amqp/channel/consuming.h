@@ -24,7 +24,7 @@ class Consuming {
   Consuming& operator=(const Consuming&) = delete;
 
   Refusal on(const BasicQos& method);
-  Refusal on(const BasicConsume& method);
+  Refusal on(const BasicConsume& sent);
   Refusal on(const BasicCancel& method);
   Refusal on(const BasicCancelOk&) { return {}; }
   Refusal on(const BasicGet& method);

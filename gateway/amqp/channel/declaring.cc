@@ -70,7 +70,7 @@ Refusal Declaring::on(const ExchangeDeclare& method) {
   wanted.set_durable(method.durable);
   wanted.set_auto_delete(method.auto_delete);
   wanted.set_internal(method.internal);
-  if (const Value* alternate = method.arguments.find("alternate-exchange")) {
+  if (const std::optional<Value> alternate = method.arguments.find("alternate-exchange")) {
     if (!alternate->is_text() || alternate->bytes.size() > UINT8_MAX)
       return {Code::kPreconditionFailed, "invalid arg 'alternate-exchange': it must be a name"};
     wanted.set_alternate(alternate->bytes);
@@ -153,11 +153,10 @@ Refusal Declaring::change_link(v1::StoredBinding binding, Link link,
   binding.set_source(channel_.connection.name_of(link.source));
   if (Refusal no = channel_.check("bind from it", right::kConsume, binding.source())) return no;
   const Exchange* source = channel_.broker.topology().exchange(binding.source());
-  const Value* match = link.arguments.find("x-match");
-  if (source != nullptr && source->stored.type() == "headers" && match != nullptr &&
+  const std::optional<Value> match = link.arguments.find("x-match");
+  if (source != nullptr && source->stored.type() == "headers" && match &&
       !is_one_of(match->bytes, kMatchKinds))
     return {Code::kPreconditionFailed, "x-match is all, any, all-with-x or any-with-x"};
-  std::ranges::sort(link.arguments.fields);  // Their order does not make it another binding.
   binding.set_key(link.key);
   binding.set_arguments(link.arguments.bytes());
   return channel_.change([binding, is_wanted = link.is_wanted](

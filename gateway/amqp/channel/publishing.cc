@@ -118,12 +118,11 @@ Refusal Publishing::check_properties(Message& message) const {
   }
   if (!properties.headers) return {};
   for (const std::string name : {"CC", "BCC"}) {
-    const Value* keys = properties.headers->find(name);
-    if (keys != nullptr && keys->type != 'A')
-      return unfit("the header " + name + " must be an array");
+    const std::optional<Value> keys = properties.headers->find(name);
+    if (keys && keys->type != 'A') return unfit("the header " + name + " must be an array");
   }
-  const Value* key = properties.headers->find("x-baton-key");
-  if (key != nullptr && (!key->is_text() || key->bytes.size() > kTaskTextBytesMax))
+  const std::optional<Value> key = properties.headers->find("x-baton-key");
+  if (key && (!key->is_text() || key->bytes.size() > kTaskTextBytesMax))
     return unfit("the header x-baton-key must be a text of at most 200 bytes");
   return {};
 }

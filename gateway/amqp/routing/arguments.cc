@@ -38,10 +38,10 @@ Refusal bad_argument(std::string_view name, const std::string& why) {
 Refusal check_unsupported(const Table& table) {
   if (table.text("x-queue-type") == "stream")
     return bad_argument("x-queue-type", "Baton has no streams; use a topic");
-  if (table.find("x-max-length-bytes") != nullptr)
+  if (table.find("x-max-length-bytes"))
     return bad_argument("x-max-length-bytes", "use x-max-length, or the queue's max_bytes");
-  const Value* single = table.find("x-single-active-consumer");
-  if (single != nullptr && single->is_true())
+  const std::optional<Value> single = table.find("x-single-active-consumer");
+  if (single && single->is_true())
     return bad_argument("x-single-active-consumer", "use an exclusive consumer, or `ordered`");
   return {};
 }
@@ -56,8 +56,8 @@ Millis as_limit(Millis ttl) {
 
 Refusal QueueArguments::read(const Table& table) {
   for (const auto& [name, field, least, most] : kNumberArguments) {
-    const Value* value = table.find(name);
-    if (value == nullptr) continue;
+    const std::optional<Value> value = table.find(name);
+    if (!value) continue;
     const std::int64_t number = value->integer().value_or(-1);
     if (number < least || number > most) {
       return bad_argument(name, "it must be an integer from " + std::to_string(least) + " to " +
@@ -66,15 +66,15 @@ Refusal QueueArguments::read(const Table& table) {
     this->*field = number;
   }
   for (const auto& [name, field] : kTextArguments) {
-    const Value* value = table.find(name);
-    if (value == nullptr) continue;
+    const std::optional<Value> value = table.find(name);
+    if (!value) continue;
     if (!value->is_text() || value->bytes.size() > UINT8_MAX)
       return bad_argument(name, "it must be a text of at most 255 bytes");
     this->*field = value->bytes;
   }
   if (dead_letter_routing_key && !dead_letter_exchange)
     return bad_argument("x-dead-letter-routing-key", "it needs x-dead-letter-exchange");
-  if (const Value* value = table.find("x-overflow")) {
+  if (const std::optional<Value> value = table.find("x-overflow")) {
     const auto* const found = std::ranges::find(kOverflows, value->bytes);
     if (found == kOverflows.end())
       return bad_argument("x-overflow", "it is drop-head, reject-publish or reject-publish-dlx");

@@ -12,8 +12,8 @@ constexpr std::size_t kDeathKeysBytesMax = 512;
 // The latest comes first.
 std::vector<Value> deaths_of(const Message& message) {
   const std::optional<Table>& headers = message.properties.headers;
-  const Value* deaths = headers ? headers->find("x-death") : nullptr;
-  return deaths == nullptr ? std::vector<Value>() : deaths->array();
+  const std::optional<Value> deaths = headers ? headers->find("x-death") : std::nullopt;
+  return !deaths ? std::vector<Value>() : deaths->array();
 }
 
 Table first_death(const Message& message, const Queue& queue, std::string_view reason,
@@ -68,8 +68,8 @@ void make_dead_letter(Message& message, const Queue& queue, std::string_view rea
   });
   if (same != deaths.end()) {
     death = same->table();
-    const Value* count = death.find("count");
-    before = std::min(count == nullptr ? 1 : count->integer().value_or(1), INT64_MAX - 1);
+    const std::optional<Value> count = death.find("count");
+    before = std::min(!count ? 1 : count->integer().value_or(1), INT64_MAX - 1);
     deaths.erase(same);
   }
   death.set("count", Value::of_integer(before + 1));

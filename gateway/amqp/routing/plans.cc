@@ -150,6 +150,10 @@ Plan plan_exchange_deletion(const Topology& topology, const std::string& name, b
 }
 
 Plan plan_binding(const Topology& topology, v1::StoredBinding binding, bool is_wanted) {
+  std::vector<Table::Field> arguments =
+      Table::parse(binding.arguments()).value_or(Table()).fields();
+  std::ranges::sort(arguments);  // Their order does not make it another binding.
+  binding.set_arguments(Table(arguments).bytes());
   const std::string item = std::string(kBindingItems) + binding.source() + " " +
                            to_string(key_hash(binding.SerializeAsString()));
   const Binding* known = topology.binding(item);

@@ -10,10 +10,10 @@ namespace {
 bool headers_match(const Table& wanted, const std::optional<Table>& headers) {
   const std::string_view how = wanted.text("x-match").value_or("all");
   const bool needs_all = how.starts_with("all");
-  for (const auto& [name, value] : wanted.fields) {
+  for (const auto& [name, value] : wanted.fields()) {
     if (name == "x-match" || (name.starts_with("x-") && !how.ends_with("-with-x"))) continue;
-    const Value* given = headers ? headers->find(name) : nullptr;
-    const bool fits = given != nullptr && (value.type == 'V' || value.is_like(*given));
+    const std::optional<Value> given = headers ? headers->find(name) : std::nullopt;
+    const bool fits = given && (value.type == 'V' || value.is_like(*given));
     if (fits != needs_all) return fits;
   }
   return needs_all;

@@ -34,6 +34,18 @@ bool walk(std::string_view bytes, char container, Visit visit) {
   return true;
 }
 
+// Returns the type and the bytes of the first field of this name. The type is 0 if there is none.
+std::pair<char, std::string_view> find_field(std::string_view table, std::string_view wanted) {
+  std::pair<char, std::string_view> found;
+  // Most searches are for a header that is absent, and this is quicker than a walk.
+  if (table.find(wanted) == std::string_view::npos) return found;
+  walk(table, 'F', [&](std::string_view name, char type, std::string_view value) {
+    if (name == wanted) found = {type, value};
+    return name != wanted;
+  });
+  return found;
+}
+
 bool is_well_formed(char type, std::string_view bytes, int depth) {
   if (type != 'F' && type != 'A') return true;
   return depth < kTableDepthMax &&
@@ -87,39 +99,48 @@ bool Value::is_like(const Value& other) const {
 
 // ---- tables ----
 
+Table::Table(const std::vector<Field>& fields) {
+  Writer out(bytes_);
+  for (const auto& [name, value] : fields) out.short_text(name), out.value(value);
+}
+
 std::optional<Table> Table::parse(std::string_view bytes) {
+  if (!is_well_formed('F', bytes, 0)) return std::nullopt;
   Table table;
-  const auto add = [&table](std::string_view name, char type, std::string_view value) {
-    table.fields.emplace_back(name, Value{type, std::string(value)});
-    return is_well_formed(type, value, 1);
-  };
-  return walk(bytes, 'F', add) ? std::optional(std::move(table)) : std::nullopt;
+  table.bytes_ = bytes;
+  return table;
 }
 
-std::string Table::bytes() const {
-  std::string all;
-  Writer(all).table(*this);
-  return all.substr(4);
+std::vector<Table::Field> Table::fields() const {
+  std::vector<Field> all;
+  walk(bytes_, 'F', [&all](std::string_view name, char type, std::string_view value) {
+    return all.emplace_back(name, Value{type, std::string(value)}), true;
+  });
+  return all;
 }
 
-const Value* Table::find(std::string_view name) const {
-  const auto found = std::ranges::find(fields, name, &Field::first);
-  return found == fields.end() ? nullptr : &found->second;
+std::optional<Value> Table::find(std::string_view name) const {
+  const auto [type, value] = find_field(bytes_, name);
+  return type == 0 ? std::nullopt : std::optional(Value{type, std::string(value)});
 }
 
 std::optional<std::string_view> Table::text(std::string_view name) const {
-  const Value* value = find(name);
-  if (value == nullptr || !value->is_text()) return std::nullopt;
-  return value->bytes;
+  const auto [type, value] = find_field(bytes_, name);
+  return Value{type}.is_text() ? std::optional(value) : std::nullopt;
 }
 
-void Table::set(std::string_view name, Value value) {
+void Table::set(std::string_view name, const Value& value) {
   erase(name);
-  fields.emplace_back(name, std::move(value));
+  Writer out(bytes_);
+  out.short_text(name);
+  out.value(value);
 }
 
 void Table::erase(std::string_view name) {
-  std::erase_if(fields, [name](const Field& field) { return field.first == name; });
+  if (find_field(bytes_, name).first == 0) return;
+  std::vector<Field> kept = fields();
+  std::erase_if(kept, [name](const Field& field) { return field.first == name; });
+  *this = kept;
 }
 
 // ---- reading and writing ----
@@ -165,10 +186,6 @@ void Writer::value(const Value& value) {
   has_length(value.type) ? long_text(value.bytes) : bytes(value.bytes);
 }
 
-void Writer::table(const Table& table) {
-  sized([&] {
-    for (const auto& [name, field] : table.fields) short_text(name), value(field);
-  });
-}
+void Writer::table(const Table& table) { long_text(table.bytes()); }
 
 }  // namespace baton::amqp

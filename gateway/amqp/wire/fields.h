@@ -40,21 +40,28 @@ struct Value {
   friend auto operator<=>(const Value&, const Value&) = default;
 };
 
+// A table keeps its bytes and nothing else, since parsed fields could take 36 times as much memory.
 class Table {
  public:
   using Field = std::pair<std::string, Value>;
 
+  Table() = default;
+  Table(const std::vector<Field>&
+            fields);  // NOLINT(google-explicit-constructor): it is the same list
+
   // Returns nothing if the bytes are malformed or nested too deeply.
   static std::optional<Table> parse(std::string_view bytes);
-  [[nodiscard]] std::string bytes() const;
+  [[nodiscard]] const std::string& bytes() const { return bytes_; }
+  [[nodiscard]] std::vector<Field> fields() const;
 
-  [[nodiscard]] const Value* find(std::string_view name) const;
+  [[nodiscard]] std::optional<Value> find(std::string_view name) const;
   // Returns the value's bytes, or nothing unless it is a text.
   [[nodiscard]] std::optional<std::string_view> text(std::string_view name) const;
-  void set(std::string_view name, Value value);
+  void set(std::string_view name, const Value& value);
   void erase(std::string_view name);
 
-  std::vector<Field> fields{};
+ private:
+  std::string bytes_;
 };
 
 // After the first error, everything reads as zero or empty.

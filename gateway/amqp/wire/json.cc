@@ -104,7 +104,7 @@ std::string properties_json(const Properties& properties) {
 std::string table_json(std::string_view bytes) {
   const Table table = Table::parse(bytes).value_or(Table());
   std::string object = "{";
-  for (const auto& [name, value] : table.fields)
+  for (const auto& [name, value] : table.fields())
     add_item(object, name_json(name) + ':' + value_json(value));
   return object + '}';
 }

@@ -36,8 +36,8 @@ void Message::set_use(std::string& headers, std::uint64_t use) {
 std::vector<std::string> Message::routing_keys() const {
   std::vector<std::string> keys{routing_key};
   for (const std::string_view name : {"CC", "BCC"}) {
-    const Value* more = properties.headers ? properties.headers->find(name) : nullptr;
-    if (more == nullptr) continue;
+    const std::optional<Value> more = header(name);
+    if (!more) continue;
     for (Value& key : more->array()) {
       if (key.is_text() && key.bytes.size() <= UINT8_MAX) keys.push_back(std::move(key.bytes));
     }

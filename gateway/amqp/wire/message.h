@@ -29,6 +29,9 @@ struct Message {
 
   // Returns the routing key, and those in the headers CC and BCC.
   [[nodiscard]] std::vector<std::string> routing_keys() const;
+  [[nodiscard]] std::optional<Value> header(std::string_view name) const {
+    return properties.headers ? properties.headers->find(name) : std::nullopt;
+  }
   // Returns the property `headers`, after adding an empty one if there is none.
   Table& table() { return properties.headers ? *properties.headers : properties.headers.emplace(); }
 };
