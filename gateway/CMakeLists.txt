@@ -75,6 +75,7 @@ add_library(baton_amqp STATIC
   amqp/door.cc
   amqp/handshake.cc
   amqp/routing/arguments.cc
+  amqp/routing/binding_index.cc
   amqp/routing/dead_letter.cc
   amqp/routing/names.cc
   amqp/routing/plans.cc

@@ -89,6 +89,7 @@ void Connection::read_header(std::string_view& bytes) {
 }
 
 bool Connection::must_wait(const Frame& frame) {
+  if (connection_.must_yield()) return true;
   const std::uint32_t method = method_of(frame);
   if (method == BasicPublish::kId && connection_.outbox) {
     if (connection_.broker.is_blocked && !std::exchange(is_blocked_, true) &&
@@ -157,6 +158,7 @@ bool Connection::is_busy() const {
 
 void Connection::turn() {
   if (state_ == State::kOver) return;
+  connection_.work_done = 0;
   const bool has_caught_up =
       std::exchange(connection_.was_behind, false) && !connection_.is_behind();
   for (const auto& [number, channel] : channels_) {
@@ -166,9 +168,10 @@ void Connection::turn() {
   std::erase_if(channels_, [](const auto& one) { return one.second->is_over(); });
   if (is_waiting_ || !input_.empty()) input_.erase(0, input_.size() - read(input_).size());
   // What a client has sent before it went is still done.
-  const bool has_work = state_ == State::kOpen && !connection_.is_clogged() &&
-                        (is_busy() || (is_waiting_ && connection_.outbox &&
-                                       (is_held_ || connection_.outbox->is_full())));
+  const bool has_work =
+      state_ == State::kOpen && !connection_.is_clogged() &&
+      (is_busy() || connection_.must_yield() ||
+       (is_waiting_ && connection_.outbox && (is_held_ || connection_.outbox->is_full())));
   if (has_ended_ && !has_work) end();
 }
 

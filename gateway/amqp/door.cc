@@ -19,6 +19,8 @@ Door::Door(Loop& loop, Logger& logger, DoorOptions options)
           loop, logger, std::move(options),
           [this, &loop] { ticks_.by(loop.now() + Connection::kTickEvery); },
           [this](std::uint64_t connection) { return connections_.contains(connection); })) {
+  for (const std::string& vhost : broker_->options.vhosts)
+    broker_->registry.add_vhost(vhost_prefix(vhost));
   broker_->on_awake = [this] { ticks_.soon(); };
 }
 

@@ -10,7 +10,7 @@ namespace {
 
 // The center takes a manager for down within a second. Its clients may be back before this is over.
 constexpr Duration kManagerGoneAfter = std::chrono::seconds(3);
-// For void bindings, and for the dead tasks of a door that died before it had discarded them.
+// For the dead tasks of a door that died before it had discarded them.
 constexpr Duration kMaintenanceSweepsEvery = std::chrono::seconds(10);
 // Baton's queue may be in use by others. Then it stays, with what is claimed at that time.
 constexpr Duration kRemovalTriedFor = std::chrono::seconds(20);
@@ -54,10 +54,8 @@ void Maintenance::tick() {
     leads_ &= door.manager() < manager;
   }
   const bool sweeps = leads_ && now >= next_sweep_;
-  if (sweeps) {
-    next_sweep_ = now + kMaintenanceSweepsEvery;
-    parts_.registry.change(plan_sweep);
-  }
+  if (sweeps) next_sweep_ = now + kMaintenanceSweepsEvery;
+  if (leads_ && !is_sweeping_) sweep_bindings();
   to_count_.clear();
   for (const auto& [name, queue] : parts_.registry.topology().queues()) {
     tend(queue, door, sweeps);
@@ -69,6 +67,14 @@ void Maintenance::tick() {
 }
 
 // ---- what the items tell ----
+
+void Maintenance::sweep_bindings() {
+  is_sweeping_ = !parts_.registry.topology().void_bindings().empty();
+  if (!is_sweeping_) return;
+  parts_.registry.change(plan_sweep, [this](const Refusal& refusal) {
+    refusal ? void(is_sweeping_ = false) : sweep_bindings();
+  });
+}
 
 bool Maintenance::is_gone(const v1::Holder& holder, const v1::Holder& door) const {
   if (holder.manager() == door.manager()) {

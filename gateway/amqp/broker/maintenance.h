@@ -43,6 +43,7 @@ class Maintenance {
 
  private:
   [[nodiscard]] bool is_gone(const v1::Holder& holder, const v1::Holder& door) const;
+  void sweep_bindings();
   void tend(const QueuePtr& queue, const v1::Holder& door, bool sweeps);
   void expire_if_unused(const QueuePtr& queue, Duration grace);
   void count(const std::string& cursor);
@@ -52,6 +53,7 @@ class Maintenance {
 
   const Parts parts_;
   bool leads_ = false;
+  bool is_sweeping_ = false;
   bool is_busy_ = false;      // with a round of questions
   MonoTime began_{};          // that round
   MonoTime current_since_{};  // the catalog

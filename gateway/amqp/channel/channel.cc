@@ -29,7 +29,8 @@ void Channel::on_frame(const Frame& frame) {
 }
 
 void Channel::handle_backlog() {
-  while (!channel_.waits() && !backlog_.empty() && !channel_.connection.is_clogged()) {
+  while (!channel_.waits() && !backlog_.empty() && !channel_.connection.is_clogged() &&
+         !channel_.connection.must_yield()) {
     const auto [type, payload] = std::move(backlog_.front());
     backlog_.pop_front();
     channel_.connection.backlog_bytes -= payload.size() + kBacklogEntryBytes;
@@ -65,6 +66,7 @@ Refusal Channel::dispatch(const Method& method) {
 }
 
 void Channel::handle(const Frame& frame) {
+  channel_.connection.work_done += 1 + frame.payload.size() / 1024;
   const bool is_method = frame.type == FrameType::kMethod;
   const std::uint32_t id = is_method ? Reader(frame.payload).u32() : 0;
   if (state_ != State::kOpen) {

@@ -20,6 +20,9 @@ struct ConnectionState {
   // And beyond this, no frame is handled. A client that does not read while it publishes must get far,
   // or both ends would wait.
   static constexpr std::size_t kUnreadBytesMax = 2 * kPayloadBytesHardMax;
+  // After so much work, which takes about a millisecond, the rest of the manager gets a turn. A frame, a
+  // kibibyte and a step of routing count as one each.
+  static constexpr std::size_t kWorkPerTurn = 2048;
 
   template <class Method>
   void send(std::uint16_t channel, const Method& method, const Message* content = nullptr) {
@@ -36,6 +39,11 @@ struct ConnectionState {
     const bool is = stream->bytes_queued() > kBehindBytes;
     was_behind |= is;
     return is;
+  }
+  // After true, the connection gets another turn.
+  [[nodiscard]] bool must_yield() const {
+    if (work_done >= kWorkPerTurn) wake();
+    return work_done >= kWorkPerTurn;
   }
   [[nodiscard]] bool is_clogged() const { return stream->bytes_queued() > kUnreadBytesMax; }
   [[nodiscard]] std::string name_of(std::string_view client_name) const {
@@ -62,6 +70,7 @@ struct ConnectionState {
 
   bool has_exclusive_queues = false;
   bool was_behind = false;
+  std::size_t work_done = 0;         // since its last turn
   std::size_t backlog_bytes = 0;     // of frames that wait for their channel
   std::size_t unfinished_bytes = 0;  // of bodies that have not come whole
   bool has_sent = false;             // since the last look at the heartbeat

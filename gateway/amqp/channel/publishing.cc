@@ -131,7 +131,9 @@ Refusal Publishing::publish(Message message) {
   if (Refusal no = check_rights(message)) return no;
   if (Refusal no = check_properties(message)) return no;
   Broker& broker = channel_.broker;
-  std::vector<QueuePtr> queues = broker.registry.route(channel_.connection.vhost, message);
+  Routes routes = broker.registry.route(channel_.connection.vhost, message);
+  channel_.connection.work_done += routes.steps;
+  std::vector<QueuePtr> queues = std::move(routes.queues);
   std::string key;
   if (std::optional<Table>& headers = message.properties.headers) {
     headers->erase("BCC");

@@ -24,7 +24,7 @@ void Outbox::post(Message message, std::string headers, std::vector<QueuePtr> qu
 void Outbox::post_dead_letter(Message message, const Queue& queue, std::string_view reason,
                               std::string key, Done done) {
   make_dead_letter(message, queue, reason, loop_.wall_now());
-  std::vector<QueuePtr> queues = registry_.route(queue.stored.vhost(), message);
+  std::vector<QueuePtr> queues = registry_.route(queue.stored.vhost(), message).queues;
   break_circles(message, queues);
   std::string headers = message.headers();
   post(std::move(message), std::move(headers), std::move(queues), std::move(key), std::move(done),

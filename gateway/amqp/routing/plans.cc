@@ -27,7 +27,7 @@ Refusal locked(const Queue& queue) {
 // Collects the items of one write.
 class Edit {
  public:
-  explicit Edit(const Topology& topology) : topology_(topology) {}
+  explicit Edit(const Topology& topology, std::string deleted_queue = {}) : topology_(topology), deleted_queue_(std::move(deleted_queue)) {}
 
   // Deletes the item if `value` is null.
   void put(std::string item, CatalogVersion version, const google::protobuf::MessageLite* value) {
@@ -56,7 +56,7 @@ class Edit {
 
   // Does nothing if the write is nearly full: a binding that is left is void, and is swept later.
   void erase_binding(const Binding& binding) {
-    if (plan_.change.items.size() + 4 > kCatalogWriteItemsMax) return;
+    if (is_nearly_full()) return;
     put(binding.item, binding.version, nullptr);
     erased_.insert(&binding);
     const std::string& name = binding.stored.source();
@@ -68,19 +68,34 @@ class Edit {
     put_exchange(name, has_bindings(name) ? &source->stored : nullptr);
   }
   [[nodiscard]] bool has_bindings(const std::string& exchange) const {
-    return std::ranges::any_of(topology_.bindings_from(exchange), [this](const auto& one) {
-      return !erased_.contains(one.second) && !topology_.is_void(*one.second);
-    });
+    return std::ranges::any_of(topology_.live_bindings_from(exchange).all(),
+                               [this](const auto& one) { const v1::StoredBinding& stored = one.second->stored;
+ return !erased_.contains(one.second) && (stored.to_exchange() || stored.destination() != deleted_queue_); });
+  }
+  [[nodiscard]] bool is_nearly_full() const {
+    return plan_.change.items.size() + 4 > kCatalogWriteItemsMax;
   }
 
   CatalogChange& change() { return plan_.change; }
-  Plan plan() { return std::move(plan_); }
+  Plan plan(bool may_share_write = false) {
+    plan_.may_share_write = may_share_write;
+    return std::move(plan_);
+  }
 
  private:
   const Topology& topology_;
+  const std::string deleted_queue_;
   Plan plan_;
   std::set<const Binding*> erased_;
 };
+
+// Every change of an auto-delete exchange's bindings also writes the exchange, so such changes cannot
+// run side by side. This returns true if it has so many bindings that no single write can take the last.
+bool is_crowded(const Topology& topology, const std::string& exchange, std::size_t leaving = 0) {
+  const Exchange* found = topology.exchange(exchange);
+  return found != nullptr && found->stored.auto_delete() &&
+         topology.live_bindings_from(exchange).all().size() > kCatalogWriteItemsMax + leaving;
+}
 
 Plan rewrite(const Topology& topology, const Queue& queue, const v1::StoredQueue& stored) {
   Edit edit(topology);
@@ -159,7 +174,8 @@ Plan plan_binding(const Topology& topology, v1::StoredBinding binding, bool is_w
   const Binding* known = topology.binding(item);
   Edit edit(topology);
   if (!is_wanted && known != nullptr) edit.erase_binding(*known);
-  if (!is_wanted || (known != nullptr && !topology.is_void(*known))) return edit.plan();
+  if (!is_wanted) return edit.plan(is_crowded(topology, binding.source()));
+  if (known != nullptr && !topology.is_void(*known)) return {.reads = item};
 
   const Exchange* source = topology.exchange(binding.source());
   if (source == nullptr)
@@ -179,13 +195,14 @@ Plan plan_binding(const Topology& topology, v1::StoredBinding binding, bool is_w
 
   // Another door may be deleting it for want of bindings.
   if (source->stored.auto_delete()) edit.put_exchange(binding.source(), &source->stored);
-  return edit.plan();
+  return edit.plan(source->stored.auto_delete());
 }
 
 Plan plan_sweep(const Topology& topology) {
   Edit edit(topology);
-  for (const auto& [item, binding] : topology.bindings()) {
-    if (topology.is_void(binding)) edit.erase_binding(binding);
+  for (const auto& [item, binding] : topology.void_bindings()) {
+    if (edit.is_nearly_full()) break;
+    edit.erase_binding(*binding);
   }
   return edit.plan();
 }
@@ -243,7 +260,7 @@ Plan plan_queue_deletion(const Topology& topology, const Queue& seen, const std:
   if (!queue) return {};
   if (if_unused && queue->consumers() > 0)
     return refuse(Code::kPreconditionFailed, quoted("queue", queue->stored.name()) + " in use");
-  Edit edit(topology);
+  Edit edit(topology, queue->name);
   v1::StoredQueue rest;
   rest.set_id(queue->stored.id());
   rest.set_adopted(queue->stored.adopted());
@@ -254,8 +271,11 @@ Plan plan_queue_deletion(const Topology& topology, const Queue& seen, const std:
   rest.set_deleted(true);
   edit.put_queue(queue->name, queue->is_pooled() ? nullptr : &rest);
   if (queue->is_pooled()) edit.put_slot(queue->stored.slot(), queue->stored.use(), /*taken=*/false);
-  for (const auto& [item, binding] : topology.bindings_to(queue->name, false))
-    edit.erase_binding(*binding);
+  const Bindings& bindings = topology.bindings_to(queue->name, false);
+  for (const auto& [item, binding] : bindings) {
+    // The sweep removes the others, for many queues in one write.
+    if (!is_crowded(topology, binding->stored.source(), bindings.size())) edit.erase_binding(*binding);
+  }
   edit.change().queue = queue->tasks;
   edit.change().purge_by = user;
   return edit.plan();

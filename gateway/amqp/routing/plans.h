@@ -16,6 +16,8 @@ struct Plan {
   Refusal refusal{};
   CatalogChange change{};  // without items if there is nothing to do
   std::string reads{};     // An item on which it rests without writing it.
+  // It has a binding, and then its unchanged exchange. Such plans for one exchange can be written as one.
+  bool may_share_write = false;
 };
 
 Plan plan_exchange(const Topology& topology, const std::string& name,

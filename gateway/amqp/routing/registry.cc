@@ -35,6 +35,7 @@ void Registry::change(Planner plan, Done done) {
 void Registry::turn() {
   std::list<Change> changes = std::exchange(waiting_, {});
   changes.remove_if([this](Change& change) { return begin(change); });
+  for (const auto& [exchange, write] : std::exchange(shared_, {})) send(write);
   waiting_.splice(waiting_.begin(), changes);
   if (!waiting_.empty()) turns_.by(loop_.now() + kChangePause);
 }
@@ -50,36 +51,58 @@ bool Registry::begin(Change& change) {
     change.done({Code::kConnectionForced, "the center cannot be reached, or is too busy"});
     return true;
   }
+  if (is_current() && plan.may_share_write && join_shared_write(change, plan)) return true;
   const auto is_busy = [this](const CatalogItem& item) { return writing_.contains(item.name); };
   if (!is_current() || std::ranges::any_of(plan.change.items, is_busy)) return false;
   for (const CatalogItem& item : plan.change.items) writing_.insert(item.name);
-  catalog_.write(plan.change, [this, watch = JobGate::Watch(gate_), change = std::move(change),
-                               written = plan.change](const Status& status) {
-    if (watch.open()) on_written(change, written, status);
-  });
+  Write write{std::move(plan.change), {std::move(change)}};
+  plan.may_share_write ? void(shared_.emplace(write.content.items.back().name, write))
+                       : send(write);
   return true;
 }
 
-void Registry::on_written(Change change, const CatalogChange& written, const Status& status) {
-  for (const CatalogItem& item : written.items) writing_.erase(item.name);
+bool Registry::join_shared_write(Change& change, const Plan& plan) {
+  const CatalogItem& binding = plan.change.items.front();
+  const auto found = shared_.find(plan.change.items.back().name);
+  if (found == shared_.end() || found->second.content.items.size() == kCatalogWriteItemsMax ||
+      !writing_.insert(binding.name).second)
+    return false;
+  found->second.content.items.push_back(binding);
+  found->second.changes.push_back(std::move(change));
+  return true;
+}
+
+void Registry::send(const Write& write) {
+  catalog_.write(write.content, [this, watch = JobGate::Watch(gate_), write](const Status& status) {
+    if (watch.open()) on_written(write, status);
+  });
+}
+
+void Registry::on_written(const Write& write, const Status& status) {
+  for (const CatalogItem& item : write.content.items) writing_.erase(item.name);
   turns_.soon();
   // After a conflict the other write is here by now, or before the next answer. A queue that cannot
   // be removed gives the same code.
-  const bool was_overtaken = status.code() == ErrorCode::kConflict && !written.remove;
-  if (!was_overtaken && !is_retriable(status.code())) return change.done(Refusal::of(status));
-  if (!was_overtaken) change.not_before = loop_.now() + kChangePause;
-  waiting_.push_front(std::move(change));
+  const bool was_overtaken = status.code() == ErrorCode::kConflict && !write.content.remove;
+  for (const Change& change : write.changes) {
+    if (was_overtaken || is_retriable(status.code())) {
+      waiting_.emplace_front(change).not_before =
+          was_overtaken ? MonoTime() : loop_.now() + kChangePause;
+    } else {
+      change.done(Refusal::of(status));
+    }
+  }
 }
 
-std::vector<QueuePtr> Registry::route(std::string_view vhost, const Message& message) {
-  Topology::Routes routes = topology_.route(vhost, message);
+Routes Registry::route(std::string_view vhost, const Message& message) {
+  Routes routes = topology_.route(vhost, message);
   if (counts_.empty() && !routes.taken.empty()) count_turns_.by(loop_.now() + kCountsKept);
   for (const Binding* binding : routes.taken) {
     ItemCount& count = counts_[binding->item];
     if (count.version != binding->version) count = {binding->item, binding->version};
     ++count.more;
   }
-  return std::move(routes.queues);
+  return routes;
 }
 
 void Registry::flush_counts() {

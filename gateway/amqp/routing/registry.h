@@ -28,6 +28,7 @@ class Registry {
   Registry& operator=(const Registry&) = delete;
 
   [[nodiscard]] const Topology& topology() const { return topology_; }
+  void add_vhost(std::string prefix) { topology_.add_vhost(std::move(prefix)); }
   [[nodiscard]] bool is_current() const { return catalog_.is_current(); }
 
   // Plans and writes until that succeeds or is refused, or for 20 s. A plan with nothing to do needs
@@ -35,7 +36,7 @@ class Registry {
   void change(Planner plan, Done done = {});
 
   // Routes the message, and counts it on the bindings that it takes.
-  std::vector<QueuePtr> route(std::string_view vhost, const Message& message);
+  Routes route(std::string_view vhost, const Message& message);
   // Hands those counts to the ledger. It also happens by itself, every few seconds.
   void flush_counts();
 
@@ -47,16 +48,24 @@ class Registry {
     MonoTime not_before{};
   };
 
+  struct Write {
+    CatalogChange content;
+    std::vector<Change> changes;
+  };
+
   void turn();
   // Returns false if the change has to wait.
   bool begin(Change& change);
-  void on_written(Change change, const CatalogChange& written, const Status& status);
+  bool join_shared_write(Change& change, const Plan& plan);
+  void send(const Write& write);
+  void on_written(const Write& write, const Status& status);
 
   Loop& loop_;
   CatalogAccess& catalog_;
   Topology topology_;
   std::list<Change> waiting_;
-  std::set<std::string> writing_;  // Items. A second write of one would only meet a conflict.
+  std::set<std::string> writing_;        // Items. A second write of one would only meet a conflict.
+  std::map<std::string, Write> shared_;  // by the item of their exchange; sent at the end of turn()
   std::map<std::string, ItemCount, std::less<>> counts_;
   client::TurnTimer turns_;
   client::TurnTimer count_turns_;

@@ -7,18 +7,6 @@
 namespace baton::amqp {
 namespace {
 
-bool headers_match(const Table& wanted, const std::optional<Table>& headers) {
-  const std::string_view how = wanted.text("x-match").value_or("all");
-  const bool needs_all = how.starts_with("all");
-  for (const auto& [name, value] : wanted.fields()) {
-    if (name == "x-match" || (name.starts_with("x-") && !how.ends_with("-with-x"))) continue;
-    const std::optional<Value> given = headers ? headers->find(name) : std::nullopt;
-    const bool fits = given && (value.type == 'V' || value.is_like(*given));
-    if (fits != needs_all) return fits;
-  }
-  return needs_all;
-}
-
 template <class Items, class Key>
 void keep_distinct(Items& items, Key key) {
   std::ranges::sort(items, {}, key);
@@ -33,6 +21,7 @@ class Topology::Router {
       : topology_(topology), vhost_(vhost), message_(message), keys_(message.routing_keys()) {}
 
   Routes run() {
+    keep_distinct(keys_, std::identity());
     enter(message_.exchange);
     while (!next_.empty()) {
       const std::string name = std::move(next_.back());
@@ -58,37 +47,31 @@ class Topology::Router {
   void pass_through(const std::string& name) {
     const Exchange* exchange = topology_.exchange(name);
     if (exchange == nullptr) return;
-    const std::size_t before = routes_.taken.size();
-    if (const auto found = topology_.from_.find(name); found != topology_.from_.end())
-      match(exchange->stored.type(), found->second);
-    if (routes_.taken.size() == before && exchange->stored.has_alternate())
+    const BindingIndex::Matches matches =
+        match(exchange->stored, topology_.live_bindings_from(name));
+    routes_.steps += matches.steps + matches.found.size();
+    for (const Binding* binding : matches.found) take(*binding);
+    if (matches.found.empty() && exchange->stored.has_alternate())
       enter(exchange->stored.alternate());
   }
 
-  void match(std::string_view type, const Outgoing& outgoing) {
-    if (type == "fanout" || type == "headers") {
-      for (const auto& [item, binding] : outgoing.all) {
-        if (type == "fanout" || headers_match(binding->arguments, message_.properties.headers))
-          take(*binding);
-      }
-      return;
+  [[nodiscard]] BindingIndex::Matches match(const v1::StoredExchange& exchange,
+                                            const BindingIndex& bindings) const {
+    BindingIndex::Matches matches;
+    const std::string& type = exchange.type();
+    if (type == "fanout") {
+      for (const auto& [item, binding] : bindings.all()) matches.found.push_back(binding);
+    } else if (type == "headers") {
+      bindings.match_headers(message_.properties.headers.value_or(Table()), matches);
+    } else if (type == "topic") {
+      bindings.match_topic(keys_, matches);
+    } else {
+      bindings.match_direct(keys_, matches);
     }
-    for (const std::string& key : keys_) {
-      const auto same = outgoing.by_key.find(key);
-      if (same == outgoing.by_key.end()) continue;
-      for (const auto& [item, binding] : same->second) take(*binding);
-    }
-    if (type != "topic") return;
-    for (const auto& [item, binding] : outgoing.with_pattern) {
-      const auto fits = [&pattern = binding->pattern](const std::string& key) {
-        return pattern && pattern->matches(key);
-      };
-      if (std::ranges::any_of(keys_, fits)) take(*binding);
-    }
+    return matches;
   }
 
   void take(const Binding& binding) {
-    if (topology_.is_void(binding)) return;
     routes_.taken.push_back(&binding);
     const std::string& to = binding.stored.destination();
     binding.stored.to_exchange() ? next_.push_back(to)
@@ -98,13 +81,13 @@ class Topology::Router {
   const Topology& topology_;
   const std::string_view vhost_;
   const Message& message_;
-  const std::vector<std::string> keys_;
+  std::vector<std::string> keys_;
   std::vector<std::string> next_;
   std::set<std::string> visited_;
   Routes routes_;
 };
 
-Topology::Routes Topology::route(std::string_view vhost, const Message& message) const {
+Routes Topology::route(std::string_view vhost, const Message& message) const {
   return Router(*this, vhost, message).run();
 }
 

@@ -28,6 +28,11 @@ auto* find_in(const Map& map, std::string_view name) {
   return found == map.end() ? nullptr : &found->second;
 }
 
+template <class End>
+std::optional<std::uint64_t> id_of(const End& end) {
+  return end ? std::optional(end->stored.id()) : std::nullopt;
+}
+
 const Bindings& or_none(const Bindings* bindings) {
   static const Bindings none;
   return bindings == nullptr ? none : *bindings;
@@ -52,15 +57,22 @@ std::uint32_t Queue::consumers() const {
 
 void Topology::apply(const CatalogItem& item, MonoTime now) {
   const std::string name = item.name.substr(item.name.find('/') + 1);
-  if (item.name.starts_with(kQueueItems)) return apply_queue(name, item, now);
-  if (item.name.starts_with(kBindingItems)) {
+  if (item.name.starts_with(kQueueItems)) {
+    const auto before = id_of(queue(name));
+    apply_queue(name, item, now);
+    if (id_of(queue(name)) != before) check_ends(bindings_to(name, /*is_exchange=*/false));
+  } else if (item.name.starts_with(kBindingItems)) {
     remove_binding(item.name);
     if (item.value) add_binding(item, *item.value);
   } else if (item.name.starts_with(kExchangeItems)) {
+    const auto before = id_of(find_in(exchanges_, name));
     exchanges_.erase(name);
     Exchange exchange{item.version, {}};
     if (item.value && exchange.stored.ParseFromString(*item.value))
       exchanges_.emplace(name, std::move(exchange));
+    if (id_of(find_in(exchanges_, name)) == before) return;
+    check_ends(bindings_from(name));
+    check_ends(bindings_to(name, /*is_exchange=*/true));
   } else if (item.name.starts_with(kSlotItems)) {
     std::uint32_t number = 0;
     std::from_chars(name.data(), name.data() + name.size(), number);
@@ -89,36 +101,61 @@ void Topology::add_binding(const CatalogItem& item, const std::string& value) {
   v1::StoredBinding stored;
   if (!stored.ParseFromString(value) || stored.key().size() > UINT8_MAX) return;
   Binding& binding = bindings_[item.name];
-  binding = {
-      item.name, item.version, stored, Table::parse(stored.arguments()).value_or(Table()), {}};
+  binding = {item.name, item.version, stored, Table::parse(stored.arguments()).value_or(Table())};
   const Bindings::value_type entry{binding.item, &binding};
-  Outgoing& outgoing = from_[stored.source()];
-  outgoing.all.insert(entry);
-  outgoing.by_key[stored.key()].insert(entry);
+  from_[stored.source()].insert(entry);
   (stored.to_exchange() ? to_exchange_ : to_queue_)[stored.destination()].insert(entry);
-  if (stored.key().find_first_of("*#") == std::string::npos) return;
-  binding.pattern.emplace(stored.key());
-  outgoing.with_pattern.insert(entry);
+  void_.insert(entry);
+  set_void(binding, !has_both_ends(binding));
 }
 
 void Topology::remove_binding(const std::string& item) {
   const auto found = bindings_.find(item);
   if (found == bindings_.end()) return;
   const v1::StoredBinding& stored = found->second.stored;
-  Outgoing& outgoing = from_.at(stored.source());
-  outgoing.all.erase(item);
-  outgoing.with_pattern.erase(item);
-  unindex(outgoing.by_key, stored.key(), item);
-  if (outgoing.all.empty()) from_.erase(stored.source());
+  set_void(found->second, true);
+  void_.erase(item);
+  unindex(from_, stored.source(), item);
   unindex(stored.to_exchange() ? to_exchange_ : to_queue_, stored.destination(), item);
   bindings_.erase(found);
 }
 
+bool Topology::has_both_ends(const Binding& binding) const {
+  const v1::StoredBinding& stored = binding.stored;
+  // A binding may belong to a virtual host that only other managers serve.
+  const auto id_of_exchange = [this](const std::string& name) {
+    const Exchange* declared = find_in(exchanges_, name);
+    return id_of(declared != nullptr ? declared : built_in(name));
+  };
+  return id_of_exchange(stored.source()) == stored.source_id() &&
+         (stored.to_exchange() ? id_of_exchange(stored.destination())
+                               : id_of(queue(stored.destination()))) == stored.destination_id();
+}
+
+void Topology::set_void(const Binding& binding, bool is_void) {
+  if (is_void == void_.contains(binding.item)) return;
+  BindingIndex& index = live_[binding.stored.source()];
+  if (is_void) {
+    void_.emplace(binding.item, &binding);
+    index.remove(binding);
+  } else {
+    void_.erase(binding.item);
+    index.add(binding);
+  }
+  if (index.all().empty()) live_.erase(binding.stored.source());
+}
+
+void Topology::check_ends(const Bindings& bindings) {
+  for (const auto& [item, binding] : bindings) set_void(*binding, !has_both_ends(*binding));
+}
+
 // ---- lookups ----
 
+// A name like "logs/amq.topic" is free for clients unless "logs" is a virtual host, here or elsewhere.
 const Exchange* Topology::exchange(std::string_view name) const {
-  const Exchange* declared = find_in(exchanges_, name);
-  return declared != nullptr ? declared : built_in(name);
+  if (const Exchange* declared = find_in(exchanges_, name)) return declared;
+  const bool is_in_vhost = vhosts_.contains(name.substr(0, name.rfind('/') + 1));
+  return is_in_vhost || live_.contains(name) ? built_in(name) : nullptr;
 }
 
 QueuePtr Topology::queue(std::string_view name) const {
@@ -134,22 +171,17 @@ QueuePtr Topology::current(const Queue& earlier) const {
 const Binding* Topology::binding(std::string_view item) const { return find_in(bindings_, item); }
 
 const Bindings& Topology::bindings_from(std::string_view exchange) const {
-  const Outgoing* outgoing = find_in(from_, exchange);
-  return or_none(outgoing == nullptr ? nullptr : &outgoing->all);
+  return or_none(find_in(from_, exchange));
 }
 
 const Bindings& Topology::bindings_to(std::string_view name, bool is_exchange) const {
   return or_none(find_in(is_exchange ? to_exchange_ : to_queue_, name));
 }
 
-bool Topology::is_void(const Binding& binding) const {
-  const v1::StoredBinding& stored = binding.stored;
-  const auto has_id = [](const auto& end, std::uint64_t id) {
-    return end && end->stored.id() == id;
-  };
-  return !has_id(exchange(stored.source()), stored.source_id()) ||
-         !(stored.to_exchange() ? has_id(exchange(stored.destination()), stored.destination_id())
-                                : has_id(queue(stored.destination()), stored.destination_id()));
+const BindingIndex& Topology::live_bindings_from(std::string_view exchange) const {
+  static const BindingIndex none;
+  const BindingIndex* found = find_in(live_, exchange);
+  return found == nullptr ? none : *found;
 }
 
 Slot Topology::slot(std::uint32_t number) const {

@@ -16,9 +16,9 @@
 #include "proto/exchanges.pb.h"
 
 #include "common/base/catalog_values.h"
-#include "common/base/text/subject_pattern.h"
 #include "common/base/time.h"
 #include "gateway/amqp/routing/arguments.h"
+#include "gateway/amqp/routing/binding_index.h"
 
 namespace baton::amqp {
 
@@ -49,15 +49,11 @@ struct Queue {
 };
 using QueuePtr = std::shared_ptr<const Queue>;
 
-struct Binding {
-  std::string item;
-  CatalogVersion version = 0;
-  v1::StoredBinding stored;
-  Table arguments;
-  std::optional<WordPattern> pattern;  // if its key has a wildcard
+struct Routes {
+  std::vector<QueuePtr> queues;       // distinct
+  std::vector<const Binding*> taken;  // valid until the topology changes
+  std::size_t steps = 0;              // a measure of the work that routing took
 };
-// By item, so that the order is the same in every run.
-using Bindings = std::map<std::string_view, const Binding*>;
 
 struct Slot {
   CatalogVersion version = 0;
@@ -67,11 +63,9 @@ struct Slot {
 class Topology {
  public:
   using Queues = std::map<std::string, QueuePtr, std::less<>>;
-  struct Routes {
-    std::vector<QueuePtr> queues;  // distinct
-    std::vector<const Binding*> taken;
-  };
 
+  // Gives the virtual host with this prefix its built-in exchanges.
+  void add_vhost(std::string prefix) { vhosts_.insert(std::move(prefix)); }
   // Takes a write or a deletion, and ignores the items of others.
   void apply(const CatalogItem& item, MonoTime now);
 
@@ -87,7 +81,11 @@ class Topology {
   [[nodiscard]] const auto& bindings() const { return bindings_; }
   [[nodiscard]] const Bindings& bindings_from(std::string_view exchange) const;
   [[nodiscard]] const Bindings& bindings_to(std::string_view name, bool is_exchange) const;
-  [[nodiscard]] bool is_void(const Binding& binding) const;
+
+  // A binding is void if one of its ends was deleted. It routes nothing, and waits to be swept.
+  [[nodiscard]] bool is_void(const Binding& binding) const { return void_.contains(binding.item); }
+  [[nodiscard]] const Bindings& void_bindings() const { return void_; }
+  [[nodiscard]] const BindingIndex& live_bindings_from(std::string_view exchange) const;
 
   [[nodiscard]] Slot slot(std::uint32_t number) const;
   // Returns the number of the `nth` free slot, counting from 0. Beyond those that exist, all are.
@@ -97,21 +95,22 @@ class Topology {
   [[nodiscard]] Routes route(std::string_view vhost, const Message& message) const;
 
  private:
-  struct Outgoing {
-    Bindings all;
-    std::map<std::string, Bindings, std::less<>> by_key;
-    Bindings with_pattern;
-  };
   class Router;
 
   void apply_queue(std::string name, const CatalogItem& item, MonoTime now);
   void add_binding(const CatalogItem& item, const std::string& value);
   void remove_binding(const std::string& item);
+  [[nodiscard]] bool has_both_ends(const Binding& binding) const;
+  void set_void(const Binding& binding, bool is_void);
+  void check_ends(const Bindings& bindings);
 
   std::map<std::string, Exchange, std::less<>> exchanges_;
   Queues queues_;
   std::map<std::string, Binding, std::less<>> bindings_;
-  std::map<std::string, Outgoing, std::less<>> from_;
+  std::set<std::string, std::less<>> vhosts_{""};
+  Bindings void_;
+  std::map<std::string, BindingIndex, std::less<>> live_;  // all other bindings, by their source
+  std::map<std::string, Bindings, std::less<>> from_;
   std::map<std::string, Bindings, std::less<>> to_queue_;
   std::map<std::string, Bindings, std::less<>> to_exchange_;
   std::map<std::uint32_t, Slot> slots_;
