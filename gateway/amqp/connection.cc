@@ -126,7 +126,8 @@ Refusal Connection::on_frame(const Frame& frame) {
     state_ = State::kWindingUp;
     connection_.pending.then(gate_.on_loop([this] {
       connection_.send(0, ConnectionCloseOk());
-      end();
+      // The client hangs up first. Go's takes it for an error if the socket ends with the answer.
+      if (state_ != State::kOver) await_hang_up();
     }));
     return {};
   }
@@ -249,11 +250,15 @@ void Connection::fail(const Refusal& refusal, std::uint32_t method) {
     broker.logger.warn("amqp connection closed",
                        {kv("client", connection_.name), kv("reason", refusal.text())});
   release();
-  state_ = State::kClosing;
-  deadline_ = broker.loop.now() + kCloseOkPatience;
   connection_.send(0, ConnectionClose{static_cast<std::uint16_t>(refusal.code), refusal.text(),
                                       static_cast<std::uint16_t>(method >> 16),
                                       static_cast<std::uint16_t>(method)});
+  await_hang_up();
+}
+
+void Connection::await_hang_up() {
+  state_ = State::kClosing;
+  deadline_ = connection_.broker.loop.now() + kCloseOkPatience;
   connection_.stream->set_reading(true);
   turns_.soon();
 }

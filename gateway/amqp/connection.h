@@ -31,7 +31,7 @@ class Connection {
     kNew,        // before the protocol header
     kOpen,       // with the handshake
     kWindingUp,  // It reads nothing, and waits for the ledger.
-    kClosing,    // It has sent connection.close.
+    kClosing,    // It has sent connection.close or close-ok.
     kOver,
   };
 
@@ -48,6 +48,7 @@ class Connection {
 
   void release();
   void fail(const Refusal& refusal, std::uint32_t method);
+  void await_hang_up();
   void end();
 
   ConnectionState connection_;

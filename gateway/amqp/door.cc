@@ -64,7 +64,8 @@ void Door::tick() {
     if (on_closed_) std::exchange(on_closed_, nullptr)();
     return;
   }
-  if (!connections_.empty()) (void)broker.is_waking();
+  if (!is_ticking_) broker.awake_at = now;  // It had nothing to do, and did not stand still.
+  (void)broker.is_waking();
   broker.is_blocked = broker.options.manager.refuses_tasks();
   for (const auto& [number, connection] : connections_) connection->tick();
   broker.length_limits.sweep();
@@ -72,8 +73,8 @@ void Door::tick() {
   const bool has_items =
       !broker.topology().queues().empty() || !broker.topology().bindings().empty();
   if (has_items && !is_closing_) broker.maintenance.tick();
-  if (has_items || !connections_.empty() || !broker.logins.empty())
-    ticks_.by(now + Connection::kTickEvery);
+  is_ticking_ = has_items || !connections_.empty() || !broker.logins.empty();
+  if (is_ticking_) ticks_.by(now + Connection::kTickEvery);
 }
 
 }  // namespace baton::amqp

@@ -38,6 +38,7 @@ class Door {
   const std::unique_ptr<Broker> broker_;
   std::map<std::uint64_t, std::unique_ptr<Connection>> connections_;
   std::uint64_t accepted_ = 0;
+  bool is_ticking_ = false;
   bool is_closing_ = false;
   MonoTime close_by_{};
   Closure on_closed_;

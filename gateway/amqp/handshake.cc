@@ -11,6 +11,8 @@ namespace {
 constexpr std::uint32_t kFrameBytesMin = 4096;
 constexpr std::uint32_t kFrameBytesOffered = 131'072;
 constexpr std::uint16_t kHeartbeatSecondsOffered = 60;
+// NServiceBus and others take the version for RabbitMQ's, and refuse one below 3.10.
+constexpr const char* kLikeRabbitMq = "4.2.0";
 
 Refusal login_refused(const std::string& why) {
   return {Code::kAccessRefused, "Login was refused: " + why};
@@ -26,7 +28,8 @@ void Handshake::begin() {
     capabilities.set(name, Value::of_bool(true));
   const Table about{{{"capabilities", Value::of_table(capabilities)},
                      {"product", Value::of_text("Baton")},
-                     {"version", Value::of_text(connection_.broker.options.version)}}};
+                     {"version", Value::of_text(kLikeRabbitMq)},
+                     {"baton_version", Value::of_text(connection_.broker.options.version)}}};
   // Some clients choose EXTERNAL whenever it is offered.
   const bool has_certificate =
       connection_.broker.options.gate.has_auth() && !connection_.stream->shown().certified.empty();
