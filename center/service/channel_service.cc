@@ -63,6 +63,7 @@ void ChannelService::start() {
   order_.start(host_.log().term());
   proposer_.start();
   timekeeper_.start();
+  queries_.start();
   proposer_.continue_jobs();
   if (host_.log().is_shared() && host_.ledger().replicas() == 1) {
     logger_.warn("payloads have one copy",

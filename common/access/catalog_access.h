@@ -42,7 +42,7 @@ class CatalogAccess {
   // Returns false while writes may be missing from the copy.
   [[nodiscard]] virtual bool is_current() const = 0;
 
-  // Succeeds once every manager that is up has the change, or after a second. Fails with conflict if
+  // Succeeds once every manager that is up has the change, or after up to 5 s. Fails with conflict if
   // an item has another version. After unavailable or deadline_exceeded it may have happened.
   virtual void write(const CatalogChange& change, std::function<void(const Status&)> done) = 0;
   // Adds to the counts of items. What cannot be added now is dropped.

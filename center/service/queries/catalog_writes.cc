@@ -8,6 +8,12 @@
 
 namespace baton::center {
 
+void CatalogWrites::start() {
+  started_at_ = loop_.now();
+  const std::vector<Incarnation> online = host_.ledger().online();
+  returning_ = {online.begin(), online.end()};
+}
+
 void CatalogWrites::write(const v1::CatalogWrite& request, QueryReply reply) {
   if (const Status possible = check_level(host_.level(), needs::kCatalog); !possible.ok())
     return reply.refuse(possible);
@@ -30,16 +36,36 @@ void CatalogWrites::write(const v1::CatalogWrite& request, QueryReply reply) {
     return reply.refuse_overtaken(admitted, host_.ledger().index(), order_.revision());
   const Result<std::size_t> reserved = room_.reserve_catalog(request.write());
   if (!reserved.ok()) return reply.refuse(reserved.status());
-  proposer_.push_own(
-      command.value(), [this, reply, bytes = reserved.value()](Lsn, const Outcome* outcome) {
-        room_.release_catalog(bytes);
-        if (const Status status = status_of_own(outcome); !status.ok()) return reply.refuse(status);
-        spreading_.push_back({host_.ledger().catalog_version(), loop_.now() + kSpreadMax, reply});
-        loop_.call_after(kSpreadMax, gate_.on_loop([this] { answer_spread(); }));
+  const bool declares =
+      request.write().has_set_queue() ||
+      std::ranges::any_of(request.write().item(), [](const v1::CatalogItem& item) {
+        return item.has_value() &&
+               (item.name().starts_with("binding/") || item.name().starts_with("exchange/") ||
+                (item.name().starts_with("queue/") && item.version() == 0));
       });
+  proposer_.push_own(command.value(), [this, reply, declares, bytes = reserved.value()](
+                                          Lsn, const Outcome* outcome) {
+    room_.release_catalog(bytes);
+    if (const Status status = status_of_own(outcome); !status.ok()) return reply.refuse(status);
+    await_spread(reply, declares);
+  });
+}
+
+void CatalogWrites::await_spread(QueryReply reply, bool declares) {
+  const MonoTime now = loop_.now();
+  if (now >= started_at_ + kSpreadMaxAfterStart) returning_.clear();
+  Spreading write{host_.ledger().catalog_version(), now + kSpreadMax, reply};
+  if (declares && !returning_.empty()) {
+    write.until = now + kSpreadMaxAfterStart;
+    write.returning = returning_;
+  }
+  loop_.call_at(write.until, gate_.on_loop([this] { answer_spread(); }));
+  spreading_.push_back(std::move(write));
 }
 
 void CatalogWrites::on_beat(Incarnation manager, CatalogVersion copied) {
+  if (copied >= host_.ledger().catalog_version() && host_.ledger().is_online(manager))
+    returning_.erase(manager);
   if (spreading_.empty()) return;
   copied_[manager] = copied;
   answer_spread();
@@ -47,14 +73,25 @@ void CatalogWrites::on_beat(Incarnation manager, CatalogVersion copied) {
 
 void CatalogWrites::answer_spread() {
   const std::vector<Incarnation> online = host_.ledger().online();
-  while (!spreading_.empty()) {
-    const Spreading& oldest = spreading_.front();
-    const auto has_it = [&](Incarnation manager) { return copied_[manager] >= oldest.version; };
-    if (loop_.now() < oldest.until && !std::ranges::all_of(online, has_it)) return;
-    oldest.reply(client_answer_at(host_.ledger().index()));
-    spreading_.pop_front();
+  // A manager that has restarted meanwhile is among those that are online, under another number.
+  const auto is_replaced = [this](Incarnation manager) {
+    return std::ranges::count(host_.ledger().managers(), manager, &ManagerView::incarnation) == 0;
+  };
+  std::erase_if(returning_, is_replaced);
+  for (auto write = spreading_.begin(); write != spreading_.end();) {
+    std::erase_if(write->returning, is_replaced);
+    const auto has_it = [&](Incarnation manager) { return copied_[manager] >= write->version; };
+    if (loop_.now() >= write->until ||
+        (std::ranges::all_of(online, has_it) && std::ranges::all_of(write->returning, has_it))) {
+      write->reply(client_answer_at(host_.ledger().index()));
+      write = spreading_.erase(write);
+    } else if (write->returning.empty()) {
+      return;  // The later ones wait for at least as much.
+    } else {
+      ++write;
+    }
   }
-  copied_.clear();
+  if (spreading_.empty()) copied_.clear();
 }
 
 }  // namespace baton::center

@@ -1,9 +1,13 @@
 // CatalogWrites: proposes the writes that managers ask for, and answers each once every manager that
 // is up has it in its copy, or after a second.
+//
+// When a term begins, the managers take some seconds to come back, and go on routing meanwhile. A new
+// exchange, queue or binding of AMQP then also waits for those that were up, and for longer.
 #pragma once
 
 #include <list>
 #include <map>
+#include <set>
 
 #include "proto/center.pb.h"
 
@@ -19,6 +23,7 @@ namespace baton::center {
 class CatalogWrites {
  public:
   static constexpr Millis kSpreadMax = std::chrono::seconds(1);
+  static constexpr Millis kSpreadMaxAfterStart = std::chrono::seconds(5);
 
   // The referenced objects must outlive this one.
   CatalogWrites(Loop& loop, const LedgerHost& host, EntryProposer& proposer, ChangeOrder& order,
@@ -30,6 +35,8 @@ class CatalogWrites {
         shards_(shards),
         room_(room) {}
 
+  // Call this when a term begins.
+  void start();
   void write(const v1::CatalogWrite& request, QueryReply reply);
   void on_beat(Incarnation manager, CatalogVersion copied);
 
@@ -38,8 +45,10 @@ class CatalogWrites {
     CatalogVersion version = 0;
     MonoTime until;
     QueryReply reply;
+    std::set<Incarnation> returning{};  // It waits for these too, even if they count as down.
   };
 
+  void await_spread(QueryReply reply, bool declares);
   void answer_spread();
 
   Loop& loop_;
@@ -48,7 +57,9 @@ class CatalogWrites {
   ChangeOrder& order_;
   const ShardService& shards_;
   ClusterRoom& room_;
-  std::list<Spreading> spreading_;                // Oldest first.
+  MonoTime started_at_{};
+  std::set<Incarnation> returning_;  // They were up before the start, and have no current copy yet.
+  std::list<Spreading> spreading_;   // Oldest first.
   std::map<Incarnation, CatalogVersion> copied_;  // Kept only while something spreads.
   JobGate gate_;  // Declared last, so that it closes before the other members are destroyed.
 };

@@ -58,6 +58,7 @@ class QueryService {
     fresh_.stop();
     tasks_.stop();
   }
+  void start() { catalog_.start(); }
 
  private:
   void answer_manager(Incarnation asker, const v1::ChannelQuery& query, QueryReply reply);

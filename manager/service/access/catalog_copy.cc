@@ -8,6 +8,7 @@ namespace baton::manager {
 namespace {
 
 constexpr Duration kCatalogTimeout = std::chrono::seconds(5);
+constexpr Duration kCatalogWriteTimeout = std::chrono::seconds(8);  // The center may wait for 5 s.
 constexpr Duration kAskCatalogAgain = std::chrono::milliseconds(200);
 
 void put_items(const v1::CatalogPage& page, CatalogEntries& entries) {
@@ -119,7 +120,7 @@ void CatalogCopy::write(const CatalogChange& change, std::function<void(const St
     write.mutable_purge()->set_user(*change.purge_by);
   }
   if (change.remove) write.mutable_remove_queue()->set_queue(change.queue);
-  link_.query(query, kCatalogTimeout,
+  link_.query(query, kCatalogWriteTimeout,
               [done = std::move(done)](const Status& status, const v1::ChannelAnswer& answer) {
                 done(status.ok() ? status_from_wire(answer) : status);
               });
