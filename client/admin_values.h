@@ -62,6 +62,7 @@ struct QueueDetail {
   std::uint64_t fair_keys = 0;   // fairness keys with tasks
   std::uint64_t finished_kept = 0;
   std::uint64_t finished_kept_bytes = 0;
+  std::uint64_t ready_bytes = 0;  // payload bytes of the ready tasks
 };
 
 struct QueuePage {

@@ -90,6 +90,10 @@ class Ledger {
                                       std::size_t limit) const;
   // Fails with not_found unless the queue has had tasks, has waiting lines or was configured.
   [[nodiscard]] Result<QueueDetailView> find_queue(std::string_view name) const;
+  // Returns the ready tasks that must leave the queue so that at most so many tasks and payload bytes
+  // are ready: by priority and then by age, and up to kBatchItemsMax of them.
+  [[nodiscard]] std::vector<TaskId> find_surplus(std::string_view name, std::uint64_t tasks_max,
+                                                 std::uint64_t bytes_max) const;
   // Lists the rules that managers enforce, for the queues that have any.
   [[nodiscard]] RulePage list_rules(std::string_view cursor, std::size_t limit) const;
   [[nodiscard]] CatalogVersion catalog_version() const;  // of its last write, or 0

@@ -73,6 +73,7 @@ struct QueueDetailView {
   std::uint64_t fair_keys = 0;
   std::uint64_t finished_kept = 0;
   std::uint64_t finished_kept_bytes = 0;
+  std::uint64_t ready_bytes = 0;
 };
 
 struct RulePage {

@@ -4,6 +4,7 @@
 #include <optional>
 
 #include "center/service/queries/answers.h"
+#include "center/service/queries/declared_queues.h"
 #include "center/storage/scratch_arena.h"
 #include "center/storage/wire_values.h"
 #include "common/base/wire/wire_catalog.h"
@@ -18,6 +19,22 @@ struct ManagerNews {
   bool runs = false;
   const Grant* last = nullptr;  // The grant that the next one may continue.
 };
+
+std::map<QueueId, v1::ExpiredTasks> find_expired(const Effects& effects, const Ledger& ledger) {
+  std::map<QueueId, v1::ExpiredTasks> by_queue;
+  for (const Transition& step : effects.transitions) {
+    const bool has_died = step.cause == Cause::kWaitTimeout || step.cause == Cause::kTotalTimeout;
+    if (!has_died && step.cause != Cause::kTimeToLive) continue;
+    v1::ExpiredTasks& expired = by_queue[step.queue];
+    if (!has_died) expired.set_cancelled(expired.cancelled() + step.count);
+    for (std::uint32_t i = 0; has_died && i < step.count; ++i)
+      expired.add_dead(step.first.value() + i);
+  }
+  for (auto& [queue, expired] : by_queue) expired.set_queue(std::string(ledger.queue_name(queue)));
+  std::erase_if(by_queue,
+                [&](const auto& one) { return !is_declared(ledger, one.second.queue()); });
+  return by_queue;
+}
 
 }  // namespace
 
@@ -52,6 +69,10 @@ void Pushes::send(Lsn index, const Effects& effects, const Ledger& ledger) {
       baton::to_wire(item, page.add_item());
       page.set_version(item.version);
     }
+  }
+  for (const auto& [queue, expired] : find_expired(effects, ledger)) {
+    for (const auto& [manager, connection] : connections_.bound())
+      *news_for(manager).message->add_expired() = expired;
   }
   if (effects.shards_changed) {
     v1::MembersAnswer members;

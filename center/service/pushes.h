@@ -19,7 +19,7 @@ class Pushes {
       : outbox_(outbox), connections_(connections), metrics_(metrics) {}
 
   // Sends an entry's grants and lost claims to the managers of their sessions, and its changed queue
-  // rules, catalog items and shards to all managers.
+  // rules, catalog items, shards and expired AMQP messages to all managers.
   void send(Lsn index, const Effects& effects, const Ledger& ledger);
   // Asks the manager for a beat that carries `number`.
   FreshView::Asked ask_for_beat(Lsn index, Incarnation manager, std::uint64_t number);

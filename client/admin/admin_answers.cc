@@ -97,6 +97,7 @@ QueueDetail read_queue_detail(const v1::QueueDetail& from) {
   detail.fair_keys = from.fair_keys();
   detail.finished_kept = from.finished_kept();
   detail.finished_kept_bytes = from.finished_kept_bytes();
+  detail.ready_bytes = from.ready_bytes();
   return detail;
 }
 

@@ -1,4 +1,5 @@
-// CatalogAccess: what a door may do with its manager's copy of the catalog. It checks no rights.
+// CatalogAccess: what a door may do with its manager's copy of the catalog, and with the queues that
+// are declared there. It checks no rights.
 //
 // Use it only on the loop.
 #pragma once
@@ -30,6 +31,12 @@ struct ItemCount {
   std::uint64_t more = 0;
 };
 
+struct ExpiredTasks {
+  std::string queue;
+  std::vector<TaskId> dead;
+  std::uint64_t cancelled = 0;
+};
+
 class CatalogAccess {
  public:
   virtual ~CatalogAccess() = default;
@@ -39,6 +46,7 @@ class CatalogAccess {
   virtual void watch(std::function<void(const CatalogItem&)> changed) = 0;
   // Returns unavailable until there has been a copy, and unsupported_version at too low a level.
   [[nodiscard]] virtual Status check() const = 0;
+  [[nodiscard]] virtual bool has_level_7() const = 0;
   // Returns false while writes may be missing from the copy.
   [[nodiscard]] virtual bool is_current() const = 0;
 
@@ -47,6 +55,15 @@ class CatalogAccess {
   virtual void write(const CatalogChange& change, std::function<void(const Status&)> done) = 0;
   // Adds to the counts of items. What cannot be added now is dropped.
   virtual void count(const std::vector<ItemCount>& counts) = 0;
+
+  // Finds up to 1,024 ready tasks at the front of the queue that exceed these limits. It finds none if
+  // the center cannot be asked. `done` may run inside the call.
+  virtual void find_surplus(const std::string& queue, std::uint64_t tasks_max,
+                            std::uint64_t bytes_max,
+                            std::function<void(std::vector<TaskId>)> done) = 0;
+
+  // Set by the door. It hears only of tasks that expire while the center is connected.
+  std::function<void(const ExpiredTasks&)> on_expired;
 };
 
 }  // namespace baton

@@ -168,6 +168,7 @@ CenterLink::Events ManagerParts::link_events() {
   hooks.on_closed = [this] { on_center_closed(); };
   hooks.on_grants = [this](const v1::ChannelGrants& grants) {
     if (grants.has_members()) duties.take_members(grants.members());
+    for (const v1::ExpiredTasks& expired : grants.expired()) catalog.tell_expired(expired);
     if (grants.has_catalog()) catalog.on_pushed(grants.catalog());
     rules.on_rules(grants);
     sessions.on_grants(grants);

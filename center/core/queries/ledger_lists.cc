@@ -1,6 +1,7 @@
 // Lists tasks by queue and state, and queues by name, one page at a time.
 #include <algorithm>
 #include <charconv>
+#include <map>
 #include <optional>
 
 #include "center/core/commands/apply_queues.h"
@@ -236,7 +237,42 @@ Result<QueueDetailView> Ledger::find_queue(std::string_view name) const {
   view.fair_keys = tables.fair_keys.count(id);
   view.finished_kept = queue.done_rows;
   view.finished_kept_bytes = queue.done_bytes;
+  view.ready_bytes = queue.ready_bytes;
   return view;
+}
+
+std::vector<TaskId> Ledger::find_surplus(std::string_view name, std::uint64_t tasks_max,
+                                         std::uint64_t bytes_max) const {
+  std::vector<TaskId> surplus;
+  const QueueId id = tables_->queues.find(name);
+  if (!id) return surplus;
+  const Queue& queue = tables_->queues[id];
+  std::uint64_t bytes = queue.ready_bytes;
+  const auto wants_more = [&] {
+    return surplus.size() < kBatchItemsMax &&
+           (queue.ready - surplus.size() > tasks_max || bytes > bytes_max);
+  };
+  for (auto level = queue.levels.begin(); level != queue.levels.end() && wants_more(); ++level) {
+    // Merges copies of the ready sets, which share their pages, by the rank of their first tasks.
+    std::multimap<std::uint64_t, ReadyShard> heads;
+    const auto add = [&](ReadyShard ready) {
+      if (ready.offsets.empty()) return;
+      const std::uint64_t rank =
+          tables_->members.shard(ready.shard).tasks.exact_order(Offset(ready.offsets.front()));
+      heads.emplace(rank, std::move(ready));
+    };
+    std::ranges::for_each(level->plain.shards, add);
+    for (auto lane = level->fair.begin(); !lane.done() && heads.size() < kEntryTasksMax; ++lane)
+      std::ranges::for_each(lane->second.shards, add);
+    while (!heads.empty() && wants_more()) {
+      ReadyShard oldest = std::move(heads.extract(heads.begin()).mapped());
+      bytes -= payload_bytes(*tables_,
+                             surplus.emplace_back(oldest.shard, Offset(oldest.offsets.front())));
+      oldest.offsets.pop_front();
+      add(std::move(oldest));
+    }
+  }
+  return surplus;
 }
 
 RulePage Ledger::list_rules(std::string_view cursor, std::size_t limit) const {

@@ -165,13 +165,17 @@ class SnapshotLinker {
 
   void enter(TaskId task, std::uint64_t count, TaskValue value) {
     if (value.kind() == TaskValue::Kind::kReady) {
-      t_.queues.edit(value.queue()).add_ready(task, count, value.priority(), route_of(t_, task));
+      Queue& queue = t_.queues.edit(value.queue());
+      queue.add_ready(task, count, value.priority(), route_of(t_, task));
+      for (std::uint64_t i = 0; i < count; ++i)
+        queue.ready_bytes += payload_bytes(t_, TaskId(task.value() + i));
       return;
     }
     const TaskFacts facts = facts_of(t_, task);
     if (!facts.waits()) return;
     Queue& queue = t_.queues.edit(facts.queue);
     if (facts.state == TaskState::kReady) {
+      queue.ready_bytes += payload_bytes(t_, task);
       queue.put_back(task, facts.priority, route_of(t_, task), facts.fair_key,
                      facts.fair_key == kNoSlot ? nullptr : &t_.fair_keys[facts.fair_key]);
     } else if (facts.state == TaskState::kDelayed) {

@@ -117,11 +117,12 @@ struct Queue {
   std::uint64_t blocked = 0;
   std::uint64_t acked = 0;  // blocked tasks that only wait for their children
   std::uint64_t pending = 0;
-  std::uint64_t done = 0;       // total
-  std::uint64_t cancelled = 0;  // total
-  std::uint64_t created = 0;    // total
-  std::uint64_t died = 0;       // total since Rules::k5
-  std::uint64_t bytes = 0;      // payload bytes of unfinished tasks
+  std::uint64_t done = 0;         // total
+  std::uint64_t cancelled = 0;    // total
+  std::uint64_t created = 0;      // total
+  std::uint64_t died = 0;         // total since Rules::k5
+  std::uint64_t bytes = 0;        // payload bytes of unfinished tasks
+  std::uint64_t ready_bytes = 0;  // a part of `bytes`; not in snapshots, but counted on loading
 
   QueueSettings settings;
   // The real time at which a pause with a duration ends. If 0, settings.paused_until applies.

@@ -85,10 +85,11 @@ void update_counters(Work& work, const Transition& step, const TaskFacts& facts)
   count_state(tables, queue, shard, facts, step.from, -std::int64_t{step.count});
   count_state(tables, queue, shard, facts, step.to, step.count);
   if (step.from == TaskState::kNone) queue.created += step.count;
-  if (is_unfinished(step.from) != is_unfinished(step.to)) {
-    const std::uint64_t bytes = std::uint64_t{step.count} * payload_bytes(tables, step.first);
+  const std::uint64_t bytes = std::uint64_t{step.count} * payload_bytes(tables, step.first);
+  if (is_unfinished(step.from) != is_unfinished(step.to))
     queue.bytes = is_unfinished(step.to) ? queue.bytes + bytes : queue.bytes - bytes;
-  }
+  if (step.from == TaskState::kReady) queue.ready_bytes -= bytes;
+  if (step.to == TaskState::kReady) queue.ready_bytes += bytes;
   if (work.since(Rules::k5)) count_outcome(tables, step);
 }
 

@@ -40,6 +40,7 @@ void encode_view(const QueueDetailView& view, Millis later, v1::QueueDetail* wir
   wire->set_fair_keys(view.fair_keys);
   wire->set_finished_kept(view.finished_kept);
   wire->set_finished_kept_bytes(view.finished_kept_bytes);
+  wire->set_ready_bytes(view.ready_bytes);
 }
 
 void encode_view(const ManagerView& view, const ManagerLiveness::Beat* beat,

@@ -31,6 +31,11 @@ std::string item_of_queue(const Ledger& ledger, const std::string& queue) {
 
 }  // namespace
 
+bool is_declared(const Ledger& ledger, std::string_view queue) {
+  return queue.starts_with(kPoolQueues) ||
+         ledger.catalog_value("queue/" + std::string(queue)) != nullptr;
+}
+
 Result<v1::Command> plan_queue_removal(const Ledger& ledger, const std::string& queue) {
   v1::Command command;
   const std::string item = item_of_queue(ledger, queue);

@@ -1,4 +1,4 @@
-// Lets an operator's removal of a queue also remove what an AMQP client has declared for it.
+// What the center knows of the queues that AMQP clients have declared in the catalog.
 #pragma once
 
 #include <string>
@@ -8,6 +8,8 @@
 #include "center/core/ledger.h"
 
 namespace baton::center {
+
+[[nodiscard]] bool is_declared(const Ledger& ledger, std::string_view queue);
 
 // Returns the command that removes the queue, together with its item in the catalog if it has one.
 // Its bindings become void, and a door sweeps them. Fails with conflict while a client holds it.

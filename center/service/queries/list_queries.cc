@@ -61,12 +61,22 @@ void narrow_to_sight(ConsumerInfo& consumer, const Caller& caller) {
     consumer.claims = static_cast<std::uint32_t>(consumer.held.size());
 }
 
+void add_surplus(const Ledger& ledger, const v1::QueueShow& query, v1::Answer& answer) {
+  for (const TaskId task :
+       ledger.find_surplus(query.queue(), query.has_ready_max() ? query.ready_max() : UINT64_MAX,
+                           query.has_ready_bytes_max() ? query.ready_bytes_max() : UINT64_MAX))
+    answer.mutable_queue()->add_surplus(task.value());
+}
+
 }  // namespace
 
 void ListQueries::fill(const v1::Query& query, const Caller& caller, v1::Answer& answer) const {
   switch (query.what_case()) {
     case v1::Query::kQueueShow:
-      return show_queue(query.queue_show().queue(), answer, &caller);
+      show_queue(query.queue_show().queue(), answer, &caller);
+      if (caller.sees(query.queue_show().queue()))
+        add_surplus(ledger(), query.queue_show(), answer);
+      return;
     case v1::Query::kTaskList:
       return list_tasks(query.task_list(), caller, answer);
     case v1::Query::kQueueList:

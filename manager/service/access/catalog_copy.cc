@@ -139,4 +139,41 @@ void CatalogCopy::count(const std::vector<ItemCount>& counts) {
   }
 }
 
+void CatalogCopy::find_surplus(const std::string& queue, std::uint64_t tasks_max,
+                               std::uint64_t bytes_max,
+                               std::function<void(std::vector<TaskId>)> done) {
+  v1::ChannelQuery query;
+  v1::QueueShow& show = *query.mutable_query()->mutable_queue_show();
+  show.set_queue(queue);
+  show.set_ready_max(tasks_max);
+  show.set_ready_bytes_max(bytes_max);
+  // A center of 0.3.0 tells no surplus, so the first tasks of its list stand in for that.
+  const auto count = [=, this, done = std::move(done)](const v1::TaskPage& listed) {
+    v1::ChannelQuery counting = query;
+    link_.query(counting, kCatalogTimeout, [=](const Status&, const v1::ChannelAnswer& answer) {
+      const v1::QueueDetail& told = answer.answer().queue();
+      std::vector<TaskId> surplus(told.surplus().begin(), told.surplus().end());
+      for (const v1::TaskInfo& info : listed.task()) {
+        if (told.info().ready() > tasks_max + surplus.size()) surplus.emplace_back(info.task());
+      }
+      done(std::move(surplus));
+    });
+  };
+  if (link_.features().has(kSoftTimeouts)) return count({});
+  v1::ChannelQuery listing;
+  v1::TaskList& list = *listing.mutable_query()->mutable_task_list();
+  list.set_queue(queue);
+  list.set_state(v1::READY);
+  list.set_limit(1000);
+  link_.query(listing, kCatalogTimeout, [count](const Status&, const v1::ChannelAnswer& answer) {
+    count(answer.answer().tasks());
+  });
+}
+
+void CatalogCopy::tell_expired(const v1::ExpiredTasks& expired) const {
+  if (on_expired && follows_)
+    on_expired({expired.queue(), std::vector<TaskId>(expired.dead().begin(), expired.dead().end()),
+                expired.cancelled()});
+}
+
 }  // namespace baton::manager

@@ -35,6 +35,7 @@ class CatalogCopy final : public CatalogAccess {
   void registered();
   void channel_closed();
   void on_pushed(const v1::CatalogPage& page);
+  void tell_expired(const v1::ExpiredTasks& expired) const;
 
   // Returns nothing until there has been a copy.
   [[nodiscard]] std::optional<CatalogVersion> version() const { return version_; }
@@ -45,9 +46,12 @@ class CatalogCopy final : public CatalogAccess {
 
   void watch(std::function<void(const CatalogItem&)> changed) override;
   [[nodiscard]] Status check() const override;
+  [[nodiscard]] bool has_level_7() const override { return link_.level() >= FeatureLevel::k7; }
   [[nodiscard]] bool is_current() const override { return follows_; }
   void write(const CatalogChange& change, std::function<void(const Status&)> done) override;
   void count(const std::vector<ItemCount>& counts) override;
+  void find_surplus(const std::string& queue, std::uint64_t tasks_max, std::uint64_t bytes_max,
+                    std::function<void(std::vector<TaskId>)> done) override;
 
  private:
   void tell_differences(const CatalogEntries& before) const;
