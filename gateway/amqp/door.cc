@@ -43,6 +43,7 @@ DoorCounts Door::counts() const {
   DoorCounts counts = broker_->counts;
   counts.connections = connections_.size();
   counts.dead_letters = broker_->dead_lettering.published();
+  counts.dropped = broker_->drops.counts();
   return counts;
 }
 

@@ -123,7 +123,7 @@ Refusal Handshake::on(const ConnectionOpen& method) {
   if (!connection_.login) return {Code::kNotAllowed, "too many different users are logged in"};
   connection_.vhost = vhost_prefix(vhost);
   connection_.outbox = std::make_shared<Outbox>(broker.loop, broker.registry, broker.length_limits,
-                                                connection_.login);
+                                                broker.drops, connection_.login);
   connection_.holder.MergeFrom(broker.holder());
   expected_ = 0;
   connection_.send(0, ConnectionOpenOk());

@@ -102,6 +102,10 @@ void add_amqp_metrics(MetricList& list, const amqp::DoorCounts& counts) {
     list.counter("baton_amqp_published_total", "Messages that AMQP clients published here.", count,
                  {{"outcome", outcome}});
   }
+  for (std::size_t i = 0; i < counts.dropped.size(); ++i) {
+    list.counter("baton_amqp_dropped_total", "AMQP messages that ended without an ack.",
+                 counts.dropped[i], {{"reason", std::string(amqp::kDropReasons[i])}});
+  }
   list.counter("baton_amqp_delivered_total", "Messages handed to AMQP clients.", counts.delivered);
   list.counter("baton_amqp_late_acks_total", "Acks whose claim was over.", counts.late_acks);
   list.counter("baton_amqp_dead_letters_total", "Dead tasks passed to a dead-letter exchange.",

@@ -77,12 +77,13 @@ struct Broker {
   Closure on_awake;
   Random random{options.manager.seed};
   const std::uint64_t life = random.next() | 1;
+  Drops drops{loop, logger};
   Registry registry;
   Consumers consumers{registry, [this] { return holder(); }};
   Logins logins{loop, logger, options.manager, random};
   const std::unique_ptr<Login> own = logins.open_own();
   LengthLimits length_limits{loop, *own};
-  DeadLettering dead_lettering{loop, logger, registry, length_limits, logins.open_own()};
+  DeadLettering dead_lettering{loop, logger, registry, length_limits, drops, logins.open_own()};
   Maintenance maintenance;
 };
 

@@ -14,14 +14,23 @@ constexpr Duration kBatchSlowAfter = std::chrono::seconds(2);
 constexpr Duration kRestAfterTrouble = std::chrono::seconds(1);
 constexpr Duration kWarnOfTroubleEvery = std::chrono::minutes(1);
 
+DropReason drop_reason(std::string_view death) {
+  if (death == kRejected) return DropReason::kWasRejected;
+  if (death == kExpired) return DropReason::kHasExpired;
+  if (death == kMaxLength) return DropReason::kOverflow;
+  return death == kDeliveryLimit ? DropReason::kReturnedTooOften : DropReason::kQueueDeleted;
+}
+
 }  // namespace
 
 DeadLettering::DeadLettering(Loop& loop, Logger& logger, Registry& registry,
-                             LengthLimits& length_limits, std::unique_ptr<Login> login)
+                             LengthLimits& length_limits, Drops& drops,
+                             std::unique_ptr<Login> login)
     : loop_(loop),
       logger_(logger),
       registry_(registry),
       length_limits_(length_limits),
+      drops_(drops),
       login_(std::move(login)) {}
 
 DeadLettering::Job& DeadLettering::job_of(const QueuePtr& queue) {
@@ -52,7 +61,10 @@ void DeadLettering::start_next_batch(Job& job) {
   const bool publishes = job.queue->arguments.dead_letter_exchange.has_value();
   const auto batch = std::make_shared<Batch>(Batch{job, {}, {}, {}, 0, {}});
   while (!job.dead.empty() && batch->dead.size() < (publishes ? kDeadReadAtOnce : kBatchItemsMax)) {
-    if (!publishes) batch->to_discard.push_back(job.dead.front().task);
+    if (!publishes) {
+      batch->to_discard.push_back(job.dead.front().task);
+      batch->dropped[job.dead.front().task] = drop_reason(job.dead.front().reason);
+    }
     batch->dead.push_back(std::move(job.dead.front()));
     job.dead.pop_front();
   }
@@ -112,7 +124,7 @@ void DeadLettering::read(const std::shared_ptr<Batch>& batch) {
 void DeadLettering::publish(const std::shared_ptr<Batch>& batch) {
   const Queue& queue = *batch->job.queue;
   // One for all would let a full queue hold up the dead letters that go elsewhere.
-  const auto outbox = std::make_shared<Outbox>(loop_, registry_, length_limits_,
+  const auto outbox = std::make_shared<Outbox>(loop_, registry_, length_limits_, drops_,
                                                LoginPtr(LoginPtr(), login_.get()));
   batch->open = 1;
   for (std::size_t i = 0; i < batch->dead.size(); ++i) {
@@ -123,6 +135,7 @@ void DeadLettering::publish(const std::shared_ptr<Batch>& batch) {
     if (queue.is_pooled() && message.use > queue.stored.use()) continue;
     if (batch->dead[i].reason.empty() || queue.is_earlier(message.use)) {
       batch->to_discard.push_back(task);
+      batch->dropped[task] = DropReason::kQueueDeleted;
       continue;
     }
     ++batch->open;
@@ -145,8 +158,17 @@ void DeadLettering::discard(const std::shared_ptr<Batch>& batch) {
                      gate_.on_loop([this, &job = batch->job] { start_next_batch(job); }));
   };
   if (batch->to_discard.empty()) return next();
-  login_->admin().act(TaskAction::kDiscard, batch->to_discard, "", kAskTimeout,
-                      [next](const auto&) { next(); });
+  // Of two doors that discard a task, only one succeeds, and counts it.
+  const auto on_discarded = [this, batch,
+                             next](const Result<std::vector<client::ActOutcome>>& acted) {
+    for (std::size_t i = 0; acted.ok() && i < acted.value().size(); ++i) {
+      const auto dropped = batch->dropped.find(batch->to_discard.at(i));
+      if (dropped != batch->dropped.end() && acted.value()[i].status.ok())
+        drops_.add(dropped->second, batch->job.queue->name);
+    }
+    next();
+  };
+  login_->admin().act(TaskAction::kDiscard, batch->to_discard, "", kAskTimeout, on_discarded);
 }
 
 }  // namespace baton::amqp

@@ -28,7 +28,7 @@ class DeadLettering {
   // The referenced objects must outlive this one. The login is its own, because reading the payload
   // of a manager that is down delays all other questions.
   DeadLettering(Loop& loop, Logger& logger, Registry& registry, LengthLimits& length_limits,
-                std::unique_ptr<Login> login);
+                Drops& drops, std::unique_ptr<Login> login);
 
   // An adopted queue keeps its dead tasks for an operator, unless it has an exchange for them.
   [[nodiscard]] static bool cares_for(const Queue& queue) {
@@ -54,6 +54,7 @@ class DeadLettering {
     std::vector<TaskId> to_discard;
     std::size_t open = 0;
     Status trouble;
+    std::map<TaskId, DropReason> dropped{};  // those of `to_discard` that were not published
   };
 
   Job& job_of(const QueuePtr& queue);
@@ -69,6 +70,7 @@ class DeadLettering {
   Logger& logger_;
   Registry& registry_;
   LengthLimits& length_limits_;
+  Drops& drops_;
   const std::unique_ptr<Login> login_;
   std::map<std::uint64_t, Job> jobs_;  // By the queue's id. Each has one step under way.
   std::uint64_t published_ = 0;

@@ -9,6 +9,20 @@ namespace {
 
 constexpr std::int64_t kHeardWithinMs = 600'000;  // It allows for clocks that differ.
 
+// Leaves them out if the properties nearly fill a frame, since some clients refuse a larger one.
+void add_claim_headers(Message& message, const client::Delivery& task,
+                       std::size_t frame_bytes_max) {
+  constexpr std::size_t kAddedBytesMax = 128;
+  if (task.options.headers.size() + kAddedBytesMax > frame_bytes_max) {
+    message.table().erase(
+        "x-baton-task");  // The publisher may have copied those of another delivery.
+    return message.table().erase("x-baton-token");
+  }
+  message.table().set("x-baton-task", Value::of_text(to_string(task.task)));
+  message.table().set("x-baton-token",
+                      Value::of_integer(static_cast<std::int64_t>(task.token.value())));
+}
+
 }  // namespace
 
 std::optional<Deliveries::Handed> Deliveries::hand_out(client::Receiver& receiver,
@@ -24,13 +38,13 @@ std::optional<Deliveries::Handed> Deliveries::hand_out(client::Receiver& receive
   if (queue->is_pooled() && message.use > queue->stored.use()) {
     const bool is_undone =
         std::cmp_less(message.use, channel_.broker.loop.wall_now().ms - kHeardWithinMs);
+    if (is_undone) channel_.broker.drops.add(DropReason::kQueueDeleted, queue->name);
     return receiver.end(task.token, is_undone ? End::kAck : End::kUnseen), std::nullopt;
   }
   if (limit && returns > *limit) return end(open, End::kDead, kDeliveryLimit), std::nullopt;
   if (limit && returns > 0) message.table().set("x-delivery-count", Value::of_integer(returns));
-  message.table().set("x-baton-task", Value::of_text(to_string(task.task)));
-  message.table().set("x-baton-token",
-                      Value::of_integer(static_cast<std::int64_t>(task.token.value())));
+  message.table().erase(kRepublished);
+  add_claim_headers(message, task, channel_.connection.frame_bytes_max);
   ++channel_.broker.counts.delivered;
   ++last_tag_;
   no_ack ? end(open, End::kAck, {}) : void(open_.emplace_hint(open_.end(), last_tag_, open));

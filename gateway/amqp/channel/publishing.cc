@@ -2,11 +2,13 @@
 
 #include <utility>
 
+#include "gateway/amqp/routing/dead_letter.h"
+
 namespace baton::amqp {
 namespace {
 
-// The rest is for x-death.
-constexpr std::size_t kPropertiesBytesMax = kHeadersBytesMax - 2048;
+// What a task's headers have besides the properties. From level 7, no frame is large enough to matter.
+constexpr std::size_t kOtherHeaderBytes = 2048;
 constexpr std::size_t kUnfinishedBytesMax = 4 * kPayloadBytesHardMax;
 
 Refusal unfit(std::string why) { return {Code::kPreconditionFailed, std::move(why)}; }
@@ -64,9 +66,9 @@ Refusal Publishing::on_header(std::string_view payload) {
   if (in.u16() != kBasicClass) return {Code::kUnexpectedFrame, "a header must be of class basic"};
   in.u16();
   const std::uint64_t size = in.u64();
-  if (in.rest().size() > kPropertiesBytesMax) {
+  if (in.rest().size() + kOtherHeaderBytes > channel_.broker.registry.headers_bytes_max()) {
     return unfit("the properties have " + std::to_string(in.rest().size()) +
-                 " bytes with their headers, the limit is 14 KiB");
+                 " bytes with their headers, the limit is 14 KiB until `baton center finalize`");
   }
   message_.properties.read(in);
   if (!in.at_end()) return {Code::kFrameError, "cannot read the properties, or their headers"};
@@ -130,34 +132,45 @@ Refusal Publishing::check_properties(Message& message) const {
 Refusal Publishing::publish(Message message) {
   if (Refusal no = check_rights(message)) return no;
   if (Refusal no = check_properties(message)) return no;
-  Broker& broker = channel_.broker;
-  Routes routes = broker.registry.route(channel_.connection.vhost, message);
+  Routes routes = channel_.broker.registry.route(channel_.connection.vhost, message);
   channel_.connection.work_done += routes.steps;
-  std::vector<QueuePtr> queues = std::move(routes.queues);
-  std::string key;
-  if (std::optional<Table>& headers = message.properties.headers) {
-    headers->erase("BCC");
-    key = headers->text("x-baton-key").value_or("");
-  }
+  if (message.properties.headers) message.properties.headers->erase("BCC");
+  Routed routed{std::move(message), std::move(routes), mandatory_};
   if (confirms_) outcomes_.push_back(Outcome::kOpen);
   const std::uint64_t number = confirms_ ? confirmed_ + outcomes_.size() : 0;
-  if (queues.empty()) {
-    ++broker.counts.unroutable;
-    on_outcome(number, {});
+  store(std::move(routed),
+        channel_.while_open(std::bind_front(&Publishing::on_outcome, this, number)));
+  return {};
+}
+
+void Publishing::store(Routed routed, Outbox::Done done) {
+  if (routed.routes.queues.empty()) return on_unroutable(routed), done({});
+  Message& message = routed.message;
+  if (message.header("x-death")) message.table().set(kRepublished, Value::of_bool(true));
+  std::string key = message.header("x-baton-key").value_or(Value()).bytes;
+  channel_.connection.outbox->post(
+      std::move(message), std::move(routed.routes), std::move(key),
+      [&counts = channel_.broker.counts, done = std::move(done),
+       ticket = channel_.connection.pending.ticket()](const Status& status) {
+        ++(status.ok() ? counts.published : counts.failed);
+        done(status);
+      });
+}
+
+void Publishing::on_unroutable(const Routed& routed) {
+  Broker& broker = channel_.broker;
+  const Message& message = routed.message;
+  ++broker.counts.unroutable;
+  if (routed.mandatory) {
     const BasicReturn returned{static_cast<std::uint16_t>(Code::kNoRoute),
                                Refusal{Code::kNoRoute}.text(), message.exchange,
                                message.routing_key};
-    return mandatory_ ? channel_.send(returned, &message) : Refusal();
+    return channel_.connection.send(channel_.number, returned, &message);
   }
-  std::string headers = message.headers();
-  const auto tell = channel_.while_open(std::bind_front(&Publishing::on_outcome, this, number));
-  channel_.connection.outbox->post(
-      std::move(message), std::move(headers), std::move(queues), std::move(key),
-      [&broker, tell, ticket = channel_.connection.pending.ticket()](const Status& status) {
-        ++(status.ok() ? broker.counts.published : broker.counts.failed);
-        tell(status);
-      });
-  return {};
+  broker.drops.add(
+      broker.registry.is_current() ? DropReason::kUnroutable : DropReason::kStaleRoutes,
+      channel_.connection.name_of(message.exchange.empty() ? message.routing_key
+                                                           : message.exchange));
 }
 
 // ---- confirms ----

@@ -29,11 +29,18 @@ class Publishing {
  private:
   enum class Stage : std::uint8_t { kIdle, kHeader, kBody };
   enum class Outcome : std::uint8_t { kOpen, kAck, kNack };
+  struct Routed {
+    Message message;
+    Routes routes;
+    bool mandatory = false;
+  };
 
   Refusal on_header(std::string_view payload);
   Refusal check_rights(const Message& message) const;
   Refusal check_properties(Message& message) const;
   Refusal publish(Message message);
+  void store(Routed routed, Outbox::Done done);
+  void on_unroutable(const Routed& routed);
   void on_outcome(std::uint64_t number, const Status& status);
 
   ChannelState& channel_;

@@ -8,6 +8,7 @@
 
 #include "common/access/catalog_access.h"
 #include "common/access/gate.h"
+#include "gateway/amqp/cluster/drops.h"
 #include "gateway/own_manager.h"
 
 namespace baton::amqp {
@@ -34,6 +35,7 @@ struct DoorCounts {
   std::uint64_t delivered = 0;
   std::uint64_t late_acks = 0;  // Their claim was over, so the message is delivered again.
   std::uint64_t dead_letters = 0;
+  DropCounts dropped{};
   std::uint64_t errors = 0;  // that closed a channel or a connection
 };
 

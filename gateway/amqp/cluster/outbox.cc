@@ -13,10 +13,10 @@ constexpr std::size_t kOutboxBytesMax = std::size_t{4} << 20;
 
 }  // namespace
 
-void Outbox::post(Message message, std::string headers, std::vector<QueuePtr> queues,
-                  std::string key, Done done, bool is_dead_letter) {
+void Outbox::post(Message message, Routes routes, std::string key, Done done, bool is_dead_letter) {
+  std::string headers = message.headers();
   waiting_.push_back(std::make_shared<Posting>(
-      Posting{std::move(message), std::move(headers), std::move(queues), std::move(key),
+      Posting{std::move(message), std::move(headers), std::move(routes), std::move(key),
               std::move(done), loop_.now(), is_dead_letter}));
   feed();
 }
@@ -24,10 +24,13 @@ void Outbox::post(Message message, std::string headers, std::vector<QueuePtr> qu
 void Outbox::post_dead_letter(Message message, const Queue& queue, std::string_view reason,
                               std::string key, Done done) {
   make_dead_letter(message, queue, reason, loop_.wall_now());
-  std::vector<QueuePtr> queues = registry_.route(queue.stored.vhost(), message).queues;
-  break_circles(message, queues);
-  std::string headers = message.headers();
-  post(std::move(message), std::move(headers), std::move(queues), std::move(key), std::move(done),
+  Routes routes = registry_.route(queue.stored.vhost(), message);
+  const std::size_t reached = routes.queues.size();
+  break_circles(message, routes.queues);
+  shorten_deaths(message, registry_.headers_bytes_max());
+  if (reached == 0) drops_.add(DropReason::kDeadLetterUnroutable, queue.name);
+  drops_.add(DropReason::kDeadLetterCycle, queue.name, reached - routes.queues.size());
+  post(std::move(message), std::move(routes), std::move(key), std::move(done),
        /*is_dead_letter=*/true);
 }
 
@@ -35,13 +38,13 @@ void Outbox::feed() {
   if (std::exchange(is_held_, true)) return;
   while (!waiting_.empty()) {
     const std::shared_ptr<Posting> posting = waiting_.front();
-    if (posting->next == posting->queues.size()) {
+    if (posting->next == posting->routes.queues.size()) {
       waiting_.pop_front();
       settle(*posting, {});
       continue;
     }
     if (tasks_ >= kOutboxTasksMax || bytes_ >= kOutboxBytesMax) break;
-    const QueuePtr& queue = posting->queues[posting->next];
+    const QueuePtr& queue = posting->routes.queues[posting->next];
     LengthLimits::Verdict room = LengthLimits::Verdict::kTaken;
     if (LengthLimits::limits(*queue)) {
       room = length_limits_.take(queue, posting->arrived, [self = shared_from_this()] {
@@ -58,15 +61,21 @@ void Outbox::feed() {
     posting->status = {ErrorCode::kConflict, "the queue is full"};
     const QueueArguments& arguments = queue->arguments;
     if (arguments.overflow == Overflow::kRejectPublishDlx && arguments.dead_letter_exchange &&
-        !posting->is_dead_letter)
-      post_dead_letter(posting->message, *queue, kMaxLength, posting->key, [](const Status&) {});
+        !posting->is_dead_letter) {
+      post_dead_letter(posting->message, *queue, kMaxLength, posting->key,
+                       [&drops = drops_, queue](const Status& status) {
+                         if (!status.ok()) drops.add(DropReason::kOverflow, queue->name);
+                       });
+    } else if (!posting->is_dead_letter) {
+      drops_.add(DropReason::kOverflow, queue->name);
+    }
   }
   is_held_ = false;
   if (waiting_.empty() && on_room_) std::exchange(on_room_, nullptr)();
 }
 
 void Outbox::produce(const std::shared_ptr<Posting>& posting, const QueuePtr& queue) {
-  const bool is_last = posting->next == posting->queues.size();
+  const bool is_last = posting->next == posting->routes.queues.size();
   const auto take = [is_last](std::string& text) { return is_last ? std::move(text) : text; };
   TaskOptions options{.key = posting->key, .headers = take(posting->headers)};
   Message::set_use(options.headers, queue->stored.use());

@@ -11,6 +11,7 @@
 #include <string>
 #include <vector>
 
+#include "gateway/amqp/cluster/drops.h"
 #include "gateway/amqp/cluster/length_limits.h"
 #include "gateway/amqp/cluster/logins.h"
 #include "gateway/amqp/routing/registry.h"
@@ -23,12 +24,16 @@ class Outbox : public std::enable_shared_from_this<Outbox> {
   using Done = std::function<void(const Status&)>;
 
   // The referenced objects must outlive the login.
-  Outbox(Loop& loop, Registry& registry, LengthLimits& length_limits, LoginPtr login)
-      : loop_(loop), registry_(registry), length_limits_(length_limits), login_(std::move(login)) {}
+  Outbox(Loop& loop, Registry& registry, LengthLimits& length_limits, Drops& drops, LoginPtr login)
+      : loop_(loop),
+        registry_(registry),
+        length_limits_(length_limits),
+        drops_(drops),
+        login_(std::move(login)) {}
 
-  // `headers` are the message's. `key` is the idempotency key, or empty. `done` may run inside the call.
-  void post(Message message, std::string headers, std::vector<QueuePtr> queues, std::string key,
-            Done done, bool is_dead_letter = false);
+  // `key` is the idempotency key, or empty. `done` may run inside the call.
+  void post(Message message, Routes routes, std::string key, Done done,
+            bool is_dead_letter = false);
   // Routes a message that has died in `queue`. One that reaches no queue is dropped, which is ok.
   void post_dead_letter(Message message, const Queue& queue, std::string_view reason,
                         std::string key, Done done);
@@ -41,7 +46,7 @@ class Outbox : public std::enable_shared_from_this<Outbox> {
   struct Posting {
     Message message;
     std::string headers;
-    std::vector<QueuePtr> queues;
+    Routes routes;
     std::string key;
     Done done;
     MonoTime arrived;
@@ -58,6 +63,7 @@ class Outbox : public std::enable_shared_from_this<Outbox> {
   Loop& loop_;
   Registry& registry_;
   LengthLimits& length_limits_;
+  Drops& drops_;
   const LoginPtr login_;
   std::deque<std::shared_ptr<Posting>> waiting_;
   std::size_t tasks_ = 0;  // in flight

@@ -11,9 +11,7 @@ constexpr std::size_t kDeathKeysBytesMax = 512;
 
 // The latest comes first.
 std::vector<Value> deaths_of(const Message& message) {
-  const std::optional<Table>& headers = message.properties.headers;
-  const std::optional<Value> deaths = headers ? headers->find("x-death") : std::nullopt;
-  return !deaths ? std::vector<Value>() : deaths->array();
+  return message.header("x-death").value_or(Value()).array();
 }
 
 Table first_death(const Message& message, const Queue& queue, std::string_view reason,
@@ -56,10 +54,14 @@ std::string_view death_reason(std::string_view reason) {
 
 void make_dead_letter(Message& message, const Queue& queue, std::string_view reason, WallTime now) {
   message.table().erase("BCC");
+  if (message.header(kRepublished)) message.table().erase("x-death");
+  message.table().erase(kRepublished);
   std::vector<Value> deaths = deaths_of(message);
   Table death = first_death(message, queue, reason, now);
   for (const std::string name : {"reason", "queue", "exchange"}) {
-    if (deaths.empty()) message.table().set("x-first-death-" + name, *death.find(name));
+    const Value value = death.find(name).value_or(Value());
+    if (deaths.empty()) message.table().set("x-first-death-" + name, value);
+    message.table().set("x-last-death-" + name, value);
   }
   std::int64_t before = 0;
   const auto same = std::ranges::find_if(deaths, [&](const Value& earlier) {
@@ -92,6 +94,15 @@ void break_circles(const Message& message, std::vector<QueuePtr>& queues) {
       return name == queue->stored.name();
     });
   }
+}
+
+void shorten_deaths(Message& message, std::size_t headers_bytes_max) {
+  std::size_t bytes = message.headers().size();
+  if (bytes <= headers_bytes_max) return;
+  std::vector<Value> deaths = deaths_of(message);
+  for (; bytes > headers_bytes_max && !deaths.empty(); deaths.pop_back())
+    bytes -= deaths.back().bytes.size();
+  message.table().set("x-death", Value::of_array(deaths));
 }
 
 }  // namespace baton::amqp

@@ -29,6 +29,10 @@ class Registry {
 
   [[nodiscard]] const Topology& topology() const { return topology_; }
   void add_vhost(std::string prefix) { topology_.add_vhost(std::move(prefix)); }
+  [[nodiscard]] bool has_level_7() const { return catalog_.has_level_7(); }
+  [[nodiscard]] std::size_t headers_bytes_max() const {
+    return has_level_7() ? kHeadersBytesMax : kHeadersBytesMaxAtLevel6;
+  }
   [[nodiscard]] bool is_current() const { return catalog_.is_current(); }
 
   // Plans and writes until that succeeds or is refused, or for 20 s. A plan with nothing to do needs
