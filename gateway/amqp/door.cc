@@ -21,10 +21,12 @@ Door::Door(Loop& loop, Logger& logger, DoorOptions options)
           [this](std::uint64_t connection) { return connections_.contains(connection); })) {
   for (const std::string& vhost : broker_->options.vhosts)
     broker_->registry.add_vhost(vhost_prefix(vhost));
+  broker_->options.catalog.on_expired =
+      std::bind_front(&Maintenance::on_expired, &broker_->maintenance);
   broker_->on_awake = [this] { ticks_.soon(); };
 }
 
-Door::~Door() = default;
+Door::~Door() { broker_->options.catalog.on_expired = nullptr; }
 
 void Door::accept(std::shared_ptr<ByteStream> stream) {
   Refusal refusal = is_closing_ ? stopping() : Refusal();

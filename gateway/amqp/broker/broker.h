@@ -24,8 +24,8 @@ struct Broker {
                    consumers.reconcile(name);
                    on_queue();
                  }),
-        maintenance({loop, registry, consumers, dead_lettering, *own, [this] { return holder(); },
-                     options.manager.others_up, std::move(is_open)}) {}
+        maintenance({loop, registry, consumers, dead_lettering, *own, options.catalog, drops,
+                     [this] { return holder(); }, options.manager.others_up, std::move(is_open)}) {}
 
   [[nodiscard]] const Topology& topology() const { return registry.topology(); }
   [[nodiscard]] v1::Holder holder() const {

@@ -22,13 +22,11 @@ constexpr Duration kMaintenanceRestMax =
 constexpr std::uint32_t kQueuesListedAtOnce = 1000;
 
 bool needs_watching(const Queue& queue) {
-  return queue.arguments.dead_letter_exchange ||
-         (queue.arguments.max_length && !LengthLimits::limits(queue));
+  return queue.arguments.dead_letter_exchange || queue.arguments.drops_head();
 }
 
-std::uint64_t surplus_of(const Queue& queue, const client::QueueInfo& info) {
-  const auto most = static_cast<std::uint64_t>(queue.arguments.max_length.value_or(INT64_MAX));
-  return info.ready - std::min(info.ready, most);
+std::uint64_t or_unlimited(std::optional<std::int64_t> limit) {
+  return static_cast<std::uint64_t>(limit.value_or(INT64_MAX));
 }
 
 }  // namespace
@@ -36,6 +34,12 @@ std::uint64_t surplus_of(const Queue& queue, const client::QueueInfo& info) {
 Duration touch_interval(const Queue& queue) {
   return std::min<Duration>(Millis(queue.arguments.expires.value_or(0)) / 4,
                             std::chrono::minutes(1));
+}
+
+bool Maintenance::is_first_up() const {
+  return std::ranges::all_of(
+      parts_.others_up(),
+      [own = parts_.door().manager()](const std::string& other) { return own < other; });
 }
 
 void Maintenance::tick() {
@@ -48,11 +52,8 @@ void Maintenance::tick() {
   is_busy_ = true;
   began_ = now;
   const v1::Holder door = parts_.door();
-  leads_ = true;
-  for (const std::string& manager : parts_.others_up()) {
-    up_at_[manager] = now;
-    leads_ &= door.manager() < manager;
-  }
+  leads_ = is_first_up();
+  for (const std::string& manager : parts_.others_up()) up_at_[manager] = now;
   const bool sweeps = leads_ && now >= next_sweep_;
   if (sweeps) next_sweep_ = now + kMaintenanceSweepsEvery;
   if (leads_ && !is_sweeping_) sweep_bindings();
@@ -136,7 +137,8 @@ void Maintenance::forget(const QueuePtr& deleted, const Result<client::QueueDeta
     // The last try comes first, and the second plan finds nothing to do if that has worked.
     if (!is_own || info.claimed == 0) plan(/*remove=*/true), plan(/*remove=*/false);
   } else if (is_own && info.ready > 0) {
-    parts_.registry.change([=](const Topology& all) { return plan_purge(all, *deleted, ""); });
+    parts_.registry.change([=](const Topology& all) { return plan_purge(all, *deleted, ""); },
+    [this, deleted, late = info.ready](const Refusal& refusal) { if (!refusal) parts_.drops.add(DropReason::kQueueDeleted, deleted->name, late); });
   } else if (info.ready + info.claimed + info.dead + info.waiting == 0) {
     plan(/*remove=*/true);
   }
@@ -180,34 +182,37 @@ void Maintenance::on_count(const QueuePtr& queue, const client::QueueInfo& info)
   if (!parts_.registry.topology().current(*queue)) return;
   if (info.dead > 0 && DeadLettering::cares_for(*queue)) parts_.dead_lettering.search(queue);
   if (info.dead == 0 && queue->arguments.dead_letter_exchange) expire_if_unused(queue, kDeathsLate);
-  const std::uint64_t surplus = surplus_of(*queue, info);
-  if (surplus == 0 || LengthLimits::limits(*queue) || trimming_.contains(queue->stored.id()))
-    return;
-  trimming_[queue->stored.id()] = std::make_unique<client::Receiver>(
-      parts_.login.sessions(), "amqp x-max-length", client::Receiver::Events());
-  trim(queue, surplus);
+  const bool may_be_too_long = info.ready > or_unlimited(queue->arguments.max_length) ||
+                               info.bytes > or_unlimited(queue->arguments.max_length_bytes);
+  if (may_be_too_long && trimming_.insert(queue->stored.id()).second)
+    trim(queue, [this, id = queue->stored.id()] { trimming_.erase(id); });
 }
 
-// It claims the surplus, because only the ledger knows which tasks are at the head.
-void Maintenance::trim(const QueuePtr& queue, std::uint64_t surplus) {
-  client::Receiver& receiver = *trimming_.at(queue->stored.id());
-  receiver.take(queue->tasks, surplus, [this, queue, surplus, &receiver] {
-    std::uint64_t taken = 0;
-    const bool is_current = parts_.registry.topology().current(*queue) != nullptr;
-    while (const auto task = is_current ? receiver.next() : std::nullopt) {
-      ++taken;
-      const auto on_dead = [this, queue, id = task->task](const client::OperationResult& result) {
-        if (result.status.ok()) parts_.dead_lettering.add(queue, {id, kMaxLength});
-      };
-      receiver.end(task->token, client::Receiver::End::kDead, on_dead, std::string(kMaxLength));
+void Maintenance::on_expired(const ExpiredTasks& expired) {
+  const QueuePtr queue = parts_.registry.topology().queue_of_tasks(expired.queue);
+  if (!queue || !is_first_up()) return;
+  parts_.drops.add(DropReason::kHasExpired, queue->name, expired.cancelled);
+  for (const TaskId task : expired.dead) parts_.dead_lettering.add(queue, {task, kExpired});
+}
+
+// A task that a consumer has claimed meanwhile cannot be killed, and no longer counts.
+void Maintenance::trim(const QueuePtr& queue, const Closure& done, int rounds_left) {
+  if (!queue->arguments.drops_head() || rounds_left == 0) return done();
+  const auto on_killed = [=, this](const Result<std::vector<client::ActOutcome>>& acted) {
+    if (!acted.ok()) return done();
+    for (const client::ActOutcome& one : acted.value()) {
+      if (one.status.ok()) parts_.dead_lettering.add(queue, {one.task, kMaxLength});
     }
-    if (taken == 0 || taken >= surplus) return void(trimming_.erase(queue->stored.id()));
-    // Consumers may have taken the rest meanwhile.
-    parts_.login.show_queue(queue->tasks, [this, queue](const Result<client::QueueDetail>& told) {
-      const std::uint64_t left = told.ok() ? surplus_of(*queue, told.value().info) : 0;
-      left == 0 ? void(trimming_.erase(queue->stored.id())) : trim(queue, left);
-    });
-  });
+    acted.value().size() == kBatchItemsMax ? trim(queue, done, rounds_left - 1) : done();
+  };
+  const auto kill = [=, this, watch = JobGate::Watch(gate_)](std::vector<TaskId> surplus) {
+    if (!watch.open()) return;
+    if (surplus.empty() || !parts_.registry.topology().current(*queue)) return done();
+    parts_.login.admin().act(TaskAction::kKill, std::move(surplus), std::string(kMaxLength),
+                             kAskTimeout, on_killed);
+  };
+  parts_.catalog.find_surplus(queue->tasks, or_unlimited(queue->arguments.max_length),
+                              or_unlimited(queue->arguments.max_length_bytes), kill);
 }
 
 }  // namespace baton::amqp

@@ -1,17 +1,16 @@
 // Maintenance: does what no client asks for.
 //
 // Every door clears what its own manager has left behind. The one at the first manager that is up also
-// clears up after dead managers, expires queues, trims long ones, and finds dead tasks. Two may do so
-// for a moment; only trimming then does more than it should.
+// clears up after dead managers, expires queues, trims long ones, and finds dead tasks. It does no harm
+// if two do so for a moment.
 #pragma once
 
 #include <cstdint>
 #include <functional>
 #include <map>
-#include <memory>
+#include <set>
 #include <string>
 
-#include "client/door/receiver.h"
 #include "gateway/amqp/broker/dead_lettering.h"
 #include "gateway/amqp/cluster/consumers.h"
 
@@ -28,6 +27,8 @@ class Maintenance {
     Consumers& consumers;
     DeadLettering& dead_lettering;
     Login& login;
+    CatalogAccess& catalog;
+    Drops& drops;
     std::function<v1::Holder()> door;
     std::function<std::vector<std::string>()> others_up;
     std::function<bool(std::uint64_t connection)> is_open;
@@ -40,15 +41,18 @@ class Maintenance {
   void tick();
   // Deletes the exclusive queues of a connection that is ending.
   void clear_connection(std::uint64_t connection, const Ticket& ticket);
+  void on_expired(const ExpiredTasks& expired);
+  // Lets the oldest messages die that exceed the queue's length limits. `done` may run inside the call.
+  void trim(const QueuePtr& queue, const Closure& done, int rounds_left = 64);
 
  private:
+  [[nodiscard]] bool is_first_up() const;
   [[nodiscard]] bool is_gone(const v1::Holder& holder, const v1::Holder& door) const;
   void sweep_bindings();
   void tend(const QueuePtr& queue, const v1::Holder& door, bool sweeps);
   void expire_if_unused(const QueuePtr& queue, Duration grace);
   void count(const std::string& cursor);
   void on_count(const QueuePtr& queue, const client::QueueInfo& info);
-  void trim(const QueuePtr& queue, std::uint64_t surplus);
   void forget(const QueuePtr& deleted, const Result<client::QueueDetail>& told);
 
   const Parts parts_;
@@ -61,7 +65,8 @@ class Maintenance {
   MonoTime next_sweep_{};
   std::map<std::string, MonoTime> up_at_;     // when each manager that holds something was last up
   std::map<std::string, QueuePtr> to_count_;  // by Baton's queue
-  std::map<std::uint64_t, std::unique_ptr<client::Receiver>> trimming_;  // by the queue's id
+  std::set<std::uint64_t> trimming_;          // ids of queues
+  JobGate gate_;
 };
 
 }  // namespace baton::amqp

@@ -61,7 +61,9 @@ Refusal ChannelState::count(const QueuePtr& queue,
   connection.pending.then(then([this, queue, on_count] {
     if (broker.options.manager.center_away_for().value_or(Duration(0)) > kAskTimeout)
       return on_count(Status(ErrorCode::kUnavailable, "the center cannot be reached"));
-    broker.own->show_queue(queue->tasks, then(on_count));
+    broker.maintenance.trim(queue, [&own = *broker.own, queue, counted = then(on_count)] {
+      own.show_queue(queue->tasks, counted);
+    });
     return Refusal();
   }));
   return {};

@@ -30,8 +30,9 @@ Consuming::~Consuming() {
 }
 
 void Consuming::stop() {
-  while (!consumers_.empty()) remove(std::string(consumers_.begin()->first));
+  for (auto& [tag, consumer] : consumers_) (void)set_active(consumer, false);
   (void)deliveries_.settle(0, /*multiple=*/true, End::kCutOff);
+  while (!consumers_.empty()) remove(std::string(consumers_.begin()->first));
 }
 
 // ---- consumers ----
@@ -86,24 +87,25 @@ Refusal Consuming::consume(const BasicConsume& method, const std::string& tag,
                            const QueuePtr& queue) {
   Consumers& consumers = channel_.broker.consumers;
   Consumers::Id id = 0;
-  if (Refusal no = consumers.add(queue, method.exclusive,
-                                 channel_.while_open([this, tag] { on_gone(tag); }), id))
+  if (Refusal no =
+          consumers.add(queue, method.exclusive,
+                        channel_.while_open(std::bind_front(&Consuming::on_change, this, tag)), id))
     return no;
-  consumers_[tag] = {tag, queue, id};
+  consumers_[tag] = {
+      tag,
+      queue,
+      id,
+      {method.no_ack ? std::uint16_t{0} : consumer_prefetch_, method.no_ack, queue->is_pooled()}};
   ++channel_.broker.counts.consumers;
-  consumers.record(
-      queue, channel_.then([this, method, tag, queue](const Refusal& refusal) -> Refusal {
-        if (refusal || !consumers_.contains(tag)) return refusal;  // The door may be closing.
-        if (!channel_.broker.topology().current(*queue))
-          return {Code::kNotFound, "no " + quoted("queue", queue->stored.name())};
-        Consumer& consumer = consumers_.at(tag);
-        consumer.feed = feed_for({method.no_ack ? std::uint16_t{0} : consumer_prefetch_,
-                                  method.no_ack, queue->is_pooled()});
-        if (consumer.feed == nullptr) return too_many_receivers();
-        consumer.feed->turns[queue->tasks].push_back(&consumer);
-        tell_queues(*consumer.feed);
-        return channel_.answer(method.no_wait, BasicConsumeOk{tag});
-      }));
+  const auto begin = channel_.then([=, this, &consumers](const Refusal& refusal) -> Refusal {
+    if (refusal || !consumers_.contains(tag)) return refusal;  // The door may be closing.
+    if (!channel_.broker.topology().current(*queue))
+      return {Code::kNotFound, "no " + quoted("queue", queue->stored.name())};
+    consumers_.at(tag).has_begun = true;
+    if (Refusal no = set_active(consumers_.at(tag), consumers.is_active(*queue, id))) return no;
+    return channel_.answer(method.no_wait, BasicConsumeOk{tag});
+  });
+  channel_.broker.maintenance.trim(queue, [=, &consumers] { consumers.record(queue, begin); });
   return {};
 }
 
@@ -115,28 +117,44 @@ Refusal Consuming::on(const BasicCancel& method) {
   return {};
 }
 
-void Consuming::on_gone(const std::string& tag) {
+void Consuming::on_change(const std::string& tag, bool is_gone) {
   const auto found = consumers_.find(tag);
-  if (found == consumers_.end() || found->second.feed == nullptr) return;
-  remove(tag);
-  if (channel_.connection.takes_cancel)
-    channel_.connection.send(channel_.number, BasicCancel{tag, /*no_wait=*/true});
+  if (found == consumers_.end() || !found->second.has_begun) return;
+  Consumer& consumer = found->second;
+  if (is_gone) {
+    remove(tag);
+    if (channel_.connection.takes_cancel)
+      channel_.connection.send(channel_.number, BasicCancel{tag, /*no_wait=*/true});
+  } else if (const Refusal no = set_active(
+                 consumer, channel_.broker.consumers.is_active(*consumer.queue, consumer.id))) {
+    channel_.refuse(no);
+  }
+}
+
+Refusal Consuming::set_active(Consumer& consumer, bool is_active) {
+  if (is_active == (consumer.feed != nullptr)) return {};
+  Feed* feed = is_active ? feed_for(consumer.kind) : consumer.feed;
+  if (feed == nullptr) return too_many_receivers();
+  consumer.feed = is_active ? feed : nullptr;
+  std::deque<Consumer*>& turns = feed->turns[consumer.queue->tasks];
+  is_active ? turns.push_back(&consumer) : void(std::erase(turns, &consumer));
+  if (turns.empty()) feed->turns.erase(consumer.queue->tasks);
+  tell_queues(*feed);
+  return {};
 }
 
 void Consuming::remove(const std::string& tag) {
   const auto node = consumers_.extract(tag);
-  const Consumer& consumer = node.mapped();
+  Consumer& consumer = node.mapped();
   const QueuePtr& queue = consumer.queue;
+  (void)set_active(consumer, false);
   --channel_.broker.counts.consumers;
-  channel_.broker.consumers.remove(*queue, consumer.id);
-  channel_.broker.consumers.record(
-      queue, [ticket = channel_.connection.pending.ticket()](const Refusal&) {});
   if (queue->stored.name() == channel_.reply_queue) channel_.reply_queue.clear();
-  if (consumer.feed == nullptr) return;
-  std::deque<Consumer*>& turns = consumer.feed->turns[queue->tasks];
-  std::erase(turns, &consumer);
-  if (turns.empty()) consumer.feed->turns.erase(queue->tasks);
-  tell_queues(*consumer.feed);
+  // The next active consumer must find what this one gives back at the front of the queue.
+  Pending& pending = channel_.connection.pending;
+  queue->arguments.single_active_consumer
+      ? channel_.broker.consumers.remove_after(pending, queue, consumer.id)
+      : channel_.broker.consumers.remove(queue, consumer.id, pending.ticket());
 }
 
 // ---- feeds ----

@@ -58,13 +58,16 @@ class Consuming {
     std::string tag;
     QueuePtr queue;
     Consumers::Id id = 0;
-    Feed* feed = nullptr;  // null until its consume-ok
+    Kind kind;
+    bool has_begun = false;  // Its consume-ok is sent.
+    Feed* feed = nullptr;    // null unless it is active
   };
 
   Refusal consume_replies(const BasicConsume& method, const std::string& tag);
   Refusal consume(const BasicConsume& method, const std::string& tag, const QueuePtr& queue);
   void remove(const std::string& tag);
-  void on_gone(const std::string& tag);
+  void on_change(const std::string& tag, bool is_gone);
+  Refusal set_active(Consumer& consumer, bool is_active);
   Feed* feed_for(const Kind& kind);  // Returns null if the door has too many.
   void tell_queues(Feed& feed);
   Refusal get(const QueuePtr& queue, bool no_ack, int tries);

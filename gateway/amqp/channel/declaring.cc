@@ -166,7 +166,8 @@ Refusal Declaring::change_link(v1::StoredBinding binding, Link link,
 
 // ---- queues ----
 
-Refusal Declaring::on(const QueueDeclare& method) {
+Refusal Declaring::on(QueueDeclare method) {
+  method.arguments = QueueArguments::known_of(method.arguments);
   const Topology& topology = channel_.broker.topology();
   if (method.queue.starts_with(kReplyTo)) {  // A server asks whether its caller is still there.
     if (method.queue != kReplyTo && !topology.queue(channel_.connection.name_of(method.queue)))
@@ -185,6 +186,7 @@ Refusal Declaring::on(const QueueDeclare& method) {
   if (method.queue.starts_with(kReservedPrefix)) return reserved("queue", method.queue);
   QueueArguments arguments;
   if (Refusal no = arguments.read(method.arguments)) return no;
+  if (Refusal no = arguments.check_level(channel_.broker.registry.has_level_7())) return no;
   wanted.set_durable(method.durable && !method.exclusive);
   wanted.set_auto_delete(method.auto_delete);
   wanted.set_arguments(method.arguments.bytes());

@@ -13,7 +13,7 @@ class Declaring {
   Refusal on(const ExchangeDelete& method);
   Refusal on(const ExchangeBind& method);
   Refusal on(const ExchangeUnbind& method);
-  Refusal on(const QueueDeclare& method);
+  Refusal on(QueueDeclare method);
   Refusal on(const QueueBind& method);
   Refusal on(const QueueUnbind& method);
   Refusal on(const QueuePurge& method);

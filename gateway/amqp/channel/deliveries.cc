@@ -41,8 +41,10 @@ std::optional<Deliveries::Handed> Deliveries::hand_out(client::Receiver& receive
     if (is_undone) channel_.broker.drops.add(DropReason::kQueueDeleted, queue->name);
     return receiver.end(task.token, is_undone ? End::kAck : End::kUnseen), std::nullopt;
   }
-  if (limit && returns > *limit) return end(open, End::kDead, kDeliveryLimit), std::nullopt;
-  if (limit && returns > 0) message.table().set("x-delivery-count", Value::of_integer(returns));
+  if (limit && *limit >= 0 && returns > *limit)
+    return end(open, End::kDead, kDeliveryLimit), std::nullopt;
+  if ((limit || queue->arguments.is_quorum) && returns > 0)
+    message.table().set("x-delivery-count", Value::of_integer(returns));
   message.table().erase(kRepublished);
   add_claim_headers(message, task, channel_.connection.frame_bytes_max);
   ++channel_.broker.counts.delivered;

@@ -20,12 +20,9 @@ class LengthLimits {
   // `login` must not outlive this object.
   LengthLimits(Loop& loop, Login& login) : loop_(loop), login_(login) {}
 
-  [[nodiscard]] static bool limits(const Queue& queue) {
-    return queue.arguments.max_length && queue.arguments.overflow != Overflow::kDropHead;
-  }
   // A queue is full only by a count that is newer than the message. After kWait, `wake` runs when it
   // is worth asking again. After kTaken, call settled() once the task has an outcome.
-  Verdict take(const QueuePtr& queue, MonoTime arrived, Closure wake);
+  Verdict take(const QueuePtr& queue, std::size_t body_bytes, MonoTime arrived, Closure wake);
   void settled(const QueuePtr& queue);
   // Forgets what is too old to be used.
   void sweep();
@@ -33,6 +30,7 @@ class LengthLimits {
  private:
   struct Room {
     std::int64_t left = 0;
+    std::int64_t bytes_left = 0;
     std::size_t in_flight = 0;
     MonoTime counted_from = MonoTime::min();  // The count has every message before this.
     MonoTime good_until{};

@@ -46,11 +46,12 @@ void Outbox::feed() {
     if (tasks_ >= kOutboxTasksMax || bytes_ >= kOutboxBytesMax) break;
     const QueuePtr& queue = posting->routes.queues[posting->next];
     LengthLimits::Verdict room = LengthLimits::Verdict::kTaken;
-    if (LengthLimits::limits(*queue)) {
-      room = length_limits_.take(queue, posting->arrived, [self = shared_from_this()] {
-        self->is_held_ = false;
-        self->feed();
-      });
+    if (queue->arguments.rejects_publishes()) {
+      room = length_limits_.take(queue, posting->message.body.size(), posting->arrived,
+                                 [self = shared_from_this()] {
+                                   self->is_held_ = false;
+                                   self->feed();
+                                 });
     }
     if (room == LengthLimits::Verdict::kWait) return;
     ++posting->next;
@@ -82,7 +83,7 @@ void Outbox::produce(const std::shared_ptr<Posting>& posting, const QueuePtr& qu
   // A queue of the pool remembers the keys of its earlier uses.
   if (queue->is_pooled() && !options.key.empty())
     options.key = to_string(key_hash(options.key)) + std::to_string(queue->stored.use());
-  queue->arguments.fill(posting->message.properties, options);
+  queue->arguments.fill(posting->message.properties, options, registry_.has_level_7());
   const std::size_t bytes = posting->message.body.size() + options.headers.size();
   ++posting->open;
   ++tasks_;
@@ -92,7 +93,7 @@ void Outbox::produce(const std::shared_ptr<Posting>& posting, const QueuePtr& qu
       [self = shared_from_this(), posting, queue, bytes](const client::ProduceOutcome& outcome) {
         --self->tasks_;
         self->bytes_ -= bytes;
-        if (LengthLimits::limits(*queue)) self->length_limits_.settled(queue);
+        if (queue->arguments.rejects_publishes()) self->length_limits_.settled(queue);
         self->feed();
         settle(*posting, outcome.status);
       });

@@ -17,8 +17,9 @@ constexpr std::array kNumberArguments{
     NumberArgument{"x-message-ttl", &QueueArguments::message_ttl, 0, kTaskSpanMax.count()},
     NumberArgument{"x-expires", &QueueArguments::expires, 1, kTaskSpanMax.count()},
     NumberArgument{"x-max-length", &QueueArguments::max_length, 0, INT64_MAX},
+    NumberArgument{"x-max-length-bytes", &QueueArguments::max_length_bytes, 0, INT64_MAX},
     NumberArgument{"x-max-priority", &QueueArguments::max_priority, 0, UINT8_MAX},
-    NumberArgument{"x-delivery-limit", &QueueArguments::delivery_limit, 0, INT32_MAX}};
+    NumberArgument{"x-delivery-limit", &QueueArguments::delivery_limit, INT32_MIN, INT32_MAX}};
 
 struct TextArgument {
   std::string_view name;
@@ -35,22 +36,8 @@ Refusal bad_argument(std::string_view name, const std::string& why) {
   return {Code::kPreconditionFailed, "invalid arg '" + std::string(name) + "': " + why};
 }
 
-Refusal check_unsupported(const Table& table) {
-  if (table.text("x-queue-type") == "stream")
-    return bad_argument("x-queue-type", "Baton has no streams; use a topic");
-  if (table.find("x-max-length-bytes"))
-    return bad_argument("x-max-length-bytes", "use x-max-length, or the queue's max_bytes");
-  const std::optional<Value> single = table.find("x-single-active-consumer");
-  if (single && single->is_true())
-    return bad_argument("x-single-active-consumer", "use an exclusive consumer, or `ordered`");
-  return {};
-}
-
 // To Baton 0 means no limit. A task that can be granted at once is, so 1 ms does what 0 asks for.
-// The ledger counts from its last tick, so any other gets a tick more, lest it end early.
-Millis as_limit(Millis ttl) {
-  return ttl == Millis(0) ? Millis(1) : std::min<Millis>(ttl + kTickCap, kTaskSpanMax);
-}
+Millis as_limit(Millis ttl) { return std::clamp<Millis>(ttl, Millis(1), kTaskSpanMax); }
 
 }  // namespace
 
@@ -58,7 +45,7 @@ Refusal QueueArguments::read(const Table& table) {
   for (const auto& [name, field, least, most] : kNumberArguments) {
     const std::optional<Value> value = table.find(name);
     if (!value) continue;
-    const std::int64_t number = value->integer().value_or(-1);
+    const std::int64_t number = value->integer().value_or(INT64_MIN);
     if (number < least || number > most) {
       return bad_argument(name, "it must be an integer from " + std::to_string(least) + " to " +
                                     std::to_string(most));
@@ -80,7 +67,32 @@ Refusal QueueArguments::read(const Table& table) {
       return bad_argument("x-overflow", "it is drop-head, reject-publish or reject-publish-dlx");
     overflow = static_cast<Overflow>(found - kOverflows.begin());
   }
-  return check_unsupported(table);
+  if (const std::optional<Value> value = table.find("x-single-active-consumer")) {
+    single_active_consumer = value->is_true();
+  }
+  is_quorum = table.text("x-queue-type") == "quorum";
+  if (table.text("x-queue-type") == "stream")
+    return bad_argument("x-queue-type", "Baton has no streams; use a topic");
+  return {};
+}
+
+Table QueueArguments::known_of(const Table& table) {
+  Table known;
+  const auto keep = [&](std::string_view name) {
+    if (const std::optional<Value> value = table.find(name)) known.set(name, *value);
+  };
+  for (const NumberArgument& one : kNumberArguments) keep(one.name);
+  for (const TextArgument& one : kTextArguments) keep(one.name);
+  for (const std::string_view name : {"x-overflow", "x-single-active-consumer", "x-queue-type"})
+    keep(name);
+  return known;
+}
+
+Refusal QueueArguments::check_level(bool has_level_7) const {
+  if (has_level_7) return {};
+  if (max_length_bytes) return needs_level_7("x-max-length-bytes");
+  if (single_active_consumer) return needs_level_7("x-single-active-consumer");
+  return delivery_limit.value_or(0) < 0 ? needs_level_7("a negative x-delivery-limit") : Refusal();
 }
 
 std::string_view QueueArguments::differs_from(const QueueArguments& other) const {
@@ -90,11 +102,12 @@ std::string_view QueueArguments::differs_from(const QueueArguments& other) const
   for (const TextArgument& one : kTextArguments) {
     if (this->*one.field != other.*one.field) return one.name;
   }
+  if (single_active_consumer != other.single_active_consumer) return "x-single-active-consumer";
   return overflow == other.overflow ? "" : "x-overflow";
 }
 
 // A task that outlives its time to live is cancelled. One that must become a dead letter has to die,
-// which the wait timeout makes it do.
+// which the wait timeout makes it do. These limits are for tasks that come by other ways than AMQP.
 QueueChange QueueArguments::settings(bool adopted) const {
   QueueChange change;
   if (!adopted) {
@@ -108,7 +121,8 @@ QueueChange QueueArguments::settings(bool adopted) const {
   return change;
 }
 
-void QueueArguments::fill(const Properties& properties, TaskOptions& options) const {
+void QueueArguments::fill(const Properties& properties, TaskOptions& options,
+                          bool has_level_7) const {
   if (max_priority) {
     const std::int64_t asked =
         std::min<std::int64_t>(properties.priority.value_or(0), *max_priority);
@@ -116,8 +130,16 @@ void QueueArguments::fill(const Properties& properties, TaskOptions& options) co
     options.priority = std::min(static_cast<std::uint32_t>(scaled) + 1, kPriorityMax);
   }
   const auto own = properties.expiration ? parse_expiration(*properties.expiration) : std::nullopt;
-  if (own && own->count() < message_ttl.value_or(INT64_MAX))
-    (dead_letter_exchange ? options.wait_timeout : options.time_to_live) = as_limit(*own);
+  if (!own && !message_ttl) return;
+  const Millis ttl = std::min(own.value_or(Millis::max()), Millis(message_ttl.value_or(INT64_MAX)));
+  if (!dead_letter_exchange) {
+    options.time_to_live = as_limit(options.delay + ttl);
+  } else if (has_level_7) {
+    options.total_timeout = as_limit(options.delay + ttl);
+    options.soft_total_timeout = true;
+  } else {
+    options.wait_timeout = as_limit(ttl);  // It begins anew after a requeue.
+  }
 }
 
 std::optional<Millis> parse_expiration(std::string_view text) {

@@ -295,18 +295,20 @@ Plan plan_consumers(const Topology& topology, const Queue& seen, const v1::Holde
   const QueuePtr queue = topology.current(seen);
   if (!queue) return {};
   std::vector<v1::Holder> holders;
-  bool is_listed = false;
+  std::optional<std::ptrdiff_t> place;  // A door keeps it, because the first may be the active one.
   for (const v1::Holder& holder : queue->stored.consumers()) {
     if (holder.manager() != here.manager()) holders.push_back(holder);
     if (holder.manager() != here.manager()) continue;
-    if (holder.SerializeAsString() == here.SerializeAsString()) return {};
-    is_listed = true;
+    // A write that is under way may be handing the queue over to the next door.
+    if (holder.SerializeAsString() == here.SerializeAsString())
+      return {.reads = queue->arguments.single_active_consumer ? std::string(kQueueItems) + queue->name : ""};
+    place = std::ssize(holders);
   }
-  if (here.count() == 0) return is_listed ? with_consumers(topology, *queue, holders) : Plan();
+  if (here.count() == 0) return place ? with_consumers(topology, *queue, holders) : Plan();
   if (!holders.empty() && (here.exclusive() || holders.front().exclusive()))
     return refuse(Code::kAccessRefused,
                   quoted("queue", queue->stored.name()) + " in exclusive use");
-  holders.push_back(here);
+  holders.insert(holders.begin() + place.value_or(std::ssize(holders)), here);
   return with_consumers(topology, *queue, holders);
 }
 

@@ -92,6 +92,7 @@ void Topology::apply_queue(std::string name, const CatalogItem& item, MonoTime n
   if (before && before.mapped()->stored.deleted() && queue.stored.deleted())
     queue.written_at = before.mapped()->written_at;
   if (queue.is_pooled()) queue.tasks = pool_queue(queue.stored.slot());
+  if (queue.is_pooled()) pool_users_[queue.tasks] = name;
   // They were checked when it was declared.
   (void)queue.arguments.read(Table::parse(queue.stored.arguments()).value_or(Table()));
   queues_.emplace(std::move(name), std::make_shared<const Queue>(std::move(queue)));
@@ -161,6 +162,12 @@ const Exchange* Topology::exchange(std::string_view name) const {
 QueuePtr Topology::queue(std::string_view name) const {
   const QueuePtr* found = find_in(queues_, name);
   return found == nullptr || (*found)->stored.deleted() ? nullptr : *found;
+}
+
+QueuePtr Topology::queue_of_tasks(std::string_view tasks) const {
+  const std::string* user = find_in(pool_users_, tasks);
+  QueuePtr found = queue(user == nullptr ? tasks : *user);
+  return found && found->tasks == tasks ? found : nullptr;
 }
 
 QueuePtr Topology::current(const Queue& earlier) const {

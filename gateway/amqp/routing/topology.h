@@ -72,6 +72,7 @@ class Topology {
   // These return null if there is none.
   [[nodiscard]] const Exchange* exchange(std::string_view name) const;
   [[nodiscard]] QueuePtr queue(std::string_view name) const;
+  [[nodiscard]] QueuePtr queue_of_tasks(std::string_view tasks) const;  // by Queue::tasks
   [[nodiscard]] const Binding* binding(std::string_view item) const;
   // Returns the queue as it is now, or null if it was deleted since.
   [[nodiscard]] QueuePtr current(const Queue& earlier) const;
@@ -106,6 +107,8 @@ class Topology {
 
   std::map<std::string, Exchange, std::less<>> exchanges_;
   Queues queues_;
+  std::map<std::string, std::string, std::less<>>
+      pool_users_;  // who last had each queue of the pool
   std::map<std::string, Binding, std::less<>> bindings_;
   std::set<std::string, std::less<>> vhosts_{""};
   Bindings void_;

@@ -42,6 +42,11 @@ struct [[nodiscard]] Refusal {
   [[nodiscard]] std::string text() const;
 };
 
+inline Refusal needs_level_7(const std::string& what) {
+  return {Code::kPreconditionFailed,
+          what + " needs feature level 7: finish the upgrade with `baton center finalize`"};
+}
+
 // Returns "queue 'mail'", for a message.
 std::string quoted(std::string_view kind, std::string_view name);
 
