@@ -67,6 +67,7 @@ add_library(baton_amqp STATIC
   amqp/channel/channel_state.cc
   amqp/broker/maintenance.cc
   amqp/broker/dead_lettering.cc
+  amqp/cluster/dead_holders.cc
   amqp/cluster/logins.cc
   amqp/cluster/outbox.cc
   amqp/cluster/length_limits.cc

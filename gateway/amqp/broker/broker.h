@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "gateway/amqp/broker/maintenance.h"
+#include "gateway/amqp/cluster/dead_holders.h"
 #include "gateway/amqp/cluster/door_options.h"
 #include "gateway/amqp/routing/names.h"
 
@@ -82,6 +83,7 @@ struct Broker {
   Consumers consumers{registry, [this] { return holder(); }};
   Logins logins{loop, logger, options.manager, random};
   const std::unique_ptr<Login> own = logins.open_own();
+  DeadHolders dead_holders{loop, registry, *own, life};
   LengthLimits length_limits{loop, *own};
   DeadLettering dead_lettering{loop, logger, registry, length_limits, drops, logins.open_own()};
   Maintenance maintenance;

@@ -58,8 +58,14 @@ Refusal Consuming::on(const BasicConsume& sent) {
   if (consumers_.size() >= kConsumersMax)
     return {Code::kResourceError, "a channel may have 1,024 consumers"};
   if (method.queue == kReplyTo) return consume_replies(method, tag);
-  return channel_.with_queue(method.queue, {"consume", right::kConsume},
-                             std::bind_front(&Consuming::consume, this, method, tag));
+  return channel_.with_queue(
+      method.queue, {"consume", right::kConsume}, [=, this](const QueuePtr& queue) {
+        using enum DeadHolders::Wanted;
+        channel_.broker.dead_holders.await_clearing(
+            queue->name, method.exclusive ? kExclusiveConsumer : kConsumer,
+            channel_.then([=, this] { return consume(method, tag, queue); }));
+        return Refusal();
+      });
 }
 
 Refusal Consuming::consume_replies(const BasicConsume& method, const std::string& tag) {

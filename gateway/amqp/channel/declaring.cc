@@ -182,7 +182,6 @@ Refusal Declaring::on(QueueDeclare method) {
       method.queue.empty() ? channel_.broker.new_name("amq.gen-") : method.queue);
   const std::string name = channel_.connection.name_of(wanted.name());
   if (Refusal no = channel_.check("declare a queue", right::kAny, name)) return no;
-  const bool is_known = topology.queue(name) != nullptr;
   if (method.queue.starts_with(kReservedPrefix)) return reserved("queue", method.queue);
   QueueArguments arguments;
   if (Refusal no = arguments.read(method.arguments)) return no;
@@ -192,7 +191,12 @@ Refusal Declaring::on(QueueDeclare method) {
   wanted.set_arguments(method.arguments.bytes());
   if (method.exclusive) *wanted.mutable_owner() = channel_.connection.holder;
   channel_.connection.has_exclusive_queues |= method.exclusive;
-  if (is_known || method.queue.empty()) return declare(method, wanted, arguments);
+  if (topology.queue(name) || method.queue.empty()) {
+    channel_.broker.dead_holders.await_clearing(
+        name, DeadHolders::Wanted::kQueue,
+        channel_.then([=, this] { return declare(method, wanted, arguments); }));
+    return {};
+  }
   if (const auto deleted = topology.queues().find(name); deleted != topology.queues().end()) {
     if (!is_temporary(method, arguments)) return declare(method, wanted, arguments);
     // Its item is the last that tells of Baton's queue, which a temporary one does not use.
