@@ -14,7 +14,7 @@ bool FreshView::wait(MonoTime deadline, Closure done) {
   const MonoTime now = loop_.now();
   if (rounds_.empty() || rounds_.back().number != 0) rounds_.emplace_back();
   rounds_.back().waiting.push_back({std::min(deadline, now + kPatience), std::move(done)});
-  if (now >= asked_at_ + kGather) ask(rounds_.back());
+  if (rounds_.size() == 1 || now >= asked_at_ + kGather) ask(rounds_.back());
   settle();
   return true;
 }
@@ -81,11 +81,12 @@ void FreshView::arm() {
   for (const Round& round : rounds_) {
     for (const Waiter& waiter : round.waiting) next = std::min(next, waiter.deadline);
   }
-  if (rounds_.back().number == 0) next = std::min(next, asked_at_ + kGather);
+  if (rounds_.back().number == 0)
+    next = std::min(next, rounds_.size() == 1 ? loop_.now() : asked_at_ + kGather);
   timer_ = loop_.call_at(next, gate_.on_loop([this] {
     timer_ = 0;
-    const bool gathered =
-        !rounds_.empty() && rounds_.back().number == 0 && loop_.now() >= asked_at_ + kGather;
+    const bool gathered = !rounds_.empty() && rounds_.back().number == 0 &&
+                          (rounds_.size() == 1 || loop_.now() >= asked_at_ + kGather);
     if (gathered) ask(rounds_.back());
     settle();
   }));

@@ -35,7 +35,7 @@ class FreshView {
   using Ask = std::function<Asked(Incarnation manager, std::uint64_t number)>;
 
   static constexpr Millis kPatience = std::chrono::seconds(1);
-  // The minimum time between rounds. Queries that arrive within it share the next round.
+  // Queries that arrive during a round share the next, which begins when that ends or after this time.
   static constexpr Millis kGather = std::chrono::milliseconds(5);
   static constexpr std::size_t kWaitingMax = 65'536;
 

@@ -70,6 +70,7 @@ struct ConnectionState {
 
   bool has_exclusive_queues = false;
   bool was_behind = false;
+  std::uint64_t messages_added = 0;  // It has published or given back so many.
   std::size_t work_done = 0;         // since its last turn
   std::size_t backlog_bytes = 0;     // of frames that wait for their channel
   std::size_t unfinished_bytes = 0;  // of bodies that have not come whole

@@ -12,6 +12,8 @@ constexpr std::size_t kOpenDeliveriesMax = UINT16_MAX;
 constexpr std::size_t kConsumersMax = 1024;  // of a channel
 // A get finds nothing although the count was not 0 if another was quicker, or the queue is paused.
 constexpr int kGetTries = 2;
+constexpr std::uint32_t kBacklogMin = 16;
+constexpr Duration kBacklogCountHolds = std::chrono::milliseconds(50);
 
 Refusal too_many_receivers() {
   return {Code::kResourceError, "this manager has too many consumers: raise its --connections-max"};
@@ -238,29 +240,44 @@ Refusal Consuming::on(const BasicGet& method) {
                              });
 }
 
+// A count asks every manager. A client that works through a backlog gets by with a recent one, since
+// whatever has come since then is behind that backlog.
 Refusal Consuming::get(const QueuePtr& queue, bool no_ack, int tries) {
   if (tries == 0) return channel_.send(BasicGetEmpty());
-  return channel_.count(queue, [=, this](const Result<std::uint32_t>& ready) -> Refusal {
-    if (!ready.ok()) return Refusal::of(ready.status());
-    if (ready.value() == 0 || !channel_.broker.topology().current(*queue))
-      return channel_.send(BasicGetEmpty());
-    const Feed* feed = feed_for({.is_pooled = queue->is_pooled(), .gets = true});
-    if (feed == nullptr) return too_many_receivers();
-    client::Receiver& receiver = *feed->receiver;
-    if (receiver.open() >= kOpenDeliveriesMax)
-      return {Code::kPreconditionFailed, "a channel may have got 65,535 messages without an ack"};
-    receiver.take(queue->tasks, 1, channel_.then([=, this, &receiver] {
-      std::optional<client::Delivery> task = receiver.next();
-      if (!task) return get(queue, no_ack, tries - 1);
-      const auto handed = deliveries_.hand_out(receiver, *std::move(task), queue, no_ack);
-      if (!handed) return get(queue, no_ack, tries);
-      const Message& message = handed->message;
-      return channel_.send(BasicGetOk{handed->tag, handed->redelivered, message.exchange,
-                                      message.routing_key, ready.value() - 1},
-                           &message);
-    }));
-    return {};
-  });
+  const MonoTime now = channel_.broker.loop.now();
+  if (backlog_.queue == queue->stored.id() && backlog_.ready >= kBacklogMin &&
+      now < backlog_.counted_at + kBacklogCountHolds &&
+      backlog_.messages_added == channel_.connection.messages_added &&
+      !queue->arguments.max_priority && !queue->arguments.drops_head())
+    return take(queue, no_ack, tries + 1);
+  return channel_.count(queue,
+                        [=, this, added = channel_.connection.messages_added](
+                            const Result<std::uint32_t>& ready) -> Refusal {
+                          if (!ready.ok()) return Refusal::of(ready.status());
+                          backlog_ = {queue->stored.id(), ready.value(), now, added};
+                          if (ready.value() == 0 || !channel_.broker.topology().current(*queue))
+                            return channel_.send(BasicGetEmpty());
+                          return take(queue, no_ack, tries);
+                        });
+}
+
+Refusal Consuming::take(const QueuePtr& queue, bool no_ack, int tries) {
+  const Feed* feed = feed_for({.is_pooled = queue->is_pooled(), .gets = true});
+  if (feed == nullptr) return too_many_receivers();
+  client::Receiver& receiver = *feed->receiver;
+  if (receiver.open() >= kOpenDeliveriesMax)
+    return {Code::kPreconditionFailed, "a channel may have got 65,535 messages without an ack"};
+  receiver.take(queue->tasks, 1, channel_.then([=, this, &receiver] {
+    std::optional<client::Delivery> task = receiver.next();
+    if (!task) return backlog_ = {}, get(queue, no_ack, tries - 1);
+    const auto handed = deliveries_.hand_out(receiver, *std::move(task), queue, no_ack);
+    if (!handed) return backlog_ = {}, get(queue, no_ack, tries);
+    const Message& message = handed->message;
+    return channel_.send(BasicGetOk{handed->tag, handed->redelivered, message.exchange,
+                                    message.routing_key, --backlog_.ready},
+                         &message);
+  }));
+  return {};
 }
 
 // ---- ending deliveries ----

@@ -63,6 +63,14 @@ class Consuming {
     Feed* feed = nullptr;    // null unless it is active
   };
 
+  // The last count of a get, less what was got since.
+  struct Backlog {
+    std::uint64_t queue = 0;  // its id
+    std::uint32_t ready = 0;
+    MonoTime counted_at{};
+    std::uint64_t messages_added = 0;  // the connection's, at that time
+  };
+
   Refusal consume_replies(const BasicConsume& method, const std::string& tag);
   Refusal consume(const BasicConsume& method, const std::string& tag, const QueuePtr& queue);
   void remove(const std::string& tag);
@@ -71,6 +79,7 @@ class Consuming {
   Feed* feed_for(const Kind& kind);  // Returns null if the door has too many.
   void tell_queues(Feed& feed);
   Refusal get(const QueuePtr& queue, bool no_ack, int tries);
+  Refusal take(const QueuePtr& queue, bool no_ack, int tries);
   Refusal settle(std::uint64_t tag, bool multiple, Deliveries::End how);
   [[nodiscard]] std::size_t room_of(const Feed& feed, std::size_t channel_open) const;
   void deliver();
@@ -80,6 +89,7 @@ class Consuming {
   std::uint16_t consumer_prefetch_ = 0;
   std::list<Feed> feeds_;
   std::map<std::string, Consumer> consumers_;
+  Backlog backlog_;
   Deliveries deliveries_;
   client::TurnTimer turns_;
 };

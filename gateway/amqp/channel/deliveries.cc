@@ -73,6 +73,7 @@ void Deliveries::end(const Open& open, End how, std::string_view reason) {
                                 broker.counts.late_acks += result.status.ok() ? 0 : 1;
                               });
   }
+  ++channel_.connection.messages_added;
   if (how == End::kRequeue && open.is_last_try) how = End::kDead, reason = kDeliveryLimit;
   // What a deleted queue has handed out must not come back into the next one of its name.
   if (!broker.topology().current(*open.queue)) how = End::kDead, reason = {};

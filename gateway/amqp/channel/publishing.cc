@@ -145,6 +145,7 @@ Refusal Publishing::publish(Message message) {
 
 void Publishing::store(Routed routed, Outbox::Done done) {
   if (routed.routes.queues.empty()) return on_unroutable(routed), done({});
+  ++channel_.connection.messages_added;
   Message& message = routed.message;
   if (message.header("x-death")) message.table().set(kRepublished, Value::of_bool(true));
   std::string key = message.header("x-baton-key").value_or(Value()).bytes;
