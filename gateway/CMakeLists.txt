@@ -64,6 +64,7 @@ add_library(baton_amqp STATIC
   amqp/channel/declaring.cc
   amqp/channel/deliveries.cc
   amqp/channel/publishing.cc
+  amqp/channel/transactions.cc
   amqp/channel/channel_state.cc
   amqp/broker/maintenance.cc
   amqp/broker/dead_lettering.cc

@@ -56,8 +56,8 @@ Refusal Channel::dispatch(const Method& method) {
   } else if constexpr (std::is_same_v<Method, ChannelFlow>) {
     return method.active ? channel_.send(ChannelFlowOk{true})
                          : Refusal{Code::kNotImplemented, "active=false"};
-  } else if (Method::kName.starts_with("tx.")) {
-    return {Code::kNotImplemented, "Baton has no transactions; use publisher confirms"};
+  } else if constexpr (requires { transactions_.on(method); }) {
+    return transactions_.on(method);
   } else if (Method::kId == ChannelOpen::kId) {
     return {Code::kChannelError, "second 'channel.open' seen"};
   } else {

@@ -10,6 +10,7 @@
 #include "gateway/amqp/channel/consuming.h"
 #include "gateway/amqp/channel/declaring.h"
 #include "gateway/amqp/channel/publishing.h"
+#include "gateway/amqp/channel/transactions.h"
 
 namespace baton::amqp {
 
@@ -26,8 +27,9 @@ class Channel {
   void handle_backlog();
   void on_writable() { consuming_.resume(); }
   void check_deadline(MonoTime now);
-  // Stops consuming, but still confirms. For a door that is about to close.
-  void wind_up() { consuming_.stop(); }
+  // Stops consuming, but still confirms, and lets a commit finish. For a door that is about to close.
+  void wind_up() {
+ if (!transactions_.is_committing()) consuming_.stop(); }
   void confirm() { publishing_.confirm(); }
   // For a connection that ends. Nothing more is sent.
   void stop();
@@ -49,6 +51,7 @@ class Channel {
   Declaring declaring_{channel_};
   Publishing publishing_{channel_};
   Consuming consuming_{channel_};
+  Transactions transactions_{channel_, publishing_, consuming_};
   State state_ = State::kOpen;
   std::uint32_t method_ = 0;  // the id of the latest
   std::deque<std::pair<FrameType, std::string>> backlog_;

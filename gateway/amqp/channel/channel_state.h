@@ -94,6 +94,7 @@ class ChannelState {
   Broker& broker;
   const std::uint16_t number;
   const std::function<void(const Refusal&)> refuse;
+  bool is_transactional = false;
   std::string last_queue;   // What an empty name stands for.
   std::string reply_queue;  // What amq.rabbitmq.reply-to stands for.
 

@@ -73,7 +73,7 @@ struct ConnectionState {
   std::uint64_t messages_added = 0;  // It has published or given back so many.
   std::size_t work_done = 0;         // since its last turn
   std::size_t backlog_bytes = 0;     // of frames that wait for their channel
-  std::size_t unfinished_bytes = 0;  // of bodies that have not come whole
+  std::size_t unfinished_bytes = 0;  // of messages that are incomplete or not committed
   bool has_sent = false;             // since the last look at the heartbeat
   std::string frames{};              // reused
 };

@@ -33,7 +33,8 @@ Consuming::~Consuming() {
 
 void Consuming::stop() {
   for (auto& [tag, consumer] : consumers_) (void)set_active(consumer, false);
-  (void)deliveries_.settle(0, /*multiple=*/true, End::kCutOff);
+  deliveries_.roll_back();
+  deliveries_.end_all(End::kCutOff);
   while (!consumers_.empty()) remove(std::string(consumers_.begin()->first));
 }
 
@@ -301,7 +302,9 @@ Refusal Consuming::on(const BasicReject& method) {
 
 Refusal Consuming::on(const BasicRecoverAsync& method) {
   if (!method.requeue) return {Code::kNotImplemented, "requeue=false"};
-  return settle(0, /*multiple=*/true, End::kRequeue);
+  deliveries_.end_all(End::kRequeue);
+  resume();
+  return {};
 }
 
 Refusal Consuming::on(const BasicRecover& method) {

@@ -34,6 +34,12 @@ class Consuming {
   Refusal on(const BasicRecover& method);
   Refusal on(const BasicRecoverAsync& method);
 
+  // See Deliveries.
+  void commit(const std::function<void(const Status&)>& each) {
+    deliveries_.commit(each), resume();
+  }
+  void roll_back() { deliveries_.roll_back(); }
+
   // Call it when the client has read some of its output.
   void resume() { turns_.soon(); }
   // Cancels all consumers, and gives back what was delivered, as cut off.

@@ -59,26 +59,40 @@ Refusal Deliveries::settle(std::uint64_t tag, bool multiple, End how) {
   if (found == open_.end() && !is_all)
     return {Code::kPreconditionFailed, "unknown delivery tag " + std::to_string(tag)};
   const auto last = is_all ? open_.end() : std::next(found);
-  for (auto at = multiple ? open_.begin() : found; at != last; at = open_.erase(at))
-    end(at->second, how, kRejected);
+  for (auto at = multiple ? open_.begin() : found; at != last; at = open_.erase(at)) {
+    at->second.at_commit = how;
+    channel_.is_transactional ? void(uncommitted_.insert(*at)) : end(at->second, how, kRejected);
+  }
   return {};
 }
 
-void Deliveries::end(const Open& open, End how, std::string_view reason) {
+void Deliveries::end_all(End how) {
+  for (const auto& [tag, open] : std::exchange(open_, {})) end(open, how, kRejected);
+}
+
+void Deliveries::commit(const std::function<void(const Status&)>& each) {
+  for (const auto& [tag, open] : std::exchange(uncommitted_, {}))
+    end(open, open.at_commit, kRejected, each);
+}
+
+void Deliveries::end(const Open& open, End how, std::string_view reason,
+                     const std::function<void(const Status&)>& tell) {
   Broker& broker = channel_.broker;
   Ticket ticket = channel_.connection.pending.ticket();
   if (how == End::kAck) {
     return open.receiver->end(open.token, how,
-                              [&broker, ticket](const client::OperationResult& result) {
+                              [&broker, ticket, tell](const client::OperationResult& result) {
                                 broker.counts.late_acks += result.status.ok() ? 0 : 1;
+                                if (tell) tell(result.status);
                               });
   }
   ++channel_.connection.messages_added;
   if (how == End::kRequeue && open.is_last_try) how = End::kDead, reason = kDeliveryLimit;
   // What a deleted queue has handed out must not come back into the next one of its name.
   if (!broker.topology().current(*open.queue)) how = End::kDead, reason = {};
-  const auto done = [&broker, ticket, how, reason, queue = open.queue,
+  const auto done = [&broker, ticket, tell, how, reason, queue = open.queue,
                      task = open.task](const client::OperationResult& result) {
+    if (tell) tell(result.status);
     if (how == End::kDead && result.status.ok())
       broker.dead_lettering.add(queue, {task, reason, ticket});
   };

@@ -27,7 +27,13 @@ class Deliveries {
   std::optional<Handed> hand_out(client::Receiver& receiver, client::Delivery task,
                                  const QueuePtr& queue, bool no_ack);
   // Ends one delivery, or with `multiple` all up to it; the tag 0 then means all.
+  // In a transaction, that waits for the commit.
   Refusal settle(std::uint64_t tag, bool multiple, End how);
+  // Ends all at once, except for those that wait for a commit.
+  void end_all(End how);
+  // `each` gets the outcome of each delivery that was settled in the transaction.
+  void commit(const std::function<void(const Status&)>& each);
+  void roll_back() { open_.merge(uncommitted_); }
 
  private:
   struct Open {
@@ -36,13 +42,16 @@ class Deliveries {
     Token token;
     QueuePtr queue;
     bool is_last_try = false;  // by x-delivery-limit
+    End at_commit = End::kAck;
   };
 
-  void end(const Open& open, End how, std::string_view reason);
+  void end(const Open& open, End how, std::string_view reason,
+           const std::function<void(const Status&)>& tell = {});
 
   ChannelState& channel_;
   std::uint64_t last_tag_ = 0;
   std::map<std::uint64_t, Open> open_;
+  std::map<std::uint64_t, Open> uncommitted_;
 };
 
 }  // namespace baton::amqp

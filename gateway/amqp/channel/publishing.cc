@@ -13,6 +13,12 @@ constexpr std::size_t kUnfinishedBytesMax = 4 * kPayloadBytesHardMax;
 
 Refusal unfit(std::string why) { return {Code::kPreconditionFailed, std::move(why)}; }
 
+Refusal check_unfinished(const ConnectionState& connection) {
+  if (connection.unfinished_bytes <= kUnfinishedBytesMax) return {};
+  return {Code::kResourceError,
+          "a connection may have 64 MiB of messages that are incomplete or not committed"};
+}
+
 }  // namespace
 
 Publishing::Publishing(ChannelState& channel)
@@ -23,9 +29,11 @@ void Publishing::stop() {
   stage_ = Stage::kIdle;
   message_ = {};
   outcomes_.clear();
+  roll_back();
 }
 
 Refusal Publishing::on(const ConfirmSelect& method) {
+  if (channel_.is_transactional) return unfit("cannot switch from tx to confirm mode");
   confirms_ = true;
   return channel_.answer(method.nowait, ConfirmSelectOk());
 }
@@ -79,8 +87,7 @@ Refusal Publishing::on_header(std::string_view payload) {
   body_bytes_ = size;
   channel_.connection.unfinished_bytes += size;
   stage_ = Stage::kBody;
-  if (channel_.connection.unfinished_bytes <= kUnfinishedBytesMax) return {};
-  return {Code::kResourceError, "the channels of a connection may have begun 64 MiB of messages"};
+  return check_unfinished(channel_.connection);
 }
 
 // To the default exchange, a message needs the right on each queue that it names. The name of a reply
@@ -136,6 +143,7 @@ Refusal Publishing::publish(Message message) {
   channel_.connection.work_done += routes.steps;
   if (message.properties.headers) message.properties.headers->erase("BCC");
   Routed routed{std::move(message), std::move(routes), mandatory_};
+  if (channel_.is_transactional) return keep_for_commit(std::move(routed));
   if (confirms_) outcomes_.push_back(Outcome::kOpen);
   const std::uint64_t number = confirms_ ? confirmed_ + outcomes_.size() : 0;
   store(std::move(routed),
@@ -172,6 +180,33 @@ void Publishing::on_unroutable(const Routed& routed) {
       broker.registry.is_current() ? DropReason::kUnroutable : DropReason::kStaleRoutes,
       channel_.connection.name_of(message.exchange.empty() ? message.routing_key
                                                            : message.exchange));
+}
+
+// ---- transactions ----
+
+Refusal Publishing::keep_for_commit(Routed routed) {
+  const std::size_t bytes = sizeof(Routed) + routed.message.body.size() +
+                            routed.message.headers().size() +
+                            routed.routes.queues.capacity() * sizeof(QueuePtr);
+  uncommitted_.push_back(std::move(routed));
+  uncommitted_bytes_ += bytes;
+  channel_.connection.unfinished_bytes += bytes;
+  return check_unfinished(channel_.connection);
+}
+
+void Publishing::commit(const Outbox::Done& each) {
+  for (Routed& routed : uncommitted_) {
+    std::erase_if(routed.routes.queues, [this](const QueuePtr& queue) {
+      return !channel_.broker.topology().current(*queue);
+    });
+    store(std::move(routed), each);
+  }
+  roll_back();
+}
+
+void Publishing::roll_back() {
+  uncommitted_.clear();
+  channel_.connection.unfinished_bytes -= std::exchange(uncommitted_bytes_, 0);
 }
 
 // ---- confirms ----

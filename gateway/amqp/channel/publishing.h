@@ -23,7 +23,11 @@ class Publishing {
   [[nodiscard]] bool expects_content() const { return stage_ != Stage::kIdle; }
   // Sends the confirms that are due. It also happens by itself, once a turn.
   void confirm();
-  // Drops the message that has not come whole, and confirms nothing more.
+  [[nodiscard]] bool has_confirms() const { return confirms_; }
+  // Stores the messages of the transaction. `each` gets the outcome of each.
+  void commit(const Outbox::Done& each);
+  void roll_back();
+  // Drops what has not come whole or is not committed, and confirms nothing more.
   void stop();
 
  private:
@@ -39,6 +43,7 @@ class Publishing {
   Refusal check_rights(const Message& message) const;
   Refusal check_properties(Message& message) const;
   Refusal publish(Message message);
+  Refusal keep_for_commit(Routed routed);
   void store(Routed routed, Outbox::Done done);
   void on_unroutable(const Routed& routed);
   void on_outcome(std::uint64_t number, const Status& status);
@@ -48,6 +53,9 @@ class Publishing {
   Message message_;
   bool mandatory_ = false;
   std::size_t body_bytes_ = 0;  // as announced
+
+  std::deque<Routed> uncommitted_;
+  std::size_t uncommitted_bytes_ = 0;
 
   bool confirms_ = false;
   std::uint64_t confirmed_ = 0;   // Messages count from 1 after confirm.select.

@@ -97,7 +97,7 @@ void Registry::on_written(const Write& write, const Status& status) {
 Routes Registry::route(std::string_view vhost, const Message& message) {
   Routes routes = topology_.route(vhost, message);
   if (counts_.empty() && !routes.taken.empty()) count_turns_.by(loop_.now() + kCountsKept);
-  for (const Binding* binding : routes.taken) {
+  for (const Binding* binding : std::exchange(routes.taken, {})) {
     ItemCount& count = counts_[binding->item];
     if (count.version != binding->version) count = {binding->item, binding->version};
     ++count.more;
