@@ -275,7 +275,7 @@ struct BindingInfo {
 // An exchange of the AMQP door.
 struct ExchangeInfo {
   std::string name;
-  std::string type;  // "direct", "fanout", "topic" or "headers"
+  std::string type;  // such as "direct", "fanout", "topic" or "headers"
   bool durable = false;
   bool auto_delete = false;
   bool internal = false;

@@ -79,6 +79,7 @@ add_library(baton_amqp STATIC
   amqp/routing/arguments.cc
   amqp/routing/binding_index.cc
   amqp/routing/dead_letter.cc
+  amqp/routing/exchange_types.cc
   amqp/routing/names.cc
   amqp/routing/plans.cc
   amqp/routing/registry.cc

@@ -1,18 +1,11 @@
 #include "gateway/amqp/channel/declaring.h"
 
-#include <algorithm>
-#include <array>
 #include <utility>
+
+#include "gateway/amqp/routing/exchange_types.h"
 
 namespace baton::amqp {
 namespace {
-
-template <std::size_t kSize>
-bool is_one_of(std::string_view text, const std::array<std::string_view, kSize>& all) {
-  return std::ranges::find(all, text) != all.end();
-}
-constexpr std::array<std::string_view, 4> kExchangeTypes{"direct", "fanout", "topic", "headers"};
-constexpr std::array<std::string_view, 4> kMatchKinds{"all", "any", "all-with-x", "any-with-x"};
 
 Refusal on_default_exchange() {
   return {Code::kAccessRefused, "operation not permitted on the default exchange"};
@@ -58,23 +51,18 @@ Refusal Declaring::on(const ExchangeDeclare& method) {
   const bool exists = channel_.broker.topology().exchange(name) != nullptr;
   if (method.passive)
     return exists ? done() : Refusal{Code::kNotFound, "no " + quoted("exchange", method.exchange)};
-  if (!is_one_of(method.type, kExchangeTypes))
-    return {Code::kCommandInvalid, "unknown " + quoted("exchange type", method.type)};
   if (!exists && method.exchange.starts_with(kReservedPrefix))
     return reserved("exchange", method.exchange);
 
   v1::StoredExchange wanted;
   wanted.set_id(channel_.broker.random.next() | 1);
   wanted.set_vhost(channel_.connection.vhost);
-  wanted.set_type(method.type);
   wanted.set_durable(method.durable);
   wanted.set_auto_delete(method.auto_delete);
   wanted.set_internal(method.internal);
-  if (const std::optional<Value> alternate = method.arguments.find("alternate-exchange")) {
-    if (!alternate->is_text() || alternate->bytes.size() > UINT8_MAX)
-      return {Code::kPreconditionFailed, "invalid arg 'alternate-exchange': it must be a name"};
-    wanted.set_alternate(alternate->bytes);
-  }
+  if (Refusal no = read_exchange_type(method.type, method.arguments, wanted)) return no;
+  if (method.type.starts_with("x-") && !channel_.broker.registry.has_level_7())
+    return needs_level_7(method.type);
   const auto check = [&broker = channel_.broker, caller = channel_.connection.caller, name,
                       wanted] {
     Refusal no = broker.check(caller, "declare an exchange", right::kOperate, name);
@@ -124,14 +112,14 @@ Refusal Declaring::on(const QueueUnbind& method) {
                     [this] { return channel_.send(QueueUnbindOk()); });
 }
 
-Refusal Declaring::link_exchange(const std::string& destination, Link link,
+Refusal Declaring::link_exchange(const std::string& destination, const Link& link,
                                  std::function<Refusal()> step) {
   if (destination.empty() || link.source.empty()) return on_default_exchange();
   v1::StoredBinding binding;
   binding.set_destination(channel_.connection.name_of(destination));
   binding.set_to_exchange(true);
   if (Refusal no = channel_.check("bind to it", right::kProduce, binding.destination())) return no;
-  return change_link(std::move(binding), std::move(link), std::move(step));
+  return change_link(std::move(binding), link, std::move(step));
 }
 
 Refusal Declaring::link_queue(const std::string& destination, Link link,
@@ -148,15 +136,15 @@ Refusal Declaring::link_queue(const std::string& destination, Link link,
                              });
 }
 
-Refusal Declaring::change_link(v1::StoredBinding binding, Link link,
+Refusal Declaring::change_link(v1::StoredBinding binding, const Link& link,
                                std::function<Refusal()> step) {
   binding.set_source(channel_.connection.name_of(link.source));
   if (Refusal no = channel_.check("bind from it", right::kConsume, binding.source())) return no;
   const Exchange* source = channel_.broker.topology().exchange(binding.source());
-  const std::optional<Value> match = link.arguments.find("x-match");
-  if (source != nullptr && source->stored.type() == "headers" && match &&
-      !is_one_of(match->bytes, kMatchKinds))
-    return {Code::kPreconditionFailed, "x-match is all, any, all-with-x or any-with-x"};
+  if (source != nullptr && link.is_wanted) {
+    if (Refusal no = check_binding(routing_type(source->stored), link.key, link.arguments))
+      return no;
+  }
   binding.set_key(link.key);
   binding.set_arguments(link.arguments.bytes());
   return channel_.change([binding, is_wanted = link.is_wanted](

@@ -27,9 +27,10 @@ class Declaring {
     bool is_wanted = true;
   };
 
-  Refusal link_exchange(const std::string& destination, Link link, std::function<Refusal()> step);
+  Refusal link_exchange(const std::string& destination, const Link& link,
+                        std::function<Refusal()> step);
   Refusal link_queue(const std::string& destination, Link link, std::function<Refusal()> step);
-  Refusal change_link(v1::StoredBinding binding, Link link, std::function<Refusal()> step);
+  Refusal change_link(v1::StoredBinding binding, const Link& link, std::function<Refusal()> step);
   Refusal declare(const QueueDeclare& method, v1::StoredQueue wanted,
                   const QueueArguments& arguments);
   Refusal tell_declared(const QueueDeclare& method, const QueuePtr& queue);

@@ -4,6 +4,7 @@
 
 #include "common/base/hashes/key_hash.h"
 #include "gateway/amqp/routing/dead_letter.h"
+#include "gateway/amqp/routing/exchange_types.h"
 
 namespace baton::amqp {
 namespace {
@@ -14,10 +15,16 @@ constexpr std::size_t kOutboxBytesMax = std::size_t{4} << 20;
 }  // namespace
 
 void Outbox::post(Message message, Routes routes, std::string key, Done done, bool is_dead_letter) {
+  // As in RabbitMQ, a negative x-delay says that the message has waited, and delays it no further.
+  const Millis delay = routes.delayed.empty() ? Millis(0) : delay_of(message);
+  if (delay > Millis(0))
+    message.table().set("x-delay",
+                        Value::of_integer(-delay.count(), delay.count() <= INT32_MAX ? 'I' : 'l'));
+  if (is_dead_letter) shorten_deaths(message, registry_.headers_bytes_max());
   std::string headers = message.headers();
   waiting_.push_back(std::make_shared<Posting>(
       Posting{std::move(message), std::move(headers), std::move(routes), std::move(key),
-              std::move(done), loop_.now(), is_dead_letter}));
+              std::move(done), loop_.now(), delay, is_dead_letter}));
   feed();
 }
 
@@ -27,7 +34,6 @@ void Outbox::post_dead_letter(Message message, const Queue& queue, std::string_v
   Routes routes = registry_.route(queue.stored.vhost(), message);
   const std::size_t reached = routes.queues.size();
   break_circles(message, routes.queues);
-  shorten_deaths(message, registry_.headers_bytes_max());
   if (reached == 0) drops_.add(DropReason::kDeadLetterUnroutable, queue.name);
   drops_.add(DropReason::kDeadLetterCycle, queue.name, reached - routes.queues.size());
   post(std::move(message), std::move(routes), std::move(key), std::move(done),
@@ -83,6 +89,7 @@ void Outbox::produce(const std::shared_ptr<Posting>& posting, const QueuePtr& qu
   // A queue of the pool remembers the keys of its earlier uses.
   if (queue->is_pooled() && !options.key.empty())
     options.key = to_string(key_hash(options.key)) + std::to_string(queue->stored.use());
+  if (posting->routes.delayed.contains(queue.get())) options.delay = posting->delay;
   queue->arguments.fill(posting->message.properties, options, registry_.has_level_7());
   const std::size_t bytes = posting->message.body.size() + options.headers.size();
   ++posting->open;

@@ -50,6 +50,7 @@ class Outbox : public std::enable_shared_from_this<Outbox> {
     std::string key;
     Done done;
     MonoTime arrived;
+    Millis delay;                 // for Routes::delayed
     bool is_dead_letter = false;  // It is posted again if a queue is full, so it must not go on.
     std::size_t next = 0;         // of the queues
     std::size_t open = 1;         // its tasks without an outcome, and one while it waits here

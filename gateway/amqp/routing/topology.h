@@ -53,6 +53,7 @@ struct Routes {
   std::vector<QueuePtr> queues;       // distinct
   std::vector<const Binding*> taken;  // valid until the topology changes
   std::size_t steps = 0;              // a measure of the work that routing took
+  std::set<const Queue*> delayed;  // These are reached only through an x-delayed-message exchange.
 };
 
 struct Slot {

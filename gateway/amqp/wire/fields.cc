@@ -63,6 +63,7 @@ bool is_well_formed(char type, std::string_view bytes, int depth) {
 Value Value::of_integer(std::int64_t value, char type) {
   Value made{type};
   Writer(made.bytes).u64(static_cast<std::uint64_t>(value));
+  if (type == 'I') made.bytes.erase(0, 4);
   return made;
 }
 

@@ -23,7 +23,8 @@ struct Value {
   std::string bytes{};  // without the length in front
 
   static Value of_bool(bool value) { return {'t', std::string(1, value ? '\1' : '\0')}; }
-  static Value of_integer(std::int64_t value, char type = 'l');  // or 'T', a timestamp
+  // The type may be any of eight bytes, or 'I'. Some clients read 'l' as unsigned.
+  static Value of_integer(std::int64_t value, char type = 'l');
   static Value of_text(std::string text) { return {'S', std::move(text)}; }
   static Value of_table(const Table& table);
   static Value of_array(const std::vector<Value>& values);
