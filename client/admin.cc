@@ -263,6 +263,11 @@ void Admin::list_exchanges(std::string, Duration, Callback<Exchanges> done) {
 void Admin::remove_exchange(std::string, Duration, Callback<std::uint64_t> done) {
   done(Status(ErrorCode::kUnsupportedVersion, "this Admin cannot change exchanges"));
 }
+void Admin::import_definitions(std::vector<AmqpDefinition>, bool, Duration,
+                               Callback<std::uint64_t> done) {
+  done(Status(ErrorCode::kUnsupportedVersion, "this Admin cannot change exchanges"));
+}
+
 void Admin::unbind(std::string, std::string, std::optional<std::string>, Duration,
                    Callback<std::uint64_t> done) {
   done(Status(ErrorCode::kUnsupportedVersion, "this Admin cannot change exchanges"));
@@ -318,6 +323,13 @@ Result<std::uint64_t> Admin::remove_exchange(std::string name, Duration timeout)
   return wait_for<std::uint64_t>(
       [&](auto done) { remove_exchange(std::move(name), timeout, std::move(done)); });
 }
+Result<std::uint64_t> Admin::import_definitions(std::vector<AmqpDefinition> definitions,
+                                                bool dry_run, Duration timeout) {
+  return wait_for<std::uint64_t>([&](auto done) {
+    import_definitions(std::move(definitions), dry_run, timeout, std::move(done));
+  });
+}
+
 Result<std::uint64_t> Admin::unbind(std::string exchange, std::string destination,
                                     std::optional<std::string> key, Duration timeout) {
   return wait_for<std::uint64_t>([&](auto done) {

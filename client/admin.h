@@ -172,6 +172,11 @@ class Admin {
   // An empty `destination` means any, and so does an unset `key`.
   virtual void unbind(std::string exchange, std::string destination, std::optional<std::string> key,
                       Duration timeout, Callback<std::uint64_t> done);
+  // Makes the definitions, so list bindings behind their ends. Returns how many were new or have changed.
+  // After an error some may be made, which a dry run before it rules out for wrong ones. Repeating it is
+  // safe. `timeout` is for each 256 of them.
+  virtual void import_definitions(std::vector<AmqpDefinition> definitions, bool dry_run,
+                                  Duration timeout, Callback<std::uint64_t> done);
 
   // Blocking versions of the calls above. Do not use them from a callback.
   Result<TaskInfo> task(TaskId task, Duration timeout);
@@ -225,6 +230,8 @@ class Admin {
   Result<std::uint64_t> remove_exchange(std::string name, Duration timeout);
   Result<std::uint64_t> unbind(std::string exchange, std::string destination,
                                std::optional<std::string> key, Duration timeout);
+  Result<std::uint64_t> import_definitions(std::vector<AmqpDefinition> definitions, bool dry_run,
+                                           Duration timeout);
 
  protected:
   Admin() = default;

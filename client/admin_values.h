@@ -289,4 +289,27 @@ struct NewSecret {
   std::string id;
 };
 
+// An exchange, a queue or a binding to import. AmqpDefinition in proto/broker.proto explains the fields.
+struct AmqpDefinition {
+  enum class Kind : std::uint8_t {
+    kExchange = 0,
+    kQueue = 1,
+    kQueueBinding = 2,
+    kExchangeBinding = 3
+  };
+
+  Kind kind = Kind::kExchange;
+  std::string vhost = "/";
+  std::string name = {};
+  std::string type = {};
+  bool durable = true;
+  bool auto_delete = false;
+  bool internal = false;
+  bool passive = false;
+  std::string arguments = {};
+  std::string policy = {};
+  std::string destination = {};
+  std::string key = {};
+};
+
 }  // namespace baton::client

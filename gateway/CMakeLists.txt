@@ -66,6 +66,7 @@ add_library(baton_amqp STATIC
   amqp/channel/publishing.cc
   amqp/channel/transactions.cc
   amqp/channel/channel_state.cc
+  amqp/broker/importing.cc
   amqp/broker/maintenance.cc
   amqp/broker/dead_lettering.cc
   amqp/cluster/dead_holders.cc

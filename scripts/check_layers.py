@@ -19,6 +19,7 @@ OPENSSL = ("openssl/",)
 CLI = ("CLI/",)
 LOGGING = ("spdlog/",)
 JSON = ("nlohmann/",)
+REGEX = ("boost/regex",)
 BEAST = ("boost/beast/",)
 PROMETHEUS = ("prometheus/",)
 
@@ -58,7 +59,7 @@ LAYERS = {
     "programs/baton":  (("client", "agent/exec", "center/service", "center/storage", "manager/service", "manager/storage",
                          "common/base", "common/storage", "common/history", "common/net", "common/daemon", "programs/node", "common/access",
                          "agent", "agent/executors", "agent/host", "gateway/amqp/wire"),
-                        ASIO + LEVELDB + OPENSSL + CLI + JSON + OS),
+                        ASIO + LEVELDB + OPENSSL + CLI + JSON + REGEX + OS),
 }
 NO_LAYER = ("tests/", "examples/", "build/")  # may include everything
 PRODUCT = ("common/", "center/", "manager/", "client/", "agent/", "gateway/", "programs/")

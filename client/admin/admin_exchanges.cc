@@ -79,7 +79,60 @@ void change_exchange(QueryEngine& engine, const v1::Query& query, std::uint64_t 
              });
 }
 
+struct Import {
+  std::vector<AmqpDefinition> definitions;
+  bool dry_run = false;
+  Duration timeout;
+  Admin::Callback<std::uint64_t> done;
+  std::size_t sent = 0;
+  std::uint64_t changed = 0;
+};
+
+void write_definition(const AmqpDefinition& from, v1::AmqpDefinition& wire) {
+  wire.set_kind(static_cast<v1::AmqpKind>(from.kind));
+  wire.set_vhost(from.vhost);
+  wire.set_name(from.name);
+  wire.set_type(from.type);
+  wire.set_durable(from.durable);
+  wire.set_auto_delete(from.auto_delete);
+  wire.set_internal(from.internal);
+  wire.set_passive(from.passive);
+  wire.set_arguments(from.arguments);
+  wire.set_policy(from.policy);
+  wire.set_destination(from.destination);
+  wire.set_key(from.key);
+}
+
+// A request has definitions of one kind, because they are made side by side.
+void import_next(QueryEngine& engine, const std::shared_ptr<Import>& job) {
+  const std::vector<AmqpDefinition>& all = job->definitions;
+  if (job->sent == all.size()) return job->done(job->changed);
+  v1::Query query;
+  query.mutable_exchange_import()->set_dry_run(job->dry_run);
+  const AmqpDefinition::Kind kind = all[job->sent].kind;
+  const std::size_t end = std::min(all.size(), job->sent + kImportDefinitionsMax);
+  for (std::size_t bytes = 0;
+       job->sent < end && all[job->sent].kind == kind && bytes < kFrameMetadataBytesMax / 2;) {
+    v1::AmqpDefinition& wire = *query.mutable_exchange_import()->add_definition();
+    write_definition(all[job->sent++], wire);
+    bytes += wire.ByteSizeLong();
+  }
+  engine.ask(query, job->timeout,
+             [&engine, job](const Status& status, const v1::Answer& answer, std::string_view) {
+               if (!status.ok()) return job->done(status);
+               job->changed += answer.exchange_imported().changed();
+               import_next(engine, job);
+             });
+}
+
 }  // namespace
+
+void AdminFacade::import_definitions(std::vector<AmqpDefinition> definitions, bool dry_run,
+                                     Duration timeout, Callback<std::uint64_t> done) {
+  const auto job =
+      std::make_shared<Import>(Import{std::move(definitions), dry_run, timeout, std::move(done)});
+  home_->post([engine = engine_, job] { import_next(*engine, job); });
+}
 
 void AdminFacade::list_exchanges(std::string name, Duration timeout, Callback<Exchanges> done) {
   const Status valid = name.empty() ? Status() : validate_exchange_name(name);

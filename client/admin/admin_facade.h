@@ -76,6 +76,8 @@ class AdminFacade final : public Admin {
   void remove_secret(std::string user, std::string id, Duration timeout, Done done) override;
   void list_exchanges(std::string name, Duration timeout, Callback<Exchanges> done) override;
   void remove_exchange(std::string name, Duration timeout, Callback<std::uint64_t> done) override;
+  void import_definitions(std::vector<AmqpDefinition> definitions, bool dry_run, Duration timeout,
+                          Callback<std::uint64_t> done) override;
   void unbind(std::string exchange, std::string destination, std::optional<std::string> key,
               Duration timeout, Callback<std::uint64_t> done) override;
 

@@ -15,6 +15,9 @@
 #include "common/base/status.h"
 
 namespace baton {
+namespace v1 {
+class ExchangeImport;
+}
 
 // All of it happens in one ledger entry, or nothing.
 struct CatalogChange {
@@ -64,6 +67,9 @@ class CatalogAccess {
 
   // Set by the door. It hears only of tasks that expire while the center is connected.
   std::function<void(const ExpiredTasks&)> on_expired;
+  // Set by the door. It answers with the number of definitions that change something.
+  std::function<void(const v1::ExchangeImport&, std::function<void(const Result<std::uint32_t>&)>)>
+      on_import;
 };
 
 }  // namespace baton

@@ -73,6 +73,7 @@ Permit permit_for(const v1::Query& r) {
     case Q::kCenterList:     return {"list centers",         kLook,    kAllQueues};
     case Q::kShardList:      return {"list shards",          kLook,    kAllQueues};
     case Q::kAuditStatus:    return {"see the audit",        kLook,    kAllQueues};
+    case Q::kExchangeImport: return {"import exchanges",     kAdmin,   kAllQueues};
     case Q::kManagerRemove:  return {"remove a manager",     kAdmin,   kAllQueues};
     case Q::kCenterFinalize: return {"finalize an upgrade",  kAdmin,   kAllQueues};
     case Q::kCenterChange:   return {"change the centers",   kAdmin,   kAllQueues};

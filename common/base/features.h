@@ -33,7 +33,7 @@ inline constexpr std::string_view kTopicFrames = "topics";
 inline constexpr std::string_view kTaskHeaders = "headers";
 // The query exchange_list.
 inline constexpr std::string_view kExchangeLists = "exchanges";
-// The query exchange_change.
+// The queries exchange_change and exchange_import, and the option soft_total_timeout.
 inline constexpr std::string_view kExchangeChanges = "exchange_changes";
 // The sender can read runs of deliveries, grants, acks, outcomes and payloads (wire_runs.h).
 inline constexpr std::string_view kRuns = "runs";

@@ -41,10 +41,11 @@ constexpr std::size_t frame_bytes_max_of(std::size_t payload_bytes_max) {
 
 // Items in one produce, operations or heartbeat request.
 inline constexpr std::size_t kBatchItemsMax = 1024;
-inline constexpr std::size_t kCreatedTasksMax = 4096;     // tasks that one created message reports
-inline constexpr std::size_t kEntryTasksMax = 4096;       // tasks that one ledger entry may touch
-inline constexpr std::size_t kSessionWindowMax = 1024;    // claims a session may hold at once
-inline constexpr std::size_t kSessionOutcomesMax = 4096;  // unanswered operations kept per session
+inline constexpr std::size_t kImportDefinitionsMax = 256;  // in one request
+inline constexpr std::size_t kCreatedTasksMax = 4096;      // tasks that one created message reports
+inline constexpr std::size_t kEntryTasksMax = 4096;        // tasks that one ledger entry may touch
+inline constexpr std::size_t kSessionWindowMax = 1024;     // claims a session may hold at once
+inline constexpr std::size_t kSessionOutcomesMax = 4096;   // unanswered operations kept per session
 // Claims that a client may list as held in ATTACH: a full window plus all unanswered operations.
 inline constexpr std::size_t kHeldMax = kSessionWindowMax + kSessionOutcomesMax;
 inline constexpr std::size_t kSessionLinesMax = 64;  // queues one session may wait on

@@ -81,6 +81,7 @@ inline constexpr Need kTopics          {"topics",                               
 inline constexpr Need kHeaders         {"headers, and so AMQP",                  k6, kTaskHeaders};
 
 inline constexpr Need kMetricsRight    {"the right metrics",                     k7};
+inline constexpr Need kExchangeImport  {"imports",                               k7, kExchangeChanges};
 inline constexpr Need kLargeHeaders    {"headers above 16 KiB",                  k7, kTaskHeaders};
 inline constexpr Need kSoftTimeout     {"the option soft_total_timeout",         k7, kExchangeChanges};
 // clang-format on
@@ -186,6 +187,7 @@ const Need& need_of_query(const Query& query) {
   if (query.has_user_change()) return needs::kCatalog;
   if (query.has_user_list() || query.has_who_am_i()) return needs::kUserList;
   if (query.has_exchange_list()) return needs::kExchangeList;
+  if (query.has_exchange_import()) return needs::kExchangeImport;
   if (query.has_exchange_change()) return needs::kExchangeChange;
   if (query.has_task_log()) return needs::kLogs;
   if (query.has_consumer_list())

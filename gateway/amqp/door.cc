@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "gateway/amqp/broker/importing.h"
 #include "gateway/amqp/connection.h"
 
 namespace baton::amqp {
@@ -23,10 +24,14 @@ Door::Door(Loop& loop, Logger& logger, DoorOptions options)
     broker_->registry.add_vhost(vhost_prefix(vhost));
   broker_->options.catalog.on_expired =
       std::bind_front(&Maintenance::on_expired, &broker_->maintenance);
+  broker_->options.catalog.on_import = std::bind_front(import_definitions, std::ref(*broker_));
   broker_->on_awake = [this] { ticks_.soon(); };
 }
 
-Door::~Door() { broker_->options.catalog.on_expired = nullptr; }
+Door::~Door() {
+  broker_->options.catalog.on_expired = nullptr;
+  broker_->options.catalog.on_import = nullptr;
+}
 
 void Door::accept(std::shared_ptr<ByteStream> stream) {
   Refusal refusal = is_closing_ ? stopping() : Refusal();

@@ -165,7 +165,7 @@ Status Dispatcher::on_peer_frame(ServerConnection& connection, const Frame& fram
 Status Dispatcher::on_query(ConnectionId id, const Frame& frame) {
   v1::Query query;
   return serve<v1::Answer>(id, frame, query, [&](auto reply) {
-    if (query.has_exchange_list() || query.has_exchange_change())
+    if (query.has_exchange_list() || query.has_exchange_change() || query.has_exchange_import())
       return services_.exchanges.on_query(query, reply);
     return UserService::serves(query) ? services_.users.on_query(query, reply)
                                       : services_.queries.on_query(query, reply);

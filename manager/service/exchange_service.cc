@@ -200,10 +200,34 @@ Status ExchangeService::on_query(const v1::Query& query, Reply<v1::Answer> reply
     status = {ErrorCode::kUnavailable, "the center cannot be reached"};
   } else if (counting_ >= kCountingMax) {
     status = {ErrorCode::kRetryLater, "too many requests about exchanges wait for the center"};
+  } else if (query.has_exchange_import()) {
+    status = import_definitions(query.exchange_import(), reply);
   } else {
     status = query.has_exchange_list() ? list(query, reply) : change(query, reply);
   }
   if (!status.ok()) reply.fail(status);
+  return {};
+}
+
+Status ExchangeService::import_definitions(const v1::ExchangeImport& request,
+                                           Reply<v1::Answer> reply) {
+  BATON_RETURN_IF_ERROR(check_level(link_.level(), needs::kExchangeImport));
+  if (std::cmp_greater(request.definition_size(), kImportDefinitionsMax))
+    return {ErrorCode::kInvalidArgument, "a request may have 256 definitions"};
+  if (!catalog_.on_import)
+    return {ErrorCode::kUnavailable, "the AMQP door of this manager is not open"};
+  ++counting_;
+  catalog_.on_import(request, [this, reply, dry_run = request.dry_run(),
+                               by = context_.caller_of(reply.connection()).user](
+                                  const Result<std::uint32_t>& changed) {
+    --counting_;
+    if (!changed.ok()) return reply.fail(changed.status());
+    if (!dry_run && changed.value() > 0)
+      context_.logger.info("definitions imported", {kv("changed", changed.value()), kv("by", by)});
+    v1::Answer answer;
+    answer.mutable_exchange_imported()->set_changed(changed.value());
+    reply(answer);
+  });
   return {};
 }
 

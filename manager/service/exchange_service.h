@@ -20,11 +20,12 @@ class ExchangeService {
   ExchangeService(ServiceContext& context, CenterLink& link, const CatalogCopy& catalog)
       : context_(context), link_(link), catalog_(catalog) {}
 
-  // REQUIRES: query.has_exchange_list() or query.has_exchange_change().
+  // REQUIRES: it is exchange_list, exchange_change or exchange_import. The door carries the last out.
   Status on_query(const v1::Query& query, Reply<v1::Answer> reply);
 
  private:
   Status list(const v1::Query& query, Reply<v1::Answer> reply);
+  Status import_definitions(const v1::ExchangeImport& request, Reply<v1::Answer> reply);
   Status change(const v1::Query& query, Reply<v1::Answer> reply);
 
   ServiceContext& context_;

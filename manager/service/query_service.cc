@@ -200,8 +200,9 @@ Status QueryService::check(const v1::Query& query) {
     case v1::Query::kWhoAmI:  // UserService serves these three.
     case v1::Query::kUserList:
     case v1::Query::kUserChange:
-    case v1::Query::kExchangeList:  // ExchangeService serves these two.
+    case v1::Query::kExchangeList:  // ExchangeService serves these three.
     case v1::Query::kExchangeChange:
+    case v1::Query::kExchangeImport:
     case v1::Query::WHAT_NOT_SET:
       break;
   }

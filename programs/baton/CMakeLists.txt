@@ -64,7 +64,9 @@ add_library(baton_commands STATIC
   topic/topic.cc
   topic/topic_seek.cc
   topic/topic_set.cc
-  exchange.cc
+  exchange/exchange.cc
+  exchange/exchange_import.cc
+  exchange/rabbitmq_definitions.cc
   check.cc)
 add_library(baton::commands ALIAS baton_commands)
 target_link_libraries(baton_commands
@@ -85,4 +87,4 @@ if(TARGET baton::center_service AND TARGET baton::manager_service)
   install(TARGETS baton RUNTIME)
   baton_shell_files(baton)
 endif()
-baton_compile_alone(fence/fence_keeper.cc fsck.cc)
+baton_compile_alone(exchange/rabbitmq_definitions.cc fence/fence_keeper.cc fsck.cc)

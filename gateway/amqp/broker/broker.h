@@ -39,6 +39,15 @@ struct Broker {
   std::string new_name(const std::string& prefix) {
     return prefix + to_hex(hash_of_secret(to_string(random.uuid())).substr(0, 12));
   }
+  // Returns a new queue's item with what every one has.
+  v1::StoredQueue new_queue(const std::string& vhost, std::string name) {
+    v1::StoredQueue queue;
+    queue.set_id(random.next() | 1);
+    queue.set_use(static_cast<std::uint64_t>(loop.wall_now().ms));
+    queue.set_vhost(vhost);
+    queue.set_name(std::move(name));
+    return queue;
+  }
   // Plans a declaration. It takes the first free slot, and if another has taken that, one of the next.
   Registry::Planner queue_planner(std::string name, v1::StoredQueue wanted, bool is_temporary) {
     return [this, name = std::move(name), wanted = std::move(wanted), is_temporary,

@@ -11,15 +11,6 @@ Refusal ChannelState::change(Registry::Planner plan, std::function<Refusal()> st
   return {};
 }
 
-v1::StoredQueue ChannelState::new_queue(std::string name) {
-  v1::StoredQueue queue;
-  queue.set_id(broker.random.next() | 1);
-  queue.set_use(static_cast<std::uint64_t>(broker.loop.wall_now().ms));
-  queue.set_vhost(connection.vhost);
-  queue.set_name(std::move(name));
-  return queue;
-}
-
 Refusal ChannelState::with_queue(std::string name, const Use& use, const QueueStep& step) {
   if (name.empty()) name = last_queue;
   if (name.empty()) return {Code::kNotFound, "no previously declared queue"};

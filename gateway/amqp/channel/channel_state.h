@@ -87,8 +87,9 @@ class ChannelState {
                 bool with_waiting = false);
   // Keeps a queue with x-expires from expiring.
   void touch(const QueuePtr& queue);
-  // Returns a new queue's item with what every one has.
-  v1::StoredQueue new_queue(std::string name);
+  v1::StoredQueue new_queue(std::string name) {
+    return broker.new_queue(connection.vhost, std::move(name));
+  }
 
   ConnectionState& connection;
   Broker& broker;

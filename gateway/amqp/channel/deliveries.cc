@@ -28,7 +28,9 @@ void add_claim_headers(Message& message, const client::Delivery& task,
 std::optional<Deliveries::Handed> Deliveries::hand_out(client::Receiver& receiver,
                                                        client::Delivery task, const QueuePtr& queue,
                                                        bool no_ack) {
-  const std::optional<std::int64_t> limit = queue->arguments.delivery_limit;
+  const QueuePtr now = channel_.broker.topology().current(*queue);  // An import may have changed it.
+  const QueueArguments& arguments = (now ? now : queue)->arguments;
+  const std::optional<std::int64_t> limit = arguments.delivery_limit;
   const std::int64_t returns = task.attempt - 1;
   const Open open{&receiver, task.task, task.token, queue, limit == returns};
   Message message = message_of(*queue, task.options, std::move(task.payload));
@@ -43,7 +45,7 @@ std::optional<Deliveries::Handed> Deliveries::hand_out(client::Receiver& receive
   }
   if (limit && *limit >= 0 && returns > *limit)
     return end(open, End::kDead, kDeliveryLimit), std::nullopt;
-  if ((limit || queue->arguments.is_quorum) && returns > 0)
+  if ((limit || arguments.is_quorum) && returns > 0)
     message.table().set("x-delivery-count", Value::of_integer(returns));
   message.table().erase(kRepublished);
   add_claim_headers(message, task, channel_.connection.frame_bytes_max);

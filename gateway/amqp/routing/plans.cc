@@ -118,10 +118,39 @@ Plan with_consumers(const Topology& topology, const Queue& queue,
   return rewrite(topology, queue, stored);
 }
 
+// Returns the arguments without those that a policy has added.
+QueueArguments declared_arguments(const v1::StoredQueue& queue) {
+  QueueArguments arguments;
+  (void)arguments.read(
+      Table::parse(queue.has_declared_arguments() ? queue.declared_arguments() : queue.arguments())
+          .value_or(Table()));
+  return arguments;
+}
+
+// An import gives a queue that exists its new policy.
+Plan with_policy(const Topology& topology, const Queue& known, const v1::StoredQueue& wanted,
+                 const QueueArguments& arguments) {
+  v1::StoredQueue stored = known.stored;
+  stored.set_arguments(wanted.arguments());
+  stored.set_declared_arguments(wanted.declared_arguments());
+  Plan plan = rewrite(topology, known, stored);
+  plan.change.queue = known.tasks;
+  QueueChange set = arguments.settings(/*adopted=*/true);
+  if (known.arguments.message_ttl) {
+    std::optional<Millis>& old =
+        known.arguments.dead_letter_exchange ? set.wait_timeout : set.time_to_live;
+    old = old.value_or(Millis(0));
+  }
+  if (set != QueueChange()) plan.change.set = set;
+  return plan;
+}
+
 Plan compare(const Queue& known, const v1::StoredQueue& wanted, const QueueArguments& arguments) {
   if (known.stored.has_owner() != wanted.has_owner()) return {locked(known)};
   if (Refusal no = check_owner(known, wanted.owner())) return {no};
   std::string_view differs = known.arguments.differs_from(arguments);
+  if (!differs.empty())
+    differs = declared_arguments(known.stored).differs_from(declared_arguments(wanted));
   if (known.stored.auto_delete() != wanted.auto_delete()) differs = "auto_delete";
   if (known.stored.durable() != wanted.durable()) differs = "durable";
   return differs.empty() ? Plan() : inequivalent(differs, "queue", wanted.name());
@@ -141,13 +170,24 @@ Plan plan_exchange(const Topology& topology, const std::string& name,
   }
   const v1::StoredExchange& stored = known->stored;
   std::string_view differs;
-  if (stored.has_alternate() != wanted.has_alternate() || stored.alternate() != wanted.alternate())
+  const auto declares_alternate = [](const v1::StoredExchange& one) {
+    return one.has_alternate() && !one.alternate_by_policy();
+  };
+  const bool has_other_alternate =
+      stored.has_alternate() != wanted.has_alternate() || stored.alternate() != wanted.alternate();
+  if (has_other_alternate && (declares_alternate(stored) || declares_alternate(wanted)))
     differs = "alternate-exchange";
   if (stored.internal() != wanted.internal()) differs = "internal";
   if (stored.auto_delete() != wanted.auto_delete()) differs = "auto_delete";
   if (stored.durable() != wanted.durable()) differs = "durable";
   if (stored.type() != wanted.type()) differs = "type";
-  return differs.empty() ? Plan() : inequivalent(differs, "exchange", name);
+  if (!differs.empty()) return inequivalent(differs, "exchange", name);
+  if (!has_other_alternate || !wanted.alternate_by_policy()) return {};
+  v1::StoredExchange with_new_policy = wanted;
+  with_new_policy.set_id(stored.id());
+  Edit edit(topology);
+  edit.put_exchange(name, &with_new_policy);
+  return edit.plan();
 }
 
 Plan plan_exchange_deletion(const Topology& topology, const std::string& name, bool if_unused) {
@@ -173,6 +213,15 @@ Plan plan_binding(const Topology& topology, v1::StoredBinding binding, bool is_w
                            to_string(key_hash(binding.SerializeAsString()));
   const Binding* known = topology.binding(item);
   Edit edit(topology);
+  // An import cannot know how wide the integers of a client are, so its binding may have another item.
+  if (!is_wanted && std::ranges::any_of(arguments, [](const auto& one) { return one.second.integer().has_value(); })) {
+    const auto are_alike = [](const Table::Field& a, const Table::Field& b) { return a.first == b.first && a.second.is_like(b.second); };
+    for (const auto& [name, other] : topology.bindings_to(binding.destination(), binding.to_exchange())) {
+      if (other->stored.source() == binding.source() && other->stored.key() == binding.key() && std::ranges::equal(other->arguments.fields(), arguments, are_alike))
+        edit.erase_binding(*other);
+    }
+    return edit.plan();
+  }
   if (!is_wanted && known != nullptr) edit.erase_binding(*known);
   if (!is_wanted) return edit.plan(is_crowded(topology, binding.source()));
   if (known != nullptr && !topology.is_void(*known)) return {.reads = item};
@@ -224,8 +273,13 @@ Plan plan_queue(const Topology& topology, const std::string& name, v1::StoredQue
   wanted.set_use(wanted.id());
   if (const QueuePtr known = topology.queue(name)) {
     if (wanted.undeclared()) return {};
-    if (!known->stored.undeclared())
-      return {compare(*known, wanted, arguments).refusal, {}, std::string(kQueueItems) + name};
+    if (!known->stored.undeclared()) {
+      const Refusal no = compare(*known, wanted, arguments).refusal;
+      if (!no && wanted.has_declared_arguments() &&
+          (!known->arguments.differs_from(arguments).empty() || known->arguments.is_quorum != arguments.is_quorum))
+        return with_policy(topology, *known, wanted, arguments);
+      return {no, {}, std::string(kQueueItems) + name};
+    }
     wanted.set_id(known->stored.id());
     wanted.set_use(known->stored.use());
     wanted.set_adopted(true);

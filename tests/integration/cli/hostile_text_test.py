@@ -106,7 +106,7 @@ def every_verb_prints_text() -> None:
             "whoami": ["--secret-file", BYTES], "topic subscribe": ["t", "-q", "fed", "--match", "\u202e\u2067.#"],
             "topic show": ["t"], "topic ls": [], "topic delete": ["t", TEXT], "topic unsubscribe": ["t", "-q", BYTES],
             "topic remove": [BYTES], "exchange ls": [], "exchange show": [BYTES], "check ready": ["--exclude", BYTES],
-            "check live": ["--http", BYTES], "exchange remove": [BYTES]}
+            "check live": ["--http", BYTES], "exchange remove": [BYTES], "exchange import": [BYTES]}
         verbs = {" ".join(verb.words[1:]) for verb in Command(BIN / "baton", ["baton"]).all() if not verb.verbs}
         assert verbs | {"agent"} == shows.keys() | others.keys(), verbs ^ (shows.keys() | others.keys())
         for verb, words in (shows | others).items():

@@ -111,6 +111,7 @@ QUERIES = {
     "agent_set": ("operate", ALL, lambda *_: {"name": "nobody", "action": 1}),
     **{name: ("look", ALL, nothing) for name in ("manager_list", "center_status", "center_list", "shard_list", "audit_status")},
     "manager_remove": ("", ALL, lambda *_: {"name": "nobody"}),
+    "exchange_import": ("", ALL, nothing),
     "center_finalize": ("", ALL, nothing),
     "center_change": ("", ALL, lambda *_: {"name": "nobody", "action": broker.CENTER_REMOVE}),
     "center_set": ("", ALL, lambda *_: {"replicas": 1}),

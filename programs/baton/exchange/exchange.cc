@@ -9,6 +9,7 @@
 #include "common/base/limits.h"
 #include "common/base/text/visible.h"
 #include "gateway/amqp/wire/json.h"
+#include "programs/baton/exchange/exchange_import.h"
 #include "programs/baton/kit/confirm.h"
 #include "programs/baton/kit/program.h"
 #include "programs/baton/kit/query.h"
@@ -173,7 +174,7 @@ void add_exchange_changes(Program& program, CLI::App& noun) {
 
 void add_exchange(Program& program) {
   CLI::App& noun =
-      program.add_noun("exchange", "Show and remove what AMQP clients have bound to what");
+      program.add_noun("exchange", "Show, import and remove the exchanges and bindings of AMQP");
   program.add_command(noun,
                       {.name = "ls",
                        .summary = "List the exchanges, and how many messages took their bindings.",
@@ -192,6 +193,7 @@ void add_exchange(Program& program) {
       });
   add_exchange_name(show, *name);
   add_exchange_changes(program, noun);
+  add_exchange_import(program, noun);
 }
 
 }  // namespace baton::commands

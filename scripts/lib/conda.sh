@@ -1,0 +1,19 @@
+# shellcheck shell=bash
+# Test tools from conda-forge, which Debian lacks or has only in old versions. Without micromamba these functions do
+# nothing, and the tests that need the tools say that they were skipped.
+
+# install_from_conda FOLDER PROGRAM PACKAGE...: installs the packages into the cache, unless the program is there.
+install_from_conda() {
+  local prefix="${XDG_CACHE_HOME:-$HOME/.cache}/baton/$1"
+  [[ ! -x "$prefix/bin/$2" ]] && command -v micromamba >/dev/null || return 0
+  micromamba create --quiet --yes --prefix "$prefix" --override-channels --channel conda-forge "${@:3}" >&2 ||
+    echo "Going on without ${*:3}." >&2
+}
+
+install_container_tools() {
+  install_from_conda container-tools kube-apiserver docker-compose etcd kubernetes-client kubernetes-server
+}
+
+install_amqp_reference() {
+  install_from_conda amqp-reference rabbitmq-server rabbitmq-server=4.2 celery=5.6 pika
+}
