@@ -33,8 +33,10 @@ inline constexpr std::string_view kTopicFrames = "topics";
 inline constexpr std::string_view kTaskHeaders = "headers";
 // The query exchange_list.
 inline constexpr std::string_view kExchangeLists = "exchanges";
-// The queries exchange_change and exchange_import, and the option soft_total_timeout.
+// The queries exchange_change and exchange_import.
 inline constexpr std::string_view kExchangeChanges = "exchange_changes";
+// The option `soft_total_timeout` of a task.
+inline constexpr std::string_view kSoftTimeouts = "soft_timeouts";
 // The sender can read runs of deliveries, grants, acks, outcomes and payloads (wire_runs.h).
 inline constexpr std::string_view kRuns = "runs";
 

@@ -83,14 +83,14 @@ inline constexpr Need kHeaders         {"headers, and so AMQP",                 
 inline constexpr Need kMetricsRight    {"the right metrics",                     k7};
 inline constexpr Need kExchangeImport  {"imports",                               k7, kExchangeChanges};
 inline constexpr Need kLargeHeaders    {"headers above 16 KiB",                  k7, kTaskHeaders};
-inline constexpr Need kSoftTimeout     {"the option soft_total_timeout",         k7, kExchangeChanges};
+inline constexpr Need kSoftTimeout     {"the option soft_total_timeout",         k7, kSoftTimeouts};
 // clang-format on
 
 // Every feature that the list above names.
-inline constexpr std::array kFeatures{kFeatureLevels,  kTaskSearch,  kAgents,      kEventFeed,
-                                      kBearerClaims,   kInsight,     kCenters,     kCopies,
-                                      kUsers,          kTopicFrames, kTaskHeaders, kExchangeLists,
-                                      kExchangeChanges};
+inline constexpr std::array kFeatures{kFeatureLevels,   kTaskSearch,  kAgents,      kEventFeed,
+                                      kBearerClaims,    kInsight,     kCenters,     kCopies,
+                                      kUsers,           kTopicFrames, kTaskHeaders, kExchangeLists,
+                                      kExchangeChanges, kSoftTimeouts};
 
 }  // namespace needs
 

@@ -83,7 +83,8 @@ Result<v1::HelloOk> NodeIdentity::greet(const v1::Hello& hello, bool may_store) 
   ok.set_name(identity.name);
   for (const std::string_view feature :
        {kBearerClaims, kTaskSearch, kEventFeed, kRuns, kFeatureLevels, kChangeOrder, kInsight,
-        kCenters, kCopies, kUsers, kTopicFrames, kTaskHeaders, kExchangeLists, kExchangeChanges}) {
+        kCenters, kCopies, kUsers, kTopicFrames, kTaskHeaders, kExchangeLists, kExchangeChanges,
+        kSoftTimeouts}) {
     ok.add_feature(std::string(feature));
   }
   if (agents_) ok.add_feature(std::string(kAgents));
