@@ -38,7 +38,6 @@ enum class Mistake {
   kDeadLife,           // batches of an old incarnation are accepted
   kOfflineGrants,      // tasks of offline shards are granted
   kExpiryCounts,       // an expiry counts as a failure
-  kNoLocality,         // a line takes the oldest task, wherever it is
   kNoTurns,            // a task takes the first line, whoever was served last
   kNoAgeing,           // a lower priority never has its turn
   kEarly,              // a delayed task is ready at once
@@ -104,6 +103,7 @@ enum class Mistake {
   kNoLeastLoad,  // the strategy least-load is round-robin
   kNoRuns,       // consumers always take turns task by task
   kNoPayback,    // a lane overtakes again as soon as it has repaid once
+  kNoLocality,   // a line takes the oldest task, wherever it is
 };
 inline constexpr Mistake kLastMistake = Mistake::kFlaps;
 

@@ -16,7 +16,8 @@ namespace {
 
 class Crowd : test::LedgerDriver {
  public:
-  Crowd(std::uint64_t sessions, Mistake mistake) : oracle_(mistake), credit_(sessions + 1) {
+  Crowd(std::uint64_t sessions, Mistake mistake, Rules rules)
+      : LedgerDriver(rules), oracle_(mistake), credit_(sessions + 1) {
     for (std::uint64_t n = 1; n <= sessions; ++n) attach(managers_[n % 2], n);
   }
 
@@ -66,7 +67,8 @@ class Crowd : test::LedgerDriver {
   Complaint compare() {
     Ledger again;
     for (const Entry& entry : log()) {
-      if (Complaint c = compare_effects(again.apply(entry), oracle_.apply(entry))) return c;
+      if (Complaint c = compare_effects(again.apply(entry), oracle_.apply(entry), entry.rules))
+        return c;
     }
     return {};
   }
@@ -80,13 +82,15 @@ class Crowd : test::LedgerDriver {
 TEST_CASE("the ledger deals out runs as the oracle does", "[runs]") {
   const std::uint64_t sessions = GENERATE(3U, 6U, 18U);
   INFO("sessions and seed: " << sessions);
-  CHECK(Crowd(sessions, Mistake::kNone).deal(Random(sessions)).value_or("") == "");
-  CHECK(Crowd(sessions, Mistake::kNoRuns).deal(Random(sessions)));
+  const Rules rules = GENERATE(Rules::k6, kRulesNewest);
+  CHECK(Crowd(sessions, Mistake::kNone, rules).deal(Random(sessions)).value_or("") == "");
+  CHECK(Crowd(sessions, Mistake::kNoRuns, rules).deal(Random(sessions)));
 }
 
 TEST_CASE("the ledger repays overtakings as the oracle does", "[runs]") {
-  CHECK(Crowd(1, Mistake::kNone).overtake().value_or("") == "");
-  CHECK(Crowd(1, Mistake::kNoPayback).overtake());
+  CHECK(Crowd(1, Mistake::kNone, Rules::k6).overtake().value_or("") == "");
+  CHECK(Crowd(1, Mistake::kNoPayback, Rules::k6).overtake());
+  CHECK(Crowd(1, Mistake::kNoLocality, Rules::k6).overtake());
 }
 
 }  // namespace

@@ -49,12 +49,47 @@ TEST_CASE("a task that came back goes before those behind it") {
         std::vector<TaskId>{TaskId(m.shard, Offset(1)), TaskId(m.shard, Offset(2))});
 }
 
-TEST_CASE("a local task overtakes older ones of other shards, 1,024 times at most") {
+TEST_CASE("tasks are granted in the order of their reports, and are surplus in that order too") {
   LedgerDriver world;
+  const std::array managers{world.manager(1), world.manager(2), world.manager(3)};
+  std::vector<TaskId> reported;
+  for (std::uint64_t i = 0; i < 9; ++i) {
+    CreatedRun run;
+    run.count = 1;
+    run.queue = "q";
+    run.payload_bytes = {10};
+    world.create(managers[i % 3], {run});
+    reported.emplace_back(managers[i % 3].shard, Offset(1 + i / 3));
+  }
+  if (GENERATE(false, true)) world.restart();
+  CHECK(world.ledger().find_surplus("q", 0, 90) == reported);
+  CHECK(world.ledger().find_surplus("q", 9, 79) == std::vector{reported[0], reported[1]});
+  world.attach(managers[1], 1);
+  world.demand(managers[1], 1, 9);
+  CHECK(tasks_of(world.grants()) == reported);
+  CHECK(world.ledger().find_queue("q").value().ready_bytes == 0);
+}
+
+TEST_CASE("a consumer without claims goes before all that have some") {
+  LedgerDriver world;
+  const TestManager m = world.manager(1);
+  const TestManager n = world.manager(2);
+  for (std::uint64_t session = 1; session <= 40; ++session) {
+    world.attach(session == 40 ? n : m, session);
+    world.demand(session == 40 ? n : m, session, 10);
+    world.create(m, 1);
+    CHECK(world.grants().at(0).session.hi == session);
+  }
+}
+
+TEST_CASE("in a long backlog, a local task overtakes older ones 1,024 times at most") {
+  const Rules rules = GENERATE(Rules::k6, Rules::k7);
+  LedgerDriver world(rules);
   const TestManager old = world.manager(1);
   const TestManager local = world.manager(2);
   world.create(old, 5);
   world.create(local, 1100);
+  for (int i = 0; i < 3 && rules == Rules::k7; ++i) world.create(old, 4000);
   world.attach(local, 1);
   std::size_t overtook = 0;
   for (std::uint64_t seq = 1;; ++seq) {

@@ -44,9 +44,14 @@ struct TwoManagers : LedgerDriver {
   std::uint64_t sessions = 0;
 };
 
+// From level 7, local tasks and consumers have less of an advantage.
+struct AtLevel6 : TwoManagers {
+  AtLevel6() : TwoManagers(Rules::k6) {}
+};
+
 }  // namespace
 
-TEST_CASE_METHOD(TwoManagers, "a lane repays all its overtakings, across a restart too") {
+TEST_CASE_METHOD(AtLevel6, "a lane repays all its overtakings, across a restart too") {
   CreatedRun run;
   run.count = 3000;
   run.queue = "q";
@@ -59,7 +64,7 @@ TEST_CASE_METHOD(TwoManagers, "a lane repays all its overtakings, across a resta
   CHECK(ask_for(b, 100) == "3:1*48 3:2*52");
 }
 
-TEST_CASE_METHOD(TwoManagers, "a lane that was drained owes nothing") {
+TEST_CASE_METHOD(AtLevel6, "a lane that was drained owes nothing") {
   create(a, 1);
   create(b, 1024);
   CHECK(ask_for(b, 1024) == "1:2*1024");
@@ -69,7 +74,7 @@ TEST_CASE_METHOD(TwoManagers, "a lane that was drained owes nothing") {
   CHECK(ask_for(b, 10) == "3:2*10");
 }
 
-TEST_CASE_METHOD(TwoManagers, "waiting consumers get equal shares, each in one piece") {
+TEST_CASE_METHOD(AtLevel6, "waiting consumers get equal shares, each in one piece") {
   for (const TestManager& at : {a, a, b}) ask_for(at, 64);
   SECTION("those at the tasks' manager first, and the odd task goes round") {
     create(a, 41);
@@ -90,6 +95,12 @@ TEST_CASE_METHOD(TwoManagers, "waiting consumers get equal shares, each in one p
     create(a, 40);
     CHECK(runs_granted(*this) == "1:1*1 2:1*1 1:1*1");
   }
+}
+
+TEST_CASE_METHOD(TwoManagers, "shares count the consumers at all managers") {
+  for (const TestManager& at : {b, a, a}) ask_for(at, 64);
+  create(a, 61);
+  CHECK(runs_granted(*this) == "2:1*20 3:1*20 1:1*20 2:1*1");
 }
 
 TEST_CASE("older rules alternate between shards and between consumers") {
