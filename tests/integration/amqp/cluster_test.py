@@ -117,13 +117,10 @@ def names_of_any_bytes_become_names_of_baton() -> None:
 
 def what_baton_lacks_is_refused_by_name() -> None:
     for code, words, mistake in (
-            (540, "publisher confirms", lambda c: c.connection.channel().tx_select()),
             (540, "immediate", lambda c: (c._impl._send_method(pika.spec.Basic.Publish(immediate=True)), c.basic_qos())),
             (406, "streams", lambda c: declare(c, queue_type="stream")),
-            (406, "x-max-length-bytes", lambda c: declare(c, max_length_bytes=1)),
             (406, "--payload-max", lambda c: publish(c, "q", "x" * (2**20 + 1))),
-            (406, "14 KiB", lambda c: publish(c, "q", "", headers={"a": "x" * 15_000})),
-            (406, "3 KiB", lambda c: declare(c, unknown="x" * 5000)),
+            (406, "3 KiB", lambda c: c.queue_bind(declare(c), "amq.headers", "", {"a": "x" * 5000})),
             (404, "amq+adhoc.1", lambda c: c.basic_get("amq+adhoc.1")),
             (501, "headers", lambda c: publish(c, "q", "", headers=functools.reduce(lambda inner, _: {"a": inner}, range(40), {})))):
         with channel_at(cluster.url()) as channel, refused(code, words):

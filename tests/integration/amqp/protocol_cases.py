@@ -13,14 +13,14 @@ from operator_tools import PATIENCE, expect
 from trio import await_condition
 
 CASES: list[Callable[[], None]] = []
-URLS: list[str] = []  # of two doors of one cluster, which may be the same
+URLS: list[str] = []  # of three doors of one cluster, which may be the same
 
 
 def case(body: Callable[..., None]) -> None:
-    """The case gets a channel with confirms at each of the two doors."""
+    """The case gets a channel with confirms for each of its parameters, each at another door."""
     def run() -> None:
-        with channel_at(URLS[0]) as here, channel_at(URLS[1]) as there:
-            body(here, there)
+        with contextlib.ExitStack() as stack:
+            body(*(stack.enter_context(channel_at(url)) for url in URLS[:body.__code__.co_argcount]))
     run.__name__ = body.__name__
     CASES.append(run)
 
@@ -218,7 +218,11 @@ def mistakes_get_their_codes(here, there) -> None:
             (406, lambda c: publish(c, queue, "m", user_id="somebody")),
             (406, lambda c: publish(c, queue, "m", reply_to="amq.rabbitmq.reply-to")),
             (406, lambda c: (c.basic_ack(7), count(c, queue))),
-            (503, lambda c: c.exchange_declare(fresh("x"), "no-such-type")),
+            (406, lambda c: c.exchange_declare(fresh("x"), "no-such-type")),
+            (406, lambda c: c.tx_select()),
+            (406, lambda c: c.connection.channel().tx_commit()),
+            (404, lambda c: c.exchange_declare("logs/amq.fanout", passive=True)),
+            (403, lambda c: Inbox(c, declare(c, single_active_consumer=True), exclusive=True)),
             (540, lambda c: c.basic_qos(prefetch_size=1)),
             (540, lambda c: c.basic_recover(requeue=False))):
         with channel_at(URLS[0]) as channel, refused(code):
