@@ -131,6 +131,12 @@ groups:
         annotations:
           summary: "The catalog is three quarters full"
           description: "From 56 MiB on, AMQP clients can declare nothing. baton exchange ls shows where the bindings are, and baton exchange unbind removes them."
+      - alert: BatonAmqpStaleRoutes
+        expr: increase(baton_amqp_dropped_total{reason="stale_routes"}[10m]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has dropped AMQP messages while it was cut off from the center"
+          description: "They reached no queue that it knew of. If one was declared or bound meanwhile, it lacks them. The manager's log names an exchange."
       - alert: BatonQueueBehind
         expr: >-
           max without (instance) ((baton_queue_ready_wait_seconds or last_over_time(baton_queue_ready_wait_seconds[1m])) > 900
