@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Compares Baton with the queues that Debian has, on the same workloads and in turns. Takes about half an hour.
+# Compares Baton with the queues that Debian has and with RabbitMQ 4.2, on the same workloads and in turns. Takes about half an hour.
 #
 #   scripts/bench_peers.sh [FLAGS]
 #
@@ -33,9 +33,11 @@ export PYTHONDONTWRITEBYTECODE=1
 source "$root/scripts/lib/packages.sh"
 # shellcheck source=scripts/lib/release.sh
 source "$root/scripts/lib/release.sh"
+# shellcheck source=scripts/lib/conda.sh
+source "$root/scripts/lib/conda.sh"
 install_packages run
 peers="$("$root/scripts/lib/bench_peers.py" --check "$@")"
-[[ -z "$peers" ]] || install_servers peers
+[[ -z "$peers" ]] || { install_servers peers; install_amqp_reference; }
 cd "$root"
 use_release_binaries baton_load
 cd "$OLDPWD"

@@ -24,14 +24,14 @@ fi
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 # shellcheck source=scripts/lib/packages.sh
 source scripts/lib/packages.sh
-# shellcheck source=scripts/lib/container_tools.sh
-source scripts/lib/container_tools.sh
+# shellcheck source=scripts/lib/conda.sh
+source scripts/lib/conda.sh
 
 install_packages run
 needs="$(scripts/lib/campaign.py --packages "$@")"
 for need in $needs; do
   case "$need" in
-    amqp) install_servers amqp ;;
+    amqp) install_packages amqp; install_amqp_reference ;;
     container-tools) install_container_tools ;;
     node) install_node ;;
     *) install_packages "$need" ;;

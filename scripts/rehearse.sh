@@ -17,8 +17,8 @@ if [[ "$*" != systemd && "$*" != rollout ]]; then
 fi
 [[ -z "${BATON_BIN:-}" ]] || BATON_BIN="$(realpath "$BATON_BIN")"
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
-# shellcheck source=scripts/lib/container_tools.sh
-source scripts/lib/container_tools.sh
+# shellcheck source=scripts/lib/conda.sh
+source scripts/lib/conda.sh
 # shellcheck source=scripts/lib/old_programs.sh
 source scripts/lib/old_programs.sh
 # shellcheck source=scripts/lib/release.sh

@@ -182,7 +182,7 @@ class AddressSanitizer(Centers):
     name, share = "asan", 2
     packages = ("test", "rig", "image")
     # These need the speed of an optimised build, or a RabbitMQ to compare with.
-    WITHOUT = re.compile(r"(crowd|pool|scripts|clients)_test\.py|under_full_load")
+    WITHOUT = re.compile(r"(crowds?|pool|scripts|clients)_test\.py|under_full_load")
 
     def builds(self) -> list[str]:
         own = [] if os.environ.get("BATON_ASAN_BIN") else ["cmake --preset ci && scripts/lib/build.py build/ci baton_for_scripts"]

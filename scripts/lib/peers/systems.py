@@ -189,11 +189,15 @@ class Nats(Server):
 
 
 class RabbitMq(Server):
-    package = "rabbitmq-server"
+    """The version that scripts/lib/conda.sh installs."""
+
+    PREFIX = Path(os.environ.get("XDG_CACHE_HOME", Path.home() / ".cache")) / "baton/amqp-reference"
+    ON_LOOPBACK = "-start_epmd false -kernel inet_dist_use_interface {127,0,0,1}"
     confirmed = "synced, or already acked: a task may be delivered before its sync; acks are not answered"
     usage = "persistent messages, publisher confirms, prefetch, one ack for many"
 
-    def __init__(self, kind: str, nodes: int = 1) -> None:
+    def __init__(self, kind: str, nodes: int = 1, plugins: tuple[str, ...] = ()) -> None:
+        self.plugins = plugins
         self.adapter = f"rabbitmq-{kind}"
         self.title = f"RabbitMQ {kind}"
         self.nodes = [f"bench{number}@localhost" for number in range(nodes)]
@@ -203,20 +207,25 @@ class RabbitMq(Server):
             self.title += f", {nodes} nodes"
             self.usage += "; all clients are at the node that leads the queue"
 
+    def version(self) -> str:
+        return "".join(path.name.split("-")[2] for path in self.PREFIX.glob("conda-meta/rabbitmq-server-*"))
+
     def prepare(self) -> None:
+        if not self.version():
+            raise BenchError("RabbitMQ 4.2 comes from conda-forge: install micromamba, and run this again")
         for number in range(len(self.nodes)):
             joins = "".join(f"cluster_formation.classic_config.nodes.{n} = {node}\n" for n, node in enumerate(self.nodes[:number + 1], 1))
             (self.folder / f"{number}.conf").write_text(
                 f"listeners.tcp.1 = {HOST}:{self.ports[2 * number]}\nframe_max = {2 << 20}\n"
                 f"log.console.level = warning\n{joins if number else ''}")
-        (self.folder / "plugins").write_text("[].\n")
+        (self.folder / "plugins").write_text(f"[{','.join(self.plugins)}].\n")
         (self.folder / ".erlang.cookie").write_text(secrets.token_hex())
         (self.folder / ".erlang.cookie").chmod(0o400)
 
     def launch(self) -> None:
         founds = len(self.nodes) > 1 and not (self.folder / "data").exists()
         # Erlang would start an epmd that outlives it, and listen on every interface.
-        self.spawn("epmd", "-address", HOST, "-port", self.ports[-1])
+        self.spawn(self.PREFIX / "bin/epmd", "-address", HOST, "-port", self.ports[-1])
         for number in range(len(self.nodes)):
             self.start_node(number)
             if founds:
@@ -225,19 +234,27 @@ class RabbitMq(Server):
     def start_node(self, number: int) -> None:
         files = {"CONFIG_FILE": f"{number}.conf", "ADVANCED_CONFIG_FILE": "none.config", "CONF_ENV_FILE": "none",
                  "ENABLED_PLUGINS_FILE": "plugins", "MNESIA_BASE": "data", "LOG_BASE": "log"}
-        self.spawn("/usr/lib/rabbitmq/bin/rabbitmq-server", variables={
+        self.spawn(self.PREFIX / "lib/rabbitmq/sbin/rabbitmq-server", variables={
+            "PATH": f"{self.PREFIX}/bin:/usr/bin:/bin",
             **{f"RABBITMQ_{key}": str(self.folder / name) for key, name in files.items()},
             "ERL_EPMD_ADDRESS": HOST, "ERL_EPMD_PORT": str(self.ports[-1]), "RABBITMQ_DIST_PORT": str(self.ports[2 * number + 1]),
-            "ERL_AFLAGS": "-start_epmd false -kernel inet_dist_use_interface {127,0,0,1}",
+            "ERL_AFLAGS": self.ON_LOOPBACK,
             "RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS": "-syslog protocol {rfc3164,udp,[{ip,{127,0,0,1}}]}",  # an unused socket
             "RABBITMQ_NODENAME": self.nodes[number], "RABBITMQ_LOGS": "-",
             "RUNNING_UNDER_SYSTEMD": "true"})  # makes the script replace itself with the server
+
+    def control(self, *words: str, node: int = 0) -> str:
+        """Runs rabbitmqctl."""
+        variables = {"PATH": f"{self.PREFIX}/bin:/usr/bin:/bin", "HOME": str(self.folder), "LC_ALL": "C.UTF-8",
+                     "ERL_EPMD_ADDRESS": HOST, "ERL_EPMD_PORT": str(self.ports[-1]), "ERL_AFLAGS": self.ON_LOOPBACK}
+        return subprocess.run([str(self.PREFIX / "lib/rabbitmq/sbin/rabbitmqctl"), "-q", "-n", self.nodes[node], *words],
+                              env=variables, stdout=subprocess.PIPE, text=True, timeout=120, check=True).stdout
 
     def await_joined(self, number: int) -> None:
         """A node that fails to join goes on alone, and a queue would then have fewer copies without saying so."""
         def joined() -> bool:
             with suppress(OSError), socket.create_connection((HOST, self.ports[2 * number])):
-                members = (self.folder / "data" / self.nodes[number] / "cluster_nodes.config").read_text()
+                members = self.control("eval", "rabbit_nodes:list_running().", node=number)
                 return all(node in members for node in self.nodes[:number + 1])
             return False
 

@@ -19,17 +19,19 @@ project: Any = None
 
 
 class Worker(Watched):
-    """with Worker(folder, url): a worker with one slot runs, and the cases have their project. `url` may list several."""
+    """with Worker(folder, url): a worker runs, and the cases have their project. `url` may list several."""
 
-    def __init__(self, folder: Path, url: str) -> None:
+    def __init__(self, folder: Path, url: str, queue_type: str = "classic", caller_url: str = "", slots: int = 1) -> None:
         super().__init__("worker", folder / "worker.log")
-        os.environ["BROKER"] = url
+        os.environ.update(BROKER=caller_url or url, QUEUE_TYPE=queue_type)
+        self.url, self.flags = url, ["-c", str(slots), "-Q", "quorum" if queue_type == "quorum" else "celery,other"]
 
     def __enter__(self) -> "Worker":
         global project
+        sys.modules.pop("celery_app", None)
         project = importlib.import_module("celery_app")
-        self.spawn([sys.executable, "-m", "celery", "-A", "celery_app", "worker", "-n", NAME, "-c", "1", "-E", "-Q", "celery,other",
-                    "-l", "info"], cwd=Path(__file__).parent, stdout=open(os.devnull, "w"), start_new_session=True)
+        self.spawn([sys.executable, "-m", "celery", "-A", "celery_app", "worker", "-n", NAME, "-E", "-l", "info", *self.flags],
+                   cwd=Path(__file__).parent, env={**os.environ, "BROKER": self.url}, stdout=open(os.devnull, "w"), start_new_session=True)
         await_condition(lambda: f"{NAME} ready" in self.said(), PATIENCE, "the worker is ready")
         return self
 
@@ -83,5 +85,11 @@ def a_monitor_gets_the_events_of_a_task() -> None:
     assert ("task-received", "watched") in seen, seen
 
 
+def the_second_retry_comes_through_the_delay_queues() -> None:
+    expect(project.third_time_lucky.delay(countdown=3).get(PATIENCE), 2)
+
+
+QUORUM_CASES = [groups_and_chains_give_their_results, the_second_retry_comes_through_the_delay_queues, a_revoked_task_does_not_run,
+                a_monitor_gets_the_events_of_a_task]
 CASES = [tasks_run_from_each_queue_and_answer, groups_and_chains_give_their_results, a_task_is_retried_or_rejected_and_runs_again,
          countdowns_do_not_stop_the_worker_and_can_be_inspected, a_revoked_task_does_not_run, a_monitor_gets_the_events_of_a_task]

@@ -1,21 +1,26 @@
 #!/usr/bin/python3
-"""Four more clients print the same at Baton as at RabbitMQ, also if a manager dies between their two steps.
+"""Seven more clients print the same at Baton as at RabbitMQ, also if a manager dies between their two steps. Three also use TLS.
 
 Each script in clients/ declares and publishes in its step `fill`, and consumes in its step `work`.
 """
+import os
 import shutil
 import subprocess
 import sys
 from collections.abc import Callable
 from pathlib import Path
 
-from doors import Doors, await_count, channel_at, fresh
+sys.path.append(str(Path(__file__).resolve().parents[1] / "security"))
+from doors import WITH_AMQP, Doors, await_count, channel_at, door_of, fresh
 from cases import run_cases
 from operator_tools import PATIENCE, expect
-from rabbitmq import rabbitmq
+from rabbitmq import rabbitmq, url_of
+from secured import Secured
 
+JARS = [f"/usr/share/java/{name}.jar" for name in ("amqp-client", "slf4j-api", "slf4j-nop")]
 CLIENTS = {"aio_pika": [sys.executable, "aio_client.py"], "bunny": ["ruby", "bunny_client.rb"],
-           "amqplib": ["node", "amqplib_client.mjs"], "amqp_tools": ["./tools_client.sh"]}
+           "amqplib": ["node", "amqplib_client.mjs"], "amqp_tools": ["./tools_client.sh"],
+           "java": ["java", "-cp", ":".join([".", *JARS]), "JavaClient"], "go": ["./go_client"], "php": ["php", "php_client.php"]}
 
 
 def story(command: list[str], first: str, second: str, between: Callable[[], object] = lambda: None) -> list[str]:
@@ -37,6 +42,11 @@ def case_of(client: str) -> Callable[[], None]:
         expect(story(CLIENTS[client], cluster.url(0), cluster.url(0)), wanted)
         expect(story(CLIENTS[client], cluster.url(0), cluster.url(1), lose_first_manager), wanted)
         cluster.start()
+        if client in ("java", "go", "php"):
+            with Secured(flags=[], manager_arguments=WITH_AMQP) as secured:
+                os.environ["SSL_CERT_FILE"] = str(secured.trust_only() / "ca.crt")
+                url = f"amqps://guest:guest@{door_of(secured.managers[0]).replace('127.0.0.1', 'localhost')}/%2F"
+                expect(story(CLIENTS[client], url, url), wanted)
     run.__name__ = f"{client}_gets_the_answers_of_rabbitmq"
     return run
 
@@ -45,7 +55,11 @@ def lose_first_manager() -> None:
     cluster.managers[0].kill()
 
 
-with rabbitmq() as (rabbit, folder), Doors() as cluster:
-    scripts = shutil.copytree(Path(__file__).with_name("clients"), folder / "clients")
+with rabbitmq() as server, Doors() as cluster:
+    rabbit = url_of(server)
+    scripts = shutil.copytree(Path(__file__).with_name("clients"), server.folder / "clients")
     subprocess.run(["npm", "ci", "--silent", "--ignore-scripts"], cwd=scripts, check=True)
+    subprocess.run(["javac", "-cp", JARS[0], "JavaClient.java"], cwd=scripts, check=True)
+    subprocess.run(["go", "build", "go_client.go"], cwd=scripts, check=True,
+                   env={**os.environ, "GO111MODULE": "off", "GOPATH": "/usr/share/gocode", "CGO_ENABLED": "0"})
     run_cases([case_of(client) for client in CLIENTS])

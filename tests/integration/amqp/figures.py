@@ -1,59 +1,122 @@
 #!/usr/bin/python3
-"""Measures a Celery worker at Baton and at RabbitMQ in turns, and its pause when its manager dies. BATON_BIN names the programs."""
+"""Measures AMQP clients at Baton and at RabbitMQ 4.2 in turns, and prints medians. Both have three nodes, all on this machine.
+
+    figures.py [get|celery|routing|ttl|pause ...]
+
+BATON_BIN names the programs.
+"""
 import itertools
+import json
+import os
 import statistics
+import sys
+import tempfile
 import time
+from collections.abc import Callable
 from pathlib import Path
 
-from celery import Celery
+from rabbitmq import rabbitmq, url_of, use_current_celery
+import celery_cases
+from doors import Doors, Inbox, await_count, await_events, channel_at, declare, publish
 
-from doors import Doors, Inbox, await_events, channel_at, declare
-from celery_cases import Worker
-from rabbitmq import rabbitmq
-
-RUNS, TASKS = 3, 1000
+RUNS = int(os.environ.get("BATON_RUNS", 3))
 
 
-def app_at(url: str) -> Celery:
-    return Celery(broker=url, broker_transport_options={"confirm_publish": True})
+def compare(title: str, measure: Callable[[str], float]) -> None:
+    runs = [[measure(system) for system in urls] for _ in range(RUNS)]
+    print(f"{title}:", ", ".join(f"{name} {statistics.median(own):,.2f}" for name, own in zip(urls, zip(*runs))), flush=True)
 
 
-def tasks_per_second(folder: Path, url: str) -> float:
-    with Worker(folder, url), app_at(url) as app, channel_at(url) as channel:
+def gets_per_second(system: str, size: int = 2000) -> float:
+    with channel_at(urls[system][0], confirms=False) as channel:
+        publish(channel, queue := declare(channel, queue_type="quorum"), *range(size), delivery_mode=2)
+        await_count(channel, queue, size)
+        began = time.monotonic()
+        for _ in range(size):
+            channel.basic_ack(channel.basic_get(queue)[0].delivery_tag)
+        return size / (time.monotonic() - began)
+
+
+def tasks_per_second(system: str, queue_type: str, slots: int, size: int = 1000) -> float:
+    url = urls[system][0]
+    with tempfile.TemporaryDirectory() as folder, celery_cases.Worker(Path(folder), url, queue_type, slots=slots), channel_at(url) as channel:
         inbox = Inbox(channel, results := declare(channel), auto_ack=True)
         began = time.monotonic()
-        for number in range(TASKS):
-            app.send_task("celery_app.add", (number, 0), reply_to=results)
-        inbox.await_size(TASKS)
-        return TASKS / (time.monotonic() - began)
+        for number in range(size):
+            celery_cases.project.app.send_task("celery_app.add", (number, 0), reply_to=results, ignore_result=False)
+        inbox.await_size(size)
+        return size / (time.monotonic() - began)
 
 
-def longest_gap() -> float:
-    """The worker's manager is killed while the worker has a backlog, a third of which that manager has stored."""
-    with Doors() as cluster, channel_at(cluster.url(1)) as channel:
+def celery() -> None:
+    compare("Celery tasks/s, one slot, a prefetch of one, quorum queue", lambda system: tasks_per_second(system, "quorum", 1))
+    os.environ["CELERY_DEFAULTS"] = "1"
+    with Doors(managers=1) as alone:  # A classic queue has one copy.
+        urls["Baton with one copy"] = [alone.url()]
+        compare("Celery tasks/s, four slots, its defaults, classic queue", lambda system: tasks_per_second(system, "classic", 4))
+        del urls["Baton with one copy"]
+    del os.environ["CELERY_DEFAULTS"]
+
+
+def routing(size: int = 5000) -> None:
+    common = {"vhost": "/", "arguments": {}}
+    (file := rabbit.folder / "bindings.json").write_text(json.dumps({
+        "queues": [{"name": "devices", "durable": True, "auto_delete": False, **common}],
+        "bindings": [{"source": "amq.topic", "destination": "devices", "destination_type": "queue", "routing_key": f"device.{number}.#",
+                      **common} for number in range(10_000)]}))
+    baton.baton("exchange", "import", file)
+    rabbit.control("eval", f'{{ok, Text}} = file:read_file("{file}"), rabbit_definitions:import_raw(Text).')
+
+    def measure(system: str) -> float:
+        with channel_at(urls[system][0], confirms=False) as channel:
+            channel.queue_purge("devices")
+            began = time.monotonic()
+            for number in range(size):
+                publish(channel, f"device.{number}.heat", "m", exchange="amq.topic")
+            await_count(channel, "devices", size)
+            return 1e6 * (time.monotonic() - began) / size
+    compare("microseconds for a message, 10,000 wildcard bindings", measure)
+
+
+def worst_lateness(system: str) -> float:
+    with channel_at(urls[system][1]) as channel:
+        inbox, late = Inbox(channel, grave := declare(channel)), []
+        queue = declare(channel, message_ttl=100, dead_letter_exchange="", dead_letter_routing_key=grave)
+        for size in range(1, 11):
+            began = time.monotonic()
+            publish(channel, queue, "m")
+            inbox.await_size(size)
+            late.append(1000 * (time.monotonic() - began) - 100)
+        return max(late)
+
+
+def pause(system: str) -> float:
+    """The worker's node is killed while the worker has a backlog. At Baton, that manager has stored a third of it."""
+    with tempfile.TemporaryDirectory() as folder, channel_at(urls[system][0]) as channel:
         answered: dict[str, float] = {}
         channel.basic_consume(results := declare(channel), auto_ack=True,
                               on_message_callback=lambda *got: answered.setdefault(got[2].correlation_id, time.monotonic()))
-        for door in range(3):
-            with app_at(cluster.url(door)) as app:
-                for number in range(200):
-                    app.send_task("celery_app.add", (number, 0), reply_to=results)
-        with Worker(cluster.folder, f"{cluster.url(0)};{cluster.url(1)}"):
+        channel.queue_declare("quorum", durable=True, arguments={"x-queue-type": "quorum"})
+        for url in urls[system]:
+            with channel_at(url) as door:
+                for _ in range(200):
+                    publish(door, "quorum", "[[1, 1], {}, {}]", content_type="application/json", content_encoding="utf-8", reply_to=results,
+                            correlation_id=(task := os.urandom(8).hex()), headers={"task": "celery_app.add", "id": task})
+        with celery_cases.Worker(Path(folder), ";".join(reversed(urls[system])), "quorum"):
             await_events(channel, lambda: len(answered) >= 100, "the worker is at work")
-            cluster.managers[0].kill()
-            await_events(channel, lambda: len(answered) == 600, "all tasks answer")
-        return max(later - earlier for earlier, later in itertools.pairwise(list(answered.values())[:500]))  # The last wait for leases.
+            (baton.managers[2] if system == "Baton" else rabbit.processes[-1]).kill()
+            await_events(channel, lambda: len(answered) >= 500, "it goes on")
+        channel.queue_delete("quorum")
+    baton.start() if system == "Baton" else (rabbit.start_node(2), rabbit.await_joined(2))
+    return max(later - earlier for earlier, later in itertools.pairwise(answered.values()))
 
 
-def folder_in(parent: Path, name: str) -> Path:
-    (folder := parent / name).mkdir()
-    return folder
+PARTS = {"get": lambda: compare("basic.get and ack a second, quorum queue", gets_per_second), "celery": celery,
+         "ttl": lambda: compare("ms by which the latest of ten dead letters misses a TTL of 100 ms", worst_lateness),
+         "pause": lambda: compare("seconds of a Celery worker's pause when its node dies", pause), "routing": routing}
 
-
-with rabbitmq() as (rabbit, _), Doors(managers=1) as alone:
-    rates: dict[str, list[float]] = {"Baton": [], "RabbitMQ": []}
-    for run, (name, address) in itertools.product(range(RUNS), (("Baton", alone.url()), ("RabbitMQ", rabbit))):
-        rates[name].append(tasks_per_second(folder_in(alone.folder, f"{name}{run}"), address))
-for name, measured in rates.items():
-    print(f"{name}: {statistics.median(measured):.0f} tasks/s", flush=True)
-print("longest gaps:", *(f"{longest_gap():.1f} s" for _ in range(RUNS)))
+use_current_celery()
+with rabbitmq(nodes=3) as rabbit, Doors(centers=3) as baton:
+    urls = {"Baton": [baton.url(door) for door in range(3)], "RabbitMQ": [url_of(rabbit, node) for node in range(3)]}
+    for part in sys.argv[1:] or PARTS:
+        PARTS[part]()

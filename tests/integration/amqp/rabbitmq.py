@@ -1,5 +1,6 @@
-"""Debian's RabbitMQ, with which the tests compare Baton."""
+"""RabbitMQ 4.2, with which the tests compare Baton."""
 import contextlib
+import os
 import sys
 from collections.abc import Iterator
 from pathlib import Path
@@ -22,12 +23,24 @@ def answers(url: str) -> bool:
         return False
 
 
+def url_of(server: RabbitMq, node: int = 0) -> str:
+    return f"amqp://guest:guest@127.0.0.1:{server.ports[2 * node]}/%2F"
+
+
+def use_current_celery() -> None:
+    """Starts the script again in the Python that has Celery 5.6."""
+    python = RabbitMq.PREFIX / "bin/python3"
+    if not python.exists():
+        skip("needs Celery from conda-forge")
+    if not python.samefile(sys.executable):
+        os.execv(python, [python, *sys.argv])
+
+
 @contextlib.contextmanager
-def rabbitmq() -> Iterator[tuple[str, Path]]:
-    """Gives its address, and a folder that ends with it."""
-    if not Path("/usr/lib/rabbitmq/bin/rabbitmq-server").exists():
-        skip("needs rabbitmq-server")
-    with RabbitMq("classic") as server:
-        url = f"amqp://guest:guest@{server.address}/%2F"
-        await_condition(lambda: answers(url), 240, "RabbitMQ starts")
-        yield url, server.folder
+def rabbitmq(nodes: int = 1) -> Iterator[RabbitMq]:
+    server = RabbitMq("classic", nodes, plugins=("rabbitmq_consistent_hash_exchange", "rabbitmq_shovel"))
+    if not server.version():
+        skip("needs RabbitMQ from conda-forge")
+    with server:
+        await_condition(lambda: answers(url_of(server)), 240, "RabbitMQ starts")
+        yield server

@@ -1,12 +1,42 @@
 #!/usr/bin/python3
-"""Runs the cases for `pika` and Celery against RabbitMQ, which shows that they ask for what it does."""
-from rabbitmq import rabbitmq
+"""Runs the cases for `pika` and for Celery 5.6 against RabbitMQ 4.2, which shows that they ask for what it does, and against one manager
+and three."""
+import contextlib
+import tempfile
+from collections.abc import Callable
+from pathlib import Path
+
+from rabbitmq import rabbitmq, url_of, use_current_celery
 import celery_cases
 import protocol_cases
+import queue_cases  # noqa: F401  (it adds to the cases)
 from cases import run_cases
+from doors import Doors
 
-STRICTER = "a_count_sees_what_the_connection_has_sent"  # RabbitMQ's count may overtake a publish.
+# RabbitMQ's count may overtake a publish, and a declaration the end of a socket.
+STRICTER = ("a_count_sees_what_the_connection_has_sent", "a_client_that_lost_its_socket_can_declare_its_exclusive_queue_again")
 
-with rabbitmq() as (url, folder), celery_cases.Worker(folder, url):
-    protocol_cases.URLS += [url, url]
-    run_cases([case for case in (*protocol_cases.CASES, *celery_cases.CASES) if case.__name__ != STRICTER])
+
+def cases_at(name: str, urls: list[str]) -> list[Callable[[], None]]:
+    def named(title: str, body: Callable[[], None]) -> Callable[[], None]:
+        def run() -> None:
+            protocol_cases.URLS[:] = urls
+            body()
+        run.__name__ = f"{title}_at_{name}"
+        return run
+
+    def celery(queue_type: str, cases: list[Callable[[], None]]) -> None:
+        with tempfile.TemporaryDirectory() as folder, celery_cases.Worker(Path(folder), urls[-1], queue_type, caller_url=urls[0]):
+            for case in cases:
+                case()
+
+    return [*(named(case.__name__, case) for case in protocol_cases.CASES if name != "rabbitmq" or case.__name__ not in STRICTER),
+            named("celery_with_classic_queues", lambda: celery("classic", celery_cases.CASES)),
+            named("celery_with_quorum_queues", lambda: celery("quorum", celery_cases.QUORUM_CASES))]
+
+
+use_current_celery()
+with contextlib.ExitStack() as stack:
+    rabbit, one, three = map(stack.enter_context, (rabbitmq(), Doors(managers=1), Doors()))
+    run_cases([*cases_at("rabbitmq", [url_of(rabbit)] * 3), *cases_at("one_manager", [one.url()] * 3),
+               *cases_at("three_managers", [three.url(door) for door in range(3)])])

@@ -1,4 +1,4 @@
-"""A real etcd and API server of Kubernetes on loopback. scripts/lib/container_tools.sh installs them."""
+"""A real etcd and API server of Kubernetes on loopback. scripts/lib/conda.sh installs them."""
 import contextlib
 import os
 import socket

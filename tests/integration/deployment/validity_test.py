@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Compose and a real API server of Kubernetes accept the files of deploy. scripts/lib/container_tools.sh installs them."""
+"""Compose and a real API server of Kubernetes accept the files of deploy. scripts/lib/conda.sh installs them."""
 import os
 import re
 import subprocess

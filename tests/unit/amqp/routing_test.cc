@@ -2,6 +2,7 @@
 #include <catch2/catch.hpp>
 
 #include "common/base/random.h"
+#include "common/base/text/subject_pattern.h"
 #include "gateway/amqp/routing/dead_letter.h"
 #include "gateway/amqp/routing/names.h"
 #include "gateway/amqp/routing/plans.h"
@@ -152,6 +153,63 @@ TEST_CASE("a dead letter that would circle without a consumer is dropped") {
     break_circles(message, queues);
     CHECK(queues.size() == (reason == kRejected ? 1 : 0));
   }
+}
+
+TEST_CASE("the trie finds the bindings that match one by one") {
+  World w;
+  Random random(1);
+  const auto text = [&random] {
+    constexpr std::array kWords{"a", "b", "", "*", "#", "a#"};
+    std::string words = kWords[random.below(6)];
+    for (std::uint64_t more = random.below(5); more > 0; --more)
+      (words += ".") += kWords[random.below(6)];
+    return words;
+  };
+  w.declare("q");
+  for (int i = 0; i < 300; ++i) {
+    REQUIRE(w.write(w.link("amq.topic", "q", text(), /*is_wanted=*/!random.one_in(3))));
+    const std::string key = text();
+    std::vector<const Binding*> wanted;
+    for (const auto& [item, binding] : w.bindings()) {
+      if (WordPattern(binding.stored.key()).matches(key)) wanted.push_back(&binding);
+    }
+    INFO("seed 1, key " << key);
+    REQUIRE(w.route("", {"amq.topic", key}).taken == wanted);
+  }
+}
+
+TEST_CASE("routing looks neither at bindings that do not match nor at those of a deleted queue") {
+  World w;
+  const QueuePtr queue = w.declare("q");
+  const auto headers = [](int n) {
+    return Table{{{"a", Value::of_text("same")}, {"n", Value::of_integer(n)}}};
+  };
+  for (int n = 0; n < 300; ++n) {
+    v1::StoredBinding binding;
+    binding.set_destination("q");
+    binding.set_key("device." + std::to_string(n) + ".#");
+    binding.set_arguments(headers(n).bytes());
+    for (const char* source : {"amq.topic", "amq.match", "amq.fanout"}) {
+      binding.set_source(source);
+      REQUIRE(w.write(plan_binding(w, binding, true)));
+    }
+  }
+  const Routes routes =
+      w.route("", {GENERATE("amq.topic", "amq.match"), "device.7.heat", {.headers = headers(7)}});
+  CHECK((routes.taken.size() == 1 && routes.steps < 10));
+  REQUIRE(w.write(plan_queue_deletion(w, *queue, "")));
+  CHECK(w.route("", {"amq.fanout", ""}).steps == 0);
+}
+
+TEST_CASE("a dead letter forgets its oldest deaths rather than grow too large") {
+  World w;
+  Message message;
+  for (int hop = 0; hop < 30; ++hop) {
+    make_dead_letter(message, *w.declare(std::to_string(hop)), kExpired, {});
+    shorten_deaths(message, 1000);
+    REQUIRE(message.headers().size() <= 1000);
+  }
+  CHECK(message.header("x-death").value_or(Value()).array().at(0).table().text("queue") == "29");
 }
 
 }  // namespace

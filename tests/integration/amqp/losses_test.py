@@ -1,0 +1,123 @@
+#!/usr/bin/python3
+"""Nothing that was confirmed goes in silence, and a client keeps what it held when daemons come and go."""
+import json
+import socket
+import time
+from concurrent.futures import ThreadPoolExecutor
+
+import amqp
+
+from doors import Doors, Inbox, await_count, channel_at, count, declare, door_of, drain, fresh, publish, refused
+from centers import run
+from operator_tools import PATIENCE, ask, expect, metrics
+from trio import await_condition
+
+
+def dropped() -> dict[str, float]:
+    totals: dict[str, float] = {}
+    for manager in cluster.managers:
+        for series, value in metrics(manager.http).items():
+            if series.startswith("baton_amqp_dropped_total") and value:
+                totals[reason] = totals.get(reason := series.split('"')[1], 0) + value
+    return totals
+
+
+def every_drop_is_counted_by_its_reason() -> None:
+    with channel_at(cluster.url(1)) as channel:
+        publish(channel, "nowhere", 1, 2)
+        for arguments in ({"message_ttl": 1}, {"max_length": 0}, {"message_ttl": 1, "dead_letter_exchange": "missing"},
+                          {"message_ttl": 1, "dead_letter_exchange": ""}):
+            publish(channel, declare(channel, **arguments), "m")
+        for requeue, deletes in ((False, False), (True, False), (True, True)):
+            publish(channel, queue := declare(channel, delivery_limit=0), "m")
+            tag = channel.basic_get(queue)[0].delivery_tag
+            if deletes:
+                channel.queue_delete(queue)
+            channel.basic_reject(tag, requeue)
+    await_condition(lambda: len(dropped()) == 8, PATIENCE, "all are counted")
+    expect(dropped(), {"unroutable": 2, "expired": 1, "maxlen": 1, "dead_letter_unroutable": 1, "dead_letter_cycle": 1, "rejected": 1,
+                       "delivery_limit": 1, "queue_deleted": 1})
+    expect(cluster.managers[1].said().count("amqp message dropped reason=unroutable"), 1)
+
+
+def a_delayed_exchange_delays_only_its_own_queues() -> None:
+    with channel_at(cluster.url()) as channel:
+        channel.exchange_declare(later := fresh("x"), "x-delayed-message", arguments={"x-delayed-type": "topic"})
+        channel.exchange_bind(later, "amq.direct", "a.b")
+        channel.queue_bind(prompt := declare(channel), "amq.direct", "a.b")
+        channel.queue_bind(queue := declare(channel), later, "a.*")
+        publish(channel, "a.b", "in an hour", exchange="amq.direct", headers={"x-delay": "3600000"})
+        publish(channel, "a.b", "now", exchange=later)
+        expect((drain(channel, prompt), drain(channel, queue)), (["in an hour"], ["now"]))
+        inbox, began = Inbox(channel, queue), time.monotonic()
+        publish(channel, "a.b", "soon", exchange=later, headers={"x-delay": 300}, expiration="200")
+        expect((inbox.await_size(1), inbox[0][1].headers["x-delay"], time.monotonic() - began > 0.299), (["soon"], -300, True))
+        with refused(406, "x-delayed-type"):
+            channel.exchange_declare(fresh("x"), "x-delayed-message")
+
+
+def native_tasks_keep_their_order_across_managers() -> None:
+    queue = fresh()
+    for number in range(9):
+        cluster.baton("produce", "-q", queue, "--key", number, stdin=str(number), managers=cluster.managers[number % 3].address)
+    expect([row["payload"] for row in cluster.consume(queue, 9)], list("012345678"))
+
+
+def the_client_hangs_up_first() -> None:
+    connection = amqp.Connection(door_of(cluster.managers[0]))
+    connection.connect()
+    with connection.sock.dup() as kept:
+        connection.collect = lambda: None
+        connection.close()
+        kept.setblocking(False)
+        try:
+            raise AssertionError(f"the door has hung up or said more: {kept.recv(1, socket.MSG_PEEK)!r}")
+        except BlockingIOError:
+            kept.settimeout(PATIENCE)
+            expect(kept.recv(1), b"")
+
+
+def a_client_gets_back_what_it_held_at_a_dead_manager() -> None:
+    with channel_at(cluster.url(0)) as dying, channel_at(cluster.url(1)) as b, channel_at(cluster.url(2)) as c, ThreadPoolExecutor() as pool:
+        dying.queue_declare(mine := fresh(), exclusive=True)
+        Inbox(dying, alone := declare(dying), exclusive=True)
+        Inbox(dying, single := declare(dying, single_active_consumer=True))
+        standby = Inbox(b, single)
+        cluster.managers[0].kill()
+        consumed = pool.submit(Inbox, c, alone, exclusive=True)
+        b.queue_declare(mine, exclusive=True)
+        for queue in (alone, single):
+            publish(b, queue, "m")
+        expect((consumed.result().await_size(1), standby.await_size(1)), (["m"], ["m"]))
+    cluster.start()
+
+
+def a_binding_after_a_restart_of_the_center_holds_at_all_managers() -> None:
+    with channel_at(cluster.url(0)) as a, channel_at(cluster.url(1)) as b, channel_at(cluster.url(2)) as c:
+        queue = declare(a)
+        for _ in range(4):
+            cluster.center.kill()
+            await_condition(lambda: json.loads(ask(cluster.managers[0].http, "/api/v1/info")[1]).get("centerAwayFor", 0) > 3, PATIENCE,
+                            "the managers dial at their slowest")
+            publish(a, "nowhere", "m")
+            cluster.center.start()
+            a.queue_bind(queue, "amq.direct", key := fresh("k"))
+            for channel in (a, b, c):
+                channel.basic_publish("amq.direct", key, b"m", mandatory=True)
+        await_count(a, queue, 12)
+    expect(dropped()["stale_routes"], 4)
+
+
+def a_long_queue_drops_its_oldest_too() -> None:
+    with channel_at(cluster.url()) as channel:
+        queue = declare(channel, max_length=12_000)
+        for part in range(26):
+            cluster.baton("produce", "-q", queue, stdin=f"{part}\n" * 500, managers=cluster.managers[part % 3].address)
+            count(channel, queue)
+        expect(set(Inbox(channel, queue, auto_ack=True).await_size(12_000)), set(map(str, range(2, 26))))
+
+
+with Doors() as cluster:
+    run([every_drop_is_counted_by_its_reason, a_delayed_exchange_delays_only_its_own_queues, native_tasks_keep_their_order_across_managers,
+         a_client_gets_back_what_it_held_at_a_dead_manager],
+        slow=[the_client_hangs_up_first, a_binding_after_a_restart_of_the_center_holds_at_all_managers, a_long_queue_drops_its_oldest_too])
