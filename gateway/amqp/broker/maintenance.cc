@@ -138,7 +138,10 @@ void Maintenance::forget(const QueuePtr& deleted, const Result<client::QueueDeta
     if (!is_own || info.claimed == 0) plan(/*remove=*/true), plan(/*remove=*/false);
   } else if (is_own && info.ready > 0) {
     parts_.registry.change([=](const Topology& all) { return plan_purge(all, *deleted, ""); },
-    [this, deleted, late = info.ready](const Refusal& refusal) { if (!refusal) parts_.drops.add(DropReason::kQueueDeleted, deleted->name, late); });
+                           [this, deleted, late = info.ready](const Refusal& refusal) {
+                             if (!refusal)
+                               parts_.drops.add(DropReason::kQueueDeleted, deleted->name, late);
+                           });
   } else if (info.ready + info.claimed + info.dead + info.waiting == 0) {
     plan(/*remove=*/true);
   }

@@ -29,7 +29,8 @@ class Channel {
   void check_deadline(MonoTime now);
   // Stops consuming, but still confirms, and lets a commit finish. For a door that is about to close.
   void wind_up() {
- if (!transactions_.is_committing()) consuming_.stop(); }
+    if (!transactions_.is_committing()) consuming_.stop();
+  }
   void confirm() { publishing_.confirm(); }
   // For a connection that ends. Nothing more is sent.
   void stop();

@@ -14,6 +14,9 @@
 
 namespace baton::amqp {
 
+// For so long, a client that asks in a loop may get the same count again.
+inline constexpr Duration kRecentCountHolds = std::chrono::milliseconds(100);
+
 class ChannelState {
  public:
   using QueueStep = std::function<Refusal(const QueuePtr&)>;

@@ -13,7 +13,6 @@ constexpr std::size_t kConsumersMax = 1024;  // of a channel
 // A get finds nothing although the count was not 0 if another was quicker, or the queue is paused.
 constexpr int kGetTries = 2;
 constexpr std::uint32_t kBacklogMin = 16;
-constexpr Duration kBacklogCountHolds = std::chrono::milliseconds(50);
 
 Refusal too_many_receivers() {
   return {Code::kResourceError, "this manager has too many consumers: raise its --connections-max"};
@@ -247,7 +246,7 @@ Refusal Consuming::get(const QueuePtr& queue, bool no_ack, int tries) {
   if (tries == 0) return channel_.send(BasicGetEmpty());
   const MonoTime now = channel_.broker.loop.now();
   if (backlog_.queue == queue->stored.id() && backlog_.ready >= kBacklogMin &&
-      now < backlog_.counted_at + kBacklogCountHolds &&
+      now < backlog_.counted_at + kRecentCountHolds &&
       backlog_.messages_added == channel_.connection.messages_added &&
       !queue->arguments.max_priority && !queue->arguments.drops_head())
     return take(queue, no_ack, tries + 1);

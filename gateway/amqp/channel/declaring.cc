@@ -244,12 +244,22 @@ Refusal Declaring::tell_declared(const QueueDeclare& method, const QueuePtr& que
   channel_.last_queue = queue->stored.name();
   channel_.touch(queue);
   if (method.no_wait) return {};
+  // Celery declares its queue for results before each task, and would otherwise wait for the center.
+  constexpr std::uint64_t kRepetitionsCounted = 16;
+  if (method.passive || !queue->is_pooled() || repetition_.queue != queue->stored.id())
+    repetition_ = {queue->stored.id()};
+  if (++repetition_.times > kRepetitionsCounted &&
+      channel_.broker.loop.now() < repetition_.counted_at + kRecentCountHolds)
+    return channel_.send(
+        QueueDeclareOk{queue->stored.name(), repetition_.ready, queue->consumers()});
   return channel_.count(
       queue, [this, queue, passive = method.passive](const Result<std::uint32_t>& ready) {
         if (!ready.ok() && passive) return Refusal::of(ready.status());
         const QueuePtr now = channel_.broker.topology().current(*queue);
-        return channel_.send(QueueDeclareOk{queue->stored.name(), ready.ok() ? ready.value() : 0,
-                                            now ? now->consumers() : 0});
+        repetition_.ready = ready.ok() ? ready.value() : 0;
+        repetition_.counted_at = channel_.broker.loop.now();
+        return channel_.send(
+            QueueDeclareOk{queue->stored.name(), repetition_.ready, now ? now->consumers() : 0});
       });
 }
 

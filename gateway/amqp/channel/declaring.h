@@ -35,7 +35,16 @@ class Declaring {
                   const QueueArguments& arguments);
   Refusal tell_declared(const QueueDeclare& method, const QueuePtr& queue);
 
+  // The queue that this channel has declared last, and its count.
+  struct Repetition {
+    std::uint64_t queue = 0;  // its id
+    std::uint64_t times = 0;
+    std::uint32_t ready = 0;
+    MonoTime counted_at{};
+  };
+
   ChannelState& channel_;
+  Repetition repetition_;
 };
 
 }  // namespace baton::amqp

@@ -28,7 +28,8 @@ void add_claim_headers(Message& message, const client::Delivery& task,
 std::optional<Deliveries::Handed> Deliveries::hand_out(client::Receiver& receiver,
                                                        client::Delivery task, const QueuePtr& queue,
                                                        bool no_ack) {
-  const QueuePtr now = channel_.broker.topology().current(*queue);  // An import may have changed it.
+  const QueuePtr now =
+      channel_.broker.topology().current(*queue);  // An import may have changed it.
   const QueueArguments& arguments = (now ? now : queue)->arguments;
   const std::optional<std::int64_t> limit = arguments.delivery_limit;
   const std::int64_t returns = task.attempt - 1;

@@ -20,7 +20,10 @@ Refusal Transactions::on(const TxCommit&) {
   if (!channel_.is_transactional) return not_transactional();
   is_committing_ = true;
   publishing_.commit(after_all([this, ticket = channel_.connection.pending.ticket()] {
-    consuming_.commit(after_all([this, ticket] { is_committing_ = false; return channel_.send(TxCommitOk()); }));
+    consuming_.commit(after_all([this, ticket] {
+      is_committing_ = false;
+      return channel_.send(TxCommitOk());
+    }));
     return Refusal();
   }));
   return {};

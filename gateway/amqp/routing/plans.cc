@@ -27,7 +27,8 @@ Refusal locked(const Queue& queue) {
 // Collects the items of one write.
 class Edit {
  public:
-  explicit Edit(const Topology& topology, std::string deleted_queue = {}) : topology_(topology), deleted_queue_(std::move(deleted_queue)) {}
+  explicit Edit(const Topology& topology, std::string deleted_queue = {})
+      : topology_(topology), deleted_queue_(std::move(deleted_queue)) {}
 
   // Deletes the item if `value` is null.
   void put(std::string item, CatalogVersion version, const google::protobuf::MessageLite* value) {
@@ -68,9 +69,12 @@ class Edit {
     put_exchange(name, has_bindings(name) ? &source->stored : nullptr);
   }
   [[nodiscard]] bool has_bindings(const std::string& exchange) const {
-    return std::ranges::any_of(topology_.live_bindings_from(exchange).all(),
-                               [this](const auto& one) { const v1::StoredBinding& stored = one.second->stored;
- return !erased_.contains(one.second) && (stored.to_exchange() || stored.destination() != deleted_queue_); });
+    return std::ranges::any_of(
+        topology_.live_bindings_from(exchange).all(), [this](const auto& one) {
+          const v1::StoredBinding& stored = one.second->stored;
+          return !erased_.contains(one.second) &&
+                 (stored.to_exchange() || stored.destination() != deleted_queue_);
+        });
   }
   [[nodiscard]] bool is_nearly_full() const {
     return plan_.change.items.size() + 4 > kCatalogWriteItemsMax;
@@ -214,10 +218,16 @@ Plan plan_binding(const Topology& topology, v1::StoredBinding binding, bool is_w
   const Binding* known = topology.binding(item);
   Edit edit(topology);
   // An import cannot know how wide the integers of a client are, so its binding may have another item.
-  if (!is_wanted && std::ranges::any_of(arguments, [](const auto& one) { return one.second.integer().has_value(); })) {
-    const auto are_alike = [](const Table::Field& a, const Table::Field& b) { return a.first == b.first && a.second.is_like(b.second); };
-    for (const auto& [name, other] : topology.bindings_to(binding.destination(), binding.to_exchange())) {
-      if (other->stored.source() == binding.source() && other->stored.key() == binding.key() && std::ranges::equal(other->arguments.fields(), arguments, are_alike))
+  if (!is_wanted && std::ranges::any_of(arguments, [](const auto& one) {
+        return one.second.integer().has_value();
+      })) {
+    const auto are_alike = [](const Table::Field& a, const Table::Field& b) {
+      return a.first == b.first && a.second.is_like(b.second);
+    };
+    for (const auto& [name, other] :
+         topology.bindings_to(binding.destination(), binding.to_exchange())) {
+      if (other->stored.source() == binding.source() && other->stored.key() == binding.key() &&
+          std::ranges::equal(other->arguments.fields(), arguments, are_alike))
         edit.erase_binding(*other);
     }
     return edit.plan();
@@ -276,7 +286,8 @@ Plan plan_queue(const Topology& topology, const std::string& name, v1::StoredQue
     if (!known->stored.undeclared()) {
       const Refusal no = compare(*known, wanted, arguments).refusal;
       if (!no && wanted.has_declared_arguments() &&
-          (!known->arguments.differs_from(arguments).empty() || known->arguments.is_quorum != arguments.is_quorum))
+          (!known->arguments.differs_from(arguments).empty() ||
+           known->arguments.is_quorum != arguments.is_quorum))
         return with_policy(topology, *known, wanted, arguments);
       return {no, {}, std::string(kQueueItems) + name};
     }
@@ -328,7 +339,8 @@ Plan plan_queue_deletion(const Topology& topology, const Queue& seen, const std:
   const Bindings& bindings = topology.bindings_to(queue->name, false);
   for (const auto& [item, binding] : bindings) {
     // The sweep removes the others, for many queues in one write.
-    if (!is_crowded(topology, binding->stored.source(), bindings.size())) edit.erase_binding(*binding);
+    if (!is_crowded(topology, binding->stored.source(), bindings.size()))
+      edit.erase_binding(*binding);
   }
   edit.change().queue = queue->tasks;
   edit.change().purge_by = user;
@@ -355,7 +367,9 @@ Plan plan_consumers(const Topology& topology, const Queue& seen, const v1::Holde
     if (holder.manager() != here.manager()) continue;
     // A write that is under way may be handing the queue over to the next door.
     if (holder.SerializeAsString() == here.SerializeAsString())
-      return {.reads = queue->arguments.single_active_consumer ? std::string(kQueueItems) + queue->name : ""};
+      return {.reads = queue->arguments.single_active_consumer
+                           ? std::string(kQueueItems) + queue->name
+                           : ""};
     place = std::ssize(holders);
   }
   if (here.count() == 0) return place ? with_consumers(topology, *queue, holders) : Plan();
