@@ -39,6 +39,9 @@ void Handshake::begin() {
 }
 
 Refusal Handshake::on_method(std::string_view payload) {
+  constexpr std::uint32_t kUpdateSecret = 10 << 16 | 70;  // RabbitMQ's, for OAuth
+  if (Reader(payload).u32() == kUpdateSecret)
+    return {Code::kNotImplemented, "connection.update-secret: connect again with the new secret"};
   return read_method(payload, [this](const auto& method) -> Refusal {
     if constexpr (requires { on(method); }) {
       if (method.kId == expected_) return on(method);

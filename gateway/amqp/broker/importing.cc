@@ -138,7 +138,10 @@ class DefinitionImport : public std::enable_shared_from_this<DefinitionImport> {
                                   : is_binding() ? "a binding of exchange"
                                                  : "exchange";
     if (progress_->status.ok())
-      progress_->status = {code, visible(quoted(kind, vhost_ + definition_.name()) + ": " + why)};
+      progress_->status = {
+          code,
+          visible(quoted(kind, vhost_ + definition_.name()) +
+                  (is_binding() ? quoted(" to", definition_.destination()) : "") + ": " + why)};
     progress_->end_part();
   }
 

@@ -33,6 +33,8 @@ void Outbox::post_dead_letter(Message message, const Queue& queue, std::string_v
   make_dead_letter(message, queue, reason, loop_.wall_now());
   Routes routes = registry_.route(queue.stored.vhost(), message);
   const std::size_t reached = routes.queues.size();
+  if (reached == 0 && queue.arguments.keeps_dead_letters)
+    return done({ErrorCode::kNotFound, "they reach no queue"});
   break_circles(message, routes.queues);
   if (reached == 0) drops_.add(DropReason::kDeadLetterUnroutable, queue.name);
   drops_.add(DropReason::kDeadLetterCycle, queue.name, reached - routes.queues.size());

@@ -34,7 +34,8 @@ class Outbox : public std::enable_shared_from_this<Outbox> {
   // `key` is the idempotency key, or empty. `done` may run inside the call.
   void post(Message message, Routes routes, std::string key, Done done,
             bool is_dead_letter = false);
-  // Routes a message that has died in `queue`. One that reaches no queue is dropped, which is ok.
+  // Routes a message that has died in `queue`. One that reaches no queue is dropped, which is ok,
+  // unless the queue keeps those.
   void post_dead_letter(Message message, const Queue& queue, std::string_view reason,
                         std::string key, Done done);
   // The poster should then wait. Only the latest `wake` is kept.

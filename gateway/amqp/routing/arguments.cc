@@ -71,6 +71,8 @@ Refusal QueueArguments::read(const Table& table) {
     single_active_consumer = value->is_true();
   }
   is_quorum = table.text("x-queue-type") == "quorum";
+  keeps_dead_letters = is_quorum && overflow == Overflow::kRejectPublish &&
+                       table.text("x-dead-letter-strategy") == "at-least-once";
   if (table.text("x-queue-type") == "stream")
     return bad_argument("x-queue-type", "Baton has no streams; use a topic");
   return {};
@@ -83,7 +85,8 @@ Table QueueArguments::known_of(const Table& table) {
   };
   for (const NumberArgument& one : kNumberArguments) keep(one.name);
   for (const TextArgument& one : kTextArguments) keep(one.name);
-  for (const std::string_view name : {"x-overflow", "x-single-active-consumer", "x-queue-type"})
+  for (const std::string_view name :
+       {"x-overflow", "x-single-active-consumer", "x-queue-type", "x-dead-letter-strategy"})
     keep(name);
   return known;
 }

@@ -22,6 +22,7 @@ struct QueueArguments {
   std::optional<std::int64_t> max_priority;
   std::optional<std::int64_t> delivery_limit;  // A negative one means none.
   bool is_quorum = false;
+  bool keeps_dead_letters = false;  // Those that reach no queue wait for one.
   bool single_active_consumer = false;
   Overflow overflow = Overflow::kDropHead;
   std::optional<std::string> dead_letter_exchange;

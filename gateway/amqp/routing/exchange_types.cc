@@ -22,6 +22,7 @@ bool is_routing_type(std::string_view type) {
 
 // Returns 0 unless the text is an integer.
 std::int64_t integer_in(std::string_view text) {
+  if (text.starts_with('+')) text.remove_prefix(1);
   std::int64_t number = 0;
   const auto read = std::from_chars(text.data(), text.data() + text.size(), number);
   return read.ptr == text.data() + text.size() ? number : 0;

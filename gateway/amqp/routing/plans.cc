@@ -287,7 +287,8 @@ Plan plan_queue(const Topology& topology, const std::string& name, v1::StoredQue
       const Refusal no = compare(*known, wanted, arguments).refusal;
       if (!no && wanted.has_declared_arguments() &&
           (!known->arguments.differs_from(arguments).empty() ||
-           known->arguments.is_quorum != arguments.is_quorum))
+           known->arguments.is_quorum != arguments.is_quorum ||
+           known->arguments.keeps_dead_letters != arguments.keeps_dead_letters))
         return with_policy(topology, *known, wanted, arguments);
       return {no, {}, std::string(kQueueItems) + name};
     }

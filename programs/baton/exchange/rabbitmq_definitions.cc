@@ -34,7 +34,8 @@ bool is_one_of(std::string_view text, std::initializer_list<std::string_view> al
 // With "x-" in front, these keys of a policy are arguments of a queue.
 bool is_queue_policy(std::string_view key) {
   return is_one_of(key, {"message-ttl", "expires", "max-length", "max-length-bytes", "overflow",
-                         "delivery-limit", "dead-letter-exchange", "dead-letter-routing-key"});
+                         "delivery-limit", "dead-letter-exchange", "dead-letter-routing-key",
+                         "dead-letter-strategy"});
 }
 
 template <class T>
@@ -105,15 +106,17 @@ json policy_of(const std::vector<Policy>& policies, const AmqpDefinition& one,
   return best == nullptr ? json::object() : best->definition;
 }
 
-// Of two limits the lower one holds, and a negative one is none. Otherwise the argument wins.
-void apply_queue_policy(const json& policy, json& arguments) {
+// Of two limits the lower one holds, and a negative one is none. Otherwise the argument wins,
+// except for the overflow of a quorum queue.
+void apply_queue_policy(const json& policy, const std::string& queue_type, json& arguments) {
   for (const auto& item : policy.items()) {
     if (!is_queue_policy(item.key())) continue;
     json& argument = arguments["x-" + item.key()];
     const json& value = item.value();
     const bool is_lower = value.is_number() && argument.is_number() && value >= 0 &&
                           (value < argument || argument < 0);
-    if (argument.is_null() || is_lower) argument = value;
+    if (argument.is_null() || is_lower || (item.key() == "overflow" && queue_type == "quorum"))
+      argument = value;
   }
 }
 
@@ -169,6 +172,8 @@ class DefinitionsReader {
                     boost::regex(field<std::string>(content, "pattern")),
                     field<std::string>(content, "apply-to", "all"),
                     field<double>(content, "priority", 0), object_field(content, "definition")});
+    result_.left_out.insert("policy '" + field<std::string>(entry, "name", "") +
+                            "' for queues and exchanges that are not in the file");
     for (const auto& item : into.back().definition.items()) {
       if (!is_queue_policy(item.key()) && item.key() != "alternate-exchange")
         result_.left_out.insert("the key '" + item.key() + "' of policy '" +
@@ -238,8 +243,8 @@ class DefinitionsReader {
           !is_one_of(key, {"x-queue-type", "x-max-priority", "x-single-active-consumer"}))
         result_.left_out.insert("the queue argument '" + key + "'");
     }
-    apply_queue_policy(policy_of(policies_, one, type), arguments);
-    apply_queue_policy(policy_of(operator_policies_, one, type), arguments);
+    apply_queue_policy(policy_of(policies_, one, type), type, arguments);
+    apply_queue_policy(policy_of(operator_policies_, one, type), type, arguments);
     // RabbitMQ ignores these keys of a policy where they make no sense.
     if (!arguments.contains("x-dead-letter-exchange")) arguments.erase("x-dead-letter-routing-key");
     if (type != "quorum") arguments.erase("x-delivery-limit");
@@ -294,6 +299,8 @@ Result<RabbitMqDefinitions> read_rabbitmq_definitions(const std::string& text,
                   error.byte > text.size()
                       ? "its JSON ends too early"
                       : "line " + std::to_string(lines + 1) + " is not valid JSON in UTF-8");
+  } catch (const std::bad_alloc&) {
+    return Status(ErrorCode::kInvalidArgument, "it has too many entries for the available memory");
   } catch (const std::exception& error) {
     return Status(ErrorCode::kInvalidArgument, reader.place() + error.what());
   }

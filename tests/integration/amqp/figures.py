@@ -96,17 +96,17 @@ def pause(system: str) -> float:
         answered: dict[str, float] = {}
         channel.basic_consume(results := declare(channel), auto_ack=True,
                               on_message_callback=lambda *got: answered.setdefault(got[2].correlation_id, time.monotonic()))
-        channel.queue_declare("quorum", durable=True, arguments={"x-queue-type": "quorum"})
+        channel.queue_declare("celery", durable=True)  # With a quorum queue, Celery itself retries the dead address for 17 s.
         for url in urls[system]:
             with channel_at(url) as door:
                 for _ in range(200):
-                    publish(door, "quorum", "[[1, 1], {}, {}]", content_type="application/json", content_encoding="utf-8", reply_to=results,
+                    publish(door, "celery", "[[1, 1], {}, {}]", content_type="application/json", content_encoding="utf-8", reply_to=results,
                             correlation_id=(task := os.urandom(8).hex()), headers={"task": "celery_app.add", "id": task})
-        with celery_cases.Worker(Path(folder), ";".join(reversed(urls[system])), "quorum"):
+        with celery_cases.Worker(Path(folder), ";".join(reversed(urls[system]))):
             await_events(channel, lambda: len(answered) >= 100, "the worker is at work")
             (baton.managers[2] if system == "Baton" else rabbit.processes[-1]).kill()
             await_events(channel, lambda: len(answered) >= 500, "it goes on")
-        channel.queue_delete("quorum")
+        channel.queue_delete("celery")
     baton.start() if system == "Baton" else (rabbit.start_node(2), rabbit.await_joined(2))
     return max(later - earlier for earlier, later in itertools.pairwise(answered.values()))
 

@@ -3,7 +3,7 @@
 import json
 import subprocess
 
-from doors import Doors, Inbox, await_count, channel_at, door_of, drain, exists, publish, refused
+from doors import Doors, Inbox, await_count, channel_at, declare, door_of, drain, exists, publish, refused
 from centers import run
 from operator_tools import expect
 from rabbitmq import rabbitmq, url_of
@@ -54,7 +54,8 @@ def a_wrong_file_and_a_dry_run_change_nothing() -> None:
 def policies_become_arguments_that_clients_need_not_declare() -> None:
     told = load(definitions())
     expect([told[name] for name in ("exchanges", "queues", "bindings", "changed")], [1, 3, 3, 7])
-    assert all(words in line for words, line in zip(("'dice'", "'log'", "'ha-mode'", "users"), told["left_out"], strict=True)), told
+    named = ("'dice'", "'high' for queues", "'low' for queues", "'log'", "'ha-mode'", "users")
+    assert all(words in line for words, line in zip(named, told["left_out"], strict=True)), told
     expect(load(definitions())["changed"], 0)
     with channel_at(cluster.url()) as channel, channel_at(cluster.url(0, "shop")) as shop:
         channel.exchange_declare("orders", "topic", durable=True)
@@ -70,6 +71,16 @@ def policies_become_arguments_that_clients_need_not_declare() -> None:
         expect(drain(shop, "grüße"), ["1", "2"])
         with refused(406):
             channel.queue_declare("grüße", durable=True)
+
+
+def a_quorum_queue_takes_the_safer_rules_of_its_policy() -> None:
+    load({"queues": [{"name": "safe", "type": "quorum", "arguments": {"x-overflow": "drop-head", "x-dead-letter-exchange": "amq.direct"}}],
+          "policies": [{"pattern": "", "definition": {"overflow": "reject-publish", "dead-letter-strategy": "at-least-once"}}]})
+    with channel_at(cluster.url()) as channel:
+        publish(channel, "safe", "m", expiration="1")
+        cluster.managers[0].await_said("they reach no queue")
+        channel.queue_bind(grave := declare(channel), "amq.direct", "safe")
+        await_count(channel, grave, 1)
 
 
 def a_real_export_is_imported_and_a_shovel_brings_the_messages() -> None:
@@ -89,5 +100,6 @@ def a_real_export_is_imported_and_a_shovel_brings_the_messages() -> None:
 
 
 with Doors(managers=1) as cluster:
-    run([a_wrong_file_and_a_dry_run_change_nothing, policies_become_arguments_that_clients_need_not_declare],
+    run([a_wrong_file_and_a_dry_run_change_nothing, policies_become_arguments_that_clients_need_not_declare,
+         a_quorum_queue_takes_the_safer_rules_of_its_policy],
         slow=[a_real_export_is_imported_and_a_shovel_brings_the_messages])
