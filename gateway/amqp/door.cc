@@ -25,6 +25,12 @@ Door::Door(Loop& loop, Logger& logger, DoorOptions options)
   broker_->options.catalog.on_expired =
       std::bind_front(&Maintenance::on_expired, &broker_->maintenance);
   broker_->options.catalog.on_import = std::bind_front(import_definitions, std::ref(*broker_));
+  // Clients declare their queues again only when they reconnect.
+  broker_->registry.on_owner_cleared = [this](const v1::Holder& owner) {
+    if (owner.life() == broker_->life && connections_.contains(owner.connection()))
+      connections_[owner.connection()]->wind_up(
+          {Code::kConnectionForced, "its exclusive queue was deleted while this manager was away"});
+  };
   broker_->on_awake = [this] { ticks_.soon(); };
 }
 

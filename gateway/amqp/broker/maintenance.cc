@@ -100,8 +100,7 @@ void Maintenance::tend(const QueuePtr& queue, const v1::Holder& door, bool sweep
     if (holder.life() == door.life()) parts_.consumers.reconcile(queue->name);
   }
   if (needs_clearing)
-    parts_.registry.change(
-        [queue, gone](const Topology& all) { return plan_clearing(all, *queue, gone); });
+    clear(queue, [queue, gone](const Topology& all) { return plan_clearing(all, *queue, gone); });
   if (!leads_) return;
   if (queue->stored.deleted()) {
     if (now - queue->written_at < 2 * kRemovalTriedFor || sweeps)
@@ -111,13 +110,26 @@ void Maintenance::tend(const QueuePtr& queue, const v1::Holder& door, bool sweep
   if (!queue->arguments.dead_letter_exchange) expire_if_unused(queue, Duration(0));
 }
 
+// No client has asked for this plan, so if it deletes the queue, the messages count as dropped.
+void Maintenance::clear(const QueuePtr& queue, const Registry::Planner& plan) {
+  if (!clearing_.insert(queue->stored.id()).second) return;
+  parts_.login.show_queue(queue->tasks, [=, this](const Result<client::QueueDetail>& told) {
+    parts_.registry.change(
+        plan, [this, queue, ready = told.ok() ? told.value().info.ready : 0](const Refusal&) {
+          clearing_.erase(queue->stored.id());
+          if (!parts_.registry.topology().current(*queue))
+            parts_.drops.add(DropReason::kQueueDeleted, queue->name, ready);
+        });
+  });
+}
+
 // Time without a center does not count: nobody could use the queue, and its messages did not expire.
 void Maintenance::expire_if_unused(const QueuePtr& queue, Duration grace) {
   const std::optional<std::int64_t> expires = queue->arguments.expires;
   const Duration unused = began_ - std::max(queue->written_at, current_since_);
   if (expires && queue->consumers() == 0 &&
       unused > Millis(*expires) + touch_interval(*queue) + grace)
-    parts_.registry.change([queue](const Topology& all) { return plan_expiry(all, *queue); });
+    clear(queue, [queue](const Topology& all) { return plan_expiry(all, *queue); });
 }
 
 // Late publishes and releases may have refilled the queue. For a while they are purged, unless the

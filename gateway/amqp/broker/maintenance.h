@@ -50,6 +50,7 @@ class Maintenance {
   [[nodiscard]] bool is_gone(const v1::Holder& holder, const v1::Holder& door) const;
   void sweep_bindings();
   void tend(const QueuePtr& queue, const v1::Holder& door, bool sweeps);
+  void clear(const QueuePtr& queue, const Registry::Planner& plan);
   void expire_if_unused(const QueuePtr& queue, Duration grace);
   void count(const std::string& cursor);
   void on_count(const QueuePtr& queue, const client::QueueInfo& info);
@@ -66,6 +67,7 @@ class Maintenance {
   std::map<std::string, MonoTime> up_at_;     // when each manager that holds something was last up
   std::map<std::string, QueuePtr> to_count_;  // by Baton's queue
   std::set<std::uint64_t> trimming_;          // ids of queues
+  std::set<std::uint64_t> clearing_;          // likewise
   JobGate gate_;
 };
 

@@ -19,10 +19,16 @@ Registry::Registry(Loop& loop, CatalogAccess& catalog,
       turns_(loop, [this] { turn(); }),
       count_turns_(loop, [this] { flush_counts(); }) {
   catalog_.watch([this, on_queue = std::move(on_queue)](const CatalogItem& item) {
+    if (!item.name.starts_with(kQueueItems)) return topology_.apply(item, loop_.now());
+    const std::string name = item.name.substr(kQueueItems.size());
+    const QueuePtr before = topology_.queue(name);
     topology_.apply(item, loop_.now());
     // Later, when the other items of the same write are here too.
-    if (item.name.starts_with(kQueueItems))
-      loop_.post(gate_.on_loop(std::bind_front(on_queue, item.name.substr(kQueueItems.size()))));
+    loop_.post(gate_.on_loop(std::bind_front(on_queue, name)));
+    if (!before || !before->stored.has_owner() || topology_.current(*before)) return;
+    const bool may_have_expired = before->arguments.expires && before->consumers() == 0;
+    if (deleting_.erase(before->stored.id()) == 0 && !may_have_expired)
+      loop_.post(gate_.on_loop([this, before] { on_owner_cleared(before->stored.owner()); }));
   });
 }
 
@@ -73,6 +79,11 @@ bool Registry::join_shared_write(Change& change, const Plan& plan) {
 }
 
 void Registry::send(const Write& write) {
+  for (const CatalogItem& item : write.content.items) {
+    if (item.value || !item.name.starts_with(kQueueItems)) continue;
+    const QueuePtr queue = topology_.queue(item.name.substr(kQueueItems.size()));
+    if (queue && queue->stored.has_owner()) deleting_.insert(queue->stored.id());
+  }
   catalog_.write(write.content, [this, watch = JobGate::Watch(gate_), write](const Status& status) {
     if (watch.open()) on_written(write, status);
   });

@@ -44,6 +44,9 @@ class Registry {
   // Hands those counts to the ledger. It also happens by itself, every few seconds.
   void flush_counts();
 
+  // Hears of the owner of each exclusive queue that another door has deleted.
+  std::function<void(const v1::Holder&)> on_owner_cleared = [](const v1::Holder&) {};
+
  private:
   struct Change {
     Planner plan;
@@ -68,7 +71,8 @@ class Registry {
   CatalogAccess& catalog_;
   Topology topology_;
   std::list<Change> waiting_;
-  std::set<std::string> writing_;        // Items. A second write of one would only meet a conflict.
+  std::set<std::string> writing_;     // Items. A second write of one would only meet a conflict.
+  std::set<std::uint64_t> deleting_;  // Ids of exclusive queues whose deletion this door has sent.
   std::map<std::string, Write> shared_;  // by the item of their exchange; sent at the end of turn()
   std::map<std::string, ItemCount, std::less<>> counts_;
   client::TurnTimer turns_;

@@ -7,7 +7,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 import amqp
 
-from doors import Doors, Inbox, await_count, channel_at, count, declare, door_of, drain, fresh, publish, refused
+from doors import Doors, Inbox, await_count, await_events, await_gone, channel_at, count, declare, door_of, drain, fresh, publish, refused
 from centers import run
 from operator_tools import PATIENCE, ask, expect, metrics
 from trio import await_condition
@@ -108,6 +108,18 @@ def a_binding_after_a_restart_of_the_center_holds_at_all_managers() -> None:
     expect(dropped()["stale_routes"], 4)
 
 
+def the_owner_of_a_queue_hears_that_it_was_cleared() -> None:
+    with channel_at(cluster.url(2)) as owner, channel_at(cluster.url(1)) as other:
+        publish(other, mine := owner.queue_declare("", exclusive=True).method.queue, 1, 2, 3)
+        before = dropped().get("queue_deleted", 0)
+        cluster.managers[2].pause()
+        await_gone(other, mine)
+        cluster.managers[2].resume()
+        with refused(320, "exclusive queue"):
+            await_events(owner, lambda: False, "the connection is closed")
+    await_condition(lambda: dropped().get("queue_deleted") == before + 3, PATIENCE, "its messages are counted")
+
+
 def a_long_queue_drops_its_oldest_too() -> None:
     with channel_at(cluster.url()) as channel:
         queue = declare(channel, max_length=12_000)
@@ -120,4 +132,5 @@ def a_long_queue_drops_its_oldest_too() -> None:
 with Doors() as cluster:
     run([every_drop_is_counted_by_its_reason, a_delayed_exchange_delays_only_its_own_queues, native_tasks_keep_their_order_across_managers,
          a_client_gets_back_what_it_held_at_a_dead_manager],
-        slow=[the_client_hangs_up_first, a_binding_after_a_restart_of_the_center_holds_at_all_managers, a_long_queue_drops_its_oldest_too])
+        slow=[the_client_hangs_up_first, a_binding_after_a_restart_of_the_center_holds_at_all_managers, a_long_queue_drops_its_oldest_too,
+              the_owner_of_a_queue_hears_that_it_was_cleared])
