@@ -201,6 +201,13 @@ def retention_drops_the_oldest_events_and_a_reader_is_told_how_many() -> None:
     assert f"{offsets[0] - 1} events are gone" in cluster.outputs("read small --from 1h")[1]
 
 
+def the_first_list_of_a_manager_waits_for_the_leader() -> None:
+    cluster.topic("create listed")
+    manager = cluster.others(cluster.leader_of("listed"))[0].restart()
+    rows = cluster.rows("topic", "ls", managers=manager.address)
+    assert [row["state"] for row in rows if row["name"] == "listed"] in (["ok"], ["degraded"]), rows
+
+
 with Topics() as cluster:
     cluster.run(
         [a_topic_is_created_listed_changed_and_removed, any_manager_takes_events_and_offsets_have_no_gaps,
@@ -209,4 +216,5 @@ with Topics() as cluster:
         slow=[input_is_read_as_produce_reads_it, of_writers_that_have_read_the_same_value_one_wins,
               what_makes_no_sense_is_refused_with_its_reason, a_reader_that_is_stuck_delays_nobody_and_one_of_a_removed_topic_ends,
               a_pattern_of_many_wildcards_is_answered_in_time, a_start_within_the_kept_age_has_missed_nothing,
-              the_advice_after_an_invalid_line_publishes_the_rest, readers_add_nothing_to_a_topic])
+              the_advice_after_an_invalid_line_publishes_the_rest, readers_add_nothing_to_a_topic,
+              the_first_list_of_a_manager_waits_for_the_leader])
