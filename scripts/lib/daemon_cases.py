@@ -10,7 +10,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 INTEGRATION = Path(__file__).resolve().parents[2] / "tests/integration"
-# The first three start no Baton daemon. What the last leaves out needs the programs of earlier releases.
+# The first three test other programs. What the last leaves out needs the programs of earlier releases.
 NOT_COUNTED = ("checks/*", "amqp/rabbitmq_test.py", "deployment/validity_test.py", "releases/*")
 
 

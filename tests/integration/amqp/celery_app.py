@@ -10,6 +10,8 @@ app.conf.update(task_acks_late=True, worker_prefetch_multiplier=1, task_routes={
                 broker_transport_options={"confirm_publish": True})
 if os.environ.get("QUEUE_TYPE") == "quorum":  # Countdowns then wait in a chain of queues with dead letters.
     app.conf.update(task_default_queue_type="quorum", task_default_queue="quorum", task_default_exchange_type="topic")
+if "CELERY_EXCLUSIVE" in os.environ:
+    app.conf.update(control_queue_exclusive=True, event_queue_exclusive=True)
 if "CELERY_DEFAULTS" in os.environ:
     app.conf.update(task_acks_late=False, worker_prefetch_multiplier=4, broker_transport_options={})
 if "BROKER_CA" in os.environ:

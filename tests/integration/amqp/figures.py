@@ -20,6 +20,7 @@ import celery_cases
 from doors import Doors, Inbox, await_count, await_events, channel_at, declare, publish
 
 RUNS = int(os.environ.get("BATON_RUNS", 3))
+PAUSE_MAX = 10
 
 
 def compare(title: str, measure: Callable[[str], float]) -> None:
@@ -39,11 +40,12 @@ def gets_per_second(system: str, size: int = 2000) -> float:
 
 def tasks_per_second(system: str, queue_type: str, slots: int, size: int = 1000) -> float:
     url = urls[system][0]
-    with tempfile.TemporaryDirectory() as folder, celery_cases.Worker(Path(folder), url, queue_type, slots=slots), channel_at(url) as channel:
+    with (tempfile.TemporaryDirectory() as folder, celery_cases.Worker(Path(folder), url, queue_type, slots=slots),
+          channel_at(url) as channel):
         inbox = Inbox(channel, results := declare(channel), auto_ack=True)
         began = time.monotonic()
         for number in range(size):
-            celery_cases.project.app.send_task("celery_app.add", (number, 0), reply_to=results, ignore_result=False)
+            celery_cases.project.app.send_task("celery_app.add", (number, 0), reply_to=results)
         inbox.await_size(size)
         return size / (time.monotonic() - began)
 
@@ -90,7 +92,7 @@ def worst_lateness(system: str) -> float:
         return max(late)
 
 
-def pause(system: str) -> float:
+def pause(system: str, *flags: str) -> float:
     """The worker's node is killed while the worker has a backlog. At Baton, that manager has stored a third of it."""
     with tempfile.TemporaryDirectory() as folder, channel_at(urls[system][0]) as channel:
         answered: dict[str, float] = {}
@@ -102,18 +104,28 @@ def pause(system: str) -> float:
                 for _ in range(200):
                     publish(door, "celery", "[[1, 1], {}, {}]", content_type="application/json", content_encoding="utf-8", reply_to=results,
                             correlation_id=(task := os.urandom(8).hex()), headers={"task": "celery_app.add", "id": task})
-        with celery_cases.Worker(Path(folder), ";".join(reversed(urls[system]))):
+        worker = celery_cases.Worker(Path(folder), ";".join(reversed(urls[system])))
+        worker.flags += flags
+        with worker:
             await_events(channel, lambda: len(answered) >= 100, "the worker is at work")
             (baton.managers[2] if system == "Baton" else rabbit.processes[-1]).kill()
-            await_events(channel, lambda: len(answered) >= 500, "it goes on")
+            await_events(channel, lambda: len(answered) >= 500 or time.monotonic() > max(answered.values()) + PAUSE_MAX, "it goes on")
+            answered["the end"] = time.monotonic()
         channel.queue_delete("celery")
     baton.start() if system == "Baton" else (rabbit.start_node(2), rabbit.await_joined(2))
     return max(later - earlier for earlier, later in itertools.pairwise(answered.values()))
 
 
+def pauses() -> None:
+    compare(f"seconds of a Celery worker's pause when its node dies, up to {PAUSE_MAX}", pause)
+    os.environ["CELERY_EXCLUSIVE"] = "1"
+    compare("the same with exclusive control queues and --without-mingle", lambda system: pause(system, "--without-mingle"))
+    del os.environ["CELERY_EXCLUSIVE"]
+
+
 PARTS = {"get": lambda: compare("basic.get and ack a second, quorum queue", gets_per_second), "celery": celery,
          "ttl": lambda: compare("ms by which the latest of ten dead letters misses a TTL of 100 ms", worst_lateness),
-         "pause": lambda: compare("seconds of a Celery worker's pause when its node dies", pause), "routing": routing}
+         "pause": pauses, "routing": routing}
 
 use_current_celery()
 with rabbitmq(nodes=3) as rabbit, Doors(centers=3) as baton:

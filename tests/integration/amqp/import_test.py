@@ -16,8 +16,8 @@ def binding(source: str, destination: str, key: str = "", **more: object) -> dic
 def definitions(max_length: int = 2) -> dict:
     return {"users": [{"name": "guest"}],
             "exchanges": [{"name": "orders", "type": "topic"}, {"name": "dice", "type": "x-random"}],
-            "queues": [{"name": "grüße", "arguments": {"x-max-length": 9}}, {"name": "rest", "arguments": []}, {"name": "log", "type": "stream"},
-                       {"name": "grüße", "vhost": "shop"}],
+            "queues": [{"name": "grüße", "arguments": {"x-max-length": 9}}, {"name": "rest", "arguments": []},
+                       {"name": "log", "type": "stream"}, {"name": "grüße", "vhost": "shop"}],
             "bindings": [binding("orders", "grüße", "eu.#"), binding("amq.fanout", "rest"), binding("dice", "rest"),
                          binding("amq.match", "grüße", vhost="shop", arguments={"size": 3})],
             "policies": [{"name": "low", "pattern": "^gr", "definition": {"message-ttl": 0}},

@@ -78,7 +78,8 @@ def the_client_hangs_up_first() -> None:
 
 
 def a_client_gets_back_what_it_held_at_a_dead_manager() -> None:
-    with channel_at(cluster.url(0)) as dying, channel_at(cluster.url(1)) as b, channel_at(cluster.url(2)) as c, ThreadPoolExecutor() as pool:
+    with (channel_at(cluster.url(0)) as dying, channel_at(cluster.url(1)) as b, channel_at(cluster.url(2)) as c,
+          ThreadPoolExecutor() as pool):
         dying.queue_declare(mine := fresh(), exclusive=True)
         Inbox(dying, alone := declare(dying), exclusive=True)
         Inbox(dying, single := declare(dying, single_active_consumer=True))

@@ -2,6 +2,7 @@
 import contextlib
 import datetime
 import decimal
+import sys
 import time
 from collections.abc import Callable
 
@@ -22,7 +23,7 @@ def case(body: Callable[..., None]) -> None:
         with contextlib.ExitStack() as stack:
             body(*(stack.enter_context(channel_at(url)) for url in URLS[:body.__code__.co_argcount]))
     run.__name__ = body.__name__
-    CASES.append(run)
+    sys.modules[body.__module__].CASES.append(run)
 
 
 def own_headers(properties: pika.BasicProperties) -> dict:

@@ -3,12 +3,15 @@ import contextlib
 import itertools
 import time
 from collections import Counter
+from collections.abc import Callable
 
 import pika
 
 from doors import Inbox, await_count, count, declare, drain, fresh, publish, refused
 from operator_tools import expect
 from protocol_cases import case, own_headers
+
+CASES: list[Callable[[], None]] = []
 
 
 def dying_into(channel, target: str, **arguments: object) -> str:

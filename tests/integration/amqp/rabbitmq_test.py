@@ -9,7 +9,7 @@ from pathlib import Path
 from rabbitmq import rabbitmq, url_of, use_current_celery
 import celery_cases
 import protocol_cases
-import queue_cases  # noqa: F401  (it adds to the cases)
+import queue_cases
 from cases import run_cases
 from doors import Doors
 
@@ -30,7 +30,8 @@ def cases_at(name: str, urls: list[str]) -> list[Callable[[], None]]:
             for case in cases:
                 case()
 
-    return [*(named(case.__name__, case) for case in protocol_cases.CASES if name != "rabbitmq" or case.__name__ not in STRICTER),
+    return [*(named(case.__name__, case) for case in protocol_cases.CASES + queue_cases.CASES
+              if name != "rabbitmq" or case.__name__ not in STRICTER),
             named("celery_with_classic_queues", lambda: celery("classic", celery_cases.CASES)),
             named("celery_with_quorum_queues", lambda: celery("quorum", celery_cases.QUORUM_CASES))]
 
