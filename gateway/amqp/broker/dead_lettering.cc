@@ -154,7 +154,11 @@ void DeadLettering::discard(const std::shared_ptr<Batch>& batch) {
   if (!batch->trouble.ok()) warn(*batch, batch->trouble);
   const auto next = [this, batch] {
     batch->dead.clear();
-    loop_.call_after(batch->trouble.ok() ? Duration(0) : kRestAfterTrouble,
+    // Letters that wait for a route must not hold up the others, so they rest only once in each search.
+    const bool has_more = !batch->job.dead.empty() || batch->job.cursor;
+    const bool goes_on =
+        batch->trouble.ok() || (batch->trouble.code() == ErrorCode::kNotFound && has_more);
+    loop_.call_after(goes_on ? Duration(0) : kRestAfterTrouble,
                      gate_.on_loop([this, &job = batch->job] { start_next_batch(job); }));
   };
   if (batch->to_discard.empty()) return next();
