@@ -23,6 +23,10 @@ RUNS = int(os.environ.get("BATON_RUNS", 3))
 PAUSE_MAX = 10
 
 
+def new_folder() -> Path:
+    return Path(tempfile.mkdtemp(dir=baton.folder))
+
+
 def compare(title: str, measure: Callable[[str], float]) -> None:
     runs = [[measure(system) for system in urls] for _ in range(RUNS)]
     print(f"{title}:", ", ".join(f"{name} {statistics.median(own):,.2f}" for name, own in zip(urls, zip(*runs))), flush=True)
@@ -40,8 +44,7 @@ def gets_per_second(system: str, size: int = 2000) -> float:
 
 def tasks_per_second(system: str, queue_type: str, slots: int, size: int = 1000) -> float:
     url = urls[system][0]
-    with (tempfile.TemporaryDirectory() as folder, celery_cases.Worker(Path(folder), url, queue_type, slots=slots),
-          channel_at(url) as channel):
+    with celery_cases.Worker(new_folder(), url, queue_type, slots=slots), channel_at(url) as channel:
         inbox = Inbox(channel, results := declare(channel), auto_ack=True)
         began = time.monotonic()
         for number in range(size):
@@ -94,7 +97,7 @@ def worst_lateness(system: str) -> float:
 
 def pause(system: str, *flags: str) -> float:
     """The worker's node is killed while the worker has a backlog. At Baton, that manager has stored a third of it."""
-    with tempfile.TemporaryDirectory() as folder, channel_at(urls[system][0]) as channel:
+    with channel_at(urls[system][0]) as channel:
         answered: dict[str, float] = {}
         channel.basic_consume(results := declare(channel), auto_ack=True,
                               on_message_callback=lambda *got: answered.setdefault(got[2].correlation_id, time.monotonic()))
@@ -104,7 +107,7 @@ def pause(system: str, *flags: str) -> float:
                 for _ in range(200):
                     publish(door, "celery", "[[1, 1], {}, {}]", content_type="application/json", content_encoding="utf-8", reply_to=results,
                             correlation_id=(task := os.urandom(8).hex()), headers={"task": "celery_app.add", "id": task})
-        worker = celery_cases.Worker(Path(folder), ";".join(reversed(urls[system])))
+        worker = celery_cases.Worker(new_folder(), ";".join(reversed(urls[system])))
         worker.flags += flags
         with worker:
             await_events(channel, lambda: len(answered) >= 100, "the worker is at work")

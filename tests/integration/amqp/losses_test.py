@@ -1,11 +1,13 @@
 #!/usr/bin/python3
 """Nothing that was confirmed goes in silence, and a client keeps what it held when daemons come and go."""
+import contextlib
 import json
 import socket
 import time
 from concurrent.futures import ThreadPoolExecutor
 
 import amqp
+import pika
 
 from doors import Doors, Inbox, await_count, await_events, await_gone, channel_at, count, declare, door_of, drain, fresh, publish, refused
 from centers import run
@@ -121,6 +123,35 @@ def the_owner_of_a_queue_hears_that_it_was_cleared() -> None:
     await_condition(lambda: dropped().get("queue_deleted") == before + 3, PATIENCE, "its messages are counted")
 
 
+def a_manager_that_stops_finishes_its_commits() -> None:
+    def move() -> None:
+        with channel_at(cluster.url(2), confirms=False) as mover, contextlib.suppress(pika.exceptions.AMQPConnectionError):
+            mover.tx_select()
+            for method, _, body in mover.consume(source):
+                mover.basic_publish("", target, body)
+                mover.basic_ack(method.delivery_tag)
+                mover.tx_commit()
+
+    with channel_at(cluster.url()) as channel, ThreadPoolExecutor() as pool:
+        source, target = declare(channel), declare(channel)
+        cluster.produce(source, range(2000))
+        movers = [pool.submit(move) for _ in range(3)]
+        await_condition(lambda: count(channel, target) > 50, PATIENCE, "they are at work")
+        cluster.managers[2].terminate()
+        expect([mover.result() for mover in movers], [None] * 3)
+        expect(count(channel, source) + count(channel, target), 2000)
+    cluster.start()
+
+
+def the_count_of_a_declaration_in_a_loop_catches_up() -> None:
+    with channel_at(cluster.url()) as channel:
+        def declared() -> int:
+            return channel.queue_declare("again", auto_delete=True).method.message_count
+        expect({declared() for _ in range(20)}, {0})
+        publish(channel, "again", "m")
+        await_condition(declared, PATIENCE, "it counts again")
+
+
 def a_long_queue_drops_its_oldest_too() -> None:
     with channel_at(cluster.url()) as channel:
         queue = declare(channel, max_length=12_000)
@@ -134,4 +165,5 @@ with Doors() as cluster:
     run([every_drop_is_counted_by_its_reason, a_delayed_exchange_delays_only_its_own_queues, native_tasks_keep_their_order_across_managers,
          a_client_gets_back_what_it_held_at_a_dead_manager],
         slow=[the_client_hangs_up_first, a_binding_after_a_restart_of_the_center_holds_at_all_managers, a_long_queue_drops_its_oldest_too,
-              the_owner_of_a_queue_hears_that_it_was_cleared])
+              the_owner_of_a_queue_hears_that_it_was_cleared, a_manager_that_stops_finishes_its_commits,
+              the_count_of_a_declaration_in_a_loop_catches_up])

@@ -26,7 +26,7 @@ def cases_at(name: str, urls: list[str]) -> list[Callable[[], None]]:
         return run
 
     def celery(queue_type: str, cases: list[Callable[[], None]]) -> None:
-        with tempfile.TemporaryDirectory() as folder, celery_cases.Worker(Path(folder), urls[-1], queue_type, caller_url=urls[0]):
+        with celery_cases.Worker(Path(tempfile.mkdtemp(dir=one.folder)), urls[-1], queue_type, caller_url=urls[0]):
             for case in cases:
                 case()
 

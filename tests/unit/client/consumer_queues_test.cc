@@ -401,5 +401,18 @@ TEST_CASE("a consumer without room names all its queues again on a new connectio
   for (const auto& [queue, demand] : demands(world.manager(), 2)) CHECK(total(demand) == 0);
 }
 
+TEST_CASE("a single handler waits a moment for an earlier grant") {
+  ConsumerWorld world;
+  world.start_attached(options_of({"mail"}, 1));
+  demands(world.manager(), 1);
+  deliver(world.greeted, 1, {{2, 72, "second", 1}});
+  world.run_for(50ms);
+  CHECK(world.handler.claims.empty());
+  const bool it_comes = GENERATE(true, false);
+  if (it_comes) deliver(world.greeted, 1, {{1, 71, "first", 1}});
+  world.await_claims(1);
+  CHECK(world.claim(0).delivery().payload == (it_comes ? "first" : "second"));
+}
+
 }  // namespace
 }  // namespace baton::client
