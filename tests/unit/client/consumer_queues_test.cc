@@ -189,7 +189,7 @@ TEST_CASE("after a reconnect all lines are reopened, with the held claims subtra
   CHECK(world.handler.superseded.empty());
 }
 
-TEST_CASE("with every slot held no line is opened, and all of them are once an answer comes") {
+TEST_CASE("with every slot held the lines are opened without credit, which an answer then brings") {
   ConsumerWorld world;
   world.start_attached(options_of({"mail", "bulk"}, 1));
   demands(world.manager(), 2);
@@ -197,12 +197,10 @@ TEST_CASE("with every slot held no line is opened, and all of them are once an a
   world.await_claims(1);
   world.manager().drop_connections();
   attach(world.manager(), {71});
-  world.run_for(1s);
-  CHECK_FALSE(world.manager().has(v1::DEMAND));
+  for (const auto& [queue, demand] : demands(world.manager(), 2)) CHECK(total(demand) == 0);
 
   world.claim().ack();
-  answer_operation(world.manager());
-  for (const auto& [queue, demand] : demands(world.manager(), 2)) CHECK(total(demand) == 1);
+  CHECK(answer_operation(world.manager()).wants_next());
 }
 
 TEST_CASE("a temporarily refused line is reopened under a higher number; the others continue") {
@@ -389,16 +387,6 @@ TEST_CASE("a consumer names 1 to 64 queues, each once, and one when it waits for
   CHECK(refusal(one).message() == "waiting for one task requires exactly one queue");
   one.queues.pop_back();
   CHECK(refusal(one).ok());
-}
-
-TEST_CASE("a consumer without room names all its queues again on a new connection") {
-  ConsumerWorld world;
-  world.start_attached(options_of({"mail", "bulk"}, 1));
-  deliver(world.greeted, 1, {{1, 71, "a letter", line(demands(world.manager(), 2).at("mail"))}});
-  world.await_claims(1);
-  world.manager().drop_connections();
-  TurnLedger(world.manager()).attach();
-  for (const auto& [queue, demand] : demands(world.manager(), 2)) CHECK(total(demand) == 0);
 }
 
 TEST_CASE("a single handler waits a moment for an earlier grant") {
