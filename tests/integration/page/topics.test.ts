@@ -126,7 +126,7 @@ suite("topics on the page", () => {
     page.on("request", (request) => steps.push(...(request.url().match(/tasks(?=\?)|seek$|actions$/) ?? [])));
     await fillIn(page, { "New position": "first" }, "Yes, seek");
     await isTold(page, "was moved.");
-    assert.deepEqual(steps, ["tasks", "seek", "actions", "actions"]);
+    assert.deepEqual(steps, ["seek"]);
     await until("only the replay is left", async () => {
       const { dead, held, ready, blocked } = await cluster.queue("rate");
       return dead + held === 0 && ready === 1 && blocked === 2;
