@@ -99,7 +99,7 @@ def B1_what_is_no_frame_or_does_not_parse():
             def SerializeToString(bytes_sent=metadata):
                 return bytes_sent
         expect_refused(refusal(connect().ask, broker.PRODUCE, Raw, broker.PRODUCED, broker.Produced), "metadata is no")
-    too_long = broker.Produce(queue="q" * 70000, length=[1])
+    too_long = broker.Produce(queue="q" * 270_000, length=[1])
     expect_refused(refusal(connect().ask, broker.PRODUCE, too_long, broker.PRODUCED, broker.Produced, b"x"), "metadata",
                    "TOO_LARGE")
 
