@@ -165,6 +165,7 @@ bool CreatedReporter::merge(const ReportRun& run) {
   if (runs_.empty()) return false;
   ReportRun& last = runs_.back();
   if (last.first < sent_ || !continues(last, run)) return false;
+  if (last.count + run.count > options_.batch_tasks_max) return false;
   join_payload_bytes(last, run);
   last.count += run.count;
   last.crc_last = run.crc_last;

@@ -53,6 +53,7 @@ void CreatedSender::keep(LogStore& log, Epoch epoch, Offset end, bool ledger_for
   ++turn_;
   ++opens_;
   keeps_ = true;
+  one_by_one_ = false;
   ledger_forgot_ = ledger_forgot;
   log_ = &log;
   epoch_ = epoch;
@@ -71,6 +72,17 @@ void CreatedSender::registered(Offset created_hi) {
 void CreatedSender::channel_closed() {
   ++turn_;
   if (reporter_) reporter_->stop();
+}
+
+bool CreatedSender::retry_one_by_one() {
+  if (std::exchange(one_by_one_, true)) return false;
+  ++opens_;
+  const Offset created_hi = reporter_->created_hi();
+  reporter_ = std::make_unique<CreatedReporter>(
+      reporter_->stored_end(),
+      CreatedReporter::Options{.batch_tasks_max = 1, .ledger_forgot = ledger_forgot_});
+  registered(created_hi);
+  return true;
 }
 
 Status CreatedSender::check_options(const TaskOptions& options) const {

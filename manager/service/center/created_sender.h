@@ -47,6 +47,10 @@ class CreatedSender {
   void keep(LogStore& log, Epoch epoch, Offset end, bool ledger_forgot);
   void registered(Offset created_hi);
   void channel_closed();
+  // Sends the unreported tasks again, each in a report of its own, because the ledger refuses a
+  // report as a whole. Returns false if that was already tried since open().
+  // REQUIRES: nothing is appended to the log.
+  bool retry_one_by_one();
 
   // Queues a durable run of the open log. REQUIRES: see CreatedReporter::stored().
   void stored(ReportRun&& run);
@@ -81,6 +85,7 @@ class CreatedSender {
   Epoch epoch_;
   bool ledger_forgot_ = false;
   bool keeps_ = false;
+  bool one_by_one_ = false;
   std::unique_ptr<CreatedReporter> reporter_;
   std::uint64_t opens_ = 0;       // Incremented to invalidate a pending scan.
   std::uint64_t turn_ = 0;        // Incremented to invalidate pending callbacks.

@@ -84,8 +84,10 @@ CreatedSender& SealedShards::open_sender(LogStore& log, Epoch epoch) {
   if (sender == nullptr) {
     CreatedSender::Events events;
     events.on_reported = [](ShardId, Offset, const std::vector<LedgerVerdict>&) {};
-    // The ledger refuses these tasks if the shard was sealed at a lower offset.
+    // A copy of this directory may have sealed the shard at a lower offset. The ledger then takes
+    // only the tasks below that offset.
     events.on_stuck = [this, &log] {
+      if (senders_.at(log.shard())->retry_one_by_one()) return;
       give_up(log, Status(ErrorCode::kConflict, "the center refuses these tasks"));
     };
     events.on_failed = [this, &log](const Status& status) { give_up(log, status); };
