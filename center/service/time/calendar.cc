@@ -37,8 +37,11 @@ WallTime Calendar::decide() const {
     return manager.online && (beat == nullptr || beat->wall == WallTime());
   };
   if (host_.is_one_of_several() &&
-      (middle.managers == 0 || std::ranges::any_of(host_.ledger().managers(), is_awaited)))
-    return known;
+      (middle.managers == 0 || std::ranges::any_of(host_.ledger().managers(), is_awaited))) {
+    // A monotonic clock that runs fast carries `known` a little ahead of the wall clocks.
+    const bool is_near = Millis(known.ms - middle.low.ms) <= ManagerLiveness::kClocksAgreeWithin;
+    return is_near ? std::min(known, middle.low) : known;
+  }
   // After a reboot `known` rests on the same clock. Holding the calendar misdates the first entries,
   // so that is done only if a task or a pause would be released.
   WallTime trusted = known;
