@@ -114,6 +114,9 @@ def pause(system: str, *flags: str) -> float:
             (baton.managers[2] if system == "Baton" else rabbit.processes[-1]).kill()
             await_events(channel, lambda: len(answered) >= 500 or time.monotonic() > max(answered.values()) + PAUSE_MAX, "it goes on")
             answered["the end"] = time.monotonic()
+            if system == "RabbitMQ" and not worker.alive():  # At Baton, this fails the run.
+                worker.expect_exit(1)
+                print("  the worker at RabbitMQ gave up:", worker.said().strip().splitlines()[-1], flush=True)
         channel.queue_delete("celery")
     baton.start() if system == "Baton" else (rabbit.start_node(2), rabbit.await_joined(2))
     return max(later - earlier for earlier, later in itertools.pairwise(answered.values()))
