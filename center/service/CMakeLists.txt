@@ -41,8 +41,8 @@ add_library(baton_center_service STATIC
   replicas/history_check.cc
   replicas/outage_clock.cc
   replicas/replica.cc
-  replicas/roster_keeper.cc
-  replicas/roster_plan.cc
+  replicas/configuration_keeper.cc
+  replicas/configuration_plan.cc
   shards/copy_plan.cc
   shards/shard_service.cc
   shards/shard_states.cc

@@ -53,9 +53,9 @@ Status CenterDirectory::found_alone(ClusterId cluster, FeatureLevel level) {
 }
 
 // The seat counts only once the identity has the cluster.
-Status CenterDirectory::take_seat(ClusterId cluster, const std::string& name, MemberId id,
-                                  const Roster& first) {
-  BATON_RETURN_IF_ERROR(baton::take_seat(*store_, GroupLog::kLog, id, first));
+Status CenterDirectory::become_member(ClusterId cluster, const std::string& name, MemberId id,
+                                      const Configuration& first) {
+  BATON_RETURN_IF_ERROR(baton::become_member(*store_, GroupLog::kLog, id, first));
   Identity joined = identity();
   joined.cluster = cluster;
   return save_as_member(std::move(joined), name);

@@ -11,7 +11,7 @@
 #include <string>
 
 #include "common/compat/feature_level.h"
-#include "common/raft/roster.h"
+#include "common/raft/configuration.h"
 #include "common/storage/data_dir.h"
 
 namespace baton::center {
@@ -35,8 +35,9 @@ class CenterDirectory {
 
   // Begins a cluster that has no other centers. Call it before open_store().
   Status found_alone(ClusterId cluster, FeatureLevel level);
-  // Makes the empty directory that of a member. A founder gives the first roster.
-  Status take_seat(ClusterId cluster, const std::string& name, MemberId id, const Roster& first);
+  // Makes the empty directory that of a member. A founder gives the first configuration.
+  Status become_member(ClusterId cluster, const std::string& name, MemberId id,
+                       const Configuration& first);
   // Call it before other centers may count on this one's log. Raises the level to the newest.
   Status become_known(const std::string& name);
   Status raise_level(FeatureLevel level) { return directory_->raise_level(*store_, level); }

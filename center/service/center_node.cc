@@ -148,7 +148,8 @@ Status CenterNode::open_replica() {
     return ChannelServer::Whereabouts{
         directory_->identity().cluster,
         group == nullptr || group->leads() ? "" : group->leader_name(),
-        replica_->fellows().addresses(), group == nullptr ? 0 : group->roster().voters().size()};
+        replica_->fellows().addresses(),
+        group == nullptr ? 0 : group->configuration().voters().size()};
   });
   return replica_->open(channels_->outbox());
 }

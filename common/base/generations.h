@@ -42,7 +42,7 @@ constexpr bool predates(Token token, Generation generation) {
 }
 
 // The member ids of a shard's copies. The ledger gives out all but the first, and they lie above every
-// version of a roster, so that none is taken for that of a removed member.
+// version of a configuration, so that none is taken for that of a removed member.
 inline constexpr std::uint64_t kOwnersCopy = 1;
 inline constexpr std::uint64_t kGivenMemberIds = std::uint64_t{1} << 62;
 

@@ -180,7 +180,7 @@ void GroupLog::save_snapshot(Lsn index, std::unique_ptr<SnapshotSource> source,
                              std::function<void(Status)> done) {
   BATON_CHECK(index > snapshots_.place().index && index <= applied_);
   // A newcomer must not replay across a snapshot that no mark announces.
-  const bool cut_all = group_->store().roster_at(index).members.size() == 1;
+  const bool cut_all = group_->store().configuration_at(index).members.size() == 1;
   const auto cut = [this, cut_all](const SnapshotPlace& place, KvBatch changes,
                                    BatchLog::Done cut_done) {
     group_->compact(place.index, place.chain, cut_all, std::move(changes), std::move(cut_done));
@@ -194,11 +194,12 @@ void GroupLog::save_snapshot(Lsn index, std::unique_ptr<SnapshotSource> source,
       });
 }
 
-Status GroupLog::adopt(LogPosition snapshot, std::uint32_t chain, const Roster& roster) {
+Status GroupLog::adopt(LogPosition snapshot, std::uint32_t chain,
+                       const Configuration& configuration) {
   const SnapshotPlace place{snapshot.index, chain};
   KvBatch changes;
   put_snapshot_place(place, changes);
-  BATON_RETURN_IF_ERROR(group_->skip_to(snapshot, chain, roster, std::move(changes)));
+  BATON_RETURN_IF_ERROR(group_->skip_to(snapshot, chain, configuration, std::move(changes)));
   applying_ = false;
   applied_ = counted_ = snapshot.index;
   bytes_since_snapshot_ = 0;

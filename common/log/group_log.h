@@ -52,8 +52,8 @@ class GroupLog final : public ReplicatedLog {
   [[nodiscard]] bool is_leader() const override { return announced_; }
   [[nodiscard]] bool has_rivals() const override { return !group_->is_sole_voter(); }
   [[nodiscard]] bool is_shared() const override {
-    return group_->store().roster_at(applied_).members.size() != 1 ||
-           group_->roster().members.size() != 1;
+    return group_->store().configuration_at(applied_).members.size() != 1 ||
+           group_->configuration().members.size() != 1;
   }
   [[nodiscard]] Term term() const override { return group_->term(); }
   [[nodiscard]] Lsn last_index() const override { return group_->usable(); }
@@ -64,7 +64,7 @@ class GroupLog final : public ReplicatedLog {
   void save_snapshot(Lsn index, std::unique_ptr<SnapshotSource> source,
                      std::function<void(Status)> done) override;
 
-  // For changes of the roster, and to see the others. Entries go through propose().
+  // For changes of the configuration, and to see the others. Entries go through propose().
   [[nodiscard]] RaftGroup& group() { return *group_; }
   // `on_change` is called whenever the group may have changed, after the events.
   void set_on_change(Closure on_change) { on_change_ = std::move(on_change); }
@@ -73,7 +73,7 @@ class GroupLog final : public ReplicatedLog {
   // Replaces the log by another member's snapshot, which must be durable at snapshots().path_of(). No
   // events follow before the next start(). Fails as RaftGroup::skip_to() does. Blocks.
   // REQUIRES: no snapshot is being saved.
-  Status adopt(LogPosition snapshot, std::uint32_t chain, const Roster& roster);
+  Status adopt(LogPosition snapshot, std::uint32_t chain, const Configuration& configuration);
 
  private:
   struct Proposal {

@@ -8,7 +8,7 @@ add_library(baton_raft STATIC
   raft_group_lead.cc
   raft_mesh.cc
   raft_store.cc
-  roster.cc)
+  configuration.cc)
 add_library(baton::raft ALIAS baton_raft)
 target_include_directories(baton_raft PUBLIC "${PROJECT_SOURCE_DIR}")
 target_link_libraries(baton_raft PUBLIC baton::base baton::net baton::proto baton::storage PRIVATE baton::c_raft baton::warnings)

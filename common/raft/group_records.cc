@@ -6,20 +6,20 @@
 
 namespace baton {
 
-void put_seat(std::uint32_t log, const Seat& seat, KvBatch& changes) {
+void put_hard_state(std::uint32_t log, const HardState& hard_state, KvBatch& changes) {
   std::string body;
   ByteWriter out(body);
-  out.u64(seat.self.value());
-  out.u64(seat.voted_in.value());
-  out.u64(seat.voted_for.value());
-  out.u8(seat.doubtful ? 1 : 0);
+  out.u64(hard_state.self.value());
+  out.u64(hard_state.voted_in.value());
+  out.u64(hard_state.voted_for.value());
+  out.u8(hard_state.doubtful ? 1 : 0);
   put_log_record(log, 'v', body, changes);
 }
 
 void put_group_base(std::uint32_t log, const GroupBase& base, KvBatch& changes) {
   std::string body;
   ByteWriter out(body);
-  out.sized(encode_roster(base.roster));
+  out.sized(encode_configuration(base.configuration));
   out.varint(base.terms.size());
   for (const auto& [first, term] : base.terms) {
     out.u64(first.value());
@@ -33,12 +33,12 @@ Result<std::optional<GroupRecords>> read_group_records(const KvStore& store, std
   int found = 0;
   BATON_RETURN_IF_ERROR(read_log_record(store, log, 'v', [&](ByteReader& in) {
     ++found;
-    records.seat = {MemberId(in.u64()), Term(in.u64()), MemberId(in.u64()), in.u8() != 0};
+    records.hard_state = {MemberId(in.u64()), Term(in.u64()), MemberId(in.u64()), in.u8() != 0};
   }));
-  std::string roster;
+  std::string configuration;
   BATON_RETURN_IF_ERROR(read_log_record(store, log, 'b', [&](ByteReader& in) {
     ++found;
-    roster = in.sized();
+    configuration = in.sized();
     records.base.terms.clear();
     for (std::uint64_t left = in.varint(); left > 0 && in.ok(); --left) {
       const Lsn first(in.u64());
@@ -50,7 +50,7 @@ Result<std::optional<GroupRecords>> read_group_records(const KvStore& store, std
     return Status(ErrorCode::kDataLoss,
                   "log " + std::to_string(log) + " has lost a bookkeeping record of its group");
   }
-  BATON_ASSIGN_OR_RETURN(records.base.roster, decode_roster(roster));
+  BATON_ASSIGN_OR_RETURN(records.base.configuration, decode_configuration(configuration));
   return std::optional(std::move(records));
 }
 
@@ -62,10 +62,10 @@ Status for_each_group(const KvStore& store, const std::function<void(std::uint32
   return for_each_log_record(store, "v", visit);
 }
 
-Status take_seat(KvStore& store, std::uint32_t log, MemberId self, const Roster& first) {
+Status become_member(KvStore& store, std::uint32_t log, MemberId self, const Configuration& first) {
   KvBatch changes;
-  put_seat(log, {.self = self}, changes);
-  put_group_base(log, {.roster = first}, changes);
+  put_hard_state(log, {.self = self}, changes);
+  put_group_base(log, {.configuration = first}, changes);
   return store.write(changes);
 }
 

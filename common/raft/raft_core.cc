@@ -176,27 +176,27 @@ void RaftCore::forget(Lsn committed, MonoTime now) {
 void RaftCore::on_ask_vote(MemberId from, const AskVote& ask, MonoTime now) {
   raft_message message = message_of(RAFT_REQUEST_VOTE);
   message.request_vote = {2,
-                          (ask.trial ? term().next() : term()).value(),
+                          (ask.pre_vote ? term().next() : term()).value(),
                           from.value(),
                           to_raft(ask.last.index),
                           ask.last.term.value(),
                           true,
-                          ask.trial};
+                          ask.pre_vote};
   receive(from, message, now);
 }
 
 void RaftCore::on_vote(MemberId from, const Vote& vote, MonoTime now) {
   // In any other state C-Raft reads what only a candidate has.
   if (raft_state(raft_.get()) != RAFT_CANDIDATE ||
-      vote.term != (vote.trial ? term().next() : term()))
+      vote.term != (vote.pre_vote ? term().next() : term()))
     return;
-  if (vote.trial != raft_->candidate_state.in_pre_vote) return;
+  if (vote.pre_vote != raft_->candidate_state.in_pre_vote) return;
   raft_message message = message_of(RAFT_REQUEST_VOTE_RESULT);
-  message.request_vote_result = {2, vote.term.value(), vote.granted, vote.trial, 0, 0};
+  message.request_vote_result = {2, vote.term.value(), vote.granted, vote.pre_vote, 0, 0};
   receive(from, message, now);
 }
 
-void RaftCore::on_take_over(MemberId from, LogPosition last, MonoTime now) {
+void RaftCore::on_timeout_now(MemberId from, LogPosition last, MonoTime now) {
   raft_message message = message_of(RAFT_TIMEOUT_NOW);
   message.timeout_now = {0, term().value(), to_raft(last.index), last.term.value()};
   receive(from, message, now);

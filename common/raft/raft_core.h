@@ -14,7 +14,7 @@
 #include <vector>
 
 #include "common/base/time.h"
-#include "common/raft/roster.h"
+#include "common/raft/configuration.h"
 
 struct raft;          // NOLINT(readability-identifier-naming)
 struct raft_event;    // NOLINT(readability-identifier-naming)
@@ -38,12 +38,12 @@ class RaftCore {
 
   struct AskVote {
     LogPosition last;
-    bool trial = false;
+    bool pre_vote = false;
   };
   struct Vote {
     Term term;
     bool granted = false;
-    bool trial = false;
+    bool pre_vote = false;
   };
   struct Ack {
     Lsn stored;
@@ -61,7 +61,7 @@ class RaftCore {
   [[nodiscard]] Term term() const;
   [[nodiscard]] MemberId voted_for() const;
   [[nodiscard]] bool leads() const;
-  // Returns true while it asks for votes, and not just for trial votes.
+  // Returns true while it asks for votes, and not just for pre_vote votes.
   [[nodiscard]] bool stands() const;
   // May fall at a follower.
   [[nodiscard]] Lsn commit() const;
@@ -84,7 +84,7 @@ class RaftCore {
   // Messages from others. REQUIRES: the sender is in this term, but for on_vote().
   void on_ask_vote(MemberId from, const AskVote& ask, MonoTime now);
   void on_vote(MemberId from, const Vote& vote, MonoTime now);
-  void on_take_over(MemberId from, LogPosition last, MonoTime now);
+  void on_timeout_now(MemberId from, LogPosition last, MonoTime now);
   // Returns nothing if the log lacks `prev`. Otherwise returns the index from which the entries are
   // new: they replace whatever the log has there. REQUIRES: it does not lead, and `prev` does not
   // precede or contradict a committed entry.

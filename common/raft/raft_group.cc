@@ -33,7 +33,7 @@ RaftGroup::RaftGroup(Loop& loop, Random random, Options options, std::unique_ptr
       mesh_(options_.mesh),
       store_(std::move(store)),
       opened_in_(store_->term()),
-      term_is_unused_(!store_->is_seated()),
+      term_is_unused_(!store_->has_group_records()),
       waits_(options_.waits && is_sole_voter()),
       trusts_tail_(options_.trust_tail),
       commit_(leads_alone() ? store_->last().index : options_.store.snapshot) {}
@@ -48,32 +48,34 @@ void RaftGroup::start(Events events) {
   store_->start({.on_progress = [this] { on_store_progress(); },
                  .on_failed = [this](const Status& status) { fail(status); }});
   if (mesh_ != nullptr) mesh_->attach(options_.store.batches.log, *this);
-  const bool alone = roster().members.size() == 1 && is_sole_voter();
-  if (options_.restored > roster().generation() && !alone) secede();
+  const bool alone = configuration().members.size() == 1 && is_sole_voter();
+  if (options_.restored > configuration().generation() && !alone) secede();
   refresh_core();
   notify_later();
 }
 
 void RaftGroup::secede() {
-  const Member* listed = roster().find(self());
+  const Member* listed = configuration().find(self());
   Member own = listed != nullptr ? *listed : Member{self(), {}, {}, options_.directory};
   own.name = options_.store.name;
   own.voter = true;
   store_->set_vote(term().next(), self());
   if (options_.restored_to && options_.restored_to < store_->last().index)
     store_->cut(options_.restored_to);
-  store_->append(BatchKind::kRoster, encode_roster({next_version(options_.restored), {own}}));
+  store_->append(BatchKind::kConfiguration,
+                 encode_configuration({next_version(options_.restored), {own}}));
 }
 
 std::uint64_t RaftGroup::next_version(Generation generation) const {
-  return public_index(std::max(generation, roster().generation()), store_->last().index.next());
+  return public_index(std::max(generation, configuration().generation()),
+                      store_->last().index.next());
 }
 
 bool RaftGroup::is_sole_voter() const {
   return std::ranges::all_of(
-             roster().members,
+             configuration().members,
              [this](const Member& member) { return member.voter == (member.id == self()); }) &&
-         roster().votes(self());
+         configuration().votes(self());
 }
 
 std::string RaftGroup::leader_name() const {
@@ -97,8 +99,8 @@ Duration RaftGroup::election_timeout() const {
 // C-Raft lets only a voter vote, but a member may be promoted without knowing it yet. So each counts
 // itself, and calls an election only if it really is a voter. One that must not lead gets company.
 std::vector<MemberId> RaftGroup::voters_for_core() const {
-  std::vector<MemberId> voters = roster().voters();
-  if (!roster().votes(self())) voters.push_back(self());
+  std::vector<MemberId> voters = configuration().voters();
+  if (!configuration().votes(self())) voters.push_back(self());
   if (voters.size() == 1 && !leads_alone()) voters.push_back(kPhantom);
   return voters;
 }
@@ -109,7 +111,7 @@ void RaftGroup::refresh_core() {
   if (voters == core_voters_) return;
   // A sole voter begins a generation, so that entry is committed. Those whom it drops must not cut it.
   commit_ = std::max(commit_, store_->generation_start());
-  // C-Raft would lead in the old term, in which a standby may have entries that this log has lost.
+  // C-Raft would lead in the old term, in which a learner may have entries that this log has lost.
   if (leads_alone() && !std::exchange(term_is_unused_, false))
     store_->set_vote(term().next(), self());
   RaftCore::Start start{self(),
@@ -172,14 +174,14 @@ void RaftGroup::compact(Lsn index, std::uint32_t chain, bool cut_all, KvBatch ch
 
 // ---- the others ----
 
-// A follower's roster may be old, so it also listens to those whom it does not know yet, and to
+// A follower's configuration may be old, so it also listens to those whom it does not know yet, and to
 // a leader that has taken another name since.
 bool RaftGroup::is_outsider(MemberId id, const std::string& name, bool appends) const {
   if (!id || id == self() || id >= kPhantom) return true;
-  if (const Member* member = roster().find(id))
+  if (const Member* member = configuration().find(id))
     return member->name != name && (leads() || !appends);
-  return leads() || committed_roster().has_removed(id) ||
-         (fellows_.size() >= 4 * Roster::kMembersMax && !fellows_.contains(id));
+  return leads() || committed_configuration().has_removed(id) ||
+         (fellows_.size() >= 4 * Configuration::kMembersMax && !fellows_.contains(id));
 }
 
 void RaftGroup::on_message(const std::string& sender, const v1::RaftMessage& message,
@@ -195,7 +197,7 @@ void RaftGroup::on_message(const std::string& sender, const v1::RaftMessage& mes
   fellow.name = sender;
   fellow.term = std::max(fellow.term, sent_in);
   fellow.held = std::max(fellow.held, Lsn(message.held()));
-  if (message.has_standing()) on_standing(fellow, message);
+  if (message.has_log_status()) on_log_status(fellow, message);
   if (sent_in > term()) {
     core_->see_term(sent_in, now());
     settle();
@@ -204,19 +206,19 @@ void RaftGroup::on_message(const std::string& sender, const v1::RaftMessage& mes
 
   if (sent_in < term()) {
     if (message.has_append()) answer(from, Lsn(), /*rejected=*/true);  // which tells the term
-    if (message.has_vote()) tell_standing(from);
+    if (message.has_vote()) tell_log_status(from);
   } else if (message.has_append()) {
     on_append(from, message.append(), batches);
   } else if (message.has_appended()) {
     on_appended(from, message.appended());
   } else if (message.has_vote()) {
     on_vote(from, message.vote());
-  } else if (message.has_take_over() && may_campaign()) {
-    const v1::RaftTakeOver& order = message.take_over();
-    core_->on_take_over(from, {Term(order.last_term()), Lsn(order.last_index())}, now());
+  } else if (message.has_timeout_now() && may_campaign()) {
+    const v1::RaftTimeoutNow& order = message.timeout_now();
+    core_->on_timeout_now(from, {Term(order.last_term()), Lsn(order.last_index())}, now());
   } else if (message.has_voted() && may_campaign()) {
     const v1::RaftVoted& voted = message.voted();
-    core_->on_vote(from, {Term(voted.term()), voted.granted(), voted.trial()}, now());
+    core_->on_vote(from, {Term(voted.term()), voted.granted(), voted.pre_vote()}, now());
   }
   if (failed_) return;
   settle();
@@ -224,9 +226,9 @@ void RaftGroup::on_message(const std::string& sender, const v1::RaftMessage& mes
 }
 
 void RaftGroup::on_reached(const std::string& name) {
-  const Member* member = roster().find(name);
+  const Member* member = configuration().find(name);
   if (failed_ || member == nullptr || member->id == self()) return;
-  tell_standing(member->id);
+  tell_log_status(member->id);
   if (!leads()) return;
   if (const auto found = lead_->followers.find(member->id); found != lead_->followers.end())
     go_back(member->id, found->second, found->second.next);
@@ -239,15 +241,16 @@ void RaftGroup::on_lost(const std::string& name) {
   notify();
 }
 
-void RaftGroup::on_beat() {
+void RaftGroup::on_heartbeat() {
   refresh_core();
   if (failed_ || !core_) return;
   if (leader_ && now() - leader_heard_at_ >= election_timeout()) leader_ = {};
   if (!leader()) {
-    for (const Member& member : roster().members) tell_standing(member.id);
-    // One that this older roster lacks may be doubtful, and wait for this member.
+    for (const Member& member : configuration().members) tell_log_status(member.id);
+    // One that this older configuration lacks may be doubtful, and wait for this member.
     for (auto& [id, fellow] : fellows_) {
-      if (std::exchange(fellow.has_told, false) && roster().find(id) == nullptr) tell_standing(id);
+      if (std::exchange(fellow.has_told, false) && configuration().find(id) == nullptr)
+        tell_log_status(id);
     }
   }
   if (leader()) election_.reset();
@@ -269,7 +272,7 @@ void RaftGroup::send(MemberId to, v1::RaftMessage message, std::span<const Batch
     return;
   }
   Fellow& fellow = fellows_[to];
-  if (const Member* member = roster().find(to); member != nullptr && to != leader_)
+  if (const Member* member = configuration().find(to); member != nullptr && to != leader_)
     fellow.name = member->name;
   fellow.term_told = term();
   message.set_log(options_.store.batches.log);

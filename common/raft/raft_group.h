@@ -39,10 +39,10 @@ class RaftGroup final : private RaftMesh::Group {
     RaftMesh* mesh = nullptr;  // may be null for a group that stays alone
     bool trust_tail = false;   // The operator vouches for the log until it has met a leader.
     bool waits = false;        // It neither leads nor votes before stop_waiting().
-    // If this is above the roster's, the member drops all others, and goes on alone.
+    // If this is above the configuration's, the member drops all others, and goes on alone.
     Generation restored{};
     Lsn restored_to{};    // If set, it then also drops the entries after this one.
-    StoreId directory{};  // its own, for such a roster if it has never had one
+    StoreId directory{};  // its own, for such a configuration if it has never had one
     // Returns true for a data entry that is taken even without room.
     std::function<bool(const BatchPtr&)> frees_room{};
   };
@@ -62,8 +62,10 @@ class RaftGroup final : private RaftMesh::Group {
   [[nodiscard]] MemberId self() const { return store_->self(); }
   [[nodiscard]] Duration election_timeout() const;
   [[nodiscard]] Term term() const { return store_->term(); }
-  [[nodiscard]] const Roster& roster() const { return store_->roster(); }
-  [[nodiscard]] const Roster& committed_roster() const { return store_->roster_at(commit_); }
+  [[nodiscard]] const Configuration& configuration() const { return store_->configuration(); }
+  [[nodiscard]] const Configuration& committed_configuration() const {
+    return store_->configuration_at(commit_);
+  }
   [[nodiscard]] bool is_sole_voter() const;
   [[nodiscard]] bool leads() const { return lead_ != nullptr; }
   // The member that this one hears leading, and its name. Unset and empty if there is none.
@@ -86,7 +88,7 @@ class RaftGroup final : private RaftMesh::Group {
   [[nodiscard]] bool waits() const { return waits_; }
   void stop_waiting();
   // Its log is a copy from before the group grew: it votes again only when it has followed a leader.
-  void doubt_roster();
+  void doubt_configuration();
 
   // ---- A follower that is too far behind ----
 
@@ -95,7 +97,8 @@ class RaftGroup final : private RaftMesh::Group {
   // Returns ok if skip_to() may follow, retry_later, or conflict if the log has that entry by now.
   [[nodiscard]] Status check_skip(LogPosition snapshot) const;
   // See RaftStore.
-  Status skip_to(LogPosition snapshot, std::uint32_t chain, const Roster& roster, KvBatch changes);
+  Status skip_to(LogPosition snapshot, std::uint32_t chain, const Configuration& configuration,
+                 KvBatch changes);
   // The next three are for a member that fetches what it lacks in pieces.
   // Takes the entries after committed(), which are committed too. The segment ends at entry `end`.
   // Returns false if there is no leader, or they do not follow.
@@ -112,23 +115,23 @@ class RaftGroup final : private RaftMesh::Group {
   // ---- The leader. REQUIRES, but for the first two: leads(). ----
 
   // Returns true if it leads, and is not handing over.
-  [[nodiscard]] bool takes_entries() const { return leads() && !lead_->heir; }
-  // Returns true if it takes entries, and the last roster and an entry of this term are committed.
-  [[nodiscard]] bool may_change_roster() const;
+  [[nodiscard]] bool takes_entries() const { return leads() && !lead_->transferee; }
+  // Returns true if it takes entries, and the last configuration and an entry of this term are committed.
+  [[nodiscard]] bool may_change_configuration() const;
   // The entries up to this one are those of earlier leaders, and the barrier that commits them.
   [[nodiscard]] Lsn inherited() const { return lead_->inherited; }
-  // Returns the entry's index. REQUIRES: takes_entries(), and it is no roster.
+  // Returns the entry's index. REQUIRES: takes_entries(), and it is no configuration.
   Lsn append(BatchKind kind, std::string_view body = {}, std::uint32_t work = 1,
              bool end_mark = false);
-  // The version of the next roster, which is also the id of a member that it adds.
+  // The version of the next configuration, which is also the id of a member that it adds.
   [[nodiscard]] std::uint64_t next_version(Generation generation) const;
-  // REQUIRES: may_change_roster(); at most one voter comes or goes, and not this one.
-  void change_roster(const Roster& next, bool end_mark = false);
+  // REQUIRES: may_change_configuration(); at most one voter comes or goes, and not this one.
+  void change_configuration(const Configuration& next, bool end_mark = false);
 
-  // Asks the voters whether it still leads, and writes nothing. Once roll_answered() has reached the
+  // Asks the voters whether it still leads, and writes nothing. Once confirmed_read_request() has reached the
   // result, no other member had begun to lead at the time of this call.
-  std::uint64_t call_roll();
-  [[nodiscard]] std::uint64_t roll_answered() const;
+  std::uint64_t request_read_index();
+  [[nodiscard]] std::uint64_t confirmed_read_request() const;
 
   struct Progress {
     MemberState state = MemberState::kDown;
@@ -136,10 +139,10 @@ class RaftGroup final : private RaftMesh::Group {
   };
   [[nodiscard]] Progress progress_of(MemberId id) const;
   // Returns the other voter that is up and has stored most, if there is one.
-  [[nodiscard]] MemberId fittest_voter(
+  [[nodiscard]] MemberId best_transferee(
       const std::function<bool(const Member&)>& may_lead = {}) const;
   // Takes no entries until that voter has them all and leads, or some election timeouts have passed.
-  void hand_over(MemberId heir);
+  void transfer_leadership(MemberId transferee);
 
  private:
   // What another member has told since the open.
@@ -150,14 +153,14 @@ class RaftGroup final : private RaftMesh::Group {
     std::optional<LogPosition> last;
     Term first_term;        // that of its first standing
     Term term_told;         // to it
-    bool has_told = false;  // its standing, since the last beat without a leader
+    bool has_told = false;  // its standing, since the last heartbeat without a leader
   };
   struct Follower {
     Lsn next;
     Lsn match;
     std::uint64_t round = 1;
-    std::uint64_t roll_call = 0;  // the last that it has answered
-    bool probing = false;         // It gets no entries until it has accepted a heartbeat.
+    std::uint64_t read_request = 0;  // the last that it has answered
+    bool probing = false;            // It gets no entries until it has accepted a heartbeat.
     bool reading = false;
     bool doubtful = false;
     std::optional<MonoTime> heard_at;
@@ -168,12 +171,13 @@ class RaftGroup final : private RaftMesh::Group {
   struct Lead {
     Lsn inherited;
     std::map<MemberId, Follower> followers;
-    std::deque<std::pair<MonoTime, Lsn>> commits;  // at each beat; the first is about a second old
-    std::uint64_t roll_call = 0;
+    std::deque<std::pair<MonoTime, Lsn>>
+        commits;  // at each heartbeat; the first is about a second old
+    std::uint64_t read_request = 0;
     bool calls_roll = false;  // at the end of this turn
-    MemberId heir;
-    MonoTime heir_until{};
-    bool heir_urged = false;
+    MemberId transferee;
+    MonoTime transferee_until{};
+    bool transferee_urged = false;
     Lsn stored;  // when it last moved, or had nothing to do:
     MonoTime stored_at{};
   };
@@ -191,7 +195,7 @@ class RaftGroup final : private RaftMesh::Group {
                   std::span<const std::string_view> batches) override;
   void on_reached(const std::string& name) override;
   void on_lost(const std::string& name) override;
-  void on_beat() override;
+  void on_heartbeat() override;
 
   [[nodiscard]] MonoTime now() const { return mesh_ != nullptr ? mesh_->now() : loop_.now(); }
   [[nodiscard]] bool leads_alone() const { return !waits_ && is_sole_voter(); }
@@ -214,8 +218,8 @@ class RaftGroup final : private RaftMesh::Group {
   void pass_on(MemberId to, const RaftCore::AskVote& ask);
   void pass_on(MemberId to, const RaftCore::Vote& vote);
   void on_vote(MemberId from, const v1::RaftVote& vote);
-  void tell_standing(MemberId to);
-  void on_standing(Fellow& fellow, const v1::RaftMessage& message);
+  void tell_log_status(MemberId to);
+  void on_log_status(Fellow& fellow, const v1::RaftMessage& message);
 
   void on_append(MemberId from, const v1::RaftAppend& append,
                  std::span<const std::string_view> bytes);
@@ -236,7 +240,7 @@ class RaftGroup final : private RaftMesh::Group {
   void send_entries(MemberId id, Follower& follower, std::span<const BatchPtr> batches = {});
   void go_back(MemberId id, Follower& follower, Lsn next);
   void on_appended(MemberId from, const v1::RaftAppended& appended);
-  void urge_heir();
+  void urge_transferee();
 
   Loop& loop_;
   Random random_;
@@ -267,7 +271,7 @@ class RaftGroup final : private RaftMesh::Group {
   MemberId leader_;
   MonoTime leader_heard_at_{};
   std::uint64_t round_ = 0;
-  std::uint64_t roll_call_ = 0;
+  std::uint64_t read_request_ = 0;
   bool behind_ = false;
   bool needs_snapshot_ = false;
   Lsn keep_from_;

@@ -19,30 +19,32 @@ void RaftGroup::stop_waiting() {
   notify_later();
 }
 
-void RaftGroup::doubt_roster() { store_->set_doubtful(true); }
+void RaftGroup::doubt_configuration() { store_->set_doubtful(true); }
 
 // Once every voter has told where its log ends, the best of them has all that was committed.
 bool RaftGroup::may_elect(LogPosition last) const {
   if (waits_) return false;
   return !store_->doubtful() ||
-         (!roster().members.empty() && std::ranges::all_of(roster().voters(), [&](MemberId id) {
-           if (id == self()) return true;
-           const auto fellow = fellows_.find(id);
-           return fellow != fellows_.end() && fellow->second.last && fellow->second.last <= last;
-         }));
+         (!configuration().members.empty() &&
+          std::ranges::all_of(configuration().voters(), [&](MemberId id) {
+            if (id == self()) return true;
+            const auto fellow = fellows_.find(id);
+            return fellow != fellows_.end() && fellow->second.last && fellow->second.last <= last;
+          }));
 }
 
 bool RaftGroup::may_campaign() const {
-  return !leads() && roster().votes(self()) && core_voters_ == roster().voters() &&
+  return !leads() && configuration().votes(self()) && core_voters_ == configuration().voters() &&
          may_elect(store_->last());
 }
 
 // There is no need to wait for a leader that is known to be gone. The voters take turns, so that they
-// do not split the vote. If the leader lives, those who still hear it refuse the trial.
+// do not split the vote. If the leader lives, those who still hear it refuse the pre_vote.
 void RaftGroup::campaign_soon() {
   const auto is_ahead = [this](MemberId id) { return id < self() && id != leader_; };
-  const Duration turn = election_timeout() / RaftMesh::kBeatsPerTimeout;
-  const Duration delay = turn / 8 + turn * std::ranges::count_if(roster().voters(), is_ahead);
+  const Duration turn = election_timeout() / RaftMesh::kHeartbeatsPerTimeout;
+  const Duration delay =
+      turn / 8 + turn * std::ranges::count_if(configuration().voters(), is_ahead);
   loop_.cancel(campaign_timer_);
   campaign_timer_ = loop_.call_after(delay, [this, term = term()] {
     campaign_timer_ = 0;
@@ -66,7 +68,7 @@ void RaftGroup::campaign_if_due() {
   if (election_ && store_->is_recording()) election_->since = now();
   if (election_ && now() - election_->since < election_->patience) return;
   if (!core_->stands()) return core_->tick(now());
-  // C-Raft would go on raising its term without a trial.
+  // C-Raft would go on raising its term without a pre_vote.
   core_voters_.clear();
   refresh_core();
   if (may_campaign()) core_->campaign(now());
@@ -76,7 +78,7 @@ void RaftGroup::pass_on(MemberId to, const RaftCore::AskVote& ask) {
   v1::RaftMessage message;
   message.mutable_vote()->set_last_index(ask.last.index.value());
   message.mutable_vote()->set_last_term(ask.last.term.value());
-  message.mutable_vote()->set_trial(ask.trial);
+  message.mutable_vote()->set_pre_vote(ask.pre_vote);
   send(to, std::move(message));
 }
 
@@ -84,25 +86,25 @@ void RaftGroup::pass_on(MemberId to, const RaftCore::Vote& vote) {
   v1::RaftMessage message;
   message.mutable_voted()->set_term(vote.term.value());
   message.mutable_voted()->set_granted(vote.granted);
-  message.mutable_voted()->set_trial(vote.trial);
+  message.mutable_voted()->set_pre_vote(vote.pre_vote);
   send(to, std::move(message));
 }
 
 void RaftGroup::on_vote(MemberId from, const v1::RaftVote& vote) {
-  const RaftCore::AskVote ask{{Term(vote.last_term()), Lsn(vote.last_index())}, vote.trial()};
+  const RaftCore::AskVote ask{{Term(vote.last_term()), Lsn(vote.last_index())}, vote.pre_vote()};
   if (leader() || !may_elect(ask.last)) return;
   // It may also have lost a vote, but only of a term that the candidate had begun before.
   const auto had_begun = [this](const auto& fellow) { return fellow.second.first_term >= term(); };
-  if (store_->doubtful() && !ask.trial && std::ranges::any_of(fellows_, had_begun)) return;
+  if (store_->doubtful() && !ask.pre_vote && std::ranges::any_of(fellows_, had_begun)) return;
   core_->on_ask_vote(from, ask, now());
 }
 
-void RaftGroup::tell_standing(MemberId to) {
+void RaftGroup::tell_log_status(MemberId to) {
   if (to == self()) return;
   const Fellow& fellow = fellows_[to];
   const Lsn acknowledged = leads() ? progress_of(to).stored : Lsn();
   v1::RaftMessage message;
-  v1::RaftStanding& standing = *message.mutable_standing();
+  v1::RaftLogStatus& standing = *message.mutable_log_status();
   standing.set_last_index(store_->last().index.value());
   standing.set_last_term(store_->last().term.value());
   standing.set_your_term(fellow.term.value());
@@ -110,8 +112,8 @@ void RaftGroup::tell_standing(MemberId to) {
   send(to, std::move(message));
 }
 
-void RaftGroup::on_standing(Fellow& fellow, const v1::RaftMessage& message) {
-  const v1::RaftStanding& standing = message.standing();
+void RaftGroup::on_log_status(Fellow& fellow, const v1::RaftMessage& message) {
+  const v1::RaftLogStatus& standing = message.log_status();
   fellow.has_told = true;
   if (!fellow.last) fellow.first_term = Term(message.term());
   fellow.last = {Term(standing.last_term()), Lsn(standing.last_index())};

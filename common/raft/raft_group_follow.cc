@@ -27,7 +27,8 @@ std::optional<std::vector<BatchPtr>> RaftGroup::check_batches(
     const LogPosition position = position_of(batch);
     if (position.term < prev.term || position.term > term() ||
         (!batches.empty() && batch.header.chain != batches.back()->crc) ||
-        (batch.header.kind == BatchKind::kRoster && !decode_roster(batch.body()).ok()))
+        (batch.header.kind == BatchKind::kConfiguration &&
+         !decode_configuration(batch.body()).ok()))
       return std::nullopt;
     prev = position;
     batches.push_back(std::make_shared<const StoredBatch>(std::move(checked).value()));
@@ -43,7 +44,7 @@ void RaftGroup::on_append(MemberId from, const v1::RaftAppend& append,
   leader_ = from;
   leader_heard_at_ = now();
   round_ = append.round();
-  roll_call_ = append.roll_call();
+  read_request_ = append.read_request();
   behind_ = append.behind();
   keep_from_ = Lsn(append.keep_from());
   trusts_tail_ = false;
@@ -117,7 +118,7 @@ void RaftGroup::answer(MemberId to, Lsn index, bool rejected) {
   v1::RaftMessage message;
   v1::RaftAppended& appended = *message.mutable_appended();
   appended.set_round(to == leader_ || !rejected ? round_ : 0);
-  appended.set_roll_call(to == leader_ ? roll_call_ : 0);
+  appended.set_read_request(to == leader_ ? read_request_ : 0);
   appended.set_rejected(rejected);
   appended.set_index(index.value());
   appended.set_last(store_->last().index.value());
@@ -163,13 +164,13 @@ bool RaftGroup::commit_through(LogPosition entry) {
 Status RaftGroup::set_chain(std::uint32_t chain, KvBatch changes) {
   if (!store_->is_settled() || store_->is_recording())
     return {ErrorCode::kRetryLater, "the log is being written"};
-  return store_->skip_to(store_->last(), chain, Roster(roster()), std::move(changes));
+  return store_->skip_to(store_->last(), chain, Configuration(configuration()), std::move(changes));
 }
 
-Status RaftGroup::skip_to(LogPosition snapshot, std::uint32_t chain, const Roster& roster,
-                          KvBatch changes) {
+Status RaftGroup::skip_to(LogPosition snapshot, std::uint32_t chain,
+                          const Configuration& configuration, KvBatch changes) {
   BATON_RETURN_IF_ERROR(check_skip(snapshot));
-  BATON_RETURN_IF_ERROR(store_->skip_to(snapshot, chain, roster, std::move(changes)));
+  BATON_RETURN_IF_ERROR(store_->skip_to(snapshot, chain, configuration, std::move(changes)));
   commit_ = snapshot.index;
   last_data_at_ = loop_.now();
   needs_snapshot_ &= options_.store.keeps_batches;  // Such a snapshot is only a piece.

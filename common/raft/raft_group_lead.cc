@@ -30,11 +30,13 @@ void RaftGroup::begin_lead() {
 }
 
 void RaftGroup::list_followers() {
-  std::erase_if(lead_->followers,
-                [this](const auto& follower) { return roster().find(follower.first) == nullptr; });
-  std::erase_if(fellows_,
-                [this](const auto& fellow) { return roster().find(fellow.first) == nullptr; });
-  for (const Member& member : roster().members) {
+  std::erase_if(lead_->followers, [this](const auto& follower) {
+    return configuration().find(follower.first) == nullptr;
+  });
+  std::erase_if(fellows_, [this](const auto& fellow) {
+    return configuration().find(fellow.first) == nullptr;
+  });
+  for (const Member& member : configuration().members) {
     if (member.id == self() || !member.store || lead_->followers.contains(member.id)) continue;
     lead_->followers[member.id].next = store_->last().index.next();
   }
@@ -49,18 +51,18 @@ Lsn RaftGroup::append(BatchKind kind, std::string_view body, std::uint32_t work,
 }
 
 // Without an entry of this term, a change by an earlier leader might still be committed beside this one.
-bool RaftGroup::may_change_roster() const {
+bool RaftGroup::may_change_configuration() const {
   return takes_entries() && store_->term_of(commit_) == term() &&
-         store_->roster_index() <= usable() && usable() > Lsn();
+         store_->configuration_index() <= usable() && usable() > Lsn();
 }
 
-void RaftGroup::change_roster(const Roster& next, bool end_mark) {
-  BATON_CHECK(may_change_roster() && next.votes(self()));
+void RaftGroup::change_configuration(const Configuration& next, bool end_mark) {
+  BATON_CHECK(may_change_configuration() && next.votes(self()));
   const std::vector<MemberId> voters = next.voters();
-  voters == roster().voters() ? core_->submit(now()) : core_->submit(voters, now());
-  store_->append(BatchKind::kRoster, encode_roster(next), 1, end_mark);
+  voters == configuration().voters() ? core_->submit(now()) : core_->submit(voters, now());
+  store_->append(BatchKind::kConfiguration, encode_configuration(next), 1, end_mark);
   if (lead_->followers.empty())
-    lead_->commits = {{now(), commit_}};  // There may have been no beats.
+    lead_->commits = {{now(), commit_}};  // There may have been no heartbeats.
   list_followers();
   for (const auto& [id, follower] : lead_->followers) core_->on_ack(id, follower.match, now());
   settle();
@@ -74,19 +76,19 @@ RaftGroup::Progress RaftGroup::progress_of(MemberId id) const {
   if (found == lead_->followers.end()) return {};
   const Follower& follower = found->second;
   if (!follower.heard_at || now() - *follower.heard_at >= kTimeoutsUntilDown * election_timeout() ||
-      !mesh_->reaches(roster().find(id)->name))
+      !mesh_->reaches(configuration().find(id)->name))
     return {MemberState::kDown, follower.match};
   if (follower.doubtful) return {MemberState::kDoubtful, follower.match};
   return {follower.match < lead_->commits.front().second ? MemberState::kBehind : MemberState::kUp,
           follower.match};
 }
 
-MemberId RaftGroup::fittest_voter(const std::function<bool(const Member&)>& may_lead) const {
+MemberId RaftGroup::best_transferee(const std::function<bool(const Member&)>& may_lead) const {
   MemberId fittest;
   Lsn most;
   for (const auto& [id, follower] : lead_->followers) {
-    if (!roster().votes(id) || progress_of(id).state != MemberState::kUp ||
-        follower.match <= most || (may_lead && !may_lead(*roster().find(id))))
+    if (!configuration().votes(id) || progress_of(id).state != MemberState::kUp ||
+        follower.match <= most || (may_lead && !may_lead(*configuration().find(id))))
       continue;
     fittest = id;
     most = follower.match;
@@ -108,16 +110,17 @@ void RaftGroup::beat_as_leader() {
   for (auto& [id, follower] : lead.followers) send_entries(id, follower);
   replicate();
 
-  if (lead.heir && now >= lead.heir_until) lead.heir = {};
+  if (lead.transferee && now >= lead.transferee_until) lead.transferee = {};
   if (store_->stored() != lead.stored || store_->is_settled() || lead.stored_at == MonoTime()) {
     lead.stored = store_->stored();
     lead.stored_at = now;
-  } else if (!lead.heir && now - lead.stored_at >= kSyncHangsAfter) {
+  } else if (!lead.transferee && now - lead.stored_at >= kSyncHangsAfter) {
     // Only to one whose disk does better.
-    if (const MemberId heir = fittest_voter(); heir && progress_of(heir).stored > lead.stored)
-      hand_over(heir);
+    if (const MemberId transferee = best_transferee();
+        transferee && progress_of(transferee).stored > lead.stored)
+      transfer_leadership(transferee);
   }
-  urge_heir();
+  urge_transferee();
 }
 
 // ---- entries ----
@@ -128,7 +131,7 @@ void RaftGroup::replicate() {
 
 void RaftGroup::replicate(MemberId id, Follower& follower) {
   if (follower.next > store_->last().index || follower.probing || follower.reading ||
-      store_->is_recording() || !mesh_->reaches(roster().find(id)->name))
+      store_->is_recording() || !mesh_->reaches(configuration().find(id)->name))
     return;
   std::vector<BatchPtr> batches;
   while (follower.next <= store_->last().index && follower.next >= store_->readable_from() &&
@@ -170,7 +173,7 @@ void RaftGroup::send_entries(MemberId id, Follower& follower, std::span<const Ba
   append.set_commit(commit_.value());
   append.set_last(store_->last().index.value());
   append.set_round(follower.round);
-  append.set_roll_call(lead_->roll_call);
+  append.set_read_request(lead_->read_request);
   append.set_keep_from(wanted_from().value());
   append.set_behind(follower.match < lead_->commits.front().second);
   append.set_too_far(next != follower.next);
@@ -200,7 +203,8 @@ void RaftGroup::on_appended(MemberId from, const v1::RaftAppended& appended) {
   if (index > store_->last().index) return;
   follower.heard_at = now();
   follower.doubtful = appended.doubtful();
-  follower.roll_call = std::clamp(appended.roll_call(), follower.roll_call, lead_->roll_call);
+  follower.read_request =
+      std::clamp(appended.read_request(), follower.read_request, lead_->read_request);
   core_->on_ack(from, appended.rejected() ? Lsn() : index, now());
   if (!appended.rejected()) {
     follower.match = std::max(follower.match, index);
@@ -210,7 +214,7 @@ void RaftGroup::on_appended(MemberId from, const v1::RaftAppended& appended) {
          follower.flights.pop_front())
       follower.flight_bytes -= follower.flights.front().second;
     replicate(from, follower);
-    if (from == lead_->heir && !lead_->heir_urged) urge_heir();
+    if (from == lead_->transferee && !lead_->transferee_urged) urge_transferee();
     return;
   }
   if (appended.round() != follower.round) return;
@@ -219,7 +223,7 @@ void RaftGroup::on_appended(MemberId from, const v1::RaftAppended& appended) {
                              follower.next >= store_->readable_from();
   if (Lsn(appended.last()) < follower.match || rejects_match) {
     // It has lost entries. C-Raft would go on counting them, until the term ends.
-    if (std::exchange(follower.match, Lsn()) > commit_ && roster().votes(from)) {
+    if (std::exchange(follower.match, Lsn()) > commit_ && configuration().votes(from)) {
       core_->see_term(term().next(), now());
       settle();
       return campaign_soon();
@@ -230,28 +234,28 @@ void RaftGroup::on_appended(MemberId from, const v1::RaftAppended& appended) {
 
 // ---- the roll call ----
 
-// The number has not been sent before. If this call is lost, the next beat repeats it.
-std::uint64_t RaftGroup::call_roll() {
+// The number has not been sent before. If this call is lost, the next heartbeat repeats it.
+std::uint64_t RaftGroup::request_read_index() {
   if (!std::exchange(lead_->calls_roll, true)) {
     loop_.post(gate_.on_loop([this, term = term()] {
       if (!leads() || term != this->term()) return;
       lead_->calls_roll = false;
-      ++lead_->roll_call;
+      ++lead_->read_request;
       for (auto& [id, follower] : lead_->followers) {
-        if (roster().votes(id)) send_entries(id, follower);
+        if (configuration().votes(id)) send_entries(id, follower);
       }
       if (is_sole_voter()) notify();
     }));
   }
-  return lead_->roll_call + 1;
+  return lead_->read_request + 1;
 }
 
-std::uint64_t RaftGroup::roll_answered() const {
+std::uint64_t RaftGroup::confirmed_read_request() const {
   std::vector<std::uint64_t> answered;
-  for (const MemberId voter : roster().voters()) {
+  for (const MemberId voter : configuration().voters()) {
     const auto follower = lead_->followers.find(voter);
-    answered.push_back(voter == self()                      ? lead_->roll_call
-                       : follower != lead_->followers.end() ? follower->second.roll_call
+    answered.push_back(voter == self()                      ? lead_->read_request
+                       : follower != lead_->followers.end() ? follower->second.read_request
                                                             : 0);
   }
   std::ranges::sort(answered);
@@ -260,24 +264,24 @@ std::uint64_t RaftGroup::roll_answered() const {
 
 // ---- handing over ----
 
-void RaftGroup::hand_over(MemberId heir) {
-  lead_->heir = heir;
-  lead_->heir_urged = false;
-  lead_->heir_until = now() + kTimeoutsToHandOver * election_timeout();
-  urge_heir();
+void RaftGroup::transfer_leadership(MemberId transferee) {
+  lead_->transferee = transferee;
+  lead_->transferee_urged = false;
+  lead_->transferee_until = now() + kTimeoutsToHandOver * election_timeout();
+  urge_transferee();
 }
 
 // C-Raft's own transfer would ask too early under load, and only once.
-void RaftGroup::urge_heir() {
-  const auto heir = lead_->followers.find(lead_->heir);
+void RaftGroup::urge_transferee() {
+  const auto transferee = lead_->followers.find(lead_->transferee);
   const LogPosition last = store_->last();
-  if (heir == lead_->followers.end() || heir->second.match != last.index) return;
-  lead_->heir_urged = true;
-  send_entries(heir->first, heir->second);  // so that it knows whose order this is
+  if (transferee == lead_->followers.end() || transferee->second.match != last.index) return;
+  lead_->transferee_urged = true;
+  send_entries(transferee->first, transferee->second);  // so that it knows whose order this is
   v1::RaftMessage message;
-  message.mutable_take_over()->set_last_index(last.index.value());
-  message.mutable_take_over()->set_last_term(last.term.value());
-  send(heir->first, std::move(message));
+  message.mutable_timeout_now()->set_last_index(last.index.value());
+  message.mutable_timeout_now()->set_last_term(last.term.value());
+  send(transferee->first, std::move(message));
 }
 
 }  // namespace baton

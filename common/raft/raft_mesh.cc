@@ -11,7 +11,7 @@ namespace {
 constexpr std::size_t kFrameBytesEnough = std::size_t{512} << 10;
 constexpr Duration kRedialMax = std::chrono::milliseconds(250);
 // The others may have a shorter timeout, as while it is raised at one daemon after the other.
-constexpr Duration kBeatIntervalMax = std::chrono::milliseconds(100);
+constexpr Duration kHeartbeatIntervalMax = std::chrono::milliseconds(100);
 // After a power cut the others hear the last process for a moment, so one refusal proves nothing.
 constexpr int kSilencesUntilReplaced = 5;
 
@@ -67,8 +67,8 @@ std::vector<std::string> RaftMesh::linked() const {
   return names;
 }
 
-Duration RaftMesh::beat_interval() const {
-  return std::min(options_.election_timeout / kBeatsPerTimeout, kBeatIntervalMax);
+Duration RaftMesh::heartbeat_interval() const {
+  return std::min(options_.election_timeout / kHeartbeatsPerTimeout, kHeartbeatIntervalMax);
 }
 
 Duration RaftMesh::dead_after() const {
@@ -259,7 +259,7 @@ void RaftMesh::send(const std::string& name, v1::RaftMessage message,
   if (found == links_.end()) return;
   Link& link = found->second;
   const bool is_answer =
-      message.has_appended() || message.has_voted() || (message.has_standing() && !link.channel);
+      message.has_appended() || message.has_voted() || (message.has_log_status() && !link.channel);
   Pending& pending = is_answer ? link.answers : link.requests;
   for (const BatchPtr& batch : batches) {
     message.mutable_append()->add_length(static_cast<std::uint32_t>(batch->bytes.size()));
@@ -294,21 +294,21 @@ void RaftMesh::flush(Link& link) {
 
 MonoTime RaftMesh::now() const {
   const MonoTime now = loop_.now();
-  return (timer_ == 0 ? now : std::min(now, beat_due_ + beat_interval())) - slept_;
+  return (timer_ == 0 ? now : std::min(now, heartbeat_due_ + heartbeat_interval())) - slept_;
 }
 
 void RaftMesh::arm() {
   if (timer_ != 0 || links_.empty()) return;
-  beat_due_ = loop_.now() + beat_interval();
-  timer_ = loop_.call_at(beat_due_, [this] { beat(); });
+  heartbeat_due_ = loop_.now() + heartbeat_interval();
+  timer_ = loop_.call_at(heartbeat_due_, [this] { heartbeat(); });
 }
 
-void RaftMesh::beat() {
-  slept_ += std::max(Duration(0), loop_.now() - beat_due_ - beat_interval());
+void RaftMesh::heartbeat() {
+  slept_ += std::max(Duration(0), loop_.now() - heartbeat_due_ - heartbeat_interval());
   timer_ = 0;
   arm();
-  for (const auto& [log, group] : groups_) group->on_beat();
-  events_.on_beat();
+  for (const auto& [log, group] : groups_) group->on_heartbeat();
+  events_.on_heartbeat();
 }
 
 }  // namespace baton

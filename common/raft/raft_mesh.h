@@ -1,7 +1,7 @@
 // RaftMesh: the links of one daemon to its fellow replicas, which all of its Raft groups share.
 //
 // Each daemon dials each other one. A request goes over the sender's connection, and its answer comes
-// back on the same. What the groups send to a daemon in one turn shares a frame, and they all beat
+// back on the same. What the groups send to a daemon in one turn shares a frame, and they all heartbeat
 // together, so an idle group costs no timer and no frame. A message may be lost, but not overtaken.
 //
 // A name has one process at a time: another one is refused while the first is heard. Runs on the loop.
@@ -29,7 +29,7 @@ namespace baton {
 
 class RaftMesh {
  public:
-  static constexpr int kBeatsPerTimeout = 6;
+  static constexpr int kHeartbeatsPerTimeout = 6;
 
   class Group {
    public:
@@ -41,7 +41,7 @@ class RaftMesh {
     virtual void on_reached(const std::string& name) = 0;
     // That daemon has closed its connection, as when it is killed.
     virtual void on_lost(const std::string& name) = 0;
-    virtual void on_beat() = 0;
+    virtual void on_heartbeat() = 0;
   };
   struct Options {
     std::string name;
@@ -54,7 +54,7 @@ class RaftMesh {
       return Status();
     };
     std::function<void(const std::string& name)> on_reached = [](auto&&) {};
-    Closure on_beat = [] {};
+    Closure on_heartbeat = [] {};
     // The others keep hearing another process of this name.
     std::function<void(const Status&)> on_replaced = [](auto&&) {};
   };
@@ -132,7 +132,7 @@ class RaftMesh {
   };
 
   [[nodiscard]] const Link* find(const std::string& name) const;
-  [[nodiscard]] Duration beat_interval() const;
+  [[nodiscard]] Duration heartbeat_interval() const;
   [[nodiscard]] Duration dead_after() const;
   [[nodiscard]] std::string noun() const {
     return options_.role == v1::ROLE_CENTER ? "center" : "manager";
@@ -144,7 +144,7 @@ class RaftMesh {
   Status receive(const std::string& name, const Frame& frame, bool from_member);
   void flush(Link& link);
   void arm();
-  void beat();
+  void heartbeat();
 
   Loop& loop_;
   Transport& transport_;
@@ -160,7 +160,7 @@ class RaftMesh {
   v1::RaftFrame received_;  // kept for its memory
   bool flush_posted_ = false;
   Loop::TimerId timer_ = 0;
-  MonoTime beat_due_{};
+  MonoTime heartbeat_due_{};
   Duration slept_{0};
   std::optional<MonoTime> replaced_since_;
   JobGate gate_;  // must be last, so that it closes before other members are destroyed

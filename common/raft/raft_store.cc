@@ -14,14 +14,15 @@ Result<std::unique_ptr<RaftStore>> RaftStore::open(Loop& loop, Worker& worker, S
   BatchLog::Options batches = own.batches;
   BATON_ASSIGN_OR_RETURN(std::optional<GroupRecords> records,
                          read_group_records(store, batches.log));
-  self->seated_ = batches.keeps_epoch = records.has_value();
+  self->has_group_records_ = batches.keeps_epoch = records.has_value();
   if (!records)
-    records.emplace().base.roster.members = {{.id = kFounder, .name = own.name, .voter = true}};
-  self->seat_ = records->seat;
-  if (self->seated_ && own.doubtful && *own.doubtful != self->seat_.doubtful) {
-    self->seat_.doubtful = *own.doubtful;
+    records.emplace().base.configuration.members = {
+        {.id = kFounder, .name = own.name, .voter = true}};
+  self->hard_state_ = records->hard_state;
+  if (self->has_group_records_ && own.doubtful && *own.doubtful != self->hard_state_.doubtful) {
+    self->hard_state_.doubtful = *own.doubtful;
     KvBatch changes;
-    put_seat(batches.log, self->seat_, changes);
+    put_hard_state(batches.log, self->hard_state_, changes);
     BATON_RETURN_IF_ERROR(store.write(changes));
   }
 
@@ -34,15 +35,15 @@ Result<std::unique_ptr<RaftStore>> RaftStore::open(Loop& loop, Worker& worker, S
   self->snapshot_ = own.snapshot;
   if (own.keeps_batches) self->first_ = own.snapshot.next();
   const Lsn first = self->first();
-  if (self->seated_ ? first > own.snapshot.next() : first != own.snapshot.next()) {
+  if (self->has_group_records_ ? first > own.snapshot.next() : first != own.snapshot.next()) {
     return Status(ErrorCode::kDataLoss, "the log begins at entry " + std::to_string(first.value()) +
                                             ", its snapshot ends at entry " +
                                             std::to_string(own.snapshot.value()));
   }
   self->term_ = Term(self->log_->epoch().value());
-  if (!self->seated_) self->seat_ = {kFounder, self->term_, kFounder};
+  if (!self->has_group_records_) self->hard_state_ = {kFounder, self->term_, kFounder};
   self->terms_ = std::move(records->base.terms);
-  self->rosters_[own.snapshot] = std::move(records->base.roster);
+  self->configurations_[own.snapshot] = std::move(records->base.configuration);
   BATON_RETURN_IF_ERROR(self->read_tail());
   return self;
 }
@@ -62,26 +63,26 @@ Status RaftStore::read_tail() {
 void RaftStore::start(Events events) {
   events_ = std::move(events);
   log_->set_on_failed(events_.on_failed);
-  if (seated_) log_->commit_off_the_loop();
+  if (has_group_records_) log_->commit_off_the_loop();
 }
 
 // ---- the seat ----
 
 void RaftStore::set_vote(Term term, MemberId voted_for) {
-  seat_.voted_in = term_ = term;
-  seat_.voted_for = voted_for;
-  record_seat();
+  hard_state_.voted_in = term_ = term;
+  hard_state_.voted_for = voted_for;
+  record_hard_state();
 }
 
 void RaftStore::set_doubtful(bool doubtful) {
-  if (std::exchange(seat_.doubtful, doubtful) != doubtful) record_seat();
+  if (std::exchange(hard_state_.doubtful, doubtful) != doubtful) record_hard_state();
 }
 
-void RaftStore::record_seat() {
+void RaftStore::record_hard_state() {
   auto records = std::make_unique<KvBatch>();
-  put_seat(options_.batches.log, seat_, *records);
-  if (!std::exchange(seated_, true)) {
-    put_group_base(options_.batches.log, {rosters_.begin()->second, terms_}, *records);
+  put_hard_state(options_.batches.log, hard_state_, *records);
+  if (!std::exchange(has_group_records_, true)) {
+    put_group_base(options_.batches.log, {configurations_.begin()->second, terms_}, *records);
     log_->commit_off_the_loop();
   }
   ++records_;
@@ -104,7 +105,7 @@ Term RaftStore::term_of(Lsn index) const {
 }
 
 Lsn RaftStore::generation_start() const {
-  return std::ranges::find(rosters_, roster().generation(),
+  return std::ranges::find(configurations_, configuration().generation(),
                            [](const auto& entry) { return entry.second.generation(); })
       ->first;
 }
@@ -119,7 +120,7 @@ std::uint32_t RaftStore::chain_at(Lsn index) const {
 }
 
 void RaftStore::append(BatchKind kind, std::string_view body, std::uint32_t work, bool end_mark) {
-  if (kind == BatchKind::kRoster && !seated_) record_seat();
+  if (kind == BatchKind::kConfiguration && !has_group_records_) record_hard_state();
   StoredBatch batch;
   batch.header = {
       options_.batches.log, Epoch(term_.value()), last_.next(), chain_, stored(), kind, end_mark};
@@ -140,8 +141,8 @@ Status RaftStore::remember(BatchPtr batch) {
   chain_ = batch->crc;
   const Term term(batch->header.epoch.value());
   if (terms_.rbegin()->second != term) terms_[last_] = term;
-  if (batch->header.kind == BatchKind::kRoster) {
-    BATON_ASSIGN_OR_RETURN(rosters_[last_], decode_roster(batch->body()));
+  if (batch->header.kind == BatchKind::kConfiguration) {
+    BATON_ASSIGN_OR_RETURN(configurations_[last_], decode_configuration(batch->body()));
   }
   recent_bytes_ += batch->bytes.size();
   recent_.push_back(std::move(batch));
@@ -155,13 +156,13 @@ void RaftStore::cut(Lsn last_kept) {
     recent_.pop_back();
   }
   terms_.erase(terms_.upper_bound(last_), terms_.end());
-  rosters_.erase(rosters_.upper_bound(last_), rosters_.end());
+  configurations_.erase(configurations_.upper_bound(last_), configurations_.end());
   ops_.push_back({.last_kept = last_kept});
   pump();
 }
 
 void RaftStore::release(Lsn index) {
-  const std::size_t kept = roster().members.size() == 1 ? 0 : options_.recent_bytes;
+  const std::size_t kept = configuration().members.size() == 1 ? 0 : options_.recent_bytes;
   while (recent_bytes_ > kept && recent_.front()->lsn() <= index) {
     recent_bytes_ -= recent_.front()->bytes.size();
     recent_.pop_front();
@@ -238,11 +239,12 @@ void RaftStore::compact(Lsn index, std::uint32_t chain, Lsn wanted_from, KvBatch
     first_kept = std::min(first_kept, std::max({wanted_from, first(), affordable}));
   }
   terms_.erase(terms_.begin(), std::prev(terms_.upper_bound(Lsn(first_kept.value() - 1))));
-  if (seated_) put_group_base(options_.batches.log, {roster_at(index), terms_}, changes);
+  if (has_group_records_)
+    put_group_base(options_.batches.log, {configuration_at(index), terms_}, changes);
   // No batch may remain to supply the CRC.
   put_log_checkpoint(options_.batches.log, index, chain, changes);
   const auto finish = [this, index, done = std::move(done)](const Status& status) {
-    rosters_.erase(rosters_.begin(), std::prev(rosters_.upper_bound(index)));
+    configurations_.erase(configurations_.begin(), std::prev(configurations_.upper_bound(index)));
     if (status.ok()) pump();
     done(status);
   };
@@ -252,9 +254,9 @@ void RaftStore::compact(Lsn index, std::uint32_t chain, Lsn wanted_from, KvBatch
   log_->record(changes, finish);
 }
 
-Status RaftStore::skip_to(LogPosition snapshot, std::uint32_t chain, const Roster& roster,
-                          KvBatch changes) {
-  const GroupBase base{roster, {{snapshot.index, snapshot.term}}};
+Status RaftStore::skip_to(LogPosition snapshot, std::uint32_t chain,
+                          const Configuration& configuration, KvBatch changes) {
+  const GroupBase base{configuration, {{snapshot.index, snapshot.term}}};
   put_group_base(options_.batches.log, base, changes);
   BATON_RETURN_IF_ERROR(options_.keeps_batches
                             ? log_->skip_gap(snapshot_, snapshot.index, chain, std::move(changes))
@@ -263,7 +265,7 @@ Status RaftStore::skip_to(LogPosition snapshot, std::uint32_t chain, const Roste
   first_ = last_.next();
   chain_ = chain;
   terms_ = base.terms;
-  rosters_ = {{last_, roster}};
+  configurations_ = {{last_, configuration}};
   recent_.clear();
   recent_bytes_ = 0;
   return {};

@@ -49,13 +49,13 @@ class RaftStore {
   // ---- The seat ----
 
   // Returns false until the log has had a second member.
-  [[nodiscard]] bool is_seated() const { return seated_; }
-  [[nodiscard]] MemberId self() const { return seat_.self; }
+  [[nodiscard]] bool has_group_records() const { return has_group_records_; }
+  [[nodiscard]] MemberId self() const { return hard_state_.self; }
   [[nodiscard]] Term term() const { return term_; }
   [[nodiscard]] MemberId voted_for() const {
-    return seat_.voted_in == term_ ? seat_.voted_for : MemberId();
+    return hard_state_.voted_in == term_ ? hard_state_.voted_for : MemberId();
   }
-  [[nodiscard]] bool doubtful() const { return seat_.doubtful; }
+  [[nodiscard]] bool doubtful() const { return hard_state_.doubtful; }
   void set_vote(Term term, MemberId voted_for);
   void set_doubtful(bool doubtful);
   // Returns true until those two are durable.
@@ -78,18 +78,20 @@ class RaftStore {
   [[nodiscard]] BatchPtr recent(Lsn index) const;
   // Returns the CRC to which the entry after `index` is chained. REQUIRES: that one is not released.
   [[nodiscard]] std::uint32_t chain_at(Lsn index) const;
-  // Returns the roster in force at an entry, and the newest with its entry. REQUIRES: index >= snapshot.
-  [[nodiscard]] const Roster& roster_at(Lsn index) const {
-    return std::prev(rosters_.upper_bound(index))->second;
+  // Returns the configuration in force at an entry, and the newest with its entry. REQUIRES: index >= snapshot.
+  [[nodiscard]] const Configuration& configuration_at(Lsn index) const {
+    return std::prev(configurations_.upper_bound(index))->second;
   }
-  [[nodiscard]] const Roster& roster() const { return rosters_.rbegin()->second; }
-  [[nodiscard]] Lsn roster_index() const { return rosters_.rbegin()->first; }
-  // Returns the first roster entry of the newest generation, or the snapshot if that is later.
+  [[nodiscard]] const Configuration& configuration() const {
+    return configurations_.rbegin()->second;
+  }
+  [[nodiscard]] Lsn configuration_index() const { return configurations_.rbegin()->first; }
+  // Returns the first configuration entry of the newest generation, or the snapshot if that is later.
   [[nodiscard]] Lsn generation_start() const;
 
   // Adds an entry of this term. `work` is as in CommitLoad.
   void append(BatchKind kind, std::string_view body, std::uint32_t work = 1, bool end_mark = false);
-  // Adds a leader's entry. REQUIRES: it follows the last one, and a roster in it can be decoded.
+  // Adds a leader's entry. REQUIRES: it follows the last one, and a configuration in it can be decoded.
   void append(BatchPtr batch, std::uint32_t work = 1);
   void end_segment_at(Lsn index) { log_->end_segment_at(index); }
   // REQUIRES: no entry after `last_kept` is released.
@@ -110,7 +112,8 @@ class RaftStore {
                BatchLog::Done done);
   // Replaces the log by another member's snapshot, in one write with `changes`. Blocks. Changes nothing
   // if it returns retry_later. REQUIRES: is_settled().
-  Status skip_to(LogPosition snapshot, std::uint32_t chain, const Roster& roster, KvBatch changes);
+  Status skip_to(LogPosition snapshot, std::uint32_t chain, const Configuration& configuration,
+                 KvBatch changes);
 
  private:
   // One of: an entry, a cut, and records.
@@ -126,7 +129,7 @@ class RaftStore {
       : worker_(worker), store_(store), options_(std::move(options)) {}
   Status read_tail();
   Status remember(BatchPtr batch);
-  void record_seat();
+  void record_hard_state();
   void pump();
   void on_written(const Status& status);
   [[nodiscard]] Lsn oldest_affordable() const;
@@ -137,16 +140,16 @@ class RaftStore {
   std::unique_ptr<BatchLog> log_;
   Events events_;
 
-  bool seated_ = false;
-  Seat seat_;
+  bool has_group_records_ = false;
+  HardState hard_state_;
   Term term_;
   Lsn first_;     // if it keeps its batches
   Lsn snapshot_;  // likewise
   Lsn last_;
   std::uint32_t chain_ = 0;
-  std::map<Lsn, Term> terms_;      // by first entry
-  std::map<Lsn, Roster> rosters_;  // by entry; the first is that of the snapshot
-  std::deque<BatchPtr> recent_;    // ends with entry last_
+  std::map<Lsn, Term> terms_;                    // by first entry
+  std::map<Lsn, Configuration> configurations_;  // by entry; the first is that of the snapshot
+  std::deque<BatchPtr> recent_;                  // ends with entry last_
   std::size_t recent_bytes_ = 0;
   Lsn readable_from_;
 

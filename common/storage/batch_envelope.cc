@@ -78,7 +78,7 @@ Result<OpenedBatch> open_batch(std::string_view batch) {
   const std::uint64_t lsn = opened.header.lsn.value();
   if (body_bytes != batch.size() - kBatchHeaderBytes - kBatchFooterBytes ||
       lsn_low != static_cast<std::uint32_t>(lsn) || unsynced == 0 || unsynced > lsn ||
-      opened.header.kind > BatchKind::kRoster) {
+      opened.header.kind > BatchKind::kConfiguration) {
     return damaged("its header contradicts itself");
   }
   opened.header.synced = Lsn(lsn - unsynced);
@@ -89,7 +89,7 @@ Result<OpenedBatch> open_batch(std::string_view batch) {
 std::optional<BatchOutline> outline_batch(std::string_view start) {
   ByteReader in(start);
   if (in.bytes(kBatchMagic.size()) != kBatchMagic || in.u8() != kBatchVersion) return std::nullopt;
-  if ((in.u8() & ~kEndMark) > static_cast<unsigned>(BatchKind::kRoster)) return std::nullopt;
+  if ((in.u8() & ~kEndMark) > static_cast<unsigned>(BatchKind::kConfiguration)) return std::nullopt;
   BatchOutline outline;
   outline.log = in.u32();
   in.u32();  // epoch

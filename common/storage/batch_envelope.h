@@ -31,8 +31,8 @@ inline constexpr std::size_t kBatchFooterBytes = 8;
 // Only a log with several replicas has other batches than data.
 enum class BatchKind : std::uint8_t {
   kData = 0,
-  kBarrier = 1,  // has no body
-  kRoster = 2,   // lists the replicas (common/raft/roster.h)
+  kBarrier = 1,        // has no body
+  kConfiguration = 2,  // lists the replicas (common/raft/configuration.h)
 };
 
 struct BatchHeader {

@@ -13,7 +13,7 @@ if(TARGET baton::manager_storage)
     copies/catch_up.cc
     copies/copies.cc
     copies/copy_links.cc
-    copies/roster_step.cc
+    copies/configuration_step.cc
     copies/shard_copy.cc
     copies/shard_lead.cc
     consume/courier.cc

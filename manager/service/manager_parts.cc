@@ -181,7 +181,7 @@ CenterLink::Events ManagerParts::link_events() {
 
 Registrar::Events ManagerParts::registrar_events() {
   Registrar::Events hooks;
-  hooks.on_rivals = [this](ShardId shard) { shard_copies.join_rivals(shard); };
+  hooks.on_other_voters = [this](ShardId shard) { shard_copies.join_other_voters(shard); };
   hooks.on_shard_opened = [this](LogStore& log) {
     shard_copies.review();  // ends the lead of the shard before it
     if (const Status status = on_shard_opened(log); !status.ok()) fail(status);

@@ -31,14 +31,14 @@ bool has_other_voters(const KvStore& store, std::uint32_t log) {
   const Result<std::optional<GroupRecords>> records = read_group_records(store, log);
   if (!records.ok()) return false;
   const std::optional<GroupRecords>& group = records.value();
-  return group && group->base.roster.voters() != std::vector{group->seat.self};
+  return group && group->base.configuration.voters() != std::vector{group->hard_state.self};
 }
 
 Status put_doubt(const KvStore& store, std::uint32_t log, KvBatch& changes) {
   BATON_ASSIGN_OR_RETURN(std::optional<GroupRecords> records, read_group_records(store, log));
   if (!records) return {};
-  records->seat.doubtful = true;
-  put_seat(log, records->seat, changes);
+  records->hard_state.doubtful = true;
+  put_hard_state(log, records->hard_state, changes);
   return {};
 }
 
@@ -204,9 +204,10 @@ Status ShardLogs::make_copy(ShardId shard, const std::string& address, bool doub
   BATON_RETURN_IF_ERROR(note_copies());
   KvBatch changes;
   BATON_RETURN_IF_ERROR(stored(shard)->become_copy(changes));
-  put_seat(shard.value(), {.doubtful = doubtful}, changes);
+  put_hard_state(shard.value(), {.doubtful = doubtful}, changes);
   GroupBase base;
-  base.roster.members = {{kFounder, identity().name, address, identity().store, /*voter=*/true}};
+  base.configuration.members = {
+      {kFounder, identity().name, address, identity().store, /*voter=*/true}};
   put_group_base(shard.value(), base, changes);
   return store_->write(changes);
 }
@@ -214,7 +215,7 @@ Status ShardLogs::make_copy(ShardId shard, const std::string& address, bool doub
 Status ShardLogs::add_copy(ShardId shard, MemberId id) {
   BATON_RETURN_IF_ERROR(note_copies());
   KvBatch changes;
-  put_seat(shard.value(), {.self = id, .doubtful = true}, changes);
+  put_hard_state(shard.value(), {.self = id, .doubtful = true}, changes);
   put_group_base(shard.value(), {}, changes);
   BATON_RETURN_IF_ERROR(store_->write(changes));
   return open_log(shard, false, /*copy=*/true);
@@ -222,8 +223,9 @@ Status ShardLogs::add_copy(ShardId shard, MemberId id) {
 
 Status ShardLogs::found_copy(ShardId shard, MemberId id, const std::string& address) {
   BATON_RETURN_IF_ERROR(note_copies());
-  const Roster alone{.members = {{id, identity().name, address, identity().store, /*voter=*/true}}};
-  BATON_RETURN_IF_ERROR(take_seat(*store_, shard.value(), id, alone));
+  const Configuration alone{
+      .members = {{id, identity().name, address, identity().store, /*voter=*/true}}};
+  BATON_RETURN_IF_ERROR(become_member(*store_, shard.value(), id, alone));
   return open_log(shard, false, /*copy=*/true);
 }
 

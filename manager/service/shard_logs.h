@@ -18,7 +18,7 @@
 #include "common/base/random.h"
 #include "common/base/status.h"
 #include "common/net/node_context.h"
-#include "common/raft/roster.h"
+#include "common/raft/configuration.h"
 #include "common/storage/data_dir.h"
 #include "common/storage/files/durable_env.h"
 #include "common/storage/identity.h"

@@ -167,7 +167,7 @@ class PayloadLog final : public LogStore {
   void note_replaced(Offset offset) { replaced_.insert(offset); }
   [[nodiscard]] bool was_dropped(Offset offset) const;
   // Tells whether other copies vote, and so have what is committed.
-  void set_has_rivals(bool has) { has_rivals_ = has; }
+  void set_has_other_voters(bool has) { has_other_voters_ = has; }
 
  private:
   struct ColdRead;
@@ -255,7 +255,7 @@ class PayloadLog final : public LogStore {
   std::uint32_t chain_ = 0;  // the CRC of batch end_
   Lsn recorded_;             // the stretch records up to here are durable
   Mend mend_;
-  bool has_rivals_ = false;
+  bool has_other_voters_ = false;
   std::set<Offset> suspects_;                 // damaged, but perhaps not in all copies
   std::vector<std::string> suspect_results_;  // likewise, by their keys as survivors
   bool mending_ = false;

@@ -160,7 +160,7 @@ Collector::Job PayloadLog::collector_job(const StretchRecord& stretch,
                                          const Collection& collection) const {
   Collector::Job job;
   job.stretch = stretch;
-  job.has_rivals = has_rivals_;
+  job.has_rivals = has_other_voters_;
   job.live = collection.live;
   job.live_results = collection.live_results;
   for (const Lsn beside : {Lsn(stretch.first.value() - 1), stretch.last.next()}) {

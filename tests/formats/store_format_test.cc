@@ -166,32 +166,33 @@ TEST_CASE("a log segment of version 1 and its records are read and written as ev
 }
 
 TEST_CASE("a roster's batch and the records of a group are read and written as ever") {
-  const Roster roster{12,
-                      {{kFounder, "c1", "10.0.0.1:7600", StoreId(Uuid{1, 2}), true},
-                       {MemberId(12), "c2", "two.example:7600", StoreId(), false}},
-                      {"c1", "c2"}};
-  const BatchHeader header{0, Epoch(5), Lsn(12), 0xdeadbeef, Lsn(10), BatchKind::kRoster, true};
-  std::string batch = std::string(kBatchHeaderBytes, '\0') + encode_roster(roster);
+  const Configuration configuration{12,
+                                    {{kFounder, "c1", "10.0.0.1:7600", StoreId(Uuid{1, 2}), true},
+                                     {MemberId(12), "c2", "two.example:7600", StoreId(), false}},
+                                    {"c1", "c2"}};
+  const BatchHeader header{0,   Epoch(5), Lsn(12), 0xdeadbeef, Lsn(10), BatchKind::kConfiguration,
+                           true};
+  std::string batch = std::string(kBatchHeaderBytes, '\0') + encode_configuration(configuration);
   seal_batch(header, batch);
   batch = golden("roster_batch_v1", batch);
   CHECK(open_batch(batch).value().header == header);
-  CHECK(decode_roster(open_batch(batch).value().body).value() == roster);
+  CHECK(decode_configuration(open_batch(batch).value().body).value() == configuration);
 
   sim::SimEnv disk;
   DurableEnv env(disk);
   const auto store = Store::open(env, "/store").value();
-  const GroupBase base{roster, {{Lsn(3), Term(2)}, {Lsn(12), Term(5)}}};
+  const GroupBase base{configuration, {{Lsn(3), Term(2)}, {Lsn(12), Term(5)}}};
   KvBatch changes;
-  put_seat(0, {MemberId(12), Term(5), kFounder, true}, changes);
+  put_hard_state(0, {MemberId(12), Term(5), kFounder, true}, changes);
   put_group_base(0, base, changes);
   REQUIRE(store->write(changes).ok());
   golden("group_records_v1", all_records(*store));
   const GroupRecords read = read_group_records(*store, 0).value().value();
-  CHECK(read.seat.self == MemberId(12));
-  CHECK(read.seat.voted_in == Term(5));
-  CHECK(read.seat.voted_for == kFounder);
-  CHECK(read.seat.doubtful);
-  CHECK(read.base.roster == roster);
+  CHECK(read.hard_state.self == MemberId(12));
+  CHECK(read.hard_state.voted_in == Term(5));
+  CHECK(read.hard_state.voted_for == kFounder);
+  CHECK(read.hard_state.doubtful);
+  CHECK(read.base.configuration == configuration);
   CHECK(read.base.terms == base.terms);
 }
 

@@ -21,7 +21,7 @@ struct CatchUpReceiver::Attempt {
   bool awaits_answer = false;
   LogPosition snapshot{};
   std::uint32_t chain = 0;
-  Roster roster{};
+  Configuration configuration{};
   Incoming::Files files{};
   Incoming::Files wanted{};  // The last is fetched first.
   std::uint64_t offset = 0;
@@ -107,13 +107,13 @@ void CatchUpReceiver::on_frame(const Frame& frame) {
 
 void CatchUpReceiver::on_offer(const v1::CatchUpPart& offer) {
   Attempt& attempt = *attempt_;
-  Result<Roster> roster = decode_roster(offer.roster());
+  Result<Configuration> configuration = decode_configuration(offer.configuration());
   attempt.snapshot = {Term(offer.term()), Lsn(offer.index())};
-  if (!roster.ok() || offer.file().empty() ||
+  if (!configuration.ok() || offer.file().empty() ||
       snapshot_index(offer.file(0).name()) != attempt.snapshot.index)
     return give_up(strange_offer());
   attempt.chain = offer.chain();
-  attempt.roster = std::move(roster).value();
+  attempt.configuration = std::move(configuration).value();
   attempt.files.assign(offer.file().begin(), offer.file().end());
   attempt.wanted = attempt.files;
   const auto wanted = std::make_shared<Incoming::Files>();
@@ -198,7 +198,7 @@ void CatchUpReceiver::on_damaged(const Status& why) {
 
 void CatchUpReceiver::adopt(const LedgerHost& host) {
   if (!host.is_idle()) return;
-  const Status adopted = log_.adopt(attempt_->snapshot, attempt_->chain, attempt_->roster);
+  const Status adopted = log_.adopt(attempt_->snapshot, attempt_->chain, attempt_->configuration);
   if (adopted.code() == ErrorCode::kRetryLater) return;
   if (adopted.code() == ErrorCode::kConflict) return give_up({});
   if (!adopted.ok()) return events_.on_failed(adopted);

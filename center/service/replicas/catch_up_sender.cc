@@ -57,7 +57,7 @@ void CatchUpSender::list(Transfer& transfer, LedgerHost& host) const {
   offer.set_index(place.index.value());
   offer.set_term(store.term_of(place.index).value());
   offer.set_chain(place.chain);
-  offer.set_roster(encode_roster(store.roster_at(place.index)));
+  offer.set_configuration(encode_configuration(store.configuration_at(place.index)));
   const auto add = [&](const std::string& path, std::uint64_t bytes, std::string_view hash = {}) {
     v1::CatchUpFile& file = *offer.add_file();
     file.set_name(name_in(path));

@@ -20,9 +20,9 @@ const v1::CenterSeat* seat_of(const v1::CenterReport& report, const std::string&
   return seat == report.seat().end() ? nullptr : &*seat;
 }
 
-std::string names_of(const Roster& roster, bool voters) {
+std::string names_of(const Configuration& configuration, bool voters) {
   std::string names;
-  for (const Member& member : roster.members) {
+  for (const Member& member : configuration.members) {
     if (member.voter == voters) names.append(names.empty() ? "" : ",").append(member.name);
   }
   return names;
@@ -41,7 +41,7 @@ Fellows::Fellows(const NodeContext& context, Outbox& outbox, CenterDirectory& di
             {options_.name, options_.election_timeout},
             {.on_frame = std::bind_front(&Fellows::on_report, this),
              .on_reached = std::bind_front(&Fellows::report_to, this),
-             .on_beat =
+             .on_heartbeat =
                  [this] {
                    if (++beats_ % kBeatsPerReport == 0) {
                      for (const std::string& name : mesh_.linked()) report_to(name);
@@ -59,9 +59,9 @@ void Fellows::start(const Address& listen) {
 }
 
 void Fellows::on_group_change() {
-  const auto now = std::tuple(group_->leader(), group_->store().roster_index(),
-                              group_->committed_roster().version, group_->needs_snapshot(),
-                              group_->may_change_roster());
+  const auto now = std::tuple(group_->leader(), group_->store().configuration_index(),
+                              group_->committed_configuration().version, group_->needs_snapshot(),
+                              group_->may_change_configuration());
   if (std::exchange(seen_, now) != now) review_soon();
 }
 
@@ -72,9 +72,10 @@ void Fellows::on_applied(const Ledger& ledger) {
 
 // ---- reports ----
 
-// A backup that was restored may have no roster of its new generation, but has left all others behind.
-std::uint64_t Fellows::version_of(const Roster& roster) const {
-  return std::max(roster.version, public_index(std::max(generation_, options_.restored), Lsn()));
+// A backup that was restored may have no configuration of its new generation, but has left all others behind.
+std::uint64_t Fellows::version_of(const Configuration& configuration) const {
+  return std::max(configuration.version,
+                  public_index(std::max(generation_, options_.restored), Lsn()));
 }
 
 void Fellows::report_to(const std::string& name) {
@@ -86,12 +87,12 @@ void Fellows::report_to(const std::string& name) {
   report.set_disk_low(disk_low_);
   report.set_stopping(stopping_);
   if (group_ != nullptr) {
-    const Roster& roster = group_->committed_roster();
+    const Configuration& configuration = group_->committed_configuration();
     to_wire(directory_.identity().cluster, report.mutable_cluster());
     report.set_id(group_->self().value());
-    report.set_roster_version(version_of(roster));
-    report.set_founding(!roster.founders.empty());
-    for (const Member& member : roster.members) {
+    report.set_configuration_version(version_of(configuration));
+    report.set_founding(!configuration.founders.empty());
+    for (const Member& member : configuration.members) {
       v1::CenterSeat& seat = *report.add_seat();
       seat.set_id(member.id.value());
       seat.set_name(member.name);
@@ -111,7 +112,7 @@ Status Fellows::on_report(const std::string& sender, const Frame& frame) {
   BATON_RETURN_IF_ERROR(parse_metadata(frame.metadata, report));
   const ClusterId own = directory_.identity().cluster;
   if (own && report.has_cluster() && ClusterId(from_wire(report.cluster())) != own) return {};
-  if (group_ != nullptr && group_->roster().find(MemberId(report.id())) != nullptr)
+  if (group_ != nullptr && group_->configuration().find(MemberId(report.id())) != nullptr)
     history_.heard(report);
   if (reports_.insert_or_assign(sender, std::move(report)).second) report_to(sender);
   review_soon();
@@ -136,9 +137,9 @@ bool Fellows::is_stopping(const std::string& name) const {
 
 std::string Fellows::voters_without_room() const {
   if (group_ == nullptr) return "";
-  Roster full;
+  Configuration full;
   std::size_t with_room = 0;
-  for (const Member& member : group_->roster().members) {
+  for (const Member& member : group_->configuration().members) {
     const v1::CenterReport* report = report_of(member.name);
     if (report != nullptr && report->disk_low()) {
       full.members.push_back(member);
@@ -146,7 +147,8 @@ std::string Fellows::voters_without_room() const {
       ++with_room;
     }
   }
-  return with_room > group_->roster().voters().size() / 2 ? "" : names_of(full, /*voters=*/true);
+  return with_room > group_->configuration().voters().size() / 2 ? ""
+                                                                 : names_of(full, /*voters=*/true);
 }
 
 // ---- addresses ----
@@ -155,7 +157,7 @@ std::string Fellows::address_of(const std::string& name) const {
   if (const std::optional<Address> reached = mesh_.address_of(name)) return reached->to_string();
   if (const auto peer = options_.peers.find(name); peer != options_.peers.end())
     return peer->second.to_string();
-  const Member* member = group_ == nullptr ? nullptr : group_->roster().find(name);
+  const Member* member = group_ == nullptr ? nullptr : group_->configuration().find(name);
   if (member != nullptr && parse_center_address(member->address).ok()) return member->address;
   if (name == options_.name) return listen_.to_string();
   const v1::CenterReport* report = report_of(name);
@@ -165,24 +167,24 @@ std::string Fellows::address_of(const std::string& name) const {
 
 std::vector<std::string> Fellows::addresses() const {
   std::vector<std::string> addresses;
-  if (group_ == nullptr || group_->roster().members.size() < 2) return addresses;
-  for (const Member& member : group_->roster().members) {
+  if (group_ == nullptr || group_->configuration().members.size() < 2) return addresses;
+  for (const Member& member : group_->configuration().members) {
     if (std::string address = address_of(member.name); parse_center_address(address).ok())
       addresses.push_back(std::move(address));
   }
   return addresses;
 }
 
-// --peers comes first. The roster's address counts too, or a name could not be added again elsewhere.
+// --peers comes first. The configuration's address counts too, or a name could not be added again elsewhere.
 void Fellows::choose_peers() {
-  const bool looks_around =
-      group_ == nullptr || group_->waits() || group_->roster().find(group_->self()) == nullptr;
+  const bool looks_around = group_ == nullptr || group_->waits() ||
+                            group_->configuration().find(group_->self()) == nullptr;
   RaftMesh::Addresses peers;
   for (const auto& [name, address] : options_.peers) {
-    if (looks_around || group_->roster().find(name) != nullptr) peers[name] = {address};
+    if (looks_around || group_->configuration().find(name) != nullptr) peers[name] = {address};
   }
   for (const Member& member :
-       group_ == nullptr ? std::vector<Member>() : group_->roster().members) {
+       group_ == nullptr ? std::vector<Member>() : group_->configuration().members) {
     const Result<Address> stored = parse_center_address(member.address);
     if (!stored.ok() || member.id == group_->self()) continue;
     if (std::vector<Address>& known = peers[member.name]; known != std::vector{stored.value()})
@@ -233,8 +235,9 @@ std::string Fellows::obstacle_to_founding() const {
 }
 
 Status Fellows::look_for_seat() {
-  const auto take = [this](ClusterId cluster, MemberId id, const Roster& first, const char* event) {
-    BATON_RETURN_IF_ERROR(directory_.take_seat(cluster, options_.name, id, first));
+  const auto take = [this](ClusterId cluster, MemberId id, const Configuration& first,
+                           const char* event) {
+    BATON_RETURN_IF_ERROR(directory_.become_member(cluster, options_.name, id, first));
     context_.logger.info(event, {kv("cluster", cluster), kv("id", id)});
     reports_.clear();
     mesh_.set_cluster(cluster);
@@ -277,7 +280,8 @@ Status Fellows::look_for_seat() {
     tell_waiting("waiting for the other centers", obstacle);
     return {};
   }
-  Roster first{.members = {{kFounder, name, address_of(name), directory_.identity().store, true}}};
+  Configuration first{
+      .members = {{kFounder, name, address_of(name), directory_.identity().store, true}}};
   for (const auto& [peer, address] : options_.peers) first.founders.push_back(peer);
   return take(ClusterId(random_.uuid()), kFounder, first, "new cluster");
 }
@@ -288,23 +292,23 @@ void Fellows::tell_waiting(const char* event, const std::string& hint) {
 
 Status Fellows::check_standing() {
   const MemberId self = group_->self();
-  const Roster own{version_of(group_->roster())};
+  const Configuration own{version_of(group_->configuration())};
   const auto has_removed_this = [&](const auto& heard) {
     const v1::CenterReport& report = heard.second;
     // Those whom a restore has left out have no say.
-    return !report.seat().empty() && self.value() <= report.roster_version() &&
-           Roster{report.roster_version()}.generation() >= own.generation() &&
+    return !report.seat().empty() && self.value() <= report.configuration_version() &&
+           Configuration{report.configuration_version()}.generation() >= own.generation() &&
            std::ranges::find(report.seat(), self.value(), &v1::CenterSeat::id) ==
                report.seat().end();
   };
-  if (group_->committed_roster().has_removed(self) ||
+  if (group_->committed_configuration().has_removed(self) ||
       std::ranges::any_of(reports_, has_removed_this)) {
     return {ErrorCode::kConflict, std::string(kRemovedFromCluster) + ": to let center " +
                                       options_.name +
                                       " join again, add it, and give it an empty directory"};
   }
-  history_.forget_all_but(group_->roster());
-  if (const Lsn index = history_.outvoted_at(group_->roster(), self)) {
+  history_.forget_all_but(group_->configuration());
+  if (const Lsn index = history_.outvoted_at(group_->configuration(), self)) {
     return {ErrorCode::kDataLoss, std::string(kHistoryDiffers) +
                                       ": a majority has another ledger after entry " +
                                       std::to_string(index.value())};
@@ -314,9 +318,9 @@ Status Fellows::check_standing() {
 
 // The directory of a sole voter may be a copy from before the cluster grew.
 Status Fellows::ask_before_leading() {
-  const std::uint64_t own = version_of(group_->roster());
+  const std::uint64_t own = version_of(group_->configuration());
   const bool outgrown = std::ranges::any_of(reports_, [own](const auto& heard) {
-    return heard.second.roster_version() > own &&
+    return heard.second.configuration_version() > own &&
            std::ranges::count(heard.second.seat(), true, &v1::CenterSeat::voter) > 1;
   });
   if (outgrown && !group_->waits())
@@ -325,7 +329,7 @@ Status Fellows::ask_before_leading() {
                 ": this center has led alone, but the cluster has grown without it"};
   if (outgrown && !std::exchange(outgrown_, true)) {
     BATON_RETURN_IF_ERROR(directory_.become_known(options_.name));
-    group_->doubt_roster();
+    group_->doubt_configuration();
   }
   if (outgrown_ || !group_->waits()) return {};
   const auto is_awaited = [this](const std::string& name) {
@@ -334,7 +338,7 @@ Status Fellows::ask_before_leading() {
   const bool awaits =
       std::ranges::any_of(options_.peers,
                           [&](const auto& peer) { return is_awaited(peer.first); }) ||
-      std::ranges::any_of(group_->roster().members, [&](const Member& member) {
+      std::ranges::any_of(group_->configuration().members, [&](const Member& member) {
         return member.id != group_->self() && is_awaited(member.name);
       });
   if (!awaits || context_.loop.now() - started_ >= kAskingMax) group_->stop_waiting();
@@ -343,10 +347,10 @@ Status Fellows::ask_before_leading() {
 
 void Fellows::tell_changes() {
   Logger& logger = context_.logger;
-  const Roster& roster = group_->committed_roster();
-  if (std::exchange(told_version_, roster.version) != roster.version)
-    logger.info("members changed",
-                {kv("voters", names_of(roster, true)), kv("standbys", names_of(roster, false))});
+  const Configuration& configuration = group_->committed_configuration();
+  if (std::exchange(told_version_, configuration.version) != configuration.version)
+    logger.info("members changed", {kv("voters", names_of(configuration, true)),
+                                    kv("standbys", names_of(configuration, false))});
   if (const bool doubtful = group_->store().doubtful();
       std::exchange(told_doubt_, doubtful) != doubtful) {
     doubtful

@@ -34,7 +34,7 @@ class Fellows {
   // None is called inside a call of a method, or from within the mesh's handling of a frame.
   struct Events {
     Closure on_seated;  // The directory has become a member's.
-    Closure on_review;  // The leader or the roster has changed, or the mesh has beaten.
+    Closure on_review;  // The leader or the configuration has changed, or the mesh has beaten.
     std::function<void(const Status&)> on_failed;
   };
 
@@ -73,7 +73,7 @@ class Fellows {
  private:
   Status on_report(const std::string& sender, const Frame& frame);
   void report_to(const std::string& name);
-  [[nodiscard]] std::uint64_t version_of(const Roster& roster) const;
+  [[nodiscard]] std::uint64_t version_of(const Configuration& configuration) const;
   void review_soon();
   void review();
   void choose_peers();

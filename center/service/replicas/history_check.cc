@@ -48,13 +48,14 @@ void HistoryCheck::fill(v1::CenterReport& report) const {
   }
 }
 
-void HistoryCheck::forget_all_but(const Roster& roster) {
-  std::erase_if(others_, [&](const auto& other) { return roster.find(other.first) == nullptr; });
+void HistoryCheck::forget_all_but(const Configuration& configuration) {
+  std::erase_if(others_,
+                [&](const auto& other) { return configuration.find(other.first) == nullptr; });
 }
 
 // Each of the majority must itself have been found to differ, since what one says of another may be old.
-Lsn HistoryCheck::outvoted_at(const Roster& roster, MemberId self) const {
-  const std::vector<MemberId> voters = roster.voters();
+Lsn HistoryCheck::outvoted_at(const Configuration& configuration, MemberId self) const {
+  const std::vector<MemberId> voters = configuration.voters();
   for (const auto& [witness, said] : others_) {
     const auto is_with_witness = [&](MemberId voter) {
       const auto other = others_.find(voter);

@@ -12,7 +12,7 @@
 
 #include "proto/replica.pb.h"
 
-#include "common/raft/roster.h"
+#include "common/raft/configuration.h"
 
 namespace baton::center {
 
@@ -25,10 +25,10 @@ class HistoryCheck {
   void heard(const v1::CenterReport& report);
   // Sets the fields of a report that concern the history.
   void fill(v1::CenterReport& report) const;
-  void forget_all_but(const Roster& roster);
+  void forget_all_but(const Configuration& configuration);
 
   // Returns an entry at which a majority of the voters agree on another hash, or 0.
-  [[nodiscard]] Lsn outvoted_at(const Roster& roster, MemberId self) const;
+  [[nodiscard]] Lsn outvoted_at(const Configuration& configuration, MemberId self) const;
   // Returns where that member's history was last found equal to another's, by either of them.
   [[nodiscard]] Lsn verified_index(MemberId id) const;
   [[nodiscard]] Lsn verified_index() const { return verified_; }

@@ -46,7 +46,7 @@ Status Replica::open_log() {
   if (dropped) BATON_RETURN_IF_ERROR(directory_.forget_dropped_write());
 
   RaftGroup& group = log_->group();
-  const Generation generation = group.roster().generation();
+  const Generation generation = group.configuration().generation();
   BATON_RETURN_IF_ERROR(check_name(group, options_.host.restored > generation));
   // One that can lead says this when it does.
   if (options_.host.restored && options_.host.restored <= generation && !group.is_sole_voter())
@@ -60,7 +60,7 @@ Status Replica::open_log() {
   fellows_->set_group(group);
   log_->set_on_change([this] { fellows_->on_group_change(); });
   clock_ = std::make_unique<OutageClock>(context_, directory_.store());
-  keeper_ = std::make_unique<RosterKeeper>(
+  keeper_ = std::make_unique<ConfigurationKeeper>(
       context_, directory_, *fellows_, group,
       [this] { return host_ && host_->prepare_for_newcomer(); }, events_.on_failed);
   sender_ = std::make_unique<CatchUpSender>(context_.worker, env_, *log_, path + "/archive");
@@ -80,8 +80,8 @@ Status Replica::open_log() {
 Status Replica::check_name(const RaftGroup& group, bool restores) {
   const std::string& known = directory_.identity().name;
   if (known.empty() || known == options_.fellows.name) return {};
-  if (restores || (group.is_sole_voter() && group.roster().members.size() == 1 &&
-                   group.roster().founders.empty()))
+  if (restores || (group.is_sole_voter() && group.configuration().members.size() == 1 &&
+                   group.configuration().founders.empty()))
     return directory_.become_known(options_.fellows.name);
   return {ErrorCode::kConflict, "the data directory " + directory_.path() +
                                     " belongs to the center named " + known +
@@ -95,7 +95,7 @@ Status Replica::open_host(std::optional<LedgerHost::Loaded> loaded) {
   options.boot = context_.boot;
   options.away = [this](const Ledger& ledger) -> std::optional<Millis> {
     // If all entries are this center's, the ledger knows the answer.
-    if (!log_->group().store().is_seated()) return std::nullopt;
+    if (!log_->group().store().has_group_records()) return std::nullopt;
     return clock_->away({ledger.term(), ledger.real_time()}, log_->group().last_data_at());
   };
   if (!directory_.identity().name.empty())
@@ -133,7 +133,7 @@ void Replica::on_entry(const Effects& effects) {
   events_.on_entry(effects);
   const Ledger& ledger = host_->ledger();
   fellows_->on_applied(ledger);
-  if (log_->group().store().is_seated())
+  if (log_->group().store().has_group_records())
     clock_->keep({ledger.term(), ledger.real_time()}, log_->group().last_data_at());
   if (const Status saved = follow_ledger(); !saved.ok()) events_.on_failed(saved);
 }
@@ -165,13 +165,13 @@ void Replica::on_review() {
 
 bool Replica::may_serve() const {
   return host_ && host_->serving() && log_->group().leads() &&
-         log_->group().committed_roster().founders.empty();
+         log_->group().committed_configuration().founders.empty();
 }
 
 std::string Replica::why_no_quorum() const {
   if (!log_) return "this center belongs to no cluster yet";
   const RaftGroup& group = log_->group();
-  if (!group.roster().founders.empty()) return "not all centers have joined yet";
+  if (!group.configuration().founders.empty()) return "not all centers have joined yet";
   switch (group.state()) {
     case MemberState::kDown:
       return "no center leads";

@@ -13,9 +13,9 @@
 #include "center/service/ledger_host.h"
 #include "center/service/replicas/catch_up_receiver.h"
 #include "center/service/replicas/catch_up_sender.h"
+#include "center/service/replicas/configuration_keeper.h"
 #include "center/service/replicas/fellows.h"
 #include "center/service/replicas/outage_clock.h"
-#include "center/service/replicas/roster_keeper.h"
 #include "common/net/server.h"
 
 namespace baton::center {
@@ -62,7 +62,7 @@ class Replica final : public ServerHandler {
   [[nodiscard]] const RaftGroup* group() const { return log_ ? &log_->group() : nullptr; }
   [[nodiscard]] Fellows& fellows() { return *fellows_; }
   // REQUIRES: it has a group.
-  [[nodiscard]] RosterKeeper& keeper() { return *keeper_; }
+  [[nodiscard]] ConfigurationKeeper& keeper() { return *keeper_; }
   // Returns true if it leads, and all founders have joined.
   [[nodiscard]] bool may_serve() const;
   // Returns "" if it leads, or keeps up with a leader.
@@ -100,7 +100,7 @@ class Replica final : public ServerHandler {
   std::unique_ptr<Fellows> fellows_;
   std::shared_ptr<GroupLog> log_;
   std::unique_ptr<OutageClock> clock_;
-  std::unique_ptr<RosterKeeper> keeper_;
+  std::unique_ptr<ConfigurationKeeper> keeper_;
   std::unique_ptr<LedgerHost> host_;
   std::unique_ptr<CatchUpSender> sender_;
   std::unique_ptr<CatchUpReceiver> receiver_;

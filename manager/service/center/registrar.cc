@@ -42,7 +42,7 @@ void Registrar::act(const Registration::SendEnroll& step) {
   send(commands, [this](const v1::Outcome& outcome) {
     const v1::EnrollOutcome& enrolled = outcome.enroll();
     if (enrolled.code() == v1::OK) {
-      has_rivals_ = enrolled.has_rivals();
+      has_other_voters_ = enrolled.has_rivals();
       if (!std::exchange(awaits_copies_, enrolled.awaits_copies()) && awaits_copies_) {
         context_.logger.info("shard waits for its copies",
                              {kv("hint", "it takes tasks once three managers are up")});
@@ -78,7 +78,7 @@ void Registrar::act(const Registration::OpenShard& step) {
 }
 
 void Registrar::act(const Registration::ReadCrc& step) {
-  if (has_rivals_ || log()->is_copy()) return run(machine_.crc_read(0U, context_.loop.now()));
+  if (has_other_voters_ || log()->is_copy()) return run(machine_.crc_read(0U, context_.loop.now()));
   log()->record_crc(step.offset,
                     context_.guarded([this, attempt = attempt_](const Result<std::uint32_t>& crc) {
                       if (attempt != attempt_) return;
@@ -91,7 +91,7 @@ void Registrar::act(const Registration::ReadCrc& step) {
 }
 
 void Registrar::act(const Registration::SendRegister& step) {
-  if (has_rivals_ && !log()->is_copy()) events_.on_rivals(log()->shard());
+  if (has_other_voters_ && !log()->is_copy()) events_.on_other_voters(log()->shard());
   const ShardFacts shard = facts();
   machine_.set_next_offset(shard.next_offset);
   v1::ChannelCommands commands;

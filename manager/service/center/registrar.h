@@ -23,7 +23,7 @@ class Registrar {
     // A new log has become active. Appending to it is not allowed yet.
     std::function<void(LogStore&)> on_shard_opened;
     // Other copies of the shard vote, so its log must become a copy before it is registered.
-    std::function<void(ShardId)> on_rivals;
+    std::function<void(ShardId)> on_other_voters;
     std::function<void(Incarnation, Offset created_hi)> on_registered;
     std::function<void(const Status&)> on_failed;  // The process must exit with this error.
   };
@@ -71,7 +71,7 @@ class Registrar {
   PayloadLog* earlier_ = nullptr;
   Registration machine_;
   bool may_append_ = false;
-  bool has_rivals_ = false;
+  bool has_other_voters_ = false;
   bool awaits_copies_ = false;
   std::uint64_t attempt_ = 0;  // Incremented to invalidate pending callbacks.
 };

@@ -63,7 +63,7 @@ CatchUp::CatchUp(ServiceContext& context, CopyLinks& links, ShardCopy& copy,
   copy.log().set_mend(
       [this](const std::vector<std::string>& keys, const std::function<void(bool)>& done) {
         std::vector<std::string> others;
-        for (const Member& member : copy_.group().roster().members) {
+        for (const Member& member : copy_.group().configuration().members) {
           if (member.id != copy_.group().self()) others.push_back(member.name);
         }
         const std::size_t count = std::min(keys.size(), kBatchItemsMax);
@@ -158,8 +158,9 @@ Status CatchUp::store_remains(CopyLinks::Answer& answer) {
   }
   if (answer.content.keys.empty() && !answer.content.is_last) {
     if (!record) return {};
-    BATON_ASSIGN_OR_RETURN(const Roster roster, decode_roster(answer.head.roster()));
-    return copy_.take_collected(*std::move(record), roster);
+    BATON_ASSIGN_OR_RETURN(const Configuration configuration,
+                           decode_configuration(answer.head.configuration()));
+    return copy_.take_collected(*std::move(record), configuration);
   }
   busy_ = true;
   if (!answer.content.keys.empty()) after_ = answer.content.keys.back();
@@ -226,29 +227,29 @@ void CatchUp::serve(const v1::CopyFetch& request, Reply<v1::CopyPart> reply) {
   // Raft cannot send a damaged batch. Its stretch has to be closed and collected first.
   if (copy_.led_term() && from > log.base().last && from < copy_.group().store().readable_from())
     copy_.close_stretch();
-  log.read_part(from, request.after(),
-                [this, reply, watch = JobGate::Watch(gate_)](const Result<PayloadLog::Part>& part) {
-                  if (!part.ok()) return reply.fail(part.status());
-                  if (!watch.open())
-                    return reply.fail({ErrorCode::kUnavailable, "the copy has left"});
-                  const StretchRecord& stretch = part.value().stretch;
-                  v1::CopyPart head;
-                  if (is_topic_shard(copy_.shard())) {
-                    // After a start it can be above the log's bound.
-                    const Offset swept_to = copy_.log().swept_to();
-                    if (swept_to < bounds_of(copy_.log()).tombstones_from ||
-                        is_below_unswept_tail(copy_, stretch))
-                      return reply.fail({ErrorCode::kRetryLater, "the topic is being swept"});
-                    head.set_tombstones_from(swept_to.value());
-                  }
-                  head.set_last(stretch.last.value());
-                  head.set_collected(stretch.collected);
-                  if (part.value().content.is_last) {
-                    head.set_stretch(encode_stretch(stretch));
-                    head.set_roster(encode_roster(copy_.group().committed_roster()));
-                  }
-                  send(std::move(head), part.value().content, reply);
-                });
+  log.read_part(
+      from, request.after(),
+      [this, reply, watch = JobGate::Watch(gate_)](const Result<PayloadLog::Part>& part) {
+        if (!part.ok()) return reply.fail(part.status());
+        if (!watch.open()) return reply.fail({ErrorCode::kUnavailable, "the copy has left"});
+        const StretchRecord& stretch = part.value().stretch;
+        v1::CopyPart head;
+        if (is_topic_shard(copy_.shard())) {
+          // After a start it can be above the log's bound.
+          const Offset swept_to = copy_.log().swept_to();
+          if (swept_to < bounds_of(copy_.log()).tombstones_from ||
+              is_below_unswept_tail(copy_, stretch))
+            return reply.fail({ErrorCode::kRetryLater, "the topic is being swept"});
+          head.set_tombstones_from(swept_to.value());
+        }
+        head.set_last(stretch.last.value());
+        head.set_collected(stretch.collected);
+        if (part.value().content.is_last) {
+          head.set_stretch(encode_stretch(stretch));
+          head.set_configuration(encode_configuration(copy_.group().committed_configuration()));
+        }
+        send(std::move(head), part.value().content, reply);
+      });
 }
 
 }  // namespace baton::manager

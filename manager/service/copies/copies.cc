@@ -91,7 +91,7 @@ Status Copies::open(ShardId shard, Generation restored, Lsn restored_to) {
                       {mesh_.get(), trusts_tails_, restored, restored_to}, {on_change, fail}));
   held.lead = std::make_unique<ShardLead>(shared_, *held.copy, sender_of(shard));
   held.catch_up = std::make_unique<CatchUp>(context_, *links_, *held.copy, fail);
-  held.doubtful = held.copy->group().roster().members.empty();  // as every new copy is
+  held.doubtful = held.copy->group().configuration().members.empty();  // as every new copy is
   const Held& added = held_.emplace(shard, std::move(held)).first->second;
   if (is_topic_shard(shard)) events_.on_topic_opened(*added.copy, *added.lead);
   return {};
@@ -224,7 +224,7 @@ void Copies::settle_topic(ShardId shard) {
                          {kv("shard", shard), kv("hint", "see docs/runbooks/restore.md")});
 }
 
-void Copies::join_rivals(ShardId shard) {
+void Copies::join_other_voters(ShardId shard) {
   if (growing_.insert(shard).second) events_.on_growing(shard);
   check(start());
   if (!stopped_) grow(shard, /*doubtful=*/true);
@@ -254,11 +254,11 @@ void Copies::grow(ShardId shard, bool doubtful) {
 void Copies::settle_standing(ShardId shard, const v1::ShardPlace& place) {
   RaftGroup& group = held_.at(shard).copy->group();
   const bool recovers = place.recovers_from() == group.self().value();
-  const bool is_alone = group.is_sole_voter() && group.roster().members.size() == 1;
+  const bool is_alone = group.is_sole_voter() && group.configuration().members.size() == 1;
   if (recovers && !is_alone) {
     context_.logger.warn("recovering shard", {kv("shard", shard)});
     const Generation next =
-        std::max(Generation(place.recovery()), group.roster().generation().next());
+        std::max(Generation(place.recovery()), group.configuration().generation().next());
     // The ledger voids tasks beyond the end. It knows of no event, so those must go.
     const Lsn kept =
         is_topic_shard(shard) ? held_.at(shard).copy->last_below(Offset(place.end())) : Lsn();
@@ -271,10 +271,10 @@ void Copies::settle_standing(ShardId shard, const v1::ShardPlace& place) {
   // A restored ledger may not know of the leader that this copy follows.
   const bool is_unrivalled = !has_rivals(place) && !group.leader();
   const bool may_lead = recovers || (is_unrivalled && (is_listed || !place.settled()));
-  may_lead ? group.stop_waiting() : group.doubt_roster();
+  may_lead ? group.stop_waiting() : group.doubt_configuration();
 }
 
-// The center's address of a manager comes first. That of the roster serves while the center is away.
+// The center's address of a manager comes first. That of the configuration serves while the center is away.
 void Copies::choose_peers() {
   RaftMesh::Addresses peers;
   const auto add = [&](const std::string& name, const std::string& hint) {
@@ -287,7 +287,7 @@ void Copies::choose_peers() {
     }
   };
   for (const auto& [shard, held] : held_) {
-    for (const Member& member : held.copy->group().roster().members)
+    for (const Member& member : held.copy->group().configuration().members)
       add(member.name, member.address);
     for (const v1::PlacedCopy& copy : shared_.members.place_of(shard).copy()) add(copy.name(), {});
   }
@@ -331,7 +331,7 @@ void Copies::fill(v1::ChannelBeat& beat) const {
     copy.set_stopping(stopping_);
     copy.set_refused(held.lead->is_refused());
     if (!group.leads()) continue;
-    for (const Member& member : group.roster().members) {
+    for (const Member& member : group.configuration().members) {
       const RaftGroup::Progress progress = group.progress_of(member.id);
       v1::CopyProgress& told = *copy.add_progress();
       told.set_id(member.id.value());
@@ -350,12 +350,12 @@ void Copies::drain() {
   review();
 }
 
-// The heir may need this copy's vote.
+// The transferee may need this copy's vote.
 bool Copies::is_drained() const {
   return std::ranges::all_of(held_, [](const auto& entry) {
     const Held& held = entry.second;
     const RaftGroup& group = held.copy->group();
-    return group.leads() ? !held.lead->heir() : !held.handed_over || group.leader();
+    return group.leads() ? !held.lead->transferee() : !held.handed_over || group.leader();
   });
 }
 

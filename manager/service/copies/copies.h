@@ -42,7 +42,7 @@ class Copies {
   void review();
   void channel_closed();
   // Makes a shard of this store a doubtful copy, because others vote. It may have to be repeated.
-  void join_rivals(ShardId shard);
+  void join_other_voters(ShardId shard);
   void set_has_room(bool room) { has_room_ = room; }
 
   // Returns true if that shard of this manager may be appended to, as far as copies are concerned.

@@ -109,7 +109,7 @@ void ShardCopy::on_group_change() {
   if (failed_) return;
   // This comes first, because another leader's batch may have taken the place of one that is awaited.
   if (led_term_ && (!group_->leads() || group_->term() != led_term_)) end_lead();
-  log_.set_has_rivals(!group_->is_sole_voter());
+  log_.set_has_other_voters(!group_->is_sole_voter());
   const Lsn usable = group_->usable();
   if (log_.durable_lsn() < usable) progress_at_ = loop_.now();
   while (log_.durable_lsn() < usable) {
@@ -120,7 +120,7 @@ void ShardCopy::on_group_change() {
   group_->release(usable);
   if (group_->leads() && !led_term_) begin_lead();
   if (led_term_) propose(/*all=*/false);
-  answer_roll_calls();
+  answer_read_requests();
   while (!waiters_.empty() && waiters_.begin()->first <= log_.durable_lsn())
     waiters_.extract(waiters_.begin()).mapped()(Status());
   events_.on_change();
@@ -147,7 +147,7 @@ Status ShardCopy::apply(const BatchPtr& batch) {
 
 // ---- leading ----
 
-// A sole voter commits without a barrier, but the ledger and a change of the roster need one.
+// A sole voter commits without a barrier, but the ledger and a change of the configuration need one.
 void ShardCopy::begin_lead() {
   const RaftStore& store = group_->store();
   const Term term = group_->term();
@@ -165,7 +165,7 @@ void ShardCopy::begin_lead() {
 void ShardCopy::end_lead() {
   led_term_ = {};
   gathered_.clear();
-  for (RollCall& call : std::exchange(roll_calls_, {}))
+  for (ReadRequest& call : std::exchange(read_requests_, {}))
     waiters_.emplace(call.appended, std::move(call.done));
   for (const auto& [lsn, done] : std::exchange(waiters_, {}))
     done({ErrorCode::kUnavailable, "this manager no longer leads its shard"});
@@ -219,13 +219,14 @@ void ShardCopy::when_durable(Lsn lsn, std::function<void(Status)> done) {
 
 void ShardCopy::confirm_lead(std::function<void(Status)> done) {
   if (group_->is_sole_voter()) return when_committed(std::move(done));
-  roll_calls_.push_back({group_->call_roll(), gathering(), std::move(done)});
+  read_requests_.push_back({group_->request_read_index(), gathering(), std::move(done)});
 }
 
-void ShardCopy::answer_roll_calls() {
-  const std::uint64_t answered = roll_calls_.empty() ? 0 : group_->roll_answered();
-  for (; !roll_calls_.empty() && roll_calls_.front().number <= answered; roll_calls_.pop_front())
-    waiters_.emplace(roll_calls_.front().appended, std::move(roll_calls_.front().done));
+void ShardCopy::answer_read_requests() {
+  const std::uint64_t answered = read_requests_.empty() ? 0 : group_->confirmed_read_request();
+  for (; !read_requests_.empty() && read_requests_.front().number <= answered;
+       read_requests_.pop_front())
+    waiters_.emplace(read_requests_.front().appended, std::move(read_requests_.front().done));
 }
 
 void ShardCopy::propose(bool all) {
@@ -254,12 +255,12 @@ void ShardCopy::close_stretch() {
 }
 
 // A change of the voters closes the stretch, so that a start knows them before it reads the log.
-void ShardCopy::change_roster(Roster next) {
+void ShardCopy::change_configuration(Configuration next) {
   if (is_idle()) progress_at_ = loop_.now();
   propose(/*all=*/true);
-  const bool ends = next.voters() != group_->roster().voters();
+  const bool ends = next.voters() != group_->configuration().voters();
   next.version = group_->next_version({});
-  group_->change_roster(next, ends);
+  group_->change_configuration(next, ends);
   if (ends) mark(group_->store().last().index);
 }
 
@@ -280,13 +281,13 @@ Status ShardCopy::take_batches(std::span<const std::string_view> batches, Lsn la
   return group_->take_committed(batches, last) ? Status() : not_now();
 }
 
-Status ShardCopy::take_collected(StretchRecord record, const Roster& roster) {
+Status ShardCopy::take_collected(StretchRecord record, const Configuration& configuration) {
   const LogPosition end{record.term, record.last};
   told_end_ = record.last;
   if (group_->commit_through(end)) return {};
   KvBatch changes;
   log_.put_stretch(record, changes);
-  const Status skipped = group_->skip_to(end, record.chain, roster, std::move(changes));
+  const Status skipped = group_->skip_to(end, record.chain, configuration, std::move(changes));
   if (skipped.ok()) log_.skip(std::move(record));
   return skipped.code() == ErrorCode::kConflict ? not_now() : skipped;
 }

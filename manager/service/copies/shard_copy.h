@@ -69,8 +69,8 @@ class ShardCopy final : public LogWriter {
 
   // Does nothing while the lead is handed over, or an end mark is not applied yet.
   void close_stretch();
-  // REQUIRES: group().may_change_roster().
-  void change_roster(Roster next);
+  // REQUIRES: group().may_change_configuration().
+  void change_configuration(Configuration next);
   // Fails all that waits to be durable. Call it before the copy is closed, whether it leads or not.
   void end_lead();
 
@@ -82,7 +82,7 @@ class ShardCopy final : public LogWriter {
   // REQUIRES: is_settled(). `last` ends the stretch of the batches.
   Status take_batches(std::span<const std::string_view> batches, Lsn last);
   // REQUIRES: the log has fitted the record, and stored its survivors.
-  Status take_collected(StretchRecord record, const Roster& roster);
+  Status take_collected(StretchRecord record, const Configuration& configuration);
 
  private:
   struct Gathered {
@@ -90,7 +90,7 @@ class ShardCopy final : public LogWriter {
     std::uint32_t records = 0;
   };
 
-  struct RollCall {
+  struct ReadRequest {
     std::uint64_t number = 0;
     Lsn appended;
     std::function<void(Status)> done;
@@ -104,7 +104,7 @@ class ShardCopy final : public LogWriter {
   void begin_lead();
   std::string& gather(std::uint32_t records, std::size_t bytes);
   [[nodiscard]] Lsn gathering() const;
-  void answer_roll_calls();
+  void answer_read_requests();
   void propose(bool all);
   void mark(Lsn lsn);
 
@@ -126,7 +126,7 @@ class ShardCopy final : public LogWriter {
   Lsn marked_;
   MonoTime progress_at_{};
   std::multimap<Lsn, std::function<void(Status)>> waiters_;
-  std::deque<RollCall> roll_calls_;
+  std::deque<ReadRequest> read_requests_;
   JobGate gate_;  // must be last, so that it closes before other members are destroyed
 };
 

@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "common/base/limits.h"
-#include "manager/service/copies/roster_step.h"
+#include "manager/service/copies/configuration_step.h"
 #include "manager/service/wire.h"
 
 namespace baton::manager {
@@ -14,7 +14,7 @@ constexpr Duration kTellAgain = std::chrono::milliseconds(500);
 // A keeper first hears whether the owner is stopping. An attempt that failed is not repeated at once.
 constexpr Duration kKeepAtLeast = std::chrono::milliseconds(300);
 constexpr Duration kHandOverAgain = std::chrono::seconds(2);
-// So long this manager must have been without a center, and the heir with one.
+// So long this manager must have been without a center, and the transferee with one.
 constexpr Duration kCenterMissed = std::chrono::seconds(1);
 // A leader that is deposed learns of it sooner.
 constexpr int kConflictsUntilRefused = 10;
@@ -40,7 +40,7 @@ Status topic_is_sealed() {
 
 void ShardLead::on_change() {
   if (copy_.led_term() != term_ ||
-      (term_ && copy_.group().committed_roster().version != roster_seen_))
+      (term_ && copy_.group().committed_configuration().version != configuration_seen_))
     review();
 }
 
@@ -83,7 +83,7 @@ void ShardLead::review() {
                                                                       : "keeper")});
     if (owns) shared_.on_owning(copy_);
   }
-  roster_seen_ = copy_.group().committed_roster().version;
+  configuration_seen_ = copy_.group().committed_configuration().version;
   // A successor may have committed this copy's tail. The center names it before it grants from that.
   const bool is_latest =
       was_accepted_ && !ledger_names_another(shared_.members, copy_.shard(), copy_.group().self());
@@ -91,9 +91,9 @@ void ShardLead::review() {
                             .epoch = was_accepted_ ? Epoch(term_.value()) : Epoch(),
                             .knows_end = is_latest && (owns_ || place.sealed())});
   if (hand_over() || !shared_.registered() || (is_topic() && place.copy().empty())) return;
-  // Only a recovery begins a generation of its roster. A restored ledger has forgotten the seal.
+  // Only a recovery begins a generation of its configuration. A restored ledger has forgotten the seal.
   went_back_ |= is_topic() && !place.sealed() &&
-                copy_.group().committed_roster().generation() > Generation(1);
+                copy_.group().committed_configuration().generation() > Generation(1);
   tell_ledger(place);
   if (!accepted_) return;
   if (is_topic()) return steer(place);
@@ -105,8 +105,9 @@ void ShardLead::review() {
 // ---- the ledger ----
 
 void ShardLead::tell_ledger(const v1::ShardPlace& place) {
-  const Roster& roster = copy_.group().committed_roster();
-  const Told told{roster.version, place.closing() || place.recovers_from() != 0 || went_back_,
+  const Configuration& configuration = copy_.group().committed_configuration();
+  const Told told{configuration.version,
+                  place.closing() || place.recovers_from() != 0 || went_back_,
                   !is_topic() && place.sealed() && copy_.log().is_empty()};
   // The ledger retires an empty shard only once its owner has another.
   const bool is_known = accepted_ == told && !std::get<2>(told) && place.recovers_from() == 0;
@@ -121,8 +122,8 @@ void ShardLead::tell_ledger(const v1::ShardPlace& place) {
   lead.set_shard(copy_.shard().value());
   lead.set_term(term_.value());
   lead.set_end(copy_.log().next_offset().value());
-  lead.set_roster_version(roster.version);
-  for (const Member& member : roster.members) {
+  lead.set_roster_version(configuration.version);
+  for (const Member& member : configuration.members) {
     v1::LeadSeat& seat = *lead.add_seat();
     seat.set_id(member.id.value());
     to_wire(member.store, seat.mutable_store());
@@ -240,22 +241,22 @@ std::string ShardLead::voters_without_room() const {
   const RaftGroup& group = copy_.group();
   std::string names;
   std::size_t with_room = 0;
-  for (const MemberId id : group.roster().voters()) {
-    const std::string& name = group.roster().find(id)->name;
+  for (const MemberId id : group.configuration().voters()) {
+    const std::string& name = group.configuration().find(id)->name;
     if (shared_.peers.is_low(name)) {
       names += (names.empty() ? "" : ", ") + name;
     } else if (group.progress_of(id).state != MemberState::kDown) {
       ++with_room;
     }
   }
-  return 2 * with_room > group.roster().voters().size() ? "" : names;
+  return 2 * with_room > group.configuration().voters().size() ? "" : names;
 }
 
-MemberId ShardLead::heir() const {
+MemberId ShardLead::transferee() const {
   if (!copy_.group().leads()) return {};
-  const MemberId registered = copy_.group().fittest_voter(
+  const MemberId registered = copy_.group().best_transferee(
       [this](const Member& member) { return shared_.peers.may_lead(member.name, Duration(0)); });
-  return registered ? registered : copy_.group().fittest_voter();
+  return registered ? registered : copy_.group().best_transferee();
 }
 
 // Returns true while the lead is being handed over.
@@ -265,39 +266,40 @@ bool ShardLead::hand_over() {
   const MonoTime now = shared_.context.loop.now();
   MemberId next;
   if (shared_.draining) {
-    if (copy_.is_idle()) next = heir();
+    if (copy_.is_idle()) next = transferee();
   } else if (now < hand_over_at_) {
     return false;
   } else if (shared_.link.away_for() >= kCenterMissed) {
-    next = group.fittest_voter([this](const Member& member) {
+    next = group.best_transferee([this](const Member& member) {
       return shared_.peers.may_lead(member.name, kCenterMissed);
     });
   } else if (is_topic() && shared_.is_low()) {
-    next = group.fittest_voter([this](const Member& member) {
+    next = group.best_transferee([this](const Member& member) {
       return !shared_.peers.is_low(member.name) && shared_.peers.may_lead(member.name, Duration(0));
     });
   } else if (const v1::ShardPlace& place = shared_.members.place_of(copy_.shard());
              !place.sealed() && !place.closing() && (accepted_ || refused_)) {
-    next = group.fittest_voter([this](const Member& member) {
+    next = group.best_transferee([this](const Member& member) {
       return member.id == kFounder && shared_.peers.may_lead(member.name, Duration(0));
     });
   }
   if (!next) return false;
   hand_over_at_ = now + kHandOverAgain;
-  group.hand_over(next);
+  group.transfer_leadership(next);
   return true;
 }
 
 void ShardLead::steer(const v1::ShardPlace& place) {
   RaftGroup& group = copy_.group();
-  if (!group.may_change_roster() || !place.settled() || place.recovers_from() != 0 ||
+  if (!group.may_change_configuration() || !place.settled() || place.recovers_from() != 0 ||
       shared_.draining)
     return;
-  RosterStep step = next_roster_step(
-      group.roster(), group.self(), place,
+  ConfigurationStep step = next_configuration_step(
+      group.configuration(), group.self(), place,
       [&](MemberId id) { return group.progress_of(id).state == MemberState::kUp; },
       [&](MemberId id) { return group.progress_of(id).state == MemberState::kDown; });
-  if (const MemberId next = step.hand_over ? heir() : MemberId()) group.hand_over(next);
+  if (const MemberId next = step.hand_over ? transferee() : MemberId())
+    group.transfer_leadership(next);
   if (!step.next) return;
   std::string names;
   for (Member& member : step.next->members) {
@@ -306,7 +308,7 @@ void ShardLead::steer(const v1::ShardPlace& place) {
     names += (names.empty() ? "" : ", ") + member.name + (member.voter ? "" : " (standby)");
   }
   shared_.context.logger.info("copies changed", {kv("shard", copy_.shard()), kv("copies", names)});
-  copy_.change_roster(*std::move(step.next));
+  copy_.change_configuration(*std::move(step.next));
 }
 
 // Nothing else would close the last stretch, or ask about the last survivors soon.

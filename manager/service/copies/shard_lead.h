@@ -1,5 +1,5 @@
 // ShardLead: what a manager does for a shard while its copy leads. It tells the ledger, has the tasks
-// reported, moves the roster towards the wanted copies, and hands the lead to whom it belongs.
+// reported, moves the configuration towards the wanted copies, and hands the lead to whom it belongs.
 #pragma once
 
 #include <cstdint>
@@ -44,7 +44,7 @@ class ShardLead {
   ShardLead(const LeadContext& shared, ShardCopy& copy, CreatedSender& sender)
       : shared_(shared), copy_(copy), sender_(sender) {}
 
-  // Is cheap unless the term or the roster has changed.
+  // Is cheap unless the term or the configuration has changed.
   void on_change();
   // Call it a few times a second, and when the members have changed.
   void review();
@@ -59,7 +59,7 @@ class ShardLead {
   // Returns the names of the others whose disks are low, if it leads and those leave no majority.
   [[nodiscard]] std::string voters_without_room() const;
   // Returns the voter that would get the lead now, if any.
-  [[nodiscard]] MemberId heir() const;
+  [[nodiscard]] MemberId transferee() const;
 
   // ---- For a topic, where whoever leads appends ----
 
@@ -74,7 +74,8 @@ class ShardLead {
   void suspect_went_back(Offset seen);
 
  private:
-  using Told = std::tuple<std::uint64_t, bool, bool>;  // the roster's version, closing, empty
+  using Told =
+      std::tuple<std::uint64_t, bool, bool>;  // the configuration's version, closing, empty
 
   [[nodiscard]] bool is_topic() const { return is_topic_shard(copy_.shard()); }
 
@@ -91,7 +92,7 @@ class ShardLead {
 
   Term term_;  // 0 while it does not lead
   bool owns_ = false;
-  std::uint64_t roster_seen_ = 0;
+  std::uint64_t configuration_seen_ = 0;
   std::uint64_t turn_ = 0;  // Incremented to invalidate a pending answer.
   bool asking_ = false;
   MonoTime ask_at_{};

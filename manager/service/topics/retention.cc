@@ -106,7 +106,8 @@ void Retention::expire_tombstones(WallTime now) {
     const MemberState state = group.progress_of(member.id).state;
     return state == MemberState::kBehind || state == MemberState::kDoubtful;
   };
-  if (shared_.now() < expire_at_ || std::ranges::any_of(group.roster().members, catches_up)) return;
+  if (shared_.now() < expire_at_ || std::ranges::any_of(group.configuration().members, catches_up))
+    return;
   Offset from{1};
   for (const TimedOffset& tombstone : upkeep_.tombstones()) {
     if (is_from_future(tombstone.time, now)) continue;  // It goes with the next that expires.

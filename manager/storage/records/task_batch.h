@@ -58,7 +58,7 @@ class TaskBatch {
   [[nodiscard]] bool attributes_verified() const { return attributes_verified_; }
   // Returns about how much memory the batch takes. A small one takes much more than its bytes.
   [[nodiscard]] std::size_t footprint() const;
-  // Returns false for a barrier or a roster, which is empty and does not say where it lies.
+  // Returns false for a barrier or a configuration, which is empty and does not say where it lies.
   [[nodiscard]] bool has_offsets() const { return static_cast<bool>(first_); }
   [[nodiscard]] Offset first() const { return first_; }
   [[nodiscard]] Offset end() const { return end_; }

@@ -39,12 +39,12 @@ const char* RaftWatch::judge(std::uint64_t life, const v1::RaftMessage& message)
   if (message.has_appended() && !message.appended().rejected())
     member.acknowledged = std::max(member.acknowledged, {term, message.appended().index()});
   // Only a later leader may cut the log. Within a life, a standing may be overtaken.
-  if (message.has_standing() && term == member.acknowledged_before.first &&
-      message.standing().last_index() < member.acknowledged_before.second)
+  if (message.has_log_status() && term == member.acknowledged_before.first &&
+      message.log_status().last_index() < member.acknowledged_before.second)
     return "an acknowledged entry is forgotten";
 
-  const bool asks = message.has_vote() && !message.vote().trial();
-  if (asks || (message.voted().granted() && !message.voted().trial())) {
+  const bool asks = message.has_vote() && !message.vote().pre_vote();
+  if (asks || (message.voted().granted() && !message.voted().pre_vote())) {
     const std::uint64_t chosen = asks ? message.from() : message.to();
     if (member.votes.try_emplace(term, chosen).first->second != chosen)
       return "two votes in one term";

@@ -11,5 +11,5 @@ baton_add_test(NAME center_service_test KIND unit
     calendar_test.cc catalog_writes_test.cc cluster_room_test.cc figures_test.cc outage_clock_test.cc ready_times_test.cc restore_sim_test.cc
   LIBRARIES baton::center_service baton::client baton::manager_service baton::sim_env baton::sim_world)
 baton_add_test(NAME center_replicas_test KIND unit
-  SOURCES history_check_test.cc peers_test.cc roster_plan_test.cc shards_test.cc
+  SOURCES history_check_test.cc peers_test.cc configuration_plan_test.cc shards_test.cc
   LIBRARIES baton::center_service)

@@ -11,11 +11,11 @@ constexpr MemberId kSelf{1};
 constexpr std::uint64_t kOwnHash = 1000;
 constexpr std::uint64_t kOtherHash = 2000;
 
-Roster with_voters(std::uint64_t voters, std::uint64_t standbys = 0) {
-  Roster roster;
-  for (std::uint64_t id = 1; id <= voters + standbys; ++id)
-    roster.members.push_back({.id = MemberId(id), .name = "", .voter = id <= voters});
-  return roster;
+Configuration with_voters(std::uint64_t voters, std::uint64_t learners = 0) {
+  Configuration configuration;
+  for (std::uint64_t id = 1; id <= voters + learners; ++id)
+    configuration.members.push_back({.id = MemberId(id), .name = "", .voter = id <= voters});
+  return configuration;
 }
 
 v1::CenterReport report_of(std::uint64_t id, std::uint64_t index, std::uint64_t hash,

@@ -33,7 +33,7 @@ if(TARGET baton::manager_service AND TARGET baton::center_service AND TARGET bat
       service/node_world.cc
       service/own_address_test.cc
       service/produce_parts_test.cc
-      service/roster_step_test.cc
+      service/configuration_step_test.cc
       service/runs_test.cc
       service/services_test.cc
       service/session_service_test.cc

@@ -71,7 +71,7 @@ TEST_CASE("a member is doubtful once another remembers a later term of it") {
   REQUIRE_FALSE(w.b.doubtful());
   const Term later = w.b.group().term().next();
   v1::RaftMessage message;
-  message.mutable_standing()->set_your_term(later.value());
+  message.mutable_log_status()->set_your_term(later.value());
 
   RaftWorld::tell(w.c, w.b, later, message);
 
@@ -135,7 +135,7 @@ TEST_CASE("doubtful members also hear a voter that was away when they joined") {
     w.promote(*machine);
   }
   w.change(RaftWorld::removal_of(w.b.id));
-  w.a.group().hand_over(w.d.id);
+  w.a.group().transfer_leadership(w.d.id);
   REQUIRE(w.soon([&] { return w.d.leads(); }));
   w.commit("entry");
   w.change(RaftWorld::removal_of(w.a.id));
@@ -179,8 +179,8 @@ TEST_CASE("a power cut that drops no write raises no doubt") {
   w.commit("without a");
 }
 
-TEST_CASE("a sole voter with a damaged tail leads, and a standby that used the entry stops") {
-  RaftWorld w({.voters = 1, .standbys = 1});
+TEST_CASE("a sole voter with a damaged tail leads, and a learner that used the entry stops") {
+  RaftWorld w({.voters = 1, .learners = 1});
   w.commit(kPrecious);
   REQUIRE(w.soon([&] { return w.b.has(kPrecious); }));
   w.damage(w.a);

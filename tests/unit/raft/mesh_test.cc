@@ -30,7 +30,7 @@ TEST_CASE("300 idle groups cost no job, no write, no segment and no frame of the
   w.run_for(kTimeout);
 
   CHECK(work() == work_before);
-  CHECK(frames == 2 * RaftMesh::kBeatsPerTimeout);
+  CHECK(frames == 2 * RaftMesh::kHeartbeatsPerTimeout);
   const ServerCounters& after = process.server.counters();
   CHECK(after.frames_out - before.frames_out <= after.frames_in - before.frames_in);
   CHECK(w.a.disk->disk().files().size() < 20);

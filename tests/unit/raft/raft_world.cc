@@ -123,7 +123,7 @@ Status RaftProcess::adopt(const RaftProcess& other) {
   KvBatch changes;
   put_snapshot_place(place, changes);
   BATON_RETURN_IF_ERROR(groups.front()->skip_to({theirs.term_of(place.index), place.index},
-                                                place.chain, theirs.roster_at(place.index),
+                                                place.chain, theirs.configuration_at(place.index),
                                                 std::move(changes)));
   applied = snapshot = place;
   return {};
@@ -162,7 +162,7 @@ RaftWorld::RaftWorld(Options given) : options(given), scheduler(given.seed), net
   const auto history = std::make_shared<RaftHistory>();
   for (RaftMachine& machine : machines) machine.history = history;
   seat(a, kFounder);
-  for (std::size_t i = 1; i < options.voters + options.standbys; ++i) add(machines.at(i));
+  for (std::size_t i = 1; i < options.voters + options.learners; ++i) add(machines.at(i));
   for (std::size_t i = 1; i < options.voters; ++i) promote(machines.at(i));
   run_for(options.election_timeout);
 }
@@ -206,13 +206,13 @@ void RaftWorld::seat(RaftMachine& machine, MemberId id) {
     DurableEnv env(*machine.disk);
     const auto store = Store::open(env, kRaftStore, {.segments = true}).value();
     const StoreId any(Uuid{1, 1});
-    const Roster first{.members = {{kFounder, machine.name, {}, any, true}}};
-    REQUIRE(take_seat(*store, 0, id, id == kFounder && is_new ? first : Roster{}).ok());
-    Roster three;
+    const Configuration first{.members = {{kFounder, machine.name, {}, any, true}}};
+    REQUIRE(become_member(*store, 0, id, id == kFounder && is_new ? first : Configuration{}).ok());
+    Configuration three;
     for (std::uint64_t i = 0; i < 3; ++i)
       three.members.push_back({MemberId(i + 1), machines.at(i).name, {}, any, true});
     for (std::uint32_t log = 1; log <= options.more_groups; ++log)
-      REQUIRE(take_seat(*store, log, three.find(machine.name)->id, three).ok());
+      REQUIRE(become_member(*store, log, three.find(machine.name)->id, three).ok());
   }
   start(machine);
 }
@@ -268,16 +268,16 @@ void RaftWorld::commit(const std::string& text) {
   REQUIRE(leader()->has(text));
 }
 
-void RaftWorld::begin_change(const std::function<void(Roster&)>& edit) {
+void RaftWorld::begin_change(const std::function<void(Configuration&)>& edit) {
   RaftGroup& group = await_leader().group();
-  if (!group.may_change_roster()) await_commit(group.append(BatchKind::kBarrier));
-  Roster next = group.roster();
+  if (!group.may_change_configuration()) await_commit(group.append(BatchKind::kBarrier));
+  Configuration next = group.configuration();
   next.version = group.next_version({});
   edit(next);
-  group.change_roster(next);
+  group.change_configuration(next);
 }
 
-void RaftWorld::change(const std::function<void(Roster&)>& edit) {
+void RaftWorld::change(const std::function<void(Configuration&)>& edit) {
   begin_change(edit);
   await_commit(leader()->last());
 }
@@ -286,23 +286,26 @@ void RaftWorld::add(RaftMachine& machine) {
   change(addition_of(machine.name));
   const RaftMachine& head = *leader();
   machine.history = head.history;
-  seat(machine, head.group().roster().find(machine.name)->id);
+  seat(machine, head.group().configuration().find(machine.name)->id);
   REQUIRE(soon([&] { return head.group().progress_of(machine.id).stored == head.last(); }));
 }
 
-std::function<void(Roster&)> RaftWorld::addition_of(const std::string& name) {
-  return [name](Roster& roster) {
-    roster.members.push_back({MemberId(roster.version), name, {}, StoreId(Uuid{1, 1})});
+std::function<void(Configuration&)> RaftWorld::addition_of(const std::string& name) {
+  return [name](Configuration& configuration) {
+    configuration.members.push_back(
+        {MemberId(configuration.version), name, {}, StoreId(Uuid{1, 1})});
   };
 }
 
-std::function<void(Roster&)> RaftWorld::promotion_of(MemberId id) {
-  return [id](Roster& roster) { std::ranges::find(roster.members, id, &Member::id)->voter = true; };
+std::function<void(Configuration&)> RaftWorld::promotion_of(MemberId id) {
+  return [id](Configuration& configuration) {
+    std::ranges::find(configuration.members, id, &Member::id)->voter = true;
+  };
 }
 
-std::function<void(Roster&)> RaftWorld::removal_of(MemberId id) {
-  return [id](Roster& roster) {
-    std::erase_if(roster.members, [id](const Member& member) { return member.id == id; });
+std::function<void(Configuration&)> RaftWorld::removal_of(MemberId id) {
+  return [id](Configuration& configuration) {
+    std::erase_if(configuration.members, [id](const Member& member) { return member.id == id; });
   };
 }
 

@@ -117,7 +117,7 @@ class RaftWorld {
  public:
   struct Options {
     std::size_t voters = 3;
-    std::size_t standbys = 0;
+    std::size_t learners = 0;
     std::uint64_t seed = 1;
     std::uint32_t more_groups = 0;  // of a, b and c, which all vote
     Duration election_timeout = kElectionTimeoutDefault;
@@ -153,16 +153,16 @@ class RaftWorld {
   // ---- through the leader; all but the first two wait for the commit ----
 
   Lsn append(const std::string& text);
-  // Appends a roster that differs from the last by `edit`.
-  void begin_change(const std::function<void(Roster&)>& edit);
+  // Appends a configuration that differs from the last by `edit`.
+  void begin_change(const std::function<void(Configuration&)>& edit);
   void commit(const std::string& text);
-  void change(const std::function<void(Roster&)>& edit);
+  void change(const std::function<void(Configuration&)>& edit);
   void add(RaftMachine& machine);
   void promote(const RaftMachine& machine) { change(promotion_of(machine.id)); }
 
-  static std::function<void(Roster&)> addition_of(const std::string& name);
-  static std::function<void(Roster&)> promotion_of(MemberId id);
-  static std::function<void(Roster&)> removal_of(MemberId id);
+  static std::function<void(Configuration&)> addition_of(const std::string& name);
+  static std::function<void(Configuration&)> promotion_of(MemberId id);
+  static std::function<void(Configuration&)> removal_of(MemberId id);
 
   const Options options;
   sim::SimScheduler scheduler;

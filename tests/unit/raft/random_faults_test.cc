@@ -1,4 +1,4 @@
-// Random faults and changes of the roster. RaftWorld checks the safety, this file that the group
+// Random faults and changes of the configuration. RaftWorld checks the safety, this file that the group
 // recovers. BATON_SEED is the first seed, and BATON_RUNS their number.
 #include <algorithm>
 
@@ -17,7 +17,7 @@ namespace {
 void look_after(RaftWorld& w, RaftMachine& machine) {
   const RaftMachine* leader = w.leader();
   if (leader == nullptr) return;
-  const Member* member = leader->group().committed_roster().find(machine.name);
+  const Member* member = leader->group().committed_configuration().find(machine.name);
   if (member != nullptr && member->id > machine.id) return w.seat(machine, member->id);
   if (machine.runs() && machine.group().needs_snapshot())
     static_cast<void>(machine.process->adopt(*leader->process));
@@ -25,8 +25,8 @@ void look_after(RaftWorld& w, RaftMachine& machine) {
 
 void change_membership(RaftWorld& w, const RaftMachine& machine) {
   RaftGroup& group = w.leader()->group();
-  if (!group.may_change_roster() || &machine == w.leader()) return;
-  const Member* member = group.roster().find(machine.name);
+  if (!group.may_change_configuration() || &machine == w.leader()) return;
+  const Member* member = group.configuration().find(machine.name);
   if (member == nullptr) return w.begin_change(RaftWorld::addition_of(machine.name));
   if (member->voter) {
     if (w.scheduler.random().one_in(2)) w.begin_change(RaftWorld::removal_of(member->id));
@@ -61,8 +61,8 @@ void disturb(RaftWorld& w, RaftMachine& machine) {
     case 9:
       return process.compact(random.one_in(2));
     case 10:
-      if (machine.leads() && machine.group().fittest_voter())
-        machine.group().hand_over(machine.group().fittest_voter());
+      if (machine.leads() && machine.group().best_transferee())
+        machine.group().transfer_leadership(machine.group().best_transferee());
       return;
     case 11:
     case 12:
@@ -97,7 +97,7 @@ void take_a_step(RaftWorld& w) {
 bool all_members_have_all(RaftWorld& w) {
   const RaftMachine* leader = w.leader();
   return leader != nullptr && std::ranges::all_of(w.machines, [&](const RaftMachine& machine) {
-           return leader->group().roster().find(machine.name) == nullptr ||
+           return leader->group().configuration().find(machine.name) == nullptr ||
                   machine.process->applied.index == leader->last();
          });
 }
@@ -109,7 +109,7 @@ TEST_CASE("under random faults all members use the same entries, and afterwards 
   const std::uint64_t seed =
       GENERATE_COPY(range(first, first + number_from_environment("BATON_RUNS", 8)));
   CAPTURE(seed);
-  RaftWorld w({.voters = 3, .standbys = 2, .seed = seed});
+  RaftWorld w({.voters = 3, .learners = 2, .seed = seed});
 
   for (int step = 0; step < 200; ++step) take_a_step(w);
 

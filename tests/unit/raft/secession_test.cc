@@ -19,7 +19,7 @@ void secede(RaftWorld& w, RaftMachine& machine) {
 }  // namespace
 
 TEST_CASE("a restored member leads alone with all that it had, and secedes only once") {
-  RaftWorld w({.voters = 3, .standbys = 1});
+  RaftWorld w({.voters = 3, .learners = 1});
   RaftMachine& restored = w.machines.at(GENERATE(0U, 1U, 3U));
   w.commit("entry");
   w.run_for(100ms);
@@ -29,12 +29,12 @@ TEST_CASE("a restored member leads alone with all that it had, and secedes only 
   w.commit("alone");
 
   CHECK(restored.has("entry"));
-  CHECK(restored.group().roster().generation() == kRestored);
-  CHECK(restored.group().roster().members.size() == 1);
+  CHECK(restored.group().configuration().generation() == kRestored);
+  CHECK(restored.group().configuration().members.size() == 1);
   w.add(w.e);
-  const Roster grown = restored.group().roster();
+  const Configuration grown = restored.group().configuration();
   w.start(restored, {.restored = kRestored});
-  CHECK(w.await_leader().group().roster() == grown);
+  CHECK(w.await_leader().group().configuration() == grown);
 }
 
 TEST_CASE("those whom a restore has left out cannot take the restored member back") {
@@ -54,7 +54,8 @@ TEST_CASE("those whom a restore has left out cannot take the restored member bac
   w.a.group().stop_waiting();
 
   CHECK(w.a.process->failure.ok());
-  CHECK(w.soon([&] { return w.a.leads() && w.a.group().roster().generation() == kRestored; }));
+  CHECK(
+      w.soon([&] { return w.a.leads() && w.a.group().configuration().generation() == kRestored; }));
 }
 
 TEST_CASE("a newcomer follows a restored leader whose name was another in the old entries") {
@@ -70,7 +71,7 @@ TEST_CASE("a newcomer follows a restored leader whose name was another in the ol
 }
 
 TEST_CASE("a sole voter that waits does not lead until it is told to") {
-  RaftWorld w({.voters = 1, .standbys = 1});
+  RaftWorld w({.voters = 1, .learners = 1});
 
   w.start(w.a, {.waits = true});
   CHECK(w.nobody_leads_for(2s));
@@ -112,7 +113,7 @@ void outgrow_and_wipe_founder(RaftWorld& w) {
 }  // namespace
 
 TEST_CASE("a founder that gets the whole log again does not lead when it passes its time alone") {
-  RaftWorld w({.voters = 1, .standbys = 2});
+  RaftWorld w({.voters = 1, .learners = 2});
   // More than a leader sends before it has an answer.
   for (char letter = 'a'; letter < 'p'; ++letter) w.commit(std::string(200'000, letter));
   outgrow_and_wipe_founder(w);
@@ -126,7 +127,7 @@ TEST_CASE("a founder that gets the whole log again does not lead when it passes 
 }
 
 TEST_CASE("a founder does not lead out of a snapshot of its time alone") {
-  RaftWorld w({.voters = 1, .standbys = 2});
+  RaftWorld w({.voters = 1, .learners = 2});
   w.commit("alone");
   REQUIRE(w.soon([&] { return w.b.has("alone") && w.c.has("alone"); }));
   for (RaftMachine* machine : {&w.b, &w.c}) machine->process->compact(/*cut_all=*/true);

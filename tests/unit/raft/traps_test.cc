@@ -8,8 +8,8 @@
 using namespace baton;
 using namespace baton::testing;
 
-TEST_CASE("a sole voter leads in a new term, so a standby drops an entry that the voter lost") {
-  RaftWorld w({.voters = 1, .standbys = 1});
+TEST_CASE("a sole voter leads in a new term, so a learner drops an entry that the voter lost") {
+  RaftWorld w({.voters = 1, .learners = 1});
   const Term before = w.a.group().term();
   w.a.process->commits.hold();
   const Lsn index = w.append("lost");
@@ -24,8 +24,8 @@ TEST_CASE("a sole voter leads in a new term, so a standby drops an entry that th
   CHECK_FALSE(w.b.has("lost"));
 }
 
-TEST_CASE("a sole voter keeps its term while its standby is away, and a standby never leads") {
-  RaftWorld w({.voters = 1, .standbys = 1});
+TEST_CASE("a sole voter keeps its term while its learner is away, and a learner never leads") {
+  RaftWorld w({.voters = 1, .learners = 1});
   const Term before = w.a.group().term();
 
   w.isolate(w.a);
@@ -38,20 +38,20 @@ TEST_CASE("a sole voter keeps its term while its standby is away, and a standby 
   CHECK(w.b.group().term() == before);
 }
 
-TEST_CASE("a standby that has not heard of its promotion still elects the other voter") {
-  RaftWorld w({.voters = 1, .standbys = 1});
+TEST_CASE("a learner that has not heard of its promotion still elects the other voter") {
+  RaftWorld w({.voters = 1, .learners = 1});
   w.isolate(w.b);
   w.begin_change(RaftWorld::promotion_of(w.b.id));
   REQUIRE(w.soon([&] { return !w.a.leads(); }));
   w.cut_power(w.a);
   w.start(w.b);
-  REQUIRE_FALSE(w.b.group().roster().votes(w.b.id));
+  REQUIRE_FALSE(w.b.group().configuration().votes(w.b.id));
 
   w.network.heal();
   w.start(w.a);
   w.commit("elected");
 
-  CHECK(w.soon([&] { return w.b.group().committed_roster().votes(w.b.id); }));
+  CHECK(w.soon([&] { return w.b.group().committed_configuration().votes(w.b.id); }));
 }
 
 TEST_CASE("a follower that lost committed entries gets them again in the same term") {
@@ -159,17 +159,18 @@ TEST_CASE("a snapshot leaves the entries that a member lacks") {
   CHECK(w.soon([&] { return w.c.has("missed"); }));
 }
 
-TEST_CASE("a hand-over under load waits until the heir has every entry, and takes one election") {
+TEST_CASE(
+    "a hand-over under load waits until the transferee has every entry, and takes one election") {
   RaftWorld w;
   const Term before = w.a.group().term();
   w.c.process->commits.hold();
   for (int i = 0; i < 100; ++i) w.append("entry " + std::to_string(i));
   bool urged = false;
   w.spy = [&](const RaftMachine&, const v1::RaftFrame& frame, std::size_t) {
-    for (const v1::RaftMessage& message : frame.message()) urged |= message.has_take_over();
+    for (const v1::RaftMessage& message : frame.message()) urged |= message.has_timeout_now();
   };
 
-  w.a.group().hand_over(w.c.id);
+  w.a.group().transfer_leadership(w.c.id);
   w.run_for(200ms);
   CHECK_FALSE(urged);
   CHECK(w.a.leads());
@@ -180,11 +181,11 @@ TEST_CASE("a hand-over under load waits until the heir has every entry, and take
   CHECK(w.c.group().term() == before.next());
 }
 
-TEST_CASE("a leader takes entries again if its heir does not answer") {
+TEST_CASE("a leader takes entries again if its transferee does not answer") {
   RaftWorld w;
   w.cut_power(w.c);
 
-  w.a.group().hand_over(w.c.id);
+  w.a.group().transfer_leadership(w.c.id);
 
   CHECK(w.soon([&] { return w.a.group().takes_entries(); }, 1s));
 }
@@ -252,7 +253,7 @@ TEST_CASE("a member that was cut off or paused does not depose the leader") {
 TEST_CASE("a candidate that is cut off goes back to trials, and raises its term no further") {
   RaftWorld w;
   const Term before = w.a.group().term();
-  w.a.group().hand_over(w.c.id);
+  w.a.group().transfer_leadership(w.c.id);
   REQUIRE(w.soon([&] { return w.c.group().term() > before; }));
 
   w.isolate(w.c);
@@ -274,22 +275,23 @@ TEST_CASE("voters whose syncs take longer than the election timeout elect a lead
   CHECK(w.leader()->group().term().value() <= before.value() + 5);
 }
 
-TEST_CASE("a new leader changes the roster only after an entry of its term, and once at a time") {
+TEST_CASE(
+    "a new leader changes the configuration only after an entry of its term, and once at a time") {
   RaftWorld w;
   w.kill(w.a);
   RaftGroup& group = w.await_leader().group();
   w.run_for(1s);
-  CHECK_FALSE(group.may_change_roster());
+  CHECK_FALSE(group.may_change_configuration());
 
   w.commit("of this term");
-  CHECK(group.may_change_roster());
+  CHECK(group.may_change_configuration());
 
   w.begin_change(RaftWorld::removal_of(w.a.id));
-  CHECK_FALSE(group.may_change_roster());
-  CHECK(w.soon([&] { return group.may_change_roster(); }));
+  CHECK_FALSE(group.may_change_configuration());
+  CHECK(w.soon([&] { return group.may_change_configuration(); }));
 }
 
-TEST_CASE("a follower drops a roster that came amid entries together with those entries") {
+TEST_CASE("a follower drops a configuration that came amid entries together with those entries") {
   RaftWorld w({.voters = 5});
   for (const char* side : {"a", "b"}) {
     for (const char* other : {"c", "d", "e"}) w.network.partition(side, other);
@@ -297,15 +299,15 @@ TEST_CASE("a follower drops a roster that came amid entries together with those 
   w.append("before");
   w.begin_change(RaftWorld::removal_of(w.e.id));
   w.append("after");
-  REQUIRE(w.soon([&] { return w.b.group().roster().voters().size() == 4; }));
+  REQUIRE(w.soon([&] { return w.b.group().configuration().voters().size() == 4; }));
   w.run_for(2s);
   w.commit("of the majority");
 
   w.network.heal();
 
   REQUIRE(w.soon([&] { return w.a.has("of the majority") && w.b.has("of the majority"); }));
-  CHECK(w.a.group().roster().voters().size() == 5);
-  CHECK(w.b.group().roster().voters().size() == 5);
+  CHECK(w.a.group().configuration().voters().size() == 5);
+  CHECK(w.b.group().configuration().voters().size() == 5);
 }
 
 TEST_CASE("a removed voter that keeps running disturbs nobody") {

@@ -225,7 +225,7 @@ TEST_CASE("a record whose producer may be damaged is not passed on, and kept onl
   };
   CHECK(offered() == 0);
   const bool has_rivals = GENERATE(false, true);
-  copy.log().set_has_rivals(has_rivals);
+  copy.log().set_has_other_voters(has_rivals);
 
   copy.keep({Offset(2)});
 
@@ -246,7 +246,7 @@ TEST_CASE("a result with a damaged envelope is not passed on, and kept only by a
   };
   CHECK(offered() == 0);
   const bool has_rivals = GENERATE(false, true);
-  copy.log().set_has_rivals(has_rivals);
+  copy.log().set_has_other_voters(has_rivals);
 
   copy.keep({Offset(2)});
 

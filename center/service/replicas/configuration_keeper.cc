@@ -1,4 +1,4 @@
-#include "center/service/replicas/roster_keeper.h"
+#include "center/service/replicas/configuration_keeper.h"
 
 #include <algorithm>
 #include <utility>
@@ -9,7 +9,7 @@
 namespace baton::center {
 namespace {
 
-constexpr std::size_t kWishesMax = 16;
+constexpr std::size_t kRequestsMax = 16;
 // A new leader has heard from all who are up after so many election timeouts.
 constexpr int kTimeoutsToHearAll = 2;
 constexpr int kTimeoutsToLeave = 4;
@@ -32,37 +32,39 @@ Status check_change(const v1::CenterChange& change) {
 
 }  // namespace
 
-void RosterKeeper::start(Generation generation) {
+void ConfigurationKeeper::start(Generation generation) {
   serving_since_ = context_.loop.now();
   generation_ = generation;
   step();
 }
 
-void RosterKeeper::stop() {
+void ConfigurationKeeper::stop() {
   serving_since_.reset();
-  wishes_.clear();
+  requests_.clear();
 }
 
-MemberState RosterKeeper::state_of(const Member& member) const {
-  const bool stops = group_.roster().members.size() > 1 && fellows_.is_stopping(member.name);
+MemberState ConfigurationKeeper::state_of(const Member& member) const {
+  const bool stops = group_.configuration().members.size() > 1 && fellows_.is_stopping(member.name);
   return stops ? MemberState::kDown : group_.progress_of(member.id).state;
 }
 
-// What the roster has of a sole member may be old, or from another machine's backup.
-std::string RosterKeeper::address_of(const RosterFacts& facts, const Member& member) const {
-  return facts.roster.members.size() == 1 ? member.address : fellows_.address_of(member.name);
+// What the configuration has of a sole member may be old, or from another machine's backup.
+std::string ConfigurationKeeper::address_of(const ConfigurationFacts& facts,
+                                            const Member& member) const {
+  return facts.configuration.members.size() == 1 ? member.address
+                                                 : fellows_.address_of(member.name);
 }
 
-MemberId RosterKeeper::heir() const {
-  return group_.fittest_voter(
+MemberId ConfigurationKeeper::transferee() const {
+  return group_.best_transferee(
       [this](const Member& member) { return !fellows_.is_stopping(member.name); });
 }
 
-RosterFacts RosterKeeper::facts() const {
-  RosterFacts facts{group_.roster(), {}, {}, fellows_.options().peers};
-  facts.roster.version = group_.next_version(generation_);
+ConfigurationFacts ConfigurationKeeper::facts() const {
+  ConfigurationFacts facts{group_.configuration(), {}, {}, fellows_.options().peers};
+  facts.configuration.version = group_.next_version(generation_);
   std::string seen_host;
-  for (const Member& member : facts.roster.members) {
+  for (const Member& member : facts.configuration.members) {
     if (state_of(member) == MemberState::kUp) facts.up.insert(member.id);
     const v1::CenterReport* report = fellows_.report_of(member.name);
     if (report != nullptr && !report->has_cluster())
@@ -70,10 +72,10 @@ RosterFacts RosterKeeper::facts() const {
     if (seen_host.empty()) seen_host = fellows_.mesh().host_seen_by(member.name);
   }
   // A sole member may have another name and address than last time, and has never been asked for them.
-  Member& own = *std::ranges::find(facts.roster.members, group_.self(), &Member::id);
+  Member& own = *std::ranges::find(facts.configuration.members, group_.self(), &Member::id);
   own.name = fellows_.options().name;
   own.store = directory_.identity().store;
-  if (facts.roster.members.size() == 1) {
+  if (facts.configuration.members.size() == 1) {
     const auto peer = facts.peers.find(own.name);
     own.address = (peer == facts.peers.end() ? fellows_.listen() : peer->second).to_string();
   } else if (!parse_center_address(own.address).ok() && !seen_host.empty()) {
@@ -84,114 +86,116 @@ RosterFacts RosterKeeper::facts() const {
 
 // ---- changes ----
 
-bool RosterKeeper::may_change() const {
-  return group_.may_change_roster() && prepare_for_newcomer_();
+bool ConfigurationKeeper::may_change() const {
+  return group_.may_change_configuration() && prepare_for_newcomer_();
 }
 
-void RosterKeeper::change(const v1::CenterChange& change, MonoTime deadline,
-                          std::function<void(const Status&)> done) {
+void ConfigurationKeeper::change(const v1::CenterChange& change, MonoTime deadline,
+                                 std::function<void(const Status&)> done) {
   if (const Status valid = check_change(change); !valid.ok()) return done(valid);
-  if (wishes_.size() >= kWishesMax)
+  if (requests_.size() >= kRequestsMax)
     return done({ErrorCode::kRetryLater, "too many changes of the centers are waiting"});
-  wishes_.push_back({change, deadline, std::move(done)});
+  requests_.push_back({change, deadline, std::move(done)});
   step();
 }
 
-void RosterKeeper::step() {
+void ConfigurationKeeper::step() {
   const MonoTime now = context_.loop.now();
   if (left_ && has_left()) std::exchange(left_, nullptr)();
   if (!left_ && now >= leave_by_ && fellows_.is_stopping(fellows_.options().name)) give_up_lead();
   give_up_lead_if_unreached();
-  while (serving_since_ && group_.leads() && !wishes_.empty()) {
-    Outcome outcome = may_change() ? pursue(wishes_.front()) : std::nullopt;
-    if (wishes_.empty()) return;  // A failed write has stopped the center.
-    if (!outcome && now >= wishes_.front().deadline)
+  while (serving_since_ && group_.leads() && !requests_.empty()) {
+    Outcome outcome = may_change() ? pursue(requests_.front()) : std::nullopt;
+    if (requests_.empty()) return;  // A failed write has stopped the center.
+    if (!outcome && now >= requests_.front().deadline)
       outcome = Status(ErrorCode::kUnavailable, "the centers have not made this change yet");
     if (!outcome) return;
-    const auto done = std::move(wishes_.front().done);
-    wishes_.pop_front();
+    const auto done = std::move(requests_.front().done);
+    requests_.pop_front();
     done(*outcome);
   }
-  const Roster& roster = group_.roster();
-  if (!serving_since_ || (roster.members.size() == 1 && roster.founders.empty()) || !may_change())
+  const Configuration& configuration = group_.configuration();
+  if (!serving_since_ || (configuration.members.size() == 1 && configuration.founders.empty()) ||
+      !may_change())
     return;
-  if (const std::optional<Roster> next = next_roster(facts())) propose(*next);
+  if (const std::optional<Configuration> next = next_configuration(facts())) propose(*next);
 }
 
-RosterKeeper::Outcome RosterKeeper::pursue(Wish& wish) {
-  if (wish.change.action() == v1::CENTER_ADD) return add(wish.change);
-  return wish.change.action() == v1::CENTER_REMOVE ? remove(wish) : transfer(wish.change);
+ConfigurationKeeper::Outcome ConfigurationKeeper::pursue(Request& request) {
+  if (request.change.action() == v1::CENTER_ADD) return add(request.change);
+  return request.change.action() == v1::CENTER_REMOVE ? remove(request) : transfer(request.change);
 }
 
-RosterKeeper::Outcome RosterKeeper::add(const v1::CenterChange& change) {
-  const RosterFacts facts = this->facts();
+ConfigurationKeeper::Outcome ConfigurationKeeper::add(const v1::CenterChange& change) {
+  const ConfigurationFacts facts = this->facts();
   const std::string address = parse_center_address(change.address()).value().to_string();
-  if (const Member* member = facts.roster.find(change.name())) {
+  if (const Member* member = facts.configuration.find(change.name())) {
     if (address == member->address || address == address_of(facts, *member)) return Status();
     return Status(ErrorCode::kConflict, "the name " + member->name + " is taken by the center at " +
                                             address_of(facts, *member));
   }
-  for (const Member& member : facts.roster.members) {
+  for (const Member& member : facts.configuration.members) {
     if (address == address_of(facts, member))
       return Status(ErrorCode::kConflict, "center " + member.name + " has this address");
   }
-  return propose(with_standby(facts, change.name(), address));
+  return propose(with_learner(facts, change.name(), address));
 }
 
-RosterKeeper::Outcome RosterKeeper::remove(Wish& wish) {
-  const RosterFacts facts = this->facts();
-  const std::string& name = wish.change.name();
-  const Member* member = facts.roster.find(name);
-  if (member == nullptr && !wish.begun) return no_such_center(name);
+ConfigurationKeeper::Outcome ConfigurationKeeper::remove(Request& request) {
+  const ConfigurationFacts facts = this->facts();
+  const std::string& name = request.change.name();
+  const Member* member = facts.configuration.find(name);
+  if (member == nullptr && !request.begun) return no_such_center(name);
   if (member == nullptr) {
     // A voter that lost its last write would otherwise wait for the removed one, whose disk may be gone.
-    // An entry that came before the roster was committed may share its write, so it takes a new one.
-    if (!wish.barrier) wish.barrier = group_.append(BatchKind::kBarrier);
-    return group_.usable() >= wish.barrier ? Outcome(Status()) : std::nullopt;
+    // An entry that came before the configuration was committed may share its write, so it takes a new one.
+    if (!request.barrier) request.barrier = group_.append(BatchKind::kBarrier);
+    return group_.usable() >= request.barrier ? Outcome(Status()) : std::nullopt;
   }
-  const Result<Roster> rest = without_member(facts, name);
+  const Result<Configuration> rest = without_member(facts, name);
   if (!rest.ok()) return refuse_for_health(rest.status());
   // The request is repeated at the next leader.
-  if (member->id == group_.self()) return hand_over(heir());
-  wish.begun = true;
+  if (member->id == group_.self()) return hand_over(transferee());
+  request.begun = true;
   return propose(rest);
 }
 
-RosterKeeper::Outcome RosterKeeper::transfer(const v1::CenterChange& change) {
+ConfigurationKeeper::Outcome ConfigurationKeeper::transfer(const v1::CenterChange& change) {
   const std::string& own = fellows_.options().name;
   if (change.name().empty())
-    return change.from().empty() || change.from() == own ? hand_over(heir()) : Status();
+    return change.from().empty() || change.from() == own ? hand_over(transferee()) : Status();
   if (change.name() == own) return Status();
-  const Member* next = group_.roster().find(change.name());
+  const Member* next = group_.configuration().find(change.name());
   if (next == nullptr || next->id == group_.self()) return no_such_center(change.name());
   if (!next->voter) return Status(ErrorCode::kConflict, next->name + " is a standby, not a voter");
   if (state_of(*next) == MemberState::kUp) return hand_over(next->id);
   return refuse_for_health({ErrorCode::kConflict, next->name + " is not up"});
 }
 
-RosterKeeper::Outcome RosterKeeper::hand_over(MemberId next) {
+ConfigurationKeeper::Outcome ConfigurationKeeper::hand_over(MemberId next) {
   if (!next) return refuse_for_health({ErrorCode::kConflict, "no other voter is up"});
-  context_.logger.info("handing over", {kv("to", group_.roster().find(next)->name)});
-  group_.hand_over(next);
+  context_.logger.info("handing over", {kv("to", group_.configuration().find(next)->name)});
+  group_.transfer_leadership(next);
   return std::nullopt;
 }
 
-RosterKeeper::Outcome RosterKeeper::refuse_for_health(Status why) const {
+ConfigurationKeeper::Outcome ConfigurationKeeper::refuse_for_health(Status why) const {
   const Duration served = context_.loop.now() - serving_since_.value_or(MonoTime());
   const bool may_not_know =
       !group_.is_sole_voter() && served < kTimeoutsToHearAll * fellows_.options().election_timeout;
   return may_not_know ? std::nullopt : Outcome(std::move(why));
 }
 
-RosterKeeper::Outcome RosterKeeper::propose(const Result<Roster>& roster) {
-  if (!roster.ok()) return roster.status();
+ConfigurationKeeper::Outcome ConfigurationKeeper::propose(
+    const Result<Configuration>& configuration) {
+  if (!configuration.ok()) return configuration.status();
   const Status known = directory_.become_known(fellows_.options().name);
-  known.ok() ? group_.change_roster(roster.value()) : on_failed_(known);
+  known.ok() ? group_.change_configuration(configuration.value()) : on_failed_(known);
   return std::nullopt;
 }
 
-void RosterKeeper::give_up_lead() {
-  const MemberId next = group_.leads() ? heir() : MemberId();
+void ConfigurationKeeper::give_up_lead() {
+  const MemberId next = group_.leads() ? transferee() : MemberId();
   if (!next) return;
   leave_by_ = context_.loop.now() +
               std::min(kLeavingMax, kTimeoutsToLeave * fellows_.options().election_timeout);
@@ -200,7 +204,7 @@ void RosterKeeper::give_up_lead() {
 
 // Answers travel on the asker's connection, so a center whose port is closed can win an election.
 // If no other can keep the lead, it wins again, so it waits longer each time.
-void RosterKeeper::give_up_lead_if_unreached() {
+void ConfigurationKeeper::give_up_lead_if_unreached() {
   const MonoTime now = context_.loop.now();
   if (fellows_.mesh().is_reached()) {
     unreached_pause_ = {};
@@ -219,38 +223,38 @@ void RosterKeeper::give_up_lead_if_unreached() {
   give_up_lead();
 }
 
-// The heir may need this center's vote.
-void RosterKeeper::leave(Closure done) {
+// The transferee may need this center's vote.
+void ConfigurationKeeper::leave(Closure done) {
   if (context_.loop.now() >= leave_by_) give_up_lead();
   if (has_left()) return done();
   left_ = std::move(done);
 }
 
-bool RosterKeeper::has_left() const {
+bool ConfigurationKeeper::has_left() const {
   return context_.loop.now() >= leave_by_ || (!group_.leads() && group_.leader());
 }
 
 // ---- telling ----
 
-void RosterKeeper::introduce(v1::HelloOk& hello) const {
+void ConfigurationKeeper::introduce(v1::HelloOk& hello) const {
   hello.set_name(fellows_.options().name);
   hello.set_election_timeout_ms(
       static_cast<std::uint32_t>(fellows_.options().election_timeout / Millis(1)));
   for (std::string& address : fellows_.addresses()) hello.add_center(std::move(address));
 }
 
-void RosterKeeper::describe(v1::CenterInfo& info) const {
+void ConfigurationKeeper::describe(v1::CenterInfo& info) const {
   info.set_address(fellows_.listen().to_string());
   info.set_up_since_wall_ms(up_since_.ms);
   info.set_name(fellows_.options().name);
-  info.set_voters(static_cast<std::uint32_t>(group_.roster().voters().size()));
+  info.set_voters(static_cast<std::uint32_t>(group_.configuration().voters().size()));
   if (group_.leads()) info.set_tolerates(static_cast<std::uint32_t>(tolerates()));
 }
 
-void RosterKeeper::list(v1::CenterPage& page) const {
+void ConfigurationKeeper::list(v1::CenterPage& page) const {
   if (!group_.leads()) return;
-  const RosterFacts facts = this->facts();
-  std::vector<Member> members = facts.roster.members;
+  const ConfigurationFacts facts = this->facts();
+  std::vector<Member> members = facts.configuration.members;
   std::ranges::sort(members, {}, &Member::name);
   const Lsn committed = group_.usable();
   for (const Member& member : members) {

@@ -1,25 +1,26 @@
-// Tests a leader's steps from its roster towards the copies that the ledger wants.
-#include "manager/service/copies/roster_step.h"
+// Tests a leader's steps from its configuration towards the copies that the ledger wants.
+#include "manager/service/copies/configuration_step.h"
 
 #include <string>
 
 #include <catch2/catch.hpp>
 
-namespace roster_step_test {
+namespace configuration_step_test {
 
 using namespace baton;
 using namespace baton::manager;
 
 // Both texts have a letter for each copy, and the first copy leads. In `members` V is a voter, S a
-// standby and - no member; in lower case it is down. In `ledger` W is wanted, w too but not known as
+// learner and - no member; in lower case it is down. In `ledger` W is wanted, w too but not known as
 // a member, and - unwanted; copies beyond its end are unknown. Returns the next members.
 std::string step(const std::string& members, const std::string& ledger) {
-  Roster roster;
+  Configuration configuration;
   v1::ShardPlace place;
   place.set_last_copy(ledger.size());
   for (std::size_t i = 0; i < members.size(); ++i) {
     if (members[i] != '-')
-      roster.members.push_back({MemberId(i + 1), "m", "", {}, std::toupper(members[i]) == 'V'});
+      configuration.members.push_back(
+          {MemberId(i + 1), "m", "", {}, std::toupper(members[i]) == 'V'});
     if (i >= ledger.size()) continue;
     v1::PlacedCopy& copy = *place.add_copy();
     copy.set_id(i + 1);
@@ -28,7 +29,8 @@ std::string step(const std::string& members, const std::string& ledger) {
     copy.set_member(ledger[i] != 'w');
   }
   const auto is_up = [&](MemberId id) { return std::isupper(members[id.value() - 1]) != 0; };
-  const RosterStep next = next_roster_step(roster, MemberId(1), place, is_up, std::not_fn(is_up));
+  const ConfigurationStep next =
+      next_configuration_step(configuration, MemberId(1), place, is_up, std::not_fn(is_up));
   if (!next.next) return next.hand_over ? "hand over" : "stay";
   std::string text(members.size(), '-');
   for (const Member& member : next.next->members)
@@ -73,4 +75,4 @@ TEST_CASE("a member that is newer than the leader's list stays") {
   CHECK(step("VVVS", "WWW") == "stay");
 }
 
-}  // namespace roster_step_test
+}  // namespace configuration_step_test

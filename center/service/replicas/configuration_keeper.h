@@ -1,4 +1,4 @@
-// RosterKeeper: what a leader does about the centers. It makes the changes that roster_plan.h calls
+// ConfigurationKeeper: what a leader does about the centers. It makes the changes that configuration_plan.h calls
 // for, carries out those that an operator asks for, one at a time, and says how the centers are.
 #pragma once
 
@@ -8,17 +8,17 @@
 #include <string>
 
 #include "center/service/centers.h"
+#include "center/service/replicas/configuration_plan.h"
 #include "center/service/replicas/fellows.h"
-#include "center/service/replicas/roster_plan.h"
 
 namespace baton::center {
 
-class RosterKeeper final : public Centers {
+class ConfigurationKeeper final : public Centers {
  public:
   // The referenced objects must outlive this one.
-  RosterKeeper(const NodeContext& context, CenterDirectory& directory, Fellows& fellows,
-               RaftGroup& group, std::function<bool()> prepare_for_newcomer,
-               std::function<void(const Status&)> on_failed)
+  ConfigurationKeeper(const NodeContext& context, CenterDirectory& directory, Fellows& fellows,
+                      RaftGroup& group, std::function<bool()> prepare_for_newcomer,
+                      std::function<void(const Status&)> on_failed)
       : context_(context),
         directory_(directory),
         fellows_(fellows),
@@ -43,32 +43,32 @@ class RosterKeeper final : public Centers {
               std::function<void(const Status&)> done) override;
 
  private:
-  struct Wish {
+  struct Request {
     v1::CenterChange change;
     MonoTime deadline;
     std::function<void(const Status&)> done;
     bool begun = false;
     Lsn barrier{};  // appended once a removal is committed
   };
-  // Nothing means that the wish has to wait.
+  // Nothing means that the request has to wait.
   using Outcome = std::optional<Status>;
 
   [[nodiscard]] bool may_change() const;
-  [[nodiscard]] RosterFacts facts() const;
+  [[nodiscard]] ConfigurationFacts facts() const;
   [[nodiscard]] MemberState state_of(const Member& member) const;
-  [[nodiscard]] std::string address_of(const RosterFacts& facts, const Member& member) const;
+  [[nodiscard]] std::string address_of(const ConfigurationFacts& facts, const Member& member) const;
   // Returns the best voter to hand over to, if one is up.
-  [[nodiscard]] MemberId heir() const;
+  [[nodiscard]] MemberId transferee() const;
   void give_up_lead();
   void give_up_lead_if_unreached();
   [[nodiscard]] bool has_left() const;
-  Outcome pursue(Wish& wish);
+  Outcome pursue(Request& request);
   Outcome add(const v1::CenterChange& change);
-  Outcome remove(Wish& wish);
+  Outcome remove(Request& request);
   Outcome transfer(const v1::CenterChange& change);
   Outcome hand_over(MemberId next);
   [[nodiscard]] Outcome refuse_for_health(Status why) const;
-  Outcome propose(const Result<Roster>& roster);
+  Outcome propose(const Result<Configuration>& configuration);
 
   const NodeContext& context_;
   CenterDirectory& directory_;
@@ -79,7 +79,7 @@ class RosterKeeper final : public Centers {
   const WallTime up_since_ = context_.loop.wall_now();
   std::optional<MonoTime> serving_since_;
   Generation generation_;
-  std::deque<Wish> wishes_;
+  std::deque<Request> requests_;
   Closure left_;
   MonoTime leave_by_{};
   Duration unreached_pause_{};

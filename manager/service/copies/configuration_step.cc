@@ -1,4 +1,4 @@
-#include "manager/service/copies/roster_step.h"
+#include "manager/service/copies/configuration_step.h"
 
 #include <algorithm>
 #include <vector>
@@ -8,14 +8,15 @@
 
 namespace baton::manager {
 
-RosterStep next_roster_step(const Roster& roster, MemberId leader, const v1::ShardPlace& place,
-                            const std::function<bool(MemberId)>& is_up,
-                            const std::function<bool(MemberId)>& is_down) {
-  const std::size_t voters = roster.voters().size();
-  Roster next = roster;
+ConfigurationStep next_configuration_step(const Configuration& configuration, MemberId leader,
+                                          const v1::ShardPlace& place,
+                                          const std::function<bool(MemberId)>& is_up,
+                                          const std::function<bool(MemberId)>& is_down) {
+  const std::size_t voters = configuration.voters().size();
+  Configuration next = configuration;
   const auto without = [&next](MemberId id) {
     std::erase_if(next.members, [id](const Member& member) { return member.id == id; });
-    return RosterStep{next};
+    return ConfigurationStep{next};
   };
   std::vector<MemberId> unwanted;
   std::vector<Member*> ready;
@@ -32,13 +33,13 @@ RosterStep next_roster_step(const Roster& roster, MemberId leader, const v1::Sha
   // A dead voter goes before its successor comes, which would otherwise be needed for a majority.
   // But those who stay must be a majority without it, because it cannot come back to help them.
   const auto heard =
-      voters - static_cast<std::size_t>(std::ranges::count_if(roster.voters(), is_down));
+      voters - static_cast<std::size_t>(std::ranges::count_if(configuration.voters(), is_down));
   const bool may_shrink = voters >= kCopiesOfShard && 2 * heard > voters - 1;
   for (const MemberId id : unwanted) {
-    if (!roster.votes(id) || (may_shrink && is_down(id))) return without(id);
+    if (!configuration.votes(id) || (may_shrink && is_down(id))) return without(id);
   }
   for (const v1::PlacedCopy& copy : place.copy()) {
-    if (!copy.wanted() || copy.name().empty() || roster.find(MemberId(copy.id())) != nullptr)
+    if (!copy.wanted() || copy.name().empty() || configuration.find(MemberId(copy.id())) != nullptr)
       continue;
     next.members.push_back(
         {MemberId(copy.id()), copy.name(), {}, StoreId(from_wire(copy.store()))});
@@ -48,9 +49,11 @@ RosterStep next_roster_step(const Roster& roster, MemberId leader, const v1::Sha
     ready.front()->voter = true;
     return {next};
   }
-  if (unwanted.empty() || voters <= kCopiesOfShard || !std::ranges::all_of(roster.voters(), is_up))
+  if (unwanted.empty() || voters <= kCopiesOfShard ||
+      !std::ranges::all_of(configuration.voters(), is_up))
     return {};
-  return unwanted.front() == leader ? RosterStep{.hand_over = true} : without(unwanted.front());
+  return unwanted.front() == leader ? ConfigurationStep{.hand_over = true}
+                                    : without(unwanted.front());
 }
 
 }  // namespace baton::manager

@@ -1,4 +1,4 @@
-// Roster: the members of a Raft group. A change of it is an entry of the group's log, and counts
+// Configuration: the members of a Raft group. A change of it is an entry of the group's log, and counts
 // from the moment that it is in a member's log.
 #pragma once
 
@@ -13,7 +13,7 @@
 
 namespace baton {
 
-// The version of the roster that added the member, so no id is used twice.
+// The version of the configuration that added the member, so no id is used twice.
 using MemberId = StrongId<struct MemberIdTag>;
 inline constexpr MemberId kFounder{1};
 
@@ -33,7 +33,7 @@ struct Member {
   friend bool operator==(const Member&, const Member&) = default;
 };
 
-struct Roster {
+struct Configuration {
   static constexpr std::size_t kMembersMax = 16;
 
   std::uint64_t version = 0;  // the public index of its entry (generations.h)
@@ -50,13 +50,13 @@ struct Roster {
   [[nodiscard]] bool has_removed(MemberId id) const {
     return !members.empty() && id.value() <= version && find(id) == nullptr;
   }
-  friend bool operator==(const Roster&, const Roster&) = default;
+  friend bool operator==(const Configuration&, const Configuration&) = default;
 };
 
 //   format u8 | version u64 | members varint | members | founders varint | founders: sized each
 //   member: id u64 | name sized | address sized | store, 16 bytes | voter u8
-std::string encode_roster(const Roster& roster);
+std::string encode_configuration(const Configuration& configuration);
 // Fails with data_loss or unsupported_version.
-Result<Roster> decode_roster(std::string_view bytes);
+Result<Configuration> decode_configuration(std::string_view bytes);
 
 }  // namespace baton

@@ -1,0 +1,24 @@
+// Decides a leader's next step from its configuration towards the copies that the ledger wants.
+#pragma once
+
+#include <functional>
+#include <optional>
+
+#include "proto/center.pb.h"
+
+#include "common/raft/configuration.h"
+
+namespace baton::manager {
+
+struct ConfigurationStep {
+  std::optional<Configuration> next{};  // without a version, and without addresses for new members
+  bool hand_over = false;               // The leader itself has to leave.
+};
+
+// `is_up` returns true for a member that has caught up, and `is_down` for one that is not heard.
+ConfigurationStep next_configuration_step(const Configuration& configuration, MemberId leader,
+                                          const v1::ShardPlace& place,
+                                          const std::function<bool(MemberId)>& is_up,
+                                          const std::function<bool(MemberId)>& is_down);
+
+}  // namespace baton::manager
