@@ -242,7 +242,7 @@ Status ShardLogs::erase(ShardId shard) {
     context_.worker.run(gate_.job([this, shard, outcome] {
       KvBatch changes;
       remove_group_records(shard.value(), changes);
-      *outcome = StretchTransfer(*store_, shard).erase(changes);
+      *outcome = erase_shard(*store_, shard, changes);
     }),
                         gate_.on_loop([this, shard, outcome] {
                           if (outcome->ok()) return reclaim(erasing_.extract(shard).key());

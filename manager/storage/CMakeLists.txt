@@ -4,6 +4,7 @@ add_library(baton_manager_storage STATIC
   batch_walk.cc
   collector.cc
   records/dedup_record.cc
+  dedup_records.cc
   examine_shards.cc
   log_store.cc
   open_stretch.cc
@@ -13,12 +14,12 @@ add_library(baton_manager_storage STATIC
   payload_log_collect.cc
   payload_log_copy.cc
   payload_log_read.cc
-  payload_log_repair.cc
   payload_log_scan.cc
   records/option_codec.cc
   reclaimer.cc
   records/record_codec.cc
   record_finder.cc
+  repairer.cc
   stored_task.cc
   stretch.cc
   stretch_table.cc

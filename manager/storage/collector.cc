@@ -68,7 +68,7 @@ Status Collector::copy_from_log(const Job& job, Outcome& outcome) {
     if (!checked.ok()) damaged_batches_.push_back(lsn);
     const std::shared_ptr<const TaskBatch> batch =
         checked.ok() ? checked.value() : TaskBatch::salvage(shard_, std::move(raw).value());
-    const bool may_keep = batch->attributes_verified() || !job.has_rivals;
+    const bool may_keep = batch->attributes_verified() || !job.has_other_voters;
     const auto begin = std::lower_bound(missing.begin(), missing.end(), batch->first());
     const auto end = std::lower_bound(begin, missing.end(), batch->end());
     std::vector<Offset> lost;
@@ -122,27 +122,27 @@ Status Collector::put(KvBatch& changes, const std::string& key, const std::strin
 }
 
 // They are left by earlier collections, including interrupted ones.
-Status Collector::sift(Outcome& outcome, KvBatch& changes) const {
+Status Collector::remove_unlisted(Outcome& outcome, KvBatch& changes) const {
   const StretchRecord& stretch = outcome.stretch;
-  const auto sift_task = [&](std::string_view key, std::string_view value) {
+  const auto visit_task = [&](std::string_view key, std::string_view value) {
     if (contains(stretch.survivors, Offset(number_of_key(key)))) return true;
     changes.remove(key);
     outcome.task_bytes_deleted += value.size();
     return true;
   };
-  BATON_RETURN_IF_ERROR(
-      store_.scan(survivor_key(shard_, stretch.from), survivor_key(shard_, stretch.to), sift_task));
+  BATON_RETURN_IF_ERROR(store_.scan(survivor_key(shard_, stretch.from),
+                                    survivor_key(shard_, stretch.to), visit_task));
   std::set<std::string, std::less<>> live_keys;
   for (const ResultRecordId& id : stretch.results)
     live_keys.insert(result_survivor_key(shard_, id));
-  const auto sift_result = [&](std::string_view key, std::string_view value) {
+  const auto visit_result = [&](std::string_view key, std::string_view value) {
     if (live_keys.contains(key)) return true;
     changes.remove(key);
     outcome.result_bytes_deleted += value.size();
     return true;
   };
   return store_.scan(result_survivors_from(shard_, stretch.first),
-                     result_survivors_from(shard_, stretch.last.next()), sift_result);
+                     result_survivors_from(shard_, stretch.last.next()), visit_result);
 }
 
 Status Collector::finish(const Job& job, Outcome& outcome) {
@@ -152,7 +152,7 @@ Status Collector::finish(const Job& job, Outcome& outcome) {
   stretch.bytes = 0;
 
   KvBatch changes;
-  BATON_RETURN_IF_ERROR(sift(outcome, changes));
+  BATON_RETURN_IF_ERROR(remove_unlisted(outcome, changes));
   for (const Lsn lsn : job.old_dedup) changes.remove(dedup_key(shard_, lsn));
 
   if (stretch.empty()) {

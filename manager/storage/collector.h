@@ -29,7 +29,7 @@ class Collector {
     // Obsolete dedup records to delete.
     std::vector<Lsn> old_dedup;
     // Other copies have the records, so one whose attributes may be damaged is left out.
-    bool has_rivals = false;
+    bool has_other_voters = false;
   };
   struct Outcome {
     StretchRecord stretch;        // the updated record
@@ -42,7 +42,7 @@ class Collector {
   // Call it once per Collector. After a read error nothing has been dropped.
   Result<Outcome> collect(const Job& job);
   // Removes the survivors that the outcome's record does not list.
-  Status sift(Outcome& outcome, KvBatch& changes) const;
+  Status remove_unlisted(Outcome& outcome, KvBatch& changes) const;
 
  private:
   Status copy_from_log(const Job& job, Outcome& outcome);

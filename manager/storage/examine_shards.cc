@@ -52,27 +52,30 @@ bool is_newer(const Status& status) { return status.code() == ErrorCode::kUnsupp
 
 class ShardExamination {
  public:
-  ShardExamination(const Store& store, const Identity::Shard& shard, Lsn newest,
-                   const OnFinding& tell, const OnProgress& progress)
+  // `report` says which shard it is, and of what kind. run() fills in the rest.
+  ShardExamination(const Store& store, const ShardReport& report, Lsn newest, const OnFinding& tell,
+                   const OnProgress& progress)
       : store_(store),
-        shard_(shard.id),
-        newest_(std::max(newest, store.segments().last_lsn(shard.id.value()))),
+        shard_(report.shard),
+        newest_(std::max(newest, store.segments().last_lsn(shard_.value()))),
         tell_(tell),
         progress_(progress),
-        reader_(store, shard.id.value()),
-        finder_(store, shard.id) {
-    report_.shard = shard.id;
-    report_.sealed = shard.sealed;
-  }
+        reader_(store, shard_.value()),
+        finder_(store, shard_),
+        report_(report) {}
 
-  ShardReport run(bool is_copy) {
+  ShardReport run() {
     const Result<StretchTable> table = StretchTable::load(store_, shard_);
     if (!table.ok()) tell(table.status(), kAdviceRefused);
     Lsn tail = first_stored();
     Offset tail_from;
     if (table.ok()) {
       for (const StretchRecord& stretch : table.value().all()) {
-        stretch.collected ? examine_collected(stretch) : examine_stretch(stretch);
+        if (stretch.collected) {
+          examine_collected(stretch);
+        } else {
+          examine_stretch(stretch);
+        }
       }
       examine_dedup();
       examine_entities();
@@ -82,7 +85,7 @@ class ShardExamination {
     }
     const std::uint64_t told = told_;
     walk(tail, newest_, tail_from, {});
-    recover(tail, told == told_, is_copy);
+    recover(tail, told == told_);
     return report_;
   }
 
@@ -98,6 +101,8 @@ class ShardExamination {
   void tell(const Status& status, const char* advice) { tell(finding(status, advice)); }
   void tell(Finding found) {
     locate_finding(store_, found);
+    if (report_.copy && found.kind == Finding::Kind::kDamage && found.advice != kAdviceEntities)
+      found.advice = is_topic_shard(shard_) ? kAdviceEvents : kAdviceCopy;
     ++told_;
     tell_(found);
   }
@@ -114,7 +119,7 @@ class ShardExamination {
 
   // Runs the manager's startup recovery. `tell_why` is false if the damage was already reported.
   // The checkpoint of a copy may be ahead of its stretch records, which wait for the commit.
-  void recover(Lsn tail, bool tell_why, bool is_copy) {
+  void recover(Lsn tail, bool tell_why) {
     Lsn first;
     const auto on_tail = [&](const StoredBatch& stored) {
       if (!first) first = stored.lsn();
@@ -129,7 +134,7 @@ class ShardExamination {
     report_.first_batch = state.value().first;
     report_.last_batch = state.value().last;
     if (!first) first = state.value().last.next();
-    if (tell_why && (is_copy ? first < tail : first != tail)) {
+    if (tell_why && (report_.copy ? first < tail : first != tail)) {
       tell(Status(ErrorCode::kDataLoss,
                   "its stretch records end before batch " + std::to_string(tail.value()) +
                       ", but the next stored batch is " + std::to_string(first.value())),
@@ -247,9 +252,12 @@ class ShardExamination {
         }
       }
       chain.reset();
-      if (!bad.first) bad.first = lsn, bad.why = why;
+      if (!bad.first) {
+        bad.first = lsn;
+        bad.why = why;
+      }
       bad.last = lsn;
-      if (raw.ok()) bad.remains = TaskBatch::salvage(shard_, std::move(raw).value());
+      if (raw.ok()) bad.salvaged = TaskBatch::salvage(shard_, std::move(raw).value());
     });
     end_of_bad(bad, expected, end);
     report_.durable_end = std::max(report_.durable_end, end);
@@ -259,7 +267,7 @@ class ShardExamination {
   struct Bad {
     Lsn first, last;
     Status why;
-    std::shared_ptr<const TaskBatch> remains;  // salvaged from the last of them
+    std::shared_ptr<const TaskBatch> salvaged;  // from the last of them
   };
   // Reports and resets `bad`. Its batches held the tasks [from, to); 0 means unknown.
   void end_of_bad(Bad& bad, Offset from, Offset to) {
@@ -274,8 +282,8 @@ class ShardExamination {
       found.from = from;
       found.to = to;
       std::uint64_t readable = 0;
-      for (Offset offset = from; bad.remains != nullptr && offset < to; offset = offset.next()) {
-        readable += bad.remains->task(offset).ok() ? 1 : 0;
+      for (Offset offset = from; bad.salvaged != nullptr && offset < to; offset = offset.next()) {
+        readable += bad.salvaged->task(offset).ok() ? 1 : 0;
       }
       report_.tasks += readable;
       report_.lost += to.value() - from.value() - readable;
@@ -348,7 +356,7 @@ class ShardExamination {
 };
 
 // Returns the shards that are in the store but not listed in the identity.
-std::vector<Identity::Shard> unlisted(const ExaminedDir& dir) {
+std::set<std::uint32_t> unlisted(const ExaminedDir& dir) {
   std::set<std::uint32_t> logs;
   for (const auto& [log, batch] : dir.newest()) logs.insert(log);
   if (dir.store() != nullptr) {
@@ -356,11 +364,8 @@ std::vector<Identity::Shard> unlisted(const ExaminedDir& dir) {
     static_cast<void>(for_each_log(*dir.store(), [&](std::uint32_t log) { logs.insert(log); }));
   }
   for (const Identity::Shard& shard : dir.identity().shards) logs.erase(shard.id.value());
-  std::vector<Identity::Shard> found;
-  for (const std::uint32_t log : logs) {
-    if (log != 0 && log <= kShardIdMax) found.push_back({ShardId(log), true});
-  }
-  return found;
+  std::erase_if(logs, [](std::uint32_t log) { return log == 0 || log > kShardIdMax; });
+  return logs;
 }
 
 void tell_unlisted(const ExaminedDir& dir, ShardId shard, const OnFinding& tell) {
@@ -373,14 +378,11 @@ void tell_unlisted(const ExaminedDir& dir, ShardId shard, const OnFinding& tell)
   tell(found);
 }
 
-// Builds a report from the newest readable batch, for a store that cannot be opened.
-ShardReport report_of_newest(const Identity::Shard& shard, const StoredBatch* newest) {
-  ShardReport report;
-  report.shard = shard.id;
-  report.sealed = shard.sealed;
+// Fills in a report from the newest readable batch, for a store that cannot be opened.
+ShardReport report_of_newest(ShardReport report, const StoredBatch* newest) {
   if (newest == nullptr) return report;
   report.last_batch = newest->lsn();
-  const auto batch = TaskBatch::decode(shard.id, std::make_shared<const StoredBatch>(*newest));
+  const auto batch = TaskBatch::decode(report.shard, std::make_shared<const StoredBatch>(*newest));
   if (batch.ok() && batch.value()->has_offsets()) report.durable_end = batch.value()->end();
   return report;
 }
@@ -395,31 +397,28 @@ std::vector<ShardReport> examine_shards(const ExaminedDir& dir, const OnFinding&
         for_each_log_record(*dir.store(), "v", [&](std::uint32_t log) { copies.emplace(log); }));
   const bool any_may_be_copy =
       dir.store() == nullptr && dir.env().FileExists(dir.path() + kCopiesNote);
-  std::vector<Identity::Shard> shards = dir.identity().shards;
-  const std::size_t listed = shards.size();
-  for (const Identity::Shard& shard : unlisted(dir)) {
-    const bool is_copy = any_may_be_copy || copies.contains(shard.id);
-    if (dir.has_identity() && !is_copy) tell_unlisted(dir, shard.id, tell);
-    shards.push_back({shard.id, !is_copy});
-  }
-  const OnFinding tell_of_copy = [&tell](Finding found) {
-    if (found.kind == Finding::Kind::kDamage && found.advice != kAdviceEntities)
-      found.advice = is_topic_shard(ShardId(found.log.value_or(0))) ? kAdviceEvents : kAdviceCopy;
-    tell(found);
-  };
   std::vector<ShardReport> reports;
-  for (const Identity::Shard& shard : shards) {
-    const auto newest = dir.newest().find(shard.id.value());
+  const auto add_report = [&](ShardId shard) -> ShardReport& {
+    ShardReport& report = reports.emplace_back();
+    report.shard = shard;
+    report.copy = any_may_be_copy || copies.contains(shard);
+    return report;
+  };
+  for (const Identity::Shard& shard : dir.identity().shards)
+    add_report(shard.id).sealed = shard.sealed;
+  for (const std::uint32_t log : unlisted(dir)) {
+    // The identity lists every shard but the copies of other managers' shards.
+    ShardReport& report = add_report(ShardId(log));
+    report.own = report.sealed = !report.copy;
+    if (report.own && dir.has_identity()) tell_unlisted(dir, report.shard, tell);
+  }
+  for (ShardReport& report : reports) {
+    const auto newest = dir.newest().find(report.shard.value());
     const StoredBatch* last = newest == dir.newest().end() ? nullptr : &newest->second;
-    const bool is_copy = any_may_be_copy || copies.contains(shard.id);
     const Lsn last_lsn = last == nullptr ? Lsn() : last->lsn();
-    reports.push_back(dir.store() == nullptr
-                          ? report_of_newest(shard, last)
-                          : ShardExamination(*dir.store(), shard, last_lsn,
-                                             is_copy ? tell_of_copy : tell, progress)
-                                .run(is_copy));
-    reports.back().copy = is_copy;
-    reports.back().own = reports.size() <= listed || !is_copy;
+    report = dir.store() == nullptr
+                 ? report_of_newest(report, last)
+                 : ShardExamination(*dir.store(), report, last_lsn, tell, progress).run();
   }
   return reports;
 }

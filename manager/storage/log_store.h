@@ -87,7 +87,7 @@ struct Stretch {
   Offset to;
   std::uint64_t bytes = 0;
   std::vector<ResultRecordId> results;
-  bool spoiled = false;  // It has a damaged batch, which only its collection gets rid of.
+  bool has_damaged_batch = false;  // Only a collection gets rid of that.
 };
 
 inline constexpr char kShardStalled[] = "the copies of this manager's shard do not keep up";
@@ -186,7 +186,7 @@ class LogStore : public LogWriter {
   struct StretchNews {
     std::map<Lsn, std::uint64_t> closed;  // with the number of their tasks and results
     std::map<Lsn, std::uint64_t> read;    // closed ones, with the number of tasks read from them
-    std::vector<Lsn> hurried{};           // closed ones that are probably garbage
+    std::vector<Lsn> urgent{};            // closed ones that are probably garbage
   };
   virtual StretchNews take_stretch_news() = 0;
   // Returns nullopt unless the stretch is closed and durable, holds a record, and is not being

@@ -32,8 +32,6 @@ PayloadLog::PayloadLog(Loop& loop, Worker& worker, Store& store, Options options
   }
 }
 
-PayloadLog::~PayloadLog() { loop_.cancel(verify_timer_); }
-
 Result<std::unique_ptr<PayloadLog>> PayloadLog::open(Loop& loop, Worker& worker, Store& store,
                                                      Random& random, Options options) {
   BATON_CHECK(options.shard && options.shard.value() <= kShardIdMax);
@@ -45,7 +43,7 @@ Result<std::unique_ptr<PayloadLog>> PayloadLog::open(Loop& loop, Worker& worker,
   }
   std::unique_ptr<PayloadLog> log(new PayloadLog(loop, worker, store, options, std::move(table)));
   BATON_RETURN_IF_ERROR(log->recover(random));
-  log->verify_later();
+  log->verifier_.schedule_step();
   return log;
 }
 
@@ -55,7 +53,7 @@ Status PayloadLog::recover(Random& random) {
     life_ = Life(random.uuid());
     end_ = recorded_ = base().last;
     chain_ = base().chain;
-    list_dedup_records(Lsn());
+    dedup_.list_stored(Lsn());
     return {};
   }
   const auto on_tail = [this](const StoredBatch& stored) {
@@ -67,7 +65,7 @@ Status PayloadLog::recover(Random& random) {
                            recover_log(store_, options_.shard.value(), on_tail));
     epoch_ = state.opened.epoch;
     life_ = state.opened.life;
-    end_ = last = state.last;
+    end_ = recorded_ = last = state.last;
   } else {
     BatchLog::Options options;
     options.log = options_.shard.value();
@@ -118,7 +116,7 @@ Result<std::shared_ptr<const TaskBatch>> PayloadLog::index_batch(const BatchPtr&
   open_.add_tasks(static_cast<std::uint32_t>(batch.end().value() - batch.first().value()),
                   stored->bytes.size());
   for (const StoredRun& run : runs) {
-    if (is_deduplicated(run.attributes)) open_dedup_.add(run);
+    if (is_deduplicated(run.attributes)) dedup_.open_runs().add(run);
   }
   for (const TaskBatch::ResultPlace& result : batch.results()) {
     open_.add_result(result.task, result.token, result.kind, 0);

@@ -6,7 +6,8 @@
 // whole: live records are copied out under their offsets, and its batches are deleted. Memory holds
 // only the stretch records, with one index entry per 64 KiB of log, and a few recent batches.
 //
-// One of several copies has no BatchLog. Its group has, and gives it the batches that are committed.
+// If the shard has several copies, their Raft group owns the BatchLog, and passes on the batches that
+// are committed. Verifier looks for damage, Repairer repairs it, and StretchTransfer serves the others.
 //
 // docs/internals/storage-format.md describes every key and byte.
 #pragma once
@@ -27,11 +28,12 @@
 #include "common/storage/segments/store.h"
 #include "manager/storage/batch_cache.h"
 #include "manager/storage/collector.h"
+#include "manager/storage/dedup_records.h"
 #include "manager/storage/log_store.h"
 #include "manager/storage/open_stretch.h"
 #include "manager/storage/reclaimer.h"
 #include "manager/storage/record_finder.h"
-#include "manager/storage/records/dedup_record.h"
+#include "manager/storage/repairer.h"
 #include "manager/storage/stretch_table.h"
 #include "manager/storage/stretch_transfer.h"
 #include "manager/storage/verifier.h"
@@ -57,7 +59,6 @@ class PayloadLog final : public LogStore {
   // store. Reference arguments must outlive the log.
   static Result<std::unique_ptr<PayloadLog>> open(Loop& loop, Worker& worker, Store& store,
                                                   Random& random, Options options);
-  ~PayloadLog() override;
   PayloadLog(const PayloadLog&) = delete;
   PayloadLog& operator=(const PayloadLog&) = delete;
 
@@ -79,14 +80,18 @@ class PayloadLog final : public LogStore {
   void read_tasks(std::vector<Offset> offsets, std::size_t bytes_max,
                   std::function<void(Tasks)> done) override;
   void read_record(const ResultRecordId& id,
-                   std::function<void(Result<ResultContent>)> done) override;
+                   std::function<void(Result<ResultContent>)> done) override {
+    repairer_.read_record(id, std::move(done));
+  }
   void scan(Offset from, std::size_t tasks_max,
             std::function<void(Result<std::vector<StoredRun>>)> done) override;
   void scan_collected(Offset from, Offset to,
                       std::function<void(Result<std::vector<StoredRun>>)> done) override;
   void record_crc(Offset offset, std::function<void(Result<std::uint32_t>)> done) override;
-  Status recent_runs(std::function<void(const StoredRun&)> visit) override;
-  std::vector<Offset> take_damaged() override;
+  Status recent_runs(std::function<void(const StoredRun&)> visit) override {
+    return dedup_.visit_runs(visit);
+  }
+  std::vector<Offset> take_damaged() override { return repairer_.poll(); }
 
   [[nodiscard]] std::optional<Dropped> next_dropped(Offset from) const override;
   void note_live(Offset first, std::uint64_t count) override;
@@ -96,9 +101,18 @@ class PayloadLog final : public LogStore {
   void collect(const Stretch& stretch, std::vector<Offset> live,
                std::vector<ResultRecordId> live_results, std::function<void(Status)> done) override;
   // Has the ledger asked about a stretch soon, although nobody has read it here.
-  void hurry_collection(Lsn first);
+  void collect_soon(Lsn first);
   // Likewise for all stretches that hold a record, if those are few.
-  void hurry_last_collections();
+  void collect_rest_soon();
+
+  [[nodiscard]] Repairer& repairer() { return repairer_; }
+  [[nodiscard]] StretchTransfer& transfer() { return transfer_; }
+  // Like read_tasks() and read_record(), but they never ask another copy.
+  void read_local_tasks(const std::vector<Offset>& offsets, std::size_t bytes_max,
+                        std::function<void(Tasks)> done);
+  void read_local_record(const ResultRecordId& id, std::function<void(Result<ResultContent>)> done);
+  // Returns the batches among which the index places a task. REQUIRES: the task is durable.
+  [[nodiscard]] ReadPlace place_of(Offset offset) const;
 
   // ---- For a topic (topics/topic_log.h) ----
 
@@ -142,30 +156,13 @@ class PayloadLog final : public LogStore {
   // Closes the stretch at the batch just taken. Call recorded() once `changes` are durable.
   void close_stretch_at(const StoredBatch& last, KvBatch& changes);
   void recorded(Lsn last) { recorded_ = std::max(recorded_, last); }
-  // Returns the part of another copy's collected stretch that follows the closed ones here.
-  [[nodiscard]] Result<StretchRecord> fit(StretchRecord record) const;
+  // Returns the part of another copy's collected stretch that follows the closed ones here, or
+  // data_loss if the two logs differ.
+  [[nodiscard]] Result<StretchRecord> trim_to_follow(StretchRecord record) const;
   void put_stretch(const StretchRecord& record, KvBatch& changes) const;
   // Replaces the open stretch by such a record, which is durable, as are its survivors.
   void skip(StretchRecord record);
 
-  // See StretchTransfer. The stretch has no last batch if `from` lies in no closed one.
-  struct Part {
-    StretchRecord stretch{};
-    StretchPart content{};
-  };
-  void read_part(Lsn from, std::string after, std::function<void(Result<Part>)> done);
-  // Fails with unavailable if this copy does not reach that far yet.
-  void read_survivors(const std::vector<std::string>& keys,
-                      std::function<void(Result<StretchPart>)> done);
-  void store_part(StretchPart part, std::optional<StretchRecord> whole,
-                  std::function<void(Status)> done);
-
-  // Has those survivors fetched from other copies and stored. Tells whether all of them answered.
-  using Mend = std::function<void(const std::vector<std::string>& keys, std::function<void(bool)>)>;
-  void set_mend(Mend mend) { mend_ = std::move(mend); }
-  // Notes that another copy has collected a damaged event. It then reads as collected here too.
-  void note_replaced(Offset offset) { replaced_.insert(offset); }
-  [[nodiscard]] bool was_dropped(Offset offset) const;
   // Tells whether other copies vote, and so have what is committed.
   void set_has_other_voters(bool has) { has_other_voters_ = has; }
 
@@ -189,54 +186,31 @@ class PayloadLog final : public LogStore {
   // Opening.
   Status recover(Random& random);
   Result<std::shared_ptr<const TaskBatch>> index_batch(const BatchPtr& stored);
-  void list_dedup_records(Lsn from);
 
   // Writing (payload_log_append.cc).
   BatchLog::Gathering gather(std::uint32_t records, std::size_t bytes);
   void add_stretch(StretchRecord record, KvBatch& changes);
 
   // Reading (payload_log_read.cc).
-  void find_tasks(const std::vector<Offset>& offsets, std::size_t bytes_max,
-                  std::function<void(Tasks)> done);
-  void find_record(const ResultRecordId& id, std::function<void(Result<ResultContent>)> done);
   std::shared_ptr<const TaskBatch> batch_at_hand(Offset offset);
   void finish_cold_read(ColdRead& read);
   void keep_reading_ahead(Offset first, Offset last);
   void read_ahead(Offset from, std::uint64_t tasks);
-  [[nodiscard]] ReadPlace place_of(Offset offset) const;
-  Status judge(Offset offset, Status failure);
-  void note_damaged(Offset offset);
-  // Return true if garbage collection removed the task or result.
-  [[nodiscard]] bool was_dropped(const ResultRecordId& id) const;
-
-  // Repairing (payload_log_repair.cc).
+  Status classify_failure(Offset offset, Status failure);
   [[nodiscard]] Status beyond_end(Status if_final) const;
-  void find_or_mend(const std::vector<Offset>& offsets, std::size_t bytes_max,
-                    std::function<void(Tasks)> done);
-  void scan_mended(const StoredRun& unreadable,
-                   std::function<void(Result<std::vector<StoredRun>>)> done);
-  void mend(const std::vector<std::string>& keys, std::function<void(bool asked_all)> done);
-  void mend_suspects();
-  void look_for_gaps(const StretchRecord& collected);
-  void mend_results();
-  void spoil(Lsn batch);
 
   // Reading attributes (payload_log_scan.cc).
   [[nodiscard]] Lsn last_to_scan(const ReadPlace& place, std::size_t tasks) const;
-  Status visit_runs_in_log(Lsn first, const std::function<void(const StoredRun&)>& visit) const;
 
-  // Collecting and verifying (payload_log_collect.cc).
+  // Collecting (payload_log_collect.cc).
   // The last batch whose stretch may be collected, because its records are durable.
   [[nodiscard]] Lsn collectable_lsn() const;
   void note_read(std::span<const Offset> offsets);
-  void note_dedup_record(Lsn first);
   void collect_next();
   Collector::Job collector_job(const StretchRecord& stretch, const Collection& collection) const;
   void reclaim(const StretchRecord& stretch, const Collector::Outcome& outcome);
   void reclaim_rest(Lsn first, Lsn last);
   void finish_collection(const Collection& collection, const Result<Collector::Outcome>& outcome);
-  void verify_later();
-  void verify_step();
 
   Loop& loop_;
   Worker& worker_;
@@ -248,49 +222,35 @@ class PayloadLog final : public LogStore {
   Epoch epoch_;
   Life life_;
   std::unique_ptr<BatchLog> log_;  // null when sealed, or a copy
-  Lsn end_;                        // the last batch then
+  Lsn end_;                        // the last batch, if log_ is null
 
   bool is_copy_ = options_.copy;
   Standing standing_;
   std::uint32_t chain_ = 0;  // the CRC of batch end_
   Lsn recorded_;             // the stretch records up to here are durable
-  Mend mend_;
   bool has_other_voters_ = false;
-  std::set<Offset> suspects_;                 // damaged, but perhaps not in all copies
-  std::vector<std::string> suspect_results_;  // likewise, by their keys as survivors
-  bool mending_ = false;
-  MonoTime mend_after_{};
-  std::set<Lsn> spoiled_;
   ResultRecordId newest_result_;
   Offset swept_to_{1};
 
   StretchTable table_;
   OpenStretch open_;
-  DedupRuns open_dedup_;
   WallTime batch_begun_at_;
   std::deque<IndexEntry> recent_;  // every batch that is not durable or still in the log's cache
-  // The stretches that have a dedup record. recent_runs() loads the stored ones.
-  std::deque<Lsn> recent_dedup_;  // kept even if the stretch is collected
-  std::set<Lsn> old_dedup_;       // deleted with the stretch
-  std::set<Lsn> obsolete_dedup_;  // deleted by the next collection
 
   Lsn news_from_{1};  // the first stretch that take_stretch_news() has not listed
   std::map<Lsn, std::uint64_t> tasks_read_;  // by stretch
-  std::set<Lsn> hurried_;
+  std::set<Lsn> urgent_;                     // see collect_soon()
 
   BatchCache cache_;
   std::vector<Ahead> ahead_;  // oldest first
-  std::set<Offset> known_damaged_;
-  std::set<Offset> replaced_;    // of those
-  std::vector<Offset> damaged_;  // not yet returned by take_damaged()
 
   std::deque<Collection> collections_;  // the first is being worked on
   std::uint64_t collected_so_far_ = 0;
 
-  Loop::TimerId verify_timer_ = 0;
-  Lsn verify_stretch_{1};  // first batch of the stretch being verified; past the end when done
-  std::optional<Verifier::Cursor> verify_cursor_;
-
+  DedupRecords dedup_{store_, options_.shard, table_};
+  Repairer repairer_{loop_, worker_, store_, *this};
+  StretchTransfer transfer_{loop_, worker_, store_, options_.shard, *this};
+  Verifier verifier_{loop_, worker_, store_, *this};
   std::optional<Reclaimer> reclaimer_;
 
   JobGate gate_;  // must be last, so that it closes before other members are destroyed

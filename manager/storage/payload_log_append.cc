@@ -36,7 +36,7 @@ LogStore::Appended PayloadLog::append_tasks(const TaskAttributes& attributes,
   WrittenRun run = write_task_run(batch.body, options_.shard, open_.end(), attributes, payloads);
   Appended appended{batch.lsn, open_.end(), std::move(run.content_hash), run.crc_last};
   if (is_deduplicated(attributes)) {
-    open_dedup_.add(attributes, appended.first, batch_begun_at_, appended.content_hash);
+    dedup_.open_runs().add(attributes, appended.first, batch_begun_at_, appended.content_hash);
   }
   open_.add_tasks(count, batch.body.size() - before);
   return appended;
@@ -64,13 +64,7 @@ void PayloadLog::put_stretch(const StretchRecord& record, KvBatch& changes) cons
 // them, the next open reads the batches and calls this again.
 void PayloadLog::add_stretch(StretchRecord record, KvBatch& changes) {
   put_stretch(record, changes);
-  if (!open_dedup_.empty()) {
-    open_dedup_.drop_resolved();
-    const std::string dedup = dedup_key(options_.shard, record.first);
-    changes.put(dedup, seal_record(dedup, kDedupVersion, encode_dedup(open_dedup_)));
-    open_dedup_.clear();
-    note_dedup_record(record.first);
-  }
+  dedup_.close_stretch(record.first, changes);
   table_.add(std::move(record));
 }
 

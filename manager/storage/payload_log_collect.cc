@@ -9,19 +9,11 @@
 namespace baton::manager {
 namespace {
 
-// A producer that got no answer may resend a task that is already done and collected. These records
-// cover 1 GiB of log, which is seconds at peak rate and hours at a typical one.
-constexpr std::size_t kDedupRecordsKept = 256;
-
-// Stretches that are hurried before they are closed here, or all at once.
-constexpr std::size_t kHurriedMax = 16;
+// So many stretches may be urgent before they are closed here, or become urgent at once.
+constexpr std::size_t kUrgentMax = 16;
 
 // A compaction rewrites whole tables, so a stretch's survivors are left to LevelDB below this size.
 constexpr std::uint64_t kSurvivorBytesReclaimed = std::uint64_t{128} << 10;
-
-// Verify at 25 MiB/s, which barely loads the disk and the worker.
-constexpr std::size_t kVerifyBytes = std::size_t{512} << 10;
-constexpr Duration kVerifyPause = std::chrono::milliseconds(20);
 
 }  // namespace
 
@@ -37,23 +29,20 @@ std::optional<LogStore::Dropped> PayloadLog::next_dropped(Offset from) const {
 
 void PayloadLog::note_live(Offset first, std::uint64_t count) {
   for (Offset offset = first; offset.value() < first.value() + count; offset = offset.next()) {
-    if (was_dropped(offset)) note_damaged(offset);
+    if (table_.was_dropped(offset)) repairer_.note_damaged(offset);
   }
 }
 
-Lsn PayloadLog::collectable_lsn() const {
-  if (is_copy_) return recorded_;
-  return log_ ? log_->checkpoint_lsn() : end_;
+Lsn PayloadLog::collectable_lsn() const { return log_ ? log_->checkpoint_lsn() : recorded_; }
+
+void PayloadLog::collect_soon(Lsn first) {
+  if (first <= open_.first() || urgent_.size() < kUrgentMax) urgent_.insert(first);
 }
 
-void PayloadLog::hurry_collection(Lsn first) {
-  if (first <= open_.first() || hurried_.size() < kHurriedMax) hurried_.insert(first);
-}
-
-void PayloadLog::hurry_last_collections() {
-  const std::vector<Stretch> left = closed_stretches(kHurriedMax);
-  if (left.size() == kHurriedMax) return;
-  for (const Stretch& stretch : left) hurried_.insert(stretch.first);
+void PayloadLog::collect_rest_soon() {
+  const std::vector<Stretch> left = closed_stretches(kUrgentMax);
+  if (left.size() == kUrgentMax) return;
+  for (const Stretch& stretch : left) urgent_.insert(stretch.first);
 }
 
 void PayloadLog::note_read(std::span<const Offset> offsets) {
@@ -80,9 +69,9 @@ LogStore::StretchNews PayloadLog::take_stretch_news() {
   while (!tasks_read_.empty() && tasks_read_.begin()->first < news_from_) {
     news.read.insert(tasks_read_.extract(tasks_read_.begin()));
   }
-  const auto unclosed = hurried_.lower_bound(news_from_);
-  news.hurried.assign(hurried_.begin(), unclosed);
-  hurried_.erase(hurried_.begin(), unclosed);
+  const auto unclosed = urgent_.lower_bound(news_from_);
+  news.urgent.assign(urgent_.begin(), unclosed);
+  urgent_.erase(urgent_.begin(), unclosed);
   return news;
 }
 
@@ -96,7 +85,7 @@ std::optional<Stretch> PayloadLog::closed_stretch(Lsn first) const {
                  found->to,
                  found->bytes,
                  found->results,
-                 spoiled_.contains(found->first)};
+                 repairer_.has_damaged_batch(found->first)};
 }
 
 std::vector<Stretch> PayloadLog::closed_stretches(std::size_t max) const {
@@ -109,15 +98,6 @@ std::vector<Stretch> PayloadLog::closed_stretches(std::size_t max) const {
     }
   }
   return stretches;
-}
-
-void PayloadLog::note_dedup_record(Lsn first) {
-  recent_dedup_.push_back(first);
-  if (recent_dedup_.size() <= kDedupRecordsKept) return;
-  const StretchRecord* owner = table_.find(recent_dedup_.front());
-  (owner != nullptr && owner->collected ? obsolete_dedup_ : old_dedup_)
-      .insert(recent_dedup_.front());
-  recent_dedup_.pop_front();
 }
 
 void PayloadLog::collect(const Stretch& stretch, std::vector<Offset> live,
@@ -160,15 +140,14 @@ Collector::Job PayloadLog::collector_job(const StretchRecord& stretch,
                                          const Collection& collection) const {
   Collector::Job job;
   job.stretch = stretch;
-  job.has_rivals = has_other_voters_;
+  job.has_other_voters = has_other_voters_;
   job.live = collection.live;
   job.live_results = collection.live_results;
   for (const Lsn beside : {Lsn(stretch.first.value() - 1), stretch.last.next()}) {
     const StretchRecord* neighbour = table_.find(beside);
     if (neighbour != nullptr && neighbour->empty()) job.empty_neighbours.push_back(*neighbour);
   }
-  job.old_dedup.assign(obsolete_dedup_.begin(), obsolete_dedup_.end());
-  if (old_dedup_.contains(stretch.first)) job.old_dedup.push_back(stretch.first);
+  job.old_dedup = dedup_.deletable_with(stretch.first);
   return job;
 }
 
@@ -213,57 +192,16 @@ void PayloadLog::finish_collection(const Collection& collection,
   if (outcome.ok()) {
     if (const StretchRecord* before = table_.find(collection.first)) {
       reclaim(*before, outcome.value());
-      if (!before->collected && !before->results.empty()) look_for_gaps(outcome.value().stretch);
+      if (!before->collected && !before->results.empty())
+        repairer_.find_missing_survivors(outcome.value().stretch);
     }
     table_.replace(outcome.value().stretch);
     ++collected_so_far_;
-    spoiled_.erase(collection.first);
-    if (old_dedup_.erase(collection.first) > 0) obsolete_dedup_.insert(collection.first);
-    for (const Lsn gone : outcome.value().old_dedup) obsolete_dedup_.erase(gone);
-    std::for_each(outcome.value().damaged.begin(), outcome.value().damaged.end(),
-                  [this](Offset offset) { note_damaged(offset); });
+    repairer_.note_collected(collection.first);
+    dedup_.note_collected(collection.first, outcome.value().old_dedup);
+    for (const Offset offset : outcome.value().damaged) repairer_.note_damaged(offset);
   }
   collection.done(outcome.status());
-}
-
-void PayloadLog::verify_later() {
-  verify_timer_ = loop_.call_after(kVerifyPause, gate_.on_loop([this] {
-    verify_timer_ = 0;
-    verify_step();
-  }));
-}
-
-void PayloadLog::verify_step() {
-  const StretchRecord* stretch = table_.find(verify_stretch_);
-  if (stretch == nullptr || stretch->last > durable_lsn())
-    return;  // every stretch that existed at open is verified
-  if (stretch->empty()) {
-    verify_stretch_ = stretch->last.next();
-    verify_cursor_.reset();
-    verify_later();
-    return;
-  }
-  const auto step = std::make_shared<Verifier::Step>();
-  const Verifier::Cursor cursor =
-      verify_cursor_.value_or(Verifier::Cursor{stretch->first, stretch->from});
-  worker_.run(gate_.job([this, step, cursor, record = *stretch] {
-    const Verifier verifier(store_, options_.shard);
-    *step = record.collected ? verifier.verify_survivors(record)
-                             : verifier.verify_batches(record, cursor, kVerifyBytes);
-  }),
-              gate_.on_loop([this, step, was = *stretch] {
-                const StretchRecord* now = table_.find(was.first);
-                // If the stretch was collected meanwhile, missing records may simply have been
-                // dropped. Discard the findings and verify its survivors instead.
-                const bool changed = now == nullptr || now->collected != was.collected ||
-                                     now->survivors != was.survivors;
-                if (!changed) {
-                  for (const Offset offset : step->damaged) note_damaged(offset);
-                }
-                verify_cursor_ = changed ? std::nullopt : step->next;
-                if (!changed && !step->next) verify_stretch_ = now->last.next();
-                verify_later();
-              }));
 }
 
 }  // namespace baton::manager

@@ -35,22 +35,25 @@ struct PayloadLog::ColdRead {
 void PayloadLog::read_tasks(std::vector<Offset> offsets, std::size_t bytes_max,
                             std::function<void(Tasks)> done) {
   note_read(offsets);
-  is_copy_ ? find_or_mend(offsets, bytes_max, std::move(done))
-           : find_tasks(offsets, bytes_max, std::move(done));
+  if (is_copy_) {
+    repairer_.read_tasks(offsets, bytes_max, std::move(done));
+  } else {
+    read_local_tasks(offsets, bytes_max, std::move(done));
+  }
   if (!offsets.empty()) keep_reading_ahead(offsets.front(), offsets.back());
 }
 
 void PayloadLog::record_crc(Offset offset, std::function<void(Result<std::uint32_t>)> done) {
-  find_tasks({offset}, 1,
-             [id = TaskId(options_.shard, offset), done = std::move(done)](Tasks tasks) {
-               const Result<StoredTask>& task = tasks.front();
-               if (!task.ok()) return done(task.status());
-               done(RecordHeader::of_task(id, task.value().payload()).record_crc);
-             });
+  read_local_tasks({offset}, 1,
+                   [id = TaskId(options_.shard, offset), done = std::move(done)](Tasks tasks) {
+                     const Result<StoredTask>& task = tasks.front();
+                     if (!task.ok()) return done(task.status());
+                     done(RecordHeader::of_task(id, task.value().payload()).record_crc);
+                   });
 }
 
-void PayloadLog::find_tasks(const std::vector<Offset>& offsets, std::size_t bytes_max,
-                            std::function<void(Tasks)> done) {
+void PayloadLog::read_local_tasks(const std::vector<Offset>& offsets, std::size_t bytes_max,
+                                  std::function<void(Tasks)> done) {
   Tasks tasks;
   tasks.reserve(offsets.size());
   std::shared_ptr<ColdRead> cold;
@@ -67,11 +70,11 @@ void PayloadLog::find_tasks(const std::vector<Offset>& offsets, std::size_t byte
       if (task.ok()) {
         bytes += task.value().bytes();
       } else {
-        task = judge(offset, task.status());
+        task = classify_failure(offset, task.status());
       }
     } else if (offset >= durable_end()) {
       tasks.emplace_back(beyond_end(no_such_task(TaskId(options_.shard, offset))));
-    } else if (!offset || was_dropped(offset)) {
+    } else if (!offset || table_.was_dropped(offset)) {
       tasks.emplace_back(no_such_task(TaskId(options_.shard, offset)));
     } else {
       if (cold == nullptr) cold = std::make_shared<ColdRead>();
@@ -116,7 +119,7 @@ void PayloadLog::finish_cold_read(ColdRead& read) {
   for (std::size_t i = 0; i < read.places.size(); ++i) {
     Result<StoredTask>& found = read.found[i];
     read.tasks[read.indexes[i]] =
-        found.ok() ? std::move(found) : judge(read.places[i].offset, found.status());
+        found.ok() ? std::move(found) : classify_failure(read.places[i].offset, found.status());
   }
   if (read.batches.empty()) return;
   const bool in_sequence =
@@ -163,8 +166,8 @@ void PayloadLog::read_ahead(Offset from, std::uint64_t tasks) {
               }));
 }
 
-// Returns the durable batches between two entries of the index. REQUIRES: the offset is durable.
 ReadPlace PayloadLog::place_of(Offset offset) const {
+  BATON_CHECK(offset < durable_end());
   const StretchRecord* stretch = table_.find(offset);
   if (stretch != nullptr && stretch->collected)
     return {offset, stretch->first, stretch->last, true};
@@ -178,44 +181,30 @@ ReadPlace PayloadLog::place_of(Offset offset) const {
 }
 
 // Uses the stretch records to decide whether a missing task was collected or lost.
-Status PayloadLog::judge(Offset offset, Status failure) {
+Status PayloadLog::classify_failure(Offset offset, Status failure) {
   if (!is_lost(failure)) return failure;
   const TaskId task(options_.shard, offset);
-  if (was_dropped(offset) || replaced_.contains(offset)) return no_such_task(task);
+  if (table_.was_dropped(offset) || repairer_.is_replaced(offset)) return no_such_task(task);
   // A failed collection write may still have taken effect, so a stopped store cannot decide.
   if (Status stopped = store_.failure(); !stopped.ok()) return stopped;
-  note_damaged(offset);
+  repairer_.note_damaged(offset);
   if (failure.code() == ErrorCode::kDataLoss) return failure;
   return Status(ErrorCode::kDataLoss, "the record of task " + to_string(task) + " is missing");
 }
 
-bool PayloadLog::was_dropped(Offset offset) const {
-  const StretchRecord* stretch = table_.find(offset);
-  return stretch != nullptr && stretch->collected && !contains(stretch->survivors, offset);
+// Returns the error for a record beyond the end of this log.
+Status PayloadLog::beyond_end(Status if_final) const {
+  if (knows_end()) return if_final;
+  return {ErrorCode::kUnavailable, "this copy of the shard may be behind"};
 }
 
-void PayloadLog::note_damaged(Offset offset) {
-  if (!store_.failure().ok() || !known_damaged_.insert(offset).second) return;
-  if (is_copy_) {
-    suspects_.insert(offset);
-  } else {
-    damaged_.push_back(offset);
-  }
-}
-
-bool PayloadLog::was_dropped(const ResultRecordId& id) const {
-  const StretchRecord* stretch = table_.find(id.lsn);
-  if (stretch == nullptr || !stretch->collected) return false;
-  return std::find(stretch->results.begin(), stretch->results.end(), id) == stretch->results.end();
-}
-
-void PayloadLog::find_record(const ResultRecordId& id,
-                             std::function<void(Result<ResultContent>)> done) {
+void PayloadLog::read_local_record(const ResultRecordId& id,
+                                   std::function<void(Result<ResultContent>)> done) {
   const auto post = [&](Result<ResultContent> result) {
     loop_.post(
         gate_.on_loop([done = std::move(done), result = std::move(result)] { done(result); }));
   };
-  if (!id.lsn || id.lsn > durable_lsn() || was_dropped(id)) {
+  if (!id.lsn || id.lsn > durable_lsn() || table_.was_dropped(id)) {
     const Status absent(ErrorCode::kNotFound,
                         "the result of task " + to_string(id.task) + " is not stored here");
     post(id.lsn > durable_lsn() ? beyond_end(absent) : absent);
@@ -242,7 +231,7 @@ void PayloadLog::find_record(const ResultRecordId& id,
                   done(stopped);
                   return;
                 }
-                done(Status(was_dropped(id) ? ErrorCode::kNotFound : ErrorCode::kDataLoss,
+                done(Status(table_.was_dropped(id) ? ErrorCode::kNotFound : ErrorCode::kDataLoss,
                             "the result of task " + to_string(id.task) + " is missing"));
               }));
 }

@@ -62,6 +62,17 @@ const StretchRecord* StretchTable::find(Lsn lsn) const {
   return !rest.empty() && rest.front().first <= lsn ? &rest.front() : nullptr;
 }
 
+bool StretchTable::was_dropped(Offset offset) const {
+  const StretchRecord* stretch = find(offset);
+  return stretch != nullptr && stretch->collected && !contains(stretch->survivors, offset);
+}
+
+bool StretchTable::was_dropped(const ResultRecordId& id) const {
+  const StretchRecord* stretch = find(id.lsn);
+  if (stretch == nullptr || !stretch->collected) return false;
+  return std::ranges::find(stretch->results, id) == stretch->results.end();
+}
+
 void StretchTable::add(StretchRecord record) {
   BATON_CHECK(record.first == end_lsn() && record.from == end_offset());
   stretches_.push_back(std::move(record));

@@ -28,6 +28,9 @@ class StretchTable {
   // Return the stretch that contains the offset or batch, or null.
   [[nodiscard]] const StretchRecord* find(Offset offset) const;
   [[nodiscard]] const StretchRecord* find(Lsn lsn) const;
+  // Return true if garbage collection has removed the task or result.
+  [[nodiscard]] bool was_dropped(Offset offset) const;
+  [[nodiscard]] bool was_dropped(const ResultRecordId& id) const;
 
   // Appends a newly closed stretch. REQUIRES: it directly follows the last one.
   void add(StretchRecord record);

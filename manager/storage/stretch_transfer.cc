@@ -2,10 +2,12 @@
 
 #include <algorithm>
 #include <array>
+#include <memory>
 #include <utility>
 
 #include "common/storage/log/batch_log_meta.h"
 #include "manager/storage/collector.h"
+#include "manager/storage/payload_log.h"
 #include "manager/storage/records/payload_keys.h"
 
 namespace baton::manager {
@@ -38,7 +40,74 @@ class PartBuilder {
   std::size_t bytes_ = 0;
 };
 
+bool is_same(const StretchRecord& a, const StretchRecord& b) {
+  return a.last == b.last && a.collected == b.collected && a.survivors == b.survivors &&
+         a.results == b.results;
+}
+
 }  // namespace
+
+void StretchTransfer::read_part(Lsn from, std::string after,
+                                std::function<void(Result<Part>)> done) {
+  const StretchRecord* stretch = log_.stretches().find(from);
+  if (stretch == nullptr) return loop_.post(gate_.on_loop([done] { done(Part()); }));
+  const auto part = std::make_shared<Result<Part>>(Part());
+  const auto read = [this, part, from, after, was = *stretch] {
+    *part = read_stretch(was, from, after);
+  };
+  const auto finish = [this, part, from, after = std::move(after), done = std::move(done),
+                       was = *stretch] {
+    // A collection may have removed what was being read.
+    if (!is_same(was, *log_.stretches().find(from))) return read_part(from, after, done);
+    if (part->status().code() == ErrorCode::kDataLoss) log_.repairer().note_damaged_batch(from);
+    done(std::move(*part));
+  };
+  worker_.run(gate_.job(read), gate_.on_loop(finish));
+}
+
+void StretchTransfer::read_survivors(const std::vector<std::string>& keys,
+                                     std::function<void(Result<StretchPart>)> done) {
+  std::vector<WantedRecord> wanted;
+  bool is_behind = false;
+  for (const std::string& key : keys) {
+    if (const std::optional<Offset> offset = task_of_key(shard_, key)) {
+      is_behind |= *offset >= log_.durable_end();
+      if (!is_behind) wanted.push_back({.task = log_.place_of(*offset)});
+    } else if (const std::optional<ResultRecordId> id = result_of_key(shard_, key)) {
+      is_behind |= id->lsn > log_.durable_lsn();
+      wanted.push_back({.result = id});
+    }
+  }
+  const auto part =
+      std::make_shared<Result<StretchPart>>(Status(ErrorCode::kUnavailable, "this copy is behind"));
+  worker_.run(gate_.job([this, part, wanted, is_behind] {
+    if (!is_behind) *part = read_records(wanted);
+  }),
+              gate_.on_loop([part, done = std::move(done)] { done(std::move(*part)); }));
+}
+
+void StretchTransfer::store_part(StretchPart part, std::optional<StretchRecord> whole,
+                                 std::function<void(Status)> done) {
+  const auto outcome = std::make_shared<Status>();
+  worker_.run(gate_.job([this, outcome, part = std::move(part), whole = std::move(whole)] {
+    *outcome = write(part, whole ? &*whole : nullptr);
+  }),
+              gate_.on_loop([outcome, done = std::move(done)] { done(*outcome); }));
+}
+
+// ---- on the Worker ----
+
+Result<StretchTransfer::Part> StretchTransfer::read_stretch(StretchRecord stretch, Lsn from,
+                                                            std::string_view after) const {
+  BATON_ASSIGN_OR_RETURN(StretchPart content, stretch.collected ? read_collected(stretch, after)
+                                                                : read_batches(stretch, from));
+  // A stretch from before the shard had copies lacks its last CRC, but the next batch has it.
+  if (stretch.collected && stretch.chain == 0) {
+    const Result<StoredBatch> next = BatchReader(store_, shard_.value()).get(stretch.last.next());
+    if (next.ok()) stretch.chain = next.value().header.chain;
+  }
+  return Part{std::move(stretch), std::move(content)};
+}
 
 Result<StretchPart> StretchTransfer::read_batches(const StretchRecord& stretch, Lsn from) const {
   PartBuilder part;
@@ -54,8 +123,8 @@ Result<StretchPart> StretchTransfer::read_batches(const StretchRecord& stretch, 
   return Status(ErrorCode::kDataLoss, "batch " + std::to_string(from.value()) + " is damaged");
 }
 
-Result<StretchPart> StretchTransfer::read_remains(const StretchRecord& stretch,
-                                                  std::string_view after) const {
+Result<StretchPart> StretchTransfer::read_collected(const StretchRecord& stretch,
+                                                    std::string_view after) const {
   const Lsn end = stretch.last.next();
   const std::array<std::pair<std::string, std::string>, 3> ranges{
       {{dedup_key(shard_, stretch.first), dedup_key(shard_, end)},
@@ -96,10 +165,10 @@ Result<StretchPart> StretchTransfer::read_records(std::span<const WantedRecord> 
   return part.take(true);
 }
 
-Status StretchTransfer::store(const StretchPart& part, const StretchRecord* whole) {
+Status StretchTransfer::write(const StretchPart& part, const StretchRecord* whole) {
   KvBatch changes;
   for (std::size_t i = 0; i < part.keys.size(); ++i) {
-    if (!is_remains_key(shard_, part.keys[i]))
+    if (!is_survivor_or_dedup_key(shard_, part.keys[i]))
       return {ErrorCode::kInvalidArgument, "another copy has sent a foreign key"};
     changes.put(part.keys[i], part.values[i]);
   }
@@ -107,35 +176,35 @@ Status StretchTransfer::store(const StretchPart& part, const StretchRecord* whol
   if (whole == nullptr || whole->from == whole->to) return {};
   changes.clear();
   Collector::Outcome outcome{.stretch = *whole, .damaged = {}, .old_dedup = {}};
-  BATON_RETURN_IF_ERROR(Collector(store_, shard_).sift(outcome, changes));
+  BATON_RETURN_IF_ERROR(Collector(store_, shard_).remove_unlisted(outcome, changes));
   return changes.empty() ? Status() : store_.write(changes);
 }
 
-Status StretchTransfer::erase(KvBatch& changes) {
-  const ShardId next(shard_.value() + 1);
+Status erase_shard(Store& store, ShardId shard, KvBatch& changes) {
+  const ShardId next(shard.value() + 1);
   KvBatch removals;
   Status written;
   const auto remove = [&](std::string_view key, std::string_view) {
     removals.remove(key);
     if (removals.bytes() < kPartBytes) return true;
-    written = store_.write(removals);
+    written = store.write(removals);
     removals.clear();
     return written.ok();
   };
-  BATON_RETURN_IF_ERROR(store_.scan(entity_key(shard_, {}), entity_key(next, {}), remove));
+  BATON_RETURN_IF_ERROR(store.scan(entity_key(shard, {}), entity_key(next, {}), remove));
   BATON_RETURN_IF_ERROR(
-      store_.scan(survivor_key(shard_, Offset()), survivor_key(next, Offset()), remove));
-  BATON_RETURN_IF_ERROR(store_.scan(result_survivors_from(shard_, Lsn()),
-                                    result_survivors_from(next, Lsn()), remove));
-  BATON_RETURN_IF_ERROR(store_.scan(dedup_key(shard_, Lsn()), dedup_key(next, Lsn()), remove));
+      store.scan(survivor_key(shard, Offset()), survivor_key(next, Offset()), remove));
+  BATON_RETURN_IF_ERROR(
+      store.scan(result_survivors_from(shard, Lsn()), result_survivors_from(next, Lsn()), remove));
+  BATON_RETURN_IF_ERROR(store.scan(dedup_key(shard, Lsn()), dedup_key(next, Lsn()), remove));
   BATON_RETURN_IF_ERROR(written);
   changes.append(removals);
-  BATON_RETURN_IF_ERROR(store_.scan(stretch_key(shard_, Lsn()), stretch_key(next, Lsn()),
-                                    [&](std::string_view key, std::string_view) {
-                                      changes.remove(key);
-                                      return true;
-                                    }));
-  return erase_log(store_, shard_.value(), changes);
+  BATON_RETURN_IF_ERROR(store.scan(stretch_key(shard, Lsn()), stretch_key(next, Lsn()),
+                                   [&](std::string_view key, std::string_view) {
+                                     changes.remove(key);
+                                     return true;
+                                   }));
+  return erase_log(store, shard.value(), changes);
 }
 
 }  // namespace baton::manager

@@ -1,23 +1,34 @@
-// Verifier checks the closed stretches, which open() skips, for damage. It works in small steps,
-// each a job on the Worker.
+// Verifier checks the closed stretches of one PayloadLog, which open() skips, and tells its Repairer
+// what is damaged. It runs on the loop, and reads in small steps, each a job on the Worker.
 #pragma once
 
-#include <cstddef>
 #include <optional>
 #include <vector>
 
 #include "common/base/ids.h"
-#include "common/base/status.h"
-#include "common/storage/log/batch_reader.h"
+#include "common/base/job_gate.h"
+#include "common/base/loop.h"
 #include "common/storage/segments/store.h"
 #include "manager/storage/stretch.h"
 
 namespace baton::manager {
 
+class PayloadLog;
+
+// Returns the surviving tasks of a collected stretch that are damaged or missing. Blocks.
+std::vector<Offset> damaged_survivors(const Store& store, ShardId shard,
+                                      const StretchRecord& stretch);
+
 class Verifier {
  public:
-  Verifier(const Store& store, ShardId shard) : store_(store), shard_(shard) {}
+  Verifier(Loop& loop, Worker& worker, const Store& store, PayloadLog& log)
+      : loop_(loop), worker_(worker), store_(store), log_(log) {}
+  ~Verifier() { loop_.cancel(timer_); }
 
+  // Call it once. Each step schedules the next, until every closed stretch is verified.
+  void schedule_step();
+
+ private:
   // The position in a stretch where the next step resumes.
   struct Cursor {
     Lsn lsn;
@@ -27,15 +38,19 @@ class Verifier {
     std::optional<Cursor> next;   // nullopt when the stretch is done
     std::vector<Offset> damaged;  // tasks found damaged or missing
   };
-  // Verifies about `bytes_max` bytes of an uncollected stretch.
-  [[nodiscard]] Step verify_batches(const StretchRecord& stretch, Cursor at,
-                                    std::size_t bytes_max) const;
-  // Verifies the survivors of a collected stretch.
-  [[nodiscard]] Step verify_survivors(const StretchRecord& stretch) const;
+  void start_step();
+  void finish_step(const StretchRecord& was, const Step& step);
+  // Runs on the Worker.
+  [[nodiscard]] Step verify(ShardId shard, const StretchRecord& stretch, Cursor at) const;
 
- private:
+  Loop& loop_;
+  Worker& worker_;
   const Store& store_;
-  const ShardId shard_;
+  PayloadLog& log_;
+  Loop::TimerId timer_ = 0;
+  Lsn stretch_{1};  // first batch of the stretch being verified; past the end when done
+  std::optional<Cursor> cursor_;
+  JobGate gate_;  // must be last, so that it closes before other members are destroyed
 };
 
 }  // namespace baton::manager

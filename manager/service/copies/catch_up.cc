@@ -31,7 +31,7 @@ v1::CopyPart name_replaced(const PayloadLog& log, const std::vector<std::string>
   if (!is_topic_shard(log.shard())) return head;
   for (const std::string& key : keys) {
     const std::optional<Offset> offset = task_of_key(log.shard(), key);
-    if (offset && log.was_dropped(*offset)) head.add_replaced(offset->value());
+    if (offset && log.stretches().was_dropped(*offset)) head.add_replaced(offset->value());
   }
   head.set_replaced_below(log.stretches().end_offset().value());
   return head;
@@ -60,7 +60,7 @@ bool is_below_unswept_tail(const ShardCopy& copy, const StretchRecord& stretch) 
 CatchUp::CatchUp(ServiceContext& context, CopyLinks& links, ShardCopy& copy,
                  std::function<void(const Status&)> on_failed)
     : context_(context), links_(links), copy_(copy), on_failed_(std::move(on_failed)) {
-  copy.log().set_mend(
+  copy.log().repairer().set_fetch(
       [this](const std::vector<std::string>& keys, const std::function<void(bool)>& done) {
         std::vector<std::string> others;
         for (const Member& member : copy_.group().configuration().members) {
@@ -154,7 +154,7 @@ Status CatchUp::store_remains(CopyLinks::Answer& answer) {
   std::optional<StretchRecord> record;
   if (!answer.head.stretch().empty()) {
     BATON_ASSIGN_OR_RETURN(StretchRecord sent, decode_stretch(answer.head.stretch()));
-    BATON_ASSIGN_OR_RETURN(record, copy_.log().fit(std::move(sent)));
+    BATON_ASSIGN_OR_RETURN(record, copy_.log().trim_to_follow(std::move(sent)));
   }
   if (answer.content.keys.empty() && !answer.content.is_last) {
     if (!record) return {};
@@ -164,12 +164,12 @@ Status CatchUp::store_remains(CopyLinks::Answer& answer) {
   }
   busy_ = true;
   if (!answer.content.keys.empty()) after_ = answer.content.keys.back();
-  copy_.log().store_part(std::exchange(answer.content, {}), std::move(record),
-                         [this, watch = JobGate::Watch(gate_)](const Status& stored) {
-                           if (!watch.open()) return;
-                           busy_ = false;
-                           stored.ok() ? go_on() : on_failed_(stored);
-                         });
+  copy_.log().transfer().store_part(std::exchange(answer.content, {}), std::move(record),
+                                    [this, watch = JobGate::Watch(gate_)](const Status& stored) {
+                                      if (!watch.open()) return;
+                                      busy_ = false;
+                                      stored.ok() ? go_on() : on_failed_(stored);
+                                    });
   return {};
 }
 
@@ -197,9 +197,10 @@ void CatchUp::mend(std::vector<std::string> keys, std::vector<std::string> membe
             "record repaired",
             {kv("shard", copy_.shard()), kv("records", found.keys.size()), kv("from", name),
              kv("hint", "another copy had the data; check this manager's disk")});
-        copy_.log().store_part(std::move(found), std::nullopt, [=, this](const Status& stored) {
-          watch.open() ? mend(keys, members, asked_all && stored.ok(), done) : done(false);
-        });
+        copy_.log().transfer().store_part(
+            std::move(found), std::nullopt, [=, this](const Status& stored) {
+              watch.open() ? mend(keys, members, asked_all && stored.ok(), done) : done(false);
+            });
       });
 }
 
@@ -207,7 +208,7 @@ bool CatchUp::take_replaced(const v1::CopyPart& head, std::vector<std::string>& 
   if (copy_.log().next_offset() < Offset(head.replaced_below())) return head.replaced().empty();
   for (const std::uint64_t offset : head.replaced()) {
     if (std::erase(keys, survivor_key(copy_.shard(), Offset(offset))) > 0)
-      copy_.log().note_replaced(Offset(offset));
+      copy_.log().repairer().note_replaced(Offset(offset));
   }
   return true;
 }
@@ -218,7 +219,7 @@ void CatchUp::serve(const v1::CopyFetch& request, Reply<v1::CopyPart> reply) {
   PayloadLog& log = copy_.log();
   if (request.key_size() > 0) {
     const std::vector<std::string> keys(request.key().begin(), request.key().end());
-    return log.read_survivors(
+    return log.transfer().read_survivors(
         keys, [reply, head = name_replaced(log, keys)](const Result<StretchPart>& part) {
           part.ok() ? send(head, part.value(), reply) : reply.fail(part.status());
         });
@@ -227,9 +228,9 @@ void CatchUp::serve(const v1::CopyFetch& request, Reply<v1::CopyPart> reply) {
   // Raft cannot send a damaged batch. Its stretch has to be closed and collected first.
   if (copy_.led_term() && from > log.base().last && from < copy_.group().store().readable_from())
     copy_.close_stretch();
-  log.read_part(
+  log.transfer().read_part(
       from, request.after(),
-      [this, reply, watch = JobGate::Watch(gate_)](const Result<PayloadLog::Part>& part) {
+      [this, reply, watch = JobGate::Watch(gate_)](const Result<StretchTransfer::Part>& part) {
         if (!part.ok()) return reply.fail(part.status());
         if (!watch.open()) return reply.fail({ErrorCode::kUnavailable, "the copy has left"});
         const StretchRecord& stretch = part.value().stretch;

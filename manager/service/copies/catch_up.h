@@ -22,7 +22,7 @@ class CatchUp {
   // The referenced objects must outlive this one.
   CatchUp(ServiceContext& context, CopyLinks& links, ShardCopy& copy,
           std::function<void(const Status&)> on_failed);
-  ~CatchUp() { copy_.log().set_mend(nullptr); }
+  ~CatchUp() { copy_.log().repairer().set_fetch(nullptr); }
 
   // Takes the next step, if there is one. Call it whenever the copy has changed, and now and then.
   void go_on();

@@ -318,7 +318,7 @@ void ShardLead::empty_out() {
   hurry_pause_ = std::clamp(2 * hurry_pause_, kHurryPauseFirst, kHurryPauseMax);
   hurry_at_ = now + hurry_pause_;
   if (!copy_.log().open_stretch().empty()) copy_.close_stretch();
-  copy_.log().hurry_last_collections();
+  copy_.log().collect_rest_soon();
 }
 
 }  // namespace baton::manager

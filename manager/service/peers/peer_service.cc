@@ -137,7 +137,7 @@ void PeerService::on_beat(const v1::PeerBeat& beat, ConnectionId connection,
   if (!beat.may_lead()) told.may_lead_since.reset();
   for (const v1::CollectedStretch& stretch : beat.collected()) {
     PayloadLog* log = logs_.stored(ShardId(stretch.shard()));
-    if (log != nullptr && log->is_copy()) log->hurry_collection(Lsn(stretch.first()));
+    if (log != nullptr && log->is_copy()) log->collect_soon(Lsn(stretch.first()));
   }
   for (const v1::ShardEnd& end : beat.end()) {
     const ShardId shard(end.shard());

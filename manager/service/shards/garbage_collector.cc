@@ -68,7 +68,7 @@ void GarbageCollector::begin_round() {
     const LogStore::StretchNews news = log->take_stretch_news();
     for (const auto& [first, records] : news.closed) plan_.add({shard, first}, records, now);
     for (const auto& [first, tasks] : news.read) plan_.note_read({shard, first}, tasks, now);
-    for (const Lsn first : news.hurried) plan_.hurry({shard, first}, now);
+    for (const Lsn first : news.urgent) plan_.hurry({shard, first}, now);
   }
   busy_ = true;
   questions_left_ = kQuestionsPerRound;
@@ -198,7 +198,7 @@ bool GarbageCollector::note_results(Question& question, std::size_t results,
 bool GarbageCollector::worth_collecting(const Question& question) {
   const Stretch& stretch = question.stretch;
   const std::uint64_t records = stretch.to.value() - stretch.from.value() + stretch.results.size();
-  if (stretch.spoiled || is_mostly_garbage(question.live_records(), records)) return true;
+  if (stretch.has_damaged_batch || is_mostly_garbage(question.live_records(), records)) return true;
   // A few dropped chunks of a log can outweigh many small live records, so compare bytes too. A
   // stretch without bytes was collected before, and dropping its survivors copies nothing.
   const auto chunks_in = [](const std::vector<ResultRecordId>& results) {

@@ -58,7 +58,7 @@ void TopicUpkeep::on_index_error(const Status& status) {
 void TopicUpkeep::go_on() {
   const LogStore::StretchNews news = log_.take_stretch_news();
   for (const auto& [first, records] : news.closed) to_look_at_.insert(first);
-  to_look_at_.insert(news.hurried.begin(), news.hurried.end());
+  to_look_at_.insert(news.urgent.begin(), news.urgent.end());
   index_next();
   collect_next();
 }
@@ -83,7 +83,8 @@ void TopicUpkeep::collect_next() {
   while (!to_look_at_.empty()) {
     const std::optional<Stretch> stretch =
         log_.closed_stretch(to_look_at_.extract(to_look_at_.begin()).value());
-    if (stretch && (stretch->spoiled || (stretch->from == stretch->to && stretch->bytes > 0)))
+    if (stretch &&
+        (stretch->has_damaged_batch || (stretch->from == stretch->to && stretch->bytes > 0)))
       return collect(*stretch, kept_offsets(log_, stretch->from, stretch->to, kAllOffsets),
                      [this] { collect_next(); });
   }

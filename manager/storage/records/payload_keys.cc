@@ -39,7 +39,7 @@ std::string result_survivor_key(ShardId shard, const ResultRecordId& id) {
   return key;
 }
 
-bool is_remains_key(ShardId shard, std::string_view key) {
+bool is_survivor_or_dedup_key(ShardId shard, std::string_view key) {
   return task_of_key(shard, key) || result_of_key(shard, key) ||
          (key.size() == kNumberedKeyBytes && key == dedup_key(shard, Lsn(number_of_key(key))));
 }

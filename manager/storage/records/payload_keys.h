@@ -29,8 +29,8 @@ std::string entity_key(ShardId shard, std::string_view entity);
 // Returns a lower bound for the keys of result survivors from batch `lsn` onwards.
 std::string result_survivors_from(ShardId shard, Lsn lsn);
 
-// These take any bytes. The first returns true for the shard's dedup records and survivors.
-bool is_remains_key(ShardId shard, std::string_view key);
+// These take any bytes.
+bool is_survivor_or_dedup_key(ShardId shard, std::string_view key);
 std::optional<Offset> task_of_key(ShardId shard, std::string_view key);
 std::optional<ResultRecordId> result_of_key(ShardId shard, std::string_view key);
 

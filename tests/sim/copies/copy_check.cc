@@ -114,11 +114,11 @@ void CopyCheck::read(const SimDaemon& manager, ShardId shard, Records records, b
     if (records.empty()) return void(reading_ -= all ? 1 : 0);
     std::vector<std::string> keys;
     for (const auto& [key, record] : records) keys.push_back(key);
-    log->read_survivors(keys,
-                        [this, &manager, records, all](const Result<manager::StretchPart>& found) {
-                          reading_ -= all ? 1 : 0;
-                          if (found.ok()) judge(manager, records, found.value(), all);
-                        });
+    log->transfer().read_survivors(
+        keys, [this, &manager, records, all](const Result<manager::StretchPart>& found) {
+          reading_ -= all ? 1 : 0;
+          if (found.ok()) judge(manager, records, found.value(), all);
+        });
   });
 }
 

@@ -46,17 +46,19 @@ struct Copy : PayloadLogRig {
   void keep(const std::vector<Offset>& live) {
     REQUIRE(collect(log().closed_stretches(1).at(0), live, {result}).ok());
   }
-  Result<PayloadLog::Part> part(Lsn from, const std::string& after = "") {
-    Result<PayloadLog::Part> answer = Status(ErrorCode::kRetryLater, "no answer came");
-    log().read_part(from, after, [&](Result<PayloadLog::Part> read) { answer = std::move(read); });
+  Result<StretchTransfer::Part> part(Lsn from, const std::string& after = "") {
+    Result<StretchTransfer::Part> answer = Status(ErrorCode::kRetryLater, "no answer came");
+    log().transfer().read_part(
+        from, after, [&](Result<StretchTransfer::Part> read) { answer = std::move(read); });
     settle();
     return answer;
   }
   // Takes the next part of a collected stretch, as CatchUp does. Returns its last key.
-  std::string take(const PayloadLog::Part& part) {
+  std::string take(const StretchTransfer::Part& part) {
     std::optional<StretchRecord> whole;
-    if (part.content.is_last) whole = log().fit(part.stretch).value();
-    log().store_part(part.content, whole, [](const Status& stored) { CHECK(stored.ok()); });
+    if (part.content.is_last) whole = log().trim_to_follow(part.stretch).value();
+    log().transfer().store_part(part.content, whole,
+                                [](const Status& stored) { CHECK(stored.ok()); });
     settle();
     if (!whole) return part.content.keys.back();
     KvBatch changes;
@@ -66,11 +68,13 @@ struct Copy : PayloadLogRig {
     return "";
   }
   // Null stands for a copy that is away.
-  void mend_from(Copy* other) {
-    log().set_mend([this, other](const auto& keys, const std::function<void(bool)>& done) {
+  void repair_from(Copy* other) {
+    log().repairer().set_fetch([this, other](const auto& keys,
+                                             const std::function<void(bool)>& done) {
       if (other == nullptr) return done(false);
-      other->log().read_survivors(keys, [this, done](const Result<StretchPart>& found) {
-        log().store_part(found.value(), {}, [done](const Status& stored) { done(stored.ok()); });
+      other->log().transfer().read_survivors(keys, [this, done](const Result<StretchPart>& found) {
+        log().transfer().store_part(found.value(), {},
+                                    [done](const Status& stored) { done(stored.ok()); });
       });
       other->settle();
     });
@@ -144,7 +148,7 @@ TEST_CASE(
   target.open();
   CHECK(target.log().durable_end() == Offset(1));
   source.keep({Offset(1), Offset(kTasks)});
-  const PayloadLog::Part rest = source.part(Lsn(1), after).value();
+  const StretchTransfer::Part rest = source.part(Lsn(1), after).value();
   target.take(rest);
 
   CHECK(rest.content.keys.size() == 1);
@@ -159,11 +163,16 @@ TEST_CASE("a copy refuses a stretch that does not follow its own, and a key of a
   StretchRecord later = source.part(Lsn(1)).value().stretch;
   later.first = Lsn(2);
   Copy target(0);
-  StretchTransfer transfer(target.store(), kShard);
 
-  CHECK(target.log().fit(later).status().code() == ErrorCode::kDataLoss);
-  for (const std::string& key : {survivor_key(ShardId(8), Offset(1)), stretch_key(kShard, Lsn(1))})
-    CHECK(transfer.store({{key}, {"value"}}).code() == ErrorCode::kInvalidArgument);
+  CHECK(target.log().trim_to_follow(later).status().code() == ErrorCode::kDataLoss);
+  for (const std::string& key :
+       {survivor_key(ShardId(8), Offset(1)), stretch_key(kShard, Lsn(1))}) {
+    Status stored;
+    target.log().transfer().store_part({{key}, {"value"}}, {},
+                                       [&](const Status& status) { stored = status; });
+    target.settle();
+    CHECK(stored.code() == ErrorCode::kInvalidArgument);
+  }
 }
 
 TEST_CASE("a damaged record") {
@@ -173,40 +182,40 @@ TEST_CASE("a damaged record") {
 
   SECTION("is fetched while the read waits, and outlives the collection of its stretch") {
     if (GENERATE(false, true)) other.keep({Offset(2)});
-    copy.mend_from(&other);
+    copy.repair_from(&other);
     CHECK(copy.read(Offset(2)).value() == "task 2");
     CHECK(copy.damaged().empty());
-    CHECK(copy.log().closed_stretch(Lsn(1)).value().spoiled);
+    CHECK(copy.log().closed_stretch(Lsn(1)).value().has_damaged_batch);
     copy.keep({Offset(2)});
     copy.reopen();
     CHECK(copy.read(Offset(2)).value() == "task 2");
   }
   SECTION("is not lost while another copy is away") {
-    copy.mend_from(nullptr);
+    copy.repair_from(nullptr);
     CHECK(copy.read(Offset(2)).status().code() == ErrorCode::kUnavailable);
     CHECK(copy.damaged().empty());
   }
   SECTION("is lost if the others lack it too") {
     other.spoil(Lsn(1), "task 2");
-    copy.mend_from(&other);
+    copy.repair_from(&other);
     CHECK(copy.read(Offset(2)).status().code() == ErrorCode::kDataLoss);
     CHECK(copy.damaged() == std::vector{Offset(2)});
   }
   SECTION("is no loss if another copy has collected it as replaced") {
     other.keep({Offset(3)});
-    copy.mend_from(&other);
-    copy.log().note_replaced(Offset(2));
+    copy.repair_from(&other);
+    copy.log().repairer().note_replaced(Offset(2));
     CHECK(copy.read(Offset(2)).status().code() == ErrorCode::kNotFound);
     CHECK(copy.damaged().empty());
   }
   SECTION("is fetched too if it is a result") {
     copy.spoil(Lsn(2), "outcome");
-    copy.mend_from(&other);
+    copy.repair_from(&other);
     CHECK(copy.read_record(copy.result).value().bytes == "outcome");
   }
   SECTION("is not sent to another copy") {
     CHECK(copy.part(Lsn(1)).status().code() == ErrorCode::kDataLoss);
-    CHECK(copy.log().closed_stretch(Lsn(1)).value().spoiled);
+    CHECK(copy.log().closed_stretch(Lsn(1)).value().has_damaged_batch);
   }
 }
 
@@ -217,19 +226,19 @@ TEST_CASE("a record whose producer may be damaged is not passed on, and kept onl
   copy.spoil(Lsn(1), producer);
   const auto offered = [&copy] {
     std::size_t records = 0;
-    copy.log().read_survivors(
+    copy.log().transfer().read_survivors(
         {survivor_key(kShard, Offset(2))},
         [&](const Result<StretchPart>& part) { records = part.value().keys.size(); });
     copy.settle();
     return records;
   };
   CHECK(offered() == 0);
-  const bool has_rivals = GENERATE(false, true);
-  copy.log().set_has_other_voters(has_rivals);
+  const bool has_other_voters = GENERATE(false, true);
+  copy.log().set_has_other_voters(has_other_voters);
 
   copy.keep({Offset(2)});
 
-  CHECK(offered() == (has_rivals ? 0 : 1));
+  CHECK(offered() == (has_other_voters ? 0 : 1));
 }
 
 TEST_CASE("a result with a damaged envelope is not passed on, and kept only by a sole copy") {
@@ -238,20 +247,20 @@ TEST_CASE("a result with a damaged envelope is not passed on, and kept only by a
   copy.spoil(copy.result.lsn, kBatchMagic);
   const auto offered = [&copy] {
     std::size_t records = 0;
-    copy.log().read_survivors(
+    copy.log().transfer().read_survivors(
         {result_survivor_key(kShard, copy.result)},
         [&](const Result<StretchPart>& part) { records = part.value().keys.size(); });
     copy.settle();
     return records;
   };
   CHECK(offered() == 0);
-  const bool has_rivals = GENERATE(false, true);
-  copy.log().set_has_other_voters(has_rivals);
+  const bool has_other_voters = GENERATE(false, true);
+  copy.log().set_has_other_voters(has_other_voters);
 
   copy.keep({Offset(2)});
 
-  CHECK(offered() == (has_rivals ? 0 : 1));
-  copy.mend_from(&other);
+  CHECK(offered() == (has_other_voters ? 0 : 1));
+  copy.repair_from(&other);
   CHECK(copy.read_record(copy.result).value().bytes == "outcome");
 }
 
@@ -260,7 +269,7 @@ TEST_CASE("an erased copy leaves no record, and its shard can begin anew") {
   if (GENERATE(false, true)) copy.keep({Offset(2)});
 
   KvBatch changes;
-  REQUIRE(StretchTransfer(copy.store(), kShard).erase(changes).ok());
+  REQUIRE(erase_shard(copy.store(), kShard, changes).ok());
   copy.die(true);
   copy.options().copy = false;
   copy.open();

@@ -148,7 +148,7 @@ TEST_CASE("a time is found beside a damaged event that another copy has collecte
   rig.close_stretch();
   rig.spoil(Lsn(2), "two");
   rig.reopen();
-  rig.log().note_replaced(Offset(2));
+  rig.log().repairer().note_replaced(Offset(2));
 
   CHECK(rig.at_time(4, 5) == 1);
   CHECK(rig.at_time(4, 15) == 3);
