@@ -36,6 +36,10 @@ bool Configuration::votes(MemberId id) const {
   return member != nullptr && member->voter;
 }
 
+bool Configuration::is_sole_voter(MemberId id) const {
+  return std::ranges::count(members, true, &Member::voter) == 1 && votes(id);
+}
+
 Generation Configuration::generation() const {
   return Generation(static_cast<std::uint32_t>(version >> kIndexBits) + 1);
 }

@@ -1,5 +1,6 @@
-// Configuration: the members of a Raft group. A change of it is an entry of the group's log, and counts
-// from the moment that it is in a member's log.
+// Configuration: the members of a Raft group, which are voters or learners. Users see a learner as a
+// `standby`. A change is an entry of the group's log, and counts from the moment that it is in a
+// member's log, committed or not (Raft thesis, section 4.1).
 #pragma once
 
 #include <cstddef>
@@ -45,6 +46,7 @@ struct Configuration {
   [[nodiscard]] const Member* find(std::string_view name) const;
   [[nodiscard]] std::vector<MemberId> voters() const;
   [[nodiscard]] bool votes(MemberId id) const;
+  [[nodiscard]] bool is_sole_voter(MemberId id) const;
   [[nodiscard]] Generation generation() const;
   // Returns true if the id was given out, and is no member's any more.
   [[nodiscard]] bool has_removed(MemberId id) const {

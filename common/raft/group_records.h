@@ -1,7 +1,7 @@
 // What a store records about a Raft group, besides the records of its log (batch_log_meta.h), whose
 // epoch is the member's term.
 //
-//   'h' log 'v'   the seat: member id u64 | voted in term u64 | for member u64 | doubtful u8
+//   'h' log 'v'   the hard state: member id u64 | voted in term u64 | for member u64 | doubtful u8
 //   'h' log 'b'   the base: configuration sized | terms varint | terms: first entry u64, term u64 each
 //
 // A log that has never had a second member has neither, so earlier releases can open it.
@@ -17,6 +17,7 @@
 
 namespace baton {
 
+// What a member must not forget, besides its term and its log (Raft thesis, section 3.8).
 struct HardState {
   MemberId self = kFounder;
   Term voted_in{};

@@ -88,7 +88,7 @@ RaftCore::~RaftCore() { raft_close(raft_.get(), nullptr); }
 Term RaftCore::term() const { return Term(raft_current_term(raft_.get())); }
 MemberId RaftCore::voted_for() const { return MemberId(raft_voted_for(raft_.get())); }
 bool RaftCore::leads() const { return raft_state(raft_.get()) == RAFT_LEADER; }
-bool RaftCore::stands() const {
+bool RaftCore::is_candidate() const {
   return raft_state(raft_.get()) == RAFT_CANDIDATE && !raft_->candidate_state.in_pre_vote;
 }
 Lsn RaftCore::commit() const { return from_raft(raft_commit_index(raft_.get())); }
@@ -108,9 +108,10 @@ RaftCore::Stepped RaftCore::step(raft_event& event, MonoTime now) {
   for (const raft_message& sent : std::span(update.messages.batch, update.messages.n)) {
     const MemberId to(sent.server_id);
     if (sent.type == RAFT_REQUEST_VOTE) {
-      const raft_request_vote& ask = sent.request_vote;
+      const raft_request_vote& request = sent.request_vote;
       messages_.push_back(
-          {to, AskVote{{Term(ask.last_log_term), from_raft(ask.last_log_index)}, ask.pre_vote}});
+          {to, RequestVote{{Term(request.last_log_term), from_raft(request.last_log_index)},
+                           request.pre_vote}});
     } else if (sent.type == RAFT_REQUEST_VOTE_RESULT) {
       const raft_request_vote_result& vote = sent.request_vote_result;
       messages_.push_back({to, Vote{Term(vote.term), vote.vote_granted, vote.pre_vote}});
@@ -143,12 +144,14 @@ void RaftCore::tick(MonoTime now) {
 }
 
 void RaftCore::campaign(MonoTime now) {
+  BATON_CHECK(!leads());
   ahead_ += 2 * election_timeout_;
   tick(now);
 }
 
 // No event only sets the term. A request for a vote does, and one with an empty log gets no vote.
 void RaftCore::see_term(Term term, MonoTime now) {
+  BATON_CHECK(term > this->term());
   const MemberId nobody(~raft_id{0});
   raft_message message = message_of(RAFT_REQUEST_VOTE);
   message.request_vote = {2, term.value(), nobody.value(), 0, 0, true, false};
@@ -173,15 +176,15 @@ void RaftCore::forget(Lsn committed, MonoTime now) {
 
 // The caller decides whether there is a leader to stay with. C-Raft would stay with a dead one until its
 // own timer has run out.
-void RaftCore::on_ask_vote(MemberId from, const AskVote& ask, MonoTime now) {
+void RaftCore::on_request_vote(MemberId from, const RequestVote& request, MonoTime now) {
   raft_message message = message_of(RAFT_REQUEST_VOTE);
   message.request_vote = {2,
-                          (ask.pre_vote ? term().next() : term()).value(),
+                          (request.pre_vote ? term().next() : term()).value(),
                           from.value(),
-                          to_raft(ask.last.index),
-                          ask.last.term.value(),
+                          to_raft(request.last.index),
+                          request.last.term.value(),
                           true,
-                          ask.pre_vote};
+                          request.pre_vote};
   receive(from, message, now);
 }
 
@@ -204,6 +207,7 @@ void RaftCore::on_timeout_now(MemberId from, LogPosition last, MonoTime now) {
 
 std::optional<Lsn> RaftCore::on_append(MemberId from, LogPosition prev, std::span<const Term> terms,
                                        Lsn commit, MonoTime now) {
+  BATON_CHECK(!leads());
   // C-Raft frees the allocation unless it takes an entry.
   void* const batch = terms.empty() ? nullptr : raft_malloc(1);
   std::vector<raft_entry> entries = entries_of(terms, batch);
@@ -222,6 +226,7 @@ std::optional<Lsn> RaftCore::on_append(MemberId from, LogPosition prev, std::spa
 }
 
 void RaftCore::submit(MonoTime now) {
+  BATON_CHECK(leads());
   raft_entry entry{term().value(), RAFT_COMMAND, {nullptr, 0}, &no_batch};
   raft_event event = event_of(RAFT_SUBMIT);
   event.submit = {&entry, 1};
@@ -229,6 +234,7 @@ void RaftCore::submit(MonoTime now) {
 }
 
 void RaftCore::submit(const std::vector<MemberId>& voters, MonoTime now) {
+  BATON_CHECK(leads() && raft_->configuration_uncommitted_index == 0);
   changing_ = voters;
   raft_configuration configuration = configuration_of(voters);
   raft_entry entry{term().value(), RAFT_CHANGE, {nullptr, 0}, &no_batch};
@@ -241,6 +247,7 @@ void RaftCore::submit(const std::vector<MemberId>& voters, MonoTime now) {
 }
 
 void RaftCore::on_ack(MemberId from, Lsn stored, MonoTime now) {
+  BATON_CHECK(leads());
   raft_message message = message_of(RAFT_APPEND_ENTRIES_RESULT);
   message.append_entries_result = {2, term().value(), 0, to_raft(stored), 0, 0};
   receive(from, message, now);

@@ -1,8 +1,25 @@
 // RaftCore: C-Raft's raft_step() in Baton's terms. It does no I/O: values and `now` go in.
 //
-// C-Raft decides who leads, which entries a follower takes, and what is committed. It knows only the
-// voters, and of each entry only the term. What it would send a follower is left to the caller, who
-// has the bytes. See docs/internals/replicas.md for the traps that this avoids.
+// C-Raft does this for us: it keeps term and vote, grants and counts pre-votes and votes, checks that
+// an append matches the log, computes the commit index, and deposes a leader that hears no majority.
+// It knows only the voters, and of each entry only the term.
+//
+// We do the rest, and discard the appends that C-Raft would send. leadership.h has replication,
+// learners, read index and leadership transfer. raft_group.h times elections, filters votes, guards
+// changes of the configuration and installs snapshots. raft_store.h and raft_mesh.h do the I/O.
+// "C-Raft's traps" in docs/internals/replicas.md gives the reasons.
+//
+// Only raft_core.cc includes C-Raft. It relies on these internals, so check them before an update:
+//
+//   candidate_state.in_pre_vote      read, because no function tells a pre-vote from an election
+//   configuration_uncommitted_index  read, because we must report when that entry is committed
+//   last_stored                      read, so that no entry is reported as stored twice
+//   trail.snapshot.index             read, so that no snapshot is reported twice
+//   tracer                           cleared, because the default one is not thread-safe
+//   who frees the entries of a step  see step() and on_append(); it changes after release 0.22.1
+//
+// It also fakes three inputs: a request for a vote in see_term(), the clock in campaign(), and a
+// second voter in RaftGroup::voters_for_core().
 #pragma once
 
 #include <cstdint>
@@ -36,7 +53,7 @@ class RaftCore {
     std::uint32_t seed = 0;
   };
 
-  struct AskVote {
+  struct RequestVote {
     LogPosition last;
     bool pre_vote = false;
   };
@@ -50,7 +67,7 @@ class RaftCore {
   };
   struct Message {
     MemberId to;
-    std::variant<AskVote, Vote, Ack> what;
+    std::variant<RequestVote, Vote, Ack> what;
   };
 
   RaftCore(const Start& start, MonoTime now);
@@ -61,9 +78,9 @@ class RaftCore {
   [[nodiscard]] Term term() const;
   [[nodiscard]] MemberId voted_for() const;
   [[nodiscard]] bool leads() const;
-  // Returns true while it asks for votes, and not just for pre_vote votes.
-  [[nodiscard]] bool stands() const;
-  // May fall at a follower.
+  // Returns true while it asks for votes, and not just for pre-votes.
+  [[nodiscard]] bool is_candidate() const;
+  // It may fall at a follower, so the caller keeps the maximum.
   [[nodiscard]] Lsn commit() const;
   // Send them only once term() and voted_for() are durable.
   std::vector<Message> take_messages() { return std::exchange(messages_, {}); }
@@ -81,8 +98,8 @@ class RaftCore {
   // Forgets the terms of the entries up to `committed`.
   void forget(Lsn committed, MonoTime now);
 
-  // Messages from others. REQUIRES: the sender is in this term, but for on_vote().
-  void on_ask_vote(MemberId from, const AskVote& ask, MonoTime now);
+  // Messages from others. REQUIRES: except for on_vote(), the sender is in this term.
+  void on_request_vote(MemberId from, const RequestVote& request, MonoTime now);
   void on_vote(MemberId from, const Vote& vote, MonoTime now);
   void on_timeout_now(MemberId from, LogPosition last, MonoTime now);
   // Returns nothing if the log lacks `prev`. Otherwise returns the index from which the entries are

@@ -13,7 +13,7 @@ namespace {
 // A batch has 32 bits for its term, and a member must be able to go on from any term that it takes.
 constexpr std::uint64_t kTermTakenMax = std::numeric_limits<std::uint32_t>::max() / 2;
 constexpr std::size_t kUnsentMax = 256;
-constexpr MemberId kPhantom{std::numeric_limits<std::uint64_t>::max() - 1};
+constexpr MemberId kDummyVoter{std::numeric_limits<std::uint64_t>::max() - 1};
 
 }  // namespace
 
@@ -49,12 +49,13 @@ void RaftGroup::start(Events events) {
                  .on_failed = [this](const Status& status) { fail(status); }});
   if (mesh_ != nullptr) mesh_->attach(options_.store.batches.log, *this);
   const bool alone = configuration().members.size() == 1 && is_sole_voter();
-  if (options_.restored > configuration().generation() && !alone) secede();
-  refresh_core();
+  if (options_.restored > configuration().generation() && !alone) continue_alone();
+  restart_core_if_stale();
   notify_later();
 }
 
-void RaftGroup::secede() {
+// Forces a configuration without the others, which Raft itself forbids (replicas.md, "Restore").
+void RaftGroup::continue_alone() {
   const Member* listed = configuration().find(self());
   Member own = listed != nullptr ? *listed : Member{self(), {}, {}, options_.directory};
   own.name = options_.store.name;
@@ -71,23 +72,16 @@ std::uint64_t RaftGroup::next_version(Generation generation) const {
                       store_->last().index.next());
 }
 
-bool RaftGroup::is_sole_voter() const {
-  return std::ranges::all_of(
-             configuration().members,
-             [this](const Member& member) { return member.voter == (member.id == self()); }) &&
-         configuration().votes(self());
-}
-
 std::string RaftGroup::leader_name() const {
   if (leads()) return options_.store.name;
-  return leader_ ? fellows_.at(leader_).name : "";
+  return leader_.id ? peers_.at(leader_.id).name : "";
 }
 
 MemberState RaftGroup::state() const {
   if (leads()) return MemberState::kUp;
-  if (!leader_) return MemberState::kDown;
+  if (!leader_.id) return MemberState::kDown;
   if (store_->doubtful()) return MemberState::kDoubtful;
-  return behind_ ? MemberState::kBehind : MemberState::kUp;
+  return leader_.behind ? MemberState::kBehind : MemberState::kUp;
 }
 
 Duration RaftGroup::election_timeout() const {
@@ -96,24 +90,32 @@ Duration RaftGroup::election_timeout() const {
 
 // ---- C-Raft ----
 
-// C-Raft lets only a voter vote, but a member may be promoted without knowing it yet. So each counts
-// itself, and calls an election only if it really is a voter. One that must not lead gets company.
+// C-Raft lets only a voter vote, but a learner may be promoted without knowing it yet (thesis 4.1).
+// So each member counts itself, and may_campaign() checks that it really is a voter.
+//
+// C-Raft also makes a sole voter the leader at once. If that must not happen, it is told of a second
+// voter, which does not exist and so never votes.
 std::vector<MemberId> RaftGroup::voters_for_core() const {
   std::vector<MemberId> voters = configuration().voters();
   if (!configuration().votes(self())) voters.push_back(self());
-  if (voters.size() == 1 && !leads_alone()) voters.push_back(kPhantom);
+  if (voters.size() == 1 && !leads_alone()) voters.push_back(kDummyVoter);
   return voters;
 }
 
-void RaftGroup::refresh_core() {
+// C-Raft never sees the contents of entries, so a follower's does not learn of new voters. It is
+// started again instead, once the store has written everything.
+void RaftGroup::restart_core_if_stale() {
   if (failed_ || leads() || !store_->is_settled()) return;
   std::vector<MemberId> voters = voters_for_core();
   if (voters == core_voters_) return;
-  // A sole voter begins a generation, so that entry is committed. Those whom it drops must not cut it.
+  // The entry of continue_alone() needed no other voter. It is committed, so a leader among the
+  // dropped members cannot replace it.
   commit_ = std::max(commit_, store_->generation_start());
   // C-Raft would lead in the old term, in which a learner may have entries that this log has lost.
-  if (leads_alone() && !std::exchange(term_is_unused_, false))
-    store_->set_vote(term().next(), self());
+  if (leads_alone()) {
+    if (!term_is_unused_) store_->set_vote(term().next(), self());
+    term_is_unused_ = false;
+  }
   RaftCore::Start start{self(),
                         voters,
                         term(),
@@ -126,29 +128,30 @@ void RaftGroup::refresh_core() {
     start.later.push_back(store_->term_of(index));
   core_ = std::make_unique<RaftCore>(start, now());
   core_voters_ = std::move(voters);
-  settle();
+  apply_core_output();
 }
 
-// Does what the last steps of C-Raft call for.
-void RaftGroup::settle() {
+// Call it after each step of C-Raft. Term and vote go to the store before any message is sent.
+void RaftGroup::apply_core_output() {
   if (core_->term() != term()) {
     term_is_unused_ = false;
-    leader_ = {};
-    round_ = 0;
-    doubt_until_.reset();
-    await_election();
+    leader_.id = {};
+    leader_.round = 0;
+    leader_.doubt_until.reset();
+    reset_election_timer();
   }
   if (core_->term() != term() || core_->voted_for() != store_->voted_for())
     store_->set_vote(core_->term(), core_->voted_for());
   commit_ = std::max(commit_, core_->commit());
-  if (core_->leads() && !leads()) begin_lead();
+  BATON_CHECK(commit_ <= store_->last().index);
+  if (core_->leads() && !leads()) become_leader();
   if (!core_->leads() && leads()) {
-    keep_from_ = wanted_from();
-    lead_.reset();
+    leader_.keep_from = leadership_->first_needed();
+    leadership_.reset();
     core_voters_.clear();
   }
   for (const RaftCore::Message& message : core_->take_messages())
-    std::visit([&](const auto& what) { pass_on(message.to, what); }, message.what);
+    std::visit([&](const auto& what) { send(message.to, what); }, message.what);
 }
 
 void RaftGroup::on_store_progress() {
@@ -158,30 +161,107 @@ void RaftGroup::on_store_progress() {
   }
   if (core_) {
     core_->stored(store_->stored(), now());
-    settle();
+    apply_core_output();
   }
-  leads() ? replicate() : refresh_core();
+  if (leads()) leadership_->replicate();
+  restart_core_if_stale();
   notify();
+}
+
+void RaftGroup::release(Lsn index) {
+  BATON_CHECK(index <= commit_);
+  store_->release(index);
 }
 
 void RaftGroup::compact(Lsn index, std::uint32_t chain, bool cut_all, KvBatch changes,
                         BatchLog::Done done) {
+  BATON_CHECK(index <= commit_);
   if (core_) core_->forget(index, now());
-  const Lsn wanted = leads() ? wanted_from() : keep_from_;
+  const Lsn wanted = leads() ? leadership_->first_needed() : leader_.keep_from;
   store_->compact(index, chain, cut_all ? index.next() : wanted, std::move(changes),
                   std::move(done));
 }
 
-// ---- the others ----
+// ---- leading ----
+
+// Entries of earlier terms are committed only with one of this term, hence the barrier (thesis 3.6.2).
+void RaftGroup::become_leader() {
+  store_->set_doubtful(false);
+  trusts_tail_ = false;
+  leader_.id = {};
+  const auto send_to = [this](MemberId to, v1::RaftMessage message,
+                              std::span<const BatchPtr> batches) {
+    send(to, std::move(message), batches);
+  };
+  leadership_ = std::make_unique<Leadership>(loop_, *store_, mesh_, commit_,
+                                             Leadership::Hooks{send_to, [this] { notify(); }});
+  std::erase_if(peers_, [this](const auto& peer) { return !configuration().find(peer.first); });
+  if (core_->take_barrier()) store_->append(BatchKind::kBarrier, {});
+  inherited_ = store_->last().index;
+  leadership_->on_heartbeat();
+}
+
+Lsn RaftGroup::append(BatchKind kind, std::string_view body, std::uint32_t work, bool end_mark) {
+  BATON_CHECK(takes_entries() && kind != BatchKind::kConfiguration);
+  core_->submit(now());
+  store_->append(kind, body, work, end_mark);
+  if (kind == BatchKind::kData) last_data_at_ = loop_.now();
+  leadership_->replicate();
+  return store_->last().index;
+}
+
+// The last configuration must be committed (thesis 4.1), and so must an entry of this term. Otherwise
+// an earlier leader's change could still be committed beside this one (replicas.md, rule 6).
+bool RaftGroup::may_change_configuration() const {
+  return takes_entries() && store_->term_of(commit_) == term() &&
+         store_->configuration_index() <= usable() && usable() > Lsn();
+}
+
+void RaftGroup::change_configuration(const Configuration& next, bool end_mark) {
+  BATON_CHECK(may_change_configuration() && next.votes(self()));
+  const std::vector<MemberId> before = configuration().voters();
+  const std::vector<MemberId> after = next.voters();
+  const auto staying = static_cast<std::size_t>(
+      std::ranges::count_if(before, [&](MemberId id) { return next.votes(id); }));
+  BATON_CHECK((before.size() - staying) + (after.size() - staying) <= 1);
+  if (after == before) {
+    core_->submit(now());
+  } else {
+    core_->submit(after, now());
+  }
+  store_->append(BatchKind::kConfiguration, encode_configuration(next), 1, end_mark);
+  leadership_->on_configuration_changed();
+  std::erase_if(peers_, [&next](const auto& peer) { return !next.find(peer.first); });
+  // C-Raft has not counted what a promoted learner has stored.
+  for (const auto& [id, follower] : leadership_->followers())
+    core_->on_ack(id, follower.match, now());
+  apply_core_output();
+  leadership_->replicate();
+  notify_later();
+}
+
+void RaftGroup::on_appended(MemberId from, const v1::RaftAppended& appended) {
+  if (!leads()) return;
+  const Leadership::Answer answer = leadership_->on_appended(from, appended);
+  if (answer == Leadership::Answer::kIgnored) return;
+  core_->on_ack(from, appended.rejected() ? Lsn() : Lsn(appended.index()), now());
+  if (answer != Leadership::Answer::kLostUncommitted) return;
+  // C-Raft would count the lost entries towards a majority until the term ends, so end it now.
+  core_->see_term(term().next(), now());
+  apply_core_output();
+  campaign_soon();
+}
+
+// ---- messages ----
 
 // A follower's configuration may be old, so it also listens to those whom it does not know yet, and to
 // a leader that has taken another name since.
 bool RaftGroup::is_outsider(MemberId id, const std::string& name, bool appends) const {
-  if (!id || id == self() || id >= kPhantom) return true;
+  if (!id || id == self() || id >= kDummyVoter) return true;
   if (const Member* member = configuration().find(id))
     return member->name != name && (leads() || !appends);
   return leads() || committed_configuration().has_removed(id) ||
-         (fellows_.size() >= 4 * Configuration::kMembersMax && !fellows_.contains(id));
+         (peers_.size() >= 4 * Configuration::kMembersMax && !peers_.contains(id));
 }
 
 void RaftGroup::on_message(const std::string& sender, const v1::RaftMessage& message,
@@ -191,22 +271,24 @@ void RaftGroup::on_message(const std::string& sender, const v1::RaftMessage& mes
   if (failed_ || !core_ || MemberId(message.to()) != self() || message.term() > kTermTakenMax ||
       is_outsider(from, sender, message.has_append()))
     return;
-  // Until the owner has found this log outgrown, the leader may be one whom a restore has left out.
+  // A sole voter follows nobody until doubt_configuration() is called. Its directory may have been
+  // restored, and the sender may be a member that the restore has dropped.
   if (waits_ && is_sole_voter() && !store_->doubtful() && message.has_append()) return;
-  Fellow& fellow = fellows_[from];
-  fellow.name = sender;
-  fellow.term = std::max(fellow.term, sent_in);
-  fellow.held = std::max(fellow.held, Lsn(message.held()));
-  if (message.has_log_status()) on_log_status(fellow, message);
+  Peer& peer = peers_[from];
+  peer.name = sender;
+  peer.term = std::max(peer.term, sent_in);
+  peer.held = std::max(peer.held, Lsn(message.held()));
+  if (message.has_log_status()) on_log_status(peer, message);
   if (sent_in > term()) {
     core_->see_term(sent_in, now());
-    settle();
-    refresh_core();
+    apply_core_output();
+    restart_core_if_stale();
   }
 
   if (sent_in < term()) {
-    if (message.has_append()) answer(from, Lsn(), /*rejected=*/true);  // which tells the term
-    if (message.has_vote()) tell_log_status(from);
+    // Any answer makes the sender step down, because it has the later term (thesis 3.3).
+    if (message.has_append()) send_appended(from, Lsn(), /*rejected=*/true);
+    if (message.has_vote()) send_log_status(from);
   } else if (message.has_append()) {
     on_append(from, message.append(), batches);
   } else if (message.has_appended()) {
@@ -221,36 +303,34 @@ void RaftGroup::on_message(const std::string& sender, const v1::RaftMessage& mes
     core_->on_vote(from, {Term(voted.term()), voted.granted(), voted.pre_vote()}, now());
   }
   if (failed_) return;
-  settle();
+  apply_core_output();
   notify();
 }
 
 void RaftGroup::on_reached(const std::string& name) {
   const Member* member = configuration().find(name);
   if (failed_ || member == nullptr || member->id == self()) return;
-  tell_log_status(member->id);
-  if (!leads()) return;
-  if (const auto found = lead_->followers.find(member->id); found != lead_->followers.end())
-    go_back(member->id, found->second, found->second.next);
+  send_log_status(member->id);
+  if (leads()) leadership_->on_reconnected(member->id);
 }
 
 void RaftGroup::on_lost(const std::string& name) {
   if (failed_ || leads() || name != leader_name()) return;
   campaign_soon();
-  leader_ = {};
+  leader_.id = {};
   notify();
 }
 
 void RaftGroup::on_heartbeat() {
-  refresh_core();
+  restart_core_if_stale();
   if (failed_ || !core_) return;
-  if (leader_ && now() - leader_heard_at_ >= election_timeout()) leader_ = {};
+  if (leader_.id && now() - leader_.heard_at >= election_timeout()) leader_.id = {};
   if (!leader()) {
-    for (const Member& member : configuration().members) tell_log_status(member.id);
-    // One that this older configuration lacks may be doubtful, and wait for this member.
-    for (auto& [id, fellow] : fellows_) {
-      if (std::exchange(fellow.has_told, false) && configuration().find(id) == nullptr)
-        tell_log_status(id);
+    for (const Member& member : configuration().members) send_log_status(member.id);
+    // This configuration may be old. A member that it lacks may need the status to end its doubt.
+    for (auto& [id, peer] : peers_) {
+      if (peer.has_told && configuration().find(id) == nullptr) send_log_status(id);
+      peer.has_told = false;
     }
   }
   if (leader()) election_.reset();
@@ -259,27 +339,27 @@ void RaftGroup::on_heartbeat() {
   } else if (may_campaign()) {
     campaign_if_due();
   }
-  settle();
-  if (leads()) beat_as_leader();
+  apply_core_output();
+  if (leads()) leadership_->on_heartbeat();
   notify();
 }
 
 void RaftGroup::send(MemberId to, v1::RaftMessage message, std::span<const BatchPtr> batches) {
   if (mesh_ == nullptr || to == self()) return;
   if (message.term() == 0) message.set_term(term().value());
-  if (store_->is_recording()) {
+  if (store_->is_recording()) {  // replicas.md, rule 2
     if (unsent_.size() < kUnsentMax) unsent_.emplace_back(to, std::move(message));
     return;
   }
-  Fellow& fellow = fellows_[to];
-  if (const Member* member = configuration().find(to); member != nullptr && to != leader_)
-    fellow.name = member->name;
-  fellow.term_told = term();
+  Peer& peer = peers_[to];
+  if (const Member* member = configuration().find(to); member != nullptr && to != leader_.id)
+    peer.name = member->name;
+  peer.term_told = term();
   message.set_log(options_.store.batches.log);
   message.set_from(self().value());
   message.set_to(to.value());
   message.set_held(usable().value());
-  mesh_->send(fellow.name, std::move(message), batches);
+  mesh_->send(peer.name, std::move(message), batches);
 }
 
 // ---- the owner ----
@@ -298,8 +378,8 @@ void RaftGroup::notify_later() {
 
 void RaftGroup::fail(const Status& status) {
   if (std::exchange(failed_, true)) return;
-  lead_.reset();
-  leader_ = {};
+  leadership_.reset();
+  leader_.id = {};
   events_.on_failed(status);
 }
 

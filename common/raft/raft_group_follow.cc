@@ -1,4 +1,4 @@
-// A follower: it stores the leader's batches as they are.
+// A follower: it stores the leader's batches as they are (thesis 3.5; replicas.md, rule 1).
 #include <algorithm>
 
 #include "common/raft/raft_group.h"
@@ -39,16 +39,16 @@ std::optional<std::vector<BatchPtr>> RaftGroup::check_batches(
 void RaftGroup::on_append(MemberId from, const v1::RaftAppend& append,
                           std::span<const std::string_view> bytes) {
   const std::optional<std::vector<BatchPtr>> checked = check_batches(append, bytes);
-  // A snapshot may have overtaken the message.
+  // A message that ends before the commit index is old: a snapshot has overtaken it.
   if (leads() || !checked || Lsn(append.last()) < commit_) return;
-  leader_ = from;
-  leader_heard_at_ = now();
-  round_ = append.round();
-  read_request_ = append.read_request();
-  behind_ = append.behind();
-  keep_from_ = Lsn(append.keep_from());
+  leader_.id = from;
+  leader_.heard_at = now();
+  leader_.round = append.round();
+  leader_.read_request = append.read_request();
+  leader_.behind = append.behind();
+  leader_.keep_from = Lsn(append.keep_from());
   trusts_tail_ = false;
-  if (store_->doubtful() && !doubt_until_) doubt_until_ = Lsn(append.last());
+  if (store_->doubtful() && !leader_.doubt_until) leader_.doubt_until = Lsn(append.last());
 
   // C-Raft may not know the committed entries, and would reject an append that begins among them.
   std::span<const BatchPtr> batches(*checked);
@@ -65,39 +65,41 @@ void RaftGroup::on_append(MemberId from, const v1::RaftAppend& append,
            !(options_.frees_room && options_.frees_room(batch));
   };
   if (!has_room_ && std::ranges::any_of(batches, needs_room)) batches = {};
-  const bool fits = offer(prev, batches, Lsn(append.commit()));
-  needs_snapshot_ = !fits && append.too_far();
+  const bool fits = append_if_matching(prev, batches, Lsn(append.commit()));
+  leader_.needs_snapshot = !fits && append.too_far();
   if (fits) return;
-  // If one entry is another leader's, the others of its term may be too.
-  const Lsn last = store_->last().index;
-  answer(from,
-         prev.index > last
-             ? last
-             : Lsn(std::max(commit_.next(), store_->term_start(prev.index)).value() - 1),
-         /*rejected=*/true);
+  // Tell the leader where to try next. If the entry at `prev` differs, skip all of its term.
+  Lsn hint = store_->last().index;
+  if (prev.index <= hint)
+    hint = Lsn(std::max(commit_.next(), store_->term_start(prev.index)).value() - 1);
+  send_appended(from, hint, /*rejected=*/true);
 }
 
 // Returns false if the log lacks `prev`.
-bool RaftGroup::offer(LogPosition prev, std::span<const BatchPtr> batches, Lsn commit) {
+bool RaftGroup::append_if_matching(LogPosition prev, std::span<const BatchPtr> batches,
+                                   Lsn commit) {
   std::vector<Term> terms;
   terms.reserve(batches.size());
   for (const BatchPtr& batch : batches) terms.push_back(position_of(*batch).term);
+  // Entries after these batches may be another leader's, so the commit index stops here.
   commit = std::min(commit, Lsn(prev.index.value() + batches.size()));
-  const std::optional<Lsn> first_new = core_->on_append(leader_, prev, terms, commit, now());
-  if (first_new) take(batches.subspan(first_new->value() - prev.index.value() - 1));
+  const std::optional<Lsn> first_new = core_->on_append(leader_.id, prev, terms, commit, now());
+  if (first_new) store_entries(batches.subspan(first_new->value() - prev.index.value() - 1));
   return first_new.has_value();
 }
 
-void RaftGroup::take(std::span<const BatchPtr> batches) {
+void RaftGroup::store_entries(std::span<const BatchPtr> batches) {
   if (batches.empty()) return;
   const Lsn prev(batches.front()->lsn().value() - 1);
   if (batches.front()->header.chain != store_->chain_at(prev)) return fail_for_history(prev);
+  BATON_CHECK(prev >= commit_);
   if (prev < store_->last().index) store_->cut(prev);
   for (const BatchPtr& batch : batches) {
     store_->append(batch);
     if (batch->header.kind == BatchKind::kData) last_data_at_ = loop_.now();
   }
-  // A founder that gets its own past from a leader must not go on from there.
+  // A founder that has lost its log gets the old entries in which it was the sole voter. It must not
+  // lead on the strength of those.
   waits_ = is_sole_voter();
 }
 
@@ -106,19 +108,20 @@ void RaftGroup::fail_for_history(Lsn index) {
                                   std::to_string(index.value())});
 }
 
-void RaftGroup::pass_on(MemberId to, const RaftCore::Ack& ack) {
-  if (doubt_until_ && ack.stored >= *doubt_until_) {
+void RaftGroup::send(MemberId to, const RaftCore::Ack& ack) {
+  if (leader_.doubt_until && ack.stored >= *leader_.doubt_until) {
     store_->set_doubtful(false);
-    doubt_until_.reset();
+    leader_.doubt_until.reset();
   }
-  answer(to, ack.stored, /*rejected=*/false);
+  send_appended(to, ack.stored, /*rejected=*/false);
 }
 
-void RaftGroup::answer(MemberId to, Lsn index, bool rejected) {
+void RaftGroup::send_appended(MemberId to, Lsn index, bool rejected) {
   v1::RaftMessage message;
   v1::RaftAppended& appended = *message.mutable_appended();
-  appended.set_round(to == leader_ || !rejected ? round_ : 0);
-  appended.set_read_request(to == leader_ ? read_request_ : 0);
+  appended.set_round(to == leader_.id || !rejected ? leader_.round : 0);
+  // A deposed leader must not take the number of another's request for the answer to its own.
+  appended.set_read_request(to == leader_.id ? leader_.read_request : 0);
   appended.set_rejected(rejected);
   appended.set_index(index.value());
   appended.set_last(store_->last().index.value());
@@ -127,7 +130,7 @@ void RaftGroup::answer(MemberId to, Lsn index, bool rejected) {
 }
 
 Status RaftGroup::check_skip(LogPosition snapshot) const {
-  // Entries that the leader has too may have been acknowledged.
+  // If the log has the snapshot's last entry, those after it may be acknowledged, and must stay.
   if (failed_ || leads() || snapshot.index <= commit_ || !snapshot.term || snapshot.term > term() ||
       store_->term_of(snapshot.index) == snapshot.term)
     return {ErrorCode::kConflict, "the log does not need this snapshot"};
@@ -137,7 +140,7 @@ Status RaftGroup::check_skip(LogPosition snapshot) const {
 }
 
 bool RaftGroup::take_committed(std::span<const std::string_view> entries, Lsn end) {
-  if (failed_ || !leader_ || !has_room_) return false;
+  if (failed_ || !leader_.id || !has_room_) return false;
   const LogPosition prev{store_->term_of(commit_), commit_};
   v1::RaftAppend append;
   append.set_prev_term(prev.term.value());
@@ -145,18 +148,19 @@ bool RaftGroup::take_committed(std::span<const std::string_view> entries, Lsn en
   const std::optional<std::vector<BatchPtr>> batches = check_batches(append, entries);
   if (!batches) return false;
   store_->end_segment_at(end);
-  const bool fits = offer(prev, *batches, Lsn(prev.index.value() + batches->size()));
+  const bool fits = append_if_matching(prev, *batches, Lsn(prev.index.value() + batches->size()));
   if (failed_) return false;
-  settle();
+  apply_core_output();
   notify_later();
   return fits;
 }
 
 bool RaftGroup::commit_through(LogPosition entry) {
-  if (failed_ || !leader_ || entry.index <= commit_ || store_->term_of(entry.index) != entry.term)
+  if (failed_ || !leader_.id || entry.index <= commit_ ||
+      store_->term_of(entry.index) != entry.term)
     return false;
-  offer(entry, {}, entry.index);
-  settle();
+  append_if_matching(entry, {}, entry.index);
+  apply_core_output();
   notify_later();
   return true;
 }
@@ -173,10 +177,10 @@ Status RaftGroup::skip_to(LogPosition snapshot, std::uint32_t chain,
   BATON_RETURN_IF_ERROR(store_->skip_to(snapshot, chain, configuration, std::move(changes)));
   commit_ = snapshot.index;
   last_data_at_ = loop_.now();
-  needs_snapshot_ &= options_.store.keeps_batches;  // Such a snapshot is only a piece.
+  leader_.needs_snapshot &= options_.store.keeps_batches;  // A shard may need more stretches.
   waits_ = is_sole_voter();
   core_voters_.clear();
-  refresh_core();
+  restart_core_if_stale();
   notify_later();
   return {};
 }

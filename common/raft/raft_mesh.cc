@@ -95,7 +95,11 @@ void RaftMesh::set_peers(const Addresses& peers) {
     Link& link = links_[name];
     if (link.channel && link.addresses == addresses) continue;
     link.addresses = addresses;
-    link.is_dialled() ? link.channel->set_addresses(addresses) : dial(name, link);
+    if (link.is_dialled()) {
+      link.channel->set_addresses(addresses);
+    } else {
+      dial(name, link);
+    }
   }
   arm();
 }
@@ -131,7 +135,7 @@ void RaftMesh::dial(const std::string& name, Link& link) {
   link.channel->start();
 }
 
-// The process at the daemon's address is the true one.
+// If two processes claim a name, the one that answers at that daemon's address keeps it.
 Status RaftMesh::on_dialled(const std::string& name, const v1::HelloOk& answer) {
   if (answer.name() != name) return {ErrorCode::kConflict, "another daemon has this address"};
   Link& link = links_.at(name);

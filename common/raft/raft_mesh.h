@@ -1,8 +1,8 @@
-// RaftMesh: the links of one daemon to its fellow replicas, which all of its Raft groups share.
+// RaftMesh: the links of one daemon to the other replicas, which all of its Raft groups share.
 //
 // Each daemon dials each other one. A request goes over the sender's connection, and its answer comes
-// back on the same. What the groups send to a daemon in one turn shares a frame, and they all heartbeat
-// together, so an idle group costs no timer and no frame. A message may be lost, but not overtaken.
+// back on the same. What the groups send to a daemon in one turn shares a frame, and one timer drives
+// all heartbeats, so an idle group costs no frame of its own. A message may be lost, but not overtaken.
 //
 // A name has one process at a time: another one is refused while the first is heard. Runs on the loop.
 #pragma once

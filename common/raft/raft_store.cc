@@ -66,9 +66,11 @@ void RaftStore::start(Events events) {
   if (has_group_records_) log_->commit_off_the_loop();
 }
 
-// ---- the seat ----
+// ---- the hard state ----
 
 void RaftStore::set_vote(Term term, MemberId voted_for) {
+  // The term never falls, and a member votes once in it (thesis 3.4).
+  BATON_CHECK(term > term_ || (term == term_ && !this->voted_for()));
   hard_state_.voted_in = term_ = term;
   hard_state_.voted_for = voted_for;
   record_hard_state();
@@ -116,6 +118,7 @@ BatchPtr RaftStore::recent(Lsn index) const {
 }
 
 std::uint32_t RaftStore::chain_at(Lsn index) const {
+  BATON_CHECK(index == last_ || recent(index.next()));
   return index == last_ ? chain_ : recent(index.next())->header.chain;
 }
 
@@ -131,6 +134,7 @@ void RaftStore::append(BatchKind kind, std::string_view body, std::uint32_t work
 }
 
 void RaftStore::append(BatchPtr batch, std::uint32_t work) {
+  BATON_CHECK(batch->lsn() == last_.next() && batch->header.chain == chain_);
   BATON_CHECK(remember(batch).ok());
   ops_.push_back({.batch = std::move(batch), .work = work});
   pump();
@@ -256,6 +260,7 @@ void RaftStore::compact(Lsn index, std::uint32_t chain, Lsn wanted_from, KvBatch
 
 Status RaftStore::skip_to(LogPosition snapshot, std::uint32_t chain,
                           const Configuration& configuration, KvBatch changes) {
+  BATON_CHECK(is_settled());
   const GroupBase base{configuration, {{snapshot.index, snapshot.term}}};
   put_group_base(options_.batches.log, base, changes);
   BATON_RETURN_IF_ERROR(options_.keeps_batches

@@ -15,6 +15,7 @@
 #include <string_view>
 #include <vector>
 
+#include "common/base/check.h"
 #include "common/raft/group_records.h"
 #include "common/storage/log/batch_log.h"
 
@@ -46,7 +47,7 @@ class RaftStore {
                                                  Random& random, Options options);
   void start(Events events);
 
-  // ---- The seat ----
+  // ---- The hard state ----
 
   // Returns false until the log has had a second member.
   [[nodiscard]] bool has_group_records() const { return has_group_records_; }
@@ -58,7 +59,7 @@ class RaftStore {
   [[nodiscard]] bool doubtful() const { return hard_state_.doubtful; }
   void set_vote(Term term, MemberId voted_for);
   void set_doubtful(bool doubtful);
-  // Returns true until those two are durable.
+  // Returns true until the changes of those two methods are durable.
   [[nodiscard]] bool is_recording() const { return records_ > 0; }
 
   // ---- The entries ----
@@ -72,6 +73,7 @@ class RaftStore {
   [[nodiscard]] Term term_of(Lsn index) const;
   // Returns the first entry that has the same term. REQUIRES: term_of(index) is known.
   [[nodiscard]] Lsn term_start(Lsn index) const {
+    BATON_CHECK(term_of(index));
     return std::prev(terms_.upper_bound(index))->first;
   }
   // Returns null unless the entry is in memory.
@@ -80,6 +82,7 @@ class RaftStore {
   [[nodiscard]] std::uint32_t chain_at(Lsn index) const;
   // Returns the configuration in force at an entry, and the newest with its entry. REQUIRES: index >= snapshot.
   [[nodiscard]] const Configuration& configuration_at(Lsn index) const {
+    BATON_CHECK(index >= configurations_.begin()->first);
     return std::prev(configurations_.upper_bound(index))->second;
   }
   [[nodiscard]] const Configuration& configuration() const {
@@ -116,7 +119,7 @@ class RaftStore {
                  KvBatch changes);
 
  private:
-  // One of: an entry, a cut, and records.
+  // A write that waits for its turn: an entry, a truncation, or the hard state.
   struct Op {
     BatchPtr batch{};
     std::uint32_t work = 0;
@@ -143,8 +146,8 @@ class RaftStore {
   bool has_group_records_ = false;
   HardState hard_state_;
   Term term_;
-  Lsn first_;     // if it keeps its batches
-  Lsn snapshot_;  // likewise
+  Lsn first_;  // These two are used only with Options::keeps_batches.
+  Lsn snapshot_;
   Lsn last_;
   std::uint32_t chain_ = 0;
   std::map<Lsn, Term> terms_;                    // by first entry
@@ -154,7 +157,7 @@ class RaftStore {
   Lsn readable_from_;
 
   std::deque<Op> ops_;  // not yet given to the log
-  int records_ = 0;     // among them, or being written
+  int records_ = 0;     // hard states among them, or being written
   bool writing_records_ = false;
   JobGate gate_;  // must be last, so that it closes before other members are destroyed
 };

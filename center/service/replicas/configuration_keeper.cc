@@ -45,7 +45,7 @@ void ConfigurationKeeper::stop() {
 
 MemberState ConfigurationKeeper::state_of(const Member& member) const {
   const bool stops = group_.configuration().members.size() > 1 && fellows_.is_stopping(member.name);
-  return stops ? MemberState::kDown : group_.progress_of(member.id).state;
+  return stops ? MemberState::kDown : group_.leadership().state_of(member.id);
 }
 
 // What the configuration has of a sole member may be old, or from another machine's backup.
@@ -56,7 +56,7 @@ std::string ConfigurationKeeper::address_of(const ConfigurationFacts& facts,
 }
 
 MemberId ConfigurationKeeper::transferee() const {
-  return group_.best_transferee(
+  return group_.leadership().best_transferee(
       [this](const Member& member) { return !fellows_.is_stopping(member.name); });
 }
 
@@ -175,7 +175,7 @@ ConfigurationKeeper::Outcome ConfigurationKeeper::transfer(const v1::CenterChang
 ConfigurationKeeper::Outcome ConfigurationKeeper::hand_over(MemberId next) {
   if (!next) return refuse_for_health({ErrorCode::kConflict, "no other voter is up"});
   context_.logger.info("handing over", {kv("to", group_.configuration().find(next)->name)});
-  group_.transfer_leadership(next);
+  group_.leadership().transfer_to(next);
   return std::nullopt;
 }
 
@@ -259,7 +259,7 @@ void ConfigurationKeeper::list(v1::CenterPage& page) const {
   const Lsn committed = group_.usable();
   for (const Member& member : members) {
     const bool is_self = member.id == group_.self();
-    const Lsn stored = group_.progress_of(member.id).stored;
+    const Lsn stored = group_.leadership().match_of(member.id);
     v1::CenterMember& row = *page.add_center();
     row.set_name(member.name);
     row.set_id(member.id.value());

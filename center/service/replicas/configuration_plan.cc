@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "common/base/check.h"
 #include "common/base/limits.h"
 
 namespace baton::center {
@@ -66,6 +67,7 @@ std::optional<Configuration> next_configuration(const ConfigurationFacts& facts)
 
 Result<Configuration> with_learner(const ConfigurationFacts& facts, const std::string& name,
                                    const std::string& address) {
+  BATON_CHECK(facts.configuration.find(name) == nullptr);
   Configuration configuration = facts.configuration;
   if (configuration.members.size() >= kCentersMax)
     return Status(ErrorCode::kConflict,
@@ -75,6 +77,7 @@ Result<Configuration> with_learner(const ConfigurationFacts& facts, const std::s
 }
 
 Result<Configuration> without_member(const ConfigurationFacts& facts, const std::string& name) {
+  BATON_CHECK(facts.configuration.find(name) != nullptr);
   ConfigurationFacts after = facts;
   std::erase_if(after.configuration.members,
                 [&](const Member& member) { return member.name == name; });

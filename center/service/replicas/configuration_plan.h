@@ -28,9 +28,10 @@ struct ConfigurationFacts {
 
 // Returns the configuration that should follow without anybody asking, if there is one.
 std::optional<Configuration> next_configuration(const ConfigurationFacts& facts);
-// Both fail with conflict. REQUIRES: the name is no member's, and is a member's.
+// Fails with conflict if there are too many centers. REQUIRES: no member has the name.
 Result<Configuration> with_learner(const ConfigurationFacts& facts, const std::string& name,
                                    const std::string& address);
+// Fails with conflict if too few voters would be up. REQUIRES: a member has the name.
 Result<Configuration> without_member(const ConfigurationFacts& facts, const std::string& name);
 
 }  // namespace baton::center

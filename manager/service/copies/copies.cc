@@ -332,12 +332,11 @@ void Copies::fill(v1::ChannelBeat& beat) const {
     copy.set_refused(held.lead->is_refused());
     if (!group.leads()) continue;
     for (const Member& member : group.configuration().members) {
-      const RaftGroup::Progress progress = group.progress_of(member.id);
       v1::CopyProgress& told = *copy.add_progress();
       told.set_id(member.id.value());
-      told.set_state(to_wire(progress.state));
+      told.set_state(to_wire(group.leadership().state_of(member.id)));
       told.set_lag(group.committed().value() -
-                   std::min(progress.stored, group.committed()).value());
+                   std::min(group.leadership().match_of(member.id), group.committed()).value());
     }
   }
 }

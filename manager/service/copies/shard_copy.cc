@@ -219,11 +219,13 @@ void ShardCopy::when_durable(Lsn lsn, std::function<void(Status)> done) {
 
 void ShardCopy::confirm_lead(std::function<void(Status)> done) {
   if (group_->is_sole_voter()) return when_committed(std::move(done));
-  read_requests_.push_back({group_->request_read_index(), gathering(), std::move(done)});
+  read_requests_.push_back(
+      {group_->leadership().request_read_index(), gathering(), std::move(done)});
 }
 
 void ShardCopy::answer_read_requests() {
-  const std::uint64_t answered = read_requests_.empty() ? 0 : group_->confirmed_read_request();
+  const std::uint64_t answered =
+      read_requests_.empty() ? 0 : group_->leadership().confirmed_read_request();
   for (; !read_requests_.empty() && read_requests_.front().number <= answered;
        read_requests_.pop_front())
     waiters_.emplace(read_requests_.front().appended, std::move(read_requests_.front().done));

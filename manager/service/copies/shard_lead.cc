@@ -245,7 +245,7 @@ std::string ShardLead::voters_without_room() const {
     const std::string& name = group.configuration().find(id)->name;
     if (shared_.peers.is_low(name)) {
       names += (names.empty() ? "" : ", ") + name;
-    } else if (group.progress_of(id).state != MemberState::kDown) {
+    } else if (group.leadership().state_of(id) != MemberState::kDown) {
       ++with_room;
     }
   }
@@ -254,9 +254,9 @@ std::string ShardLead::voters_without_room() const {
 
 MemberId ShardLead::transferee() const {
   if (!copy_.group().leads()) return {};
-  const MemberId registered = copy_.group().best_transferee(
+  const MemberId registered = copy_.group().leadership().best_transferee(
       [this](const Member& member) { return shared_.peers.may_lead(member.name, Duration(0)); });
-  return registered ? registered : copy_.group().best_transferee();
+  return registered ? registered : copy_.group().leadership().best_transferee();
 }
 
 // Returns true while the lead is being handed over.
@@ -270,22 +270,22 @@ bool ShardLead::hand_over() {
   } else if (now < hand_over_at_) {
     return false;
   } else if (shared_.link.away_for() >= kCenterMissed) {
-    next = group.best_transferee([this](const Member& member) {
+    next = group.leadership().best_transferee([this](const Member& member) {
       return shared_.peers.may_lead(member.name, kCenterMissed);
     });
   } else if (is_topic() && shared_.is_low()) {
-    next = group.best_transferee([this](const Member& member) {
+    next = group.leadership().best_transferee([this](const Member& member) {
       return !shared_.peers.is_low(member.name) && shared_.peers.may_lead(member.name, Duration(0));
     });
   } else if (const v1::ShardPlace& place = shared_.members.place_of(copy_.shard());
              !place.sealed() && !place.closing() && (accepted_ || refused_)) {
-    next = group.best_transferee([this](const Member& member) {
+    next = group.leadership().best_transferee([this](const Member& member) {
       return member.id == kFounder && shared_.peers.may_lead(member.name, Duration(0));
     });
   }
   if (!next) return false;
   hand_over_at_ = now + kHandOverAgain;
-  group.transfer_leadership(next);
+  group.leadership().transfer_to(next);
   return true;
 }
 
@@ -296,10 +296,10 @@ void ShardLead::steer(const v1::ShardPlace& place) {
     return;
   ConfigurationStep step = next_configuration_step(
       group.configuration(), group.self(), place,
-      [&](MemberId id) { return group.progress_of(id).state == MemberState::kUp; },
-      [&](MemberId id) { return group.progress_of(id).state == MemberState::kDown; });
+      [&](MemberId id) { return group.leadership().state_of(id) == MemberState::kUp; },
+      [&](MemberId id) { return group.leadership().state_of(id) == MemberState::kDown; });
   if (const MemberId next = step.hand_over ? transferee() : MemberId())
-    group.transfer_leadership(next);
+    group.leadership().transfer_to(next);
   if (!step.next) return;
   std::string names;
   for (Member& member : step.next->members) {

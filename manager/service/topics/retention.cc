@@ -103,7 +103,7 @@ void Retention::cut_within(Offset from, Offset to, double share_kept) {
 void Retention::expire_tombstones(WallTime now) {
   const RaftGroup& group = copy_.group();
   const auto catches_up = [&group](const Member& member) {
-    const MemberState state = group.progress_of(member.id).state;
+    const MemberState state = group.leadership().state_of(member.id);
     return state == MemberState::kBehind || state == MemberState::kDoubtful;
   };
   if (shared_.now() < expire_at_ || std::ranges::any_of(group.configuration().members, catches_up))

@@ -100,10 +100,10 @@ TEST_CASE("the doubt ends when the member has stored what the leader had, and st
 
   w.run_for(1s);
   CHECK(w.b.group().state() == MemberState::kDoubtful);
-  CHECK(w.a.group().progress_of(w.b.id).state == MemberState::kDoubtful);
+  CHECK(w.a.group().leadership().state_of(w.b.id) == MemberState::kDoubtful);
 
   w.b.process->commits.let_go();
-  REQUIRE(w.soon([&] { return w.a.group().progress_of(w.b.id).state == MemberState::kUp; }));
+  REQUIRE(w.soon([&] { return w.a.group().leadership().state_of(w.b.id) == MemberState::kUp; }));
   w.kill(w.a);
   w.start(w.b);
   CHECK_FALSE(w.b.doubtful());
@@ -135,7 +135,7 @@ TEST_CASE("doubtful members also hear a voter that was away when they joined") {
     w.promote(*machine);
   }
   w.change(RaftWorld::removal_of(w.b.id));
-  w.a.group().transfer_leadership(w.d.id);
+  w.a.group().leadership().transfer_to(w.d.id);
   REQUIRE(w.soon([&] { return w.d.leads(); }));
   w.commit("entry");
   w.change(RaftWorld::removal_of(w.a.id));

@@ -11,7 +11,7 @@ TEST_CASE("a candidate asks for no vote before its term is durable") {
   const Term before = w.a.group().term();
   w.c.process->commits.hold();
 
-  w.a.group().transfer_leadership(w.c.id);
+  w.a.group().leadership().transfer_to(w.c.id);
   w.run_for(200ms);
 
   CHECK(w.c.group().term() > before);
@@ -123,29 +123,31 @@ TEST_CASE("a roll call needs a majority that hears it, and writes nothing") {
   w.run_for(100ms);
   const Lsn last = w.a.last();
 
-  const std::uint64_t first = w.a.group().request_read_index();
-  CHECK(w.a.group().confirmed_read_request() < first);
-  CHECK(w.soon([&] { return w.a.group().confirmed_read_request() >= first; }, 20ms));
+  const std::uint64_t first = w.a.group().leadership().request_read_index();
+  CHECK(w.a.group().leadership().confirmed_read_request() < first);
+  CHECK(w.soon([&] { return w.a.group().leadership().confirmed_read_request() >= first; }, 20ms));
   CHECK(w.a.last() == last);
 
   w.isolate(w.b);
-  const std::uint64_t second = w.a.group().request_read_index();
-  REQUIRE(w.soon([&] { return !w.a.leads() || w.a.group().confirmed_read_request() >= second; }));
+  const std::uint64_t second = w.a.group().leadership().request_read_index();
+  REQUIRE(w.soon(
+      [&] { return !w.a.leads() || w.a.group().leadership().confirmed_read_request() >= second; }));
   CHECK_FALSE(w.a.leads());
 }
 
 TEST_CASE("the answers to an earlier term's roll calls do not count") {
   RaftWorld w;
   for (int call = 0; call < 3; ++call) {
-    w.a.group().request_read_index();
+    w.a.group().leadership().request_read_index();
     w.run_for(20ms);
   }
-  w.a.group().transfer_leadership(w.b.id);
+  w.a.group().leadership().transfer_to(w.b.id);
   REQUIRE(w.soon([&] { return w.b.leads(); }));
   w.run_for(100ms);
 
   w.isolate(w.b);
-  const std::uint64_t call = w.b.group().request_read_index();
-  REQUIRE(w.soon([&] { return !w.b.leads() || w.b.group().confirmed_read_request() >= call; }));
+  const std::uint64_t call = w.b.group().leadership().request_read_index();
+  REQUIRE(w.soon(
+      [&] { return !w.b.leads() || w.b.group().leadership().confirmed_read_request() >= call; }));
   CHECK_FALSE(w.b.leads());
 }

@@ -287,7 +287,7 @@ void RaftWorld::add(RaftMachine& machine) {
   const RaftMachine& head = *leader();
   machine.history = head.history;
   seat(machine, head.group().configuration().find(machine.name)->id);
-  REQUIRE(soon([&] { return head.group().progress_of(machine.id).stored == head.last(); }));
+  REQUIRE(soon([&] { return head.group().leadership().match_of(machine.id) == head.last(); }));
 }
 
 std::function<void(Configuration&)> RaftWorld::addition_of(const std::string& name) {

@@ -30,7 +30,7 @@ void change_membership(RaftWorld& w, const RaftMachine& machine) {
   if (member == nullptr) return w.begin_change(RaftWorld::addition_of(machine.name));
   if (member->voter) {
     if (w.scheduler.random().one_in(2)) w.begin_change(RaftWorld::removal_of(member->id));
-  } else if (group.progress_of(member->id).state == MemberState::kUp) {
+  } else if (group.leadership().state_of(member->id) == MemberState::kUp) {
     w.begin_change(RaftWorld::promotion_of(member->id));
   }
 }
@@ -61,8 +61,8 @@ void disturb(RaftWorld& w, RaftMachine& machine) {
     case 9:
       return process.compact(random.one_in(2));
     case 10:
-      if (machine.leads() && machine.group().best_transferee())
-        machine.group().transfer_leadership(machine.group().best_transferee());
+      if (machine.leads() && machine.group().leadership().best_transferee())
+        machine.group().leadership().transfer_to(machine.group().leadership().best_transferee());
       return;
     case 11:
     case 12:

@@ -58,7 +58,7 @@ TEST_CASE("a follower that lost committed entries gets them again in the same te
   RaftWorld w;
   const Term before = w.a.group().term();
   w.commit(kPrecious);
-  REQUIRE(w.soon([&] { return w.a.group().progress_of(w.b.id).stored == w.a.last(); }));
+  REQUIRE(w.soon([&] { return w.a.group().leadership().match_of(w.b.id) == w.a.last(); }));
 
   w.damage(w.b);
   w.start(w.b);
@@ -72,7 +72,7 @@ TEST_CASE("an acknowledgment of an entry that the follower has lost since does n
   const Term before = w.a.group().term();
   for (RaftMachine* slow : {&w.c, &w.d, &w.e}) slow->process->commits.hold();
   const Lsn index = w.append(kPrecious);
-  REQUIRE(w.soon([&] { return w.a.group().progress_of(w.b.id).stored == index; }));
+  REQUIRE(w.soon([&] { return w.a.group().leadership().match_of(w.b.id) == index; }));
   w.damage(w.b);
   w.start(w.b);
   w.b.process->commits.hold();
@@ -170,7 +170,7 @@ TEST_CASE(
     for (const v1::RaftMessage& message : frame.message()) urged |= message.has_timeout_now();
   };
 
-  w.a.group().transfer_leadership(w.c.id);
+  w.a.group().leadership().transfer_to(w.c.id);
   w.run_for(200ms);
   CHECK_FALSE(urged);
   CHECK(w.a.leads());
@@ -185,7 +185,7 @@ TEST_CASE("a leader takes entries again if its transferee does not answer") {
   RaftWorld w;
   w.cut_power(w.c);
 
-  w.a.group().transfer_leadership(w.c.id);
+  w.a.group().leadership().transfer_to(w.c.id);
 
   CHECK(w.soon([&] { return w.a.group().takes_entries(); }, 1s));
 }
@@ -221,7 +221,7 @@ TEST_CASE("a follower that stores nothing is sent a bounded number of bytes") {
   w.run_for(1500ms);
 
   CHECK(sent < 2'500'000);
-  CHECK(w.a.group().progress_of(w.c.id).state == MemberState::kBehind);
+  CHECK(w.a.group().leadership().state_of(w.c.id) == MemberState::kBehind);
   w.c.process->commits.let_go();
   CHECK(w.soon([&] { return w.c.has("last"); }));
 }
@@ -253,7 +253,7 @@ TEST_CASE("a member that was cut off or paused does not depose the leader") {
 TEST_CASE("a candidate that is cut off goes back to trials, and raises its term no further") {
   RaftWorld w;
   const Term before = w.a.group().term();
-  w.a.group().transfer_leadership(w.c.id);
+  w.a.group().leadership().transfer_to(w.c.id);
   REQUIRE(w.soon([&] { return w.c.group().term() > before; }));
 
   w.isolate(w.c);

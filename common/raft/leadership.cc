@@ -1,0 +1,254 @@
+#include "common/raft/leadership.h"
+
+#include <algorithm>
+#include <utility>
+#include <vector>
+
+#include "common/base/check.h"
+
+namespace baton {
+namespace {
+
+// Heartbeats and votes share the connection, so appends must be small (replicas.md, rule 7).
+constexpr std::size_t kAppendBytes = std::size_t{256} << 10;
+constexpr std::size_t kInflightBytesMax = std::size_t{2} << 20;
+constexpr Duration kBehindAfter = std::chrono::seconds(1);
+constexpr Duration kSyncHangsAfter = std::chrono::seconds(1);
+constexpr int kTimeoutsToTransfer = 3;
+constexpr int kTimeoutsUntilDown = 2;
+
+}  // namespace
+
+Leadership::Leadership(Loop& loop, RaftStore& store, RaftMesh* mesh, const Lsn& commit, Hooks hooks)
+    : loop_(loop), store_(store), mesh_(mesh), commit_(commit), hooks_(std::move(hooks)) {
+  on_configuration_changed();
+}
+
+void Leadership::on_configuration_changed() {
+  // A group of one has no heartbeats, so its samples of the commit index are out of date.
+  if (followers_.empty()) commits_ = {{commit_, now()}};
+  std::erase_if(followers_, [this](const auto& follower) {
+    return configuration().find(follower.first) == nullptr;
+  });
+  for (const Member& member : configuration().members) {
+    if (member.id == store_.self() || !member.store || followers_.contains(member.id)) continue;
+    followers_[member.id].next = store_.last().index.next();
+  }
+}
+
+MemberState Leadership::state_of(MemberId id) const {
+  if (id == store_.self()) return MemberState::kUp;
+  const auto found = followers_.find(id);
+  if (found == followers_.end()) return MemberState::kDown;
+  const Progress& follower = found->second;
+  const bool is_heard = follower.heard_at &&
+                        now() - *follower.heard_at < kTimeoutsUntilDown * mesh_->election_timeout();
+  if (!is_heard || !mesh_->reaches(configuration().find(id)->name)) return MemberState::kDown;
+  if (follower.doubtful) return MemberState::kDoubtful;
+  return is_behind(follower) ? MemberState::kBehind : MemberState::kUp;
+}
+
+Lsn Leadership::match_of(MemberId id) const {
+  if (id == store_.self()) return store_.stored();
+  const auto found = followers_.find(id);
+  return found == followers_.end() ? Lsn() : found->second.match;
+}
+
+Lsn Leadership::first_needed() const {
+  Lsn everywhere = commit_;
+  for (const auto& [id, follower] : followers_) everywhere = std::min(everywhere, follower.match);
+  return everywhere.next();
+}
+
+void Leadership::on_heartbeat() {
+  const MonoTime now = this->now();
+  commits_.push_back({commit_, now});
+  while (now - commits_[1].at >= kBehindAfter) commits_.pop_front();
+  for (auto& [id, follower] : followers_) send_append(id, follower);
+  replicate();
+
+  if (transferee_ && now >= transfer_deadline_) transferee_ = {};
+  transfer_if_sync_hangs();
+  send_timeout_now();
+}
+
+// ---- log replication (thesis 3.5, pipelined as in 10.2.2) ----
+
+void Leadership::replicate() {
+  for (auto& [id, follower] : followers_) replicate(id, follower);
+}
+
+void Leadership::replicate(MemberId id, Progress& follower) {
+  if (follower.next > store_.last().index || follower.probing || follower.reading) return;
+  if (store_.is_recording() || !mesh_->reaches(configuration().find(id)->name)) return;
+  std::vector<BatchPtr> batches;
+  while (follower.next <= store_.last().index && follower.next >= store_.readable_from() &&
+         follower.inflight_bytes < kInflightBytesMax) {
+    batches.clear();
+    for (std::size_t bytes = 0; bytes < kAppendBytes; bytes += batches.back()->bytes.size()) {
+      BatchPtr batch = store_.recent(Lsn(follower.next.value() + batches.size()));
+      if (!batch) break;
+      batches.push_back(std::move(batch));
+    }
+    if (batches.empty()) return read_from_disk(id, follower);
+    send_append(id, follower, batches);
+  }
+}
+
+void Leadership::read_from_disk(MemberId id, Progress& follower) {
+  const auto on_read = [this, id, round = follower.round,
+                        watch = JobGate::Watch(gate_)](const std::vector<BatchPtr>& read) {
+    if (!watch.open() || !followers_.contains(id)) return;
+    Progress& waiting = followers_.at(id);
+    waiting.reading = false;
+    const bool fits =
+        !read.empty() && read.front()->lsn() == waiting.next && waiting.next >= store_.first();
+    if (fits && round == waiting.round) send_append(id, waiting, read);
+    replicate(id, waiting);
+  };
+  follower.reading = true;
+  store_.read(follower.next, kAppendBytes, on_read);
+}
+
+// Without batches this is a heartbeat. If the follower lacks entries that are gone here, the heartbeat
+// names the first that remains, and `too_far` tells the follower to fetch a snapshot.
+void Leadership::send_append(MemberId id, Progress& follower, std::span<const BatchPtr> batches) {
+  if (store_.is_recording()) return;
+  BATON_CHECK(batches.empty() || batches.front()->lsn() == follower.next);
+  const Lsn next =
+      batches.empty() ? std::max(follower.next, store_.readable_from()) : follower.next;
+  const Lsn prev(next.value() - 1);
+  v1::RaftMessage message;
+  v1::RaftAppend& append = *message.mutable_append();
+  append.set_prev_index(prev.value());
+  append.set_prev_term(store_.term_of(prev).value());
+  append.set_commit(commit_.value());
+  append.set_last(store_.last().index.value());
+  append.set_round(follower.round);
+  append.set_read_request(read_request_);
+  append.set_keep_from(first_needed().value());
+  append.set_behind(is_behind(follower));
+  append.set_too_far(next != follower.next);
+  hooks_.send(id, std::move(message), batches);
+  if (batches.empty()) return;
+  std::size_t bytes = 0;
+  for (const BatchPtr& batch : batches) bytes += batch->bytes.size();
+  follower.sent(batches.back()->lsn(), bytes);
+}
+
+void Leadership::on_reconnected(MemberId id) {
+  if (const auto found = followers_.find(id); found != followers_.end())
+    probe(id, found->second, found->second.next);
+}
+
+void Leadership::probe(MemberId id, Progress& follower, Lsn next) {
+  follower.probe_from(next);
+  // A follower that needs a snapshot would reject at once, so it waits for the next heartbeat.
+  if (next >= store_.readable_from()) send_append(id, follower);
+}
+
+Leadership::Answer Leadership::on_appended(MemberId from, const v1::RaftAppended& appended) {
+  const Lsn index(appended.index());
+  if (!followers_.contains(from) || index > store_.last().index) return Answer::kIgnored;
+  Progress& follower = followers_.at(from);
+  follower.heard_at = now();
+  follower.doubtful = appended.doubtful();
+  follower.read_request = std::clamp(appended.read_request(), follower.read_request, read_request_);
+  if (!appended.rejected()) {
+    follower.accepted(index, appended.round());
+    replicate(from, follower);
+    if (from == transferee_ && !sent_timeout_now_) send_timeout_now();
+    return Answer::kTaken;
+  }
+  if (appended.round() != follower.round) return Answer::kTaken;
+
+  // Raft assumes that a follower keeps what it has acknowledged. After damage its log is shorter, and
+  // an older copy of its directory may have another entry at `match` (replicas.md, "Doubt").
+  const bool rejects_match = follower.probing && follower.next == follower.match.next() &&
+                             follower.next >= store_.readable_from();
+  if (Lsn(appended.last()) < follower.match || rejects_match) {
+    const Lsn lost = std::exchange(follower.match, Lsn());
+    if (lost > commit_ && configuration().votes(from)) return Answer::kLostUncommitted;
+  }
+  probe(from, follower, std::max(follower.match, index).next());
+  return Answer::kTaken;
+}
+
+// ---- read index (thesis 6.4) ----
+
+// Only the answer to a heartbeat that is sent after this call proves anything, so the result is a
+// number that no heartbeat has carried yet. The requests of one turn share it.
+std::uint64_t Leadership::request_read_index() {
+  if (!read_request_posted_) {
+    read_request_posted_ = true;
+    loop_.post(gate_.on_loop([this] {
+      read_request_posted_ = false;
+      ++read_request_;
+      for (auto& [id, follower] : followers_) {
+        if (configuration().votes(id)) send_append(id, follower);
+      }
+      if (configuration().is_sole_voter(store_.self())) hooks_.on_read_confirmed();
+    }));
+  }
+  return read_request_ + 1;
+}
+
+// Returns the highest number that more than half of the voters have reached.
+std::uint64_t Leadership::confirmed_read_request() const {
+  std::vector<std::uint64_t> answered{read_request_};
+  for (const MemberId voter : configuration().voters()) {
+    if (voter == store_.self()) continue;
+    answered.push_back(followers_.contains(voter) ? followers_.at(voter).read_request : 0);
+  }
+  std::ranges::sort(answered);
+  return answered[(answered.size() - 1) / 2];
+}
+
+// ---- leadership transfer (thesis 3.10) ----
+
+MemberId Leadership::best_transferee(const std::function<bool(const Member&)>& may_lead) const {
+  MemberId best;
+  Lsn most;
+  for (const auto& [id, follower] : followers_) {
+    const Member& member = *configuration().find(id);
+    if (!member.voter || state_of(id) != MemberState::kUp || follower.match <= most) continue;
+    if (may_lead && !may_lead(member)) continue;
+    best = id;
+    most = follower.match;
+  }
+  return best;
+}
+
+void Leadership::transfer_to(MemberId transferee) {
+  BATON_CHECK(transferee != store_.self() && configuration().votes(transferee));
+  transferee_ = transferee;
+  sent_timeout_now_ = false;
+  transfer_deadline_ = now() + kTimeoutsToTransfer * mesh_->election_timeout();
+  send_timeout_now();
+}
+
+// A leader whose disk hangs still sends heartbeats, so nobody would call an election.
+void Leadership::transfer_if_sync_hangs() {
+  if (store_.stored() != stored_.index || store_.is_settled() || stored_.at == MonoTime()) {
+    stored_ = {store_.stored(), now()};
+    return;
+  }
+  if (transferee_ || now() - stored_.at < kSyncHangsAfter) return;
+  const MemberId best = best_transferee();
+  if (best && match_of(best) > stored_.index) transfer_to(best);
+}
+
+// Does nothing until the transferee has the whole log, since it would lose the election.
+void Leadership::send_timeout_now() {
+  const auto transferee = followers_.find(transferee_);
+  const LogPosition last = store_.last();
+  if (transferee == followers_.end() || transferee->second.match != last.index) return;
+  sent_timeout_now_ = true;
+  send_append(transferee_, transferee->second);  // C-Raft obeys only the leader that it has heard.
+  v1::RaftMessage message;
+  message.mutable_timeout_now()->set_last_index(last.index.value());
+  message.mutable_timeout_now()->set_last_term(last.term.value());
+  hooks_.send(transferee_, std::move(message), {});
+}
+
+}  // namespace baton

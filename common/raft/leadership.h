@@ -1,0 +1,103 @@
+// Leadership: what a member does during one term in which it leads. It sends each follower the entries
+// that it lacks, confirms read indexes, and transfers the lead. RaftGroup creates and destroys it.
+//
+// It never changes the log, and does not decide what is committed. Runs on the loop.
+#pragma once
+
+#include <cstdint>
+#include <deque>
+#include <functional>
+#include <map>
+#include <span>
+
+#include "common/raft/progress.h"
+#include "common/raft/raft_mesh.h"
+#include "common/raft/raft_store.h"
+
+namespace baton {
+
+enum class MemberState : std::uint8_t { kDown, kDoubtful, kBehind, kUp };
+
+class Leadership {
+ public:
+  struct Hooks {
+    std::function<void(MemberId to, v1::RaftMessage, std::span<const BatchPtr>)> send;
+    Closure on_read_confirmed;  // Only at a sole voter, which gets no answers.
+  };
+  // `commit` is the group's commit index. `mesh` may be null while there is no other member.
+  Leadership(Loop& loop, RaftStore& store, RaftMesh* mesh, const Lsn& commit, Hooks hooks);
+
+  // ---- For the owner of the group ----
+
+  // A member is behind if it lacks an entry that was committed a second ago.
+  [[nodiscard]] MemberState state_of(MemberId id) const;
+  // Returns the last entry that the member is known to have stored.
+  [[nodiscard]] Lsn match_of(MemberId id) const;
+
+  // Read index (thesis 6.4): asks the voters whether this member still leads, and writes nothing. Once
+  // confirmed_read_request() reaches the result, no other member led at the time of this call.
+  std::uint64_t request_read_index();
+  [[nodiscard]] std::uint64_t confirmed_read_request() const;
+
+  // Returns the other voter that is up and has stored most, if there is one that `may_lead`.
+  [[nodiscard]] MemberId best_transferee(
+      const std::function<bool(const Member&)>& may_lead = {}) const;
+  // Leadership transfer (thesis 3.10). The group takes no entries until that voter has them all and
+  // leads, or three election timeouts have passed. REQUIRES: it is another voter.
+  void transfer_to(MemberId transferee);
+  [[nodiscard]] bool is_transferring() const { return static_cast<bool>(transferee_); }
+
+  // ---- For RaftGroup ----
+
+  [[nodiscard]] const std::map<MemberId, Progress>& followers() const { return followers_; }
+  // Returns the first entry that is not committed, or that some follower lacks.
+  [[nodiscard]] Lsn first_needed() const;
+  void on_configuration_changed();
+  void on_heartbeat();
+  // What was sent on the earlier connection may be lost.
+  void on_reconnected(MemberId id);
+  // Sends the followers what they lack, as far as the limits allow.
+  void replicate();
+
+  enum class Answer : std::uint8_t {
+    kIgnored,
+    kTaken,
+    kLostUncommitted,  // A voter has lost entries that it had acknowledged, before their commit.
+  };
+  Answer on_appended(MemberId from, const v1::RaftAppended& appended);
+
+ private:
+  struct IndexAt {
+    Lsn index;
+    MonoTime at{};
+  };
+
+  [[nodiscard]] MonoTime now() const { return mesh_ != nullptr ? mesh_->now() : loop_.now(); }
+  [[nodiscard]] const Configuration& configuration() const { return store_.configuration(); }
+  [[nodiscard]] bool is_behind(const Progress& follower) const {
+    return follower.match < commits_.front().index;
+  }
+  void replicate(MemberId id, Progress& follower);
+  void read_from_disk(MemberId id, Progress& follower);
+  void send_append(MemberId id, Progress& follower, std::span<const BatchPtr> batches = {});
+  void probe(MemberId id, Progress& follower, Lsn next);
+  void transfer_if_sync_hangs();
+  void send_timeout_now();
+
+  Loop& loop_;
+  RaftStore& store_;
+  RaftMesh* const mesh_;
+  const Lsn& commit_;
+  const Hooks hooks_;
+  std::map<MemberId, Progress> followers_;  // voters and learners
+  std::deque<IndexAt> commits_;             // at each heartbeat; the first is about a second old
+  IndexAt stored_;                  // when its own disk last made progress, or had nothing to do
+  std::uint64_t read_request_ = 0;  // the newest that has been sent
+  bool read_request_posted_ = false;
+  MemberId transferee_;
+  MonoTime transfer_deadline_{};
+  bool sent_timeout_now_ = false;
+  JobGate gate_;  // must be last, so that it closes before other members are destroyed
+};
+
+}  // namespace baton
