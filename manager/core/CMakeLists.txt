@@ -11,6 +11,7 @@ add_library(baton_manager_core STATIC
   registration.cc
   result_watch.cc
   session_relay.cc
+  shard_role.cc
   surplus_pacer.cc
   unanswered_commands.cc)
 add_library(baton::manager_core ALIAS baton_manager_core)

@@ -16,6 +16,8 @@ if(TARGET baton::manager_storage)
     copies/configuration_step.cc
     copies/shard_copy.cc
     copies/shard_lead.cc
+    copies/task_policy.cc
+    copies/topic_policy.cc
     consume/courier.cc
     center/created_sender.cc
     shards/damage_reports.cc

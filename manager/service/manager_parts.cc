@@ -70,10 +70,10 @@ ManagerParts::ManagerParts(ServiceContext& shared, Transport& transport, ShardLo
       rules(context, link),
       peer_links(context, transport, logs, members, [this] { duties.refresh_members(); }),
       records(context, logs, peer_links),
-      copies(context, logs, link, records),
+      task_copies(context, logs, link, records),
       disk(context, logs, options.data, options.disk_free_min),
       produce(
-          context, sender, rules, std::bind_front(&TaskCopies::fetch, &copies), disk,
+          context, sender, rules, std::bind_front(&TaskCopies::fetch, &task_copies), disk,
           [this] { return offer_shard(); }, produce_options(options, context.metrics, relay)),
       links(context, link, produce),
       peers(context, logs, members, frame_bytes_max_of(options.payload_bytes_max)),
@@ -86,8 +86,7 @@ ManagerParts::ManagerParts(ServiceContext& shared, Transport& transport, ShardLo
       events(link),
       collector(context, logs, link, results,
                 [this](ShardId shard, Lsn first) {
-                  const PayloadLog* log = logs.stored(shard);
-                  if (log != nullptr && log->standing().leads)
+                  if (logs.stored(shard) != nullptr && logs.role(shard).leads())
                     peer_links.note_collected(shard, first);
                 }),
       audit(context, logs, link, [this] { return collector.busy(); }),
@@ -103,21 +102,25 @@ ManagerParts::ManagerParts(ServiceContext& shared, Transport& transport, ShardLo
 Status ManagerParts::start(Transport& transport) {
   BATON_RETURN_IF_ERROR(dispatcher.server().listen(transport));
   BATON_RETURN_IF_ERROR(identity.on_listening(dispatcher.server().address()));
-  if (PayloadLog* log = logs.active(); log != nullptr && !log->is_copy())
-    BATON_RETURN_IF_ERROR(on_shard_opened(*log));
+  if (logs.active() != nullptr && !is_replicated())
+    BATON_RETURN_IF_ERROR(on_shard_opened(*logs.active()));
   BATON_RETURN_IF_ERROR(shard_copies.start());
   link.start();
   return {};
 }
 
 bool ManagerParts::may_append() const {
-  return registrar.may_append() &&
-         shard_copies.may_append(logs.active()->shard(), registrar.awaits_copies());
+  if (logs.active() == nullptr) return false;
+  const ShardId own = logs.active()->shard();
+  return logs.role(own).may_append(shard_copies.facts_of(own));
+}
+
+bool ManagerParts::is_replicated() const {
+  return logs.active() != nullptr && logs.role(logs.active()->shard()).is_replicated();
 }
 
 bool ManagerParts::refuses_tasks() const {
-  const bool needs_copies =
-      registrar.awaits_copies() || (logs.active() != nullptr && logs.active()->is_copy());
+  const bool needs_copies = registrar.awaits_copies() || is_replicated();
   return needs_copies && !may_append() && context.loop.now() - appended_at_ >= kRefuseAfter;
 }
 
@@ -129,15 +132,13 @@ bool ManagerParts::offer_shard() {
 
 void ManagerParts::review_copies() {
   shard_copies.set_has_room(disk.has_room_for_copies());
-  shard_copies.review();
+  shard_copies.reconcile();
   held_topics.review();
-  const PayloadLog* own = logs.active();
-  const bool is_copy = own != nullptr && own->is_copy();
   const MonoTime now = context.loop.now();
-  if (is_copy ? may_append() && !logs.writer()->is_stalled() : !registrar.awaits_copies())
+  if (is_replicated() ? may_append() && !logs.writer().is_stalled() : !registrar.awaits_copies())
     appended_at_ = now;
-  if (!is_copy) return;
-  disk.set_copies_without_room(shard_copies.voters_without_room(own->shard()));
+  if (!is_replicated()) return;
+  disk.set_copies_without_room(shard_copies.voters_without_room(logs.active()->shard()));
   sessions.set_sends_away(now - appended_at_ >= kSendAwayAfter && !members.peers().empty());
 }
 
@@ -183,7 +184,7 @@ Registrar::Events ManagerParts::registrar_events() {
   Registrar::Events hooks;
   hooks.on_other_voters = [this](ShardId shard) { shard_copies.join_other_voters(shard); };
   hooks.on_shard_opened = [this](LogStore& log) {
-    shard_copies.review();  // ends the lead of the shard before it
+    shard_copies.reconcile();  // ends the lead of the shard before it
     if (const Status status = on_shard_opened(log); !status.ok()) fail(status);
   };
   hooks.on_registered = [this](Incarnation incarnation, Offset created_hi) {
@@ -205,37 +206,29 @@ CenterDuties::Hooks ManagerParts::duties_hooks() {
 }
 
 LeadContext ManagerParts::lead_context() {
-  LeadContext shared{context, link, members, peers, {},
-                     {},      {},   {},      {},    [this] { return disk.is_low(); }};
-  shared.registered = [this] { return registrar.registered() && members.is_current(); };
-  shared.may_own = [this](ShardId shard) {
-    return registrar.may_append() && logs.active()->shard() == shard;
-  };
-  shared.on_owning = [this](ShardCopy& copy) {
+  LeadContext::OwnShard own;
+  own.prepare_appends = [this](ShardCopy& copy) {
     logs.set_writer(&copy);
     sender.open(copy.log(), Epoch(copy.led_term().value()), /*ledger_forgot=*/false);
     rules.shard_changed();
     if (const Status status = produce.open(copy.log(), copy); !status.ok()) fail(status);
   };
-  shared.on_accepted = [this](Offset created_hi) { sender.registered(created_hi); };
-  shared.on_disowned = [this] { stop_appending("this manager no longer leads its shard"); };
-  return shared;
+  own.report_from = [this](Offset created_hi) { sender.registered(created_hi); };
+  own.stop_appending = [this](const char* why) { stop_appending(why); };
+  const auto follows_ledger = [this] { return registrar.registered() && members.is_current(); };
+  return {context, link, members, peers, own, follows_ledger, [this] { return disk.is_low(); }};
 }
 
 Copies::Events ManagerParts::copies_events() {
-  const auto on_growing = [this](ShardId shard) {
-    if (logs.stored(shard) == logs.active()) stop_appending("this manager's shard gets copies");
-  };
   const auto on_grown = [this] {
     sealed.channel_closed();
     if (registrar.registered()) sealed.registered();
   };
-  return {on_growing,
-          on_grown,
+  return {on_grown,
           fail,
-          std::bind_front(&HeldTopics::opened, &held_topics),
-          std::bind_front(&HeldTopics::on_change, &held_topics),
-          std::bind_front(&HeldTopics::closed, &held_topics)};
+          {std::bind_front(&HeldTopics::opened, &held_topics),
+           std::bind_front(&HeldTopics::on_change, &held_topics),
+           std::bind_front(&HeldTopics::closed, &held_topics)}};
 }
 
 // To producers this is a restart: what an old connection still brings must not be stored, because the
@@ -252,7 +245,7 @@ void ManagerParts::on_members() {
   rules.set_room(members.room());
   peer_links.update();
   topic_router.on_members();
-  shard_copies.review();
+  shard_copies.reconcile();
   if (!registrar.registered()) return;
   const v1::ShardPlace& own = members.place_of(logs.active()->shard());
   if (own.closing()) link.reconnect({ErrorCode::kConflict, "this manager needs a new shard"});
@@ -330,7 +323,7 @@ void ManagerParts::on_registered(Incarnation incarnation, Offset created_hi) {
                       {kv("shard", logs.active()->shard()), kv("epoch", logs.active()->epoch()),
                        kv("incarnation", incarnation), kv("created_hi", created_hi)});
   duties.report_durable_ends(peers.durable_ends());
-  if (!logs.active()->is_copy()) sender.registered(created_hi);
+  if (!is_replicated()) sender.registered(created_hi);
   sealed.registered();
   catalog.registered();
   rules.registered();

@@ -61,7 +61,7 @@ struct ManagerParts {
 
   // Starts listening and connecting to the center. Call once.
   Status start(Transport& transport);
-  // Returns true if the active shard takes records.
+  // Returns the answer of the active shard's role.
   [[nodiscard]] bool may_append() const;
   // Returns true if its copies have kept it from that for some seconds.
   [[nodiscard]] bool refuses_tasks() const;
@@ -93,7 +93,7 @@ struct ManagerParts {
   QueueRules rules;
   PeerLinks peer_links;
   RecordSource records;
-  TaskCopies copies;
+  TaskCopies task_copies;
   DiskWatch disk;
   ProduceService produce;
   LinkChecks links;
@@ -119,6 +119,8 @@ struct ManagerParts {
   LeadContext lead_context();
   Copies::Events copies_events();
 
+  // Returns true if the active shard is a Raft group.
+  [[nodiscard]] bool is_replicated() const;
   void on_center_open();
   void on_level();
   void on_center_closed();

@@ -18,6 +18,11 @@
 
 namespace baton::manager {
 
+// Returns the number of a shard's voters that the ledger knows of.
+inline std::size_t voters_of(const v1::ShardPlace& place) {
+  return static_cast<std::size_t>(std::ranges::count(place.copy(), true, &v1::PlacedCopy::voter));
+}
+
 class Members {
  public:
   // The address at which others reach this manager. It is unset at first if the manager listens on

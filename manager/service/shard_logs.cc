@@ -166,8 +166,8 @@ void ShardLogs::note_ledger(Generation generation, Lsn index,
 
 LogStore* ShardLogs::find(ShardId shard) {
   PayloadLog* log = is_topic_shard(shard) ? nullptr : stored(shard);
-  const bool serves =
-      log == nullptr || !log->is_copy() || log->standing().leads || served_.contains(shard);
+  const bool serves = log == nullptr || role(shard).state() != ShardRole::State::kFollower ||
+                      served_.contains(shard);
   return serves ? log : nullptr;
 }
 
@@ -188,7 +188,9 @@ Result<LogStore*> ShardLogs::open_shard(ShardId shard) {
   identity.shards.push_back({shard, false});
   BATON_RETURN_IF_ERROR(data_dir_->save(identity));
   BATON_RETURN_IF_ERROR(open_log(shard, false, false));
+  if (active_ != nullptr) role(active_->shard()).replaced();
   active_ = stored(shard);
+  writer_ = nullptr;
   watch(*active_);
   return static_cast<LogStore*>(active_);
 }
@@ -204,6 +206,7 @@ Status ShardLogs::make_copy(ShardId shard, const std::string& address, bool doub
   BATON_RETURN_IF_ERROR(note_copies());
   KvBatch changes;
   BATON_RETURN_IF_ERROR(stored(shard)->become_copy(changes));
+  role(shard).grown();
   put_hard_state(shard.value(), {.doubtful = doubtful}, changes);
   GroupBase base;
   base.configuration.members = {
@@ -235,6 +238,7 @@ Status ShardLogs::erase(ShardId shard) {
   if (std::erase_if(identity.shards,
                     [shard](const Identity::Shard& own) { return own.id == shard; }) > 0)
     BATON_RETURN_IF_ERROR(data_dir_->save(identity));
+  roles_.erase(shard);
   erasing_.insert(logs_.extract(shard));
   const auto remove = [this, shard] {
     erasing_.at(shard).reset();
@@ -302,6 +306,8 @@ Status ShardLogs::open_log(ShardId shard, bool sealed, bool copy) {
       std::unique_ptr<PayloadLog> log,
       PayloadLog::open(context_.loop, context_.worker, *store_, random_, options));
   logs_[shard] = std::move(log);
+  const auto alone = sealed ? ShardRole::State::kSealed : ShardRole::State::kSole;
+  roles_.try_emplace(shard, shard, copy ? ShardRole::State::kFollower : alone);
   return {};
 }
 

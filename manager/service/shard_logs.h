@@ -23,6 +23,7 @@
 #include "common/storage/files/durable_env.h"
 #include "common/storage/identity.h"
 #include "common/storage/segments/store.h"
+#include "manager/core/shard_role.h"
 #include "manager/storage/log_store.h"
 #include "manager/storage/payload_log.h"
 
@@ -56,14 +57,15 @@ class ShardLogs {
 
   // Returns null before the first enrollment.
   [[nodiscard]] PayloadLog* active() { return active_; }
-  // Returns what appends to the active shard. That of a copy is set while it leads.
-  [[nodiscard]] LogWriter* writer() {
-    return active_ != nullptr && active_->is_copy() ? writer_ : active_;
-  }
+  // Returns where appends to the active shard go. REQUIRES: its role allows them.
+  [[nodiscard]] LogWriter& writer() { return writer_ != nullptr ? *writer_ : *active_; }
+  // Has them go to a Raft group instead of the log, or not any more.
   void set_writer(LogWriter* writer) { writer_ = writer; }
+  // REQUIRES: the shard is stored here.
+  [[nodiscard]] ShardRole& role(ShardId shard) { return roles_.at(shard); }
   // Returns null if the shard is not stored here.
   [[nodiscard]] PayloadLog* stored(ShardId shard);
-  // The same, and also for a topic, and for a copy that neither leads nor has led last.
+  // Returns the log if tasks are read from it here. A follower has them only if it has led last.
   [[nodiscard]] LogStore* find(ShardId shard);
   void set_served(std::set<ShardId> shards) { served_ = std::move(shards); }
   [[nodiscard]] const std::map<ShardId, std::unique_ptr<PayloadLog>>& all() const { return logs_; }
@@ -125,6 +127,7 @@ class ShardLogs {
   std::unique_ptr<Store> store_;
   std::map<ShardId, std::unique_ptr<PayloadLog>> logs_;
   std::map<ShardId, std::unique_ptr<PayloadLog>> erasing_;  // null once its reads have ended
+  std::map<ShardId, ShardRole> roles_;                      // one for each of logs_
   std::set<ShardId> served_;
   PayloadLog* active_ = nullptr;
   LogWriter* writer_ = nullptr;

@@ -69,7 +69,7 @@ class PayloadLog final : public LogStore {
   [[nodiscard]] Offset next_offset() const override { return open_.end(); }
   [[nodiscard]] Offset durable_end() const override;
   [[nodiscard]] Lsn durable_lsn() const override;
-  [[nodiscard]] bool knows_end() const override { return !is_copy_ || standing_.knows_end; }
+  [[nodiscard]] bool knows_end() const override { return !is_copy_ || knows_end_; }
   void set_on_failed(std::function<void(const Status&)> on_failed) override;
 
   Appended append_tasks(const TaskAttributes& attributes,
@@ -130,13 +130,7 @@ class PayloadLog final : public LogStore {
   [[nodiscard]] bool may_become_copy() const;
   // Closes its BatchLog. `changes` must be written before the group opens that. Blocks.
   Status become_copy(KvBatch& changes);
-  struct Standing {
-    bool leads = false;
-    Epoch epoch{};  // in which the ledger takes its reports, if it does
-    bool knows_end = false;
-  };
-  void set_standing(Standing standing) { standing_ = standing; }
-  [[nodiscard]] const Standing& standing() const { return standing_; }
+  void set_knows_end(bool knows) { knows_end_ = knows; }
   // Returns true if every record is collected.
   [[nodiscard]] bool is_empty() const;
   [[nodiscard]] const OpenStretch& open_stretch() const { return open_; }
@@ -225,7 +219,7 @@ class PayloadLog final : public LogStore {
   Lsn end_;                        // the last batch, if log_ is null
 
   bool is_copy_ = options_.copy;
-  Standing standing_;
+  bool knows_end_ = false;
   std::uint32_t chain_ = 0;  // the CRC of batch end_
   Lsn recorded_;             // the stretch records up to here are durable
   bool has_other_voters_ = false;

@@ -54,7 +54,7 @@ void Registrar::act(const Registration::SendEnroll& step) {
 }
 
 void Registrar::act(const Registration::OpenShard& step) {
-  may_append_ = false;
+  if (log() != nullptr) role().registration_ended();
   const Generation generation = link_.generation_seen();
   earlier_ = predates(step.shard, generation) ? logs_.stored(step.shard) : nullptr;
   if (earlier_ != nullptr) return run(machine_.opened(facts()));
@@ -78,7 +78,8 @@ void Registrar::act(const Registration::OpenShard& step) {
 }
 
 void Registrar::act(const Registration::ReadCrc& step) {
-  if (has_other_voters_ || log()->is_copy()) return run(machine_.crc_read(0U, context_.loop.now()));
+  if (has_other_voters_ || role().is_replicated())
+    return run(machine_.crc_read(0U, context_.loop.now()));
   log()->record_crc(step.offset,
                     context_.guarded([this, attempt = attempt_](const Result<std::uint32_t>& crc) {
                       if (attempt != attempt_) return;
@@ -91,7 +92,7 @@ void Registrar::act(const Registration::ReadCrc& step) {
 }
 
 void Registrar::act(const Registration::SendRegister& step) {
-  if (has_other_voters_ && !log()->is_copy()) events_.on_other_voters(log()->shard());
+  if (has_other_voters_ && !role().is_replicated()) events_.on_other_voters(log()->shard());
   const ShardFacts shard = facts();
   machine_.set_next_offset(shard.next_offset);
   v1::ChannelCommands commands;
@@ -104,14 +105,15 @@ void Registrar::act(const Registration::SendRegister& step) {
   request.set_created_hi_seen(step.created_hi_seen.value());
   request.set_crc_below(step.crc_below);
   request.set_address(address_);
-  request.set_keeps_copies(log()->is_copy());
-  if (!may_append_ && !log()->is_copy()) request.set_written_epoch(log()->written_epoch().value());
+  request.set_keeps_copies(role().is_replicated());
+  if (!role().is_registered() && !role().is_replicated())
+    request.set_written_epoch(log()->written_epoch().value());
   send(commands, [this](const v1::Outcome& outcome) { on_register_outcome(outcome.register_()); });
 }
 
 void Registrar::on_register_outcome(const v1::RegisterOutcome& outcome) {
   RegisterAnswer answer = from_wire(outcome);
-  if (log()->is_copy()) answer.created_hi = Offset(1);  // It may well be behind.
+  if (role().is_replicated()) answer.created_hi = Offset(1);  // It may well be behind.
   if (!outcome.start().empty()) {
     const auto later = std::ranges::upper_bound(outcome.start(), log()->written_epoch().value(), {},
                                                 &v1::LifeStart::epoch);
@@ -120,7 +122,7 @@ void Registrar::on_register_outcome(const v1::RegisterOutcome& outcome) {
   if (answer.verdict != RegisterResult::kRegistered &&
       answer.verdict != RegisterResult::kExpected) {
     // This store may not own the shard, so stop confirming tasks.
-    may_append_ = false;
+    role().registration_ended();
     // The seal must cover what was confirmed while the request was on its way.
     machine_.set_next_offset(log()->next_offset());
     context_.logger.warn("registration refused",
@@ -151,7 +153,7 @@ void Registrar::act(const Registration::Registered& step) {
       !status.ok()) {
     return events_.on_failed(status);
   }
-  may_append_ = true;
+  role().registered(awaits_copies_);
   link_.set_incarnation(step.incarnation);
   events_.on_registered(step.incarnation, step.created_hi);
 }

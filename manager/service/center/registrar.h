@@ -1,9 +1,8 @@
 // Registrar: executes the steps of the Registration state machine against the center and the store.
 //
-// Appending is allowed only after the active shard has been registered since the manager's start,
-// because a stale store would reuse task ids. It stays allowed while the center is away, and ends
-// as soon as a registration is refused. For a shard with copies only the manager's life is
-// registered, and the rest is up to its leader (copies/shard_lead.h).
+// It tells the active shard's ShardRole when a registration has succeeded or was refused, because a
+// stale store would reuse task ids. For a shard with copies only the manager's life is registered, and
+// the rest is up to its leader (copies/shard_lead.h).
 #pragma once
 
 #include <functional>
@@ -38,7 +37,6 @@ class Registrar {
   void channel_open();
   void channel_closed();
 
-  [[nodiscard]] bool may_append() const { return may_append_; }
   // Returns true if the active shard takes no task before it has three voters.
   [[nodiscard]] bool awaits_copies() const { return awaits_copies_; }
   // Returns true if registration has succeeded on the current channel.
@@ -61,6 +59,7 @@ class Registrar {
   // Returns the log that is being registered, or null before the first enrollment.
   [[nodiscard]] PayloadLog* log() const { return earlier_ != nullptr ? earlier_ : logs_.active(); }
   [[nodiscard]] ShardFacts facts() const;
+  [[nodiscard]] ShardRole& role() const { return logs_.role(log()->shard()); }
 
   ServiceContext& context_;
   CenterLink& link_;
@@ -70,7 +69,6 @@ class Registrar {
   // A shard that is sealed here, but not yet in a restored ledger. Registering it leads to its seal.
   PayloadLog* earlier_ = nullptr;
   Registration machine_;
-  bool may_append_ = false;
   bool has_other_voters_ = false;
   bool awaits_copies_ = false;
   std::uint64_t attempt_ = 0;  // Incremented to invalidate pending callbacks.

@@ -91,23 +91,23 @@ Status OperationIntake::store_chunk(std::string_view bytes, Operation& operation
   BATON_RETURN_IF_ERROR(store_record(bytes, {}, operation));
   writing_chunks_.insert(token);
   const auto written = [this, token](const Status&) { writing_chunks_.erase(token); };
-  logs_.writer()->when_durable(operation.result.lsn, context_.guarded(written));
+  logs_.writer().when_durable(operation.result.lsn, context_.guarded(written));
   return {};
 }
 
 Status OperationIntake::store_record(std::string_view bytes, const std::string& content_type,
                                      Operation& operation) {
-  LogWriter* log = logs_.writer();
-  if (log == nullptr || !may_append_()) {
+  if (!may_append_()) {
     return {ErrorCode::kUnavailable,
             "this manager cannot store a result: it is not registered with the center, or does not "
             "lead its shard"};
   }
-  if (log->is_stalled()) return {ErrorCode::kUnavailable, kShardStalled};
+  LogWriter& log = logs_.writer();
+  if (log.is_stalled()) return {ErrorCode::kUnavailable, kShardStalled};
   BATON_RETURN_IF_ERROR(disk_.admit_result(bytes.size()));
   ResultRecord record{operation.task, operation.token, operation.record_kind(), std::string(bytes)};
   if (operation.kind == OperationKind::kAck) record.content_type = content_type;
-  operation.result = {log->shard(), log->append_result(record),
+  operation.result = {log.shard(), log.append_result(record),
                       static_cast<std::uint32_t>(bytes.size())};
   results_.written(result_key_of(operation), context_.loop.now());
   return {};
@@ -133,7 +133,7 @@ void OperationIntake::enqueue(Request request, Lsn last_lsn) {
     waiting->durable = true;
     release_durable(connection);
   };
-  logs_.writer()->when_durable(last_lsn, context_.guarded(std::move(on_durable)));
+  logs_.writer().when_durable(last_lsn, context_.guarded(std::move(on_durable)));
 }
 
 bool OperationIntake::must_wait(const Request& request) const {

@@ -3,11 +3,8 @@
 #include <algorithm>
 #include <utility>
 
-#include "common/base/generations.h"
 #include "common/base/limits.h"
 #include "manager/storage/records/payload_keys.h"
-#include "manager/storage/records/task_batch.h"
-#include "manager/storage/topics/topic_log.h"
 
 namespace baton::manager {
 namespace {
@@ -25,41 +22,15 @@ void send(v1::CopyPart head, const StretchPart& content, const Reply<v1::CopyPar
   reply(head, values);
 }
 
-// An expired tombstone counts too: the other copy has normally indexed it long before.
-v1::CopyPart name_replaced(const PayloadLog& log, const std::vector<std::string>& keys) {
-  v1::CopyPart head;
-  if (!is_topic_shard(log.shard())) return head;
-  for (const std::string& key : keys) {
-    const std::optional<Offset> offset = task_of_key(log.shard(), key);
-    if (offset && log.stretches().was_dropped(*offset)) head.add_replaced(offset->value());
-  }
-  head.set_replaced_below(log.stretches().end_offset().value());
-  return head;
-}
-
-// Returns true if the stretch may lack a tombstone by a bound that the log has not taken. A start
-// forgets how much of the tail is committed, but what was collected because of it stays so.
-bool is_below_unswept_tail(const ShardCopy& copy, const StretchRecord& stretch) {
-  if (copy.led_term() || !stretch.collected) return false;
-  const RaftStore& store = copy.group().store();
-  const Offset safe = std::max(stretch.from, copy.log().swept_to());
-  for (Lsn lsn = copy.log().durable_lsn().next(); lsn <= store.last().index; lsn = lsn.next()) {
-    const BatchPtr entry = store.recent(lsn);
-    if (entry == nullptr) return true;  // It is committed, and the log is about to take it.
-    const auto batch = TaskBatch::decode(copy.shard(), entry);
-    if (!batch.ok()) continue;
-    for (const TaskBatch::ResultPlace& bounds : batch.value()->results()) {
-      if (Offset(bounds.token.value()) > safe) return true;  // See record_of().
-    }
-  }
-  return false;
-}
-
 }  // namespace
 
 CatchUp::CatchUp(ServiceContext& context, CopyLinks& links, ShardCopy& copy,
-                 std::function<void(const Status&)> on_failed)
-    : context_(context), links_(links), copy_(copy), on_failed_(std::move(on_failed)) {
+                 const ShardPolicy& policy, std::function<void(const Status&)> on_failed)
+    : context_(context),
+      links_(links),
+      copy_(copy),
+      policy_(policy),
+      on_failed_(std::move(on_failed)) {
   copy.log().repairer().set_fetch(
       [this](const std::vector<std::string>& keys, const std::function<void(bool)>& done) {
         std::vector<std::string> others;
@@ -67,14 +38,14 @@ CatchUp::CatchUp(ServiceContext& context, CopyLinks& links, ShardCopy& copy,
           if (member.id != copy_.group().self()) others.push_back(member.name);
         }
         const std::size_t count = std::min(keys.size(), kBatchItemsMax);
-        mend({keys.begin(), keys.begin() + static_cast<std::ptrdiff_t>(count)}, std::move(others),
-             count == keys.size(), done);
+        fetch_records({keys.begin(), keys.begin() + static_cast<std::ptrdiff_t>(count)},
+                      std::move(others), count == keys.size(), done);
       });
 }
 
 // ---- stretches ----
 
-void CatchUp::go_on() {
+void CatchUp::advance() {
   if (busy_ || outdated_) return;
   const RaftGroup& group = copy_.group();
   if (!group.needs_snapshot() || from_ != group.committed().next()) {
@@ -93,13 +64,15 @@ void CatchUp::go_on() {
     answer_.reset();
     if (!stored.ok()) return on_failed_(stored);
   }
-  if (context_.loop.now() >= not_before_ && group.has_room()) ask();
+  if (context_.loop.now() >= not_before_ && group.has_room()) fetch_part();
 }
 
-void CatchUp::ask() {
+void CatchUp::fetch_part() {
   const RaftGroup& group = copy_.group();
   const Lsn from = group.committed().next();
-  if (std::exchange(from_, from) != from || sender_ != group.leader_name()) after_.clear();
+  // Each copy collects for itself, so a position within a stretch means nothing at another sender.
+  if (from_ != from || sender_ != group.leader_name()) after_.clear();
+  from_ = from;
   sender_ = group.leader_name();
   v1::CopyFetch request;
   request.set_shard(copy_.shard().value());
@@ -118,10 +91,12 @@ void CatchUp::ask() {
                  for (const std::string& value : answer.value().content.values)
                    bytes_ += value.size();
                  answer_ = std::move(answer).value();
-                 go_on();
+                 advance();
                });
 }
 
+// The sender has dropped the tombstones below `told`, and this copy may still have the values that they
+// deleted. It has none if all of its log came from senders that had already swept that far.
 bool CatchUp::may_lack_tombstone(const v1::CopyPart& head) {
   const Offset told(head.tombstones_from());
   const Offset end = copy_.log().next_offset();
@@ -137,15 +112,16 @@ bool CatchUp::may_lack_tombstone(const v1::CopyPart& head) {
 Status CatchUp::store(CopyLinks::Answer& answer) {
   outdated_ = may_lack_tombstone(answer.head);
   if (outdated_) return {ErrorCode::kRetryLater, ""};
-  if (answer.head.collected()) return store_remains(answer);
+  if (answer.head.collected()) return store_collected(answer);
   const std::vector<std::string_view> batches(answer.content.values.begin(),
                                               answer.content.values.end());
   return batches.empty() ? Status() : copy_.take_batches(batches, Lsn(answer.head.last()));
 }
 
-// It is called again once the values are stored, and then takes the record.
-Status CatchUp::store_remains(CopyLinks::Answer& answer) {
-  // The stretch has been merged with others, whose dedup records lie before the key.
+// A part's values are stored first. advance() then calls this again with the emptied answer, and only
+// then is the stretch's record taken, so that no record names a survivor that is not durable.
+Status CatchUp::store_collected(CopyLinks::Answer& answer) {
+  // If the sender has merged the stretch with others, there are new keys before `after_`. Start over.
   const Lsn last(answer.head.last());
   if (std::exchange(last_, last) != last && !after_.empty()) {
     after_.clear();
@@ -168,15 +144,16 @@ Status CatchUp::store_remains(CopyLinks::Answer& answer) {
                                     [this, watch = JobGate::Watch(gate_)](const Status& stored) {
                                       if (!watch.open()) return;
                                       busy_ = false;
-                                      stored.ok() ? go_on() : on_failed_(stored);
+                                      if (!stored.ok()) return on_failed_(stored);
+                                      advance();
                                     });
   return {};
 }
 
 // ---- single records ----
 
-void CatchUp::mend(std::vector<std::string> keys, std::vector<std::string> members, bool asked_all,
-                   const std::function<void(bool)>& done) {
+void CatchUp::fetch_records(std::vector<std::string> keys, std::vector<std::string> members,
+                            bool asked_all, const std::function<void(bool)>& done) {
   if (keys.empty() || members.empty()) return done(asked_all);
   v1::CopyFetch request;
   request.set_shard(copy_.shard().value());
@@ -187,10 +164,10 @@ void CatchUp::mend(std::vector<std::string> keys, std::vector<std::string> membe
       name, request, kTimeoutsToRepair * copy_.group().election_timeout(),
       [=, this, watch = JobGate::Watch(gate_)](Result<CopyLinks::Answer> answer) mutable {
         if (!watch.open()) return done(false);
-        if (!answer.ok()) return mend(keys, members, false, done);
+        if (!answer.ok()) return fetch_records(keys, members, false, done);
         StretchPart& found = answer.value().content;
         asked_all &= found.is_last && take_replaced(answer.value().head, keys);
-        if (found.keys.empty()) return mend(keys, members, asked_all, done);
+        if (found.keys.empty()) return fetch_records(keys, members, asked_all, done);
         std::erase_if(
             keys, [&](const std::string& key) { return std::ranges::count(found.keys, key) > 0; });
         context_.logger.warn(
@@ -199,7 +176,8 @@ void CatchUp::mend(std::vector<std::string> keys, std::vector<std::string> membe
              kv("hint", "another copy had the data; check this manager's disk")});
         copy_.log().transfer().store_part(
             std::move(found), std::nullopt, [=, this](const Status& stored) {
-              watch.open() ? mend(keys, members, asked_all && stored.ok(), done) : done(false);
+              if (!watch.open()) return done(false);
+              fetch_records(keys, members, asked_all && stored.ok(), done);
             });
       });
 }
@@ -219,10 +197,12 @@ void CatchUp::serve(const v1::CopyFetch& request, Reply<v1::CopyPart> reply) {
   PayloadLog& log = copy_.log();
   if (request.key_size() > 0) {
     const std::vector<std::string> keys(request.key().begin(), request.key().end());
-    return log.transfer().read_survivors(
-        keys, [reply, head = name_replaced(log, keys)](const Result<StretchPart>& part) {
-          part.ok() ? send(head, part.value(), reply) : reply.fail(part.status());
-        });
+    v1::CopyPart head;
+    policy_.describe_records(keys, head);
+    return log.transfer().read_survivors(keys, [reply, head](const Result<StretchPart>& part) {
+      if (!part.ok()) return reply.fail(part.status());
+      send(head, part.value(), reply);
+    });
   }
   const Lsn from(request.from());
   // Raft cannot send a damaged batch. Its stretch has to be closed and collected first.
@@ -235,14 +215,8 @@ void CatchUp::serve(const v1::CopyFetch& request, Reply<v1::CopyPart> reply) {
         if (!watch.open()) return reply.fail({ErrorCode::kUnavailable, "the copy has left"});
         const StretchRecord& stretch = part.value().stretch;
         v1::CopyPart head;
-        if (is_topic_shard(copy_.shard())) {
-          // After a start it can be above the log's bound.
-          const Offset swept_to = copy_.log().swept_to();
-          if (swept_to < bounds_of(copy_.log()).tombstones_from ||
-              is_below_unswept_tail(copy_, stretch))
-            return reply.fail({ErrorCode::kRetryLater, "the topic is being swept"});
-          head.set_tombstones_from(swept_to.value());
-        }
+        if (const Status now = policy_.describe_stretch(stretch, head); !now.ok())
+          return reply.fail(now);
         head.set_last(stretch.last.value());
         head.set_collected(stretch.collected);
         if (part.value().content.is_last) {

@@ -25,7 +25,7 @@ ConfigurationStep next_configuration_step(const Configuration& configuration, Me
     if (copy == place.copy().end() || !copy->wanted()) {
       if (member.id.value() <= place.last_copy()) unwanted.push_back(member.id);
     } else if (!member.voter && copy->member() && is_up(member.id)) {
-      // The ledger would have a copy deleted that it does not know as a member.
+      // The ledger must know it as a member first. Otherwise it could have this voter deleted.
       ready.push_back(&member);
     }
   }
@@ -45,10 +45,12 @@ ConfigurationStep next_configuration_step(const Configuration& configuration, Me
         {MemberId(copy.id()), copy.name(), {}, StoreId(from_wire(copy.store()))});
     return {next};
   }
+  // Two voters tolerate no more failures than one, so learners wait until they make three.
   if (!ready.empty() && voters + ready.size() >= kCopiesOfShard) {
     ready.front()->voter = true;
     return {next};
   }
+  // An unwanted voter that is up leaves last, when its successor votes.
   if (unwanted.empty() || voters <= kCopiesOfShard ||
       !std::ranges::all_of(configuration.voters(), is_up))
     return {};

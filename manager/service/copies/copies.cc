@@ -6,20 +6,16 @@
 
 #include "common/base/generations.h"
 #include "common/net/frame.h"
+#include "manager/service/copies/task_policy.h"
 #include "manager/service/wire.h"
 
 namespace baton::manager {
 namespace {
 
 constexpr Duration kGrowAgain = std::chrono::milliseconds(5);
-constexpr Duration kReportAgain = std::chrono::seconds(5);
 constexpr Duration kRestAfterStall = std::chrono::seconds(3);
 
-bool has_rivals(const v1::ShardPlace& place) {
-  return std::ranges::count(place.copy(), true, &v1::PlacedCopy::voter) > 1;
-}
-
-v1::CenterState to_wire(MemberState state) {
+v1::CenterState state_to_wire(MemberState state) {
   switch (state) {
     case MemberState::kUp:
       return v1::CENTER_UP;
@@ -47,11 +43,12 @@ Copies::Copies(LeadContext shared, Transport& transport, Outbox& outbox, ShardLo
 
 Status Copies::start() {
   const Identity& identity = logs_.identity();
-  const auto is_copy = [](const auto& log) { return log.second->is_copy(); };
-  if (mesh_ || !identity.cluster || identity.name.empty() ||
-      (shared_.members.places().empty() && growing_.empty() &&
-       std::ranges::none_of(logs_.all(), is_copy)))
-    return {};
+  if (mesh_ || !identity.cluster || identity.name.empty()) return {};
+  const auto needs_mesh = [this](const auto& log) {
+    const ShardRole& role = logs_.role(log.first);
+    return role.is_replicated() || role.state() == ShardRole::State::kGrowing;
+  };
+  if (shared_.members.places().empty() && std::ranges::none_of(logs_.all(), needs_mesh)) return {};
   RaftMesh::Events hooks;
   hooks.on_replaced = events_.on_failed;
   mesh_ = std::make_unique<RaftMesh>(
@@ -60,90 +57,78 @@ Status Copies::start() {
   mesh_->set_cluster(identity.cluster);
   links_ = std::make_unique<CopyLinks>(context_, transport_, *mesh_);
   for (const auto& [shard, log] : logs_.all()) {
-    if (log->is_copy()) BATON_RETURN_IF_ERROR(open(shard));
+    if (logs_.role(shard).is_replicated()) BATON_RETURN_IF_ERROR(open(shard));
   }
   trusts_tails_ = false;
   choose_peers();
   return {};
 }
 
-void Copies::check(const Status& status) {
+void Copies::stop_unless_ok(const Status& status) {
   if (status.ok()) return;
   stopped_ = true;
   events_.on_failed(status);
 }
 
+ShardPolicy& Copies::policy_of(ShardId shard) {
+  std::unique_ptr<ShardPolicy>& policy = policies_[shard];
+  if (!policy && is_topic_shard(shard))
+    policy = std::make_unique<TopicPolicy>(shared_, events_.topics);
+  if (!policy) policy = std::make_unique<TaskPolicy>(shared_, shard);
+  return *policy;
+}
+
 Status Copies::open(ShardId shard, Generation restored, Lsn restored_to) {
-  const auto fail = [this](const Status& status) { check(status); };
-  const auto on_change = [this, shard] {
+  ShardPolicy& policy = policy_of(shard);
+  const auto fail = [this](const Status& status) { stop_unless_ok(status); };
+  const auto on_change = [this, shard, &policy] {
     Held& held = held_.at(shard);
-    if (held.copy->led_term() && held.copy->is_stalled() &&
-        !held.copy->group().store().is_settled())
+    const bool waits_for_own_disk = !held.copy->group().store().is_settled();
+    if (held.copy->led_term() && held.copy->is_stalled() && waits_for_own_disk)
       may_lead_from_ = context_.loop.now() + kRestAfterStall;
     held.lead->on_change();
-    held.catch_up->go_on();
-    if (is_topic_shard(shard)) events_.on_topic_changed(shard);
+    held.catch_up->advance();
+    policy.on_changed();
   };
+  const RaftGroup::Options options{
+      .mesh = mesh_.get(),
+      .trust_tail = trusts_tails_,
+      .restored = restored,
+      .restored_to = restored_to,
+      .frees_room = std::bind_front(&ShardPolicy::frees_room, &policy)};
   Held held;
-  BATON_ASSIGN_OR_RETURN(
-      held.copy,
-      ShardCopy::open(logs_, *logs_.stored(shard),
-                      {mesh_.get(), trusts_tails_, restored, restored_to}, {on_change, fail}));
-  held.lead = std::make_unique<ShardLead>(shared_, *held.copy, sender_of(shard));
-  held.catch_up = std::make_unique<CatchUp>(context_, *links_, *held.copy, fail);
-  held.doubtful = held.copy->group().configuration().members.empty();  // as every new copy is
-  const Held& added = held_.emplace(shard, std::move(held)).first->second;
-  if (is_topic_shard(shard)) events_.on_topic_opened(*added.copy, *added.lead);
+  BATON_ASSIGN_OR_RETURN(held.copy,
+                         ShardCopy::open(logs_, *logs_.stored(shard), options, {on_change, fail}));
+  held.lead = std::make_unique<ShardLead>(shared_, *held.copy, logs_.role(shard), policy);
+  held.catch_up = std::make_unique<CatchUp>(context_, *links_, *held.copy, policy, fail);
+  // Every new copy is doubtful, which is worth no warning.
+  held.doubtful = held.copy->group().configuration().members.empty();
+  const auto [added, is_new] = held_.emplace(shard, std::move(held));
+  BATON_CHECK(is_new);
+  policy.on_opened(*added->second.lead);
   return {};
 }
 
 void Copies::close(ShardId shard) {
   held_.at(shard).lead->end();
   held_.at(shard).copy->end_lead();
-  if (is_topic_shard(shard)) events_.on_topic_closed(shard);
+  policy_of(shard).on_closed();
   held_.erase(shard);
 }
 
-CreatedSender& Copies::sender_of(ShardId shard) {
-  std::unique_ptr<CreatedSender>& sender = senders_[shard];
-  if (sender) return *sender;
-  CreatedSender::Events hooks;
-  hooks.on_reported = [](ShardId, Offset, const std::vector<LedgerVerdict>&) {};
-  const auto try_again = [this, shard](Duration pause) {
-    senders_.at(shard)->channel_closed();
-    context_.call_after(pause, [this, shard] {
-      if (const auto held = held_.find(shard); held != held_.end())
-        held->second.lead->channel_closed();
-    });
-  };
-  hooks.on_stuck = [try_again] { try_again(kPingInterval); };
-  hooks.on_failed = [this, shard, try_again](const Status& why) {
-    try_again(kReportAgain);
-    context_.logger.error("confirmed tasks of a shard are not reported",
-                          {kv("shard", shard), kv("status", why),
-                           kv("hint",
-                              "no worker gets these tasks yet; if this repeats and `baton manager "
-                              "can-stop` agrees, stop this manager and run `baton fsck`")});
-  };
-  sender = std::make_unique<CreatedSender>(context_, shared_.link, std::move(hooks));
-  return *sender;
-}
+// ---- what the ledger wants (copies.md, "Where the copies are") ----
 
-// ---- what the ledger wants ----
-
-void Copies::review() {
-  if (!stopped_) check(start());
+void Copies::reconcile() {
+  if (!stopped_) stop_unless_ok(start());
   if (stopped_ || !mesh_) return;
-  if (shared_.registered() && shared_.members.is_current() && !shared_.draining) {
+  if (shared_.follows_ledger() && !shared_.draining) {
     for (const auto& [shard, place] : shared_.members.places()) {
-      if (!stopped_) follow(place);
+      if (!stopped_) follow_place(place);
     }
-    std::vector<ShardId> shards;
+    std::vector<ShardId> shards;  // The check may close a copy.
     shards.reserve(held_.size());
     for (const auto& [shard, held] : held_) shards.push_back(shard);
-    for (const ShardId shard : shards)
-      is_topic_shard(shard) ? settle_topic(shard)
-                            : settle_standing(shard, shared_.members.place_of(shard));
+    for (const ShardId shard : shards) check_against_ledger(shard);
   }
   choose_peers();
   for (auto& [shard, held] : held_) {
@@ -156,12 +141,12 @@ void Copies::review() {
                                   "this copy may lack its last writes, and votes again when it has "
                                   "them; if this lasts, see docs/runbooks/shard-unavailable.md")});
     held.doubtful = group.store().doubtful();
-    held.lead->review();
-    held.catch_up->go_on();
+    held.lead->reconcile();
+    held.catch_up->advance();
   }
 }
 
-void Copies::follow(const v1::ShardPlace& place) {
+void Copies::follow_place(const v1::ShardPlace& place) {
   const ShardId shard(place.shard());
   const PayloadLog* log = logs_.stored(shard);
   const auto own = std::ranges::find_if(place.copy(), [this](const v1::PlacedCopy& copy) {
@@ -172,106 +157,101 @@ void Copies::follow(const v1::ShardPlace& place) {
     if (is_listed && !logs_.is_erasing(shard) && (own->wanted() || own->voter())) add(place, *own);
     return;
   }
-  if (!log->is_copy()) {
-    if (!place.copy().empty() || place.retired()) grow(shard, has_rivals(place) || !is_listed);
+  if (!logs_.role(shard).is_replicated()) {
+    // If others vote already, this directory is from before the shard had copies.
+    const bool is_outdated = voters_of(place) > 1 || !is_listed;
+    if (!place.copy().empty() || place.retired()) grow(shard, /*doubtful=*/is_outdated);
     return;
   }
   const auto held = held_.find(shard);
-  if (held == held_.end()) return;
+  if (held == held_.end() || log == logs_.active()) return;
+  // A copy has left only if the ledger gave out its id, and has a committed configuration without it.
   const std::uint64_t id = held->second.copy->group().self().value();
-  if ((is_listed && own->id() == id) || !place.settled() || id > place.last_copy() ||
-      log == logs_.active())
-    return;
-  erase(shard);
+  if (is_listed && own->id() == id) return;
+  if (place.settled() && id <= place.last_copy()) erase(shard);
 }
 
-// An only voter has nobody to get the shard from. A topic begins there, and is sealed if it has before.
 void Copies::add(const v1::ShardPlace& place, const v1::PlacedCopy& own) {
+  using enum ShardPolicy::Start;
   const ShardId shard(place.shard());
-  const bool is_alone =
-      !has_rivals(place) && (is_topic_shard(shard) ? own.voter() : own.id() == kOwnersCopy);
-  // After a restore, the topic may have moved to copies that the ledger has not heard of yet.
-  if (is_alone && (!is_topic_shard(shard) || !place.settled() ||
-                   std::ranges::count(place.copy(), true, &v1::PlacedCopy::member) > 1))
-    return;
+  const auto start = voters_of(place) > 1 ? kJoinGroup : policy_of(shard).how_to_start(place, own);
+  if (start == kWait) return;
   const std::optional<Address>& address = shared_.members.self();
-  check(is_alone ? logs_.found_copy(shard, MemberId(own.id()), address ? address->to_string() : "")
-                 : logs_.add_copy(shard, MemberId(own.id())));
-  if (!stopped_) check(open(shard));
+  stop_unless_ok(start == kFoundGroup ? logs_.found_copy(shard, MemberId(own.id()),
+                                                         address ? address->to_string() : "")
+                                      : logs_.add_copy(shard, MemberId(own.id())));
+  if (!stopped_) stop_unless_ok(open(shard));
   context_.logger.info("copy added", {kv("shard", shard)});
 }
 
 void Copies::erase(ShardId shard) {
   if (logs_.stored(shard)->is_collecting()) return;
   close(shard);
-  check(logs_.erase(shard));
+  stop_unless_ok(logs_.erase(shard));
   context_.logger.info("copy deleted", {kv("shard", shard)});
 }
 
-// The ledger lists no topic that was removed. Nor one from after the backup that it was restored from.
-void Copies::settle_topic(ShardId shard) {
-  Held& held = held_.at(shard);
-  if (held.catch_up->is_outdated()) return erase(shard);
-  if (shared_.members.places().contains(shard)) {
-    held.placed_in = shared_.link.generation_seen();
-    return settle_standing(shard, shared_.members.place_of(shard));
-  }
-  const bool is_of_generation =
-      held.copy->group().self().value() >= copy_ids_of(shared_.link.generation_seen());
-  if (is_of_generation || held.placed_in == shared_.link.generation_seen()) return erase(shard);
-  if (!std::exchange(held.is_orphan, true))
-    context_.logger.warn("the restored ledger does not know this topic, whose copy is kept",
-                         {kv("shard", shard), kv("hint", "see docs/runbooks/restore.md")});
+void Copies::begin_growing(ShardId shard) {
+  if (logs_.role(shard).begin_growing().stop_appending)
+    shared_.own_shard.stop_appending("this manager's shard gets copies");
 }
 
 void Copies::join_other_voters(ShardId shard) {
-  if (growing_.insert(shard).second) events_.on_growing(shard);
-  check(start());
+  begin_growing(shard);
+  stop_unless_ok(start());
   if (!stopped_) grow(shard, /*doubtful=*/true);
 }
 
-// Whoever waits for the log gets a turn first.
+// The first call only stops the appends, so that the callbacks of earlier ones run before the log closes.
 void Copies::grow(ShardId shard, bool doubtful) {
-  const bool begins = growing_.insert(shard).second;
-  if (begins) events_.on_growing(shard);
+  const bool begins = logs_.role(shard).state() != ShardRole::State::kGrowing;
+  begin_growing(shard);
   if (begins || !logs_.stored(shard)->may_become_copy()) {
     if (std::exchange(grows_again_, true)) return;
     context_.call_after(kGrowAgain, [this] {
       grows_again_ = false;
-      review();
+      reconcile();
     });
     return;
   }
   const std::optional<Address>& address = shared_.members.self();
-  check(logs_.make_copy(shard, address ? address->to_string() : "", doubtful));
-  if (!stopped_) check(open(shard));
-  growing_.erase(shard);
+  stop_unless_ok(logs_.make_copy(shard, address ? address->to_string() : "", doubtful));
+  if (!stopped_) stop_unless_ok(open(shard));
   context_.logger.info("shard has copies", {kv("shard", shard)});
   events_.on_grown();
 }
 
-// A sole voter leads only when the ledger knows of no other, or has chosen it to go on alone.
-void Copies::settle_standing(ShardId shard, const v1::ShardPlace& place) {
+void Copies::check_against_ledger(ShardId shard) {
+  if (held_.at(shard).catch_up->is_outdated()) return erase(shard);
+  const ShardPolicy::Listing listing = policy_of(shard).check_listing();
+  if (listing == ShardPolicy::Listing::kRemoved) erase(shard);
+  if (listing != ShardPolicy::Listing::kListed) return;
+
+  const v1::ShardPlace& place = shared_.members.place_of(shard);
   RaftGroup& group = held_.at(shard).copy->group();
   const bool recovers = place.recovers_from() == group.self().value();
   const bool is_alone = group.is_sole_voter() && group.configuration().members.size() == 1;
-  if (recovers && !is_alone) {
-    context_.logger.warn("recovering shard", {kv("shard", shard)});
-    const Generation next =
-        std::max(Generation(place.recovery()), group.configuration().generation().next());
-    // The ledger voids tasks beyond the end. It knows of no event, so those must go.
-    const Lsn kept =
-        is_topic_shard(shard) ? held_.at(shard).copy->last_below(Offset(place.end())) : Lsn();
-    close(shard);
-    return check(open(shard, next, kept));
-  }
+  if (recovers && !is_alone) return recover_alone(place);
   if (!group.waits()) return;
+
+  // This copy takes itself for the sole voter, but its directory may be an old one. So it leads only
+  // if the ledger knows of no other voter. A restored ledger may also miss a leader that the copy hears.
   const bool is_listed =
       std::ranges::count(place.copy(), group.self().value(), &v1::PlacedCopy::id) > 0;
-  // A restored ledger may not know of the leader that this copy follows.
-  const bool is_unrivalled = !has_rivals(place) && !group.leader();
-  const bool may_lead = recovers || (is_unrivalled && (is_listed || !place.settled()));
-  may_lead ? group.stop_waiting() : group.doubt_configuration();
+  const bool has_left = !is_listed && place.settled();
+  const bool others_vote = voters_of(place) > 1 || group.leader();
+  if (recovers || (!others_vote && !has_left)) return group.stop_waiting();
+  group.doubt_configuration();
+}
+
+// Opens the group again in a new generation, without the others (copies.md, "Recovering").
+void Copies::recover_alone(const v1::ShardPlace& place) {
+  const ShardId shard(place.shard());
+  context_.logger.warn("recovering shard", {kv("shard", shard)});
+  const Generation own = held_.at(shard).copy->group().configuration().generation();
+  const Lsn kept = policy_of(shard).last_to_recover(place);
+  close(shard);
+  stop_unless_ok(open(shard, std::max(Generation(place.recovery()), own.next()), kept));
 }
 
 // The center's address of a manager comes first. That of the configuration serves while the center is away.
@@ -297,16 +277,14 @@ void Copies::choose_peers() {
 }
 
 void Copies::channel_closed() {
-  for (auto& [shard, held] : held_) held.lead->channel_closed();
+  for (auto& [shard, held] : held_) held.lead->forget_acceptance();
 }
 
-// ---- telling ----
+// ---- state ----
 
-bool Copies::may_append(ShardId shard, bool awaits_copies) const {
-  if (!logs_.stored(shard)->is_copy()) return !awaits_copies && !growing_.contains(shard);
+ShardRole::Facts Copies::facts_of(ShardId shard) const {
   const auto held = held_.find(shard);
-  return held != held_.end() && held->second.lead->appends() &&
-         (!awaits_copies || held->second.lead->had_all_voters());
+  return held == held_.end() ? ShardRole::Facts() : held->second.lead->facts();
 }
 
 std::string Copies::voters_without_room(ShardId shard) const {
@@ -329,12 +307,12 @@ void Copies::fill(v1::ChannelBeat& beat) const {
     copy.set_committed(held.copy->log().next_offset().value());
     copy.set_end(held.copy->tail_end().value());
     copy.set_stopping(stopping_);
-    copy.set_refused(held.lead->is_refused());
+    copy.set_refused(held.lead->role().is_refused());
     if (!group.leads()) continue;
     for (const Member& member : group.configuration().members) {
       v1::CopyProgress& told = *copy.add_progress();
       told.set_id(member.id.value());
-      told.set_state(to_wire(group.leadership().state_of(member.id)));
+      told.set_state(state_to_wire(group.leadership().state_of(member.id)));
       told.set_lag(group.committed().value() -
                    std::min(group.leadership().match_of(member.id), group.committed()).value());
     }
@@ -346,15 +324,15 @@ void Copies::fill(v1::ChannelBeat& beat) const {
 void Copies::drain() {
   shared_.draining = true;
   for (auto& [shard, held] : held_) held.handed_over |= held.copy->group().leads();
-  review();
+  reconcile();
 }
 
-// The transferee may need this copy's vote.
+// A copy that has led stays until it hears the next leader, which may need its vote.
 bool Copies::is_drained() const {
   return std::ranges::all_of(held_, [](const auto& entry) {
     const Held& held = entry.second;
     const RaftGroup& group = held.copy->group();
-    return group.leads() ? !held.lead->transferee() : !held.handed_over || group.leader();
+    return group.leads() ? !held.lead->successor() : !held.handed_over || group.leader();
   });
 }
 
@@ -384,8 +362,11 @@ Status Copies::on_frame(ConnectionId id, const v1::Hello& hello, const Frame& fr
   BATON_RETURN_IF_ERROR(check_items("key", request.key_size(), kBatchItemsMax));
   const Reply<v1::CopyPart> reply(outbox_, id, frame.request_id);
   const auto held = held_.find(ShardId(request.shard()));
-  held != held_.end() ? held->second.catch_up->serve(request, reply)
-                      : reply.fail({ErrorCode::kUnavailable, "this manager has no such copy"});
+  if (held == held_.end()) {
+    reply.fail({ErrorCode::kUnavailable, "this manager has no such copy"});
+  } else {
+    held->second.catch_up->serve(request, reply);
+  }
   return {};
 }
 

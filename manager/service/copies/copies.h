@@ -7,13 +7,12 @@
 #include <functional>
 #include <map>
 #include <memory>
-#include <set>
 #include <string>
 
 #include "common/raft/raft_mesh.h"
 #include "manager/service/copies/catch_up.h"
 #include "manager/service/copies/copy_links.h"
-#include "manager/service/copies/shard_lead.h"
+#include "manager/service/copies/topic_policy.h"
 #include "manager/service/manager_options.h"
 #include "manager/service/shard_logs.h"
 
@@ -22,14 +21,9 @@ namespace baton::manager {
 class Copies {
  public:
   struct Events {
-    // A log is about to become a copy, and nothing must be appended to it or reported from it.
-    std::function<void(ShardId)> on_growing;
-    Closure on_grown;
+    Closure on_grown;                              // A shard with one copy has become a Raft group.
     std::function<void(const Status&)> on_failed;  // The process must exit with this error.
-    // For the copies of topics: see HeldTopics.
-    std::function<void(ShardCopy&, ShardLead&)> on_topic_opened;
-    std::function<void(ShardId)> on_topic_changed;
-    std::function<void(ShardId)> on_topic_closed;
+    TopicPolicy::Events topics;
   };
 
   // The referenced objects must outlive this one.
@@ -38,15 +32,16 @@ class Copies {
 
   // Opens the copies that the directory has. Does nothing twice, or before the cluster is known.
   Status start();
-  // Call it a few times a second, and when the members or the registration have changed.
-  void review();
+  // Makes the copies match the ledger. Call it a few times a second, and when the members or the
+  // registration have changed.
+  void reconcile();
   void channel_closed();
   // Makes a shard of this store a doubtful copy, because others vote. It may have to be repeated.
   void join_other_voters(ShardId shard);
   void set_has_room(bool room) { has_room_ = room; }
 
-  // Returns true if that shard of this manager may be appended to, as far as copies are concerned.
-  [[nodiscard]] bool may_append(ShardId shard, bool awaits_copies) const;
+  // Returns what the shard's role needs to know.
+  [[nodiscard]] ShardRole::Facts facts_of(ShardId shard) const;
   // Returns the names of that shard's voters whose disks are low, if the others are no majority.
   [[nodiscard]] std::string voters_without_room(ShardId shard) const;
   // Returns false for a while after this manager's disk has held up its shard.
@@ -72,21 +67,20 @@ class Copies {
     std::unique_ptr<CatchUp> catch_up;
     bool doubtful = false;     // as last logged
     bool handed_over = false;  // It led when the drain began.
-    Generation placed_in{};    // of a topic: when the ledger last listed it
-    bool is_orphan = false;    // as last logged
   };
 
   Status open(ShardId shard, Generation restored = {}, Lsn restored_to = {});
   void close(ShardId shard);
-  void follow(const v1::ShardPlace& place);
+  void follow_place(const v1::ShardPlace& place);
   void add(const v1::ShardPlace& place, const v1::PlacedCopy& own);
   void erase(ShardId shard);
-  void settle_topic(ShardId shard);
+  void begin_growing(ShardId shard);
   void grow(ShardId shard, bool doubtful);
-  void settle_standing(ShardId shard, const v1::ShardPlace& place);
+  void check_against_ledger(ShardId shard);
+  void recover_alone(const v1::ShardPlace& place);
   void choose_peers();
-  CreatedSender& sender_of(ShardId shard);
-  void check(const Status& status);
+  ShardPolicy& policy_of(ShardId shard);
+  void stop_unless_ok(const Status& status);
 
   LeadContext shared_;
   ServiceContext& context_ = shared_.context;
@@ -99,14 +93,13 @@ class Copies {
   bool has_room_ = true;
   bool stopping_ = false;
   bool stopped_ = false;
-  bool grows_again_ = false;
+  bool grows_again_ = false;  // A timer will try again to make a growing shard a group.
   MonoTime may_lead_from_{};
   std::unique_ptr<RaftMesh> mesh_;
   std::unique_ptr<CopyLinks> links_;
   RaftMesh::Addresses peers_;
-  std::set<ShardId> growing_;
-  // They are kept, because the link may still have a callback of theirs.
-  std::map<ShardId, std::unique_ptr<CreatedSender>> senders_;
+  // They outlive their copies, because the link to the center may still have a callback of theirs.
+  std::map<ShardId, std::unique_ptr<ShardPolicy>> policies_;
   std::map<ShardId, Held> held_;
 };
 

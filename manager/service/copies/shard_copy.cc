@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "common/base/check.h"
-#include "common/base/generations.h"
 #include "common/storage/log/batch_log_meta.h"
 #include "manager/storage/records/record_codec.h"
 
@@ -36,20 +35,10 @@ Status cut_damaged_tail(ShardLogs& logs, const PayloadLog& log, const Status& da
 }  // namespace
 
 Result<std::unique_ptr<ShardCopy>> ShardCopy::open(ShardLogs& logs, PayloadLog& log,
-                                                   const Options& options, Events events) {
+                                                   RaftGroup::Options group, Events events) {
   const NodeContext& context = logs.context();
-  RaftGroup::Options group{.mesh = options.mesh,
-                           .trust_tail = options.trust_tail,
-                           .waits = true,
-                           .restored = options.restored,
-                           .restored_to = options.restored_to,
-                           .directory = logs.identity().store};
-  // Without events it has the topic's bounds, by which retention frees the disk.
-  group.frees_room = [shard = log.shard()](const BatchPtr& stored) {
-    if (!is_topic_shard(shard)) return false;
-    const auto batch = TaskBatch::decode(shard, stored);
-    return batch.ok() && batch.value()->first() == batch.value()->end();
-  };
+  group.waits = true;
+  group.directory = logs.identity().store;
   group.store.name = logs.identity().name;
   group.store.snapshot = log.base().last;
   group.store.snapshot_chain = log.base().chain;
@@ -107,7 +96,8 @@ Lsn ShardCopy::last_below(Offset end) const {
 
 void ShardCopy::on_group_change() {
   if (failed_) return;
-  // This comes first, because another leader's batch may have taken the place of one that is awaited.
+  // This must come before anything is applied. Another leader's batch may have replaced one that is
+  // awaited, whose waiter would then be told that it is durable.
   if (led_term_ && (!group_->leads() || group_->term() != led_term_)) end_lead();
   log_.set_has_other_voters(!group_->is_sole_voter());
   const Lsn usable = group_->usable();
@@ -132,7 +122,8 @@ Status ShardCopy::apply(const BatchPtr& batch) {
   if (!header.end_mark && header.lsn != told_end_) return {};
   KvBatch changes;
   log_.close_stretch_at(*batch, changes);
-  // Only a transfer tells where a stretch without a mark ends. A barrier ends the first with one.
+  // Stretches from before the shard had copies have no end marks, and the last of them is ended by a
+  // barrier. Raft must not send those, because only a transfer tells a follower where they end.
   const bool cut_all = !header.end_mark || header.kind == BatchKind::kBarrier;
   ++recording_;
   group_->compact(header.lsn, batch->crc, cut_all, std::move(changes),
@@ -147,14 +138,15 @@ Status ShardCopy::apply(const BatchPtr& batch) {
 
 // ---- leading ----
 
-// A sole voter commits without a barrier, but the ledger and a change of the configuration need one.
+// Called until the lead has begun. The ledger and a change of the configuration both need a committed
+// entry of this term, so this adds an empty one unless Raft has.
 void ShardCopy::begin_lead() {
   const RaftStore& store = group_->store();
   const Term term = group_->term();
-  if (std::exchange(barrier_term_, term) != term &&
-      (store.last().term != term || group_->is_sole_voter())) {
-    marked_ = group_->append(BatchKind::kBarrier, {}, 1, group_->is_sole_voter());
-  }
+  const bool is_sole = group_->is_sole_voter();
+  if (barrier_term_ != term && (store.last().term != term || is_sole))
+    marked_ = group_->append(BatchKind::kBarrier, {}, 1, /*end_mark=*/is_sole);
+  barrier_term_ = term;
   if (!is_idle()) return;
   led_term_ = term;
   next_offset_ = log_.next_offset();
@@ -175,6 +167,8 @@ bool ShardCopy::is_stalled() const {
   return !is_idle() && loop_.now() - progress_at_ >= kStalledAfter;
 }
 
+// Returns the index that the newest gathered batch will get. So no other entry may be appended before
+// all gathered ones are proposed.
 Lsn ShardCopy::gathering() const {
   return Lsn(group_->store().last().index.value() + gathered_.size());
 }
@@ -253,6 +247,7 @@ void ShardCopy::close_stretch() {
   if (!group_->takes_entries() || marked_ > log_.durable_lsn()) return;
   if (is_idle()) progress_at_ = loop_.now();
   propose(/*all=*/true);
+  BATON_CHECK(gathered_.empty());
   mark(group_->append(BatchKind::kBarrier, {}, 1, /*end_mark=*/true));
 }
 
@@ -269,6 +264,7 @@ void ShardCopy::change_configuration(Configuration next) {
 // ---- catching up ----
 
 Status ShardCopy::take_batches(std::span<const std::string_view> batches, Lsn last) {
+  BATON_CHECK(is_settled() && !batches.empty());
   // A stretch that was collected before the shard had copies may have come without its last CRC.
   const PayloadLog::Base base = log_.base();
   if (base.last && base.chain == 0 && base.last == group_->store().last().index) {
@@ -284,6 +280,7 @@ Status ShardCopy::take_batches(std::span<const std::string_view> batches, Lsn la
 }
 
 Status ShardCopy::take_collected(StretchRecord record, const Configuration& configuration) {
+  BATON_CHECK(is_settled());
   const LogPosition end{record.term, record.last};
   told_end_ = record.last;
   if (group_->commit_through(end)) return {};

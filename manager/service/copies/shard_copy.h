@@ -23,21 +23,16 @@ namespace baton::manager {
 
 class ShardCopy final : public LogWriter {
  public:
-  struct Options {
-    RaftMesh* mesh = nullptr;
-    bool trust_tail = false;
-    Generation restored{};  // see RaftGroup
-    Lsn restored_to{};
-  };
   struct Events {
     Closure on_change;  // Often, and never inside a call.
     std::function<void(const Status&)> on_failed;
   };
 
+  // Fills in the options of `group` that follow from the log.
   // A sole voter waits, since its directory may be an old one. Blocks. The referenced objects must
   // outlive the copy. REQUIRES: the log is a copy, and has no other ShardCopy.
   static Result<std::unique_ptr<ShardCopy>> open(ShardLogs& logs, PayloadLog& log,
-                                                 const Options& options, Events events);
+                                                 RaftGroup::Options group, Events events);
 
   [[nodiscard]] RaftGroup& group() const { return *group_; }
   [[nodiscard]] PayloadLog& log() const { return log_; }
@@ -92,7 +87,7 @@ class ShardCopy final : public LogWriter {
 
   struct ReadRequest {
     std::uint64_t number = 0;
-    Lsn appended;
+    Lsn appended;  // The answer also waits for the entries up to this one.
     std::function<void(Status)> done;
   };
 
@@ -114,17 +109,17 @@ class ShardCopy final : public LogWriter {
   const Events events_;
   std::unique_ptr<RaftGroup> group_;
   bool failed_ = false;
-  Lsn told_end_;  // of a stretch from before the shard had copies, which has no end mark
-  int recording_ = 0;
+  Lsn told_end_;       // of a stretch from before the shard had copies, which has no end mark
+  int recording_ = 0;  // the number of stretch records that are being written
 
-  Term barrier_term_;
+  Term barrier_term_;  // the last term for which begin_lead() has seen to an entry
   Term led_term_;
-  Offset next_offset_;
+  Offset next_offset_;             // counts what is gathered or not committed yet
   std::deque<Gathered> gathered_;  // not proposed yet
   bool proposal_posted_ = false;
-  std::uint64_t since_mark_ = 0;  // bytes
-  Lsn marked_;
-  MonoTime progress_at_{};
+  std::uint64_t since_mark_ = 0;  // bytes proposed since the last end mark
+  Lsn marked_;                    // the entry with that mark
+  MonoTime progress_at_{};        // when an entry was last applied, or the wait for one began
   std::multimap<Lsn, std::function<void(Status)>> waiters_;
   std::deque<ReadRequest> read_requests_;
   JobGate gate_;  // must be last, so that it closes before other members are destroyed

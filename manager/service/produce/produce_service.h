@@ -55,7 +55,7 @@ class ProduceService {
     std::function<ConsumerLoad()> consumer_load = [] { return ConsumerLoad(); };
   };
 
-  // For `may_append`, see Registrar.
+  // For `may_append`, see ShardRole.
   ProduceService(ServiceContext& context, CreatedSender& sender, QueueRules& rules,
                  PendingCopies::Fetch fetch_original, DiskWatch& disk,
                  std::function<bool()> may_append, Options options);

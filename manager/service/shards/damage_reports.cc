@@ -42,8 +42,9 @@ void DamageReports::gather() {
 std::optional<Epoch> DamageReports::epoch_of(ShardId shard) {
   const PayloadLog* log = logs_.stored(shard);
   if (log == nullptr) return {};
-  if (!log->is_copy()) return log == logs_.active() ? log->epoch() : sealed_.epoch_of(shard);
-  return log->standing().epoch ? std::optional(log->standing().epoch) : std::nullopt;
+  const ShardRole& role = logs_.role(shard);
+  if (!role.is_replicated()) return log == logs_.active() ? log->epoch() : sealed_.epoch_of(shard);
+  return role.is_accepted() ? std::optional(Epoch(role.term().value())) : std::nullopt;
 }
 
 void DamageReports::send(ShardId shard, Epoch epoch) {

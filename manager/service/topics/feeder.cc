@@ -36,11 +36,11 @@ void add_lag(Offset first, Offset end, v1::SubscriptionInfo& info) {
   info.set_lag(end.value() - std::min(end.value(), from));
 }
 
-Feeder::Feeder(const TopicContext& shared, ShardCopy& copy, ShardLead& lead, TopicReader& reader,
-               const Topic& topic, const std::string& queue)
+Feeder::Feeder(const TopicContext& shared, ShardCopy& copy, TopicPolicy& policy,
+               TopicReader& reader, const Topic& topic, const std::string& queue)
     : shared_(shared),
       copy_(copy),
-      lead_(lead),
+      policy_(policy),
       reader_(reader),
       topic_(topic.name),
       queue_(queue),
@@ -64,7 +64,7 @@ bool Feeder::describe(v1::SubscriptionInfo& info) const {
 
 void Feeder::go_on() {
   if (busy_ || timer_ != 0 || !wish_.filter || !shared_.follows_ledger() ||
-      !lead_.check_serves().ok())
+      !policy_.check_serves().ok())
     return;
   if (!in_step_) return in_flight_ == 0 ? ask() : void();
   if (const Offset first = bounds_of(copy_.log()).first; wish_.from < first)
@@ -124,7 +124,7 @@ void Feeder::ask() {
 // Verdicts and answers come in the ledger's order, so `unfinished` lacks just the tasks in flight.
 void Feeder::on_position(const v1::ItemPosition& told) {
   if (Offset(told.position()) > copy_.log().next_offset()) {
-    lead_.suspect_went_back(Offset(told.position()));
+    policy_.suspect_went_back(Offset(told.position()));
     return pause({ErrorCode::kDataLoss, "its position lies beyond the end of the topic"});
   }
   if (!in_step_ && in_flight_ == 0) {

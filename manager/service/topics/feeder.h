@@ -11,7 +11,7 @@
 
 #include "proto/topics.pb.h"
 
-#include "manager/service/copies/shard_lead.h"
+#include "manager/service/copies/topic_policy.h"
 #include "manager/service/topics/topic_catalog.h"
 #include "manager/service/topics/topic_reader.h"
 
@@ -23,7 +23,7 @@ void add_lag(Offset first, Offset end, v1::SubscriptionInfo& info);
 class Feeder {
  public:
   // The first four must outlive this object.
-  Feeder(const TopicContext& shared, ShardCopy& copy, ShardLead& lead, TopicReader& reader,
+  Feeder(const TopicContext& shared, ShardCopy& copy, TopicPolicy& policy, TopicReader& reader,
          const Topic& topic, const std::string& queue);
   ~Feeder() { shared_.context.loop.cancel(timer_); }
 
@@ -44,7 +44,7 @@ class Feeder {
 
   const TopicContext& shared_;
   ShardCopy& copy_;
-  ShardLead& lead_;
+  TopicPolicy& policy_;
   TopicReader& reader_;
   const std::string topic_;
   const std::string queue_;

@@ -4,14 +4,14 @@
 
 namespace baton::manager {
 
-HeldTopics::Held::Held(const TopicContext& shared, ShardCopy& shard_copy, ShardLead& shard_lead)
+HeldTopics::Held::Held(const TopicContext& shared, ShardCopy& shard_copy, TopicPolicy& its_policy)
     : copy(shard_copy),
-      lead(shard_lead),
+      policy(its_policy),
       index(shared.logs.context().worker, shared.logs.store(), copy.shard()),
       upkeep(shared, copy.log(), index) {}
 
-void HeldTopics::opened(ShardCopy& copy, ShardLead& lead) {
-  held_.try_emplace(copy.shard(), shared_, copy, lead);
+void HeldTopics::opened(ShardCopy& copy, TopicPolicy& policy) {
+  held_.try_emplace(copy.shard(), shared_, copy, policy);
 }
 
 void HeldTopics::closed(ShardId shard) {
@@ -25,10 +25,11 @@ const Topic* HeldTopics::topic_of(ShardId shard) const {
 }
 
 void HeldTopics::follow_term(Held& held) {
-  if (held.leads && held.leads->term() != held.lead.term())
+  if (held.leads && held.leads->term() != held.policy.term())
     std::exchange(held.leads, nullptr)->end();
-  if (held.leads || !held.lead.term()) return;
-  held.leads = std::make_unique<TopicLead>(shared_, held.copy, held.lead, held.index, held.upkeep);
+  if (held.leads || !held.policy.term()) return;
+  held.leads =
+      std::make_unique<TopicLead>(shared_, held.copy, held.policy, held.index, held.upkeep);
 }
 
 void HeldTopics::on_change(ShardId shard) {
@@ -54,7 +55,7 @@ void HeldTopics::review() {
   for (auto& [shard, held] : held_) {
     const Topic* topic = topic_of(shard);
     // After a restore, the id may have gone to another topic.
-    if (topic != nullptr && !held.lead.is_placed()) topic = nullptr;
+    if (topic != nullptr && !held.policy.is_placed()) topic = nullptr;
     if (topic != nullptr && topic->settings.compact()) held.upkeep.set_compact();
     follow_term(held);
     held.upkeep.go_on();

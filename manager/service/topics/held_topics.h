@@ -17,8 +17,8 @@ class HeldTopics {
  public:
   explicit HeldTopics(TopicContext shared) : shared_(std::move(shared)) {}
 
-  // The copy and its lead must last until closed().
-  void opened(ShardCopy& copy, ShardLead& lead);
+  // The copy and its policy must last until closed().
+  void opened(ShardCopy& copy, TopicPolicy& policy);
   void closed(ShardId shard);
   void on_change(ShardId shard);
   void on_catalog(const CatalogEntries& entries);
@@ -36,10 +36,10 @@ class HeldTopics {
 
  private:
   struct Held {
-    Held(const TopicContext& shared, ShardCopy& shard_copy, ShardLead& shard_lead);
+    Held(const TopicContext& shared, ShardCopy& shard_copy, TopicPolicy& its_policy);
 
     ShardCopy& copy;
-    ShardLead& lead;
+    TopicPolicy& policy;
     EntityIndex index;
     TopicUpkeep upkeep;
     std::unique_ptr<TopicLead> leads;

@@ -11,17 +11,17 @@ constexpr std::size_t kOpenOfTopicMax = 65'536;
 
 }  // namespace
 
-TopicLead::TopicLead(const TopicContext& shared, ShardCopy& copy, ShardLead& lead,
+TopicLead::TopicLead(const TopicContext& shared, ShardCopy& copy, TopicPolicy& policy,
                      EntityIndex& index, TopicUpkeep& upkeep)
     : shared_(shared),
       copy_(copy),
-      lead_(lead),
+      policy_(policy),
       upkeep_(upkeep),
       entities_(copy.log(), index, upkeep) {}
 
 void TopicLead::serve(const TopicCallPtr& call, TopicDone done) {
   const v1::TopicRequest& request = call->request;
-  if (const Status serves = lead_.check_serves(); !serves.ok()) return done(serves);
+  if (const Status serves = policy_.check_serves(); !serves.ok()) return done(serves);
   if (open_.size() >= kOpenOfTopicMax)
     return done(Status(ErrorCode::kRetryLater, "too many requests wait at this topic"));
   if (request.route().compact() && !std::exchange(compact_, true)) {
@@ -59,9 +59,9 @@ void TopicLead::review(const Topic* topic) {
   reader_.set_safe_age(
       Millis(topic->settings.keep_bytes() > 0 ? 0 : topic->settings.keep_age_ms()));
   for (const auto& [queue, subscription] : topic->subscriptions)
-    feeders_.try_emplace(queue, shared_, copy_, lead_, reader_, *topic, queue)
+    feeders_.try_emplace(queue, shared_, copy_, policy_, reader_, *topic, queue)
         .first->second.go_on();
-  if (shared_.follows_ledger() && lead_.check_serves().ok()) retention_.go_on(topic->settings);
+  if (shared_.follows_ledger() && policy_.check_serves().ok()) retention_.go_on(topic->settings);
 }
 
 void TopicLead::channel_closed() {
@@ -87,7 +87,7 @@ void TopicLead::describe(v1::TopicInfo& info, bool subscriptions) const {
                         store.table_bytes(entity_key(shard, {}), entity_key(next, {}));
   for (const StretchRecord& stretch : log.stretches().all()) bytes += stretch.bytes;
   info.set_leader(shared_.logs.identity().name);
-  info.set_sealed(lead_.is_sealed());
+  info.set_sealed(policy_.is_sealed());
   info.set_first(bounds_of(log).first.value());
   info.set_end(log.next_offset().value());
   info.set_bytes(bytes);

@@ -18,7 +18,7 @@ namespace baton::manager {
 class TopicLead {
  public:
   // The referenced objects must outlive this one.
-  TopicLead(const TopicContext& shared, ShardCopy& copy, ShardLead& lead, EntityIndex& index,
+  TopicLead(const TopicContext& shared, ShardCopy& copy, TopicPolicy& policy, EntityIndex& index,
             TopicUpkeep& upkeep);
 
   [[nodiscard]] Term term() const { return term_; }
@@ -42,13 +42,13 @@ class TopicLead {
 
   const TopicContext& shared_;
   ShardCopy& copy_;
-  ShardLead& lead_;
+  TopicPolicy& policy_;
   TopicUpkeep& upkeep_;
-  const Term term_ = lead_.term();
+  const Term term_ = policy_.term();
   Offset end_ = copy_.log().next_offset();  // as readers and feeders last heard
   bool compact_ = false;
   Entities entities_;
-  TopicWriter writer_{shared_, copy_, lead_, entities_};
+  TopicWriter writer_{shared_, copy_, policy_, entities_};
   TopicReader reader_{shared_, copy_, entities_};
   Retention retention_{shared_, copy_, upkeep_};
   std::map<std::string, Feeder> feeders_;  // by queue

@@ -48,9 +48,9 @@ void add_outcome(v1::TopicAnswer& answer, std::size_t count, const Status& statu
 
 }  // namespace
 
-TopicWriter::TopicWriter(const TopicContext& shared, ShardCopy& copy, const ShardLead& lead,
+TopicWriter::TopicWriter(const TopicContext& shared, ShardCopy& copy, const TopicPolicy& policy,
                          Entities& entities)
-    : shared_(shared), copy_(copy), lead_(lead), entities_(entities) {
+    : shared_(shared), copy_(copy), policy_(policy), entities_(entities) {
   opened_ = copy.log().recent_runs([this](const StoredRun& run) {
     publishers_.record(run.attributes.producer, run.attributes.seq, run.first, run.content_hash);
   });
@@ -58,7 +58,7 @@ TopicWriter::TopicWriter(const TopicContext& shared, ShardCopy& copy, const Shar
 
 Status TopicWriter::admit(const TopicCall& call) const {
   BATON_RETURN_IF_ERROR(opened_);
-  BATON_RETURN_IF_ERROR(lead_.check_appends());
+  BATON_RETURN_IF_ERROR(policy_.check_appends());
   if (copy_.is_stalled())
     return {ErrorCode::kUnavailable, "the copies of the topic do not keep up"};
   return call.request.route().compact() ? entities_.check() : Status();
@@ -74,7 +74,8 @@ void TopicWriter::publish(const TopicCallPtr& call, const TopicDone& done) {
   Status admitted = admit(*call);
   if (admitted.ok() && open_bytes_ >= kOpenBytesMax)
     admitted = {ErrorCode::kRetryLater, "events arrive faster than the topic's disks take them"};
-  if (admitted.ok()) admitted = shared_.disk.admit_events(bytes, lead_.voters_without_room());
+  if (admitted.ok())
+    admitted = shared_.disk.admit_events(bytes, policy_.lead().voters_without_room());
   if (!admitted.ok()) return done(admitted);
   open_bytes_ += bytes;
   const TopicDone finish = [this, bytes, done, watch = JobGate::Watch(gate_)](TopicReply reply) {

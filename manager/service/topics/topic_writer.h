@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "manager/core/publisher_table.h"
-#include "manager/service/copies/shard_lead.h"
+#include "manager/service/copies/topic_policy.h"
 #include "manager/service/topics/entities.h"
 #include "manager/service/topics/topic_call.h"
 
@@ -19,7 +19,7 @@ namespace baton::manager {
 class TopicWriter {
  public:
   // The referenced objects must outlive this one. Blocks while it reads the newest dedup records.
-  TopicWriter(const TopicContext& shared, ShardCopy& copy, const ShardLead& lead,
+  TopicWriter(const TopicContext& shared, ShardCopy& copy, const TopicPolicy& policy,
               Entities& entities);
 
   void publish(const TopicCallPtr& call, const TopicDone& done);
@@ -43,7 +43,7 @@ class TopicWriter {
 
   const TopicContext& shared_;
   ShardCopy& copy_;
-  const ShardLead& lead_;
+  const TopicPolicy& policy_;
   Entities& entities_;
   PublisherTable publishers_{{}};
   Status opened_;

@@ -49,7 +49,7 @@ class CopiesWorld {
   void await_keeper() {
     const ShardId shard = owner.manager()->logs.active()->shard();
     const auto keeps = [&](const SimDaemon* manager) {
-      return manager != &owner && manager->manager()->logs.stored(shard)->standing().epoch;
+      return manager != &owner && manager->manager()->logs.role(shard).is_accepted();
     };
     until([&] {
       return std::ranges::any_of(managers.all(), keeps) && !owner.manager()->may_append();

@@ -109,7 +109,7 @@ void SimManagers::check_served() {
     const auto leads = [id](const SimDaemon* daemon) {
       const manager::ManagerParts* parts = daemon->paused() ? nullptr : daemon->manager();
       const manager::PayloadLog* log = parts == nullptr ? nullptr : parts->logs.stored(id);
-      return log != nullptr && log->standing().epoch;
+      return log != nullptr && parts->logs.role(id).is_accepted();
     };
     if (shard.view.removed || shard.group.count(&center::Copy::voter) < kCopiesOfShard ||
         std::ranges::any_of(all_, leads))

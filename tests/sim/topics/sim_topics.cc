@@ -52,7 +52,8 @@ void SimTopics::count_leaders() {
   for (SimDaemon* daemon : managers_.all()) {
     if (daemon->manager() == nullptr) continue;
     for (const auto& [shard, log] : daemon->manager()->logs.all()) {
-      if (is_topic_shard(shard) && log->standing().leads) leading[shard].push_back(daemon);
+      if (is_topic_shard(shard) && daemon->manager()->logs.role(shard).leads())
+        leading[shard].push_back(daemon);
     }
   }
   bool has_two = false;

@@ -12,6 +12,7 @@ baton_add_test(NAME manager_core_test KIND unit
     core/result_watch_test.cc
     core/session_relay_channel_test.cc
     core/session_relay_test.cc
+    core/shard_role_test.cc
     core/surplus_pacer_test.cc
     core/task_copy_test.cc
   LIBRARIES baton::manager_core)

@@ -113,7 +113,7 @@ TEST_CASE("a copy takes only the batch that follows its last, and knows no end b
 
   CHECK(target.log().durable_end() == Offset(4));
   CHECK(target.read(Offset(4)).status().code() == ErrorCode::kUnavailable);
-  target.log().set_standing({.knows_end = true});
+  target.log().set_knows_end(true);
   CHECK(target.read(Offset(4)).status().code() == ErrorCode::kNotFound);
 }
 
