@@ -51,20 +51,28 @@ Result<std::unique_ptr<CenterNode>> CenterNode::open(NodeContext context, Center
 
 Address CenterNode::address() const { return channels_->address(); }
 
-CenterState CenterNode::state() const {
+CenterRole CenterNode::role() const {
   static const Ledger kNoLedger;
   const LedgerHost* host = replica_->host();
   const RaftGroup* group = replica_->group();
   const bool serving = channels_->service() != nullptr;
   const bool following = host != nullptr && !group->leads() && group->state() == MemberState::kUp;
+  return {serving, following, group != nullptr ? group->term() : Term(),
+          host != nullptr ? host->ledger() : kNoLedger};
+}
+
+CenterState CenterNode::state() const {
+  const LedgerHost* host = replica_->host();
+  const RaftGroup* group = replica_->group();
+  const auto [serving, following, term, ledger] = role();
   return {serving,
           following,
           group != nullptr && !group->is_sole_voter(),
           replica_->why_no_quorum(),
-          group != nullptr ? group->term() : Term(),
+          term,
           serving && group->leads() ? replica_->keeper().tolerates() : 0,
           !disk_low_.empty(),
-          host != nullptr ? host->ledger() : kNoLedger,
+          ledger,
           serving ? host->since_entry() : Millis(0),
           directory_->store().syncs(),
           times_,

@@ -80,6 +80,14 @@ struct CenterState {
   std::array<std::size_t, 3> shards{};  // By v1::ShardState. Valid only while serving.
 };
 
+// The fields of CenterState that are cheap to read.
+struct CenterRole {
+  bool serving = false;
+  bool following = false;
+  Term term;
+  const Ledger& ledger;
+};
+
 class CenterNode {
  public:
   // Opens the data directory, listens, and starts the replay. Errors are worded for the operator.
@@ -90,6 +98,7 @@ class CenterNode {
   [[nodiscard]] Address address() const;
   [[nodiscard]] CenterMetrics metrics() const;
   [[nodiscard]] CenterState state() const;
+  [[nodiscard]] CenterRole role() const;
   // Hands the lead over, stops accepting, commits and answers the commands in flight, and closes.
   // Calls `done` within 10 s.
   void drain(std::function<void()> done);

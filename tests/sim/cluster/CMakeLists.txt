@@ -47,6 +47,11 @@ baton_test_code(baton_sim_cluster HOT)
 add_executable(baton_sim baton_sim.cc)
 target_link_libraries(baton_sim PRIVATE baton_sim_cluster CLI11::CLI11)
 baton_test_code(baton_sim FLAGS)
+if(NOT BATON_SANITIZE)
+  add_library(baton_sim_free_lists OBJECT free_lists.cc)
+  baton_test_code(baton_sim_free_lists HOT)
+  target_link_libraries(baton_sim PRIVATE baton_sim_free_lists)
+endif()
 
 baton_add_test(NAME cluster_sim_test KIND sim
   SOURCES ../copies/lost_lead_test.cc cluster_sim_test.cc

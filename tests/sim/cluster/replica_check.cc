@@ -58,17 +58,17 @@ void audit(SimWorld& world, const std::string& host, const SimDisk& disk) {
 bool replicas_are_level(const std::vector<SimReplica>& centers) {
   return std::ranges::all_of(centers, [&centers](const SimReplica& replica) {
     if (replica.center == nullptr) return false;
-    const center::CenterState state = replica.center->state();
-    return (state.serving || state.following) &&
-           state.ledger.index() == centers.front().center->state().ledger.index();
+    const center::CenterRole role = replica.center->role();
+    return (role.serving || role.following) &&
+           role.ledger.index() == centers.front().center->role().ledger.index();
   });
 }
 
 void compare_replicas(SimWorld& world, const std::vector<SimReplica>& centers) {
-  const LedgerContents ledger = contents_of(centers.front().center->state().ledger);
+  const LedgerContents ledger = contents_of(centers.front().center->role().ledger);
   std::map<std::string, Segments> archives;
   for (const SimReplica& replica : centers) {
-    const LedgerContents own = contents_of(replica.center->state().ledger);
+    const LedgerContents own = contents_of(replica.center->role().ledger);
     if (own != ledger) {
       const auto section = std::ranges::mismatch(own, ledger).in1;
       world.fail("two ledgers end in different states: " + replica.host +

@@ -31,6 +31,7 @@ SimCenters::SimCenters(SimWorld& world, const BootOptions& options) : world_(wor
     });
   }
   leader_ = all_.front();
+  seen_.resize(size());
 }
 
 CenterSeat SimCenters::seat_of(std::size_t i) const {
@@ -53,8 +54,8 @@ std::vector<SimReplica> SimCenters::replicas() const {
 const center::Ledger* SimCenters::ledger() const {
   for (const SimDaemon* daemon : all_) {
     if (daemon->center() == nullptr) continue;
-    const center::CenterState state = daemon->center()->state();
-    if (state.serving && state.term >= term_) return &state.ledger;
+    const center::CenterRole role = daemon->center()->role();
+    if (role.serving && role.term >= term_) return &role.ledger;
   }
   return nullptr;
 }
@@ -78,9 +79,9 @@ bool SimCenters::damage_tail(SimDaemon& center, Duration back_after) {
 }
 
 void SimCenters::look_after() {
-  for (SimDaemon* daemon : all_) {
-    if (size() > 1 && daemon->center() != nullptr) watch(*daemon);
-    daemon->bury_if_dead();
+  for (std::size_t i = 0; i < size(); i++) {
+    if (size() > 1) watch(*all_[i], seen_[i]);
+    all_[i]->bury_if_dead();
   }
   if (size() > 1) check_stall();
 }
@@ -96,18 +97,22 @@ void SimCenters::check_stall() {
     world_.fail("no center serves for too long");
 }
 
-void SimCenters::watch(SimDaemon& daemon) {
-  const center::CenterState state = daemon.center()->state();
-  if (damaged_ == &daemon && (state.serving || state.following)) damaged_ = nullptr;
-  if (state.serving && state.term >= term_ && !daemon.paused()) served_at_ = world_.scheduler.now();
-  if (state.serving && state.term > term_) {
-    term_ = state.term;
+void SimCenters::watch(SimDaemon& daemon, Seen& seen) {
+  const center::CenterNode* center = daemon.center();
+  if (center == nullptr) return;
+  const center::CenterRole role = center->role();
+  if (damaged_ == &daemon && (role.serving || role.following)) damaged_ = nullptr;
+  if (role.serving && role.term >= term_ && !daemon.paused()) served_at_ = world_.scheduler.now();
+  if (role.serving && role.term > term_) {
+    term_ = role.term;
     if (std::exchange(leader_, &daemon) != &daemon) world_.sometimes.happened("lead moved");
   }
-  const Lsn index = state.ledger.index();
+  const Lsn index = role.ledger.index();
   // The clock tells apart entries that change no task.
   const std::uint64_t hash =
-      state.ledger.state_hash() + static_cast<std::uint64_t>(state.ledger.clock().count());
+      role.ledger.state_hash() + static_cast<std::uint64_t>(role.ledger.clock().count());
+  if (seen.index == index && seen.hash == hash) return;
+  seen = {index, hash};
   if (hashes_.try_emplace(index, hash).first->second != hash && !std::exchange(differed_, true))
     world_.fail("two ledgers differ: " + daemon.host() + " after entry " +
                 std::to_string(index.value()));

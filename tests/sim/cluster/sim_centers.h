@@ -53,14 +53,21 @@ class SimCenters final : public SimGroups {
   void look_after();
 
  private:
+  // A center's ledger when it was last compared with hashes_.
+  struct Seen {
+    Lsn index;
+    std::uint64_t hash = 0;
+  };
+
   [[nodiscard]] CenterSeat seat_of(std::size_t i) const;
   void check_stall();
-  void watch(SimDaemon& daemon);
+  void watch(SimDaemon& daemon, Seen& seen);
 
   SimWorld& world_;
   RaftWatch raft_;
   std::vector<std::unique_ptr<SimDaemon>> daemons_;
   std::vector<SimDaemon*> all_;
+  std::vector<Seen> seen_;  // in the order of all_
   SimDaemon* leader_ = nullptr;
   Term term_;
   SimTime served_at_{0};  // when a center was last seen serving

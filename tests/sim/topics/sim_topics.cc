@@ -41,7 +41,11 @@ void SimTopics::start() {
 void SimTopics::look_after() {
   const bool is_due = world_.scheduler.now() >= look_at_;
   if (finished_ || (!is_due && !operator_.is_changing())) return;
-  if (const center::Ledger* ledger = centers_.ledger()) operator_.watch(*ledger);
+  const center::Ledger* ledger = centers_.ledger();
+  if (ledger != nullptr && (is_due || ledger->index() != watched_index_)) {
+    watched_index_ = ledger->index();
+    operator_.watch(*ledger);
+  }
   if (!is_due) return;
   look_at_ = world_.scheduler.now() + 50ms;
   count_leaders();

@@ -45,6 +45,7 @@ class SimTopics {
   std::vector<std::unique_ptr<SimSubscriber>> subscribers_;
   std::map<ShardId, SimDaemon*> leaders_;
   SimTime look_at_{0};
+  Lsn watched_index_;  // of the ledger that the operator saw last
   bool had_two_leaders_ = false;
   bool finished_ = false;
 };
