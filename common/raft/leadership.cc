@@ -208,13 +208,14 @@ std::uint64_t Leadership::confirmed_read_request() const {
 
 MemberId Leadership::best_transferee(const std::function<bool(const Member&)>& may_lead) const {
   MemberId best;
-  Lsn most;
+  std::pair<bool, Lsn> best_rank;
   for (const auto& [id, follower] : followers_) {
     const Member& member = *configuration().find(id);
-    if (!member.voter || state_of(id) != MemberState::kUp || follower.match <= most) continue;
-    if (may_lead && !may_lead(member)) continue;
+    if (!member.voter || state_of(id) != MemberState::kUp || !follower.match) continue;
+    const std::pair rank(mesh_->is_well(member.name), follower.match);
+    if (rank <= best_rank || (may_lead && !may_lead(member))) continue;
     best = id;
-    most = follower.match;
+    best_rank = rank;
   }
   return best;
 }

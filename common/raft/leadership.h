@@ -39,7 +39,8 @@ class Leadership {
   std::uint64_t request_read_index();
   [[nodiscard]] std::uint64_t confirmed_read_request() const;
 
-  // Returns the other voter that is up and has stored most, if there is one that `may_lead`.
+  // Returns the other voter that is up and has stored most, if there is one that `may_lead`. One
+  // that has been sick within the last minute is the last choice.
   [[nodiscard]] MemberId best_transferee(
       const std::function<bool(const Member&)>& may_lead = {}) const;
   // Leadership transfer (thesis 3.10). The group takes no entries until that voter has them all and

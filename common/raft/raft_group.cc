@@ -20,6 +20,8 @@ constexpr MemberId kDummyVoter{std::numeric_limits<std::uint64_t>::max() - 1};
 Result<std::unique_ptr<RaftGroup>> RaftGroup::open(Loop& loop, Worker& worker, Store& store,
                                                    Random& random, Options options) {
   if (options.trust_tail) options.store.doubtful = false;
+  if (options.mesh != nullptr)
+    options.store.batches.on_synced = std::bind_front(&RaftMesh::on_synced, options.mesh);
   BATON_ASSIGN_OR_RETURN(std::unique_ptr<RaftStore> opened,
                          RaftStore::open(loop, worker, store, random, options.store));
   return std::unique_ptr<RaftGroup>(
@@ -238,6 +240,17 @@ void RaftGroup::change_configuration(const Configuration& next, bool end_mark) {
   apply_core_output();
   leadership_->replicate();
   notify_later();
+}
+
+const Member* RaftGroup::transfer_if_sick(const std::function<bool(const Member&)>& may_lead) {
+  if (!takes_entries() || mesh_ == nullptr) return nullptr;
+  if (mesh_->sickness().empty() || now() < next_sick_transfer_) return nullptr;
+  const MemberId transferee = leadership_->best_transferee(
+      [&](const Member& member) { return mesh_->is_healthier(member.name) && may_lead(member); });
+  if (!transferee) return nullptr;
+  next_sick_transfer_ = now() + DiskHealth::kWellAfter;
+  leadership_->transfer_to(transferee);
+  return configuration().find(transferee);
 }
 
 void RaftGroup::on_appended(MemberId from, const v1::RaftAppended& appended) {

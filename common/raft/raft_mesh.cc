@@ -75,6 +75,49 @@ Duration RaftMesh::dead_after() const {
   return std::max<Duration>(kConnectionDeadAfter, 2 * options_.election_timeout);
 }
 
+// ---- health ----
+
+void RaftMesh::on_synced(Duration took) {
+  std::optional<Duration> others;
+  for (const auto& [name, link] : links_) {
+    if (link.last_sync && link.is_dialled())
+      others = std::min(*link.last_sync, others.value_or(Duration::max()));
+  }
+  const bool was_slow = disk_.is_slow(loop_.now());
+  disk_.on_sync(took, others, loop_.now());
+  if (was_slow || !disk_.is_slow(loop_.now())) return;
+  logger_.warn("disk slow",
+               {kv("sync_ms", took / Millis(1)),
+                kv("hint", "check this machine's disk; see docs/runbooks/slow-cluster.md")});
+}
+
+v1::Health RaftMesh::health() const {
+  v1::Health health;
+  health.set_disk_full(disk_.is_full());
+  health.set_disk_slow(disk_.is_slow(loop_.now()));
+  for (const auto& [name, link] : links_) {
+    if (link.channel && !link.is_dialled()) health.add_cannot_reach(name);
+  }
+  return health;
+}
+
+std::string_view RaftMesh::sickness() const {
+  if (disk_.is_full()) return "disk full";
+  return disk_.is_slow(loop_.now()) ? "disk slow" : "";
+}
+
+bool RaftMesh::is_well(const std::string& name) const {
+  if (name == options_.name) return disk_.is_well(loop_.now());
+  const Link* link = find(name);
+  return link == nullptr || !link->was_sick;
+}
+
+bool RaftMesh::is_healthier(const std::string& name) const {
+  const Link* link = find(name);
+  if (link == nullptr || link->was_sick || !link->last_sync) return false;
+  return disk_.is_full() || DiskHealth::kSlowFactor * *link->last_sync < disk_.last_sync();
+}
+
 // ---- dialling ----
 
 void RaftMesh::set_cluster(ClusterId cluster) {
@@ -237,10 +280,14 @@ void RaftMesh::on_closed(ConnectionId id, const std::string& name) {
 // ---- frames ----
 
 Status RaftMesh::receive(const std::string& name, const Frame& frame, bool from_member) {
-  links_.at(name).heard_at = now();
+  Link& link = links_.at(name);
+  link.heard_at = now();
   if (frame.type != v1::RAFT) return events_.on_frame(name, frame);
   if (!from_member) return {};
   BATON_RETURN_IF_ERROR(parse_metadata(frame.metadata, received_));
+  link.was_sick = received_.was_sick();
+  link.last_sync.reset();
+  if (received_.sync_ms() != 0) link.last_sync = Millis(received_.sync_ms());
   std::vector<std::uint32_t> lengths;
   for (const v1::RaftMessage& message : received_.message())
     lengths.insert(lengths.end(), message.append().length().begin(),
@@ -281,6 +328,10 @@ void RaftMesh::send(const std::string& name, v1::RaftMessage message,
 
 void RaftMesh::flush(Link& link) {
   Pending& requests = link.requests;
+  for (v1::RaftFrame* frame : {&requests.frame, &link.answers.frame}) {
+    frame->set_sync_ms(static_cast<std::uint32_t>(disk_.last_sync() / Millis(1)) + 1);
+    frame->set_was_sick(!disk_.is_well(loop_.now()));
+  }
   if (requests.frame.message_size() > 0 && link.channel) {
     std::vector<std::string_view> payload;
     payload.reserve(requests.batches.size());

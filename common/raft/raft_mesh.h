@@ -23,6 +23,7 @@
 #include "common/base/job_gate.h"
 #include "common/net/channel.h"
 #include "common/net/reply.h"
+#include "common/raft/disk_health.h"
 #include "common/storage/batch_envelope.h"
 
 namespace baton {
@@ -87,6 +88,17 @@ class RaftMesh {
   [[nodiscard]] std::string host_seen_by(const std::string& name) const;
   [[nodiscard]] std::vector<std::string> linked() const;
 
+  // Every frame tells the other daemon how this one's disk is.
+  void set_disk_full(bool full) { disk_.set_full(full, loop_.now()); }
+  void on_synced(Duration took);
+  [[nodiscard]] v1::Health health() const;
+  // Returns "disk full", "disk slow" or "".
+  [[nodiscard]] std::string_view sickness() const;
+  // Returns false if that daemon, which may be this one, has been sick within the last minute.
+  [[nodiscard]] bool is_well(const std::string& name) const;
+  // Returns true if that daemon is known to be well, and not to share this one's sickness.
+  [[nodiscard]] bool is_healthier(const std::string& name) const;
+
   // Both drop the message if there is no link.
   void send(const std::string& name, v1::RaftMessage message,
             std::span<const BatchPtr> batches = {});
@@ -125,6 +137,9 @@ class RaftMesh {
     std::optional<ErrorCode> missed;  // why the last attempt failed
     std::optional<Address> reached_at;
     std::string seen_host;
+    // As its last frame told. A daemon of 0.3.0 tells neither.
+    std::optional<Duration> last_sync;
+    bool was_sick = false;
     Pending requests;
     Pending answers;
 
@@ -155,6 +170,7 @@ class RaftMesh {
   const Events events_;
   const Uuid life_;
   ClusterId cluster_;
+  DiskHealth disk_;
   std::map<std::string, Link> links_;
   std::map<std::uint32_t, Group*> groups_;
   v1::RaftFrame received_;  // kept for its memory

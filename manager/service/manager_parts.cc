@@ -131,7 +131,7 @@ bool ManagerParts::offer_shard() {
 }
 
 void ManagerParts::review_copies() {
-  shard_copies.set_has_room(disk.has_room_for_copies());
+  shard_copies.set_disk(disk.is_low(), disk.has_room_for_copies());
   shard_copies.reconcile();
   held_topics.review();
   const MonoTime now = context.loop.now();
@@ -201,6 +201,8 @@ CenterDuties::Hooks ManagerParts::duties_hooks() {
           .fill_beat =
               [this](v1::ChannelBeat& beat) {
                 shard_copies.fill(beat);
+                if (disk.is_low())
+                  beat.mutable_health()->set_disk_full(true);  // also with one copy
                 if (catalog.follows()) beat.set_catalog_version(catalog.version().value_or(0));
               }};
 }
@@ -216,7 +218,7 @@ LeadContext ManagerParts::lead_context() {
   own.report_from = [this](Offset created_hi) { sender.registered(created_hi); };
   own.stop_appending = [this](const char* why) { stop_appending(why); };
   const auto follows_ledger = [this] { return registrar.registered() && members.is_current(); };
-  return {context, link, members, peers, own, follows_ledger, [this] { return disk.is_low(); }};
+  return {context, link, members, peers, own, follows_ledger};
 }
 
 Copies::Events ManagerParts::copies_events() {

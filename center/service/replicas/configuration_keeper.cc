@@ -104,6 +104,7 @@ void ConfigurationKeeper::step() {
   if (left_ && has_left()) std::exchange(left_, nullptr)();
   if (!left_ && now >= leave_by_ && fellows_.is_stopping(fellows_.options().name)) give_up_lead();
   give_up_lead_if_unreached();
+  give_up_lead_if_sick();
   while (serving_since_ && group_.leads() && !requests_.empty()) {
     Outcome outcome = may_change() ? pursue(requests_.front()) : std::nullopt;
     if (requests_.empty()) return;  // A failed write has stopped the center.
@@ -163,12 +164,13 @@ ConfigurationKeeper::Outcome ConfigurationKeeper::remove(Request& request) {
 ConfigurationKeeper::Outcome ConfigurationKeeper::transfer(const v1::CenterChange& change) {
   const std::string& own = fellows_.options().name;
   if (change.name().empty())
-    return change.from().empty() || change.from() == own ? hand_over(transferee()) : Status();
+    return change.from().empty() || change.from() == own ? hand_over_if_well(transferee())
+                                                         : Status();
   if (change.name() == own) return Status();
   const Member* next = group_.configuration().find(change.name());
   if (next == nullptr || next->id == group_.self()) return no_such_center(change.name());
   if (!next->voter) return Status(ErrorCode::kConflict, next->name + " is a standby, not a voter");
-  if (state_of(*next) == MemberState::kUp) return hand_over(next->id);
+  if (state_of(*next) == MemberState::kUp) return hand_over_if_well(next->id);
   return refuse_for_health({ErrorCode::kConflict, next->name + " is not up"});
 }
 
@@ -177,6 +179,13 @@ ConfigurationKeeper::Outcome ConfigurationKeeper::hand_over(MemberId next) {
   context_.logger.info("handing over", {kv("to", group_.configuration().find(next)->name)});
   group_.leadership().transfer_to(next);
   return std::nullopt;
+}
+
+ConfigurationKeeper::Outcome ConfigurationKeeper::hand_over_if_well(MemberId next) {
+  const Member* member = group_.configuration().find(next);
+  if (member == nullptr || fellows_.mesh().is_well(member->name)) return hand_over(next);
+  return Status(ErrorCode::kConflict, "the disk of " + member->name +
+                                          " is full or slow, or was so within the last minute");
 }
 
 ConfigurationKeeper::Outcome ConfigurationKeeper::refuse_for_health(Status why) const {
@@ -200,6 +209,13 @@ void ConfigurationKeeper::give_up_lead() {
   leave_by_ = context_.loop.now() +
               std::min(kLeavingMax, kTimeoutsToLeave * fellows_.options().election_timeout);
   hand_over(next);
+}
+
+void ConfigurationKeeper::give_up_lead_if_sick() {
+  const auto stays = [this](const Member& member) { return !fellows_.is_stopping(member.name); };
+  if (const Member* next = group_.transfer_if_sick(stays))
+    context_.logger.info("handing over",
+                         {kv("to", next->name), kv("reason", fellows_.mesh().sickness())});
 }
 
 // Answers travel on the asker's connection, so a center whose port is closed can win an election.

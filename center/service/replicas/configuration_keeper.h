@@ -61,12 +61,14 @@ class ConfigurationKeeper final : public Centers {
   [[nodiscard]] MemberId transferee() const;
   void give_up_lead();
   void give_up_lead_if_unreached();
+  void give_up_lead_if_sick();
   [[nodiscard]] bool has_left() const;
   Outcome pursue(Request& request);
   Outcome add(const v1::CenterChange& change);
   Outcome remove(Request& request);
   Outcome transfer(const v1::CenterChange& change);
   Outcome hand_over(MemberId next);
+  Outcome hand_over_if_well(MemberId next);
   [[nodiscard]] Outcome refuse_for_health(Status why) const;
   Outcome propose(const Result<Configuration>& configuration);
 

@@ -84,7 +84,8 @@ void Fellows::report_to(const std::string& name) {
   for (const auto& [peer, address] : options_.peers) report.add_peer(peer);
   report.set_version(kVersion);
   report.set_feature_level_max(level_number(kFeatureLevelNewest));
-  report.set_disk_low(disk_low_);
+  *report.mutable_health() = health();
+  report.set_disk_low(report.health().disk_full());
   report.set_stopping(stopping_);
   if (group_ != nullptr) {
     const Configuration& configuration = group_->committed_configuration();

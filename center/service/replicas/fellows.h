@@ -55,7 +55,8 @@ class Fellows {
   // Cheap enough for every change of the group, and every entry.
   void on_group_change();
   void on_applied(const Ledger& ledger);
-  void set_disk_low(bool low) { disk_low_ = low; }
+  void set_disk_low(bool low) { mesh_.set_disk_full(low); }
+  [[nodiscard]] v1::Health health() const { return mesh_.health(); }
   // Tells the others, who then count this center as down.
   void set_stopping();
   [[nodiscard]] bool is_stopping(const std::string& name) const;
@@ -94,7 +95,6 @@ class Fellows {
   Address listen_;
   MonoTime started_{};
   bool stopped_ = false;
-  bool disk_low_ = false;
   bool stopping_ = false;
   bool review_posted_ = false;
   bool outgrown_ = false;

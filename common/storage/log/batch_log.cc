@@ -220,6 +220,7 @@ void BatchLog::start_commit() {
 void BatchLog::finish_commit(const Commit& commit, Duration took) {
   commit_in_flight_ = false;
   store_.count_sync(took);
+  if (options_.on_synced) options_.on_synced(took);
   pacer_.finished(took);
   if (!commit.outcome.ok()) return stop(commit.outcome);
   if (!failure_.ok()) return;  // the waiters have already received the failure

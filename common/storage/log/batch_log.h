@@ -62,6 +62,7 @@ class BatchLog {
     bool rests = false;
     // Checkpoints are at end marks and at end_segment_at(), whatever the size.
     bool ends_at_marks = false;
+    std::function<void(Duration took)> on_synced{};  // called on the loop after each commit
   };
 
   // Verifies the chain from the last checkpoint to the end, passing each batch to `on_tail` in

@@ -54,6 +54,7 @@ Status Copies::start() {
   mesh_ = std::make_unique<RaftMesh>(
       context_.loop, transport_, context_.logger, outbox_, context_.random.next(),
       RaftMesh::Options{identity.name, election_timeout_, v1::ROLE_COPY}, std::move(hooks));
+  shared_.mesh = mesh_.get();
   mesh_->set_cluster(identity.cluster);
   links_ = std::make_unique<CopyLinks>(context_, transport_, *mesh_);
   for (const auto& [shard, log] : logs_.all()) {
@@ -276,6 +277,11 @@ void Copies::choose_peers() {
   mesh_->set_peers(peers_);
 }
 
+void Copies::set_disk(bool is_low, bool has_room) {
+  has_room_ = has_room;
+  if (mesh_) mesh_->set_disk_full(is_low);
+}
+
 void Copies::channel_closed() {
   for (auto& [shard, held] : held_) held.lead->forget_acceptance();
 }
@@ -295,6 +301,7 @@ std::string Copies::voters_without_room(ShardId shard) const {
 bool Copies::may_lead() const { return !shared_.draining && context_.loop.now() >= may_lead_from_; }
 
 void Copies::fill(v1::ChannelBeat& beat) const {
+  if (mesh_) *beat.mutable_health() = mesh_->health();
   for (const auto& [shard, held] : held_) {
     const RaftGroup& group = held.copy->group();
     v1::CopyBeat& copy = *beat.add_copy();

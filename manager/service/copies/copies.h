@@ -38,7 +38,8 @@ class Copies {
   void channel_closed();
   // Makes a shard of this store a doubtful copy, because others vote. It may have to be repeated.
   void join_other_voters(ShardId shard);
-  void set_has_room(bool room) { has_room_ = room; }
+  // A disk that is low gives up its leads. One without room also takes no entries from others.
+  void set_disk(bool is_low, bool has_room);
 
   // Returns what the shard's role needs to know.
   [[nodiscard]] ShardRole::Facts facts_of(ShardId shard) const;

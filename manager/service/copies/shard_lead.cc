@@ -85,12 +85,8 @@ void ShardLead::reconcile() {
   configuration_seen_ = group.committed_configuration().version;
   copy_.log().set_knows_end(knows_end());
 
-  if (!group.takes_entries()) return;
-  if (const MemberId transferee = choose_transferee()) {
-    transfer_at_ = shared_.context.loop.now() + kTransferAgain;
-    return group.leadership().transfer_to(transferee);
-  }
-  if (!shared_.follows_ledger()) return;
+  if (group.takes_entries()) transfer_if_due();
+  if (!group.takes_entries() || !shared_.follows_ledger()) return;
   const ShardPolicy::Report report = policy_.plan_report(place());
   if (report == ShardPolicy::Report::kNever) return;
   report_lead(report == ShardPolicy::Report::kNow);
@@ -197,6 +193,20 @@ MemberId ShardLead::successor() const {
   return registered ? registered : leadership.best_transferee();
 }
 
+void ShardLead::transfer_if_due() {
+  if (const MemberId transferee = choose_transferee()) {
+    transfer_at_ = shared_.context.loop.now() + kTransferAgain;
+    return copy_.group().leadership().transfer_to(transferee);
+  }
+  const auto is_registered = [this](const Member& member) {
+    return shared_.peers.may_lead(member.name, Duration(0));
+  };
+  if (const Member* next = copy_.group().transfer_if_sick(is_registered)) {
+    shared_.context.logger.info("handing over", {kv("shard", copy_.shard()), kv("to", next->name),
+                                                 kv("reason", shared_.mesh->sickness())});
+  }
+}
+
 // Returns the voter that should lead instead of this one, if there is any (rule 7).
 MemberId ShardLead::choose_transferee() const {
   if (shared_.draining) return copy_.is_idle() ? successor() : MemberId();
@@ -207,16 +217,19 @@ MemberId ShardLead::choose_transferee() const {
     return leadership.best_transferee(
         [&](const Member& member) { return peers.may_lead(member.name, kCenterMissed); });
   }
-  if (!role_.owns() && role_.state() != ShardRole::State::kKeeper && shared_.is_low()) {
-    return leadership.best_transferee([&](const Member& member) {
-      return !peers.is_low(member.name) && peers.may_lead(member.name, Duration(0));
-    });
-  }
   // The owner is the group's founder. It gets an open shard back once the ledger has judged this lead.
   const bool is_judged = accepted_ || role_.is_refused();
   if (place().sealed() || place().closing() || !is_judged) return {};
+  const auto is_well = [this](const Member& member) { return shared_.mesh->is_well(member.name); };
+  const auto is_well_voter = [&](const Member& member) {
+    return member.voter && is_well(member) && leadership.state_of(member.id) != MemberState::kDown;
+  };
+  // A sick owner gets it only if no voter is well. With all disks full, no manager could otherwise
+  // store the results of the tasks whose end frees the disks.
   return leadership.best_transferee([&](const Member& member) {
-    return member.id == kFounder && peers.may_lead(member.name, Duration(0));
+    if (member.id != kFounder || !peers.may_lead(member.name, Duration(0))) return false;
+    return is_well(member) ||
+           std::ranges::none_of(copy_.group().configuration().members, is_well_voter);
   });
 }
 

@@ -34,8 +34,8 @@ struct LeadContext {
   const PeerService& peers;
   OwnShard own_shard;
   std::function<bool()>
-      follows_ledger;            // It is registered on this channel, and `members` is current.
-  std::function<bool()> is_low;  // See DiskWatch.
+      follows_ledger;              // It is registered on this channel, and `members` is current.
+  const RaftMesh* mesh = nullptr;  // set before the first copy is opened
   bool draining = false;
 };
 
@@ -79,6 +79,7 @@ class ShardLead {
   void report_lead(bool even_if_unchanged);
   void on_outcome(const Reported& reported, const Status& status,
                   const v1::ChannelOutcomes& outcomes);
+  void transfer_if_due();
   [[nodiscard]] MemberId choose_transferee() const;
   void move_configuration();
   void collect_last_records();

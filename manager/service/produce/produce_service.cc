@@ -141,6 +141,9 @@ void ProduceService::handle(ProduceRequest& request) {
 ProduceOutcome ProduceService::refusal(const ProduceRequest& request) {
   if (draining_) return {.code = ErrorCode::kUnavailable, .message = "the manager is stopping"};
   if (log_ == nullptr || !may_append_()) {
+    // A full disk makes a manager give up its shard.
+    if (disk_.is_low())
+      return {.code = ErrorCode::kUnavailable, .message = disk_.admit(0).message()};
     return {.code = ErrorCode::kUnavailable,
             .message =
                 "this manager is not registered with the center yet, or does not lead its shard"};
