@@ -11,7 +11,9 @@ namespace {
 
 // Heartbeats and votes share the connection, so appends must be small (replicas.md, rule 7).
 constexpr std::size_t kAppendBytes = std::size_t{256} << 10;
+// This bounds what waits in a follower's memory for its disk.
 constexpr std::size_t kInflightBytesMax = std::size_t{2} << 20;
+constexpr Duration kPauseWithoutRoom = std::chrono::seconds(1);
 constexpr Duration kBehindAfter = std::chrono::seconds(1);
 constexpr Duration kSyncHangsAfter = std::chrono::seconds(1);
 constexpr int kTimeoutsToTransfer = 3;
@@ -80,13 +82,16 @@ void Leadership::replicate() {
 
 void Leadership::replicate(MemberId id, Progress& follower) {
   if (follower.next > store_.last().index || follower.probing || follower.reading) return;
-  if (store_.is_recording() || !mesh_->reaches(configuration().find(id)->name)) return;
+  const std::string& name = configuration().find(id)->name;
+  if (store_.is_recording() || !mesh_->reaches(name) || now() < follower.paused_until) return;
   std::vector<BatchPtr> batches;
   while (follower.next <= store_.last().index && follower.next >= store_.readable_from() &&
          follower.inflight_bytes < kInflightBytesMax) {
+    const std::size_t room = std::min(kAppendBytes, mesh_->ask_for_room(name, store_.log()));
+    if (room == 0) return;
     batches.clear();
-    for (std::size_t bytes = 0; bytes < kAppendBytes; bytes += batches.back()->bytes.size()) {
-      BatchPtr batch = store_.recent(Lsn(follower.next.value() + batches.size()));
+    for (std::size_t bytes = 0; bytes < room; bytes += batches.back()->bytes.size()) {
+      BatchPtr batch = find_entry(follower, Lsn(follower.next.value() + batches.size()));
       if (!batch) break;
       batches.push_back(std::move(batch));
     }
@@ -95,15 +100,20 @@ void Leadership::replicate(MemberId id, Progress& follower) {
   }
 }
 
+// Returns null unless the entry is in memory.
+BatchPtr Leadership::find_entry(const Progress& follower, Lsn index) const {
+  const std::vector<BatchPtr>& loaded = follower.loaded;
+  if (loaded.empty() || index < loaded.front()->lsn() || index > loaded.back()->lsn())
+    return store_.recent(index);
+  return loaded[index.value() - loaded.front()->lsn().value()];
+}
+
 void Leadership::read_from_disk(MemberId id, Progress& follower) {
-  const auto on_read = [this, id, round = follower.round,
-                        watch = JobGate::Watch(gate_)](const std::vector<BatchPtr>& read) {
+  const auto on_read = [this, id, watch = JobGate::Watch(gate_)](std::vector<BatchPtr> read) {
     if (!watch.open() || !followers_.contains(id)) return;
     Progress& waiting = followers_.at(id);
     waiting.reading = false;
-    const bool fits =
-        !read.empty() && read.front()->lsn() == waiting.next && waiting.next >= store_.first();
-    if (fits && round == waiting.round) send_append(id, waiting, read);
+    waiting.loaded = std::move(read);
     replicate(id, waiting);
   };
   follower.reading = true;
@@ -152,6 +162,7 @@ Leadership::Answer Leadership::on_appended(MemberId from, const v1::RaftAppended
   if (!followers_.contains(from) || index > store_.last().index) return Answer::kIgnored;
   Progress& follower = followers_.at(from);
   follower.heard_at = now();
+  if (appended.no_room()) follower.paused_until = now() + kPauseWithoutRoom;
   follower.doubtful = appended.doubtful();
   follower.read_request = std::clamp(appended.read_request(), follower.read_request, read_request_);
   if (!appended.rejected()) {

@@ -79,6 +79,7 @@ class Leadership {
     return follower.match < commits_.front().index;
   }
   void replicate(MemberId id, Progress& follower);
+  [[nodiscard]] BatchPtr find_entry(const Progress& follower, Lsn index) const;
   void read_from_disk(MemberId id, Progress& follower);
   void send_append(MemberId id, Progress& follower, std::span<const BatchPtr> batches = {});
   void probe(MemberId id, Progress& follower, Lsn next);

@@ -11,10 +11,12 @@
 #include <cstdint>
 #include <deque>
 #include <optional>
+#include <vector>
 
 #include "common/base/check.h"
 #include "common/base/ids.h"
 #include "common/base/time.h"
+#include "common/storage/batch_envelope.h"
 
 namespace baton {
 
@@ -31,6 +33,10 @@ struct Progress {
   bool probing = false;
   // Entries are being read from the disk for this follower. There is at most one such read.
   bool reading = false;
+  // What that read has found, until it is sent. Invariant: consecutive entries of the leader's log.
+  std::vector<BatchPtr> loaded;
+  // It gets no entries before this time, because it has dropped some for lack of room.
+  MonoTime paused_until{};
   // The follower's last answer said that its tail is in doubt, so it would not vote.
   bool doubtful = false;
   // The newest read request that it has answered. It only rises, and never exceeds the leader's.
@@ -53,6 +59,7 @@ struct Progress {
     inflight.push_back({last, bytes});
     inflight_bytes += bytes;
     next = last.next();
+    std::erase_if(loaded, [last](const BatchPtr& entry) { return entry->lsn() <= last; });
   }
 
   // The follower has stored the log through `index`. That holds whichever round the answer is from.
@@ -70,6 +77,7 @@ struct Progress {
     next = index;
     ++round;
     probing = true;
+    loaded.clear();
     inflight.clear();
     inflight_bytes = 0;
   }

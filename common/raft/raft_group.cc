@@ -334,6 +334,10 @@ void RaftGroup::on_lost(const std::string& name) {
   notify();
 }
 
+void RaftGroup::on_room() {
+  if (leads()) leadership_->replicate();
+}
+
 void RaftGroup::on_heartbeat() {
   restart_core_if_stale();
   if (failed_ || !core_) return;

@@ -154,6 +154,7 @@ class RaftGroup final : private RaftMesh::Group {
     std::uint64_t read_request = 0;
     bool behind = false;
     bool needs_snapshot = false;
+    bool dropped_entries = false;  // for lack of room, since the last answer
     Lsn keep_from;
     // The leader's last entry at the first contact. Storing that ends this member's doubt.
     std::optional<Lsn> doubt_until;
@@ -172,6 +173,7 @@ class RaftGroup final : private RaftMesh::Group {
   void on_reached(const std::string& name) override;
   void on_lost(const std::string& name) override;
   void on_heartbeat() override;
+  void on_room() override;
 
   [[nodiscard]] MonoTime now() const { return mesh_ != nullptr ? mesh_->now() : loop_.now(); }
   [[nodiscard]] bool leads_alone() const { return !waits_ && is_sole_voter(); }

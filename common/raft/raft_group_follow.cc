@@ -64,7 +64,10 @@ void RaftGroup::on_append(MemberId from, const v1::RaftAppend& append,
     return batch->header.kind == BatchKind::kData &&
            !(options_.frees_room && options_.frees_room(batch));
   };
-  if (!has_room_ && std::ranges::any_of(batches, needs_room)) batches = {};
+  if (!has_room_ && std::ranges::any_of(batches, needs_room)) {
+    batches = {};
+    leader_.dropped_entries = true;
+  }
   const bool fits = append_if_matching(prev, batches, Lsn(append.commit()));
   leader_.needs_snapshot = !fits && append.too_far();
   if (fits) return;
@@ -122,6 +125,7 @@ void RaftGroup::send_appended(MemberId to, Lsn index, bool rejected) {
   appended.set_round(to == leader_.id || !rejected ? leader_.round : 0);
   // A deposed leader must not take the number of another's request for the answer to its own.
   appended.set_read_request(to == leader_.id ? leader_.read_request : 0);
+  appended.set_no_room(std::exchange(leader_.dropped_entries, false));
   appended.set_rejected(rejected);
   appended.set_index(index.value());
   appended.set_last(store_->last().index.value());

@@ -14,6 +14,8 @@ constexpr Duration kRedialMax = std::chrono::milliseconds(250);
 constexpr Duration kHeartbeatIntervalMax = std::chrono::milliseconds(100);
 // After a power cut the others hear the last process for a moment, so one refusal proves nothing.
 constexpr int kSilencesUntilReplaced = 5;
+// A period of the send window ends at the next heartbeat after this part of an election timeout.
+constexpr int kPeriodsPerTimeout = 8;
 
 }  // namespace
 
@@ -187,6 +189,7 @@ Status RaftMesh::on_dialled(const std::string& name, const v1::HelloOk& answer) 
   link.heard_at = now();
   link.dialled_member = cluster_ && ClusterId(from_wire(answer.cluster())) == cluster_;
   link.missed.reset();
+  link.window.on_reconnected();
   link.reached_at = link.channel->address();
   link.seen_host = answer.seen_host();
   replaced_since_.reset();
@@ -244,6 +247,7 @@ Result<v1::HelloOk> RaftMesh::on_hello(ConnectionId id, const v1::Hello& hello,
   }
   drop_accepted(link, "a later connection replaces this one");
   link.accepted = id;
+  link.received_bytes = link.reported_bytes = 0;
   link.accepted_member = cluster_ && hello.has_cluster();
   link.life = life;
   link.heard_at = now();
@@ -288,6 +292,11 @@ Status RaftMesh::receive(const std::string& name, const Frame& frame, bool from_
   link.was_sick = received_.was_sick();
   link.last_sync.reset();
   if (received_.sync_ms() != 0) link.last_sync = Millis(received_.sync_ms());
+  link.received_bytes = std::max(link.received_bytes, received_.sent_bytes());
+  // A daemon of 0.3.0 sends no receipts, so each of its frames counts as one for everything.
+  link.window.on_received(link.last_sync ? received_.received_bytes() : link.window.sent());
+  share_room(link);
+  if (link.owes_receipt()) flush(link);
   std::vector<std::uint32_t> lengths;
   for (const v1::RaftMessage& message : received_.message())
     lengths.insert(lengths.end(), message.append().length().begin(),
@@ -304,6 +313,23 @@ Status RaftMesh::receive(const std::string& name, const Frame& frame, bool from_
   return {};
 }
 
+std::size_t RaftMesh::ask_for_room(const std::string& name, std::uint32_t log) {
+  Link& link = links_.at(name);
+  const std::size_t room = link.window.room();
+  if (room == 0 && std::ranges::find(link.waiting, log) == link.waiting.end())
+    link.waiting.push_back(log);
+  return room;
+}
+
+// A group that fills the window waits behind the others again.
+void RaftMesh::share_room(Link& link) {
+  while (!link.waiting.empty() && link.window.room() > 0) {
+    const auto group = groups_.find(link.waiting.front());
+    link.waiting.pop_front();
+    if (group != groups_.end()) group->second->on_room();
+  }
+}
+
 void RaftMesh::send(const std::string& name, v1::RaftMessage message,
                     std::span<const BatchPtr> batches) {
   const auto found = links_.find(name);
@@ -316,6 +342,7 @@ void RaftMesh::send(const std::string& name, v1::RaftMessage message,
     message.mutable_append()->add_length(static_cast<std::uint32_t>(batch->bytes.size()));
     pending.batches.push_back(batch);
     pending.bytes += batch->bytes.size();
+    link.window.on_sent(batch->bytes.size());
   }
   *pending.frame.add_message() = std::move(message);
   if (pending.bytes >= kFrameBytesEnough) return flush(link);
@@ -336,12 +363,17 @@ void RaftMesh::flush(Link& link) {
     std::vector<std::string_view> payload;
     payload.reserve(requests.batches.size());
     for (const BatchPtr& batch : requests.batches) payload.emplace_back(batch->bytes);
+    if (!payload.empty()) requests.frame.set_sent_bytes(link.window.sent());
     link.channel->send(v1::RAFT, 0, requests.frame, payload);
   }
   requests.frame.Clear();
   requests.batches.clear();
   requests.bytes = 0;
-  if (link.answers.frame.message_size() > 0) outbox_.push(link.accepted, link.answers.frame);
+  if (link.answers.frame.message_size() > 0 || link.owes_receipt()) {
+    link.reported_bytes = link.received_bytes;
+    link.answers.frame.set_received_bytes(link.received_bytes);
+    outbox_.push(link.accepted, link.answers.frame);
+  }
   link.answers.frame.Clear();
 }
 
@@ -362,6 +394,8 @@ void RaftMesh::heartbeat() {
   slept_ += std::max(Duration(0), loop_.now() - heartbeat_due_ - heartbeat_interval());
   timer_ = 0;
   arm();
+  for (auto& [name, link] : links_)
+    link.window.advance(now(), options_.election_timeout / kPeriodsPerTimeout);
   for (const auto& [log, group] : groups_) group->on_heartbeat();
   events_.on_heartbeat();
 }

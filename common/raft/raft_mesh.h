@@ -9,6 +9,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <deque>
 #include <functional>
 #include <map>
 #include <memory>
@@ -24,6 +25,7 @@
 #include "common/net/channel.h"
 #include "common/net/reply.h"
 #include "common/raft/disk_health.h"
+#include "common/raft/send_window.h"
 #include "common/storage/batch_envelope.h"
 
 namespace baton {
@@ -43,6 +45,8 @@ class RaftMesh {
     // That daemon has closed its connection, as when it is killed.
     virtual void on_lost(const std::string& name) = 0;
     virtual void on_heartbeat() = 0;
+    // See ask_for_room().
+    virtual void on_room() = 0;
   };
   struct Options {
     std::string name;
@@ -99,6 +103,10 @@ class RaftMesh {
   // Returns true if that daemon is known to be well, and not to share this one's sickness.
   [[nodiscard]] bool is_healthier(const std::string& name) const;
 
+  // Returns how many bytes of entries a group may send to that daemon now. If that is 0, the group gets
+  // on_room() when it is its turn. Other messages never wait, and so go ahead of the entries that do.
+  // REQUIRES: reaches(name).
+  std::size_t ask_for_room(const std::string& name, std::uint32_t log);
   // Both drop the message if there is no link.
   void send(const std::string& name, v1::RaftMessage message,
             std::span<const BatchPtr> batches = {});
@@ -140,10 +148,19 @@ class RaftMesh {
     // As its last frame told. A daemon of 0.3.0 tells neither.
     std::optional<Duration> last_sync;
     bool was_sick = false;
+    SendWindow window;
+    std::deque<std::uint32_t> waiting;  // the groups that have found no room, each once
+    // The last `sent_bytes` on the accepted connection, and the last that was reported back.
+    std::uint64_t received_bytes = 0;
+    std::uint64_t reported_bytes = 0;
     Pending requests;
     Pending answers;
 
     [[nodiscard]] bool is_dialled() const { return channel && channel->is_open(); }
+    // A receipt travels with the next answer, unless the sender's window may be about to fill.
+    [[nodiscard]] bool owes_receipt() const {
+      return received_bytes - reported_bytes >= SendWindow::kBytesMin / 2;
+    }
   };
 
   [[nodiscard]] const Link* find(const std::string& name) const;
@@ -157,6 +174,7 @@ class RaftMesh {
   void on_dial_failed(const std::string& name, const Status& why);
   void drop_accepted(Link& link, const char* why);
   Status receive(const std::string& name, const Frame& frame, bool from_member);
+  void share_room(Link& link);
   void flush(Link& link);
   void arm();
   void heartbeat();

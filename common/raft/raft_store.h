@@ -51,6 +51,7 @@ class RaftStore {
 
   // Returns false until the log has had a second member.
   [[nodiscard]] bool has_group_records() const { return has_group_records_; }
+  [[nodiscard]] std::uint32_t log() const { return options_.batches.log; }
   [[nodiscard]] MemberId self() const { return hard_state_.self; }
   [[nodiscard]] Term term() const { return term_; }
   [[nodiscard]] MemberId voted_for() const {

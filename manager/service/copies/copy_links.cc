@@ -8,6 +8,8 @@
 namespace baton::manager {
 namespace {
 
+constexpr int kPartsAtOnce = 2;
+
 Result<CopyLinks::Answer> read_answer(const Frame& frame) {
   if (frame.type == v1::ERROR) {
     v1::Error error;
@@ -37,14 +39,24 @@ void CopyLinks::fetch(const std::string& name, const v1::CopyFetch& request, Dur
       done(Status(ErrorCode::kUnavailable, "the copy cannot be reached"));
     });
   }
-  const std::uint64_t id = ++last_id_;
-  const Loop::TimerId timer = context_.call_after(timeout, [this, name] {
-    drop(name, {ErrorCode::kUnavailable, "the copy did not answer in time"});
-  });
-  fetches_.emplace(id, Fetch{name, request, std::move(done), timer});
-  const auto channel = channels_.find(name);
-  if (channel == channels_.end()) return dial(name, *address);
-  channel->second->send(v1::COPY_FETCH, id, request);
+  fetches_.emplace(++last_id_, Fetch{name, request, std::move(done), timeout});
+  if (!channels_.contains(name)) dial(name, *address);
+  start_waiting(name);
+}
+
+// A fetch of single records never waits, since a consumer may need it.
+void CopyLinks::start_waiting(const std::string& name) {
+  int parts = 0;
+  for (auto& [id, fetch] : fetches_) {
+    if (fetch.name != name) continue;
+    const bool is_part = fetch.request.key().empty();
+    if (is_part) ++parts;
+    if (fetch.timer != 0 || (is_part && parts > kPartsAtOnce)) continue;
+    fetch.timer = context_.call_after(fetch.timeout, [this, name] {
+      drop(name, {ErrorCode::kUnavailable, "the copy did not answer in time"});
+    });
+    channels_.at(name)->send(v1::COPY_FETCH, id, fetch.request);
+  }
 }
 
 void CopyLinks::dial(const std::string& name, const Address& address) {
@@ -56,7 +68,8 @@ void CopyLinks::dial(const std::string& name, const Address& address) {
   events.fill_hello = [this, name](v1::Hello& hello) { mesh_.introduce(name, hello); };
   events.on_open = [this, name](const v1::HelloOk&) {
     for (const auto& [id, fetch] : fetches_) {
-      if (fetch.name == name) channels_.at(name)->send(v1::COPY_FETCH, id, fetch.request);
+      if (fetch.name == name && fetch.timer != 0)
+        channels_.at(name)->send(v1::COPY_FETCH, id, fetch.request);
     }
     return Status();
   };
@@ -68,7 +81,10 @@ void CopyLinks::dial(const std::string& name, const Address& address) {
 }
 
 void CopyLinks::on_frame(const Frame& frame) {
-  if (fetches_.contains(frame.request_id)) finish(frame.request_id, read_answer(frame));
+  if (!fetches_.contains(frame.request_id)) return;
+  const std::string name = fetches_.at(frame.request_id).name;
+  finish(frame.request_id, read_answer(frame));
+  start_waiting(name);
 }
 
 void CopyLinks::drop(const std::string& name, const Status& why) {

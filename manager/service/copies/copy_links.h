@@ -1,5 +1,6 @@
 // CopyLinks: connections for COPY_FETCH to other managers, so that no heartbeat waits behind a part.
-// One is dialled when it is needed, and forgotten when it breaks.
+// One is dialled when it is needed, and forgotten when it breaks. All copies together ask a manager for
+// two parts of stretches at a time, so that many of them do not clog a narrow link.
 #pragma once
 
 #include <cstdint>
@@ -37,9 +38,11 @@ class CopyLinks {
     std::string name;
     v1::CopyFetch request;
     Done done;
-    Loop::TimerId timer = 0;
+    Duration timeout;
+    Loop::TimerId timer = 0;  // 0 while it waits for its turn
   };
 
+  void start_waiting(const std::string& name);
   void dial(const std::string& name, const Address& address);
   void on_frame(const Frame& frame);
   void drop(const std::string& name, const Status& why);
