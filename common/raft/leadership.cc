@@ -62,6 +62,14 @@ Lsn Leadership::first_needed() const {
   return everywhere.next();
 }
 
+Lsn Leadership::first_needed_soon() const {
+  Lsn everywhere = commit_;
+  for (const auto& [id, follower] : followers_) {
+    if (!is_behind(follower)) everywhere = std::min(everywhere, follower.match);
+  }
+  return everywhere.next();
+}
+
 void Leadership::on_heartbeat() {
   const MonoTime now = this->now();
   commits_.push_back({commit_, now});

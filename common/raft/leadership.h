@@ -53,6 +53,8 @@ class Leadership {
   [[nodiscard]] const std::map<MemberId, Progress>& followers() const { return followers_; }
   // Returns the first entry that is not committed, or that some follower lacks.
   [[nodiscard]] Lsn first_needed() const;
+  // The same without the followers that are behind. Their entries are read from the disk.
+  [[nodiscard]] Lsn first_needed_soon() const;
   void on_configuration_changed();
   void on_heartbeat();
   // What was sent on the earlier connection may be lost.

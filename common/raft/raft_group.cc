@@ -172,7 +172,7 @@ void RaftGroup::on_store_progress() {
 
 void RaftGroup::release(Lsn index) {
   BATON_CHECK(index <= commit_);
-  store_->release(index);
+  store_->release(index, leads() ? leadership_->first_needed_soon() : index.next());
 }
 
 void RaftGroup::compact(Lsn index, std::uint32_t chain, bool cut_all, KvBatch changes,

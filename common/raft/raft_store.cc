@@ -165,9 +165,9 @@ void RaftStore::cut(Lsn last_kept) {
   pump();
 }
 
-void RaftStore::release(Lsn index) {
-  const std::size_t kept = configuration().members.size() == 1 ? 0 : options_.recent_bytes;
-  while (recent_bytes_ > kept && recent_.front()->lsn() <= index) {
+void RaftStore::release(Lsn index, Lsn wanted_from) {
+  while (!recent_.empty() && recent_.front()->lsn() <= index) {
+    if (recent_.front()->lsn() >= wanted_from && recent_bytes_ <= options_.recent_bytes) return;
     recent_bytes_ -= recent_.front()->bytes.size();
     recent_.pop_front();
   }

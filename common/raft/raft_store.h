@@ -101,7 +101,8 @@ class RaftStore {
   // REQUIRES: no entry after `last_kept` is released.
   void cut(Lsn last_kept);
   // The entries up to `index` need no longer be in memory. REQUIRES: they are committed and stored.
-  void release(Lsn index);
+  // Those from `wanted_from` on stay as long as Options::recent_bytes allows.
+  void release(Lsn index, Lsn wanted_from);
 
   // Reads about `bytes` of the entries from `from` on that are not in memory. Posts none if the first
   // is gone or damaged, after which readable_from() lies behind it.
