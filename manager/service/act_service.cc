@@ -149,7 +149,7 @@ void ActService::ask_peers(const ActingPtr& acting) {
     if (logs_.find(task.shard()) == nullptr) elsewhere[task.shard()].push_back(task);
   }
   for (const auto& [shard, tasks] : elsewhere) {
-    peers_.fetch_tasks(shard, tasks, [acting, tasks](const LogStore::Tasks& found) {
+    peers_.fetch_tasks(shard, "", tasks, [acting, tasks](const LogStore::Tasks& found) {
       for (std::size_t i = 0; i < tasks.size(); ++i) {
         if (found[i].status().code() == ErrorCode::kNotFound) acting->missing.insert(tasks[i]);
       }

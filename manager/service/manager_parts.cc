@@ -77,7 +77,7 @@ ManagerParts::ManagerParts(ServiceContext& shared, Transport& transport, ShardLo
           [this] { return offer_shard(); }, produce_options(options, context.metrics, relay)),
       links(context, link, produce),
       peers(context, logs, members, frame_bytes_max_of(options.payload_bytes_max)),
-      courier(context, dispatcher.server(), logs, peer_links, records, relay,
+      courier(context, dispatcher.server(), logs, records, relay,
               frame_bytes_max_of(options.payload_bytes_max), [this] { sessions.changed(); }),
       sessions(context, dispatcher.server(), logs, link, relay, results, courier, disk,
                [this] { return offer_shard(); }),

@@ -9,13 +9,12 @@
 
 namespace baton::manager {
 
-Courier::Courier(ServiceContext& context, Outbox& outbox, ShardLogs& logs, PeerLinks& peers,
-                 RecordSource& records, SessionRelay& relay, std::size_t frame_bytes_max,
+Courier::Courier(ServiceContext& context, Outbox& outbox, ShardLogs& logs, RecordSource& records,
+                 SessionRelay& relay, std::size_t frame_bytes_max,
                  std::function<void()> relay_changed)
     : context_(context),
       outbox_(outbox),
       logs_(logs),
-      peers_(peers),
       records_(records),
       relay_(relay),
       payload_bytes_per_frame_(frame_bytes_max - kFrameMetadataBytesMax),
@@ -37,7 +36,7 @@ void Courier::pump() {
     if (!outbox_.is_open(connection)) return true;
     return !outbox_.is_behind(connection) && !unread_.contains(connection);
   };
-  while (auto fetch = table_.next_fetch(may_deliver)) start(*fetch);
+  while (auto fetch = table_.next_fetch(may_deliver)) start(*std::move(fetch));
 }
 
 void Courier::go_on(ConnectionId connection) {
@@ -51,21 +50,12 @@ void Courier::go_on(ConnectionId connection) {
   pump();
 }
 
-void Courier::start(const DeliveryTable::Fetch& fetch) {
-  LogStore* log = logs_.find(fetch.shard);
-  if (log == nullptr) {
-    peers_.fetch_tasks(fetch.shard, fetch.tasks, [this, id = fetch.id](LogStore::Tasks tasks) {
-      on_tasks(id, false, std::move(tasks));
-    });
-    return;
-  }
-  std::vector<Offset> offsets;
-  offsets.reserve(fetch.tasks.size());
-  for (const TaskId task : fetch.tasks) offsets.push_back(task.offset());
-  log->read_tasks(std::move(offsets), payload_bytes_per_frame_,
-                  context_.guarded([this, id = fetch.id](LogStore::Tasks tasks) {
-                    on_tasks(id, true, std::move(tasks));
-                  }));
+void Courier::start(DeliveryTable::Fetch fetch) {
+  const bool local = logs_.find(fetch.shard) != nullptr;
+  records_.fetch_tasks(fetch.shard, std::move(fetch.tasks), payload_bytes_per_frame_,
+                       [this, id = fetch.id, local](LogStore::Tasks tasks) {
+                         on_tasks(id, local, std::move(tasks));
+                       });
 }
 
 void Courier::on_tasks(std::uint64_t fetch, bool local, LogStore::Tasks tasks) {

@@ -18,7 +18,6 @@
 #include "manager/core/delivery_table.h"
 #include "manager/core/session_relay.h"
 #include "manager/service/consume/tasks_frame.h"
-#include "manager/service/peers/peer_links.h"
 #include "manager/service/peers/record_source.h"
 #include "manager/service/service_context.h"
 #include "manager/service/shard_logs.h"
@@ -28,9 +27,8 @@ namespace baton::manager {
 class Courier {
  public:
   // `relay_changed` is called when the relay may have new commands or effects.
-  Courier(ServiceContext& context, Outbox& outbox, ShardLogs& logs, PeerLinks& peers,
-          RecordSource& records, SessionRelay& relay, std::size_t frame_bytes_max,
-          std::function<void()> relay_changed);
+  Courier(ServiceContext& context, Outbox& outbox, ShardLogs& logs, RecordSource& records,
+          SessionRelay& relay, std::size_t frame_bytes_max, std::function<void()> relay_changed);
 
   void add(Deliver&& delivery) { table_.add(std::move(delivery)); }
   // Cancels the unsent deliveries of these claims.
@@ -47,7 +45,7 @@ class Courier {
   }
 
  private:
-  void start(const DeliveryTable::Fetch& fetch);
+  void start(DeliveryTable::Fetch fetch);
   void on_tasks(std::uint64_t fetch, bool local, LogStore::Tasks tasks);
   // Adds the task to `parcels_` if it can be sent now, and deals with it otherwise.
   void pack(DeliveryTable::Item& item, Result<StoredTask>& task, bool local);
@@ -64,7 +62,6 @@ class Courier {
   ServiceContext& context_;
   Outbox& outbox_;
   ShardLogs& logs_;
-  PeerLinks& peers_;
   RecordSource& records_;
   SessionRelay& relay_;
   const std::size_t payload_bytes_per_frame_;

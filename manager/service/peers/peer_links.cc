@@ -32,17 +32,35 @@ PeerLinks::PeerLinks(ServiceContext& context, Transport& transport, ShardLogs& l
       members_(members),
       refresh_members_(std::move(refresh_members)) {}
 
-void PeerLinks::fetch_tasks(ShardId shard, const std::vector<TaskId>& tasks,
+PeerLinks::Link* PeerLinks::find_open(const std::string& name) const {
+  for (const auto& [address, link] : links_) {
+    if (link->name == name && link->channel->is_open()) return link.get();
+  }
+  return nullptr;
+}
+
+std::vector<std::string> PeerLinks::reachable_holders(ShardId shard) const {
+  const Members::Place* leader = members_.find(shard);
+  std::vector<std::string> names;
+  for (const v1::PlacedCopy& copy : members_.place_of(shard).copy()) {
+    if (!copy.voter() || find_open(copy.name()) == nullptr) continue;
+    names.push_back(leader != nullptr && leader->name == copy.name() ? "" : copy.name());
+  }
+  return names;
+}
+
+void PeerLinks::fetch_tasks(ShardId shard, const std::string& holder,
+                            const std::vector<TaskId>& tasks,
                             std::function<void(LogStore::Tasks)> done) {
   v1::PeerFetch request;
   ids_to_wire(tasks, request.mutable_task());
   auto hand_on = [items = tasks.size(), done = std::move(done)](Result<FetchedReader*> answer) {
     done(answer.ok() ? answer.value()->tasks() : LogStore::Tasks(items, answer.status()));
   };
-  fetch(shard, std::move(request), {tasks.size(), std::move(hand_on)});
+  fetch(shard, holder, std::move(request), {tasks.size(), std::move(hand_on)});
 }
 
-void PeerLinks::fetch_result(ShardId shard, const ResultRecordId& id,
+void PeerLinks::fetch_result(ShardId shard, const std::string& holder, const ResultRecordId& id,
                              std::function<void(Result<ResultContent>)> done) {
   v1::PeerFetch request;
   v1::FetchResult& result = *request.add_result();
@@ -54,10 +72,15 @@ void PeerLinks::fetch_result(ShardId shard, const ResultRecordId& id,
   auto hand_on = [done = std::move(done)](Result<FetchedReader*> answer) {
     done(answer.ok() ? answer.value()->result() : answer.status());
   };
-  fetch(shard, std::move(request), {1, std::move(hand_on)});
+  fetch(shard, holder, std::move(request), {1, std::move(hand_on)});
 }
 
-void PeerLinks::fetch(ShardId shard, v1::PeerFetch request, PendingFetch pending) {
+void PeerLinks::fetch(ShardId shard, const std::string& holder, v1::PeerFetch request,
+                      PendingFetch pending) {
+  if (!holder.empty()) {
+    if (Link* link = find_open(holder)) return send(*link, request, std::move(pending));
+    return post_failed(std::move(pending), "the manager that stores the record does not answer");
+  }
   const Members::Place* place = members_.find(shard);
   if (place == nullptr) return ask_where(shard, std::move(request), std::move(pending));
   if (stopped_) return post_failed(std::move(pending), "the manager is stopping");
@@ -67,7 +90,7 @@ void PeerLinks::fetch(ShardId shard, v1::PeerFetch request, PendingFetch pending
     return post_failed(std::move(pending),
                        "too many requests are waiting for a manager that does not answer");
   }
-  link.waiting.push_back({shard, std::move(request), std::move(pending)});
+  link.waiting.push_back({std::move(request), std::move(pending)});
   if (link.waiting.size() > 1) return;
   context_.call_after(kConnectPatience, [this, address = place->address.to_string()] {
     const auto found = links_.find(address);
@@ -95,22 +118,8 @@ void PeerLinks::place_waiting() {
       continue;
     }
     context_.loop.cancel(waiting.timer);
-    fetch(waiting.shard, std::move(waiting.request), std::move(waiting.pending));
+    fetch(waiting.shard, "", std::move(waiting.request), std::move(waiting.pending));
   }
-}
-
-// A keeper is known long before a dead owner's link is given up. It may be this very manager.
-void PeerLinks::follow_moved_shards() {
-  std::vector<WaitingFetch> moved;
-  for (auto& [address, link] : links_) {
-    for (WaitingFetch& waiting : std::exchange(link->waiting, {})) {
-      const Members::Place* place = members_.find(waiting.shard);
-      const bool stays = place == nullptr || place->address == link->address;
-      (stays ? link->waiting : moved).push_back(std::move(waiting));
-    }
-  }
-  for (auto& [shard, request, pending] : moved)
-    fetch(shard, std::move(request), std::move(pending));
 }
 
 void PeerLinks::give_up_unplaced(std::uint64_t id) {
@@ -189,7 +198,7 @@ void PeerLinks::on_failed(Link& link, const Status& reason) {
 void PeerLinks::on_open(Link& link) {
   link.told.clear();
   link.told_state = {};
-  for (auto& [shard, request, pending] : std::exchange(link.waiting, {})) {
+  for (auto& [request, pending] : std::exchange(link.waiting, {})) {
     send(link, request, std::move(pending));
   }
 }
@@ -240,7 +249,7 @@ PeerLinks::PendingFetch PeerLinks::take(Link& link, std::uint64_t request) {
 }
 
 void PeerLinks::fail_all(Link& link) {
-  for (auto& [shard, request, pending] : std::exchange(link.waiting, {})) {
+  for (auto& [request, pending] : std::exchange(link.waiting, {})) {
     pending.fail("the manager that stores the record does not answer");
   }
   for (auto& [id, pending] : std::exchange(link.fetches, {})) {
@@ -250,7 +259,6 @@ void PeerLinks::fail_all(Link& link) {
 
 void PeerLinks::update() {
   if (stopped_) return;
-  follow_moved_shards();
   // One that only the center cannot reach may lead shards, and must hear who could take them.
   std::vector<Members::Peer> peers = members_.peers();
   if (!members_.places().empty())

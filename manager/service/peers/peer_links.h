@@ -32,13 +32,21 @@ class PeerLinks {
   PeerLinks(ServiceContext& context, Transport& transport, ShardLogs& logs, const Members& members,
             std::function<void()> refresh_members);
 
+  // Returns true if more than one copy of the shard votes.
+  [[nodiscard]] bool has_followers(ShardId shard) const {
+    return voters_of(members_.place_of(shard)) > 1;
+  }
+  // Returns the holders of those copies to which there is a connection. The leader is named "".
+  [[nodiscard]] std::vector<std::string> reachable_holders(ShardId shard) const;
+
+  // Both ask that `holder` of a copy.
   // `done` receives one entry per task, in order. If the whole fetch fails, every entry is
   // unavailable. An unknown shard is first looked up at the center.
   //
   // The tasks point into the peer's frame. To keep one after `done` returns, use detached().
-  void fetch_tasks(ShardId shard, const std::vector<TaskId>& tasks,
+  void fetch_tasks(ShardId shard, const std::string& holder, const std::vector<TaskId>& tasks,
                    std::function<void(LogStore::Tasks)> done);
-  void fetch_result(ShardId shard, const ResultRecordId& id,
+  void fetch_result(ShardId shard, const std::string& holder, const ResultRecordId& id,
                     std::function<void(Result<ResultContent>)> done);
 
   // Opens links to new members and closes links to members that are gone.
@@ -66,7 +74,6 @@ class PeerLinks {
     Loop::TimerId timer = 0;
   };
   struct WaitingFetch {
-    ShardId shard;
     v1::PeerFetch request;
     PendingFetch pending;
   };
@@ -85,10 +92,10 @@ class PeerLinks {
   };
 
   Link& open_link(const std::string& name, const Address& address);
-  void fetch(ShardId shard, v1::PeerFetch request, PendingFetch pending);
+  [[nodiscard]] Link* find_open(const std::string& name) const;
+  void fetch(ShardId shard, const std::string& holder, v1::PeerFetch request, PendingFetch pending);
   void ask_where(ShardId shard, v1::PeerFetch request, PendingFetch pending);
   void place_waiting();
-  void follow_moved_shards();
   void give_up_unplaced(std::uint64_t id);
   void post_failed(PendingFetch pending, const char* why);
   void send(Link& link, const v1::PeerFetch& request, PendingFetch pending);

@@ -1,10 +1,12 @@
-// RecordSource: reads single records from the local logs or from the manager that stores them.
+// RecordSource: reads tasks, results and checkpoints from the local logs or from another manager.
 //
-// It is used for results, checkpoints, and tasks that are inspected or copied. Courier reads the
-// batches of payloads for delivery.
+// A shard is read at its leader. If that does not answer, any other copy will do, since a copy has only
+// committed records. But only the leader is believed when it says that a record is gone or damaged.
 #pragma once
 
 #include <functional>
+#include <memory>
+#include <vector>
 
 #include "proto/center.pb.h"
 
@@ -28,8 +30,14 @@ class RecordSource {
   void fetch_task(TaskId task, TaskDone done);
   using ResultDone = std::function<void(Result<ResultContent>)>;
   void fetch_result(ShardId shard, const ResultRecordId& id, ResultDone done);
+  // As LogStore::read_tasks(). The tasks may point into a frame, and last only during `done`.
+  void fetch_tasks(ShardId shard, std::vector<TaskId> tasks, std::size_t bytes_max,
+                   std::function<void(LogStore::Tasks)> done);
 
  private:
+  struct Search;
+  void ask_next(const std::shared_ptr<Search>& search);
+
   ServiceContext& context_;
   ShardLogs& logs_;
   PeerLinks& peers_;

@@ -15,13 +15,21 @@ constexpr Duration kDialAgainMax = std::chrono::milliseconds(500);
 
 void TopicRouter::route(TopicCallPtr call, Duration patience, TopicDone done) {
   const Millis timeout(call->request.timeout_ms());
-  const auto routing = std::make_shared<Routing>(
-      Routing{std::move(call), std::move(done),
-              context_.loop.now() + std::min<Duration>(patience, timeout / 2)});
-  routing->timer = context_.call_after(timeout, [this, routing] {
-    finish(*routing, {Status(ErrorCode::kUnavailable, "the topic's leader does not answer"),
-                      routing->call->request.has_publish()});
-  });
+  const MonoTime give_up_at = context_.loop.now() + std::min<Duration>(patience, timeout / 2);
+  start(std::make_shared<Routing>(Routing{std::move(call), std::move(done), give_up_at}));
+}
+
+void TopicRouter::relay(TopicCallPtr call, TopicDone done) {
+  start(std::make_shared<Routing>(Routing{
+      .call = std::move(call), .done = std::move(done), .give_up_at = {}, .is_relay = true}));
+}
+
+void TopicRouter::start(const RoutingPtr& routing) {
+  routing->timer =
+      context_.call_after(Millis(routing->call->request.timeout_ms()), [this, routing] {
+        finish(*routing, {Status(ErrorCode::kUnavailable, "the topic's leader does not answer"),
+                          routing->call->request.has_publish()});
+      });
   try_next(routing);
 }
 
@@ -44,6 +52,8 @@ std::string TopicRouter::next_to_ask(const Routing& routing) const {
 
 void TopicRouter::try_next(const RoutingPtr& routing) {
   if (!routing->done) return;
+  if (routing->is_relay && (!routing->tried.empty() || held_.leader_of(routing->shard()).empty()))
+    return finish(*routing, Status(ErrorCode::kNotLeader, routing->why));
   const std::string name = next_to_ask(*routing);
   routing->tried.insert(name);
   if (name == logs_.identity().name)
@@ -61,7 +71,10 @@ void TopicRouter::try_next(const RoutingPtr& routing) {
 
 void TopicRouter::forward(const RoutingPtr& routing, const std::string& name) {
   RequestChannel* channel = channel_to(name);
-  if (channel == nullptr || !channel->is_open()) return try_next(routing);
+  if (channel == nullptr || !channel->is_open()) {
+    routing->asks_for_relay = true;
+    return try_next(routing);
+  }
   const TopicCall& call = *routing->call;
   const auto on_answer = [this, routing, name](const Status& status, const Frame& frame) {
     TopicReply reply;
@@ -74,13 +87,16 @@ void TopicRouter::forward(const RoutingPtr& routing, const std::string& name) {
                                                                : TopicReply(read, is_lost);
     on_reply(routing, name, std::move(reply));
   };
-  channel->ask(v1::TOPIC_REQUEST, call.request, call.payload, Millis(call.request.timeout_ms()),
-               on_answer);
+  std::optional<v1::TopicRequest> relayed;
+  if (routing->asks_for_relay) relayed.emplace(call.request).mutable_route()->set_relay(true);
+  channel->ask(v1::TOPIC_REQUEST, relayed ? *relayed : call.request, call.payload,
+               Millis(call.request.timeout_ms()), on_answer);
 }
 
 void TopicRouter::on_reply(const RoutingPtr& routing, const std::string& name, TopicReply reply) {
   if (reply.head.code() != v1::NOT_LEADER) {
-    if (reply.head.code() == v1::OK) answered_last_[routing->shard()] = name;
+    if (reply.head.code() == v1::OK && !routing->asks_for_relay)
+      answered_last_[routing->shard()] = name;
     return finish(*routing, std::move(reply));
   }
   if (!reply.head.message().empty()) routing->why = reply.head.message();

@@ -1,7 +1,8 @@
 // TopicRouter: brings a request to its topic's leader, which is this manager or another.
 //
 // It needs no center for that, but asks the holders of the copies in turn. It has connections of its
-// own, so that no fetch of a payload waits behind a page of events.
+// own, so that no fetch of a payload waits behind a page of events. If one holder cannot be reached, the
+// others are asked to relay the request to it.
 #pragma once
 
 #include <map>
@@ -24,6 +25,8 @@ class TopicRouter {
   // Calls `done` within the request's timeout, perhaps inside the call. The answer is unavailable if
   // no leader is found within `patience`. REQUIRES: the request has a route and a timeout.
   void route(TopicCallPtr call, Duration patience, TopicDone done);
+  // Passes the request of another manager on to the leader that this one's copy hears, and to no other.
+  void relay(TopicCallPtr call, TopicDone done);
   // Closes the connections to managers that have moved or left.
   void on_members();
   void stop();
@@ -36,6 +39,8 @@ class TopicRouter {
     Loop::TimerId timer = 0;
     std::set<std::string> tried{};  // in this round
     std::string why{};              // as a leader has told it
+    bool is_relay = false;
+    bool asks_for_relay = false;
 
     [[nodiscard]] ShardId shard() const { return ShardId(call->request.route().shard()); }
   };
@@ -46,6 +51,7 @@ class TopicRouter {
   };
 
   [[nodiscard]] std::string next_to_ask(const Routing& routing) const;
+  void start(const RoutingPtr& routing);
   void try_next(const RoutingPtr& routing);
   void forward(const RoutingPtr& routing, const std::string& name);
   void on_reply(const RoutingPtr& routing, const std::string& name, TopicReply reply);

@@ -62,9 +62,12 @@ struct TopicService::Description {
 void TopicService::on_forwarded(v1::TopicRequest request, std::string_view payload,
                                 Reply<v1::TopicAnswer> reply) {
   request.set_timeout_ms(std::min(request.timeout_ms(), kTopicTimeoutMaxMs));
-  held_.serve(
-      std::make_shared<const TopicCall>(TopicCall{std::move(request), std::string(payload)}),
-      std::bind_front(send_reply, reply));
+  const bool relays = request.route().relay();
+  request.mutable_route()->clear_relay();
+  const auto call =
+      std::make_shared<const TopicCall>(TopicCall{std::move(request), std::string(payload)});
+  if (relays) return router_.relay(call, std::bind_front(send_reply, reply));
+  held_.serve(call, std::bind_front(send_reply, reply));
 }
 
 Status TopicService::admit(const v1::TopicRequest& request, std::size_t bytes,

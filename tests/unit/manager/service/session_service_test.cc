@@ -69,14 +69,8 @@ class SessionServiceTest {
   FakeOutbox outbox;
   SessionRelay relay;
   ResultWatch results;
-  Courier courier{context,
-                  outbox,
-                  *logs,
-                  peers,
-                  records,
-                  relay,
-                  kFrameBytesHardMax,
-                  [this] { service.changed(); }};
+  Courier courier{
+      context, outbox, *logs, records, relay, kFrameBytesHardMax, [this] { service.changed(); }};
   DiskWatch room{context, *logs, "/data", std::nullopt};
   SessionService service{
       context, outbox, *logs, link, relay, results, courier, room, [] { return true; }};
