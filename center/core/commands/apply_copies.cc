@@ -160,6 +160,28 @@ Status lead_topic(Work& work, Shard& shard, Sender sender, const Lead& command) 
   group.led_by = life;
   group.led_in = tables.counters.generation;
   take_roster(group, command, adopts);
+  // From now on it may have events, so no removal of a manager may discard it.
+  if (work.since(Rules::k7) && group.has_rivals() && group.awaits_copies) {
+    group.awaits_copies = false;
+    work.effects.shards_changed = true;
+  }
+  return {};
+}
+
+// A topic whose first `lead` the ledger has not accepted has no event, and can begin elsewhere.
+Status move_founder(Work& work, Shard& shard, const PlaceCopy& command) {
+  const MemberTable& members = work.tables.members;
+  ShardGroup& group = shard.group;
+  const std::uint32_t slot = members.find_by_store(command.to);
+  const Copy* founder = group.in(command.from);
+  const bool is_unused =
+      group.led_in == work.tables.counters.generation && group.recovers_from == 0;
+  const bool may_found = slot != MemberTable::kNoManager && !members.manager(slot).removed;
+  if (!is_unused || !may_found || founder == nullptr || !founder->voter)
+    return refused("the copies have changed meanwhile");
+  shard.manager = slot;
+  group.copies = {{++group.last_copy, command.to, true, true, true}};
+  work.effects.shards_changed = true;
   return {};
 }
 
@@ -176,6 +198,9 @@ SimpleOutcome apply_place_copy(Work& work, const PlaceCopy& command) {
   Tables& tables = work.tables;
   Shard* shard = find_kept(tables, command.shard);
   if (shard == nullptr) return {no_such_shard()};
+  const bool is_new_topic = is_topic_shard(shard->id) && !shard->epoch;
+  if (work.since(Rules::k7) && is_new_topic && command.from)
+    return {move_founder(work, *shard, command)};
   ShardGroup& group = shard->group;
   const std::uint32_t slot = tables.members.find_by_store(command.to);
   const auto from = std::ranges::find(group.copies, command.from, &Copy::store);

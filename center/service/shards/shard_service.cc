@@ -61,6 +61,23 @@ void ShardService::place_copies() {
     ++placing_;
     proposer_.push_own(command, [this](Lsn, const Outcome*) { --placing_; });
   }
+  replace_absent_founders(states(known), known);
+}
+
+// A manager may have fallen silent just before it was chosen to found a topic.
+void ShardService::replace_absent_founders(const std::vector<ShardState>& shards,
+                                           const Holders& holders) {
+  if (ledger_.rules() < Rules::k7) return;
+  for (const ShardState& state : shards) {
+    const PlacedShard& shard = state.shard;
+    const bool is_new_topic = !shard.owner && !shard.view.epoch && !shard.group.copies.empty();
+    if (!is_new_topic || !shard.settled || shard.group.recovers_from != 0) continue;
+    const StoreId founder = shard.group.copies.front().store;
+    if (holders.at(founder).online || !founder_of_topic()) continue;
+    ++placing_;
+    proposer_.push_own(PlaceCopy{shard.view.shard, founder_of_topic(), founder},
+                       [this](Lsn, const Outcome*) { --placing_; });
+  }
 }
 
 StoreId ShardService::founder_of_topic() const {

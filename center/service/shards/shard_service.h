@@ -45,6 +45,7 @@ class ShardService {
   Result<RecoverShard> plan_recovery(ShardId shard, v1::ShardRecovery& told) const;
 
  private:
+  void replace_absent_founders(const std::vector<ShardState>& shards, const Holders& holders);
   [[nodiscard]] Holders holders() const;
   [[nodiscard]] std::vector<ShardState> states(const Holders& holders) const;
   [[nodiscard]] Status check_removal(const std::string& name) const;

@@ -11,7 +11,8 @@ namespace baton::manager {
 ConfigurationStep next_configuration_step(const Configuration& configuration, MemberId leader,
                                           const v1::ShardPlace& place,
                                           const std::function<bool(MemberId)>& is_up,
-                                          const std::function<bool(MemberId)>& is_down) {
+                                          const std::function<bool(MemberId)>& is_down,
+                                          std::size_t enough_voters) {
   const std::size_t voters = configuration.voters().size();
   Configuration next = configuration;
   const auto without = [&next](MemberId id) {
@@ -45,8 +46,8 @@ ConfigurationStep next_configuration_step(const Configuration& configuration, Me
         {MemberId(copy.id()), copy.name(), {}, StoreId(from_wire(copy.store()))});
     return {next};
   }
-  // Two voters tolerate no more failures than one, so learners wait until they make three.
-  if (!ready.empty() && voters + ready.size() >= kCopiesOfShard) {
+  // Two voters tolerate no more failures than one, so learners usually wait until they make three.
+  if (!ready.empty() && voters + ready.size() >= enough_voters) {
     ready.front()->voter = true;
     return {next};
   }

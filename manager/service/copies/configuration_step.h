@@ -6,6 +6,7 @@
 
 #include "proto/center.pb.h"
 
+#include "common/base/limits.h"
 #include "common/raft/configuration.h"
 
 namespace baton::manager {
@@ -16,9 +17,11 @@ struct ConfigurationStep {
 };
 
 // `is_up` returns true for a member that has caught up, and `is_down` for one that is not heard.
+// Learners are promoted once they can make `enough_voters`.
 ConfigurationStep next_configuration_step(const Configuration& configuration, MemberId leader,
                                           const v1::ShardPlace& place,
                                           const std::function<bool(MemberId)>& is_up,
-                                          const std::function<bool(MemberId)>& is_down);
+                                          const std::function<bool(MemberId)>& is_down,
+                                          std::size_t enough_voters = kCopiesOfShard);
 
 }  // namespace baton::manager

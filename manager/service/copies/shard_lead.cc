@@ -241,7 +241,8 @@ void ShardLead::move_configuration() {
   ConfigurationStep step = next_configuration_step(
       group.configuration(), group.self(), place(),
       [&](MemberId id) { return leadership.state_of(id) == MemberState::kUp; },
-      [&](MemberId id) { return leadership.state_of(id) == MemberState::kDown; });
+      [&](MemberId id) { return leadership.state_of(id) == MemberState::kDown; },
+      policy_.enough_voters(place()));
   if (step.hand_over && successor()) leadership.transfer_to(successor());
   if (!step.next) return;
   std::string names;

@@ -9,6 +9,7 @@
 #include "proto/center.pb.h"
 #include "proto/replica.pb.h"
 
+#include "common/base/limits.h"
 #include "common/storage/batch_envelope.h"
 #include "manager/storage/stretch.h"
 
@@ -59,6 +60,10 @@ class ShardPolicy {
   virtual void while_accepted(const v1::ShardPlace& /*place*/) {}
   // The channel to the center has closed, or the lead has ended.
   virtual void on_acceptance_lost() {}
+  // Returns how many voters the learners must be able to make before one is promoted.
+  [[nodiscard]] virtual std::size_t enough_voters(const v1::ShardPlace& /*place*/) const {
+    return kCopiesOfShard;
+  }
   // Returns true if the shard is to be retired as soon as all its records are collected.
   [[nodiscard]] virtual bool is_retiring(const v1::ShardPlace& /*place*/) const { return false; }
 };

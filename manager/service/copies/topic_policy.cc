@@ -9,6 +9,7 @@
 namespace baton::manager {
 
 constexpr Duration kReportEndEvery = std::chrono::seconds(1);
+constexpr Duration kAwaitThirdCopy = std::chrono::milliseconds(500);
 
 Status topic_is_sealed() {
   return {ErrorCode::kDataLoss,
@@ -33,7 +34,8 @@ Status TopicPolicy::check_appends() const {
   if (lead_->role().may_append(lead_->facts())) return {};
   BATON_RETURN_IF_ERROR(check_serves());
   if (is_sealed()) return topic_is_sealed();
-  return {ErrorCode::kNotLeader, "takes no event before three managers have a copy of it"};
+  const std::string needed = shared_.link.level() >= FeatureLevel::k7 ? "two" : "three";
+  return {ErrorCode::kNotLeader, "takes no event before " + needed + " managers have a copy of it"};
 }
 
 // The log of a deposed leader is short too, without any loss. So a majority must confirm the lead first.
@@ -134,6 +136,11 @@ void TopicPolicy::describe_records(const std::vector<std::string>& keys, v1::Cop
 
 // ---- the ledger (topics.md, "Sealing") ----
 
+void TopicPolicy::on_lead_began() {
+  began_ = copy().log().next_offset();
+  began_at_ = shared_.context.loop.now();
+}
+
 ShardPolicy::Report TopicPolicy::plan_report(const v1::ShardPlace& place) {
   if (place.copy().empty()) return Report::kNever;
   // Only a recovery raises the generation of a configuration, and a recovery seals the topic. If the
@@ -156,6 +163,15 @@ void TopicPolicy::complete_report(v1::Lead& lead) {
 bool TopicPolicy::on_verdict(ErrorCode verdict, Offset created_hi) {
   if (verdict == ErrorCode::kConflict) suspect_went_back(Offset(kOffsetMax));
   return verdict == ErrorCode::kOk && !created_hi;
+}
+
+// A new topic has nothing to lose by a second voter, and takes no event without one. If a third
+// manager seems to be up, it gets a moment to join, so that the first events tolerate a failure.
+std::size_t TopicPolicy::enough_voters(const v1::ShardPlace& place) const {
+  if (!place.awaits_copies() || shared_.link.level() < FeatureLevel::k7) return kCopiesOfShard;
+  const bool awaits_third =
+      place.copy_size() > 2 && shared_.context.loop.now() - began_at_ < kAwaitThirdCopy;
+  return awaits_third ? kCopiesOfShard : 2;
 }
 
 }  // namespace baton::manager

@@ -48,10 +48,11 @@ class TopicPolicy final : public ShardPolicy {
   [[nodiscard]] bool frees_room(const BatchPtr& entry) const override;
   Status describe_stretch(const StretchRecord& stretch, v1::CopyPart& head) const override;
   void describe_records(const std::vector<std::string>& keys, v1::CopyPart& head) const override;
-  void on_lead_began() override { began_ = copy().log().next_offset(); }
+  void on_lead_began() override;
   Report plan_report(const v1::ShardPlace& place) override;
   void complete_report(v1::Lead& lead) override;
   bool on_verdict(ErrorCode verdict, Offset created_hi) override;
+  [[nodiscard]] std::size_t enough_voters(const v1::ShardPlace& place) const override;
 
  private:
   [[nodiscard]] ShardCopy& copy() const { return lead_->copy(); }
@@ -63,6 +64,7 @@ class TopicPolicy final : public ShardPolicy {
   Generation listed_in_;  // the ledger's generation when it last listed the topic
   bool warned_unknown_ = false;
   Offset began_;  // the log's end when the term began
+  MonoTime began_at_{};
   Offset reported_end_;
   MonoTime report_end_at_{};
 };

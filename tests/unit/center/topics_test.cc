@@ -73,7 +73,8 @@ TEST_CASE("a seek with a purge cancels what waits, and voids the steps of the ol
 }
 
 struct TopicWorld : LedgerDriver {
-  explicit TopicWorld(std::uint32_t replicas = 1) {
+  explicit TopicWorld(std::uint32_t replicas = 1, Rules rules = kRulesNewest)
+      : LedgerDriver(rules) {
     REQUIRE(tell({}, SetReplicas{replicas}).ok());
     REQUIRE(found("t").ok());
     if (replicas == 1) return;
@@ -171,6 +172,32 @@ TEST_CASE("a topic that still awaits its copies is lost with a voter, but not wi
   REQUIRE(w.tell({}, Remove{gone.name}).ok());
   CHECK(w.topic().view.sealed == is_voter);
   CHECK(w.topic().group.copies.empty() == is_voter);
+}
+
+TEST_CASE("from level 7 on a topic begins with two voters, and no removal discards it then") {
+  const Rules rules = GENERATE(Rules::k6, Rules::k7);
+  TopicWorld w(3, rules);
+  REQUIRE(w.leads(w.a, 2, 1, 1, 2) == ErrorCode::kOk);
+  CHECK(w.topic().group.awaits_copies == (rules == Rules::k6));
+  w.stop(w.a);
+  REQUIRE(w.tell({}, Remove{w.a.name}).ok());
+  CHECK(w.topic().group.copies.empty() == (rules == Rules::k6));
+}
+
+TEST_CASE("a topic gets another founder only until its first lead is accepted") {
+  TopicWorld w(3);
+  const std::uint64_t last_copy = w.topic().group.last_copy;
+  REQUIRE(w.tell({}, PlaceCopy{TopicWorld::kFirst, w.b.store, w.a.store}).ok());
+  w.restart();
+  REQUIRE(w.topic().group.copies.size() == 1);
+  CHECK(w.topic().group.copies.front().id > last_copy);
+  CHECK(w.leads(w.a, 2, 1, 1) == ErrorCode::kConflict);
+  REQUIRE(w.leads(w.b, 2, 1, 1) == ErrorCode::kOk);
+  CHECK_FALSE(w.topic().view.sealed);
+
+  REQUIRE(w.tell({}, PlaceCopy{TopicWorld::kFirst, w.c.store, w.b.store}).ok());
+  CHECK(w.topic().group.in(w.b.store)->voter);
+  CHECK_FALSE(w.topic().group.in(w.c.store)->voter);
 }
 
 TEST_CASE("a topic outlives a removed manager, unless that had the last copy") {
