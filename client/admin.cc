@@ -284,6 +284,14 @@ void Admin::unbind(std::string, std::string, std::optional<std::string>, Duratio
 }
 // NOLINTEND(performance-unnecessary-value-param)
 
+void Admin::survey_centers(Duration timeout, Callback<Centers> done) {
+  list_centers(timeout, std::move(done));
+}
+
+Result<Centers> Admin::survey_centers(Duration timeout) {
+  return wait_for<Centers>([&](auto done) { survey_centers(timeout, std::move(done)); });
+}
+
 Result<Centers> Admin::list_centers(Duration timeout) {
   return wait_for<Centers>([&](auto done) { list_centers(timeout, std::move(done)); });
 }

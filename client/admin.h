@@ -180,6 +180,9 @@ class Admin {
   // Returns the task that has the idempotency key, or an unset id if the queue does not remember it.
   virtual void find_key(std::string queue, std::string key, Duration timeout,
                         Callback<TaskId> done);
+  // Like list_centers(), but if the manager reaches no leader, returns what the centers that it does
+  // reach say of themselves. That list has no leader, and may be empty.
+  virtual void survey_centers(Duration timeout, Callback<Centers> done);
 
   // Blocking versions of the calls above. Do not use them from a callback.
   Result<TaskInfo> task(TaskId task, Duration timeout);
@@ -217,6 +220,7 @@ class Admin {
   Result<CenterInfo> finalize(Duration timeout);
   Result<Past> show_past(std::string queue, PastSpan span, Duration timeout);
   Result<Centers> list_centers(Duration timeout);
+  Result<Centers> survey_centers(Duration timeout);
   Result<Centers> add_center(std::string name, std::string address, Duration timeout);
   Result<Centers> remove_center(std::string name, Duration timeout);
   Result<Centers> transfer_lead(std::string name, Duration timeout);

@@ -71,6 +71,15 @@ struct QueuePage {
   std::uint64_t index = 0;
 };
 
+// What keeps a running daemon from working well.
+struct Health {
+  bool disk_full = false;
+  bool disk_slow = false;
+  std::vector<std::string> cannot_reach;  // daemons of its own kind that run
+};
+std::vector<std::string> problems_of(
+    const Health& health);  // "disk full", "disk slow", "cannot reach m2"
+
 struct ManagerInfo {
   std::string name;
   std::string address;
@@ -90,6 +99,7 @@ struct ManagerInfo {
   bool tls = false;
   bool tls_optional = false;
   bool auth = false;
+  Health health{};
 };
 
 struct CenterInfo {
@@ -131,7 +141,7 @@ enum class CenterRole : std::uint8_t { kStandby, kVoter, kLeader };
 enum class CenterState : std::uint8_t {
   kDown,
   kDoubtful,  // it may have lost entries, and does not vote until it has them again
-  kBehind,    // by more than a second
+  kBehind,    // by more than a second, or cut off from the leader
   kUp,
 };
 std::string_view to_string(CenterRole role);    // "standby", "voter", "leader"
@@ -149,16 +159,18 @@ struct CenterMember {
   std::uint64_t verified_index = 0;  // where its history was last found equal to another's
   std::string version;               // empty until the leader has heard from it
   std::uint32_t feature_level_max = 0;
+  Health health{};
 };
 using Centers = std::vector<CenterMember>;  // ordered by name
 
 // Returns ok if a majority of the voters is up without that center, and otherwise not_found or conflict.
+// Here and for shards, voters count only if their disks have room and they can reach a common leader.
 Status can_stop(const Centers& centers, std::string_view name);
 
 enum class ShardState : std::uint8_t {
-  kUnavailable,  // it has no majority of voters
+  kUnavailable,  // it has no majority of voters, or stays without a leader
   kDegraded,
-  kOk,  // all wanted copies vote and are up
+  kOk,  // all wanted copies vote, and are up and well
 };
 std::string_view to_string(ShardState state);  // "unavailable", "degraded", "ok"
 
@@ -168,6 +180,7 @@ struct CopyInfo {
   CenterRole role = CenterRole::kStandby;
   CenterState state = CenterState::kDown;
   std::uint64_t lag = 0;  // committed batches that it lacks
+  Health health{};        // its manager's; names only the managers of this shard
 };
 
 struct ShardInfo {
@@ -181,7 +194,8 @@ struct ShardInfo {
   std::vector<CopyInfo> copies;  // ordered by manager
   std::string topic = {};        // if set, it has the events of this topic, and no owner
 };
-using Shards = std::vector<ShardInfo>;  // ordered by id
+using Shards = std::vector<ShardInfo>;                         // ordered by id
+std::vector<std::string> problems_of(const ShardInfo& shard);  // "m2: down", "m3: disk full"
 
 // Returns ok if every shard has a majority of its voters up without that manager. Otherwise returns
 // not_found, or conflict with the shards that have none.
@@ -194,6 +208,8 @@ struct ShardRecovery {
   Offset end;           // that copy has the tasks below this offset
   // So many later tasks are known to have been stored. Those that have not ended are quarantined.
   std::uint64_t missing = 0;
+  // If set, restarting these managers with --trust-tail makes the recovery unnecessary.
+  std::vector<std::string> trust_tail{};
 };
 
 // One record in a task's history: a change of state, or a note.

@@ -79,6 +79,9 @@ struct TopicInfo {
   Offset end;               // the offset of the next event
   std::uint64_t bytes = 0;  // about how much of each copy's disk it takes
   std::vector<SubscriptionInfo> subscriptions;  // to queues on which the caller has a right
+  // The next two are unset if the center did not answer.
+  bool degraded = false;                // it has a leader, but a copy is missing or not well
+  std::vector<std::string> problems{};  // of its shard: "m2: down", "m3: disk full"
 };
 
 struct NewEvent {

@@ -153,11 +153,13 @@ Status CenterNode::open_replica() {
   server.queue_bytes_hard = kQueueBytesHard;
   channels_ = std::make_unique<ChannelServer>(context_, std::move(server), *replica_, [this] {
     const RaftGroup* group = replica_->group();
+    v1::CenterPage page;
+    if (group != nullptr && !group->leader()) replica_->keeper().list(page);
     return ChannelServer::Whereabouts{
         directory_->identity().cluster,
         group == nullptr || group->leads() ? "" : group->leader_name(),
         replica_->fellows().addresses(),
-        group == nullptr ? 0 : group->configuration().voters().size()};
+        group == nullptr ? 0 : group->configuration().voters().size(), std::move(page)};
   });
   return replica_->open(channels_->outbox());
 }

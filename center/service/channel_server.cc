@@ -103,6 +103,7 @@ Status ChannelServer::turn_away(ServerConnection& connection, const v1::Hello& h
   }
   v1::Error error = to_error(elsewhere);
   for (const std::string& address : known.centers) error.add_center(address);
+  error.set_center_page(known.page.SerializeAsString());
   connection.refuse(error);
   return elsewhere;
 }

@@ -25,6 +25,7 @@ class ChannelServer final : private ServerHandler {
     std::string leader;  // Empty unless another center leads.
     std::vector<std::string> centers;
     std::size_t voters = 0;
+    v1::CenterPage page{};  // Empty if a center leads.
   };
 
   // `centers` gets the connections of ROLE_CENTER. The referenced objects must outlive this one.

@@ -24,6 +24,11 @@ CenterState read_state(v1::CenterState state) {
   return v1::CenterState_IsValid(state) ? static_cast<CenterState>(state) : CenterState::kDown;
 }
 
+Health read_health(const v1::Health& from) {
+  return {
+      from.disk_full(), from.disk_slow(), {from.cannot_reach().begin(), from.cannot_reach().end()}};
+}
+
 ManagerInfo read_manager(const v1::ManagerInfo& from) {
   ManagerInfo info;
   info.name = from.name();
@@ -33,6 +38,7 @@ ManagerInfo read_manager(const v1::ManagerInfo& from) {
   info.tls_optional = from.protection().tls_optional();
   info.auth = from.protection().auth();
   info.up = from.up();
+  info.health = read_health(from.health());
   info.since = WallTime{from.since_wall_ms()};
   for (const std::uint32_t shard : from.shard()) info.shards.emplace_back(shard);
   for (const std::uint32_t shard : from.copy()) info.copies.emplace_back(shard);
@@ -164,14 +170,18 @@ ShardInfo read_shard(const v1::ShardInfo& from) {
   info.sealed = from.sealed();
   info.topic = from.topic();
   for (const v1::CopyInfo& copy : from.copy()) {
-    info.copies.push_back(
-        {copy.manager(), read_role(copy.role()), read_state(copy.state()), copy.lag()});
+    info.copies.push_back({copy.manager(), read_role(copy.role()), read_state(copy.state()),
+                           copy.lag(), read_health(copy.health())});
   }
   return info;
 }
 
 ShardRecovery read_recovery(const v1::ShardRecovery& from) {
-  return {ShardId(from.shard()), from.manager(), Offset(from.end()), from.missing()};
+  return {ShardId(from.shard()),
+          from.manager(),
+          Offset(from.end()),
+          from.missing(),
+          {from.trust_tail().begin(), from.trust_tail().end()}};
 }
 
 TaskResult read_task_result(const v1::ResultInfo& from, std::string_view payload) {
@@ -221,7 +231,7 @@ Centers read_centers(const v1::Answer& answer) {
   for (const v1::CenterMember& from : answer.centers().center()) {
     centers.push_back({from.name(), from.id(), from.address(), read_role(from.role()),
                        read_state(from.state()), from.index(), from.lag(), from.verified_index(),
-                       from.version(), from.feature_level_max()});
+                       from.version(), from.feature_level_max(), read_health(from.health())});
   }
   return centers;
 }

@@ -318,6 +318,13 @@ void AdminFacade::finalize(Duration timeout, Callback<CenterInfo> done) {
       [](const v1::Answer& answer, std::string_view) { return read_center(answer.center()); });
 }
 
+void AdminFacade::survey_centers(Duration timeout, Callback<Centers> done) {
+  v1::Query query;
+  query.mutable_center_list()->set_even_without_leader(true);
+  ask<Centers>(std::move(query), timeout, std::move(done),
+               [](const v1::Answer& answer, std::string_view) { return read_centers(answer); });
+}
+
 void AdminFacade::list_centers(Duration timeout, Callback<Centers> done) {
   v1::Query query;
   query.mutable_center_list();

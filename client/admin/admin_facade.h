@@ -46,6 +46,7 @@ class AdminFacade final : public Admin {
   void center_status(Duration timeout, Callback<CenterInfo> done) override;
   void finalize(Duration timeout, Callback<CenterInfo> done) override;
   void list_centers(Duration timeout, Callback<Centers> done) override;
+  void survey_centers(Duration timeout, Callback<Centers> done) override;
   void add_center(std::string name, std::string address, Duration timeout,
                   Callback<Centers> done) override;
   void remove_center(std::string name, Duration timeout, Callback<Centers> done) override;

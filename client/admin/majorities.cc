@@ -15,17 +15,29 @@ template <class Member>
 std::string missing_majority(const std::vector<Member>& members, std::string Member::* name_of,
                              std::string_view name) {
   std::size_t voters = 0;
-  std::size_t staying = 0;
+  std::vector<const Member*> fit;
   std::string unfit;
   for (const Member& member : members) {
     if (member.role == CenterRole::kStandby) continue;
     ++voters;
     if (member.*name_of == name) continue;
-    if (member.state == CenterState::kUp) {
-      ++staying;
-    } else {
+    if (member.state != CenterState::kUp) {
       unfit += "; " + member.*name_of + " is " + std::string(to_string(member.state));
+    } else if (!member.health.disk_full) {
+      fit.push_back(&member);
     }
+    for (const std::string& problem : problems_of(member.health))
+      unfit += "; " + member.*name_of + ": " + problem;
+  }
+  const auto reaches = [name_of](const Member* from, const Member* to) {
+    return std::ranges::count(from->health.cannot_reach, to->*name_of) == 0;
+  };
+  std::size_t staying = 0;
+  for (const Member* leader : fit) {
+    const auto follows = [&](const Member* one) {
+      return reaches(leader, one) && reaches(one, leader);
+    };
+    staying = std::max(staying, static_cast<std::size_t>(std::ranges::count_if(fit, follows)));
   }
   if (staying > voters / 2) return {};
   return std::to_string(staying) + " of " + std::to_string(voters) +
@@ -47,6 +59,28 @@ std::string_view to_string(CenterState state) {
 std::string_view to_string(ShardState state) {
   constexpr std::array<std::string_view, 3> kNames{"unavailable", "degraded", "ok"};
   return kNames.at(static_cast<std::size_t>(state));
+}
+
+std::vector<std::string> problems_of(const Health& health) {
+  std::vector<std::string> problems;
+  if (health.disk_full) problems.emplace_back("disk full");
+  if (health.disk_slow) problems.emplace_back("disk slow");
+  for (const std::string& name : health.cannot_reach) problems.push_back("cannot reach " + name);
+  return problems;
+}
+
+std::vector<std::string> problems_of(const ShardInfo& shard) {
+  std::vector<std::string> problems;
+  for (const CopyInfo& copy : shard.copies) {
+    const std::string prefix = copy.manager + ": ";
+    if (copy.state != CenterState::kUp)
+      problems.push_back(prefix + std::string(to_string(copy.state)));
+    for (const std::string& problem : problems_of(copy.health))
+      problems.push_back(prefix + problem);
+  }
+  const auto votes = [](const CopyInfo& copy) { return copy.role != CenterRole::kStandby; };
+  if (std::ranges::count_if(shard.copies, votes) == 2) problems.emplace_back("two voters");
+  return problems;
 }
 
 Status can_stop(const Centers& centers, std::string_view name) {

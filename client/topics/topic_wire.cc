@@ -3,6 +3,7 @@
 #include <charconv>
 #include <string>
 
+#include "client/admin/admin_answers.h"
 #include "common/base/labels.h"
 #include "common/base/text/duration_text.h"
 #include "common/base/text/time_text.h"
@@ -57,6 +58,9 @@ TopicInfo read_topic(const v1::TopicInfo& wire) {
       Offset(wire.end()),
       wire.bytes(),
       {}};
+  const ShardInfo shard = read_shard(wire.shard_info());
+  info.degraded = wire.has_shard_info() && !info.leader.empty() && shard.state != ShardState::kOk;
+  info.problems = problems_of(shard);
   for (const v1::SubscriptionInfo& one : wire.subscription()) {
     info.subscriptions.push_back({one.queue(),
                                   {one.match().begin(), one.match().end()},

@@ -225,6 +225,11 @@ void QueryService::ask(const QuestionPtr& question) {
     return fail(*question,
                 Status(ErrorCode::kDeadlineExceeded, "the center did not answer in time"));
   }
+  if (!link_.is_open() && question->query.center_list().even_without_leader()) {
+    v1::Answer answer;
+    *answer.mutable_centers() = link_.leaderless_centers();
+    return send(*question, answer);
+  }
   if (!link_.is_open()) {
     return fail(*question, Status(ErrorCode::kUnavailable, "the center cannot be reached"));
   }

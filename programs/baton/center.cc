@@ -1,6 +1,7 @@
 // baton center status, ls, add, remove, transfer, can-stop, set, finalize
 
 #include <algorithm>
+#include <chrono>
 #include <cstdint>
 #include <functional>
 #include <memory>
@@ -39,25 +40,41 @@ Status say(const std::string& text) {
   return {};
 }
 
+void print_centers(Query& query, const client::Centers& centers) {
+  RowWriter rows(query.out(), query.format(),
+                 {{"name", "NAME"},
+                  {"id", "ID"},
+                  {"address", "ADDRESS"},
+                  {"role", "ROLE"},
+                  {"state", "STATE"},
+                  {"index", "INDEX"},
+                  {"lag", "LAG"},
+                  {"verified_index", "VERIFIED_INDEX"},
+                  {"version", "VERSION"},
+                  {"feature_level_max", "FEATURE_LEVEL_MAX"},
+                  {"problems", "PROBLEMS", /*optional=*/true}});
+  for (const client::CenterMember& center : centers) rows.add(to_json(center));
+  rows.finish();
+}
+
+// Prints what the centers know without a leader. The command still fails, as scripts expect.
+void survey_and_fail(Query& query, const Status& why) {
+  if (why.message().find("the center cannot be reached") == std::string::npos)
+    return query.fail(why);
+  constexpr Duration kTimeout = std::chrono::seconds(3);  // longer than the client's backoff
+  query.admin().survey_centers(kTimeout, [&query, why](const Result<client::Centers>& centers) {
+    if (centers.ok() && !centers.value().empty()) print_centers(query, centers.value());
+    query.fail(why);
+  });
+}
+
 int list_centers(CommonOptions common) {
   return run_query(std::move(common), [](Query& query) {
-    const auto print = [&query](const client::Centers& centers) {
-      RowWriter rows(query.out(), query.format(),
-                     {{"name", "NAME"},
-                      {"id", "ID"},
-                      {"address", "ADDRESS"},
-                      {"role", "ROLE"},
-                      {"state", "STATE"},
-                      {"index", "INDEX"},
-                      {"lag", "LAG"},
-                      {"verified_index", "VERIFIED_INDEX"},
-                      {"version", "VERSION"},
-                      {"feature_level_max", "FEATURE_LEVEL_MAX"}});
-      for (const client::CenterMember& center : centers) rows.add(to_json(center));
-      rows.finish();
-      return Status();
-    };
-    query.admin().list_centers(query.timeout(), with_centers(query, print));
+    query.admin().list_centers(query.timeout(), [&query](const Result<client::Centers>& centers) {
+      if (!centers.ok()) return survey_and_fail(query, centers.status());
+      print_centers(query, centers.value());
+      query.finish();
+    });
   });
 }
 

@@ -23,6 +23,7 @@ void print_managers(Query& query, const std::vector<client::ManagerInfo>& manage
                               {"copies", "COPIES"}};
   if (std::ranges::any_of(managers, &client::ManagerInfo::tls))
     columns.insert(columns.end(), {{"tls", "TLS"}, {"auth", "AUTH"}});
+  columns.push_back({"problems", "PROBLEMS", /*optional=*/true});
   RowWriter rows(query.out(), query.format(), std::move(columns));
   for (const client::ManagerInfo& manager : managers) rows.add(to_json(manager));
   rows.finish();

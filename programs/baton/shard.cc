@@ -25,6 +25,7 @@ Json copies_in_short(const client::ShardInfo& shard) {
       notes.push_back(std::string(to_string(copy.state)));
       if (copy.lag > 0) notes.push_back("lag=" + std::to_string(copy.lag));
     }
+    for (const std::string& problem : problems_of(copy.health)) notes.push_back(problem);
     copies.push_back(copy.manager + (notes.empty() ? "" : "(" + plain_text(notes) + ")"));
   }
   return copies;
@@ -66,6 +67,11 @@ struct RecoverFlags {
 
 void tell_recovery(const client::ShardRecovery& recovery, bool dry_run) {
   const std::string shard = "shard " + std::to_string(recovery.shard.value());
+  if (dry_run && !recovery.trust_tail.empty()) {
+    print_message("First try restarting " + plain_text(Json(recovery.trust_tail)) +
+                  " with --trust-tail: " + shard + " then goes on, and is not sealed.");
+    print_message("What only the lost machine had is lost. With `shard recover` instead:");
+  }
   if (is_topic_shard(recovery.shard)) {
     return print_message(
         (dry_run ? shard + " would continue" : "recovering: " + shard + " continues") +

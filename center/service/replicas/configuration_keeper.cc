@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "center/storage/wire_values.h"
+#include "common/base/wire/wire_health.h"
 #include "version.h"
 
 namespace baton::center {
@@ -13,6 +14,8 @@ constexpr std::size_t kRequestsMax = 16;
 // A new leader has heard from all who are up after so many election timeouts.
 constexpr int kTimeoutsToHearAll = 2;
 constexpr int kTimeoutsToLeave = 4;
+// So many election timeouts after a center has died, all others have reported that.
+constexpr int kTimeoutsToReportLoss = 4;
 constexpr Duration kUnreachedMax = std::chrono::seconds(2);
 constexpr Duration kUnreachedPauseMax = std::chrono::minutes(10);
 constexpr Duration kLeavingMax = std::chrono::seconds(3);
@@ -101,6 +104,10 @@ void ConfigurationKeeper::change(const v1::CenterChange& change, MonoTime deadli
 
 void ConfigurationKeeper::step() {
   const MonoTime now = context_.loop.now();
+  for (const Member& member : group_.configuration().members) {
+    if (!group_.leads() || group_.leadership().state_of(member.id) != MemberState::kDown)
+      heard_at_[member.id] = now;
+  }
   if (left_ && has_left()) std::exchange(left_, nullptr)();
   if (!left_ && now >= leave_by_ && fellows_.is_stopping(fellows_.options().name)) give_up_lead();
   give_up_lead_if_unreached();
@@ -267,36 +274,79 @@ void ConfigurationKeeper::describe(v1::CenterInfo& info) const {
   if (group_.leads()) info.set_tolerates(static_cast<std::uint32_t>(tolerates()));
 }
 
-void ConfigurationKeeper::list(v1::CenterPage& page) const {
-  if (!group_.leads()) return;
-  const ConfigurationFacts facts = this->facts();
-  std::vector<Member> members = facts.configuration.members;
-  std::ranges::sort(members, {}, &Member::name);
+v1::Health ConfigurationKeeper::health_of(const Member& member) const {
+  if (member.id == group_.self()) return fellows_.health();
+  const v1::CenterReport* report = fellows_.report_of(member.name);
+  return report == nullptr ? v1::Health() : report->health();
+}
+
+std::size_t ConfigurationKeeper::tolerates() const {
+  ConfigurationFacts facts = this->facts();
+  for (const Member& member : facts.configuration.members) {
+    if (health_of(member).disk_full()) facts.up.erase(member.id);
+  }
+  return facts.tolerates();
+}
+
+// Returns true if this leader cannot reach the member, although another center can.
+bool ConfigurationKeeper::is_cut_off(const Member& member) const {
+  const auto heard = heard_at_.find(member.id);
+  if (heard == heard_at_.end() || fellows_.mesh().reaches(member.name) ||
+      context_.loop.now() - heard->second <
+          kTimeoutsToReportLoss * fellows_.options().election_timeout)
+    return false;
+  return std::ranges::any_of(group_.configuration().members, [&](const Member& other) {
+    const v1::CenterReport* report = fellows_.report_of(other.name);
+    // Earlier programs do not report whom they cannot reach.
+    if (report == nullptr || report->feature_level_max() < level_number(FeatureLevel::k7))
+      return false;
+    return state_of(other) == MemberState::kUp &&
+           std::ranges::count(report->health().cannot_reach(), member.name) == 0;
+  });
+}
+
+// REQUIRES: this center leads.
+void ConfigurationKeeper::describe_progress(const Member& member, v1::CenterMember& row) const {
+  const bool is_self = member.id == group_.self();
+  if (is_self) row.set_role(v1::CENTER_LEADER);
+  row.set_state(is_cut_off(member) ? v1::CENTER_BEHIND
+                                   : static_cast<v1::CenterState>(state_of(member)));
   const Lsn committed = group_.usable();
+  const Lsn stored = group_.leadership().match_of(member.id);
+  const Lsn verified =
+      is_self ? fellows_.history().verified_index() : fellows_.history().verified_index(member.id);
+  // Of a member that has not answered in this term, only its reports are known.
+  const Lsn index = std::min(stored ? stored : verified, committed);
+  row.set_index(public_index(generation_, index));
+  row.set_lag(committed.value() - index.value());
+  if (verified) row.set_verified_index(public_index(generation_, verified));
+}
+
+void ConfigurationKeeper::list(v1::CenterPage& page) const {
+  std::vector<Member> members =
+      group_.leads() ? facts().configuration.members : group_.configuration().members;
+  std::ranges::sort(members, {}, &Member::name);
   for (const Member& member : members) {
     const bool is_self = member.id == group_.self();
-    const Lsn stored = group_.leadership().match_of(member.id);
     v1::CenterMember& row = *page.add_center();
     row.set_name(member.name);
     row.set_id(member.id.value());
-    row.set_address(address_of(facts, member));
-    row.set_role(is_self        ? v1::CENTER_LEADER
-                 : member.voter ? v1::CENTER_VOTER
-                                : v1::CENTER_STANDBY);
-    row.set_state(static_cast<v1::CenterState>(state_of(member)));
-    const Lsn verified = is_self ? fellows_.history().verified_index()
-                                 : fellows_.history().verified_index(member.id);
-    // Of a member that has not answered in this term, only its reports are known.
-    const Lsn index = std::min(stored ? stored : verified, committed);
-    row.set_index(public_index(generation_, index));
-    row.set_lag(committed.value() - index.value());
-    if (verified) row.set_verified_index(public_index(generation_, verified));
+    row.set_address(members.size() == 1 ? member.address : fellows_.address_of(member.name));
+    row.set_role(member.voter ? v1::CENTER_VOTER : v1::CENTER_STANDBY);
+    if (group_.leads()) {
+      describe_progress(member, row);
+    } else if (is_self) {
+      row.set_state(group_.store().doubtful() ? v1::CENTER_DOUBTFUL : v1::CENTER_UP);
+      row.set_index(public_index(fellows_.generation(), group_.store().stored()));
+    }
+    if (row.state() != v1::CENTER_DOWN) *row.mutable_health() = health_of(member);
     const v1::CenterReport* report = fellows_.report_of(member.name);
     if (!is_self && report == nullptr) continue;
     row.set_version(is_self ? kVersion : report->version());
     row.set_feature_level_max(is_self ? level_number(kFeatureLevelNewest)
                                       : report->feature_level_max());
   }
+  if (group_.leads()) keep_unreached_that_run(page);
 }
 
 }  // namespace baton::center

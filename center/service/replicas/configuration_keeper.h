@@ -4,6 +4,7 @@
 
 #include <deque>
 #include <functional>
+#include <map>
 #include <optional>
 #include <string>
 
@@ -34,10 +35,11 @@ class ConfigurationKeeper final : public Centers {
   // Hands the lead over, if it can. Calls `done` once another center leads, or after a while.
   void leave(Closure done);
   // REQUIRES: this center leads.
-  [[nodiscard]] std::size_t tolerates() const { return facts().tolerates(); }
+  [[nodiscard]] std::size_t tolerates() const;
 
   void introduce(v1::HelloOk& hello) const override;
   void describe(v1::CenterInfo& info) const override;
+  // A center that does not lead knows only its own state, and lists the others as down.
   void list(v1::CenterPage& page) const override;
   void change(const v1::CenterChange& change, MonoTime deadline,
               std::function<void(const Status&)> done) override;
@@ -69,6 +71,9 @@ class ConfigurationKeeper final : public Centers {
   Outcome transfer(const v1::CenterChange& change);
   Outcome hand_over(MemberId next);
   Outcome hand_over_if_well(MemberId next);
+  [[nodiscard]] v1::Health health_of(const Member& member) const;
+  [[nodiscard]] bool is_cut_off(const Member& member) const;
+  void describe_progress(const Member& member, v1::CenterMember& row) const;
   [[nodiscard]] Outcome refuse_for_health(Status why) const;
   Outcome propose(const Result<Configuration>& configuration);
 
@@ -82,6 +87,7 @@ class ConfigurationKeeper final : public Centers {
   std::optional<MonoTime> serving_since_;
   Generation generation_;
   std::deque<Request> requests_;
+  std::map<MemberId, MonoTime> heard_at_;  // When each member was last not known to be silent.
   Closure left_;
   MonoTime leave_by_{};
   Duration unreached_pause_{};

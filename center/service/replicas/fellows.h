@@ -46,6 +46,7 @@ class Fellows {
   [[nodiscard]] const RaftMesh& mesh() const { return mesh_; }
   [[nodiscard]] const Options& options() const { return options_; }
   [[nodiscard]] const HistoryCheck& history() const { return history_; }
+  [[nodiscard]] Generation generation() const { return generation_; }
 
   // Call it when the center listens.
   void start(const Address& listen);

@@ -6,6 +6,7 @@
 #include <tuple>
 
 #include "common/base/generations.h"
+#include "common/base/wire/wire_health.h"
 
 namespace baton::center {
 namespace {
@@ -17,7 +18,8 @@ bool holds(const ShardState& shard, StoreId store) {
                              [store](const CopyState& copy) { return copy.copy.store == store; });
 }
 
-void fill_up(const ShardState& shard, Loads& loads, std::vector<PlaceCopy>& plan) {
+void fill_up(const ShardState& shard, const Holders& holders, Loads& loads,
+             std::vector<PlaceCopy>& plan) {
   const PlacedShard& placed = shard.shard;
   if (placed.forgotten || placed.group.recovers_from != 0 ||
       (placed.group.copies.empty() && !loads.contains(placed.owner)))
@@ -27,9 +29,10 @@ void fill_up(const ShardState& shard, Loads& loads, std::vector<PlaceCopy>& plan
     const Copy* copy = placed.group.in(store);
     if (copy != nullptr ? !copy->wanted : !holds(shard, store)) free.push_back(store);
   }
-  // A copy that was moving away comes first, because it has the tasks already.
+  // A copy that was moving away comes first, because it has the tasks already. Sick managers come last.
   std::ranges::sort(free, {}, [&](StoreId store) {
-    return std::tuple(!holds(shard, store), loads.at(store), store);
+    return std::tuple(!holds(shard, store), !is_well(holders.at(store).health), loads.at(store),
+                      store);
   });
   std::size_t wanted = placed.group.copies.empty() ? 1 : placed.group.count(&Copy::wanted);
   for (const StoreId store : free) {
@@ -76,9 +79,10 @@ std::vector<PlaceCopy> plan_copies(const std::vector<ShardState>& shards, const 
     }
   }
   std::vector<PlaceCopy> plan;
-  for (const ShardState& shard : shards) fill_up(shard, loads, plan);
+  for (const ShardState& shard : shards) fill_up(shard, holders, loads, plan);
   const auto is_ok = [](const ShardState& shard) { return shard.state == v1::SHARD_OK; };
   if (!plan.empty() || !std::ranges::all_of(shards, is_ok)) return plan;
+  std::erase_if(loads, [&](const auto& load) { return !is_well(holders.at(load.first).health); });
   if (const std::optional<PlaceCopy> move = even_out(shards, loads)) plan.push_back(*move);
   return plan;
 }

@@ -2,11 +2,13 @@
 
 #include <algorithm>
 #include <map>
+#include <set>
 #include <string>
 #include <utility>
 
 #include "center/service/shards/copy_plan.h"
 #include "common/base/generations.h"
+#include "common/base/wire/wire_health.h"
 #include "common/base/wire/wire_uuid.h"
 
 namespace baton::center {
@@ -15,6 +17,8 @@ namespace {
 constexpr std::size_t kShardPageBytes = kFrameMetadataBytesMax / 2;
 constexpr std::size_t kTopicItemsBytes = kTopicsMax * 1024;  // more than all of them take
 constexpr Millis kMayReturnWithin = std::chrono::seconds(2);
+// A shard that has had no leader for this long is not just electing one.
+constexpr Millis kLeaderlessMax = std::chrono::seconds(5);
 
 Status not_heard_yet() {
   return {ErrorCode::kRetryLater, "the state of the copies is not known yet"};
@@ -24,15 +28,15 @@ Status not_heard_yet() {
 
 Holders ShardService::holders() const {
   Holders holders;
-  const std::int64_t now_ms = ledger_.entry_time().ms + host_.since_entry().count();
+  std::set<std::string> running;
   for (const ManagerView& manager : ledger_.managers(/*removed_too=*/true)) {
     Holder& holder = holders[manager.store];
     holder = {manager.name, manager.online, manager.removed};
     const auto connection = connections_.find_open(manager.incarnation);
     holder.keeps_copies = connection && connections_.at(*connection).can_keep_copies;
     const ManagerLiveness::Beat* beat = liveness_.find(manager.incarnation);
-    holder.just_left = !manager.online && !is_from_future(manager.since, {now_ms}) &&
-                       now_ms - manager.since.ms < kMayReturnWithin.count() &&
+    holder.just_left = !manager.online && !is_from_future(manager.since, {now_ms()}) &&
+                       now_ms() - manager.since.ms < kMayReturnWithin.count() &&
                        std::ranges::any_of(
                            ledger_.placed_shards(),
                            [&](const PlacedShard& shard) {
@@ -40,16 +44,27 @@ Holders ShardService::holders() const {
                            });
     if (beat == nullptr || !beat->copies) continue;
     holder.stopping = std::ranges::any_of(*beat->copies, &v1::CopyBeat::stopping);
-    if (manager.online) holder.beats = &*beat->copies;
+    if (!manager.online) continue;
+    holder.beats = &*beat->copies;
+    holder.health = beat->health;
+    if (holder.runs()) running.insert(holder.name);
   }
+  for (auto& [store, holder] : holders)
+    keep_unreached_if(holder.health,
+                      [&](const std::string& name) { return running.contains(name); });
   return holders;
 }
 
 std::vector<ShardState> ShardService::states(const Holders& holders) const {
   std::vector<ShardState> states;
   for (PlacedShard& shard : ledger_.placed_shards()) {
-    if (!shard.view.removed)
-      states.push_back(state_of(std::move(shard), holders, ledger_.replicas()));
+    if (shard.view.removed) continue;
+    const auto since = leaderless_since_ms_.find(shard.view.shard);
+    const bool is_overdue =
+        since != leaderless_since_ms_.end() && now_ms() - since->second >= kLeaderlessMax.count();
+    ShardState& state =
+        states.emplace_back(state_of(std::move(shard), holders, ledger_.replicas()));
+    if (!state.leader && is_overdue) state.state = v1::SHARD_UNAVAILABLE;
   }
   return states;
 }
@@ -57,7 +72,15 @@ std::vector<ShardState> ShardService::states(const Holders& holders) const {
 void ShardService::place_copies() {
   if (ledger_.replicas() == 1 || placing_ > 0) return;
   const Holders known = holders();
-  for (const PlaceCopy& command : plan_copies(states(known), known)) {
+  const std::vector<ShardState> shards = states(known);
+  for (const ShardState& shard : shards) {
+    if (shard.leader) {
+      leaderless_since_ms_.erase(shard.shard.view.shard);
+    } else {
+      leaderless_since_ms_.try_emplace(shard.shard.view.shard, now_ms());
+    }
+  }
+  for (const PlaceCopy& command : plan_copies(shards, known)) {
     ++placing_;
     proposer_.push_own(command, [this](Lsn, const Outcome*) { --placing_; });
   }
@@ -82,14 +105,17 @@ void ShardService::replace_absent_founders(const std::vector<ShardState>& shards
 
 StoreId ShardService::founder_of_topic() const {
   std::map<StoreId, std::size_t> led;
-  for (const auto& [store, holder] : holders()) {
-    if (holder.online && holder.keeps_copies && !holder.stopping) led[store] = 0;
+  const Holders known = holders();
+  for (const auto& [store, holder] : known) {
+    if (holder.runs()) led[store] = 0;
   }
   for (const PlacedShard& shard : ledger_.placed_shards()) {
     const auto server = led.find(shard.server);
     if (is_topic_shard(shard.view.shard) && server != led.end()) ++server->second;
   }
-  const auto fewest = std::ranges::min_element(led, {}, [](const auto& one) { return one.second; });
+  const auto fewest = std::ranges::min_element(led, {}, [&](const auto& one) {
+    return std::pair(!is_well(known.at(one.first).health), one.second);
+  });
   return fewest == led.end() ? StoreId() : fewest->first;
 }
 
@@ -129,6 +155,9 @@ void ShardService::amend(v1::Answer& answer) const {
   std::map<StoreId, v1::ManagerInfo*> rows;
   for (v1::ManagerInfo& row : *answer.mutable_managers()->mutable_manager())
     rows[StoreId(from_wire(row.store()))] = &row;
+  for (const auto& [store, holder] : holders()) {
+    if (rows.contains(store)) *rows[store]->mutable_health() = holder.health;
+  }
   for (const ShardState& shard : states({})) {
     if (is_topic_shard(shard.shard.view.shard)) continue;
     for (const CopyState& copy : shard.copies) {
@@ -156,6 +185,7 @@ Status ShardService::check_removal(const std::string& name) const {
   if (leaving == known.end()) return {};
   const StoreId store = leaving->first;
   std::string shards;
+  std::string repair = "see `baton shard recover`";
   for (const ShardState& shard : states(known)) {
     const ShardGroup& group = shard.shard.group;
     const Copy* own = group.in(store);
@@ -167,14 +197,18 @@ Status ShardService::check_removal(const std::string& name) const {
       return copy.member && copy.store != store && known.contains(copy.store) &&
              !known.at(copy.store).removed;
     };
-    // If no copy is up, all may be gone for good, and nothing could be recovered.
-    if (std::ranges::none_of(group.copies, is_other) || shard.best() == nullptr) continue;
+    // If no copy is up but an empty learner, all may be gone for good, and nothing could be recovered.
+    const CopyState* best = shard.best();
+    if (best == nullptr || (!best->copy.voter && best->beat->last_index() == 0)) continue;
+    if (std::ranges::none_of(group.copies, is_other)) continue;
+    if (!shard.tails_to_trust().empty())
+      repair =
+          "restart the doubtful ones with --trust-tail, which loses what only " + name + " had";
     shards += (shards.empty() ? "" : ", ") + std::to_string(shard.shard.view.shard.value());
   }
   if (shards.empty()) return {};
-  return {ErrorCode::kConflict, "without manager " + name +
-                                    " these shards have no majority: " + shards +
-                                    "; start their other managers, or see `baton shard recover`"};
+  return {ErrorCode::kConflict, "without manager " + name + " these shards have no majority: " +
+                                    shards + "; start their other managers, or " + repair};
 }
 
 Result<RecoverShard> ShardService::plan_recovery(ShardId shard, v1::ShardRecovery& told) const {
@@ -185,7 +219,7 @@ Result<RecoverShard> ShardService::plan_recovery(ShardId shard, v1::ShardRecover
   const std::string name = "shard " + std::to_string(shard.value());
   if (found == all.end()) return Status(ErrorCode::kNotFound, "there is no " + name);
   if (found->unheard) return not_heard_yet();
-  if (found->state != v1::SHARD_UNAVAILABLE)
+  if (!found->needs_recovery)
     return Status(ErrorCode::kConflict, name + " has a majority, and needs no recovery");
   if (found->in_flux)
     return Status(ErrorCode::kRetryLater, "a manager of " + name + " is stopping or reconnecting");
@@ -207,6 +241,7 @@ Result<RecoverShard> ShardService::plan_recovery(ShardId shard, v1::ShardRecover
   told.set_manager(known.at(best->copy.store).name);
   told.set_end(end);
   told.set_missing(stored - std::min(stored, end));
+  for (const StoreId store : found->tails_to_trust()) told.add_trust_tail(known.at(store).name);
   return RecoverShard{shard, best->copy.store, Offset(end)};
 }
 

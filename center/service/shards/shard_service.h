@@ -4,6 +4,8 @@
 
 #include <array>
 #include <cstddef>
+#include <cstdint>
+#include <map>
 #include <vector>
 
 #include "proto/center.pb.h"
@@ -27,10 +29,11 @@ class ShardService {
         liveness_(liveness),
         connections_(connections) {}
 
-  // Proposes the copies that are wanted now. Call it a few times a second.
+  // Proposes the copies that are wanted now, and notes which shards have no leader.
+  // Call it a few times a second.
   void place_copies();
 
-  // Returns the manager that is up and leads the fewest topics, or none.
+  // Returns the manager that is up and leads the fewest topics, or none. Prefers one that is well.
   [[nodiscard]] StoreId founder_of_topic() const;
 
   // By v1::ShardState.
@@ -46,6 +49,9 @@ class ShardService {
 
  private:
   void replace_absent_founders(const std::vector<ShardState>& shards, const Holders& holders);
+  [[nodiscard]] std::int64_t now_ms() const {
+    return ledger_.entry_time().ms + host_.since_entry().count();
+  }
   [[nodiscard]] Holders holders() const;
   [[nodiscard]] std::vector<ShardState> states(const Holders& holders) const;
   [[nodiscard]] Status check_removal(const std::string& name) const;
@@ -56,6 +62,7 @@ class ShardService {
   const ManagerLiveness& liveness_;
   ManagerConnections& connections_;
   std::size_t placing_ = 0;  // commands in flight
+  std::map<ShardId, std::int64_t> leaderless_since_ms_;
 };
 
 }  // namespace baton::center

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "common/base/generations.h"
+#include "common/base/wire/wire_health.h"
 
 namespace baton::center {
 namespace {
@@ -65,15 +66,32 @@ const CopyState* ShardState::best() const {
   return best;
 }
 
+std::vector<StoreId> ShardState::tails_to_trust() const {
+  if (has_majority() || refused || shard.group.recovers_from != 0) return {};
+  ShardState trusted = *this;
+  std::vector<StoreId> doubtful;
+  for (CopyState& copy : trusted.copies) {
+    if (!copy.copy.voter || copy.state != v1::CENTER_DOUBTFUL) continue;
+    copy.state = v1::CENTER_UP;
+    doubtful.push_back(copy.copy.store);
+  }
+  return trusted.has_majority() ? doubtful : std::vector<StoreId>();
+}
+
 ShardState state_of(PlacedShard shard, const Holders& holders, std::uint32_t replicas) {
   ShardState state{.shard = std::move(shard), .copies = {}, .leader = {}};
   const PlacedShard& placed = state.shard;
   std::vector<Copy> copies = placed.group.copies;
   if (copies.empty() && placed.owner)
     copies.push_back({kOwnersCopy, placed.owner, true, true, true});
+  const auto has_copy = [&](const std::string& name) {
+    return std::ranges::any_of(
+        copies, [&](const Copy& copy) { return holder_of(holders, copy.store).name == name; });
+  };
   for (const Copy& copy : copies) {
     const Holder& holder = holder_of(holders, copy.store);
-    CopyState& added = state.copies.emplace_back(CopyState{.copy = copy});
+    CopyState& added = state.copies.emplace_back(CopyState{.copy = copy, .health = holder.health});
+    keep_unreached_if(added.health, has_copy);
     added.beat = beat_of(holder, placed.view.shard, copy);
     state.unheard |= holder.online && holder.beats == nullptr;
     state.in_flux |= holder.just_left || (holder.online && holder.stopping);
@@ -89,9 +107,11 @@ ShardState state_of(PlacedShard shard, const Holders& holders, std::uint32_t rep
     if (holder_of(holders, copy.copy.store).stopping) copy.state = v1::CENTER_DOWN;
   }
   const auto is_complete = [](const CopyState& copy) {
-    return copy.copy.wanted && copy.copy.voter && copy.state == v1::CENTER_UP;
+    return copy.copy.wanted && copy.copy.voter && copy.state == v1::CENTER_UP &&
+           is_well(copy.health);
   };
-  if (state.has_majority() && !state.refused && placed.group.recovers_from == 0) {
+  state.needs_recovery = !state.has_majority() || state.refused || placed.group.recovers_from != 0;
+  if (!state.needs_recovery) {
     const bool ok = state.leader && state.copies.size() >= replicas &&
                     std::ranges::all_of(state.copies, is_complete);
     state.state = ok ? v1::SHARD_OK : v1::SHARD_DEGRADED;
@@ -115,6 +135,11 @@ void encode_view(const ShardState& state, const Holders& holders, v1::ShardInfo*
     row->set_role(copy.copy.voter ? v1::CENTER_VOTER : v1::CENTER_STANDBY);
     if (copy.copy.store == state.leader) row->set_role(v1::CENTER_LEADER);
     row->set_state(copy.state);
+    // The leader does not hear this copy, but the center does, and lists its manager as up.
+    if (copy.state == v1::CENTER_DOWN && copy.beat != nullptr &&
+        holder_of(holders, copy.copy.store).runs())
+      row->set_state(v1::CENTER_BEHIND);
+    *row->mutable_health() = copy.health;
     row->set_lag(copy.lag);
   }
   std::ranges::sort(*wire->mutable_copy(), {}, &v1::CopyInfo::manager);

@@ -20,6 +20,9 @@ struct Holder {
   const std::vector<v1::CopyBeat>* beats = nullptr;
   bool stopping = false;
   bool just_left = false;  // for a moment, to get a new shard in place of one that closes
+  v1::Health health{};     // Names only managers that run.
+
+  [[nodiscard]] bool runs() const { return online && keeps_copies && !stopping; }
 };
 using Holders = std::map<StoreId, Holder>;
 
@@ -28,6 +31,7 @@ struct CopyState {
   v1::CenterState state = v1::CENTER_DOWN;
   std::uint64_t lag = 0;
   const v1::CopyBeat* beat = nullptr;  // its own
+  v1::Health health{};                 // Its manager's. Names only the holders of this shard.
 };
 
 struct ShardState {
@@ -38,12 +42,16 @@ struct ShardState {
   bool unheard = false;  // A manager that is online has not told of its copy yet.
   bool in_flux =
       false;  // One has just left, or is stopping: it counts as down, but may not stay so.
+  bool needs_recovery =
+      true;  // The copies that are up cannot go on, even if they reach each other.
   v1::ShardState state = v1::SHARD_UNAVAILABLE;
 
   // Returns true if a majority of the voters is up or catching up, not counting that store.
   [[nodiscard]] bool has_majority(StoreId without = {}) const;
   // Returns the copy with the best log among those that the center hears of, or null.
   [[nodiscard]] const CopyState* best() const;
+  // Returns the doubtful voters if their votes would give the shard the majority that it lacks.
+  [[nodiscard]] std::vector<StoreId> tails_to_trust() const;
 };
 
 ShardState state_of(PlacedShard shard, const Holders& holders, std::uint32_t replicas);

@@ -29,6 +29,7 @@ class ManagerLiveness {
     std::map<ShardId, Offset> durable_end;
     std::uint64_t sessions = 0;
     std::optional<std::vector<v1::CopyBeat>> copies;  // Unset before the first beat.
+    v1::Health health;
   };
 
   static constexpr Millis kCheckInterval = std::chrono::milliseconds(50);

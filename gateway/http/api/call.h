@@ -166,6 +166,7 @@ Status set_worker(Call& call, AgentAction action);
 Status migrate_task(Call& call);
 
 // members.cc
+void write_problems(JsonWriter& json, const std::vector<std::string>& problems);
 Status list_managers(Call& call);
 Status remove_manager(Call& call);
 Status show_center(Call& call);

@@ -23,6 +23,7 @@ void write_managers(JsonWriter& json, const std::vector<client::ManagerInfo>& ma
         .number("sessions", manager.sessions)
         .flag("sealed", manager.sealed)
         .seconds("clockOff", manager.clock_off);
+    write_problems(json, problems_of(manager.health));
     json.list("shards");
     for (const ShardId shard : manager.shards) json.number({}, shard.value());
     json.end().list("copies");
@@ -42,8 +43,9 @@ void write_shards(JsonWriter& json, const client::Shards& shards) {
         .number("term", shard.term)
         .text("state", to_string(shard.state))
         .number("tasks", shard.tasks)
-        .flag("sealed", shard.sealed)
-        .list("copies");
+        .flag("sealed", shard.sealed);
+    write_problems(json, problems_of(shard));
+    json.list("copies");
     for (const client::CopyInfo& copy : shard.copies) {
       json.object()
           .text("manager", copy.manager)
@@ -103,6 +105,7 @@ void write_centers(JsonWriter& json, const client::Centers& centers) {
         .text("verifiedIndex", std::to_string(center.verified_index))
         .text_if_any("version", center.version);
     if (center.feature_level_max != 0) json.number("featureLevelMax", center.feature_level_max);
+    write_problems(json, problems_of(center.health));
     json.end();
   }
 }
@@ -119,6 +122,12 @@ void write_audit(JsonWriter& json, const client::AuditInfo& audit) {
 }
 
 }  // namespace
+
+void write_problems(JsonWriter& json, const std::vector<std::string>& problems) {
+  json.list("problems");
+  for (const std::string& problem : problems) json.text({}, problem);
+  json.end();
+}
 
 Status list_managers(Call& call) {
   BATON_RETURN_IF_ERROR(call.fields.check());
@@ -145,8 +154,13 @@ Status show_center(Call& call) {
 }
 
 Status list_centers(Call& call) {
+  const bool surveys = call.fields.flag("evenWithoutLeader").value_or(false);
   BATON_RETURN_IF_ERROR(call.fields.check());
-  call.admin().list_centers(kAskTimeout, call.reply.with(write_centers));
+  if (surveys) {
+    call.admin().survey_centers(kAskTimeout, call.reply.with(write_centers));
+  } else {
+    call.admin().list_centers(kAskTimeout, call.reply.with(write_centers));
+  }
   return {};
 }
 

@@ -28,7 +28,9 @@ JsonWriter& write_topic(JsonWriter& json, const client::TopicInfo& topic) {
       .flag("compact", topic.settings.compact)
       .seconds("keepAge", topic.settings.keep_age)
       .number("keepBytes", std::min<std::uint64_t>(topic.settings.keep_bytes, INT64_MAX))
-      .flag("sealed", topic.sealed);
+      .flag("sealed", topic.sealed)
+      .flag("degraded", topic.degraded);
+  write_problems(json, topic.problems);
   const bool is_led = !topic.leader.empty();
   if (is_led) {
     json.text("leader", topic.leader)

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "common/base/wire/wire_health.h"
+
 namespace baton::manager {
 namespace {
 
@@ -80,6 +82,7 @@ Status CenterDialer::on_open(const std::string& key, const v1::HelloOk& hello) {
   current_ = lines_.at(key).channel.get();
   BATON_RETURN_IF_ERROR(events_.channel.on_open(hello));
   lines_.at(key).refuses = false;
+  lines_.at(key).center_page.clear();
   std::erase_if(lines_, [&key](const auto& line) { return line.first != key; });
   return {};
 }
@@ -95,6 +98,7 @@ bool CenterDialer::is_outgrown(const std::string& key, const v1::Error& error) c
 void CenterDialer::on_refused(const std::string& key, const v1::Error& error) {
   is_refused_for_good_ = error.voters() > 0 && !is_outgrown(key, error);
   if (error.code() != v1::NOT_LEADER || is_open()) return;
+  lines_.at(key).center_page = error.center_page();
   std::vector<std::string> all = named_;
   all.insert(all.end(), error.center().begin(), error.center().end());
   const std::size_t known = named_.size();
@@ -106,12 +110,28 @@ void CenterDialer::on_failed(const std::string& key, const Status& reason) {
   if (is_open()) return;
   Line& line = lines_.at(key);
   current_ = line.channel.get();
+  if (reason.code() != ErrorCode::kNotLeader) line.center_page.clear();
   line.refuses = reason.code() == ErrorCode::kConflict || reason.code() == ErrorCode::kDataLoss;
   if (dials_several() && line.eager == line.refuses) context_.post([this] { dial_all(); });
   events_.channel.on_failed(reason);
   if (is_refused_for_good_ ||
       std::ranges::all_of(lines_, [](const auto& other) { return other.second.refuses; }))
     events_.on_refused_by_all(reason);
+}
+
+v1::CenterPage CenterDialer::leaderless_centers() const {
+  std::map<std::string, v1::CenterMember> rows;
+  for (const auto& [key, line] : lines_) {
+    v1::CenterPage told;
+    if (!told.ParseFromString(line.center_page)) continue;
+    for (const v1::CenterMember& row : told.center()) {
+      if (rows[row.name()].state() == v1::CENTER_DOWN) rows[row.name()] = row;
+    }
+  }
+  v1::CenterPage page;
+  for (const auto& [name, row] : rows) *page.add_center() = row;
+  keep_unreached_that_run(page);
+  return page;
 }
 
 }  // namespace baton::manager

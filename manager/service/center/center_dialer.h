@@ -41,6 +41,8 @@ class CenterDialer {
   void set_named_by_leader(std::vector<std::string> addresses);
   [[nodiscard]] bool dials_several() const { return lines_.size() > 1; }
   [[nodiscard]] const std::vector<std::string>& named() const { return named_; }
+  // Returns what the centers without a leader said of themselves when they were last dialled.
+  [[nodiscard]] v1::CenterPage leaderless_centers() const;
 
   // The open channel, or else the one that failed last. REQUIRES: start() was called.
   [[nodiscard]] Channel& channel() const { return *current_; }
@@ -51,6 +53,7 @@ class CenterDialer {
     std::unique_ptr<Channel> channel;
     bool eager = false;
     bool refuses = false;
+    std::string center_page;  // From the refusal that ended the last attempt, if one did.
   };
 
   void dial_all();

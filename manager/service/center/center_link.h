@@ -46,6 +46,7 @@ class CenterLink {
   void start();
   void stop();
   [[nodiscard]] bool is_open() const { return dialer_.is_open(); }
+  [[nodiscard]] v1::CenterPage leaderless_centers() const { return dialer_.leaderless_centers(); }
   // Returns how long the channel has not been open, or nothing if it is.
   [[nodiscard]] std::optional<Duration> away_for() const {
     return is_open() ? std::nullopt : std::optional<Duration>(context_.loop.now() - lost_at_);

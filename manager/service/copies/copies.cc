@@ -138,9 +138,11 @@ void Copies::reconcile() {
     if (group.store().doubtful() && !held.doubtful)
       context_.logger.warn(
           "tail in doubt",
-          {kv("shard", shard), kv("hint",
-                                  "this copy may lack its last writes, and votes again when it has "
-                                  "them; if this lasts, see docs/runbooks/shard-unavailable.md")});
+          {kv("shard", shard),
+           kv("hint",
+              "this copy may lack its last writes, and votes again when it has "
+              "them. If another manager is gone for good, restart this one with --trust-tail: what "
+              "only the lost machine had is lost. See docs/runbooks/shard-unavailable.md")});
     held.doubtful = group.store().doubtful();
     held.lead->reconcile();
     held.catch_up->advance();

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "common/base/generations.h"
 #include "common/base/topic_rules.h"
 #include "manager/service/wire.h"
 
@@ -223,7 +224,23 @@ void TopicService::describe(const v1::TopicRequest& request, const Caller& calle
     }
     describe(at->second, caller, all);
   }
-  all->part_done();
+  describe_shards(all, kShardIdMax - kTopicShardIds);
+}
+
+void TopicService::describe_shards(const std::shared_ptr<Description>& all, std::uint32_t after) {
+  v1::ChannelQuery query;
+  query.mutable_query()->mutable_shard_list()->set_after(after);
+  link_.query(query, Millis(kDescribeTimeoutMs),
+              [this, all](const Status&, const v1::ChannelAnswer& answer) {
+                const v1::ShardPage& page = answer.answer().shards();
+                for (v1::TopicInfo& topic : *all->reply.head.mutable_topic()) {
+                  const auto shard =
+                      std::ranges::find(page.shard(), topic.shard(), &v1::ShardInfo::shard);
+                  if (shard != page.shard().end()) *topic.mutable_shard_info() = *shard;
+                }
+                if (page.next() != 0) return describe_shards(all, page.next());
+                all->part_done();
+              });
 }
 
 void TopicService::describe(const Topic& topic, const Caller& caller,

@@ -60,6 +60,8 @@ class TopicService {
                   const v1::ChannelAnswer& answer);
   void describe(const v1::TopicRequest& request, const Caller& caller, TopicDone done);
   void describe(const Topic& topic, const Caller& caller, const std::shared_ptr<Description>& all);
+  // Asks the center for the state of the shards with higher ids than `after`.
+  void describe_shards(const std::shared_ptr<Description>& all, std::uint32_t after);
 
   ServiceContext& context_;
   CenterLink& link_;

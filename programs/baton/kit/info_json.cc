@@ -154,7 +154,8 @@ Json to_json(const client::ManagerInfo& manager) {
           {"page", manager.page.empty() ? Json() : Json(manager.page)},
           {"copies", numbers(manager.copies)},
           {"tls", manager.tls ? Json(manager.tls_optional ? "optional" : "required") : Json()},
-          {"auth", manager.auth}};
+          {"auth", manager.auth},
+          {"problems", problems_of(manager.health)}};
 }
 
 Json to_json(const client::CenterInfo& center) {
@@ -202,7 +203,8 @@ Json to_json(const client::CenterMember& center) {
           {"lag", center.lag},
           {"verified_index", center.verified_index},
           {"version", heard ? Json(center.version) : Json()},
-          {"feature_level_max", heard ? Json(center.feature_level_max) : Json()}};
+          {"feature_level_max", heard ? Json(center.feature_level_max) : Json()},
+          {"problems", problems_of(center.health)}};
 }
 
 Json to_json(const client::ShardInfo& shard) {
@@ -221,7 +223,8 @@ Json to_json(const client::ShardInfo& shard) {
           {"tasks", shard.tasks},
           {"sealed", shard.sealed},
           {"topic", text_or_null(shard.topic)},
-          {"copies", std::move(copies)}};
+          {"copies", std::move(copies)},
+          {"problems", problems_of(shard)}};
 }
 
 Json to_json(const client::HistoryEvent& event) {

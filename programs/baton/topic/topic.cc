@@ -53,6 +53,7 @@ Json topic_json(const client::TopicInfo& info, OutputFormat format) {
     json["keep_bytes"] = settings.keep_bytes;
   }
   json["state"] = info.sealed ? "sealed" : led ? "ok" : "unavailable";
+  if (info.degraded && !info.sealed) json["state"] = "degraded";
   json["shard"] = info.shard.value();
   json["leader"] = led ? Json(info.leader) : Json();
   json["first"] = led ? Json(info.first.value()) : Json();
@@ -61,6 +62,7 @@ Json topic_json(const client::TopicInfo& info, OutputFormat format) {
   json["subscriptions"] = Json::array();
   for (const client::SubscriptionInfo& one : info.subscriptions)
     json["subscriptions"].push_back(subscription_json(one, led));
+  if (format != OutputFormat::kTable || !info.problems.empty()) json["problems"] = info.problems;
   return json;
 }
 
@@ -94,7 +96,8 @@ void print_topics(Query& query, const std::vector<client::TopicInfo>& topics) {
                   {"end", "END"},
                   {"bytes", "BYTES"},
                   {"leader", "LEADER"},
-                  {"subscriptions", "SUBSCRIPTIONS"}});
+                  {"subscriptions", "SUBSCRIPTIONS"},
+                  {"problems", "PROBLEMS", /*optional=*/true}});
   for (const client::TopicInfo& info : topics) {
     Json row = topic_json(info, query.format());
     for (Json& one : row["subscriptions"]) {
