@@ -260,10 +260,10 @@ groups:
           description: "New tasks are refused when less than --disk-free-min is free. Free some space, enlarge the disk, or add workers."
           runbook_url: '{{ or $externalLabels.manual_url "http://127.0.0.1:8080/docs" }}/runbooks/disk-full.html'
       - alert: BatonSyncSlow
-        expr: histogram_quantile(0.99, rate(baton_sync_seconds_bucket[5m])) > 0.25
+        expr: histogram_quantile(0.99, rate(baton_sync_seconds_bucket[5m])) > 0.25 or histogram_quantile(0.5, rate(baton_sync_seconds_bucket[5m])) > 0.1
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: "Over 1% of the disk syncs at {{ $labels.instance }} take more than 250 ms"
+          summary: "Over 1% of the disk syncs at {{ $labels.instance }} take more than 250 ms, or half of them more than 100 ms"
           description: "Sending, claiming and completing a task all wait for a sync. Check what else uses the disk."
           runbook_url: '{{ or $externalLabels.manual_url "http://127.0.0.1:8080/docs" }}/runbooks/slow-cluster.html'

@@ -1,5 +1,6 @@
 // baton shard ls | recover
 
+#include <algorithm>
 #include <cstdint>
 #include <memory>
 #include <string>
@@ -48,6 +49,15 @@ void print_shards(Query& query, const client::Shards& shards) {
     rows.add(row);
   }
   rows.finish();
+  const auto is_in_doubt = [](const client::ShardInfo& shard) {
+    return shard.state == client::ShardState::kUnavailable &&
+           std::ranges::count(shard.copies, client::CenterState::kDoubtful,
+                              &client::CopyInfo::state) > 0;
+  };
+  if (std::ranges::any_of(shards, is_in_doubt))
+    print_message(
+        "hint: if one manager is gone for good, restart the doubtful ones with --trust-tail; what "
+        "only the lost machine had is lost");
   query.finish();
 }
 

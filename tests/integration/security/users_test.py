@@ -285,6 +285,16 @@ def managers_check_by_themselves_and_catch_up_on_what_they_missed() -> None:
         cluster.baton("user", "add", "none", "--timeout", "200ms", code=5)
 
 
+def the_list_of_centers_needs_its_right_also_without_a_leader() -> None:
+    with Secured(centers=3) as cluster:
+        wide, narrow = cluster.add_user("wide", "look:*"), cluster.add_user("narrow", "look:q")
+        for center in cluster.centers[:2]:
+            center.kill()
+        path = "/api/v1/centers?evenWithoutLeader=true"
+        await_condition(lambda: "c3" in cluster.run_as("wide", "center", "ls", "--timeout", "1s", code=5), PATIENCE, "c3 is listed")
+        expect([ask_as(cluster, cluster.door(), headers, path)[0] for headers in ({}, bearer(narrow), bearer(wide))], [401, 403, 200])
+
+
 def the_cookie_works_at_every_manager_and_claims_stay_their_users() -> None:
     with Secured(managers=2) as cluster:
         first, second = cluster.managers
@@ -375,5 +385,6 @@ if __name__ == "__main__":
          a_worker_whose_user_is_removed_says_so_and_gives_its_commands_their_grace,
          the_cookie_works_at_every_manager_and_claims_stay_their_users,
          a_caller_without_credentials_has_the_rights_of_the_anonymous_user, tasks_of_an_agent_get_its_secret_only_when_it_is_shared],
-        slow=[an_expiry_closes_them_too_but_a_new_secret_in_the_file_goes_on, many_users_change_at_once_under_load_while_the_leader_dies,
+        slow=[the_list_of_centers_needs_its_right_also_without_a_leader,
+          an_expiry_closes_them_too_but_a_new_secret_in_the_file_goes_on, many_users_change_at_once_under_load_while_the_leader_dies,
               a_door_refuses_one_more_log_in_while_all_are_busy])

@@ -175,4 +175,59 @@ TEST_CASE("no copy is placed while a shard is recovered, or unknown after a rest
   CHECK(cluster.plan().empty());
 }
 
+TEST_CASE("a sick manager degrades its shards, and a broken link only those that use it") {
+  Cluster cluster("abcd");
+  const PlacedShard& with_d = cluster.add("abd");
+  const PlacedShard& without_d = cluster.add("abc");
+  v1::Health& health = cluster.holders[store('b')].health;
+
+  health.add_cannot_reach("d");
+  CHECK(cluster.state(with_d).state == v1::SHARD_DEGRADED);
+  CHECK(cluster.state(without_d).state == v1::SHARD_OK);
+
+  const bool full = GENERATE(false, true);
+  health.set_disk_full(full);
+  health.set_disk_slow(!full);
+  CHECK(cluster.state(without_d).state == v1::SHARD_DEGRADED);
+}
+
+TEST_CASE("a copy that only its leader does not hear is listed as behind, and is not counted on") {
+  Cluster cluster("abc");
+  const PlacedShard& shard = cluster.add("abc");
+  const auto listed = [&] {
+    v1::ShardInfo info;
+    encode_view(cluster.state(shard), cluster.holders, &info);
+    return info.copy(2).state();
+  };
+  cluster.beat(shard, store('a')).mutable_progress(2)->set_state(v1::CENTER_DOWN);
+
+  CHECK(listed() == v1::CENTER_BEHIND);
+  CHECK_FALSE(cluster.state(shard).has_majority(store('b')));
+  cluster.stop('c');
+  CHECK(listed() == v1::CENTER_DOWN);
+}
+
+TEST_CASE("trust in a tail is advised only where it brings back a majority") {
+  Cluster cluster("abc");
+  const PlacedShard& shard = cluster.add("abc");
+  cluster.beat(shard, store('a')).clear_progress();
+  cluster.beat(shard, store('b')).set_doubtful(true);
+  CHECK(cluster.state(shard).tails_to_trust().empty());
+
+  cluster.stop('a');
+  CHECK(cluster.state(shard).tails_to_trust() == std::vector{store('b')});
+  cluster.stop('c');
+  CHECK(cluster.state(shard).tails_to_trust().empty());
+}
+
+TEST_CASE("a sick manager gets a copy only if no other can take it") {
+  const bool has_choice = GENERATE(false, true);
+  Cluster cluster(has_choice ? "abcd" : "abc");
+  cluster.holders[store('b')].health.set_disk_slow(true);
+  cluster.add("a");
+  cluster.add("c");
+
+  CHECK(cluster.settle() == (has_choice ? "2022" : "222"));
+}
+
 }  // namespace shards_test

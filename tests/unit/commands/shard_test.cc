@@ -80,6 +80,23 @@ TEST_CASE("manager can-stop counts only voters that are up, and names the shards
   CHECK(run_baton({"manager", "can-stop", "d"}, &cluster).code == 3);
 }
 
+TEST_CASE("manager can-stop counts on a slow disk, but not on a full one or a broken link") {
+  const std::string problem = GENERATE("disk slow", "disk full", "cannot reach b");
+  FakeCluster cluster;
+  v1::ShardInfo shard = shard_of(1);
+  v1::Health& health = *shard.mutable_copy(2)->mutable_health();
+  health.set_disk_slow(problem == "disk slow");
+  health.set_disk_full(problem == "disk full");
+  if (problem == "cannot reach b") health.add_cannot_reach("b");
+  serve(cluster, {shard});
+
+  const Ran asked = run_baton({"manager", "can-stop", "a"}, &cluster);
+  CHECK(asked.code == (health.disk_slow() ? 0 : 4));
+  CHECK(has(asked.err, health.disk_slow() ? "a can stop" : "c: " + problem));
+  CHECK(run_baton({"manager", "can-stop", "c"}, &cluster).code == 0);
+  CHECK(has(run_baton({"shard", "ls"}, &cluster).out, "a,b,c(" + problem + ")\n"));
+}
+
 TEST_CASE("shard recover says what may be lost, and changes nothing unless it is confirmed") {
   FakeCluster cluster;
   serve(cluster, {});

@@ -102,7 +102,8 @@ export const api = {
   info: () => get<Info>("/info"),
   past: (queue: string | undefined, span: Span) => get<Past>("/past", { queue, span }),
   center: () => get<Center>("/center"),
-  centers: async () => (await get<{ centers: CenterMember[] }>("/centers")).centers,
+  centers: async (evenWithoutLeader?: "true") =>
+    (await get<{ centers: CenterMember[] }>("/centers", { evenWithoutLeader })).centers,
   audit: () => get<Audit>("/audit"),
   managers: async () => (await get<{ managers: Manager[] }>("/managers")).managers,
   shards: async () => (await get<{ shards: Shard[] }>("/shards")).shards,

@@ -217,7 +217,12 @@ export interface Agent extends Worker {
 
 export const isAgent = (worker: Worker): worker is Agent => worker.agent === true;
 
-export interface Manager {
+export interface WithProblems {
+  /** Such as "disk full" or "m1: cannot reach m2". An older manager sends none. */
+  problems?: string[];
+}
+
+export interface Manager extends WithProblems {
   name: string;
   address: string;
   up: boolean;
@@ -280,7 +285,7 @@ export interface Center {
   shardsUnavailable?: number;
 }
 
-export interface CenterMember {
+export interface CenterMember extends WithProblems {
   name: string;
   id: string;
   address: string;
@@ -294,7 +299,7 @@ export interface CenterMember {
   featureLevelMax?: number;
 }
 
-export interface Shard {
+export interface Shard extends WithProblems {
   shard: number;
   /** It has the events of this topic, and no owner. */
   topic?: string;
@@ -307,7 +312,7 @@ export interface Shard {
   copies: ({ manager: string } & Pick<CenterMember, "role" | "state" | "lag">)[];
 }
 
-export interface Topic {
+export interface Topic extends WithProblems {
   name: string;
   shard: number;
   compact: boolean;
@@ -315,6 +320,7 @@ export interface Topic {
   keepAge: number;
   keepBytes: number;
   sealed: boolean;
+  degraded?: boolean;
   /** Without a leader, the next three are missing too. */
   leader?: string;
   first?: number;

@@ -1,5 +1,5 @@
 // A state has a colour and a shape, the same everywhere. Its colour is in styles/base.css.
-import { type Skipped, STATES, type State } from "../api/types";
+import { type Skipped, STATES, type State, type WithProblems } from "../api/types";
 import { words } from "../words";
 import { number } from "../words/format";
 
@@ -89,6 +89,17 @@ export function NodeLabel({ state }: { state: NodeState }) {
       <Mark state={NODE_LOOKS[state]} /> {words().nodes[state]}
     </span>
   );
+}
+
+/** Translates what follows the name, if there is one. */
+export function problemsText({ problems = [] }: WithProblems): string {
+  const known: Record<string, string> = { ...words().nodes, ...words().problems };
+  const translate = (text: string) => text.replace(/(?<=^|: )(cannot reach|[a-z ]+$)/, (part) => known[part] ?? part);
+  return problems.map(translate).join(", ");
+}
+
+export function Problems({ problems }: WithProblems) {
+  return problems?.length ? <p data-state="held">{problemsText({ problems })}</p> : null;
 }
 
 export function StateCounts({ counts }: { counts: Skipped["byState"] }) {

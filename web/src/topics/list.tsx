@@ -5,7 +5,7 @@ import { maySome } from "../live/caller";
 import { rateText, useGrowth } from "../live/growth";
 import { usePoll } from "../live/poll";
 import { Command } from "../parts/copy";
-import { Mark } from "../parts/state";
+import { Mark, NodeLabel, problemsText } from "../parts/state";
 import { type Column, Table } from "../parts/table";
 import { Foreign, TopicLink, Trouble } from "../parts/text";
 import { words } from "../words";
@@ -18,7 +18,7 @@ export const kindOf = (topic: Topic) => (topic.compact ? words().topics.ofEntiti
 export const sizeOf = ({ bytes }: Topic) => (bytes === undefined ? "–" : size(bytes));
 export const count = (value?: number) => (value === undefined ? "–" : compact(value));
 
-export function Ailments({ topic: { sealed, leader, subscriptions } }: { topic: Topic }) {
+export function Ailments({ topic: { sealed, leader, subscriptions, degraded, problems } }: { topic: Topic }) {
   const { cluster, topics } = words();
   const hasLost = subscriptions.some(({ lost }) => lost);
   return (
@@ -33,6 +33,12 @@ export function Ailments({ topic: { sealed, leader, subscriptions } }: { topic: 
             </span>
           </>
         ))}
+      {degraded && (
+        <>
+          {" "}
+          <NodeLabel state="degraded" /> <small>{problemsText({ problems })}</small>
+        </>
+      )}
     </>
   );
 }

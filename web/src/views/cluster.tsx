@@ -1,18 +1,25 @@
 // The cluster: its managers, shards and centers, and what the audit says.
 import { api } from "../api/rest";
 import type { Audit, Center, CenterMember, Manager, Shard } from "../api/types";
-import { center, centers, hasElections, useManagers } from "../live/cluster";
+import { center, centerIsAway, centers, hasElections, useManagers } from "../live/cluster";
 import { usePoll } from "../live/poll";
-import { NodeLabel } from "../parts/state";
+import { NodeLabel, Problems } from "../parts/state";
 import { type Column, Placeholder, Table } from "../parts/table";
 import { Age, Facts, Foreign, Section, TopicLink, Trouble } from "../parts/text";
 import { words } from "../words";
 import { number, size } from "../words/format";
 
+const nameAndProblems = ({ name, problems }: Manager | CenterMember) => (
+  <>
+    <Foreign text={name} />
+    <Problems problems={problems} />
+  </>
+);
+
 function managerColumns(): Column<Manager>[] {
   const { cluster, labels } = words();
   return [
-    { head: labels.manager, cell: ({ name }) => <Foreign text={name} /> },
+    { head: labels.manager, cell: nameAndProblems },
     { head: labels.state, look: "w-s", cell: ({ up }) => <NodeLabel state={up ? "up" : "away"} /> },
     { head: cluster.since, look: "w-m", cell: ({ since }) => <Age since={since} /> },
     { head: labels.address, look: "wide", cell: ({ address }) => <code>{address}</code> },
@@ -57,7 +64,15 @@ function shardColumns(): Column<Shard>[] {
     },
     { head: labels.state, look: "w-m", cell: ({ state }) => <NodeLabel state={state} /> },
     { head: cluster.owner, look: "w-m wide", cell: ({ owner }) => <Foreign text={owner} /> },
-    { head: cluster.copies, cell: ({ copies }) => <Copies copies={copies} /> },
+    {
+      head: cluster.copies,
+      cell: ({ copies, problems }) => (
+        <>
+          <Copies copies={copies} />
+          <Problems problems={problems} />
+        </>
+      ),
+    },
     { head: cluster.term, look: "w-s right wide", cell: ({ term }) => number(term) },
     { head: labels.waiting, look: "w-s right wide", cell: ({ tasks }) => number(tasks) },
   ];
@@ -81,7 +96,7 @@ function Shards() {
 function centerColumns(): Column<CenterMember>[] {
   const { cluster, labels } = words();
   return [
-    { head: labels.center, cell: ({ name }) => <Foreign text={name} /> },
+    { head: labels.center, cell: nameAndProblems },
     { head: labels.state, look: "w-m", cell: ({ state }) => <NodeLabel state={state} /> },
     { head: cluster.role, look: "w-s", cell: ({ role }) => cluster.roles[role] },
     { head: labels.address, look: "w-id wide", cell: ({ address }) => <code>{address}</code> },
@@ -142,6 +157,8 @@ export function ClusterView() {
   const { cluster, labels, views } = words();
   const managers = useManagers();
   const audit = usePoll(api.audit, { every: 10 });
+  const survey = usePoll(() => api.centers("true"), { every: 2, withoutCenter: true, only: centerIsAway });
+  const members = centerIsAway() && !survey.error && survey.data?.length ? survey.data : centers.value;
   return (
     <>
       <div class="title">
@@ -150,8 +167,8 @@ export function ClusterView() {
       <Trouble error={managers.error ?? audit.error} />
       <Table label={cluster.managers} columns={managerColumns()} rows={managers.data} rowKey={({ name }) => name} />
       {center.value.data?.replicas !== undefined && <Shards />}
-      {centers.value.length > 0 && (
-        <Table label={cluster.centers} columns={centerColumns()} rows={centers.value} rowKey={({ id }) => id} />
+      {members.length > 0 && (
+        <Table label={cluster.centers} columns={centerColumns()} rows={members} rowKey={({ id }) => id} />
       )}
       <div class="columns">
         <Section title={labels.center}>

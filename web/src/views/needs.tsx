@@ -17,7 +17,7 @@ import {
 } from "../live/cluster";
 import type { Answer } from "../live/poll";
 import { quietFor, sum, UNIT_SECONDS } from "../live/rate";
-import { Mark, NODE_LOOKS } from "../parts/state";
+import { Mark, NODE_LOOKS, problemsText } from "../parts/state";
 import { Placeholder } from "../parts/table";
 import { explanationText, Foreign, Trouble } from "../parts/text";
 import { awayFor } from "../picture/picture";
@@ -295,6 +295,9 @@ function needsByKind(
         ? [need("held", needs.degraded(shardsDegraded), refuses ? "" : advice.degraded, toView("cluster"))]
         : [],
     ),
+    [...managers, ...centers.value]
+      .filter(({ problems }) => problems?.length)
+      .map((one) => need("held", `${one.name}: ${problemsText(one)}`, "", toView("cluster"))),
     weakCenters(),
     withRunbook(
       "audit-violation",

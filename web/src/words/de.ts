@@ -110,6 +110,12 @@ export const de: Words = {
     cancelled: "abgebrochen",
     void: "nichtig",
   },
+  problems: {
+    "disk full": "Platte voll",
+    "disk slow": "Platte langsam",
+    "cannot reach": "keine Verbindung zu",
+    "two voters": "nur zwei Kopien wählen",
+  },
   nodes: {
     up: "läuft",
     away: "fehlt",
@@ -250,7 +256,7 @@ export const de: Words = {
       refuses:
         "Entweder fehlen seinem Shard Kopien (er braucht zwei von drei, ein neuer alle drei), oder seine Platte ist voll. Das gilt auch für Ergebnisse.",
       unavailable:
-        "Ein solcher Shard nimmt keine Aufgaben an, und die darin müssen vielleicht warten. Starte die fehlenden Manager. Sind sie für immer weg: baton shard recover SHARD",
+        "Ein solcher Shard nimmt keine Aufgaben an, und die darin müssen vielleicht warten. Starte die fehlenden Manager. Ist einer für immer weg und ein anderer unsicher, starte diesen mit --trust-tail neu: Was nur die verlorene Maschine hatte, ist verloren. Sind zwei für immer weg: baton shard recover SHARD",
       degraded:
         "Ein solcher Shard kann stillstehen, wenn noch ein Manager ausfällt. Starte den fehlenden Manager, schaffe Platz auf einer vollen Platte oder warte, bis die Kopien aufgeholt haben.",
       violations: "Eine Zusage ist vielleicht verletzt. Bewahre das Datenverzeichnis des Centers auf und melde es.",

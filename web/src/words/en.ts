@@ -108,6 +108,12 @@ export const en = {
     cancelled: "cancelled",
     void: "void",
   },
+  problems: {
+    "disk full": "disk full",
+    "disk slow": "disk slow",
+    "cannot reach": "cannot reach",
+    "two voters": "two voters",
+  },
   nodes: {
     up: "up",
     away: "away",
@@ -247,7 +253,7 @@ export const en = {
       refuses:
         "It cannot store results either. Check that its disk has space and that the other managers run. Its shard needs two of three copies, or all three at the first start.",
       unavailable:
-        "Such a shard accepts no new tasks, and its stored tasks may have to wait. Start the missing managers. If their disks are lost, read the runbook before you run: baton shard recover SHARD",
+        "Such a shard accepts no new tasks, and its stored tasks may have to wait. Start the missing managers. If one is gone for good and another is doubtful, restart that one with --trust-tail: what only the lost machine had is lost. If two disks are lost, read the runbook before you run: baton shard recover SHARD",
       degraded:
         "Such a shard may stop if one more manager fails. Start the missing manager, free space on a full disk, or wait for the copies to catch up.",
       violations: "Baton may have broken a guarantee. Keep a copy of the center's data directory, and report the bug.",

@@ -109,6 +109,12 @@ export const zh: Words = {
     cancelled: "已取消",
     void: "作废",
   },
+  problems: {
+    "disk full": "磁盘已满",
+    "disk slow": "磁盘缓慢",
+    "cannot reach": "无法连接",
+    "two voters": "仅两个副本参与投票",
+  },
   nodes: {
     up: "在线",
     away: "离线",
@@ -237,7 +243,7 @@ export const zh: Words = {
       startIt: "请用原数据目录重新启动它。",
       refuses: "它的分片缺少副本（需要三个中的两个，新分片需要全部三个），或者它的磁盘已满。结果也是如此。",
       unavailable:
-        "这样的分片不接收任务，其中的任务可能需要等待。请启动缺失的管理节点。若它们已永久丢失：baton shard recover SHARD",
+        "这样的分片不接收任务，其中的任务可能需要等待。请启动缺失的管理节点。若一个已永久丢失而另一个存疑，请用 --trust-tail 重启后者：仅存于丢失机器上的数据将会丢失。若两个已永久丢失：baton shard recover SHARD",
       degraded:
         "再有一个管理节点故障，这样的分片就可能停止。请启动缺失的管理节点，为已满的磁盘腾出空间，或等待副本追上。",
       violations: "某项保证可能已被破坏。请保留中心节点的数据目录并报告此问题。",
