@@ -254,9 +254,9 @@ def a_follower_that_cannot_reach_the_leader_causes_no_election() -> None:
         cluster.start()
         with Load(cluster) as load:
             leader, follower, term = cluster.leader(), cluster.followers()[0], cluster.term()
-            for ends in ((follower,), (follower, leader)):
+            for ends, state in (((follower,), "down"), ((follower, leader), "behind")):
                 with network.cut(*ends):
-                    cluster.await_rows("state", **{follower.name: "down"})
+                    cluster.await_rows("state", **{follower.name: state})
                     load.await_progress(600)
                 cluster.await_up()
             expect(cluster.term(), term)

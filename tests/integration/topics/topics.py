@@ -61,7 +61,8 @@ class Topics(Copies):
         return await_fields(lambda: {row["queue"]: row for row in self.show(topic)["subscriptions"]}[queue], wanted)
 
     def leader_of(self, topic: str) -> Daemon:
-        return self.named(self.await_topic(topic, state="ok")["leader"])
+        return self.named(await_condition(lambda: (row := self.show(topic))["state"] in ("ok", "degraded") and row["leader"],
+                                          PATIENCE, f"{topic} has a leader"))
 
     def others(self, manager: Daemon) -> list[Daemon]:
         return [other for other in self.managers if other is not manager]
