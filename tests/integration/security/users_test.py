@@ -386,5 +386,5 @@ if __name__ == "__main__":
          the_cookie_works_at_every_manager_and_claims_stay_their_users,
          a_caller_without_credentials_has_the_rights_of_the_anonymous_user, tasks_of_an_agent_get_its_secret_only_when_it_is_shared],
         slow=[the_list_of_centers_needs_its_right_also_without_a_leader,
-          an_expiry_closes_them_too_but_a_new_secret_in_the_file_goes_on, many_users_change_at_once_under_load_while_the_leader_dies,
+              an_expiry_closes_them_too_but_a_new_secret_in_the_file_goes_on, many_users_change_at_once_under_load_while_the_leader_dies,
               a_door_refuses_one_more_log_in_while_all_are_busy])
