@@ -84,7 +84,7 @@ void ShardService::place_copies() {
     ++placing_;
     proposer_.push_own(command, [this](Lsn, const Outcome*) { --placing_; });
   }
-  replace_absent_founders(states(known), known);
+  replace_absent_founders(shards, known);
 }
 
 // A manager may have fallen silent just before it was chosen to found a topic.

@@ -159,6 +159,7 @@ Status list_centers(Call& call) {
   if (surveys) {
     call.admin().survey_centers(kAskTimeout, call.reply.with(write_centers));
   } else {
+    BATON_RETURN_IF_ERROR(call.reply.cluster.check_center());
     call.admin().list_centers(kAskTimeout, call.reply.with(write_centers));
   }
   return {};

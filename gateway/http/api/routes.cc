@@ -280,10 +280,11 @@ bool means_no_fields(const Input& input, const Route& route) {
 
 // Returns true if only the center can answer, and the caller has not asked to wait. What concerns one
 // task may wait for its end or for its log, and topics are read without the center.
+// The list of centers checks for itself.
 bool is_question_to_center(const Route& route) {
   return route.method == "GET" && !route.pattern.starts_with("/tasks/") &&
          !route.pattern.starts_with("/topics") && route.handle != stream_events &&
-         route.handle != show_info && route.handle != show_caller &&
+         route.handle != show_info && route.handle != show_caller && route.handle != list_centers &&
          route.handle != show_document && route.handle != list_routes;
 }
 
