@@ -13,6 +13,7 @@ from trio import Daemon, await_condition
 
 Shards = dict[int, Row]
 FILLER_BYTES = 200_000
+RECYCLED_AT = 9  # in the header of a segment
 NO_ROOM = "1000000GiB"
 
 
@@ -142,6 +143,18 @@ def set_flag(daemon: Daemon, flag: str, value: str) -> None:
 def submit(manager: Daemon, queue: str, payload: str = "x", **options: object) -> dict[str, str]:
     """Produces at this manager and no other. Returns {id: payload}."""
     return {post(manager.http, "/tasks", {"queue": queue, "payload": payload, **options})["taskId"]: payload}
+
+
+def open_stretch(cluster: Copies) -> str:
+    """Returns the text of a segment that can be torn at every manager: it is open, and not recycled."""
+    for turn in range(20):
+        text = f"opens stretch {turn}."
+        submit(cluster.managers[2], "backlog", text)
+        await_stored(text, *cluster.managers)
+        if not any(path.read_bytes()[RECYCLED_AT] for manager in cluster.managers for path in files_with(manager, text)):
+            return text
+        cluster.fill(cluster.managers[2], "backlog", 5)
+    raise AssertionError("every segment was recycled")
 
 
 def check_refuses(manager: Daemon) -> None:

@@ -2,7 +2,7 @@
 """Damage is repaired from another copy, and an older directory catches up."""
 import shutil
 
-from copies import Copies, await_stored, claims, files_with, submit
+from copies import Copies, await_stored, claims, files_with, open_stretch, submit
 from centers import Load, examine, run, start
 from directories import answer
 from dropped_test import overwrite
@@ -11,7 +11,6 @@ from operator_tools import PATIENCE, expect
 from trio import Daemon, await_condition
 
 MARKED = "the marked payload"
-RECYCLED_AT = 9  # in the header of a segment
 
 
 def store_marked(cluster: Copies, closed: bool) -> dict[str, str]:
@@ -31,18 +30,6 @@ def flip(*managers: Daemon) -> None:
         path, = files_with(manager, MARKED)
         overwrite(path, path.read_bytes().index(MARKED.encode()), b"T")  # instead of t
         assert "damage: " in examine(manager, "fsck", 1)
-
-
-def open_stretch(cluster: Copies) -> str:
-    """Returns the text of a segment that can be torn at every manager: it is open, and not recycled."""
-    for turn in range(20):
-        text = f"opens stretch {turn}."
-        submit(cluster.managers[2], "backlog", text)
-        await_stored(text, *cluster.managers)
-        if not any(path.read_bytes()[RECYCLED_AT] for manager in cluster.managers for path in files_with(manager, text)):
-            return text
-        cluster.fill(cluster.managers[2], "backlog", 5)
-    raise AssertionError("every segment was recycled")
 
 
 def check_nothing_is_sealed_or_deleted(cluster: Copies) -> None:

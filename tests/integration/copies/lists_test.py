@@ -3,7 +3,7 @@
 import json
 import subprocess
 
-from copies import NO_ROOM, Copies, await_stored, copies_of, set_flag, submit
+from copies import NO_ROOM, Copies, copies_of, open_stretch, set_flag, submit
 from centers import Centers, run
 from mishaps import tear
 from namespaces import cut, enter_rig, spread
@@ -123,11 +123,11 @@ def trust_in_the_tail_is_named_before_a_recovery() -> None:
     with Copies() as cluster:
         _, torn, lost = cluster.managers
         shard = cluster.shard_of(lost)
-        tasks = submit(lost, "q", "in the open segment")
-        await_stored("in the open segment", *cluster.managers)
+        text = open_stretch(cluster)
+        tasks = submit(lost, "q")
         torn.kill()
         lost.wipe()
-        tear(torn, "in the open segment")
+        tear(torn, text)
         torn.start().await_said("--trust-tail")
         cluster.await_down(lost)
         cluster.await_shards(lambda shards: copies_of(shards[shard]) == {"m1": "up", "m2": "doubtful", "m3": "down"}, "m2 is in doubt")
