@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "center/storage/wire_values.h"
-#include "common/base/wire/wire_health.h"
+#include "common/net/health.h"
 #include "version.h"
 
 namespace baton::center {

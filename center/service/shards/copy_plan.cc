@@ -6,7 +6,7 @@
 #include <tuple>
 
 #include "common/base/generations.h"
-#include "common/base/wire/wire_health.h"
+#include "common/net/health.h"
 
 namespace baton::center {
 namespace {

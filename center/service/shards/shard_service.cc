@@ -8,8 +8,8 @@
 
 #include "center/service/shards/copy_plan.h"
 #include "common/base/generations.h"
-#include "common/base/wire/wire_health.h"
 #include "common/base/wire/wire_uuid.h"
+#include "common/net/health.h"
 
 namespace baton::center {
 namespace {

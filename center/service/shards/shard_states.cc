@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "common/base/generations.h"
-#include "common/base/wire/wire_health.h"
+#include "common/net/health.h"
 
 namespace baton::center {
 namespace {

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "common/base/wire/wire_health.h"
+#include "common/net/health.h"
 
 namespace baton::manager {
 namespace {
