@@ -14,7 +14,7 @@ def rows_status_health_and_metrics_agree_on_who_leads(cluster: Centers) -> None:
     leader, rows = cluster.leader(), cluster.rows("center", "ls")
     expect([(row["name"], row["address"], row["role"], row["state"]) for row in rows],
            [(center.name, center.address, "leader" if center is leader else "voter", "up") for center in cluster.centers])
-    expect(list(rows[0]), "name id address role state index lag verified_index version feature_level_max".split())
+    expect(list(rows[0]), "name id address role state index lag verified_index version feature_level_max problems".split())
     expect((rows[0]["id"], len({row["id"] for row in rows})), ("1", 3))
     expect(cluster.baton("center", "ls").split()[:5], ["NAME", "ID", "ADDRESS", "ROLE", "STATE"])
     status = answer(cluster, "center", "status")
