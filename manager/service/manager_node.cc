@@ -10,6 +10,7 @@ namespace baton::manager {
 namespace {
 
 constexpr std::uint64_t kTicksPerMembers = 5;  // How often the member list is refreshed.
+constexpr std::uint64_t kTicksPerScrub = std::chrono::seconds(1) / kPingInterval;
 constexpr Duration kPeerMayComeBack = std::chrono::seconds(60);
 // A stop may take 10 s. Requests in flight get this much; closing connections has its own limit.
 constexpr Duration kDrainMax = std::chrono::seconds(6);
@@ -117,6 +118,7 @@ void ManagerNode::tick() {
     if (ticks_ % kTicksPerMembers == 0) parts_->duties.refresh_members();
   }
   parts_->tell_peers();
+  if (ticks_ % kTicksPerScrub == 0) logs_->scrub();
   context_.call_after(kPingInterval, [this] { tick(); });
 }
 

@@ -271,6 +271,15 @@ void ShardLogs::reclaim(ShardId erased) {
     reclaimer_->add(from, to, store_->table_bytes(from, to));
 }
 
+void ShardLogs::scrub() {
+  auto next = logs_.upper_bound(scrubbed_last_);
+  for (std::size_t asked = 0; asked < logs_.size(); ++asked, ++next) {
+    if (next == logs_.end()) next = logs_.begin();
+    scrubbed_last_ = next->first;
+    if (next->second->is_copy() && next->second->verifier().scrub()) return;
+  }
+}
+
 LogWorkers ShardLogs::workers_of(ShardId shard) {
   LogWorkers workers = context_.log_workers;
   if (stored(shard) == active_) return workers;

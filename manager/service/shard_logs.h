@@ -85,6 +85,9 @@ class ShardLogs {
   Status erase(ShardId shard);
   [[nodiscard]] bool is_erasing(ShardId shard) const { return erasing_.contains(shard); }
 
+  // Lets one copy verify a little of its log. The copies take turns, so the calls bound the rate.
+  void scrub();
+
   // For the groups of copies.
   [[nodiscard]] const NodeContext& context() const { return context_; }
   [[nodiscard]] Store& store() { return *store_; }
@@ -131,6 +134,7 @@ class ShardLogs {
   std::set<ShardId> served_;
   PayloadLog* active_ = nullptr;
   LogWriter* writer_ = nullptr;
+  ShardId scrubbed_last_;
   std::size_t copies_opened_ = 0;
   std::vector<std::string> centers_;
   std::function<void(const Status&)> on_failed_;

@@ -21,9 +21,10 @@ class BatchCache {
   // Ignores batches without tasks. Evicts the oldest first, but always keeps the newest batch even
   // if it exceeds the limit.
   void add(std::shared_ptr<const TaskBatch> batch);
+  void clear() { *this = BatchCache(bytes_max_); }
 
  private:
-  const std::size_t bytes_max_;
+  std::size_t bytes_max_;
   std::size_t bytes_ = 0;
   std::map<Offset, std::shared_ptr<const TaskBatch>> by_first_;
   std::deque<decltype(by_first_)::iterator> in_order_of_arrival_;

@@ -105,6 +105,8 @@ class PayloadLog final : public LogStore {
   // Likewise for all stretches that hold a record, if those are few.
   void collect_rest_soon();
 
+  [[nodiscard]] BatchCache& cache() { return cache_; }
+  [[nodiscard]] Verifier& verifier() { return verifier_; }
   [[nodiscard]] Repairer& repairer() { return repairer_; }
   [[nodiscard]] StretchTransfer& transfer() { return transfer_; }
   // Like read_tasks() and read_record(), but they never ask another copy.

@@ -6,7 +6,6 @@
 
 #include "manager/storage/payload_log.h"
 #include "manager/storage/records/payload_keys.h"
-#include "manager/storage/verifier.h"
 
 namespace baton::manager {
 namespace {
@@ -102,20 +101,27 @@ void Repairer::note_damaged(Offset offset) {
 // A collection leaves out a damaged result, and a transfer whatever its sender lacks.
 void Repairer::find_missing_survivors(const StretchRecord& collected) {
   if (!log_.is_copy() || collected.empty()) return;
-  const auto tasks = std::make_shared<std::vector<Offset>>();
-  const auto results = std::make_shared<std::vector<ResultRecordId>>();
-  const auto look = [this, shard = log_.shard(), collected, tasks, results] {
-    *tasks = damaged_survivors(store_, shard, collected);
-    for (const ResultRecordId& id : collected.results) {
-      if (is_lost(store_.get(result_survivor_key(shard, id)).status())) results->push_back(id);
-    }
+  const auto damage = std::make_shared<Damage>();
+  const auto look = [this, shard = log_.shard(), collected, damage] {
+    *damage = damaged_survivors(store_, shard, collected);
   };
-  worker_.run(gate_.job(look), gate_.on_loop([this, tasks, results] {
-    for (const Offset offset : *tasks) {
-      if (!log_.stretches().was_dropped(offset)) note_damaged(offset);
-    }
-    queued_results_.insert(queued_results_.end(), results->begin(), results->end());
+  worker_.run(gate_.job(look), gate_.on_loop([this, damage, first = collected.first] {
+    note_damage(first, *damage);
   }));
+}
+
+void Repairer::note_damage(Lsn first, const Damage& damage) {
+  for (const Offset offset : damage.tasks) {
+    if (!log_.stretches().was_dropped(offset)) note_damaged(offset);
+  }
+  if (!log_.is_copy()) return;
+  for (const ResultRecordId& id : damage.results) {
+    if (std::ranges::count(queued_results_, id) == 0) queued_results_.push_back(id);
+  }
+  if (!damage.in_batch) return;
+  log_.cache().clear();  // The repair would take a cached task for an intact one.
+  // The collection leaves out whatever else is damaged, which is then fetched.
+  if (damage.tasks.empty()) note_damaged_batch(first);
 }
 
 std::vector<Offset> Repairer::poll() {

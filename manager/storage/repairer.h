@@ -19,6 +19,7 @@
 #include "common/storage/segments/store.h"
 #include "manager/storage/log_store.h"
 #include "manager/storage/stretch.h"
+#include "manager/storage/verifier.h"
 
 namespace baton::manager {
 
@@ -44,6 +45,8 @@ class Repairer {
 
   // Queues a task that is damaged or missing for repair, unless it is queued or lost already.
   void note_damaged(Offset offset);
+  // Likewise for what was found in the stretch that begins with batch `first`.
+  void note_damage(Lsn first, const Damage& damage);
   // Queues the survivors that the record lists and the store lacks.
   void find_missing_survivors(const StretchRecord& collected);
   // Starts the next queued repair, and returns the tasks that have proved lost since the last call.

@@ -1,5 +1,8 @@
-// Verifier checks the closed stretches of one PayloadLog, which open() skips, and tells its Repairer
-// what is damaged. It runs on the loop, and reads in small steps, each a job on the Worker.
+// Verifier checks the checksums of one PayloadLog, and tells its Repairer what is damaged. It runs
+// on the loop, and reads in small steps, each a job on the Worker.
+//
+// The first pass is quick, and covers the closed stretches, which open() skips. A copy is then
+// scrubbed: further passes cover its whole log, at the pace at which scrub() is called.
 #pragma once
 
 #include <optional>
@@ -15,9 +18,13 @@ namespace baton::manager {
 
 class PayloadLog;
 
-// Returns the surviving tasks of a collected stretch that are damaged or missing. Blocks.
-std::vector<Offset> damaged_survivors(const Store& store, ShardId shard,
-                                      const StretchRecord& stretch);
+struct Damage {
+  std::vector<Offset> tasks;
+  std::vector<ResultRecordId> results;
+  bool in_batch = false;  // A batch is damaged, although all its tasks may be readable.
+};
+// Returns the survivors of a collected stretch that are damaged or missing. Blocks.
+Damage damaged_survivors(const Store& store, ShardId shard, const StretchRecord& stretch);
 
 class Verifier {
  public:
@@ -25,8 +32,11 @@ class Verifier {
       : loop_(loop), worker_(worker), store_(store), log_(log) {}
   ~Verifier() { loop_.cancel(timer_); }
 
-  // Call it once. Each step schedules the next, until every closed stretch is verified.
+  // Begins the first pass, in which each step schedules the next. Call it once.
   void schedule_step();
+  // Starts a step of a later pass, which reads about 1 MiB of batches or one stretch's survivors.
+  // Returns false if no step is due. REQUIRES: the log is a copy.
+  bool scrub();
 
  private:
   // The position in a stretch where the next step resumes.
@@ -35,13 +45,14 @@ class Verifier {
     Offset offset;
   };
   struct Step {
-    std::optional<Cursor> next;   // nullopt when the stretch is done
-    std::vector<Offset> damaged;  // tasks found damaged or missing
+    std::optional<Cursor> next;  // nullopt when the stretch is done
+    Damage damage;
   };
-  void start_step();
+  void start_step(const StretchRecord& stretch);
   void finish_step(const StretchRecord& was, const Step& step);
   // Runs on the Worker.
-  [[nodiscard]] Step verify(ShardId shard, const StretchRecord& stretch, Cursor at) const;
+  [[nodiscard]] Step verify(ShardId shard, const StretchRecord& stretch, Cursor at,
+                            bool scrubs) const;
 
   Loop& loop_;
   Worker& worker_;
@@ -50,6 +61,10 @@ class Verifier {
   Loop::TimerId timer_ = 0;
   Lsn stretch_{1};  // first batch of the stretch being verified; past the end when done
   std::optional<Cursor> cursor_;
+  bool scrubs_ = false;  // The first pass is over.
+  bool reading_ = false;
+  Lsn pass_end_;  // A pass leaves later batches to the next, or it might never end.
+  MonoTime next_pass_at_{};
   JobGate gate_;  // must be last, so that it closes before other members are destroyed
 };
 

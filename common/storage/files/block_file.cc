@@ -70,6 +70,8 @@ class SystemBlockFile final : public BlockFile {
     return outcome(::ftruncate(fd_, static_cast<off_t>(bytes)));
   }
 
+  void drop_cached_pages() const override { ::posix_fadvise(fd_, 0, 0, POSIX_FADV_DONTNEED); }
+
  private:
   // Returns what is left of `vectors` without their first `bytes`.
   static std::span<iovec> behind(std::span<iovec> vectors, std::size_t bytes) {

@@ -44,6 +44,8 @@ class BlockFile {
   virtual Result<std::uint64_t> size() const = 0;
   // REQUIRES: `bytes` is at most size().
   virtual Status truncate(std::uint64_t bytes) = 0;
+  // Asks the system to serve the next reads from the disk.
+  virtual void drop_cached_pages() const {}
 };
 using BlockFilePtr = std::unique_ptr<BlockFile>;
 

@@ -263,6 +263,7 @@ class DurableEnv::Blocks final : public BlockFile {
     return latch_->note_read(base_->read_at(offset, into));
   }
   Result<std::uint64_t> size() const override { return base_->size(); }
+  void drop_cached_pages() const override { base_->drop_cached_pages(); }
 
  private:
   template <class Operation>

@@ -62,6 +62,9 @@ class LogSegments {
   // that are removed, before or during the call.
   using Visit = std::function<bool(Lsn lsn, std::string_view bytes)>;
   Status scan(std::uint32_t log, Lsn from, Lsn last, const Visit& visit) const;
+  // Makes the next scan of these batches read the disk. Spares the log's last segment, because a
+  // commit to it would have to wait for a read. Blocks.
+  void drop_cached_pages(std::uint32_t log, Lsn from, Lsn last) const;
   struct Location {
     std::string file;
     std::uint64_t position = 0;  // of the batch, behind its frame

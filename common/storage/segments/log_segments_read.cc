@@ -119,6 +119,15 @@ Status LogSegments::scan(std::uint32_t log, Lsn from, Lsn last, const Visit& vis
   return {};
 }
 
+void LogSegments::drop_cached_pages(std::uint32_t log, Lsn from, Lsn last) const {
+  const std::optional<Part> newest = find_part(log, last_lsn(log));
+  for (auto part = find_part(log, from); part && part->first <= last;
+       part = find_part(log, Lsn(part->first.value() + part->count()))) {
+    if (part->from.place != 0 || (newest && newest->segment == part->segment)) continue;
+    if (const auto file = file_of(*part); file.ok()) file.value()->drop_cached_pages();
+  }
+}
+
 Result<LogSegments::Location> LogSegments::locate(std::uint32_t log, Lsn lsn) const {
   std::optional<Part> part = find_part(log, lsn);
   if (part && part->first <= lsn) BATON_RETURN_IF_ERROR(read_part(*part));

@@ -78,6 +78,19 @@ def a_follower_repairs_its_copy_without_a_read() -> None:
         check_nothing_is_sealed_or_deleted(cluster)
 
 
+def a_running_follower_finds_flipped_bits_in_a_closed_and_an_open_stretch() -> None:
+    with Copies() as cluster:
+        follower = cluster.managers[2]
+        store_marked(cluster, closed=True)
+        for text in MARKED, "the last payload":
+            path, = files_with(follower, text)
+            overwrite(path, path.read_bytes().index(text.encode()), b"T")
+        for text in MARKED, "the last payload":
+            await_stored(text, follower, folder="store")
+        follower.await_said("record repaired")
+        check_nothing_is_sealed_or_deleted(cluster)
+
+
 def a_task_waits_for_the_only_copy_that_is_whole() -> None:
     with Copies() as cluster:
         *damaged, whole = cluster.managers
@@ -213,6 +226,7 @@ def after_a_power_cut_two_copies_need_trust_in_the_tail() -> None:
 
 run([a_damaged_record_is_fetched_from_another_copy, a_log_that_is_damaged_in_its_open_stretch_is_cut_and_filled_again],
     slow=[a_follower_repairs_its_copy_without_a_read, a_task_waits_for_the_only_copy_that_is_whole,
+          a_running_follower_finds_flipped_bits_in_a_closed_and_an_open_stretch,
           a_task_is_quarantined_if_all_three_copies_are_damaged, a_manager_that_has_lost_a_file_refuses_to_start_and_costs_no_copy,
           an_older_directory_catches_up_and_is_not_sealed, a_directory_from_before_the_growth_catches_up_and_is_not_sealed,
           a_copy_of_a_directory_is_refused_beside_its_original, a_copy_with_a_damaged_tail_elects_no_leader_that_lacks_it,

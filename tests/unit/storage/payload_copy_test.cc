@@ -219,6 +219,46 @@ TEST_CASE("a damaged record") {
   }
 }
 
+TEST_CASE("scrubbing finds damage that appears after earlier passes") {
+  Copy copy(3);
+  Copy other(3);
+  copy.repair_from(&other);
+  const auto scrub_for_a_minute = [&copy] {
+    int steps = 0;
+    for (int second = 0; second < 60; ++second) {
+      steps += copy.log().verifier().scrub() ? 1 : 0;
+      CHECK(copy.log().take_damaged().empty());
+      copy.advance(std::chrono::seconds(1));
+    }
+    return steps;
+  };
+  CHECK(scrub_for_a_minute() == 1);
+  CHECK_FALSE(copy.log().closed_stretch(Lsn(1)).value().has_damaged_batch);
+
+  SECTION("in a task, although that is cached") {
+    REQUIRE(copy.read(Offset(2)).ok());
+    copy.spoil(Lsn(1), "task 2");
+  }
+  SECTION("in a result") {
+    copy.spoil(Lsn(2), "outcome");
+    scrub_for_a_minute();
+    CHECK(copy.log().closed_stretch(Lsn(1)).value().has_damaged_batch);
+    copy.keep({Offset(2)});
+  }
+  SECTION("in survivors") {
+    copy.keep({Offset(2)});
+    KvBatch changes;
+    changes.put(survivor_key(kShard, Offset(2)), "damaged");
+    changes.put(result_survivor_key(kShard, copy.result), "damaged");
+    REQUIRE(copy.store().write(changes).ok());
+  }
+
+  scrub_for_a_minute();
+  copy.reopen();  // Now it has no cache and no other copy.
+  CHECK(copy.read(Offset(2)).value() == "task 2");
+  CHECK(copy.read_record(copy.result).value().bytes == "outcome");
+}
+
 TEST_CASE("a record whose producer may be damaged is not passed on, and kept only by a sole copy") {
   Copy copy(3);
   std::string producer;
