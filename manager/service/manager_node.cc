@@ -11,6 +11,7 @@ namespace {
 
 constexpr std::uint64_t kTicksPerMembers = 5;  // How often the member list is refreshed.
 constexpr std::uint64_t kTicksPerScrub = std::chrono::seconds(1) / kPingInterval;
+constexpr std::uint64_t kTicksPerTrim = std::chrono::seconds(10) / kPingInterval;
 constexpr Duration kPeerMayComeBack = std::chrono::seconds(60);
 // A stop may take 10 s. Requests in flight get this much; closing connections has its own limit.
 constexpr Duration kDrainMax = std::chrono::seconds(6);
@@ -119,6 +120,7 @@ void ManagerNode::tick() {
   }
   parts_->tell_peers();
   if (ticks_ % kTicksPerScrub == 0) logs_->scrub();
+  if (ticks_ % kTicksPerTrim == 0) logs_->trim_caches();
   context_.call_after(kPingInterval, [this] { tick(); });
 }
 

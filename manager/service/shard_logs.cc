@@ -280,6 +280,13 @@ void ShardLogs::scrub() {
   }
 }
 
+void ShardLogs::trim_caches() {
+  store_->drop_cached_blocks();
+  for (const auto& [shard, log] : logs_) {
+    if (is_topic_shard(shard)) log->cache().clear_if_idle();
+  }
+}
+
 LogWorkers ShardLogs::workers_of(ShardId shard) {
   LogWorkers workers = context_.log_workers;
   if (stored(shard) == active_) return workers;

@@ -87,6 +87,8 @@ class ShardLogs {
 
   // Lets one copy verify a little of its log. The copies take turns, so the calls bound the rate.
   void scrub();
+  // Empties LevelDB's cache, and those of the topics that were idle since the last call.
+  void trim_caches();
 
   // For the groups of copies.
   [[nodiscard]] const NodeContext& context() const { return context_; }

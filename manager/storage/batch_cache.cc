@@ -15,6 +15,7 @@ void BatchCache::add(std::shared_ptr<const TaskBatch> batch) {
   if (batch->first() == batch->end()) return;
   const auto [at, added] = by_first_.try_emplace(batch->first(), std::move(batch));
   if (!added) return;
+  idle_ = false;
   bytes_ += at->second->footprint();
   in_order_of_arrival_.push_back(at);
   while (bytes_ > bytes_max_ && in_order_of_arrival_.size() > 1) {
@@ -23,6 +24,11 @@ void BatchCache::add(std::shared_ptr<const TaskBatch> batch) {
     by_first_.erase(oldest);
     in_order_of_arrival_.pop_front();
   }
+}
+
+void BatchCache::clear_if_idle() {
+  if (idle_) clear();
+  idle_ = true;
 }
 
 }  // namespace baton::manager

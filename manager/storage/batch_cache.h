@@ -22,10 +22,13 @@ class BatchCache {
   // if it exceeds the limit.
   void add(std::shared_ptr<const TaskBatch> batch);
   void clear() { *this = BatchCache(bytes_max_); }
+  // Clears the cache unless a batch was added since the last call.
+  void clear_if_idle();
 
  private:
   std::size_t bytes_max_;
   std::size_t bytes_ = 0;
+  bool idle_ = true;
   std::map<Offset, std::shared_ptr<const TaskBatch>> by_first_;
   std::deque<decltype(by_first_)::iterator> in_order_of_arrival_;
 };

@@ -3,6 +3,9 @@
 #include <memory>
 #include <utility>
 
+#include <malloc.h>
+
+#include "common/base/job_gate.h"
 #include "common/net/asio_loop.h"
 #include "common/net/local_transport.h"
 #include "gateway/amqp/door.h"
@@ -24,7 +27,16 @@ struct ManagerParts {
   std::unique_ptr<amqp::Door> amqp;
   std::unique_ptr<Listener> amqp_port;
   std::unique_ptr<NodeDoor> door;
+  JobGate gate;
 };
+
+// By itself, malloc keeps most of what a burst of work has freed.
+void trim_heap_regularly(Loop& loop, Worker& background, const JobGate& gate) {
+  loop.call_after(std::chrono::seconds(10), gate.on_loop([&loop, &background, &gate] {
+    background.run([] { ::malloc_trim(0); }, [] {});
+    trim_heap_regularly(loop, background, gate);
+  }));
+}
 
 NodeContext with_transport(NodeContext context, Transport& transport) {
   return {context.loop, context.worker,     transport,    context.env,        context.logger,
@@ -155,6 +167,8 @@ Result<RunningNode> open_manager(NodeContext context, const manager::ManagerOpti
   Transport& transport = parts.wrapped ? *parts.wrapped : parts.transport;
   BATON_ASSIGN_OR_RETURN(parts.node, manager::ManagerNode::open(with_transport(context, transport),
                                                                 options, std::move(on_failed)));
+  if (context.background != nullptr)
+    trim_heap_regularly(context.loop, *context.background, parts.gate);
   const AmqpFlags amqp_flags = amqp.value_or(AmqpFlags());
   parts.amqp = std::make_unique<amqp::Door>(
       context.loop, context.logger,

@@ -134,6 +134,8 @@ Status KvStore::open_keys(const Options& options, DroppedWrites& dropped) {
   return env_.failure();
 }
 
+void KvStore::drop_cached_blocks() { cache_->Prune(); }
+
 void KvStore::compact(std::string_view from, std::string_view to) {
   // The deletions may still be in the memtable. CompactRange flushes it first, but the flush is
   // skipped if LevelDB groups the request with a concurrent write. So compact an empty range until

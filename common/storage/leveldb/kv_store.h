@@ -71,6 +71,8 @@ class KvStore {
   using Visit = std::function<bool(std::string_view key, std::string_view value)>;
   Status scan(std::string_view from, std::string_view to, const Visit& visit) const;
 
+  // Frees the memory of the blocks that get() has cached.
+  void drop_cached_blocks();
   // Frees the disk space of deleted keys in [from, to). Blocks while it reads the range, but other
   // reads and writes continue. Errors are handled like those of background work. Only one call may
   // run at a time.

@@ -20,6 +20,7 @@ void Entities::go_on() {
       (indexed_to >= log_.stretches().end_offset() ||
        indexed_to.value() - recent_from_.value() >= kUnindexedMax / 4)) {
     std::erase_if(recent_, [&](const auto& entry) { return entry.second.offset < indexed_to; });
+    if (recent_.empty()) recent_.rehash(0);  // frees the buckets
     recent_from_ = indexed_to;
   }
   const Offset end = log_.next_offset();

@@ -13,6 +13,9 @@ constexpr Millis kRetentionStepMin = std::chrono::seconds(1);
 constexpr Millis kRetentionStepMax = std::chrono::minutes(1);
 // A limit of so many stretches is kept by whole ones.
 constexpr std::uint64_t kManyStretches = 16;
+// The idle topics of a manager share this many events in their open stretches.
+constexpr std::uint64_t kIdleOpenEventsMax = 65'536;
+constexpr Duration kTopicIdleAfter = std::chrono::seconds(20);
 
 }  // namespace
 
@@ -28,10 +31,22 @@ void Retention::go_on(const v1::TopicSettings& settings) {
     close_at_ = shared_.now() + shared_.tombstone_step();
     copy_.close_stretch();
   }
+  close_stretch_if_idle();
   if (settings.keep_bytes() > 0) keep_bytes(settings.keep_bytes());
   const std::optional<WallTime> now = shared_.members.calendar_low();
   if (now && settings.keep_age_ms() > 0) keep_age(Millis(settings.keep_age_ms()), *now);
   if (now && settings.compact()) expire_tombstones(*now);
+}
+
+// Each event of the open stretch takes memory: for deduplication at every copy, and for its entity at
+// the leader. Closing the stretch moves both to the disk.
+void Retention::close_stretch_if_idle() {
+  const PayloadLog& log = copy_.log();
+  if (end_ != log.next_offset()) idle_at_ = shared_.now() + kTopicIdleAfter;
+  end_ = log.next_offset();
+  const std::uint64_t events = end_.value() - log.stretches().end_offset().value();
+  if (shared_.now() >= idle_at_ && events * shared_.logs.all().size() > kIdleOpenEventsMax)
+    copy_.close_stretch();
 }
 
 void Retention::keep_age(Millis age, WallTime now) {

@@ -23,6 +23,7 @@ class Retention {
   void go_on(const v1::TopicSettings& settings);
 
  private:
+  void close_stretch_if_idle();
   void keep_age(Millis age, WallTime now);
   void keep_bytes(std::uint64_t bytes);
   void cut_within(Offset from, Offset to, double share_kept);
@@ -40,7 +41,9 @@ class Retention {
   std::pair<Offset, std::uint64_t> weighed_;  // the end and the limit at the last look at the bytes
   MonoTime close_at_ = shared_.now() + shared_.tombstone_step();
   MonoTime expire_at_{};
-  JobGate gate_;  // must be last, so that it closes before other members are destroyed
+  Offset end_;          // of the log, as last seen
+  MonoTime idle_at_{};  // if it still ends there
+  JobGate gate_;        // must be last, so that it closes before other members are destroyed
 };
 
 }  // namespace baton::manager

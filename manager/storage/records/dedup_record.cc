@@ -21,11 +21,6 @@ void DedupRuns::add(const TaskAttributes& attributes, Offset first, WallTime sto
   hashes_.insert(hashes_.end(), content_hash.begin(), content_hash.end());
 }
 
-void DedupRuns::clear() {
-  runs_.clear();
-  hashes_.clear();
-}
-
 void DedupRuns::drop_resolved() {
   std::map<ProducerId, std::uint64_t> highest;
   for (const Run& run : runs_) {

@@ -40,7 +40,7 @@ class DedupRuns {
   // Drops the runs that lie a whole window behind their producer's highest number. The producer
   // had to resolve them before it could send that number.
   void drop_resolved();
-  void clear();
+  void clear() { *this = {}; }  // frees the memory too
   [[nodiscard]] bool empty() const { return runs_.empty(); }
   // Sets only the fields that the dedup table needs: offsets, producer, seq, content hashes and time.
   void for_each(const std::function<void(const StoredRun&)>& visit) const;
