@@ -101,7 +101,7 @@ Status CenterNode::open_directory() {
   }
   BATON_RETURN_IF_ERROR(directory_->open_store());
   Store& store = directory_->store();
-  store.dropped().warn(context_.logger);
+  store.dropped().log_to(context_.logger);
   if (options_.disk_free_min) store.segments().set_floor(*options_.disk_free_min);
   return Status();
 }

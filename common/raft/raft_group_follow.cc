@@ -178,6 +178,9 @@ Status RaftGroup::set_chain(std::uint32_t chain, KvBatch changes) {
 Status RaftGroup::skip_to(LogPosition snapshot, std::uint32_t chain,
                           const Configuration& configuration, KvBatch changes) {
   BATON_RETURN_IF_ERROR(check_skip(snapshot));
+  // A log that is merely behind ends before the snapshot, and in no later term.
+  const LogPosition last = store_->last();
+  if (last.index >= snapshot.index || last.term > snapshot.term) store_->save_tail(commit_);
   BATON_RETURN_IF_ERROR(store_->skip_to(snapshot, chain, configuration, std::move(changes)));
   commit_ = snapshot.index;
   last_data_at_ = loop_.now();

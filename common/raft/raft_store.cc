@@ -124,6 +124,7 @@ std::uint32_t RaftStore::chain_at(Lsn index) const {
 
 void RaftStore::append(BatchKind kind, std::string_view body, std::uint32_t work, bool end_mark) {
   if (kind == BatchKind::kConfiguration && !has_group_records_) record_hard_state();
+  proposed_in_ = term_;
   StoredBatch batch;
   batch.header = {
       options_.batches.log, Epoch(term_.value()), last_.next(), chain_, stored(), kind, end_mark};
@@ -144,6 +145,7 @@ Status RaftStore::remember(BatchPtr batch) {
   last_ = batch->lsn();
   chain_ = batch->crc;
   const Term term(batch->header.epoch.value());
+  if (term != proposed_in_) received_to_ = last_;
   if (terms_.rbegin()->second != term) terms_[last_] = term;
   if (batch->header.kind == BatchKind::kConfiguration) {
     BATON_ASSIGN_OR_RETURN(configurations_[last_], decode_configuration(batch->body()));
@@ -153,7 +155,27 @@ Status RaftStore::remember(BatchPtr batch) {
   return {};
 }
 
+// Raft cuts no committed entry, unless a member has lost what it had acknowledged. Only the leader
+// that proposed an entry knows that it did not commit it, and only until it restarts.
+void RaftStore::save_tail(Lsn last_kept) {
+  std::string bytes;
+  bool may_be_confirmed = false;
+  for (Lsn index = last_kept.next(); index <= last_; index = index.next()) {
+    const BatchPtr entry = recent(index);
+    BATON_CHECK(entry != nullptr);
+    bytes += entry->bytes;
+    const bool has_data = entry->header.kind == BatchKind::kData && !entry->body().empty();
+    may_be_confirmed |= has_data && index <= received_to_;
+  }
+  if (!may_be_confirmed) return;
+  const std::string name =
+      "entries-" + std::to_string(options_.batches.log) + "-" + std::to_string(chain_);
+  const Status kept = store_.dropped().keep_entries(name, last_kept.next().value(), bytes);
+  if (!kept.ok()) store_.segments().env().stop(kept);
+}
+
 void RaftStore::cut(Lsn last_kept) {
+  save_tail(last_kept);
   chain_ = chain_at(last_kept);
   for (; last_ > last_kept; last_ = Lsn(last_.value() - 1)) {
     recent_bytes_ -= recent_.back()->bytes.size();

@@ -100,6 +100,9 @@ class RaftStore {
   void end_segment_at(Lsn index) { log_->end_segment_at(index); }
   // REQUIRES: no entry after `last_kept` is released.
   void cut(Lsn last_kept);
+  // Copies the entries after `last_kept` to dropped/, if a client may have been told that one of them
+  // is stored. cut() does so itself. Blocks. A failure stops the store. REQUIRES: as for cut().
+  void save_tail(Lsn last_kept);
   // The entries up to `index` need no longer be in memory. REQUIRES: they are committed and stored.
   // Those from `wanted_from` on stay as long as Options::recent_bytes allows.
   void release(Lsn index, Lsn wanted_from);
@@ -156,6 +159,8 @@ class RaftStore {
   std::map<Lsn, Configuration> configurations_;  // by entry; the first is that of the snapshot
   std::deque<BatchPtr> recent_;                  // ends with entry last_
   std::size_t recent_bytes_ = 0;
+  Term proposed_in_;  // the last term in which this process has added an entry of its own
+  Lsn received_to_;   // It has added all later entries itself.
   Lsn readable_from_;
 
   std::deque<Op> ops_;  // not yet given to the log

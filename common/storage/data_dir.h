@@ -4,7 +4,7 @@
 //   identity   who the directory belongs to (identity.h), replaced as a whole
 //   store/     the Store
 //   segments/  its log segments, from identity version 2 on
-//   dropped/   what starts have cut from the ends of logs (dropped_writes.h)
+//   dropped/   what was cut from the ends of logs (dropped_writes.h)
 //   ballast    holds disk space, which a start on a full disk takes back
 // A daemon may keep further files of its own beside them.
 //

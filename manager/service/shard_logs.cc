@@ -64,7 +64,7 @@ Status ShardLogs::open_store() {
     return write_note(kDoubtfulNote, "A write was dropped. A copy may have acknowledged it.");
   };
   BATON_ASSIGN_OR_RETURN(store_, data_dir_->open_store({}, before_drop, has_other_voters));
-  store_->dropped().warn(context_.logger);
+  store_->dropped().log_to(context_.logger);
   return {};
 }
 

@@ -2,7 +2,8 @@
 //
 // Nearly always they are a write that a crash left unfinished, and that nobody was told of. But
 // damage to the last commits before a crash can look the same. So each becomes a file in the folder
-// `dropped` of the data directory, and only an operator removes it.
+// `dropped` of the data directory, and only an operator removes it. The same goes for the entries
+// that a member of a Raft group gives up for its leader's (RaftStore::save_tail).
 #pragma once
 
 #include <cstddef>
@@ -33,12 +34,15 @@ class DroppedWrites {
   // Call it before they are cut, and leave them where they are if it fails, as on a full disk. After
   // a crash the same call does no harm. Blocks.
   Status keep(const std::string& file, std::uint64_t position, std::string_view bytes);
+  // Likewise for intact entries from index `first` on, and logs it. `name` must tell them from others.
+  // REQUIRES: it runs on the loop.
+  Status keep_entries(const std::string& name, std::uint64_t first, std::string_view bytes);
   // `call` runs at the start of each keep(), which fails with it.
   void before_keeping(std::function<Status()> call) { before_ = std::move(call); }
   // Removes what a crash in keep() has left.
   Status tidy();
-  // Logs each call of keep().
-  void warn(Logger& logger) const;
+  // Logs each call of keep() so far. keep_entries() will use the same logger.
+  void log_to(Logger& logger);
 
   struct File {
     std::string path;
@@ -54,7 +58,11 @@ class DroppedWrites {
     std::string kept_in;
   };
 
+  // Returns the path of the file that has the bytes, or stands for them.
+  Result<std::string> save(const std::string& name, std::uint64_t position, std::string_view bytes);
+
   DurableEnv& env_;
+  Logger* logger_ = nullptr;
   const std::string folder_;
   const std::string scratch_ = folder_ + "/scratch";
   std::function<Status()> before_;

@@ -7,7 +7,7 @@ from centers import Load, examine, run, start
 from directories import answer
 from dropped_test import overwrite
 from mishaps import back_up, go_back, tear
-from operator_tools import PATIENCE, expect
+from operator_tools import PATIENCE, expect, metrics
 from trio import Daemon, await_condition
 
 MARKED = "the marked payload"
@@ -161,6 +161,26 @@ def a_directory_from_before_the_growth_catches_up_and_is_not_sealed() -> None:
     goes_back(replicas=1)
 
 
+def what_an_older_majority_cuts_from_the_intact_copy_is_kept() -> None:
+    with Copies() as cluster:
+        intact, older, away = cluster.managers
+        shard = cluster.shard_of(intact)
+        back_up(cluster, older)
+        away.terminate()
+        submit(intact, "q", MARKED)
+        intact.kill()
+        go_back(older)
+        for manager in older, away:
+            manager.arguments.append("--trust-tail")
+        start(older, away)
+        await_condition(lambda: any(f"shard={shard} " in line and ("leading shard" in line or "shard is refused" in line) for manager in (older, away)
+                                    for line in manager.said().splitlines()), PATIENCE, "the two have elected a leader")
+        start(intact)
+        intact.await_said("conflicting write dropped")
+        assert files_with(intact, MARKED, "dropped")
+        assert metrics(intact.http)["baton_dropped_writes"] > 0
+
+
 def a_copy_of_a_directory_is_refused_beside_its_original() -> None:
     with Copies() as cluster:
         original = cluster.managers[1]
@@ -229,5 +249,6 @@ run([a_damaged_record_is_fetched_from_another_copy, a_log_that_is_damaged_in_its
           a_running_follower_finds_flipped_bits_in_a_closed_and_an_open_stretch,
           a_task_is_quarantined_if_all_three_copies_are_damaged, a_manager_that_has_lost_a_file_refuses_to_start_and_costs_no_copy,
           an_older_directory_catches_up_and_is_not_sealed, a_directory_from_before_the_growth_catches_up_and_is_not_sealed,
+          what_an_older_majority_cuts_from_the_intact_copy_is_kept,
           a_copy_of_a_directory_is_refused_beside_its_original, a_copy_with_a_damaged_tail_elects_no_leader_that_lacks_it,
           after_a_power_cut_all_three_copies_go_on, after_a_power_cut_two_copies_need_trust_in_the_tail])

@@ -19,6 +19,15 @@ void lose_one_of_two_copies(RaftWorld& w) {
   REQUIRE(w.b.doubtful());
 }
 
+bool has_dropped(const RaftMachine& machine, const std::string& text) {
+  for (const auto& [path, file] : machine.disk->disk().files()) {
+    if (path.find("/dropped/entries-") != std::string::npos &&
+        file->data.find(text) != std::string::npos)
+      return true;
+  }
+  return false;
+}
+
 }  // namespace
 
 TEST_CASE("nobody leads while a doubtful member's lost entry is only on a stopped one") {
@@ -88,6 +97,43 @@ TEST_CASE("trust_tail lets a doubtful member vote, and the entry is lost") {
 
   CHECK_FALSE(w.b.doubtful());
   CHECK_FALSE(w.leader()->has(kPrecious));
+}
+
+TEST_CASE("an entry that a majority has lost is kept in dropped/ by the member that had it") {
+  RaftWorld w;
+  w.kill(w.c);
+  w.commit(kPrecious);
+  w.damage(w.b);
+  for (int i = 0; i < 5; ++i) w.append("reaches beyond the snapshot");
+  REQUIRE(w.soon([&] { return w.a.group().store().is_settled(); }));
+  w.kill(w.a);
+  w.start(w.c);
+  w.a.history = w.b.history = w.c.history = std::make_shared<RaftHistory>();
+  w.start(w.b, {.trust_tail = true});
+  w.commit("other");
+  const bool by_snapshot = GENERATE(false, true);
+  if (by_snapshot) w.leader()->process->compact(/*cut_all=*/true);
+  w.run_for(100ms);
+
+  w.start(w.a);
+  if (by_snapshot) REQUIRE(w.soon([&] { return w.a.process->adopt(*w.leader()->process).ok(); }));
+
+  REQUIRE(w.soon([&] { return w.a.has("other"); }));
+  CHECK(has_dropped(w.a, kPrecious));
+  CHECK_FALSE(w.a.dropped_a_write);
+}
+
+TEST_CASE("a deposed leader keeps nothing of what it knows that it never committed") {
+  RaftWorld w;
+  w.isolate(w.a);
+  w.append("never committed");
+  w.run_for(2s);
+  w.commit("other");
+
+  w.network.heal();
+
+  REQUIRE(w.soon([&] { return w.a.has("other"); }));
+  CHECK_FALSE(has_dropped(w.a, ""));
 }
 
 TEST_CASE("the doubt ends when the member has stored what the leader had, and stays ended") {
@@ -191,4 +237,10 @@ TEST_CASE("a sole voter with a damaged tail leads, and a learner that used the e
 
   REQUIRE(w.soon([&] { return !w.b.process->failure.ok(); }));
   CHECK(w.b.process->failure.message().starts_with(kHistoryDiffers));
+
+  // A restart makes it forget that the entry was committed.
+  w.b.history = w.a.history;
+  w.start(w.b);
+  REQUIRE(w.soon([&] { return w.b.has("other"); }));
+  CHECK(has_dropped(w.b, kPrecious));
 }
