@@ -45,7 +45,7 @@ void TopicLead::serve(const TopicCallPtr& call, TopicDone done) {
 void TopicLead::on_change() {
   if (std::exchange(end_, copy_.log().next_offset()) == end_) return;
   reader_.on_committed();
-  for (auto& [queue, feeder] : feeders_) feeder.go_on();
+  for (auto& [queue, feeder] : feeders_) feeder.feed();
 }
 
 void TopicLead::review(const Topic* topic) {
@@ -60,7 +60,7 @@ void TopicLead::review(const Topic* topic) {
       Millis(topic->settings.keep_bytes() > 0 ? 0 : topic->settings.keep_age_ms()));
   for (const auto& [queue, subscription] : topic->subscriptions)
     feeders_.try_emplace(queue, shared_, copy_, policy_, reader_, *topic, queue)
-        .first->second.go_on();
+        .first->second.feed();
   if (shared_.follows_ledger() && policy_.check_serves().ok()) retention_.go_on(topic->settings);
 }
 

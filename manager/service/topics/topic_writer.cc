@@ -4,6 +4,7 @@
 #include <string>
 #include <utility>
 
+#include "common/base/check.h"
 #include "common/base/hashes/content_hash.h"
 #include "common/base/text/subject_pattern.h"
 #include "common/base/topic_rules.h"
@@ -14,10 +15,11 @@ namespace baton::manager {
 namespace {
 
 constexpr std::uint64_t kOpenBytesMax = std::uint64_t{32} << 20;
-// The time of events does not follow smaller steps back. A larger one corrects a wrong clock.
+// If the clock steps back by at most this much, events keep the last time, and so stay in order.
+// A larger step is taken for the correction of a wrong clock, and is followed.
 constexpr std::int64_t kSmallStepMs = 60'000;
 
-Result<std::vector<std::string_view>> cut_events(const TopicCall& call) {
+Result<std::vector<std::string_view>> split_payloads(const TopicCall& call) {
   std::vector<std::uint32_t> lengths;
   lengths.reserve(static_cast<std::size_t>(call.request.publish().event_size()));
   for (const v1::NewEvent& event : call.request.publish().event())
@@ -33,6 +35,7 @@ bool is_stored_as(const StoredSpan& stored, std::span<const std::string_view> pa
   return again == stored;
 }
 
+// Extends the answer's last run if these events continue it, or else adds a run.
 void add_outcome(v1::TopicAnswer& answer, std::size_t count, const Status& status, Offset offset) {
   const auto last = answer.mutable_published()->rbegin();
   if (answer.published_size() > 0 && from_wire(last->code()) == status.code() &&
@@ -88,12 +91,14 @@ void TopicWriter::publish(const TopicCallPtr& call, const TopicDone& done) {
       entities.push_back(event.entity());
   }
   entities_.find(entities, [this, call, finish](const Result<std::vector<Newest>>& found) {
-    const Status still = found.ok() ? admit(*call) : found.status();
-    still.ok() ? store(*call, found.value(), finish) : finish(still);
+    if (!found.ok()) return finish(found.status());
+    // The lead may have been lost during the lookup.
+    if (const Status allowed = admit(*call); !allowed.ok()) return finish(allowed);
+    store(*call, found.value(), finish);
   });
 }
 
-Status TopicWriter::judge(const Request& request, std::size_t i) const {
+Status TopicWriter::validate(const Request& request, std::size_t i) const {
   const v1::NewEvent& event = request.publish.event(static_cast<int>(i));
   const auto invalid = [](const char* why) { return Status(ErrorCode::kInvalidArgument, why); };
   BATON_RETURN_IF_ERROR(validate_subject(event.subject()));
@@ -111,7 +116,7 @@ Status TopicWriter::judge(const Request& request, std::size_t i) const {
 void TopicWriter::store(const TopicCall& call, std::span<const Newest> found,
                         const TopicDone& done) {
   const v1::TopicPublish& publish = call.request.publish();
-  Result<std::vector<std::string_view>> payloads = cut_events(call);
+  Result<std::vector<std::string_view>> payloads = split_payloads(call);
   if (!payloads.ok()) return done(payloads.status());
   Request request{publish, call.request.route().compact(), stamp(call.request.route()),
                   std::move(payloads).value(), found};
@@ -124,7 +129,8 @@ void TopicWriter::store(const TopicCall& call, std::span<const Newest> found,
         Status(ErrorCode::kInvalidArgument, "other payloads were published with this number"));
   std::size_t next = 0;
   for (const StoredSpan& span : stored.value()) {
-    // A later event is stored, so an earlier try has refused these. They must not come after it.
+    // An earlier try has stored this span and refused the events before it. Those are refused again,
+    // because they would now land behind it.
     append(request, next, span.item, /*were_refused=*/true);
     for (next = span.item; next < span.item + span.count; ++next) {
       if (request.compact && publish.event(static_cast<int>(next)).has_if_offset())
@@ -133,23 +139,24 @@ void TopicWriter::store(const TopicCall& call, std::span<const Newest> found,
     add_outcome(request.reply.head, span.count, {}, span.offset);
   }
   append(request, next, request.payloads.size(), /*were_refused=*/false);
+  BATON_CHECK(request.found.empty());
   auto answer = [reply = std::move(request.reply), done](const Status& committed) mutable {
-    done(committed.ok()
-             ? std::move(reply)
-             : TopicReply(Status(ErrorCode::kUnavailable, "the topic has lost its leader"),
-                          /*uncertain=*/true));
+    if (committed.ok()) return done(std::move(reply));
+    done({Status(ErrorCode::kUnavailable, "the topic has lost its leader"), /*uncertain=*/true});
   };
-  request.appended ? copy_.when_committed(std::move(answer))
-                   : copy_.confirm_lead(std::move(answer));
+  if (request.appended) return copy_.when_committed(std::move(answer));
+  // No commit will prove that this copy still leads (topics.md, "The lead", rule 4).
+  copy_.confirm_lead(std::move(answer));
 }
 
-// Events that are alike and have no condition share a run.
+// Each turn of the loop refuses one event, or appends the events [i, next), which are alike, as one run.
 void TopicWriter::append(Request& request, std::size_t begin, std::size_t end, bool were_refused) {
   TaskAttributes attributes;
   attributes.producer = ProducerId(from_wire(request.publish.publisher()));
-  for (std::size_t i = begin, next = begin + 1; i < end; i = next++) {
+  for (std::size_t i = begin, next = begin; i < end; i = next) {
+    next = i + 1;
     const v1::NewEvent& event = request.publish.event(static_cast<int>(i));
-    Status verdict = judge(request, i);
+    Status verdict = validate(request, i);
     Offset current;
     if (event.has_if_offset() && request.compact) {
       current = entities_.now(event.entity(), request.found.front()).value();

@@ -30,15 +30,16 @@ class TopicWriter {
     bool compact = false;
     WallTime time;
     std::vector<std::string_view> payloads;
-    std::span<const Newest> found;  // for each event with a condition
+    std::span<const Newest> found;  // one for each event with a condition that is not handled yet
     TopicReply reply{};
     bool appended = false;
   };
 
   [[nodiscard]] Status admit(const TopicCall& call) const;
   void store(const TopicCall& call, std::span<const Newest> found, const TopicDone& done);
+  // Gives the events [begin, end) their outcomes. With `were_refused`, it appends none of them.
   void append(Request& request, std::size_t begin, std::size_t end, bool were_refused);
-  [[nodiscard]] Status judge(const Request& request, std::size_t i) const;
+  [[nodiscard]] Status validate(const Request& request, std::size_t i) const;
   WallTime stamp(const v1::TopicRoute& route);
 
   const TopicContext& shared_;
@@ -46,7 +47,7 @@ class TopicWriter {
   const TopicPolicy& policy_;
   Entities& entities_;
   PublisherTable publishers_{{}};
-  Status opened_;
+  Status opened_;  // If publishers_ could not be read from the log, every request gets this error.
   WallTime last_stamp_;
   std::uint64_t open_bytes_ = 0;  // of the requests that are not answered
   JobGate gate_;  // must be last, so that it closes before other members are destroyed
