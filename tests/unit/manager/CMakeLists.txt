@@ -34,10 +34,19 @@ if(TARGET baton::manager_service AND TARGET baton::center_service AND TARGET bat
       service/node_world.cc
       service/own_address_test.cc
       service/produce_parts_test.cc
-      service/configuration_step_test.cc
       service/runs_test.cc
       service/services_test.cc
       service/session_service_test.cc
       service/topic_catalog_test.cc
     LIBRARIES baton::center_service baton::manager_service baton::scripted_connection baton::sim_world baton::sim_env)
+  baton_add_test(NAME manager_replication_test KIND unit
+    SOURCES
+      service/catch_up_test.cc
+      service/cluster_world.cc
+      service/configuration_step_test.cc
+      service/copy_links_test.cc
+      service/feeder_test.cc
+      service/record_source_test.cc
+      service/topic_writer_test.cc
+    LIBRARIES baton::center_service baton::manager_service baton::sim_world baton::sim_env)
 endif()

@@ -13,7 +13,8 @@ using namespace baton::manager;
 // Both texts have a letter for each copy, and the first copy leads. In `members` V is a voter, S a
 // learner and - no member; in lower case it is down. In `ledger` W is wanted, w too but not known as
 // a member, and - unwanted; copies beyond its end are unknown. Returns the next members.
-std::string step(const std::string& members, const std::string& ledger) {
+std::string step(const std::string& members, const std::string& ledger,
+                 std::size_t enough_voters = kCopiesOfShard) {
   Configuration configuration;
   v1::ShardPlace place;
   place.set_last_copy(ledger.size());
@@ -29,8 +30,8 @@ std::string step(const std::string& members, const std::string& ledger) {
     copy.set_member(ledger[i] != 'w');
   }
   const auto is_up = [&](MemberId id) { return std::isupper(members[id.value() - 1]) != 0; };
-  const ConfigurationStep next =
-      next_configuration_step(configuration, MemberId(1), place, is_up, std::not_fn(is_up));
+  const ConfigurationStep next = next_configuration_step(configuration, MemberId(1), place, is_up,
+                                                         std::not_fn(is_up), enough_voters);
   if (!next.next) return next.hand_over ? "hand over" : "stay";
   std::string text(members.size(), '-');
   for (const Member& member : next.next->members)
@@ -45,6 +46,17 @@ TEST_CASE("a shard grows by standbys, which vote once both have caught up") {
   CHECK(step("VSS", "WWW") == "VVS");
   CHECK(step("VVS", "WWW") == "VVV");
   CHECK(step("VVV", "WWW") == "stay");
+}
+
+TEST_CASE("if two voters are enough, a standby votes without waiting for the other") {
+  CHECK(step("VSs", "WWW", 2) == "VVS");
+  CHECK(step("VsS", "WWW", 2) == "VSV");
+  CHECK(step("VS", "WW", 2) == "VV");
+  CHECK(step("VS", "WW", 3) == "stay");
+  CHECK(step("VS", "Ww", 2) == "stay");
+  CHECK(step("Vss", "WWW", 2) == "stay");
+  CHECK(step("VVs", "WWW", 2) == "stay");
+  CHECK(step("VVS", "WWW", 2) == "VVV");
 }
 
 TEST_CASE("a standby does not vote before the ledger knows it as a member") {

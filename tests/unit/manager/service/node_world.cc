@@ -27,17 +27,6 @@ v1::Hello hello(v1::Role role, const std::string& name) {
 
 }  // namespace
 
-void LineLogger::write(LogLevel, std::string_view event, std::span<const LogField> fields) {
-  std::string line(event);
-  for (const LogField& field : fields) line += " " + std::string(field.key) + "=" + field.value;
-  lines.push_back(std::move(line));
-}
-
-std::ptrdiff_t LineLogger::count(std::string_view event) const {
-  return std::count_if(lines.begin(), lines.end(),
-                       [event](const std::string& line) { return line.starts_with(event); });
-}
-
 // ---- FakeManager --------------------------------------------------------------------------------
 
 FakeManager::FakeManager(sim::SimScheduler& scheduler, sim::SimNetwork& network, Logger& logger,

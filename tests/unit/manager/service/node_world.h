@@ -19,19 +19,9 @@
 #include "tests/support/sim_loop.h"
 #include "tests/support/sim_network.h"
 #include "tests/unit/manager/service/fake_center.h"
+#include "tests/unit/manager/service/line_logger.h"
 
 namespace baton::manager {
-
-class LineLogger final : public Logger {
- public:
-  void write(LogLevel level, std::string_view event, std::span<const LogField> fields) override;
-  [[nodiscard]] bool enabled(LogLevel level) const override { return level >= LogLevel::kInfo; }
-  [[nodiscard]] bool has(std::string_view event) const { return count(event) > 0; }
-  // Counts the lines that start with `event`.
-  [[nodiscard]] std::ptrdiff_t count(std::string_view event) const;
-
-  std::vector<std::string> lines;
-};
 
 using sim::ScriptedConnection;
 
