@@ -22,7 +22,8 @@ PIECE_FIRST = 4          # seeds of the first pieces, before it is known how lon
 EXPECTED_FROM_RUNS = 1000  # fewer runs may miss a rare event by chance
 # Events that only some runs can have: their key in the JSON, and the event that counts those runs.
 SPECIAL_RUNS = {"never_with_agents": "run with agents", "never_with_centers": "run with several centers",
-                "never_with_copies": "run with three copies", "never_with_topics": "run with topics"}
+                "never_with_copies": "run with three copies", "never_with_topics": "run with topics",
+                "never_with_machines": "run with three machines"}
 EXPECTED_FROM_SPECIAL_RUNS = 300
 
 

@@ -77,7 +77,31 @@ void SimNetwork::partition(const std::string& a, const std::string& b) {
   block(b, a);
 }
 
+void SimNetwork::narrow(const std::vector<std::string>& from, const std::vector<std::string>& to,
+                        std::uint64_t bytes_per_second, SimTime until) {
+  const auto link = std::make_shared<NarrowLink>(NarrowLink{bytes_per_second, until});
+  for (const std::string& sender : from) {
+    for (const std::string& receiver : to) narrow_[{sender, receiver}] = link;
+  }
+}
+
+bool SimNetwork::is_narrow(const std::string& from, const std::string& to) const {
+  if (narrow_.empty()) return false;
+  const auto link = narrow_.find({from, to});
+  return link != narrow_.end() && scheduler_.now() < link->second->until;
+}
+
+SimTime SimNetwork::reserve_link(const std::string& from, const std::string& to,
+                                 std::size_t bytes) {
+  NarrowLink& link = *narrow_.at({from, to});
+  const Duration needed = Duration(1s) * static_cast<std::int64_t>(bytes) /
+                          static_cast<std::int64_t>(link.bytes_per_second);
+  link.busy_until = std::max(link.busy_until, scheduler_.now()) + needed;
+  return std::min(link.busy_until, link.until);
+}
+
 void SimNetwork::heal() {
+  narrow_.clear();
   blocked_.clear();
   quality_ = {};
   for (const auto& [id, wire] : wires_) wire->disarm();

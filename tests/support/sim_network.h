@@ -61,6 +61,10 @@ class SimNetwork {
   void block(const std::string& from, const std::string& to);
   void unblock(const std::string& from, const std::string& to);
   void partition(const std::string& a, const std::string& b);
+  // Until `until`, all connections from the hosts `from` to the hosts `to` share one slow link.
+  void narrow(const std::vector<std::string>& from, const std::vector<std::string>& to,
+              std::uint64_t bytes_per_second, SimTime until);
+  [[nodiscard]] bool is_narrow(const std::string& from, const std::string& to) const;
   // Unblocks all links, restores their speed and disarms cuts. Dead machines stay dead.
   void heal();
 
@@ -87,6 +91,8 @@ class SimNetwork {
   [[nodiscard]] Random& random() { return random_; }
   [[nodiscard]] Duration draw_delay();
   [[nodiscard]] bool open_way(const std::string& from, const std::string& to) const;
+  // Queues `bytes` on the link, and returns when they will have crossed it. REQUIRES: is_narrow().
+  SimTime reserve_link(const std::string& from, const std::string& to, std::size_t bytes);
   void forget_if_finished(const SimWire& wire);
   [[nodiscard]] bool frames_traced() const { return frames_traced_; }
 
@@ -95,6 +101,11 @@ class SimNetwork {
   friend class SimTransport;
   using Way = std::pair<std::string, std::string>;  // from, to
   struct Dial;
+  struct NarrowLink {
+    std::uint64_t bytes_per_second;
+    SimTime until;
+    SimTime busy_until{0};
+  };
 
   void dial(std::shared_ptr<Dial> attempt);
   void accept(const Dial& attempt, SimListener& listener);
@@ -105,6 +116,7 @@ class SimNetwork {
   Random random_;
   LinkQuality quality_;
   std::set<Way> blocked_;
+  std::map<Way, std::shared_ptr<NarrowLink>> narrow_;
   std::set<std::string> dead_machines_;
   std::map<std::pair<std::string, std::uint16_t>, SimListener*> listeners_;
   std::map<std::uint64_t, std::shared_ptr<SimWire>> wires_;

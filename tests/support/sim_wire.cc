@@ -10,6 +10,8 @@ namespace {
 
 // After this long without an answer the kernel gives a connection up (TCP_USER_TIMEOUT).
 constexpr Duration kKernelGivesUp = std::chrono::seconds(15);
+// On a narrow link, connections take turns with segments of at most this size.
+constexpr std::size_t kNarrowSegmentBytes = 8192;
 
 Status broken(std::string text) { return {ErrorCode::kUnavailable, std::move(text)}; }
 
@@ -27,10 +29,12 @@ void SimWire::send(std::size_t side, std::string_view bytes) {
   if (!from.open || from.gone || bytes.empty()) return;
   from.outstanding += bytes.size();
   Random& random = network_.random();
+  const bool is_narrow = network_.is_narrow(from.host, sides_[1 - side].host);
   while (!bytes.empty()) {
     // A write is usually one segment, but is sometimes split, down to single bytes.
     std::size_t length = bytes.size();
     if (random.one_in(8)) length = 1 + random.below(std::min<std::size_t>(bytes.size(), 64));
+    if (is_narrow) length = std::min(length, kNarrowSegmentBytes);
     enqueue(side, Kind::kData, std::string(bytes.substr(0, length)));
     bytes.remove_prefix(length);
   }
@@ -121,7 +125,14 @@ void SimWire::pump(std::size_t side) {
     give_up_when_stuck(side);  // kick() is called when the link is unblocked.
     return;
   }
-  Segment segment = std::move(from.queue.front());
+  Segment& next = from.queue.front();
+  if (!next.has_reserved_link && network_.is_narrow(from.host, sides_[1 - side].host)) {
+    next.has_reserved_link = true;
+    next.arrives_at = network_.reserve_link(from.host, sides_[1 - side].host, next.bytes.size());
+    schedule_pump(side);
+    return;
+  }
+  Segment segment = std::move(next);
   from.queue.pop_front();
   arrive(side, std::move(segment));
   schedule_pump(side);

@@ -79,6 +79,7 @@ class SimWire : public std::enable_shared_from_this<SimWire> {
     SimTime arrives_at;
     SimTime sent_at;
     std::string bytes;
+    bool has_reserved_link = false;
   };
   struct Side {  // the sending direction and the process of one side
     std::string host;

@@ -4,6 +4,9 @@ add_library(baton_sim_cluster STATIC
   ../copies/sim_faults_copies.cc
   ../copies/sim_managers.cc
   ../copies/sim_shard_operator.cc
+  ../machines/sickness_check.cc
+  ../machines/sim_faults_machines.cc
+  ../machines/sim_probe.cc
   ../topics/sim_subscribers.cc
   ../topics/sim_topic_operator.cc
   ../topics/sim_topic_user.cc

@@ -7,6 +7,7 @@
 //   baton_sim --seconds S          from --seed on (default: from the clock) until the time is over
 //   baton_sim --centers 3 ...      any of these with 3 or 5 centers instead of one
 //   baton_sim --topics ...         any of these with topics
+//   baton_sim --sick KIND ...      any of these with three machines, of which one is sick
 //
 // One line per violation, beginning with its seed. Exit code 1 when there was one, or when
 // something that must happen now and then never did.
@@ -15,6 +16,7 @@
 #include <cstdint>
 #include <cstdio>
 #include <iostream>
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -109,6 +111,7 @@ void print_json(const Sum& sum, double wall_seconds) {
   print_list("never_with_centers", missing_center_events(sum.sometimes, kCenterRunsForSeldom));
   print_list("never_with_copies", missing_copy_events(sum.sometimes, kCopyRunsForSeldom));
   print_list("never_with_topics", missing_topic_events(sum.sometimes, kTopicRunsForSeldom));
+  print_list("never_with_machines", missing_machine_events(sum.sometimes, kMachineRunsForOften));
   std::printf("}\n");
 }
 
@@ -130,6 +133,8 @@ int run_shrink(std::uint64_t seed, SimShape shape) {
   if (shape.centers > 1) std::cout << " --centers " << shape.centers;
   if (shape.replicas > 1) std::cout << " --replicas " << shape.replicas;
   if (shape.topics) std::cout << " --topics";
+  const MachinesPlan machines = SimPlan::draw(seed, shape).machines;
+  if (machines.only_sickness) std::cout << " --sick " << name_of(machines.sickness);
   const char* before = " --simplify ";
   for (const Simplification* chosen : simplest->simplified) {
     std::cout << before << chosen->name;
@@ -193,6 +198,15 @@ void declare(CLI::App& app, Flags& flags) {
   app.add_option("--replicas", flags.shape.replicas, "how many copies each shard has")
       ->check(CLI::IsMember({1, 3}));
   app.add_flag("--topics", flags.shape.topics, "publish, read and subscribe, beside a few tasks");
+  std::map<std::string, Sickness> sicknesses;
+  for (const Sickness sickness : kSicknesses) sicknesses[name_of(sickness)] = sickness;
+  const auto choose_sickness = [&flags, sicknesses](const std::string& name) {
+    flags.shape.only_sickness = sicknesses.at(name);
+    flags.shape.centers = flags.shape.replicas = kMachines;
+  };
+  app.add_option_function<std::string>("--sick", choose_sickness,
+                                       "three machines, and no fault but this sickness")
+      ->check(CLI::IsMember(sicknesses));
   app.add_flag("--trace", flags.trace, "print every line of the trace");
   app.add_flag("--frames", flags.frames, "with --trace: every frame that is sent, too");
   app.add_option("--simplify", flags.simplify, "parts of the plan made simpler: NAME,NAME")
@@ -242,7 +256,7 @@ int run_all(const Range& range, const Flags& flags, const SimRunOptions& options
   } else {
     print_summary(sum, elapsed(), flags.phrases);
   }
-  if (single) return sum.bad_runs == 0 ? 0 : 1;
+  if (single || flags.shape.only_sickness) return sum.bad_runs == 0 ? 0 : 1;
   // Runs with topics have few tasks, and no life cycle.
   auto missing = flags.shape.topics ? missing_topic_events(sum.sometimes, sum.runs)
                                     : missing_events(sum.sometimes, sum.runs);
@@ -252,6 +266,9 @@ int run_all(const Range& range, const Flags& flags, const SimRunOptions& options
        missing_center_events(sum.sometimes, sum.sometimes.count(kRunWithCenters)))
     missing.push_back(what);
   for (const auto& what : missing_copy_events(sum.sometimes, sum.sometimes.count(kRunWithCopies)))
+    missing.push_back(what);
+  for (const auto& what :
+       missing_machine_events(sum.sometimes, sum.sometimes.count(kRunWithMachines)))
     missing.push_back(what);
   if (!flags.json) {
     for (const std::string& what : missing) std::cout << "never happened: " << what << "\n";

@@ -163,6 +163,23 @@ TEST_CASE("three centers with three copies keep every promise while they leave l
   CHECK(run_seed(1, options).violations == std::vector<std::string>{});
 }
 
+TEST_CASE("work goes on while one machine of three is sick") {
+  Sometimes sometimes;
+  SimRunOptions options;
+  options.shape = {.centers = 3, .replicas = 3};
+  options.adjust = [](SimPlan& plan) { plan.machines.twice = false; };
+  // These seeds have each sickness once.
+  for (auto seed = kFirstSickSeed; seed < kFirstSickSeed + 35; seed++) {
+    if (!SimPlan::draw(seed, options.shape).machines.only_sickness) continue;
+    CAPTURE(seed);
+    const SimVerdict verdict = run_seed(seed, options);
+    CHECK(verdict.violations == std::vector<std::string>{});
+    sometimes.add(verdict.sometimes);
+  }
+
+  CHECK(missing_machine_events(sometimes, kMachineRunsForOften) == std::vector<std::string>{});
+}
+
 TEST_CASE("topics keep one order, feed each event once and judge conditions rightly under faults") {
   Sometimes sometimes;
   SimRunOptions options;

@@ -24,6 +24,7 @@ void* operator new(std::size_t bytes) {
   Header* header = units < free_lists.size() ? free_lists[units] : nullptr;
   if (header != nullptr) {
     free_lists[units] = header->next_free;
+    __builtin_prefetch(header->next_free);
   } else {
     header = static_cast<Header*>(reallocarray(nullptr, units, sizeof(Header)));
     if (header == nullptr) throw std::bad_alloc();

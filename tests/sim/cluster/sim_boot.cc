@@ -10,7 +10,6 @@ namespace {
 
 constexpr std::uint16_t kCenterPort = 10000;
 constexpr std::uint16_t kManagerPort = 7101;
-constexpr std::uint64_t kDiskFloor = 40'000;  // bytes
 
 template <class Node>
 RunningNode running(std::string_view what, std::shared_ptr<Node> node) {
@@ -32,7 +31,7 @@ Boot boot_center(const BootOptions& boot, const CenterSeat& seat) {
   options.first_level = boot.first_level;
   options.replicas = boot.replicas;
   options.sync_mode = boot.sync_mode;
-  options.disk_free_min = kDiskFloor;
+  options.disk_free_min = boot.disk_free_min;
   return [options](NodeContext context, OnFailed on_failed) -> Result<RunningNode> {
     BATON_ASSIGN_OR_RETURN(auto opened,
                            center::CenterNode::open(context, options, std::move(on_failed)));
@@ -56,7 +55,7 @@ Boot boot_manager(const std::string& host, const BootOptions& boot) {
   if (boot.tombstone_life > Millis(0)) options.tombstone_life = boot.tombstone_life;
   options.trust_tail = boot.trust_tail;
   if (boot.paces) options.surplus = {.allowance = 1, .saved_max = Duration(0)};
-  options.disk_free_min = kDiskFloor;
+  options.disk_free_min = boot.disk_free_min;
   options.anonymous = boot.anonymous;
   return [options](NodeContext context, OnFailed on_failed) -> Result<RunningNode> {
     BATON_ASSIGN_OR_RETURN(auto opened,

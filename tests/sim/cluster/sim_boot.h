@@ -17,6 +17,7 @@
 #include "common/net/node_context.h"
 #include "common/net/transport.h"
 #include "common/storage/log/commit_pacer.h"
+#include "tests/sim/cluster/sim_plan.h"
 
 namespace baton::center {
 class CenterNode;
@@ -58,6 +59,7 @@ struct BootOptions {
   Millis tombstone_life{0};                    // likewise
   bool trust_tail = false;                     // of managers
   std::string anonymous = {};
+  std::uint64_t disk_free_min = kSmallDiskFloor;
 };
 // What tells one of several centers from a sole one.
 struct CenterSeat {

@@ -25,10 +25,7 @@ void SimClient::start() {
 
   client::ClientOptions options;
   options.managers = managers_;
-  // Give each program its own order of preference among the managers.
-  for (std::size_t i = options.managers.size(); i > 1; i--) {
-    std::swap(options.managers[i - 1], options.managers[random_.below(i)]);
-  }
+  order_managers(options.managers);
   options.name = client_name();
   options.seed = random_.next() | 1;
   auto opened =
@@ -36,6 +33,11 @@ void SimClient::start() {
   BATON_CHECK(opened.ok());
   client_ = std::move(opened).value();
   on_start();
+}
+
+void SimClient::order_managers(std::vector<std::string>& managers) {
+  for (std::size_t i = managers.size(); i > 1; i--)
+    std::swap(managers[i - 1], managers[random_.below(i)]);
 }
 
 void SimClient::vanish(Death death, Duration back_after) {

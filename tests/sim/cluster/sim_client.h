@@ -43,6 +43,8 @@ class SimClient {
   virtual void on_start() = 0;
   // Must destroy all state of this life. The loop has stopped.
   virtual void on_gone() = 0;
+  // Puts the managers in this life's order of preference, by default a random one.
+  virtual void order_managers(std::vector<std::string>& managers);
   // The name under which the cluster knows this life.
   [[nodiscard]] virtual std::string client_name() const {
     return host_ + "." + std::to_string(lives_);

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "tests/sim/cluster/replica_check.h"
+#include "tests/sim/machines/sickness_check.h"
 #include "tests/sim/topics/sim_topics.h"
 #include "tests/support/draw.h"
 
@@ -23,6 +24,7 @@ BootOptions boot_options(const SimPlan& plan) {
   if (plan.copies.on && !plan.copies.grow_after) options.replicas = kCopiesOfShard;
   options.copy_election_timeout = plan.copies.election_timeout;
   options.tombstone_life = plan.topics.tombstone_life;
+  options.disk_free_min = plan.disk_free_min;
   return options;
 }
 
@@ -70,6 +72,11 @@ SimCluster::SimCluster(SimWorld& world)
   if (world.plan.topics.on)
     topics_ = std::make_unique<SimTopics>(world, centers_, managers_, addresses);
   faults_ = std::make_unique<SimFaults>(world, centers_, managers_, daemons(), programs());
+  if (world.plan.machines.only_sickness) {
+    sickness_check_ =
+        std::make_unique<SicknessCheck>(world, centers_, managers_, *faults_, addresses,
+                                        std::bind_front(&SimCluster::run_until, this));
+  }
 }
 
 SimCluster::~SimCluster() = default;
@@ -127,8 +134,12 @@ void SimCluster::start() {
 
 void SimCluster::run() {
   start();
-  faults_->start();
-  run_for(world_.plan.fault_phase);
+  if (sickness_check_) {
+    sickness_check_->run();
+  } else {
+    faults_->start();
+    run_for(world_.plan.fault_phase);
+  }
   finish(world_.plan.heal_limit);
 }
 

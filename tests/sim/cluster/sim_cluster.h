@@ -25,6 +25,7 @@
 
 namespace baton::sim {
 
+class SicknessCheck;
 class SimTopics;
 
 class SimCluster {
@@ -82,6 +83,7 @@ class SimCluster {
   std::unique_ptr<CopyCheck> copy_check_;
   std::unique_ptr<SimTopics> topics_;  // Null without topics.
   std::unique_ptr<SimFaults> faults_;
+  std::unique_ptr<SicknessCheck> sickness_check_;  // Null unless a sickness is the only fault.
 };
 
 }  // namespace baton::sim

@@ -158,8 +158,8 @@ void SimDaemon::on_operation(const char* kind) {
 }
 
 Duration SimDaemon::draw_sync_time() {
-  const bool slow = world_.scheduler.now() < slow_until_;
-  return below(random_, slow ? slow_sync_max_ : world_.plan.sync_time_max);
+  if (world_.scheduler.now() >= slow_until_) return below(random_, world_.plan.sync_time_max);
+  return slow_sync_min_ + below(random_, slow_sync_max_ - slow_sync_min_);
 }
 
 void SimDaemon::on_log(LogLevel level, std::string_view event, const std::string& line) {
@@ -290,8 +290,14 @@ void SimDaemon::fill_disk(std::uint64_t bytes_left, Duration length) {
 void SimDaemon::slow_disk(Duration time_max, Duration length) {
   world_.trace(host_ + " has a slow disk");
   world_.sometimes.happened("disk slow");
+  slow_sync_min_ = Duration(0);
   slow_sync_max_ = time_max;
   slow_until_ = world_.scheduler.now() + length;
+}
+
+void SimDaemon::slow_every_sync(Duration time, Duration length) {
+  slow_disk(time + world_.plan.sync_time_max, length);
+  slow_sync_min_ = time;
 }
 
 void SimDaemon::put_back(const SimDisk& disk, Duration back_after) {

@@ -59,6 +59,8 @@ class SimDaemon {
   void fill_disk(std::uint64_t bytes_left, Duration length);
   // Every sync takes up to `time_max`, for a while.
   void slow_disk(Duration time_max, Duration length);
+  // Every sync takes `time` longer, for a while.
+  void slow_every_sync(Duration time, Duration length);
   [[nodiscard]] const SimDisk& disk() const { return env_.disk(); }
   // Returns a backup of the data directory.
   [[nodiscard]] SimDisk copy_of_disk() { return env_.disk().copy(); }
@@ -148,6 +150,7 @@ class SimDaemon {
   std::set<StoredPayload> dropped_before_final_;  // since then
   bool restore_good_disk_ = false;
   SimTime slow_until_{0};
+  Duration slow_sync_min_{};
   Duration slow_sync_max_{};
   RunsTransport::OnSent on_sent_;
   std::string cut_step_;  // Empty unless a power cut waits for it.

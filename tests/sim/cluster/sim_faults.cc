@@ -46,6 +46,11 @@ std::span<const SimFaults::Kind> SimFaults::kinds() {
       {"outage", &W::outage, &F::outage},
       {"damage-copy", &W::damage_copy, &F::damage_copy},
       {"lose-one-manager", &W::lose_one_manager, &F::lose_one_manager},
+      {"sick-full-disk", &W::sick_full_disk, &F::sicken<Sickness::kFullDisk>},
+      {"sick-slow-disk", &W::sick_slow_disk, &F::sicken<Sickness::kSlowDisk>},
+      {"sick-broken-link", &W::sick_broken_link, &F::sicken<Sickness::kBrokenLink>},
+      {"sick-narrow-link", &W::sick_narrow_link, &F::sicken<Sickness::kNarrowLink>},
+      {"sick-wrong-clock", &W::sick_wrong_clock, &F::sicken<Sickness::kWrongClock>},
   };
   return kKinds;
 }

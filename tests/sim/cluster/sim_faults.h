@@ -23,6 +23,11 @@
 
 namespace baton::sim {
 
+struct SickMachine {
+  std::size_t machine = 0;
+  Duration sync_time{0};  // 0 unless its disk is slow
+};
+
 class SimFaults {
  public:
   struct Kind {
@@ -41,6 +46,8 @@ class SimFaults {
   void start();
   // Ends all active faults: heals the network and starts every machine.
   void stop();
+  // Makes a machine sick for `length`. REQUIRES: three centers and three copies.
+  SickMachine make_sick(Sickness sickness, Duration length);
   // Machines that run copies of directories.
   [[nodiscard]] const std::vector<std::unique_ptr<SimDaemon>>& copies() const { return copies_; }
 
@@ -100,6 +107,18 @@ class SimFaults {
   void damage_copy();
   void lose_one_manager();
   void put_back_manager(SimDaemon& manager, Duration age);
+  template <Sickness sickness>
+  void sicken() {
+    make_sick(sickness, 3s + some_time(7s));
+  }
+  // In tests/sim/machines/sim_faults_machines.cc:
+  [[nodiscard]] std::vector<SimDaemon*> daemons_of(std::size_t machine) const;
+  std::size_t draw_machine();
+  std::size_t draw_other_machine(std::size_t machine);
+  std::vector<SimDaemon*> draw_users_of_disk(std::size_t machine);
+  void break_link(std::size_t machine, std::size_t other, Duration length);
+  void narrow_links(std::size_t machine, Duration length);
+  void set_clock_wrong(std::size_t machine, Duration length);
 
   SimDaemon& any_daemon() { return *daemons_[random_.below(daemons_.size())]; }
   SimDaemon& any_manager() { return *managers_.all()[random_.below(managers_.all().size())]; }

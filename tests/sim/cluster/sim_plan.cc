@@ -1,6 +1,7 @@
 #include "tests/sim/cluster/sim_plan.h"
 
 #include <algorithm>
+#include <iterator>
 
 #include "tests/sim/cluster/sim_faults.h"
 #include "tests/support/draw.h"
@@ -158,7 +159,66 @@ void draw_topics(std::uint64_t seed, SimPlan& plan) {
   plan.weights.pause += 10;
 }
 
+// The cluster has the default timeouts, and disks and links that these allow.
+void make_only_sick(Sickness sickness, Random& random, SimPlan& plan) {
+  const bool is_narrow = sickness == Sickness::kNarrowLink;
+  // docs/concepts/replication.md asks for 100 Mbit/s.
+  plan.machines = {.narrow_bytes_per_second = 12'500'000,
+                   .only_sickness = true,
+                   .sickness = sickness,
+                   .twice = !is_narrow && random.one_in(8)};
+  plan.weights = no_faults();
+  plan.centers = {.count = kMachines,
+                  .founders = kMachines,
+                  .lag_bytes_max = plan.centers.lag_bytes_max,
+                  .managers_know_all = true};
+  plan.copies = {.on = true, .grow_after = {}, .election_timeout = 600ms};
+  plan.managers = kMachines;
+  plan.first_level = kFeatureLevelNewest;
+  plan.paces = false;
+  plan.night = Duration(0);
+  // The checkers of these two must know every task, and those of the probes are not in the history.
+  plan.life = {.exact_calendar = true};
+  plan.agents = AgentPlan();
+  plan.items_max = std::min<std::uint64_t>(plan.items_max, 60);
+  plan.burst_max = 2;
+  plan.produce_interval =
+      Duration(30s) * static_cast<int>(plan.producers) / static_cast<int>(plan.items_max);
+
+  plan.sync = one_of(random, {SyncMode::kAdaptive, SyncMode::kAdaptive, SyncMode::kWorker});
+  plan.sync_time_max = std::min<Duration>(plan.sync_time_max, 5ms);
+  plan.worker_delay_max = std::min<Duration>(plan.worker_delay_max, 3ms);
+  plan.timer_slack = std::min<Duration>(plan.timer_slack, 1ms);
+  plan.network.delay_max = std::min<Duration>(plan.network.delay_max, 3ms);
+  // A daemon with a small reserve soon uses it up and exits, and then it is dead instead of sick.
+  plan.disk_free_min = std::uint64_t{64} << 20;
+  if (is_narrow) plan.stretch_bytes = 4'000'000;
+}
+
+// Every seventh run has one sickness and no other fault. Half of the ordinary runs mix them in.
+void draw_machines(std::uint64_t seed, std::optional<Sickness> only, SimPlan& plan) {
+  Random random(seed ^ 0x51c4U);
+  if (only) return make_only_sick(*only, random, plan);
+  if (seed < kFirstSickSeed) return;
+  if (seed % 7 == 0)
+    return make_only_sick(kSicknesses[seed % std::size(kSicknesses)], random, plan);
+  // Ordinary runs have little load, so only a far narrower link holds them up.
+  plan.machines.narrow_bytes_per_second = one_of<std::uint64_t>(random, {5'000, 30'000, 200'000});
+  if (plan.life.calm || plan.centers.unnoticed || plan.copies.one_fails || random.one_in(2)) return;
+  using W = FaultWeights;
+  for (const auto weight : {&W::sick_full_disk, &W::sick_slow_disk, &W::sick_broken_link,
+                            &W::sick_narrow_link, &W::sick_wrong_clock})
+    plan.weights.*weight = one_of<std::uint64_t>(random, {0, 3, 12});
+  if (plan.life.exact_calendar) plan.weights.sick_wrong_clock = 0;
+}
+
 }  // namespace
+
+std::string name_of(Sickness sickness) {
+  constexpr const char* kNames[] = {"full-disk", "slow-disk", "broken-link", "narrow-link",
+                                    "wrong-clock"};
+  return kNames[static_cast<std::size_t>(sickness)];
+}
 
 std::span<const AgentPlan::Part> AgentPlan::parts() {
   static constexpr Part kParts[] = {
@@ -315,6 +375,8 @@ SimPlan SimPlan::draw(std::uint64_t seed, SimShape shape) {
   if (shape.centers > 1) draw_centers(seed, shape.centers, plan);
   if (shape.replicas > 1) draw_copies(seed, plan);
   if (shape.topics) draw_topics(seed, plan);
+  if (shape.centers == kMachines && shape.replicas > 1)
+    draw_machines(seed, shape.only_sickness, plan);
   return plan;
 }
 

@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <optional>
 #include <span>
+#include <string>
 #include <string_view>
 #include <vector>
 
@@ -62,6 +63,12 @@ struct FaultWeights {
   std::uint64_t outage = 0;            // a manager is away for so long that the others collect
   std::uint64_t damage_copy = 0;       // as `damage`, but nothing may be lost
   std::uint64_t lose_one_manager = 0;  // one manager fails in any way, if all is well
+  // With three centers and three copies, one for each Sickness:
+  std::uint64_t sick_full_disk = 0;
+  std::uint64_t sick_slow_disk = 0;
+  std::uint64_t sick_broken_link = 0;
+  std::uint64_t sick_narrow_link = 0;
+  std::uint64_t sick_wrong_clock = 0;
 };
 
 // The largest difference between wall clocks when `exact_calendar` is set.
@@ -136,6 +143,7 @@ struct LifePlan {
 inline constexpr std::uint64_t kFirstAgentSeed = 3000;
 inline constexpr std::uint64_t kFirstPacingSeed = 10'000;
 inline constexpr std::uint64_t kFirstFreshSeed = 1'000'000;  // such as a campaign's
+inline constexpr std::uint64_t kFirstSickSeed = 3'000'000;
 
 // The agents of a run and what is done to them.
 struct AgentPlan {
@@ -203,17 +211,38 @@ struct TopicsPlan {
   Millis tombstone_life{0};
 };
 
+// With three centers and three copies, machine i is center i with manager i.
+inline constexpr std::size_t kMachines = 3;
+
+enum class Sickness : std::uint8_t { kFullDisk, kSlowDisk, kBrokenLink, kNarrowLink, kWrongClock };
+inline constexpr Sickness kSicknesses[] = {Sickness::kFullDisk, Sickness::kSlowDisk,
+                                           Sickness::kBrokenLink, Sickness::kNarrowLink,
+                                           Sickness::kWrongClock};
+std::string name_of(Sickness sickness);  // such as "full-disk"
+
+struct MachinesPlan {
+  std::uint64_t narrow_bytes_per_second = 0;  // 0 in a run without sick machines
+  // Nothing fails, except that one machine gets `sickness`. So work must go on.
+  bool only_sickness = false;
+  Sickness sickness = Sickness::kFullDisk;
+  bool twice = false;  // Any machine gets it again, over a minute later.
+};
+
+inline constexpr std::uint64_t kSmallDiskFloor = 40'000;  // bytes
+
 // What a seed does not decide.
 struct SimShape {
   std::size_t centers = 1;
   std::size_t replicas = 1;
   bool topics = false;
+  std::optional<Sickness> only_sickness = {};  // If unset, the seed decides.
 };
 
 struct SimPlan {
   CentersPlan centers;
   CopiesPlan copies;
   TopicsPlan topics;
+  MachinesPlan machines;
   std::size_t managers = 3;
   std::size_t producers = 2;
   std::size_t consumers = 3;
@@ -254,6 +283,7 @@ struct SimPlan {
   LinkQuality network;
   std::int64_t clock_error_ppm = 0;  // rates are within 1,000,000 +- this
   std::uint64_t snapshot_log_bytes = 0;
+  std::uint64_t disk_free_min = kSmallDiskFloor;
 
   static SimPlan draw(std::uint64_t seed, SimShape shape = {});
   // The clocks of one machine.

@@ -195,6 +195,11 @@ constexpr std::string_view kWithCopiesOfTopics[] = {
     "lead of a topic moved",
     "two managers believed to lead a topic",
 };
+constexpr std::string_view kOftenWithMachines[] = {
+    "busy topic behind a narrow link", "work went on with broken-link",
+    "work went on with full-disk",     "work went on with narrow-link",
+    "work went on with slow-disk",     "work went on with wrong-clock",
+};
 
 void add_missing(const Sometimes& sometimes, std::span<const std::string_view> names,
                  std::vector<std::string>& missing) {
@@ -220,6 +225,7 @@ void count_what_happened(SimWorld& world, const check::Totals& totals) {
   }
   if (world.plan.copies.on) sometimes.happened(kRunWithCopies);
   if (world.plan.topics.on) sometimes.happened(kRunWithTopics);
+  if (world.plan.machines.narrow_bytes_per_second > 0) sometimes.happened(kRunWithMachines);
   if (!world.plan.agents.on()) return;
   sometimes.happened(kRunWithAgents);
   sometimes.happened("agent overloaded by its load", sometimes.count("log: overloaded"));
@@ -364,6 +370,12 @@ std::vector<std::string> missing_topic_events(const Sometimes& sometimes, std::u
   if (runs >= kTopicRunsForSeldom) add_missing(sometimes, kSeldomWithTopics, missing);
   if (runs >= kTopicRunsForOften && sometimes.count(kRunWithCopies) > 0)
     add_missing(sometimes, kWithCopiesOfTopics, missing);
+  return missing;
+}
+
+std::vector<std::string> missing_machine_events(const Sometimes& sometimes, std::uint64_t runs) {
+  std::vector<std::string> missing;
+  if (runs >= kMachineRunsForOften) add_missing(sometimes, kOftenWithMachines, missing);
   return missing;
 }
 

@@ -65,4 +65,9 @@ inline constexpr std::uint64_t kTopicRunsForOften = 40;
 inline constexpr std::uint64_t kTopicRunsForSeldom = 300;
 std::vector<std::string> missing_topic_events(const Sometimes& sometimes, std::uint64_t runs);
 
+// The same for the runs whose seeds and shapes allow sick machines.
+inline constexpr std::string_view kRunWithMachines = "run with three machines";
+inline constexpr std::uint64_t kMachineRunsForOften = 40;
+std::vector<std::string> missing_machine_events(const Sometimes& sometimes, std::uint64_t runs);
+
 }  // namespace baton::sim

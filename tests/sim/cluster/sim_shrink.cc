@@ -69,6 +69,7 @@ constexpr struct {
     {"no-polling", [](SimPlan& plan) { plan.centers.polled = false; }},
     {"two-topics", [](SimPlan& plan) { plan.topics.count_max = 2; }},
     {"one-user", [](SimPlan& plan) { plan.topics.users = 1; }},
+    {"sick-once", [](SimPlan& plan) { plan.machines.twice = false; }},
     {"no-pacing", [](SimPlan& plan) { plan.paces = false; }},
     {"no-night", [](SimPlan& plan) { plan.night = Duration(0); }},
     {"small-payloads", [](SimPlan& plan) { plan.payload_bytes_max = 0; }},
@@ -128,6 +129,9 @@ std::optional<SimplestRun> shrink(std::uint64_t seed, SimShape shape,
   if (!found) return std::nullopt;
   tell("seed " + std::to_string(seed) + ": " + found->violation);
   const std::string kind = kind_of(found->violation);
+  // The neighbouring seeds must have the same sickness.
+  const MachinesPlan machines = SimPlan::draw(seed, shape).machines;
+  if (machines.only_sickness) shape.only_sickness = machines.sickness;
   std::vector<const Simplification*> chosen;
   for (const Simplification& candidate : simplifications()) {
     chosen.push_back(&candidate);

@@ -16,7 +16,8 @@ SimTopics::SimTopics(SimWorld& world, const SimCenters& centers, const SimManage
       managers_(managers),
       operator_(world, book_, addresses),
       feed_(world, book_, addresses) {
-  book_.exact_calendar = world.plan.life.exact_calendar;
+  book_.exact_calendar =
+      world.plan.life.exact_calendar && world.plan.machines.sickness != Sickness::kWrongClock;
   for (std::size_t i = 1; i <= world.plan.topics.users; i++) {
     users_.push_back(
         std::make_unique<SimTopicUser>(world, book_, "user" + std::to_string(i), addresses));
