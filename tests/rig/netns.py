@@ -66,6 +66,15 @@ class Machine:
         self.run("tc", "qdisc", "add", "dev", "eth0", "root", "tbf", "rate", f"{kbit}kbit", "burst", "3kb", "latency", "1s")
         return lambda: self.run("tc", "qdisc", "del", "dev", "eth0", "root")
 
+    def narrow(self, others, kbit):
+        """Limits the outgoing bandwidth to each of these machines separately. Returns the undo function."""
+        self.run("tc", "qdisc", "add", "dev", "eth0", "root", "handle", "1:", "htb")
+        for number, other in enumerate(others, 1):
+            self.run("tc", "class", "add", "dev", "eth0", "parent", "1:", "classid", f"1:{number}", "htb", "rate", f"{kbit}kbit")
+            self.run("tc", "filter", "add", "dev", "eth0", "parent", "1:", "protocol", "ip", "u32", "match", "ip", "dst", other.address,
+                     "flowid", f"1:{number}")
+        return lambda: self.run("tc", "qdisc", "del", "dev", "eth0", "root")
+
 
 class Network:
     """Machines by name, numbered from 10."""

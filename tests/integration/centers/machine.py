@@ -17,4 +17,5 @@ def own_machine(folder: Path, name: str, clock_off_seconds: int = 0) -> dict[str
     boot_id.write_text(f"{uuid.uuid4()}\n")
     clock.jump(clock_off_seconds)
     return {**clock.variables, "LD_PRELOAD": f"{clock.variables['LD_PRELOAD']}:{library}", "MACHINE_BOOT_ID": str(boot_id),
-            "MACHINE_NAMES": str(folder / "names")}
+            "MACHINE_NAMES": str(folder / "names"), "MACHINE_FREE": str(folder / f"{name}.free"),
+            "MACHINE_SYNC": str(folder / f"{name}.sync")}

@@ -45,3 +45,11 @@ def cut(near: Iterable[Daemon], far: Iterable[Daemon], one_way: bool = False) ->
         for one, other in itertools.product(near, far):
             heal.callback(network()[one.name].cut(network()[other.name], outgoing=not one_way))
         yield
+
+
+@contextlib.contextmanager
+def narrow(near: Daemon, far: Iterable[Daemon], bytes_per_second: int) -> Iterator[None]:
+    """Limits what the near daemon sends to each of the far ones."""
+    with contextlib.ExitStack() as heal:
+        heal.callback(network()[near.name].narrow([network()[other.name] for other in far], bytes_per_second * 8 // 1000))
+        yield
