@@ -1,0 +1,98 @@
+#!/usr/bin/python3
+"""One broken or narrow link between three machines stops nothing. Needs root, for network namespaces."""
+import contextlib
+from collections.abc import Iterator
+
+from sickness import Machine, Machines, addresses_of
+from centers import Load, run
+from copies import claims, new_claim, operate, submit
+from namespaces import cut, enter_rig, narrow, spread
+from operator_tools import PATIENCE, expect
+from topics import check_numbers, column, span
+from trio import await_condition
+
+
+@contextlib.contextmanager
+def two_followers() -> Iterator[tuple[Machines, Machine, Machine]]:
+    """Yields the machines whose centers do not lead. The leader reaches both, so it sees nothing wrong if they are cut apart."""
+    with Machines(start=False) as cluster:
+        spread(cluster)
+        cluster.baton("center", "transfer", "c3")
+        yield cluster, cluster.machines[0], cluster.machines[1]
+        cluster.start()
+        cluster.stop_and_verify()
+
+
+def a_consumer_gets_the_tasks_of_a_manager_that_its_own_cannot_reach() -> None:
+    with two_followers() as (cluster, near, far):
+        tasks = submit(far.manager, "q", "in all copies")
+        with cut(near.daemons, far.daemons):
+            tasks |= submit(far.manager, "q", "not in the near copy")
+            rows = cluster.rows("consume", "-q", "q", "-n", 2, "--wait", "25s")
+            expect({row["id"]: row["payload"] for row in rows}, tasks)
+            expect(column(rows, "attempt"), [1, 1])
+
+
+def a_payload_and_a_result_are_read_across_a_broken_link() -> None:
+    with two_followers() as (cluster, near, far), cut(near.daemons, far.daemons):
+        waiting, = submit(far.manager, "waiting", "the payload")
+        done = new_claim(far.manager, "q")
+        expect(operate(far.manager, done, "complete", result="the result"), 200)
+        for verb, task in (("payload", waiting), ("result", done["taskId"])):
+            expect(cluster.baton("task", verb, task, "--timeout", "25s", managers=near.manager.address), f"the {verb}")
+
+
+def a_task_resumes_from_a_checkpoint_across_a_broken_link() -> None:
+    with two_followers() as (cluster, near, far):
+        submit(near.manager, "q", "the payload")
+        claim, = claims(far.manager, "q")
+        with cut(near.daemons, far.daemons):
+            expect(operate(far.manager, claim, "checkpoint", checkpoint="half"), 200)
+            expect(operate(far.manager, claim, "release"), 200)
+            expect(column(claims(near.manager, "q"), "payload", "checkpoint"), [("the payload", "half")])
+
+
+def a_topic_works_through_every_manager_while_a_link_is_broken() -> None:
+    with two_followers() as (cluster, near, far):
+        topic, = cluster.create_topics_led_by(far.manager, 1)
+        cluster.topic(f"subscribe {topic} -q q")
+        with cut(near.daemons, far.daemons):
+            for offset, manager in enumerate(reversed(cluster.managers), 1):
+                expect(cluster.publish(f"{topic} --timeout 25s", [offset], managers=manager.address), [offset])
+                check_numbers(cluster.read(f"{topic} --timeout 25s", managers=manager.address), 1, offset)
+                expect(column(cluster.consume("q", 1, managers=manager.address), "payload"), [str(offset)])
+
+
+def work_goes_on_while_the_leading_machine_cannot_reach_another() -> None:
+    with two_followers() as (cluster, near, other), Load(cluster) as load:
+        leading = cluster.machines[2]
+        with cut(near.daemons, leading.daemons):
+            load.await_progress(200)
+            for first, second in ((near, leading), (leading, near)):
+                tasks = cluster.produce("q", ["x"], managers=addresses_of(first, second, other))
+                expect(column(cluster.consume("q", 1, managers=addresses_of(second, first, other)), "id"), tasks)
+
+
+def busy_topics_on_a_narrow_link_depose_no_leader() -> None:
+    def leads_lost() -> int:
+        return sum(manager.said().count("lead lost") for manager in cluster.managers)
+
+    with Machines(start=False, manager_arguments=["--election-timeout", "4s"]) as cluster:
+        spread(cluster)
+        busy, *others = cluster.managers
+        topics = cluster.create_topics_led_by(busy, 24)
+        lost_before = leads_lost()
+        with narrow(busy, others, 2_000_000):
+            publishers = cluster.flood(busy, topics, events=2)
+            await_condition(lambda: leads_lost() > lost_before or not any(publisher.alive() for publisher in publishers), 3 * PATIENCE,
+                            "all is published")
+            assert leads_lost() == lost_before, f"{leads_lost() - lost_before} leads were lost"
+        for publisher in publishers:
+            expect(list(map(int, publisher.finish())), span(1, 2))
+        cluster.stop_and_verify()
+
+
+enter_rig()
+run([], slow=[a_consumer_gets_the_tasks_of_a_manager_that_its_own_cannot_reach, a_payload_and_a_result_are_read_across_a_broken_link,
+              a_task_resumes_from_a_checkpoint_across_a_broken_link, a_topic_works_through_every_manager_while_a_link_is_broken,
+              work_goes_on_while_the_leading_machine_cannot_reach_another, busy_topics_on_a_narrow_link_depose_no_leader])

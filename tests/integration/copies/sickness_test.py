@@ -1,0 +1,161 @@
+#!/usr/bin/python3
+"""A leader whose disk is full or slow hands over to a voter that is well, and work goes on."""
+import time
+
+from sickness import FULL, Machine, Machines, addresses_of, await_hand_over, hand_overs
+from centers import Load, run
+from copies import submit
+from operator_tools import PATIENCE, await_ready, expect
+from topics import Background, check_numbers
+from trio import await_condition
+
+WATCH_SECONDS = 6  # Three times as long as a slow disk needs to count as sick.
+
+
+def check_work_goes_on(cluster: Machines, *machines: Machine) -> None:
+    """Clients try the machines in this order. A task with a key is confirmed only once the ledger has it."""
+    managers = addresses_of(*machines)
+    tasks = [cluster.baton("produce", "-q", "work", "--timeout", "60s", *flags, stdin="x", managers=managers).strip()
+             for flags in ([], ["--key", "k"])]
+    expect(sorted(row["id"] for row in cluster.consume("work", 2, managers=managers)), sorted(tasks))
+
+
+def await_lead_leaves(cluster: Machines, sick: Machine, reason: str) -> None:
+    cluster.await_rows("role", **{await_hand_over(sick.center, reason=reason): "leader"})
+
+
+def a_center_with_a_full_disk_hands_over_and_cannot_be_given_the_lead() -> None:
+    with Machines() as cluster:
+        sick, *well = cluster.leader_first()
+        with sick.full_disk():
+            await_lead_leaves(cluster, sick, "disk full")
+            check_work_goes_on(cluster, *well)
+            cluster.baton("center", "transfer", sick.center.name, code=4, managers=addresses_of(*well))
+
+
+def an_owner_with_a_full_disk_hands_its_shard_to_a_keeper_and_its_producer_moves() -> None:
+    with Machines() as cluster:
+        *well, sick = cluster.leader_first()
+        shard = cluster.shard_of(sick.manager)
+        producer = Background(cluster.folder, "producer", cluster.command("produce", "-q", "q", managers=addresses_of(sick, *well)))
+        producer.send(["before"])
+        producer.await_lines(1)
+        with sick.full_disk(FULL):
+            keeper = await_hand_over(sick.manager, reason="disk full", shard=shard)
+            expect(cluster.await_keeper(shard, sick.manager).name, keeper)
+            producer.send(["after"])
+            tasks = dict(zip(producer.finish(), ["before", "after"]))
+            expect({row["id"]: row["payload"] for row in cluster.consume("q", 2, managers=addresses_of(sick, *well))}, tasks)
+
+
+def a_machine_with_a_slow_disk_hands_over_all_that_it_leads_under_load() -> None:
+    with Machines() as cluster:
+        sick, *well = cluster.machines  # The load begins at the first.
+        shard = cluster.shard_of(sick.manager)
+        topic, = cluster.create_topics_led_by(sick.manager, 1)
+        shard_of_topic = cluster.show(topic)["shard"]
+        cluster.publish(topic, [1])
+        cluster.baton("center", "transfer", sick.center.name)
+        with Load(cluster) as load, sick.slow_disk():
+            await_lead_leaves(cluster, sick, "disk slow")
+            for led in (shard, shard_of_topic):
+                await_hand_over(sick.manager, reason="disk slow", shard=led)
+                cluster.await_keeper(led, sick.manager)
+            load.await_progress(200)
+            check_work_goes_on(cluster, sick, *well)
+            expect(cluster.publish(f"{topic} --timeout 60s", [2]), [2])
+            check_numbers(cluster.read(topic), 1, 2)
+            cluster.baton("center", "transfer", sick.center.name, code=4, managers=addresses_of(*well))
+
+
+def a_sick_leader_passes_over_a_voter_that_was_sick_a_moment_ago() -> None:
+    with Machines() as cluster:
+        sick, recovered, well = cluster.leader_first()
+        shard = cluster.shard_of(sick.manager)
+        with recovered.full_disk():
+            recovered.await_full()
+            await_hand_over(recovered.manager, reason="disk full")
+        await_ready(recovered.center)
+        with sick.full_disk():
+            expect(await_hand_over(sick.center, reason="disk full"), well.center.name)
+            expect(await_hand_over(sick.manager, reason="disk full", shard=shard), well.manager.name)
+            check_work_goes_on(cluster, sick, recovered, well)
+
+
+def a_sick_leader_passes_over_a_voter_that_is_down() -> None:
+    with Machines() as cluster:
+        sick, dead, well = cluster.leader_first()
+        shard = cluster.shard_of(sick.manager)
+        dead.kill()
+        cluster.await_down(dead.manager)
+        with sick.full_disk():
+            expect(await_hand_over(sick.center, reason="disk full"), well.center.name)
+            expect(await_hand_over(sick.manager, reason="disk full", shard=shard), well.manager.name)
+
+
+def a_machine_is_handed_no_lead_until_it_has_been_well_for_a_minute() -> None:
+    def takes_the_lead() -> bool:
+        cluster.baton("center", "transfer", sick.center.name, code=None)
+        return cluster.leader() is sick.center
+
+    with Machines() as cluster:
+        sick, *well = cluster.leader_first()
+        shard = cluster.shard_of(sick.manager)
+        with sick.full_disk():
+            await_lead_leaves(cluster, sick, "disk full")
+            cluster.await_keeper(shard, sick.manager)
+        until = time.monotonic() + 40  # The rest of the minute is slack for a busy machine.
+        with Load(cluster, rate=100) as load:
+            while time.monotonic() < until:
+                cluster.baton("center", "transfer", sick.center.name, code=4, managers=addresses_of(*well))
+                assert cluster.shards()[shard]["leader"] != sick.manager.name
+                load.await_progress(200)
+            cluster.await_ok()
+            await_condition(takes_the_lead, PATIENCE, "it may lead again")
+        expect([len(hand_overs(daemon)) for daemon in sick.daemons], [1, 1])
+        cluster.stop_and_verify()
+
+
+def nobody_hands_over_if_all_disks_are_equally_slow() -> None:
+    with Machines() as cluster, Load(cluster) as load:
+        first, second, third = cluster.machines
+        with first.slow_disk(150), second.slow_disk(150), third.slow_disk(150):
+            load.await_progress(200 * WATCH_SECONDS)
+            expect([fields for daemon in cluster.daemons() for fields in hand_overs(daemon)], [])
+
+
+def the_last_machine_whose_disk_fills_keeps_its_leads_and_delivers() -> None:
+    with Machines() as cluster:
+        last, first, second = cluster.leader_first()
+        cluster.produce("q", range(WATCH_SECONDS), managers=last.manager.address)
+        cluster.await_known("q", WATCH_SECONDS)
+        with first.full_disk(), second.full_disk():
+            first.await_full()
+            second.await_full()
+            cluster.consume("q", 1, "--exec", "sleep 1")  # Meanwhile the last one hears of them.
+            with last.full_disk():
+                last.await_full()
+                cluster.consume("q", WATCH_SECONDS - 1, "--exec", "sleep 1")
+                expect([hand_overs(daemon) for daemon in last.daemons], [[], []])
+
+
+def a_sick_voter_still_wins_an_election() -> None:
+    with Machines() as cluster:
+        well, first, second = cluster.leader_first()
+        tasks = submit(well.manager, "q")
+        cluster.await_known("q", 1)
+        with first.full_disk(), second.full_disk():
+            first.await_full()
+            second.await_full()
+            well.kill()
+            cluster.await_shards(lambda shards: all(row["leader"] in (first.manager.name, second.manager.name) for row in shards.values()),
+                                 "the sick ones lead all shards")
+            cluster.check_delivers("q", tasks)
+
+
+run([a_center_with_a_full_disk_hands_over_and_cannot_be_given_the_lead,
+     an_owner_with_a_full_disk_hands_its_shard_to_a_keeper_and_its_producer_moves],
+    slow=[a_machine_with_a_slow_disk_hands_over_all_that_it_leads_under_load, a_sick_leader_passes_over_a_voter_that_was_sick_a_moment_ago,
+          a_sick_leader_passes_over_a_voter_that_is_down, a_machine_is_handed_no_lead_until_it_has_been_well_for_a_minute,
+          nobody_hands_over_if_all_disks_are_equally_slow, the_last_machine_whose_disk_fills_keeps_its_leads_and_delivers,
+          a_sick_voter_still_wins_an_election])
