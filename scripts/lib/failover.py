@@ -3,6 +3,7 @@
 import argparse
 import json
 import signal
+import subprocess
 import sys
 import time
 from collections import Counter, defaultdict
@@ -12,13 +13,14 @@ from failover_copies import KINDS, Copies, settled, summary
 from peers.command_line import chosen, count, run
 from peers.measure import FAULTS, PROGRAMS, Figures, load
 from peers.results import hardware, number_text, rounded
-from peers.server import HOST
+from peers.server import HOST, BenchError
 from peers.systems import Baton
 
 # For how long each run produces, in seconds. It then goes on until all its tasks are done.
 LENGTHS = {"kill": 0.2, "pause": 0.8, "transfer": 0.2, "return": 0.15}
 RUN_UP_SECONDS = 0.05
 OF_CENTERS = ("kill", "pause", "transfer")
+SICKNESSES = ("sick-full-disk", "sick-slow-disk", "sick-broken-link", "sick-narrow-link", "sick-wrong-clock")
 
 
 class Trial:
@@ -74,6 +76,26 @@ def strike_centers(kinds: list[str], flags: argparse.Namespace, totals: Counter[
     return {kind: summary(gaps) for kind in LENGTHS if (gaps := trial.gaps[kind])}
 
 
+def measure_sickness(kind: str, totals: Counter[str]) -> Figures:
+    """Runs in a process of its own, which enters a network of its own."""
+    done = subprocess.run(["tests/integration/copies/sickness_figures.py", kind.removeprefix("sick-")], capture_output=True, text=True,
+                          check=False)
+    if done.returncode:
+        raise BenchError(f"{kind}: {done.stdout}{done.stderr[-3000:]}")
+    row = json.loads(done.stdout)
+    totals.update(row.pop("totals"))
+    print(f"{kind}: {row['gap_seconds']:.3f} s", file=sys.stderr)
+    return row
+
+
+def print_sicknesses(figures: Figures) -> None:
+    print(f"{'sickness':<20}{'longest gap, s':>16}{'median before, ms':>19}{'median afterwards, ms':>23}")
+    for kind, row in figures.items():
+        gap = f"{'' if row['resumed'] else 'over '}{row['gap_seconds']:.3f}"
+        before, after = (f"{row[key]:.1f}" if key in row else "not delivered" for key in ("median_before_ms", "median_after_ms"))
+        print(f"{kind:<20}{gap:>16}{before:>19}{after:>23}")
+
+
 def main() -> int:
     parser = argparse.ArgumentParser("scripts/failover.sh", usage=argparse.SUPPRESS, add_help=False)
     parser.add_argument("kinds", nargs="*")
@@ -83,7 +105,7 @@ def main() -> int:
     parser.add_argument("--backlog", type=count, default=1_000_000)
     parser.add_argument("--check", action="store_true")  # only checks the flags
     flags = parser.parse_intermixed_args()
-    kinds = chosen("fault", ",".join(flags.kinds or OF_CENTERS), (*OF_CENTERS, *KINDS))
+    kinds = chosen("fault", ",".join(flags.kinds or OF_CENTERS), (*OF_CENTERS, *KINDS, *SICKNESSES))
     if flags.rate < 100:
         parser.error("--rate must be at least 100, or the tasks are further apart than a short gap")
     if flags.check:
@@ -93,12 +115,17 @@ def main() -> int:
     for kind in filter(KINDS.__contains__, kinds):
         with Baton(PROGRAMS, managers=3, centers=3, replicas=3, flags=("--http", f"{HOST}:0")) as server:
             figures |= Copies(server, flags, totals).measure(kind)
-    print(f"{'gap after':<20}{'times':>6}{'median, s':>11}{'worst, s':>10}")
+    sicknesses = {kind: measure_sickness(kind, totals) for kind in kinds if kind in SICKNESSES}
+    if figures:
+        print(f"{'gap after':<20}{'times':>6}{'median, s':>11}{'worst, s':>10}")
     for kind, row in figures.items():
         if "gaps" in row:
             print(f"{kind:<20}{len(row['gaps']):>6}{row['median_seconds']:>11.3f}{row['worst_seconds']:>10.3f}")
         else:
             print(f"{kind}:", ", ".join(f"{key} {number_text(value)}" for key, value in row.items()))
+    if sicknesses:
+        print_sicknesses(sicknesses)
+        figures |= sicknesses
     sums = {key: totals[key] for key in ("tasks", *FAULTS)}
     print(", ".join(f"{value:,} {key}" for key, value in sums.items()))
     print(json.dumps({"version": Baton(PROGRAMS).version(), "hardware": hardware(), **sums, **rounded(figures)}, ensure_ascii=False))

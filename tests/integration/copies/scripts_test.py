@@ -36,6 +36,11 @@ def each_figure_of_a_fail_over_is_measured() -> None:
     assert figures["catch-up"]["mb_per_second"] > 0 and figures["restart"]["all_seconds"] > 0, figures
 
 
+def the_figures_of_a_sick_machine_are_measured() -> None:
+    row = json.loads(script("failover.sh sick-wrong-clock"))["sick-wrong-clock"]
+    assert row["resumed"] and row["gap_seconds"] > 0 and row["median_after_ms"] > 0, row
+
+
 def the_chart_has_a_row_for_three_copies() -> None:
     with tempfile.TemporaryDirectory(prefix="baton-test-") as out:
         script(f"bench_peers.sh --systems baton-3x3x3 --workloads single --tasks 5 --runs 1 --out {out}")
@@ -43,4 +48,4 @@ def the_chart_has_a_row_for_three_copies() -> None:
 
 
 run([], slow=[nothing_is_lost_or_done_twice_amid_kills_partitions_and_wiped_disks, nor_with_40_ms_between_the_machines,
-              each_figure_of_a_fail_over_is_measured, the_chart_has_a_row_for_three_copies])
+              each_figure_of_a_fail_over_is_measured, the_figures_of_a_sick_machine_are_measured, the_chart_has_a_row_for_three_copies])
