@@ -1,0 +1,154 @@
+// A machine that runs, but has a full or slow disk, or a narrow link.
+#include <algorithm>
+#include <string>
+#include <vector>
+
+#include <catch2/catch.hpp>
+
+#include "tests/unit/raft/raft_world.h"
+
+namespace sickness_test {
+
+using namespace baton;
+using namespace baton::testing;
+
+// Appends ten entries a second, and lets a sick leader hand over, as the daemons do.
+void work_for(RaftWorld& w, Duration length) {
+  for (; length > 0s; length -= 100ms) {
+    RaftMachine* leader = w.leader();
+    if (leader != nullptr) leader->group().transfer_if_sick([](const Member&) { return true; });
+    if (leader != nullptr && leader->group().takes_entries()) w.append("work");
+    w.run_for(100ms);
+  }
+}
+
+TEST_CASE("a disk is slow after 2 s of syncs over 100 ms and over five times another's") {
+  const auto [took, others, slow] =
+      GENERATE(table<int, int, bool>({{101, 20, true}, {100, 1, false}, {500, 100, false}}));
+  DiskHealth disk;
+  const MonoTime start(1h);
+  disk.on_sync(Millis(took), Millis(others), start);
+  disk.on_sync(Millis(took), Millis(others), start + 1999ms);
+  CHECK(disk.is_well(start + 1999ms));
+  disk.on_sync(Millis(took), Millis(others), start + 2s);
+  CHECK(disk.is_slow(start + 2s) == slow);
+
+  disk.on_sync(1ms, 1ms, start + 3s);
+  CHECK_FALSE(disk.is_slow(start + 3s));
+  CHECK(disk.is_well(start + 61s) == !slow);
+  CHECK(disk.is_well(start + 62s));
+}
+
+TEST_CASE("a pause of the process is no slow disk") {
+  DiskHealth disk;
+  const MonoTime now(1h);
+  disk.on_sync(30s, 1ms, now);
+  disk.on_sync(30s, 1ms, now);
+  CHECK(disk.is_well(now));
+}
+
+TEST_CASE("a leader with a slow disk hands over, unless all disks are slow") {
+  const bool all = GENERATE(false, true);
+  RaftWorld w;
+  w.a.process->commits.job_time = 300ms;
+  if (all) w.b.process->commits.job_time = w.c.process->commits.job_time = 100ms;
+
+  work_for(w, 1900ms);
+  CHECK(w.a.leads());
+  work_for(w, 2s);
+
+  REQUIRE(w.leader() != nullptr);
+  CHECK(w.a.leads() == all);
+}
+
+TEST_CASE("a sick leader waits for a voter that has been well for a minute") {
+  RaftWorld w;
+  w.b.process->mesh.set_disk_full(true);
+  w.c.process->mesh.set_disk_full(true);
+  w.run_for(1s);
+  w.a.process->mesh.set_disk_full(true);
+  w.c.process->mesh.set_disk_full(false);
+
+  w.run_for(58s);
+  work_for(w, 1s);
+  CHECK(w.a.leads());
+  work_for(w, 2s);
+
+  CHECK(w.c.leads());
+}
+
+TEST_CASE("a sick leader hands over at most once a minute") {
+  RaftWorld w;
+  w.a.process->mesh.set_disk_full(true);
+  work_for(w, 1s);
+  REQUIRE_FALSE(w.a.leads());
+  w.await_leader().group().leadership().transfer_to(w.a.id);
+
+  w.run_for(57s);
+  work_for(w, 1s);
+  CHECK(w.a.leads());
+  work_for(w, 2s);
+
+  CHECK_FALSE(w.a.leads());
+}
+
+TEST_CASE("busy groups on narrow links depose no leader, and all get their turn") {
+  RaftWorld w({.more_groups = 12});
+  w.run_for(3s);
+  for (const char* from : {"a", "b", "c"}) {
+    for (const char* to : {"a", "b", "c"}) w.network.narrow({from}, {to}, 1'000'000, 1h);
+  }
+  std::vector<RaftGroup*> leaders;
+  for (RaftMachine* machine : {&w.a, &w.b, &w.c}) {
+    for (const auto& group : machine->process->groups) {
+      if (group->leads()) leaders.push_back(group.get());
+    }
+  }
+  REQUIRE(leaders.size() == 13);
+
+  for (RaftGroup* group : leaders) {
+    for (int i = 0; i < 15; ++i) group->append(BatchKind::kData, std::string(20'000, 'x'));
+  }
+
+  const auto is_done = [](const RaftGroup* group) {
+    return group->committed() == group->store().last().index;
+  };
+  CHECK(w.soon([&] {
+    return std::ranges::all_of(leaders, is_done) ||
+           !std::ranges::all_of(leaders, &RaftGroup::leads);
+  }));
+  CHECK(std::ranges::all_of(leaders, &RaftGroup::leads));
+}
+
+TEST_CASE("a follower without room is offered entries once a second, and catches up afterwards") {
+  RaftWorld w;
+  int offers = 0;
+  w.spy = [&](const RaftMachine& to, const v1::RaftFrame&, std::size_t bytes) {
+    if (&to == &w.c && bytes > 0) ++offers;
+  };
+  w.c.group().set_has_room(false);
+
+  w.commit("entry");
+  w.run_for(2500ms);
+
+  CHECK(offers == 3);
+  w.c.group().set_has_room(true);
+  CHECK(w.soon([&] { return w.c.has("entry"); }));
+}
+
+TEST_CASE("an idle group keeps no entry in memory, even while a follower is away") {
+  const bool is_away = GENERATE(false, true);
+  RaftWorld w;
+  if (is_away) w.kill(w.c);
+  w.commit("entry");
+  w.run_for(1500ms);
+
+  for (const RaftMachine* machine : {&w.a, &w.b}) {
+    machine->group().release(machine->last());
+    CHECK(machine->group().store().recent(machine->last()) == nullptr);
+  }
+  if (is_away) w.start(w.c);
+  CHECK(w.soon([&] { return w.c.has("entry"); }));
+}
+
+}  // namespace sickness_test
