@@ -1,6 +1,7 @@
 #include <chrono>
 #include <cstdint>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include <catch2/catch.hpp>
@@ -168,10 +169,14 @@ TEST_CASE("work goes on while one machine of three is sick") {
   SimRunOptions options;
   options.shape = {.centers = 3, .replicas = 3};
   options.adjust = [](SimPlan& plan) { plan.machines.twice = false; };
-  // These seeds have each sickness once.
-  for (auto seed = kFirstSickSeed; seed < kFirstSickSeed + 35; seed++) {
-    if (!SimPlan::draw(seed, options.shape).machines.only_sickness) continue;
-    CAPTURE(seed);
+  const std::pair<Sickness, std::uint64_t> runs[] = {
+      {Sickness::kFullDisk, 1},            // at the leading center
+      {Sickness::kSlowDisk, 5},            // with syncs that are too short to count as hung
+      {Sickness::kBrokenLink, 3'000'032},  // between the machines whose centers follow
+      {Sickness::kNarrowLink, 2},          // to both other machines
+      {Sickness::kWrongClock, 1}};
+  for (const auto& [sickness, seed] : runs) {
+    options.shape.only_sickness = sickness;
     const SimVerdict verdict = run_seed(seed, options);
     CHECK(verdict.violations == std::vector<std::string>{});
     sometimes.add(verdict.sometimes);
