@@ -166,7 +166,7 @@ void make_only_sick(Sickness sickness, Random& random, SimPlan& plan) {
   plan.machines = {.narrow_bytes_per_second = 12'500'000,
                    .only_sickness = true,
                    .sickness = sickness,
-                   .twice = !is_narrow && random.one_in(8)};
+                   .twice = !is_narrow && !plan.topics.on && random.one_in(8)};
   plan.weights = no_faults();
   plan.centers = {.count = kMachines,
                   .founders = kMachines,
