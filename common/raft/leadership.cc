@@ -91,19 +91,24 @@ void Leadership::replicate() {
 void Leadership::replicate(MemberId id, Progress& follower) {
   if (follower.next > store_.last().index || follower.probing || follower.reading) return;
   const std::string& name = configuration().find(id)->name;
-  if (store_.is_recording() || !mesh_->reaches(name) || now() < follower.paused_until) return;
-  std::vector<BatchPtr> batches;
+  if (!mesh_->reaches(name)) return follower.loaded.clear();
+  if (store_.is_recording() || now() < follower.paused_until) return;
   while (follower.next <= store_.last().index && follower.next >= store_.readable_from() &&
          follower.inflight_bytes < kInflightBytesMax) {
-    const std::size_t room = std::min(kAppendBytes, mesh_->ask_for_room(name, store_.log()));
-    if (room == 0) return;
-    batches.clear();
-    for (std::size_t bytes = 0; bytes < room; bytes += batches.back()->bytes.size()) {
+    std::vector<BatchPtr> batches;
+    std::size_t bytes = 0;
+    while (bytes < kAppendBytes) {
       BatchPtr batch = find_entry(follower, Lsn(follower.next.value() + batches.size()));
       if (!batch) break;
+      bytes += batch->bytes.size();
       batches.push_back(std::move(batch));
     }
+    const std::size_t room =
+        mesh_->ask_for_room(name, store_.log(), batches.empty() ? kAppendBytes : bytes);
+    if (room == 0) return;
     if (batches.empty()) return read_from_disk(id, follower);
+    for (; batches.size() > 1 && bytes > room; batches.pop_back())
+      bytes -= batches.back()->bytes.size();
     send_append(id, follower, batches);
   }
 }

@@ -313,19 +313,22 @@ Status RaftMesh::receive(const std::string& name, const Frame& frame, bool from_
   return {};
 }
 
-std::size_t RaftMesh::ask_for_room(const std::string& name, std::uint32_t log) {
+// Fair queueing: a group's turn comes when each waiting group could have sent as much as it wants to.
+// So a small entry does not wait for the large ones of many busy topics.
+std::size_t RaftMesh::ask_for_room(const std::string& name, std::uint32_t log, std::size_t wanted) {
   Link& link = links_.at(name);
   const std::size_t room = link.window.room();
-  if (room == 0 && std::ranges::find(link.waiting, log) == link.waiting.end())
-    link.waiting.push_back(log);
-  return room;
+  if (room == 0)
+    link.waiting.try_emplace(log, link.window.sent() + wanted * (link.waiting.size() + 1));
+  return std::min(room, wanted);
 }
 
-// A group that fills the window waits behind the others again.
 void RaftMesh::share_room(Link& link) {
   while (!link.waiting.empty() && link.window.room() > 0) {
-    const auto group = groups_.find(link.waiting.front());
-    link.waiting.pop_front();
+    const auto next =
+        std::ranges::min_element(link.waiting, {}, [](const auto& one) { return one.second; });
+    const auto group = groups_.find(next->first);
+    link.waiting.erase(next);
     if (group != groups_.end()) group->second->on_room();
   }
 }

@@ -9,7 +9,6 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <deque>
 #include <functional>
 #include <map>
 #include <memory>
@@ -103,10 +102,10 @@ class RaftMesh {
   // Returns true if that daemon is known to be well, and not to share this one's sickness.
   [[nodiscard]] bool is_healthier(const std::string& name) const;
 
-  // Returns how many bytes of entries a group may send to that daemon now. If that is 0, the group gets
+  // Returns how many of the `wanted` bytes a group may send to that daemon now. If that is 0, the group gets
   // on_room() when it is its turn. Other messages never wait, and so go ahead of the entries that do.
   // REQUIRES: reaches(name).
-  std::size_t ask_for_room(const std::string& name, std::uint32_t log);
+  std::size_t ask_for_room(const std::string& name, std::uint32_t log, std::size_t wanted);
   // Both drop the message if there is no link.
   void send(const std::string& name, v1::RaftMessage message,
             std::span<const BatchPtr> batches = {});
@@ -149,7 +148,8 @@ class RaftMesh {
     std::optional<Duration> last_sync;
     bool was_sick = false;
     SendWindow window;
-    std::deque<std::uint32_t> waiting;  // the groups that have found no room, each once
+    // The groups that have found no room, and the value of window.sent() at which it is their turn.
+    std::map<std::uint32_t, std::uint64_t> waiting;
     // The last `sent_bytes` on the accepted connection, and the last that was reported back.
     std::uint64_t received_bytes = 0;
     std::uint64_t reported_bytes = 0;

@@ -1,8 +1,8 @@
 // SendWindow: limits the bytes of entries that are on their way over one link, for all groups together.
 //
 // A heartbeat or a vote waits behind those bytes. So the limit is what the link has delivered in the
-// last one or two periods, which is then also the longest wait. On a link that has room to spare, the
-// limit doubles with each round trip. It does no I/O.
+// last one or two periods, which at a steady speed is also the longest wait. If the link has room to
+// spare and a period is several round trips, the limit doubles with each of them. It does no I/O.
 #pragma once
 
 #include <algorithm>

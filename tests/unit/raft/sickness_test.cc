@@ -92,27 +92,37 @@ TEST_CASE("a sick leader hands over at most once a minute") {
   CHECK_FALSE(w.a.leads());
 }
 
-TEST_CASE("busy groups on narrow links depose no leader, and all get their turn") {
+TEST_CASE("busy groups on narrow links depose no leader, and do not hold up a quiet one") {
   RaftWorld w({.more_groups = 12});
   w.run_for(3s);
+  for (RaftMachine* machine : {&w.b, &w.c}) {
+    for (std::size_t log = 0; log < machine->process->groups.size(); ++log) {
+      RaftGroup& group = *machine->process->groups[log];
+      if (group.leads()) group.leadership().transfer_to(w.a.process->groups[log]->self());
+    }
+  }
+  w.run_for(1s);
   for (const char* from : {"a", "b", "c"}) {
     for (const char* to : {"a", "b", "c"}) w.network.narrow({from}, {to}, 1'000'000, 1h);
   }
   std::vector<RaftGroup*> leaders;
-  for (RaftMachine* machine : {&w.a, &w.b, &w.c}) {
-    for (const auto& group : machine->process->groups) {
-      if (group->leads()) leaders.push_back(group.get());
-    }
+  for (const auto& group : w.a.process->groups) {
+    if (group->leads()) leaders.push_back(group.get());
   }
   REQUIRE(leaders.size() == 13);
 
+  RaftGroup* quiet = leaders.front();
   for (RaftGroup* group : leaders) {
+    if (group == quiet) continue;
     for (int i = 0; i < 15; ++i) group->append(BatchKind::kData, std::string(20'000, 'x'));
   }
 
   const auto is_done = [](const RaftGroup* group) {
     return group->committed() == group->store().last().index;
   };
+  quiet->append(BatchKind::kData, "small");
+  // It travels with the second window, each of which takes 80 ms. A turn for every group takes 1 s.
+  CHECK(w.soon([&] { return is_done(quiet); }, 250ms));
   CHECK(w.soon([&] {
     return std::ranges::all_of(leaders, is_done) ||
            !std::ranges::all_of(leaders, &RaftGroup::leads);
