@@ -12,6 +12,7 @@ namespace {
 
 // A batch has 32 bits for its term, and a member must be able to go on from any term that it takes.
 constexpr std::uint64_t kTermTakenMax = std::numeric_limits<std::uint32_t>::max() / 2;
+constexpr int kTimeoutsToRetry = 8;  // A transfer that fails holds up the entries for three.
 constexpr std::size_t kUnsentMax = 256;
 constexpr MemberId kDummyVoter{std::numeric_limits<std::uint64_t>::max() - 1};
 
@@ -21,7 +22,8 @@ Result<std::unique_ptr<RaftGroup>> RaftGroup::open(Loop& loop, Worker& worker, S
                                                    Random& random, Options options) {
   if (options.trust_tail) options.store.doubtful = false;
   if (options.mesh != nullptr)
-    options.store.batches.on_synced = std::bind_front(&RaftMesh::on_synced, options.mesh);
+    options.store.batches.on_synced =
+        std::bind_front(&RaftMesh::on_synced, options.mesh, options.store.batches.workers.commits);
   BATON_ASSIGN_OR_RETURN(std::unique_ptr<RaftStore> opened,
                          RaftStore::open(loop, worker, store, random, options.store));
   return std::unique_ptr<RaftGroup>(
@@ -244,11 +246,16 @@ void RaftGroup::change_configuration(const Configuration& next, bool end_mark) {
 
 const Member* RaftGroup::transfer_if_sick(const std::function<bool(const Member&)>& may_lead) {
   if (!takes_entries() || mesh_ == nullptr) return nullptr;
-  if (mesh_->sickness().empty() || now() < next_sick_transfer_) return nullptr;
+  // If the term of the last attempt still lasts, that attempt has failed.
+  const Duration pause =
+      sick_transfer_in_ == term() ? kTimeoutsToRetry * election_timeout() : DiskHealth::kWellAfter;
+  if (mesh_->sickness().empty() || (sick_transfer_in_ && now() - sick_transfer_at_ < pause))
+    return nullptr;
   const MemberId transferee = leadership_->best_transferee(
       [&](const Member& member) { return mesh_->is_healthier(member.name) && may_lead(member); });
   if (!transferee) return nullptr;
-  next_sick_transfer_ = now() + DiskHealth::kWellAfter;
+  sick_transfer_in_ = term();
+  sick_transfer_at_ = now();
   leadership_->transfer_to(transferee);
   return configuration().find(transferee);
 }

@@ -235,7 +235,8 @@ class RaftGroup final : private RaftMesh::Group {
   std::vector<std::pair<MemberId, v1::RaftMessage>> unsent_;  // until term and vote are durable
   std::unique_ptr<Leadership> leadership_;
   Lsn inherited_;
-  MonoTime next_sick_transfer_{};
+  Term sick_transfer_in_;  // the last that transfer_if_sick() has begun
+  MonoTime sick_transfer_at_{};
   std::optional<Election> election_;
 
   KnownLeader leader_;

@@ -79,7 +79,10 @@ Duration RaftMesh::dead_after() const {
 
 // ---- health ----
 
-void RaftMesh::on_synced(Duration took) {
+void RaftMesh::on_synced(const Worker* worker, Duration took) {
+  // Groups share their workers. The wait for the syncs of other groups says nothing about the disk.
+  took = std::min(took, loop_.now() - synced_at_[worker]);
+  synced_at_[worker] = loop_.now();
   std::optional<Duration> others;
   for (const auto& [name, link] : links_) {
     if (link.last_sync && link.is_dialled())
@@ -116,8 +119,9 @@ bool RaftMesh::is_well(const std::string& name) const {
 
 bool RaftMesh::is_healthier(const std::string& name) const {
   const Link* link = find(name);
-  if (link == nullptr || link->was_sick || !link->last_sync) return false;
-  return disk_.is_full() || DiskHealth::kSlowFactor * *link->last_sync < disk_.last_sync();
+  if (link == nullptr || link->was_sick) return false;
+  return disk_.is_full() ||
+         (link->last_sync && DiskHealth::kSlowFactor * *link->last_sync < disk_.last_sync());
 }
 
 // ---- dialling ----

@@ -93,13 +93,13 @@ class RaftMesh {
 
   // Every frame tells the other daemon how this one's disk is.
   void set_disk_full(bool full) { disk_.set_full(full, loop_.now()); }
-  void on_synced(Duration took);
+  void on_synced(const Worker* worker, Duration took);
   [[nodiscard]] v1::Health health() const;
   // Returns "disk full", "disk slow" or "".
   [[nodiscard]] std::string_view sickness() const;
   // Returns false if that daemon, which may be this one, has been sick within the last minute.
   [[nodiscard]] bool is_well(const std::string& name) const;
-  // Returns true if that daemon is known to be well, and not to share this one's sickness.
+  // Returns true if that daemon is well and, unless this disk is full, syncs five times as fast.
   [[nodiscard]] bool is_healthier(const std::string& name) const;
 
   // Returns how many of the `wanted` bytes a group may send to that daemon now. If that is 0, the group gets
@@ -189,6 +189,7 @@ class RaftMesh {
   const Uuid life_;
   ClusterId cluster_;
   DiskHealth disk_;
+  std::map<const Worker*, MonoTime> synced_at_;
   std::map<std::string, Link> links_;
   std::map<std::uint32_t, Group*> groups_;
   v1::RaftFrame received_;  // kept for its memory

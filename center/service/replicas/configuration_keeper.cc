@@ -219,8 +219,11 @@ void ConfigurationKeeper::give_up_lead() {
 }
 
 void ConfigurationKeeper::give_up_lead_if_sick() {
-  const auto stays = [this](const Member& member) { return !fellows_.is_stopping(member.name); };
-  if (const Member* next = group_.transfer_if_sick(stays))
+  const auto may_lead = [this](const Member& member) {
+    const v1::CenterReport* report = fellows_.report_of(member.name);
+    return report != nullptr && !report->stopping() && !report->disk_low();
+  };
+  if (const Member* next = group_.transfer_if_sick(may_lead))
     context_.logger.info("handing over",
                          {kv("to", next->name), kv("reason", fellows_.mesh().sickness())});
 }
@@ -236,11 +239,11 @@ void ConfigurationKeeper::give_up_lead_if_unreached() {
   if (!serving_since_ || now - *serving_since_ < kUnreachedMax || now < unreached_again_ ||
       fellows_.mesh().is_reached() || !group_.leads() || group_.is_sole_voter())
     return;
-  if (!std::exchange(told_unreached_, true) || tolerates() > 0) {
+  if (!std::exchange(told_unreached_, true) || facts().tolerates() > 0) {
     context_.logger.warn("no other center reaches this one",
                          {kv("hint", "check --listen and the firewall")});
   }
-  if (tolerates() == 0) return;
+  if (facts().tolerates() == 0) return;
   unreached_pause_ = std::clamp(4 * unreached_pause_, 4 * kUnreachedMax, kUnreachedPauseMax);
   unreached_again_ = now + unreached_pause_;
   give_up_lead();

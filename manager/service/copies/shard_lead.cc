@@ -198,10 +198,10 @@ void ShardLead::transfer_if_due() {
     transfer_at_ = shared_.context.loop.now() + kTransferAgain;
     return copy_.group().leadership().transfer_to(transferee);
   }
-  const auto is_registered = [this](const Member& member) {
-    return shared_.peers.may_lead(member.name, Duration(0));
+  const auto may_lead = [this](const Member& member) {
+    return shared_.peers.may_lead(member.name, Duration(0)) && !shared_.peers.is_low(member.name);
   };
-  if (const Member* next = copy_.group().transfer_if_sick(is_registered)) {
+  if (const Member* next = copy_.group().transfer_if_sick(may_lead)) {
     shared_.context.logger.info("handing over", {kv("shard", copy_.shard()), kv("to", next->name),
                                                  kv("reason", shared_.mesh->sickness())});
   }

@@ -146,7 +146,8 @@ ProduceOutcome ProduceService::refusal(const ProduceRequest& request) {
       return {.code = ErrorCode::kUnavailable, .message = disk_.admit(0).message()};
     return {.code = ErrorCode::kUnavailable,
             .message =
-                "this manager is not registered with the center yet, or does not lead its shard"};
+                "this manager is not registered with the center yet, or does not lead its shard, "
+                "as for a minute after its disk was full or slow"};
   }
   if (log_->is_stalled()) return {.code = ErrorCode::kUnavailable, .message = kShardStalled};
   if (!rules_.known()) {

@@ -161,4 +161,33 @@ TEST_CASE("an idle group keeps no entry in memory, even while a follower is away
   CHECK(w.soon([&] { return w.c.has("entry"); }));
 }
 
+TEST_CASE("a hand-over that fails is tried again within seconds") {
+  RaftWorld w;
+  w.run_for(1s);
+  w.cut_power(w.b);
+  w.a.process->mesh.set_disk_full(true);
+  REQUIRE(w.a.group().transfer_if_sick([](const Member& member) { return member.name == "b"; }));
+
+  work_for(w, 3s);
+
+  CHECK(w.c.leads());
+}
+
+TEST_CASE("many groups that wait for one fast disk do not make it slow") {
+  RaftWorld w({.more_groups = 30});
+  w.run_for(3s);
+  w.a.process->commits.job_time = 10ms;
+
+  for (int i = 0; i < 30; ++i) {
+    for (RaftMachine* machine : {&w.a, &w.b, &w.c}) {
+      for (const auto& group : machine->process->groups) {
+        if (group->takes_entries()) group->append(BatchKind::kData, "entry");
+      }
+    }
+    w.run_for(100ms);
+  }
+
+  CHECK(w.a.process->mesh.is_well("a"));
+}
+
 }  // namespace sickness_test
