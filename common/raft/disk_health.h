@@ -39,7 +39,7 @@ class DiskHealth {
     return slow_since_ && last_sync_at_ - *slow_since_ >= kSlowAfter &&
            now - last_sync_at_ < kWellAfter;
   }
-  // Returns true if it has been neither for a minute, or since the daemon started.
+  // Returns true if the disk has been neither full nor slow for a minute, or since the daemon started.
   [[nodiscard]] bool is_well(MonoTime now) const { return !full_ && now >= well_from_; }
 
  private:

@@ -35,7 +35,8 @@ class Leadership {
   [[nodiscard]] Lsn match_of(MemberId id) const;
 
   // Read index (thesis 6.4): asks the voters whether this member still leads, and writes nothing. Once
-  // confirmed_read_request() reaches the result, no other member led at the time of this call.
+  // confirmed_read_request() reaches the result, no later term had a leader at the time of this call.
+  // The caller must have applied an entry of this term, and waits for its own later entries.
   std::uint64_t request_read_index();
   [[nodiscard]] std::uint64_t confirmed_read_request() const;
 
@@ -44,7 +45,8 @@ class Leadership {
   [[nodiscard]] MemberId best_transferee(
       const std::function<bool(const Member&)>& may_lead = {}) const;
   // Leadership transfer (thesis 3.10). The group takes no entries until that voter has them all and
-  // leads, or three election timeouts have passed. REQUIRES: it is another voter.
+  // leads, or three election timeouts have passed, which allows for slow syncs.
+  // REQUIRES: it is another voter.
   void transfer_to(MemberId transferee);
   [[nodiscard]] bool is_transferring() const { return static_cast<bool>(transferee_); }
 

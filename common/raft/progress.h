@@ -3,7 +3,8 @@
 //
 // The leader either replicates or probes. While it replicates, it sends entries without waiting for
 // answers. After a rejection or a new connection it probes: it sends only heartbeats, until the
-// follower accepts one and so proves that it has the entry before `next`.
+// follower accepts one and so proves that it has the entry before `next`. Unlike in etcd, a term begins
+// with replicating, and a follower that needs a snapshot is probed while it fetches one.
 #pragma once
 
 #include <algorithm>

@@ -2,6 +2,7 @@
 //
 // C-Raft does this for us: it keeps term and vote, grants and counts pre-votes and votes, checks that
 // an append matches the log, computes the commit index, and deposes a leader that hears no majority.
+// It also times a follower's first pre-vote, and says when a new leader needs an empty entry.
 // It knows only the voters, and of each entry only the term.
 //
 // We do the rest, and discard the appends that C-Raft would send. leadership.h has replication,
@@ -16,10 +17,11 @@
 //   last_stored                      read, so that no entry is reported as stored twice
 //   trail.snapshot.index             read, so that no snapshot is reported twice
 //   tracer                           cleared, because the default one is not thread-safe
-//   who frees the entries of a step  see step() and on_append(); it changes after release 0.22.1
+//   who frees what a step is given   entries and configurations; it changes after release 0.22.1
 //
-// It also fakes three inputs: a request for a vote in see_term(), the clock in campaign(), and a
-// second voter in RaftGroup::voters_for_core().
+// Some of its input is made up: the snapshots and the shift of all indexes by one, the request in
+// see_term(), the clock in campaign(), `disrupt_leader` in each request for a vote, an ack of 0 for a
+// rejection, and the voters of RaftGroup::voters_for_core().
 #pragma once
 
 #include <cstdint>
@@ -89,7 +91,8 @@ class RaftCore {
 
   // A follower may call an election, and a leader that hears no majority steps down.
   void tick(MonoTime now);
-  // As if the election timeout had passed. REQUIRES: it does not lead.
+  // As if the election timeout had passed. Does nothing while entries are not stored yet.
+  // REQUIRES: it does not lead.
   void campaign(MonoTime now);
   // Enters a later term as a follower.
   void see_term(Term term, MonoTime now);

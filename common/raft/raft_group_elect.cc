@@ -94,7 +94,8 @@ void RaftGroup::send(MemberId to, const RaftCore::Vote& vote) {
 void RaftGroup::on_vote(MemberId from, const v1::RaftVote& vote) {
   const RaftCore::RequestVote request{{Term(vote.last_term()), Lsn(vote.last_index())},
                                       vote.pre_vote()};
-  // A member that still hears a leader ignores candidates (thesis 4.2.3).
+  // A member that still hears a leader ignores pre-votes (thesis 9.6). A real request has a later
+  // term, which has made it forget the leader. So unlike in 4.2.3, a transfer needs no flag.
   if (leader() || !may_vote_for(request.last)) return;
   // A doubtful member may also have lost a vote, and must not vote twice in that term. Such a term
   // began before this member started, so the first log status of some peer has it, or a later one.

@@ -40,6 +40,8 @@ ShardRole::ShardRole(ShardId shard, State state)
 
 void ShardRole::enter(State next) {
   BATON_CHECK(next == state_ || is_transition(state_, next));
+  // Of the two kinds of sealed shard, only the one without copies can grow, and it can do no more.
+  if (state_ == State::kSealed && next != state_) BATON_CHECK(leads() != (next == State::kGrowing));
   state_ = next;
 }
 
@@ -68,7 +70,8 @@ void ShardRole::grown() {
 
 ShardRole::Effects ShardRole::advance(const Facts& facts) {
   BATON_CHECK(is_replicated());
-  // It is the ledger's count that matters: until then, removing the owner discards the shard.
+  // Until the ledger knows of three voters, removing the owner discards the shard. So no task may be
+  // confirmed before.
   had_all_voters_ |= facts.voters >= kCopiesOfShard;
   const bool may_own = registered_ && !facts.closed;
   if (leads() && (facts.led_term != term_ || may_own != owns())) return end_lead();
@@ -120,8 +123,8 @@ void ShardRole::went_back() {
   enter(State::kSealed);
 }
 
-// Other voters vouch for the log, so a leader that has them waits for the ledger only for a moment.
-// Nobody vouches for a sole voter (topics.md, "The lead", rule 3).
+// An election by several voters proves the log complete, so that leader waits for the ledger only for
+// a moment. A sole voter may run on an old directory, and must wait (topics.md, "The lead", rule 3).
 bool ShardRole::may_serve(const Facts& facts) const {
   if (!leads() || term_ != facts.led_term || facts.leaving || lead_.refused) return false;
   if (lead_.accepted) return true;

@@ -87,7 +87,7 @@ class ConfigurationKeeper final : public Centers {
   std::optional<MonoTime> serving_since_;
   Generation generation_;
   std::deque<Request> requests_;
-  std::map<MemberId, MonoTime> heard_at_;  // When each member was last not known to be silent.
+  std::map<MemberId, MonoTime> heard_at_;  // When each last answered, or this center last followed.
   Closure left_;
   MonoTime leave_by_{};
   Duration unreached_pause_{};

@@ -211,7 +211,7 @@ void Fellows::review() {
     return !std::ranges::binary_search(linked, report.first);
   });
   choose_peers();
-  if (const Status status = group_ == nullptr ? look_for_seat() : check_standing(); !status.ok())
+  if (const Status status = group_ == nullptr ? found_or_join() : check_membership(); !status.ok())
     return events_.on_failed(status);
   if (stopped_) return;
   if (group_ != nullptr) tell_changes();
@@ -235,7 +235,7 @@ std::string Fellows::obstacle_to_founding() const {
   return founder == options_.name ? "" : founder + " will create the cluster";
 }
 
-Status Fellows::look_for_seat() {
+Status Fellows::found_or_join() {
   const auto take = [this](ClusterId cluster, MemberId id, const Configuration& first,
                            const char* event) {
     BATON_RETURN_IF_ERROR(directory_.become_member(cluster, options_.name, id, first));
@@ -291,7 +291,7 @@ void Fellows::tell_waiting(const char* event, const std::string& hint) {
   if (std::exchange(told_waiting_, hint) != hint) context_.logger.warn(event, {kv("hint", hint)});
 }
 
-Status Fellows::check_standing() {
+Status Fellows::check_membership() {
   const MemberId self = group_->self();
   const Configuration own{version_of(group_->configuration())};
   const auto has_removed_this = [&](const auto& heard) {

@@ -79,10 +79,10 @@ class Fellows {
   void review_soon();
   void review();
   void choose_peers();
-  Status look_for_seat();
+  Status found_or_join();
   [[nodiscard]] std::string obstacle_to_founding() const;
   void tell_waiting(const char* event, const std::string& hint);
-  Status check_standing();
+  Status check_membership();
   Status ask_before_leading();
   void tell_changes();
 

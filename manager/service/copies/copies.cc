@@ -205,7 +205,7 @@ void Copies::join_other_voters(ShardId shard) {
   if (!stopped_) grow(shard, /*doubtful=*/true);
 }
 
-// The first call only stops the appends, so that the callbacks of earlier ones run before the log closes.
+// A call that has just stopped the appends tries again later, so that their callbacks run first.
 void Copies::grow(ShardId shard, bool doubtful) {
   const bool begins = logs_.role(shard).state() != ShardRole::State::kGrowing;
   begin_growing(shard);

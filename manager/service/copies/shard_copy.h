@@ -112,7 +112,7 @@ class ShardCopy final : public LogWriter {
   Lsn told_end_;       // of a stretch from before the shard had copies, which has no end mark
   int recording_ = 0;  // the number of stretch records that are being written
 
-  Term barrier_term_;  // the last term for which begin_lead() has seen to an entry
+  Term barrier_term_;  // begin_lead() has made sure that the log has an entry of this term.
   Term led_term_;
   Offset next_offset_;             // counts what is gathered or not committed yet
   std::deque<Gathered> gathered_;  // not proposed yet

@@ -97,7 +97,8 @@ void ShardLead::reconcile() {
 }
 
 // Returns true if no copy can have a later task, so that a read beyond the end is not_found (rule 2).
-// A later leader may have committed this copy's tail, but the center names it before it grants those.
+// The center announces a new leader before it grants that leader's tasks. So this end is final while
+// no other leader is announced.
 bool ShardLead::knows_end() const {
   if (!role_.is_accepted() || !(role_.owns() || place().sealed())) return false;
   const Members::Place* leader = shared_.members.find(copy_.shard());
