@@ -29,7 +29,7 @@
 #include "manager/storage/batch_cache.h"
 #include "manager/storage/collector.h"
 #include "manager/storage/dedup_records.h"
-#include "manager/storage/log_store.h"
+#include "manager/storage/local_log.h"
 #include "manager/storage/open_stretch.h"
 #include "manager/storage/reclaimer.h"
 #include "manager/storage/record_finder.h"
@@ -40,7 +40,7 @@
 
 namespace baton::manager {
 
-class PayloadLog final : public LogStore {
+class PayloadLog final : public LocalLog {
  public:
   struct Options {
     ShardId shard;
@@ -100,25 +100,23 @@ class PayloadLog final : public LogStore {
   [[nodiscard]] std::vector<Stretch> closed_stretches(std::size_t max) const override;
   void collect(const Stretch& stretch, std::vector<Offset> live,
                std::vector<ResultRecordId> live_results, std::function<void(Status)> done) override;
-  // Has the ledger asked about a stretch soon, although nobody has read it here.
-  void collect_soon(Lsn first);
-  // Likewise for all stretches that hold a record, if those are few.
+  void collect_soon(Lsn first) override;
+  // Calls collect_soon() for all stretches that hold a record, if those are few.
   void collect_rest_soon();
 
-  [[nodiscard]] BatchCache& cache() { return cache_; }
+  [[nodiscard]] BatchCache& cache() override { return cache_; }
   [[nodiscard]] Verifier& verifier() { return verifier_; }
   [[nodiscard]] Repairer& repairer() { return repairer_; }
   [[nodiscard]] StretchTransfer& transfer() { return transfer_; }
-  // Like read_tasks() and read_record(), but they never ask another copy.
   void read_local_tasks(const std::vector<Offset>& offsets, std::size_t bytes_max,
-                        std::function<void(Tasks)> done);
-  void read_local_record(const ResultRecordId& id, std::function<void(Result<ResultContent>)> done);
-  // Returns the batches among which the index places a task. REQUIRES: the task is durable.
-  [[nodiscard]] ReadPlace place_of(Offset offset) const;
+                        std::function<void(Tasks)> done) override;
+  void read_local_record(const ResultRecordId& id,
+                         std::function<void(Result<ResultContent>)> done) override;
+  [[nodiscard]] ReadPlace place_of(Offset offset) const override;
 
   // ---- For a topic (topics/topic_log.h) ----
 
-  [[nodiscard]] const StretchTable& stretches() const { return table_; }
+  [[nodiscard]] const StretchTable& stretches() const override { return table_; }
   // Has no lsn if the log has none.
   [[nodiscard]] const ResultRecordId& newest_result() const { return newest_result_; }
   // See EntityIndex.
@@ -127,15 +125,14 @@ class PayloadLog final : public LogStore {
 
   // ---- As one of several copies (payload_log_copy.cc) ----
 
-  [[nodiscard]] bool is_copy() const { return is_copy_; }
+  [[nodiscard]] bool is_copy() const override { return is_copy_; }
   // Returns true if nothing is being written or collected.
   [[nodiscard]] bool may_become_copy() const;
   // Closes its BatchLog. `changes` must be written before the group opens that. Blocks.
   Status become_copy(KvBatch& changes);
   void set_knows_end(bool knows) { knows_end_ = knows; }
-  // Returns true if every record is collected.
-  [[nodiscard]] bool is_empty() const;
-  [[nodiscard]] const OpenStretch& open_stretch() const { return open_; }
+  [[nodiscard]] bool is_empty() const override;
+  [[nodiscard]] const OpenStretch& open_stretch() const override { return open_; }
 
   // The last batch of the last closed stretch, and its CRC, or 0 if that is not known.
   struct Base {
@@ -245,8 +242,9 @@ class PayloadLog final : public LogStore {
 
   DedupRecords dedup_{store_, options_.shard, table_};
   Repairer repairer_{loop_, worker_, store_, *this};
-  StretchTransfer transfer_{loop_, worker_, store_, options_.shard, *this};
-  Verifier verifier_{loop_, worker_, store_, *this};
+  StretchTransfer transfer_{loop_, worker_, store_, options_.shard, *this, repairer_};
+  Verifier verifier_{loop_, worker_, store_, *this,
+                     std::bind_front(&Repairer::note_damage, &repairer_)};
   std::optional<Reclaimer> reclaimer_;
 
   JobGate gate_;  // must be last, so that it closes before other members are destroyed

@@ -4,7 +4,6 @@
 #include <memory>
 #include <utility>
 
-#include "manager/storage/payload_log.h"
 #include "manager/storage/records/payload_keys.h"
 
 namespace baton::manager {

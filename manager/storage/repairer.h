@@ -17,17 +17,14 @@
 #include "common/base/job_gate.h"
 #include "common/base/loop.h"
 #include "common/storage/segments/store.h"
-#include "manager/storage/log_store.h"
-#include "manager/storage/stretch.h"
+#include "manager/storage/local_log.h"
 #include "manager/storage/verifier.h"
 
 namespace baton::manager {
 
-class PayloadLog;
-
 class Repairer {
  public:
-  Repairer(Loop& loop, Worker& worker, const Store& store, PayloadLog& log)
+  Repairer(Loop& loop, Worker& worker, const Store& store, LocalLog& log)
       : loop_(loop), worker_(worker), store_(store), log_(log) {}
 
   // Asks the other copies for the survivors with these keys, and stores what they send. While it is
@@ -72,7 +69,7 @@ class Repairer {
   Loop& loop_;
   Worker& worker_;
   const Store& store_;
-  PayloadLog& log_;
+  LocalLog& log_;
   Fetch fetch_;
 
   std::set<Offset> damaged_;  // every task that is queued or lost

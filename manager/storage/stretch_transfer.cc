@@ -7,7 +7,6 @@
 
 #include "common/storage/log/batch_log_meta.h"
 #include "manager/storage/collector.h"
-#include "manager/storage/payload_log.h"
 #include "manager/storage/records/payload_keys.h"
 
 namespace baton::manager {
@@ -59,7 +58,7 @@ void StretchTransfer::read_part(Lsn from, std::string after,
                        was = *stretch] {
     // A collection may have removed what was being read.
     if (!is_same(was, *log_.stretches().find(from))) return read_part(from, after, done);
-    if (part->status().code() == ErrorCode::kDataLoss) log_.repairer().note_damaged_batch(from);
+    if (part->status().code() == ErrorCode::kDataLoss) repairer_.note_damaged_batch(from);
     done(std::move(*part));
   };
   worker_.run(gate_.job(read), gate_.on_loop(finish));

@@ -14,12 +14,10 @@
 #include "common/base/loop.h"
 #include "common/base/status.h"
 #include "common/storage/segments/store.h"
-#include "manager/storage/record_finder.h"
-#include "manager/storage/stretch.h"
+#include "manager/storage/local_log.h"
+#include "manager/storage/repairer.h"
 
 namespace baton::manager {
-
-class PayloadLog;
 
 // Batches, or values of the KvStore with their keys.
 struct StretchPart {
@@ -30,8 +28,14 @@ struct StretchPart {
 
 class StretchTransfer {
  public:
-  StretchTransfer(Loop& loop, Worker& worker, Store& store, ShardId shard, PayloadLog& log)
-      : loop_(loop), worker_(worker), store_(store), shard_(shard), log_(log) {}
+  StretchTransfer(Loop& loop, Worker& worker, Store& store, ShardId shard, LocalLog& log,
+                  Repairer& repairer)
+      : loop_(loop),
+        worker_(worker),
+        store_(store),
+        shard_(shard),
+        log_(log),
+        repairer_(repairer) {}
 
   struct Part {
     StretchRecord stretch{};  // has no last batch if `from` lies in no closed stretch
@@ -67,7 +71,8 @@ class StretchTransfer {
   Worker& worker_;
   Store& store_;
   const ShardId shard_;
-  PayloadLog& log_;
+  LocalLog& log_;
+  Repairer& repairer_;
   JobGate gate_;  // must be last, so that it closes before other members are destroyed
 };
 

@@ -7,7 +7,6 @@
 
 #include "common/base/check.h"
 #include "manager/storage/batch_walk.h"
-#include "manager/storage/payload_log.h"
 #include "manager/storage/record_finder.h"
 #include "manager/storage/records/payload_keys.h"
 #include "manager/storage/records/survivor.h"
@@ -20,7 +19,7 @@ namespace {
 constexpr std::size_t kVerifyBytes = std::size_t{512} << 10;
 constexpr Duration kVerifyPause = std::chrono::milliseconds(20);
 constexpr std::size_t kScrubBytes = std::size_t{1} << 20;
-constexpr Duration kScrubPassEvery = std::chrono::seconds(30);  // at most
+constexpr Duration kScrubPassEvery = std::chrono::seconds(30);  // between the starts of two passes
 
 // Adds the tasks in [from, to) that cannot be read from `batch`, which may be damaged or null.
 void add_unreadable(const TaskBatch* batch, Offset from, Offset to, std::vector<Offset>& damaged) {
@@ -74,7 +73,7 @@ void Verifier::finish_step(const StretchRecord& was, const Step& step) {
     // A collection may simply have dropped the missing records. Verify its survivors instead.
     cursor_.reset();
   } else {
-    log_.repairer().note_damage(was.first, step.damage);
+    on_damage_(was.first, step.damage);
     cursor_ = step.next;
     if (!step.next) stretch_ = was.last.next();
   }

@@ -12,11 +12,9 @@
 #include "common/base/job_gate.h"
 #include "common/base/loop.h"
 #include "common/storage/segments/store.h"
-#include "manager/storage/stretch.h"
+#include "manager/storage/local_log.h"
 
 namespace baton::manager {
-
-class PayloadLog;
 
 struct Damage {
   std::vector<Offset> tasks;
@@ -28,8 +26,9 @@ Damage damaged_survivors(const Store& store, ShardId shard, const StretchRecord&
 
 class Verifier {
  public:
-  Verifier(Loop& loop, Worker& worker, const Store& store, PayloadLog& log)
-      : loop_(loop), worker_(worker), store_(store), log_(log) {}
+  using OnDamage = std::function<void(Lsn stretch, const Damage&)>;
+  Verifier(Loop& loop, Worker& worker, const Store& store, const LocalLog& log, OnDamage on_damage)
+      : loop_(loop), worker_(worker), store_(store), log_(log), on_damage_(std::move(on_damage)) {}
   ~Verifier() { loop_.cancel(timer_); }
 
   // Begins the first pass, in which each step schedules the next. Call it once.
@@ -57,7 +56,8 @@ class Verifier {
   Loop& loop_;
   Worker& worker_;
   const Store& store_;
-  PayloadLog& log_;
+  const LocalLog& log_;
+  const OnDamage on_damage_;
   Loop::TimerId timer_ = 0;
   Lsn stretch_{1};  // first batch of the stretch being verified; past the end when done
   std::optional<Cursor> cursor_;
