@@ -30,12 +30,16 @@ struct ManagerParts {
   JobGate gate;
 };
 
-// By itself, malloc keeps most of what a burst of work has freed.
-void trim_heap_regularly(Loop& loop, Worker& background, const JobGate& gate) {
-  loop.call_after(std::chrono::seconds(10), gate.on_loop([&loop, &background, &gate] {
-    background.run([] { ::malloc_trim(0); }, [] {});
-    trim_heap_regularly(loop, background, gate);
-  }));
+// By itself, malloc keeps most of what a burst of work has freed. Trimming holds its locks, so it
+// waits until the manager is nearly idle.
+void trim_heap_regularly(Loop& loop, Worker& background, const ManagerParts& parts) {
+  constexpr std::uint64_t kIdleSyncsMax = 1000;
+  const auto trim = [&, syncs = parts.node->state().syncs.count()] {
+    if (parts.node->state().syncs.count() - syncs < kIdleSyncsMax)
+      background.run([] { ::malloc_trim(0); }, [] {});
+    trim_heap_regularly(loop, background, parts);
+  };
+  loop.call_after(std::chrono::seconds(10), parts.gate.on_loop(trim));
 }
 
 NodeContext with_transport(NodeContext context, Transport& transport) {
@@ -167,8 +171,10 @@ Result<RunningNode> open_manager(NodeContext context, const manager::ManagerOpti
   Transport& transport = parts.wrapped ? *parts.wrapped : parts.transport;
   BATON_ASSIGN_OR_RETURN(parts.node, manager::ManagerNode::open(with_transport(context, transport),
                                                                 options, std::move(on_failed)));
-  if (context.background != nullptr)
-    trim_heap_regularly(context.loop, *context.background, parts.gate);
+  // malloc would raise both limits after a large payload, and no trim frees that at a worker thread.
+  ::mallopt(M_MMAP_THRESHOLD, 4 << 20);
+  ::mallopt(M_TRIM_THRESHOLD, 4 << 20);
+  if (context.background != nullptr) trim_heap_regularly(context.loop, *context.background, parts);
   const AmqpFlags amqp_flags = amqp.value_or(AmqpFlags());
   parts.amqp = std::make_unique<amqp::Door>(
       context.loop, context.logger,
