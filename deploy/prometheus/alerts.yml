@@ -72,8 +72,8 @@ groups:
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: "A shard (a log of tasks or events) is missing a copy"
-          description: "The shard still works, but may stop if another manager fails. Find the missing manager with `baton shard ls`, and start or replace it."
+          summary: "A shard (a log of tasks or events) has a missing or unhealthy copy"
+          description: "The shard still works, but may stop if another manager fails. `baton shard ls` names the manager and its problem."
           runbook_url: '{{ or $externalLabels.manual_url "http://127.0.0.1:8080/docs" }}/runbooks/manager-down.html'
       - alert: BatonManagerNotScraped
         expr: up{job="baton-manager"} == 0
@@ -109,8 +109,8 @@ groups:
         expr: baton_dropped_writes > 0
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} dropped an unreadable write from the end of its log"
-          description: "Usually a crash interrupted the write before it was confirmed. If the disk damaged it instead, confirmed work may be lost. Examine the files under dropped/ in the data directory."
+          summary: "{{ $labels.instance }} dropped a write from the end of its log"
+          description: "Usually a crash interrupted the write before it was confirmed. If the disk damaged it, or an old data directory was put back, confirmed work may be lost. Examine the files under dropped/ in the data directory."
           runbook_url: '{{ or $externalLabels.manual_url "http://127.0.0.1:8080/docs" }}/runbooks/write-dropped.html'
       - alert: BatonTasksHeld
         expr: max without (instance) (baton_tasks{state="held"} or last_over_time(baton_tasks{state="held"}[1m])) > 0

@@ -50,9 +50,11 @@ void print_shards(Query& query, const client::Shards& shards) {
   }
   rows.finish();
   const auto is_in_doubt = [](const client::ShardInfo& shard) {
+    const auto count = [&shard](client::CenterState state) {
+      return std::ranges::count(shard.copies, state, &client::CopyInfo::state);
+    };
     return shard.state == client::ShardState::kUnavailable &&
-           std::ranges::count(shard.copies, client::CenterState::kDoubtful,
-                              &client::CopyInfo::state) > 0;
+           count(client::CenterState::kDoubtful) > 0 && count(client::CenterState::kDown) == 1;
   };
   if (std::ranges::any_of(shards, is_in_doubt))
     print_message(

@@ -73,12 +73,10 @@ void ShardService::place_copies() {
   if (ledger_.replicas() == 1 || placing_ > 0) return;
   const Holders known = holders();
   const std::vector<ShardState> shards = states(known);
+  const auto before = std::exchange(leaderless_since_ms_, {});
   for (const ShardState& shard : shards) {
-    if (shard.leader) {
-      leaderless_since_ms_.erase(shard.shard.view.shard);
-    } else {
-      leaderless_since_ms_.try_emplace(shard.shard.view.shard, now_ms());
-    }
+    const ShardId id = shard.shard.view.shard;
+    if (!shard.leader) leaderless_since_ms_[id] = before.contains(id) ? before.at(id) : now_ms();
   }
   for (const PlaceCopy& command : plan_copies(shards, known)) {
     ++placing_;
