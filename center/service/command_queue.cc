@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "center/storage/command_codec.h"
+#include "common/base/generations.h"
 #include "common/base/limits.h"
 
 namespace baton::center {
@@ -26,6 +27,13 @@ bool is_bulk(const CommandFrame& frame) {
     if (!is_bulk(command)) return false;
   }
   return true;
+}
+
+// A `lead` says where its shard ends. If a later report of tasks overtook it, the ledger would take
+// that leader for one that has lost tasks.
+bool has_lead_of_tasks(const CommandFramePtr& frame) {
+  const v1::Command& first = frame->commands[0];
+  return first.has_lead() && !is_topic_shard(ShardId(first.lead().shard()));
 }
 
 v1::LedgerBatch* add_batch(MergedEntry& merged, const CommandFramePtr& frame) {
@@ -70,14 +78,14 @@ MergedEntry CommandQueue::take() {
     }
     own_.clear();
   }
-  if (bulk_waited_) {
+  if (bulk_waited_ && std::ranges::none_of(urgent_, has_lead_of_tasks)) {
     fill(bulk_, budget, merged);
     fill(urgent_, budget, merged);
     bulk_waited_ = false;
   } else {
     fill(urgent_, budget, merged);
     const std::size_t before = bulk_.size();
-    fill(bulk_, budget, merged);
+    if (std::ranges::none_of(urgent_, has_lead_of_tasks)) fill(bulk_, budget, merged);
     bulk_waited_ = before > 0 && bulk_.size() == before;
   }
   merged.work = static_cast<std::uint32_t>(kEntryTasksMax - budget.weight);

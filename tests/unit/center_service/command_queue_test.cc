@@ -185,4 +185,20 @@ TEST_CASE("what must come before a register is in the same entry, in front of it
   CHECK(merged.shares[2].count == 2);
 }
 
+TEST_CASE("no report overtakes a lead that waits behind full entries") {
+  CommandQueue queue = queue_without_registers();
+  v1::Command attach;
+  attach.mutable_attach();
+  v1::Command lead;
+  lead.mutable_lead()->set_shard(1);
+  for (int i = 0; i < 20; ++i) queue.push(frame_of(1, {attach}));
+  queue.push(frame_of(2, {lead}));
+  queue.push(frame_of(3, {created_of(1)}));
+
+  std::uint64_t last = 0;
+  while (!queue.empty()) last = requests(queue.take()).back();
+
+  CHECK(last == 3);
+}
+
 }  // namespace command_queue_test
