@@ -148,10 +148,16 @@ void Registrar::act(const Registration::RetryAt& step) {
 
 void Registrar::act(const Registration::Registered& step) {
   // Save the ledger position before relying on it, so that a center with an older ledger is refused
-  // later.
-  if (Status status = logs_.note_ledger(link_.generation_seen(), link_.index_seen());
-      !status.ok()) {
-    return events_.on_failed(status);
+  // later. A manager that registers again has saved one of this ledger, and must not block: with a
+  // slow disk the center would find it silent, and it would have to register once more.
+  if (role().is_registered() && link_.generation_seen() == logs_.identity().generation) {
+    logs_.note_ledger(link_.generation_seen(), link_.index_seen(),
+                      context_.guarded([this](const Status& saved) {
+                        if (!saved.ok()) events_.on_failed(saved);
+                      }));
+  } else if (const Status saved = logs_.note_ledger(link_.generation_seen(), link_.index_seen());
+             !saved.ok()) {
+    return events_.on_failed(saved);
   }
   role().registered(awaits_copies_);
   link_.set_incarnation(step.incarnation);
