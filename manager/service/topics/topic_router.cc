@@ -9,6 +9,7 @@ namespace baton::manager {
 namespace {
 
 constexpr Duration kNextRound = std::chrono::milliseconds(20);
+constexpr Duration kNextRoundMax = std::chrono::milliseconds(100);
 constexpr Duration kDialAgainMax = std::chrono::milliseconds(500);
 
 }  // namespace
@@ -66,7 +67,8 @@ void TopicRouter::try_next(const RoutingPtr& routing) {
                                    "topic '" + routing->call->request.topic() + "' " + why));
   }
   routing->tried.clear();
-  context_.call_after(kNextRound, [this, routing] { try_next(routing); });
+  routing->pause = std::min(routing->pause + kNextRound, kNextRoundMax);
+  context_.call_after(routing->pause, [this, routing] { try_next(routing); });
 }
 
 void TopicRouter::forward(const RoutingPtr& routing, const std::string& name) {

@@ -39,6 +39,7 @@ class TopicRouter {
     Loop::TimerId timer = 0;
     std::set<std::string> tried{};  // in this round
     std::string why{};              // as a leader has told it
+    Duration pause{};               // before the last round
     bool is_relay = false;
     bool asks_for_relay = false;
 
