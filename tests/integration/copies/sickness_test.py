@@ -48,6 +48,16 @@ def an_owner_with_a_full_disk_hands_its_shard_to_a_keeper_and_its_producer_moves
             expect({row["id"]: row["payload"] for row in cluster.consume("q", 2, managers=addresses_of(sick, *well))}, tasks)
 
 
+def a_leader_of_a_topic_with_a_full_disk_hands_over() -> None:
+    with Machines() as cluster:
+        *well, sick = cluster.leader_first()
+        topic, = cluster.create_topics_led_by(sick.manager, 1)
+        with sick.full_disk(FULL):
+            await_hand_over(sick.manager, reason="disk full", shard=cluster.show(topic)["shard"])
+            expect(cluster.publish(topic, [1], managers=addresses_of(*well)), [1])
+            assert cluster.leader_of(topic) is not sick.manager
+
+
 def a_machine_with_a_slow_disk_hands_over_all_that_it_leads_under_load() -> None:
     with Machines() as cluster:
         sick, *well = cluster.machines  # The load begins at the first.
@@ -155,7 +165,8 @@ def a_sick_voter_still_wins_an_election() -> None:
 
 run([a_center_with_a_full_disk_hands_over_and_cannot_be_given_the_lead,
      an_owner_with_a_full_disk_hands_its_shard_to_a_keeper_and_its_producer_moves],
-    slow=[a_machine_with_a_slow_disk_hands_over_all_that_it_leads_under_load, a_sick_leader_passes_over_a_voter_that_was_sick_a_moment_ago,
+    slow=[a_leader_of_a_topic_with_a_full_disk_hands_over,
+          a_machine_with_a_slow_disk_hands_over_all_that_it_leads_under_load, a_sick_leader_passes_over_a_voter_that_was_sick_a_moment_ago,
           a_sick_leader_passes_over_a_voter_that_is_down, a_machine_is_handed_no_lead_until_it_has_been_well_for_a_minute,
           nobody_hands_over_if_all_disks_are_equally_slow, the_last_machine_whose_disk_fills_keeps_its_leads_and_delivers,
           a_sick_voter_still_wins_an_election])

@@ -124,22 +124,20 @@ def retention_and_readers_go_on_while_two_disks_are_full() -> None:
         expect(cluster.read("t")[-1]["offset"], 100)
 
 
-def a_leader_whose_disk_is_full_hands_over() -> None:
+def no_topic_begins_at_a_manager_whose_disk_is_full() -> None:
     with Topics(start=False) as cluster:
         full, other, _ = cluster.managers
         set_flag(full, "--disk-free-min", NO_ROOM)
         start(*cluster.daemons())
         await_condition(lambda: len(cluster.shards()) == 3, PATIENCE, "all managers have registered")
-        for topic in "tuv":  # One begins at each manager.
+        await_condition(lambda: "disk full" in cluster.baton("manager", "ls"), PATIENCE, "the center knows")
+        for topic in "tuv":  # Otherwise one would begin at each manager.
             cluster.topic(f"create {topic}")
-        shards = {topic: cluster.show(topic)["shard"] for topic in "tuv"}
-        topic, = await_condition(lambda: [topic for topic in shards if f"leading shard shard={shards[topic]} " in full.said()], PATIENCE,
-                                 "it has led a topic")
-        expect(cluster.publish(topic, [1], managers=other.address), [1])
-        assert cluster.leader_of(topic) is not full
+            expect(cluster.publish(topic, [1], managers=other.address), [1])
+            assert f"leading shard shard={cluster.show(topic)['shard']} " not in full.said()
 
 
 run([], slow=[the_disk_follows_a_limit_of_bytes_and_all_copies_agree_on_the_first_offset,
               the_disk_follows_a_limit_of_age_and_offsets_go_on_after_all_is_gone, replaced_values_leave_the_disk,
               removing_a_topic_frees_the_disk_also_of_a_manager_that_was_down, retention_and_readers_go_on_while_two_disks_are_full,
-              removing_an_entity_topic_frees_its_index, a_leader_whose_disk_is_full_hands_over])
+              removing_an_entity_topic_frees_its_index, no_topic_begins_at_a_manager_whose_disk_is_full])

@@ -208,14 +208,15 @@ def a_recovery_serves_no_event_that_a_later_leader_has_replaced() -> None:
 
 def a_topic_is_lost_with_the_manager_at_which_it_awaited_its_copies() -> None:
     with Topics() as cluster:
-        cluster.managers[2].kill()
-        cluster.await_down(cluster.managers[2])
+        for manager in cluster.managers[1:]:
+            manager.kill()
+            cluster.await_down(manager)
         cluster.topic("create t")
         founder = cluster.leader_of("t")
         founder.kill()
         cluster.managers.remove(founder)
         cluster.add_manager("m4")
-        start(*cluster.managers[1:])
+        start(*cluster.managers)
         cluster.await_down(founder)
         cluster.baton("manager", "remove", founder.name)
         cluster.await_topic("t", state="sealed")
