@@ -72,6 +72,8 @@ def a_machine_with_a_slow_disk_hands_over_all_that_it_leads_under_load() -> None
                 await_hand_over(sick.manager, reason="disk slow", shard=led)
                 cluster.await_keeper(led, sick.manager)
             load.await_progress(200)
+            for noun in ("center", "manager", "shard", "topic"):
+                await_condition(lambda: "disk slow" in cluster.baton(noun, "ls"), 60, f"{noun} ls names the disk")
             check_work_goes_on(cluster, sick, *well)
             expect(cluster.publish(f"{topic} --timeout 60s", [2]), [2])
             check_numbers(cluster.read(topic), 1, 2)
