@@ -243,6 +243,12 @@ void ShardCopy::mark(Lsn lsn) {
   since_mark_ = 0;
 }
 
+void ShardCopy::append_barrier_after(Duration quiet) {
+  if (!group_->takes_entries() || !is_idle() || loop_.now() - progress_at_ < quiet) return;
+  progress_at_ = loop_.now();
+  group_->append(BatchKind::kBarrier);
+}
+
 void ShardCopy::close_stretch() {
   if (!group_->takes_entries() || marked_ > log_.durable_lsn()) return;
   if (is_idle()) progress_at_ = loop_.now();

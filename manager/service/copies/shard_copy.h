@@ -62,6 +62,8 @@ class ShardCopy final : public LogWriter {
   // The same, but ok also proves that no other copy had begun to lead at the time of the call.
   void confirm_lead(std::function<void(Status)> done);
 
+  // Appends an empty entry, which every copy syncs, unless there has been another within `quiet`.
+  void append_barrier_after(Duration quiet);
   // Does nothing while the lead is handed over, or an end mark is not applied yet.
   void close_stretch();
   // REQUIRES: group().may_change_configuration().

@@ -13,6 +13,7 @@ constexpr Duration kReportLeadAgain = std::chrono::milliseconds(500);
 // A new keeper needs a moment to hear whether the owner is stopping.
 constexpr Duration kKeepAtLeast = std::chrono::milliseconds(300);
 constexpr Duration kTransferAgain = std::chrono::seconds(2);
+constexpr Duration kProbeDiskEvery = std::chrono::seconds(2);
 constexpr Duration kCollectPauseFirst = std::chrono::seconds(1);
 constexpr Duration kCollectPauseMax = std::chrono::seconds(10);
 
@@ -93,6 +94,7 @@ void ShardLead::reconcile() {
   if (!accepted_) return;
   policy_.while_accepted(place());
   move_configuration();
+  probe_slow_owner();
   if (policy_.is_retiring(place())) collect_last_records();
 }
 
@@ -232,6 +234,15 @@ MemberId ShardLead::choose_transferee() const {
     return is_well(member) ||
            std::ranges::none_of(copy_.group().configuration().members, is_well_voter);
   });
+}
+
+// Only a sync shows whether the owner's disk is still slow, and an idle cluster has none.
+void ShardLead::probe_slow_owner() {
+  const RaftGroup& group = copy_.group();
+  const Member* owner = group.configuration().find(kFounder);
+  if (role_.owns() || place().sealed() || owner == nullptr) return;
+  if (shared_.mesh->is_well(owner->name) || shared_.peers.is_low(owner->name)) return;
+  if (shared_.mesh->reaches(owner->name)) copy_.append_barrier_after(kProbeDiskEvery);
 }
 
 void ShardLead::move_configuration() {

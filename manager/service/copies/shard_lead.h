@@ -81,6 +81,7 @@ class ShardLead {
                   const v1::ChannelOutcomes& outcomes);
   void transfer_if_due();
   [[nodiscard]] MemberId choose_transferee() const;
+  void probe_slow_owner();
   void move_configuration();
   void collect_last_records();
 
