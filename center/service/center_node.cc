@@ -154,7 +154,7 @@ Status CenterNode::open_replica() {
   channels_ = std::make_unique<ChannelServer>(context_, std::move(server), *replica_, [this] {
     const RaftGroup* group = replica_->group();
     v1::CenterPage page;
-    if (group != nullptr && !group->leader()) replica_->keeper().list(page);
+    if (group != nullptr && !group->leads()) replica_->keeper().list(page);
     return ChannelServer::Whereabouts{
         directory_->identity().cluster,
         group == nullptr || group->leads() ? "" : group->leader_name(),

@@ -49,7 +49,7 @@ ChannelService::ChannelService(Loop& loop, Logger& logger, LedgerHost& host, Out
                 metrics_),
       timekeeper_(loop, logger, host, liveness_, idle_, connections_, proposer_, metrics_),
       finalizer_(host, proposer_, timekeeper_, connections_, centers, outbox),
-      shards_(host, proposer_, liveness_, connections_),
+      shards_(host, proposer_, liveness_, connections_, centers),
       queries_(loop, host, proposer_, order_, finalizer_, centers, shards_, access_,
                timekeeper_.calendar(), room_,
                ListQueries(loop, host, liveness_, connections_, centers),

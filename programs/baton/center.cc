@@ -63,7 +63,14 @@ void survey_and_fail(Query& query, const Status& why) {
     return query.fail(why);
   constexpr Duration kTimeout = std::chrono::seconds(3);  // longer than the client's backoff
   query.admin().survey_centers(kTimeout, [&query, why](const Result<client::Centers>& centers) {
-    if (centers.ok() && !centers.value().empty()) print_centers(query, centers.value());
+    if (!centers.ok() || centers.value().empty()) return query.fail(why);
+    print_centers(query, centers.value());
+    for (const client::CenterMember& center : centers.value()) {
+      // A leader has an index only if it has answered after all.
+      if (center.role == client::CenterRole::kLeader && center.index == 0)
+        print_message("note: " + center.name +
+                      " leads, but this manager cannot reach it. Use another manager.");
+    }
     query.fail(why);
   });
 }

@@ -32,6 +32,14 @@ Json copies_in_short(const client::ShardInfo& shard) {
   return copies;
 }
 
+// Such an owner refuses tasks, although no list shows a problem.
+bool owner_waits_to_lead(const client::ShardInfo& shard) {
+  if (shard.sealed || shard.leader.empty() || shard.leader == shard.owner) return false;
+  const auto own = std::ranges::find(shard.copies, shard.owner, &client::CopyInfo::manager);
+  return own != shard.copies.end() && own->state == client::CenterState::kUp &&
+         problems_of(own->health).empty();
+}
+
 void print_shards(Query& query, const client::Shards& shards) {
   RowWriter rows(query.out(), query.format(),
                  {{"shard", "SHARD"},
@@ -49,6 +57,12 @@ void print_shards(Query& query, const client::Shards& shards) {
     rows.add(row);
   }
   rows.finish();
+  for (const client::ShardInfo& shard : shards) {
+    if (owner_waits_to_lead(shard))
+      print_message("note: " + shard.owner +
+                    " accepts no tasks until it leads its shard again, which takes a minute after "
+                    "a full or slow disk");
+  }
   const auto is_in_doubt = [](const client::ShardInfo& shard) {
     const auto count = [&shard](client::CenterState state) {
       return std::ranges::count(shard.copies, state, &client::CopyInfo::state);

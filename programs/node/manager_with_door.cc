@@ -48,12 +48,15 @@ NodeContext with_transport(NodeContext context, Transport& transport) {
 }
 
 std::vector<http::ReadyCheck> checks_of(const manager::ManagerState& state) {
-  return {{"center", state.has_center ? "" : "no center can be reached"},
-          {"registered", state.registered ? "" : "this manager is not registered with the center"},
-          {"shard", state.leads_shard
-                        ? ""
-                        : "this manager does not lead its shard, or that waits for three managers"},
-          {"disk", state.disk_low ? kDiskIsLow : ""}};
+  return {
+      {"center", state.has_center ? "" : "no center can be reached"},
+      {"registered", state.registered ? "" : "this manager is not registered with the center"},
+      {"shard",
+       state.leads_shard
+           ? ""
+           : "this manager does not lead its shard, or that waits for three managers; "
+             "its disk may be full or slow, or was within the last minute: see `baton manager ls`"},
+      {"disk", state.disk_low ? kDiskIsLow : ""}};
 }
 
 void add_topic_metrics(MetricList& list, const manager::LedTopic& topic) {

@@ -341,6 +341,9 @@ void ConfigurationKeeper::list(v1::CenterPage& page) const {
     } else if (is_self) {
       row.set_state(group_.store().doubtful() ? v1::CENTER_DOUBTFUL : v1::CENTER_UP);
       row.set_index(public_index(fellows_.generation(), group_.store().stored()));
+    } else if (member.name == group_.leader_name() && fellows_.mesh().reaches(member.name)) {
+      row.set_role(v1::CENTER_LEADER);
+      row.set_state(v1::CENTER_UP);
     }
     if (row.state() != v1::CENTER_DOWN) *row.mutable_health() = health_of(member);
     const v1::CenterReport* report = fellows_.report_of(member.name);

@@ -19,6 +19,8 @@ constexpr std::size_t kTopicItemsBytes = kTopicsMax * 1024;  // more than all of
 constexpr Millis kMayReturnWithin = std::chrono::seconds(2);
 // A shard that has had no leader for this long is not just electing one.
 constexpr Millis kLeaderlessMax = std::chrono::seconds(5);
+// The leaders of shards may report a manager as up for this long after it has died.
+constexpr Millis kDeathNoticedWithin = std::chrono::seconds(3);
 
 Status not_heard_yet() {
   return {ErrorCode::kRetryLater, "the state of the copies is not known yet"};
@@ -29,6 +31,7 @@ Status not_heard_yet() {
 Holders ShardService::holders() const {
   Holders holders;
   std::set<std::string> running;
+  std::set<StoreId> offline;
   for (const ManagerView& manager : ledger_.managers(/*removed_too=*/true)) {
     Holder& holder = holders[manager.store];
     holder = {manager.name, manager.online, manager.removed};
@@ -42,6 +45,9 @@ Holders ShardService::holders() const {
                            [&](const PlacedShard& shard) {
                              return shard.owner == manager.store && shard.group.closing;
                            });
+    if (!manager.online && !manager.removed &&
+        now_ms() - manager.since.ms >= kDeathNoticedWithin.count())
+      offline.insert(manager.store);
     if (beat == nullptr || !beat->copies) continue;
     holder.stopping = std::ranges::any_of(*beat->copies, &v1::CopyBeat::stopping);
     if (!manager.online) continue;
@@ -52,7 +58,21 @@ Holders ShardService::holders() const {
   for (auto& [store, holder] : holders)
     keep_unreached_if(holder.health,
                       [&](const std::string& name) { return running.contains(name); });
+  if (!offline.empty()) mark_cut_off(std::move(offline), holders);
   return holders;
+}
+
+// An offline manager that the leader of a shard still hears is running, but cannot reach this center.
+void ShardService::mark_cut_off(std::set<StoreId> offline, Holders& holders) const {
+  v1::HelloOk center;
+  centers_.introduce(center);
+  for (const ShardState& shard : states(holders)) {
+    for (const CopyState& copy : shard.copies) {
+      if (copy.state == v1::CENTER_DOWN || !offline.contains(copy.copy.store)) continue;
+      holders.at(copy.copy.store).health.add_cannot_reach(center.name());
+      offline.erase(copy.copy.store);
+    }
+  }
 }
 
 std::vector<ShardState> ShardService::states(const Holders& holders) const {

@@ -6,10 +6,12 @@
 #include <cstddef>
 #include <cstdint>
 #include <map>
+#include <set>
 #include <vector>
 
 #include "proto/center.pb.h"
 
+#include "center/service/centers.h"
 #include "center/service/entry_proposer.h"
 #include "center/service/ledger_host.h"
 #include "center/service/manager_connections.h"
@@ -22,12 +24,13 @@ class ShardService {
  public:
   // The referenced objects must outlive this one.
   ShardService(const LedgerHost& host, EntryProposer& proposer, const ManagerLiveness& liveness,
-               ManagerConnections& connections)
+               ManagerConnections& connections, const Centers& centers)
       : host_(host),
         ledger_(host.ledger()),
         proposer_(proposer),
         liveness_(liveness),
-        connections_(connections) {}
+        connections_(connections),
+        centers_(centers) {}
 
   // Proposes the copies that are wanted now, and notes which shards have no leader.
   // Call it a few times a second.
@@ -53,6 +56,7 @@ class ShardService {
     return ledger_.entry_time().ms + host_.since_entry().count();
   }
   [[nodiscard]] Holders holders() const;
+  void mark_cut_off(std::set<StoreId> offline, Holders& holders) const;
   [[nodiscard]] std::vector<ShardState> states(const Holders& holders) const;
   [[nodiscard]] Status check_removal(const std::string& name) const;
 
@@ -61,6 +65,7 @@ class ShardService {
   EntryProposer& proposer_;
   const ManagerLiveness& liveness_;
   ManagerConnections& connections_;
+  const Centers& centers_;
   std::size_t placing_ = 0;  // commands in flight
   std::map<ShardId, std::int64_t> leaderless_since_ms_;
 };

@@ -91,7 +91,7 @@ ShardState state_of(PlacedShard shard, const Holders& holders, std::uint32_t rep
   for (const Copy& copy : copies) {
     const Holder& holder = holder_of(holders, copy.store);
     CopyState& added = state.copies.emplace_back(CopyState{.copy = copy, .health = holder.health});
-    keep_unreached_if(added.health, has_copy);
+    if (holder.online) keep_unreached_if(added.health, has_copy);
     added.beat = beat_of(holder, placed.view.shard, copy);
     state.unheard |= holder.online && holder.beats == nullptr;
     state.in_flux |= holder.just_left || (holder.online && holder.stopping);

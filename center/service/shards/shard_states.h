@@ -20,7 +20,7 @@ struct Holder {
   const std::vector<v1::CopyBeat>* beats = nullptr;
   bool stopping = false;
   bool just_left = false;  // for a moment, to get a new shard in place of one that closes
-  v1::Health health{};     // Names only managers that run.
+  v1::Health health{};     // Names only managers that run, or this center if it is offline.
 
   [[nodiscard]] bool runs() const { return online && keeps_copies && !stopping; }
 };
@@ -31,7 +31,7 @@ struct CopyState {
   v1::CenterState state = v1::CENTER_DOWN;
   std::uint64_t lag = 0;
   const v1::CopyBeat* beat = nullptr;  // its own
-  v1::Health health{};                 // Its manager's. Names only the holders of this shard.
+  v1::Health health{};                 // Its manager's. Omits managers without this shard.
 };
 
 struct ShardState {

@@ -80,8 +80,9 @@ bool refuse_without_shard(const Reply& reply) {
   reply.exchange->refuse(
       {{ErrorCode::kUnavailable,
         "this manager cannot store tasks: it lacks the center, or its shard lacks copies or has "
-        "another leader"},
-       "This request has stored nothing. Send it to another manager."});
+        "another leader; or its disk is full or slow, or was within the last minute"},
+       "This request has stored nothing. Send it to another manager. `baton manager ls` shows a "
+       "full or slow disk."});
   return true;
 }
 

@@ -125,7 +125,9 @@ v1::CenterPage CenterDialer::leaderless_centers() const {
     v1::CenterPage told;
     if (!told.ParseFromString(line.center_page)) continue;
     for (const v1::CenterMember& row : told.center()) {
-      if (rows[row.name()].state() == v1::CENTER_DOWN) rows[row.name()] = row;
+      // What a center says about itself overrides a follower's report that it leads.
+      const bool is_sender = row.state() != v1::CENTER_DOWN && row.role() != v1::CENTER_LEADER;
+      if (is_sender || rows[row.name()].state() == v1::CENTER_DOWN) rows[row.name()] = row;
     }
   }
   v1::CenterPage page;

@@ -44,7 +44,7 @@ std::string_view next_step(const Status& status, bool reached) {
                "logs";
       if (status.message().find("cannot store tasks") != std::string::npos)
         return "see `baton center status` and `baton shard ls`; with three copies, a new shard "
-               "needs three managers";
+               "needs three managers; `baton manager ls` shows a full or slow disk";
       if (status.message().find("--tls-dir") != std::string::npos) return "";
       if (reached)
         return "part of the cluster is unreachable: `baton manager ls` shows which managers are up";

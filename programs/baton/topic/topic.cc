@@ -62,7 +62,13 @@ Json topic_json(const client::TopicInfo& info, OutputFormat format) {
   json["subscriptions"] = Json::array();
   for (const client::SubscriptionInfo& one : info.subscriptions)
     json["subscriptions"].push_back(subscription_json(one, led));
-  if (format != OutputFormat::kTable || !info.problems.empty()) json["problems"] = info.problems;
+  std::string problems;
+  for (const std::string& one : info.problems) problems += (problems.empty() ? "" : ", ") + one;
+  if (format != OutputFormat::kTable) {
+    json["problems"] = info.problems;
+  } else if (!problems.empty()) {
+    json["problems"] = problems;
+  }
   return json;
 }
 

@@ -1,6 +1,8 @@
 #!/usr/bin/python3
 """One broken or narrow link between three machines stops nothing. Needs root, for network namespaces."""
 import contextlib
+import json
+import subprocess
 from collections.abc import Iterator
 
 from sickness import Machine, Machines, addresses_of
@@ -73,6 +75,33 @@ def work_goes_on_while_the_leading_machine_cannot_reach_another() -> None:
                 expect(column(cluster.consume("q", 1, managers=addresses_of(second, first, other)), "id"), tasks)
 
 
+def the_lists_agree_about_a_machine_that_cannot_reach_the_leading_one() -> None:
+    with two_followers() as (cluster, near, other):
+        def listed(noun: str) -> list[dict]:
+            return cluster.rows(noun, "ls", managers=other.manager.address)
+
+        def names_the_leader() -> bool:
+            command = cluster.command("center", "ls", "-o", "jsonl", "--timeout", "2s", managers=near.manager.address)
+            done = subprocess.run(command, capture_output=True, text=True, check=False)
+            centers = column([json.loads(line) for line in done.stdout.splitlines()], "role", "state")
+            return (done.returncode == 5 and centers == [("voter", "up"), ("voter", "up"), ("leader", "up")]
+                    and "c3 leads, but this manager cannot reach it. Use another manager." in done.stderr)
+
+        def all_are_degraded() -> bool:
+            rows = listed("shard") + listed("topic")
+            return len(rows) == 5 and all(row["state"] == "degraded" and "m1: cannot reach c3" in row["problems"] for row in rows)
+
+        cluster.topic("create t")
+        cluster.await_ok()
+        with cut(near.daemons, cluster.machines[2].daemons):
+            await_condition(lambda: ("m1", "down", ["cannot reach c3"]) in column(listed("manager"), "name", "state", "problems"),
+                            PATIENCE, "m1 is listed as cut off")
+            await_condition(all_are_degraded, PATIENCE, "four shards and the topic name m1's problem")
+            await_condition(names_the_leader, PATIENCE, "m1 says that c3 leads")
+        cluster.await_ok()
+        expect(column(listed("manager"), "problems"), [[]] * 3)
+
+
 def busy_topics_on_a_narrow_link_depose_no_leader() -> None:
     def leads_lost() -> int:
         return sum(manager.said().count("lead lost") for manager in cluster.managers)
@@ -95,4 +124,5 @@ def busy_topics_on_a_narrow_link_depose_no_leader() -> None:
 enter_rig()
 run([], slow=[a_consumer_gets_the_tasks_of_a_manager_that_its_own_cannot_reach, a_payload_and_a_result_are_read_across_a_broken_link,
               a_task_resumes_from_a_checkpoint_across_a_broken_link, a_topic_works_through_every_manager_while_a_link_is_broken,
-              work_goes_on_while_the_leading_machine_cannot_reach_another, busy_topics_on_a_narrow_link_depose_no_leader])
+              work_goes_on_while_the_leading_machine_cannot_reach_another, the_lists_agree_about_a_machine_that_cannot_reach_the_leading_one,
+              busy_topics_on_a_narrow_link_depose_no_leader])

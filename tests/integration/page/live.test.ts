@@ -198,7 +198,7 @@ suite("the live page", () => {
     await page.route("**/api/v1/managers", (route) => route.fulfill({ json: { managers } }));
     await page.route("**/api/v1/shards", (route) => route.fulfill({ json: { shards: [shard] } }));
     await open(page, "overview");
-    await sees(needs, /Manager m1 has been unreachable.*2 shards lack a copy/s);
+    await sees(needs, /Manager m1 has been unreachable.*2 shards have a missing or unhealthy copy/s);
     assert.doesNotMatch(await needs.innerText(), /wait for it\./);
     center.shardsUnavailable = 1;
     await sees(needs, "1 shard has no majority");

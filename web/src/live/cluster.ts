@@ -81,6 +81,13 @@ export const centers = computed((): CenterMember[] => {
   return members.map((one) => ({ ...one, role: one.role === "leader" ? "voter" : one.role, state: "unknown" }));
 });
 
+/** What the centers tell the page's own manager while it reaches no leader. Empty at other times. */
+export function useSurvey(): CenterMember[] {
+  const only = () => centerIsAway() && seesAll();
+  const { data = [], error } = usePoll(() => api.centers("true"), { every: 2, withoutCenter: true, only });
+  return centerIsAway() && !error ? data : [];
+}
+
 /** Whether the cluster is known to elect its leader. */
 export const hasElections = () => (center.value.data?.voters ?? 1) > 1;
 

@@ -9,7 +9,7 @@ import { journal } from "../live/journal";
 import { sum } from "../live/rate";
 import { useNews } from "../live/stream";
 import { WorkerHint } from "../parts/hints";
-import { Mark, NODE_LOOKS, type NodeState, StateCounts } from "../parts/state";
+import { Mark, NODE_LOOKS, type NodeState, problemsText, StateCounts } from "../parts/state";
 import { Foreign } from "../parts/text";
 import { toView } from "../route";
 import { reducedMotion } from "../settings";
@@ -28,12 +28,13 @@ interface NodeProps {
   state: NodeState;
   name: string;
   detail?: string;
+  problems?: string;
   silent?: boolean;
   leads?: boolean;
   children?: ComponentChildren;
 }
 
-function Node({ place, view, state, name, detail = "–", silent, leads, children }: NodeProps) {
+function Node({ place, view, state, name, detail = "–", problems, silent, leads, children }: NodeProps) {
   return (
     <li
       class={`node ${state}${silent ? " silent" : ""}${leads ? " leads" : ""}`}
@@ -41,10 +42,10 @@ function Node({ place, view, state, name, detail = "–", silent, leads, childre
     >
       <a href={toView(view)}>
         <strong>
-          <Mark state={NODE_LOOKS[state]} />
+          <Mark state={problems ? "held" : NODE_LOOKS[state]} />
           <Foreign text={name} />
         </strong>
-        <small>{detail}</small>
+        <small>{problems || detail}</small>
       </a>
       {children}
     </li>
@@ -94,6 +95,7 @@ function Nodes({ layout: { centers, managers, workers, others }, more }: { layou
           state={member.state}
           name={`${labels.center} ${member.name}`}
           detail={dutyOf(member)}
+          problems={problemsText(member)}
           leads={member.role === "leader"}
         />
       ))}
@@ -105,6 +107,7 @@ function Nodes({ layout: { centers, managers, workers, others }, more }: { layou
           state={manager.up ? "up" : "away"}
           name={`${labels.manager} ${manager.name}`}
           detail={manager.up ? picture.waiting(manager.waiting) : picture.awayFor(awayFor(manager))}
+          problems={problemsText(manager)}
         >
           <Waiting manager={manager} waiting={waiting} />
         </Node>

@@ -1,7 +1,7 @@
 // The cluster: its managers, shards and centers, and what the audit says.
 import { api } from "../api/rest";
 import type { Audit, Center, CenterMember, Manager, Shard } from "../api/types";
-import { center, centerIsAway, centers, hasElections, useManagers } from "../live/cluster";
+import { center, centers, hasElections, useManagers, useSurvey } from "../live/cluster";
 import { usePoll } from "../live/poll";
 import { NodeLabel, Problems } from "../parts/state";
 import { type Column, Placeholder, Table } from "../parts/table";
@@ -157,8 +157,8 @@ export function ClusterView() {
   const { cluster, labels, views } = words();
   const managers = useManagers();
   const audit = usePoll(api.audit, { every: 10 });
-  const survey = usePoll(() => api.centers("true"), { every: 2, withoutCenter: true, only: centerIsAway });
-  const members = centerIsAway() && !survey.error && survey.data?.length ? survey.data : centers.value;
+  const survey = useSurvey();
+  const members = survey.length > 0 ? survey : centers.value;
   return (
     <>
       <div class="title">

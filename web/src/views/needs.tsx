@@ -1,8 +1,18 @@
 // What is in the way of the work, in the order of harm. No item promises that other work goes on, since it cannot know.
 import type { ComponentChildren } from "preact";
 import { useState } from "preact/hooks";
-import { LIMIT_MAX, Refusal } from "../api/rest";
-import { type DeadGroup, isAgent, type Manager, type Past, type Queue, type State, type Worker } from "../api/types";
+import { api, LIMIT_MAX, Refusal } from "../api/rest";
+import {
+  type CenterMember,
+  type DeadGroup,
+  isAgent,
+  type Manager,
+  type Past,
+  type Queue,
+  type Shard,
+  type State,
+  type Worker,
+} from "../api/types";
 import { term } from "../filter";
 import { secondsSince } from "../live/clock";
 import {
@@ -14,8 +24,9 @@ import {
   knownManagers,
   own,
   useDeadGroups,
+  useSurvey,
 } from "../live/cluster";
-import type { Answer } from "../live/poll";
+import { type Answer, usePoll } from "../live/poll";
 import { quietFor, sum, UNIT_SECONDS } from "../live/rate";
 import { Mark, NODE_LOOKS, problemsText } from "../parts/state";
 import { Placeholder } from "../parts/table";
@@ -108,20 +119,25 @@ function nothingMoves(queues: Queue[], topics: WatchedTopics | undefined, past: 
 }
 
 /** The loss of the page's own manager or of the center. Nothing else is known then. */
-function outage(): Need | undefined {
+function outage(survey: CenterMember[]): Need {
   const { needs, labels } = words();
   const { error } = center.value;
   const { data, time = 0 } = own.value;
-  if (!error) return undefined;
   if (error instanceof Refusal) {
     const away = data?.centerAwayFor;
     const age = away === undefined ? undefined : duration(away + secondsSince(time));
     const taking = needs.taking(!own.value.error && !data?.refusesTasks);
-    if (hasElections())
+    const leader = survey.find(({ role }) => role === "leader");
+    if (leader && age)
+      return { look: "dead", text: needs.cutOff(leader.name), advice: needs.advice.useAnother, runbook: "no-leader" };
+    const weak = survey.flatMap(({ name, state }) =>
+      state === "down" || state === "doubtful" ? needs.member[state](name) : [],
+    );
+    if (hasElections() || survey.length > 1)
       return {
         look: "dead",
         text: `${needs.allStopped} ${needs.noLeader(age)}${taking}`,
-        advice: needs.advice.majority,
+        advice: [...weak, needs.advice.majority].join(" "),
         runbook: "no-leader",
       };
     // A page that was loaded during the outage does not know how many centers there are.
@@ -164,6 +180,22 @@ function weakCenters(): Need[] {
   if (weak.length > 0 || voters !== 2) return weak;
   return [{ look: "held", text: needs.twoVoters, advice: needs.advice.twoVoters, address }];
 }
+
+function sick(daemon: Manager | CenterMember): Need {
+  const need: Need = { look: "held", text: `${daemon.name}: ${problemsText(daemon)}`, address: toView("cluster") };
+  if (daemon.problems?.includes("disk full")) return { ...need, runbook: "disk-full" };
+  if (daemon.problems?.includes("disk slow")) return { ...need, runbook: "slow-cluster" };
+  return {
+    ...need,
+    advice: words().needs.advice.checkNetwork,
+    runbook: "up" in daemon ? "manager-down" : "center-down",
+  };
+}
+
+const waitsToLead = ({ name, up, problems }: Manager, shards: Shard[]) =>
+  up &&
+  !problems?.length &&
+  shards.some(({ owner, leader, sealed }) => owner === name && !sealed && leader && leader !== name);
 
 function failing(queue: Queue): Need {
   const { needs, dead } = words();
@@ -231,6 +263,7 @@ function topicNeeds({ topics, gone }: WatchedTopics) {
 function needsByKind(
   queues: Queue[],
   managers: Manager[],
+  shards: Shard[],
   crew: Workers,
   groups: DeadGroup[],
   watched?: WatchedTopics,
@@ -271,6 +304,10 @@ function needsByKind(
         return need(NODE_LOOKS[state], needs[state](worker.name), help, toView("workers", { state }));
       });
   return [
+    [...managers, ...centers.value].filter(({ problems }) => problems?.length).map(sick),
+    managers
+      .filter((one) => waitsToLead(one, shards))
+      .map(({ name }) => need("delayed", needs.waitsToLead(name), advice.waitsToLead, toView("cluster"))),
     withRunbook(
       "sends-refused",
       refuses ? [need("dead", needs.refuses(manager), advice.refuses, toView("cluster"))] : [],
@@ -284,7 +321,7 @@ function needsByKind(
     withRunbook(
       "manager-down",
       managers
-        .filter(({ up }) => !up)
+        .filter(({ up, problems }) => !up && !problems?.length)
         .map((one) =>
           need("dead", needs.away(one.name, awayFor(one), waitingFor(one)), advice.startIt, toView("cluster")),
         ),
@@ -295,9 +332,6 @@ function needsByKind(
         ? [need("held", needs.degraded(shardsDegraded), refuses ? "" : advice.degraded, toView("cluster"))]
         : [],
     ),
-    [...managers, ...centers.value]
-      .filter(({ problems }) => problems?.length)
-      .map((one) => need("held", `${one.name}: ${problemsText(one)}`, "", toView("cluster"))),
     weakCenters(),
     withRunbook(
       "audit-violation",
@@ -383,10 +417,12 @@ function List({ needs, children }: { needs?: Need[]; children?: ComponentChildre
   );
 }
 
+/** It lives for one outage, so it never shows the survey of an earlier one. */
+const CurrentOutage = () => <List needs={[outage(useSurvey())]} />;
+
 /** For the views that have no list of needs. */
 export function Outage() {
-  const lost = outage();
-  return lost ? <List needs={[lost]} /> : null;
+  return center.value.error ? <CurrentOutage /> : null;
 }
 
 export function QueueNeeds({ queue }: { queue: Queue }) {
@@ -407,10 +443,11 @@ interface NeedsProps {
 export function Needs({ queues, managers, workers, topics, past, older }: NeedsProps) {
   const { needs } = words();
   const dead = useDeadGroups();
+  const shards = usePoll(api.shards, { every: 5, only: hasCopies });
   const [unfolded, unfold] = useState(false);
   if (center.value.error) return <Outage />;
   if (!queues || !managers || !workers || !(dead.data || dead.error)) return <List />;
-  const kinds = needsByKind(queues, managers, workers, dead.data?.reasons ?? [], topics.data);
+  const kinds = needsByKind(queues, managers, shards.data ?? [], workers, dead.data?.reasons ?? [], topics.data);
   if (
     lacksWorkers(queues, workers) ||
     (past && (lacksManagers(managers, past) || nothingMoves(queues, topics.data, past)))

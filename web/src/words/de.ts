@@ -197,6 +197,8 @@ export const de: Words = {
       `${age ? `Seit ${age} antwortet kein führendes Center.` : "Kein führendes Center antwortet."} Keine Aufgabe kann starten.`,
     taking: (takes) => (takes ? " Neue werden weiter angenommen." : " Dieser Manager nimmt keine neuen an."),
     refuses: (name) => `Manager ${name} nimmt keine neuen Aufgaben an.`,
+    cutOff: (name) => `${name} führt, aber dieser Manager erreicht es nicht.`,
+    waitsToLead: (name) => `Manager ${name} nimmt erst wieder Aufgaben an, wenn er seinen Shard führt.`,
     member: {
       down: (name) => `Center ${name} fehlt.`,
       behind: (name) => `Center ${name} ist im Rückstand.`,
@@ -252,9 +254,12 @@ export const de: Words = {
       startOwn: "Starte ihn neu oder prüfe dein Netz.",
       ownWithCopies: "Die anderen Manager vergeben seine Aufgaben, solange deren Shard eine Mehrheit hat.",
       others: "Die anderen haben diese Seite auch:",
+      useAnother: "Nimm einen anderen Manager.",
+      checkNetwork: "Der Prozess läuft. Prüfe das Netz zwischen den beiden.",
+      waitsToLead: "Nach einer vollen oder langsamen Platte dauert das eine Minute.",
       startIt: "Starte ihn mit seinem Datenverzeichnis neu.",
       refuses:
-        "Entweder fehlen seinem Shard Kopien (er braucht zwei von drei, ein neuer alle drei), oder seine Platte ist voll. Das gilt auch für Ergebnisse.",
+        "Entweder fehlen seinem Shard Kopien (er braucht zwei von drei, ein neuer alle drei), oder seine Platte ist voll oder langsam oder war es in der letzten Minute. Das gilt auch für Ergebnisse. Siehe: baton manager ls",
       unavailable:
         "Ein solcher Shard nimmt keine Aufgaben an, und die darin müssen vielleicht warten. Starte die fehlenden Manager. Ist einer für immer weg und ein anderer unsicher, starte diesen mit --trust-tail neu: Was nur die verlorene Maschine hatte, ist verloren. Sind zwei für immer weg: baton shard recover SHARD",
       degraded:
@@ -279,7 +284,7 @@ export const de: Words = {
     violations: (n) => `Das Audit fand ${counted(n, "Verstoß", "Verstöße")}.`,
     away: (name, age, n) => `Seit ${age} fehlt Manager ${name}.${n ? ` ${tasksWait(n)} auf ihn.` : ""}`,
     unavailable: (n) => `${counted(n, "Shard hat", "Shards haben")} keine Mehrheit der Kopien.`,
-    degraded: (n) => `Bei ${counted(n, "Shard", "Shards")} fehlt eine Kopie.`,
+    degraded: (n) => `Bei ${counted(n, "Shard", "Shards")} fehlt eine Kopie oder ist gestört.`,
     quarantined: (queue, n) => `Bei ${tasks(n)} in ${queue} fehlen die Nutzdaten oder sind beschädigt.`,
     held: (queue, n) => `${tasksWait(n)} in ${queue} auf deine Entscheidung.`,
     dead: (queue, n) => `${deadTasks(n)} in ${queue}:`,

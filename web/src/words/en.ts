@@ -195,6 +195,8 @@ export const en = {
     taking: (takes: boolean): string =>
       takes ? " New tasks are still accepted." : " This manager accepts no new tasks.",
     refuses: (name: string) => `Manager ${name} takes no new tasks.`,
+    cutOff: (name: string) => `${name} leads, but this manager cannot reach it.`,
+    waitsToLead: (name: string) => `Manager ${name} accepts no tasks until it leads its shard again.`,
     member: {
       down: (name: string) => `Center ${name} is down.`,
       behind: (name: string) => `Center ${name} is behind.`,
@@ -249,9 +251,12 @@ export const en = {
       startOwn: "Start it again, or check your network.",
       ownWithCopies: "The other managers serve its tasks if their shard has a majority.",
       others: "Other managers serve this page too:",
+      useAnother: "Use another manager.",
+      checkNetwork: "It is running. Check the network between the two.",
+      waitsToLead: "After a full or slow disk, that takes a minute.",
       startIt: "Start it again on its data directory.",
       refuses:
-        "It cannot store results either. Check that its disk has space and that the other managers run. Its shard needs two of three copies, or all three at the first start.",
+        "It cannot store results either. Check that its disk has space and that the other managers run. Its shard needs two of three copies, or all three at the first start. Its disk may also be slow, or was full or slow within the last minute. See: baton manager ls",
       unavailable:
         "Such a shard accepts no new tasks, and its stored tasks may have to wait. Start the missing managers. If one is gone for good and another is doubtful, restart that one with --trust-tail: what only the lost machine had is lost. If two disks are lost, read the runbook before you run: baton shard recover SHARD",
       degraded:
@@ -277,7 +282,7 @@ export const en = {
     away: (name: string, age: string, n: number) =>
       `Manager ${name} has been unreachable for ${age}.${n ? ` ${counted(n, "task waits", "tasks wait")} for it.` : ""}`,
     unavailable: (n: number) => `${counted(n, "shard has", "shards have")} no majority of copies.`,
-    degraded: (n: number) => `${counted(n, "shard lacks", "shards lack")} a copy.`,
+    degraded: (n: number) => `${counted(n, "shard has", "shards have")} a missing or unhealthy copy.`,
     quarantined: (queue: string, n: number) => `${tasks(n)} in ${queue} cannot run: the payload is missing or damaged.`,
     held: (queue: string, n: number) => `${counted(n, "task is", "tasks are")} held in ${queue} until you decide.`,
     dead: (queue: string, n: number) => `${deadTasks(n)} in ${queue}:`,

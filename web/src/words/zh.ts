@@ -194,6 +194,8 @@ export const zh: Words = {
     noLeader: (age) => `${age ? `已有 ${age} 没有主中心节点响应。` : "没有主中心节点响应。"}任务无法启动`,
     taking: (takes) => (takes ? "，但新任务仍会被接收。" : "，此管理节点也不接收新任务。"),
     refuses: (name) => `管理节点 ${name} 不接收新任务。`,
+    cutOff: (name) => `${name} 是主中心节点，但此管理节点无法连接它。`,
+    waitsToLead: (name) => `管理节点 ${name} 在重新成为其分片的主节点之前不接收任务。`,
     member: {
       down: (name) => `中心节点 ${name} 已离线。`,
       behind: (name) => `中心节点 ${name} 进度落后。`,
@@ -240,8 +242,12 @@ export const zh: Words = {
       startOwn: "请重新启动它，或检查你的网络。",
       ownWithCopies: "只要分片仍有多数副本，其他管理节点就会分发它的任务。",
       others: "其他管理节点也提供此页面：",
+      useAnother: "请使用其他管理节点。",
+      checkNetwork: "它仍在运行。请检查两者之间的网络。",
+      waitsToLead: "磁盘已满或过慢的问题消除后，这需要一分钟。",
       startIt: "请用原数据目录重新启动它。",
-      refuses: "它的分片缺少副本（需要三个中的两个，新分片需要全部三个），或者它的磁盘已满。结果也是如此。",
+      refuses:
+        "它的分片缺少副本（需要三个中的两个，新分片需要全部三个），或者它的磁盘已满或过慢（或在最近一分钟内曾如此）。结果也是如此。请查看：baton manager ls",
       unavailable:
         "这样的分片不接收任务，其中的任务可能需要等待。请启动缺失的管理节点。若一个已永久丢失而另一个存疑，请用 --trust-tail 重启后者：仅存于丢失机器上的数据将会丢失。若两个已永久丢失：baton shard recover SHARD",
       degraded:
@@ -264,7 +270,7 @@ export const zh: Words = {
     violations: (n) => `审计发现 ${number(n)} 处违规。`,
     away: (name, age, n) => `管理节点 ${name} 已离线 ${age}。${n ? `${tasks(n)}在等待它。` : ""}`,
     unavailable: (n) => `${number(n)} 个分片没有多数副本。`,
-    degraded: (n) => `${number(n)} 个分片缺少副本。`,
+    degraded: (n) => `${number(n)} 个分片的副本缺失或异常。`,
     quarantined: (queue, n) => `${queue} 中有 ${tasks(n)}的载荷丢失或损坏。`,
     held: (queue, n) => `${queue} 中有 ${tasks(n)}已挂起，等待你决定。`,
     dead: (queue, n) => `${queue} 中有 ${deadTasks(n)}：`,
