@@ -139,6 +139,7 @@ void ManagerParts::review_copies() {
     appended_at_ = now;
   if (!is_replicated()) return;
   disk.set_copies_without_room(shard_copies.voters_without_room(logs.active()->shard()));
+  shard_copies.lead_for_stuck_result(logs.active()->shard(), sessions.take_longest_refusal());
   sessions.set_sends_away(now - appended_at_ >= kSendAwayAfter && !members.peers().empty());
 }
 

@@ -35,7 +35,8 @@ void OperationIntake::submit(Request request, const v1::Operations& wire,
       unfold_run(operation.value(), run_size(one), request.accepted);
     } else {
       const Status refusal = operation.status();
-      request.lacks_shard |= refusal.code() == ErrorCode::kUnavailable;
+      if (refusal.code() == ErrorCode::kUnavailable && !request.unstored)
+        request.unstored = Token(one.token());
       unfold_run(OperationOutcome{OpSeq(one.seq()), refusal.code(), refusal.message()},
                  run_size(one), request.refused);
     }

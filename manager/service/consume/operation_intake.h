@@ -37,7 +37,7 @@ class OperationIntake {
     OpSeq answered_through{};
     std::vector<Operation> accepted{};
     std::vector<OperationOutcome> refused{};
-    bool lacks_shard = false;  // A record was refused because the shard takes none now.
+    Token unstored{};  // The first claim whose record was refused because the shard takes none now.
   };
 
   // `may_append` returns whether the active shard accepts records.

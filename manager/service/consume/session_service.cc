@@ -115,7 +115,11 @@ void SessionService::forward(OperationIntake::Request request) {
     return abandon_records(request.accepted);  // The client resends them on its next connection.
   }
   // It would only repeat the operation here.
-  if (request.lacks_shard && sends_away_) {
+  if (request.unstored && sends_away_) {
+    const MonoTime now = context_.loop.now();
+    if (sent_away_at_.size() >= kBatchItemsMax) sent_away_at_.erase(sent_away_at_.begin());
+    const MonoTime since = sent_away_at_.try_emplace(request.unstored, now).first->second;
+    longest_refusal_ = std::max(longest_refusal_, now - since);
     outbox_.close(request.connection,
                   {ErrorCode::kUnavailable, "this manager cannot store results now"});
     return abandon_records(request.accepted);

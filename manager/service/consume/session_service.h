@@ -42,7 +42,12 @@ class SessionService {
   void on_closed(ConnectionId connection);
 
   // While set, a consumer whose result cannot be stored is sent to another manager.
-  void set_sends_away(bool sends) { sends_away_ = sends; }
+  void set_sends_away(bool sends) {
+    sends_away_ = sends;
+    if (!sends) sent_away_at_.clear();
+  }
+  // Returns the longest time for which a result that was refused since the last call has kept coming.
+  Duration take_longest_refusal() { return std::exchange(longest_refusal_, {}); }
 
   // The channel counts as up once the manager has registered on it.
   void channel_up();
@@ -84,6 +89,8 @@ class SessionService {
   RelayChannel channel_;
   bool send_planned_ = false;
   bool sends_away_ = false;
+  std::map<Token, MonoTime> sent_away_at_;  // for the first time
+  Duration longest_refusal_{};
   bool flush_planned_ = false;
   // The intake's refusals by connection and request, to be sent along with the ledger's outcomes.
   std::map<std::pair<ConnectionId, std::uint64_t>, std::vector<OperationOutcome>> refused_;

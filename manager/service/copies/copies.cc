@@ -13,6 +13,9 @@ namespace baton::manager {
 namespace {
 
 constexpr Duration kGrowAgain = std::chrono::milliseconds(5);
+constexpr Duration kStuckAfter = std::chrono::seconds(1);
+// A slow leader delays other clients too. So wait longer than the HTTP door repeats a request by itself.
+constexpr Duration kStuckAfterIfSlow = std::chrono::seconds(12);
 constexpr Duration kRestAfterStall = std::chrono::seconds(3);
 
 v1::CenterState state_to_wire(MemberState state) {
@@ -277,6 +280,19 @@ void Copies::choose_peers() {
   if (peers == peers_) return;
   peers_ = std::move(peers);
   mesh_->set_peers(peers_);
+}
+
+void Copies::lead_for_stuck_result(ShardId own, Duration refused_for) {
+  if (refused_for < kStuckAfter || !held_.contains(own)) return;
+  if (refused_for < kStuckAfterIfSlow && mesh_->health().disk_slow()) return;
+  if (!may_lead() || !shared_.follows_ledger()) return;
+  if (!held_.at(own).copy->group().campaign_despite_sickness()) return;
+  may_lead_from_ = context_.loop.now() + kRestAfterStall;  // The election needs some syncs.
+  context_.logger.warn(
+      "taking the shard back",
+      {kv("shard", own),
+       kv("hint",
+          "a worker cannot store its result elsewhere; give it the addresses of all managers")});
 }
 
 void Copies::set_disk(bool is_low, bool has_room) {

@@ -38,6 +38,9 @@ class Copies {
   void channel_closed();
   // Makes a shard of this store a doubtful copy, because others vote. It may have to be repeated.
   void join_other_voters(ShardId shard);
+  // Takes back the shard that it has given up for its disk, if a consumer has brought a result for so long
+  // that it seems to know no other manager.
+  void lead_for_stuck_result(ShardId own, Duration refused_for);
   // A disk that is low gives up its leads. One without room also takes no entries from others.
   void set_disk(bool is_low, bool has_room);
 

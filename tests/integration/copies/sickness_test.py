@@ -69,6 +69,18 @@ def an_idle_manager_notices_that_its_disk_is_fast_again() -> None:
         await_condition(lambda: "disk slow" not in cluster.baton("manager", "ls"), 30, "its disk counts as fast")
 
 
+def a_worker_that_knows_only_the_sick_manager_stores_its_result() -> None:
+    with Machines() as cluster:
+        *well, sick = cluster.leader_first()
+        shard = cluster.shard_of(sick.manager)
+        cluster.produce("q", ["x"], managers=addresses_of(*well))
+        with sick.full_disk():
+            cluster.await_keeper(shard, sick.manager)
+            row, = cluster.consume("q", 1, "--exec", "echo result", managers=sick.manager.address)
+            expect((row["attempt"], row["outcome"]), (1, "done"))
+            assert "taking the shard back" in sick.manager.said()
+
+
 def a_machine_with_a_slow_disk_hands_over_all_that_it_leads_under_load() -> None:
     with Machines() as cluster:
         sick, *well = cluster.machines  # The load begins at the first.
@@ -178,7 +190,8 @@ def a_sick_voter_still_wins_an_election() -> None:
 
 run([a_center_with_a_full_disk_hands_over_and_cannot_be_given_the_lead,
      an_owner_with_a_full_disk_hands_its_shard_to_a_keeper_and_its_producer_moves],
-    slow=[an_idle_manager_notices_that_its_disk_is_fast_again, a_leader_of_a_topic_with_a_full_disk_hands_over,
+    slow=[a_worker_that_knows_only_the_sick_manager_stores_its_result,
+          an_idle_manager_notices_that_its_disk_is_fast_again, a_leader_of_a_topic_with_a_full_disk_hands_over,
           a_machine_with_a_slow_disk_hands_over_all_that_it_leads_under_load, a_sick_leader_passes_over_a_voter_that_was_sick_a_moment_ago,
           a_sick_leader_passes_over_a_voter_that_is_down, a_machine_is_handed_no_lead_until_it_has_been_well_for_a_minute,
           nobody_hands_over_if_all_disks_are_equally_slow, the_last_machine_whose_disk_fills_keeps_its_leads_and_delivers,
