@@ -25,7 +25,7 @@ class ChannelServer final : private ServerHandler {
     std::string leader;  // Empty unless another center leads.
     std::vector<std::string> centers;
     std::size_t voters = 0;
-    v1::CenterPage page{};  // Empty if a center leads.
+    v1::CenterPage page{};  // Empty if this center leads.
   };
 
   // `centers` gets the connections of ROLE_CENTER. The referenced objects must outlive this one.

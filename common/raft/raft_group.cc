@@ -346,6 +346,7 @@ void RaftGroup::on_room() {
 }
 
 void RaftGroup::on_heartbeat() {
+  if (!store_->is_settled()) mesh_->note_writing();
   restart_core_if_stale();
   if (failed_ || !core_) return;
   if (leader_.id && now() - leader_.heard_at >= election_timeout()) leader_.id = {};

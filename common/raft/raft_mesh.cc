@@ -83,6 +83,7 @@ void RaftMesh::on_synced(const Worker* worker, Duration took) {
   // Groups share their workers. The wait for the syncs of other groups says nothing about the disk.
   took = std::min(took, loop_.now() - synced_at_[worker]);
   synced_at_[worker] = loop_.now();
+  hangs_for_ = {};
   std::optional<Duration> others;
   for (const auto& [name, link] : links_) {
     if (link.last_sync && link.is_dialled())
@@ -99,7 +100,7 @@ void RaftMesh::on_synced(const Worker* worker, Duration took) {
 v1::Health RaftMesh::health() const {
   v1::Health health;
   health.set_disk_full(disk_.is_full());
-  health.set_disk_slow(disk_.is_slow(loop_.now()));
+  health.set_disk_slow(disk_.is_slow(loop_.now()) || hangs_for_ >= DiskHealth::kSlowAfter);
   for (const auto& [name, link] : links_) {
     if (link.channel && !link.is_dialled()) health.add_cannot_reach(name);
   }
@@ -403,7 +404,9 @@ void RaftMesh::heartbeat() {
   arm();
   for (auto& [name, link] : links_)
     link.window.advance(now(), options_.election_timeout / kPeriodsPerTimeout);
+  is_writing_ = false;
   for (const auto& [log, group] : groups_) group->on_heartbeat();
+  hangs_for_ = is_writing_ ? hangs_for_ + heartbeat_interval() : Duration(0);
   events_.on_heartbeat();
 }
 

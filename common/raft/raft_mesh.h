@@ -94,6 +94,9 @@ class RaftMesh {
   // Every frame tells the other daemon how this one's disk is.
   void set_disk_full(bool full) { disk_.set_full(full, loop_.now()); }
   void on_synced(const Worker* worker, Duration took);
+  // A group that has unfinished writes calls this at each heartbeat.
+  void note_writing() { is_writing_ = true; }
+  // It also calls a disk slow while no sync ends at all.
   [[nodiscard]] v1::Health health() const;
   // Returns "disk full", "disk slow" or "".
   [[nodiscard]] std::string_view sickness() const;
@@ -189,6 +192,8 @@ class RaftMesh {
   const Uuid life_;
   ClusterId cluster_;
   DiskHealth disk_;
+  bool is_writing_ = false;
+  Duration hangs_for_{0};  // So long some group has been writing, and no sync has ended.
   std::map<const Worker*, MonoTime> synced_at_;
   std::map<std::string, Link> links_;
   std::map<std::uint32_t, Group*> groups_;

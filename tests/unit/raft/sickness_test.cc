@@ -205,4 +205,16 @@ TEST_CASE("a sick voter that has called an election keeps the lead for a minute"
   CHECK_FALSE(w.b.leads());
 }
 
+TEST_CASE("a disk is reported as slow while it hangs") {
+  RaftWorld w;
+  w.c.process->commits.hold();
+  work_for(w, 2500ms);
+  CHECK(w.c.process->mesh.health().disk_slow());
+  CHECK_FALSE(w.b.process->mesh.health().disk_slow());
+
+  w.c.process->commits.let_go();
+
+  CHECK(w.soon([&] { return !w.c.process->mesh.health().disk_slow(); }));
+}
+
 }  // namespace sickness_test
