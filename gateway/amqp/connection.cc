@@ -192,11 +192,14 @@ void Connection::tick() {
     if (handshake_.takes_blocked) connection_.send(0, ConnectionUnblocked());
     turns_.soon();
   }
-  // Another manager can take its messages.
-  if ((is_blocked_ || connection_.outbox->is_busy()) && broker.options.manager.lacks_shard() &&
-      now >= broker.settled_at)
+  // Another manager can take its messages. A consumer is served here as long as there is a center.
+  const OwnManager& manager = broker.options.manager;
+  const bool is_stuck = is_blocked_ || connection_.outbox->is_busy() ||
+                        manager.center_away_for() >= std::chrono::seconds(3);
+  if (is_stuck && manager.lacks_shard() && now >= broker.settled_at)
     return fail({Code::kConnectionForced,
-                 "this manager cannot reach the center or the other copies of its shard"},
+                 "this manager cannot reach the center or the other copies of its shard, "
+                 "or its disk is full or slow"},
                 0);
   for (const auto& [number, channel] : channels_) channel->check_deadline(now);
   if (state_ == State::kOpen) watch_heartbeats(now);

@@ -5,6 +5,8 @@ import json
 import subprocess
 from collections.abc import Iterator
 
+import pika
+
 from sickness import Machine, Machines, addresses_of
 from centers import Load, run
 from copies import claims, new_claim, operate, submit
@@ -15,9 +17,9 @@ from trio import await_condition
 
 
 @contextlib.contextmanager
-def two_followers() -> Iterator[tuple[Machines, Machine, Machine]]:
+def two_followers(*flags: str) -> Iterator[tuple[Machines, Machine, Machine]]:
     """Yields the machines whose centers do not lead. The leader reaches both, so it sees nothing wrong if they are cut apart."""
-    with Machines(start=False) as cluster:
+    with Machines(start=False, manager_arguments=list(flags)) as cluster:
         spread(cluster)
         cluster.baton("center", "transfer", "c3")
         yield cluster, cluster.machines[0], cluster.machines[1]
@@ -75,6 +77,20 @@ def work_goes_on_while_the_leading_machine_cannot_reach_another() -> None:
                 expect(column(cluster.consume("q", 1, managers=addresses_of(second, first, other)), "id"), tasks)
 
 
+def an_amqp_consumer_is_sent_away_by_a_manager_that_cannot_reach_the_leading_center() -> None:
+    with two_followers("--amqp", "0.0.0.0:5672") as (cluster, near, _):  # Each daemon has a network namespace of its own.
+        connection = pika.BlockingConnection(pika.ConnectionParameters(near.manager.address.split(":")[0]))
+        channel = connection.channel()
+        channel.queue_declare("q", durable=True)
+        channel.basic_consume("q", print)
+        with cut(near.daemons, cluster.machines[2].daemons):
+            try:
+                connection.sleep(PATIENCE)
+            except pika.exceptions.ConnectionClosedByBroker as closed:
+                expect(closed.reply_code, 320)
+        assert not connection.is_open
+
+
 def the_lists_agree_about_a_machine_that_cannot_reach_the_leading_one() -> None:
     with two_followers() as (cluster, near, other):
         def listed(noun: str) -> list[dict]:
@@ -122,7 +138,8 @@ def busy_topics_on_a_narrow_link_depose_no_leader() -> None:
 
 
 enter_rig()
-run([], slow=[a_consumer_gets_the_tasks_of_a_manager_that_its_own_cannot_reach, a_payload_and_a_result_are_read_across_a_broken_link,
+run([], slow=[an_amqp_consumer_is_sent_away_by_a_manager_that_cannot_reach_the_leading_center,
+              a_consumer_gets_the_tasks_of_a_manager_that_its_own_cannot_reach, a_payload_and_a_result_are_read_across_a_broken_link,
               a_task_resumes_from_a_checkpoint_across_a_broken_link, a_topic_works_through_every_manager_while_a_link_is_broken,
               work_goes_on_while_the_leading_machine_cannot_reach_another, the_lists_agree_about_a_machine_that_cannot_reach_the_leading_one,
               busy_topics_on_a_narrow_link_depose_no_leader])
