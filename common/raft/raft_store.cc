@@ -236,8 +236,12 @@ void RaftStore::read(Lsn from, std::size_t bytes, std::function<void(std::vector
     bytes -= std::min(bytes, stored.size());
     return bytes > 0;
   };
-  worker_.run(gate_.job([this, from, last, take] {
-    static_cast<void>(log_->reader().scan_raw(from, last, take));
+  worker_.run(gate_.job([this, from, last, take, found] {
+    // The entry is given up for good below, so one failed read must not decide that.
+    constexpr int kAttempts = 3;
+    for (int attempt = 0; attempt < kAttempts && found->empty(); ++attempt) {
+      if (log_->reader().scan_raw(from, last, take).ok()) return;
+    }
   }),
               gate_.on_loop([this, from, found, done = std::move(done)] {
                 if (found->empty()) readable_from_ = std::max(readable_from_, from.next());

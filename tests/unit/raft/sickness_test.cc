@@ -217,4 +217,16 @@ TEST_CASE("a disk is reported as slow while it hangs") {
   CHECK(w.soon([&] { return !w.c.process->mesh.health().disk_slow(); }));
 }
 
+TEST_CASE("one failed read at the leader does not keep a follower from catching up") {
+  RaftWorld w;
+  w.kill(w.c);
+  w.commit(std::string(2000, 'x'));  // more than the leader keeps in memory
+  w.commit("last");
+  w.a.disk->fail_read_at(w.a.disk->reads());
+
+  w.start(w.c);
+
+  CHECK(w.soon([&] { return w.c.has("last"); }));
+}
+
 }  // namespace sickness_test
