@@ -242,7 +242,8 @@ void ShardLead::probe_slow_owner() {
   const Member* owner = group.configuration().find(kFounder);
   if (role_.owns() || place().sealed() || owner == nullptr) return;
   if (shared_.mesh->is_well(owner->name) || shared_.peers.is_low(owner->name)) return;
-  if (shared_.mesh->reaches(owner->name)) copy_.append_barrier_after(kProbeDiskEvery);
+  const bool has_synced_all = group.leadership().match_of(kFounder) == group.store().last().index;
+  if (has_synced_all) copy_.append_barrier_after(kProbeDiskEvery);
 }
 
 void ShardLead::move_configuration() {
