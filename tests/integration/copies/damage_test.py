@@ -173,7 +173,8 @@ def what_an_older_majority_cuts_from_the_intact_copy_is_kept() -> None:
         for manager in older, away:
             manager.arguments.append("--trust-tail")
         start(older, away)
-        await_condition(lambda: any(f"shard={shard} " in line and ("leading shard" in line or "shard is refused" in line) for manager in (older, away)
+        await_condition(lambda: any(f"shard={shard} " in line and ("leading shard" in line or "shard is refused" in line)
+                                    for manager in (older, away)
                                     for line in manager.said().splitlines()), PATIENCE, "the two have elected a leader")
         start(intact)
         intact.await_said("conflicting write dropped")

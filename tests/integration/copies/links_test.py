@@ -141,5 +141,6 @@ enter_rig()
 run([], slow=[an_amqp_consumer_is_sent_away_by_a_manager_that_cannot_reach_the_leading_center,
               a_consumer_gets_the_tasks_of_a_manager_that_its_own_cannot_reach, a_payload_and_a_result_are_read_across_a_broken_link,
               a_task_resumes_from_a_checkpoint_across_a_broken_link, a_topic_works_through_every_manager_while_a_link_is_broken,
-              work_goes_on_while_the_leading_machine_cannot_reach_another, the_lists_agree_about_a_machine_that_cannot_reach_the_leading_one,
+              work_goes_on_while_the_leading_machine_cannot_reach_another,
+              the_lists_agree_about_a_machine_that_cannot_reach_the_leading_one,
               busy_topics_on_a_narrow_link_depose_no_leader])
