@@ -80,8 +80,8 @@ Status DedupRecords::visit_runs(const Visit& visit) {
     }
     return outcome.ok();
   };
-  const Status read = store_.scan(dedup_key(shard_, from),
-                                  dedup_key(ShardId(shard_.value() + 1), Lsn(0)), visit_record);
+  Status read = store_.scan(dedup_key(shard_, from), dedup_key(ShardId(shard_.value() + 1), Lsn(0)),
+                            visit_record);
   BATON_RETURN_IF_ERROR(outcome);
   if (read.code() == ErrorCode::kUnavailable) return read;
   if (!read.ok()) {

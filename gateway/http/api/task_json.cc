@@ -1,6 +1,7 @@
 #include "gateway/http/api/task_json.h"
 
 #include "client/admin/migration.h"
+#include "common/base/task_options.h"
 
 namespace baton::http {
 
