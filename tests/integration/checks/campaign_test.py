@@ -216,7 +216,7 @@ class Parts(InFolder):
     def test_the_table_names_the_kinds_of_run_that_were_too_few(self):
         part = parts.Simulation(parts.Plan(1, 60, 2, 100))
         piece = {"runs": 1000, "sometimes": {"run with agents": 300, "run with several centers": 299, "run with three copies": 300,
-                                             "run with topics": 300}}
+                                             "run with topics": 300, "run with three machines": 300}}
         part.read(next(part.jobs()), json.dumps(piece), 0)
         self.assertEqual(part.conclude(), "1,000 runs from seed 1, seldom events required, except those of a run with several centers")
 
