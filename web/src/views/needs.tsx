@@ -127,7 +127,8 @@ function outage(survey: CenterMember[]): Need {
     const away = data?.centerAwayFor;
     const age = away === undefined ? undefined : duration(away + secondsSince(time));
     const taking = needs.taking(!own.value.error && !data?.refusesTasks);
-    const leader = survey.find(({ role }) => role === "leader");
+    // A leader that has answered for itself has an index.
+    const leader = survey.find(({ role, index }) => role === "leader" && !Number(index));
     if (leader && age)
       return { look: "dead", text: needs.cutOff(leader.name), advice: needs.advice.useAnother, runbook: "no-leader" };
     const weak = survey.flatMap(({ name, state }) =>
