@@ -39,21 +39,21 @@ class Copies(Centers):
         assert status in (200, 503), f"{status} {text}"
         return {int(row["shard"]): {"owner": None, "leader": None, **row} for row in json.loads(text).get("shards", [])}
 
-    def await_shards(self, condition: Callable[[Shards], object], what: str) -> Shards:
+    def await_shards(self, condition: Callable[[Shards], object], what: str, seconds: float = PATIENCE) -> Shards:
         seen: Shards = {}
 
         def holds() -> object:
             seen.clear()
             seen.update(self.shards())
             return seen and condition(seen)
-        await_condition(holds, PATIENCE, (what, "but", seen))
+        await_condition(holds, seconds, (what, "but", seen))
         return seen
 
-    def await_ok(self) -> Shards:
+    def await_ok(self, seconds: float = PATIENCE) -> Shards:
         """Waits until all shards are `ok`, and each manager that runs leads an open one of its own."""
         running = {manager.name for manager in self.managers if manager.alive()}
         return self.await_shards(lambda shards: all(row["state"] == "ok" for row in shards.values()) and running == {
-            row["owner"] for row in shards.values() if row["owner"] == row["leader"] and not row["sealed"]} - {None}, "all are ok")
+            row["owner"] for row in shards.values() if row["owner"] == row["leader"] and not row["sealed"]} - {None}, "all are ok", seconds)
 
     def await_even(self) -> None:
         """Waits until each manager that runs holds three copies, so that none moves any more."""

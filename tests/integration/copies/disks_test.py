@@ -115,7 +115,7 @@ def a_disk_that_stalls_for_5_s_ends_no_claim_and_moves_only_its_own_shard() -> N
                 while time.monotonic() < began + 5:
                     cluster.check_delivers("q", submit(other, "q"))
                     load.await_progress()
-            for shard, row in cluster.await_ok().items():
+            for shard, row in cluster.await_ok(60 + PATIENCE).items():  # The stall may count as a slow disk.
                 # One term for a keeper, and one for the way back.
                 assert int(row["term"]) <= int(before[shard]["term"]) + 2 * (row["owner"] == slow.name), (before, row)
         worker.ended.touch()
