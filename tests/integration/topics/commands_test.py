@@ -21,6 +21,7 @@ def a_topic_is_created_listed_changed_and_removed() -> None:
     cluster.check_refused("create kept --compact", 4, "exists, with other settings")
     expect(cluster.publish("kept", "ab"), [1, 2])
     cluster.topic("set kept --keep-age 1h")
+    cluster.await_topic("kept", state="ok")
     old, = (row for row in cluster.rows("topic", "ls") if row["name"] == "kept")
     expect(column([old], "compact", "keep_age_ms", "keep_bytes", "state", "first", "end"), [(False, 3_600_000, 1 << 30, "ok", 1, 3)])
     shard, = (row for row in cluster.rows("shard", "ls") if row.get("topic") == "kept")
