@@ -22,6 +22,12 @@ constexpr Millis kLeaderlessMax = std::chrono::seconds(5);
 // The leaders of shards may report a manager as up for this long after it has died.
 constexpr Millis kDeathNoticedWithin = std::chrono::seconds(3);
 
+// Returns true for a topic whose founder has never led it, so that it can begin at another manager.
+bool has_not_begun(const PlacedShard& shard) {
+  const bool is_new_topic = !shard.owner && !shard.view.epoch && !shard.group.copies.empty();
+  return is_new_topic && shard.settled && shard.group.recovers_from == 0;
+}
+
 Status not_heard_yet() {
   return {ErrorCode::kRetryLater, "the state of the copies is not known yet"};
 }
@@ -111,8 +117,7 @@ void ShardService::replace_absent_founders(const std::vector<ShardState>& shards
   if (ledger_.rules() < Rules::k7) return;
   for (const ShardState& state : shards) {
     const PlacedShard& shard = state.shard;
-    const bool is_new_topic = !shard.owner && !shard.view.epoch && !shard.group.copies.empty();
-    if (!is_new_topic || !shard.settled || shard.group.recovers_from != 0) continue;
+    if (!has_not_begun(shard)) continue;
     const StoreId founder = shard.group.copies.front().store;
     if (holders.at(founder).online || !founder_of_topic()) continue;
     ++placing_;
@@ -208,6 +213,10 @@ Status ShardService::check_removal(const std::string& name) const {
     const ShardGroup& group = shard.shard.group;
     const Copy* own = group.in(store);
     if (own == nullptr || !own->voter || shard.has_majority(store)) continue;
+    const bool may_move =
+        ledger_.rules() >= Rules::k7 && group.awaits_copies && has_not_begun(shard.shard);
+    if (may_move && founder_of_topic())
+      return {ErrorCode::kRetryLater, "a new topic is moving away from this manager"};
     // It has no task, unless the ledger was restored from before it began to take them.
     if (group.awaits_copies && !predates(shard.shard.view.shard, ledger_.generation())) continue;
     if (shard.unheard) return not_heard_yet();
