@@ -29,7 +29,7 @@ std::optional<LogStore::Dropped> PayloadLog::next_dropped(Offset from) const {
 
 void PayloadLog::note_live(Offset first, std::uint64_t count) {
   for (Offset offset = first; offset.value() < first.value() + count; offset = offset.next()) {
-    if (table_.was_dropped(offset)) repairer_.note_damaged(offset);
+    if (table_.was_dropped(offset)) repairer_.note_lost(offset);
   }
 }
 

@@ -97,6 +97,11 @@ void Repairer::note_damaged(Offset offset) {
   }
 }
 
+void Repairer::note_lost(Offset offset) {
+  note_damaged(offset);
+  if (queued_tasks_.erase(offset) > 0) lost_.push_back(offset);
+}
+
 // A collection leaves out a damaged result, and a transfer whatever its sender lacks.
 void Repairer::find_missing_survivors(const StretchRecord& collected) {
   if (!log_.is_copy() || collected.empty()) return;
@@ -153,7 +158,11 @@ void Repairer::repair_queued_tasks() {
         note_damaged_batch(stretch != nullptr ? stretch->first : log_.open_stretch().first());
       } else if (is_lost(read)) {
         queued_tasks_.erase(offset);
-        if (!is_replaced(offset)) lost_.push_back(offset);
+        if (log_.stretches().was_dropped(offset)) {
+          damaged_.erase(offset);  // It was collected while it waited, so nobody needs it.
+        } else if (!is_replaced(offset)) {
+          lost_.push_back(offset);
+        }
       } else if (read.code() == ErrorCode::kUnavailable) {
         retry_at_ = loop_.now() + kRepairAgainAfter;
       }

@@ -44,6 +44,8 @@ class Repairer {
   void note_damaged(Offset offset);
   // Likewise for what was found in the stretch that begins with batch `first`.
   void note_damage(Lsn first, const Damage& damage);
+  // Has poll() return a task that was collected here although the ledger needs it.
+  void note_lost(Offset offset);
   // Queues the survivors that the record lists and the store lacks.
   void find_missing_survivors(const StretchRecord& collected);
   // Starts the next queued repair, and returns the tasks that have proved lost since the last call.

@@ -195,6 +195,15 @@ TEST_CASE("a damaged record") {
     CHECK(copy.read(Offset(2)).status().code() == ErrorCode::kUnavailable);
     CHECK(copy.damaged().empty());
   }
+  SECTION("is no loss if it is collected before it could be repaired") {
+    copy.repair_from(nullptr);
+    REQUIRE(copy.read(Offset(2)).status().code() == ErrorCode::kUnavailable);
+    copy.keep({Offset(3)});
+    CHECK(copy.damaged().empty());
+
+    copy.log().note_live(Offset(2), 1);  // The ledger still needs it after all.
+    CHECK(copy.log().take_damaged() == std::vector{Offset(2)});
+  }
   SECTION("is lost if the others lack it too") {
     other.spoil(Lsn(1), "task 2");
     copy.repair_from(&other);
