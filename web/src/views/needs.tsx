@@ -186,10 +186,11 @@ function sick(daemon: Manager | CenterMember): Need {
   const need: Need = { look: "held", text: `${daemon.name}: ${problemsText(daemon)}`, address: toView("cluster") };
   if (daemon.problems?.includes("disk full")) return { ...need, runbook: "disk-full" };
   if (daemon.problems?.includes("disk slow")) return { ...need, runbook: "slow-cluster" };
+  const isManager = "up" in daemon;
   return {
     ...need,
     advice: words().needs.advice.checkNetwork,
-    runbook: "up" in daemon ? "manager-down" : "center-down",
+    runbook: isManager ? "manager-down" : "center-down",
   };
 }
 
