@@ -9,10 +9,12 @@ import os
 import re
 import shutil
 import signal
+import socket
 import subprocess
 import sys
 import tempfile
 import time
+import weakref
 from pathlib import Path
 
 from cases import SKIPPED, run_cases  # noqa: F401  (the tests take run_cases from here)
@@ -53,12 +55,20 @@ class Daemon(Watched):
         self.arguments = list(arguments)
         self.data = self.folder / name
         self.address = None
-        self.http = "127.0.0.1:0" if http else None  # with its port from the first start on
+        self.http = self.reserve_address() if http else None
         self.paused = False
         self.prefix = []  # a command that it runs under
 
+    def reserve_address(self):
+        """Returns an address that the system gives to no other test, even while this daemon is down."""
+        port = socket.socket()
+        weakref.finalize(self, port.close)
+        port.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
+        port.bind(("127.0.0.1", 0))
+        return f"127.0.0.1:{port.getsockname()[1]}"
+
     def command(self):
-        listen = self.address or "127.0.0.1:0"
+        listen = self.address or self.reserve_address()
         http = ["--http", self.http] if self.http else []
         return [str(BIN / self.program), "--listen", listen, *http, "--data", str(self.data), *self.arguments]
 
