@@ -45,6 +45,7 @@ add_library(baton_center_core STATIC
   commands/queue_creation.cc
   commands/queue_removal.cc
   tables/queue_table.cc
+  tasks/rates.cc
   tasks/routing.cc
   tasks/series.cc
   decisions/series_jobs.cc
@@ -70,6 +71,7 @@ add_library(baton_center_core STATIC
   tasks/transition.cc
   audit/transition_rules.cc
   commands/void_credit.cc
-  tasks/waiting.cc)
+  tasks/waiting.cc
+  decisions/workflows.cc)
 add_library(baton::center_core ALIAS baton_center_core)
 target_link_libraries(baton_center_core PUBLIC baton::base PRIVATE baton::warnings)

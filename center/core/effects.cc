@@ -116,6 +116,16 @@ std::string_view to_string(Cause cause) {
       return "postponed";
     case Cause::kRunNow:
       return "run_now";
+    case Cause::kSuspended:
+      return "suspended";
+    case Cause::kSignal:
+      return "signal";
+    case Cause::kSignalled:
+      return "signalled";
+    case Cause::kReplaced:
+      return "replaced";
+    case Cause::kStepsLost:
+      return "steps_lost";
   }
   return "unknown";
 }

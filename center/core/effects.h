@@ -120,7 +120,7 @@ enum class Cause : std::uint8_t {
   kDependencyFailed = 32,  // dead: a task that it runs after has failed
   kChildrenDone = 33,
   kChildFailed = 34,
-  kParentAcked = 35,
+  kParentAcked = 35,      // or suspended
   kParentGone = 36,       // void: the claim that spawned it ended without an ack
   kSaved = 37,            // no change: a checkpoint was saved
   kStarted = 38,          // no change: its holder has reported that the work began
@@ -131,6 +131,11 @@ enum class Cause : std::uint8_t {
   kRestored = 43,         // the claim was open in the backup, or another task has the key now
   kRunNow = 44,           // an operator ended its delay or backoff
   kPostponed = 45,        // its holder has given it back for a while
+  kSuspended = 46,  // its holder has given it back to wait for a time, a signal or its children
+  kSignal = 47,     // no change: it has received a signal
+  kSignalled = 48,  // the signal that it waited for has come
+  kReplaced = 49,   // cancelled: a later task with the option `latest` has its key
+  kStepsLost = 50,  // dead: the checkpoint with its steps is lost
 };
 std::string_view to_string(Cause cause);
 

@@ -25,6 +25,8 @@ using client::TaskFilter;
 // and `result_bytes` unset; the service fills them in when it answers a client.
 struct TaskView : client::TaskInfo {
   ResultPlace result;
+  ResultPlace checkpoint;
+  Token checkpoint_token;  // of the claim that saved it
 
   // Returns the view as of `later` after the last entry. Real time passes between entries.
   [[nodiscard]] TaskView after(Millis later) && {
@@ -55,7 +57,7 @@ struct QueueView : client::QueueInfo {
 struct QueueLoad {
   std::uint64_t waiting = 0;  // ready or delayed
   std::uint64_t claimed = 0;
-  std::uint64_t due = 0;       // unfinished and not delayed; 0 for the cluster
+  std::uint64_t due = 0;       // unfinished, and neither delayed nor suspended; 0 for the cluster
   std::uint64_t blocked = 0;   // 0 for the cluster
   std::uint64_t retrying = 0;  // 0 for the cluster
 };
@@ -215,6 +217,7 @@ struct SharedUse {
   std::size_t queue_names = 0;  // also those that only a consumer has named, which are not listed
   std::size_t keys = 0;
   std::size_t catalog_bytes = 0;
+  std::size_t signal_bytes = 0;
 };
 
 // Tasks in all queues that wait for an operator or for other tasks.

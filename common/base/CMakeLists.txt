@@ -17,6 +17,7 @@ add_library(baton_base STATIC
   text/subject_pattern.cc
   text/suggest.cc
   task_options.cc
+  task_signal.cc
   task_state.cc
   text/text_decoder.cc
   text/time_text.cc

@@ -41,6 +41,8 @@ inline constexpr std::string_view kSoftTimeouts = "soft_timeouts";
 inline constexpr std::string_view kPostponing = "postponing";
 // The queries key_find and claim_check.
 inline constexpr std::string_view kLookups = "lookups";
+// SUSPEND, steps, signals, the options `latest` and `awaited`, and rates with a period or by key.
+inline constexpr std::string_view kWorkflows = "workflows";
 // The sender can read runs of deliveries, grants, acks, outcomes and payloads (wire_runs.h).
 inline constexpr std::string_view kRuns = "runs";
 

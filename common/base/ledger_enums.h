@@ -18,6 +18,7 @@ enum class OperationKind : std::uint8_t {
   kOutput = 8,     // Adds a chunk to the task's log.
   kTimeOut = 9,    // The work was stopped at its time limit, which makes it an expiry.
   kPostpone = 10,  // Gives the task back for a while. The attempt does not count.
+  kSuspend = 11,   // Saves, and postpones until a time, a signal or the end of the children.
 };
 
 // Why a manager could not deliver a grant.
@@ -25,6 +26,7 @@ enum class GiveBackReason : std::uint8_t {
   kUndelivered = 1,  // the connection was gone, or its line had ended
   kUnreachable = 2,  // the payload's manager is silent; this manager skips the shard for a while
   kDamaged = 3,      // the payload is missing or corrupt; the task is quarantined
+  kStepsLost = 4,    // the checkpoint with its steps is lost; the task is dead
 };
 
 // The ledger's answer when a store registers as the owner of its shard.

@@ -13,6 +13,7 @@
 #include "common/base/operation.h"
 #include "common/base/protocol_enums.h"
 #include "common/base/status.h"
+#include "common/base/task_signal.h"
 #include "common/base/time.h"
 
 namespace baton {
@@ -86,6 +87,7 @@ struct ActOn {
   std::string target{};  // Migrations: the agent that should continue. Empty means any.
   Token token{};         // Migrations: if set, act only on this claim.
   std::string user{};
+  Signal signal{};
 };
 
 // ---- outcomes -----------------------------------------------------------------------------------
@@ -130,6 +132,8 @@ struct Grant {
   Millis time_limit{0};        // How long the attempt may run. 0 before Rules::k6.
   std::uint32_t failures = 0;  // 0 before Rules::k7.
   WallTime created{};  // Only for bearer sessions, since it would shorten the runs of the others.
+  std::vector<Signal> signals{};
+  bool has_steps = false;  // The task must not be delivered without its checkpoint.
 
   // Returns true if the consumer is told all about the task, also the options that only the ledger needs.
   [[nodiscard]] bool is_detailed() const { return created != WallTime(); }

@@ -91,6 +91,8 @@ inline constexpr std::uint64_t kKeepCountMax = 1'000'000;
 inline constexpr std::uint32_t kAgeingDefault = 32;
 inline constexpr std::uint32_t kAgeingMax = 1'000'000;
 inline constexpr std::uint32_t kRateMax = 10'000'000;
+inline constexpr Millis kRatePeriodMin = std::chrono::seconds(1);
+inline constexpr Millis kRatePeriodMax = std::chrono::hours(24);
 inline constexpr std::uint64_t kLogBytesDefault = std::uint64_t{1} << 20;  // per attempt
 inline constexpr std::uint64_t kLogBytesMax = std::uint64_t{16} << 20;
 

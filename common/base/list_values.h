@@ -9,6 +9,7 @@
 
 #include "common/base/agent_values.h"
 #include "common/base/ids.h"
+#include "common/base/task_signal.h"
 #include "common/base/task_state.h"
 #include "common/base/time.h"
 
@@ -61,6 +62,14 @@ struct TaskInfo {
   bool retrying = false;       // It is delayed after an attempt that did not succeed.
   // Of the current or last attempt, from its grant. Known for an ended one from feature level 6.
   std::optional<Millis> duration = {};
+  bool suspended =
+      false;  // It waits after a suspend. If it is dead, it does so again when redriven.
+  std::string waits_for_signal = {};
+  bool waits_for_children = false;
+  std::vector<Signal> signals =
+      {};                   // Those that it has received, until it finishes. Lists omit them.
+  TaskId replaced_by = {};  // A later task with the option `latest` that has taken its place.
+  bool has_steps = false;   // Its checkpoint was saved as a step, or by a suspend.
 };
 
 // Selects the tasks of a list. A field that is empty or 0 matches every task.
@@ -100,7 +109,7 @@ enum class ExplainCode : std::uint8_t {
   kRateLimit = 10,
   kOrderKey = 11,  // An earlier task with the same ordering key has not finished.
   kAfter = 12,     // Tasks that it runs after have not finished.
-  kChildren = 13,  // It was acked, but its children have not finished.
+  kChildren = 13,  // It was acked or suspended, and its children have not finished.
   kDecision = 14,  // A person must decide.
   kDead = 15,
   kQuarantined = 16,
@@ -110,6 +119,7 @@ enum class ExplainCode : std::uint8_t {
   kPurging = 20,
   kDeadlock = 21,  // It waits for tasks that wait for each other.
   kNoAgent = 22,   // No live agent serves its type and labels.
+  kSignal = 23,    // It waits for a signal.
 };
 
 // A queue is flowing unless it has had tasks that are due for a minute, and has finished none.
@@ -157,6 +167,7 @@ struct QueueInfo {
   TaskId stalled_task{};  // The oldest task that is due. Unset while the center has not found it.
   ExplainCode stalled_because = ExplainCode::kTurn;
   std::string stalled_reason = {};  // The first 300 bytes of that task's explanation.
+  std::uint64_t suspended = 0;      // Blocked tasks that wait after a suspend.
 
   [[nodiscard]] bool has_failure() const { return failed_attempts + timed_out_attempts > 0; }
 };

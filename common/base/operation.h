@@ -38,8 +38,8 @@ struct Operation {
   ResultPlace result{};  // Ack: the stored result. Save: the stored checkpoint.
   std::string reason{};  // Nack.
 
-  std::optional<Millis> delay{};                            // Nack: replaces the backoff. Postpone.
-  bool dead = false;                                        // Nack: do not retry the task.
+  std::optional<Millis> delay{};  // Nack: replaces the backoff. Postpone, suspend.
+  bool dead = false;              // Nack: do not retry the task.
   FailurePolicy on_failed_child = FailurePolicy::kDefault;  // Ack.
   std::optional<std::uint32_t> percent{};                   // Save.
   std::string progress{};                                   // Save.
@@ -53,16 +53,30 @@ struct Operation {
   bool result_cut = false;     // Ack.
   bool writer_killed = false;  // Ack.
   bool cut_off = false;        // Nack, release: nobody knows what the attempt did.
+  // A suspend also has all options of a save.
+  bool step = false;              // Save: the checkpoint records a finished step.
+  bool children = false;          // Suspend: wait until all children have ended.
+  std::uint64_t save_number = 0;  // Save: if not 0, it must be above the claim's earlier numbers.
+  std::string signal{};           // Suspend: the name of the signal to wait for.
+
+  [[nodiscard]] bool saves() const {
+    return kind == OperationKind::kSave || kind == OperationKind::kSuspend;
+  }
+  [[nodiscard]] bool postpones() const {
+    return kind == OperationKind::kPostpone || kind == OperationKind::kSuspend;
+  }
+  // Returns true if a suspend names something to wait for, and nothing else beside its children.
+  [[nodiscard]] bool has_valid_wait() const { return children != (delay || !signal.empty()); }
 
   [[nodiscard]] bool ends_claim() const {
     return kind == OperationKind::kAck || kind == OperationKind::kNack ||
            kind == OperationKind::kRelease || kind == OperationKind::kHandOver ||
-           kind == OperationKind::kTimeOut || kind == OperationKind::kPostpone;
+           kind == OperationKind::kTimeOut || postpones();
   }
   // Returns the kind of the record that `result` points to.
   [[nodiscard]] RecordKind record_kind() const {
     if (kind == OperationKind::kOutput) return RecordKind::kOutput;
-    return kind == OperationKind::kSave ? RecordKind::kCheckpoint : RecordKind::kResult;
+    return saves() ? RecordKind::kCheckpoint : RecordKind::kResult;
   }
   // Resets options that belong to other kinds. A manager validates only the options of the given
   // kind, so it must not forward the others.
@@ -75,8 +89,14 @@ struct Operation {
     if (kind != OperationKind::kRelease && kind != OperationKind::kNack) cut_off = false;
     if (kind != OperationKind::kTimeOut) time_limit = Millis(0);
     if (kind != OperationKind::kNack) dead = false;
-    if (kind != OperationKind::kNack && kind != OperationKind::kPostpone) delay.reset();
-    if (kind != OperationKind::kSave) {
+    if (kind != OperationKind::kNack && !postpones()) delay.reset();
+    if (kind != OperationKind::kSuspend) {
+      children = false;
+      signal.clear();
+    }
+    if (!saves()) {
+      step = false;
+      save_number = 0;
       percent.reset();
       progress.clear();
       checkpoint = false;

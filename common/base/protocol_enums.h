@@ -21,6 +21,7 @@ enum class TaskAction : std::uint8_t {
   kMigrate = 7,     // Asks the agent that runs the task to hand it over.
   kMigrateNow = 8,  // Ends the claim and continues elsewhere from the last checkpoint.
   kRunNow = 9,      // Ends the delay or backoff of a delayed task.
+  kSignal = 10,     // Sends a signal to a task that may still run.
 };
 
 constexpr bool is_migration(TaskAction action) {

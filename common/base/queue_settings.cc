@@ -1,5 +1,6 @@
 #include "common/base/queue_settings.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "common/base/strategies.h"
@@ -29,11 +30,23 @@ Status check_attempts(const QueueSettings& s) {
   return {};
 }
 
+Status check_rates(const QueueSettings& s) {
+  if (std::max(s.max_rate, s.max_rate_count) > kRateMax)
+    return outside("max_rate", "0 to 10,000,000");
+  if (s.max_rate_per_fair_key > kRateMax)
+    return outside("max_rate_per_fair_key", "0 to 10,000,000");
+  for (const Millis period : {s.max_rate_period, s.max_rate_per_fair_key_period}) {
+    if (!within(period, kRatePeriodMin, kRatePeriodMax))
+      return outside("the period of a rate", "1 s to 24 h");
+  }
+  return {};
+}
+
 Status check_bounds(const QueueSettings& s) {
   if (s.keep > KeepFinished::kAll) return outside("keep", "none, results, all");
   if (!within(s.keep_age, Millis(0), kTaskSpanMax)) return outside("keep_age", "0 to 10 years");
   if (s.keep_count > kKeepCountMax) return outside("keep_count", "0 to 1,000,000");
-  if (s.max_rate > kRateMax) return outside("max_rate", "0 to 10,000,000");
+  BATON_RETURN_IF_ERROR(check_rates(s));
   if (!within(s.weight, 1U, kWeightMax)) return outside("weight", "1 to 100");
   if (s.ageing > kAgeingMax) return outside("ageing", "0 to 1,000,000");
   if (!within(s.key_window, kKeyWindowMin, kTaskSpanMax))
@@ -67,10 +80,24 @@ Status check_timeouts(const QueueSettings& s) {
 
 }  // namespace
 
+std::uint32_t rate_per_second(std::uint32_t count, Millis period) {
+  const Millis valid = std::clamp(period, kRatePeriodMin, kRatePeriodMax);
+  return static_cast<std::uint32_t>((count * kRatePeriodMin + valid - Millis(1)) / valid);
+}
+
 QueueSettings changed(QueueSettings settings, const QueueChange& change) {
   for_each_setting([&](const char*, auto setting, auto wanted) {
     if (change.*wanted) settings.*setting = *(change.*wanted);
   });
+  // Programs that know only max_rate write back what they have read, or else mean claims per second.
+  if (!change.max_rate) {
+    if (change.max_rate_count || change.max_rate_period)
+      settings.max_rate = rate_per_second(settings.max_rate_count, settings.max_rate_period);
+  } else if (settings.max_rate !=
+             rate_per_second(settings.max_rate_count, settings.max_rate_period)) {
+    settings.max_rate_count = settings.max_rate;
+    settings.max_rate_period = kRatePeriodMin;
+  }
   return settings;
 }
 

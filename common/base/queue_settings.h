@@ -62,7 +62,7 @@ struct QueueSettings {
   std::uint64_t max_bytes = 0;
   std::uint32_t max_in_flight = 0;
   std::uint32_t max_per_fair_key = 0;
-  std::uint32_t max_rate = 0;  // new claims per second
+  std::uint32_t max_rate = 0;  // new claims per second, rounded up; see max_rate_count
   bool ordered = false;        // all tasks without an ordering key form one series
   bool paused = false;
   WallTime paused_until{};   // 0: until it is resumed
@@ -83,6 +83,11 @@ struct QueueSettings {
   FailedKeys failed_keys = FailedKeys::kKeep;
   Strategy strategy = Strategy::kRoundRobin;
   std::uint64_t log_bytes = kLogBytesDefault;  // how much of an attempt's log is kept
+  // The exact rates, as claims in each period. changed() keeps max_rate in step with the first two.
+  std::uint32_t max_rate_count = 0;
+  Millis max_rate_period = kRatePeriodMin;
+  std::uint32_t max_rate_per_fair_key = 0;
+  Millis max_rate_per_fair_key_period = kRatePeriodMin;
 
   friend bool operator==(const QueueSettings&, const QueueSettings&) = default;
 };
@@ -126,6 +131,11 @@ struct QueueChange {
   std::optional<Millis> paused_for = {};
   std::optional<Strategy> strategy = {};
   std::optional<std::uint64_t> log_bytes = {};
+  // The next two are ignored if `max_rate` is set too, and is not their rate per second, rounded up.
+  std::optional<std::uint32_t> max_rate_count = {};
+  std::optional<Millis> max_rate_period = {};
+  std::optional<std::uint32_t> max_rate_per_fair_key = {};
+  std::optional<Millis> max_rate_per_fair_key_period = {};
 
   friend bool operator==(const QueueChange&, const QueueChange&) = default;
 
@@ -173,8 +183,16 @@ void for_each_setting(Visit&& visit) {
   visit("failed_keys", &QueueSettings::failed_keys, &QueueChange::failed_keys);
   visit("strategy", &QueueSettings::strategy, &QueueChange::strategy);
   visit("log_bytes", &QueueSettings::log_bytes, &QueueChange::log_bytes);
+  visit("max_rate_count", &QueueSettings::max_rate_count, &QueueChange::max_rate_count);
+  visit("max_rate_period", &QueueSettings::max_rate_period, &QueueChange::max_rate_period);
+  visit("max_rate_per_fair_key", &QueueSettings::max_rate_per_fair_key,
+        &QueueChange::max_rate_per_fair_key);
+  visit("max_rate_per_fair_key_period", &QueueSettings::max_rate_per_fair_key_period,
+        &QueueChange::max_rate_per_fair_key_period);
 }
 
+// Returns `count` claims in each `period` as claims per second, rounded up.
+std::uint32_t rate_per_second(std::uint32_t count, Millis period);
 // Returns `settings` with `change` applied.
 QueueSettings changed(QueueSettings settings, const QueueChange& change);
 // Returns a change that sets every setting to its value in `settings`.

@@ -61,6 +61,15 @@ Status check_times(const TaskOptions& options) {
   return {};
 }
 
+Status check_latest(const TaskOptions& options) {
+  if (options.latest && options.order_key.empty()) return invalid("latest needs a key");
+  if (options.latest && options.parent) return invalid("a child cannot have the option latest");
+  if (options.max_delay == Millis(0)) return {};
+  if (!options.latest) return invalid("max_delay needs the option latest");
+  if (options.not_before.ms != 0) return invalid("max_delay bounds a delay, not a not_before");
+  return check_span("max_delay", options.max_delay);
+}
+
 Status check_links(const TaskOptions& options) {
   if (options.after.size() > kAfterMax) return invalid("after names more than 16 tasks");
   for (const TaskId task : options.after) {
@@ -75,6 +84,9 @@ Status check_links(const TaskOptions& options) {
   if (static_cast<bool>(options.parent) != static_cast<bool>(options.parent_token))
     return invalid("a child must name its parent and the token of the parent's claim");
   if (options.with_completion && !options.parent) return invalid("with_completion needs a parent");
+  if (options.awaited && !options.parent) return invalid("awaited needs a parent");
+  if (options.awaited && !options.key.empty())
+    return invalid("an awaited child cannot have an idempotency key, which may name another task");
   if (options.retry_of && !options.retry_of.valid())
     return invalid("retry_of names a task that cannot exist");
   return {};
@@ -95,6 +107,7 @@ Status validate_task_options(const TaskOptions& options) {
     return invalid("headers have " + std::to_string(options.headers.size()) +
                    " bytes, the limit is 192 KiB");
   }
+  BATON_RETURN_IF_ERROR(check_latest(options));
   return check_links(options);
 }
 

@@ -43,7 +43,7 @@ struct TaskOptions {
   FailurePolicy on_failed = FailurePolicy::kDefault;
   TaskId parent{};
   Token parent_token{};
-  bool with_completion = false;  // hidden until the parent's claim is acked
+  bool with_completion = false;  // hidden until the parent's claim is acked or suspended
   TaskId retry_of{};
   std::uint32_t max_expiries = 0;
   std::string name{};                    // display name
@@ -54,6 +54,12 @@ struct TaskOptions {
   bool soft_total_timeout = false;
   Millis backoff_min{0};  // The wait after the first failure.
   Millis backoff_max{0};  // The longest wait after a failure.
+  // Cancels the earlier `latest` task with the same ordering key, unless that was ever claimed.
+  bool latest = false;
+  Millis max_delay{0};  // With `latest`: bounds the delay, counted from the first replaced task.
+  // The parent reads this child's outcome itself. The child is kept until a later claim of the parent
+  // saves a step, and its failure does not fail the parent.
+  bool awaited = false;
 
   friend bool operator==(const TaskOptions&, const TaskOptions&) = default;
 

@@ -52,6 +52,7 @@ inline constexpr Need kExchangeChange  {"changes of exchanges",                 
 inline constexpr Need kKeyFind         {"finding a task by its key",             k1, kLookups};
 inline constexpr Need kClaimCheck      {"checks of claims",                      k1, kLookups};
 
+inline constexpr Need kCheckpointRead  {"reading a checkpoint",                  k1, kWorkflows};
 inline constexpr Need kRealDelays      {"delays that ignore wall clocks",        k5};
 inline constexpr Need kMaxExpiries     {"the option max_expiries",               k5};
 inline constexpr Need kTitles          {"the options name and max_total_attempts", k5, kTaskSearch};
@@ -88,13 +89,19 @@ inline constexpr Need kLargeHeaders    {"headers above 16 KiB",                 
 inline constexpr Need kSoftTimeout     {"the option soft_total_timeout",         k7, kSoftTimeouts};
 inline constexpr Need kPostpone        {"postponing a task",                     k7, kPostponing};
 inline constexpr Need kOwnBackoff      {"a task's own backoff",                  k7, kPostponing};
+inline constexpr Need kSuspend         {"suspending a task",                     k7, kWorkflows};
+inline constexpr Need kSteps           {"steps and numbered saves",              k7, kWorkflows};
+inline constexpr Need kSignals         {"signals",                               k7, kWorkflows};
+inline constexpr Need kLatest          {"the option latest",                     k7, kWorkflows};
+inline constexpr Need kAwaited         {"the option awaited",                    k7, kWorkflows};
+inline constexpr Need kRates           {"rates with a period or by key",         k7, kWorkflows};
 // clang-format on
 
 // Every feature that the list above names.
-inline constexpr std::array kFeatures{kFeatureLevels,   kTaskSearch,   kAgents,      kEventFeed,
-                                      kBearerClaims,    kInsight,      kCenters,     kCopies,
-                                      kUsers,           kTopicFrames,  kTaskHeaders, kExchangeLists,
-                                      kExchangeChanges, kSoftTimeouts, kPostponing,  kLookups};
+inline constexpr std::array kFeatures{
+    kFeatureLevels,   kTaskSearch,   kAgents,     kEventFeed,   kBearerClaims, kInsight,
+    kCenters,         kCopies,       kUsers,      kTopicFrames, kTaskHeaders,  kExchangeLists,
+    kExchangeChanges, kSoftTimeouts, kPostponing, kLookups,     kWorkflows};
 
 }  // namespace needs
 
@@ -131,6 +138,8 @@ class PeerFeatures {
 // ---- The need of each kind of request. Where several apply, the one that implies the others. ----
 
 inline const Need& need_of(const TaskOptions& options) {
+  if (options.latest) return needs::kLatest;
+  if (options.awaited) return needs::kAwaited;
   if (options.has_backoff()) return needs::kOwnBackoff;
   if (options.soft_total_timeout) return needs::kSoftTimeout;
   if (options.headers.size() > kHeadersBytesMaxAtLevel6) return needs::kLargeHeaders;
@@ -144,11 +153,22 @@ inline const Need& need_of(OperationKind kind) {
   if (kind == OperationKind::kRenew) return needs::kRenew;
   if (kind == OperationKind::kHandOver) return needs::kHandOver;
   if (kind == OperationKind::kPostpone) return needs::kPostpone;
+  if (kind == OperationKind::kSuspend) return needs::kSuspend;
   if (kind == OperationKind::kTimeOut) return needs::kTimeOut;
   return kind == OperationKind::kOutput ? needs::kOutput : needs::kNothing;
 }
 
+// Takes a v1::Operation or a v1::LedgerOperation.
+template <class Message>
+const Need& need_of_operation(const Message& operation) {
+  const auto kind = enum_from_wire<OperationKind>(operation.kind());
+  const bool is_new_save =
+      kind == OperationKind::kSave && (operation.step() || operation.save_number() != 0);
+  return is_new_save ? needs::kSteps : need_of(kind);
+}
+
 inline const Need& need_of(TaskAction action) {
+  if (action == TaskAction::kSignal) return needs::kSignals;
   if (action == TaskAction::kRunNow) return needs::kRunNow;
   return is_migration(action) ? needs::kMigrations : needs::kNothing;
 }
@@ -161,6 +181,11 @@ const Need& need_of_attach(const Attach& attach) {
 
 template <class Settings>
 const Need& need_of_settings(const Settings& settings) {
+  // An older daemon needs a rate per second as max_rate, and can then ignore the count.
+  if (settings.max_rate_per_fair_key() != 0 ||
+      millis_from_wire(settings.max_rate_period_ms()) > kRatePeriodMin ||
+      (settings.has_max_rate_count() && !settings.has_max_rate()))
+    return needs::kRates;
   if (settings.has_strategy()) return needs::kStrategy;
   if (settings.has_log_bytes()) return needs::kLogBytes;
   if (settings.has_output_bytes()) return needs::kOutputBytes;
@@ -197,6 +222,7 @@ const Need& need_of_query(const Query& query) {
   if (query.has_exchange_change()) return needs::kExchangeChange;
   if (query.has_key_find()) return needs::kKeyFind;
   if (query.has_claim_check()) return needs::kClaimCheck;
+  if (query.has_task_checkpoint()) return needs::kCheckpointRead;
   if (query.has_task_log()) return needs::kLogs;
   if (query.has_consumer_list())
     return query.consumer_list().agents_only() ? needs::kAgentList : needs::kSearch;
@@ -226,7 +252,7 @@ const Need& need_of_command(const Command& command) {
   if (command.has_act_on()) return need_of(enum_from_wire<TaskAction>(command.act_on().action()));
   const Need* highest = &needs::kNothing;
   for (const auto& operation : command.operations().operation()) {
-    const Need& need = need_of(enum_from_wire<OperationKind>(operation.kind()));
+    const Need& need = need_of_operation(operation);
     if (need.level > highest->level) highest = &need;
   }
   return *highest;

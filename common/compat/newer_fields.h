@@ -82,15 +82,40 @@ void clear_fields_of_level_6(Command& command) {
   if (command.has_tick()) command.mutable_tick()->clear_heard();
 }
 
+template <class SetQueue>
+void clear_settings_of_level_7(SetQueue& command) {
+  if (!command.has_settings()) return;
+  auto& settings = *command.mutable_settings();
+  settings.clear_max_rate_count();
+  settings.clear_max_rate_period_ms();
+  settings.clear_max_rate_per_fair_key();
+  settings.clear_max_rate_per_fair_key_period_ms();
+}
+
 template <class Command>
 void clear_fields_of_level_7(Command& command) {
   if (command.has_tick()) command.mutable_tick()->clear_sets_back();
+  if (command.has_act_on()) command.mutable_act_on()->clear_signal();
+  if (command.has_set_queue()) clear_settings_of_level_7(*command.mutable_set_queue());
+  if (command.write_catalog().has_set_queue())
+    clear_settings_of_level_7(*command.mutable_write_catalog()->mutable_set_queue());
+  if (command.has_operations()) {
+    for (auto& operation : *command.mutable_operations()->mutable_operation()) {
+      operation.clear_signal();
+      operation.clear_children();
+      operation.clear_save_number();
+      operation.clear_step();
+    }
+  }
   if (!command.has_created()) return;
   for (auto& run : *command.mutable_created()->mutable_run()) {
     if (!run.has_options()) continue;
     run.mutable_options()->clear_soft_total_timeout();
     run.mutable_options()->clear_backoff_min_ms();
     run.mutable_options()->clear_backoff_max_ms();
+    run.mutable_options()->clear_latest();
+    run.mutable_options()->clear_max_delay_ms();
+    run.mutable_options()->clear_awaited();
   }
 }
 

@@ -128,6 +128,20 @@ constexpr Rule kRules[] = {
     {Cause::kKilled, kDelayed, kDead},
     {Cause::kKilled, kBlocked, kDead},
     {Cause::kKilled, kHeld, kDead},
+
+    // Suspended tasks, signals, and the option `latest`.
+    {Cause::kSuspended, kClaimed, kReady},
+    {Cause::kSuspended, kClaimed, kDelayed},
+    {Cause::kSuspended, kClaimed, kBlocked},
+    {Cause::kSignal, kNone, kNone},
+    {Cause::kSignalled, kDelayed, kReady},
+    {Cause::kSignalled, kBlocked, kReady},
+    {Cause::kChildrenDone, kBlocked, kReady},
+    {Cause::kRedriven, kDead, kDelayed},
+    {Cause::kStepsLost, kClaimed, kDead},
+    {Cause::kReplaced, kReady, kCancelled},
+    {Cause::kReplaced, kDelayed, kCancelled},
+    {Cause::kReplaced, kBlocked, kCancelled},
 };
 
 // kRules as a bit table by cause and state, because every transition is looked up.
@@ -160,6 +174,8 @@ constexpr EndRule kEnds[] = {
     {Cause::kAttemptsSpent, Ended::kTold},
     {Cause::kReleased, Ended::kAsked},
     {Cause::kPostponed, Ended::kTakenBack},
+    {Cause::kSuspended, Ended::kTakenBack},
+    {Cause::kStepsLost, Ended::kTakenBack},
     {Cause::kUndelivered, Ended::kTakenBack},
     {Cause::kUnreachable, Ended::kTakenBack},
     {Cause::kExpired, Ended::kCutOff},
@@ -295,8 +311,7 @@ bool takes_attempt_back(const Transition& transition, const Entry& entry) {
       break;
   }
   if (said == nullptr) return was_given_back(entry, transition);
-  return said->kind == OperationKind::kPostpone ||
-         (said->kind == OperationKind::kRelease && !said->started);
+  return said->postpones() || (said->kind == OperationKind::kRelease && !said->started);
 }
 
 // Prefers the last operation that ends the claim, because an extend may precede a nack.

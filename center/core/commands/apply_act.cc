@@ -7,6 +7,7 @@
 #include "center/core/decisions/migrations.h"
 #include "center/core/decisions/task_claims.h"
 #include "center/core/decisions/task_moves.h"
+#include "center/core/decisions/workflows.h"
 #include "center/core/tasks/series.h"
 #include "center/core/tasks/task_records.h"
 #include "center/core/tasks/task_view.h"
@@ -45,7 +46,7 @@ Status act_cancel(Work& work, TaskId task, const TaskFacts& facts, const std::st
 }
 
 // Restarts a dead task with no attempts counted, at the end of its series unless it still holds the
-// key. A parent that was already acked goes back to waiting for its children.
+// key. A parent that was already acked goes back to waiting for its children, and a suspended task to its wait.
 void redrive(Work& work, TaskId task, const TaskFacts& facts) {
   Tables& tables = work.tables;
   TaskRow& row = tables.rows.edit(facts.row);
@@ -61,8 +62,8 @@ void redrive(Work& work, TaskId task, const TaskFacts& facts) {
   const bool acked = row.acked;
   const bool ready =
       !acked && (facts.order_key == kNoSlot || join_series(work, facts.order_key, task));
-  transition(work, task, ready ? TaskState::kReady : TaskState::kBlocked, Cause::kRedriven,
-             {.token = row.token});
+  const TaskState next = ready ? waiting_state(tables, task, facts) : TaskState::kBlocked;
+  transition(work, task, next, Cause::kRedriven, {.token = row.token});
   if (acked) judge_parent(work, task);
 }
 
@@ -146,6 +147,9 @@ Status act(Work& work, TaskId task, const TaskFacts& facts, const ActOn& command
     case TaskAction::kRunNow:
       if (!work.since(Rules::k6)) break;
       return act_run_now(work, task, facts);
+    case TaskAction::kSignal:
+      if (!work.since(Rules::k7)) break;
+      return send_signal(work, task, facts, command.signal);
   }
   return {ErrorCode::kInvalidArgument, "no such action"};
 }

@@ -168,7 +168,7 @@ class RunApplier {
     const TaskId task(shard_.id, shard_.created_hi());
     const auto known = by_number(run, i);
     if (known.code != ErrorCode::kOk || known.task) return refuse(task, known, nullptr);
-    const Status possible = check_links(task, run.options);
+    const Status possible = check_links(task, run);
     if (!possible.ok()) return refuse(task, {false, TaskId(), possible.code()}, nullptr);
     KeyTable::Known first = by_key(run, i);
     // The lost ledger may have confirmed this record, because the key was free again at that time.
@@ -248,8 +248,12 @@ class RunApplier {
 
   // Checks that the dependencies can exist, and that the parent is claimed and may have another
   // child.
-  Status check_links(TaskId task, const TaskOptions& options) const {
+  Status check_links(TaskId task, const CreatedRun& run) {
     const Tables& tables = work_.tables;
+    const TaskOptions& options = run.options;
+    if (options.latest && tables.queues[queue_of(run)].settings.ordered &&
+        !is_from_before(shard_.id))
+      return invalid("an ordered queue replaces no task");
     for (const TaskId other : options.after) {
       if (other == task || !may_run_after(other))
         return {ErrorCode::kNotFound, "it runs after a task that does not exist"};
@@ -264,6 +268,12 @@ class RunApplier {
     const Family* family = tables.families.families.find(options.parent);
     if (family != nullptr && family->open + family->pending >= kChildrenMax)
       return {ErrorCode::kTooLarge, "its parent has too many children"};
+    if (options.awaited && parent.order_key != kNoSlot && queue_of(run) == parent.queue) {
+      const bool has_key =
+          !options.order_key.empty() || tables.queues[parent.queue].settings.ordered;
+      if (has_key && tables.order_keys[parent.order_key].name == options.order_key)
+        return invalid("the child would wait for its parent's ordering key");
+    }
     return {};
   }
 
@@ -285,7 +295,7 @@ class RunApplier {
     // The number maps to no task, so the record was refused. Work out the reason again.
     ErrorCode code = answer.code;
     const TaskId task(shard_.id, offset);
-    if (const Status links = check_links(task, run.options); !links.ok()) code = links.code();
+    if (const Status links = check_links(task, run); !links.ok()) code = links.code();
     if (first.task && first.content_hash != run.content_hash[i]) code = ErrorCode::kConflict;
     outcome_.winners.push_back({offset, TaskId(), code, false, TaskState::kNone});
   }

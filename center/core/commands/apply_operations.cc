@@ -7,6 +7,7 @@
 #include "center/core/decisions/migrations.h"
 #include "center/core/decisions/task_claims.h"
 #include "center/core/decisions/task_moves.h"
+#include "center/core/decisions/workflows.h"
 #include "center/core/tasks/history.h"
 #include "center/core/tasks/leases.h"
 #include "center/core/tasks/task_logs.h"
@@ -78,25 +79,6 @@ void nack(Work& work, std::uint32_t slot, const Operation& operation) {
   }
 }
 
-// Stores progress and a checkpoint, each replacing the previous one.
-void save(Work& work, std::uint32_t slot, const Operation& operation) {
-  Tables& tables = work.tables;
-  TaskRow& row = tables.rows.edit(slot);
-  if (row.last_end == LastEnd::kAgentLost) row.last_end = LastEnd::kOther;
-  if (operation.percent || !operation.progress.empty()) {
-    Progress& progress = tables.progress[row.task];
-    if (operation.percent) progress.percent = std::min(*operation.percent, 100U);
-    progress.text = operation.progress.substr(0, kTaskTextBytesMax);
-  }
-  if (!operation.checkpoint) return;
-  if (operation.result) {
-    tables.checkpoints[row.task] = {operation.result, row.token};
-  } else {
-    tables.checkpoints.erase(row.task);
-  }
-  transition(work, row.task, TaskState::kClaimed, Cause::kSaved);
-}
-
 void take_output(Work& work, std::uint32_t slot, const Operation& operation) {
   NewOutput output = add_output(work, slot, operation);
   if (output.length == 0) return;
@@ -106,8 +88,9 @@ void take_output(Work& work, std::uint32_t slot, const Operation& operation) {
 }
 
 // A worker that stops gives a task back once. A worker that cannot handle it does so every time.
-bool is_given_back_often(const TaskRow& row) {
-  return row.attempt >= 3U + row.failures + row.expiries;
+// Steps reset the counts that tell the two apart.
+bool is_given_back_often(const Tables& tables, const TaskRow& row) {
+  return !has_steps(tables, row.task) && row.attempt >= 3U + row.failures + row.expiries;
 }
 
 Verdict execute_on_claim(Work& work, std::uint32_t slot, const Operation& operation) {
@@ -124,7 +107,7 @@ Verdict execute_on_claim(Work& work, std::uint32_t slot, const Operation& operat
       return Verdict::kOk;
     case OperationKind::kRelease:
       if (operation.cut_off && hold_cut_off_claim(work, slot)) return Verdict::kOk;
-      if (operation.started && is_given_back_often(work.tables.rows[slot]))
+      if (operation.started && is_given_back_often(work.tables, work.tables.rows[slot]))
         work.see_failure(/*timed_out=*/false, "the task is given back again and again");
       requeue(work, slot, Cause::kReleased,
               operation.started ? Attempt::kCounts : Attempt::kTakenBack);
@@ -132,6 +115,10 @@ Verdict execute_on_claim(Work& work, std::uint32_t slot, const Operation& operat
     case OperationKind::kPostpone:
       if (!work.since(Rules::k7)) break;
       postpone_claim(work, slot, operation.delay.value_or(Millis(0)));
+      return Verdict::kOk;
+    case OperationKind::kSuspend:
+      if (!work.since(Rules::k7) || !operation.has_valid_wait()) break;
+      suspend_claim(work, slot, operation);
       return Verdict::kOk;
     case OperationKind::kHandOver:
       hand_over(work, slot);
@@ -147,7 +134,7 @@ Verdict execute_on_claim(Work& work, std::uint32_t slot, const Operation& operat
       return Verdict::kOk;
     case OperationKind::kSave:
       start_claim(work, slot);
-      save(work, slot, operation);
+      save_claim(work, slot, operation);
       return Verdict::kOk;
     case OperationKind::kOutput:
       if (!work.since(Rules::k5) || !operation.result) break;
@@ -271,6 +258,10 @@ SimpleOutcome apply_give_back(Work& work, Sender sender, const GiveBack& command
       return {};
     case GiveBackReason::kUnreachable:
       take_back_unreachable(work, found.row, sender.manager);
+      return {};
+    case GiveBackReason::kStepsLost:
+      if (!has_steps(tables, command.task)) break;
+      lose_steps(work, command.task);
       return {};
     case GiveBackReason::kDamaged:
       set_reason(work, command.task, "the payload is damaged or missing");

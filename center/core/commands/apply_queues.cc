@@ -8,6 +8,7 @@
 #include "center/core/decisions/task_moves.h"
 #include "center/core/tasks/finished_rows.h"
 #include "center/core/tasks/offers.h"
+#include "center/core/tasks/rates.h"
 
 namespace baton::center {
 namespace {
@@ -28,11 +29,15 @@ void keep_indexes(Work& work, Queue& queue, const QueueSettings& before) {
     if (before.max_rate == 0) queue.rate_credit = rate_credit_max(now);
     queue.rate_credit = std::min(queue.rate_credit, rate_credit_max(now));
   }
+  update_rate(work, {queue.id, {}});
   if (now.max_tasks == 0 && now.max_bytes == 0) tables.lent.forget_queue(queue.id);
   if (now.keep_age != before.keep_age) update_kept_end(tables, queue.id);
   if (now.on_dead != before.on_dead && now.on_dead != OnDead::kHoldKey)
     release_dead(work, queue.id);
-  if (now.max_per_fair_key == before.max_per_fair_key) return;
+  if (now.max_per_fair_key == before.max_per_fair_key &&
+      now.max_rate_per_fair_key == before.max_rate_per_fair_key &&
+      now.max_rate_per_fair_key_period == before.max_rate_per_fair_key_period)
+    return;
   queue.changing_turns = true;
   tables.jobs.fair_limits[queue.id].clear();
 }
@@ -45,6 +50,7 @@ bool update_turns_from(Work& work, QueueId id, std::string& name) {
     const auto at = tables.fair_keys.names().lower_bound({id, name});
     if (at.done() || at->first.first != id) return true;
     if (!work.spend()) return false;
+    update_rate(work, at->first);
     queue.update_turns(at->second, tables.fair_keys[at->second]);
     name = at->first.second + '\0';
   }

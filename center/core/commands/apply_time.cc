@@ -16,6 +16,7 @@
 #include "center/core/decisions/task_claims.h"
 #include "center/core/decisions/task_moves.h"
 #include "center/core/tasks/finished_rows.h"
+#include "center/core/tasks/rates.h"
 #include "center/core/tasks/task_logs.h"
 #include "center/core/tasks/transition.h"
 
@@ -86,6 +87,7 @@ void do_due(Work& work) {
     end_delay(work, tables.not_before.begin()->first.second);
   while (delay_is_due(tables) && work.spend()) end_delay(work, tables.delays.begin()->first.second);
   while (waiting_is_over(tables) && work.spend()) end_waiting(work);
+  check_rates(work);
   forget_aged(work);
   continue_forgetting(work);
   trim_logs(work);
@@ -186,8 +188,8 @@ bool has_work_left(const Tables& tables) {
   return !tables.jobs.empty() || has_old_claims(tables) || lease_is_due(tables) ||
          backoff_is_due(tables) || finished_row_is_due(tables) || log_trim_is_due(tables) ||
          not_before_is_due(tables) || delay_is_due(tables) || waiting_is_over(tables) ||
-         (!idle.empty() && idle.top().deadline <= now) || (producers != 0 && producers <= now) ||
-         (agents && *agents <= now);
+         rate_check_is_due(tables) || (!idle.empty() && idle.top().deadline <= now) ||
+         (producers != 0 && producers <= now) || (agents && *agents <= now);
 }
 
 namespace {
@@ -235,6 +237,12 @@ std::int64_t next_real_ms(const Tables& tables) {
   if (!tables.backoff_ends.empty()) next = tables.backoff_ends.top().deadline;
   if (!tables.delays.empty()) next = std::min(next, tables.delays.begin()->first.first);
   if (!tables.pause_real_ends.empty()) next = std::min(next, tables.pause_real_ends.begin()->first);
+  if (!tables.rates.checks.empty()) {
+    constexpr std::int64_t kStepMs =
+        10;  // Less than any rate's slack, and saves a tick for each claim.
+    const std::int64_t at = tables.rates.checks.begin()->first.first + tables.counters.away_ms;
+    next = std::min(next, (at + kStepMs - 1) / kStepMs * kStepMs);
+  }
   if (next != kNever || tables.keys.size() > 0)
     next = std::min(next, tables.counters.real_ms + kClockGapMaxMs);
   return next;

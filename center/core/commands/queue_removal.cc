@@ -22,6 +22,7 @@ std::string in_the_way(const Tables& tables, QueueId id) {
   add(queue.held, "held task");
   add(queue.dead, "dead task");
   add(queue.quarantined, "quarantined task");
+  add(queue.kept_for_parents, "awaited result");
   add(tables.lines.count(id), "consumer");
   return all;
 }

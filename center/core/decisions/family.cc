@@ -3,6 +3,7 @@
 #include <string>
 
 #include "center/core/decisions/task_moves.h"
+#include "center/core/tasks/finished_rows.h"
 #include "center/core/tasks/series.h"
 #include "center/core/tasks/task_keys.h"
 #include "center/core/tasks/task_view.h"
@@ -69,20 +70,29 @@ void tell_dependent(Work& work, TaskId task, TaskId ended, Ending ending) {
 
 // ---- parents ----
 
+// Counts a child's failure against its parent, unless the parent awaits the child and handles that itself.
+void count_failed_child(Tables& tables, TaskId parent, TaskId child, bool is_dead) {
+  Family& family = *tables.families.families.edit(parent);
+  bool awaited = tables.families.kept.find({parent, child}) != nullptr;
+  if (is_dead) {
+    // Remember that the death was counted, so that a redrive can undo it.
+    OptionsRow& options = tables.task_options.edit(facts_of(tables, child).options);
+    awaited = options.awaited;
+    options.failed_in = awaited ? Family::kNoDecision : family.decision;
+  }
+  if (!awaited) ++family.failed;
+}
+
 // REQUIRES: telling.parent is set.
 void tell_parent(Work& work, const JobTable::Telling& telling) {
   Tables& tables = work.tables;
   Family* family = tables.families.families.edit(telling.parent);
   if (family == nullptr) return;
-  if (telling.ending == Ending::kDied) {
-    // Remember that the death was counted, so that a redrive can undo it.
-    const TaskFacts facts = facts_of(tables, telling.task);
-    OptionsRow& options = tables.task_options.edit(facts.options);
-    if (options.failed_in != 0) return;
-    options.failed_in = family->decision;
-  }
+  const bool died = telling.ending == Ending::kDied;
+  if (died && options_of(tables, facts_of(tables, telling.task))->failed_in != 0) return;
   --family->open;
-  if (telling.ending != Ending::kDone) ++family->failed;
+  if (telling.ending != Ending::kDone)
+    count_failed_child(tables, telling.parent, telling.task, died);
   judge_parent(work, telling.parent);
 }
 
@@ -139,13 +149,6 @@ void set_born(Tables& tables, const TaskFacts& facts) {
   if (facts.options != kNoSlot) tables.task_options.edit(facts.options).unborn = false;
 }
 
-// Counts a child that failed before its parent was acked.
-void count_stillborn(Work& work, Family& family, const TaskFacts& facts) {
-  ++family.failed;
-  if (facts.state == TaskState::kDead)
-    work.tables.task_options.edit(facts.options).failed_in = family.decision;
-}
-
 void bear(Work& work, const JobTable::Birth& birth, TaskId child) {
   Tables& tables = work.tables;
   const Unborn unborn = *tables.families.pending.find({birth.parent, child});
@@ -159,7 +162,8 @@ void bear(Work& work, const JobTable::Birth& birth, TaskId child) {
     if (waits || facts.state == TaskState::kDead)
       transition(work, child, TaskState::kVoid, Cause::kParentGone);
     // If a later claim has acked the parent, keep the family for judge_parent().
-    const bool none = family != nullptr && family->open + family->pending + family->failed == 0;
+    const bool none = family != nullptr && family->open + family->pending + family->failed == 0 &&
+                      !family->awaits;
     if (none && !is_acked(tables, facts_of(tables, birth.parent)))
       tables.families.families.erase(birth.parent);
   } else if (waits && !is_lost(tables, child, facts)) {
@@ -171,8 +175,9 @@ void bear(Work& work, const JobTable::Birth& birth, TaskId child) {
     if (facts.state == TaskState::kDead && !take_own_key(work, child, facts, unborn))
       return transition(work, child, TaskState::kVoid, Cause::kDuplicate);
     set_born(tables, facts);
-    if (family != nullptr) count_stillborn(work, *family, facts);
     if (waits) quarantine(work, child, Cause::kRemoved, "");
+    if (family != nullptr)
+      count_failed_child(tables, birth.parent, child, facts.state == TaskState::kDead);
   }
 }
 
@@ -200,6 +205,7 @@ void continue_telling(Work& work) {
   while (!jobs.tellings.empty() && work.spend()) {
     if (!tell_one(work)) jobs.tellings.pop_front();
   }
+  continue_releases(work);  // Last, because the notices look at the kept children.
 }
 
 // ---- new tasks ----
@@ -213,6 +219,7 @@ void join_family(Work& work, TaskId task, const TaskOptions& options, OptionsRow
   }
   if (!options.parent) return;
   Family& family = tables.families.families[options.parent];
+  family.awaits |= options.awaited;
   if (options.with_completion) {
     ++family.pending;
     tables.families.pending.insert({options.parent, task}, {options.parent_token, {}, 0, false});
@@ -283,6 +290,9 @@ void judge_parent(Work& work, TaskId parent) {
   Tables& tables = work.tables;
   const Family* family = tables.families.families.find(parent);
   const TaskFacts facts = facts_of(tables, parent);
+  const Suspension* wait = tables.suspensions.find(parent);
+  if (wait != nullptr && wait->is_for_children() && facts.waits())
+    return unblock(work, parent, Cause::kChildrenDone);
   const bool waits = family != nullptr && facts.row != kNoSlot && tables.rows[facts.row].acked &&
                      facts.state == TaskState::kBlocked;
   if (!waits) return;

@@ -29,6 +29,7 @@ void ignore_failed(Work& work, TaskId task, const TaskFacts& facts);
 // Returns the parent's policy for failed children. REQUIRES: it has or had children.
 FailurePolicy policy_of_parent(const Tables& tables, TaskId parent, const TaskFacts& facts);
 // Ends an acked parent if its children have ended, or if one has failed and its policy is to fail.
+// Wakes a parent that is suspended until they have ended.
 void judge_parent(Work& work, TaskId parent);
 
 }  // namespace baton::center

@@ -72,10 +72,8 @@ bool may_have(const Tables& tables, std::uint32_t line, TaskId task) {
   if (facts.state != TaskState::kReady || facts.queue != tables.lines[line].queue) return false;
   if (!can_serve(tables, tables.sessions[tables.lines[line].session], task)) return false;
   const Queue& queue = tables.queues[facts.queue];
-  const std::uint32_t per_key = queue.settings.max_per_fair_key;
-  const bool key_is_full = per_key > 0 && facts.fair_key != kNoSlot &&
-                           tables.fair_keys[facts.fair_key].claimed >= per_key;
-  return queue.is_open() && !key_is_full;
+  return queue.is_open() &&
+         (facts.fair_key == kNoSlot || queue.is_open_to(tables.fair_keys[facts.fair_key]));
 }
 
 std::optional<TaskId> pick_for_line(Tables& tables, std::uint32_t slot) {

@@ -185,6 +185,7 @@ void take_back_unreachable(Work& work, std::uint32_t slot, std::uint32_t manager
   if (absent == nullptr) {
     tables.bars.unreachable(manager, task.shard(), work.now_ms());
   } else if (absent->removed) {
+    if (has_steps(tables, task)) return lose_steps(work, task);
     tables.checkpoints.erase(task);  // it never comes back, so the work starts over
   } else if (!is_gone(tables, tables.rows[slot])) {
     // Only this task has to wait. A bar would hold up all others of its shard.
@@ -193,6 +194,13 @@ void take_back_unreachable(Work& work, std::uint32_t slot, std::uint32_t manager
     return transition(work, task, TaskState::kDelayed, Cause::kUnreachable, details);
   }
   requeue(work, slot, Cause::kUnreachable, Attempt::kTakenBack);
+}
+
+void lose_steps(Work& work, TaskId task) {
+  work.tables.checkpoints.erase(task);
+  set_reason(work, task,
+             "its checkpoint is lost, and with it the saved steps: a redrive starts it over");
+  transition(work, task, TaskState::kDead, Cause::kStepsLost, {.attempt = Attempt::kTakenBack});
 }
 
 void cancel_claim(Work& work, std::uint32_t slot, std::string_view reason) {

@@ -46,6 +46,8 @@ void end_restored_claim(Work& work, std::uint32_t slot);
 // Ends a claim whose payload or checkpoint `manager` could not fetch. The attempt does not count.
 void take_back_unreachable(Work& work, std::uint32_t slot, std::uint32_t manager);
 
+// Makes a claimed task dead, because it would repeat its steps without its checkpoint.
+void lose_steps(Work& work, TaskId task);
 // Cancels the task and notifies its session.
 void cancel_claim(Work& work, std::uint32_t slot, std::string_view reason);
 

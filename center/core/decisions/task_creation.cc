@@ -3,9 +3,12 @@
 #include <algorithm>
 
 #include "center/core/decisions/family.h"
+#include "center/core/decisions/task_moves.h"
+#include "center/core/tasks/rates.h"
 #include "center/core/tasks/series.h"
 #include "center/core/tasks/task_records.h"
 #include "center/core/tasks/transition.h"
+#include "common/base/generations.h"
 
 namespace baton::center {
 namespace {
@@ -63,6 +66,7 @@ void fill_options(Work& work, const TaskOptions& options, const QueueSettings& s
   row.max_total_attempts = options.max_total_attempts;
   row.on_failed = options.on_failed;
   row.unborn = options.with_completion;
+  row.awaited = options.awaited;
   row.parent = options.parent;
   row.parent_token = options.parent_token;
   row.retry_of = options.retry_of;
@@ -75,13 +79,34 @@ std::uint32_t name_order_key(Tables& tables, QueueId queue, const TaskOptions& o
   return slot;
 }
 
-std::uint32_t name_fair_key(Tables& tables, QueueId queue, const TaskOptions& options) {
+std::uint32_t name_fair_key(Work& work, QueueId queue, const TaskOptions& options) {
+  Tables& tables = work.tables;
   if (options.fair_key.empty()) return kNoSlot;
   const std::uint32_t slot = tables.fair_keys.intern(queue, options.fair_key);
   FairKey& key = tables.fair_keys.edit(slot);
   ++key.tasks;
   key.weight = std::max(options.fair_weight, 1U);
+  if (key.tasks == 1 && !tables.rates.meters.empty()) update_rate(work, {queue, key.name});
   return slot;
+}
+
+// Cancels the key's replaceable task in favour of the new one, and applies `max_delay` to the new `facts`.
+void replace_earlier(Work& work, TaskId task, Millis max_delay, TaskFacts& facts) {
+  Tables& tables = work.tables;
+  const TaskId earlier = tables.order_keys[facts.order_key].replaceable;
+  const bool replaces = earlier && !is_lost(tables, earlier, facts_of(tables, earlier));
+  if (replaces) {
+    tables.origins[earlier].replaced_by = task;
+    cancel(work, earlier, Cause::kReplaced, "");
+  }
+  OrderKey& key = tables.order_keys.edit(facts.order_key);
+  key.replaceable = task;
+  if (!replaces) key.replacing_since_ms = work.real_ms();
+  if (max_delay == Millis(0)) return;
+  const std::int64_t latest_ms = key.replacing_since_ms + max_delay.count();
+  facts.ready_at_ms = std::min(facts.ready_at_ms, latest_ms);
+  // Each replacement joins the end of the queue. In a backlog, a steady stream would never reach the front.
+  if (latest_ms <= work.real_ms()) facts.priority = std::min(facts.priority + 1, kPriorityMax);
 }
 
 }  // namespace
@@ -106,16 +131,19 @@ void create_task(Work& work, Shard& shard, QueueId queue, std::uint32_t priority
   shard.tasks.set_payload_bytes(task.offset(), 1, bytes);
   give_title(work, shard, 1, options);
 
-  const QueueSettings& settings = tables.queues[queue].settings;
   NewTasks added;
   TaskFacts& facts = added.facts;
   facts.queue = queue;
   facts.priority = priority;
   facts.order_key = name_order_key(tables, queue, options);
-  facts.fair_key = name_fair_key(tables, queue, options);
+  facts.fair_key = name_fair_key(work, queue, options);
   facts.has_delay = options.delay > Millis(0);
   facts.ready_at_ms =
       facts.has_delay ? work.real_ms() + options.delay.count() : options.not_before.ms;
+  // After a restore, older shards report again in any order, so nobody knows which task was the last.
+  if (options.latest && !predates(shard.id, tables.counters.generation))
+    replace_earlier(work, task, options.max_delay, facts);
+  const QueueSettings& settings = tables.queues[queue].settings;
   if (wants_options(options, settings)) {
     make_options(work, task, facts);
     OptionsRow& row = tables.task_options.edit(facts.options);

@@ -27,6 +27,13 @@ std::string count_of(std::uint64_t n, const char* one, const char* many) {
   return std::to_string(n) + " " + (n == 1 ? one : many);
 }
 
+std::string limited_to(std::uint32_t count, Millis period) {
+  const std::string limit = " is limited to " + count_of(count, "claim", "claims");
+  if (period == std::chrono::seconds(1)) return limit + " a second";
+  if (period == std::chrono::minutes(1)) return limit + " a minute";
+  return limit + (period == std::chrono::hours(1) ? " an hour" : " in " + to_text(period));
+}
+
 bool is_seen(const Tables& tables, TaskId known, const Ledger::Sees& sees) {
   if (!sees) return true;
   const QueueId queue = facts_of(tables, known).queue;
@@ -50,6 +57,10 @@ class Explainer {
           return {ExplainCode::kFinished, "it has finished, and nothing of it is kept", {}};
         return {ExplainCode::kFinished, "it is done", {}};
       case TaskState::kCancelled:
+        if (view_.replaced_by)
+          return {ExplainCode::kFinished,
+                  "task " + to_string(view_.replaced_by) + " has replaced it",
+                  {}};
         return {ExplainCode::kFinished, "it was cancelled" + because(), {}};
       case TaskState::kClaimed:
         return {ExplainCode::kRunning,
@@ -75,7 +86,7 @@ class Explainer {
                 "it begins when task " + to_string(view_.parent) + ", which spawned it, is acked",
                 view_.parent};
       case TaskState::kDelayed:
-        return delayed();
+        return view_.suspended ? suspended() : delayed();
       case TaskState::kBlocked:
         return blocked();
       case TaskState::kReady:
@@ -136,7 +147,22 @@ class Explainer {
                 holder};
       }
     }
-    return runs_after();
+    return view_.suspended ? suspended() : runs_after();
+  }
+
+  Explanation suspended() const {
+    if (view_.waits_for_children) {
+      return {ExplainCode::kChildren,
+              "it goes on when its children have ended; it waits for " +
+                  count_of(view_.children_open, "child", "children"),
+              {}};
+    }
+    const std::string rest = "another " + in_time(view_.ready_in) + "; run-now ends the wait";
+    if (view_.waits_for_signal.empty()) return {ExplainCode::kDelayed, "it sleeps for " + rest, {}};
+    return {ExplainCode::kSignal,
+            "it waits for the signal '" + view_.waits_for_signal + "'" +
+                (view_.state == TaskState::kDelayed ? " for up to " + rest : ", without a timeout"),
+            {}};
   }
 
   Explanation waits_for_children() const {
@@ -245,11 +271,15 @@ class Explainer {
               name + " has reached its limit of claims: " + std::to_string(settings.max_in_flight),
               {}};
     }
-    if (settings.max_rate > 0 && queue.rate_credit < Queue::kClaimCredit) {
-      return {
-          ExplainCode::kRateLimit,
-          name + " is limited to " + count_of(settings.max_rate, "claim", "claims") + " a second",
-          {}};
+    if (queue.is_at_rate())
+      return {ExplainCode::kRateLimit,
+              name + limited_to(settings.max_rate_count, settings.max_rate_period),
+              {}};
+    if (facts_.fair_key != kNoSlot && tables_.fair_keys[facts_.fair_key].throttled) {
+      return {ExplainCode::kRateLimit,
+              "fairness key '" + view_.fair_key + "'" +
+                  limited_to(settings.max_rate_per_fair_key, settings.max_rate_per_fair_key_period),
+              {}};
     }
     if (queue.changing_turns) {
       return {ExplainCode::kFairKeyLimit, name + " is still applying a new max_per_fair_key", {}};

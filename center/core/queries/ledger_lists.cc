@@ -121,6 +121,7 @@ QueueView view_of(const Tables& tables, const Queue& queue) {
   view.bytes = queue.bytes;
   view.paused = queue.settings.paused;
   view.acked = queue.acked;
+  view.suspended = queue.suspended;
   view.died = queue.died;
   view.oldest_ready = oldest_ready(tables, queue);
   const QueueSettings& settings = queue.settings;
@@ -164,7 +165,8 @@ QueuePage Ledger::list_queues(std::string_view prefix, std::string_view cursor,
 }
 
 SharedUse Ledger::shared_use() const {
-  return {tables_->queues.by_name().size(), tables_->keys.size(), tables_->catalog.bytes()};
+  return {tables_->queues.by_name().size(), tables_->keys.size(), tables_->catalog.bytes(),
+          tables_->signals.bytes()};
 }
 
 std::size_t Ledger::count_queues() const {
@@ -208,7 +210,7 @@ PositionView Ledger::position_of(const std::string& item, std::string_view queue
   if (!id) return {stored->version, stored->position, stored->lost};
   const Queue& fed = tables_->queues[id];
   return {stored->version, stored->position, stored->lost, fed.unfinished(),
-          fed.blocked - fed.acked};
+          fed.blocked - fed.acked - fed.suspended};
 }
 
 CatalogPage Ledger::list_catalog(const std::string& cursor, std::size_t bytes) const {

@@ -47,8 +47,9 @@ std::optional<QueueLoad> Ledger::load_of(QueueId queue) const {
   const QueueTable& queues = tables_->queues;
   if (!queues.exists(queue) || queues[queue].stay != QueueStay::kHere) return std::nullopt;
   const Queue& own = queues[queue];
-  return QueueLoad{own.ready + own.delayed, own.claimed, own.unfinished() - own.delayed,
-                   own.blocked + own.pending, own.retrying};
+  return QueueLoad{own.ready + own.delayed, own.claimed,
+                   own.unfinished() - own.delayed - own.suspended, own.blocked + own.pending,
+                   own.retrying};
 }
 
 QueueId Ledger::queue_of(TaskId task) const {

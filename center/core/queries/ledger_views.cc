@@ -55,7 +55,12 @@ Result<TaskView> Ledger::find(TaskId task) const {
                     "no such task: its shard was sealed or removed without it");
     return Status(ErrorCode::kUnavailable, "the ledger does not know the task yet");
   }
-  return task_view(tables, task);
+  TaskView view = task_view(tables, task);
+  view.signals = tables.signals.of(task);
+  // Skip replacements that were replaced themselves, so that a client needs few requests to follow.
+  for (std::size_t i = 0; i < kBatchItemsMax && replacement_of(tables, view.replaced_by); ++i)
+    view.replaced_by = replacement_of(tables, view.replaced_by);
+  return view;
 }
 
 std::vector<PlacedShard> Ledger::placed_shards() const {

@@ -56,6 +56,11 @@ enum class SnapshotSection : std::uint16_t {
   kCompletionRuns = 37,  // replaces kCompletions from level 5 on
   kCatalog = 38,
   kTopics = 39,
+  kSaveNumbers = 40,
+  kSuspensions = 41,
+  kSignals = 42,
+  kKeptChildren = 43,
+  kRates = 44,
 };
 
 // Fails with data_loss, naming the first damaged page or the inconsistency, or with

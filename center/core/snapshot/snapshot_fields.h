@@ -116,10 +116,14 @@ template <class Archive>
 void fields(Archive& ar, QueueSettings& settings) {
   // Newer settings come last, so level 1 stores the first so many.
   constexpr int kOfLevel1 = 29;
+  constexpr int kOfLevel5 = 34;
   int number = 0;
   for_each_setting([&](const char*, auto setting, auto) {
-    if (number++ < kOfLevel1 || ar.since(Rules::k5)) ar(settings.*setting);
+    ++number;
+    if (number <= kOfLevel1 || ar.since(number <= kOfLevel5 ? Rules::k5 : Rules::k7))
+      ar(settings.*setting);
   });
+  if (Archive::kReads && !ar.since(Rules::k7)) settings.max_rate_count = settings.max_rate;
 }
 
 template <class Archive>
@@ -140,6 +144,7 @@ void fields(Archive& ar, Queue& q) {
         a(level.plain.pass), a(level.plain.in_turn);
   });
   if (ar.since(Rules::k5)) ar(q.pause_real_end_ms), ar(q.stay), ar(q.died);
+  if (ar.since(Rules::k7)) ar(q.throttled);
 }
 
 // The part of a lane that cannot be rebuilt from its tasks.
@@ -153,6 +158,7 @@ template <class Archive>
 void fields(Archive& ar, std::uint32_t& slot, FairKey& key, std::vector<LaneItem>& lanes) {
   ar(slot), ar(key.queue), ar(key.name), ar(key.serial), ar(key.weight), ar(key.claimed),
       ar(key.tasks);
+  if (ar.since(Rules::k7)) ar(key.throttled);
   ar.list(lanes, [](auto& a, LaneItem& lane) {
     a(lane.priority), fields(a, lane.overtaken), a(lane.pass), a(lane.in_turn);
   });
@@ -166,7 +172,8 @@ void fields(Archive& ar, std::uint32_t& slot, OptionsRow& o) {
       ar(o.on_failed), ar(o.unborn), ar(o.parent), ar(o.parent_token), ar(o.retry_of),
       ar(o.failed_in);
   if (ar.since(Rules::k5)) ar(o.max_expiries), ar(o.has_delay), ar(o.max_total_attempts);
-  if (ar.since(Rules::k7)) ar(o.soft_total), ar(o.backoff_min_ms), ar(o.backoff_max_ms);
+  if (ar.since(Rules::k7))
+    ar(o.soft_total), ar(o.backoff_min_ms), ar(o.backoff_max_ms), ar(o.awaited);
 }
 
 // An ordering key with a part of its series. A long series takes several items.
@@ -182,11 +189,14 @@ struct OrderItem {
     TaskSeries::Place at = 0;
   };
   std::vector<Place> series;
+  TaskId replaceable;
+  std::int64_t replacing_since_ms = 0;
 };
 template <class Archive>
 void fields(Archive& ar, OrderItem& item) {
   ar(item.slot), ar(item.queue), ar(item.name), ar(item.holder), ar(item.tasks), ar(item.next);
   ar.list(item.series, [](auto& a, OrderItem::Place& place) { a(place.task), a(place.at); });
+  if (ar.since(Rules::k7)) ar(item.replaceable), ar(item.replacing_since_ms);
 }
 
 template <class Archive>
@@ -199,6 +209,7 @@ template <class Archive>
 void fields(Archive& ar, TaskId& parent, Family& family) {
   ar(parent), ar(family.open), ar(family.failed), ar(family.pending), ar(family.decision),
       ar(family.policy);
+  if (ar.since(Rules::k7)) ar(family.awaits);
 }
 
 template <class Archive>
@@ -220,6 +231,32 @@ void fields(Archive& ar, QueueId& queue, std::uint32_t& manager, LentTable::Lent
 template <class Archive>
 void fields(Archive& ar, TaskId& task, Checkpoint& saved) {
   ar(task), ar(saved.place.shard), ar(saved.place.lsn), ar(saved.place.bytes), ar(saved.token);
+  if (ar.since(Rules::k7)) ar(saved.has_steps);
+}
+
+template <class Archive>
+void fields(Archive& ar, TaskId& task, std::uint64_t& save_number) {
+  ar(task), ar(save_number);
+}
+
+template <class Archive>
+void fields(Archive& ar, TaskId& task, Suspension& wait) {
+  ar(task), ar(wait.until_ms), ar(wait.signal);
+}
+
+template <class Archive>
+void fields(Archive& ar, SignalTable::Key& key, std::string& value) {
+  ar(key.first), ar(key.second), ar(value);
+}
+
+template <class Archive>
+void fields(Archive& ar, std::pair<TaskId, TaskId>& parent_and_child, KeptChild& kept) {
+  ar(parent_and_child.first), ar(parent_and_child.second), ar(kept.token), ar(kept.stays);
+}
+
+template <class Archive>
+void fields(Archive& ar, RateTable::Key& key, RateTable::Meter& meter) {
+  ar(key.first), ar(key.second), ar(meter.due_ns), ar(meter.check_ms);
 }
 
 template <class Archive>
@@ -262,6 +299,7 @@ void fields(Archive& ar, std::uint32_t& slot, TaskRow& r) {
 template <class Archive>
 void fields(Archive& ar, TaskId& task, Origin& origin) {
   ar(task), ar(origin.parent), ar(origin.retry_of);
+  if (ar.since(Rules::k7)) ar(origin.replaced_by);
 }
 
 template <class Archive>
@@ -348,6 +386,7 @@ enum class JobKind : std::uint8_t {
   kSweep = 10,    // subject: slot of the ordering key; next: place in its series
   kFairLimit = 11,  // subject: queue; name: the next fairness key
   kSpared = 12,     // subject: queue; next: a task that its purge leaves; from level 6 on
+  kRelease = 13,    // next: child; others: parent, token; from level 7 on
 };
 struct JobItem {
   JobKind kind = JobKind::kMatchQueue;

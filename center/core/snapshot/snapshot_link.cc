@@ -188,6 +188,7 @@ class SnapshotLinker {
       }
     } else {
       ++(facts.state == TaskState::kBlocked ? queue.blocked : queue.pending);
+      if (t_.suspensions.find(task) != nullptr) ++queue.suspended;
     }
     if (const std::int64_t end = waiting_end_ms(t_, facts); end != 0)
       t_.waiting_ends.insert({end, task}, {});
@@ -218,7 +219,8 @@ class SnapshotLinker {
   Status check_order_keys() const {
     for (std::uint32_t slot = 0; slot < t_.order_keys.slots(); ++slot) {
       const OrderKey& key = t_.order_keys[slot];
-      bool sound = !key.holder || is_known(key.holder);
+      bool sound =
+          (!key.holder || is_known(key.holder)) && (!key.replaceable || is_known(key.replaceable));
       key.series.for_each(
           [&](TaskId task, TaskSeries::Place) { return sound = sound && is_known(task); });
       if (!sound) return inconsistent_snapshot("an ordering key of a task that does not exist");
@@ -239,8 +241,12 @@ class SnapshotLinker {
   void link_queues() {
     for (std::uint32_t slot = 0; slot < t_.rows.slots(); ++slot) {
       const TaskRow& row = t_.rows[slot];
-      if (row.task && is_finished(row))
+      if (!row.task || !is_finished(row)) continue;
+      if (is_kept_for_parent(t_, row.task)) {
+        ++t_.queues.edit(row.queue).kept_for_parents;
+      } else {
         t_.queues.edit(row.queue).done_bytes += finished_bytes(t_, slot);
+      }
     }
     for (std::uint32_t i = 1; i <= t_.queues.size(); ++i) {
       const QueueId id(i);

@@ -120,6 +120,16 @@ class SnapshotLoader {
         return read_catalog_item(ar);
       case SnapshotSection::kTopics:
         return read_topic(ar);
+      case SnapshotSection::kSaveNumbers:
+        return read_into(ar, t_.save_numbers);
+      case SnapshotSection::kSuspensions:
+        return read_into(ar, t_.suspensions);
+      case SnapshotSection::kSignals:
+        return read_signal(ar);
+      case SnapshotSection::kKeptChildren:
+        return read_into(ar, t_.families.kept);
+      case SnapshotSection::kRates:
+        return read_meter(ar);
       case SnapshotSection::kEnd:
         return ar(pages_said_), true;
     }
@@ -283,6 +293,8 @@ class SnapshotLoader {
       key.name = item.name;
       key.holder = item.holder;
       key.tasks = item.tasks;
+      key.replaceable = item.replaceable;
+      key.replacing_since_ms = item.replacing_since_ms;
       t_.order_keys.restore(item.slot, std::move(key));
     }
     TaskSeries& series = t_.order_keys.edit(item.slot).series;
@@ -314,13 +326,32 @@ class SnapshotLoader {
     return true;
   }
 
-  template <class Value>
-  static bool read_into(SnapshotReader& ar, PagedMap<TaskId, Value>& map) {
-    TaskId task;
-    Value value;
-    fields(ar, task, value);
-    if (!ar.ok() || map.find(task) != nullptr) return false;
-    map.insert(task, std::move(value));
+  template <class Key, class Value>
+  static bool read_into(SnapshotReader& ar, PagedMap<Key, Value>& map) {
+    Key key;
+    Value value{};
+    fields(ar, key, value);
+    if (!ar.ok() || map.find(key) != nullptr) return false;
+    map.insert(key, std::move(value));
+    return true;
+  }
+
+  bool read_signal(SnapshotReader& ar) {
+    SignalTable::Key key;
+    std::string value;
+    fields(ar, key, value);
+    if (!ar.ok() || t_.signals.has(key.first, key.second)) return false;
+    t_.signals.add(key.first, {key.second, value});
+    return true;
+  }
+
+  bool read_meter(SnapshotReader& ar) {
+    RateTable::Key key;
+    RateTable::Meter meter;
+    fields(ar, key, meter);
+    if (!ar.ok() || !t_.queues.exists(key.first) || t_.rates.meters.find(key) != nullptr)
+      return false;
+    t_.rates.put(key, meter);
     return true;
   }
 
@@ -478,6 +509,10 @@ class SnapshotLoader {
         if (job.others.size() != 2 || job.subject > 1) return false;
         t_.jobs.births.push_back(
             {TaskId(job.others[0]), Token(job.others[1]), job.subject == 1, TaskId(job.next)});
+        return true;
+      case JobKind::kRelease:
+        if (job.others.size() != 2) return false;
+        t_.jobs.releases.push_back({TaskId(job.others[0]), Token(job.others[1]), TaskId(job.next)});
         return true;
       case JobKind::kFreeKey:
         t_.jobs.free_keys.push_back(job.subject);

@@ -349,7 +349,9 @@ class LedgerSnapshot::Pages {
     if (slot >= t_.order_keys.slots()) return false;
     const OrderKey& key = t_.order_keys[slot];
     const TaskSeries::Place end = key.series.next_place();
-    OrderItem item{slot, key.queue, key.name, key.holder, key.tasks, end, {}};
+    OrderItem item{slot,       key.queue,       key.name,
+                   key.holder, key.tasks,       end,
+                   {},         key.replaceable, key.replacing_since_ms};
     if (from == 0) from = key.series.empty() ? end : key.series.first_place();
     key.series.for_each_from(from, [&](TaskId task, TaskSeries::Place at) {
       item.series.push_back({task, at});
@@ -381,6 +383,11 @@ class LedgerSnapshot::Pages {
     add_pairs(SnapshotSection::kPendingChildren, t_.families.pending);
     add_pairs(SnapshotSection::kDependents, t_.families.dependents);
     add_map(SnapshotSection::kCheckpoints, t_.checkpoints);
+    add_map(SnapshotSection::kSaveNumbers, t_.save_numbers);
+    add_map(SnapshotSection::kSuspensions, t_.suspensions);
+    add_map(SnapshotSection::kSignals, t_.signals.all());
+    add_map(SnapshotSection::kKeptChildren, t_.families.kept);
+    add_map(SnapshotSection::kRates, t_.rates.meters);
     add_map(SnapshotSection::kProgress, t_.progress);
     add_map(SnapshotSection::kOrigins, t_.origins);
     add_map(SnapshotSection::kLogs, t_.logs.all());
@@ -456,6 +463,8 @@ class LedgerSnapshot::Pages {
                       {birth.parent.value(), birth.token.value()},
                       {}});
     }
+    for (const auto& [parent, token, next] : t_.jobs.releases)
+      jobs.push_back({JobKind::kRelease, 0, next.value(), {parent.value(), token.value()}, {}});
     for (const std::uint32_t slot : t_.jobs.free_keys)
       jobs.push_back({JobKind::kFreeKey, slot, 0, {}, {}});
     for (const auto& [queue, name] : t_.jobs.dead_keys)

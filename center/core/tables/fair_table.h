@@ -15,6 +15,7 @@ struct FairKey {
   std::uint32_t weight = 1;  // set by the key's newest task
   std::uint32_t claimed = 0;
   std::uint64_t tasks = 0;  // unfinished or dead
+  bool throttled = false;   // It has reached max_rate_per_fair_key (tasks/rates.h).
 
   [[nodiscard]] bool in_use() const { return static_cast<bool>(queue); }
 };

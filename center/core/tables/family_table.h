@@ -12,13 +12,17 @@ namespace baton::center {
 
 // The children of one parent, counted by state.
 struct Family {
+  // OptionsRow::failed_in of a dead child that is awaited, and so never counts in `failed`.
+  static constexpr std::uint32_t kNoDecision = ~0U;
+
   std::uint32_t open = 0;     // children that have not ended
   std::uint32_t failed = 0;   // children that failed since the last resume
-  std::uint32_t pending = 0;  // children that start when the parent is acked
+  std::uint32_t pending = 0;  // children that start when the parent is acked or suspended
   // Incremented each time an operator resumes the parent. Failures from before that are ignored
   // (see OptionsRow::failed_in).
   std::uint32_t decision = 1;
   FailurePolicy policy = FailurePolicy::kDefault;
+  bool awaits = false;  // It has had an awaited child, which may be dead and in none of the counts.
 };
 
 // A pending child, which cannot run until the claim that spawned it is acked.
@@ -27,6 +31,12 @@ struct Unborn {
   Uuid key;                        // the idempotency key that the child takes then
   std::uint64_t content_hash = 0;  // valid if has_key
   bool has_key = false;
+};
+
+// An awaited child that has ended, and whose outcome its parent has not saved yet.
+struct KeptChild {
+  Token token;         // of the claim that spawned it
+  bool stays = false;  // Its queue keeps it afterwards too.
 };
 
 struct FamilyTable {
@@ -39,6 +49,7 @@ struct FamilyTable {
 
   PagedMap<TaskId, Family> families;  // by parent
   Pairs<Unborn> pending;              // (parent, child)
+  Pairs<KeptChild> kept;              // (parent, child)
   // Each `after` link is stored twice: as (dependency, dependent) and as (dependent, dependency).
   Pairs<Told> dependents;
   Pairs<Nothing> dependencies;
@@ -60,8 +71,8 @@ struct FamilyTable {
   }
 
   [[nodiscard]] std::size_t memory_bytes() const {
-    return families.memory_bytes() + pending.memory_bytes() + dependents.memory_bytes() +
-           dependencies.memory_bytes();
+    return families.memory_bytes() + pending.memory_bytes() + kept.memory_bytes() +
+           dependents.memory_bytes() + dependencies.memory_bytes();
   }
 };
 

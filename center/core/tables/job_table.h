@@ -47,11 +47,19 @@ struct JobTable {
   // A notice to the pending children of a claim that has ended.
   struct Birth {
     TaskId parent;
-    Token token;  // the claim's token
-    bool acked = false;
-    TaskId next;  // the child to continue at
+    Token token;         // the claim's token
+    bool acked = false;  // or suspended
+    TaskId next;         // the child to continue at
   };
   std::deque<Birth> births;
+
+  // The parent no longer needs the kept children of its claims before `token`.
+  struct Release {
+    TaskId parent;
+    Token token;
+    TaskId next;  // the child to continue at
+  };
+  std::deque<Release> releases;
   // Ordering keys whose next holder has not been found yet.
   std::deque<std::uint32_t> free_keys;
   // Queues whose dead tasks must release their ordering keys, each with the name of the next key.
@@ -60,7 +68,7 @@ struct JobTable {
   std::map<std::uint32_t, TaskSeries::Place> sweep_series;
   // The same keys by queue and name. Unlike slots, those are equal at all centers.
   std::set<std::pair<QueueId, std::string>> sweep_names;
-  // Queues whose `max_per_fair_key` has changed, each with the name of the next fairness key.
+  // Queues whose limits per fairness key have changed, each with the name of the next fairness key.
   std::map<QueueId, std::string> fair_limits;
   // Queues that have too many finished rows.
   std::set<QueueId> surplus_queues;
@@ -69,9 +77,9 @@ struct JobTable {
 
   [[nodiscard]] bool empty() const {
     return match_queues.empty() && offer_shards.empty() && seal_shards.empty() && purges.empty() &&
-           tellings.empty() && births.empty() && free_keys.empty() && dead_keys.empty() &&
-           sweep_series.empty() && fair_limits.empty() && surplus_queues.empty() &&
-           leaving_queues.empty();
+           tellings.empty() && births.empty() && releases.empty() && free_keys.empty() &&
+           dead_keys.empty() && sweep_series.empty() && fair_limits.empty() &&
+           surplus_queues.empty() && leaving_queues.empty();
   }
 };
 

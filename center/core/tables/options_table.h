@@ -38,6 +38,7 @@ struct OptionsRow {
   bool has_delay = false;   // ready_at_ms is real time
   bool unborn = false;      // a pending child whose parent has not been acked yet
   bool soft_total = false;  // total_at_ms does not apply while the task is claimed
+  bool awaited = false;     // The parent reads this task's outcome itself.
   TaskId parent;
   Token parent_token;
   TaskId retry_of;

@@ -132,7 +132,7 @@ void Queue::drop_if_empty(Level& in, std::uint32_t fair_key) {
 }
 
 void Queue::update_turns(std::uint32_t fair_key, const FairKey& key) {
-  const bool may = settings.max_per_fair_key == 0 || key.claimed < settings.max_per_fair_key;
+  const bool may = is_open_to(key);
   for (Level& in : levels) {
     Lane* lane = in.fair.edit(fair_key);
     if (lane == nullptr || lane->in_turn == may) continue;

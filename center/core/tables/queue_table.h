@@ -116,6 +116,9 @@ struct Queue {
   std::uint64_t held = 0;
   std::uint64_t blocked = 0;
   std::uint64_t acked = 0;  // blocked tasks that only wait for their children
+  // The next two are not in snapshots, but counted on loading.
+  std::uint64_t suspended = 0;         // a part of `blocked`
+  std::uint64_t kept_for_parents = 0;  // finished rows that are not among `done_rows` yet
   std::uint64_t pending = 0;
   std::uint64_t done = 0;         // total
   std::uint64_t cancelled = 0;    // total
@@ -132,7 +135,8 @@ struct Queue {
   bool purging = false;          // no grants until the running purge has finished
   bool changing_turns = false;   // no grants until a new max_per_fair_key is fully applied
   std::int64_t rate_credit = 0;  // claims that the rate limit still allows, in thousandths
-  std::vector<Level> levels;     // every priority ever used, highest first
+  bool throttled = false;  // It has reached its rate. Since Rules::k7, claims use no rate_credit.
+  std::vector<Level> levels;  // every priority ever used, highest first
 
   // The ring of lines that wait for any task (line_table.h): oldest turn first.
   std::uint32_t ring_first = kNoSlot;
@@ -155,7 +159,7 @@ struct Queue {
                 const FairKey* key);
   // Removes a task from the ready set. REQUIRES: it is in the set.
   void take(TaskId task, std::uint32_t priority, Route route, std::uint32_t fair_key);
-  // Makes the key's lanes eligible or not, depending on its claims and max_per_fair_key.
+  // Makes the key's lanes eligible or not, depending on is_open_to().
   void update_turns(std::uint32_t fair_key, const FairKey& key);
   // Advances the lane's pass after a grant. A lane that was skipped makes up for the turns it
   // missed only if `catches_up` is set.
@@ -173,8 +177,15 @@ struct Queue {
   // Returns true if nothing at the level of the queue prevents a grant.
   [[nodiscard]] bool is_open() const {
     return !settings.paused && !purging && !changing_turns &&
-           (settings.max_in_flight == 0 || claimed < settings.max_in_flight) &&
-           (settings.max_rate == 0 || rate_credit >= kClaimCredit);
+           (settings.max_in_flight == 0 || claimed < settings.max_in_flight) && !is_at_rate();
+  }
+  [[nodiscard]] bool is_at_rate() const {
+    return throttled || (settings.max_rate > 0 && rate_credit < kClaimCredit);
+  }
+  // Returns true if the key's limits allow another grant.
+  [[nodiscard]] bool is_open_to(const FairKey& key) const {
+    return !key.throttled &&
+           (settings.max_per_fair_key == 0 || key.claimed < settings.max_per_fair_key);
   }
   static constexpr std::int64_t kClaimCredit = 1000;
 

@@ -26,8 +26,10 @@
 #include "center/core/tables/order_table.h"
 #include "center/core/tables/producer_table.h"
 #include "center/core/tables/queue_table.h"
+#include "center/core/tables/rate_table.h"
 #include "center/core/tables/row_table.h"
 #include "center/core/tables/session_table.h"
+#include "center/core/tables/signal_table.h"
 #include "center/core/tables/title_table.h"
 #include "center/core/views.h"
 #include "common/base/containers/deadline_heap.h"
@@ -87,16 +89,29 @@ struct Counters {
 struct Checkpoint {
   ResultPlace place;
   Token token;
+  bool has_steps =
+      false;  // The task must not run without it. It is kept as long as the task's row.
+};
+
+// What a suspended task waits for. It is kept until the task is ready again, also while that is dead.
+struct Suspension {
+  static constexpr std::int64_t kNoEnd = -1;
+
+  std::int64_t until_ms = kNoEnd;  // real time
+  std::string signal;
+
+  [[nodiscard]] bool is_for_children() const { return until_ms == kNoEnd && signal.empty(); }
 };
 struct Progress {
   std::uint32_t percent = 0;
   std::string text;
 };
 
-// A task's parent, and the task it is a copy of. Outlives the task's options.
+// A task's parent, the task it is a copy of, and its replacement. Outlives the task's options.
 struct Origin {
   TaskId parent;
   TaskId retry_of;
+  TaskId replaced_by{};
 };
 
 struct Tables {
@@ -128,6 +143,10 @@ struct Tables {
   LentTable lent;
   PagedMap<TaskId, Checkpoint> checkpoints;
   PagedMap<TaskId, Progress> progress;
+  PagedMap<TaskId, std::uint64_t> save_numbers;  // the highest of each current claim that has one
+  PagedMap<TaskId, Suspension> suspensions;
+  SignalTable signals;
+  RateTable rates;
   LogTable logs;
   PagedMap<TaskId, Migration> migrations;
   Deadlines reservation_ends;  // lease time; see Migration::reserved_until_ms
@@ -154,7 +173,9 @@ struct Tables {
            checkpoints.memory_bytes() + progress.memory_bytes() + not_before.memory_bytes() +
            delays.memory_bytes() + waiting_ends.memory_bytes() + titles.memory_bytes() +
            origins.memory_bytes() + logs.memory_bytes() + agents.memory_bytes() +
-           migrations.memory_bytes() + catalog.memory_bytes() + topics.size() * sizeof(Shard);
+           migrations.memory_bytes() + catalog.memory_bytes() + topics.size() * sizeof(Shard) +
+           save_numbers.memory_bytes() + suspensions.memory_bytes() + signals.bytes() +
+           rates.memory_bytes();
   }
 };
 

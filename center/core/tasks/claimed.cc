@@ -3,6 +3,7 @@
 #include "center/core/tasks/leases.h"
 #include "center/core/tasks/migration_records.h"
 #include "center/core/tasks/offers.h"
+#include "center/core/tasks/rates.h"
 #include "center/core/tasks/routing.h"
 #include "center/core/tasks/task_records.h"
 #include "center/core/tasks/task_view.h"
@@ -22,14 +23,20 @@ void pass_levels(const Tables& tables, Queue& queue, const Session& session,
   }
 }
 
-void begin_in_queue(Tables& tables, const TaskFacts& facts, const Session& session) {
+void begin_in_queue(Work& work, const TaskFacts& facts, const Session& session) {
+  Tables& tables = work.tables;
   Queue& queue = tables.queues.edit(facts.queue);
-  if (queue.settings.max_rate > 0) queue.rate_credit -= Queue::kClaimCredit;
+  if (queue.settings.max_rate > 0 && work.since(Rules::k7)) {
+    update_rate(work, {facts.queue, {}}, 1);
+  } else if (queue.settings.max_rate > 0) {
+    queue.rate_credit -= Queue::kClaimCredit;
+  }
   pass_levels(tables, queue, session, facts.priority);
   if (facts.fair_key == kNoSlot) return;
   FairKey& key = tables.fair_keys.edit(facts.fair_key);
   ++key.claimed;
   queue.update_turns(facts.fair_key, key);
+  if (queue.settings.max_rate_per_fair_key > 0) update_rate(work, {facts.queue, key.name}, 1);
 }
 
 void end_in_queue(Work& work, const TaskRow& row) {
@@ -65,7 +72,7 @@ void add_claim(Work& work, TaskId task, const TaskFacts& facts, Token token,
   Tables& tables = work.tables;
   BATON_CHECK(facts.state == TaskState::kReady);
   const std::uint32_t slot = make_row(work, task, facts);
-  begin_in_queue(tables, facts, tables.sessions[tables.lines[line_slot].session]);
+  begin_in_queue(work, facts, tables.sessions[tables.lines[line_slot].session]);
 
   TaskRow& row = tables.rows.edit(slot);
   const Line& line = tables.lines[line_slot];
@@ -107,6 +114,7 @@ void remove_claim(Work& work, std::uint32_t slot) {
   row.number = GrantNumber();
   tables.lease_ends.erase(slot);
   if (!tables.migrations.empty()) close_migration(work, row.task);
+  if (!tables.save_numbers.empty()) tables.save_numbers.erase(row.task);
   end_in_queue(work, row);
 }
 

@@ -1,5 +1,6 @@
 #include "center/core/tasks/finished_rows.h"
 
+#include "center/core/tasks/task_facts.h"
 #include "center/core/tasks/task_records.h"
 
 namespace baton::center {
@@ -14,18 +15,44 @@ std::uint32_t surplus_of(const Tables& tables, const Queue& queue) {
   return tables.finished.size() > FinishedTable::kMax ? tables.finished.oldest() : kNoSlot;
 }
 
+void forget_row(Work& work, std::uint32_t slot) {
+  Tables& tables = work.tables;
+  const TaskRow& row = tables.rows[slot];
+  // A replaced task has not failed, so its idempotency key must not become free.
+  const TaskState state = replacement_of(tables, row.task) ? TaskState::kDone : row.state;
+  if (!tables.origins.empty()) tables.origins.erase(row.task);
+  forget_task(work, row.task, slot, state);
+}
+
+void release_child(Work& work, TaskId parent, TaskId child) {
+  Tables& tables = work.tables;
+  const bool has_finished_row = is_kept_for_parent(tables, child);  // A quarantined child has none.
+  const bool stays = tables.families.kept.find({parent, child})->stays;
+  tables.families.kept.erase({parent, child});
+  if (!has_finished_row) return;
+  const TaskFacts facts = facts_of(tables, child);
+  --tables.queues.edit(facts.queue).kept_for_parents;
+  if (!stays) return forget_row(work, facts.row);
+  tables.rows.edit(facts.row).deadline_ms = work.now_ms();  // Finished rows are ordered by age.
+  add_finished(tables, facts.row);
+  forget_surplus(work, facts.queue);
+}
+
 }  // namespace
 
 std::uint64_t finished_bytes(const Tables& tables, std::uint32_t slot) {
   const TaskRow& row = tables.rows[slot];
   const TaskPages& pages = tables.members.shard(row.task.shard()).tasks;
   const std::uint64_t payload = row.keeps_payload ? pages.payload_bytes(row.task.offset()) : 0;
-  return payload + row.result_bytes + tables.logs.kept_bytes(row.task);
+  const Checkpoint* steps = tables.checkpoints.find(row.task);
+  return payload + (steps == nullptr ? 0 : steps->place.bytes) + row.result_bytes +
+         tables.logs.kept_bytes(row.task);
 }
 
 bool keeps_row(const QueueSettings& settings, Cause cause, bool has_result) {
   // The point of purging or discarding is to get rid of the tasks.
   if (cause == Cause::kPurged || cause == Cause::kDiscarded) return false;
+  if (cause == Cause::kReplaced) return true;  // Whoever waits for it must find its replacement.
   switch (settings.keep) {
     case KeepFinished::kNone:
       return false;
@@ -72,8 +99,7 @@ void forget_done(Work& work, std::uint32_t slot) {
   queue.done_bytes -= finished_bytes(tables, slot);
   tables.finished.remove(tables.rows, queue, slot);
   update_kept_end(tables, row.queue);
-  if (!tables.origins.empty()) tables.origins.erase(row.task);
-  forget_task(work, row.task, slot, row.state);
+  forget_row(work, slot);
 }
 
 void forget_surplus(Work& work, QueueId id) {
@@ -94,6 +120,26 @@ void continue_forgetting(Work& work) {
     const QueueId id = *queues.begin();
     queues.erase(queues.begin());
     forget_surplus(work, id);
+  }
+}
+
+void release_children(Tables& tables, TaskId parent, Token token) {
+  if (const TaskId first = FamilyTable::next(tables.families.kept, parent, TaskId(1)))
+    tables.jobs.releases.push_back({parent, token, first});
+}
+
+void continue_releases(Work& work) {
+  std::deque<JobTable::Release>& releases = work.tables.jobs.releases;
+  const FamilyTable::Pairs<KeptChild>& kept = work.tables.families.kept;
+  while (!releases.empty() && work.spend()) {
+    JobTable::Release& job = releases.front();
+    const TaskId child = FamilyTable::next(kept, job.parent, job.next);
+    job.next = TaskId(child.value() + 1);
+    if (!child) {
+      releases.pop_front();
+    } else if (kept.find({job.parent, child})->token < job.token) {
+      release_child(work, job.parent, child);
+    }
   }
 }
 

@@ -11,7 +11,7 @@ namespace baton::center {
 // Returns true if a task that finished for this cause keeps its row. A log counts as a result.
 bool keeps_row(const QueueSettings& settings, Cause cause, bool has_result);
 
-// Returns the bytes that the row keeps alive on managers: the result, the log, and the payload if it is
+// Returns the bytes that the row keeps alive on managers: the result, the log, the steps, and the payload if it is
 // kept.
 std::uint64_t finished_bytes(const Tables& tables, std::uint32_t row);
 
@@ -30,6 +30,11 @@ void forget_done(Work& work, std::uint32_t row);
 void forget_surplus(Work& work, QueueId queue);
 // Continues those jobs, within the budget.
 void continue_forgetting(Work& work);
+
+// Hands the kept children of the parent's claims before `token` over to the settings of their queues.
+void release_children(Tables& tables, TaskId parent, Token token);
+// Does that work, within the budget.
+void continue_releases(Work& work);
 
 // Schedules the expiry of the queue's oldest row. Call it when that row or keep_age changes.
 void update_kept_end(Tables& tables, QueueId queue);

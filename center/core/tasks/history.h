@@ -7,7 +7,7 @@
 namespace baton::center {
 
 // Appends `step` with its type and user, or extends the previous transition if `step` continues
-// it. Only transition() calls this.
+// it. Only transition() calls this, except for a note.
 // REQUIRES: the tasks have one queue and one type, and their title is still stored.
 void record_transition(Work& work, Transition step);
 

@@ -11,7 +11,11 @@ namespace {
 
 // Deletes what only a task that may run again needs.
 void forget_life(Tables& tables, TaskId task) {
-  if (!tables.checkpoints.empty()) tables.checkpoints.erase(task);
+  if (!tables.checkpoints.empty() && !has_steps(tables, task)) tables.checkpoints.erase(task);
+  if (!tables.suspensions.empty()) tables.suspensions.erase(task);
+  if (!tables.families.kept.empty())
+    release_children(tables, task, tables.counters.newest_token().next());
+  tables.signals.forget(task);
   if (!tables.progress.empty()) tables.progress.erase(task);
   if (!tables.families.families.empty()) tables.families.families.erase(task);
 }
@@ -28,8 +32,21 @@ void forget_options(Work& work, const TaskFacts& facts) {
 // A finished row has no options, but lists must still find the children of a parent.
 void keep_origin(Work& work, TaskId task, const TaskFacts& facts) {
   const OptionsRow* options = options_of(work.tables, facts);
-  if (work.since(Rules::k5) && options != nullptr && (options->parent || options->retry_of))
-    work.tables.origins.insert(task, {options->parent, options->retry_of});
+  if (!work.since(Rules::k5) || options == nullptr || !(options->parent || options->retry_of))
+    return;
+  Origin& origin = work.tables.origins[task];
+  origin.parent = options->parent;
+  origin.retry_of = options->retry_of;
+}
+
+// Lists an awaited child among those that its parent keeps. Returns false for any other task.
+bool keep_for_parent(Tables& tables, TaskId task, const TaskFacts& facts, bool stays) {
+  const OptionsRow* options = options_of(tables, facts);
+  if (options == nullptr || !options->awaited ||
+      facts_of(tables, options->parent).has_ended_for_good())
+    return false;
+  tables.families.kept.insert({options->parent, task}, {options->parent_token, stays});
+  return true;
 }
 
 void keep_finished_row(Work& work, std::uint32_t slot, TaskState state, Cause cause,
@@ -51,6 +68,10 @@ void keep_finished_row(Work& work, std::uint32_t slot, TaskState state, Cause ca
   keep_origin(work, row.task, facts);
   forget_options(work, facts);
   row.options = row.order_key = row.fair_key = kNoSlot;
+  if (is_kept_for_parent(tables, row.task)) {
+    ++tables.queues.edit(facts.queue).kept_for_parents;
+    return;
+  }
   add_finished(tables, slot);
   forget_surplus(work, facts.queue);
 }
@@ -63,7 +84,8 @@ void end_for_good(Work& work, TaskId task, const TaskFacts& facts, TaskState sta
   // A task that is forgotten looks whole, so the mark of a killed writer counts as a result.
   const bool has_result = result || work.tables.logs.kept_bytes(task) > 0 ||
                           (facts.row != kNoSlot && work.tables.rows[facts.row].writer_killed);
-  if (keeps_row(work.tables.queues[facts.queue].settings, cause, has_result))
+  const bool stays = keeps_row(work.tables.queues[facts.queue].settings, cause, has_result);
+  if (keep_for_parent(work.tables, task, facts, stays) || stays)
     return keep_finished_row(work, make_row(work, task, facts), state, cause, result);
   forget_task(work, task, facts.row, state);
   forget_options(work, facts);
@@ -77,6 +99,7 @@ void end_as_dead(Work& work, TaskId task, const TaskFacts& facts) {
 void end_as_quarantined(Work& work, TaskId task, const TaskFacts& facts) {
   Tables& tables = work.tables;
   forget_life(tables, task);
+  keep_for_parent(tables, task, facts, /*stays=*/true);
   if (facts.row == kNoSlot) {
     reduce_to_value(tables, task, kNoSlot, TaskValue::quarantined(facts.queue, facts.priority));
   } else {

@@ -19,6 +19,17 @@ TaskFacts facts_of_row(const Tables& tables, std::uint32_t slot) {
   return facts;
 }
 
+TaskState suspended_state(const Tables& tables, TaskId task, const Suspension& wait) {
+  if (wait.is_for_children()) {
+    const Family* family = tables.families.families.find(task);
+    const bool all_ended = family == nullptr || family->open + family->pending == 0;
+    return all_ended ? TaskState::kReady : TaskState::kBlocked;
+  }
+  if (tables.signals.has(task, wait.signal)) return TaskState::kReady;
+  if (wait.until_ms == Suspension::kNoEnd) return TaskState::kBlocked;
+  return wait.until_ms > tables.counters.real_ms ? TaskState::kDelayed : TaskState::kReady;
+}
+
 }  // namespace
 
 TaskFacts facts_of(const Tables& tables, TaskId task) {
@@ -107,6 +118,8 @@ TaskState waiting_state(const Tables& tables, TaskId task, const TaskFacts& fact
   const bool holds =
       facts.order_key == kNoSlot || tables.order_keys[facts.order_key].holder == task;
   if (!holds || (options != nullptr && options->after_open > 0)) return TaskState::kBlocked;
+  if (const Suspension* wait = tables.suspensions.find(task))
+    return suspended_state(tables, task, *wait);
   const std::int64_t now_ms =
       facts.has_delay ? tables.counters.real_ms : tables.counters.calendar.ms;
   const bool early = facts.row == kNoSlot && facts.ready_at_ms > now_ms;

@@ -27,6 +27,11 @@ struct TaskFacts {
     return state == TaskState::kReady || state == TaskState::kDelayed ||
            state == TaskState::kBlocked || state == TaskState::kPending;
   }
+  // Returns true if the task can never run again. A dead task can.
+  [[nodiscard]] bool has_ended_for_good() const {
+    return state == TaskState::kDone || state == TaskState::kCancelled ||
+           state == TaskState::kQuarantined;
+  }
 };
 
 // Returns the stored state. For a removed shard it can differ from the visible one (task_view.h).
@@ -38,7 +43,7 @@ TaskFacts facts_of(const Tables& tables, TaskId task);
 bool is_lost(const Tables& tables, TaskId task, const TaskFacts& facts);
 
 // Returns kBlocked if the task waits for its ordering key or a dependency, kDelayed if it waits only
-// for its start time, and kReady otherwise.
+// for its start time, and kReady otherwise. A suspended task is kDelayed if its wait has an end time.
 TaskState waiting_state(const Tables& tables, TaskId task, const TaskFacts& facts);
 
 // Returns true for a parent that was acked. It never runs again, and depends only on its children.
@@ -78,6 +83,23 @@ Millis age_of(const Tables& tables, TaskId task);
 
 // Returns the task's origin, which is empty once the task is forgotten.
 Origin origin_of(const Tables& tables, TaskId task, const TaskFacts& facts);
+
+// Returns true for a finished row that only its parent keeps so far, and not its queue's settings.
+inline bool is_kept_for_parent(const Tables& tables, TaskId task) {
+  const Origin* origin = tables.families.kept.empty() ? nullptr : tables.origins.find(task);
+  return origin != nullptr && tables.families.kept.find({origin->parent, task}) != nullptr;
+}
+
+// Returns the task that has replaced this one directly, or no task.
+inline TaskId replacement_of(const Tables& tables, TaskId task) {
+  const Origin* origin = tables.origins.find(task);
+  return origin == nullptr ? TaskId() : origin->replaced_by;
+}
+
+inline bool has_steps(const Tables& tables, TaskId task) {
+  const Checkpoint* saved = tables.checkpoints.find(task);
+  return saved != nullptr && saved->has_steps;
+}
 
 // Returns the task's options row, or null.
 inline const OptionsRow* options_of(const Tables& tables, const TaskFacts& facts) {

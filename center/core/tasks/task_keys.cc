@@ -7,6 +7,7 @@ namespace {
 
 bool has_failed(const Tables& tables, const KeyTable::Known& known) {
   if (known.cancelled) return true;
+  if (replacement_of(tables, known.task)) return false;
   const TaskState state = state_of(tables, known.task);
   return state == TaskState::kDead || state == TaskState::kCancelled ||
          state == TaskState::kQuarantined;

@@ -47,7 +47,7 @@ void drop_oldest_log(Tables& tables) {
   const TaskId task = tables.logs.oldest();
   const TaskFacts facts = facts_of(tables, task);
   const bool finished = facts.state == TaskState::kDone || facts.state == TaskState::kCancelled;
-  if (finished && facts.row != kNoSlot)
+  if (finished && facts.row != kNoSlot && !is_kept_for_parent(tables, task))
     tables.queues.edit(facts.queue).done_bytes -= tables.logs.kept_bytes(task);
   tables.logs.take(task);
 }

@@ -63,6 +63,8 @@ void forget_task(Work& work, TaskId task, std::uint32_t row, TaskState state) {
   // A forgotten task looks done, so its idempotency key has to remember the cancellation.
   if (state == TaskState::kCancelled && work.since(Rules::k5)) tables.keys.forget_cancelled(task);
   forget_log(work, task);
+  if (!tables.checkpoints.empty() && has_steps(tables, task)) tables.checkpoints.erase(task);
+  if (state == TaskState::kVoid) tables.signals.forget(task);
   forget_reason(tables, task);
   if (!tables.titles.empty())
     tables.titles.release(tables.members.shard(task.shard()).tasks.title(task.offset()));

@@ -66,8 +66,17 @@ void add_options(const Tables& tables, const TaskFacts& facts, TaskView& view) {
 
 void add_sides(const Tables& tables, TaskId task, TaskView& view) {
   view.log_bytes = tables.logs.kept_bytes(task);
-  if (const Checkpoint* saved = tables.checkpoints.find(task); saved != nullptr)
+  if (const Checkpoint* saved = tables.checkpoints.find(task); saved != nullptr) {
     view.checkpoint_bytes = saved->place.bytes;
+    view.checkpoint = saved->place;
+    view.checkpoint_token = saved->token;
+    view.has_steps = saved->has_steps;
+  }
+  if (const Suspension* wait = tables.suspensions.find(task); wait != nullptr) {
+    view.suspended = true;
+    view.waits_for_signal = wait->signal;
+    view.waits_for_children = wait->is_for_children();
+  }
   if (const Progress* progress = tables.progress.find(task); progress != nullptr) {
     view.percent = progress->percent;
     view.progress = progress->text;
@@ -96,6 +105,7 @@ TaskState state_of(const Tables& tables, TaskId task) {
 std::string_view reason_of(const Tables& tables, TaskId task, TaskState seen) {
   const std::string* reason = tables.reasons.find(task);
   if (reason != nullptr) return *reason;
+  if (replacement_of(tables, task)) return "a later task with the same key has replaced it";
   if (seen != TaskState::kQuarantined) return {};
   const bool removed = tables.members.shard(task.shard()).removed;
   return removed ? "its manager was removed" : "its shard was sealed and lacks the payload";
@@ -123,6 +133,7 @@ Grant grant_of(const Tables& tables, const Session& session, const TaskRow& row)
   grant.time_limit = time_limit_of(tables, row);
   if (tables.counters.rules >= Rules::k7) {
     grant.failures = row.failures;
+    grant.signals = tables.signals.of(row.task);
     if (session.bearer)
       grant.created = tables.members.shard(row.task.shard()).tasks.created(row.task.offset());
   }
@@ -130,6 +141,7 @@ Grant grant_of(const Tables& tables, const Session& session, const TaskRow& row)
   if (const Checkpoint* saved = tables.checkpoints.find(row.task); saved != nullptr) {
     grant.checkpoint = saved->place;
     grant.checkpoint_token = saved->token;
+    grant.has_steps = saved->has_steps;
   }
   if (const Progress* progress = tables.progress.find(row.task); progress != nullptr) {
     grant.percent = progress->percent;
@@ -158,6 +170,7 @@ TaskView task_view(const Tables& tables, TaskId task) {
   const Origin origin = origin_of(tables, task, facts);
   view.parent = origin.parent;
   view.retry_of = origin.retry_of;
+  view.replaced_by = origin.replaced_by;
   view.payload_kept =
       needs_payload(tables, shard.tasks.get(task.offset())) && !shard.is_gone(task.offset());
   if (facts.row != kNoSlot) add_row(tables, tables.rows[facts.row], view);

@@ -41,6 +41,8 @@ void count_state(Tables& tables, Queue& queue, Shard& shard, const TaskFacts& fa
       return add(tables.counters.claimed);
     case TaskState::kBlocked:
       if (is_acked(tables, facts)) add(queue.acked);
+      if (facts.row != kNoSlot && tables.suspensions.find(tables.rows[facts.row].task) != nullptr)
+        add(queue.suspended);
       return add(queue.blocked);
     case TaskState::kPending:
       return add(queue.pending);
@@ -124,16 +126,23 @@ void leave_claimed(Work& work, const Transition& step, const TaskFacts& facts, A
   if (tables.queues[step.queue].purging && is_unfinished(step.to) && work.since(Rules::k6))
     tables.jobs.purges[step.queue].spared.insert(step.first);
   if (!tables.families.families.empty())
-    announce_claim_end(work, step.first, step.token, step.cause == Cause::kAck);
+    announce_claim_end(work, step.first, step.token,
+                       step.cause == Cause::kAck || step.cause == Cause::kSuspended);
   // An acked parent does not hold up its series while it waits for its children. Archives record the
   // next holder's transition before this ack, so the key must be released here.
-  if (step.to == TaskState::kBlocked) release_key(work, step.first, facts);
+  if (step.to == TaskState::kBlocked && step.cause == Cause::kAck)
+    release_key(work, step.first, facts);
 }
 
 void leave_state(Work& work, const Transition& step, const TaskFacts& facts, Attempt attempt) {
   if (facts.waits()) {
     if (step.to == TaskState::kClaimed) take_turn(work.tables, facts);
     stop_waiting(work, step.first, facts);
+    const bool still_waits = is_unfinished(step.to) && step.to != TaskState::kClaimed;
+    OrderTable& keys = work.tables.order_keys;
+    if (!still_waits && facts.order_key != kNoSlot &&
+        keys[facts.order_key].replaceable == step.first)
+      keys.edit(facts.order_key).replaceable = {};
   } else if (step.from == TaskState::kClaimed) {
     leave_claimed(work, step, facts, attempt);
   } else if (step.from == TaskState::kDead && is_unfinished(step.to)) {
@@ -155,7 +164,10 @@ void drop_blank_row(Tables& tables, TaskId task, TaskFacts& facts) {
 void enter_waiting(Work& work, const Transition& step, TaskFacts facts, std::int64_t ready_at_ms) {
   facts.state = step.to;
   if (step.to == TaskState::kReady) facts.ready_at_ms = 0;
-  if (step.from == TaskState::kClaimed) {
+  if (const Suspension* wait = work.tables.suspensions.find(step.first)) {
+    if (step.to == TaskState::kDelayed) facts.ready_at_ms = wait->until_ms;
+    if (step.to == TaskState::kReady) work.tables.suspensions.erase(step.first);
+  } else if (step.from == TaskState::kClaimed) {
     if (step.to == TaskState::kReady) drop_blank_row(work.tables, step.first, facts);
     if (step.to == TaskState::kDelayed) facts.ready_at_ms = ready_at_ms;
   }

@@ -46,7 +46,7 @@ void transition(Work& work, TaskId task, TaskState to, Cause cause,
                 const TransitionDetails& details = {});
 
 // Moves the task to the state that waiting_state() returns, unless it is there already, only waits
-// for its children or has lost its shard. REQUIRES: it is blocked, pending, or delayed without a row.
+// for its children or has lost its shard. REQUIRES: it is blocked, pending, suspended, or delayed without a row.
 void unblock(Work& work, TaskId task, Cause cause);
 
 }  // namespace baton::center

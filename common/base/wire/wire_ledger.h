@@ -13,6 +13,7 @@
 #include "common/base/ledger_values.h"
 #include "common/base/wire/wire_agent.h"
 #include "common/base/wire/wire_operation.h"
+#include "common/base/wire/wire_signal.h"
 #include "common/base/wire/wire_uuid.h"
 
 namespace baton {
@@ -194,7 +195,8 @@ ActOn act_from_wire(const Message& wire) {
           wire.reason(),
           wire.target(),
           Token(wire.token()),
-          user_from_wire(wire)};
+          user_from_wire(wire),
+          {wire.signal().name(), wire.signal().value()}};
 }
 
 template <class Message>
@@ -205,6 +207,7 @@ void to_wire(const ActOn& act, Message* out) {
   out->set_target(act.target);
   out->set_token(act.token.value());
   user_to_wire(act.user, out);
+  if (act.action == TaskAction::kSignal) to_wire(act.signal, out->mutable_signal());
 }
 
 // Selects and returns the member of a v1::Command that holds this kind of command.
@@ -281,7 +284,9 @@ Grant grant_from_wire(const Message& wire) {
           .progress = wire.progress(),
           .time_limit = millis_from_wire(wire.time_limit_ms()),
           .failures = wire.failures(),
-          .created = WallTime{wire.created_wall_ms()}};
+          .created = WallTime{wire.created_wall_ms()},
+          .signals = signals_from_wire(wire),
+          .has_steps = wire.has_steps()};
 }
 
 // Writes a v1::Grant, or the fields that a client's v1::Delivery has in common with it.
@@ -299,10 +304,12 @@ void to_wire(const Grant& grant, Message* out) {
   out->set_percent(grant.percent);
   out->set_time_limit_ms(static_cast<std::uint64_t>(grant.time_limit.count()));
   if (!grant.progress.empty()) out->set_progress(grant.progress);
+  for (const Signal& signal : grant.signals) to_wire(signal, out->add_signal());
   if constexpr (requires { out->session(); }) {
     to_wire(grant.session, out->mutable_session());
     out->set_conn_epoch(grant.conn_epoch.value());
     if (!grant.checkpoint) return;
+    out->set_has_steps(grant.has_steps);
     auto* checkpoint = out->mutable_checkpoint();
     checkpoint->set_task(grant.task.value());
     checkpoint->set_token(grant.checkpoint_token.value());
@@ -317,7 +324,7 @@ void to_wire(const Grant& grant, Message* out) {
 inline bool continues_run(const Grant& last, const Grant& next) {
   const auto is_fresh = [](const Grant& grant) {
     return grant.attempt == 1 && grant.expiries == 0 && !grant.checkpoint && grant.percent == 0 &&
-           grant.progress.empty();
+           grant.progress.empty() && grant.signals.empty();
   };
   return id_follows(last.token, next.token) && id_follows(last.task, next.task) &&
          id_follows(last.number, next.number) && last.session == next.session &&
@@ -341,8 +348,9 @@ Result<std::size_t> count_grants(const Messages& grants, std::size_t tasks_max) 
     } else {
       if (run.checkpoint_length() != 0 || !has_valid_lengths(run)) return false;
     }
-    return run.attempt() == 1 && run.progress().empty() && run_fits(run.number(), run.count()) &&
-           run_fits(TaskId(run.task()), run.count()) && run_fits(run.token(), run.count());
+    return run.attempt() == 1 && run.progress().empty() && run.signal().empty() &&
+           run_fits(run.number(), run.count()) && run_fits(TaskId(run.task()), run.count()) &&
+           run_fits(run.token(), run.count());
   });
 }
 

@@ -9,6 +9,7 @@
 #include "common/base/list_values.h"
 #include "common/base/wire/wire_agent.h"
 #include "common/base/wire/wire_options.h"
+#include "common/base/wire/wire_signal.h"
 #include "common/base/wire/wire_uuid.h"
 
 namespace baton {
@@ -102,6 +103,12 @@ client::TaskInfo task_info_from_wire(const Message& wire) {
   info.writer_killed = wire.writer_killed();
   info.retrying = wire.retrying();
   if (wire.has_duration_ms()) info.duration = millis_from_wire(wire.duration_ms());
+  info.suspended = wire.suspended();
+  info.waits_for_signal = wire.waits_for_signal();
+  info.waits_for_children = wire.waits_for_children();
+  info.signals = signals_from_wire(wire);
+  info.replaced_by = TaskId(wire.replaced_by());
+  info.has_steps = wire.has_steps();
   return info;
 }
 
@@ -152,6 +159,12 @@ void to_wire(const client::TaskInfo& info, Message* out) {
   out->set_writer_killed(info.writer_killed);
   out->set_retrying(info.retrying);
   if (info.duration) out->set_duration_ms(static_cast<std::uint64_t>(info.duration->count()));
+  out->set_suspended(info.suspended);
+  out->set_waits_for_signal(info.waits_for_signal);
+  out->set_waits_for_children(info.waits_for_children);
+  for (const Signal& signal : info.signals) to_wire(signal, out->add_signal());
+  out->set_replaced_by(info.replaced_by.value());
+  out->set_has_steps(info.has_steps);
 }
 
 template <class Message>
@@ -172,6 +185,7 @@ client::QueueInfo queue_info_from_wire(const Message& wire) {
   info.bytes = wire.bytes();
   info.paused = wire.paused();
   info.acked = wire.acked();
+  info.suspended = wire.suspended();
   info.key_window = millis_from_wire(wire.key_window_ms());
   info.oldest_ready = millis_from_wire(wire.oldest_ready_ms());
   info.retrying = wire.retrying();
@@ -206,6 +220,7 @@ void to_wire(const client::QueueInfo& info, Message* out) {
   out->set_bytes(info.bytes);
   out->set_paused(info.paused);
   out->set_acked(info.acked);
+  out->set_suspended(info.suspended);
   out->set_key_window_ms(static_cast<std::uint64_t>(info.key_window.count()));
   out->set_oldest_ready_ms(static_cast<std::uint64_t>(info.oldest_ready.count()));
   out->set_retrying(info.retrying);

@@ -41,6 +41,10 @@ Operation operation_from_wire(const Message& wire) {
   operation.result_cut = wire.result_cut();
   operation.writer_killed = wire.writer_killed();
   operation.cut_off = wire.cut_off();
+  operation.step = wire.step();
+  operation.children = wire.children();
+  operation.save_number = wire.save_number();
+  if (!wire.signal().empty()) operation.signal = wire.signal();
   if constexpr (LedgerOperationMessage<Message>) {
     if (wire.result_lsn() != 0)
       operation.result = {ShardId(wire.result_shard()), Lsn(wire.result_lsn()),
@@ -73,6 +77,10 @@ void to_wire(const Operation& operation, Message* out) {
   out->set_result_cut(operation.result_cut);
   out->set_writer_killed(operation.writer_killed);
   out->set_cut_off(operation.cut_off);
+  out->set_step(operation.step);
+  out->set_children(operation.children);
+  out->set_save_number(operation.save_number);
+  if (!operation.signal.empty()) out->set_signal(operation.signal);
   if constexpr (LedgerOperationMessage<Message>) {
     out->set_result_shard(operation.result.shard.value());
     out->set_result_lsn(operation.result.lsn.value());
@@ -133,8 +141,8 @@ Result<std::size_t> count_operations(const Messages& operations) {
       if (run.length() != 0) return false;
     }
     return enum_from_wire<OperationKind>(run.kind()) == OperationKind::kAck &&
-           run_fits(run.seq(), run.count()) && run_fits(TaskId(run.task()), run.count()) &&
-           run_fits(run.token(), run.count());
+           run.signal().empty() && run_fits(run.seq(), run.count()) &&
+           run_fits(TaskId(run.task()), run.count()) && run_fits(run.token(), run.count());
   });
 }
 

@@ -56,6 +56,9 @@ TaskOptions task_options_from_wire(const Message& wire) {
   options.soft_total_timeout = wire.soft_total_timeout();
   options.backoff_min = millis_from_wire(wire.backoff_min_ms());
   options.backoff_max = millis_from_wire(wire.backoff_max_ms());
+  options.latest = wire.latest();
+  options.max_delay = millis_from_wire(wire.max_delay_ms());
+  options.awaited = wire.awaited();
   return options;
 }
 
@@ -89,6 +92,9 @@ void to_wire(const TaskOptions& options, Message* out) {
   out->set_soft_total_timeout(options.soft_total_timeout);
   out->set_backoff_min_ms(static_cast<std::uint64_t>(options.backoff_min.count()));
   out->set_backoff_max_ms(static_cast<std::uint64_t>(options.backoff_max.count()));
+  out->set_latest(options.latest);
+  out->set_max_delay_ms(static_cast<std::uint64_t>(options.max_delay.count()));
+  out->set_awaited(options.awaited);
   if (!options.headers.empty()) out->set_headers(options.headers);
 }
 
@@ -135,6 +141,12 @@ QueueChange queue_change_from_wire(const Message& wire) {
   if (wire.has_paused_for_ms()) change.paused_for = millis_from_wire(wire.paused_for_ms());
   if (wire.has_strategy()) change.strategy = enum_from_wire<Strategy>(wire.strategy());
   if (wire.has_log_bytes()) change.log_bytes = wire.log_bytes();
+  if (wire.has_max_rate_count()) change.max_rate_count = wire.max_rate_count();
+  if (wire.has_max_rate_period_ms())
+    change.max_rate_period = millis_from_wire(wire.max_rate_period_ms());
+  if (wire.has_max_rate_per_fair_key()) change.max_rate_per_fair_key = wire.max_rate_per_fair_key();
+  if (wire.has_max_rate_per_fair_key_period_ms())
+    change.max_rate_per_fair_key_period = millis_from_wire(wire.max_rate_per_fair_key_period_ms());
   return change;
 }
 
@@ -187,6 +199,11 @@ void to_wire(const QueueChange& change, Message* out) {
     out->set_strategy(
         static_cast<std::remove_cvref_t<decltype(out->strategy())>>(*change.strategy));
   if (change.log_bytes) out->set_log_bytes(*change.log_bytes);
+  if (change.max_rate_count) out->set_max_rate_count(*change.max_rate_count);
+  if (change.max_rate_period) out->set_max_rate_period_ms(ms(*change.max_rate_period));
+  if (change.max_rate_per_fair_key) out->set_max_rate_per_fair_key(*change.max_rate_per_fair_key);
+  if (change.max_rate_per_fair_key_period)
+    out->set_max_rate_per_fair_key_period_ms(ms(*change.max_rate_per_fair_key_period));
 }
 
 }  // namespace baton
