@@ -72,6 +72,25 @@ Result<TaskId> Admin::find_key(std::string queue, std::string key, Duration time
       [&](auto done) { find_key(std::move(queue), std::move(key), timeout, std::move(done)); });
 }
 
+// NOLINTNEXTLINE(performance-unnecessary-value-param): the overrides keep them
+void Admin::signal(TaskId, Signal, Duration, Callback<TaskState> done) {
+  done(Status(ErrorCode::kUnsupportedVersion, "this Admin cannot send signals"));
+}
+
+Result<TaskState> Admin::signal(TaskId id, Signal sent, Duration timeout) {
+  return wait_for<TaskState>(
+      [&](auto done) { signal(id, std::move(sent), timeout, std::move(done)); });
+}
+
+// NOLINTNEXTLINE(performance-unnecessary-value-param): the overrides keep it
+void Admin::task_checkpoint(TaskId, Duration, Callback<std::string> done) {
+  done(Status(ErrorCode::kUnsupportedVersion, "this Admin cannot read checkpoints"));
+}
+
+Result<std::string> Admin::task_checkpoint(TaskId id, Duration timeout) {
+  return wait_for<std::string>([&](auto done) { task_checkpoint(id, timeout, std::move(done)); });
+}
+
 Result<LogPage> Admin::task_log(LogRequest request, Duration timeout) {
   return wait_for<LogPage>([&](auto done) { task_log(request, timeout, std::move(done)); });
 }

@@ -22,6 +22,7 @@
 #include "common/base/protocol_enums.h"
 #include "common/base/queue_settings.h"
 #include "common/base/status.h"
+#include "common/base/task_signal.h"
 #include "common/base/time.h"
 
 namespace baton::client {
@@ -63,7 +64,7 @@ class Admin {
 
   // Applies `action` to 1 to 1,024 tasks and returns one outcome per task, in order. Any other
   // number of tasks fails with invalid_argument. `reason` is shown to people and is truncated to
-  // 1,024 bytes. For migrations use migrate(); here they fail with invalid_argument.
+  // 1,024 bytes. Migrations and signals have their own calls; here they fail with invalid_argument.
   //
   // Repeating an action is safe. If the client had to retry after a lost answer, it reports ok for
   // each task that is already in the state that the action leads to.
@@ -183,6 +184,12 @@ class Admin {
   // Like list_centers(), but if the manager reaches no leader, returns what the centers that it does
   // reach say of themselves. That list has no leader, and may be empty.
   virtual void survey_centers(Duration timeout, Callback<Centers> done);
+  // Sends a signal, and returns the task's state afterwards. The task keeps the first signal of each
+  // name, so repeating it is safe. Fails with conflict if the task is done or cancelled; after a retry,
+  // the first try may have let it finish. Needs feature level 7.
+  virtual void signal(TaskId task, Signal signal, Duration timeout, Callback<TaskState> done);
+  // Returns the checkpoint that was saved last. Fails with not_found if there is none.
+  virtual void task_checkpoint(TaskId task, Duration timeout, Callback<std::string> done);
 
   // Blocking versions of the calls above. Do not use them from a callback.
   Result<TaskInfo> task(TaskId task, Duration timeout);
@@ -191,6 +198,8 @@ class Admin {
   Result<std::string> task_payload(TaskId task, Duration timeout);
   Result<std::string> task_payload_start(TaskId task, std::uint32_t bytes_max, Duration timeout);
   Result<TaskContent> task_content(TaskId task, std::uint32_t bytes_max, Duration timeout);
+  Result<std::string> task_checkpoint(TaskId task, Duration timeout);
+  Result<TaskState> signal(TaskId task, Signal signal, Duration timeout);
   Result<TaskInfo> wait_task(TaskId task, Duration timeout);
   Result<Explanation> explain_task(TaskId task, Duration timeout);
   Result<std::vector<ActOutcome>> act(TaskAction action, std::vector<TaskId> tasks,

@@ -24,6 +24,7 @@
 #include "common/base/queue_settings.h"
 #include "common/base/status.h"
 #include "common/base/task_options.h"
+#include "common/base/task_signal.h"
 #include "common/base/time.h"
 
 namespace baton::client {
@@ -50,6 +51,8 @@ struct Delivery {
   Millis time_limit{0};
   std::uint32_t failures = 0;  // of earlier attempts; 0 below feature level 7
   WallTime created{};          // only for claims over REST
+  // All signals that the task had received when it was claimed, ordered by name.
+  std::vector<Signal> signals{};
 
   // Returns true if a subscription has made the task of an event that deletes its entity.
   [[nodiscard]] bool is_tombstone() const { return is_tombstone_name(options.name); }
@@ -79,6 +82,20 @@ struct Progress {
   std::string text = {};                      // shown to people; UTF-8, at most 200 bytes
   // Data for the next attempt, at most 1 MiB. An empty string removes the saved checkpoint.
   std::optional<std::string> checkpoint = {};
+  // The checkpoint records a finished step, and must not be empty. The task's failures and expiries
+  // are reset. If such a checkpoint is lost, the task becomes dead. Needs feature level 7.
+  bool step = false;
+  // If not 0, the save is ignored unless this is above the numbers of the claim's earlier saves.
+  // Needs feature level 7.
+  std::uint64_t number = 0;
+};
+
+// What Claim::suspend() waits for: a delay, a signal, the first of these two, or the children.
+struct SuspendOptions {
+  std::optional<Millis> delay = {};  // at most 10 years
+  std::string signal = {};           // the signal's name
+  bool children = false;             // until all of the task's children have ended
+  Progress saved = {};               // may be empty
 };
 
 // The outcome of an operation on a claim. The main errors are:
@@ -120,6 +137,9 @@ class Claim {
   // Gives the task back for `delay`. That counts neither a failure nor an attempt, and does not
   // lengthen a later backoff. Needs feature level 7.
   void postpone(Millis delay, OperationCallback done = {}) const;
+  // Saves and postpones in one step. The task is delivered again when its wait is over, which may be
+  // at once. Children that were produced with_completion start now. Needs feature level 7.
+  void suspend(SuspendOptions options, OperationCallback done = {}) const;
   // Extends the lease to `lease` from now. Heartbeats renew the lease automatically, so this is
   // needed only before work that will keep them from being sent.
   void extend(Millis lease, OperationCallback done = {}) const;

@@ -115,6 +115,14 @@ void AdminFacade::task_content(TaskId task, std::uint32_t bytes_max, Duration ti
                    });
 }
 
+void AdminFacade::task_checkpoint(TaskId task, Duration timeout, Callback<std::string> done) {
+  v1::Query query;
+  query.mutable_task_checkpoint()->set_task(task.value());
+  ask<std::string>(
+      std::move(query), timeout, std::move(done),
+      [](const v1::Answer&, std::string_view payload) { return std::string(payload); });
+}
+
 void AdminFacade::task_log(LogRequest request, Duration timeout, Callback<LogPage> done) {
   v1::Query query;
   baton::to_wire(request, query.mutable_task_log());
@@ -150,8 +158,23 @@ void AdminFacade::act(TaskAction action, std::vector<TaskId> tasks, std::string 
   if (tasks.empty() || tasks.size() > kBatchItemsMax)
     return refuse("an action takes 1 to 1,024 tasks");
   if (is_migration(action)) return refuse("use migrate() to migrate a task");
+  if (action == TaskAction::kSignal) return refuse("use signal() to send a signal");
   reason.resize(utf8_cut(reason, kReasonBytesMax).size());
   send_act({action, std::move(tasks), std::move(reason)}, timeout, std::move(done));
+}
+
+void AdminFacade::signal(TaskId task, Signal signal, Duration timeout, Callback<TaskState> done) {
+  if (const Status valid = validate_signal(signal); !valid.ok()) {
+    home_->post([done = std::move(done), valid] { done(valid); });
+    return;
+  }
+  send_act(
+      {.action = TaskAction::kSignal, .tasks = {task}, .reason = {}, .signal = std::move(signal)},
+      timeout, [done = std::move(done)](const Result<std::vector<ActOutcome>>& acted) {
+        if (!acted.ok()) return done(acted.status());
+        const ActOutcome& outcome = acted.value().front();
+        outcome.status.ok() ? done(outcome.state) : done(outcome.status);
+      });
 }
 
 void AdminFacade::migrate(TaskId id, MigrateOptions options, Duration timeout,

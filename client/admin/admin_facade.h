@@ -25,6 +25,8 @@ class AdminFacade final : public Admin {
                 Callback<TaskId> done) override;
   void task_content(TaskId task, std::uint32_t bytes_max, Duration timeout,
                     Callback<TaskContent> done) override;
+  void task_checkpoint(TaskId task, Duration timeout, Callback<std::string> done) override;
+  void signal(TaskId task, Signal signal, Duration timeout, Callback<TaskState> done) override;
   void task_log(LogRequest request, Duration timeout, Callback<LogPage> done) override;
   void wait_task(TaskId task, Duration timeout, Callback<TaskInfo> done) override;
   void explain_task(TaskId task, Duration timeout, Callback<Explanation> done) override;

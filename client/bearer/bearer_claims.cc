@@ -112,6 +112,10 @@ void BearerClaims::postpone(ShownClaim claim, Millis delay, OperationCallback do
   operate(claim, {{.kind = OperationKind::kPostpone, .delay = delay}, std::move(done)});
 }
 
+void BearerClaims::suspend(ShownClaim claim, SuspendOptions options, OperationCallback done) {
+  operate(claim, suspend_operation(std::move(options), std::move(done)));
+}
+
 void BearerClaims::save(ShownClaim claim, Progress progress, OperationCallback done) {
   operate(claim, save_operation(std::move(progress), std::move(done)));
 }

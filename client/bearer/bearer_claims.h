@@ -63,6 +63,7 @@ class BearerClaims {
   void nack(ShownClaim claim, std::string reason, NackOptions options, OperationCallback done);
   void release(ShownClaim claim, bool started, OperationCallback done);
   void postpone(ShownClaim claim, Millis delay, OperationCallback done);
+  void suspend(ShownClaim claim, SuspendOptions options, OperationCallback done);
   void save(ShownClaim claim, Progress progress, OperationCallback done);
   // Releases a claim whose work was stopped. A queue with on_uncertain=hold holds the task.
   void cut_off(ShownClaim claim, OperationCallback done);

@@ -75,6 +75,10 @@ void Claim::postpone(Millis delay, OperationCallback done) const {
       PendingOperation{{.kind = OperationKind::kPostpone, .delay = delay}, std::move(done)});
 }
 
+void Claim::suspend(SuspendOptions options, OperationCallback done) const {
+  state_->operate(suspend_operation(std::move(options), std::move(done)));
+}
+
 void Claim::time_out(Millis limit, OperationCallback done) const {
   state_->operate(
       PendingOperation{{.kind = OperationKind::kTimeOut, .time_limit = limit}, std::move(done)});

@@ -13,6 +13,7 @@ PendingOperation ack_operation(std::string&& result, AckOptions&& options,
                                OperationCallback&& done);
 PendingOperation nack_operation(std::string reason, NackOptions options, OperationCallback done);
 PendingOperation save_operation(Progress progress, OperationCallback done);
+PendingOperation suspend_operation(SuspendOptions options, OperationCallback done);
 
 // Returns invalid_argument or too_large, naming the offending value.
 Status check_operation(const PendingOperation& operation);

@@ -6,6 +6,7 @@
 #include "common/base/wire/wire_ledger.h"
 #include "common/base/wire/wire_operation.h"
 #include "common/base/wire/wire_options.h"
+#include "common/base/wire/wire_signal.h"
 #include "common/net/frame.h"
 
 namespace baton::client {
@@ -52,6 +53,7 @@ Delivery read_delivery(const v1::Delivery& from, std::uint32_t index, const std:
   payload.remove_prefix(length + from.checkpoint_length());
   if (!from.progress().empty()) delivery.progress = from.progress();
   if (from.percent() > 0) delivery.percent = std::min(from.percent(), 100U);
+  if (!from.signal().empty()) delivery.signals = signals_from_wire(from);
   if (from.has_options()) delivery.options = task_options_from_wire(from.options());
   return delivery;
 }
