@@ -1,77 +1,15 @@
-// The dialogs that create a topic, publish, subscribe and seek. A refusal leaves them open, with what was typed.
-import type { ComponentChildren } from "preact";
+// The dialogs that create a topic, publish, subscribe and seek.
 import { useState } from "preact/hooks";
-import { notice } from "../actions";
-import { api, Refusal } from "../api/rest";
+import { api } from "../api/rest";
 import type { Topic } from "../api/types";
-import { Dialog } from "../frame/dialogs";
-import { refreshAll, usePoll } from "../live/poll";
+import { usePoll } from "../live/poll";
+import { type Closes, FormDialog, type FormProps } from "../parts/form-dialog";
 import { go, toTopic } from "../route";
-import { errorText, words } from "../words";
+import { words } from "../words";
 import { number } from "../words/format";
 import { seek } from "./actions";
 
 export const patternsIn = (text = "") => text.split(/[,\s]+/).filter(Boolean);
-
-interface Closes {
-  onClose: () => void;
-}
-
-interface FormProps extends Closes {
-  title: string;
-  label?: string;
-  /** Gets the fields that are not empty, and returns the notice's text. */
-  send: (typed: Record<string, string | undefined>) => Promise<string>;
-  children: ComponentChildren;
-}
-
-function FormDialog({ title, label = title, send, onClose, children }: FormProps) {
-  const { acting, topics } = words();
-  const [{ sending, refusal }, setOutcome] = useState<{ sending?: boolean; refusal?: string }>({});
-
-  async function submit(form: HTMLFormElement) {
-    setOutcome({ sending: true });
-    const typed = [...new FormData(form)].map(([name, value]) => [
-      name,
-      name === "payload" ? value : `${value}`.trim(),
-    ]);
-    try {
-      notice.value = { text: await send(Object.fromEntries(typed.filter(([, value]) => value))), tone: "good" };
-      form.closest("dialog")?.close();
-    } catch (error) {
-      const unsure = !(error instanceof Refusal) || error.status === 503;
-      const text = unsure ? `${errorText(error)} ${topics.unsure}` : errorText(error);
-      if (form.isConnected) setOutcome({ refusal: text });
-      else notice.value = { text, tone: "bad" };
-    }
-    refreshAll();
-  }
-
-  const button = (
-    <button type="submit" form="topic-form" class="primary">
-      {sending ? acting.working : label}
-    </button>
-  );
-  return (
-    <Dialog title={title} no={acting.back} buttons={button} onClose={onClose}>
-      <form
-        id="topic-form"
-        class="task-form"
-        onSubmit={(event) => {
-          event.preventDefault();
-          if (!sending) submit(event.currentTarget);
-        }}
-      >
-        {children}
-        {refusal && (
-          <p class="trouble" role="alert">
-            {refusal}
-          </p>
-        )}
-      </form>
-    </Dialog>
-  );
-}
 
 function Field({ label, ...input }: { label: string; name: string; placeholder?: string; required?: boolean }) {
   return (
@@ -79,19 +17,6 @@ function Field({ label, ...input }: { label: string; name: string; placeholder?:
       {label}
       <input dir="auto" spellcheck={false} autocapitalize="off" {...input} />
     </label>
-  );
-}
-
-/** A button that opens a dialog. */
-export function Opener({ label, children }: { label: string; children: (onClose: () => void) => ComponentChildren }) {
-  const [open, setOpen] = useState(false);
-  return (
-    <>
-      <button type="button" onClick={() => setOpen(true)}>
-        {label}…
-      </button>
-      {open && children(() => setOpen(false))}
-    </>
   );
 }
 

@@ -5,12 +5,13 @@ import { maySome } from "../live/caller";
 import { rateText, useGrowth } from "../live/growth";
 import { usePoll } from "../live/poll";
 import { Command } from "../parts/copy";
+import { Opener } from "../parts/form-dialog";
 import { Mark, NodeLabel, problemsText } from "../parts/state";
 import { type Column, Table } from "../parts/table";
 import { Foreign, TopicLink, Trouble } from "../parts/text";
 import { words } from "../words";
 import { compact, size } from "../words/format";
-import { CreateForm, Opener } from "./forms";
+import { CreateForm } from "./forms";
 
 export const TOPIC_PACE = { every: 2, withoutCenter: true };
 

@@ -5,13 +5,14 @@ import type { Subscription, Topic } from "../api/types";
 import { may, maySome } from "../live/caller";
 import { rateText, useGrowth } from "../live/growth";
 import { usePoll } from "../live/poll";
+import { Opener } from "../parts/form-dialog";
 import { type Column, Placeholder, Table } from "../parts/table";
 import { Facts, Foreign, QueueLink } from "../parts/text";
 import { type Groups, SettingsForm } from "../views/queue-settings";
 import { words } from "../words";
 import { changeLimits, removeTopic, unsubscribe } from "./actions";
 import { EntityValue, Tail } from "./events";
-import { Opener, PublishForm, SeekForm, SubscribeForm } from "./forms";
+import { PublishForm, SeekForm, SubscribeForm } from "./forms";
 import { Ailments, count, kindOf, sizeOf, TOPIC_PACE, TopicTrouble } from "./list";
 
 // Tasks that wait behind an ordering key have a limit of their own.
