@@ -61,6 +61,7 @@ export const diedOfChildren = ({ state, reason, childrenFailed }: Task) =>
 const isOffered = (action: Action, task: Task) =>
   may("operate", task.queue) &&
   OFFERED[action].includes(task.state) &&
+  !(task.waitsFor && (action === "resume" || action === "complete")) &&
   (action !== "redrive" || (task.payloadKept !== false && !diedOfChildren(task)));
 
 export const actionsOn = (tasks: Task[]) => ACTIONS.filter((action) => tasks.some((task) => isOffered(action, task)));

@@ -1,4 +1,5 @@
 // The requests that the page makes. Each has a deadline, and fails with a Refusal when the server said no.
+import { parseExactly } from "../parts/json";
 import type {
   Action,
   Agent,
@@ -75,9 +76,11 @@ async function get<T>(path: string, query?: Query): Promise<T> {
   return (await request(apiUrl(path, query))).json();
 }
 
-async function send<T>(method: string, path: string, body: object): Promise<T> {
+/** A text is JSON already. */
+async function send<T>(method: string, path: string, json: object | string): Promise<T> {
   const headers = { "Content-Type": "application/json" };
-  return (await request(apiUrl(path), { method, headers, body: JSON.stringify(body) })).json();
+  const body = typeof json === "string" ? json : JSON.stringify(json);
+  return (await request(apiUrl(path), { method, headers, body })).json();
 }
 
 const post = <T>(path: string, body: object = {}) => send<T>("POST", path, body);
@@ -85,11 +88,12 @@ const post = <T>(path: string, body: object = {}) => send<T>("POST", path, body)
 const task = (id: string) => `/tasks/${encodeURIComponent(id)}`;
 const queue = (name: string) => `/queues/${encodeURIComponent(name)}`;
 
-/** A browser resolves these three, so the request would be one about the topic itself. */
-function inTopic(name: string): string {
+/** A browser resolves these three, so the request would be one about another path. */
+function segment(name: string, hint?: string): string {
   if (!["", ".", ".."].includes(name)) return encodeURIComponent(name);
-  throw new Refusal(400, { code: "invalid_argument", detail: `no URL can name "${name}"`, hint: "Use baton topic" });
+  throw new Refusal(400, { code: "invalid_argument", detail: `no URL can name "${name}"`, hint });
 }
+const inTopic = (name: string) => segment(name, "Use baton topic");
 const topic = (name: string) => `/topics/${encodeURIComponent(name)}`;
 const subscription = (name: string, queue: string) => `${topic(name)}/subscriptions/${inTopic(queue)}`;
 
@@ -136,7 +140,8 @@ export const api = {
   exchange: (name: string) => get<Exchange>(`/exchanges/${encodeURIComponent(name)}`),
 
   create: (fields: object) => post<{ taskId: string }>("/tasks", fields),
-  task: (id: string) => get<Task>(task(id)),
+  task: async (id: string) => parseExactly(await (await request(apiUrl(task(id)))).text()) as Task,
+  signal: (id: string, name: string, json: string) => send("POST", `${task(id)}/signals/${segment(name)}`, json),
   explain: (id: string) => get<Explanation>(`${task(id)}/explain`),
   history: (id: string) => get<{ events: Step[]; next?: string }>(`${task(id)}/history`, { limit: LIMIT_MAX }),
   retry: (id: string) => post<{ newTaskId: string }>(`${task(id)}/retry`),
@@ -193,9 +198,10 @@ export async function* actOnDead(action: "redrive" | "discard", group: DeadGroup
 
 export const tailUrl = (name: string, query: Query) => apiUrl(`${topic(name)}/events`, query);
 
-export const contentUrl = (id: string, part: "payload" | "result" | "headers") => apiUrl(`${task(id)}/${part}`);
+export const contentUrl = (id: string, part: "payload" | "result" | "headers" | "checkpoint") =>
+  apiUrl(`${task(id)}/${part}`);
 
-/** A payload, a result or headers; null when it is not kept. */
+/** A payload, a result, headers or a checkpoint; null when it is not kept. */
 export async function readContent(url: string): Promise<Uint8Array | null> {
   try {
     return new Uint8Array(await (await request(url)).arrayBuffer());

@@ -61,6 +61,11 @@ export interface Task {
   /** Of the current or the last attempt. */
   duration?: number;
   payloadStart?: string;
+  /** Of a suspended task. */
+  waitsFor?: { signal?: string; children?: boolean; until?: string };
+  signals?: Record<string, unknown>;
+  hasSteps?: boolean;
+  replacedBy?: string;
 }
 
 export interface TaskPage {
@@ -143,6 +148,8 @@ export interface Queue {
   oldestReadyAge: number;
   /** A part of `delayed`. */
   retrying: number;
+  /** A part of `blocked`. */
+  suspended?: number;
   failedAttempts: number;
   timedOutAttempts: number;
   failuresInARow: number;

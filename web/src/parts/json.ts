@@ -1,4 +1,4 @@
-// Checks and indents JSON as text, since JavaScript's numbers would lose digits.
+// Checks, parses and indents JSON without losing digits to JavaScript's numbers.
 
 const TOKEN = /"(?:[^"\\]|\\.)*"|\{\s*\}|\[\s*\]|[{}[\],:]|\s+/g;
 const INDENTS_MAX = 16;
@@ -12,6 +12,15 @@ export function jsonFault(text: string): { line?: string; column?: string } | un
     const [, line, column] = /line (\d+) column (\d+)/.exec(String(error)) ?? [];
     return { line, column };
   }
+}
+
+/** A very large number becomes an object that JSON.stringify writes as it came. Browsers before 2025 may round it. */
+export function parseExactly(text: string): unknown {
+  const { rawJSON } = JSON as { rawJSON?: (source: string) => unknown };
+  return JSON.parse(text, (_key, value, context?: { source: string }) => {
+    const isRounded = typeof value === "number" && Math.abs(value) > Number.MAX_SAFE_INTEGER;
+    return isRounded && rawJSON && context ? rawJSON(context.source) : value;
+  });
 }
 
 /** Changes only white space. What is not JSON stays as it is. */

@@ -70,6 +70,7 @@ function Figures({ queues, lag, past, older }: { queues?: Queue[]; lag: number; 
   const { claimed, waiting, blocked = 0 } = center.value.data ?? {};
   const oldest = queues?.filter((queue) => queue.ready).sort((a, b) => b.oldestReadyAge - a.oldestReadyAge)[0];
   const retrying = sum(queues ?? [], (queue) => queue.retrying);
+  const suspended = sum(queues ?? [], (queue) => queue.suspended ?? 0);
   const dead = sum(queues ?? [], (queue) => queue.dead);
   return (
     <dl class="figures">
@@ -88,7 +89,10 @@ function Figures({ queues, lag, past, older }: { queues?: Queue[]; lag: number; 
         line={{ state: "ready", values: past?.waiting.map((tasks, step) => tasks + (past.blocked?.[step] ?? 0)) ?? [] }}
       >
         {oldest && <a href={toQueue(oldest.name)}>{overview.oldest(duration(oldest.oldestReadyAge))}</a>}{" "}
-        {blocked > 0 && <a href={toTasks("state:blocked,pending")}>{overview.blocked(blocked)}</a>}{" "}
+        {queues && blocked > suspended && (
+          <a href={toTasks("state:blocked,pending")}>{overview.blocked(blocked - suspended)}</a>
+        )}{" "}
+        {suspended > 0 && <a href={toTasks("state:blocked")}>{overview.suspended(suspended)}</a>}{" "}
         {lag > 0 && <a href={toView("topics")}>{overview.inTopics(lag)}</a>}
       </Figure>
       <Done past={past} />

@@ -14,7 +14,7 @@ type Choice = keyof Words["settings"]["choices"];
 type Measure = "count" | "duration" | "size" | "percent" | "factor";
 
 /** With "unlimited", 0 means that there is no limit, and is shown as an empty field. */
-type Setting = [name: Name, kind: Measure | Choice[], zero?: "unlimited"];
+type Setting = [name: Name, kind: Measure | "rate" | Choice[], zero?: "unlimited"];
 
 export type Groups = [keyof Words["settings"]["groups"], Setting[]][];
 
@@ -49,7 +49,8 @@ const GROUPS: Groups = [
       ["maxBytes", "size", "unlimited"],
       ["maxInFlight", "count", "unlimited"],
       ["maxPerFairKey", "count", "unlimited"],
-      ["maxRate", "count", "unlimited"],
+      ["maxRate", "rate", "unlimited"],
+      ["maxRatePerFairKey", "rate", "unlimited"],
     ],
   ],
   [
@@ -82,6 +83,20 @@ const GROUPS: Groups = [
   ],
 ];
 
+const PERIODS: Record<number, string> = { 1: "s", 60: "min", 3600: "h", 86400: "d" };
+
+/** The number in `maxRate` is rounded, so both the form and its undo work with texts such as "100/min". */
+export function withRatesAsText(settings: Settings): Settings {
+  const text = (count: unknown, seconds: unknown = 1) =>
+    count ? `${count}/${PERIODS[Number(seconds)] ?? `${seconds}s`}` : "0";
+  const { maxRate, maxRateCount, maxRatePeriod, maxRatePerFairKey, maxRatePerFairKeyPeriod } = settings;
+  return {
+    ...settings,
+    maxRate: maxRateCount ? text(maxRateCount, maxRatePeriod) : text(maxRate),
+    maxRatePerFairKey: text(maxRatePerFairKey, maxRatePerFairKeyPeriod),
+  };
+}
+
 /** From small to large, each with its worth in the API's unit. */
 function unitsOf(measure: Measure): [label: string, worth: number][] {
   const { s, min, h, d } = timeUnits();
@@ -100,7 +115,7 @@ function unitsOf(measure: Measure): [label: string, worth: number][] {
 const WHOLE = String.raw`\s*\d{1,15}\s*`;
 const DECIMAL = String.raw`\s*(?![1-9]\d{0,2}[.,]\d{3}\s*$)(\d*[.,]\d{1,3}|\d+)\s*`;
 
-/** A choice has no `worth`. */
+/** A choice or a rate has no `worth`. */
 interface Edit {
   text: string;
   typed?: boolean;
@@ -110,6 +125,7 @@ interface Edit {
 /** In the largest unit that leaves a whole number. An unset limit on what is kept gets the largest, which drops least. */
 function asShown([name, kind, zero]: Setting, value: Settings[string]): Edit {
   if (Array.isArray(kind)) return { text: String(value) };
+  if (kind === "rate") return { text: value === "0" ? "" : String(value) };
   const amount = Number(value);
   const units = unitsOf(kind).map(([, worth]) => worth);
   const worth =
@@ -118,6 +134,8 @@ function asShown([name, kind, zero]: Setting, value: Settings[string]): Edit {
 }
 
 function asSent([, kind]: Setting, { text, worth }: Edit): string {
+  // A bare 2 would leave 100/min as it is, since that is its rounded value.
+  if (kind === "rate") return Number(text) > 0 ? `${text.trim()}/s` : text.trim() || "0";
   if (worth === undefined) return text;
   const finest = kind === "duration" ? 1000 : 1;
   return String(Math.round(Number(text.replace(",", ".")) * worth * finest) / finest);
@@ -144,6 +162,22 @@ function Field({ setting, edit, onEdit }: { setting: Setting; edit: Edit; onEdit
             </option>
           ))}
         </select>
+      </div>
+    );
+  if (kind === "rate")
+    return (
+      <div class="setting">
+        {label}
+        <input
+          id={id}
+          autocapitalize="off"
+          spellcheck={false}
+          placeholder={settings.unlimited}
+          aria-describedby={`${id}-hint`}
+          value={edit.text}
+          onInput={(event) => onEdit({ text: event.currentTarget.value })}
+        />
+        <small id={`${id}-hint`}>{settings.rateExample}</small>
       </div>
     );
   const units = unitsOf(kind);

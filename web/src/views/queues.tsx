@@ -19,7 +19,7 @@ import { words } from "../words";
 import { compact, duration, number } from "../words/format";
 import { isFailing, QueueNeeds, stallCause } from "./needs";
 import { QueuePast } from "./queue-past";
-import { SettingsForm } from "./queue-settings";
+import { SettingsForm, withRatesAsText } from "./queue-settings";
 
 const STANDINGS = { paused: "held", busy: "claimed", slow: "held", stopped: "dead" } as const;
 
@@ -41,6 +41,7 @@ function QueueName({ queue, lag = 0 }: { queue: Queue; lag?: number }) {
       {(["claimed", "delayed", "blocked"] as const).map(
         (count) => queue[count] > 0 && <p class="narrow muted">{`${countName(count)} ${compact(queue[count])}`}</p>,
       )}
+      {queue.suspended ? <p class="muted">{words().overview.suspended(queue.suspended)}</p> : null}
       {lag > 0 && <p class="muted">{words().overview.inTopics(lag)}</p>}
       {cause && (
         <p class="muted">
@@ -327,7 +328,7 @@ export function QueueView({ name }: { name: string }) {
             <QueueTopics name={name} />
           </div>
           <StrategyChoice queue={name} current={String(data.settings.strategy)} />
-          <SettingsForm name={name} current={data.settings} />
+          <SettingsForm name={name} current={withRatesAsText(data.settings)} />
         </>
       ) : (
         <Placeholder />

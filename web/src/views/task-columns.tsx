@@ -9,7 +9,7 @@ import type { Column } from "../parts/table";
 import { Age, Foreign, QueueLink } from "../parts/text";
 import { toTask } from "../route";
 import { typeText, words } from "../words";
-import { duration, number } from "../words/format";
+import { duration, number, took } from "../words/format";
 
 /** How many bytes of each payload a list asks for. */
 export const PREVIEW = 120;
@@ -40,8 +40,6 @@ function Countdown({ seconds }: { seconds: number }) {
   const told = useMemo(Date.now, [seconds]);
   return <span>{duration(Math.max(0, seconds - secondsSince(told))).replace(/(?<=\d) /g, "\u00a0")}</span>;
 }
-
-const took = (seconds: number) => (seconds < 1 ? `${Math.round(seconds * 1000)} ms` : duration(seconds));
 
 function linesByLook(): [look: string, ...lines: Line[]][] {
   const { labels, task: names } = words();

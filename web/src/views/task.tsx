@@ -15,7 +15,9 @@ import { Placeholder, Table } from "../parts/table";
 import { Age, explanationText, Facts, QueueLink, Section, TaskLink, Trouble } from "../parts/text";
 import { toTasks } from "../route";
 import { isTimeout, typeText, words } from "../words";
-import { duration, size } from "../words/format";
+import { duration, moment, size } from "../words/format";
+import { SignalButton, Signals } from "../workflows/signals";
+import { Steps } from "../workflows/steps";
 import { PREVIEW, useTaskColumns } from "./task-columns";
 import { Content, TaskHeaders } from "./task-content";
 import { History } from "./task-history";
@@ -36,7 +38,8 @@ function loaderOf(id: string) {
 }
 
 function TaskFacts({ task, waitsFor }: { task: Task; waitsFor?: string }) {
-  const { labels, task: names } = words();
+  const { labels, task: names, workflow } = words();
+  const { signal, children, until } = task.waitsFor ?? {};
   const { taskType = "" } = task;
   const link = (id?: string) => id && <TaskLink id={id} />;
   const span = (seconds?: number) => seconds && duration(seconds);
@@ -62,7 +65,10 @@ function TaskFacts({ task, waitsFor }: { task: Task; waitsFor?: string }) {
           names.notWhole,
           [task.resultCut && names.resultCut, task.writerKilled && names.writerKilled].filter(Boolean).join(" "),
         ],
-        [names.waitsFor, link(waitsFor)],
+        [names.waitsFor, link(waitsFor) || (children && names.children)],
+        [workflow.waitsForSignal, signal],
+        [workflow.waitsUntil, until && moment(until)],
+        [names.replacedBy, link(task.replacedBy)],
         [labels.age, task.createdAt && <Age since={task.createdAt} />],
         [names.duration, span(task.duration)],
         [labels.priority, task.priority],
@@ -128,6 +134,7 @@ function Buttons({ task }: { task: Task }) {
           {names.retry}
         </button>
       )}
+      <SignalButton task={task} />
     </div>
   );
 }
@@ -135,6 +142,7 @@ function Buttons({ task }: { task: Task }) {
 function situation(task: Task, explanation: Explanation): string {
   const { task: names } = words();
   if (task.status === "MIGRATING") return names.migrating;
+  if (task.replacedBy) return names.replaced;
   if (diedOfChildren(task)) return names.diedOfChildren;
   if (isTimeout(task.reason) && task.state === "held") return names.heldAfterTimeout;
   if (isTimeout(task.reason) && task.state === "dead") return names.deadAfterTimeout;
@@ -175,6 +183,9 @@ export function TaskView({ id }: { id: string }) {
             </p>
             {actionsOn([task]).includes("redrive") && <p class="muted">{words().task.redriveOrRetry}</p>}
           </div>
+          {task.hasSteps && <Steps task={task} />}
+          {/* A workflow's history is long, and would hide its children. */}
+          {task.hasSteps && <Children task={task} />}
           <div class="columns">
             <div class="stack">
               {Boolean(task.attempts) && <TaskLog task={task} />}
@@ -182,16 +193,18 @@ export function TaskView({ id }: { id: string }) {
             </div>
             <div class="stack">
               <TaskFacts task={task} waitsFor={explanation.waitsFor} />
+              <Signals task={task} />
               <Content id={id} part="payload" />
               <TaskHeaders id={id} />
               {task.resultBytes !== undefined && <Content id={id} part="result" />}
             </div>
           </div>
-          <Children task={task} />
+          {!task.hasSteps && <Children task={task} />}
         </>
       ) : task ? (
         <div class="columns">
           <TaskFacts task={task} />
+          <Signals task={task} />
           {task.resultBytes !== undefined && may("produce", task.queue) && <Content id={id} part="result" />}
         </div>
       ) : (

@@ -23,7 +23,7 @@ export const number = (value: number | undefined) =>
 export const compact = (value: number) => (value < 1e6 ? number(value) : formats.value.compact.format(value));
 
 export const clock = (time: string | number) => formats.value.clock.format(new Date(time));
-export const moment = (time: string) => formats.value.moment.format(new Date(time));
+export const moment = (time: string | number) => formats.value.moment.format(new Date(time));
 
 export const timeUnits = () => UNITS[language.value];
 
@@ -37,6 +37,8 @@ export function duration(seconds: number): string {
   if (seconds < 86_400) return pair(seconds / 60, 60, h, min);
   return pair(seconds / 3600, 24, d, h);
 }
+
+export const took = (seconds: number) => (seconds < 1 ? `${Math.round(seconds * 1000)} ms` : duration(seconds));
 
 /** Rewrites the durations in one of the server's explanations ("for another 58m54s") in the page's form. */
 export const withDurations = (sentence: string) =>

@@ -38,4 +38,4 @@ export function errorText(error: unknown): string {
 }
 
 export const asSentence = (text: string) =>
-  text.charAt(0).toUpperCase() + text.slice(1) + (/[.?!]$/.test(text) ? "" : ".");
+  text.charAt(0).toUpperCase() + text.slice(1) + (/[.?!。]$/.test(text) ? "" : ".");
