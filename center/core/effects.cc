@@ -15,8 +15,10 @@ void Effects::clear() {
   ran.clear();
   wakes.clear();
   outputs.clear();
+  signals.clear();
   timeouts.clear();
   failures.clear();
+  stepped.clear();
   agents_lost.clear();
   catalog.clear();
   users.clear();

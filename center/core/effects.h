@@ -213,6 +213,14 @@ struct NewOutput {
   friend bool operator==(const NewOutput&, const NewOutput&) = default;
 };
 
+// The signal that a transition with Cause::kSignal gave to one of its tasks.
+struct NewSignal {
+  std::uint64_t transition = 0;  // its index in the entry
+  TaskId task;
+  std::string name;
+  friend bool operator==(const NewSignal&, const NewSignal&) = default;
+};
+
 // A claim that ended at its time limit.
 struct TimedOut {
   Token token;
@@ -248,11 +256,13 @@ struct Effects {
   std::vector<Wake> wakes{};
 
   std::vector<NewOutput> outputs{};  // in order
+  std::vector<NewSignal> signals{};  // in order
 
   std::vector<TimedOut> timeouts{};  // empty before Rules::k6
   std::vector<Token> agents_lost{};  // likewise: the claims that left their tasks recovering
 
   std::vector<FailedAttempt> failures{};  // in order; the archive does not keep them
+  std::vector<QueueId> stepped{};         // the queue of each step that was saved; likewise
 
   std::vector<CatalogItem> catalog{};  // the items that were written or deleted, in order
   std::vector<std::string> users{};    // the distinct users in `transitions`

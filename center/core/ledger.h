@@ -126,6 +126,9 @@ class Ledger {
   [[nodiscard]] std::size_t count_queues() const;  // those that are listed; scans all queues
   // Returns true if a consumer of the queue holds a claim, of any queue. May scan all lines.
   [[nodiscard]] bool has_working_consumer(QueueId queue) const;
+  // Returns true if a known task is ready, and held back by the rate of its fairness key or by a
+  // rate of its queue whose period is over a second.
+  [[nodiscard]] bool waits_for_rate(TaskId task) const;
   [[nodiscard]] bool knows_queue_name(std::string_view name) const;
   // Returns true if no room can be made for another idempotency key. May scan all queues.
   [[nodiscard]] bool are_keys_used_up() const;

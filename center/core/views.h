@@ -47,6 +47,7 @@ struct QueueView : client::QueueInfo {
   std::uint64_t died = 0;       // Total since the queue was created.
   double key_window_ratio = 1;  // `key_window` as a share of the setting.
   Millis longest_wait{0};       // The ledger leaves it unset: see ReadyTimes in the service.
+  std::uint64_t steps = 0;      // Likewise: see QueueFailures.
 
   // Returns `oldest_ready` as of `later` after the last entry.
   [[nodiscard]] Millis oldest_ready_after(Millis later) const {

@@ -130,7 +130,7 @@ class RunWriter {
     one.count = 1;
     const auto details_at = [&](std::uint32_t i) {
       one.first = TaskId(events.first.value() + i);
-      return details_of(decoded_, one, &entry.facts);
+      return details_of(decoded_, one, events.transition, &entry.facts);
     };
     EventDetails first = details_at(0);
     std::uint32_t equal = 1;

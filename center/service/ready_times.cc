@@ -27,6 +27,7 @@ Millis ReadyTimes::longest_wait(const Ledger& ledger, QueueId queue, Millis sinc
   const auto until_now = [now](MonoTime at) { return std::chrono::floor<Millis>(now - at); };
   Millis longest(0);
   ledger.visit_oldest_ready(queue, [&](TaskId task, Millis age) {
+    if (ledger.waits_for_rate(task)) return;
     const auto noted = since_.find(task);
     longest =
         std::max(longest, noted == since_.end() ? std::min(age + since_entry, until_now(started_))

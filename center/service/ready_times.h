@@ -22,7 +22,7 @@ class ReadyTimes {
   void add(const std::vector<Transition>& transitions, MonoTime now);
 
   // Returns how long the queue's next tasks have been ready, at most. `since_entry` is the time since
-  // the ledger's last entry.
+  // the ledger's last entry. Tasks that a slow rate holds back on purpose do not count.
   [[nodiscard]] Millis longest_wait(const Ledger& ledger, QueueId queue, Millis since_entry,
                                     MonoTime now) const;
 

@@ -171,9 +171,11 @@ groups:
           description: "Usually the queue has too few workers. Run `baton task explain` with a task's id to see what it waits for."
           runbook_url: '{{ or $externalLabels.manual_url "http://127.0.0.1:8080/docs" }}/runbooks/queue-stuck.html'
       - alert: BatonQueueFailing
-        # The second line holds through backoffs that are longer than the window of the first.
+        # A saved step is a success too. The part after `or` holds through backoffs that are longer than the window.
         expr: >-
           sum by (queue) (rate(baton_queue_failures_total[10m])) > sum by (queue) (rate(baton_queue_finished_total{outcome="done"}[10m]))
+          unless sum by (queue) (rate(baton_queue_failures_total[10m]))
+          <= sum by (queue) (rate(baton_queue_finished_total{outcome="done"}[10m])) + sum by (queue) (rate(baton_queue_steps_total[10m]))
           or max by (queue) ((baton_queue_failures_in_a_row or last_over_time(baton_queue_failures_in_a_row[1m])) >= 10
           and (baton_queue_retrying_tasks or last_over_time(baton_queue_retrying_tasks[1m])) > 0)
         for: 10m

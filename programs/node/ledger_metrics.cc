@@ -83,6 +83,8 @@ void add_queue(MetricList& list, const center::QueueView& queue, Millis since_en
     list.counter("baton_queue_finished_total", "Tasks of the queue that ended.", tasks,
                  {name, {"outcome", outcome}});
   }
+  list.counter("baton_queue_steps_total", "Steps that the queue's tasks have saved.", queue.steps,
+               {name});
   list.gauge("baton_queue_retrying_tasks", "The queue's delayed tasks that wait for a retry.",
              queue.retrying, {name});
   for (const auto& [kind, attempts] :

@@ -29,6 +29,7 @@ void save_claim(Work& work, std::uint32_t slot, const Operation& save) {
   if (save.step) {
     row.failures = row.expiries = 0;
     forget_reason(tables, row.task);
+    work.effects.stepped.push_back(row.queue);
     release_children(tables, row.task, row.token);
   }
   if (save.result) {
@@ -76,6 +77,7 @@ Status send_signal(Work& work, TaskId task, const TaskFacts& facts, const Signal
   tables.signals.add(task, signal);
   record_transition(
       work, {task, 1, TaskState::kNone, TaskState::kNone, Cause::kSignal, {}, {}, facts.queue});
+  work.effects.signals.push_back({work.effects.transitions.size() - 1, task, signal.name});
   const Suspension* wait = tables.suspensions.find(task);
   if (wait != nullptr && wait->signal == signal.name && facts.waits())
     unblock(work, task, Cause::kSignalled);

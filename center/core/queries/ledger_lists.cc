@@ -7,6 +7,7 @@
 #include "center/core/commands/apply_queues.h"
 #include "center/core/ledger.h"
 #include "center/core/tables/tables.h"
+#include "center/core/tasks/task_facts.h"
 #include "center/core/tasks/task_keys.h"
 #include "center/core/tasks/task_sieve.h"
 #include "center/core/tasks/task_view.h"
@@ -185,6 +186,14 @@ bool Ledger::has_working_consumer(QueueId queue) const {
     --left;
   }
   return false;
+}
+
+bool Ledger::waits_for_rate(TaskId task) const {
+  const TaskFacts facts = facts_of(*tables_, task);
+  if (facts.state != TaskState::kReady) return false;
+  if (facts.fair_key != kNoSlot && tables_->fair_keys[facts.fair_key].throttled) return true;
+  const Queue& queue = tables_->queues[facts.queue];
+  return queue.settings.max_rate_period > kRatePeriodMin && queue.is_at_rate();
 }
 
 bool Ledger::knows_queue_name(std::string_view name) const {

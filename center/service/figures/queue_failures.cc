@@ -8,6 +8,11 @@
 namespace baton::center {
 
 void QueueFailures::add(const Ledger& ledger, const Effects& effects, MonoTime now) {
+  for (const QueueId queue : effects.stepped) {
+    Counts& counts = queues_[queue];
+    ++counts.steps;
+    counts.in_a_row = 0;
+  }
   if (queues_.empty() && effects.failures.empty()) return;
   auto failure = effects.failures.begin();
   QueueId acked;  // Saves a lookup for each further ack of a run.
@@ -22,7 +27,8 @@ void QueueFailures::add(const Ledger& ledger, const Effects& effects, MonoTime n
       counts.at = now;
       acked = QueueId();
       ++failure;
-    } else if (step.cause == Cause::kAck && step.queue != acked) {
+    } else if ((step.cause == Cause::kAck || step.cause == Cause::kSuspended) &&
+               step.queue != acked) {
       acked = step.queue;
       if (const auto found = queues_.find(acked); found != queues_.end())
         found->second.in_a_row = 0;
@@ -37,6 +43,8 @@ void QueueFailures::fill(QueueView& view, MonoTime now) const {
   const auto found = queues_.find(view.id);
   if (found == queues_.end()) return;
   const Counts& counts = found->second;
+  view.steps = counts.steps;
+  if (counts.failed + counts.timed_out == 0) return;
   view.failed_attempts = counts.failed;
   view.timed_out_attempts = counts.timed_out;
   view.failures_in_a_row = counts.in_a_row;

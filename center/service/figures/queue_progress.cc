@@ -48,15 +48,16 @@ void QueueProgress::note_due(QueueId queue, MonoTime now) {
 }
 
 void QueueProgress::add(const Effects& effects, MonoTime now) {
+  for (const QueueId queue : effects.stepped) row_of(queue).note_progress(now);
   QueueId last;
   for (const Transition& step : effects.transitions) {
     if (!step.queue || step.from == step.to) continue;
     if (std::exchange(last, step.queue) != step.queue) note_due(step.queue, now);
     Row& row = row_of(step.queue);
     if (!row.since) continue;
-    if (step.cause == Cause::kAck || step.to == TaskState::kDone || step.to == TaskState::kDead) {
-      row.since = now;
-      row.setbacks = 0;
+    if (step.cause == Cause::kAck || step.cause == Cause::kSuspended ||
+        step.to == TaskState::kDone || step.to == TaskState::kDead) {
+      row.note_progress(now);
     } else if (step.from == TaskState::kClaimed && step.to != TaskState::kCancelled &&
                step.cause != Cause::kMigrated && step.cause != Cause::kPostponed) {
       const auto index = static_cast<std::uint64_t>(&step - effects.transitions.data());
@@ -74,7 +75,9 @@ QueueProgress::Wait QueueProgress::wait_of(TaskId task) const {
     const Result<Explanation> said = ledger_.explain(task);
     if (!said.ok()) return Wait::kOther;
     const ExplainCode code = said.value().because;
-    if (code == ExplainCode::kDelayed) return Wait::kTime;
+    if (code == ExplainCode::kDelayed || code == ExplainCode::kSignal ||
+        ledger_.waits_for_rate(task))
+      return Wait::kTime;
     // The children of a task, and its blockers in other queues, are judged where they are.
     if (code == ExplainCode::kRunning || code == ExplainCode::kChildren) return Wait::kWork;
     if (code == ExplainCode::kNoConsumer || code == ExplainCode::kTurn ||
@@ -90,8 +93,10 @@ QueueProgress::Wait QueueProgress::wait_of(TaskId task) const {
 // A ready task comes first, since others may wait for it. Of the rest, it prefers one that is stuck.
 TaskId QueueProgress::oldest_waiting(const QueueView& view, const Row& row, MonoTime now) const {
   std::pair<Millis, TaskId> oldest{Millis(-1), TaskId()};
-  ledger_.visit_oldest_ready(
-      view.id, [&](TaskId task, Millis age) { oldest = std::max(oldest, {age, task}); });
+  ledger_.visit_oldest_ready(view.id, [&](TaskId task, Millis age) {
+    // A key at its rate must not hide that the others have stopped.
+    oldest = std::max(oldest, {ledger_.waits_for_rate(task) ? Millis(-1) : age, task});
+  });
   if (view.ready > 0 || view.blocked + view.held == 0) return oldest.second;
 
   if (row.found) {
@@ -139,8 +144,9 @@ void QueueProgress::fill(QueueView& view, MonoTime now) const {
   if (!row.has_due && !keeps_failing) return;
   const TaskId task = oldest_waiting(view, row, now);
   // Very many queues may lack a worker, and they need no explanation to be judged.
-  const bool lacks_worker =
-      view.ready > 0 && view.claimed == 0 && !ledger_.has_working_consumer(view.id);
+  const bool lacks_worker = view.ready > 0 && view.claimed == 0 &&
+                            !(task && ledger_.waits_for_rate(task)) &&
+                            !ledger_.has_working_consumer(view.id);
   const Wait wait = lacks_worker ? Wait::kWorker : task ? wait_of(task) : Wait::kWork;
   if (wait == Wait::kTime && view.claimed == 0) return;  // So no task is due.
 

@@ -1,7 +1,8 @@
 // QueueProgress: tells which queues have stopped, whatever the cause is.
 //
 // There is one rule: a queue has stalled if it has had tasks that are due for a minute, and has
-// finished none. The explanation of its oldest task then says whether it is busy, slow or stopped.
+// finished or suspended none, and saved no step. The explanation of its oldest task then says
+// whether it is busy, slow or stopped.
 #pragma once
 
 #include <cstdint>
@@ -37,8 +38,14 @@ class QueueProgress {
     mutable TaskId found;
     mutable TaskId search_from;
     mutable MonoTime search_at{};
+
+    void note_progress(MonoTime now) {
+      if (since) since = now;
+      setbacks = 0;
+    }
   };
-  // What a task waits for in the end, behind the tasks that block it.
+  // What a task waits for in the end, behind the tasks that block it. A signal and a slow rate
+  // count as time, because they hold the task back on purpose.
   enum class Wait : std::uint8_t { kTime, kWork, kWorker, kOther };
 
   Row& row_of(QueueId queue);

@@ -25,6 +25,8 @@ std::string reason_of(Cause cause) {
       return "its queue was purged";
     case Cause::kDiscarded:
       return "it was discarded";
+    case Cause::kReplaced:
+      return "a later task with the same key has replaced it";
     default:
       return "";
   }

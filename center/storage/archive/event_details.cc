@@ -30,11 +30,32 @@ const CreatedRun* find_run(const Entry& entry, TaskId task) {
   return nullptr;
 }
 
+std::string wait_reason(const Operation& suspend) {
+  if (suspend.children) return "waits for its children";
+  const std::string delay = to_text(suspend.delay.value_or(Millis(0)));
+  if (suspend.signal.empty()) return "sleeps for " + delay;
+  return "waits for the signal '" + suspend.signal + "'" +
+         (suspend.delay ? " for up to " + delay : "");
+}
+
+// Returns the name of the last signal that the task had received at this place of the entry.
+std::string last_signal_name(const EventFacts& facts, TaskId task, std::size_t place) {
+  const auto found = std::find_if(
+      facts.signals.rbegin(), facts.signals.rend(),
+      [&](const NewSignal& signal) { return signal.task == task && signal.transition <= place; });
+  return found == facts.signals.rend() ? "" : found->name;
+}
+
 }  // namespace
 
-EventDetails details_of(const Entry& entry, const Transition& transition, const EventFacts* facts) {
+EventDetails details_of(const Entry& entry, const Transition& transition, std::size_t place,
+                        const EventFacts* facts) {
   EventDetails details;
   if (transition.cause == Cause::kGranted) return details;
+  if (transition.cause == Cause::kSignal || transition.cause == Cause::kSignalled) {
+    if (facts != nullptr) details.reason = last_signal_name(*facts, transition.first, place);
+    return details;
+  }
   if (transition.from == TaskState::kNone && !is_note(transition)) {
     if (const CreatedRun* run = find_run(entry, transition.first); run != nullptr) {
       details.name = run->options.name;
@@ -44,6 +65,8 @@ EventDetails details_of(const Entry& entry, const Transition& transition, const 
   }
   if (const Operation* said = find_operation(entry, transition); said != nullptr) {
     details.reason = said->reason;
+    if (transition.cause == Cause::kSuspended && said->kind == OperationKind::kSuspend)
+      details.reason = wait_reason(*said);
     if (transition.cause == Cause::kAck) {
       details.result_bytes = said->result.bytes;
       details.result_cut = said->result_cut;

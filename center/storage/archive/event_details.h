@@ -2,6 +2,7 @@
 // and the feed show the same.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <string>
 
@@ -12,7 +13,8 @@
 namespace baton::center {
 
 struct EventDetails {
-  std::string reason;              // Of a nack, an operator's action or a timeout.
+  // Of a nack, an operator's action or a timeout. Also a signal's name, or what a suspend waits for.
+  std::string reason;
   std::uint32_t result_bytes = 0;  // Of an ack, like the next two.
   bool result_cut = false;
   bool writer_killed = false;
@@ -21,8 +23,9 @@ struct EventDetails {
   friend bool operator==(const EventDetails&, const EventDetails&) = default;
 };
 
-// REQUIRES: `entry` caused the transition, which is narrowed to one task. `facts` is null for
-// an entry that has none.
-EventDetails details_of(const Entry& entry, const Transition& transition, const EventFacts* facts);
+// REQUIRES: `entry` caused the transition, which is narrowed to one task. `place` is its index in the
+// entry. `facts` is null for an entry that has none.
+EventDetails details_of(const Entry& entry, const Transition& transition, std::size_t place,
+                        const EventFacts* facts);
 
 }  // namespace baton::center

@@ -57,6 +57,7 @@ std::optional<EventFacts> event_facts(const Entry& entry, const Effects& effects
   EventFacts facts{
       time_of_entry(entry, time), {}, {}, effects.presence, effects.outputs, effects.timeouts};
   facts.agents_lost = effects.agents_lost;
+  facts.signals = effects.signals;
   facts.label_of.reserve(effects.transitions.size());
   const auto key_of = [](const Transition& t) { return std::tuple(t.queue, t.type, t.user); };
   std::map<std::tuple<QueueId, std::uint32_t, std::uint32_t>, std::uint32_t> places;
@@ -105,8 +106,10 @@ void write_event_facts(ByteWriter& out, const EventFacts& facts) {
     out.sized(presence.manager);
     if (presence.who == Presence::Who::kAgent) write_agent_news(out, presence);
   }
-  const bool has_users = std::ranges::any_of(
-      facts.labels, [](const EventLabel& label) { return !label.user.empty(); });
+  const bool has_users =
+      !facts.signals.empty() || std::ranges::any_of(facts.labels, [](const EventLabel& label) {
+        return !label.user.empty();
+      });
   const bool ends_with_timeouts = facts.agents_lost.empty() && !has_users;
   if (facts.outputs.empty() && facts.timeouts.empty() && ends_with_timeouts) return;
   out.varint(facts.outputs.size());
@@ -126,6 +129,13 @@ void write_event_facts(ByteWriter& out, const EventFacts& facts) {
   for (const Token token : facts.agents_lost) out.varint(token.value());
   if (!has_users) return;
   for (const EventLabel& label : facts.labels) out.sized(label.user);
+  if (facts.signals.empty()) return;
+  out.varint(facts.signals.size());
+  for (const NewSignal& signal : facts.signals) {
+    out.varint(signal.transition);
+    out.u64(signal.task.value());
+    out.sized(signal.name);
+  }
 }
 
 EventFacts read_event_facts(ByteReader& in, std::size_t transitions) {
@@ -168,6 +178,12 @@ EventFacts read_event_facts(ByteReader& in, std::size_t transitions) {
     facts.agents_lost.emplace_back(in.varint());
   if (in.remaining() == 0) return facts;
   for (EventLabel& label : facts.labels) label.user = in.sized();
+  for (std::uint64_t left = in.remaining() > 0 ? in.varint() : 0; left > 0 && in.ok(); --left) {
+    NewSignal& signal = facts.signals.emplace_back();
+    signal.transition = in.varint();
+    signal.task = TaskId(in.u64());
+    signal.name = in.sized();
+  }
   return facts;
 }
 

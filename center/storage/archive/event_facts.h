@@ -7,7 +7,8 @@
 //             presences varint | presences | outputs varint | outputs |
 //             from Rules::k6 on: timeouts varint | timeouts |
 //             claims of lost agents varint | their tokens: varint each |
-//             if any label has a user, that of each label: sized
+//             if any label has a user or signals follow, the user of each label: sized |
+//             from Rules::k7 on: signals varint | signals
 //             The empty lists at the end, from outputs on, are left out.
 //   label     queue sized | type sized
 //   presence  who u8 | up u8 | session, 16 bytes | consumer sized | manager sized |
@@ -15,6 +16,7 @@
 //   load      cpu, memory, running, free slots: varint each | overloaded u8 | draining u8
 //   output    transition, offset, length: varint each
 //   timeout   token, limit in ms: varint each
+//   signal    transition varint | task u64 | name sized
 #pragma once
 
 #include <compare>
@@ -46,6 +48,7 @@ struct EventFacts {
   std::vector<NewOutput> outputs{};
   std::vector<TimedOut> timeouts{};
   std::vector<Token> agents_lost{};
+  std::vector<NewSignal> signals{};
 
   [[nodiscard]] bool loses_agent(const Transition& transition) const;
   friend bool operator==(const EventFacts&, const EventFacts&) = default;

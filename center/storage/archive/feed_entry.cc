@@ -35,6 +35,7 @@ FeedEntry::FeedEntry(Lsn entry_index, std::string_view entry_bytes, WallTime cal
     bytes += sizeof(label) + label.queue.size() + label.type.size() + label.user.size();
   for (const Presence& presence : facts.presence)
     bytes += sizeof(presence) + presence.consumer.size() + presence.manager.size();
+  for (const NewSignal& signal : facts.signals) bytes += sizeof(signal) + signal.name.size();
   for (const auto& [session, name] : names)
     bytes += 2 * sizeof(name) + name.consumer.size() + name.manager.size();
 }

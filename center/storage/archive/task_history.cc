@@ -123,10 +123,6 @@ Status TaskHistoryReader::add(
     if (!concerns(transition, task_) || ++seen <= cursor_.skip) continue;
     if (full()) return Status();
     HistoryEvent event = event_of(record, entry, transition);
-    if (record.facts) {
-      const auto place = static_cast<std::size_t>(&transition - record.transitions.data());
-      event.label = record.facts->labels[record.facts->label_of[place]];
-    }
     if (transition.session) {
       BATON_ASSIGN_OR_RETURN(const SessionName name, name_of(transition.session, record));
       event.consumer = name.consumer;
@@ -151,8 +147,8 @@ HistoryEvent TaskHistoryReader::event_of(const ArchivedEntry& record, const Entr
   event.transition = transition;
   event.transition.first = task_;
   event.transition.count = 1;
-  // The last tick of a restored ledger is as old as its backup.
-  if (transition.cause == Cause::kRestored && record.facts)
+  // The last tick of a restored ledger is as old as its backup, and a signal may find the ledger idle.
+  if ((transition.cause == Cause::kRestored || transition.cause == Cause::kSignal) && record.facts)
     event.times.calendar = std::max(event.times.calendar, record.facts->time);
   if (transition.from == TaskState::kNone) {
     WallTime stored{stored_ms(entry, task_.shard())};
@@ -180,8 +176,10 @@ HistoryEvent TaskHistoryReader::event_of(const ArchivedEntry& record, const Entr
   event.uncertain = attempt_end(event.transition, entry) == AttemptEnd::kUncertain;
   if (cursor_.attempt && *cursor_.attempt > 0 && takes_attempt_back(event.transition, entry))
     --*cursor_.attempt;
+  const auto place = static_cast<std::size_t>(&transition - record.transitions.data());
+  if (record.facts) event.label = record.facts->labels[record.facts->label_of[place]];
   EventDetails details =
-      details_of(entry, event.transition, record.facts ? &*record.facts : nullptr);
+      details_of(entry, event.transition, place, record.facts ? &*record.facts : nullptr);
   event.reason = std::move(details.reason);
   event.result_bytes = details.result_bytes;
   event.result_cut = details.result_cut;
