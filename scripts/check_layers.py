@@ -42,7 +42,7 @@ LAYERS = {
     "manager/core":    (("common/base",), ()),
     "manager/storage": (("common/base", "common/storage"), ()),
     "manager/service": (("manager/core", "manager/storage", "common/base", "common/compat", "common/raft", "common/storage", "common/net",
-                         "common/access", "proto"), ()),
+                         "common/access", "proto"), JSON),
     "client":          (("common/base", "common/compat", "common/net", "proto"), ()),
     "agent/exec":      (("client", "common/base", "common/net"), ASIO + OS),
     "agent":           (("client", "agent/exec", "common/base"), ()),
