@@ -1,10 +1,13 @@
 #include "center/service/pushes.h"
 
+#include <cstddef>
 #include <map>
 #include <optional>
+#include <utility>
 
 #include "center/service/queries/answers.h"
 #include "center/service/queries/declared_queues.h"
+#include "center/service/queries/query_reply.h"
 #include "center/storage/scratch_arena.h"
 #include "center/storage/wire_values.h"
 #include "common/base/wire/wire_catalog.h"
@@ -18,6 +21,7 @@ struct ManagerNews {
   std::optional<ConnectionId> connection;
   bool runs = false;
   const Grant* last = nullptr;  // The grant that the next one may continue.
+  bool has_signals = false;
 };
 
 std::map<QueueId, v1::ExpiredTasks> find_expired(const Effects& effects, const Ledger& ledger) {
@@ -34,6 +38,25 @@ std::map<QueueId, v1::ExpiredTasks> find_expired(const Effects& effects, const L
   std::erase_if(by_queue,
                 [&](const auto& one) { return !is_declared(ledger, one.second.queue()); });
   return by_queue;
+}
+
+// Signals can make the grants of one entry too large for a frame. This sends the first ones in frames of
+// their own, with the members that hold for them, and leaves the last ones in `message`.
+void send_grants_ahead(Outbox& outbox, ConnectionId connection, v1::ChannelGrants& message) {
+  v1::ChannelGrants part;
+  part.set_index(message.index());
+  if (message.has_members()) *part.mutable_members() = message.members();
+  std::size_t bytes = 0;
+  for (v1::Grant& grant : *message.mutable_grant()) {
+    if (bytes > kChannelFrameBytesMax / 4) {
+      outbox.push(connection, part);
+      part.clear_grant();
+      bytes = 0;
+    }
+    bytes += grant.ByteSizeLong();
+    *part.add_grant() = std::move(grant);
+  }
+  message.mutable_grant()->Swap(part.mutable_grant());
 }
 
 }  // namespace
@@ -53,6 +76,7 @@ void Pushes::send(Lsn index, const Effects& effects, const Ledger& ledger) {
   for (const Grant& grant : effects.grants) {
     ManagerNews& news = news_for(grant.manager);
     add_item(news.last, grant, news.message->mutable_grant());
+    news.has_signals |= !grant.signals.empty();
     if (news.runs) news.last = &grant;
   }
   for (const LostClaim& lost : effects.lost)
@@ -83,6 +107,7 @@ void Pushes::send(Lsn index, const Effects& effects, const Ledger& ledger) {
   metrics_.grants += effects.grants.size();
   for (const auto& [manager, news] : by_manager) {
     if (news.connection) {
+      if (news.has_signals) send_grants_ahead(outbox_, *news.connection, *news.message);
       outbox_.push(*news.connection, *news.message);
     } else {
       metrics_.grants_unrouted += sum_of_run_sizes(news.message->grant());

@@ -31,7 +31,7 @@ Withheld Withheld::from(v1::Command& command, const Ledger& ledger, Gate& gate) 
 // An unknown task may be reported before the act is applied. A forgotten one cannot change.
 void Withheld::take_from(v1::ActOn& act, const Ledger& ledger, Gate& gate) {
   const Caller caller = gate.named(act.user());
-  const Permit permit = permit_for(v1::Act::default_instance());
+  const Permit permit = permit_for(act.action());
   if (caller.has_everywhere(permit)) return;
   const std::vector<TaskId> tasks = ids_from_wire<TaskId>(act.task());
   act.clear_task();

@@ -7,6 +7,7 @@
 #include "common/base/agent_rules.h"
 #include "common/base/generations.h"
 #include "common/base/limits.h"
+#include "common/base/task_signal.h"
 #include "common/base/wire/wire_catalog.h"
 #include "common/base/wire/wire_ledger.h"
 #include "common/base/wire/wire_options.h"
@@ -242,7 +243,7 @@ Result<Command> decode(const v1::SessionClosed& wire) {
 Status check_operation(const v1::LedgerOperation& wire) {
   BATON_RETURN_IF_ERROR(check(wire.seq() >= 1, "operation: no seq"));
   BATON_RETURN_IF_ERROR(
-      check(wire.kind() >= v1::ACK && wire.kind() <= v1::POSTPONE, "operation: unknown kind"));
+      check(wire.kind() >= v1::ACK && wire.kind() <= v1::SUSPEND, "operation: unknown kind"));
   BATON_RETURN_IF_ERROR(check(is_task(wire.task()), "operation: no such task id"));
   BATON_RETURN_IF_ERROR(
       check(wire.reason().size() <= kReasonBytesMax, "operation: reason too long"));
@@ -262,7 +263,7 @@ Status check_operation(const v1::LedgerOperation& wire) {
   BATON_RETURN_IF_ERROR(check(wire.percent() <= 100, "operation: percent over 100"));
   BATON_RETURN_IF_ERROR(
       check(wire.progress().size() <= kTaskTextBytesMax, "operation: progress too long"));
-  return {};
+  return wire.signal().empty() ? Status() : validate_signal_name(wire.signal());
 }
 
 Status check_operations(const v1::SessionOperations& wire) {
@@ -287,7 +288,7 @@ Result<Command> decode(const v1::SessionHeartbeat& wire) {
 
 Result<Command> decode(const v1::GiveBack& wire) {
   BATON_RETURN_IF_ERROR(check(is_task(wire.task()), "give_back: no such task id"));
-  BATON_RETURN_IF_ERROR(check(wire.reason() >= v1::UNDELIVERED && wire.reason() <= v1::DAMAGED,
+  BATON_RETURN_IF_ERROR(check(wire.reason() >= v1::UNDELIVERED && wire.reason() <= v1::STEPS_LOST,
                               "give_back: unknown reason"));
   return Command(give_back_from_wire(wire));
 }
@@ -368,12 +369,14 @@ Result<Command> decode(const v1::SetQueue& wire) {
 
 Result<Command> decode(const v1::ActOn& wire) {
   BATON_RETURN_IF_ERROR(
-      check(wire.action() >= v1::CANCEL && wire.action() <= v1::RUN_NOW, "act_on: unknown action"));
+      check(wire.action() >= v1::CANCEL && wire.action() <= v1::SIGNAL, "act_on: unknown action"));
   BATON_RETURN_IF_ERROR(
       check(wire.task_size() >= 1 && wire.task_size() <= static_cast<int>(kBatchItemsMax),
             "act_on: needs 1 to 1024 tasks"));
   BATON_RETURN_IF_ERROR(check(wire.reason().size() <= kReasonBytesMax, "act_on: reason too long"));
-  return Command(act_from_wire(wire));
+  ActOn act = act_from_wire(wire);
+  if (act.action == TaskAction::kSignal) BATON_RETURN_IF_ERROR(validate_signal(act.signal));
+  return Command(std::move(act));
 }
 
 Result<Command> decode(const v1::Purge& wire) {

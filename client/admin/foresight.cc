@@ -37,6 +37,9 @@ bool allowed(TaskAction action, TaskState state) {
     case TaskAction::kMigrate:
     case TaskAction::kMigrateNow:
       return state == TaskState::kClaimed;
+    case TaskAction::kSignal:
+      return state != TaskState::kDone && state != TaskState::kCancelled &&
+             state != TaskState::kVoid;
     case TaskAction::kRunNow:
       return state == TaskState::kDelayed;
   }
@@ -50,6 +53,7 @@ Foreseen by_state(TaskAction action, TaskState state) {
 
 // Returns true if the task was acked and waits for its children, or for a decision about them.
 bool waits_for_children(const Explanation& why) {
+  if (why.task.suspended) return false;
   return why.because == ExplainCode::kChildren ||
          (why.because == ExplainCode::kDecision && why.task.blocked_on == 0);
 }
@@ -101,7 +105,7 @@ void Foresight::on_explained(const Explanation& why, Done done) {
   if (state != TaskState::kBlocked) return done(by_state(action_, state));
   const bool in_circle = why.because == ExplainCode::kDeadlock;
   if (action_ == TaskAction::kComplete) {
-    if (in_circle && why.task.blocked_on == 0)
+    if (in_circle && why.task.blocked_on == 0 && !why.task.suspended)
       return done({{}, state, "it waits for its children"});
     if (waits_for_children(why)) return done({{}, state, ""});
     return done({refused("the task is blocked, but not waiting for its children"), state, ""});

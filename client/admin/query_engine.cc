@@ -142,6 +142,11 @@ QueryEngine& QueryEngine::engine_for_wait() {
 void QueryEngine::act(v1::Act act, Duration timeout, Acted acted) {
   Question question;
   question.subjects = subjects_of_act(act);
+  if (act.action() == v1::SIGNAL) {
+    // A signal need only wait for those with the same name.
+    for (std::uint64_t& task : question.subjects)
+      task ^= subject_named("signal", act.signal().name());
+  }
   question.act = std::move(act);
   question.acted = std::move(acted);
   question.deadline = env_.loop.now() + timeout;

@@ -47,8 +47,8 @@ class BearerClaims {
   // Calls `done` as soon as there are tasks, or with none when the wait is over. Fails with
   // unavailable if the center is unreachable, and with retry_later if too many callers are waiting.
   //
-  // An answer has at most 4 MiB of payloads and checkpoints, or a single larger task. Wishes with
-  // the same consumer, queues and lease share a session, which holds at most 1,024 claims.
+  // An answer has at most 4 MiB of payloads, checkpoints and signals, or a single larger task.
+  // Wishes with the same consumer, queues and lease share a session, which holds at most 1,024 claims.
   WishId take(ClaimWish wish, std::function<void(Taken)> done);
   // Cancels a wish. Its callback never runs, and its tasks are released as not started.
   void withdraw(WishId wish);

@@ -25,7 +25,9 @@ constexpr std::uint64_t kBusyAfterTasks = 16;
 constexpr Duration kSpentLineKept = std::chrono::milliseconds(100);
 
 std::size_t bytes_of(const Delivery& task) {
-  return task.payload.size() + task.checkpoint.size() + task.options.headers.size();
+  std::size_t bytes = task.payload.size() + task.checkpoint.size() + task.options.headers.size();
+  for (const Signal& signal : task.signals) bytes += signal.name.size() + signal.value.size();
+  return bytes;
 }
 
 }  // namespace

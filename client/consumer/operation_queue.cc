@@ -12,6 +12,7 @@ namespace {
 // Upper bounds for the encoded size of one operation without its strings, and for the rest of the
 // message.
 constexpr std::size_t kOperationBytes = 56;
+constexpr std::size_t kSaveBytes = 24;  // more for a save or a suspend
 constexpr std::size_t kMetadataSpare = 1024;
 
 }  // namespace
@@ -76,6 +77,7 @@ std::vector<PendingOperation*> OperationQueue::take_to_send(std::size_t items_ma
     if (!may_send(operation->seq)) break;
     if (!batch.empty() && bytes + operation->bytes.size() > bytes_max) break;
     metadata += kOperationBytes + operation->content_type.size() + operation->progress.size();
+    if (operation->saves()) metadata += kSaveBytes + operation->signal.size();
     if (!batch.empty() && metadata > kFrameMetadataBytesMax - kMetadataSpare) break;
     bytes += operation->bytes.size();
     operation->sent_at = now;

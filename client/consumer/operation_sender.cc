@@ -26,6 +26,22 @@ void drop_oversized_payload(PendingOperation& operation, std::size_t bytes_max) 
   operation.content_type.clear();
 }
 
+// These use the room that every frame has for a checkpoint.
+bool must_stay_whole(const Operation& operation) {
+  return operation.kind == OperationKind::kOutput || operation.kind == OperationKind::kSuspend ||
+         operation.step;
+}
+
+// An older manager would take a step for an ordinary save. It gets an empty one, which all refuse.
+void drop_if_unsupported(PendingOperation& save, const PeerFeatures& features) {
+  const Need& need = save.step || save.save_number != 0 ? needs::kSteps : need_of(save.kind);
+  if (features.meet(need)) return;
+  save.instead = manager_too_old(need);
+  save.bytes.clear();
+  static_cast<Operation&>(save) = {
+      .seq = save.seq, .kind = save.kind, .task = save.task, .token = save.token};
+}
+
 bool stores_record(const PendingOperation* operation) {
   return !operation->bytes.empty() && operation->kind != OperationKind::kNack;
 }
@@ -55,8 +71,8 @@ void OperationSender::flush(std::size_t bytes_max, const PeerFeatures& features,
     auto batch = queue_.take_to_send(kBatchItemsMax, bytes_max, now);
     if (batch.empty()) return;
     for (PendingOperation* operation : batch) {
-      // A chunk fits into the room that every frame has for a checkpoint.
-      if (operation->bytes.size() > bytes_max && operation->kind != OperationKind::kOutput)
+      if (operation->saves()) drop_if_unsupported(*operation, features);
+      if (operation->bytes.size() > bytes_max && !must_stay_whole(*operation))
         drop_oversized_payload(*operation, bytes_max);
     }
     // Older managers miscount the credit of operations that were overtaken.

@@ -32,7 +32,7 @@ class OperationSender {
   OperationSender(OperationQueue& queue, Duration timeout) : queue_(queue), timeout_(timeout) {}
 
   // Sends all operations that the queue has ready, with at most `bytes_max` of payload per request.
-  // An ack whose result is larger becomes a nack, and a save loses a checkpoint that is larger.
+  // An ack whose result is larger becomes a nack, and a plain save loses a checkpoint that is larger.
   // `features` are those that the manager has announced on this connection.
   void flush(std::size_t bytes_max, const PeerFeatures& features, MonoTime now, const Send& send);
 

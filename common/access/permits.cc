@@ -43,7 +43,7 @@ Permit permit_for(const v1::Demand& r)         { return {"consume", kConsume, kQ
 Permit permit_for(const v1::EndWait&)          { return {"consume", kConsume, kSomeQueue}; }
 Permit permit_for(const v1::Heartbeat&)        { return {"consume", kConsume, kSomeQueue}; }
 Permit permit_for(const v1::Operations&)       { return {"work on a task", kConsume, kTask}; }
-Permit permit_for(const v1::Act&)              { return {"act on a task", kOperate, kTask}; }
+Permit permit_for(const v1::Act& r)            { return permit_for(r.action()); }
 Permit permit_for(const v1::Follow& r)         { return looking("read events", r.queue(), kSomeQueue); }
 Permit permit_for_metrics()                    { return {"read metrics", kLook, kAllQueues}; }
 
@@ -52,8 +52,9 @@ Permit permit_for(const v1::Query& r) {
   switch (r.what_case()) {
     case Q::kTaskShow:       return {"see a task",           kAny,             kTask};
     case Q::kTaskWait:       return {"wait for a task",      kLook | kProduce, kTask};
-    case Q::kTaskResult:     return {"read a result",        kLook | kProduce, kTask};
+    case Q::kTaskResult:     return {"read a result",        kResultReaders,   kTask};
     case Q::kTaskPayload:    return {"read a payload",       kLook,            kTask};
+    case Q::kTaskCheckpoint: return {"read a checkpoint",    kLook,            kTask};
     case Q::kTaskHistory:    return {"read a history",       kLook,            kTask};
     case Q::kTaskExplain:    return {"have a task explained", kLook,           kTask};
     case Q::kTaskLog:        return {"read a log",           kLook,            kTask};
@@ -111,6 +112,11 @@ std::array<Permit, 2> permits_on_queue(const v1::TopicRequest& request) {
   const std::string_view queue = request.change().queue();
   return {{{"change a subscription", kProduce, kQueue, queue},
            {"change a subscription", kOperate, kQueue, queue}}};
+}
+
+Permit permit_for(v1::TaskAction action) {
+  if (action == v1::SIGNAL) return {"send a signal", kProduce | kOperate, kTask};
+  return {"act on a task", kOperate, kTask};
 }
 
 Permit permit_for(v1::TaskLink link) {

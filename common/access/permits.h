@@ -37,6 +37,9 @@ struct Permit {
   bool is_topic = false;        // The name is a topic's. Rights are given on those as on queues.
 };
 
+// Any of these rights shows a task's result, and its signals.
+inline constexpr RightSet kResultReaders = right::kLook | right::kProduce;
+
 Permit permit_for(const v1::Produce& request);
 Permit permit_for(const v1::ProducerResolved& request);
 Permit permit_for(const v1::Attach& request);
@@ -45,6 +48,7 @@ Permit permit_for(const v1::EndWait& request);
 Permit permit_for(const v1::Heartbeat& request);
 Permit permit_for(const v1::Operations& request);
 Permit permit_for(const v1::Act& request);
+Permit permit_for(v1::TaskAction action);
 Permit permit_for(const v1::Query& request);
 Permit permit_for(const v1::Follow& request);
 Permit permit_for(const v1::TopicRequest& request);

@@ -38,7 +38,9 @@ struct ResyncItem {
 
 struct ResyncResult {
   SessionId session;
-  Status status;  // conflict if attached elsewhere or later, not_found if removed.
+  // It is conflict if the session is attached elsewhere or later, not_found if it was removed, and
+  // retry_later if `claims` has only the first ones.
+  Status status;
   ConnEpoch conn_epoch;
   GrantNumber grants;  // The number of grants since the attach.
   std::vector<Grant> claims;

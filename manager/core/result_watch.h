@@ -3,7 +3,7 @@
 //
 // An operation can remain unanswered if its client disconnects while the center is away. After a
 // minute the manager asks the ledger whether to keep the record, drop it, or ask again later.
-// Several operations can refer to one record: repetitions, and saves in the same batch.
+// Several operations can refer to one record, if they are repetitions in the same batch.
 #pragma once
 
 #include <cstdint>

@@ -263,6 +263,10 @@ void SessionRelay::resynced(std::vector<ResyncResult> results) {
     const auto found = sessions_.find(result.session);
     if (found == sessions_.end() || !found->second.grants.resyncing()) continue;
     Session& session = found->second;
+    if (result.status.code() == ErrorCode::kRetryLater && result.conn_epoch == session.conn_epoch) {
+      resync_in_part(session, result.claims);
+      continue;
+    }
     if (result.status.ok() && !session.grants.is_plausible(result.grants)) {
       result.status = Status(ErrorCode::kInternal, "the center sent an implausible grant number");
     }
@@ -278,6 +282,14 @@ void SessionRelay::resynced(std::vector<ResyncResult> results) {
     resync_session(session, result);
     if (session.connection == 0) end_session(result.session);
   }
+}
+
+// Delivers the first claims, and goes on holding back the grants that came meanwhile.
+void SessionRelay::resync_in_part(Session& session, const std::vector<Grant>& claims) {
+  const std::vector<Grant> held_back = session.grants.end_resync();
+  for (const Grant& claim : claims) receive(session, claim);
+  session.grants.begin_resync();
+  for (const Grant& grant : held_back) receive(session, grant);
 }
 
 // The ledger's answer decides about numbers up to result.grants: one without a claim has died, even

@@ -144,6 +144,7 @@ class SessionRelay {
   void mark_lines(SessionId id, Session& session);
   void flush_lines();
   void receive(Session& session, const Grant& grant);
+  void resync_in_part(Session& session, const std::vector<Grant>& claims);
   void resync_session(Session& session, ResyncResult& result);
   void announce_died(const Session& session, std::vector<GrantNumber> numbers);
   void settle_line(Session& session, LineId line);

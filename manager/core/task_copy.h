@@ -1,6 +1,6 @@
 // Computes the options for a copy of an ended task. The copy inherits the stored options, except
-// for the idempotency key, the start time and relations to other tasks. Given options take
-// precedence.
+// for the idempotency key, the start time and relations to other tasks. Nor does it inherit `latest`,
+// with which its old payload would replace a newer one. Given options take precedence.
 #pragma once
 
 #include <utility>

@@ -65,9 +65,10 @@ if(TARGET baton::manager_storage)
     topics/topic_upkeep.cc
     topics/topic_writer.cc
     wire.cc
-    exchange_service.cc)
+    exchange_service.cc
+    signal_check.cc)
   add_library(baton::manager_service ALIAS baton_manager_service)
   target_link_libraries(baton_manager_service
     PUBLIC baton::access baton::manager_core baton::manager_storage baton::net baton::raft baton::storage baton::proto baton::base
-    PRIVATE baton::warnings)
+    PRIVATE nlohmann_json::nlohmann_json baton::warnings)
 endif()

@@ -7,6 +7,7 @@
 #include "common/base/agent_rules.h"
 #include "common/base/limits.h"
 #include "common/net/frame.h"
+#include "manager/service/signal_check.h"
 #include "manager/service/wire.h"
 
 namespace baton::manager {
@@ -67,6 +68,8 @@ Status ActService::check(const v1::Act& act) {
     return invalid("no such action");
   }
   if (act.reason().size() > kReasonBytesMax) return invalid("the reason is over 1,024 bytes");
+  if (act.action() == v1::SIGNAL)
+    BATON_RETURN_IF_ERROR(check_signal({act.signal().name(), act.signal().value()}));
   if (act.target().empty() && act.token() == 0) return {};
   if (!is_migration(static_cast<TaskAction>(act.action())))
     return invalid("only a migration has a target or a token");

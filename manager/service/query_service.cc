@@ -32,6 +32,7 @@ TaskId task_of(const v1::Query& query) {
   if (query.what_case() == v1::Query::kTaskExplain) return TaskId(query.task_explain().task());
   if (query.what_case() == v1::Query::kTaskPayload) return TaskId(query.task_payload().task());
   if (query.what_case() == v1::Query::kTaskLog) return TaskId(query.task_log().task());
+  if (query.has_task_checkpoint()) return TaskId(query.task_checkpoint().task());
   return TaskId();
 }
 
@@ -154,6 +155,7 @@ Status QueryService::check(const v1::Query& query) {
     case v1::Query::kTaskWait:
     case v1::Query::kTaskExplain:
     case v1::Query::kTaskPayload:
+    case v1::Query::kTaskCheckpoint:
     case v1::Query::kTaskLog:
       return task_of(query).valid() ? Status()
                                     : Status(ErrorCode::kNotFound, "no task has that id");
@@ -369,11 +371,13 @@ void QueryService::send_result(Question& question, const v1::ChannelAnswer& loca
                                const Result<ResultContent>& found) {
   if (!found.ok()) {
     // The ledger points to this record, so a missing record means data loss.
+    const std::string what = question.query.has_task_checkpoint() ? "checkpoint" : "result";
     const bool missing = found.status().code() == ErrorCode::kNotFound;
-    return fail(question,
-                missing ? Status(ErrorCode::kDataLoss,
-                                 "the result record is missing, as after a restore of its manager")
-                        : found.status());
+    return fail(
+        question,
+        missing ? Status(ErrorCode::kDataLoss,
+                         "the " + what + " record is missing, as after a restore of its manager")
+                : found.status());
   }
   const std::string& bytes = found.value().bytes;
   v1::Answer answer;

@@ -113,6 +113,8 @@ class LogWriter {
   virtual Appended append_tasks(const TaskAttributes& attributes,
                                 std::span<const std::string_view> payloads) = 0;
   virtual Lsn append_result(const ResultRecord& result) = 0;
+  // Makes the next record begin a new batch.
+  virtual void close_batch() = 0;
   // Posts `done(ok)` once the batch is durable, in order of lsn; `done(unavailable)` after a
   // failure, or when the lead is lost.
   virtual void when_durable(Lsn lsn, std::function<void(Status)> done) = 0;

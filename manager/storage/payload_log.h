@@ -75,6 +75,7 @@ class PayloadLog final : public LocalLog {
   Appended append_tasks(const TaskAttributes& attributes,
                         std::span<const std::string_view> payloads) override;
   Lsn append_result(const ResultRecord& result) override;
+  void close_batch() override;
   void when_durable(Lsn lsn, std::function<void(Status)> done) override;
 
   void read_tasks(std::vector<Offset> offsets, std::size_t bytes_max,

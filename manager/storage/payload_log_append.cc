@@ -50,6 +50,11 @@ Lsn PayloadLog::append_result(const ResultRecord& result) {
   return batch.lsn;
 }
 
+void PayloadLog::close_batch() {
+  BATON_CHECK(log_ != nullptr);
+  log_->close_batch();
+}
+
 void PayloadLog::when_durable(Lsn lsn, std::function<void(Status)> done) {
   BATON_CHECK(log_ != nullptr);
   log_->when_durable(lsn, std::move(done));

@@ -28,9 +28,13 @@ class TopQueues {
  private:
   using View = center::QueueView;
   // The fields that only grow.
-  static constexpr std::array<std::uint64_t View::*, 6> kTotals{
-      &View::created,           &View::done, &View::died, &View::cancelled, &View::failed_attempts,
-      &View::timed_out_attempts};
+  static constexpr std::array<std::uint64_t View::*, 7> kTotals{&View::created,
+                                                                &View::done,
+                                                                &View::died,
+                                                                &View::cancelled,
+                                                                &View::failed_attempts,
+                                                                &View::timed_out_attempts,
+                                                                &View::steps};
   using Counts = std::array<std::uint64_t, kTotals.size()>;
   struct Seen {
     Counts ever{};

@@ -13,6 +13,19 @@ namespace {
 
 constexpr std::size_t kQueryItemsMax = 65'536;  // Sessions or records in one query.
 
+// Signals can make the claims of one session too large for a frame. This keeps the first ones, and
+// tells the manager with RETRY_LATER to ask again for the rest.
+void shorten_claims(v1::ResyncState& state) {
+  constexpr std::size_t kSessionBytesMax = std::size_t{768} << 10;
+  std::size_t bytes = 0;
+  int kept = 0;
+  while (kept < state.claim_size() && bytes < kSessionBytesMax)
+    bytes += state.claim(kept++).ByteSizeLong();
+  if (kept == state.claim_size()) return;
+  state.mutable_claim()->DeleteSubrange(kept, state.claim_size() - kept);
+  state.set_code(v1::RETRY_LATER);
+}
+
 void answer_resync(const Ledger& ledger, Incarnation asker, const v1::Resync& query,
                    v1::ChannelAnswer& answer) {
   if (query.session_size() > static_cast<int>(kQueryItemsMax)) {
@@ -23,11 +36,13 @@ void answer_resync(const Ledger& ledger, Incarnation asker, const v1::Resync& qu
   std::size_t bytes = 0;
   for (const v1::ResyncSession& asked : query.session()) {
     const SessionId session(from_wire(asked.session()));
+    v1::ResyncState& state = *states->add_session();
     encode_view(ledger.resync(session, ConnEpoch(asked.conn_epoch()), asker,
                               GrantNumber(asked.last_number())),
-                session, states->add_session());
+                session, &state);
+    shorten_claims(state);
     // The answer must fit in a frame. The manager asks again for the remaining sessions.
-    bytes += states->session().rbegin()->ByteSizeLong();
+    bytes += state.ByteSizeLong();
     if (bytes > kResyncBytesMax) return;
   }
 }

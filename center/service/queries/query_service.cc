@@ -19,6 +19,8 @@ std::optional<TaskId> queried_task(const v1::Query& query) {
       return TaskId(query.task_show().task());
     case v1::Query::kTaskResult:
       return TaskId(query.task_result().task());
+    case v1::Query::kTaskCheckpoint:
+      return TaskId(query.task_checkpoint().task());
     case v1::Query::kTaskHistory:
       return TaskId(query.task_history().task());
     case v1::Query::kTaskWait:
@@ -118,6 +120,7 @@ void QueryService::on_query(Incarnation asker, const v1::ChannelQuery& query, Qu
     const Permit permit =
         query.link() == v1::LINK_NONE ? permit_for(asked) : permit_for(query.link());
     TaskQuestion question{asked, *task, now, now + timeout, reply};
+    question.rights = caller.rights;
     if (asked.has_task_explain()) question.sees = caller.sight();
     if (!caller.has_everywhere(permit)) question.unchecked.emplace(std::move(caller), permit);
     return tasks_.ask(std::move(question));

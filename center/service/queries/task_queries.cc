@@ -19,6 +19,24 @@ bool asks_for_state(const v1::Query& query) {
          query.has_task_payload();
 }
 
+void locate_record(const TaskView& task, v1::RecordKind kind,
+                   const std::vector<ManagerView>& managers, v1::ChannelAnswer& answer) {
+  const bool is_result = kind == v1::RECORD_RESULT;
+  const ResultPlace& record = is_result ? task.result : task.checkpoint;
+  if (record && manager_of(TaskId(record.shard, Offset(1)), managers).empty()) {
+    const std::string what = is_result ? "result" : "checkpoint";
+    return set_client_status(
+        {ErrorCode::kDataLoss, "the manager that stored the " + what + " was removed"}, answer);
+  }
+  v1::ResultPlace* place = answer.mutable_result();
+  place->set_task(task.task.value());
+  place->set_token((is_result ? task.token : task.checkpoint_token).value());
+  place->set_shard(record.shard.value());
+  place->set_kind(kind);
+  place->set_lsn(record.lsn.value());
+  place->set_length(record.bytes);
+}
+
 // Returns the location of the result, with lsn 0 if the task was completed without one. An acked
 // parent keeps its result regardless of how its children end.
 void locate_result(const TaskView& task, const std::vector<ManagerView>& managers,
@@ -29,18 +47,15 @@ void locate_result(const TaskView& task, const std::vector<ManagerView>& manager
                                          std::string(to_string(task.state)) + ": it has no result"),
         answer);
   }
-  if (task.result && manager_of(TaskId(task.result.shard, Offset(1)), managers).empty()) {
-    return set_client_status(
-        Status(ErrorCode::kDataLoss, "the manager that stored the result was removed"), answer);
-  }
-  v1::ResultPlace* place = answer.mutable_result();
-  place->set_task(task.task.value());
-  place->set_token(task.token.value());
-  place->set_shard(task.result.shard.value());
-  place->set_kind(v1::RECORD_RESULT);
-  place->set_lsn(task.result.lsn.value());
-  place->set_length(task.result.bytes);
+  locate_record(task, v1::RECORD_RESULT, managers, answer);
   answer.set_result_cut(task.result_cut);
+}
+
+void locate_checkpoint(const TaskView& task, const std::vector<ManagerView>& managers,
+                       v1::ChannelAnswer& answer) {
+  if (task.checkpoint) return locate_record(task, v1::RECORD_CHECKPOINT, managers, answer);
+  set_client_status({ErrorCode::kNotFound, "task " + to_string(task.task) + " has no checkpoint"},
+                    answer);
 }
 
 }  // namespace
@@ -94,12 +109,16 @@ bool TaskQueries::try_answer(const TaskQuestion& question) {
     set_client_status(found.status(), answer);
   } else if (question.query.has_task_result()) {
     locate_result(found.value(), ledger().managers(/*removed_too=*/true), answer);
+  } else if (question.query.has_task_checkpoint()) {
+    locate_checkpoint(found.value(), ledger().managers(/*removed_too=*/true), answer);
   } else if (question.query.has_task_explain()) {
     explain(question, *answer.mutable_answer());
   } else {
     const std::string manager = manager_of(question.task, ledger().managers(/*removed_too=*/true));
     answer.set_manager_removed(manager.empty());
-    encode_view(TaskView(found.value()).after(host_.since_entry()), manager,
+    TaskView shown = found.value();
+    if ((question.rights->on(shown.queue) & kResultReaders) == 0) shown.signals.clear();
+    encode_view(std::move(shown).after(host_.since_entry()), manager,
                 answer.mutable_answer()->mutable_task());
   }
   if (answer.has_answer()) answer.mutable_answer()->set_index(answer.index());

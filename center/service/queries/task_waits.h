@@ -7,6 +7,7 @@
 #include <functional>
 #include <list>
 #include <map>
+#include <memory>
 #include <optional>
 #include <set>
 #include <utility>
@@ -33,6 +34,7 @@ struct TaskQuestion {
   // Who asks and what that needs, until it has been held against the task's queue.
   std::optional<std::pair<Caller, Permit>> unchecked = {};
   Ledger::Sees sees = {};  // for an explanation
+  std::shared_ptr<const Rights> rights = Caller::anybody().rights;
 };
 
 // Queries that wait for a task to end. They are indexed by task, so the cost of an entry depends on

@@ -128,15 +128,19 @@ void Courier::on_checkpoint(Parcel parcel, Result<ResultContent> found) {
   if (found.ok()) {
     parcel.checkpoint = std::move(found.value().bytes);
   } else if (code == ErrorCode::kNotFound || code == ErrorCode::kDataLoss) {
-    // Deliver the task anyway. The consumer starts its work from the beginning.
+    // A copy that is behind or cannot be repaired yet says unavailable, so this answer is final.
+    const bool has_steps = parcel.delivery.grant.has_steps;
     // If the claim may be over, its checkpoint may have been collected, which is no damage.
     const bool maybe_over = parcel.delivery.lost || !relay_.is_up() || !outbox_.is_open(connection);
     if (code == ErrorCode::kDataLoss || !maybe_over) {
       context_.logger.error(
           "checkpoint lost",
           {kv("task", parcel.delivery.grant.task), kv("status", found.status()),
-           kv("hint", "the task starts from its beginning; check the managers' disks")});
+           kv("hint", has_steps
+                          ? "the task becomes dead; check the managers' disks"
+                          : "the task starts from its beginning; check the managers' disks")});
     }
+    if (has_steps) return give_back(parcel.delivery, GiveBackReason::kStepsLost);
   } else {
     return give_back(parcel.delivery, GiveBackReason::kUnreachable);
   }
@@ -190,6 +194,7 @@ void Courier::give_back(const Deliver& delivery, GiveBackReason reason) {
       ++context_.metrics.given_back_unreachable;
       break;
     case GiveBackReason::kDamaged:
+    case GiveBackReason::kStepsLost:
       ++context_.metrics.given_back_damaged;
       break;
   }

@@ -2,7 +2,8 @@
 // It gives back grants that cannot be delivered. DeliveryTable schedules the fetches.
 //
 // If an earlier attempt saved a checkpoint, that is fetched too and sent after the payload. A lost
-// checkpoint is logged, and the task is delivered without it.
+// checkpoint is logged, and the task is delivered without it. But if it had steps, the task is given
+// back and becomes dead.
 #pragma once
 
 #include <cstdint>

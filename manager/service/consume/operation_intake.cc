@@ -28,8 +28,9 @@ void OperationIntake::submit(Request request, const v1::Operations& wire,
   request.accepted.reserve(sum_of_run_sizes(wire.operation()));
   for (std::size_t i = 0; i < payloads.size(); ++i) {
     const v1::Operation& one = wire.operation(static_cast<int>(i));
+    const bool saves = one.kind() == v1::SAVE || one.kind() == v1::SUSPEND;
     const Result<Operation> operation =
-        one.kind() == v1::SAVE ? accept_save(request, one, payloads[i]) : accept(one, payloads[i]);
+        saves ? accept_save(request, one, payloads[i]) : accept(one, payloads[i]);
     if (operation.ok()) {
       last_lsn = std::max(last_lsn, operation.value().result.lsn);
       unfold_run(operation.value(), run_size(one), request.accepted);
@@ -51,11 +52,11 @@ void OperationIntake::submit(Request request, const v1::Operations& wire,
 Result<Operation> OperationIntake::accept(const v1::Operation& wire, std::string_view payload) {
   BATON_RETURN_IF_ERROR(check_operation(wire));
   Operation operation = operation_from_wire(wire);
-  BATON_RETURN_IF_ERROR(link_.require(need_of(operation.kind)));
+  BATON_RETURN_IF_ERROR(link_.require(need_of_operation(wire)));
   operation.clear_unused_options();
   if (wire.kind() == v1::NACK) operation.reason = payload;
   if (wire.kind() == v1::OUTPUT) BATON_RETURN_IF_ERROR(store_chunk(payload, operation));
-  if (!payload.empty() && (wire.kind() == v1::ACK || wire.kind() == v1::SAVE)) {
+  if (!payload.empty() && (wire.kind() == v1::ACK || operation.saves())) {
     BATON_RETURN_IF_ERROR(store_record(payload, wire.content_type(), operation));
   }
   return operation;
@@ -108,8 +109,15 @@ Status OperationIntake::store_record(std::string_view bytes, const std::string& 
   BATON_RETURN_IF_ERROR(disk_.admit_result(bytes.size()));
   ResultRecord record{operation.task, operation.token, operation.record_kind(), std::string(bytes)};
   if (operation.kind == OperationKind::kAck) record.content_type = content_type;
+  // A claim's second checkpoint in a batch would hide the first, even if the ledger ignores or refuses it.
+  if (operation.saves() && checkpoints_in_batch_.contains(operation.token)) log.close_batch();
   operation.result = {log.shard(), log.append_result(record),
                       static_cast<std::uint32_t>(bytes.size())};
+  if (operation.saves()) {
+    if (operation.result.lsn != checkpoints_batch_) checkpoints_in_batch_.clear();
+    checkpoints_batch_ = operation.result.lsn;
+    checkpoints_in_batch_.insert(operation.token);
+  }
   results_.written(result_key_of(operation), context_.loop.now());
   return {};
 }

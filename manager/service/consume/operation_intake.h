@@ -86,7 +86,9 @@ class OperationIntake {
   // The saves that got retry_later, and that their client may still repeat.
   std::map<ConnectionId, std::map<OpSeq, Token>> postponed_saves_;
   std::set<Token> writing_chunks_;  // The claims with a chunk that is not durable yet.
-  std::size_t unfinished_ = 0;      // The waiting requests.
+  Lsn checkpoints_batch_;           // The last batch with a checkpoint.
+  std::set<Token> checkpoints_in_batch_;
+  std::size_t unfinished_ = 0;  // The waiting requests.
 };
 
 }  // namespace baton::manager

@@ -4,8 +4,10 @@
 
 #include "common/base/agent_rules.h"
 #include "common/base/limits.h"
+#include "common/base/task_signal.h"
 #include "common/base/text/utf8.h"
 #include "common/base/wire/wire_agent.h"
+#include "common/base/wire/wire_operation.h"
 #include "common/base/wire/wire_options.h"
 #include "common/base/wire/wire_uuid.h"
 
@@ -52,10 +54,27 @@ Status check_save(const v1::Operation& save) {
   if (save.length() > kResultBytesMax) {
     return {ErrorCode::kTooLarge, "the checkpoint is over 1 MiB"};
   }
-  if (!save.checkpoint() && !save.has_percent() && save.progress().empty()) {
+  if (save.step() && save.length() == 0)
+    return bad_request("a step needs a checkpoint that is not empty");
+  if (save.kind() == v1::SAVE && !save.checkpoint() && !save.has_percent() &&
+      save.progress().empty()) {
     return bad_request("a save needs progress or a checkpoint");
   }
   return {};
+}
+
+Status check_delay(const v1::Operation& operation) {
+  if (millis_from_wire(operation.delay_ms()) <= kTaskSpanMax) return {};
+  return bad_request("the delay is outside 0 to 10 years");
+}
+
+Status check_suspend(const v1::Operation& suspend) {
+  if (!operation_from_wire(suspend).has_valid_wait())
+    return bad_request(
+        "a suspended task must wait for a delay, a signal or both, or else for its children");
+  BATON_RETURN_IF_ERROR(check_delay(suspend));
+  if (!suspend.signal().empty()) BATON_RETURN_IF_ERROR(validate_signal_name(suspend.signal()));
+  return check_save(suspend);
 }
 
 }  // namespace
@@ -109,8 +128,9 @@ Status check_operation(const v1::Operation& operation) {
       return bad_request("the time limit is outside 1 ms to 10 years");
     }
     case v1::POSTPONE:
-      if (millis_from_wire(operation.delay_ms()) <= kTaskSpanMax) return {};
-      return bad_request("the delay is outside 0 to 10 years");
+      return check_delay(operation);
+    case v1::SUSPEND:
+      return check_suspend(operation);
     case v1::RELEASE:
     case v1::RENEW:
     case v1::HAND_OVER:

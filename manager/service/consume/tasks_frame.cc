@@ -39,7 +39,11 @@ void write_shown_options(const Grant& grant, const TaskOptions& options, v1::Tas
 std::size_t bytes_in_frame(const Parcel& parcel) {
   const TaskOptions& options = parcel.task.options();
   constexpr std::size_t kDetailsBytesMax = 256;  // All numbers among the options, and `after`.
-  return (parcel.delivery.grant.is_detailed() ? kDetailsBytesMax : 0) +
+  constexpr std::size_t kSignalFramingBytes = 10;
+  std::size_t signals = 0;
+  for (const Signal& signal : parcel.delivery.grant.signals)
+    signals += kSignalFramingBytes + signal.name.size() + signal.value.size();
+  return signals + (parcel.delivery.grant.is_detailed() ? kDetailsBytesMax : 0) +
          parcel.task.payload().size() + parcel.checkpoint.size() +
          parcel.delivery.grant.progress.size() + options.type.size() + options.key.size() +
          options.order_key.size() + options.fair_key.size() + options.name.size() +

@@ -176,7 +176,8 @@ Lsn ShardCopy::gathering() const {
 std::string& ShardCopy::gather(std::uint32_t records, std::size_t bytes) {
   BATON_CHECK(led_term());
   if (is_idle()) progress_at_ = loop_.now();
-  if (gathered_.empty() || gathered_.back().records + records > kBatchRecordsMax ||
+  if (gathered_.empty() || gathered_.back().closed ||
+      gathered_.back().records + records > kBatchRecordsMax ||
       gathered_.back().body.size() + bytes > kBatchBytesMax) {
     write_prologue(gathered_.emplace_back().body, next_offset_, loop_.wall_now());
   }
@@ -204,6 +205,10 @@ LogWriter::Appended ShardCopy::append_tasks(const TaskAttributes& attributes,
 Lsn ShardCopy::append_result(const ResultRecord& result) {
   write_result(gather(1, result.bytes.size()), result);
   return gathering();
+}
+
+void ShardCopy::close_batch() {
+  if (!gathered_.empty()) gathered_.back().closed = true;
 }
 
 void ShardCopy::when_durable(Lsn lsn, std::function<void(Status)> done) {

@@ -53,6 +53,7 @@ class ShardCopy final : public LogWriter {
   Appended append_tasks(const TaskAttributes& attributes,
                         std::span<const std::string_view> payloads) override;
   Lsn append_result(const ResultRecord& result) override;
+  void close_batch() override;
   void when_durable(Lsn lsn, std::function<void(Status)> done) override;
 
   // Like when_durable(), for all that was appended so far.
@@ -85,6 +86,7 @@ class ShardCopy final : public LogWriter {
   struct Gathered {
     std::string body;
     std::uint32_t records = 0;
+    bool closed = false;
   };
 
   struct ReadRequest {

@@ -6,14 +6,19 @@
 #include "common/base/limits.h"
 
 namespace baton::manager {
-namespace {
 
-// Returns the message for an item that the ledger refused.
-std::string refusal_text(ErrorCode code, bool keyed) {
+std::string LedgerWaits::refusal_text(ErrorCode code, const WaitingItem& item) {
+  if (code == ErrorCode::kInvalidArgument && item.latest) {
+    return "the option latest cannot be used in an ordered queue, which runs every task in turn";
+  }
+  if (code == ErrorCode::kInvalidArgument && item.awaited) {
+    return "the child could never run, because it would wait in its parent's series while the "
+           "parent waits for it: give it another ordering key or queue";
+  }
   if (code == ErrorCode::kClaimSuperseded) {
     return "the parent's claim is not current any more: nothing was created";
   }
-  if (code == ErrorCode::kConflict && keyed) {
+  if (code == ErrorCode::kConflict && item.keyed) {
     return "another task was produced with this idempotency key (or sequence number)";
   }
   if (code == ErrorCode::kConflict) {
@@ -26,8 +31,6 @@ std::string refusal_text(ErrorCode code, bool keyed) {
   }
   return "the ledger refused the task";
 }
-
-}  // namespace
 
 LedgerWaits::Id LedgerWaits::add(const ProduceRequest& request, ShardId shard,
                                  std::span<const ProduceOutcome> outcomes) {
@@ -45,7 +48,8 @@ LedgerWaits::Id LedgerWaits::add(const ProduceRequest& request, ShardId shard,
         waiting.plain.push_back(item);
         continue;
       }
-      waiting_items_[offset] = {id, item, !request.options_of(item).key.empty()};
+      const TaskOptions& options = request.options_of(item);
+      waiting_items_[offset] = {id, item, !options.key.empty(), options.latest, options.awaited};
       waiting.offsets.push_back(offset);
       ++waiting.open;
       if (request.ordered(item) && !waiting.first_ordered) {
@@ -79,7 +83,7 @@ void LedgerWaits::on_reported(Offset created_hi, const std::vector<LedgerVerdict
                                          .first = verdict.task,
                                          .duplicate = verdict.duplicate,
                                          .state = verdict.state}
-                        : ProduceOutcome{1, refused, TaskId(), refusal_text(refused, where.keyed)});
+                        : ProduceOutcome{1, refused, TaskId(), refusal_text(refused, where)});
   }
   // The ledger has these records, but its verdicts were lost with a channel. The producer retries.
   while (!waiting_items_.empty() && waiting_items_.begin()->first < created_hi) {

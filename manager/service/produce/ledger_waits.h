@@ -9,6 +9,7 @@
 #include <map>
 #include <optional>
 #include <span>
+#include <string>
 #include <vector>
 
 #include "manager/core/order_gate.h"
@@ -57,8 +58,12 @@ class LedgerWaits {
     Id waiting = 0;
     std::size_t item = 0;
     bool keyed = false;
+    bool latest = false;
+    bool awaited = false;
   };
 
+  // Returns the message for an item that the ledger refused.
+  static std::string refusal_text(ErrorCode code, const WaitingItem& item);
   void decide(WaitingItem where, ProduceOutcome outcome);
   void try_answer(Id id);
   // Items without an outcome get the error `rest`.

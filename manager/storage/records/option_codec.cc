@@ -29,7 +29,10 @@ enum Tag : std::uint8_t {
   kHeaders = kHeadersTag,
   kSoftTotalTimeout = 31,
   kBackoffMin = 32,
-  kBackoffMax = kNewestOptionTag,
+  kBackoffMax = 33,
+  kLatest = 34,
+  kMaxDelay = 35,
+  kAwaited = kNewestOptionTag,
 };
 
 // These are far above the validation limits, so that changing those keeps old records readable.
@@ -108,6 +111,9 @@ void write_options(ByteWriter& out, const TaskOptions& options) {
   number(out, kSoftTotalTimeout, options.soft_total_timeout ? 1 : 0);
   span(out, kBackoffMin, options.backoff_min);
   span(out, kBackoffMax, options.backoff_max);
+  number(out, kLatest, options.latest ? 1 : 0);
+  span(out, kMaxDelay, options.max_delay);
+  number(out, kAwaited, options.awaited ? 1 : 0);
 }
 
 Status read_option(std::uint8_t tag, ByteReader& in, TaskOptions& options) {
@@ -185,6 +191,15 @@ Status read_option(std::uint8_t tag, ByteReader& in, TaskOptions& options) {
       break;
     case kBackoffMax:
       options.backoff_max = read_span(in);
+      break;
+    case kLatest:
+      options.latest = read_number(in) != 0;
+      break;
+    case kMaxDelay:
+      options.max_delay = read_span(in);
+      break;
+    case kAwaited:
+      options.awaited = read_number(in) != 0;
       break;
     case kLabels:
       while (in.ok() && !in.at_end()) options.labels.emplace_back(in.sized());

@@ -19,7 +19,7 @@ inline constexpr std::uint8_t kDelayTag = 23;
 inline constexpr std::uint8_t kOptionTagLast = 26;
 inline constexpr std::uint8_t kHeadersTag =
     30;  // One flipped bit would turn the CRC's tag into 29.
-inline constexpr std::uint8_t kNewestOptionTag = 33;
+inline constexpr std::uint8_t kNewestOptionTag = 36;
 
 constexpr bool is_option_tag(std::uint8_t tag) {
   if (tag >= kHeadersTag && tag <= kNewestOptionTag) return true;
