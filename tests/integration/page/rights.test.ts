@@ -88,7 +88,7 @@ describe("the page with users", () => {
         await page.goto(`${pages[1]}/#/tasks/${task.trim()}`);
         await page.locator(".facts").getByText(queue).waitFor();
         const buttons = await page.locator("main .title .buttons button").allInnerTexts();
-        assert.deepEqual(buttons, queue === "mail" ? ["Cancel", "Mark dead"] : []);
+        assert.deepEqual(buttons, queue === "mail" ? ["Cancel", "Mark dead", "Send a signal…"] : []);
       }
       await page.getByRole("button", { name: "Log out ops" }).click();
       await page.getByLabel("Secret").waitFor();

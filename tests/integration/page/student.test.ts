@@ -181,10 +181,10 @@ suite("watching tasks", () => {
 
     await open(page, `tasks/${parent}`);
     await sees(page, "It is dead because a child failed.");
-    assert.deepEqual(await offered(page), ["Discard", "Retry as a new task"]);
+    assert.deepEqual(await offered(page), ["Discard", "Retry as a new task", "Send a signal…"]);
     await open(page, `tasks/${child}`);
     await sees(page, "Redrive runs this same task again, under its id. Retry makes a copy");
-    assert.deepEqual(await offered(page), ["Redrive", "Discard", "Retry as a new task"]);
+    assert.deepEqual(await offered(page), ["Redrive", "Discard", "Retry as a new task", "Send a signal…"]);
 
     await open(page, "dead");
     assert.deepEqual(await row(page, "one of its children failed").getByRole("button").allInnerTexts(), ["Discard"]);
