@@ -548,7 +548,7 @@ export const de: Words = {
     unlimited: "kein Limit",
     whole: "Nimm nur Ziffern, etwa 1000.",
     decimal: "Nimm eine Zahl wie 1000 oder 2,5, und wähle die Einheit daneben.",
-    rateExample: "zum Beispiel 100/min",
+    rateExample: "etwa 100/min",
     unitOf: (setting) => `Einheit: ${setting}`,
     save: "Speichern",
     revert: "Zurücksetzen",
@@ -757,7 +757,8 @@ export const de: Words = {
     "run-now": {
       label: "Jetzt starten",
       ask: (n) => `${counted(n, "verzögerte Aufgabe", "verzögerte Aufgaben")} jetzt starten?`,
-      means: "Der Rest der Verzögerung oder Wartezeit entfällt.",
+      means:
+        "Der Rest der Verzögerung oder Wartezeit entfällt. Ein Workflow, der auf ein Signal wartet, läuft ohne es weiter.",
       did: (n) => `${counted(n, "Aufgabe ist", "Aufgaben sind")} nicht mehr verzögert.`,
     },
     redrive: {

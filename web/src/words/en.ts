@@ -756,7 +756,7 @@ export const en = {
     "run-now": {
       label: "Run now",
       ask: (n: number) => `Run ${counted(n, "delayed task", "delayed tasks")} now?`,
-      means: "The rest of the delay or backoff is skipped.",
+      means: "The rest of the delay or backoff is skipped. A workflow that waits for a signal goes on without it.",
       did: (n: number) => `${counted(n, "task is", "tasks are")} no longer delayed.`,
     },
     redrive: {

@@ -735,7 +735,7 @@ export const zh: Words = {
     "run-now": {
       label: "立即运行",
       ask: (n) => `立即运行 ${number(n)} 个延迟任务？`,
-      means: "将跳过剩余的延迟或退避时间。",
+      means: "将跳过剩余的延迟或退避时间。正在等待信号的工作流将不再等待，直接继续。",
       did: (n) => `${tasks(n)}不再延迟。`,
     },
     redrive: {
