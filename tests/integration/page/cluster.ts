@@ -89,7 +89,11 @@ export class Cluster {
     return claims[0] ?? assert.fail(`no task in ${queue}`);
   }
 
-  async report({ taskId, token }: Claim, what: "progress" | "complete" | "fail", body: object = {}): Promise<void> {
+  async report(
+    { taskId, token }: Claim,
+    what: "progress" | "checkpoint" | "release" | "complete" | "fail",
+    body: object = {},
+  ): Promise<void> {
     await this.call("POST", `/tasks/${taskId}/claims/${token}/${what}`, body);
   }
 

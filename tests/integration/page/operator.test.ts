@@ -175,6 +175,31 @@ suite("the operator's page", () => {
     await sees(needs(page), "Task 16 is <dead>");
   });
 
+  test("a sick manager is listed once with its runbook, and one that waits to lead is listed too", async (page) => {
+    const [model] = (await cluster.call<{ managers: Manager[] }>("GET", "/managers")).managers;
+    const problems = { full: ["disk full"], slow: ["disk slow"], cut: ["cannot reach well"], back: [], well: [] };
+    const managers = Object.entries(problems).map(([name, problems]) => ({
+      ...model,
+      name,
+      problems,
+      up: name !== "cut",
+    }));
+    const shards = managers.map(({ name }, shard) => ({ shard, owner: name, leader: "well", copies: [] }));
+    const center = { ...(await cluster.call<object>("GET", "/center")), replicas: 3 };
+    await answerWith(page, { center, managers: { managers }, shards: { shards } });
+    await open(page, "overview");
+    await sees(needs(page), "Manager back accepts no tasks until it leads its shard again.");
+    assert.doesNotMatch(await needs(page).innerText(), /Manager (full|slow|cut|well)/);
+    for (const [hasText, runbook] of Object.entries({
+      "full: disk full": "disk-full",
+      "slow: disk slow": "slow-cluster",
+      "cut: cannot reach well": "manager-down",
+    })) {
+      const link = needs(page).locator("li", { hasText }).getByRole("link", { name: "Runbook" });
+      assert.equal(await link.getAttribute("href"), `docs/runbooks/${runbook}.html`);
+    }
+  });
+
   test("a stopped queue is seen on a later page of the list", async (page) => {
     const last = await queueLike("last", { flow: "stopped", held: 1 }, "decision", "a person decides");
     await page.route(/\/api\/v1\/queues\?/, (route) =>
