@@ -19,6 +19,17 @@ using baton::center::testing::RandomCommands;
 
 namespace {
 
+// Returns true if another field of the message rules this one out.
+bool is_ruled_out(const google::protobuf::Message& message, const std::string& field) {
+  if (const auto* act = dynamic_cast<const v1::ActOn*>(&message))
+    return field == "signal" && act->action() != v1::SIGNAL;
+  const auto* options = dynamic_cast<const v1::TaskOptions*>(&message);
+  if (options == nullptr) return false;
+  if (!options->latest()) return field == "latest" || field == "max_delay_ms";
+  return field.starts_with("parent") || field == "with_completion" || field == "awaited" ||
+         field == "not_before_wall_ms";
+}
+
 // Collects the names of fields with default values, at any depth. The codec may have missed them.
 void collect_unset(const google::protobuf::Message& message, std::vector<std::string>& unset) {
   const auto* descriptor = message.GetDescriptor();
@@ -43,7 +54,7 @@ void collect_unset(const google::protobuf::Message& message, std::vector<std::st
       const bool has_its_pair = write != nullptr && field->name().ends_with("_queue") &&
                                 write->has_set_queue() != write->has_remove_queue();
       if (field->containing_oneof() == nullptr && !has_its_pair &&
-          !kNotTheLedgers.contains(field->full_name()))
+          !is_ruled_out(message, field->name()) && !kNotTheLedgers.contains(field->full_name()))
         unset.push_back(field->full_name());
     } else if (field->cpp_type() == google::protobuf::FieldDescriptor::CPPTYPE_MESSAGE) {
       collect_unset(reflection->GetMessage(message, field), unset);
@@ -208,6 +219,15 @@ TEST_CASE("a command with a value out of its range is refused, and names it") {
          for (int i = 0; i < 1025; ++i) c.mutable_heartbeat()->add_token(1);
        }},
       {"giving back task 0", 9, [](v1::Command& c) { c.mutable_give_back()->set_task(0); }},
+      {"a wait for a signal with a long name", 7,
+       [](v1::Command& c) {
+         c.mutable_operations()->mutable_operation(0)->set_signal(std::string(201, 's'));
+       }},
+      {"an empty signal", 20,
+       [](v1::Command& c) {
+         c.mutable_act_on()->set_action(v1::SIGNAL);
+         c.mutable_act_on()->clear_signal();
+       }},
       {"giving back for no reason", 9,
        [](v1::Command& c) { c.mutable_give_back()->set_reason(v1::GIVE_BACK_NONE); }},
       {"reporting shard 0", 10, [](v1::Command& c) { c.mutable_report()->set_shard(0); }},

@@ -30,11 +30,10 @@ std::vector<Token> RandomCommands::tokens() {
   return tokens;
 }
 
-// Sets every option that the ledger stores.
+// Sets every option that the ledger stores, either those of a child or those of `latest`.
 TaskOptions RandomCommands::options() {
   const auto span = [this] { return Millis(static_cast<std::int64_t>(number(1'000'000))); };
   TaskOptions options;
-  options.not_before = WallTime{static_cast<std::int64_t>(number(1'790'000'000'000))};
   options.time_to_live = span();
   options.wait_timeout = span();
   options.attempt_timeout = span();
@@ -53,10 +52,16 @@ TaskOptions RandomCommands::options() {
   options.fair_weight = static_cast<std::uint32_t>(number(kWeightMax));
   options.after = {task()};
   options.on_failed = static_cast<FailurePolicy>(number(3));
+  options.retry_of = task();
+  if (number(2) == 1) {
+    options.latest = true;
+    options.max_delay = span();
+    return options;
+  }
+  options.not_before = WallTime{static_cast<std::int64_t>(number(1'790'000'000'000))};
   options.parent = task();
   options.parent_token = token();
-  options.with_completion = true;
-  options.retry_of = task();
+  options.with_completion = options.awaited = true;
   return options;
 }
 
@@ -101,7 +106,7 @@ Created RandomCommands::created() {
 Operation RandomCommands::operation() {
   Operation operation;
   operation.seq = OpSeq(number(UINT64_MAX - 1));
-  operation.kind = static_cast<OperationKind>(number(9));
+  operation.kind = static_cast<OperationKind>(number(11));
   operation.task = task();
   operation.token = token();
   operation.log_offset = number(1000);
@@ -120,6 +125,9 @@ Operation RandomCommands::operation() {
   operation.checkpoint = true;
   operation.time_limit = lease();
   operation.result_cut = operation.writer_killed = operation.cut_off = true;
+  operation.step = operation.children = true;
+  operation.save_number = number(UINT64_MAX - 1);
+  operation.signal = name();
   return operation;
 }
 
@@ -178,7 +186,7 @@ Command RandomCommands::without_user(int kind) {
       return SessionHeartbeat{SessionId(random_.uuid()), tokens(),
                               AgentLoad{90, 40, 1, 3, true, true}};
     case 9:
-      return GiveBack{task(), token(), static_cast<GiveBackReason>(number(3))};
+      return GiveBack{task(), token(), static_cast<GiveBackReason>(number(4))};
     case 10:
       return Report{shard(), offset()};
     case 11:
@@ -204,7 +212,13 @@ Command RandomCommands::without_user(int kind) {
     case 19:
       return SetQueue{name(), change_to(QueueSettings())};
     case 20:
-      return ActOn{static_cast<TaskAction>(number(9)), {task(), task()}, name(), name(), token()};
+      return ActOn{static_cast<TaskAction>(number(10)),
+                   {task(), task()},
+                   name(),
+                   name(),
+                   token(),
+                   "",
+                   {name(), "true"}};
     case 21:
       return Purge{name()};
     case 22:
