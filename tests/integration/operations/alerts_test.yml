@@ -32,6 +32,10 @@ tests:
       - {series: 'baton_queue_finished_total{queue="a",outcome="dead"}', values: '0+1x30 40+10x40'}
       - {series: 'baton_queue_failures_total{queue="a",kind="failed"}', values: '0+40x30 1260+60x40'}
       - {series: 'baton_queue_failures_total{queue="a",kind="timed_out"}', values: '0+40x30 1260+60x40'}
+      - {series: 'baton_queue_steps_total{queue="a"}', values: '0+1x70'}
+      - {series: 'baton_queue_finished_total{queue="workflows",outcome="done"}', values: '0x70'}
+      - {series: 'baton_queue_failures_total{queue="workflows",kind="failed"}', values: '0+5x70'}
+      - {series: 'baton_queue_steps_total{queue="workflows"}', values: '0+100x70'}
       - {series: 'baton_queue_failures_in_a_row{queue="backs_off"}', values: '9x30 200x40'}
       - {series: 'baton_queue_retrying_tasks{queue="backs_off"}', values: '200x70'}
       - {series: 'baton_queue_failures_in_a_row{queue="emptied"}', values: '200x70'}

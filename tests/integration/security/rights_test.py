@@ -95,6 +95,7 @@ QUERIES = {
     "task_wait": ("look produce", SEEN, task_of),
     "task_result": ("look produce", SEEN, task_of),
     "task_payload": ("look", SEEN, task_of),
+    "task_checkpoint": ("look", SEEN, task_of),
     "task_explain": ("look", SEEN, task_of),
     "task_log": ("look", SEEN, task_of),
     "task_history": ("look", SEEN, lambda _, task: {"task": task, "limit": 9}),
@@ -150,6 +151,13 @@ def ack(connection: client.Connection, _: str, task: int) -> None:
     client.check(outcome.code, outcome.message)
 
 
+def send_signal(connection: client.Connection, _: str, task: int) -> None:
+    """The stamp is out of date, which must not matter for a signal."""
+    request = broker.Act(action=broker.SIGNAL, task=[task], signal={"name": "go", "value": "true"}, stamp={"copy": 1})
+    outcome, = connection.ask(broker.ACT, request, broker.ACTED, broker.Acted).run
+    client.check(outcome.code, outcome.message)
+
+
 def unattached(kind: int, request: object, answer: int, message: type):
     """Without a session, one who is let in is told that it has none."""
     def ask(connection: client.Connection, *_: object) -> None:
@@ -199,6 +207,7 @@ FRAMES = {
     "HEARTBEAT": ("consume", SOME, unattached(broker.HEARTBEAT, broker.Heartbeat(), broker.HEARTBEAT_DONE, broker.HeartbeatDone)),
     "OPERATIONS": ("consume", [("consume", SOME)], ack),
     "ACT": ("operate", SEEN, lambda connection, _, task: client.check(*connection.act(broker.REDRIVE, [task])[0][:2])),
+    "ACT signal": ("produce operate", SEEN, send_signal),
     "FOLLOW": ("look", SEEN, lambda connection, queue, _: follow(connection, queue)),
     "FOLLOW of all queues": ("look", SOME, lambda connection, *_: follow(connection, "")),
     **{f"QUERY {name}": (needs, where, lambda connection, *about, name=name, make=make: connection.query(**{name.split()[0]: make(*about)}))
@@ -224,6 +233,17 @@ def check_frames(scene: Scene) -> None:
     expect({name.split()[0] for name in FRAMES}, {name for name, number in broker.FrameType.items() if 16 <= number < 64} - FROM_MANAGERS)
     scene.judge(FRAMES, lambda _, user, queue, ask: outcome_of_frames(
         scene, scene.secrets[user], lambda connection: ask(connection, queue, int(scene.done[queue]))))
+
+
+def check_signals(scene: Scene) -> None:
+    """Only those who may read a task's result see its signals."""
+    task = int(scene.waiting["own.q"])
+    for user in RIGHTS:
+        with contextlib.closing(client.Connection(scene.door().address, secret=scene.secrets[user])) as connection:
+            if user == "produce":
+                send_signal(connection, "own.q", task)
+            answer = connection.ask(broker.QUERY, broker.Query(task_show={"task": task}), broker.ANSWER, broker.Answer)
+            expect((answer.task.task, len(answer.task.signal)), (task, int(user in ("produce", "look"))))
 
 
 def check_subscriptions(scene: Scene) -> None:
@@ -324,6 +344,7 @@ def every_request_needs_its_right() -> None:
     with Scene() as scene:
         scene.prepare()
         check_frames(scene)
+        check_signals(scene)
         check_subscriptions(scene)
         check_links(scene)
         check_routes(scene)

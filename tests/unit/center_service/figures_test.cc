@@ -2,6 +2,7 @@
 #include <catch2/catch.hpp>
 
 #include "center/service/figures/ledger_figures.h"
+#include "center/service/ready_times.h"
 #include "tests/unit/center/ledger_driver.h"
 
 namespace figures_test {
@@ -302,6 +303,53 @@ TEST_CASE("a queue that only waits for a retry has stopped once three attempts h
   }
   w.claim();
   CHECK(w.shown().flow == QueueFlow::kStopped);
+}
+
+TEST_CASE("a queue flows while its tasks wait for a signal, or behind one that does") {
+  Figures w;
+  for (int i = 0; i < 2; ++i) w.add(w.m, {.order_key = "k"});
+  Operation suspend = w.ending(OperationKind::kSuspend, w.claim());
+  suspend.signal = "go";
+  w.end({suspend});
+  w.now += 168h;
+  CHECK(w.shown().suspended == 1);
+  CHECK(w.shown().flow == QueueFlow::kFlowing);
+}
+
+TEST_CASE("a saved step is a success, and a plain checkpoint is not") {
+  Figures w;
+  REQUIRE(w.set({.max_attempts = 100}).ok());
+  w.make(1);
+  for (int i = 0; i < 3; ++i) {
+    const Grant grant = w.claim();
+    w.now += 1min;
+    w.end({w.ending(OperationKind::kNack, grant)});
+    w.act(TaskAction::kRunNow, grant.task);
+    w.see();
+  }
+  Operation save = w.ending(OperationKind::kSave, w.claim());
+  save.checkpoint = true;
+  save.result = {w.m.shard, Lsn(5), 8};
+  save.step = GENERATE(false, true);
+  w.end({save});
+  CHECK(w.shown().flow == (save.step ? QueueFlow::kFlowing : QueueFlow::kStopped));
+  CHECK(w.shown().failures_in_a_row == (save.step ? 0 : 3));
+  CHECK(w.shown().steps == (save.step ? 1 : 0));
+}
+
+TEST_CASE("a slow rate does not stop its queue, and a key at its rate hides no other key") {
+  Figures w;
+  const bool by_key = GENERATE(false, true);
+  REQUIRE(w.set(by_key ? QueueChange{.max_rate_per_fair_key = 1, .max_rate_per_fair_key_period = 1h}
+                       : QueueChange{.max_rate_count = 1, .max_rate_period = 1h})
+              .ok());
+  for (int i = 0; i < 2; ++i) w.add(w.m, {.fair_key = "a"});
+  w.end({w.ending(OperationKind::kAck, w.claim())});
+  w.now += 30min;
+  CHECK(w.shown().flow == QueueFlow::kFlowing);
+  CHECK(ReadyTimes().longest_wait(w.ledger(), w.shown().id, 30min, w.now) == 0ms);
+  w.add(w.m, {.fair_key = "b"});
+  CHECK(w.shown().flow == (by_key ? QueueFlow::kStopped : QueueFlow::kFlowing));
 }
 
 TEST_CASE("a center that applies entries late charts them at their own time") {

@@ -134,6 +134,40 @@ TEST_CASE("a save with an oversized checkpoint sends only the progress and fails
   CHECK(world.handler.answers[0].status.code() == ErrorCode::kTooLarge);
 }
 
+TEST_CASE("a suspend keeps its whole checkpoint, also when it is repeated") {
+  ConsumerWorld world;
+  world.manager().announce("workflows");
+  world.manager().set_payload_bytes_max(1000);
+  world.start_with_task();
+  const std::string checkpoint(kFrameMetadataBytesMax + 1, 'x');
+  world.claim().suspend({.signal = "go", .children = true}, world.handler.keep());
+  world.claim().suspend({.signal = "go", .saved = {.checkpoint = checkpoint, .number = 3}},
+                        world.handler.keep());
+  for (const v1::ErrorCode code : {v1::UNAVAILABLE, v1::OK}) {
+    const Received operations = world.manager().expect(v1::OPERATIONS);
+    const v1::Operation suspend = operations.as<v1::Operations>().operation(0);
+    CHECK(suspend.kind() == v1::SUSPEND);
+    CHECK(suspend.signal() == "go");
+    CHECK(suspend.save_number() == 3);
+    CHECK(operations.payload == checkpoint);
+    operations.answer(v1::OPERATIONS_DONE, done(operations, code));
+  }
+  world.await_answers(2);
+  CHECK(world.handler.answers[0].status.code() == ErrorCode::kInvalidArgument);
+  CHECK(world.handler.answers[1].status.ok());
+}
+
+TEST_CASE("an older manager cannot take a step for a plain save") {
+  ConsumerWorld world;
+  world.start_with_task();
+  world.claim().save({.checkpoint = "one", .step = true}, world.handler.keep());
+  const Received operations = world.manager().expect(v1::OPERATIONS);
+  CHECK_FALSE(operations.as<v1::Operations>().operation(0).checkpoint());
+  operations.answer(v1::OPERATIONS_DONE, done(operations, v1::INVALID_ARGUMENT));
+  world.await_answers(1);
+  CHECK(world.handler.answers[0].status.code() == ErrorCode::kUnsupportedVersion);
+}
+
 TEST_CASE("an operation with a temporary error is retried under the same number") {
   ConsumerWorld world;
   world.start_with_task();

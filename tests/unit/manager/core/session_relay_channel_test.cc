@@ -136,6 +136,22 @@ TEST_CASE_METHOD(
   CHECK(take<Deliver>().size() == 2);
 }
 
+TEST_CASE_METHOD(RelayTest, "a resync in parts delivers each grant once, and in order") {
+  attach();
+  relay.channel_down();
+  relay.channel_up();
+  give(3);
+  relay.resynced(
+      {{kSession, {ErrorCode::kRetryLater, ""}, ConnEpoch(1), GrantNumber(2), {grant(1)}}});
+  CHECK(take<Deliver>().size() == 1);
+  CHECK(relay.resync_items().at(0).last_number == GrantNumber(1));
+
+  resync(2, {grant(2)});
+  const auto delivered = take<Deliver>();
+  REQUIRE(delivered.size() == 2);
+  CHECK(delivered[1].grant.number == GrantNumber(3));
+}
+
 TEST_CASE_METHOD(RelayTest, "a grant that waits for the resync and is lost meanwhile has died") {
   attach();
   relay.channel_down();

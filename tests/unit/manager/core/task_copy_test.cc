@@ -45,6 +45,12 @@ TEST_CASE("a copy inherits the task's options except for relations, key and star
   CHECK(copy == expected);
 }
 
+TEST_CASE("a copy replaces no task, and nobody awaits it") {
+  const TaskOptions stored{
+      .order_key = "k", .latest = true, .max_delay = Millis(5), .awaited = true};
+  CHECK(copy_options(stored, {}) == TaskOptions{.order_key = "k"});
+}
+
 TEST_CASE("options given for a copy override the inherited ones") {
   TaskOptions given;
   given.retry_of = TaskId(ShardId(1), Offset(4));

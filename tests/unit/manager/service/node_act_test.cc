@@ -65,6 +65,31 @@ TEST_CASE_METHOD(ActWorld, "a connection may have at most 1,024 open queries") {
   CHECK(answer(query).code() == v1::OK);
 }
 
+TEST_CASE_METHOD(ActWorld, "a signal must be JSON, and waits until the ledger knows its task") {
+  v1::Act signal = act({task(1)}, v1::SIGNAL);
+  signal.mutable_signal()->set_name("go");
+  for (const std::string& value : std::vector<std::string>{"",
+                                                           " ",
+                                                           "yes",
+                                                           "{",
+                                                           "1 2",
+                                                           "null",
+                                                           "\r\n null ",
+                                                           "\xEF\xBB\xBFtrue",
+                                                           {'1', '\0', '}'}}) {
+    CAPTURE(value);
+    signal.mutable_signal()->set_value(value);
+    CHECK(refused(signal) == v1::INVALID_ARGUMENT);
+  }
+  signal.mutable_signal()->set_value(std::string(1025, '1'));
+  CHECK(refused(signal) == v1::TOO_LARGE);
+
+  signal.mutable_signal()->set_value(" [null]\r\n");
+  center.acted[task(1).value()] = {item(v1::UNAVAILABLE), item(v1::OK, v1::READY)};
+  CHECK(say(signal).run(0).code() == v1::OK);
+  CHECK(center.last(v1::Command::kActOn).act_on().signal().value() == " [null]\r\n");
+}
+
 TEST_CASE_METHOD(ActWorld, "each task of an act has its own outcome, in order") {
   center.acted[task(2).value()] = {item(v1::CONFLICT, v1::DONE)};
   v1::Act all = act({task(1), task(1), task(2), TaskId(1)}, v1::KILL);

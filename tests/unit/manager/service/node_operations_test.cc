@@ -63,6 +63,14 @@ class OperationsWorld : public NodeWorld {
     place.set_kind(kind);
     return place;
   }
+  static v1::Grant with_most_signals(v1::Grant grant) {
+    for (std::size_t i = 0; i < kSignalsPerTaskMax; ++i) {
+      v1::Signal& signal = *grant.add_signal();
+      signal.set_name(std::string(kTaskTextBytesMax, 'n'));
+      signal.set_value(std::string(kSignalValueBytesMax, '1'));
+    }
+    return grant;
+  }
   ScriptedConnection::Heard delivered(const v1::Grant& grant) {
     center.grant(grant);
     return consumer->await(v1::TASKS);
@@ -242,6 +250,15 @@ TEST_CASE_METHOD(OperationsWorld, "an invalid operation is refused individually,
       {"percent", v1::SAVE, [](auto& o) { o.set_percent(101); }},
       {"progress", v1::SAVE, [](auto& o) { o.set_progress(std::string(201, 'x')); }},
       {"a save needs", v1::SAVE, [](auto&) {}},
+      {"a step needs", v1::SAVE, [](auto& o) { o.set_step(true); }},
+      {"must wait", v1::SUSPEND, [](auto&) {}},
+      {"must wait", v1::SUSPEND,
+       [](auto& o) {
+         o.set_delay_ms(0);
+         o.set_children(true);
+       }},
+      {"delay", v1::SUSPEND, [](auto& o) { o.set_delay_ms(UINT64_MAX); }},
+      {"signal's name", v1::SUSPEND, [](auto& o) { o.set_signal("a\nb"); }},
   };
   for (const Wrong& wrong : wrongs) {
     v1::Operation bad = operation(wrong.kind);
@@ -312,7 +329,8 @@ TEST_CASE_METHOD(OperationsWorld, "the checkpoint of an earlier attempt follows 
   CHECK(delivery_of(heard).checkpoint_length() == 4);
 }
 
-TEST_CASE_METHOD(OperationsWorld, "a payload and a checkpoint of the largest sizes fit a frame") {
+TEST_CASE_METHOD(OperationsWorld,
+                 "a payload, checkpoint and signals of the largest sizes fit a frame") {
   const std::string payload(kPayloadBytesDefaultMax, 'p');
   const std::string checkpoint(kResultBytesMax, 'c');
   produce(*consumer, produce_request(3, {payload}), {payload});
@@ -320,7 +338,7 @@ TEST_CASE_METHOD(OperationsWorld, "a payload and a checkpoint of the largest siz
   save.set_checkpoint(true);
   save.set_task(task(3).value());
   say(save, checkpoint);
-  v1::Grant given = grant(1, task(3));
+  v1::Grant given = with_most_signals(grant(1, task(3)));
   *given.mutable_checkpoint() = place(forwarded(), v1::RECORD_CHECKPOINT);
 
   const ScriptedConnection::Heard heard = delivered(given);
@@ -371,6 +389,47 @@ TEST_CASE_METHOD(OperationsWorld,
   CHECK(heard.payload == "first");
   CHECK(delivery_of(heard).checkpoint_length() == 0);
   CHECK(logger.has("checkpoint lost"));
+}
+
+TEST_CASE_METHOD(OperationsWorld, "steps are lost if their shard lacks them, not if it is away") {
+  const bool is_here = GENERATE(true, false);
+  v1::Grant given = grant(1, task(1));
+  given.set_has_steps(true);
+  given.mutable_checkpoint()->set_shard(is_here ? kShard : 9);
+  given.mutable_checkpoint()->set_lsn(1);
+  center.grant(given);
+
+  until([&] { return center.count(v1::Command::kGiveBack) > 0; });
+  CHECK(center.last(v1::Command::kGiveBack).give_back().reason() ==
+        (is_here ? v1::STEPS_LOST : v1::UNREACHABLE));
+  CHECK(consumer->await_message<v1::Tasks>(v1::TASKS).delivery_size() == 0);
+}
+
+TEST_CASE_METHOD(OperationsWorld, "a late save does not hide the checkpoint of a suspend") {
+  v1::Operations operations;
+  *operations.add_operation() = operation(v1::SUSPEND, "new");
+  *operations.add_operation() = operation(v1::SAVE, "old");
+  operations.mutable_operation(0)->set_signal("go");
+  for (v1::Operation& one : *operations.mutable_operation()) one.set_checkpoint(true);
+  consumer->say(v1::OPERATIONS, 99, operations, std::vector<std::string_view>{"new", "old"});
+  consumer->await(v1::OPERATIONS_DONE, 99);
+  REQUIRE(forwarded().signal() == "go");
+
+  v1::Grant given = grant(1, task(1));
+  *given.mutable_checkpoint() = place(forwarded(), v1::RECORD_CHECKPOINT);
+  CHECK(delivered(given).payload == "firstnew");
+}
+
+TEST_CASE_METHOD(OperationsWorld, "the signals of many deliveries are spread over frames") {
+  constexpr int kGrants = 80;
+  for (std::uint64_t i = 1; i <= kGrants; ++i) center.grant(with_most_signals(grant(i, task(1))));
+  for (int got = 0; got < kGrants;) {
+    const auto tasks = consumer->await_message<v1::Tasks>(v1::TASKS);
+    CHECK(tasks.ByteSizeLong() <= consumer->hello_ok.frame_bytes_max());
+    REQUIRE(tasks.delivery_size() > 0);
+    CHECK(tasks.delivery(0).signal_size() == 32);
+    got += tasks.delivery_size();
+  }
 }
 
 TEST_CASE_METHOD(OperationsWorld, "a consumer is notified of claims that it has lost") {

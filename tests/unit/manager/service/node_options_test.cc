@@ -156,6 +156,34 @@ TEST_CASE_METHOD(OptionsWorld, "name and max_total_attempts are validated, and s
   CHECK(run_at(1).options().SerializeAsString() == options[0].SerializeAsString());
 }
 
+TEST_CASE_METHOD(OptionsWorld, "latest and awaited are stored, and their refusals name the cause") {
+  std::vector<v1::TaskOptions> options(2, with_order("k"));
+  options[0].set_latest(true);
+  options[0].set_max_delay_ms(5000);
+  options[1].set_awaited(true);
+  options[1].set_parent(task(9).value());
+  options[1].set_parent_token(7);
+  center.winner_script[1] = center.winner_script[2] = refused(v1::INVALID_ARGUMENT);
+  const v1::Produced produced = produce_with(1, {"a", "b"}, options);
+  REQUIRE(produced.run_size() == 2);
+  CHECK_THAT(produced.run(0).message(), Catch::Contains("ordered queue"));
+  CHECK_THAT(produced.run(1).message(), Catch::Contains("parent's series"));
+  CHECK(run_at(1).options().SerializeAsString() == options[0].SerializeAsString());
+
+  cut_power();
+  start_registered();
+  const auto consumer = client();
+  consume(*consumer);
+  options[1].clear_parent_token();
+  for (const std::uint64_t i : {1U, 2U}) {
+    v1::Grant detailed = grant(i, task(i));
+    detailed.set_created_wall_ms(1);
+    center.grant(detailed);
+    CHECK(consumer->await_message<v1::Tasks>(v1::TASKS).delivery(0).options().SerializeAsString() ==
+          options[i - 1].SerializeAsString());
+  }
+}
+
 TEST_CASE_METHOD(OptionsWorld, "a named task that came before the center did is not overtaken") {
   center.stop();
   kill();
