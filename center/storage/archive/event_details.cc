@@ -32,7 +32,7 @@ const CreatedRun* find_run(const Entry& entry, TaskId task) {
 
 std::string wait_reason(const Operation& suspend) {
   if (suspend.children) return "waits for its children";
-  const std::string delay = to_text(suspend.delay.value_or(Millis(0)));
+  const std::string delay = baton::to_text(suspend.delay.value_or(Millis(0)));
   if (suspend.signal.empty()) return "sleeps for " + delay;
   return "waits for the signal '" + suspend.signal + "'" +
          (suspend.delay ? " for up to " + delay : "");
