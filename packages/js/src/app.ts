@@ -3,7 +3,7 @@ import { type Broker, RestBroker } from "./broker.js";
 import { CLOSED } from "./cluster.js";
 import { BatonError, errorOf, invalid, SendManyError } from "./errors.js";
 import { type Handler, Handlers, type Hook, through } from "./handlers.js";
-import type { Job } from "./job.js";
+import type { Client, Job } from "./job.js";
 import { MemoryBroker, type Testing } from "./memory.js";
 import { Run } from "./run.js";
 import { type AppOptions, settingsOf } from "./settings.js";
@@ -24,6 +24,7 @@ export class App {
   readonly #sendHooks: Hook<readonly Outgoing[], Run[]>[] = [];
   readonly #sends = new Set<Promise<unknown>>();
   readonly #workers: Worker[] = [];
+  readonly #client: Client = { send: (calls) => this.#send(calls, false), outcome: (id) => this.#broker.info(id, 0) };
   #broker: Broker;
   #closed = false;
 
@@ -69,7 +70,7 @@ export class App {
     return new Topic(name, () => this.#broker, this.#handlers);
   }
 
-  /** Wraps each `send`, `sendMany` and `spawn`. The hook that was added first is the outermost. */
+  /** Wraps each `send`, `sendMany`, `spawn` and round of a `gather`. The hook that was added first is the outermost. */
   aroundSend(hook: Hook<readonly Outgoing[], Run[]>): void {
     this.#sendHooks.push(hook);
   }
@@ -82,7 +83,7 @@ export class App {
   /** Starts a worker, which runs until `stop()`, `app.close()`, SIGTERM or SIGINT. */
   work(options: WorkOptions = {}): Worker {
     if (this.#closed) throw errorOf(CLOSED);
-    const worker = new Worker(options, this.#broker.cluster.settings, this.#handlers, this.#sendOne);
+    const worker = new Worker(options, this.#broker.cluster.settings, this.#handlers, this.#client);
     this.#workers.push(worker);
     return worker;
   }
@@ -90,7 +91,7 @@ export class App {
   /** Until the returned object is closed, tasks are recorded instead of sent, and run on its `drain()`. */
   testing(): Testing {
     if (this.#broker !== this.#rest) throw invalid("close the previous app.testing() first");
-    const memory: MemoryBroker = new MemoryBroker(this.#handlers, this.#sendOne, () => {
+    const memory: MemoryBroker = new MemoryBroker(this.#handlers, this.#client, () => {
       if (this.#broker === memory) this.#broker = this.#rest;
     });
     this.#broker = memory;
@@ -155,5 +156,5 @@ async function store(broker: Broker, tasks: NewTask[], calls: Outgoing[], many: 
     outcome instanceof BatonError ? outcome : new Run(broker, outcome.taskId, outcome.duplicate),
   );
   if (outcomes.every((outcome) => outcome instanceof Run)) return outcomes;
-  throw many ? new SendManyError(outcomes) : outcomes[0];
+  throw many ? new SendManyError(outcomes) : outcomes.find((outcome) => outcome instanceof BatonError);
 }

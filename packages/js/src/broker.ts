@@ -19,8 +19,10 @@ const POLLS_PER_SECOND = 2000;
 export interface Broker {
   readonly cluster: Cluster;
   send(tasks: NewTask[], calls: readonly Outgoing[]): Promise<Outcome[]>;
-  info(id: string): Promise<TaskInfo>;
+  /** With `wait`, even 0, the log may be left out. */
+  info(id: string, wait?: number): Promise<TaskInfo>;
   ended(id: string, timeout: number, withResult: boolean): Promise<TaskInfo>;
+  signal(id: string, name: string, json: string): Promise<void>;
   cancel(id: string): Promise<void>;
   find(queue: string, key: string): Promise<string | undefined>;
   publish(topic: string, event: NewEvent): Promise<number>;
@@ -76,6 +78,10 @@ export class RestBroker implements Broker {
       do await sleep(1000 * Math.min(crowded() ? 1 : 0.05, left()));
       while (!this.cluster.closed && now() < Math.min(askedAt + this.#waiters / POLLS_PER_SECOND, deadline));
     }
+  }
+
+  async signal(id: string, name: string, body: string): Promise<void> {
+    await this.cluster.ask({ method: "POST", path: `/tasks/${segment(id)}/signals/${segment(name)}`, body });
   }
 
   async cancel(id: string): Promise<void> {

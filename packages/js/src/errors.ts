@@ -23,6 +23,23 @@ export class TaskFailed extends BatonError {
   }
 }
 
+export type ChildFailure = { index: number; id: string; reason: string };
+
+/** Children of a gather have failed. `results` has null in their places, and `reason` is that of the first. */
+export class ChildFailed extends BatonError {
+  override name = "ChildFailed";
+  readonly reason: string;
+  constructor(
+    gather: string,
+    readonly failures: ChildFailure[],
+    readonly results: unknown[],
+  ) {
+    const { id, reason } = failures[0] as ChildFailure;
+    super("child_failed", `${failures.length} of ${results.length} children of '${gather}' failed, first task ${id}: ${reason}`);
+    this.reason = reason;
+  }
+}
+
 export class TaskCancelled extends BatonError {
   override name = "TaskCancelled";
   constructor(id: string) {
@@ -89,6 +106,14 @@ export class Postpone extends Error {
 /** Fails the task for good, however many attempts it has left. The message becomes its reason. */
 export class GiveUp extends Error {
   override name = "GiveUp";
+}
+
+/** Leaves a handler whose workflow waits, or cannot go on. The attempt's outcome is already decided, so catching it changes nothing. */
+export class Suspended extends Error {
+  override name = "Suspended";
+  constructor() {
+    super("this attempt at the workflow is over: a catch block should throw this error again");
+  }
 }
 
 /** An error as the REST API writes it. This package adds `unreached` if no connection could be made. */

@@ -1,8 +1,9 @@
 // An app's handlers: finds the one for a claim, runs it, and turns its return or its error into the claim's ending.
 import { inspect, types } from "node:util";
-import { GiveUp, invalid, Postpone, Retry } from "./errors.js";
+import { ChildFailed, GiveUp, invalid, Postpone, Retry } from "./errors.js";
 import { type Job, running } from "./job.js";
 import type { Claim, Ending } from "./keeper/messages.js";
+import { hasSteps } from "./steps.js";
 import { type Schema, validate } from "./task.js";
 import { decodeEvent } from "./topic.js";
 import { traceRun } from "./tracing.js";
@@ -69,19 +70,25 @@ export class Handlers {
     return this.#tasks.get(name) !== undefined;
   }
 
-  /** Never throws. */
+  /** Never throws. To the hooks, a suspension looks like a return. */
   async run(job: Job): Promise<Ending> {
     try {
       const { served, event } = this.#find(job.claim);
       if (!served) return endingOfUnknown(job);
+      let suspension: Ending | undefined;
       const call = async () => {
         let input = event ?? fromStored(job.claim.payload || undefined, job.claim.payloadBase64) ?? {};
         if (!isRecord(input)) throw new GiveUp("the payload is not a JSON object");
         if (served.schema) input = (await validate(served.schema, input, (reason) => new GiveUp(reason))) as object;
-        return served.handler(input as never, job);
+        const outcome = await outcomeOf(served.handler, input, job);
+        if (job.workflow) suspension = await job.workflow.finish("value" in outcome);
+        if (suspension) return undefined;
+        if ("error" in outcome) throw outcome.error;
+        return outcome.value;
       };
       const hooked = this.hooks.length > 0 ? () => through(this.hooks, job, call) : call;
       const result = await running.run(job, traceRun, job.claim, hooked);
+      if (suspension) return suspension;
       return served.keepsResult ? endingOfResult(result) : { op: "complete" };
     } catch (error) {
       return endingOfError(error, job);
@@ -101,6 +108,21 @@ export class Handlers {
   }
 }
 
+function outcomeOf(handler: Served["handler"], input: unknown, job: Job): Promise<{ value: unknown } | { error: unknown }> {
+  return new Promise((settle) => {
+    job.abandon = () => settle({ value: undefined });
+    const run = async () => {
+      try {
+        if (hasSteps(job.claim)) await job.asWorkflow().resume();
+        settle({ value: await handler(input as never, job) });
+      } catch (error) {
+        settle({ error });
+      }
+    };
+    void run();
+  });
+}
+
 function endingOfResult(result: unknown): Ending {
   try {
     return { op: "complete", result: toStoredJson(result, "the result"), resultType: "application/json" };
@@ -115,7 +137,8 @@ function endingOfError(error: unknown, job: Job): Ending {
     const delay = error instanceof Retry && error.delay !== undefined ? seconds(error.delay, "the delay") : undefined;
     const trace = stacksOf(error).slice(0, ERROR_LENGTH_MAX);
     job.update({ op: "log", text: `${trace}\n`, stream: "stderr" });
-    const dead = error instanceof GiveUp;
+    // A gather's outcome is saved, so another attempt would meet it again.
+    const dead = error instanceof GiveUp || error instanceof ChildFailed;
     const summary = error instanceof Error || types.isNativeError(error) ? String(error) : trace;
     return { op: "fail", reason: ((dead && error.message) || summary).slice(0, ERROR_LENGTH_MAX), delay, dead };
   } catch (mistake) {

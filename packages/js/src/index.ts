@@ -2,6 +2,8 @@
 export { App } from "./app.js";
 export {
   BatonError,
+  ChildFailed,
+  type ChildFailure,
   ClaimLost,
   GiveUp,
   OutcomeUnknown,
@@ -9,6 +11,7 @@ export {
   ResultExpired,
   Retry,
   SendManyError,
+  Suspended,
   TaskCancelled,
   TaskFailed,
   TimeoutError,

@@ -2,17 +2,27 @@
 import { AsyncLocalStorage } from "node:async_hooks";
 import { format } from "node:util";
 import { type BatonError, ClaimLost, errorOf, invalid, type Problem } from "./errors.js";
-import type { Claim, Update } from "./keeper/messages.js";
-import type { Run } from "./run.js";
+import type { Claim, Save, Update } from "./keeper/messages.js";
+import type { Run, TaskInfo, WaitOptions } from "./run.js";
+import { hasSteps } from "./steps.js";
 import { type Call, mergeOptions, type SendOptions } from "./task.js";
-import { fromStored, toStoredJson } from "./values.js";
+import { checkName, type Duration, digestOf, fromStored, toStoredJson } from "./values.js";
+import { EXCLUSIVE, Workflow } from "./workflow.js";
 
 const PROGRESS_BYTES_MAX = 200;
 
+type ResultOf<Given> = Given extends Call<infer Result> ? Result : never;
+type ResultsOf<Calls> = { -readonly [I in keyof Calls]: ResultOf<Calls[I]> };
+
+/** What a job needs of its app, to send children and to read them. */
+export interface Client {
+  send(calls: Call[]): Promise<Run[]>;
+  outcome(id: string): Promise<TaskInfo>;
+}
+
 /** What runs jobs: a worker, or `app.testing()`. It answers each checkpoint with `job.saved()`, in their order. */
-export interface JobHost {
+export interface JobHost extends Client {
   update(job: Job, update: Update): void;
-  send<Result>(call: Call<Result>): Promise<Run<Result>>;
   /** Takes in the news of lost claims without waiting for the event loop. */
   refresh?(): void;
 }
@@ -36,6 +46,12 @@ export class Job {
   #abort: AbortController | undefined;
   /** @internal */
   ended = false;
+  /** @internal */
+  hasOwnCheckpoint: boolean;
+  /** @internal */
+  workflow: Workflow | undefined;
+  /** @internal Ends the attempt without waiting for its handler. */
+  abandon: (() => void) | undefined;
 
   /** @internal */
   constructor(claim: Claim, host: JobHost) {
@@ -48,11 +64,13 @@ export class Job {
     this.headers = claim.headers ?? {};
     this.claim = claim;
     this.#host = host;
-    this.#checkpoint = fromStored(claim.checkpoint, claim.checkpointBase64) ?? null;
+    this.hasOwnCheckpoint = Boolean(claim.checkpoint ?? claim.checkpointBase64) && !hasSteps(claim);
+    this.#checkpoint = this.hasOwnCheckpoint ? fromStored(claim.checkpoint, claim.checkpointBase64) : null;
   }
 
   /** The value that this or an earlier attempt saved last, or null. */
   get checkpoint(): unknown {
+    this.#refuseSteps();
     return this.#checkpoint;
   }
 
@@ -82,18 +100,66 @@ export class Job {
 
   /** Saves a checkpoint for later attempts. Returns once it is durable, or throws ClaimLost. */
   async save(value: unknown): Promise<void> {
+    this.#refuseSteps();
     const checkpoint = toStoredJson(value, "the checkpoint");
-    if (this.lost || this.ended) throw new ClaimLost(`this attempt at task ${this.id} has ended`);
-    await new Promise<void>((resolve, reject) => {
-      this.#saves.push((error) => (error ? reject(error) : resolve()));
-      this.update({ op: "checkpoint", checkpoint });
-    });
+    this.hasOwnCheckpoint = true;
+    await this.store({ checkpoint });
     this.#checkpoint = JSON.parse(checkpoint);
   }
 
   /** Sends a child. With `withCompletion`, the child exists only if this attempt succeeds. */
   async spawn<Result>(call: Call<Result>, options: SendOptions = {}): Promise<Run<Result>> {
-    return this.#host.send({ ...call, options: mergeOptions(call.options, { ...options, parent: this }) });
+    const child = { ...call, options: mergeOptions(call.options, { ...options, parent: this }) };
+    const inStep = this.workflow?.stepSuffix !== undefined;
+    if (inStep && child.options.withCompletion) {
+      throw invalid("a step cannot spawn withCompletion: a later failure would discard the child, and the step would stay saved");
+    }
+    if (!inStep) this.workflow?.checkActive();
+    return (await this.#host.send([child]))[0] as Run<Result>;
+  }
+
+  /** Calls the function and saves its result as JSON, or returns the result that is saved. A step runs at least once. */
+  step<Result>(name: string, action: () => Result | PromiseLike<Result>): Promise<Result> {
+    return this.asWorkflow().guard((workflow) => workflow.step(name, action));
+  }
+
+  /** Gives up the slot for this long. The handler then runs again from its start, and skips the saved steps. */
+  sleep(name: string, duration: Duration): Promise<void> {
+    return this.asWorkflow().guard((workflow) => workflow.sleep(name, duration));
+  }
+
+  /** Gives up the slot until the task has the signal of this name. Returns its value, or null at the timeout. */
+  wait<Value = unknown>(name: string, options: WaitOptions = {}): Promise<Value | null> {
+    return this.asWorkflow().guard((workflow) => workflow.wait(name, options));
+  }
+
+  /** Makes a child of each call, and gives up the slot until all have ended. Returns their results in order, or throws ChildFailed. */
+  gather<const Calls extends readonly Call[]>(name: string, calls: Calls): Promise<ResultsOf<Calls>> {
+    return this.asWorkflow().guard((workflow) => workflow.gather(name, [...calls]));
+  }
+
+  /** An idempotency key for another service, which is the same in every attempt. Each repetition of a step has its own keys. */
+  key(name: string): string {
+    return digestOf([this.id, this.name, this.claim.payload ?? "", checkName(name) + (this.workflow?.stepSuffix ?? "")]);
+  }
+
+  /** @internal */
+  asWorkflow(): Workflow {
+    this.workflow ??= new Workflow(this, this.#host);
+    return this.workflow;
+  }
+
+  #refuseSteps(): void {
+    if (this.workflow || hasSteps(this.claim)) throw invalid(EXCLUSIVE);
+  }
+
+  /** @internal */
+  async store(save: Save): Promise<void> {
+    if (this.lost || this.ended) throw new ClaimLost(`this attempt at task ${this.id} has ended`);
+    await new Promise<void>((resolve, reject) => {
+      this.#saves.push((error) => (error ? reject(error) : resolve()));
+      this.update({ op: "checkpoint", ...save });
+    });
   }
 
   /** @internal */

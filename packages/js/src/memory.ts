@@ -2,8 +2,8 @@
 import { type Broker, hasEnded } from "./broker.js";
 import { BatonError, invalid, TimeoutError } from "./errors.js";
 import type { Handlers } from "./handlers.js";
-import { Job, type JobHost } from "./job.js";
-import type { Claim, Update } from "./keeper/messages.js";
+import { type Client, Job, type JobHost } from "./job.js";
+import type { Claim, Update, Wait } from "./keeper/messages.js";
 import type { TaskInfo } from "./run.js";
 import type { Outcome } from "./sender.js";
 import type { NewTask, Outgoing } from "./task.js";
@@ -11,17 +11,28 @@ import { decodeEvent, type NewEvent, type TopicEvent } from "./topic.js";
 
 const DEFAULT_ATTEMPTS = 5;
 const DRAIN_ATTEMPTS_MAX = 10_000;
+const DRAIN_ROUNDS_MAX = 2000;
+const SIGNALS_MAX = 32;
 const STATES = { SUCCESS: "done", FAILED: "dead", CANCELLED: "cancelled" };
 
 export interface Testing {
   readonly sent: readonly (Outgoing & { id: string })[];
   readonly published: readonly (TopicEvent & { topic: string })[];
-  /** Runs the tasks, their retries and what they send, without delays. A postponed task waits for the next drain. */
+  /**
+   * Runs the tasks, their retries and what they send, without delays or sleeps. A postponed task waits for the next drain.
+   * So does a wait for a signal, which then reaches its timeout if it has one.
+   */
   drain(): Promise<void>;
   close(): void;
 }
 
-type Entry = { task: NewTask; call: Outgoing; info: TaskInfo & { failures: number }; checkpoint?: string };
+type Entry = {
+  task: NewTask;
+  call: Outgoing;
+  info: TaskInfo & { failures: number; waitsFor?: Wait };
+  attempt: number;
+  checkpoint?: string;
+};
 
 export class MemoryBroker implements Broker, Testing {
   readonly sent: Testing["sent"][number][] = [];
@@ -32,9 +43,9 @@ export class MemoryBroker implements Broker, Testing {
   readonly #host: JobHost;
   #claims = 0;
 
-  constructor(handlers: Handlers, send: JobHost["send"], close: () => void) {
+  constructor(handlers: Handlers, client: Client, close: () => void) {
     this.#handlers = handlers;
-    this.#host = { send, update: (job, update) => this.#update(job, update) };
+    this.#host = { ...client, update: (job, update) => this.#update(job, update) };
     this.close = close;
   }
 
@@ -44,13 +55,17 @@ export class MemoryBroker implements Broker, Testing {
 
   async send(tasks: NewTask[], calls: readonly Outgoing[]): Promise<Outcome[]> {
     return tasks.map((task, index) => {
+      const refusal = this.#refusalOf(task);
+      if (refusal) return invalid(refusal);
       const first = task.requestId ? this.#withKey(task.queue, task.requestId) : undefined;
       if (first?.task.payload === task.payload) return { taskId: first.info.taskId, duplicate: true };
       if (first) return new BatonError("conflict", "the key was used for another payload");
       const taskId = String(this.#entries.size + 1);
       const call = { ...(calls[index] as Outgoing), id: taskId, input: JSON.parse(task.payload) };
       this.sent.push(call);
-      this.#entries.set(taskId, { task, call, info: { taskId, status: "PENDING", state: "ready", failures: 0, logs: [] } });
+      if (task.latest) this.#replaceBy(task, taskId);
+      const info: Entry["info"] = { taskId, queue: task.queue, status: "PENDING", state: "ready", failures: 0, logs: [] };
+      this.#entries.set(taskId, { task, call, info, attempt: 1 });
       return { taskId };
     });
   }
@@ -62,6 +77,16 @@ export class MemoryBroker implements Broker, Testing {
   async ended(id: string): Promise<TaskInfo> {
     if (hasEnded(this.#entry(id).info)) return this.info(id);
     throw new TimeoutError(`task ${id} has not ended: under app.testing(), tasks run only in drain()`);
+  }
+
+  async signal(id: string, name: string, json: string): Promise<void> {
+    const { info } = this.#entry(id);
+    if (hasEnded(info) && info.status !== "FAILED") throw new BatonError("conflict", `task ${id} has ended, so it takes no signal`);
+    const signals = { [name]: JSON.parse(json), ...info.signals };
+    if (Object.keys(signals).length > SIGNALS_MAX) {
+      throw new BatonError("too_large", `the task already has ${SIGNALS_MAX} signals, which is the limit`);
+    }
+    info.signals = signals;
   }
 
   async cancel(id: string): Promise<void> {
@@ -79,22 +104,41 @@ export class MemoryBroker implements Broker, Testing {
   }
 
   async drain(): Promise<void> {
-    const limit = this.#claims + this.#entries.size + DRAIN_ATTEMPTS_MAX;
+    for (const { info } of this.#entries.values()) if (info.waitsFor?.delay) delete info.waitsFor;
+    for (let round = 0; round < DRAIN_ROUNDS_MAX; round++) {
+      const before = this.#claims;
+      await this.#runRound();
+      if (this.#claims === before) return;
+    }
+    throw invalid("drain() does not come to an end: a workflow keeps sleeping or gathering");
+  }
+
+  async #runRound(): Promise<void> {
+    let limit = this.#claims + this.#entries.size + DRAIN_ATTEMPTS_MAX;
     for (const entry of this.#entries.values()) {
       const { after = [], onFailed = "fail" } = entry.task as { after?: string[]; onFailed?: string };
       const missing = after.map((id) => this.#entry(id).info).filter(({ status }) => status !== "SUCCESS");
       if (onFailed === "fail" && missing.some(hasEnded)) finish(entry, "FAILED");
       const blocked = missing.some((info) => onFailed === "wait" || !hasEnded(info));
       if (blocked || !this.#handlers.serves(entry.task.taskType)) continue;
-      while (entry.info.status === "PENDING" && (await this.#attempt(entry)) !== "release");
+      while (this.#isDue(entry) && (await this.#attempt(entry)) !== "release");
+      if (entry.task.awaited && !entry.checkpoint) limit += entry.attempt; // A large gather is no endless chain.
       if (this.#claims > limit) throw invalid("drain() does not come to an end: the tasks keep sending new ones");
     }
   }
 
+  #isDue({ info }: Entry): boolean {
+    const { taskId, status, waitsFor, signals = {} } = info;
+    if (hasEnded(info) || status === "RUNNING") return false;
+    if (waitsFor?.children) return [...this.#entries.values()].every((other) => other.task.parent !== taskId || hasEnded(other.info));
+    return !waitsFor || Object.hasOwn(signals, waitsFor.signal ?? "");
+  }
+
   async #attempt(entry: Entry): Promise<string> {
-    const { task, info, checkpoint } = entry;
-    const grant = { token: String(++this.#claims), attempt: info.failures + 1, createdAt: new Date().toISOString() };
-    const claim: Claim = { ...task, ...grant, taskId: info.taskId, failures: info.failures, lease: 30, checkpoint };
+    const { task, info, attempt, checkpoint } = entry;
+    delete info.waitsFor;
+    const grant = { token: String(++this.#claims), attempt, createdAt: new Date().toISOString() };
+    const claim: Claim = { ...task, ...grant, taskId: info.taskId, failures: info.failures, lease: 30, checkpoint, signals: info.signals };
     Object.assign(info, { status: "RUNNING", attempts: claim.attempt });
     const ending = await this.#handlers.run(new Job(claim, this.#host));
     if (!hasEnded(info)) info.status = "PENDING";
@@ -103,12 +147,20 @@ export class MemoryBroker implements Broker, Testing {
       finish(entry, "SUCCESS");
       return ending.op;
     }
+    if (ending.op === "release" && ending.checkpoint) {
+      const { op, checkpoint: steps, sequence: _sequence, ...waitsFor } = ending;
+      entry.checkpoint = steps;
+      if (!hasEnded(info) && (waitsFor.signal || waitsFor.children)) Object.assign(info, { status: "SCHEDULED", waitsFor });
+      return op;
+    }
+    if (ending.op === "release") info.waitsFor = { delay: ending.delay };
     for (const child of this.#entries.values()) {
       if (child.task.withCompletion && child.task.parentToken === claim.token) finish(child, "CANCELLED");
     }
     if (ending.op === "fail") {
       const { maxTotalAttempts, attempts = maxTotalAttempts ?? DEFAULT_ATTEMPTS } = entry.call.options;
       info.reason = ending.reason;
+      entry.attempt++;
       if (++info.failures >= Math.min(attempts, maxTotalAttempts ?? Infinity) || ending.dead) finish(entry, "FAILED");
     }
     return ending.op;
@@ -120,7 +172,26 @@ export class MemoryBroker implements Broker, Testing {
     else if (update.op === "progress") entry.info.progress = { percent: update.percent, text: update.text };
     else {
       entry.checkpoint = update.checkpoint;
+      if (update.step) entry.info.failures = 0;
       job.saved();
+    }
+  }
+
+  #refusalOf({ queue, latest, orderKey = latest, maxDelay, parent, awaited, requestId }: NewTask): string | undefined {
+    if (latest && (parent || orderKey !== latest)) return "latest excludes a parent and another ordering key";
+    if (maxDelay && !latest) return "maxDelay needs the option latest";
+    if (!awaited) return undefined;
+    if (requestId) return "an awaited child cannot have an idempotency key";
+    const { task } = this.#entry(parent as string);
+    const inSeries = orderKey && queue === task.queue && orderKey === (task.latest ?? task.orderKey);
+    return inSeries ? "the child would wait for its parent's ordering key" : undefined;
+  }
+
+  #replaceBy({ queue, latest }: NewTask, id: string): void {
+    for (const old of this.#entries.values()) {
+      if (old.task.queue !== queue || old.task.latest !== latest || old.info.attempts || hasEnded(old.info)) continue;
+      old.info.replacedBy = id;
+      finish(old, "CANCELLED");
     }
   }
 

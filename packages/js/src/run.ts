@@ -1,7 +1,9 @@
 // A run: the sender's handle on a task that was sent.
 import type { Broker } from "./broker.js";
-import { type Problem, ResultExpired, TaskCancelled, TaskFailed } from "./errors.js";
-import { checkOptions, type Duration, fromStored, seconds } from "./values.js";
+import { invalid, type Problem, ResultExpired, TaskCancelled, TaskFailed } from "./errors.js";
+import { checkName, checkOptions, type Duration, fromStored, now, seconds, toStoredJson } from "./values.js";
+
+const SIGNAL_BYTES_MAX = 1024;
 
 type Unfinished = "PENDING" | "SCHEDULED" | "DISPATCHED" | "RUNNING" | "MIGRATING" | "RECOVERING";
 export type Status = Unfinished | "SUCCESS" | "FAILED" | "CANCELLED";
@@ -19,6 +21,8 @@ export interface TaskInfo {
   result?: string;
   resultBase64?: string;
   resultError?: Problem;
+  replacedBy?: string;
+  signals?: Record<string, unknown>;
   [field: string]: unknown;
 }
 
@@ -49,24 +53,34 @@ export class Run<Result = unknown> {
     return this.#broker.cancel(this.id);
   }
 
-  /** Waits until the task has succeeded, or throws TaskFailed, TaskCancelled or TimeoutError. */
+  /** Sends the value that `job.wait(name)` returns. The task keeps the first signal of each name, even if it does not wait yet. */
+  async signal(name: string, value: unknown = true): Promise<void> {
+    const json = toStoredJson(value, "the signal's value", SIGNAL_BYTES_MAX);
+    if (json === "null") throw invalid("a signal's value cannot be null, which is what job.wait() returns at its timeout");
+    await this.#broker.signal(this.id, checkName(name), json);
+  }
+
+  /** Waits until the task, or the `latest` task that has replaced it, has succeeded, or throws TaskFailed, TaskCancelled or TimeoutError. */
   async wait(options: WaitOptions = {}): Promise<void> {
     await this.#success(options, false);
   }
 
   /** Like `wait`, and returns what the handler returned. Throws ResultExpired if that is not kept. */
   async result(options: WaitOptions = {}): Promise<Result> {
-    const { result, resultBase64 } = await this.#success(options, true);
-    if (result === undefined && resultBase64 === undefined) throw new ResultExpired(this.id);
+    const { taskId, result, resultBase64 } = await this.#success(options, true);
+    if (result === undefined && resultBase64 === undefined) throw new ResultExpired(taskId);
     return fromStored(result, resultBase64) as Result;
   }
 
   async #success(options: WaitOptions, withResult: boolean): Promise<TaskInfo> {
     checkOptions(options, ["timeout"]);
     const timeout = options.timeout === undefined ? Infinity : seconds(options.timeout, "timeout");
-    const info = await this.#broker.ended(this.id, timeout, withResult);
-    if (info.status === "FAILED") throw new TaskFailed(this.id, info.reason ?? `it is ${info.state}`);
-    if (info.status === "CANCELLED") throw new TaskCancelled(this.id);
+    const deadline = now() + timeout;
+    const left = () => Math.max(0, Math.round(1000 * (deadline - now())) / 1000);
+    let info = await this.#broker.ended(this.id, timeout, withResult);
+    while (info.replacedBy) info = await this.#broker.ended(info.replacedBy, left(), withResult);
+    if (info.status === "FAILED") throw new TaskFailed(info.taskId, info.reason ?? `it is ${info.state}`);
+    if (info.status === "CANCELLED") throw new TaskCancelled(info.taskId);
     return info;
   }
 }

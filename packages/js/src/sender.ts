@@ -32,7 +32,7 @@ export class Sender {
   send(tasks: NewTask[]): Promise<Outcome[]> {
     const [first] = tasks;
     if (!first) return Promise.resolve([]);
-    const needsCenter = Boolean(first.requestId ?? first.orderKey ?? first.after ?? first.parent);
+    const needsCenter = Boolean(first.requestId ?? first.orderKey ?? first.latest ?? first.after ?? first.parent);
     const key = tasks.length === 1 ? `${needsCenter} ${first.queue}` : Symbol();
     const encoded = tasks.map((task) => JSON.stringify(task));
     if (this.#groups.size === 0) setImmediate(() => this.#flush());

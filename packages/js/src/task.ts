@@ -24,6 +24,10 @@ interface Options {
   key: string;
   /** Tasks with the same ordering key run one at a time, in order. */
   orderKey: string;
+  /** An ordering key that also cancels the key's earlier task, unless that has begun. With `delay`, it debounces. */
+  latest: string;
+  /** With `latest`: the longest delay, counted from the first task that was replaced. */
+  maxDelay: Duration;
   fairKey: string;
   fairWeight: number;
   title: string;
@@ -72,7 +76,7 @@ export interface Task<Input, Result> {
   send(...args: Arguments<Input>): Promise<Run<Result>>;
   /** Sends any number of tasks in their order. Throws SendManyError if some are refused. */
   sendMany(inputs: Iterable<Input>, options?: SendOptions): Promise<Run<Result>[]>;
-  /** Prepares a call for `app.sendMany` or `job.spawn`. */
+  /** Prepares a call for `app.sendMany`, `job.spawn` or `job.gather`. */
   call(...args: Arguments<Input>): Call<Result>;
   /** The same task with other default options. */
   options(options: SendOptions): Task<Input, Result>;
@@ -81,8 +85,8 @@ export interface Task<Input, Result> {
 export type NewTask = { queue: string; taskType: string; payload: string; [field: string]: unknown };
 
 const LIMITS = ["maxExpiries", "maxTotalAttempts"];
-const UNCHANGED = ["queue", "priority", "orderKey", "fairKey", "fairWeight", "labels", "onFailed", "withCompletion"];
-const DURATIONS = ["totalTimeout", "waitTimeout", "ttl", "delay"];
+const UNCHANGED = ["queue", "priority", "orderKey", "latest", "fairKey", "fairWeight", "labels", "onFailed", "withCompletion"];
+const DURATIONS = ["totalTimeout", "waitTimeout", "ttl", "delay", "maxDelay"];
 const CONVERTED: { [Name in keyof Options]?: (value: Options[Name]) => object } = {
   attempts: (maxAttempts) => ({ maxAttempts }),
   backoff: (backoff) => {

@@ -2,6 +2,7 @@
 // application has registered through global symbols. Reading those needs no import, so it also works in a bundle.
 import { Postpone } from "./errors.js";
 import type { Claim } from "./keeper/messages.js";
+import { hasSteps } from "./steps.js";
 import type { Outgoing } from "./task.js";
 
 const API = Symbol.for("opentelemetry.js.api.1");
@@ -51,13 +52,13 @@ export function traceSend<T>(calls: readonly Outgoing[], send: () => Promise<T>)
   });
 }
 
-/** A retry or a delayed task would stretch the sender's trace over hours, so it begins a new one with a link. */
+/** A retry, a delayed task or a resumed workflow would stretch the sender's trace over hours, so it begins a new one with a link. */
 export function traceRun(claim: Claim, run: () => Promise<unknown>): Promise<unknown> {
   const api = registered();
   if (!api) return run();
   const parent = api.propagation.extract(api.context.active().setValue(SPAN, undefined), claim.headers ?? {}, headerAccess);
   const sender = parent.getValue(SPAN);
-  const root = claim.attempt > 1 || Boolean(claim.delay || claim.runAt);
+  const root = claim.attempt > 1 || Boolean(claim.delay || claim.runAt) || hasSteps(claim);
   const links = root && sender ? [{ context: sender.spanContext() }] : [];
   const attributes = { ...attributesOf(claim.queue), "messaging.message.id": claim.taskId };
   return inSpan(api, `run ${claim.taskType ?? claim.queue}`, { kind: KIND_CONSUMER, root, links, attributes }, parent, run);

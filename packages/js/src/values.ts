@@ -1,4 +1,5 @@
-// Checks and converts what users pass in: durations, JSON values and objects of options.
+// Checks and converts what users pass in: durations, names, JSON values and objects of options.
+import { createHash } from "node:crypto";
 import { inspect } from "node:util";
 import { BatonError, invalid } from "./errors.js";
 
@@ -6,7 +7,7 @@ import { BatonError, invalid } from "./errors.js";
 export type Duration = number | string;
 
 const UNITS = { ms: 0.001, s: 1, m: 60, h: 3600, d: 86400 };
-const STORED_BYTES_MAX = 1 << 20;
+export const STORED_BYTES_MAX = 1 << 20;
 
 /** Seconds on a clock that is never set. All times in this package are seconds. */
 export const now = () => performance.now() / 1000;
@@ -41,12 +42,12 @@ function refuseLoss(this: unknown, key: string, value: unknown): unknown {
 
 export const isRecord = (value: unknown) => Object.prototype.toString.call(value) === "[object Object]";
 
-/** Encodes a result or a checkpoint. */
-export function toStoredJson(value: unknown, what: string): string {
+/** Encodes a result, a checkpoint or a signal's value. */
+export function toStoredJson(value: unknown, what: string, limit = STORED_BYTES_MAX): string {
   const json = toJson(value, what);
   const bytes = Buffer.byteLength(json);
-  if (bytes <= STORED_BYTES_MAX) return json;
-  throw new BatonError("too_large", `${what} is too large: it has ${bytes} bytes, and the limit is ${STORED_BYTES_MAX}`);
+  if (bytes <= limit) return json;
+  throw new BatonError("too_large", `${what} is too large: it has ${bytes} bytes, and the limit is ${limit}`);
 }
 
 /** Decodes what any program may have stored: JSON as its value, other text as a string, and the rest as bytes. */
@@ -64,6 +65,16 @@ export function checkOptions(options: object, known: readonly string[]): void {
   if (!isRecord(options)) throw invalid(`expected an object with some of the options ${known.join(", ")}`);
   const unknown = Object.keys(options).find((name) => !known.includes(name));
   if (unknown) throw invalid(`unknown option ${inspect(unknown)}; the options are ${known.join(", ")}`);
+}
+
+export const digestOf = (texts: string[]) => createHash("sha256").update(texts.join("\0")).digest("hex").slice(0, 32);
+
+/** Steps follow the cluster's rule for signals, because a wait has its signal's name. */
+export function checkName(name: string): string {
+  const printable = typeof name === "string" && /^[ -~\x80-\ud7ff\ue000-\u{10ffff}]+$/u.test(name);
+  if (printable && Buffer.byteLength(name) <= 200 && name !== "." && name !== "..") return name;
+  const rule = "use 1 to 200 bytes of text without control characters, other than . and ..";
+  throw invalid(`${inspect(name)} cannot name a step, key or signal: ${rule}`);
 }
 
 /** Makes a name one segment of a URL's path, or one value of its query. */

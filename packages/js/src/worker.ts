@@ -4,7 +4,7 @@ import { hostname } from "node:os";
 import { MessageChannel, type MessagePort, receiveMessageOnPort, Worker as Thread } from "node:worker_threads";
 import { ClaimLost, errorOf, invalid } from "./errors.js";
 import { type Handlers, warn } from "./handlers.js";
-import { copyConsoleToLogs, Job, type JobHost } from "./job.js";
+import { type Client, copyConsoleToLogs, Job, type JobHost } from "./job.js";
 import { newGate, tryStart } from "./keeper/gate.js";
 import { type Ending, type FromKeeper, keyOf, type ToKeeper } from "./keeper/messages.js";
 import type { KeeperData } from "./keeper/thread.js";
@@ -41,7 +41,7 @@ export class Worker {
   #failure: Error | undefined;
 
   /** @internal */
-  constructor(options: WorkOptions, settings: Settings, handlers: Handlers, send: JobHost["send"]) {
+  constructor(options: WorkOptions, settings: Settings, handlers: Handlers, client: Client) {
     checkOptions(options, ["concurrency", "queues", "lease", "drain", "name"]);
     const { concurrency = 1, queues = [...handlers.queues] } = options;
     if (!Number.isInteger(concurrency) || concurrency < 1 || concurrency > 1024) {
@@ -53,7 +53,7 @@ export class Worker {
     this.#drain = seconds(options.drain ?? 30, "drain");
     this.#handlers = handlers;
     this.#host = {
-      send,
+      ...client,
       update: (job, update) => this.#tell({ kind: "update", key: keyOf(job.claim), update }),
       refresh: () => this.#refresh(),
     };

@@ -21,6 +21,7 @@ from .waiting import Waiter
 if TYPE_CHECKING:
     from .task import Call
 
+ENDED = ("SUCCESS", "FAILED", "CANCELLED")
 _BATCH_TASKS = 1024
 _BATCH_BYTES = 4 * MIB
 _LONG_POLL = 5
@@ -109,6 +110,13 @@ class Backend:
             return await self.request(waiter, "GET", f"/tasks/{task_id}")
         wait = int(max(min(wait_until - monotonic(), _LONG_POLL, self.cluster.timeout / 2), 0))
         return await self.cluster.request(waiter, "GET", f"/tasks/{task_id}?logs=false", wait=wait, deadline=wait_until + 1)
+
+    async def outcome(self, waiter: Waiter, task_id: str) -> Object:
+        """Returns the task without its log."""
+        return await self.request(waiter, "GET", f"/tasks/{task_id}?logs=false")
+
+    async def signal(self, waiter: Waiter, task_id: str, name: str, value: object) -> None:
+        await self.cluster.request(waiter, "POST", f"/tasks/{task_id}/signals/{quote(name, safe='')}", value)
 
     async def cancel(self, waiter: Waiter, task_id: str) -> None:
         await self.request(waiter, "DELETE", f"/tasks/{task_id}")

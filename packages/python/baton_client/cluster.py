@@ -106,7 +106,7 @@ class Cluster:
             raise BatonError(f"a proxy at {manager} refuses a request of {len(body)} bytes as too large", code="too_large")
         raise OutcomeUnknown(f"the answer of {manager} is not Baton's: status {status}, {data[:100].decode(errors='replace')!r}")
 
-    async def request(self, waiter: Waiter, method: str, path: str, body: Object | None = None, *, repeatable: bool = True,
+    async def request(self, waiter: Waiter, method: str, path: str, body: object = None, *, repeatable: bool = True,
                       wait: int = 0, deadline: float = math.inf) -> Object:
         """Tries until there is an answer. The manager may hold that back for `wait` seconds."""
         data = b"" if body is None else encode(body)

@@ -25,6 +25,14 @@ class TaskFailed(BatonError):
     reason: str
 
 
+class ChildFailed(BatonError):
+    """Children of a gather have failed. `failures` has the `index`, `id` and `reason` of each, and `results` has None in their places."""
+    code = "child_failed"
+    reason: str
+    failures: list[dict[str, Any]]
+    results: list[Any]
+
+
 class TaskCancelled(BatonError):
     """The task was cancelled, or its time to live has passed."""
     code = "task_cancelled"

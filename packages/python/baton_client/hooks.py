@@ -6,8 +6,10 @@ from contextlib import AbstractContextManager, contextmanager, nullcontext
 from importlib import import_module
 from typing import Any, Generic, TypeAlias, cast
 
+from .endings import Postpone
 from .errors import invalid
-from .job import Job, Postpone
+from .job import Job
+from .steps import has_steps
 from .task import Call
 from .waiting import T
 
@@ -65,7 +67,7 @@ class Tracing:
         parent, links = self._propagator.extract(job.headers), []
         sender = self._trace.get_current_span(parent).get_span_context()
         # What runs much later begins a trace of its own, or the sender's trace would seem to last for hours.
-        if sender.is_valid and (job.attempt > 1 or job._claim.get("delay") or job._claim.get("runAt")):
+        if sender.is_valid and (job.attempt > 1 or job._claim.get("delay") or job._claim.get("runAt") or has_steps(job._claim)):
             parent, links = self._context.Context(), [self._trace.Link(sender)]
         attributes = {"messaging.system": "baton", "messaging.destination.name": job.queue, "messaging.message.id": job.id}
         with self._tracer.start_as_current_span(f"run {job.name}", parent, self._trace.SpanKind.CONSUMER, attributes, links) as span:

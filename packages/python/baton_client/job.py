@@ -6,24 +6,29 @@ import asyncio
 import inspect
 import json
 import re
+import threading
 import traceback
-from collections.abc import Callable, Container
+from collections.abc import Awaitable, Callable, Container, Iterable
 from concurrent.futures import Future
 from contextlib import suppress
 from contextvars import ContextVar
 from types import AsyncGeneratorType, GeneratorType
-from typing import TYPE_CHECKING, Any, NamedTuple, Protocol
+from typing import TYPE_CHECKING, Any, NamedTuple, Protocol, cast, overload
 
-from .errors import BatonError, invalid
+from .endings import GiveUp, Postpone, Retry
+from .errors import BatonError, ChildFailed, invalid
 from .run import R, Run
-from .values import MIB, Duration, Object, encode, seconds, utf8
-from .waiting import ASYNC, BLOCKING, block
+from .steps import has_steps
+from .values import MIB, Duration, Object, check_name, digest_of, encode, utf8
+from .waiting import ASYNC, BLOCKING, T, Waiter, block
+from .workflow import EXCLUSIVE, Workflow, step_suffix
 
 if TYPE_CHECKING:
     from .app import App
     from .task import Call
 
 _NO_GENERATORS = "a handler cannot be a generator, because calling one does not run it: remove its `yield`"
+_making_workflow = threading.Lock()
 running_job: ContextVar[Job | None] = ContextVar("baton_job", default=None)
 
 
@@ -39,7 +44,7 @@ class Reporter(Protocol):
 
     def log(self, job: Job, text: str) -> None: ...
     def progress(self, job: Job, progress: Object) -> None: ...
-    def save(self, job: Job, checkpoint: str) -> Future[None]: ...
+    def save(self, job: Job, fields: Object) -> Future[None]: ...
 
 
 class Job:
@@ -55,22 +60,21 @@ class Job:
         self.headers: dict[str, str] = claim.get("headers", {})
         self.lost = False
         self._app, self._claim, self._reporter = app, claim, reporter
+        self._has_own_checkpoint = ("checkpoint" in claim or "checkpointBase64" in claim) and not has_steps(claim)
+        self._workflow: Workflow | None = None
 
     @property
     def checkpoint(self) -> Any:
         """The value that this or an earlier attempt has saved last, or None."""
+        self._refuse_steps()
         return json.loads(self._claim.get("checkpoint", "null"))
 
     def save(self, value: object) -> None:
         """Saves a checkpoint, and returns when it is durable. Raises ClaimLost."""
-        checkpoint = encode(value, "the checkpoint", MIB).decode()
-        self._reporter.save(self, checkpoint).result()
-        self._claim["checkpoint"] = checkpoint
+        block(self._save(BLOCKING, value))
 
     async def save_async(self, value: object) -> None:
-        checkpoint = encode(value, "the checkpoint", MIB).decode()
-        await asyncio.wrap_future(self._reporter.save(self, checkpoint))
-        self._claim["checkpoint"] = checkpoint
+        await self._save(ASYNC, value)
 
     def progress(self, percent: float, text: str = "") -> None:
         """Shows how far the task is, without waiting for the cluster. The text is cut to 200 bytes."""
@@ -84,33 +88,71 @@ class Job:
 
     def spawn(self, call: Call[R], with_completion: bool = False) -> Run[R]:
         """Sends a child, for which this task's success then waits. With `with_completion`, it runs only if this attempt succeeds."""
-        return block(self._app._send(BLOCKING, [call._copy(parent=self, with_completion=with_completion)]))[0]
+        return block(self._spawn(BLOCKING, call, with_completion))
 
     async def spawn_async(self, call: Call[R], with_completion: bool = False) -> Run[R]:
-        return (await self._app._send(ASYNC, [call._copy(parent=self, with_completion=with_completion)]))[0]
+        return await self._spawn(ASYNC, call, with_completion)
 
+    def step(self, name: str, function: Callable[[], T]) -> T:
+        """Calls the function and saves its result as JSON, or returns the result that is saved. A step runs at least once."""
+        return cast(T, block(self._as_workflow().step(BLOCKING, name, function)))
 
-class Retry(Exception):
-    """Raise it to fail this attempt, and to have the next one after `delay` instead of the backoff."""
+    @overload
+    async def step_async(self, name: str, function: Callable[[], Awaitable[T]]) -> T: ...
+    @overload
+    async def step_async(self, name: str, function: Callable[[], T]) -> T: ...
 
-    def __init__(self, delay: Duration | None = None) -> None:
-        self.delay = None if delay is None else seconds(delay)
-        super().__init__(*([] if delay is None else [delay]))
+    async def step_async(self, name: str, function: Callable[[], Any]) -> Any:
+        return await self._as_workflow().step(ASYNC, name, function)
 
+    def sleep(self, name: str, duration: Duration) -> None:
+        """Gives up the slot for this long. The handler then runs again from its start, and skips the saved steps."""
+        block(self._as_workflow().sleep(BLOCKING, name, duration))
 
-class Postpone(Exception):
-    """Raise it to run the task again after `delay`. That counts as neither a failure nor an attempt."""
+    async def sleep_async(self, name: str, duration: Duration) -> None:
+        await self._as_workflow().sleep(ASYNC, name, duration)
 
-    def __init__(self, delay: Duration) -> None:
-        self.delay = max(seconds(delay), 0.001)
-        super().__init__(delay)
+    def wait(self, name: str, timeout: Duration | None = None) -> Any:
+        """Gives up the slot until the task has the signal of this name. Returns its value, or None at the timeout."""
+        return block(self._as_workflow().wait(BLOCKING, name, timeout))
 
+    async def wait_async(self, name: str, timeout: Duration | None = None) -> Any:
+        return await self._as_workflow().wait(ASYNC, name, timeout)
 
-class GiveUp(Exception):
-    """Raise it to fail the task for good, however many attempts it has left."""
+    def gather(self, name: str, calls: Iterable[Call[R]]) -> list[R]:
+        """Makes a child of each call, and gives up the slot until all have ended. Returns their results in order, or raises ChildFailed."""
+        return block(self._as_workflow().gather(BLOCKING, name, list(calls)))
 
-    def __init__(self, reason: str = "the handler gave up") -> None:
-        super().__init__(reason)
+    async def gather_async(self, name: str, calls: Iterable[Call[R]]) -> list[R]:
+        return await self._as_workflow().gather(ASYNC, name, list(calls))
+
+    def key(self, name: str) -> str:
+        """An idempotency key for another service, which is the same in every attempt. Each repetition of a step has its own keys."""
+        return digest_of([self.id, self.name, self._claim.get("payload", ""), check_name(name) + (step_suffix.get() or "")])
+
+    def _as_workflow(self) -> Workflow:
+        with _making_workflow:
+            self._workflow = self._workflow or Workflow(self)
+            return self._workflow
+
+    def _refuse_steps(self) -> None:
+        if self._workflow or has_steps(self._claim):
+            raise invalid(EXCLUSIVE)
+
+    async def _save(self, waiter: Waiter, value: object) -> None:
+        self._refuse_steps()
+        fields = {"checkpoint": encode(value, "the checkpoint", MIB).decode()}
+        self._has_own_checkpoint = True
+        await waiter.result(self._reporter.save(self, fields))
+        self._claim.update(fields)
+
+    async def _spawn(self, waiter: Waiter, call: Call[R], with_completion: bool) -> Run[R]:
+        in_step = step_suffix.get() is not None
+        if in_step and with_completion:
+            raise invalid("a step cannot spawn with_completion: a later failure would discard the child, and the step would stay saved")
+        if self._workflow and not in_step:
+            self._workflow.check_active()
+        return (await self._app._send(waiter, [call._copy(parent=self, with_completion=with_completion)]))[0]
 
 
 def subscription_name(topic: str, queue: str) -> str:
@@ -145,21 +187,30 @@ class Handler(NamedTuple):
         return Handler(invoke, queue, inspect.iscoroutinefunction(function), keeps_result)
 
     async def run(self, job: Job) -> Object:
-        """Needs an event loop only if the handler is async."""
+        """Needs an event loop only if the handler is async. To the hooks, a suspension looks like a return."""
         outer = running_job.set(job)
+        waiter = ASYNC if self.is_async else BLOCKING
         try:
             with job._app._run_hooks.around(job):
-                value = self.invoke(job._claim)
-                if inspect.iscoroutine(value):  # A decorator may have hidden an `async def` in a plain function.
-                    value = await value if self.is_async else asyncio.run(value)
-                return self._completion(value)
+                try:
+                    if has_steps(job._claim):
+                        await job._as_workflow().resume(waiter)
+                    value = self.invoke(job._claim)
+                    if inspect.iscoroutine(value):  # A decorator may have hidden an `async def` in a plain function.
+                        value = await value if self.is_async else asyncio.run(value)
+                except BaseException:
+                    if job._workflow and (suspension := await job._workflow.finish(waiter, returned=False)):
+                        return suspension
+                    raise
+                suspension = await job._workflow.finish(waiter, returned=True) if job._workflow else None
+                return suspension or self._completion(value)
         except Postpone as wish:
             return {"op": "release", "delay": wish.delay}
         except BaseException as error:
             job.log("".join(traceback.format_exception(error)))
             if isinstance(error, (KeyboardInterrupt, asyncio.CancelledError)):
                 raise
-            if isinstance(error, GiveUp):
+            if isinstance(error, (GiveUp, ChildFailed)):  # A gather's outcome is saved, so another attempt would meet it again.
                 return {"op": "fail", "reason": str(error)[:4096], "dead": True}
             cause = (error.__cause__ or error) if isinstance(error, Retry) else error
             reason = "".join(traceback.format_exception_only(type(cause), cause)).strip()

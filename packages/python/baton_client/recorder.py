@@ -10,7 +10,7 @@ from concurrent.futures import Future
 from contextlib import closing
 from typing import TYPE_CHECKING, Any
 
-from .backend import Backend
+from .backend import ENDED, Backend
 from .errors import BatonError, TimeoutError, invalid
 from .job import Handler, Job
 from .task import Call
@@ -21,6 +21,7 @@ from .waiting import Waiter, block
 if TYPE_CHECKING:
     from .app import App
 
+_SIGNALS_MAX = 32
 _ROUNDS_MAX = 2000
 _DEFAULT_FAILURES_MAX = 5
 
@@ -37,7 +38,10 @@ class Recorder(Backend):
         self._numbers = map(str, itertools.count(1))
 
     def drain(self) -> None:
-        """Runs the waiting tasks and those that they send, without delays. A postponed task waits for the next drain."""
+        """Runs the waiting tasks and those that they send, without delays or sleeps.
+
+        A postponed task waits for the next drain. So does a wait for a signal, which then reaches its timeout if it has one.
+        """
         with closing(asyncio.Runner(loop_factory=asyncio.new_event_loop)) as loop:
             for handler, job in self._attempts():
                 self._end(job, loop.run(handler.run(job)) if handler.is_async else block(handler.run(job)))
@@ -47,30 +51,45 @@ class Recorder(Backend):
             self._end(job, await (handler.run(job) if handler.is_async else asyncio.to_thread(lambda: block(handler.run(job)))))
 
     def _attempts(self) -> Iterator[tuple[Handler, Job]]:
-        due = {"PENDING", "SCHEDULED"}
+        for task in self._tasks.values():
+            if task["status"] == "SCHEDULED" and "delay" in task["waitsFor"]:
+                task["status"] = "PENDING"
         for _ in range(_ROUNDS_MAX):
-            tasks = [task for task in self._tasks.values() if task["status"] in due and task["taskType"] in self._app._handlers]
+            tasks = [task for task in self._tasks.values() if self._is_due(task) and task["taskType"] in self._app._handlers]
             if not tasks:
                 return
             for task in tasks:
-                if task["status"] in due:  # An earlier handler may have cancelled it.
+                if self._is_due(task):  # An earlier handler may have cancelled it.
                     task.update(status="RUNNING", token=next(self._numbers))
-                    yield self._app._handlers[task["taskType"]], Job(self._app, dict(task, attempt=task["failures"] + 1), self)
-            due = {"PENDING"}
-        raise invalid(f"the tasks still send new tasks after {_ROUNDS_MAX} rounds of drain()")
+                    task.pop("waitsFor", None)
+                    yield self._app._handlers[task["taskType"]], Job(self._app, dict(task), self)
+        raise invalid(f"the tasks still send new tasks or sleep after {_ROUNDS_MAX} rounds of drain()")
+
+    def _is_due(self, task: Object) -> bool:
+        if task["status"] != "SCHEDULED":
+            return bool(task["status"] == "PENDING")
+        if "children" in task["waitsFor"]:
+            return all(child["status"] in ENDED for child in self._tasks.values() if child.get("parent") == task["taskId"])
+        return task["waitsFor"].get("signal") in task.get("signals", {})
 
     def _end(self, job: Job, ending: Object) -> None:
         task, operation = self._tasks[job.id], ending.pop("op")
         if operation == "complete":
             task.update(ending, status="SUCCESS")
             return
+        if "checkpoint" in ending:
+            task["checkpoint"] = ending.pop("checkpoint")
+            del ending["sequence"]
+            task.update(waitsFor=ending, status="SCHEDULED" if "signal" in ending or "children" in ending else "PENDING")
+            return
         for child in self._tasks.values():
             if child.get("withCompletion") and child.get("parentToken") == job.token:
                 child["status"] = "CANCELLED"
         if operation == "release":
-            task["status"] = "SCHEDULED"
+            task.update(waitsFor=ending, status="SCHEDULED")
             return
         task["failures"] += 1
+        task["attempt"] += 1
         limit = min(filter(None, [task.get("maxAttempts"), task.get("maxTotalAttempts")]), default=_DEFAULT_FAILURES_MAX)
         task.update(reason=ending["reason"], status="FAILED" if ending.get("dead") or task["failures"] >= limit else "PENDING")
 
@@ -79,13 +98,35 @@ class Recorder(Backend):
             raise BatonError(f"there is no task {task_id}", code="not_found")
         return self._tasks[task_id]
 
+    def _refusal_of(self, task: Object) -> str | None:
+        if "latest" in task and ("parent" in task or task.get("orderKey", task["latest"]) != task["latest"]):
+            return "latest excludes a parent and another ordering key"
+        if task.get("maxDelay") and "latest" not in task:
+            return "max_delay needs the option latest"
+        if "awaited" in task and "requestId" in task:
+            return "an awaited child cannot have an idempotency key"
+        if "awaited" in task and "orderKey" in task:
+            parent = self._task(task["parent"])
+            if (task["queue"], task["orderKey"]) == (parent["queue"], parent.get("latest", parent.get("orderKey"))):
+                return "the child would wait for its parent's ordering key"
+        return None
+
+    def _replace_by(self, task: Object) -> None:
+        for old in self._tasks.values():
+            if (old["queue"], old.get("latest"), old["status"]) == (task["queue"], task["latest"], "PENDING") and "token" not in old:
+                old.update(status="CANCELLED", replacedBy=task["taskId"])
+
     # What the app asks of its backend.
 
     async def send(self, waiter: Waiter, calls: Sequence[Call[Any]]) -> list[Object | BatonError]:
         outcomes: list[Object | BatonError] = []
-        for call, task in [(call, json.loads(call._encode())) for call in calls]:
-            if not (known := "requestId" in task and await self.find(waiter, call.queue, task["requestId"])):
-                task.update(taskId=next(self._numbers), status="PENDING", queue=call.queue, headers=dict(call.headers), failures=0, logs=[])
+        for call, task in [(call, dict(json.loads(call._encode()), queue=call.queue)) for call in calls]:
+            if refusal := self._refusal_of(task):
+                outcomes.append(invalid(refusal))
+            elif not (known := "requestId" in task and await self.find(waiter, call.queue, task["requestId"])):
+                task.update(taskId=next(self._numbers), status="PENDING", headers=dict(call.headers), attempt=1, failures=0, logs=[])
+                if "latest" in task:
+                    self._replace_by(task)
                 self._tasks[task["taskId"]] = task
                 self.sent.append(call)
                 outcomes.append(task)
@@ -100,6 +141,18 @@ class Recorder(Backend):
         if wait_until is not None and task["status"] in ("PENDING", "SCHEDULED", "RUNNING"):
             raise TimeoutError(f"task {task_id} is {task['status']}: under app.testing(), only drain() runs tasks")
         return dict(task)
+
+    async def outcome(self, waiter: Waiter, task_id: str) -> Object:
+        return self._task(task_id)
+
+    async def signal(self, waiter: Waiter, task_id: str, name: str, value: object) -> None:
+        task = self._task(task_id)
+        if task["status"] in ("SUCCESS", "CANCELLED"):
+            raise BatonError(f"task {task_id} has ended, so it takes no signal", code="conflict")
+        signals = {name: value} | task.get("signals", {})
+        if len(signals) > _SIGNALS_MAX:
+            raise BatonError(f"the task already has {_SIGNALS_MAX} signals, which is the limit", code="too_large")
+        task["signals"] = signals
 
     async def cancel(self, waiter: Waiter, task_id: str) -> None:
         if self._task(task_id)["status"] in ("SUCCESS", "FAILED"):
@@ -125,8 +178,10 @@ class Recorder(Backend):
     def progress(self, job: Job, progress: Object) -> None:
         self._tasks[job.id]["progress"] = progress
 
-    def save(self, job: Job, checkpoint: str) -> Future[None]:
-        self._tasks[job.id]["checkpoint"] = checkpoint
+    def save(self, job: Job, fields: Object) -> Future[None]:
+        self._tasks[job.id]["checkpoint"] = fields["checkpoint"]
+        if "step" in fields:
+            self._tasks[job.id]["failures"] = 0
         saved: Future[None] = Future()
         saved.set_result(None)
         return saved

@@ -1,4 +1,4 @@
-"""A task that was sent: its status, its result, and cancelling it."""
+"""A task that was sent: its status, its result, and signalling or cancelling it."""
 
 import base64
 import json
@@ -8,11 +8,12 @@ from time import monotonic
 from typing import Any, Generic, TypeVar, cast
 
 from .backend import Backend
-from .errors import BatonError, ResultExpired, TaskCancelled, TaskFailed, TimeoutError, Unreachable, from_problem
-from .values import Duration, Object, seconds
+from .errors import BatonError, ResultExpired, TaskCancelled, TaskFailed, TimeoutError, Unreachable, from_problem, invalid
+from .values import Duration, Object, check_name, encode, seconds
 from .waiting import ASYNC, BLOCKING, Waiter, block
 
 R = TypeVar("R", covariant=True)
+_SIGNAL_BYTES_MAX = 1024
 _LOOKS_PER_SECOND = 250  # Shared by the waits of one event loop that get no long poll.
 
 
@@ -41,8 +42,15 @@ class Run(Generic[R]):
     async def cancel_async(self) -> None:
         await self._backend.cancel(ASYNC, self.id)
 
+    def signal(self, name: str, value: object = True) -> None:
+        """Sends the value that `job.wait(name)` returns. The task keeps the first signal of each name, even if it does not wait yet."""
+        block(self._signal(BLOCKING, name, value))
+
+    async def signal_async(self, name: str, value: object = True) -> None:
+        await self._signal(ASYNC, name, value)
+
     def wait(self, timeout: Duration | None = None) -> None:
-        """Returns when the task has succeeded. Raises TaskFailed, TaskCancelled or TimeoutError."""
+        """Returns when the task, or the task that has replaced it, has succeeded. Raises TaskFailed, TaskCancelled or TimeoutError."""
         block(self._success(BLOCKING, timeout, needs_result=False))
 
     async def wait_async(self, timeout: Duration | None = None) -> None:
@@ -55,6 +63,11 @@ class Run(Generic[R]):
     async def result_async(self, timeout: Duration | None = None) -> R:
         return cast(R, self._decode(await self._success(ASYNC, timeout, needs_result=True)))
 
+    async def _signal(self, waiter: Waiter, name: str, value: object) -> None:
+        if value is None:
+            raise invalid("a signal's value cannot be None, which is what job.wait() returns at its timeout")
+        await self._backend.signal(waiter, self.id, check_name(name), json.loads(encode(value, "the signal's value", _SIGNAL_BYTES_MAX)))
+
     async def _success(self, waiter: Waiter, timeout: Duration | None, needs_result: bool) -> Object:
         waiter.crowd += 1
         try:
@@ -63,16 +76,19 @@ class Run(Generic[R]):
             waiter.crowd -= 1
 
     async def _watch(self, waiter: Waiter, deadline: float, needs_result: bool) -> Object:
-        obstacle, pause = "", 0.005
+        task_id, obstacle, pause = self.id, "", 0.005
         while True:
             next_look = min(monotonic() + pause, deadline)
             try:
-                task = await self._backend.info(waiter, self.id, deadline)
+                task = await self._backend.info(waiter, task_id, deadline)
+                if "replacedBy" in task:
+                    task_id, obstacle = task["replacedBy"], "it was replaced"
+                    continue
                 if task["status"] == "FAILED":
                     reason = task.get("reason", "its reason is not kept")
-                    raise TaskFailed(f"task {self.id} has failed: {reason!r}", reason=reason)
+                    raise TaskFailed(f"task {task_id} has failed: {reason!r}", reason=reason)
                 if task["status"] == "CANCELLED":
-                    raise TaskCancelled(f"task {self.id} was cancelled")
+                    raise TaskCancelled(f"task {task_id} was cancelled")
                 if needs_result and "resultError" in task and task["resultError"]["code"] != "not_found":
                     raise from_problem(task["resultError"])
                 if task["status"] == "SUCCESS":
@@ -84,14 +100,18 @@ class Run(Generic[R]):
                     raise
                 obstacle = str(error)
             if monotonic() >= deadline:
-                raise TimeoutError(f"the wait for task {self.id} has timed out: {obstacle}")
+                raise TimeoutError(f"the wait for task {task_id} has timed out: {obstacle}")
             await waiter.sleep(max(next_look - monotonic(), 0))
             pause = min(pause * 2, max(0.25, waiter.crowd / _LOOKS_PER_SECOND))
 
     def _decode(self, task: Object) -> Any:
-        """Workers that do not use this package may also have stored plain text or bytes."""
-        if "resultBase64" in task:
-            return base64.b64decode(task["resultBase64"])
-        if "result" not in task:
-            raise ResultExpired(f"task {self.id} has succeeded, but its result is no longer kept, or it has result=False")
-        return json.loads(task["result"]) if task.get("resultType") == "application/json" else task["result"]
+        if "result" not in task and "resultBase64" not in task:
+            raise ResultExpired(f"task {task['taskId']} has succeeded, but its result is no longer kept, or it has result=False")
+        return result_of(task)
+
+
+def result_of(task: Object) -> Any:
+    """Workers that do not use this package may also have stored plain text or bytes."""
+    if "resultBase64" in task:
+        return base64.b64decode(task["resultBase64"])
+    return json.loads(task["result"]) if task.get("resultType") == "application/json" else task.get("result")

@@ -41,6 +41,8 @@ class Options(TypedDict, total=False):
     priority: int | None
     key: str | None
     order_key: str | None
+    latest: str | None
+    max_delay: Duration | None
     fair_key: str | None
     fair_weight: int | None
     title: str | None
@@ -54,8 +56,9 @@ class Options(TypedDict, total=False):
 
 _PLAIN = {"queue": "queue", "attempts": "maxAttempts", "max_expiries": "maxExpiries", "max_total_attempts": "maxTotalAttempts",
           "priority": "priority", "key": "requestId", "order_key": "orderKey", "fair_key": "fairKey", "fair_weight": "fairWeight",
-          "title": "taskName", "labels": "labels", "on_failed": "onFailed", "with_completion": "withCompletion"}
-_DURATIONS = {"timeout": "executionTimeout", "total_timeout": "totalTimeout", "wait_timeout": "waitTimeout", "ttl": "ttl", "delay": "delay"}
+          "title": "taskName", "labels": "labels", "on_failed": "onFailed", "with_completion": "withCompletion", "latest": "latest"}
+_DURATIONS = {"timeout": "executionTimeout", "total_timeout": "totalTimeout", "wait_timeout": "waitTimeout", "ttl": "ttl", "delay": "delay",
+              "max_delay": "maxDelay"}
 
 
 def merge(defaults: Mapping[str, Any], given: Mapping[str, Any]) -> Object:
@@ -151,7 +154,7 @@ class Task(Generic[P, R]):
         return task
 
     def call(self, /, *args: P.args, **kwargs: P.kwargs) -> Call[R]:
-        """Returns a call that is not sent yet, for `app.send_many()` or `job.spawn()`."""
+        """Returns a call that is not sent yet, for `app.send_many()`, `job.spawn()` or `job.gather()`."""
         return self._bind(args, kwargs)
 
     def send(self, /, *args: P.args, **kwargs: P.kwargs) -> Run[R]:

@@ -1,8 +1,10 @@
-"""Checks and converts the values that users give: JSON, durations and times."""
+"""Checks and converts the values that users give: JSON, names, durations and times."""
 
+import hashlib
 import json
 import math
 import re
+from collections.abc import Iterable
 from datetime import datetime, timedelta, timezone
 from typing import Any, TypeAlias
 
@@ -32,6 +34,17 @@ def encode(value: object, what: str = "the request", limit: float = math.inf) ->
     if len(data) > limit:
         raise BatonError(f"{what} is too large: it has {len(data)} bytes, and the limit is {limit}", code="too_large")
     return data
+
+
+def digest_of(texts: Iterable[str]) -> str:
+    return hashlib.sha256(utf8("\0".join(texts))).hexdigest()[:32]
+
+
+def check_name(name: str) -> str:
+    """Steps follow the cluster's rule for signals, because a wait has its signal's name."""
+    if isinstance(name, str) and re.fullmatch(r"[^\0-\x1f\x7f\ud800-\udfff]+", name) and len(utf8(name)) <= 200 and name not in (".", ".."):
+        return name
+    raise invalid(f"{name!r} cannot name a step, key or signal: use 1 to 200 bytes of text without control characters, other than . and ..")
 
 
 def seconds(duration: Duration) -> float:

@@ -10,7 +10,7 @@ import socket
 import threading
 import time
 from collections.abc import AsyncIterator, Coroutine
-from concurrent.futures import ThreadPoolExecutor
+from concurrent.futures import Future, ThreadPoolExecutor
 from contextlib import AbstractAsyncContextManager, asynccontextmanager, nullcontext, suppress
 from typing import Any, TypeVar, cast
 
@@ -41,6 +41,9 @@ class Waiter(threading.local):
     async def sleep(self, duration: float) -> None:
         time.sleep(duration)
 
+    async def result(self, future: Future[T]) -> T:
+        return future.result()
+
     async def resolve(self, host: str, port: int) -> list[Any]:
         return socket.getaddrinfo(host, port, type=socket.SOCK_STREAM)
 
@@ -58,6 +61,9 @@ class LoopWaiter(Waiter):
 
     async def sleep(self, duration: float) -> None:
         await asyncio.sleep(duration)
+
+    async def result(self, future: Future[T]) -> T:
+        return await asyncio.wrap_future(future)
 
     async def resolve(self, host: str, port: int) -> list[Any]:
         with suppress(socket.gaierror):

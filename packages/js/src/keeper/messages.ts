@@ -22,17 +22,19 @@ export interface Claim {
   payloadBase64?: string;
   checkpoint?: string;
   checkpointBase64?: string;
+  signals?: Record<string, unknown>;
 }
+
+export type Save = { checkpoint: string; sequence?: number; step?: boolean };
+export type Wait = { delay?: number; signal?: string; children?: boolean };
 
 export type Ending =
   | { op: "complete"; result?: string; resultType?: string }
   | { op: "fail"; reason: string; delay?: number; dead?: boolean; cutOff?: boolean }
-  | { op: "release"; started?: boolean; delay?: number; cutOff?: boolean };
+  | ({ op: "release"; started?: boolean; cutOff?: boolean } & Wait & Partial<Save>);
 
 export type Update =
-  | { op: "log"; text: string; stream?: "stderr" }
-  | { op: "progress"; percent: number; text?: string }
-  | { op: "checkpoint"; checkpoint: string };
+  { op: "log"; text: string; stream?: "stderr" } | { op: "progress"; percent: number; text?: string } | ({ op: "checkpoint" } & Save);
 
 export const keyOf = (claim: Claim) => `${claim.taskId}/${claim.token}`;
 

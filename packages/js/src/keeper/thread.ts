@@ -226,7 +226,8 @@ class Keeper {
 
   async #report(senders: Held[], operations: string[]): Promise<void> {
     const max = (this.#backlog || !this.#polled) && senders.some((held) => held.ended) ? this.#room() : 0;
-    const body = `{"operations":[${operations}]${max > 0 ? `,"claim":${this.#wish(max, REPORT_WAIT)}` : ""}}`;
+    const handlerWaits = senders.some(({ outbox }) => outbox.operations.some(({ op }) => op === "checkpoint"));
+    const body = `{"operations":[${operations}]${max > 0 ? `,"claim":${this.#wish(max, handlerWaits ? 0 : REPORT_WAIT)}` : ""}}`;
     const patience = senders.some((held) => held.retryAt > 0) ? ANSWER_TIMEOUT : PATIENCE;
     this.#asked += max;
     this.#reports++;
@@ -256,7 +257,8 @@ class Keeper {
     this.#advance();
   }
 
-  #decided(held: Held, { op }: Operation, problem?: Problem): void {
+  #decided(held: Held, operation: Operation, problem?: Problem): void {
+    const { op } = operation;
     if (!this.#held.has(held)) return;
     if (problem && meansLost(problem)) {
       if (op === "complete") this.#warn(`task ${held.claim.taskId} finished too late: ${problem.detail}`);
@@ -266,7 +268,8 @@ class Keeper {
     } else if (op === "log" || op === "progress") {
       if (problem) this.#warn(`the ${op} of task ${held.claim.taskId} was refused: ${problem.detail}`);
     } else if (problem && op !== "fail") {
-      held.outbox.add({ op: "fail", reason: `${op} was refused: ${problem.detail}`, dead: problem.code === "too_large" });
+      const what = "checkpoint" in operation ? "the wait" : op;
+      held.outbox.add({ op: "fail", reason: `${what} was refused: ${problem.detail}`, dead: problem.code === "too_large" });
     } else {
       if (problem) this.#warn(`the failure of task ${held.claim.taskId} was refused: ${problem.detail}`);
       this.#held.delete(held);

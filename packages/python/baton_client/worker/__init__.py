@@ -4,7 +4,7 @@ Handlers run in child processes, the runners. The two sides exchange lines of JS
 
     to a runner     run HANDLER CLAIM START_BY | lost TOKEN CANCEL | saved NUMBER PROBLEM
     from a runner   ready APP | start TOKEN | blocked TOKEN | log TOKEN TEXT | progress TOKEN FIELDS
-                    | save TOKEN NUMBER CHECKPOINT | end TOKEN OPERATION
+                    | save TOKEN NUMBER FIELDS | end TOKEN OPERATION
 
 The answer to `ready` is a bare number: the slots of a shared runner, or 0 for one that runs a task at a time. Only a shared
 runner says `start`, and it looks at the clock after that. So a task for which it has not said so by START_BY will never start.

@@ -63,7 +63,7 @@ class Attempt:
         self.log = Log()
         self._log_refusals = 0
         self.progress: Object | None = None
-        self.saves: list[tuple[int, str]] = []
+        self.saves: list[tuple[int, Object]] = []
         self.ending: Object | None = None
         self.held = True
         self.in_flight = False  # At most one request has its operations, which keeps them in order.
@@ -80,7 +80,7 @@ class Attempt:
         if self.log.has_news():
             operations.append(self.log.chunk())
         if self.saves:
-            operations.append({"op": "checkpoint", "checkpoint": self.saves[0][1]})
+            operations.append({"op": "checkpoint", **self.saves[0][1]})
         if self.progress:
             operations.append(self.progress)
         if self.ending and len(self.saves) <= 1 and self.log.fits_one_chunk():
@@ -108,6 +108,8 @@ class Attempt:
             self._tell("saved", self.saves.pop(0)[0], problem)
         elif kind == "complete" and problem and problem["code"] == "too_large":
             self.ending = {"op": "fail", "reason": f"the result was refused: {problem['detail']}", "dead": True}
+        elif kind == "release" and problem and "checkpoint" in operation:
+            self.ending = {"op": "fail", "reason": f"the wait was refused: {problem['detail']}", "dead": problem["code"] == "too_large"}
         elif operation is self.progress:
             self.progress = None
         elif operation is self.ending:

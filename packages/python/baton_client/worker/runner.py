@@ -121,11 +121,11 @@ class Runner:
     def progress(self, job: Job, progress: Object) -> None:
         self._send("progress", job.token, progress)
 
-    def save(self, job: Job, checkpoint: str) -> Future[None]:
+    def save(self, job: Job, fields: Object) -> Future[None]:
         number = next(self._save_numbers)
         saved = self._saves[number] = Future[None]()
         saved.set_running_or_notify_cancel()  # From here on it cannot be cancelled, and so takes its answer in any case.
-        self._send("save", job.token, number, checkpoint)
+        self._send("save", job.token, number, fields)
         return saved
 
 

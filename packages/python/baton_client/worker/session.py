@@ -50,9 +50,10 @@ class Session:
             self._wake.set()
 
     def _gathers(self) -> bool:
-        """A request costs as much as several tasks, so a busy worker waits until half of its claims have news."""
+        """A request costs as much as several tasks, so a busy worker waits until half of its claims have news, or a handler saves."""
         busy = self._more_soon or (self._backlog and self._reports > 0)
-        return busy and 2 * len(self._due) < len(self.held) and monotonic() < self._reported_at + _GATHER_MAX
+        early = busy and 2 * len(self._due) < len(self.held) and monotonic() < self._reported_at + _GATHER_MAX
+        return early and not any(attempt.saves for attempt in self._due)
 
     def tick(self, stopping: bool) -> None:
         self._stopping, now = stopping, monotonic()
@@ -66,7 +67,9 @@ class Session:
                 while self._due and self._reports < _REPORTS_AT_ONCE and not self._gathers():
                     self._reported_at = monotonic()
                     self._reports += 1
-                    requests.create_task(self._report(self._next_batch(), self._reserve()))
+                    batch = self._next_batch()
+                    only_saves = all(attempt.saves for attempt, _ in batch)
+                    requests.create_task(self._report(batch, 0 if only_saves else self._reserve()))
                 if not self._due and not self._asked and (slots := self._reserve()):
                     self._polling = self._cluster.current
                     requests.create_task(self._poll(self._polling, slots))
@@ -133,7 +136,8 @@ class Session:
 
     async def _operate(self, manager: Manager, operations: list[Object], slots: int, timeout: float) -> Object:
         """A list that is too large for a proxy is halved, until the refusal belongs to one operation."""
-        body = {"operations": operations, "claim": dict(self._wish, max=slots, wait=_SHORT_WAIT) if slots else None}
+        wait = 0 if any(operation["op"] == "checkpoint" for operation in operations) else _SHORT_WAIT  # A handler waits for its save.
+        body = {"operations": operations, "claim": dict(self._wish, max=slots, wait=wait) if slots else None}
         try:
             return await self._cluster.try_once(ASYNC, manager, "POST", "/operations", encode(body), timeout)
         except BatonError as error:

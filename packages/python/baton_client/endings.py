@@ -1,0 +1,30 @@
+"""The exceptions that end an attempt in a particular way."""
+
+from .values import Duration, seconds
+
+
+class Retry(Exception):
+    """Raise it to fail this attempt, and to have the next one after `delay` instead of the backoff."""
+
+    def __init__(self, delay: Duration | None = None) -> None:
+        self.delay = None if delay is None else seconds(delay)
+        super().__init__(*([] if delay is None else [delay]))
+
+
+class Postpone(Exception):
+    """Raise it to run the task again after `delay`. That counts as neither a failure nor an attempt."""
+
+    def __init__(self, delay: Duration) -> None:
+        self.delay = max(seconds(delay), 0.001)
+        super().__init__(delay)
+
+
+class GiveUp(Exception):
+    """Raise it to fail the task for good, however many attempts it has left."""
+
+    def __init__(self, reason: str = "the handler gave up") -> None:
+        super().__init__(reason)
+
+
+class Suspended(BaseException):
+    """Leaves a handler whose workflow waits, or cannot go on. The attempt's outcome is already decided, so catching it changes nothing."""

@@ -1,0 +1,68 @@
+"""The steps of a workflow as its checkpoint holds them. Each step is encoded once, and a save only joins the pieces."""
+
+import json
+import time
+
+from .endings import GiveUp
+from .errors import BatonError
+from .values import MIB, Object, encode
+
+_FRAME = b'{"batonSteps":1,"steps":[%b]}'
+
+
+def has_steps(claim: Object) -> bool:
+    return "checkpoint" in claim and str(claim["checkpoint"]).startswith('{"batonSteps":')
+
+
+def wall_ms() -> int:
+    return round(time.time() * 1000)
+
+
+def outgrown(name: str, size: int) -> GiveUp:
+    return GiveUp(f"the step {name!r} does not fit into the checkpoint: the steps need at least {size} bytes, and the limit is {MIB}")
+
+
+class Steps:
+    """`earlier` has the steps of earlier attempts by name. Threads must take turns at using this class."""
+
+    def __init__(self, claim: Object) -> None:
+        saved = json.loads(claim["checkpoint"] if has_steps(claim) else _FRAME % b"")
+        if saved["batonSteps"] != 1:
+            raise BatonError("the task's steps were saved by a newer version of this package", code="unsupported_version")
+        self.earlier: dict[str, Object] = {step["name"]: step for step in saved["steps"]}
+        self.version = 0  # It rises with each change.
+        self._encoded = {name: encode(step) for name, step in self.earlier.items()}
+        self._size = len(_FRAME % b"") + sum(len(piece) + 1 for piece in self._encoded.values()) - 1
+        self._uses: dict[str, int] = {}
+
+    def begin(self, name: str, kind: str) -> Object:
+        """Numbers a repeated name, and returns the saved step of that name or a new one."""
+        unique = name
+        while unique in self._uses:
+            self._uses[name] += 1
+            unique = f"{name}#{self._uses[name]}"
+        self._uses[unique] = 1
+        self._encoded.setdefault(unique, b"")  # This keeps the steps in the order of their start.
+        step = self.earlier.get(unique) or {"name": unique, "kind": kind, "at": wall_ms()}
+        if step["kind"] != kind:
+            raise GiveUp(f"{unique!r} was saved as a {step['kind']}, and is now a {kind}: give it another name")
+        return step
+
+    def put(self, step: Object) -> Object:
+        """Returns the step as a later attempt will read it. Raises GiveUp, and changes nothing, if it cannot be stored."""
+        name = step["name"]
+        try:
+            piece = encode(step, f"the result of the step {name!r}")
+        except BatonError as error:
+            raise GiveUp(str(error)) from None
+        replaced = self._encoded[name]
+        size = self._size + len(piece) + (-len(replaced) if replaced else len(b","))
+        if size > MIB:
+            raise outgrown(name, size)
+        self._encoded[name], self._size = piece, size
+        self.version += 1
+        return dict(json.loads(piece))
+
+    def to_fields(self) -> Object:
+        """The fields of an operation that saves the steps."""
+        return {"checkpoint": (_FRAME % b",".join(filter(None, self._encoded.values()))).decode(), "sequence": self.version}
