@@ -1,5 +1,5 @@
 // What tsc must accept and refuse. This file is only compiled.
-import { App, type Run } from "baton-client";
+import { App, type Job, type Run } from "baton-client";
 import { z } from "zod";
 
 const app = new App({ url: process.env.URL });
@@ -12,7 +12,12 @@ welcome.send({ user: 7 }, { delay: "5m" }) satisfies Promise<Run<string>>;
 tidy.send() satisfies Promise<Run<number>>;
 measure.send({ text: "7" }) satisfies Promise<Run<number>>;
 app.sendMany([tidy.call(), resize.call({ file: "a" })]) satisfies Promise<[Run<number>, Run<boolean>]>;
+declare const job: Job;
+job.step("count", async () => 7) satisfies Promise<number>;
+job.gather("both", [tidy.call(), resize.call({ file: "a" })]) satisfies Promise<[number, boolean]>;
 
+// @ts-expect-error: a wait may time out.
+job.wait<string>("name", { timeout: "3d" }) satisfies Promise<string>;
 // @ts-expect-error: a field has the wrong type.
 welcome.send({ user: "7" });
 // @ts-expect-error: the input is missing.

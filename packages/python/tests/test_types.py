@@ -21,6 +21,8 @@ def welcome(user: int, lang: str = "en") -> str:
 async def count(text: str) -> int:
     assert_type(await (await welcome.send_async(7)).result_async(), str)
     await welcome.send_async("7")  # refused
+    assert_type(await current_job().step_async("a", app.run(1).status_async), str)
+    assert_type(await current_job().step_async("b", lambda: len(text)), int)
     return 1
 
 @app.declare(queue="images")
@@ -29,6 +31,8 @@ def resize(width: int) -> None: ...
 assert_type(welcome.options(delay="5m").send(user=7).result(timeout=30), str)
 assert_type(count.send("a").result(), int)
 assert_type(current_job().spawn(resize.call(1)), Run[None])
+assert_type(current_job().gather("all", [welcome.call(7)]), list[str])
+current_job().step("a", 7)  # refused
 app.send_many([welcome.call(7), count.call("a")])
 welcome.send(user="7")  # refused
 welcome.send()  # refused

@@ -62,6 +62,11 @@ def a_task_waits_for_its_dependencies_and_their_children():
         reader.follow()
 
 
+def an_order_is_approved_or_refunded():
+    with Reader("docs/guides/workflows.md") as reader:
+        reader.follow()
+
+
 run([a_failing_task_dies_and_is_redriven,
      a_task_waits_for_its_dependencies_and_their_children,
      the_fencing_recipes_have_their_own_test],
@@ -69,5 +74,6 @@ run([a_failing_task_dies_and_is_redriven,
           a_javascript_application_is_installed_run_and_tested,
           a_payment_is_booked_once_and_a_crash_is_held,
           a_long_task_resumes_from_its_checkpoint,
+          an_order_is_approved_or_refunded,
           tasks_wait_expire_and_overtake,
           tasks_keep_their_order_and_wait_in_a_paused_queue])

@@ -8,6 +8,7 @@ import failure_cases
 import setup_cases
 import task_cases
 import worker_cases
+import workflow_cases
 from centers import run
 
 with stage(with_tools=bool(os.environ.get("BATON_SLOW") or sys.argv[1:])):
@@ -19,6 +20,9 @@ with stage(with_tools=bool(os.environ.get("BATON_SLOW") or sys.argv[1:])):
         worker_cases.a_handler_that_blocks_for_three_leases_keeps_its_claim,
         worker_cases.sigterm_finishes_what_runs_and_takes_nothing_new,
         failure_cases.a_cut_at_each_step_of_a_send_and_a_completion_changes_nothing,
+        workflow_cases.a_workflow_needs_one_slot_and_goes_on_in_the_other_language,
+        workflow_cases.an_early_signal_needs_no_suspend_and_a_wait_can_time_out,
+        workflow_cases.a_replaced_task_has_the_result_of_the_latest,
         setup_cases.an_app_that_was_used_before_gunicorn_forks_works_in_each_child,
         setup_cases.commonjs_can_require_the_package,
     ], slow=[
@@ -56,6 +60,14 @@ with stage(with_tools=bool(os.environ.get("BATON_SLOW") or sys.argv[1:])):
         failure_cases.a_worker_and_a_sender_leave_a_hanging_manager,
         failure_cases.without_a_center_sends_succeed_and_completions_wait,
         failure_cases.under_chaos_tasks_run_again_but_none_is_lost_or_made_twice,
+        workflow_cases.a_gather_of_ten_thousand_needs_no_kept_results,
+        workflow_cases.a_failed_child_can_be_caught_and_one_in_its_parents_series_is_refused,
+        workflow_cases.a_gather_waits_again_for_a_child_that_was_redriven,
+        workflow_cases.a_step_that_outlasts_the_drain_is_the_only_one_to_run_again,
+        workflow_cases.a_cut_request_of_a_workflow_repeats_no_step,
+        workflow_cases.a_worker_is_killed_before_and_after_each_request_of_a_workflow,
+        workflow_cases.under_chaos_and_kills_every_workflow_ends_and_makes_each_child_once,
+        workflow_cases.a_refused_save_or_wait_fails_the_attempt_and_starts_no_child,
         setup_cases.the_python_package_installs_from_a_git_url,
         setup_cases.a_minified_esbuild_bundle_sends_and_keeps_its_claims,
         setup_cases.a_trace_goes_from_a_sender_into_a_handler_of_the_other_language,

@@ -214,18 +214,24 @@ def without_a_center_sends_succeed_and_completions_wait(shop: Shop) -> None:
     shop.check_done([*ids, keyed.answer()["id"]])
 
 
-@for_each()
-def under_chaos_tasks_run_again_but_none_is_lost_or_made_twice(shop: Shop) -> None:
+def start_chaos(shop: Shop) -> str:
+    """Gives the shop a cluster of its own, and returns its address."""
     seed = os.environ.get("BATON_SEED") or random.randrange(1, 1 << 31)
     print(f"{shop.language}: BATON_SEED={seed}\n", end="", flush=True)
     shop.variables |= {"BATON_TLS_DIR": None, "BATON_SECRET_FILE": None}  # Only `baton dev` has chaos, and it has no TLS.
     dev = shop.spawn([BIN / "baton", "dev", "--port-base=0", "--data", shop.folder / "data", "--chaos=delay=20ms,again=10%,cut=5%",
                       f"--chaos-seed={seed}"])
     shop.variables["BATON_URL"] = url = await_condition(lambda: re.search(r"(http://[\d.:]+)\D", dev.said()), PATIENCE, "it listens")[1]
+    return url.removeprefix("http://")
+
+
+@for_each()
+def under_chaos_tasks_run_again_but_none_is_lost_or_made_twice(shop: Shop) -> None:
+    address = start_chaos(shop)
     shop.worker(concurrency=32, threads=True, lease=2 * LEASE)
     ids = shop.sender.call("send_each", 75) + shop.sender.send_many(75)
     expect([shop.sender.result(task) for task in ids], [*range(75)] * 2)
-    queue = plain_get(url.removeprefix("http://"), f"/api/v1/queues/{shop.queue}")
+    queue = plain_get(address, f"/api/v1/queues/{shop.queue}")
     expect_fields(queue, done=len(ids), ready=0, claimed=0, delayed=0, dead=0)
     expect({note["id"] for note in shop.notes()}, set(ids))
     assert len(shop.notes()) > len(ids), "no task has run again"

@@ -17,13 +17,20 @@ SEND, COMPLETION, CLAIM, PUBLISH = rb"^POST \S*/tasks\?", rb'"op": ?"complete"',
 
 
 class Trap:
-    """Catches the first request that matches, at one of the STEPS."""
+    """Catches the first request that matches after `skip` others, at one of the STEPS."""
 
-    def __init__(self, pattern: bytes, step: str) -> None:
-        self.pattern, self.step = pattern, step
+    def __init__(self, pattern: bytes, step: str, skip: int) -> None:
+        self.pattern, self.step, self._skip = pattern, step, skip
         self.answered = asyncio.Event()
         self._manager: Future[Daemon] = Future()
         self._goes_on: Future[bool] = Future()
+
+    def takes(self, request: bytes) -> bool:
+        self._skip -= bool(re.search(self.pattern, request))
+        return self._skip < 0
+
+    def has_caught(self) -> bool:
+        return self._manager.done()
 
     def await_caught(self) -> Daemon:
         """Returns the manager that the request is for."""
@@ -49,6 +56,7 @@ class HoldingProxy:
         self.requests: list[tuple[Daemon, bytes]] = []
         self.swallows = False  # Whether every new request is dropped without an answer.
         self.edit_answer: Callable[[bytes], bytes] = bytes  # It must keep the length.
+        self.edit_request: Callable[[bytes], bytes] = bytes  # Likewise.
         self._cluster = cluster
         self._trust = context_of(cluster.trust_only())
         self._trap: Trap | None = None
@@ -58,8 +66,8 @@ class HoldingProxy:
         self._thread.start()
         self.url = url.result(PATIENCE)
 
-    def hold(self, pattern: bytes, step: str) -> Trap:
-        self._trap = trap = Trap(pattern, step)
+    def hold(self, pattern: bytes, step: str, skip: int = 0) -> Trap:
+        self._trap = trap = Trap(pattern, step, skip)
         return trap
 
     def seen(self, pattern: bytes) -> list[bytes]:
@@ -101,13 +109,13 @@ class HoldingProxy:
                 self.requests.append((manager, request))
                 if self.swallows:
                     continue
-                if trap := self._trap if self._trap and re.search(self._trap.pattern, request) else None:
+                if trap := self._trap if self._trap and self._trap.takes(request) else None:
                     self._trap = None
                     await trap.reach("request", manager)
                 if not upstream:
                     answers, upstream = await asyncio.open_connection(*manager.http.split(":"), ssl=self._trust)
                     cleanup.callback(upstream.transport.abort)
                     cleanup.callback(asyncio.create_task(pass_on(answers)).cancel)
-                upstream.write(request)
+                upstream.write(self.edit_request(request))
                 if trap:  # A late request has its full effect, even if its client has left.
                     await trap.answered.wait()

@@ -28,6 +28,7 @@ const calls = {
   wait: (id, timeout) => app.run(id).wait({ timeout }),
   status: (id) => app.run(id).status(),
   cancel: (id) => app.run(id).cancel(),
+  signal: (id, name, value) => app.run(id).signal(name, value),
   find: async (queue, key) => (await app.find(queue, key))?.id,
   publish: (subject, payload) => topic.publish(payload, { subject }),
   round_trips_at_once: (count) => Promise.all(Array.from({ length: count }, (_, value) => roundTrip(value))),

@@ -66,6 +66,7 @@ CALLS = {
     "wait": lambda task_id, timeout: app.run(task_id).wait(timeout=timeout),
     "status": lambda task_id: app.run(task_id).status(),
     "cancel": lambda task_id: app.run(task_id).cancel(),
+    "signal": lambda task_id, name, value: app.run(task_id).signal(name, value),
     "find": lambda queue, key: (run := app.find(queue, key)) and run.id,
     "publish": lambda subject, payload: shop.topic.publish(payload, subject=subject),
     "read": lambda count: [(event.offset, event.subject, event.payload) for event in itertools.islice(shop.topic.read(), count)],

@@ -3,7 +3,7 @@ import { appendFileSync, existsSync, readFileSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
 import { App, GiveUp, Postpone, Retry } from "baton-client";
 
-const { SHOP_QUEUE: queue, SHOP_FOLDER: folder, SHOP_SEND_TIMEOUT, SHOP_NEWER, SHOP_TOPIC, SHOP_HOOKS } = process.env;
+const { SHOP_QUEUE: queue, SHOP_FOLDER: folder, SHOP_SEND_TIMEOUT, SHOP_NEWER, SHOP_TOPIC, SHOP_HOOKS, SHOP_PARTS } = process.env;
 export const app = new App({ sendTimeout: Number(SHOP_SEND_TIMEOUT ?? 60) });
 export const tasks = {};
 
@@ -36,7 +36,7 @@ define("stumble", async ({ how, times }, job) => {
   throw { raise: new Error("out of stock"), retry: new Retry(0.01), postpone: new Postpone("10ms"), "give up": new GiveUp("no such user") }[how];
 });
 
-define("gated", async ({ value }, job) => {
+async function gated({ value }, job) {
   note(job);
   job.progress(40, "waiting");
   job.log(`job ✓ ${value}`);
@@ -46,7 +46,9 @@ define("gated", async ({ value }, job) => {
   while (!job.signal.aborted && !existsSync(`${folder}/gate`)) await sleep(20);
   if (job.lost) await job.save("too late").catch((error) => note(job, "lost", { saving: error.code }));
   return value;
-});
+}
+
+define("gated", gated);
 
 define("chatter", ({ lines }) => {
   for (let number = 0; number < lines; number++) console.log("🦆", number);
@@ -65,6 +67,37 @@ define("resume", async (_, job) => {
   await job.save({ page: 7 });
   throw new Error("paper jam");
 });
+
+function effect(job, step, value) {
+  note(job, "step", { step, key: job.key("charge") });
+  return value;
+}
+
+define("fulfil", async ({ order }, job) => {
+  const charge = await job.step("charge", () => effect(job, "charge", order));
+  await job.sleep("cooling-off", "50ms");
+  if (await job.wait("approved", { timeout: "3d" })) {
+    const labels = await job.gather("labels", [0, 1].map((value) => tasks.echo.call({ value })));
+    return job.step("ship", () => effect(job, "ship", [charge, labels]));
+  }
+});
+
+define("listen", ({ name, timeout }, job) => job.wait(name, { timeout }));
+
+define("tolerate", ({ skip = 0 }, job) => {
+  const calls = [tasks.echo.call({ value: 1 }), tasks.quiet.call({}, { orderKey: "child" }), tasks.stumble.call({ how: "give up", times: 1 })];
+  return job.gather("all", calls.slice(skip)).catch(({ reason, results }) => ({ reason, results }));
+});
+
+define("linger", async (_, job) => {
+  const value = await job.step("charge", () => effect(job, "charge", 1));
+  return job.step("gated", () => gated({ value }, job));
+});
+
+if (SHOP_PARTS) {
+  define("part", ({ value }) => value, { queue: `${queue}.parts` });
+  define("fan_out", ({ count }, job) => job.gather("parts", Array.from({ length: count }, (_, value) => tasks.part.call({ value }))));
+}
 
 define("traced", () => {
   const span = globalThis.trace.getActiveSpan();

@@ -8,7 +8,7 @@ import sys
 import time
 from pathlib import Path
 
-from baton_client import App, ClaimLost, GiveUp, Postpone, Retry, current_job
+from baton_client import App, ChildFailed, ClaimLost, GiveUp, Postpone, Retry, current_job
 
 QUEUE, FOLDER = os.environ["SHOP_QUEUE"], Path(os.environ["SHOP_FOLDER"])
 app = App(send_timeout=float(os.environ.get("SHOP_SEND_TIMEOUT", 60)))
@@ -111,6 +111,49 @@ def resume():
         job.save({"page": 7})
         raise ValueError("paper jam")
     return job.checkpoint
+
+
+def effect(step, value):
+    note("step", step=step, key=current_job().key("charge"))
+    return value
+
+
+@app.task(queue=QUEUE)
+def fulfil(order):
+    job = current_job()
+    charge = job.step("charge", lambda: effect("charge", order))
+    job.sleep("cooling-off", "50ms")
+    if job.wait("approved", timeout="3d"):
+        labels = job.gather("labels", [echo.call(parcel) for parcel in range(2)])
+        return job.step("ship", lambda: effect("ship", [charge, labels]))
+
+
+@app.task(queue=QUEUE)
+async def listen(name, timeout):
+    return await current_job().wait_async(name, timeout)
+
+
+@app.task(queue=QUEUE)
+async def tolerate(skip=0):
+    calls = [echo.call(1), quiet.options(order_key="child").call(), stumble.call("give up", 1)]
+    try:
+        return await current_job().gather_async("all", calls[skip:])
+    except ChildFailed as error:
+        return {"reason": error.reason, "results": error.results}
+
+
+@app.task(queue=QUEUE)
+def linger():
+    value = current_job().step("charge", lambda: effect("charge", 1))
+    return current_job().step("gated", lambda: gated(value))
+
+
+if "SHOP_PARTS" in os.environ:
+    part = app.task(name="part", queue=f"{QUEUE}.parts")(lambda value: value)
+
+    @app.task(queue=QUEUE)
+    def fan_out(count):
+        return current_job().gather("parts", map(part.call, range(count)))
 
 
 @(app.task if "SHOP_NEWER" in os.environ else app.declare)(queue=QUEUE)

@@ -1,0 +1,208 @@
+"""Steps, waits and gathers under `app.testing()`."""
+
+import asyncio
+import contextlib
+import json
+import threading
+from concurrent.futures import Future, ThreadPoolExecutor
+from unittest import mock
+
+from baton_client import App, ChildFailed, GiveUp, OutcomeUnknown, Suspended, current_job
+from support import PATIENCE, Case
+
+
+def steps_of(run):
+    return json.loads(run.info()["checkpoint"])["steps"]
+
+
+class Workflows(Case):
+    def setUp(self):
+        self.app = App()
+        self.recorder = self.enterContext(self.app.testing())
+        self.echo = self.app.task(name="echo")(lambda value: value)
+        self.seen = []
+
+    def drained(self, handler, **options):
+        async def in_loop():
+            return await handler(current_job())
+
+        function = in_loop if asyncio.iscoroutinefunction(handler) else lambda: handler(current_job())
+        run = self.app.task(name=f"task {len(self.recorder.sent)}", **options)(function).send()
+        self.recorder.drain()
+        return run
+
+    def dies_at_once(self, handler, reason, **options):
+        run = self.drained(handler, **options)
+        with self.raises("task_failed", reason):
+            run.result()
+        self.assertEqual(run.info()["failures"], 1)
+
+    def test_the_first_run_and_a_replay_get_the_same_value(self):
+        def handler(job):
+            value = job.step("read", action)
+            self.seen.append(repr(value))
+            value.clear()
+            job.sleep("nap", "7d")
+            job.sleep("nap", 0)
+
+        action = mock.Mock(return_value={1: (2, None)})
+        run = self.drained(handler)
+        self.assertEqual((self.seen, action.call_count), (["{'1': [2, None]}"] * 3, 1))
+        self.assertEqual([step["name"] for step in steps_of(run) if "end" in step], ["read", "nap", "nap#2"])
+
+    def test_steps_are_found_by_name_and_not_by_position(self):
+        def handler(job):
+            values = [job.step(name, lambda: f"{name} of {len(names)}") for name in names]
+            job.wait("deployed")
+            return values
+
+        names = ["a", "gone", "a#2"]
+        run = self.drained(handler)
+        names = ["new", "a#2", "a", "a"]
+        run.signal("deployed")
+        self.recorder.drain()
+        self.assertEqual(run.result(), ["new of 4", "a#2 of 3", "a of 3", "a of 4"])
+
+    def test_each_step_has_its_attempts_and_its_key(self):
+        def pay():
+            self.seen.append(key := current_job().key("pay"))
+            return 1 // (self.seen.count(key) - 1)
+
+        for _ in range(2):
+            self.assertEqual(self.drained(lambda job: [job.step("pay", pay) for _ in range(3)], attempts=2).result(), [1] * 3)
+        self.assertEqual((len(self.seen), len(set(self.seen))), (12, 6))
+
+    def test_a_timeout_stays_one_and_the_first_signal_answers_all_later_waits(self):
+        run = self.drained(lambda job: [job.wait("go", "3d"), job.wait("go"), job.wait("go")])
+        for count in (1, 2, 2):
+            self.assertEqual((run.status(), len(steps_of(run))), ("SCHEDULED", count))
+            self.recorder.drain()
+        for code, name, value in [("invalid_argument", "go", None), ("invalid_argument", "go\n", 1), ("too_large", "go", "x" * 1023)]:
+            with self.raises(code):
+                run.signal(name, value)
+        asyncio.run(run.signal_async("go", False))
+        run.signal("go")
+        self.recorder.drain()
+        self.assertEqual(run.result(), [None, False, False])
+        with self.raises("conflict"):
+            run.signal("late")
+
+    def test_neither_handler_nor_hook_takes_a_suspension_for_an_error(self):
+        @self.app.around_run
+        def hook(job):
+            yield
+            self.seen.append("returned")
+
+        def handler(job):
+            try:
+                with contextlib.suppress(Exception):
+                    job.wait("go")
+                self.seen.append("swallowed")
+            except Suspended:
+                return reaction(job)
+
+        for reaction in (lambda job: 1, lambda job: 1 / 0, lambda job: job.step("more", self.seen.clear), lambda job: job.sleep("nap", 1),
+                         lambda job: job.save(1), lambda job: job.spawn(self.echo.call(1))):
+            info = self.drained(handler).info()
+            self.assertEqual((info["waitsFor"], info["failures"], info["logs"]), ({"signal": "go"}, 0, []))
+        self.assertEqual(self.seen, ["returned"] * 6)
+
+    def test_a_wait_lets_parallel_steps_finish(self):
+        async def action():
+            self.seen.append("ran")
+            for _ in range(5):
+                await asyncio.sleep(0)
+
+        async def handler(job):
+            async with asyncio.TaskGroup() as group:
+                for call in (job.step_async("before", action), job.sleep_async("nap", 1), job.step_async("after", action)):
+                    group.create_task(call)
+            return await job.gather_async("all", [self.echo.call(1)])
+
+        self.assertEqual((self.drained(handler).result(), self.seen), ([1], ["ran"] * 2))
+
+    def test_steps_that_end_during_a_save_share_the_next(self):
+        def save(job, fields):
+            self.seen.append((fields["sequence"], len(json.loads(fields["checkpoint"])["steps"])))
+            asyncio.get_running_loop().call_soon((answer := Future()).set_result, None)
+            return answer
+
+        async def handler(job):
+            await asyncio.gather(*(job.step_async("part", int) for _ in range(50)))
+
+        self.recorder.save = save
+        self.drained(handler).wait()
+        self.assertEqual(self.seen, [(1, 1), (50, 50)])
+
+    def test_threads_do_not_save_over_each_other(self):
+        def handler(job):
+            with ThreadPoolExecutor(8) as pool:
+                self.seen.append(list(pool.map(lambda name: job.step(name, barrier.wait), "abcdefgh")))
+            barrier.abort()
+            job.sleep("nap", 1)
+
+        barrier = threading.Barrier(8, timeout=PATIENCE)
+        self.drained(handler).wait()
+        self.assertEqual(*self.seen)
+
+    def test_what_can_never_work_fails_at_once_and_says_why(self):
+        async def two_waits(job):
+            await asyncio.gather(job.wait_async("yes"), job.wait_async("no"), return_exceptions=True)
+
+        def changes_kind(job):
+            self.seen.append(1)
+            job.sleep("x", 1) if len(self.seen) == 1 else job.wait("x")
+
+        self.dies_at_once(two_waits, "'yes' and 'no' at once")
+        self.dies_at_once(changes_kind, "saved as a sleep, and is now a wait")
+        self.dies_at_once(lambda job: job.step("outer", lambda: job.sleep("nap", 1)), "'nap' is inside a step")
+        self.dies_at_once(lambda job: job.step("odd", set), "'odd' cannot be written as JSON")
+        self.dies_at_once(lambda job: [job.step("big", lambda: "ü" * 200_000) for _ in range(3)], "'big#3' does not fit")
+        self.dies_at_once(lambda job: job.gather("all", [self.echo.call("x" * 600_000)] * 2), "'all' does not fit")
+        self.dies_at_once(lambda job: job.gather("all", [self.echo.call(job.token)] * 1001), "'all' has changed")
+        self.dies_at_once(lambda job: job.gather("all", [self.echo.options(order_key="k").call(1)]), "ordering key", order_key="k")
+        self.dies_at_once(lambda job: [job.save(1), job.step("a", int)], "not both")
+
+    def test_steps_exclude_a_checkpoint_and_a_conditional_child(self):
+        for action, reason in [(lambda job: job.save(1), "not both"), (lambda job: job.checkpoint, "not both"),
+                               (lambda job: job.spawn(self.echo.call(1), with_completion=True), "cannot spawn")]:
+            with self.raises("task_failed", reason):
+                self.drained(lambda job: job.step("a", lambda: action(job))).wait()
+
+    def test_a_gather_goes_on_after_a_failed_child_and_reports_it(self):
+        @self.app.task
+        def broken():
+            raise GiveUp("no paper")
+
+        def handler(job):
+            try:
+                job.gather("all", [broken.call(), quiet.call(), *map(self.echo.call, range(1000))])
+            except ChildFailed as error:
+                job.sleep("nap", 1)
+                return error.failures, error.results, job.gather("none", [])
+
+        quiet = self.app.task(name="quiet", result=False)(lambda: 1)
+        self.assertEqual(self.drained(handler).result(), [[{"index": 0, "id": "3", "reason": "no paper"}], [None, None, *range(1000)], []])
+        self.assertEqual(len(self.recorder.sent), 1003)
+        self.dies_at_once(lambda job: job.gather("all", [broken.call()]), "1 of 1 children of 'all' failed.*no paper")
+
+    def test_children_whose_send_is_in_doubt_are_discarded_whatever_the_handler_catches(self):
+        @self.app.around_send
+        def lose_answer(calls):
+            yield
+            if len(self.recorder.sent) == 2:
+                raise OutcomeUnknown("no answer")
+
+        def handler(job):
+            with contextlib.suppress(BaseException):
+                return job.gather("all", [child.call()])
+
+        child = self.app.task(name="child")(lambda: self.seen.append("ran"))
+        self.assertEqual((self.drained(handler).result(), self.seen), ([None], ["ran"]))
+
+    def test_a_replaced_run_has_the_result_of_the_latest(self):
+        runs = [self.echo.options(latest=key, delay=5, max_delay="1m").send(value) for value, key in enumerate("aaba")]
+        self.recorder.drain()
+        self.assertEqual([run.result() for run in runs], [3, 3, 2, 3])
+        with self.raises("invalid_argument"):
+            self.echo.options(latest="a", order_key="b").send(1)

@@ -1,0 +1,186 @@
+"""Workflows wait without a slot, and neither repeat a saved step nor make a child twice, wherever their worker dies."""
+import itertools
+from collections import Counter
+from collections.abc import Callable
+
+from shops import LEASE, Shop, expect_fields, for_each, kill_with_children, plain_get, raises
+from failure_cases import start_chaos
+from holding_proxy import COMPLETION, SEND, STEPS
+from operator_tools import PATIENCE, expect, post
+from trio import await_condition
+
+SAVE, SUSPEND, READ, POLL = rb'"op": ?"checkpoint"', rb'"op": ?"release"', rb"^GET \S*/tasks/", rb"^POST \S*/claims"
+
+
+def saved_steps(shop: Shop, task: str) -> list[str]:
+    return [step["name"] for step in shop.get(f"/tasks/{task}/checkpoint").get("steps", []) if "end" in step]
+
+
+def step_runs(shop: Shop) -> Counter[str]:
+    return Counter(note["step"] for note in shop.notes("step"))
+
+
+def awaits_signal(shop: Shop, task: str) -> bool:
+    return "signal" in shop.get(f"/tasks/{task}").get("waitsFor", {})
+
+
+def approve_and_finish(shop: Shop, task: str, is_interrupted: Callable[[], bool] = bool) -> None:
+    """The signal comes only once the task waits for it, so that every run makes the same requests."""
+    def is_over() -> bool:
+        if awaits_signal(shop, task):
+            post(shop.cluster.door().http, f"/tasks/{task}/signals/approved", {"by": "ada"})
+        return is_interrupted() or shop.get(f"/tasks/{task}")["status"] in ("SUCCESS", "FAILED")
+    await_condition(is_over, PATIENCE, "the order ends")
+
+
+@for_each()
+def a_workflow_needs_one_slot_and_goes_on_in_the_other_language(shop: Shop) -> None:
+    first = shop.worker(concurrency=1)
+    task = shop.sender.send("fulfil", {"order": 7})
+    await_condition(lambda: awaits_signal(shop, task), PATIENCE, "it waits for the approval")
+    expect(first.terminate(), 0)
+    shop.worker(shop.other, concurrency=1)
+    shop.sender.call("signal", task, "approved", True)
+    expect(shop.sender.result(task), [7, [0, 1]])
+    expect(saved_steps(shop, task), ["charge", "cooling-off", "approved", "labels", "ship"])
+    expect(step_runs(shop), {"charge": 1, "ship": 1})
+    expect(len({note["key"] for note in shop.notes("step")}), 1)
+    shop.await_task(task, attempts=1, failures=0)
+    shop.check_tasks(3)
+    with raises(code="conflict"):
+        shop.sender.call("signal", task, "late", True)
+
+
+@for_each()
+def an_early_signal_needs_no_suspend_and_a_wait_can_time_out(shop: Shop) -> None:
+    name, value = "a/b ?&#%+ü", {"by": ["Zoë\n", False]}
+    shop.await_task(task := shop.sender.send("listen", {"name": name, "timeout": "3d"}), state="ready")
+    shop.sender.call("signal", task, name, value)
+    shop.worker(BATON_URL=(proxy := shop.proxy()).url)
+    expect((shop.sender.result(task), proxy.seen(SUSPEND)), (value, []))
+    expect(shop.sender.result(shop.sender.send("listen", {"name": name, "timeout": 0})), None)
+
+
+@for_each()
+def a_replaced_task_has_the_result_of_the_latest(shop: Shop) -> None:
+    ids = [shop.sender.send("echo", {"value": value}, latest="ada", delay="1h", max_delay="100ms") for value in range(3)]
+    shop.worker()
+    expect([shop.sender.result(task) for task in ids], [2] * 3)
+    shop.sender.call("wait", ids[0], PATIENCE)
+    expect([note["id"] for note in shop.notes()], ids[2:])
+
+
+@for_each()
+def a_gather_of_ten_thousand_needs_no_kept_results(shop: Shop) -> None:
+    shop.cluster.baton("queue", "set", f"{shop.queue}.parts", "--keep", "none")
+    shop.worker(concurrency=32, threads=True, SHOP_PARTS=1)
+    task = shop.driver(SHOP_PARTS=1).send("fan_out", {"count": 10_000})
+    for done in range(1000, 10_001, 1000):
+        await_condition(lambda: shop.get(f"/queues/{shop.queue}.parts")["done"] >= done, PATIENCE, f"{done} children are done")
+    assert shop.sender.result(task) == list(range(10_000))
+    shop.await_fields(f"/queues/{shop.queue}.parts", done=10_000, ready=0, claimed=0)
+
+
+@for_each()
+def a_failed_child_can_be_caught_and_one_in_its_parents_series_is_refused(shop: Shop) -> None:
+    shop.worker(concurrency=1)
+    with raises(type="TaskFailed") as error:
+        shop.sender.result(shop.sender.send("tolerate", order_key="child"))
+    assert "ordering key" in error["reason"], error
+    expect(shop.notes(), [])
+    expect(shop.sender.result(shop.sender.send("tolerate")), {"reason": "no such user", "results": [1, None, None]})
+
+
+@for_each()
+def a_gather_waits_again_for_a_child_that_was_redriven(shop: Shop) -> None:
+    trap = (proxy := shop.proxy()).hold(READ, "request")
+    shop.worker(concurrency=1, BATON_URL=proxy.url)
+    task = shop.sender.send("tolerate", {"skip": 2})
+    trap.await_caught()
+    expect_fields(post(shop.cluster.door().http, "/dead/redrive", {"queue": shop.queue}), changed=1)
+    trap.release()
+    expect([result["failures"] for result in shop.sender.result(task)], [0])
+    expect(len(proxy.seen(rb'"children":true')), 2)
+    shop.check_tasks(2)
+
+
+@for_each()
+def a_step_that_outlasts_the_drain_is_the_only_one_to_run_again(shop: Shop) -> None:
+    worker = shop.worker(drain=0)
+    task = shop.sender.send("linger", attempts=1)
+    shop.await_notes(1)
+    expect(worker.terminate(), 0)
+    shop.open_gate()
+    shop.worker()
+    expect((shop.sender.result(task), step_runs(shop), len(shop.notes())), (1, {"charge": 1}, 2))
+
+
+@for_each(request=(SAVE, SUSPEND, SEND, READ), step=STEPS)
+def a_cut_request_of_a_workflow_repeats_no_step(shop: Shop, request: bytes, step: str) -> None:
+    trap = (proxy := shop.proxy()).hold(request, step)
+    shop.worker(lease=2 * LEASE, BATON_URL=proxy.url)
+    task = shop.sender.send("fulfil", {"order": 7}, attempts=1)
+    trap.await_caught()
+    trap.cut()
+    approve_and_finish(shop, task)
+    expect((shop.sender.result(task), step_runs(shop)), ([7, [0, 1]], {"charge": 1, "ship": 1}))
+    shop.check_tasks(3)
+
+
+@for_each(request=(SAVE, SUSPEND, SEND, READ, COMPLETION, POLL), step=STEPS)
+def a_worker_is_killed_before_and_after_each_request_of_a_workflow(outer: Shop, request: bytes, step: str) -> None:
+    """Each kind of request is counted apart, so that a heartbeat or one more poll does not make the count skip a request."""
+    orphans = []
+    for skip in itertools.count():
+        shop = outer.enter_context(Shop(outer.language))
+        trap = (proxy := shop.proxy()).hold(request, step, skip)
+        task = outer.sender.send("fulfil", {"order": 7}, queue=shop.queue, attempts=1)
+        doomed = shop.worker(concurrency=1, lease=LEASE, BATON_URL=proxy.url)
+        approve_and_finish(shop, task, trap.has_caught)
+        kill_with_children(doomed)
+        trap.cut()
+        if len(proxy.seen(request)) <= skip:
+            break
+        orphans.append((shop, task, {name: step_runs(shop)[name] for name in saved_steps(shop, task)}))
+    assert len(orphans) >= {SAVE: 5, SUSPEND: 3, SEND: 1, READ: 2, COMPLETION: 3, POLL: 1}[request], len(orphans)
+    for shop, task, saved_runs in orphans:
+        shop.worker(concurrency=1)
+        approve_and_finish(shop, task)
+        expect(outer.sender.result(task), [7, [0, 1]])
+        expect({name: step_runs(shop)[name] for name in saved_runs}, saved_runs)
+        assert step_runs(shop).total() <= 3, step_runs(shop)
+        expect(len({note["key"] for note in shop.notes("step")}), 1)
+        expect(len({note["id"] for note in shop.notes()}), 2)
+        shop.check_tasks(3)
+        shop.close()
+
+
+@for_each()
+def under_chaos_and_kills_every_workflow_ends_and_makes_each_child_once(shop: Shop) -> None:
+    address = start_chaos(shop)
+    ids = [shop.sender.send("fulfil", {"order": order}, max_expiries=100) for order in range(40)]
+    for number, task in enumerate(ids):
+        if number % 10 == 0:
+            worker = shop.worker(concurrency=16, threads=True, lease=LEASE)
+        shop.sender.call("signal", task, "approved", True)
+        if number % 10 == 9:
+            await_condition(lambda: len({note["id"] for note in shop.notes()}) > 2 * number - 10, PATIENCE, "children run")
+            kill_with_children(worker)
+    shop.worker(concurrency=16, threads=True, lease=LEASE)
+    expect([shop.sender.result(task) for task in ids], [[order, [0, 1]] for order in range(40)])
+    expect_fields(plain_get(address, f"/api/v1/queues/{shop.queue}"), done=120, ready=0, claimed=0, delayed=0, blocked=0, dead=0)
+    expect(len({note["key"] for note in shop.notes("step")}), 40)
+    assert len(shop.notes()) > 80, "no child has run again"
+
+
+@for_each()
+def a_refused_save_or_wait_fails_the_attempt_and_starts_no_child(shop: Shop) -> None:
+    """To the manager, a misspelt field is what a new field is to an older version."""
+    (proxy := shop.proxy()).edit_request = lambda request: request.replace(b'"sequence"', b'"seqwence"')
+    shop.worker(BATON_URL=proxy.url)
+    for name, arguments in [("tolerate", {}), ("listen", {"name": "go", "timeout": 1}), ("linger", {})]:
+        with raises(type="TaskFailed") as error:
+            shop.sender.result(shop.sender.send(name, arguments, attempts=1))
+        assert "seqwence" in error["reason"], error
+    expect(shop.notes(), [])
+    shop.check_tasks(3)
