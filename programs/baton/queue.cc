@@ -113,8 +113,10 @@ void add_name(CLI::App& command, std::string& name) {
 
 void print_detail(Query& query, const client::QueueDetail& queue) {
   Json json = to_json(queue);
-  const QueueChange all = change_to(queue.settings);
+  QueueChange all = change_to(queue.settings);
   if (query.format() == OutputFormat::kTable) {
+    // Scripts read a rate per second as a plain number.
+    if (all.max_rate_period == kRatePeriodMin) all.max_rate_period.reset();
     json.update(settings_text(all));
   } else {
     json["settings"] = settings_json(all);
@@ -202,6 +204,7 @@ void add_set(Program& program, CLI::App& noun) {
        .examples = "  baton queue set mail --max-attempts 3 --backoff 10s..1h\n"
                    "  baton queue set pay --on-uncertain hold         hold interrupted tasks\n"
                    "  baton queue set api --max-rate 50 --max-in-flight 8 --max-per-fair-key 2\n"
+                   "  baton queue set api --max-rate 5000/h --max-rate-per-fair-key 10/min\n"
                    "  baton queue set api --max-rate default"},
       [options](CommonOptions common) {
         if (options->change == QueueChange())

@@ -11,7 +11,7 @@
 namespace baton::commands {
 namespace {
 
-constexpr std::array<std::pair<std::string_view, std::string_view>, 34> kHelp = {{
+constexpr std::array<std::pair<std::string_view, std::string_view>, 35> kHelp = {{
     {"lease", "how long a claim lasts without a heartbeat, unless the worker sets its own lease"},
     {"max_attempts", "a task is dead after this many failures"},
     {"max_expiries", "a task is dead after this many interrupted attempts, such as expired leases"},
@@ -27,7 +27,9 @@ constexpr std::array<std::pair<std::string_view, std::string_view>, 34> kHelp = 
     {"max_bytes", "maximum total payload size of unfinished tasks; 0: no limit"},
     {"max_in_flight", "maximum concurrent claims; 0: no limit"},
     {"max_per_fair_key", "maximum concurrent claims per fairness key; 0: no limit"},
-    {"max_rate", "maximum new claims per second; 0: no limit"},
+    {"max_rate", "maximum rate of new claims, such as 50/s, 100/min or 5000/h; 0: no limit"},
+    {"max_rate_per_fair_key",
+     "maximum rate of new claims per fairness key, such as 5/s; 0: no limit"},
     {"ordered", "run one task at a time, in order"},
     {"paused", "hand out no tasks"},
     {"paused_until", "pause until this time or for this duration; 0: until the queue is resumed"},
@@ -55,6 +57,12 @@ constexpr std::array<std::pair<std::string_view, std::string_view>, 34> kHelp = 
     {"strategy", "which of several waiting agents or workers gets a task"},
     {"log_bytes", "how much of an attempt's log to keep; beyond that, the middle is left out"},
 }};
+
+// Returns the rate whose flag and text include this count or period, or else an empty string.
+std::string_view rate_with_part(std::string_view name) {
+  if (name == "max_rate_count" || name == "max_rate_period") return "max_rate";
+  return name == "max_rate_per_fair_key_period" ? "max_rate_per_fair_key" : "";
+}
 
 template <class T>
 void put_json(Json& object, const std::string& name, const T& value) {
@@ -99,6 +107,7 @@ std::string_view setting_help(std::string_view name) {
 void add_setting_flags(CLI::App& command, QueueChange& change, std::function<WallTime()> clock) {
   const QueueChange usual = change_to(QueueSettings());
   for_each_setting([&](const char* name, auto, auto) {
+    if (!rate_with_part(name).empty()) return;
     const std::string flag = flag_of(name);
     command
         .add_option_function<std::string>(
@@ -124,7 +133,8 @@ void add_setting_flags(CLI::App& command, QueueChange& change, std::function<Wal
 Json settings_text(const QueueChange& change) {
   Json object = Json::object();
   for_each_setting([&](const char* name, auto, auto wanted) {
-    if (change.*wanted) object[name] = setting_text(change, name);
+    if (change.*wanted && !object.contains(std::string(rate_with_part(name))))
+      object[name] = setting_text(change, name);
   });
   return object;
 }

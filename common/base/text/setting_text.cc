@@ -4,6 +4,7 @@
 #include <array>
 #include <charconv>
 #include <cstdint>
+#include <optional>
 #include <span>
 #include <type_traits>
 #include <utility>
@@ -147,6 +148,76 @@ std::string text_of(std::string_view, Strategy value) {
                                       : std::to_string(number);
 }
 
+// ---- rates, which are a count and a period ----
+
+struct Rate {
+  std::uint32_t count = 0;
+  std::optional<Millis> period;
+};
+
+bool is_rate(std::string_view name) {
+  return name == "max_rate" || name == "max_rate_per_fair_key";
+}
+
+std::string_view without_blanks(std::string_view text) {
+  constexpr std::string_view kBlanks = " \t\r\n";
+  text.remove_prefix(std::min(text.find_first_not_of(kBlanks), text.size()));
+  return text.substr(0, text.find_last_not_of(kBlanks) + 1);
+}
+
+// Parses a unit such as "min", or a duration such as "10s" or "15 minutes".
+Result<Millis> parse_period(std::string_view text) {
+  constexpr std::string_view kLongUnits[] = {"sec",     "second", "seconds", "min",   "minute",
+                                             "minutes", "hr",     "hour",    "hours", "day"};
+  const std::string_view number = text.substr(0, text.find_first_not_of("0123456789."));
+  std::string_view unit = without_blanks(text.substr(number.size()));
+  if (std::ranges::count(kLongUnits, unit) > 0) unit = unit.substr(0, 1);
+  return parse_duration(std::string(number.empty() ? "1" : number).append(unit));
+}
+
+Result<Rate> parse_rate(std::string_view text) {
+  Rate rate;
+  if (text == "default") return rate;
+  const std::size_t slash = text.find('/');
+  if (const Status count = parse_value({}, without_blanks(text.substr(0, slash)), rate.count);
+      !count.ok())
+    return invalid(count.message() + ": write a rate like 5/s, 100/min or 5000/h");
+  if (slash == std::string_view::npos) return rate;
+  const Result<Millis> period = parse_period(without_blanks(text.substr(slash + 1)));
+  if (!period.ok())
+    return invalid("the period of a rate must be s, min, h, d, or a duration such as 10s");
+  if (rate.count != 0) rate.period = period.value();
+  return rate;
+}
+
+Status set_rate(QueueChange& change, std::string_view name, std::string_view text) {
+  BATON_ASSIGN_OR_RETURN(const Rate rate, parse_rate(text));
+  if (name == "max_rate_per_fair_key") {
+    change.max_rate_per_fair_key = rate.count;
+    change.max_rate_per_fair_key_period = rate.period.value_or(kRatePeriodMin);
+  } else if (rate.period) {
+    change.max_rate = rate_per_second(rate.count, *rate.period);
+    change.max_rate_count = rate.count;
+    change.max_rate_period = rate.period;
+  } else {
+    // It may be the rounded value that a script has read, which must leave the exact rate alone.
+    change.max_rate = rate.count;
+  }
+  return {};
+}
+
+// Returns "100/min", or an empty string unless `name` is a limited rate that `change` gives in full.
+std::string rate_text(const QueueChange& change, std::string_view name) {
+  const bool of_queue = name == "max_rate";
+  const auto count = of_queue ? change.max_rate_count : change.max_rate_per_fair_key;
+  const auto period = of_queue ? change.max_rate_period : change.max_rate_per_fair_key_period;
+  if (!is_rate(name) || !count || *count == 0 || !period) return {};
+  if (of_queue && change.max_rate != rate_per_second(*count, *period)) return {};
+  std::string unit = to_text(*period);
+  if (unit.size() == 2 && unit.starts_with('1')) unit.erase(0, 1);
+  return std::to_string(*count) + "/" + (unit == "m" ? "min" : unit);
+}
+
 // Validates paused_until, which implies `paused`.
 Status settle_pause(QueueChange& change, WallTime now) {
   if (!change.paused_until || change.paused_until->ms == 0) return {};
@@ -161,6 +232,7 @@ Status settle_pause(QueueChange& change, WallTime now) {
 
 Status set_setting(QueueChange& change, std::string_view name, std::string_view text,
                    WallTime now) {
+  if (is_rate(name)) return set_rate(change, name, text);
   Status status = invalid("no setting is called '" + std::string(name) + "'");
   for_each_setting([&](const char* candidate, auto setting, auto wanted) {
     if (name != candidate) return;
@@ -193,6 +265,7 @@ Status settle_change(QueueChange& change, WallTime now) {
 }
 
 std::string setting_form(std::string_view name) {
+  if (is_rate(name)) return "RATE";
   std::string form;
   for_each_setting([&](const char* candidate, auto setting, auto) {
     if (name == candidate) form = form_of(name, QueueSettings().*setting);
@@ -201,7 +274,8 @@ std::string setting_form(std::string_view name) {
 }
 
 std::string setting_text(const QueueChange& change, std::string_view name) {
-  std::string text;
+  std::string text = rate_text(change, name);
+  if (!text.empty()) return text;
   for_each_setting([&](const char* candidate, auto, auto wanted) {
     if (name == candidate && change.*wanted) text = text_of(name, *(change.*wanted));
   });

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 #include <type_traits>
+#include <utility>
+#include <vector>
 
 #include "client/admin/foresight.h"
 #include "common/base/text/duration_text.h"
@@ -53,7 +55,11 @@ Status read_setting(const Setting& setting, std::string_view given, WallTime now
   } else if (text != "default" && setting.name.ends_with("_bytes")) {
     text = trimmed(given);  // "64MiB" keeps its capitals
   }
-  return set_setting(change, setting.name, text, now);
+  BATON_RETURN_IF_ERROR(set_setting(change, setting.name, text, now));
+  // As in answers, a number is only the count.
+  if (setting.name == "max_rate_per_fair_key" && parse_typed_count(given).value_or(0) != 0)
+    change.max_rate_per_fair_key_period.reset();
+  return {};
 }
 
 JsonWriter& write_queue(JsonWriter& json, const client::QueueInfo& queue) {
@@ -64,6 +70,7 @@ JsonWriter& write_queue(JsonWriter& json, const client::QueueInfo& queue) {
       .number("claimed", queue.claimed)
       .number("held", queue.held)
       .number("blocked", queue.blocked)
+      .number("suspended", queue.suspended)
       .number("dead", queue.dead)
       .number("quarantined", queue.quarantined)
       .number("created", queue.created)
@@ -182,10 +189,17 @@ Status show_past(Call& call) {
 
 Status set_queue(Call& call) {
   QueueChange change;
+  std::vector<std::pair<const Setting*, std::string>> values;
   for (const Setting& setting : all_settings()) {
-    if (const auto given = call.fields.word(setting.key))
-      call.fields.judge(setting.key, read_setting(setting, *given, call.now(), change));
+    if (auto given = call.fields.word(setting.key))
+      values.emplace_back(&setting, std::move(*given));
   }
+  // A rate such as "100/min" goes last, to replace the count and period that a caller writes back.
+  std::ranges::sort(values, {}, [](const auto& value) {
+    return std::pair(value.second.find('/') != std::string::npos, value.first);
+  });
+  for (const auto& [setting, given] : values)
+    call.fields.judge(setting->key, read_setting(*setting, given, call.now(), change));
   BATON_RETURN_IF_ERROR(call.fields.check());
   BATON_RETURN_IF_ERROR(settle_change(change, call.now()));
   change_and_show(call.reply, call.name, change);
