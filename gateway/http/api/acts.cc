@@ -3,6 +3,7 @@
 #include <memory>
 
 #include "client/admin/foresight.h"
+#include "common/base/task_signal.h"
 #include "gateway/http/api/call.h"
 #include "gateway/http/api/task_json.h"
 
@@ -84,6 +85,17 @@ Status act_on_task(Call& call, TaskAction action) {
     JsonWriter json;
     return write_state(json, outcome.task, outcome.state).response();
   });
+}
+
+Status signal_task(Call& call) {
+  const Signal signal{call.name, call.has_body ? call.value : "true"};
+  BATON_RETURN_IF_ERROR(call.fields.check());
+  call.admin().signal(
+      call.task, signal, kAskTimeout,
+      call.reply.with([task = call.task](JsonWriter& json, client::TaskState state) {
+        write_state(json, task, state);
+      }));
+  return {};
 }
 
 Status act_on_tasks(Call& call) {

@@ -39,6 +39,7 @@ struct Reply {
     };
   }
 
+  [[nodiscard]] WallTime now() const { return cluster.loop.wall_now(); }
   // Responds with what `make` returns; see Exchange::aside().
   template <class Make>
   void aside(std::size_t bytes, Make make) const {
@@ -65,17 +66,18 @@ struct Call {
   [[nodiscard]] client::Admin& admin() const { return reply.cluster.admin(); }
   [[nodiscard]] client::Topics& topics() const { return *reply.cluster.topics; }
   [[nodiscard]] const Request& request() const { return reply.exchange->request; }
-  [[nodiscard]] WallTime now() const { return reply.cluster.loop.wall_now(); }
+  [[nodiscard]] WallTime now() const { return reply.now(); }
 
   Reply reply;
   Fields fields = {};
   std::optional<std::vector<std::vector<Field>>> list = {};  // the body, where a route takes a list
   bool has_body = false;
+  std::string value = {};  // the body as JSON, where a route takes any value
   // From the path.
   TaskId task = {};
   Token token = {};
   std::string topic = {};
-  std::string name = {};  // of a queue, a manager, an agent, an entity or an exchange
+  std::string name = {};  // of a queue, a manager, an agent, an entity, an exchange or a signal
 };
 
 // new_tasks.cc
@@ -89,9 +91,11 @@ Status show_history(Call& call);
 Status explain_task(Call& call);
 Status show_result(Call& call);
 Status show_payload(Call& call);
+Status show_checkpoint(Call& call);
 Status show_headers(Call& call);
 // Answers with the task and its result.
 void reply_with_task(const Reply& reply, const client::TaskInfo& task, bool with_logs);
+void reply_with_task_page(const Reply& reply, const Result<client::TaskPage>& page);
 // Reads every filter of a list except queue and state.
 client::TaskFilter read_filter(Call& call);
 
@@ -113,6 +117,7 @@ void read_last_lines(const Reply& reply, const client::TaskInfo& task,
 Status delete_task(Call& call);
 Status act_on_task(Call& call, TaskAction action);
 Status act_on_tasks(Call& call);
+Status signal_task(Call& call);
 
 // dead.cc
 Status list_dead(Call& call);

@@ -18,6 +18,14 @@ client::Progress progress_in(Fields& fields) {
   return {fields.rounded("percent", 100), checked_text(fields, "text", fields.text("text"))};
 }
 
+client::Progress checkpoint_in(Fields& fields) {
+  client::Progress progress = progress_in(fields);
+  progress.checkpoint = fields.bytes("checkpoint", "checkpointBase64");
+  progress.step = fields.flag("step").value_or(false);
+  progress.number = fields.long_number("sequence", 0, Fields::kExactNumberMax).value_or(0);
+  return progress;
+}
+
 // Cuts out the middle, because a stack trace has its cause at the start or at the end.
 std::string shortened(const std::string& reason) {
   if (reason.size() <= kReasonBytesMax) return reason;
@@ -30,6 +38,13 @@ ClaimOperation saving(client::Progress progress) {
   return [progress = std::move(progress)](BearerClaims& claims, ShownClaim claim,
                                           OperationCallback done) mutable {
     claims.save(claim, std::move(progress), std::move(done));
+  };
+}
+
+ClaimOperation suspending(client::SuspendOptions wait) {
+  return [wait = std::move(wait)](BearerClaims& claims, ShownClaim claim,
+                                  OperationCallback done) mutable {
+    claims.suspend(claim, std::move(wait), std::move(done));
   };
 }
 
@@ -63,7 +78,17 @@ ClaimOperation read_fail(Fields& fields) {
 ClaimOperation read_release(Fields& fields) {
   const bool started = fields.flag("started").value_or(true);
   const std::optional<Millis> delay = fields.duration("delay", kTaskSpanMax);
-  if (fields.flag("cutOff").value_or(false)) {
+  client::SuspendOptions wait{delay, fields.word("signal").value_or(""),
+                              fields.flag("children").value_or(false), checkpoint_in(fields)};
+  const bool cut_off = fields.flag("cutOff").value_or(false);
+  if (wait.saved.checkpoint || !wait.signal.empty() || wait.children) {
+    fields.require(!cut_off, "cutOff takes no checkpoint, signal or children");
+    return suspending(std::move(wait));
+  }
+  fields.require(
+      !wait.saved.percent && wait.saved.text.empty() && wait.saved.number == 0 && !wait.saved.step,
+      "percent, text, step and sequence need a checkpoint, a signal or children");
+  if (cut_off) {
     fields.require(started && !delay, "cutOff is for work that had started, and takes no delay");
     return &BearerClaims::cut_off;
   }
@@ -82,8 +107,7 @@ ClaimOperation read_progress(Fields& fields) {
 }
 
 ClaimOperation read_checkpoint(Fields& fields) {
-  client::Progress progress = progress_in(fields);
-  progress.checkpoint = fields.bytes("checkpoint", "checkpointBase64");
+  client::Progress progress = checkpoint_in(fields);
   fields.require(progress.checkpoint.has_value(), "checkpoint is required; an empty one clears it");
   return saving(std::move(progress));
 }

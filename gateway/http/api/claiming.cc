@@ -28,6 +28,7 @@ void write_claims(JsonWriter& json, const std::vector<client::Delivery>& deliver
     if (is_tombstone_name(claim.options.name)) json.flag("tombstone", true);
     if (claim.time_limit > Millis(0)) json.seconds("timeLimit", claim.time_limit);
     if (!claim.checkpoint.empty()) json.bytes("checkpoint", claim.checkpoint);
+    write_signals(json, claim.signals);
     write_progress(json, claim.percent.value_or(0), claim.progress).end();
   }
 }
@@ -65,7 +66,8 @@ void release_unseen(client::BearerClaims& claims, const Deliveries& deliveries) 
 void reply_with_claims(const Reply& reply, JsonWriter json, Deliveries deliveries) {
   std::size_t bytes = 0;
   for (const client::Delivery& claim : deliveries)
-    bytes += claim.payload.size() + claim.checkpoint.size() + claim.options.headers.size();
+    bytes += claim.payload.size() + claim.checkpoint.size() + claim.options.headers.size() +
+             claim.signals.size() * kSignalValueBytesMax;
   const auto kept = std::make_shared<const Deliveries>(std::move(deliveries));
   reply.exchange->hooks.on_gone = [&claims = *reply.cluster.claims, kept] {
     release_unseen(claims, *kept);

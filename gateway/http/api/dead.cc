@@ -1,6 +1,7 @@
 // Handlers that list, count, redrive and discard dead tasks in bulk.
 
 #include <algorithm>
+#include <functional>
 #include <memory>
 
 #include "client/admin/reason_groups.h"
@@ -145,7 +146,7 @@ Status list_dead(Call& call) {
   const Paging paging(call.fields);
   BATON_RETURN_IF_ERROR(call.fields.check());
   call.admin().list_tasks(queue, client::TaskState::kDead, filter, paging.limit, paging.cursor,
-                          kAskTimeout, call.reply.with(write_task_page));
+                          kAskTimeout, std::bind_front(reply_with_task_page, call.reply));
   return {};
 }
 

@@ -108,12 +108,7 @@ bool is_form(const Request& request, std::string_view body) {
              .starts_with("application/x-www-form-urlencoded");
 }
 
-}  // namespace
-
-Result<Input> read_input(const Request& request, std::string_view list_name) {
-  Input input;
-  BATON_RETURN_IF_ERROR(read_form(request.query, input.fields));
-  if (request.body.empty()) return input;
+Result<std::string> decoded_body(const Request& request) {
   const std::string encoding = lower_case(request.header("content-encoding"));
   if (!encoding.empty() && encoding != "identity")
     return wrong("the body has the Content-Encoding " + in_quotes(encoding) +
@@ -127,6 +122,16 @@ Result<Input> read_input(const Request& request, std::string_view list_name) {
   BATON_RETURN_IF_ERROR(decoder.end(text));
   if (text.find('\0') != std::string::npos)
     return wrong("the body has zero bytes, as UTF-16 without a byte order mark does: send UTF-8");
+  return text;
+}
+
+}  // namespace
+
+Result<Input> read_input(const Request& request, std::string_view list_name) {
+  Input input;
+  BATON_RETURN_IF_ERROR(read_form(request.query, input.fields));
+  if (request.body.empty()) return input;
+  BATON_ASSIGN_OR_RETURN(const std::string text, decoded_body(request));
   const std::string_view content = trimmed(text);
   if (content.empty() || content == "null") return input;
   input.has_body = true;
@@ -140,6 +145,17 @@ Result<Input> read_input(const Request& request, std::string_view list_name) {
       json.take('[') ? read_list(json, input.list.emplace())
                      : read_object(json, input.fields, list_name.empty() ? nullptr : &member));
   if (!json.expect_end()) return json.error();
+  return input;
+}
+
+Result<Input> read_value_input(const Request& request) {
+  Input input;
+  BATON_RETURN_IF_ERROR(read_form(request.query, input.fields));
+  BATON_ASSIGN_OR_RETURN(const std::string text, decoded_body(request));
+  input.has_body = !trimmed(text).empty();
+  JsonReader json(text);
+  if (input.has_body && !(json.read_value(input.value) && json.expect_end())) return json.error();
+  if (input.value == "null") return wrong("the value must not be null");
   return input;
 }
 

@@ -99,7 +99,7 @@ void produce_one(const Reply& reply, NewTask task, JsonWriter::Key id_key, Milli
     return reply.exchange->refuse(
         {center,
          "This request has stored nothing. Send it again later. A new task "
-         "without requestId, orderKey, after and parent is taken even now."});
+         "without requestId, orderKey, latest, after and parent is taken even now."});
   }
   const TaskState first = first_state_of(task.options, reply.cluster.loop.wall_now());
   const auto done = [reply, id_key, wait, first](const ProduceOutcome& outcome) {

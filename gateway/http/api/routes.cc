@@ -109,6 +109,7 @@ constexpr Route kRoutes[] = {
     {"GET", "/tasks/{id}/explain", explain_task},
     {"GET", "/tasks/{id}/result", show_result},
     {"GET", "/tasks/{id}/payload", show_payload},
+    {"GET", "/tasks/{id}/checkpoint", show_checkpoint},
     {"GET", "/tasks/{id}/headers", show_headers},
     {"GET", "/tasks/{id}/logs", show_log},
 
@@ -122,6 +123,7 @@ constexpr Route kRoutes[] = {
     {"POST", "/tasks/{id}/kill", with_action<act_on_task, TaskAction::kKill>},
     {"POST", "/tasks/{id}/run-now", with_action<act_on_task, TaskAction::kRunNow>},
     {"POST", "/tasks/{id}/migrate", migrate_task},
+    {"POST", "/tasks/{id}/signals/{signal}", signal_task},
     {"POST", "/actions", act_on_tasks},
 
     {"GET", "/dead", list_dead},
@@ -193,8 +195,8 @@ enum class Names : std::uint8_t { kOneSegment, kWithSlashes };
 // pattern.
 std::string_view take_part(std::string_view& path, std::string_view wanted, std::string_view rest,
                            Names names) {
-  constexpr std::string_view kWithSlashes[] = {"{queue}", "{name}", "{topic}", "{entity}",
-                                               "{exchange}"};
+  constexpr std::string_view kWithSlashes[] = {"{queue}",  "{name}",     "{topic}",
+                                               "{entity}", "{exchange}", "{signal}"};
   if (names == Names::kOneSegment || std::ranges::count(kWithSlashes, wanted) == 0)
     return take_until(path, '/');
   if (path.ends_with('/')) path.remove_suffix(1);
@@ -252,6 +254,8 @@ Status read_path(std::string_view pattern, std::string_view path, Names names, C
     } else if (wanted == "{exchange}") {
       call.name = percent_decoded(given, false);
       BATON_RETURN_IF_ERROR(validate_exchange_name(call.name));
+    } else if (wanted == "{signal}") {
+      call.name = percent_decoded(given, false);
     } else if (wanted.starts_with('{')) {
       call.name = percent_decoded(given, false);
       BATON_RETURN_IF_ERROR(wanted == "{queue}" ? validate_queue_name(call.name)
@@ -300,10 +304,15 @@ Status run(const Route& route, std::string_view path, Names names, Reply reply,
     return {ErrorCode::kNotFound, "to remove the whole topic, leave out the / at the end"};
   if (input.list && !takes_list(route)) return wrong("the body must be an object, not a list");
   Call call{std::move(reply), Fields(std::move(input.fields)), std::move(input.list),
-            input.has_body};
+            input.has_body, std::move(input.value)};
   BATON_RETURN_IF_ERROR(read_path(route.pattern, path, names, call));
   if (is_question_to_center(route)) BATON_RETURN_IF_ERROR(call.reply.cluster.check_center());
   return route.handle(call);
+}
+
+Result<Input> input_for(const Route& route, const Request& request) {
+  if (route.handle == signal_task) return read_value_input(request);
+  return read_input(request, route.handle == run_operations ? "operations" : "");
 }
 
 void read_and_run(const Route& route, std::string_view path, Names names, const Reply& reply) {
@@ -313,14 +322,13 @@ void read_and_run(const Route& route, std::string_view path, Names names, const 
   };
   Request& request = reply.exchange->request;
   const std::size_t bytes = request.body.size();
-  const std::string_view list_name = route.handle == run_operations ? "operations" : "";
-  if (bytes <= kLoopBytesMax) return then(read_input(request, list_name));
+  if (bytes <= kLoopBytesMax) return then(input_for(route, request));
   Request own;
   own.query = request.query;
   own.headers = request.headers;
   own.body = std::move(request.body);
   reply.exchange->aside(
-      bytes, [own = std::move(own), list_name] { return read_input(own, list_name); }, then);
+      bytes, [own = std::move(own), &route] { return input_for(route, own); }, then);
 }
 
 }  // namespace

@@ -71,6 +71,13 @@ TaskOptions read_task_options(Fields& fields) {
   options.backoff_max = backoff("backoffMax");
   options.headers = read_text_headers(fields);
   options.order_key = key("orderKey");
+  if (const std::string latest = key("latest"); !latest.empty()) {
+    fields.require(options.order_key.empty() || options.order_key == latest,
+                   "latest is the task's ordering key, so it excludes another orderKey");
+    options.order_key = latest;
+    options.latest = true;
+  }
+  options.max_delay = span("maxDelay");
   options.fair_key = key("fairKey");
   options.fair_weight = fields.number("fairWeight", 1, kWeightMax).value_or(0);
   options.after = fields.tasks("after", kAfterMax);
@@ -79,6 +86,7 @@ TaskOptions read_task_options(Fields& fields) {
   if (const auto token = fields.word("parentToken"))
     options.parent_token = fields.judged("parentToken", parse_token(*token)).value_or(Token());
   options.with_completion = fields.flag("withCompletion").value_or(false);
+  options.awaited = fields.flag("awaited").value_or(false);
   return options;
 }
 
@@ -104,6 +112,7 @@ JsonWriter& write_task_options(JsonWriter& json, const TaskOptions& options) {
   count("fairWeight", options.fair_weight);
   span("executionTimeout", options.attempt_timeout);
   span("delay", options.delay);
+  span("maxDelay", options.max_delay);
   span("ttl", options.time_to_live);
   span("waitTimeout", options.wait_timeout);
   span("totalTimeout", options.total_timeout);
@@ -117,6 +126,8 @@ JsonWriter& write_task_options(JsonWriter& json, const TaskOptions& options) {
   if (options.on_failed != FailurePolicy::kDefault && options.on_failed <= FailurePolicy::kWait)
     json.text("onFailed", kPolicyWords[static_cast<std::size_t>(options.on_failed) - 1]);
   if (options.with_completion) json.flag("withCompletion", true);
+  if (options.awaited) json.flag("awaited", true);
+  if (options.latest) json.text("latest", options.order_key);
   return write_text_headers(json, options.headers);
 }
 

@@ -2,8 +2,20 @@
 
 #include "client/admin/migration.h"
 #include "common/base/task_options.h"
+#include "gateway/http/api/json_reader.h"
 
 namespace baton::http {
+namespace {
+
+void write_wait(JsonWriter& json, const client::TaskInfo& task, WallTime now) {
+  json.object("waitsFor").text_if_any("signal", task.waits_for_signal);
+  if (task.waits_for_children) json.flag("children", true);
+  if (task.state == client::TaskState::kDelayed)
+    json.time("until", WallTime{now.ms + task.ready_in.count()});
+  json.end();
+}
+
+}  // namespace
 
 std::string_view status_of(client::TaskState state, bool started) {
   using enum client::TaskState;
@@ -65,7 +77,24 @@ JsonWriter& write_progress(JsonWriter& json, std::uint32_t percent, std::string_
   return json.object("progress").number("percent", percent).text("text", text).end();
 }
 
-JsonWriter& write_task(JsonWriter& json, const client::TaskInfo& task) {
+JsonWriter& write_signals(JsonWriter& json, const std::vector<Signal>& signals) {
+  if (signals.empty()) return json;
+  std::string object;
+  for (const Signal& signal : signals) {
+    object += object.empty() ? '{' : ',';
+    append_json_string(object, signal.name);
+    object += ':';
+    // Other clients may have sent the value on several lines.
+    if (std::string value; JsonReader(signal.value).read_value(value)) {
+      object += value;
+    } else {
+      append_json_string(object, signal.value);
+    }
+  }
+  return json.raw("signals", object + '}');
+}
+
+JsonWriter& write_task(JsonWriter& json, const client::TaskInfo& task, WallTime now) {
   write_state(json, task.task, task.state, status_of(task));
   if (task.queue.empty()) return json;  // the ledger has dropped the task's row
   json.text("queue", task.queue)
@@ -88,6 +117,7 @@ JsonWriter& write_task(JsonWriter& json, const client::TaskInfo& task) {
       .text_if_any("fairKey", task.fair_key)
       .id("parent", task.parent.value())
       .id("retryOf", task.retry_of.value())
+      .id("replacedBy", task.replaced_by.value())
       .number("childrenOpen", task.children_open)
       .number("childrenFailed", task.children_failed)
       .number("blockedOn", task.blocked_on);
@@ -107,14 +137,11 @@ JsonWriter& write_task(JsonWriter& json, const client::TaskInfo& task) {
   if (task.result_cut) json.flag("resultCut", true);
   if (task.writer_killed) json.flag("writerKilled", true);
   if (task.checkpoint_bytes > 0) json.number("checkpointBytes", task.checkpoint_bytes);
+  if (task.has_steps) json.flag("hasSteps", true);
+  if (task.suspended) write_wait(json, task, now);
+  write_signals(json, task.signals);
   write_worker(json, task.consumer, task.session);
   return write_progress(json, task.percent, task.progress);
-}
-
-void write_task_page(JsonWriter& json, const client::TaskPage& page) {
-  json.list("tasks");
-  for (const client::TaskInfo& task : page.tasks) write_task(json.object(), task).end();
-  json.end().text_if_any("next", page.next);
 }
 
 }  // namespace baton::http

@@ -3,6 +3,7 @@
 
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "client/admin.h"
 #include "gateway/http/json_writer.h"
@@ -23,7 +24,7 @@ JsonWriter& write_state(JsonWriter& json, TaskId task, client::TaskState state,
                         std::string_view status);
 JsonWriter& write_worker(JsonWriter& json, std::string_view name, const SessionId& session);
 JsonWriter& write_progress(JsonWriter& json, std::uint32_t percent, std::string_view text);
-JsonWriter& write_task(JsonWriter& json, const client::TaskInfo& task);
-void write_task_page(JsonWriter& json, const client::TaskPage& page);
+JsonWriter& write_signals(JsonWriter& json, const std::vector<Signal>& signals);
+JsonWriter& write_task(JsonWriter& json, const client::TaskInfo& task, WallTime now);
 
 }  // namespace baton::http

@@ -123,7 +123,7 @@ void reply_with_previews(const Reply& reply, const client::TaskPage& page, std::
     JsonWriter json;
     json.list("tasks");
     for (std::size_t i = 0; i < previews.size(); ++i) {
-      write_task(json.object(), page.tasks[i]);
+      write_task(json.object(), page.tasks[i], reply.now());
       if (const auto& start = previews[i]) json.text("payloadStart", *start);
       json.end();
     }
@@ -135,6 +135,11 @@ void reply_with_previews(const Reply& reply, const client::TaskPage& page, std::
 Response raw_response(std::string bytes, std::string_view stated_type) {
   const std::string_view text_type = stated_type == kJsonType ? kJsonType : kTextType;
   return {200, is_utf8(bytes) ? text_type : kBytesType, std::move(bytes)};
+}
+
+void reply_with_bytes(const Reply& reply, Result<std::string> found) {
+  if (reply.passes(found.status()))
+    reply.exchange->respond(raw_response(std::move(found).value(), {}));
 }
 
 void write_task_headers(JsonWriter& json, const client::TaskContent& content) {
@@ -182,7 +187,7 @@ void write_explanation(JsonWriter& json, const client::Explanation& why) {
 void reply_with_result(const Reply& reply, const client::TaskInfo& task,
                        const std::optional<std::string>& log) {
   JsonWriter json;
-  write_task(json, task);
+  write_task(json, task, reply.now());
   if (!task.has_result) {
     write_logs(json, log == "" ? task.reason : log.value_or(""));
     return reply.exchange->respond(json.response());
@@ -214,8 +219,8 @@ Status find_by_key(Call& call, const std::string& queue, const std::string& key)
     if (!reply.passes(found.status())) return;
     if (!found.value()) return reply.exchange->respond(JsonWriter().list("tasks").response());
     reply.cluster.admin().task(found.value(), kAskTimeout,
-                               reply.with([](JsonWriter& json, const client::TaskInfo& task) {
-                                 write_task(json.list("tasks").object(), task);
+                               reply.with([reply](JsonWriter& json, const client::TaskInfo& task) {
+                                 write_task(json.list("tasks").object(), task, reply.now());
                                }));
   });
   return {};
@@ -251,6 +256,16 @@ client::TaskFilter read_filter(Call& call) {
   return filter;
 }
 
+void reply_with_task_page(const Reply& reply, const Result<client::TaskPage>& page) {
+  if (!reply.passes(page.status())) return;
+  const WallTime now = reply.now();
+  JsonWriter json;
+  json.list("tasks");
+  for (const client::TaskInfo& task : page.value().tasks)
+    write_task(json.object(), task, now).end();
+  reply.exchange->respond(json.end().text_if_any("next", page.value().next).response());
+}
+
 Status list_tasks(Call& call) {
   const std::string queue = call.fields.queue().value_or("");
   if (auto key = call.fields.word("requestId"))
@@ -267,7 +282,7 @@ Status list_tasks(Call& call) {
     if (!reply.passes(page.status())) return;
     if (!statuses.empty()) keep_statuses(page.value(), statuses);
     if (preview != 0) return reply_with_previews(reply, page.value(), preview);
-    reply.with(write_task_page)(page);
+    reply_with_task_page(reply, page);
   };
   call.admin().list_tasks(queue, TaskState::kNone, filter, paging.limit, paging.cursor, kAskTimeout,
                           on_page);
@@ -328,11 +343,15 @@ Status show_result(Call& call) {
 
 Status show_payload(Call& call) {
   BATON_RETURN_IF_ERROR(call.fields.check());
-  call.reply.cluster.contents->admin().task_payload(
-      call.task, kAskTimeout, [reply = call.reply](Result<std::string> found) {
-        if (reply.passes(found.status()))
-          reply.exchange->respond(raw_response(std::move(found).value(), {}));
-      });
+  call.reply.cluster.contents->admin().task_payload(call.task, kAskTimeout,
+                                                    std::bind_front(reply_with_bytes, call.reply));
+  return {};
+}
+
+Status show_checkpoint(Call& call) {
+  BATON_RETURN_IF_ERROR(call.fields.check());
+  call.reply.cluster.contents->admin().task_checkpoint(
+      call.task, kAskTimeout, std::bind_front(reply_with_bytes, call.reply));
   return {};
 }
 

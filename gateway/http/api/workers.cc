@@ -136,7 +136,7 @@ Status migrate_task(Call& call) {
     if (!reply.passes(status)) return;
     JsonWriter json;
     reply.exchange->respond(
-        write_task(json, migration.task()).response(migration.pending() ? 202 : 200));
+        write_task(json, migration.task(), reply.now()).response(migration.pending() ? 202 : 200));
   };
   const auto migration = std::make_shared<client::Migration>(call.reply.cluster.loop, call.admin(),
                                                              kAskTimeout, answer);
