@@ -24,7 +24,15 @@ struct AgentOptions {
 };
 
 // The operation with which the agent ends a claim.
-enum class Ending : std::uint8_t { kAck, kNack, kRelease, kReleaseUnstarted, kHandOver, kTimeOut };
+enum class Ending : std::uint8_t {
+  kAck,
+  kNack,
+  kRelease,
+  kReleaseUnstarted,
+  kHandOver,
+  kTimeOut,
+  kSuspend
+};
 
 // All are optional, and none may destroy the agent.
 struct AgentEvents {

@@ -137,6 +137,9 @@ void Attempt::on_end(const ProgramEnd& end) {
   switch (end.kind) {
     case ProgramEnd::Kind::kSucceeded:
       return acknowledge(end.late_writer);
+    case ProgramEnd::Kind::kSuspended:
+      suspend_ = end.suspend;
+      return finish(Ending::kSuspend);
     case ProgramEnd::Kind::kFailed:
       return finish(Ending::kNack, end.reason, end.nack);
     case ProgramEnd::Kind::kStopped:
@@ -176,6 +179,9 @@ void Attempt::finish(Ending ending, std::string text, client::NackOptions nack) 
       break;
     case Ending::kTimeOut:
       if (time_limit_) claim_.time_out(time_limit_->limit(), std::move(done));
+      break;
+    case Ending::kSuspend:
+      claim_.suspend(std::move(suspend_), std::move(done));
       break;
     case Ending::kHandOver:
       claim_.hand_over(std::move(done));

@@ -74,8 +74,9 @@ class Attempt : public std::enable_shared_from_this<Attempt> {
   std::optional<exec::TimeLimit> time_limit_;  // The task's own, unlike `time_over_`.
   exec::KeptOutput stdout_;
   std::uint64_t output_bytes_ = 0;
-  bool mid_line_ = false;   // The log does not end with a line feed.
-  exec::RunResult result_;  // Set just before the ack.
+  bool mid_line_ = false;           // The log does not end with a line feed.
+  exec::RunResult result_;          // Set just before the ack.
+  client::SuspendOptions suspend_;  // Set just before the suspend.
 
   // One save is under way at a time, so that an outage does not pile them up.
   bool saving_ = false;

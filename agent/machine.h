@@ -22,11 +22,13 @@ struct ProgramEnd {
     kFailed,
     kStopped,     // The agent interrupted it, so its exit code says nothing about the work.
     kNotStarted,  // This machine is at fault, not the task.
+    kSuspended,   // It has finished a step, and wants to run again after a wait.
   };
   Kind kind = Kind::kSucceeded;
   std::string reason = {};                                 // For kFailed and kNotStarted.
   client::NackOptions nack = {};                           // For kFailed.
   exec::LateWriter late_writer = exec::LateWriter::kNone;  // For kSucceeded.
+  client::SuspendOptions suspend = {};                     // For kSuspended.
 };
 
 // Only `on_remark` is called inside Machine::start(), and none after `on_end` or after the Program

@@ -13,6 +13,7 @@ add_library(baton_exec STATIC
   process_table.cc
   run_result.cc
   step_aside.cc
+  suspend_wish.cc
   temporary_folder.cc
   time_limit.cc)
 add_library(baton::exec ALIAS baton_exec)

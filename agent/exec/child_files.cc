@@ -102,6 +102,19 @@ std::string without_nul(std::string text) {
   return text;
 }
 
+std::string signals_json(const std::vector<Signal>& signals) {
+  std::string json;
+  for (const Signal& signal : signals) {
+    json += json.empty() ? "{\"" : ",\"";
+    for (const char c : signal.name) {  // A name has no control characters.
+      if (c == '"' || c == '\\') json += '\\';
+      json += c;
+    }
+    json.append("\":").append(signal.value);
+  }
+  return json + "}\n";
+}
+
 }  // namespace
 
 std::vector<std::string> task_variables(const client::Delivery& task,
@@ -119,7 +132,9 @@ std::vector<std::string> task_variables(const client::Delivery& task,
           "BATON_MANAGER=" + managers,
           "BATON_CHECKPOINT_FILE=" + files.checkpoint,
           "BATON_PROGRESS_FILE=" + files.progress,
-          "BATON_NACK_FILE=" + files.nack};
+          "BATON_NACK_FILE=" + files.nack,
+          "BATON_SUSPEND_FILE=" + files.suspend,
+          "BATON_SIGNALS_FILE=" + files.signals};
 }
 
 client::Progress parse_progress(std::string_view line) {
@@ -153,7 +168,10 @@ ChildFiles::Stamp ChildFiles::stamp_of(const std::string& path) {
 ChildFiles::Paths ChildFiles::open(const client::Delivery& task, std::string& complain) {
   folder_was_removed();
   const std::string base = folder_->path() + "/" + std::to_string(task.token.value());
-  Entry entry{{base + ".checkpoint", base + ".progress", base + ".nack"}, {}, {}};
+  Entry entry{{base + ".checkpoint", base + ".progress", base + ".nack", base + ".suspend",
+               base + ".signals"},
+              {},
+              {}};
   if (const Status filled = fill(entry, task); !filled.ok()) {
     complain = "starting without the saved checkpoint and progress: " + filled.message();
     // Half a checkpoint would be worse than none. The copy stored with the task is unaffected.
@@ -170,6 +188,8 @@ Status ChildFiles::fill(Entry& entry, const client::Delivery& task) {
     BATON_RETURN_IF_ERROR(write_file(entry.paths.checkpoint, task.checkpoint));
     entry.checkpoint = stamp_of(entry.paths.checkpoint);
   }
+  if (!task.signals.empty())
+    BATON_RETURN_IF_ERROR(write_file(entry.paths.signals, signals_json(task.signals)));
   entry.progress = progress_line(task.percent, task.progress);
   return entry.progress.empty() ? Status() : write_file(entry.paths.progress, entry.progress);
 }
@@ -191,8 +211,7 @@ void ChildFiles::keep_fresh(MonoTime now) {
   fresh_until_ = now + kFreshFor;
   touch(folder_->path());
   for (const auto& [token, entry] : entries_) {
-    for (const std::string& path : {entry.paths.checkpoint, entry.paths.progress, entry.paths.nack})
-      touch(path);
+    for (const std::string& path : entry.paths.all()) touch(path);
   }
 }
 
@@ -230,12 +249,24 @@ NackWish ChildFiles::nack_wish(Token token) const {
   return parse_nack_wish(read_file(found->second.paths.nack, kNackFileBytesMax));
 }
 
+SuspendWish ChildFiles::suspend_wish(Token token) {
+  const Paths& paths = entries_.at(token).paths;
+  BATON_ASSIGN_OR_RETURN(auto wait,
+                         parse_suspend_wish(read_file(paths.suspend, kNackFileBytesMax)));
+  if (!wait) return wait;
+  // An earlier look may have saved the checkpoint, but not as a step.
+  if (stamp_of(paths.checkpoint) != Stamp()) reread_checkpoint(token);
+  std::string complaint;
+  wait->saved = look(token, complaint).value_or(client::Progress());
+  if (!complaint.empty()) return Status(ErrorCode::kTooLarge, complaint);
+  wait->saved.step = !wait->saved.checkpoint.value_or("").empty();
+  return wait;
+}
+
 void ChildFiles::close(Token token) {
   const auto found = entries_.find(token);
   if (found == entries_.end()) return;
-  ::unlink(found->second.paths.checkpoint.c_str());
-  ::unlink(found->second.paths.progress.c_str());
-  ::unlink(found->second.paths.nack.c_str());
+  for (const std::string& path : found->second.paths.all()) ::unlink(path.c_str());
   entries_.erase(found);
 }
 

@@ -8,8 +8,12 @@
 // TEXT" or "TEXT", is saved whenever it changes and shown by `baton task show`.
 //
 // BATON_NACK_FILE is read after the command has failed; see nack_wish.h.
+//
+// BATON_SUSPEND_FILE is read after it has succeeded; see suspend_wish.h. BATON_SIGNALS_FILE exists
+// if the task has signals, and has them as a JSON object.
 #pragma once
 
+#include <array>
 #include <cstdint>
 #include <map>
 #include <memory>
@@ -18,6 +22,7 @@
 #include <vector>
 
 #include "agent/exec/nack_wish.h"
+#include "agent/exec/suspend_wish.h"
 #include "agent/exec/temporary_folder.h"
 #include "client/consumer.h"
 
@@ -33,6 +38,12 @@ class ChildFiles {
     std::string checkpoint;
     std::string progress;
     std::string nack;
+    std::string suspend;
+    std::string signals;
+
+    [[nodiscard]] std::array<std::string, 5> all() const {
+      return {checkpoint, progress, nack, suspend, signals};
+    }
   };
   // Sets up the files of a new claim with what earlier attempts saved. If they cannot be written,
   // sets `complain` to a warning and still returns the paths.
@@ -46,6 +57,8 @@ class ChildFiles {
   void keep_fresh(MonoTime now);
   // Reads and parses the command's nack file.
   [[nodiscard]] NackWish nack_wish(Token token) const;
+  // Reads the command's suspend file, and adds its progress, and its checkpoint as a step.
+  SuspendWish suspend_wish(Token token);
   // Removes the files of a claim that has ended.
   void close(Token token);
   [[nodiscard]] const std::string& folder() const { return folder_->path(); }

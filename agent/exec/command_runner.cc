@@ -1,6 +1,7 @@
 #include "agent/exec/command_runner.h"
 
 #include <algorithm>
+#include <optional>
 #include <utility>
 
 #include <signal.h>
@@ -84,10 +85,12 @@ void CommandRunner::run(client::Claim claim) {
   if (ending_) return claim.release(false);
   const client::Delivery& task = claim.delivery();
   limits_.refresh(task.queue);
+  const Result<ChildFiles::Paths> files = files_of(claim);
+  if (!files.ok()) return not_started(claim, files.status());
   auto child =
       ChildProcess::start(loop_, *support_.guardian,
                           {.input = task.payload,
-                           .environment = task_variables(task, files_of(claim), options_.managers)},
+                           .environment = task_variables(task, files.value(), options_.managers)},
                           [this, claim](ChildExit exit) { on_exit(claim, std::move(exit)); });
   if (child.ok()) {
     auto limit = std::make_unique<TimeLimit>(loop_, admin_, claim, options_.kill_grace,
@@ -97,7 +100,6 @@ void CommandRunner::run(client::Claim claim) {
     report_start_later(task.token);
     return look_later();
   }
-  if (support_.files) support_.files->close(task.token);
   not_started(claim, child.status());
 }
 
@@ -110,15 +112,19 @@ void CommandRunner::report_start_later(Token token) {
 
 // Release after a pause: the cause (too many processes, say) would make the next start fail too.
 void CommandRunner::not_started(const client::Claim& claim, const Status& why) {
+  if (support_.files) support_.files->close(claim.delivery().token);
   events_.not_started(why);
   loop_.call_after(kStartPause, [claim] { claim.release(false); });
 }
 
-// If the files cannot be written (a full disk, say), the command runs without them.
-ChildFiles::Paths CommandRunner::files_of(const client::Claim& claim) {
-  if (!support_.files) return {};
+// If the files cannot be written (a full disk, say), the command runs without them. But it
+// would take missing signals for a timeout.
+Result<ChildFiles::Paths> CommandRunner::files_of(const client::Claim& claim) {
   std::string complaint;
-  ChildFiles::Paths paths = support_.files->open(claim.delivery(), complaint);
+  ChildFiles::Paths paths;
+  if (support_.files) paths = support_.files->open(claim.delivery(), complaint);
+  if ((!support_.files || !complaint.empty()) && !claim.delivery().signals.empty())
+    return Status(ErrorCode::kUnavailable, "cannot write BATON_SIGNALS_FILE");
   if (!complaint.empty()) say(claim, complaint);
   return paths;
 }
@@ -168,12 +174,23 @@ void CommandRunner::on_exit(const client::Claim& claim, ChildExit exit) {
   // Save before the nack ends the claim.
   if (exit.start.ok() && !exit.ok() && !claim.superseded()) save_changes(claim);
   NackWish wish = wish_of(claim, exit);
+  std::optional<client::SuspendOptions> wait;
+  if (exit.start.ok() && exit.ok() && support_.files) {
+    SuspendWish read = support_.files->suspend_wish(token);
+    if (read.ok()) {
+      wait = std::move(read).value();
+    } else {
+      wish.reason = read.status().message();
+    }
+  }
   if (support_.files) support_.files->close(token);
   if (!exit.start.ok()) return not_started(claim, exit.start);
   ++unreported_;
   if (child && child.mapped().time_limit->has_passed() && exit.interrupted) {
     time_out(claim, child.mapped().time_limit->limit());
-  } else if (exit.ok()) {
+  } else if (wait) {
+    suspend(claim, std::move(*wait));
+  } else if (exit.ok() && !wish.reason) {
     succeed(claim, std::move(exit.output), exit.late_writer);
   } else if (ending_) {
     release(claim);
@@ -190,6 +207,12 @@ NackWish CommandRunner::wish_of(const client::Claim& claim, const ChildExit& exi
     wish.options = {.delay = {}, .dead = true};
   }
   return wish;
+}
+
+void CommandRunner::suspend(const client::Claim& claim, client::SuspendOptions wait) {
+  claim.suspend(std::move(wait), [this, claim](const client::OperationResult& result) {
+    report(claim, result, "suspended");
+  });
 }
 
 void CommandRunner::release(const client::Claim& claim) {

@@ -1,8 +1,10 @@
 // CommandRunner: runs a shell command for each claim, and acks or nacks by its exit status.
 //
-// Exit code 0 always acks, even if the output, progress or checkpoint cannot be saved. A command
-// that end_all() terminated has neither succeeded nor failed, so its task is released. One that
-// was terminated at its time limit ends as an expiry.
+// Exit code 0 acks, even if the output, progress or checkpoint cannot be saved, unless the command
+// has written a suspend file.
+//
+// A command that end_all() terminated has neither succeeded nor failed,
+// so its task is released. One that was terminated at its time limit ends as an expiry.
 #pragma once
 
 #include <cstddef>
@@ -73,13 +75,14 @@ class CommandRunner {
     std::unique_ptr<TimeLimit> time_limit;
   };
 
-  ChildFiles::Paths files_of(const client::Claim& claim);
+  Result<ChildFiles::Paths> files_of(const client::Claim& claim);
   void report_start_later(Token token);
   void not_started(const client::Claim& claim, const Status& why);
   void on_exit(const client::Claim& claim, ChildExit exit);
   [[nodiscard]] NackWish wish_of(const client::Claim& claim, const ChildExit& exit) const;
   void look_later();
   void save_changes(const client::Claim& claim);
+  void suspend(const client::Claim& claim, client::SuspendOptions wait);
   void release(const client::Claim& claim);
   void time_out(const client::Claim& claim, Millis limit);
   void succeed(const client::Claim& claim, KeptOutput output, LateWriter late);

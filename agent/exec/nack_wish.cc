@@ -1,47 +1,18 @@
 #include "agent/exec/nack_wish.h"
 
-#include <algorithm>
 #include <charconv>
 
+#include "agent/exec/wish_lines.h"
 #include "common/base/limits.h"
-#include "common/base/text/duration_text.h"
 #include "common/base/text/utf8.h"
 
 namespace baton::exec {
 namespace {
 
-constexpr std::size_t kQuotedBytesMax = 40;
-
-std::string quoted(std::string_view line) {
-  const bool cut = line.size() > kQuotedBytesMax;
-  return "'" + std::string(utf8_cut(line, kQuotedBytesMax)) + (cut ? "...'" : "'");
-}
-
-// Returns the text before `separator` and advances `text` past the separator.
-std::string_view take_until(std::string_view& text, char separator) {
-  const std::size_t end = std::min(text.find(separator), text.size());
-  const std::string_view taken = text.substr(0, end);
-  text.remove_prefix(std::min(end + 1, text.size()));
-  return taken;
-}
-
-std::string_view trimmed(std::string_view text) {
-  const std::size_t first = std::min(text.find_first_not_of(" \t"), text.size());
-  text.remove_prefix(first);
-  return text.substr(0, text.find_last_not_of(" \t\r") + 1);
-}
-
 Status wish_reason(NackWish& wish, std::string_view text) {
   if (text.empty()) return {ErrorCode::kInvalidArgument, "gives no reason"};
   if (!is_utf8(text)) return {ErrorCode::kInvalidArgument, "is not UTF-8"};
   wish.reason = utf8_cut(text, kReasonBytesMax);
-  return {};
-}
-
-Status wish_delay(NackWish& wish, std::string_view text) {
-  BATON_ASSIGN_OR_RETURN(const Millis delay, parse_duration(text));
-  if (delay > kTaskSpanMax) return {ErrorCode::kInvalidArgument, "is over 10 years"};
-  wish.options.delay = delay;
   return {};
 }
 
@@ -55,7 +26,7 @@ Status read_line(NackWish& wish, std::string_view line) {
   std::string_view rest = line;
   const std::string_view word = take_until(rest, ' ');
   if (word == "reason") return wish_reason(wish, trimmed(rest));
-  if (word == "delay") return wish_delay(wish, trimmed(rest));
+  if (word == "delay") return wish_delay(wish.options.delay, trimmed(rest));
   if (word == "dead") return wish_dead(wish, trimmed(rest));
   return {ErrorCode::kInvalidArgument, "is not one of: reason TEXT, delay DURATION, dead"};
 }

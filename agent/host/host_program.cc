@@ -163,7 +163,8 @@ void HostProgram::on_exit(const exec::ChildExit& exit) {
   ProgramEnd end = end_of(exit);
   // If our signal killed it, it may have been in the middle of writing.
   const bool cut_short = exit.interrupted && (exit.signal != 0 || exit.code > 128);
-  if (end.kind != ProgramEnd::Kind::kSucceeded) look_at_files(!cut_short && breach_.empty());
+  const bool exited_well = exit.ok() && !exit.interrupted && breach_.empty();
+  if (!exited_well) look_at_files(!cut_short && breach_.empty());
   const auto on_end = events_.on_end;  // It may destroy us.
   on_end(std::move(end));
 }
@@ -173,7 +174,12 @@ ProgramEnd HostProgram::end_of(const exec::ChildExit& exit) {
   if (!exit.start.ok()) return {Kind::kNotStarted, exit.start.message()};
   if (!breach_.empty()) return {Kind::kFailed, breach_};
   if (exit.interrupted) return {Kind::kStopped};
-  if (exit.ok()) return {.kind = Kind::kSucceeded, .late_writer = exit.late_writer};
+  if (exit.ok()) {
+    const exec::SuspendWish read = files_->suspend_wish(token_);
+    if (!read.ok()) return {Kind::kFailed, read.status().message()};
+    if (const auto& wait = read.value()) return {.kind = Kind::kSuspended, .suspend = *wait};
+    return {.kind = Kind::kSucceeded, .late_writer = exit.late_writer};
+  }
   if (exit.signal != 0) return {Kind::kFailed, exit.to_string()};
   exec::NackWish wish = files_->nack_wish(token_);
   for (const std::string& complaint : wish.complaints)

@@ -26,6 +26,7 @@ std::string outcome_word(const client::Claim& claim, agent::Ending ending, const
   if (ending == agent::Ending::kAck) return "done";
   if (ending == agent::Ending::kNack) return "nacked";
   if (ending == agent::Ending::kTimeOut) return "timed_out";
+  if (ending == agent::Ending::kSuspend) return "suspended";
   return ending == agent::Ending::kHandOver ? "migrated" : "released";
 }
 

@@ -145,6 +145,9 @@ void add_consume(Program& program) {
            "write these lines to BATON_NACK_FILE: \"reason TEXT\", \"delay DURATION\" (replaces "
            "the\n"
            "backoff) and \"dead\" (do not retry).\n\n"
+           "A command that exits with 0 suspends its task if it has written \"delay DURATION\",\n"
+           "\"signal NAME\" or \"children\" to BATON_SUSPEND_FILE. It runs again after that wait,\n"
+           "and finds the signals that have come in BATON_SIGNALS_FILE.\n\n"
            "Ctrl-C releases unfinished tasks; --drain 5m lets them finish first. Commands have no\n"
            "terminal and are terminated when `consume` exits, even if it is killed.",
        .formats = {"table", "jsonl"},

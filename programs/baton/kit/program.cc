@@ -192,6 +192,9 @@ ManualFacts manual_facts() {
       {"BATON_CHECKPOINT_REQUEST_FILE", "a file that exists while baton agent wants a checkpoint"},
       {"BATON_TASK_DIR", "a fresh directory for the task; set by baton agent"},
       {"BATON_PROGRESS_FILE", "a file for progress: a percentage, a space, and text"},
+      {"BATON_SIGNALS_FILE", "a file with the task's signals as a JSON object, if it has any"},
+      {"BATON_SUSPEND_FILE",
+       "a file that suspends the task, with the lines delay DURATION, signal NAME, or children"},
       {"BATON_NACK_FILE",
        "a file that describes a failure, with the lines reason TEXT, delay DURATION, or dead"}};
   facts.see_also = {"baton-center(8)", "baton-manager(8)"};
