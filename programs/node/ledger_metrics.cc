@@ -39,6 +39,8 @@ void add_totals(MetricList& list, const center::Ledger& ledger) {
   list.gauge("baton_catalog_bytes",
              "Size of the users, topics and AMQP declarations. The limit is 64 MiB.",
              shared.catalog_bytes);
+  list.gauge("baton_signal_bytes", "Size of the signals that tasks keep. The limit is 256 MiB.",
+             shared.signal_bytes);
   list.gauge("baton_idempotency_keys", "Idempotency keys in memory, expired ones too.",
              shared.keys);
   list.gauge("baton_idempotency_keys_used_up",
@@ -87,6 +89,10 @@ void add_queue(MetricList& list, const center::QueueView& queue, Millis since_en
                {name});
   list.gauge("baton_queue_retrying_tasks", "The queue's delayed tasks that wait for a retry.",
              queue.retrying, {name});
+  list.gauge(
+      "baton_queue_suspended_tasks",
+      "The queue's blocked tasks that are suspended until a signal or the end of their children.",
+      queue.suspended, {name});
   for (const auto& [kind, attempts] :
        ByWord{{"failed", queue.failed_attempts}, {"timed_out", queue.timed_out_attempts}}) {
     list.counter("baton_queue_failures_total", "Attempts of the queue that failed or timed out.",

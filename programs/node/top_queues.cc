@@ -44,9 +44,10 @@ void TopQueues::look_at(const std::vector<QueueView>& queues, MonoTime now) {
 void TopQueues::add_to_others(const QueueView& queue, QueueView& others) {
   const Counts& growth = seen_[queue.id.value()].growth;
   for (std::size_t i = 0; i < kTotals.size(); ++i) others_[i] += growth[i];
-  for (const auto count : {&QueueView::ready, &QueueView::delayed, &QueueView::retrying,
-                           &QueueView::claimed, &QueueView::held, &QueueView::blocked,
-                           &QueueView::dead, &QueueView::quarantined, &QueueView::bytes}) {
+  for (const auto count :
+       {&QueueView::ready, &QueueView::delayed, &QueueView::retrying, &QueueView::claimed,
+        &QueueView::held, &QueueView::blocked, &QueueView::dead, &QueueView::quarantined,
+        &QueueView::bytes, &QueueView::suspended}) {
     others.*count += queue.*count;
   }
   others.failures_in_a_row = std::max(others.failures_in_a_row, queue.failures_in_a_row);
