@@ -61,6 +61,7 @@ add_library(baton_commands STATIC
   task/task_logs.cc
   task/task_migrate.cc
   task/task_retry.cc
+  task/task_signal.cc
   topic/topic.cc
   topic/topic_seek.cc
   topic/topic_set.cc

@@ -85,7 +85,8 @@ void write_attempt(JsonRows& row, RowEvents events) {
   if (!last.ends_attempt()) return;
   row.time("ended_at", last.time);
   row.text("cause", last.cause);
-  row.text("reason", last.reason);
+  // Queries take an attempt with a reason for a failed one. The task's row says what it waits for.
+  if (last.cause != "suspended") row.text("reason", last.reason);
 }
 
 void write_result(JsonRows& row, RowEvents events) {

@@ -6,6 +6,7 @@
 #include "agent/exec/claim_words.h"
 #include "common/base/messages.h"
 #include "common/base/text/duration_text.h"
+#include "programs/baton/kit/info_json.h"
 
 namespace baton::commands {
 namespace {
@@ -32,6 +33,7 @@ void put_options(Json& object, const client::Delivery& task) {
   if (options.parent) object["parent"] = to_string(options.parent);
   if (options.retry_of) object["retry_of"] = to_string(options.retry_of);
   if (task.expiries > 0) object["expiries"] = task.expiries;
+  put_signals(object, task.signals);
 }
 
 Json task_json(const client::Delivery& task) {

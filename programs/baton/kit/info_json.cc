@@ -24,6 +24,12 @@ void put_if(Json& object, const char* key, const T& value) {
   if (value != T()) object[key] = value;
 }
 
+// Returns what a suspended task waits for.
+std::string wait_text(const client::TaskInfo& task) {
+  if (task.waits_for_children) return "children";
+  return task.waits_for_signal.empty() ? "time" : "signal";
+}
+
 void put_more(Json& json, const client::TaskInfo& task) {
   if (task.not_before.ms != 0) json["not_before"] = time_or_null(task.not_before);
   if (task.expires_in > Millis(0)) json["expires_in_ms"] = task.expires_in.count();
@@ -51,6 +57,11 @@ void put_more(Json& json, const client::TaskInfo& task) {
   put_if(json, "writer_killed", task.writer_killed);
   put_if(json, "retrying", task.retrying);
   if (task.duration) json["duration_ms"] = task.duration->count();
+  put_if(json, "has_steps", task.has_steps);
+  if (task.suspended) json["waits_for"] = wait_text(task);
+  put_if(json, "waits_for_signal", task.waits_for_signal);
+  put_signals(json, task.signals);
+  put_task(json, "replaced_by", task.replaced_by);
 }
 
 }  // namespace
@@ -84,6 +95,13 @@ Json to_json(const client::TaskInfo& task) {
   return json;
 }
 
+void put_signals(Json& object, const std::vector<Signal>& signals) {
+  for (const Signal& signal : signals) {
+    const Json value = Json::parse(signal.value, nullptr, false);  // It refuses 1e999.
+    object["signals"][signal.name] = value.is_discarded() ? Json(signal.value) : value;
+  }
+}
+
 void put_result(Json& object, const client::TaskResult& result) {
   put_bytes(object, "result", result.result);
   if (!result.content_type.empty()) object["content_type"] = result.content_type;
@@ -111,6 +129,7 @@ Json to_json(const client::QueueInfo& queue) {
   json["failed_attempts"] = queue.failed_attempts;
   json["timed_out_attempts"] = queue.timed_out_attempts;
   json["failures_in_a_row"] = queue.failures_in_a_row;
+  json["suspended"] = queue.suspended;
   if (queue.has_failure()) {
     json["last_failure"] = queue.last_failure;
     json["last_failure_age_ms"] = queue.last_failure_age.count();

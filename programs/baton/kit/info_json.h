@@ -14,6 +14,8 @@ Json text_or_null(const std::string& text);
 Json to_json(const client::TaskInfo& task);
 // Adds `result` or `result_base64`, and `content_type` if it is set.
 void put_result(Json& object, const client::TaskResult& result);
+// Adds `signals`, an object of names and values, unless there are none.
+void put_signals(Json& object, const std::vector<Signal>& signals);
 Json to_json(const client::Explanation& explanation);
 Json to_json(const client::QueueInfo& queue);
 // Converts only the counters. For the settings, see setting_flags.h.

@@ -81,7 +81,8 @@ std::vector<Column> task_columns(bool all_queues) {
                               {"manager", "MANAGER"},
                               {"created", "CREATED"},
                               {"reason", "REASON"},
-                              {"status", "STATUS", true}};
+                              {"status", "STATUS", true},
+                              {"waits_for", "WAITS_FOR", true}};
   if (all_queues) columns.insert(columns.begin() + 1, {"queue", "QUEUE"});
   return columns;
 }

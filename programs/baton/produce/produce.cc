@@ -49,7 +49,9 @@ Status check_run(const TaskInput& input) {
 Status check_together(ProduceOptions& options) {
   if (options.child) BATON_RETURN_IF_ERROR(take_parent(options.task));
   // With JSON lines the flags are only defaults; each line is fully checked after merging.
-  BATON_RETURN_IF_ERROR(options.json_lines ? validate_task_options(options.task)
+  TaskOptions defaults = options.task;
+  defaults.max_delay = Millis(0);  // The lines may have the option latest, which it needs.
+  BATON_RETURN_IF_ERROR(options.json_lines ? validate_task_options(defaults)
                                            : check_task_options(options.task));
   TaskInput& input = options.input;
   if (!options.task.key.empty() && input.paths.size() > 1)
@@ -95,6 +97,7 @@ void add_produce(Program& program) {
            "--json-lines\n"
            "  echo '42 EUR' | baton produce -q pay --key order-4711     never a duplicate\n"
            "  baton produce -q mail --order-key alice letters.txt      one at a time, in order\n"
+           "  echo 7 | baton produce -q index --latest doc-7 --delay 5s   only the last one runs\n"
            "  seq 10 | baton produce -q squares --wait 1m              ID, outcome, result\n"
            "  baton produce -q mail --resume xmas letters.txt          safe to rerun\n\n"
            "Prints one decimal task id per line, or {\"id\",\"queue\"} with -o jsonl. Exits with 8 "

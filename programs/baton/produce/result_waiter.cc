@@ -30,26 +30,37 @@ void ResultWaiter::wait(TaskId task, Done done) {
 
 void ResultWaiter::fill() {
   while (asked_ < kAskedMax && !wanted_.empty()) {
-    Wanted first = std::move(wanted_.front());
+    const Wanted first = std::move(wanted_.front());
     wanted_.pop_front();
-    ask(std::move(first));
+    ask(first);
   }
 }
 
-void ResultWaiter::ask(Wanted wanted) {
+void ResultWaiter::ask(const Wanted& wanted) {
   ++asked_;
   const Duration left = std::max<Duration>(wanted.deadline - loop_.now(), kPatienceMin);
-  admin_.wait_task(wanted.task, left,
-                   [this, task = wanted.task, done = std::move(wanted.done)](
-                       const Result<client::TaskInfo>& info) { on_finished(info, task, done); });
+  admin_.wait_task(
+      wanted.replaced_by ? wanted.replaced_by : wanted.task, left,
+      [this, wanted](const Result<client::TaskInfo>& info) { on_finished(info, wanted); });
 }
 
-void ResultWaiter::on_finished(const Result<client::TaskInfo>& info, TaskId task,
-                               const Done& done) {
+void ResultWaiter::on_finished(const Result<client::TaskInfo>& info, Wanted wanted) {
+  const bool replaced = info.ok() && info.value().replaced_by;
+  if (replaced) wanted.replaced_by = info.value().replaced_by;
+  // A steady stream of replacements must not outlast the deadline.
+  if (replaced && !std::exchange(wanted.is_last_try, loop_.now() >= wanted.deadline)) {
+    --asked_;
+    return ask(wanted);
+  }
+  const TaskId task = wanted.task;
+  const Done& done = wanted.done;
   TaskEnd how;
   how.task = task;
-  if (!info.ok()) {
-    const bool late = info.status().code() == ErrorCode::kDeadlineExceeded;
+  how.replaced_by = wanted.replaced_by;
+  if (how.replaced_by)
+    print_message("task " + to_string(task) + " was replaced by " + to_string(how.replaced_by));
+  if (!info.ok() || replaced) {
+    const bool late = replaced || info.status().code() == ErrorCode::kDeadlineExceeded;
     how.outcome = late ? "unfinished" : "unknown";
     if (!late) how.status = info.status();
     return end(done, std::move(how));
@@ -67,7 +78,7 @@ void ResultWaiter::on_finished(const Result<client::TaskInfo>& info, TaskId task
 }
 
 void ResultWaiter::fetch(TaskEnd how, const Done& done) {
-  admin_.task_result(how.task, kFetchPatience,
+  admin_.task_result(how.replaced_by ? how.replaced_by : how.task, kFetchPatience,
                      [this, how, done](Result<client::TaskResult> result) mutable {
                        if (result.ok()) {
                          how.result = std::move(result.value().result);
@@ -94,6 +105,7 @@ std::string end_line(const TaskEnd& end) {
 
 void put_end(Json& object, const TaskEnd& end) {
   object["outcome"] = end.outcome;
+  if (end.replaced_by) object["replaced_by"] = to_string(end.replaced_by);
   if (end.done()) put_bytes(object, "result", end.result);
   if (!end.content_type.empty()) object["content_type"] = end.content_type;
   if (end.result_cut) object["result_cut"] = true;

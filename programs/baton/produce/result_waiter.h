@@ -24,6 +24,7 @@ struct TaskEnd {
   std::string reason;  // Set only if the task is not done.
   bool result_cut = false;
   bool writer_killed = false;
+  TaskId replaced_by = {};  // If set, the outcome is that of this later task.
 
   [[nodiscard]] bool done() const { return outcome == "done"; }
 };
@@ -38,7 +39,8 @@ class ResultWaiter {
   ResultWaiter(Loop& loop, client::Admin& admin, Duration patience)
       : loop_(loop), admin_(admin), patience_(patience) {}
 
-  // Calls `done` when the task has finished, or after `patience`.
+  // Calls `done` when the task has finished, or after `patience`. If a later task has
+  // replaced it, waits for that one.
   using Done = std::function<void(TaskEnd)>;
   void wait(TaskId task, Done done);
 
@@ -47,10 +49,12 @@ class ResultWaiter {
     TaskId task;
     MonoTime deadline;
     Done done;
+    TaskId replaced_by = {};
+    bool is_last_try = false;
   };
   void fill();
-  void ask(Wanted wanted);
-  void on_finished(const Result<client::TaskInfo>& info, TaskId task, const Done& done);
+  void ask(const Wanted& wanted);
+  void on_finished(const Result<client::TaskInfo>& info, Wanted wanted);
   void fetch(TaskEnd end, const Done& done);
   void end(const Done& done, TaskEnd how);
 

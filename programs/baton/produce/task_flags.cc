@@ -114,9 +114,18 @@ Status set_token(TaskOptions& options, std::string_view text) {
   return {};
 }
 
-Status set_with_completion(TaskOptions& options, std::string_view text) {
+// `latest` and `order_key` both name the ordering key.
+Status set_order_key(TaskOptions& options, std::string_view text, bool latest) {
+  if (options.latest != latest && !options.order_key.empty() && options.order_key != text)
+    return invalid("latest is the task's ordering key, so it excludes another order_key");
+  BATON_RETURN_IF_ERROR(set_text(options.order_key, text));
+  options.latest = options.latest || latest;
+  return {};
+}
+
+Status set_boolean(bool& to, std::string_view text) {
   if (text != "true" && text != "false") return invalid("expected true or false");
-  options.with_completion = text == "true";
+  to = text == "true";
   return {};
 }
 
@@ -164,9 +173,21 @@ constexpr std::array kSpecs = {
         [](TaskOptions& o, std::string_view text) { return set_duration(o.backoff_max, text); }},
     TaskOptionSpec{"key", "TEXT", "idempotency key: repeating it creates no second task",
                    [](TaskOptions& o, std::string_view text) { return set_text(o.key, text); }},
+    TaskOptionSpec{"order_key", "TEXT",
+                   "tasks with the same ordering key run one at a time, in order",
+                   [](TaskOptions& o, std::string_view text) {
+                     return set_order_key(o, text, /*latest=*/false);
+                   }},
     TaskOptionSpec{
-        "order_key", "TEXT", "tasks with the same ordering key run one at a time, in order",
-        [](TaskOptions& o, std::string_view text) { return set_text(o.order_key, text); }},
+        "latest", "KEY",
+        "an ordering key that also cancels the key's earlier task, unless that has begun",
+        [](TaskOptions& o, std::string_view text) {
+          return set_order_key(o, text, /*latest=*/true);
+        }},
+    TaskOptionSpec{
+        "max_delay", "DURATION",
+        "with --latest: end the delay at most this long after the first replaced task",
+        [](TaskOptions& o, std::string_view text) { return set_duration(o.max_delay, text); }},
     TaskOptionSpec{
         "fair_key", "TEXT", "fairness key, such as a tenant or user; keys share the queue fairly",
         [](TaskOptions& o, std::string_view text) { return set_text(o.fair_key, text); }},
@@ -193,8 +214,12 @@ constexpr std::array kSpecs = {
     TaskOptionSpec{"token", "N", "the token of the parent's claim", set_token},
     TaskOptionSpec{
         "with_completion", "",
-        "hide the task until the parent's claim is acked; drop it if the claim ends otherwise",
-        set_with_completion},
+        "hide the task until the parent's claim is acked or suspended; otherwise drop it",
+        [](TaskOptions& o, std::string_view text) { return set_boolean(o.with_completion, text); }},
+    TaskOptionSpec{
+        "awaited", "",
+        "keep this child's outcome for its parent, which does not fail if the child does",
+        [](TaskOptions& o, std::string_view text) { return set_boolean(o.awaited, text); }},
 };
 
 bool takes_list(const TaskOptionSpec& spec) { return spec.value.ends_with("...]"); }

@@ -157,7 +157,7 @@ void AttemptList::end(const client::HistoryEvent& event) {
   attempt.ended = event.time;
   attempt.cause = event.cause;
   attempt.reason = event.reason;
-  if (!event.reason.empty()) last_error_ = event.reason;
+  if (!event.reason.empty() && event.cause != "suspended") last_error_ = event.reason;
 }
 
 void add_dead_show(Program& program, CLI::App& noun) {

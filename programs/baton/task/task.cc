@@ -1,4 +1,4 @@
-// baton task show | ls | result | payload | wait | explain | history, and the verbs of task_actions.h
+// baton task show | ls | result | payload | checkpoint | wait | explain | history, and the verbs of task_actions.h
 
 #include <cstdint>
 #include <cstdio>
@@ -106,6 +106,16 @@ int print_payload(CommonOptions common, TaskId task) {
       if (!payload.ok()) return query.fail(payload.status());
       print_bytes(query, payload.value(), Json{{"id", to_string(task)}}, "payload");
     });
+  });
+}
+
+int print_checkpoint(CommonOptions common, TaskId task) {
+  return run_query(std::move(common), [&](Query& query) {
+    query.admin().task_checkpoint(
+        task, query.timeout(), [&query, task](const Result<std::string>& saved) {
+          if (!saved.ok()) return query.fail(saved.status());
+          print_bytes(query, saved.value(), Json{{"id", to_string(task)}}, "checkpoint");
+        });
   });
 }
 
@@ -318,12 +328,19 @@ void add_task(Program& program) {
            .summary = "Print a task's payload, byte for byte, if it is still kept.",
            .examples = "  baton task payload 17592186044417 | less"},
           print_payload);
+  add_one(program, noun,
+          {.name = "checkpoint",
+           .summary =
+               "Print a task's checkpoint, byte for byte. That of a workflow has its saved steps.",
+           .examples = "  baton task checkpoint 17592186044417 | jq .steps"},
+          print_checkpoint);
   add_task_history(program, noun);
   add_task_logs(program, noun);
   add_wait(program, noun);
   add_list(program, noun);
   add_task_actions(program, noun);
   add_task_retry(program, noun);
+  add_task_signal(program, noun);
   add_task_migrate(program, noun);
 }
 

@@ -1,4 +1,5 @@
-// The verbs of `baton task` that change tasks: cancel, resume, complete, kill, run-now, discard and retry.
+// The verbs of `baton task` that change tasks: cancel, resume, complete, kill, run-now, discard, retry
+// and signal.
 #pragma once
 
 #include "programs/baton/kit/program.h"
@@ -7,5 +8,6 @@ namespace baton::commands {
 
 void add_task_actions(Program& program, CLI::App& noun);
 void add_task_retry(Program& program, CLI::App& noun);
+void add_task_signal(Program& program, CLI::App& noun);
 
 }  // namespace baton::commands

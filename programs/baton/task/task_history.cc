@@ -68,7 +68,8 @@ class HistoryLister {
 
   static void say_where_it_begins(const client::HistoryPage& page) {
     const bool whole = page.kept_from <= 1 || page.events.empty() ||
-                       page.events.front().from == client::TaskState::kNone;
+                       (page.events.front().from == client::TaskState::kNone &&
+                        page.events.front().to != client::TaskState::kNone);
     if (!whole) {
       print_message("note: history is kept from ledger entry " + std::to_string(page.kept_from) +
                     " on; earlier events of the task are gone");
