@@ -226,8 +226,10 @@ std::optional<client::Progress> ChildFiles::look(Token token, std::string& compl
     if (told.percent || !told.text.empty()) change = std::move(told);
   }
   if (const Stamp now = stamp_of(entry.paths.checkpoint); now != entry.checkpoint) {
-    entry.checkpoint = now;
     std::string bytes = read_file(entry.paths.checkpoint, kResultBytesMax);
+    // It is saved with the wait, or the attempt after a crash would take the wait for over.
+    if (stamp_of(entry.paths.suspend) != Stamp()) return change;
+    entry.checkpoint = now;
     if (bytes.size() > kResultBytesMax) {
       complain = "the checkpoint is larger than 1 MiB and was not saved";
     } else {
@@ -254,6 +256,7 @@ SuspendWish ChildFiles::suspend_wish(Token token) {
   BATON_ASSIGN_OR_RETURN(auto wait,
                          parse_suspend_wish(read_file(paths.suspend, kNackFileBytesMax)));
   if (!wait) return wait;
+  ::unlink(paths.suspend.c_str());
   // An earlier look may have saved the checkpoint, but not as a step.
   if (stamp_of(paths.checkpoint) != Stamp()) reread_checkpoint(token);
   std::string complaint;
