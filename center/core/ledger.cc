@@ -204,10 +204,11 @@ void Ledger::apply(const Entry& entry, Effects& effects) {
   BATON_CHECK(entry.rules >= tables.counters.rules);
   if (tables.counters.rules < Rules::k5 && entry.rules >= Rules::k5) adopt_sessions(tables);
   tables.counters.index = entry.index;
-  tables.counters.rules = entry.rules;
+  const Rules before = std::exchange(tables.counters.rules, entry.rules);
   effects.clear();
   Work work(tables, effects);
   if (entry.clock) read_clock(work, *entry.clock);
+  if (before < Rules::k7 && entry.rules >= Rules::k7) adopt_rates(work);
   effects.batches.reserve(entry.batches.size());
   for (const Batch& batch : entry.batches) effects.batches.push_back(apply_batch(work, batch));
   tables.counters.state_hash =

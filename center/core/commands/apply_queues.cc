@@ -48,11 +48,15 @@ bool update_turns_from(Work& work, QueueId id, std::string& name) {
   Queue& queue = tables.queues.edit(id);
   while (true) {
     const auto at = tables.fair_keys.names().lower_bound({id, name});
-    if (at.done() || at->first.first != id) return true;
+    const auto meter = tables.rates.meters.lower_bound({id, name});  // Its key may have no task.
+    RateTable::Key key = at.done() ? RateTable::Key(id.next(), "") : at->first;
+    if (!meter.done() && meter->first < key) key = meter->first;
+    if (key.first != id) return true;
     if (!work.spend()) return false;
-    update_rate(work, at->first);
-    queue.update_turns(at->second, tables.fair_keys[at->second]);
-    name = at->first.second + '\0';
+    update_rate(work, key);
+    if (!at.done() && at->first == key)
+      queue.update_turns(at->second, tables.fair_keys[at->second]);
+    name = key.second + '\0';
   }
 }
 
@@ -227,6 +231,14 @@ BorrowOutcome apply_borrow(Work& work, Sender sender, const Borrow& command) {
                     command.want_bytes);
   tables.lent.set(id, sender.manager, lent);
   return {{}, lent.tasks, lent.bytes, rule_of(queue)};
+}
+
+void adopt_rates(Work& work) {
+  for (const QueueId id : work.tables.rated_queues) {
+    const Queue& queue = work.tables.queues[id];
+    const std::int64_t used = rate_credit_max(queue.settings) - queue.rate_credit;
+    update_rate(work, {id, {}}, (used + Queue::kClaimCredit - 1) / Queue::kClaimCredit);
+  }
 }
 
 bool waits_for_rate(const Tables& tables, QueueId id) {

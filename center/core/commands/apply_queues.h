@@ -26,5 +26,7 @@ void open_queues(Work& work, std::int64_t elapsed_ms);
 bool waits_for_rate(const Tables& tables, QueueId queue);
 
 QueueRule rule_of(const Queue& queue);
+// Charges the meters with the credit used before Rules::k7, so that the upgrade allows no second burst.
+void adopt_rates(Work& work);
 
 }  // namespace baton::center

@@ -238,8 +238,7 @@ std::int64_t next_real_ms(const Tables& tables) {
   if (!tables.delays.empty()) next = std::min(next, tables.delays.begin()->first.first);
   if (!tables.pause_real_ends.empty()) next = std::min(next, tables.pause_real_ends.begin()->first);
   if (!tables.rates.checks.empty()) {
-    constexpr std::int64_t kStepMs =
-        10;  // Less than any rate's slack, and saves a tick for each claim.
+    constexpr std::int64_t kStepMs = 10;  // Saves ticks, and is less than any rate's slack.
     const std::int64_t at = tables.rates.checks.begin()->first.first + tables.counters.away_ms;
     next = std::min(next, (at + kStepMs - 1) / kStepMs * kStepMs);
   }

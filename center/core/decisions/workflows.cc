@@ -57,6 +57,9 @@ void suspend_claim(Work& work, std::uint32_t slot, const Operation& suspend) {
   tables.suspensions.insert(row.task, {until_ms, suspend.signal});
   const TaskState next = waiting_state(tables, row.task, facts_of(tables, row.task));
   transition(work, row.task, next, Cause::kSuspended, {.attempt = Attempt::kTakenBack});
+  // If its wait is over already, it would otherwise be granted before a tick can end it.
+  if (total_is_over(tables, facts_of(tables, suspend.task)))
+    kill(work, suspend.task, Cause::kTotalTimeout, kTotalTimeoutReason);
 }
 
 Status send_signal(Work& work, TaskId task, const TaskFacts& facts, const Signal& signal) {

@@ -35,7 +35,7 @@ struct Unborn {
 
 // An awaited child that has ended, and whose outcome its parent has not saved yet.
 struct KeptChild {
-  Token token;         // of the claim that spawned it
+  Token token;         // The newest at its end. Only a later claim is sure to see its outcome.
   bool stays = false;  // Its queue keeps it afterwards too.
 };
 

@@ -53,7 +53,7 @@ struct JobTable {
   };
   std::deque<Birth> births;
 
-  // The parent no longer needs the kept children of its claims before `token`.
+  // The parent no longer needs the kept children that ended before `token` was granted.
   struct Release {
     TaskId parent;
     Token token;

@@ -89,8 +89,7 @@ struct Counters {
 struct Checkpoint {
   ResultPlace place;
   Token token;
-  bool has_steps =
-      false;  // The task must not run without it. It is kept as long as the task's row.
+  bool has_steps = false;  // The task must not run without it. It stays as long as the row.
 };
 
 // What a suspended task waits for. It is kept until the task is ready again, also while that is dead.

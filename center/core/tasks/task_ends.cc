@@ -45,7 +45,7 @@ bool keep_for_parent(Tables& tables, TaskId task, const TaskFacts& facts, bool s
   if (options == nullptr || !options->awaited ||
       facts_of(tables, options->parent).has_ended_for_good())
     return false;
-  tables.families.kept.insert({options->parent, task}, {options->parent_token, stays});
+  tables.families.kept.insert({options->parent, task}, {tables.counters.newest_token(), stays});
   return true;
 }
 
