@@ -19,6 +19,7 @@ void Effects::clear() {
   timeouts.clear();
   failures.clear();
   stepped.clear();
+  rated.clear();
   agents_lost.clear();
   catalog.clear();
   users.clear();

@@ -235,6 +235,16 @@ struct FailedAttempt {
   std::string reason;
 };
 
+// A claim to which a rate applies. Without a task it says that the queue's rates may have changed.
+struct RatedClaim {
+  QueueId queue;
+  TaskId task{};
+  std::string fair_key{};   // empty for the queue's own rate
+  std::uint32_t count = 0;  // The rate allows this many claims in each period.
+  Millis period{0};
+  Millis at{0};  // real time
+};
+
 struct Effects {
   std::vector<BatchEffects> batches;  // one per batch of the entry, in order
   std::vector<Grant> grants;
@@ -263,6 +273,7 @@ struct Effects {
 
   std::vector<FailedAttempt> failures{};  // in order; the archive does not keep them
   std::vector<QueueId> stepped{};         // the queue of each step that was saved; likewise
+  std::vector<RatedClaim> rated{};        // in order; not archived, and empty before Rules::k7
 
   std::vector<CatalogItem> catalog{};  // the items that were written or deleted, in order
   std::vector<std::string> users{};    // the distinct users in `transitions`

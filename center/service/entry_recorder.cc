@@ -62,7 +62,7 @@ void EntryRecorder::record(const Waiting& waiting) {
   applied.facts = event_facts(entry, effects, ledger_, entry_time);
   archive_.append(applied);
   feed_.add(applied);
-  if (auditor_.check(entry.index, effects.transitions) == 0) return;
+  if (auditor_.check(entry.index, effects.transitions, effects.rated) == 0) return;
   // The logger rate-limits repeated events.
   logger_.error("audit violation", {kv("index", entry.index), kv("what", auditor_.last().what),
                                     kv("violations", auditor_.violations()),

@@ -67,6 +67,7 @@ Auditor::Auditor() = default;
 
 void Auditor::begin_at(const Ledger& ledger) {
   shards_.clear();
+  buckets_.clear();
   for (RowMap& rows : rows_) rows.clear();
   newest_ = Token((std::uint64_t{ledger.generation().value()} << 52) | ledger.totals().grants);
   begun_late_ = false;
@@ -116,11 +117,12 @@ TaskState Auditor::state_in(const Shard& in, Offset offset, const RowMap::Row* r
 }
 
 std::size_t Auditor::memory_bytes() const {
-  std::size_t bytes = shards_.size() * sizeof(Shard);
+  std::size_t bytes = shards_.size() * sizeof(Shard) + buckets_.size() * sizeof(*buckets_.begin());
   for (const RowMap& rows : rows_) bytes += rows.memory_bytes();
   for (const auto& [id, in] : shards_) {
     bytes += in.finished.memory_bytes() + in.quarantined.memory_bytes() +
-             in.delayed.memory_bytes() + in.blocked.memory_bytes();
+             in.delayed.memory_bytes() + in.blocked.memory_bytes() + in.returned.memory_bytes() +
+             in.suspended.memory_bytes();
   }
   return bytes;
 }
@@ -221,7 +223,8 @@ TaskId Auditor::first_unknown_to(const Auditor& other) const {
 
 // ---- checking -------------------------------------------------------------------------------
 
-std::uint64_t Auditor::check(Lsn index, const std::vector<Transition>& transitions) {
+std::uint64_t Auditor::check(Lsn index, const std::vector<Transition>& transitions,
+                             const std::vector<RatedClaim>& rated) {
   const std::uint64_t before = violations_;
   index_ = index;
   ++counts_.entries;
@@ -230,6 +233,7 @@ std::uint64_t Auditor::check(Lsn index, const std::vector<Transition>& transitio
     if (!is_legal(transition.from, transition.to, transition.cause)) {
       violated(transition, first, "this transition is not allowed for this cause");
     }
+    if (transition.cause >= Cause::kSignal) check_neighbours(transitions, transition);
     if (is_note(transition)) continue;
     if (!first.valid() || transition.count == 0 ||
         first.offset().value() + transition.count > kOffsetMax + 1) {
@@ -242,6 +246,7 @@ std::uint64_t Auditor::check(Lsn index, const std::vector<Transition>& transitio
       }
     }
   }
+  for (const RatedClaim& claim : rated) check_rate(claim);
   return violations_ - before;
 }
 
@@ -295,9 +300,73 @@ void Auditor::check_moved(TaskId task, const Transition& transition) {
   }
   check_token(transition, row);
   check_ack(transition, row, task);
+  check_past(in, task, transition);
   if (transition.cause == Cause::kStarted && row != nullptr && row->started)
     violated(transition, task, "this claim was started before");
   set_state(in, task, row, transition);
+}
+
+// Checks what depends on how the task's earlier claims ended.
+void Auditor::check_past(Shard& in, TaskId task, const Transition& transition) {
+  using enum TaskState;
+  const Cause cause = transition.cause;
+  const TaskState to = transition.to;
+  if (to == kClaimed || (to == kDone && in.returned.empty())) return;
+  const std::uint64_t offset = task.offset().value();
+  if (cause == Cause::kReplaced && in.returned.contains(offset))
+    violated(transition, task, "it was claimed before, so nothing may replace it");
+  if (cause == Cause::kTimeToLive && in.suspended.contains(offset))
+    violated(transition, task, "its time to live ended when it was suspended");
+  const bool wakes = cause == Cause::kSignalled || (cause == Cause::kChildrenDone && to == kReady);
+  // An older task may have been suspended before the audit began.
+  if (wakes && (task.offset() >= in.known_from || in.returned.contains(offset)) &&
+      !in.suspended.contains(offset))
+    violated(transition, task, "it was not suspended");
+
+  if (cause == Cause::kSuspended) in.suspended.insert(offset);
+  if (to == kReady || is_final(to)) in.suspended.erase(offset);
+  if (is_final(to)) {
+    in.returned.erase(offset);
+  } else if (transition.from == kClaimed) {
+    in.returned.insert(offset);
+  }
+}
+
+// Checks signals and replacements against the rest of their entry. REQUIRES: `transition` is in `all`.
+void Auditor::check_neighbours(const std::vector<Transition>& all, const Transition& transition) {
+  const auto at = all.begin() + (&transition - all.data());
+  const TaskId task = transition.first;
+  if (transition.cause == Cause::kSignal && state_of(task) == TaskState::kDone)
+    violated(transition, task, "it is finished");
+  if (transition.cause == Cause::kSignalled) {
+    const bool has_come = at != all.begin() && at[-1].cause == Cause::kSignal &&
+                          at[-1].first.value() + at[-1].count == task.value() + 1;
+    if (!has_come) violated(transition, task, "no signal has come");
+  }
+  if (transition.cause == Cause::kReplaced &&
+      std::ranges::find(at, all.end(), Cause::kCreated, &Transition::cause) == all.end())
+    violated(transition, task, "no task takes its place");
+}
+
+// Forgetting a bucket can hide a violation, but never causes one.
+void Auditor::check_rate(const RatedClaim& claim) {
+  constexpr std::size_t kBucketsMax = 16'384;
+  constexpr Millis kBurst{100};
+  if (!claim.task) {
+    buckets_.erase(buckets_.lower_bound({claim.queue, ""}),
+                   buckets_.lower_bound({claim.queue.next(), ""}));
+    return;
+  }
+  if (buckets_.size() == kBucketsMax) buckets_.clear();
+  Bucket& bucket = buckets_[{claim.queue, claim.fair_key}];
+  const Millis passed = std::min(claim.at - bucket.at, claim.period + kBurst);
+  const Millis level = std::max(Millis(0), bucket.level - passed * claim.count);
+  if (level > kBurst * claim.count) {
+    const Transition grant{claim.task, 1, TaskState::kReady, TaskState::kClaimed, Cause::kGranted,
+                           {},         {}};
+    return violated(grant, claim.task, "it exceeds the rate of its queue or fairness key");
+  }
+  bucket = {level + claim.period, claim.at};
 }
 
 // An acked parent must never become runnable again.

@@ -6,20 +6,25 @@
 // - each transition starts from the task's actual state and is allowed by transition_rules.h;
 // - a task has at most one claim, which starts once and ends with its own token;
 // - tokens increase across all tasks;
-// - a finished task never changes again, and an acked parent is never granted again.
+// - a finished task never changes again, and an acked parent is never granted again;
+// - only a suspended task is woken, and no time to live ends its wait;
+// - a signal wakes a task only as it arrives, and no finished task takes one;
+// - a replaced task was never claimed, and the same entry creates its replacement;
+// - claims stay within their rates. The archive lacks these, so only a running center checks them.
 //
 // After begin_at() it knows which tasks are finished, claimed, delayed or were tried before. For
 // any other existing task it trusts the first transition and checks the following ones.
 //
 // Memory: each claimed, held, pending, dead or acked task takes a 24-byte slot in a hash table that
-// is at most half full. Finished, quarantined, delayed and blocked tasks take 8 bytes per run of
-// offsets.
+// is at most half full. Finished, quarantined, delayed, blocked, returned and suspended tasks take 8
+// bytes per run of offsets. It follows at most 16,384 rates at a time.
 #pragma once
 
 #include <array>
 #include <cstdint>
 #include <map>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "center/core/effects.h"
@@ -45,7 +50,8 @@ class Auditor {
   void begin_anywhere();
   // Checks the transitions of one entry and returns the number of violations. A wrong transition is
   // still applied to the shadow state, so that one mistake counts only once.
-  std::uint64_t check(Lsn index, const std::vector<Transition>& transitions);
+  std::uint64_t check(Lsn index, const std::vector<Transition>& transitions,
+                      const std::vector<RatedClaim>& rated = {});
 
   [[nodiscard]] std::uint64_t violations() const { return violations_; }
   // REQUIRES: violations() > 0.
@@ -112,6 +118,8 @@ class Auditor {
     RunSet quarantined;
     RunSet delayed;
     RunSet blocked;
+    RunSet returned;   // unfinished tasks of which the audit has seen a claim end
+    RunSet suspended;  // a part of `returned`
 
     // Returns the set for tasks in `state`, or null if that state has none.
     [[nodiscard]] RunSet* plain(TaskState state) {
@@ -128,12 +136,21 @@ class Auditor {
     }
   };
 
+  // A leaky bucket. A claim adds the rate's period, and each millisecond drains the rate's count.
+  struct Bucket {
+    Millis level{0};
+    Millis at{0};
+  };
+
   static std::vector<RunSet::Run> joined(const RunSet& set);
   void check_created(const Transition& transition);
   void check_moved(TaskId task, const Transition& transition);
   void check_token(const Transition& transition, const RowMap::Row* row);
   static TaskState state_in(const Shard& shard, Offset offset, const RowMap::Row* row);
   void check_ack(const Transition& transition, const RowMap::Row* row, TaskId task);
+  void check_past(Shard& shard, TaskId task, const Transition& transition);
+  void check_neighbours(const std::vector<Transition>& all, const Transition& transition);
+  void check_rate(const RatedClaim& claim);
   void set_state(Shard& shard, TaskId task, RowMap::Row* row, const Transition& by);
   void put(Shard& shard, TaskId task, RowMap::Row* row, const RowMap::Row& known);
   [[nodiscard]] TaskId first_unknown_to(const Auditor& other) const;
@@ -144,6 +161,7 @@ class Auditor {
   static constexpr std::size_t kRowMaps = 16;
   static std::size_t map_of(TaskId task) { return task.value() / 4096 % kRowMaps; }
   std::array<RowMap, kRowMaps> rows_;
+  std::map<std::pair<QueueId, std::string>, Bucket> buckets_;
   Token newest_;
   bool begun_late_ = false;  // unknown shards may predate the audit
   Lsn index_;                // the entry being checked

@@ -16,7 +16,7 @@ namespace baton::center {
 // kNone. Causes that only record something (kExtended, kSuperseded) have from == to.
 bool is_legal(TaskState from, TaskState to, Cause cause);
 
-// Returns true for the record of a refused operation, which implies nothing about the task's state.
+// Returns true for the record of a signal or of a refused operation, which names no state.
 bool is_note(const Transition& transition);
 // Returns true if a task can never leave this state.
 bool is_final(TaskState state);

@@ -30,6 +30,7 @@ void keep_indexes(Work& work, Queue& queue, const QueueSettings& before) {
     queue.rate_credit = std::min(queue.rate_credit, rate_credit_max(now));
   }
   update_rate(work, {queue.id, {}});
+  if (work.since(Rules::k7)) work.effects.rated.push_back({queue.id});
   if (now.max_tasks == 0 && now.max_bytes == 0) tables.lent.forget_queue(queue.id);
   if (now.keep_age != before.keep_age) update_kept_end(tables, queue.id);
   if (now.on_dead != before.on_dead && now.on_dead != OnDead::kHoldKey)

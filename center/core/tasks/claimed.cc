@@ -23,11 +23,11 @@ void pass_levels(const Tables& tables, Queue& queue, const Session& session,
   }
 }
 
-void begin_in_queue(Work& work, const TaskFacts& facts, const Session& session) {
+void begin_in_queue(Work& work, TaskId task, const TaskFacts& facts, const Session& session) {
   Tables& tables = work.tables;
   Queue& queue = tables.queues.edit(facts.queue);
   if (queue.settings.max_rate > 0 && work.since(Rules::k7)) {
-    update_rate(work, {facts.queue, {}}, 1);
+    meter_claim(work, {facts.queue, {}}, task);
   } else if (queue.settings.max_rate > 0) {
     queue.rate_credit -= Queue::kClaimCredit;
   }
@@ -36,7 +36,7 @@ void begin_in_queue(Work& work, const TaskFacts& facts, const Session& session) 
   FairKey& key = tables.fair_keys.edit(facts.fair_key);
   ++key.claimed;
   queue.update_turns(facts.fair_key, key);
-  if (queue.settings.max_rate_per_fair_key > 0) update_rate(work, {facts.queue, key.name}, 1);
+  if (queue.settings.max_rate_per_fair_key > 0) meter_claim(work, {facts.queue, key.name}, task);
 }
 
 void end_in_queue(Work& work, const TaskRow& row) {
@@ -72,7 +72,7 @@ void add_claim(Work& work, TaskId task, const TaskFacts& facts, Token token,
   Tables& tables = work.tables;
   BATON_CHECK(facts.state == TaskState::kReady);
   const std::uint32_t slot = make_row(work, task, facts);
-  begin_in_queue(work, facts, tables.sessions[tables.lines[line_slot].session]);
+  begin_in_queue(work, task, facts, tables.sessions[tables.lines[line_slot].session]);
 
   TaskRow& row = tables.rows.edit(slot);
   const Line& line = tables.lines[line_slot];

@@ -31,7 +31,7 @@ void forget_surplus(Work& work, QueueId queue);
 // Continues those jobs, within the budget.
 void continue_forgetting(Work& work);
 
-// Hands the kept children of the parent's claims before `token` over to the settings of their queues.
+// Hands the kept children that ended before `token` was granted over to the settings of their queues.
 void release_children(Tables& tables, TaskId parent, Token token);
 // Does that work, within the budget.
 void continue_releases(Work& work);

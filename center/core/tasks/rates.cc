@@ -1,6 +1,7 @@
 #include "center/core/tasks/rates.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "center/core/tasks/offers.h"
 
@@ -11,11 +12,11 @@ constexpr std::int64_t kNanosPerMs = 1'000'000;
 
 std::int64_t divide_up(std::int64_t a, std::int64_t b) { return (a + b - 1) / b; }
 
-// Returns the time between two claims, or 0 if there is no limit.
-std::int64_t interval_ns(const QueueSettings& settings, bool of_queue) {
-  const std::int64_t count = of_queue ? settings.max_rate_count : settings.max_rate_per_fair_key;
-  const Millis period = of_queue ? settings.max_rate_period : settings.max_rate_per_fair_key_period;
-  return count == 0 ? 0 : divide_up(period.count() * kNanosPerMs, count);
+// Returns the rate as a number of claims, which is 0 if there is no limit, and their period.
+std::pair<std::uint32_t, Millis> rate_of(const Tables& tables, const RateTable::Key& key) {
+  const QueueSettings& settings = tables.queues[key.first].settings;
+  if (key.second.empty()) return {settings.max_rate_count, settings.max_rate_period};
+  return {settings.max_rate_per_fair_key, settings.max_rate_per_fair_key_period};
 }
 
 // Returns how early a claim may come. That allows a tenth of a second's claims at once. A slower rate
@@ -46,7 +47,8 @@ void update_rate(Work& work, const RateTable::Key& key, std::int64_t new_claims)
   if (!work.since(Rules::k7)) return;
   Tables& tables = work.tables;
   const std::int64_t now = tables.counters.led_ms() * kNanosPerMs;
-  const std::int64_t interval = interval_ns(tables.queues[key.first].settings, key.second.empty());
+  const auto [count, period] = rate_of(tables, key);
+  const std::int64_t interval = count == 0 ? 0 : divide_up(period.count() * kNanosPerMs, count);
   const std::int64_t slack = interval == 0 ? 0 : slack_ns(interval);
   // The upper bound matters only after a change: a slower rate's debt must not hold up a faster one.
   const std::int64_t due = std::clamp(tables.rates.take(key).due_ns, now, now + slack + interval) +
@@ -55,6 +57,13 @@ void update_rate(Work& work, const RateTable::Key& key, std::int64_t new_claims)
   if (due > now)
     tables.rates.put(key, {due, divide_up(throttled ? due - slack : due, kNanosPerMs)});
   set_throttled(work, key, throttled);
+}
+
+void meter_claim(Work& work, const RateTable::Key& key, TaskId task) {
+  const auto [count, period] = rate_of(work.tables, key);
+  work.effects.rated.push_back(
+      {key.first, task, key.second, count, period, Millis(work.real_ms())});
+  update_rate(work, key, 1);
 }
 
 bool rate_check_is_due(const Tables& tables) {

@@ -13,6 +13,8 @@ namespace baton::center {
 // Counts new claims, if any, and then throttles the queue or key or lets it go on. Also call it for a
 // key that is new, and after the rate has changed.
 void update_rate(Work& work, const RateTable::Key& key, std::int64_t new_claims = 0);
+// Counts one claim, and reports it to the auditor.
+void meter_claim(Work& work, const RateTable::Key& key, TaskId task);
 
 // Updates the meters whose time has come, within the budget.
 void check_rates(Work& work);

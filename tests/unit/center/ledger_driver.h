@@ -51,7 +51,7 @@ class LedgerDriver {
     log_.push_back(Entry{ledger_.index().next(), std::move(batches), rules_, clock_});
     effects_ = ledger_.apply(log_.back());
     // Audit every entry of every test.
-    if (auditor_.check(log_.back().index, effects_.transitions) != 0) {
+    if (auditor_.check(log_.back().index, effects_.transitions, effects_.rated) != 0) {
       FAIL_CHECK(auditor_.last().what);
     }
     return effects_;
