@@ -86,7 +86,8 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   const auto has = [bytes](std::string_view text) { return bytes.find(text) != bytes.npos; };
   baton::fuzz::DoorWorld world(has("uthorization") || has("ookie"));
   const std::string heard = world.converse(bytes, at_once);
-  baton::fuzz::check_answers(heard, has("/result") || has("/payload"));
+  baton::fuzz::check_answers(
+      heard, has("/result") || has("/payload") || (has("GET ") && has("/checkpoint")));
   FUZZ_CHECK(
       heard.find(R"("user":"ann")") == heard.npos || has(baton::fuzz::kAnnsSecret) || has("ann"),
       "logged in without the secret");

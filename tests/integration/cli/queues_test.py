@@ -41,6 +41,7 @@ def settings_hold_at_every_manager_and_over_a_killed_center():
               "--on-uncertain", "hold", "--on-dead", "hold", "--ttl", "1d", "--keep-bytes", "64MiB", "--ageing", 0,
               managers=TRIO.managers[0].address)
     wanted = {**usual, "max_attempts": 3, "backoff_min_ms": 10, "backoff_max_ms": 3600000, "keep": "all", "max_rate": 50,
+              "max_rate_count": 50,
               "on_uncertain": "hold", "on_dead": "hold", "time_to_live_ms": 86400000, "keep_bytes": 64 << 20, "ageing": 0}
     expect(show("set", managers=TRIO.managers[1].address)["settings"], wanted)
     TRIO.center.restart()
@@ -48,7 +49,7 @@ def settings_hold_at_every_manager_and_over_a_killed_center():
     expect((code, "backoff" in err), (2, True))
     expect(show("set")["settings"], wanted)
     set_queue("set", "--max-rate", "default", "--keep", "default")
-    expect(show("set")["settings"], {**wanted, "max_rate": 0, "keep": "results"})
+    expect(show("set")["settings"], {**wanted, "max_rate": 0, "max_rate_count": 0, "keep": "results"})
     expect(run("queue", "show", "nobody")[0], 3)
 
 

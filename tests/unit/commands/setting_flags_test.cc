@@ -1,5 +1,7 @@
 #include "programs/baton/setting_flags.h"
 
+#include <set>
+
 #include <catch2/catch.hpp>
 
 #include "programs/baton/kit/output.h"
@@ -30,9 +32,12 @@ Result<QueueChange> parse(std::vector<std::string> words) {
 TEST_CASE("every setting has a flag, a sentence of help, and a text that is read back") {
   const QueueChange all = change_to(QueueSettings());
   const Json text = settings_text(all);
+  const std::set<std::string> parts_of_rates = {"max_rate_count", "max_rate_period",
+                                                "max_rate_per_fair_key_period"};
   std::size_t settings = 0;
   for_each_setting([&](const char* name, auto, auto wanted) {
     INFO(name);
+    if (parts_of_rates.contains(name)) return;
     ++settings;
     CHECK_FALSE(setting_help(name).empty());
     REQUIRE(text.contains(name));
@@ -46,7 +51,19 @@ TEST_CASE("every setting has a flag, a sentence of help, and a text that is read
     CHECK(parsed.value() == change);
   });
   CHECK(text.size() == settings);
-  CHECK(settings_json(all).size() == settings);
+  CHECK(settings_json(all).size() == settings + parts_of_rates.size());
+}
+
+TEST_CASE("the flag of a rate sets its count and period, unless it has only a number") {
+  const QueueChange slow =
+      parse({"--max-rate", "100/min", "--max-rate-per-fair-key", "5/h"}).value();
+  CHECK(slow == QueueChange{.max_rate = 2,
+                            .max_rate_count = 100,
+                            .max_rate_period = 1min,
+                            .max_rate_per_fair_key = 5,
+                            .max_rate_per_fair_key_period = 1h});
+  CHECK(settings_text(slow).dump() == R"({"max_rate":"100/min","max_rate_per_fair_key":"5/h"})");
+  CHECK(parse({"--max-rate", "2"}).value() == QueueChange{.max_rate = 2});
 }
 
 TEST_CASE("values are read as people write them") {
