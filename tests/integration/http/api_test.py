@@ -631,7 +631,7 @@ def the_server_has_the_paths_methods_and_fields_of_the_document() -> None:
         described = {one["name"] for one in operation.get("parameters", []) if one["in"] == "query"}
         if "requestBody" in operation:
             schema = operation["requestBody"]["content"]["application/json"]["schema"]
-            described |= set(schema.get("oneOf", [schema])[0]["properties"])
+            described |= set(schema.get("oneOf", [schema])[0].get("properties", ()))
         known = A(filled(name) + "?zzz=1", status=400)["detail"].partition("Known:")[2]
         expect([name, set(re.findall(r"\w+", known))], [name, described])
         if "404" in operation["responses"]:
