@@ -153,6 +153,14 @@ groups:
           summary: "The catalog of users, topics and AMQP declarations is 75% full"
           description: "Above 56 MiB, AMQP clients cannot declare anything. Find unused bindings with `baton exchange ls`, and remove them."
           runbook_url: '{{ or $externalLabels.manual_url "http://127.0.0.1:8080/docs" }}/runbooks/sends-refused.html'
+      - alert: BatonSignalsFilling
+        expr: max without (instance) (baton_signal_bytes or last_over_time(baton_signal_bytes[1m])) > 192 * 1024 * 1024
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "The room for the signals of tasks is 75% full"
+          description: "At 256 MiB, new signals are refused. A task keeps its signals until it is done, cancelled or purged from the dead-letter queue."
+          runbook_url: '{{ or $externalLabels.manual_url "http://127.0.0.1:8080/docs" }}/runbooks/sends-refused.html'
       - alert: BatonAmqpStaleRoutes
         expr: increase(baton_amqp_dropped_total{reason="stale_routes"}[10m]) > 0
         labels: {severity: warning}

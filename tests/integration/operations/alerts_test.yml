@@ -25,6 +25,7 @@ tests:
       - {series: 'baton_idempotency_keys_used_up', values: '0x30 1x40'}
       - {series: 'baton_amqp_dropped_total{reason="stale_routes"}', values: '0x30 1+1x40'}
       - {series: 'baton_amqp_dropped_total{reason="unroutable"}', values: '0+9x70'}
+      - {series: 'baton_signal_bytes', values: '1000x30 210000000x40'}
       - {series: 'baton_catalog_bytes', values: '1000x30 55000000x40'}
       - {series: 'baton_queue_ready_wait_seconds{queue="paused"}', values: '1000x70'}
       - {series: 'baton_queue_paused{queue="paused"}', values: '1x70'}
@@ -53,7 +54,7 @@ tests:
         exp_samples: []
       - expr: count(count by (alertname) (ALERTS{alertstate="firing"}))
         eval_time: 60m
-        exp_samples: [{labels: '{}', value: 21}]
+        exp_samples: [{labels: '{}', value: 22}]
       - expr: count by (queue) (ALERTS{alertname="BatonQueueFailing",alertstate="firing"})
         eval_time: 60m
         exp_samples: [{labels: '{queue="a"}', value: 1}, {labels: '{queue="backs_off"}', value: 1}]
