@@ -84,7 +84,7 @@ def every_verb_prints_text() -> None:
             "task show": [claimed], "task explain": [unserved], "task history": [dead], "task logs": [failed],
             "task wait": [dead], "task ls": ["-q", "r"], "task result": [BYTES], "task payload": [BYTES],
             "task migrate": [claimed], "dead ls": ["-q", "r"], "dead show": [dead], "events": ["--logs"],
-            "dead reasons": ["-q", "r"],
+            "dead reasons": ["-q", "r"], "task checkpoint": [BYTES], "task signal": [claimed, "\u202eFORGED", json.dumps(TEXT)],
             "queue set": ["q", "--keep", BYTES], "queue pause": ["q", "--until", BYTES], "queue resume": ["q", BYTES],
             "manager remove": ["x", BYTES], "archive": [BYTES], "dev": ["--http", BYTES], "bench": [BYTES],
             "center add": ["c2", BYTES], "center set": ["--replicas", BYTES], "shard recover": ["1", BYTES],

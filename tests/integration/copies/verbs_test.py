@@ -63,6 +63,7 @@ def store_at_the_first_manager(cluster: Machines) -> dict[str, str]:
     tasks["delayed"], = submit(first, "delayed", delay="1h")
     tasks["script"], = submit(first, "scripts", "echo begun; exec sleep 100", taskType="SHELL")
     done = new_claim(first, "done")
+    expect(operate(first, done, "checkpoint", checkpoint="the steps", step=True), 200)
     expect(operate(first, done, "complete", result="the result"), 200)
     return {**tasks, "done": done["taskId"]}
 
@@ -75,6 +76,8 @@ def try_tasks(operator: Operator, tasks: dict[str, str]) -> None:
     baton("task ls -q waiting", tasks["waiting"])
     baton("consume -q waiting -n 1 --wait 30s", "payload of waiting")
     baton(f"task result {tasks['done']}", "the result")
+    baton(f"task checkpoint {tasks['done']}", "the steps")
+    baton(f"task signal {tasks['delayed']} approved", "delayed")
     baton(f"task wait {tasks['done']}", "the result")
     baton(f"task history {tasks['done']}", "granted")
     baton("events -q done --from 1h", tasks["done"])

@@ -17,6 +17,7 @@ from topic_cases import topic_cases
 from stall_cases import a_queue_behind_a_dead_tombstone_has_stopped_and_says_why
 from trio import BIN, Trio, await_condition, run_cases
 from worker_cases import worker_cases
+from workflow_cases import workflow_cases
 
 sys.path.append(str(Path(__file__).resolve().parents[1] / "security"))
 from secured import Secured  # noqa: E402  (the path must be set first)
@@ -34,7 +35,7 @@ def listed(query: str) -> list[str]:
 
 def filled(name: str, task: str = NOBODY) -> str:
     return name.format(id=task, token=1 << 60, queue="nowhere", name="nobody", agent="nobody", topic="nothing", entity="nobody",
-                       exchange="nothing")
+                       exchange="nothing", signal="nothing")
 
 
 def a_task_goes_through_its_statuses_at_any_manager() -> None:
@@ -701,6 +702,7 @@ with Trio(managers=2, http=True) as TRIO, Trio(managers=2, http=True) as SECOND:
         a_log_is_read_in_pages_and_as_events,
         *topic_cases(A, B),
         *worker_cases(*(Api(manager.http) for manager in SECOND.managers)),
+        *workflow_cases(*(Api(manager.http) for manager in SECOND.managers)),
         exchanges_and_the_headers_of_messages_are_shown,
         a_manager_whose_shard_lacks_its_copies_says_so,
         so_does_one_that_has_never_reached_the_center,

@@ -112,6 +112,21 @@ def a_redriven_task_keeps_its_attempts_and_the_manual_is_true() -> None:
                *sorted(re.findall(r"^\| `baton\.(\w+)` .* `(.*)` \|$", MANUAL, re.MULTILINE)))
 
 
+def suspended_and_replaced_tasks_are_no_failures() -> None:
+    with fresh() as trio:
+        _, task = trio.baton("produce", "-q", "q", "--latest", "k", stdin="old\nnew\n").split()
+        trio.consume("q", 1, "--exec", 'echo signal go > "$BATON_SUSPEND_FILE"')
+        trio.baton("task", "signal", task, "other")
+        once(trio)
+        expect("SELECT state, cause, ended_at IS NULL FROM baton.tasks ORDER BY task",
+               ("cancelled", "replaced", False), ("blocked", "suspended", True))
+        expect(f"SELECT reason FROM baton.tasks WHERE task = {task}", ("waits for the signal 'go'",))
+        trio.baton("task", "signal", task, "go")
+        assert trio.consume("q", 1)[0]["signals"] == {"go": True, "other": True}
+        once(trio)
+        expect("SELECT cause, reason FROM baton.attempts ORDER BY token", ("suspended", None), ("ack", None))
+
+
 def results_are_stored_byte_for_byte() -> None:
     with fresh() as trio:
         trio.baton("produce", "-q", "odd", "--json-lines", stdin='{"payload": "a\\u0000b", "name": "x\\u0000y"}\n'
@@ -454,4 +469,4 @@ if __name__ == "__main__":
                    a_pooled_session_is_left_as_it_was, a_write_has_a_timeout_in_the_server_and_its_notices_stay_text,
                    a_restore_is_a_gap_and_one_without_the_flag_is_noticed, a_restore_keeps_the_real_end_of_an_attempt,
                    timeouts_and_cut_results_are_recorded, users_are_recorded_also_in_tables_of_0_2_0,
-                   mistakes_are_explained_without_the_password])
+                   suspended_and_replaced_tasks_are_no_failures, mistakes_are_explained_without_the_password])

@@ -281,8 +281,9 @@ ROUTES = {
     "GET /tasks": ("look", SEEN, "queue={queue}"),
     "GET /tasks/{id}": (ANY, SEEN, ""),
     "GET /tasks/{id}/result": ("look produce", SEEN, ""),
-    **{f"GET /tasks/{{id}}/{name}": ("look", SEEN, "") for name in ("history", "explain", "payload", "headers", "logs")},
+    **{f"GET /tasks/{{id}}/{name}": ("look", SEEN, "") for name in ("history", "explain", "payload", "checkpoint", "headers", "logs")},
     **{TASK + name: ("operate", SEEN, "") for name in ("cancel", "redrive", "discard", "resume", "complete", "kill", "run-now")},
+    TASK + "signals/{signal}": ("produce operate", SEEN, ""),
     TASK + "migrate": ("operate", SEEN, "token=1"),
     "DELETE /tasks/{id}": ("operate", SEEN, ""),
     TASK + "retry": ("operate", [(ANY, SEEN), ("produce", NAMED)], ""),
@@ -325,7 +326,7 @@ def call(scene: Scene, secret: str, method: str, path: str, daemon=None) -> tupl
 def check_routes(scene: Scene) -> None:
     def outcome_of_route(route: str, user: str, queue: str, query: str) -> str:
         method, path = f"{route}?{query}".format(queue=queue, id=scene.done[queue], token=1, agent="nobody", name="nobody",
-                                                 topic=queue, entity="e", exchange=queue).split()
+                                                 topic=queue, entity="e", exchange=queue, signal="s").split()
         status, body = call(scene, scene.secrets[user], method, "/api/v1" + path)
         problem = body["tasks"][0].get("error", {}) if route == "POST /actions" and status == 200 else body if status >= 400 else {}
         problem = body.get("claimError", problem)

@@ -1,0 +1,112 @@
+#!/usr/bin/python3
+"""Suspended tasks, signals, --latest and rates on the command line."""
+import json
+import re
+import subprocess
+
+from agent_process import AgentProcess
+from trio import BIN, Trio, await_condition, run_cases
+
+ORDER = f"""
+case $(cat "$BATON_CHECKPOINT_FILE" 2>/dev/null) in
+  "") echo charged > "$BATON_CHECKPOINT_FILE"; echo delay 0s > "$BATON_SUSPEND_FILE";;
+  charged) echo asked > "$BATON_CHECKPOINT_FILE"; printf 'signal a "b"\\r\\ndelay 3d\\r\\n' > "$BATON_SUSPEND_FILE";;
+  asked) echo label | {BIN}/baton produce -q labels --child --with-completion --awaited > "$BATON_CHECKPOINT_FILE"
+         echo children > "$BATON_SUSPEND_FILE";;
+  *) {BIN}/baton task result $(cat "$BATON_CHECKPOINT_FILE"); cat "$BATON_SIGNALS_FILE";;
+esac"""
+
+
+def expect(found, wanted):
+    assert found == wanted, f"{found!r} instead of {wanted!r}"
+
+
+def refusal(*words):
+    done = subprocess.run(TRIO.command(*words), input="x\n", capture_output=True, text=True, timeout=60, check=False)
+    expect((words, done.returncode), (words, 2))
+    return done.stderr
+
+
+def produce(queue, payload, *flags):
+    return TRIO.baton("produce", "-q", queue, *flags, stdin=payload + "\n").strip()
+
+
+def show(task):
+    return TRIO.rows("task", "show", task)[0]
+
+
+def outcomes(queue, count, command):
+    return [row["outcome"] for row in TRIO.consume(queue, count, "--exec", command)]
+
+
+def a_command_saves_steps_and_waits_for_a_signal_and_its_children():
+    TRIO.baton("queue", "set", "labels", "--keep", "none")
+    task = produce("orders", "x")
+    expect(outcomes("orders", 2, ORDER), ["suspended"] * 2)
+    shown = show(task)
+    expect([shown[key] for key in ("state", "attempt", "has_steps", "waits_for_signal")], ["delayed", 0, True, 'a "b"'])
+    assert re.search(r"WAITS_FOR\n.* signal\n", TRIO.baton("task", "ls", "-q", "orders"))
+    expect(TRIO.baton("task", "checkpoint", task), "asked\n")
+    for value, words in (("yes", "double quotes"), ("null", "null"), ("", "empty"), ("1" * 1025, "1,024")):
+        assert words in refusal("task", "signal", task, "x", value), value
+    TRIO.baton("task", "signal", task, "debt", -5)
+    expect(TRIO.rows("task", "signal", task, 'a "b"', "\ufeff[1]")[0]["state"], "ready")
+    expect(show(task)["signals"], {'a "b"': [1], "debt": -5})
+    expect(outcomes("orders", 1, ORDER) + outcomes("labels", 1, "cat") + outcomes("orders", 1, ORDER), ["suspended", "done", "done"])
+    expect(TRIO.baton("task", "result", task), 'label{"a \\"b\\"":[1],"debt":-5}\n')
+    TRIO.baton("task", "signal", task, "late", code=4)
+    expect([row["reason"] for row in TRIO.rows("task", "history", task) if row["cause"] == "signal"], ["debt", 'a "b"'])
+    assert "signalled delayed->ready" in TRIO.baton("events", "--task", task)
+
+
+def so_does_the_program_of_an_agent():
+    with AgentProcess(TRIO, "w", "--allow", "shell") as agent:
+        task = produce("default", ORDER, "--type", "SHELL", "--file-per-task")
+        TRIO.baton("task", "signal", task, 'a "b"')
+        expect(outcomes("labels", 1, "cat"), ["done"])
+        expect(TRIO.rows("task", "wait", task)[0]["result"], 'label{"a \\"b\\"":true}\n')
+        agent.await_said("outcome=suspended")
+        wrong = produce("default", 'echo sleep 5s > "$BATON_SUSPEND_FILE"', "--type", "SHELL", "--max-attempts", 1)
+        assert "BATON_SUSPEND_FILE: 'sleep 5s'" in TRIO.baton("task", "wait", wrong, code=1)
+
+
+def a_command_that_cannot_be_suspended_is_not_done():
+    scripts = {"echo delay soon": "not a duration", "echo signal": "name", "echo signal a; echo signal b": "only one signal",
+               "echo children; echo delay 1s": "excludes", 'echo children; echo x > "$BATON_CHECKPOINT_FILE"; exit 3': "exit code 3",
+               'echo children; head -c 1048577 /dev/zero > "$BATON_CHECKPOINT_FILE"': "larger than 1 MiB"}
+    tasks = produce("wrong", "\n".join(scripts), "--max-attempts", 1).split()
+    expect(outcomes("wrong", len(tasks), 'sh > "$BATON_SUSPEND_FILE"'), ["nacked"] * len(tasks))
+    for row, words in zip(TRIO.rows("task", "wait", *tasks, code=1), scripts.values(), strict=True):
+        assert words in row["reason"], row
+        TRIO.baton("task", "checkpoint", row["id"], code=3)  # It would let the next attempt skip the wait.
+
+
+def waiting_for_a_replaced_task_gives_the_result_of_the_last():
+    (TRIO.folder / "first").write_text("first")
+    command = TRIO.command("produce", "-q", "index", "--latest", "doc", "--wait", "1m", TRIO.folder / "first")
+    with subprocess.Popen(command, stdout=subprocess.PIPE, text=True) as waiter:
+        first, = await_condition(lambda: TRIO.rows("task", "ls", "-q", "index", code=None), 60, "the first is stored")
+        lines = "\n".join(json.dumps({"payload": payload, "latest": "doc"}) for payload in ("second", "last"))
+        second, last = produce("index", lines, "--json-lines", "--delay", "1h", "--max-delay", "10ms").split()
+        expect(outcomes("index", 1, "cat"), ["done"])
+        expect((waiter.communicate(timeout=60)[0], waiter.returncode), (f"{first['id']}\tdone\tlast\n", 0))
+    expect(TRIO.rows("task", "wait", second), [{"id": second, "outcome": "done", "replaced_by": last, "result": "last"}])
+    expect(show(second)["replaced_by"], last)
+    assert "ordering key" in refusal("produce", "-q", "index", "--latest", "a", "--order-key", "b")
+    assert "latest" in refusal("produce", "-q", "index", "--max-delay", "1s")
+
+
+def rates_are_shown_as_they_were_set():
+    for given, shown in ((("100 / min", "5/15 minutes"), ["100/min", "5/15m"]), ((2, 5), ["100/min", "5/s"]),
+                         (("2/s", "5000/hour"), ["2", "5000/h"]), (("default", "0/min"), ["0", "0"])):
+        TRIO.baton("queue", "set", "rated", "--max-rate", given[0], "--max-rate-per-fair-key", given[1])
+        expect(re.findall(r"^max_rate\w* +(.*)", TRIO.baton("queue", "show", "rated"), re.M), shown)
+    expect(TRIO.rows("queue", "set", "rated", "--max-rate", "100/min")[0]["settings"],
+           {"max_rate": 2, "max_rate_count": 100, "max_rate_period_ms": 60_000})
+    assert "100/min" in refusal("queue", "set", "rated", "--max-rate", "0.5")
+
+
+with Trio(managers=1) as TRIO:
+    run_cases([a_command_saves_steps_and_waits_for_a_signal_and_its_children, so_does_the_program_of_an_agent,
+               a_command_that_cannot_be_suspended_is_not_done, waiting_for_a_replaced_task_gives_the_result_of_the_last,
+               rates_are_shown_as_they_were_set])

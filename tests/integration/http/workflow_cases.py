@@ -1,0 +1,194 @@
+"""The cases of api_test.py for suspended tasks, signals, the option latest and rates."""
+import functools
+import json
+from datetime import datetime
+
+from checked_api import Api, expect
+from trio import Trio, await_condition
+from worker_cases import on, operate
+
+
+def post_bytes(api, path, body):
+    connection = api.connect()
+    connection.request("POST", "/api/v1" + path, body, {"Content-Type": "application/x-www-form-urlencoded"})
+    response = connection.getresponse()
+    return response.status, json.load(response).get("detail", "")
+
+
+def a_suspended_task_keeps_its_ordering_key_and_wakes_with_its_signal(a, b):
+    task, later = (a.make("approval", orderKey="k", ttl="1h") for _ in range(2))
+    a(f"GET /tasks/{task}/checkpoint", status=404)
+    a(f"POST {a.claim('approval')['url']}/release", {"signal": "ok/é", "checkpoint": "charged", "step": True, "percent": 50})
+    shown = b(f"GET /tasks/{task}")
+    expect(shown, {"state": "blocked", "attempts": 0, "hasSteps": True, "waitsFor": {"signal": "ok/é"}, "expiresIn": None})
+    expect(b(f"GET /tasks/{task}/checkpoint"), b"charged")
+    expect(b(f"GET /tasks/{task}/explain"), {"because": "signal"})
+    expect(b(f"GET /tasks/{later}/explain"), {"because": "order_key"})
+    expect(b("GET /queues/approval"), {"blocked": 2, "suspended": 1})
+
+    expect(b(f"POST /tasks/{task}/signals/other"), {"state": "blocked"})
+    for value in ({"by": 10**30}, "the second is ignored"):
+        expect(b(f"POST /tasks/{task}/signals/ok%2F%C3%A9", value), {"state": "ready"})
+    signals = {"other": True, "ok/é": {"by": 10**30}}
+    claim = b.claim("approval")
+    expect(claim, {"taskId": task, "attempt": 1, "checkpoint": "charged", "signals": signals})
+    expect(a(f"GET /tasks/{task}"), {"signals": signals, "waitsFor": None})
+    b(f"POST {claim['url']}/complete", {"result": "shipped"})
+    expect(b(f"GET /tasks/{task}/checkpoint"), b"charged")
+    causes = [event["cause"] for event in b(f"GET /tasks/{task}/history")["events"]]
+    expect(causes[-6:], ["suspended", "signal", "signal", "signalled", "granted", "ack"])
+    a(f"POST /tasks/{later}/cancel")
+    for ended in (task, later):
+        expect(a(f"POST /tasks/{ended}/signals/late", status=409), {"code": "conflict"})
+
+
+def a_signal_is_kept_before_the_wait_while_the_task_runs_and_while_it_is_dead(a, b):
+    task = a.make("early")
+    a(f"POST /tasks/{task}/signals/before", False)
+    claim = a.claim("early")
+    b(f"POST /tasks/{task}/signals/during", 0)
+    expect(operate(b, on(claim, "release", signal="during")), ["ok"])
+    expect(operate(b, on(a.claim("early"), "release", signal="dead")), ["ok"])
+    a(f"POST /tasks/{task}/kill")
+    expect(a(f"POST /tasks/{task}/redrive"), {"state": "blocked"})
+    a(f"POST /tasks/{task}/kill")
+    expect(b(f"POST /tasks/{task}/signals/dead", ""), {"state": "dead"})
+    a(f"POST /tasks/{task}/redrive")
+    expect(a.claim("early"), {"signals": {"before": False, "during": 0, "dead": ""}})
+
+
+def signals_are_json_within_limits(a, _):
+    task = a.make("signals")
+    for name, body, status, words in (
+            ("x", b"null", 400, "null"), ("x", b"yes", 400, "not JSON"), ("x", b"1 2", 400, "not JSON"), ("x", b"a=1", 400, "not JSON"),
+            ("x", b"1" * 1025, 413, "1,024"), ("x", b"1" * 300_000, 413, "1,024"), ("%0A", b"", 400, "name"), ("n" * 201, b"", 400, "name"),
+            ("%22", "[1,\r\n 2]\r\n".encode("utf-8-sig"), 200, ""), ("wide", '"é"'.encode("utf-16"), 200, ""),
+            ("full", b'"%s"' % (b"x" * 1022), 200, "")):
+        found = post_bytes(a, f"/tasks/{task}/signals/{name}", body)
+        assert found[0] == status and words in found[1], (name, body[:20], found)
+    expect(a(f"GET /tasks/{task}"), {"signals": {'"': [1, 2], "wide": "é", "full": "x" * 1022}})
+    expect([post_bytes(a, f"/tasks/{task}/signals/{number}", b"")[0] for number in range(4, 34)], [200] * 29 + [413])
+
+
+def a_wait_ends_at_its_time_and_a_step_has_its_own_attempts(a, b):
+    task = a.make("steps", maxAttempts=2, totalTimeout="9d")
+    a(f"POST {a.claim('steps')['url']}/fail", {"delay": 0})
+    claim = a.claim("steps")
+    for wrong in ({"checkpoint": "x"}, {"children": True, "delay": 1}, {"children": True, "signal": "s"}, {"signal": ""},
+                  {"signal": "s", "cutOff": True}, {"signal": "s", "step": True}, {"delay": 1, "percent": 5}):
+        a(f"POST {claim['url']}/release", wrong, 400)
+    a(f"POST {claim['url']}/checkpoint", {"checkpoint": "no step", "sequence": 1})
+    expect(b(f"GET /tasks/{task}"), {"failures": 1, "hasSteps": None})
+    a(f"POST {claim['url']}/checkpoint", {"checkpoint": "third", "sequence": 3, "step": True})
+    late = on(claim, "checkpoint", checkpoint="second", sequence=2)
+    expect(operate(b, late, on(claim, "release", signal="never", delay="10ms")), ["ok", "ok"])
+    claim = b.claim("steps")
+    expect(claim, {"failures": 0, "checkpoint": "third", "signals": None})
+
+    b(f"POST {claim['url']}/release", {"delay": "7d", "checkpoint": "asleep", "sequence": 1})
+    shown, = a("GET /tasks?queue=steps&state=delayed")["tasks"]
+    sleep = datetime.fromisoformat(shown["waitsFor"]["until"]) - datetime.fromisoformat(shown["createdAt"])
+    expect([round(seconds / 86400) for seconds in (sleep.total_seconds(), shown["expiresIn"])], [7, 9])
+    a(f"POST /tasks/{task}/run-now")
+    expect(a.claim("steps"), {"checkpoint": "asleep"})
+
+
+def awaited_children_are_kept_until_their_parent_saves_a_step(a, b):
+    a("PATCH /queues/gather", {"keep": "none"})
+    parent = a.make("gather", orderKey="k")
+    claim = a.claim("gather")
+    child = {"parent": parent, "parentToken": claim["token"], "awaited": True, "withCompletion": True}
+    assert "ordering key" in a("POST /tasks", {"queue": "gather", "orderKey": "k", **child}, 400)["detail"]
+    good, bad = a.make("gather", **child), a.make("gather", **child)
+    expect(a(f"GET /tasks/{good}"), {"state": "pending"})
+    a(f"POST {claim['url']}/release", {"children": True})
+    for task, operation, fields in ((good, "complete", {"result": "label"}), (bad, "fail", {"dead": True})):
+        expect(b(f"GET /tasks/{parent}"), {"state": "blocked", "waitsFor": {"children": True}})
+        claim = b.claim("gather")
+        expect(claim, {"taskId": task, "awaited": True})
+        b(f"POST {claim['url']}/{operation}", fields)
+    claim = a.claim("gather")
+    expect(a(f"GET /tasks/{good}/result"), b"label")
+    a(f"POST {claim['url']}/checkpoint", {"checkpoint": ["label"], "step": True})
+    a(f"GET /tasks/{good}/result", status=404)
+    a(f"POST {claim['url']}/complete")
+    expect(a(f"GET /tasks/{parent}"), {"state": "done"})
+
+
+def a_task_whose_steps_are_lost_is_dead(*_):
+    with Trio(managers=2, http=True) as trio:
+        a, b = (Api(manager.http) for manager in trio.managers)
+        task = a.make("q")
+        b(f"POST {a.claim('q')['url']}/release", {"signal": "go", "checkpoint": "charged"})
+        trio.managers[1].terminate()
+        await_condition(lambda: a.send("DELETE /managers/m2").getresponse().status == 204, 60, "m2 is removed")
+        expect(a(f"GET /tasks/{task}/checkpoint", status=500), {"code": "data_loss"})
+        a(f"POST /tasks/{task}/signals/go")
+
+        def dead_and_never_delivered():
+            expect(a("POST /queues/q/claims?wait=0.1"), {"claims": []})
+            return a(f"GET /tasks/{task}")["state"] == "dead"
+        await_condition(dead_and_never_delivered, 60, "it is dead")
+        shown, = trio.rows("dead", "show", task)
+        assert shown["cause"] == "steps_lost" and "checkpoint is lost" in shown["reason"], shown
+        a(f"POST /tasks/{task}/redrive")
+        expect(a.claim("q"), {"checkpoint": None})
+
+
+def the_latest_task_replaces_one_that_has_not_begun(a, b):
+    a.make("latest", latest="k")
+    running = a.claim("latest")
+    replaced = a.make("latest", latest="k", delay="1h", requestId="r")
+    last = b.make("latest", latest="k", delay="1h", maxDelay="10ms")
+    repeat = a("POST /tasks", {"queue": "latest", "latest": "k", "delay": "1h", "requestId": "r"})
+    expect(repeat, {"taskId": replaced, "duplicate": True})
+    expect(a(f"GET /tasks/{replaced}"), {"state": "cancelled", "replacedBy": last})
+    expect(a(f"GET /tasks/{last}/explain"), {"waitsFor": running["taskId"]})
+
+    a("PATCH /queues/in-order", {"ordered": True})
+    for fields, words in (({"orderKey": "other"}, "orderKey"), ({"queue": "in-order"}, "ordered"), ({"latest": None, "maxDelay": 1}, "latest"),
+                          ({"parent": running["taskId"], "parentToken": running["token"]}, "child"), ({"latest": ""}, "empty")):
+        detail = a("POST /tasks", {"queue": "latest", "latest": "k", **fields}, 400)["detail"]
+        assert words in detail, detail
+    a(f"POST {running['url']}/complete")
+    expect(b.claim("latest"), {"taskId": last, "latest": "k", "orderKey": "k", "maxDelay": 0.01})
+
+
+def a_rate_is_exact_and_survives_being_written_back(a, _):
+    def patch(**settings):
+        return a("PATCH /queues/rated", settings)["settings"]
+    slow = patch(maxRate="100 / Min", maxRatePerFairKey="5000/h")
+    expect(slow, {"maxRate": 2, "maxRateCount": 100, "maxRatePeriod": 60, "maxRatePerFairKey": 5000, "maxRatePerFairKeyPeriod": 3600})
+    expect(patch(**slow), slow)
+    expect(patch(maxRate=2, maxRatePerFairKey=5000), slow)
+    expect(patch(**slow | {"maxRate": "2/s", "maxRatePerFairKey": "3/1.5s"}),
+           {"maxRateCount": 2, "maxRatePeriod": 1, "maxRatePerFairKey": 3, "maxRatePerFairKeyPeriod": 1.5})
+    expect(patch(**slow | {"maxRate": 7}), {"maxRate": 7, "maxRateCount": 7, "maxRatePeriod": 1})
+    for wrong in ("0.5/s", "5/", "/s", "5/month", "5/2d", "5/ms", "10000001/h", -1):
+        a("PATCH /queues/rated", {"maxRate": wrong}, 400)
+
+
+def a_key_at_its_rate_delays_no_other_and_gains_nothing_by_being_empty(a, b):
+    a("PATCH /queues/tenants", {"maxRatePerFairKey": "1/h"})
+    a.make("tenants", fairKey="acme")
+    a(f"POST {a.claim('tenants')['url']}/complete")
+    limited, other = a.make("tenants", fairKey="acme"), a.make("tenants", fairKey="globex")
+    expect(b.claim("tenants", max=2), {"taskId": other})
+    request = "POST /queues/tenants/claims?wait=50"
+    waiting = b.send(request)
+    await_condition(lambda: "'acme' is limited to 1 claim an hour" in a(f"GET /tasks/{limited}/explain")["sentence"], 60, "it says why")
+    a("PATCH /queues/tenants", {"maxRatePerFairKey": 0})
+    expect(b.answer(request, waiting)["claims"][0], {"taskId": limited})
+
+
+def workflow_cases(a, b):
+    return [functools.update_wrapper(functools.partial(case, a, b), case) for case in (
+        a_suspended_task_keeps_its_ordering_key_and_wakes_with_its_signal,
+        a_signal_is_kept_before_the_wait_while_the_task_runs_and_while_it_is_dead,
+        signals_are_json_within_limits,
+        a_wait_ends_at_its_time_and_a_step_has_its_own_attempts,
+        awaited_children_are_kept_until_their_parent_saves_a_step,
+        a_task_whose_steps_are_lost_is_dead,
+        the_latest_task_replaces_one_that_has_not_begun,
+        a_rate_is_exact_and_survives_being_written_back,
+        a_key_at_its_rate_delays_no_other_and_gains_nothing_by_being_empty)]
