@@ -15,6 +15,8 @@ TABLES = {
 | Reason for a failure | {kReasonBytesMax} | Fixed |
 | Tasks that a task waits for (`after`) | {kAfterMax} | Fixed |
 | Unfinished children of a task | {kChildrenMax} | Fixed |
+| Signals of a task | {kSignalsPerTaskMax} | Fixed |
+| Value of a signal | {kSignalValueBytesMax} | Fixed |
 | Labels that a task requires | {kTaskLabelsMax} | Fixed |""",
     "sizes of names": """
 | Name of a queue or topic | {kQueueNameBytesMax} | Fixed |
@@ -22,6 +24,7 @@ TABLES = {
 | Name of a center | {kCenterNameBytesMax} | Fixed |
 | Name of a worker | {kConsumerNameBytesMax} | Fixed |
 | Name, type, content type or progress text of a task | {kTaskTextBytesMax} | Fixed |
+| Name of a signal | {kTaskTextBytesMax} | Fixed |
 | Idempotency, ordering or fairness key | {kTaskTextBytesMax} | Fixed |""",
     "sizes for clients": """
 | Native connections to one manager | {connections_max} | `--connections-max` |
