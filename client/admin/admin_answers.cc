@@ -10,11 +10,11 @@
 namespace baton::client {
 namespace {
 
-constexpr std::array<std::string_view, 23> kExplainNames = {
+constexpr std::array<std::string_view, 24> kExplainNames = {
     "none",        "finished", "running",         "delayed",        "backoff",     "paused",
     "no_consumer", "turn",     "in_flight_limit", "fair_key_limit", "rate_limit",  "order_key",
     "after",       "children", "decision",        "dead",           "quarantined", "manager_away",
-    "barred",      "pending",  "purging",         "deadlock",       "no_agent"};
+    "barred",      "pending",  "purging",         "deadlock",       "no_agent",    "signal"};
 
 CenterRole read_role(v1::CenterRole role) {
   return v1::CenterRole_IsValid(role) ? static_cast<CenterRole>(role) : CenterRole::kStandby;
