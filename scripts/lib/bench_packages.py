@@ -159,6 +159,16 @@ def producers(runs: int, seconds: int) -> Iterator[Figures]:
         yield {"new producers/s": rate_under_wrk("created", seconds, "-t1 -c64", "newcomers")}
 
 
+def print_medians(part: str, measurements: Iterator[Figures]) -> None:
+    figures = defaultdict(list)
+    for found in measurements:
+        for name, value in found.items():
+            figures[name].append(value)
+    for name, values in figures.items():
+        spread = f"   ({min(values):,.2f} to {max(values):,.2f})" if len(values) > 1 else ""
+        print(f"{part:11}{name:56}{statistics.median(values):12,.2f}{spread}", flush=True)
+
+
 def main() -> None:
     parts = {part.__name__: part for part in (js, python, cycle, producers)}
     parser = argparse.ArgumentParser("scripts/bench_packages.sh")
@@ -171,12 +181,7 @@ def main() -> None:
     if min(flags.runs, flags.seconds) < 1:
         parser.error("--runs and --seconds must be at least 1")
     for part in flags.part or parts:
-        figures = defaultdict(list)
-        for found in parts[part](flags.runs, flags.seconds):
-            for name, value in found.items():
-                figures[name].append(value)
-        for name, values in figures.items():
-            print(f"{part:11}{name:56}{statistics.median(values):12,.2f}   ({min(values):,.2f} to {max(values):,.2f})", flush=True)
+        print_medians(part, parts[part](flags.runs, flags.seconds))
 
 
 if __name__ == "__main__":

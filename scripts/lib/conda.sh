@@ -23,3 +23,7 @@ install_client_runtimes() {
   install_from_conda newest-runtimes node nodejs=26 python=3.15 opentelemetry-sdk
   install_from_conda oldest-node node nodejs=18.20
 }
+
+install_temporal() {
+  install_from_conda temporal temporal temporalio-cli=1.7
+}
