@@ -9,6 +9,7 @@
 #   rates    the claims of five rate-limited queues with --keys fairness keys each, in the same --window seconds after the first burst
 #
 # The default is all parts. steps and signal run in turns, each time on a new server, and print medians and ranges.
+# Too many workflows at a time can slow a server, so JavaScript also tries an eighth of --slots, and the better rate counts.
 #
 # Both servers keep one copy, and sync before they confirm. Temporal has an SQLite file in WAL mode, lifted rate limits, eager
 # starts and eager activities. Like a step of Baton, an ordinary activity is saved before the next begins. Local activities are

@@ -23,7 +23,7 @@ from trio import Daemon, await_condition
 from user_project import ROOT, run_in, user_project
 
 PROGRAMS = ROOT / "tests/integration/packages/bench_workflows"
-LIST = 1000  # tasks in one request
+LIST = 512  # tasks in one request; a worker may hold two such lists
 WEEK = 7 * 24 * 3600
 WARM_UP = 2  # seconds in which a rate's first burst passes
 Json = dict[str, Any]
@@ -38,6 +38,8 @@ class Programs:
 
     def run(self, *command: object, **variables: str) -> Json:
         said = run_in(self.project, *command, self.seconds, self.slots, **variables)
+        if warnings := re.findall(r".*(?:WARN|ERROR).*", said):
+            print(f"{len(warnings)} warnings, of which the first is: {warnings[0][:300]}", file=sys.stderr)
         return json.loads(re.findall(r"^figures: (.*)", said, re.MULTILINE)[0])
 
     def js(self, part: str) -> Json:
@@ -124,7 +126,7 @@ def memory(flags: argparse.Namespace) -> Iterator[Figures]:
         for claims in work(address, "orders", suspend):
             if not claims and count_at(trio, "orders", "ready") == 0:
                 break
-        await_condition(lambda: count_at(trio, "orders", "suspended") == flags.sleepers, PATIENCE, "all workflows sleep")
+        await_condition(lambda: count_at(trio, "orders", "delayed") == flags.sleepers, PATIENCE, "all workflows sleep")
         time.sleep(flags.seconds)  # A snapshot may be under way.
         yield {"sleeping workflows": flags.sleepers, "bytes of a checkpoint": len(suspend()["checkpoint"])}
         for name, daemon in daemons.items():

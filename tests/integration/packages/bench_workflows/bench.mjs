@@ -56,7 +56,8 @@ async function temporal(local) {
   });
   worker.run();
   const client = new Client({ connection });
-  const options = { taskQueue, args: [{ steps: STEPS, local }], requestEagerStart: true };
+  // Under full load, the default timeout would make Temporal repeat work.
+  const options = { taskQueue, args: [{ steps: STEPS, local }], requestEagerStart: true, workflowTaskTimeout: "2m" };
   return { count: () => client.workflow.execute("count", { ...options, workflowId: randomUUID() }) };
 }
 
@@ -77,13 +78,17 @@ async function measureSteps({ count }) {
     assert.equal(await count(), STEPS);
     return performance.now() - began;
   }
+  async function rateWith(atOnce, duration) {
+    const began = performance.now();
+    const { length } = await repeat(timeWorkflow, atOnce, duration);
+    return (1000 * STEPS * length) / (performance.now() - began);
+  }
+  const few = Math.ceil(slots / 8);
   await timeWorkflow(); // This waits for the worker to start.
-  await repeat(timeWorkflow, Math.min(slots, 8), seconds / 2);
+  await repeat(timeWorkflow, few, seconds);
   // The lone workflows come first, since a server may still be busy with the remains of a full load.
   const times = await repeat(timeWorkflow, 1, seconds / 2);
-  const began = performance.now();
-  const { length } = await repeat(timeWorkflow, slots, seconds);
-  return { times, rate: (1000 * STEPS * length) / (performance.now() - began) };
+  return { times, rate: Math.max(await rateWith(few, seconds / 2), await rateWith(slots, seconds / 2)) };
 }
 
 async function measureSignals({ timeSignal }) {

@@ -61,7 +61,7 @@ def measure(part: str, seconds: float, slots: int) -> dict[str, object]:
     repeat(time_workflow, slots, seconds / 2)
     times = repeat(time_workflow, 1, seconds / 2)
     began = time.monotonic()
-    workflows = len(repeat(time_workflow, slots, seconds))
+    workflows = len(repeat(time_workflow, slots, seconds / 2))
     return {"times": times, "rate": STEPS * workflows / (time.monotonic() - began)}
 
 
