@@ -62,7 +62,7 @@ TEST_CASE("the history names each new signal and its sender, and what a suspend 
     if (event.cause() == "granted") CHECK(event.attempt() == 1);
   }
   CHECK(told == std::vector<std::string>{"created:", "granted:", "signal:early", "saved:",
-                                         "suspended:waits for the signal 'go' for up to 2 h",
+                                         "suspended:waits for the signal 'go' for up to 2h",
                                          "signal:other", "signal:go", "signalled:go", "granted:"});
 }
 
