@@ -6,8 +6,8 @@ wait is over. So an open wait in a claim has ended, and no clock is needed to te
 
 from __future__ import annotations
 
-import copy
 import inspect
+import json
 import threading
 from collections.abc import Callable, Iterator, Sequence
 from concurrent.futures import Future
@@ -54,7 +54,7 @@ class Workflow:
                 await self._resume_gather(waiter, step)
             elif "end" not in step and step["kind"] != "gather":
                 if step["kind"] == "wait":
-                    step["value"] = copy.deepcopy(self._signals.get(step["signal"]))  # The handler may change it.
+                    step["value"] = json.loads(json.dumps(self._signals.get(step["signal"])))  # A copy, which the handler may change.
                 await self._end(waiter, step)
 
     async def _resume_gather(self, waiter: Waiter, step: Object) -> None:

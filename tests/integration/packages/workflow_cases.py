@@ -120,6 +120,7 @@ def a_cut_request_of_a_workflow_repeats_no_step(shop: Shop, request: bytes, step
     trap = (proxy := shop.proxy()).hold(request, step)
     shop.worker(lease=2 * LEASE, BATON_URL=proxy.url)
     task = shop.sender.send("fulfil", {"order": 7}, attempts=1)
+    approve_and_finish(shop, task, trap.has_caught)
     trap.await_caught()
     trap.cut()
     approve_and_finish(shop, task)

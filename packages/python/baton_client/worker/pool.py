@@ -12,7 +12,7 @@ from contextlib import suppress
 from time import monotonic
 from typing import Any
 
-from ..values import MIB, Object
+from ..values import MIB, Object, encode
 from . import EXIT_TIMEOUT
 
 _STARTS_AT_ONCE = 2 * (os.cpu_count() or 1)
@@ -29,7 +29,7 @@ class _Channel:
         self.unread = False  # The runner has ended without reading the last message.
 
     def send(self, message: object) -> None:
-        self._unsent += json.dumps(message).encode() + b"\n"  # Unlike encode(), it takes the infinity that a signal of 1e999 becomes.
+        self._unsent += encode(message) + b"\n"
         self._flush()
 
     def _flush(self) -> None:
