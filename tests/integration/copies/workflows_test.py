@@ -2,6 +2,7 @@
 """Suspended tasks and rates over an upgrade, a fail-over and the loss of a machine."""
 import json
 import time
+from concurrent.futures import ThreadPoolExecutor
 from urllib.request import ProxyHandler, Request, build_opener
 
 from copies import Copies, claims, new_claim, operate, submit
@@ -80,5 +81,19 @@ def a_suspended_task_outlives_the_machine_of_its_checkpoint() -> None:
         cluster.stop_and_verify()
 
 
+def the_highest_of_concurrent_saves_is_kept() -> None:
+    with Copies() as cluster, ThreadPoolExecutor(16) as pool:
+        door = cluster.door()
+        claim = new_claim(door, "q")
+        for highest in range(16, 161, 16):
+            saves = [pool.submit(operate, door, claim, "checkpoint", checkpoint=str(number), sequence=number, step=True)
+                     for number in range(highest, highest - 16, -1)]
+            expect({save.result() for save in saves}, {200})
+            expect(cluster.baton("task", "checkpoint", claim["taskId"]), str(highest))
+        expect(metrics(cluster.leader().http)['baton_queue_steps_total{queue="q"}'] >= 10, True)
+        cluster.stop_and_verify()
+
+
 run([what_is_new_is_refused_until_the_upgrade_is_finalized],
-    slow=[rates_hold_over_a_fail_over_of_the_centers, a_suspended_task_outlives_the_machine_of_its_checkpoint])
+    slow=[rates_hold_over_a_fail_over_of_the_centers, a_suspended_task_outlives_the_machine_of_its_checkpoint,
+          the_highest_of_concurrent_saves_is_kept])
