@@ -146,7 +146,8 @@ def the_latest_task_replaces_one_that_has_not_begun(a, b):
     expect(a(f"GET /tasks/{last}/explain"), {"waitsFor": running["taskId"]})
 
     a("PATCH /queues/in-order", {"ordered": True})
-    for fields, words in (({"orderKey": "other"}, "orderKey"), ({"queue": "in-order"}, "ordered"), ({"latest": None, "maxDelay": 1}, "latest"),
+    for fields, words in (({"orderKey": "other"}, "orderKey"), ({"queue": "in-order"}, "ordered"),
+                          ({"latest": None, "maxDelay": 1}, "latest"),
                           ({"parent": running["taskId"], "parentToken": running["token"]}, "child"), ({"latest": ""}, "empty")):
         detail = a("POST /tasks", {"queue": "latest", "latest": "k", **fields}, 400)["detail"]
         assert words in detail, detail
