@@ -10,6 +10,7 @@ baton_add_test(NAME ledger_test KIND unit
     family_test.cc
     grants_test.cc
     keys_test.cc
+    latest_test.cc
     logs_test.cc
     titles_test.cc
     lists_test.cc
@@ -21,12 +22,15 @@ baton_add_test(NAME ledger_test KIND unit
     key_table_test.cc
     queue_removal_test.cc
     queues_test.cc
+    rates_test.cc
     restore_test.cc
     routing_test.cc
     runs_test.cc
     real_time_test.cc
     sessions_test.cc
+    signals_test.cc
     snapshot_test.cc
+    suspend_test.cc
     task_pages_test.cc
     time_limits_test.cc time_test.cc
     topics_test.cc

@@ -79,6 +79,54 @@ struct AuditedLedger : test::LedgerDriver {
 
 }  // namespace
 
+TEST_CASE_METHOD(AuditedTasks,
+                 "only a suspended task is woken, and by a signal only as that comes") {
+  const auto signal = [](std::uint64_t offset) {
+    return step(offset, kNone, kNone, Cause::kSignal);
+  };
+  const auto woken = [](std::uint64_t offset) {
+    return step(offset, kDelayed, kReady, Cause::kSignalled);
+  };
+  REQUIRE(add({step(2, kClaimed, kDelayed, Cause::kSuspended, 2)}) == 0);
+  SECTION("as it should be") { CHECK(add({signal(2), woken(2)}) == 0); }
+  SECTION("without a signal") { CHECK(finds(woken(2), "no signal has come")); }
+  SECTION("by another task's signal") { CHECK(add({signal(3), woken(2)}) == 1); }
+  SECTION("in a backoff") { CHECK(add({signal(3), woken(3)}) == 1); }
+  SECTION("after its end") { CHECK(finds(signal(1), "it is finished")); }
+  SECTION("by its time to live") {
+    CHECK(finds(step(2, kDelayed, kCancelled, Cause::kTimeToLive), "when it was suspended"));
+  }
+  SECTION("after a suspend that the audit has not seen") {
+    auditor.begin_anywhere();
+    CHECK(add({signal(2), woken(2)}) == 0);
+  }
+}
+
+TEST_CASE_METHOD(AuditedTasks,
+                 "a task is replaced only by a new one, and only if it was never claimed") {
+  const auto replaced = [](std::uint64_t offset) {
+    return step(offset, kReady, kCancelled, Cause::kReplaced);
+  };
+  CHECK(add({replaced(5), created(11, 1), expired(2, 2)}) == 0);
+  CHECK(add({replaced(2), created(12, 1)}) == 1);
+  CHECK(finds(replaced(6), "no task takes its place"));
+}
+
+TEST_CASE_METHOD(AuditedTasks, "claims beyond a rate and its burst are found, in bounded memory") {
+  const auto claim = [this](const std::string& key, int at) {
+    return auditor.check(index, {}, {{QueueId(1), task(5), key, 1, Millis(1000), Millis(at)}});
+  };
+  CHECK(claim("a", 5000) + claim("b", 5000) == 0);
+  CHECK(claim("a", 5899) == 1);
+  CHECK(claim("a", 5900) == 0);
+  CHECK(claim("a", 6800) == 1);
+  auditor.check(index, {}, {{QueueId(1)}});  // The rates may have changed.
+  CHECK(claim("a", 6800) == 0);
+  for (int key = 0; key < 30'000; ++key) claim(std::to_string(key), 7000);
+  CHECK(auditor.violations() == 2);
+  CHECK(auditor.memory_bytes() < 1'000'000);
+}
+
 TEST_CASE_METHOD(AuditedTasks, "a claim starts once, with its own token") {
   const auto started = [](std::uint64_t token) {
     return step(2, kClaimed, kClaimed, Cause::kStarted, token);

@@ -2,6 +2,7 @@
 #include <catch2/catch.hpp>
 #include <malloc.h>
 
+#include "tests/support/environment.h"
 #include "tests/unit/center/ledger_driver.h"
 
 // Only a sanitizer's allocator has it.
@@ -24,7 +25,7 @@ struct MemoryTest : LedgerDriver {
   void check_bytes_per_task(std::size_t least, std::size_t most, Add add_1000) {
     for (int i = 0; i < 8; ++i) add_1000();
     const std::size_t early = log().size();
-    for (int i = 0; i < 56; ++i) add_1000();
+    for (std::size_t i = 0; i < measured; i += 1000) add_1000();
 
     // The driver's log and auditor grow too, so a second ledger is measured.
     Ledger alone;
@@ -32,8 +33,8 @@ struct MemoryTest : LedgerDriver {
     const std::size_t counted_before = alone.totals().memory_bytes;
     const std::size_t allocated_before = allocated_bytes();
     for (std::size_t i = early; i < log().size(); ++i) (void)alone.apply(log()[i]);
-    const std::size_t allocated = (allocated_bytes() - allocated_before) / 56'000;
-    const std::size_t counted = (alone.totals().memory_bytes - counted_before) / 56'000;
+    const std::size_t allocated = (allocated_bytes() - allocated_before) / measured;
+    const std::size_t counted = (alone.totals().memory_bytes - counted_before) / measured;
 
     REQUIRE(alone.state_hash() == ledger().state_hash());
     CHECK(counted >= least);
@@ -43,6 +44,7 @@ struct MemoryTest : LedgerDriver {
     CHECK(allocated <= counted + counted / 8 + 1);  // the allocator has some overhead
   }
 
+  std::size_t measured = testing::number_from_environment("BATON_TASKS", 56'000);
   TestManager home = manager(1);
 };
 
@@ -85,7 +87,26 @@ TEST_CASE_METHOD(MemoryTest, "a claimed task takes at most 200 bytes") {
     attach(home, ++sessions);
     demand(home, sessions, 1000);
   });
-  REQUIRE(ledger().totals().claimed == 64'000);
+  REQUIRE(ledger().totals().claimed == 8000 + measured);
+}
+
+TEST_CASE_METHOD(MemoryTest, "a sleeping task with a checkpoint takes at most 350 bytes") {
+  attach(home, 1);
+  std::uint64_t seq = 0;
+  check_bytes_per_task(150, 350, [&] {
+    create(home, 1000);
+    demand(home, 1, seq + 1000);
+    SessionOperations suspends{session_of(1), OpSeq(seq), {}};
+    for (const Grant& grant : grants()) {
+      Operation& op =
+          suspends.operations.emplace_back(operation(++seq, OperationKind::kSuspend, grant));
+      op.delay = std::chrono::hours(24);
+      op.checkpoint = true;
+      op.result = {home.shard, Lsn(seq), 100};
+    }
+    send(home.incarnation, suspends);
+  });
+  REQUIRE(ledger().find_queue("q").value().queue.delayed == 8000 + measured);
 }
 
 }  // namespace
