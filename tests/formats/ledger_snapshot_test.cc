@@ -11,6 +11,7 @@
 #include "tests/formats/hex_lines.h"
 #include "tests/unit/center/agent_world.h"
 #include "tests/unit/center/copies_world.h"
+#include "tests/unit/center/flow_world.h"
 #include "tests/unit/center/ledger_driver.h"
 
 using namespace baton;
@@ -109,6 +110,28 @@ TEST_CASE("titles and bearers have the bytes of the versions 6 to 8") {
   CHECK(ledger.find(copy).value().retry_of == task);
   CHECK(ledger.list_consumers("", 1).value().consumers.at(0).bearer);
   CHECK(ledger.outcome_totals() == OutcomeTotals{.created = 3, .dead = 1, .cancelled = 1});
+}
+
+TEST_CASE("workflows, replacements and rates have the bytes of version 8") {
+  test::FlowWorld world;
+  REQUIRE(
+      world.set({.max_rate_per_fair_key = 3, .max_rate_per_fair_key_period = Millis(60'000)}).ok());
+  const Grant parent = world.run({.fair_key = "a"});
+  const TaskId child = world.await_child(parent);
+  world.suspend(parent, {.delay = Millis(9000), .signal = "go"});
+  world.signal(parent.task, "other", "1");
+  world.ack(world.claim(child));
+  world.save(world.run(), {.save_number = 4});
+  const TaskId replaced = world.add(world.m, {.order_key = "k", .latest = true});
+  const TaskId last = world.add(world.m, {.order_key = "k", .latest = true});
+
+  world.ledger() = golden_ledger("ledger_snapshot_v8_workflows.hex", world.ledger());
+  CHECK(world.view(parent.task).waits_for_signal == "go");
+  CHECK(world.view(parent.task).signals == std::vector<Signal>{{"other", "1"}});
+  CHECK(world.is_kept(child));
+  CHECK(world.view(replaced).replaced_by == last);
+  CHECK_THAT(world.why(world.add(world.m, {.fair_key = "a"})),
+             Catch::EndsWith("3 claims a minute"));
 }
 
 TEST_CASE("the copies of shards have the bytes of version 7") {
