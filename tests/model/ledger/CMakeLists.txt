@@ -7,6 +7,7 @@ add_library(baton_ledger_model STATIC
   generator_agents.cc
   generator_copies.cc
   generator_wishes.cc
+  generator_workflows.cc
   oracle.cc
   oracle_act.cc
   oracle_agents.cc
@@ -19,9 +20,11 @@ add_library(baton_ledger_model STATIC
   oracle_operations.cc
   oracle_produce.cc
   oracle_queues.cc
+  oracle_rates.cc
   oracle_routing.cc
   oracle_sessions.cc
-  oracle_time.cc)
+  oracle_time.cc
+  oracle_workflows.cc)
 target_link_libraries(baton_ledger_model PUBLIC baton::center_core PRIVATE baton::center_storage)
 baton_test_code(baton_ledger_model HOT)
 

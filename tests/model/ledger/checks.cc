@@ -33,6 +33,7 @@ std::string text(TaskId id) {
   return std::to_string(id.shard().value()) + "." + std::to_string(id.offset().value());
 }
 std::string text(const Uuid& id) { return to_string(id); }
+std::string text(const Signal& signal) { return signal.name + "=" + signal.value; }
 std::string text(Millis value) { return std::to_string(value.count()); }
 std::string text(const ResultPlace& place) { return std::to_string(place.lsn.value()); }
 template <class Tag, class Rep>
@@ -150,6 +151,8 @@ Complaint same(const Grant& a, const Grant& b) {
   BATON_SAME("time limit", a.time_limit, b.time_limit);
   BATON_SAME("checkpoint", a.checkpoint, b.checkpoint);
   BATON_SAME("checkpoint's token", a.checkpoint_token, b.checkpoint_token);
+  BATON_SAME("granted signals", a.signals, b.signals);
+  BATON_SAME("granted with steps", a.has_steps, b.has_steps);
   BATON_SAME("percent", a.percent, b.percent);
   BATON_SAME("progress", a.progress, b.progress);
   return {};
@@ -242,11 +245,25 @@ Complaint same_wishes(const TaskView& view, const TaskId id, const OracleTask& t
              static_cast<std::uint32_t>(expected.children_with(id, Bond::kFailed)));
   BATON_SAME("progress", view.progress, task.progress);
   BATON_SAME("percent", view.percent, task.percent);
-  BATON_SAME("checkpoint", view.checkpoint_bytes, task.checkpoint.bytes);
   const std::int64_t end = task.state == TaskState::kClaimed ? (task.soft_total ? 0 : task.total_at)
                                                              : expected.waiting_end(task);
   BATON_SAME("expires in", view.expires_in.count(),
              end == 0 ? 0 : std::max<std::int64_t>(1, end - expected.now));
+  return {};
+}
+
+Complaint same_flow(const TaskView& view, const OracleTask& task, const Oracle& expected) {
+  const OracleWait wait = task.wait.value_or(OracleWait());
+  BATON_SAME("suspended", view.suspended, task.wait.has_value());
+  BATON_SAME("awaited signal", view.waits_for_signal, wait.signal);
+  BATON_SAME("waits for children", view.waits_for_children, wait.children);
+  BATON_SAME("signals", view.signals, task.signal_list());
+  BATON_SAME("checkpoint", view.checkpoint_bytes, task.checkpoint.bytes);
+  BATON_SAME("has steps", view.has_steps, task.has_steps);
+  TaskId last = task.replaced_by;
+  while (last && expected.tasks.at(last).kept && expected.tasks.at(last).replaced_by)
+    last = expected.tasks.at(last).replaced_by;
+  BATON_SAME("replaced by", view.replaced_by, last);
   return {};
 }
 
@@ -288,6 +305,7 @@ Complaint same_task(const TaskView& view, TaskId id, const OracleTask& task,
     BATON_SAME("ready in", view.ready_in.count(), std::max<std::int64_t>(0, left));
   }
   if (task.kept) BATON_SAME("result", view.result, task.result);
+  if (Complaint c = same_flow(view, task, expected)) return c;
   return same_wishes(view, id, task, expected);
 }
 
@@ -309,17 +327,20 @@ Complaint same_queue(const QueueView& view, const Oracle& expected) {
   std::map<TaskState, std::uint64_t> counts;
   std::uint64_t created = 0;
   std::uint64_t retrying = 0;
+  std::uint64_t suspended = 0;
   for (const auto& [id, task] : expected.tasks) {
     if (task.queue != view.name) continue;
     if (task.state == TaskState::kDelayed && !task.postponed &&
         task.failures + task.expiries + task.taken_away > 0)
       ++retrying;
+    if (task.state == TaskState::kBlocked && task.wait) ++suspended;
     ++counts[task.state];
     ++created;
   }
   BATON_SAME("ready count", view.ready, counts[TaskState::kReady]);
   BATON_SAME("delayed count", view.delayed, counts[TaskState::kDelayed]);
   BATON_SAME("retrying count", view.retrying, retrying);
+  BATON_SAME("suspended count", view.suspended, suspended);
   BATON_SAME("claimed count", view.claimed, counts[TaskState::kClaimed]);
   BATON_SAME("dead count", view.dead, counts[TaskState::kDead]);
   BATON_SAME("quarantined count", view.quarantined, counts[TaskState::kQuarantined]);
@@ -498,6 +519,11 @@ Complaint compare_state(const Ledger& real, const Oracle& expected) {
   }
   BATON_SAME("replicas", real.replicas(), expected.replicas);
   if (const Complaint c = same_agents(real, expected)) return c;
+  std::size_t signal_bytes = 0;
+  for (const auto& [id, task] : expected.tasks) {
+    for (const auto& [name, value] : task.signals) signal_bytes += name.size() + value.size() + 100;
+  }
+  BATON_SAME("bytes of signals", real.shared_use().signal_bytes, signal_bytes);
   const LedgerTotals totals = real.totals();
   BATON_SAME("sessions", totals.sessions, std::uint64_t{expected.sessions.size()});
   BATON_SAME("superseded", totals.superseded, expected.superseded);
@@ -585,6 +611,7 @@ Complaint InvariantChecker::check_transition(const Transition& t) {
                        task.state == TaskState::kVoid;
     if (final)
       return complain("I6: task ", text(id), " was ", text(task.state), " and is ", text(t.to));
+    if (t.cause == Cause::kSignal) continue;
     if (task.state != t.from) {
       return complain("I7: task ", text(id), " leaves ", text(t.from), " but is ",
                       text(task.state));

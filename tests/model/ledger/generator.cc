@@ -235,6 +235,7 @@ Command Generator::shard_register() {
 
 Command Generator::manager_command(const std::string& manager) {
   if (auto command = copies_command(manager)) return *std::move(command);
+  if (workflows_ && chance(50)) return workflow_command(manager);
   if (marks_ && chance(8)) return MovePosition{mark(), random_.below(3)};
   if (auto wished = wished_command(manager)) return *std::move(wished);
   const std::uint64_t dice = random_.below(100);

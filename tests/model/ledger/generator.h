@@ -4,6 +4,7 @@
 // messages are as common as on a bad network.
 #pragma once
 
+#include <functional>
 #include <optional>
 #include <set>
 #include <string>
@@ -53,6 +54,11 @@ class Generator {
   void use_copies() { copies_ = true; }
   void use_users() { users_ = true; }  // and the catalog
   void use_marks() { users_ = marks_ = true; }
+  // Adds suspends, steps, signals, awaited children, the option `latest` and exact rates.
+  void use_workflows() {
+    workflows_ = wishes_.acts = true;
+    wishes_.routing = false;
+  }
   // Remembers the granted tokens, for later valid and invalid operations.
   void learn(const Effects& effects);
 
@@ -97,6 +103,14 @@ class Generator {
   TaskId any_claimed(bool parents);
   Command ack_of(TaskId parent);
 
+  // generator_workflows.cc
+  Command workflow_command(const std::string& manager);
+  void add_flow(CreatedRun& run);
+  Command holder_step(TaskId id);
+  Command signal();
+  Command set_rate();
+  TaskId any_that(const std::function<bool(const OracleTask&)>& fits);
+
   // generator_copies.cc
   std::optional<Command> copies_command(const std::string& manager);
   Command lead(const std::string& manager);
@@ -132,6 +146,7 @@ class Generator {
   bool copies_ = false;
   bool users_ = false;
   bool marks_ = false;
+  bool workflows_ = false;
 };
 
 }  // namespace baton::center::model

@@ -40,13 +40,14 @@ void Generator::add_wishes(CreatedRun& run) {
   }
   if (wishes_.order && chance(50)) options.order_key = "o" + std::to_string(random_.below(3));
   if (wishes_.family && chance(40)) add_relations(options);
+  if (workflows_ && oracle_.since(Rules::k7)) add_flow(run);
   if (wishes_.acts && chance(10) && any_shard()) options.retry_of = TaskId(any_shard(), Offset(1));
   if (chance(50)) {
     const bool each = chance(50);
     for (std::uint32_t i = 0; i < (each ? run.count : 1); ++i)
       run.payload_bytes.push_back(static_cast<std::uint32_t>(random_.below(100)));
   }
-  const bool has_key = wishes_.keys && chance(40);
+  const bool has_key = wishes_.keys && chance(40) && !options.awaited;
   if (chance(1)) options.max_attempts = 1001;  // above the limit
   if (!has_key && !options.parent && options.after.empty() && options.order_key.empty()) return;
   if (!run.waits) {

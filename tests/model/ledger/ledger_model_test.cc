@@ -80,6 +80,7 @@ struct Uses {
   bool copies = false;
   bool users = false;
   bool marks = false;
+  bool workflows = false;
 };
 
 // Runs one seed and returns the first complaint, if any. It is finalized after two thirds.
@@ -93,11 +94,13 @@ Complaint run(std::uint64_t seed, std::uint64_t entries, Rules first, Uses uses)
   if (uses.copies) generator.use_copies();
   if (uses.users) generator.use_users();
   if (uses.marks) generator.use_marks();
+  if (uses.workflows) generator.use_workflows();
   CrashingLedger real(random.fork());
   InvariantChecker checker;
-  // One auditor sees everything; the other restarts from each restored ledger.
+  // One auditor sees everything, one restarts from each restored ledger, and one from nothing.
   Auditor auditor;
   Auditor restarted;
+  Auditor late;
   for (std::uint64_t i = 1; i <= entries; ++i) {
     const Entry entry =
         at_level(generator.next(Lsn(i)), 3 * i <= 2 * entries ? first : kRulesNewest);
@@ -107,8 +110,9 @@ Complaint run(std::uint64_t seed, std::uint64_t entries, Rules first, Uses uses)
     const auto found = [&](const Complaint& c) { return "entry " + std::to_string(i) + ": " + *c; };
     if (const auto c = compare_effects(effects, expected, entry.rules)) return found(c);
     if (const auto c = checker.check(entry, effects)) return found(c);
-    for (Auditor* one : {&auditor, &restarted}) {
-      if (one->check(entry.index, effects.transitions) != 0) return found(one->last().what);
+    for (Auditor* one : {&auditor, &restarted, &late}) {
+      if (one->check(entry.index, effects.transitions, effects.rated) != 0)
+        return found(one->last().what);
     }
     if (i % 10 == 0) {
       if (const auto c = compare_state(real.ledger(), oracle)) return found(c);
@@ -121,6 +125,7 @@ Complaint run(std::uint64_t seed, std::uint64_t entries, Rules first, Uses uses)
       if (const auto c = real.crash()) return found(c);
       if (const auto c = compare_state(real.ledger(), oracle)) return "after a crash, " + found(c);
       restarted.begin_at(real.ledger());
+      late.begin_anywhere();
     }
   }
   return {};
@@ -165,6 +170,12 @@ TEST_CASE("the ledger does what the oracle does, with copies") {
   check_runs(Rules::k5, 1, {.copies = true});
 }
 
+TEST_CASE("the ledger does what the oracle does, with workflows and rates") {
+  check_runs(kRulesNewest, 9, {.workflows = true});
+  check_runs(kRulesNewest, 2, {.restores = true, .workflows = true});
+  check_runs(Rules::k6, 2, {.workflows = true});
+}
+
 // Returns true if the invariants alone detect the planted mistake.
 bool breaks_invariants(Mistake mistake) {
   for (std::uint64_t seed = 1; seed <= 20; ++seed) {
@@ -183,17 +194,15 @@ bool breaks_invariants(Mistake mistake) {
 }
 
 // Runs all faulty oracles beside a correct one. A mistake is detected at the first difference.
-TEST_CASE("the comparison tells a ledger with any mistake planted from a right one") {
+void check_mistakes(Mistake first, Mistake last) {
   std::set<int> hidden;
-  const bool agents = GENERATE(true, false);
-  for (int n = 1; n <= static_cast<int>(kLastMistake); ++n) {
-    if (agents == (n >= static_cast<int>(Mistake::kFeedsOverloaded))) hidden.insert(n);
-  }
+  for (int n = static_cast<int>(first); n <= static_cast<int>(last); ++n) hidden.insert(n);
   for (std::uint64_t seed = 1; seed <= 200 && !hidden.empty(); ++seed) {
     Random random(seed);
     Oracle right;
     Generator generator(random.next(), right);
-    generator.use_agents(agents);
+    generator.use_agents(first == Mistake::kFeedsOverloaded);
+    if (first == Mistake::kLateSaveWins) generator.use_workflows();
     std::map<int, Oracle> wrong;
     for (const int n : hidden) wrong.emplace(n, Oracle(static_cast<Mistake>(n)));
     for (std::uint64_t i = 1; i <= 300 && !hidden.empty(); ++i) {
@@ -205,6 +214,12 @@ TEST_CASE("the comparison tells a ledger with any mistake planted from a right o
     }
   }
   for (const int n : hidden) FAIL_CHECK("mistake " << n << " is not found");
+}
+
+TEST_CASE("the comparison tells a ledger with any mistake planted from a right one") {
+  SECTION("tasks") { check_mistakes(Mistake::kNoFencing, Mistake::kNoTotalAttempts); }
+  SECTION("agents") { check_mistakes(Mistake::kFeedsOverloaded, Mistake::kFlaps); }
+  SECTION("workflows") { check_mistakes(Mistake::kLateSaveWins, Mistake::kIdleKeyForgets); }
 }
 
 TEST_CASE("the auditor tells a ledger without fencing from a right one") {

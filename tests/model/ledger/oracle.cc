@@ -31,8 +31,10 @@ Outcome refused(const Command& command) {
 Effects Oracle::apply(const Entry& entry) {
   index_ = entry.index.value();
   effects_ = {};
+  const bool had_debts = since(Rules::k7);
   follow_rules(entry.rules);
   read_clock(entry);
+  if (!had_debts && since(Rules::k7)) turn_credit_into_debt();
   std::vector<BatchEffects> batches;
   for (const Batch& batch : entry.batches) batches.push_back(apply_batch(batch));
   effects_.batches = std::move(batches);

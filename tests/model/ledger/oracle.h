@@ -96,7 +96,7 @@ enum class Mistake {
   kMoveExpires,        // a migration counts as an expiry
   kMoveNeverHolds,     // a forced migration ignores on_uncertain=hold
   kFlaps,              // a task that has just migrated is sent on at once
-  // Those after kLastMistake are for routing_model_test.cc and runs_model_test.cc.
+  // The next seven are for routing_model_test.cc and runs_model_test.cc.
   kAnyType,      // an agent gets tasks of any type
   kAnyLabels,    // an agent gets tasks whose labels it lacks
   kNoRandom,     // the strategy random is round-robin
@@ -104,8 +104,22 @@ enum class Mistake {
   kNoRuns,       // consumers always take turns task by task
   kNoPayback,    // a lane overtakes again as soon as it has repaid once
   kNoLocality,   // a line takes the oldest task, wherever it is
+  // The rest need Generator::use_workflows().
+  kLateSaveWins,        // the numbers of saves are ignored
+  kStepKeepsFailures,   // a step does not reset the failures
+  kSuspendIsMortal,     // the time to live goes on after a suspend
+  kSuspendFreesKey,     // a suspended task gives its ordering key up
+  kRedriveWakes,        // a task that died while suspended does not go on waiting
+  kChildrenWakeNobody,  // the end of its children does not wake a parent
+  kAwaitedChildFails,   // an awaited child's failure fails its parent
+  kStepKeepsChildren,   // awaited children are kept until their parent ends
+  kLostStepsRestart,    // a task whose steps are lost starts over
+  kLastSignalWins,      // a second signal of a name replaces the first
+  kAnySignalWakes,      // a signal of another name ends the wait
+  kReplacesBegun,       // a task that was claimed is replaced when it waits again
+  kMaxDelayRestarts,    // max_delay counts from the newest task
+  kIdleKeyForgets,      // a fairness key's rate is forgotten with its last task
 };
-inline constexpr Mistake kLastMistake = Mistake::kFlaps;
 
 std::set<std::string> in_lower_case(const std::vector<std::string>& words);
 inline Status conflict() { return {ErrorCode::kConflict, ""}; }
@@ -229,7 +243,7 @@ class Oracle {
   Winner admit_waiting(const Arrival& arrival, const std::string& manager);
   Winner answer_again(const Arrival& arrival);
   bool will_never_come(TaskId id) const;
-  ErrorCode check_links(TaskId id, const TaskOptions& options) const;
+  ErrorCode check_links(TaskId id, const CreatedRun& run);
   OracleKey* find_key(const std::string& queue, const Uuid& hash);
   [[nodiscard]] bool is_free(const std::string& queue, const OracleKey* key) const;
   // Returns the state reported for a key's task. Unlike seen(), it remembers a cancellation.
@@ -309,6 +323,7 @@ class Oracle {
   void come_back(TaskId id, Cause cause, Token token, SessionId session);
   void end(TaskId id, TaskState to, Cause cause, Token token = {}, SessionId session = {});
   void remember(TaskId id, Cause cause);
+  void hand_to_queue(TaskId id);
   void forget(TaskId id);
   void forget_surplus(const std::string& queue);
   void cancel(TaskId id, Cause cause, const std::string& reason);
@@ -322,9 +337,24 @@ class Oracle {
   [[nodiscard]] std::uint64_t acked_in(const std::string& queue) const;
   BorrowOutcome borrow(const std::string& from, const Borrow& c);
   void open_queues(std::int64_t elapsed);
+  void turn_credit_into_debt();
   void reopen(const std::string& queue);
   [[nodiscard]] bool is_open(const std::string& queue) const;
   [[nodiscard]] bool waits_for_rate(const std::string& queue) const;
+
+  // oracle_rates.cc
+  [[nodiscard]] bool is_too_fast(const std::string& queue, const std::string& key) const;
+  void charge(const std::string& queue, const std::string& key, std::int64_t claims);
+  void limit_debt(const std::string& queue, const std::string& key);
+  void open_rates();
+
+  // oracle_workflows.cc
+  void suspend(TaskId id, const Operation& op);
+  TaskState follow_wait(TaskId id);
+  Status signal(TaskId id, const Signal& sent);
+  void lose_steps(TaskId id);
+  void let_children_go(TaskId parent);
+  void replace_by(TaskId id);
 
   // oracle_act.cc
   ActOutcome act_on(const ActOn& c);
@@ -340,6 +370,7 @@ class Oracle {
   void tell_lost(ShardId shard, std::uint64_t from);
   void unblock(TaskId id, Cause cause);
   void told_end(TaskId id, TaskState from, TaskState to);
+  [[nodiscard]] Bond bond_of_failed(TaskId child) const;
   void tell_parent(TaskId child, bool failed);
   void tell_dependent(TaskId id, TaskId ended, bool failed);
   void judge_parent(TaskId id);
@@ -435,6 +466,7 @@ class Oracle {
   std::map<TaskId, std::vector<TaskId>> children_;  // by parent
   std::deque<Birth> births_;      // ended claims whose children have not been notified
   std::deque<Telling> tellings_;  // ended tasks that have not been announced
+  std::vector<TaskId> let_go_;    // children that their parents no longer need
   std::vector<std::pair<std::string, QueueId>> names_;  // queue names in the current Created
   std::map<QueueId, std::string> former_names_;         // the names of removed queues
   // Candidates for the next settle(): tasks, queues with ready tasks, and sessions with credit.

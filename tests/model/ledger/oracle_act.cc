@@ -64,6 +64,9 @@ Status Oracle::act(TaskId id, const ActOn& c) {
       if (c.reason.empty()) task.reason.reset();
       end(id, TaskState::kDead, Cause::kKilled);
       return {};
+    case TaskAction::kSignal:
+      if (!since(Rules::k7)) break;
+      return signal(id, c.signal);
     case TaskAction::kRunNow:
       if (!since(Rules::k6)) break;
       if (task.state != TaskState::kDelayed) return conflict();
@@ -98,7 +101,8 @@ Status Oracle::redrive(TaskId id) {
       bond->second = Bond::kOpen;
   }
   const bool goes_on = !task.acked && join_series(id);
-  move(id, goes_on ? TaskState::kReady : TaskState::kBlocked, Cause::kRedriven, task.token, {});
+  if (has(Mistake::kRedriveWakes)) task.wait.reset();
+  move(id, goes_on ? follow_wait(id) : TaskState::kBlocked, Cause::kRedriven, task.token, {});
   judge_parent(id);
   return {};
 }

@@ -48,6 +48,8 @@ void Oracle::unblock(TaskId id, Cause cause) {
   TaskState next = TaskState::kReady;
   if (!holds || task.blocked_on() > 0) {
     next = TaskState::kBlocked;
+  } else if (task.wait) {
+    next = follow_wait(id);
   } else if (is_early(task)) {
     next = TaskState::kDelayed;
     task.backs_off = false;
@@ -140,6 +142,8 @@ FailurePolicy Oracle::policy_of(const OracleTask& parent) const {
 
 void Oracle::judge_parent(TaskId id) {
   OracleTask& task = tasks[id];
+  if (task.waits() && task.wait && task.wait->children && !has(Mistake::kChildrenWakeNobody))
+    unblock(id, Cause::kChildrenDone);
   if (!task.acked || task.state != TaskState::kBlocked) return;
   const FailurePolicy policy = policy_of(task);
   const bool failed = children_with(id, Bond::kFailed) > 0;
@@ -152,8 +156,13 @@ void Oracle::judge_parent(TaskId id) {
   }
 }
 
+Bond Oracle::bond_of_failed(TaskId child) const {
+  const bool is_handled = tasks.at(child).options.awaited && !has(Mistake::kAwaitedChildFails);
+  return is_handled ? Bond::kOver : Bond::kFailed;
+}
+
 void Oracle::tell_parent(TaskId child, bool failed) {
-  tasks[child].bond = failed ? Bond::kFailed : Bond::kOver;
+  tasks[child].bond = failed ? bond_of_failed(child) : Bond::kOver;
   judge_parent(tasks[child].options.parent);
 }
 
@@ -177,7 +186,7 @@ void Oracle::do_jobs() {
       } else if (dead && !takes_key(child)) {
         end(child, TaskState::kVoid, Cause::kDuplicate);
       } else if (task.state != TaskState::kPending) {
-        if (lives) task.bond = Bond::kFailed;
+        if (lives) task.bond = bond_of_failed(child);
       } else if (takes_key(child)) {
         task.bond = Bond::kOpen;
         join_series(child);
@@ -190,7 +199,8 @@ void Oracle::do_jobs() {
                                         children_with(birth.parent, Bond::kFailed) +
                                         children_pending(birth.parent) ==
                                     0;
-    if (none) tasks[birth.parent].is_parent = false;
+    const auto is_awaited = [this](TaskId child) { return tasks[child].options.awaited; };
+    if (none && std::ranges::none_of(children, is_awaited)) tasks[birth.parent].is_parent = false;
     judge_parent(birth.parent);
   }
   while (!tellings_.empty()) {
@@ -204,6 +214,7 @@ void Oracle::do_jobs() {
     }
     for (const TaskId id : dependents) tell_dependent(id, telling.task, telling.failed);
   }
+  for (const TaskId child : std::exchange(let_go_, {})) hand_to_queue(child);
 }
 
 }  // namespace baton::center::model

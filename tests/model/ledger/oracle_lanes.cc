@@ -52,12 +52,13 @@ void Oracle::leave_ready(TaskId id) {
   level.lanes[""].in_turn = false;
 }
 
-// A fairness key gets no turns while it is at max_per_fair_key.
+// A fairness key gets no turns while it is at max_per_fair_key or at its rate.
 void Oracle::refresh_turns(const std::string& name, const std::string& key) {
   OracleQueue& queue = of_queue[name];
   const std::uint32_t most = queue.settings.max_per_fair_key;
   const bool may =
-      most == 0 || queue.fair_keys[key].claimed < most || has(Mistake::kKeyWithoutLimit);
+      (most == 0 || queue.fair_keys[key].claimed < most || has(Mistake::kKeyWithoutLimit)) &&
+      !is_too_fast(name, key);
   for (auto& [priority, level] : queue.levels) {
     const auto lane = level.lanes.find(key);
     if (lane == level.lanes.end() || lane->second.in_turn == may) continue;
@@ -83,9 +84,11 @@ void Oracle::had_turn(const OracleTask& task) {
 
 void Oracle::count_claim(const OracleTask& task, int change) {
   OracleQueue& queue = queue_of(task);
-  if (change > 0 && queue.settings.max_rate > 0) queue.rate_credit -= 1000;
+  if (change > 0 && queue.settings.max_rate > 0 && !since(Rules::k7)) queue.rate_credit -= 1000;
+  if (change > 0) charge(task.queue, "", 1);
   if (const std::string& key = task.options.fair_key; !key.empty()) {
     queue.fair_keys[key].claimed += static_cast<std::uint32_t>(change);
+    if (change > 0) charge(task.queue, key, 1);
     refresh_turns(task.queue, key);
   }
   const bool limited = queue.settings.max_in_flight > 0 || queue.settings.max_per_fair_key > 0;
@@ -93,6 +96,7 @@ void Oracle::count_claim(const OracleTask& task, int change) {
 }
 
 bool Oracle::key_is_full(const OracleTask& task) const {
+  if (!task.options.fair_key.empty() && is_too_fast(task.queue, task.options.fair_key)) return true;
   const OracleQueue& queue = of_queue.at(task.queue);
   const std::uint32_t most = queue.settings.max_per_fair_key;
   return most > 0 && !task.options.fair_key.empty() && !has(Mistake::kKeyWithoutLimit) &&

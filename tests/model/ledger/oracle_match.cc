@@ -67,6 +67,8 @@ void Oracle::grant(TaskId id, const SessionId& session_id, LineId line_id) {
   if (attempt != 0 && session.bearer) lease = std::min(lease, attempt);
   had_turn(task);
   task.started = false;
+  task.save_number = 0;
+  for (const TaskId child : children_of(id)) tasks[child].parent_can_know = tasks[child].finished();
   task.token = Token((std::uint64_t{generation} << 52) | ++counter_);
   task.session = session_id;
   task.number = GrantNumber(++session.grants);
@@ -91,6 +93,8 @@ void Oracle::grant(TaskId id, const SessionId& session_id, LineId line_id) {
   grant.expiries = task.expiries;
   if (since(Rules::k7)) grant.failures = task.failures;
   grant.time_limit = Millis(time_limit(task));
+  grant.signals = task.signal_list();
+  grant.has_steps = task.has_steps;
   grant.percent = task.percent;
   grant.progress = task.progress;
   if (task.checkpoint) {

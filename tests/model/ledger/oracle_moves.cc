@@ -16,9 +16,11 @@ void Oracle::move(TaskId id, TaskState to, Cause cause, Token token, SessionId s
     if (has(Mistake::kCheckpointOfClaim)) task.checkpoint = {};
     if (has(Mistake::kProgressOfClaim)) task.progress.clear();
     count_claim(task, -1);
-    births_.push_back({id, task.token, cause == Cause::kAck});
+    births_.push_back({id, task.token, cause == Cause::kAck || cause == Cause::kSuspended});
   }
   task.state = to;
+  if (to == TaskState::kReady || !task.may_run_again()) task.wait.reset();
+  if (!task.waits() && !has(Mistake::kReplacesBegun)) task.replaceable = false;
   if (to == TaskState::kClaimed) {
     claimed_.insert(id);
     count_claim(task, +1);
@@ -76,7 +78,9 @@ void Oracle::end(TaskId id, TaskState to, Cause cause, Token token, SessionId se
     auto& keys = queue_of(task).fair_keys;
     if (--keys[key].tasks == 0) keys.erase(key);
   }
-  task.checkpoint = {};
+  let_children_go(id);
+  task.signals.clear();
+  if (!task.has_steps) task.checkpoint = {};
   task.progress.clear();
   task.percent = 0;
   task.is_parent = false;
@@ -89,27 +93,31 @@ void Oracle::remember(TaskId id, Cause cause) {
   OracleQueue& queue = queue_of(task);
   const KeepFinished keep = queue.settings.keep;
   const bool by_choice = cause == Cause::kPurged || cause == Cause::kDiscarded;
-  const bool wanted = keep == KeepFinished::kAll ||
+  const bool wanted = keep == KeepFinished::kAll || cause == Cause::kReplaced ||
                       (keep == KeepFinished::kResults &&
                        (task.result || task.writer_killed || cause == Cause::kCancelled));
-  if (by_choice || !wanted) {
-    task.forgotten_at_level_1 = !since(Rules::k5);
-    task.reason = "";
-    return;
-  }
+  task.queue_keeps = wanted && !by_choice;
+  task.kept_for_parent = task.options.awaited && tasks[task.options.parent].may_run_again();
   task.kept = true;
   if (since(Rules::k5)) task.kept_parent = task.options.parent;
   const std::uint64_t room = queue.settings.keep_bytes;
-  const bool fits = room == 0 || std::uint64_t{task.bytes} + task.result.bytes <= room;
+  const bool fits = room == 0 || task.bytes + finished_bytes(task) <= room;
   task.keeps_payload =
       keep == KeepFinished::kAll || (since(Rules::k6) && cause == Cause::kCancelled && fits);
+  if (!task.kept_for_parent) hand_to_queue(id);
+}
+
+// From now on, only its queue's settings keep the finished task.
+void Oracle::hand_to_queue(TaskId id) {
+  OracleTask& task = tasks[id];
+  if (!task.queue_keeps) return forget(id);
   task.deadline = now;
-  queue.finished.push_back(id);
+  queue_of(task).finished.push_back(id);
   forget_surplus(task.queue);
 }
 
 std::uint64_t Oracle::finished_bytes(const OracleTask& task) const {
-  return (task.keeps_payload ? task.bytes : 0) + task.result.bytes;
+  return (task.keeps_payload ? task.bytes : 0) + task.result.bytes + task.checkpoint.bytes;
 }
 
 void Oracle::forget(TaskId id) {

@@ -137,6 +137,11 @@ OperationOutcome Oracle::execute_claim(OracleTask& task, TaskId id, const Operat
       task.postponed = true;
       task.has_migrated = task.lost_its_agent = false;
       break;
+    case OperationKind::kSuspend:
+      if (!since(Rules::k7) || op.children == (op.delay || !op.signal.empty()))
+        return outcome_of(op, ErrorCode::kInvalidArgument);
+      suspend(id, op);
+      break;
     case OperationKind::kHandOver:
       move_claim(id, target_of(id, ""), Cause::kMigrated);
       break;
@@ -225,13 +230,22 @@ void Oracle::nack(OracleTask& task, TaskId id, const Operation& op) {
 }
 
 void Oracle::save(OracleTask& task, TaskId id, const Operation& op) {
+  const bool is_late = op.save_number != 0 && op.save_number <= task.save_number;
+  if (is_late && !has(Mistake::kLateSaveWins)) return;
+  task.save_number = std::max(task.save_number, op.save_number);
   task.lost_its_agent = false;
   if (op.percent || !op.progress.empty()) {
     if (op.percent) task.percent = std::min(*op.percent, 100U);
     task.progress = op.progress;
   }
   if (!op.checkpoint) return;
+  if (op.step) {
+    if (!has(Mistake::kStepKeepsFailures)) task.failures = task.expiries = 0;
+    task.reason = "";
+    if (!has(Mistake::kStepKeepsChildren)) let_children_go(id);
+  }
   task.checkpoint = op.result;
+  task.has_steps = op.result && (op.step || op.kind == OperationKind::kSuspend);
   task.checkpoint_token = task.token;
   effects_.transitions.push_back(
       {id, 1, TaskState::kClaimed, TaskState::kClaimed, Cause::kSaved, task.token, task.session});
@@ -262,9 +276,16 @@ Status Oracle::give_back(const std::string& from, const GiveBack& c) {
     end(c.task, TaskState::kQuarantined, Cause::kDamaged, task.token, task.session);
     return {};
   }
+  if (c.reason == GiveBackReason::kStepsLost && !task.has_steps)
+    return {ErrorCode::kInvalidArgument, ""};
   --task.attempt;
-  if (c.reason == GiveBackReason::kUnreachable && lacks_only_checkpoint(c.task)) {
-    if (shards[task.checkpoint.shard].removed) task.checkpoint = {};
+  const bool is_lost = c.reason == GiveBackReason::kStepsLost ||
+                       (c.reason == GiveBackReason::kUnreachable && lacks_only_checkpoint(c.task) &&
+                        shards[task.checkpoint.shard].removed);
+  if (is_lost && task.has_steps) {
+    lose_steps(c.task);
+  } else if (c.reason == GiveBackReason::kUnreachable && lacks_only_checkpoint(c.task)) {
+    if (is_lost) task.checkpoint = {};
     if (!task.checkpoint || is_gone(c.task)) {
       come_back(c.task, Cause::kUnreachable, task.token, task.session);
       return {};

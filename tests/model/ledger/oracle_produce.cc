@@ -189,12 +189,18 @@ void Oracle::append_task(const Arrival& arrival, const std::string& manager) {
   if (!run.options.order_key.empty() || settings.ordered) task.order_key = run.options.order_key;
   if (!run.options.fair_key.empty()) {
     OracleFairKey& key = queue.fair_keys[run.options.fair_key];
-    if (key.tasks++ == 0) key.serial = ++fair_serial_;
+    if (key.tasks++ == 0) {
+      key.serial = ++fair_serial_;
+      if (has(Mistake::kIdleKeyForgets)) queue.debts.erase(run.options.fair_key);
+      charge(task.queue, run.options.fair_key, 0);
+    }
     key.weight = std::max(run.options.fair_weight, 1U);
   }
   OracleQueue::Lent& lent = queue.lent[manager];
   lent.tasks -= std::min<std::uint64_t>(lent.tasks, 1);
   lent.bytes -= std::min<std::uint64_t>(lent.bytes, task.bytes);
+  // The order in which shards from before a restore report says nothing about which task is the latest.
+  if (run.options.latest && arrival.task.shard().value() >= first_shard()) replace_by(arrival.task);
   begin(arrival.task);
 }
 
@@ -315,7 +321,7 @@ Winner Oracle::admit_waiting(const Arrival& arrival, const std::string& manager)
   };
   const Offset offset = arrival.task.offset();
   if (const auto known = known_number(arrival)) return refuse(*known);
-  if (const ErrorCode code = check_links(arrival.task, run.options); code != ErrorCode::kOk)
+  if (const ErrorCode code = check_links(arrival.task, run); code != ErrorCode::kOk)
     return refuse({offset, TaskId(), code});
   const OracleKey* first = find_key(arrival);
   if (first != nullptr && is_free(name_queue(run), first)) first = nullptr;
@@ -365,7 +371,7 @@ Winner Oracle::answer_again(const Arrival& arrival) {
     return winner;
   }
   // The number maps to no task, so the record was refused. Work out the reason again.
-  if (const ErrorCode code = check_links(arrival.task, run.options); code != ErrorCode::kOk)
+  if (const ErrorCode code = check_links(arrival.task, run); code != ErrorCode::kOk)
     winner.code = code;
   if (first != nullptr && first->content != content) winner.code = ErrorCode::kConflict;
   return winner;
@@ -378,7 +384,11 @@ bool Oracle::will_never_come(TaskId id) const {
          (shard->second.sealed && id.offset().value() >= shard->second.missing_from);
 }
 
-ErrorCode Oracle::check_links(TaskId id, const TaskOptions& options) const {
+ErrorCode Oracle::check_links(TaskId id, const CreatedRun& run) {
+  const TaskOptions& options = run.options;
+  if (options.latest && of_queue[name_queue(run)].settings.ordered &&
+      id.shard().value() >= first_shard())
+    return ErrorCode::kInvalidArgument;
   for (const TaskId other : options.after) {
     const bool in_doubt = std::max(id.shard(), other.shard()).value() < first_shard();
     const bool missing = !shards.contains(other.shard()) || will_never_come(other);
@@ -391,7 +401,12 @@ ErrorCode Oracle::check_links(TaskId id, const TaskOptions& options) const {
   if (!current) return ErrorCode::kClaimSuperseded;
   const std::size_t open =
       children_with(options.parent, Bond::kOpen) + children_pending(options.parent);
-  return open < kChildrenMax ? ErrorCode::kOk : ErrorCode::kTooLarge;
+  if (open >= kChildrenMax) return ErrorCode::kTooLarge;
+  const OracleTask& holder = parent->second;
+  const bool never_runs = options.awaited && holder.order_key && name_queue(run) == holder.queue &&
+                          holder.order_key == options.order_key &&
+                          (!options.order_key.empty() || queue_of(holder).settings.ordered);
+  return never_runs ? ErrorCode::kInvalidArgument : ErrorCode::kOk;
 }
 
 // ---- idempotency keys ----
@@ -410,6 +425,7 @@ OracleKey* Oracle::find_key(const std::string& queue_name, const Uuid& hash) {
 // Returns true if the key is unused, or its task has failed and the queue frees such keys.
 bool Oracle::is_free(const std::string& queue, const OracleKey* key) const {
   if (key == nullptr) return true;
+  if (tasks.at(key->task).replaced_by) return false;
   const TaskState state = told_of(key->task);
   const bool failed = state == TaskState::kDead || state == TaskState::kCancelled ||
                       state == TaskState::kQuarantined;
@@ -419,6 +435,7 @@ bool Oracle::is_free(const std::string& queue, const OracleKey* key) const {
 
 TaskState Oracle::told_of(TaskId task) const {
   const OracleTask& known = tasks.at(task);
+  if (known.replaced_by) return seen(task);
   return known.state == TaskState::kCancelled && !known.forgotten_at_level_1 ? known.state
                                                                              : seen(task);
 }

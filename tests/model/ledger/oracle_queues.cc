@@ -1,5 +1,6 @@
 // The oracle's queue settings, limits, purges and lending.
 #include <algorithm>
+#include <tuple>
 
 #include "common/base/limits.h"
 #include "tests/model/ledger/oracle.h"
@@ -37,7 +38,14 @@ Status Oracle::set_queue(const SetQueue& c) {
   const QueueRule rule = rule_of(c.queue);
   const bool had_rate = queue.settings.max_rate > 0;
   const bool held = queue.settings.on_dead == OnDead::kHoldKey;
+  const auto key_limits = [](const QueueSettings& s) {
+    return std::tuple(s.max_per_fair_key, s.max_rate_per_fair_key, s.max_rate_per_fair_key_period);
+  };
+  const bool changes_keys = key_limits(queue.settings) != key_limits(wanted);
   queue.settings = wanted;
+  for (const auto& [key, debt] : queue.debts) {
+    if (key.empty() || changes_keys) limit_debt(c.queue, key);
+  }
   if (c.change.paused_until || !wanted.paused) queue.pause_end = 0;
   if (c.change.paused_for && wanted.paused) {
     queue.pause_end = real + c.change.paused_for->count();
@@ -66,7 +74,8 @@ bool Oracle::is_open(const std::string& name) const {
   const auto claims = std::count_if(claimed_.begin(), claimed_.end(),
                                     [&](TaskId id) { return tasks.at(id).queue == name; });
   const bool full = settings.max_in_flight > 0 && claims >= settings.max_in_flight;
-  const bool fast = settings.max_rate > 0 && queue->second.rate_credit < 1000;
+  const bool fast =
+      (settings.max_rate > 0 && queue->second.rate_credit < 1000) || is_too_fast(name, "");
   return !settings.paused && (!full || has(Mistake::kNoFlightLimit)) &&
          (!fast || has(Mistake::kNoRate));
 }
@@ -82,6 +91,16 @@ void Oracle::reopen(const std::string& name) {
   }
   wanted_.insert(wanted_.end(), wanted.begin(), wanted.end());
   offered_.push_back(name);
+}
+
+// At the step to level 7, each claim that a queue's credit lacks in whole or in part counts as just made.
+void Oracle::turn_credit_into_debt() {
+  for (const auto& [name, queue] : of_queue) {
+    if (queue.settings.max_rate == 0) continue;
+    for (std::int64_t credit = queue.rate_credit; credit < most_saved(queue.settings);
+         credit += 1000)
+      charge(name, "", 1);
+  }
 }
 
 bool Oracle::waits_for_rate(const std::string& name) const {
@@ -156,7 +175,7 @@ bool Oracle::is_unused(const std::string& queue) const {
   bool was_used = is_known(queue) && of_queue.at(queue).is_set;
   for (const auto& [id, task] : tasks) {
     if (task.queue != queue) continue;
-    if (!task.finished()) return false;
+    if (!task.finished() || task.kept_for_parent) return false;
     was_used = true;
   }
   return was_used && !names_it;

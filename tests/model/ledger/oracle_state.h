@@ -19,6 +19,13 @@ namespace baton::center::model {
 // The state of a link to a child or dependency: still awaited, failed, or resolved.
 enum class Bond { kOpen, kFailed, kOver };
 
+// What a suspended task waits for.
+struct OracleWait {
+  std::optional<std::int64_t> until;  // real time
+  std::string signal;
+  bool children = false;
+};
+
 struct OracleTask {
   std::string queue;
   std::uint32_t priority = 0;
@@ -82,6 +89,25 @@ struct OracleTask {
   bool lost_its_agent = false;
   bool postponed = false;  // since its last attempt that counted
 
+  std::optional<OracleWait> wait;
+  std::map<std::string, std::string> signals;
+  std::uint64_t save_number = 0;  // the highest of the current claim
+  bool has_steps = false;
+  bool kept_for_parent = false;
+  bool parent_can_know = false;  // The parent was claimed since this child ended.
+  bool queue_keeps = false;      // what the queue's settings said when it ended
+  bool replaceable = false;
+  std::int64_t first_asked =
+      0;  // real time at which it, or the first task that it stands for, came
+  TaskId replaced_by;
+
+  [[nodiscard]] bool may_run_again() const { return unfinished() || state == TaskState::kDead; }
+  [[nodiscard]] std::vector<Signal> signal_list() const {
+    std::vector<Signal> list;
+    list.reserve(signals.size());
+    for (const auto& [name, value] : signals) list.push_back({name, value});
+    return list;
+  }
   [[nodiscard]] bool waits() const {
     return state == TaskState::kReady || state == TaskState::kDelayed ||
            state == TaskState::kBlocked || state == TaskState::kPending;
@@ -250,11 +276,19 @@ struct OracleKey {
   std::int64_t at = 0;  // real time without outages, in whole seconds
 };
 
+// The nanoseconds of a rate that claims had taken in advance at one moment.
+struct OracleDebt {
+  std::int64_t owed = 0;
+  std::int64_t at = 0;  // real time without outages
+  bool stops_claims = false;
+};
+
 struct OracleQueue {
   QueueSettings settings;
-  std::int64_t pause_end = 0;    // real time; if 0, settings.paused_until applies
-  bool is_set = false;           // the queue was configured
-  std::int64_t rate_credit = 0;  // in thousandths of a claim
+  std::int64_t pause_end = 0;               // real time; if 0, settings.paused_until applies
+  bool is_set = false;                      // the queue was configured
+  std::int64_t rate_credit = 0;             // in thousandths of a claim
+  std::map<std::string, OracleDebt> debts;  // by fairness key; "": of the whole queue
   std::map<std::uint32_t, OracleLevel, std::greater<>> levels;
   std::map<std::string, OracleFairKey> fair_keys;
   std::map<std::string, OracleOrderKey> order_keys;

@@ -127,6 +127,7 @@ void Oracle::do_due() {
     while (const TaskId id = first_due(real, delay_end, itself)) unblock(id, Cause::kDelayOver);
     while (const TaskId id = first_due(now, wait_end, itself)) end_wait(id);
   }
+  open_rates();
   for (auto& [name, queue] : of_queue) {
     const std::int64_t age = queue.settings.keep_age.count();
     while (!queue.finished.empty() && !has(Mistake::kKeepsLong) &&
