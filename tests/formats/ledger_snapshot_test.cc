@@ -130,6 +130,7 @@ TEST_CASE("workflows, replacements and rates have the bytes of version 8") {
   CHECK(world.view(parent.task).signals == std::vector<Signal>{{"other", "1"}});
   CHECK(world.is_kept(child));
   CHECK(world.view(replaced).replaced_by == last);
+  world.demand(world.m, 1, 9);
   CHECK_THAT(world.why(world.add(world.m, {.fair_key = "a"})),
              Catch::EndsWith("3 claims a minute"));
 }
