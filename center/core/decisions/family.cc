@@ -52,11 +52,29 @@ void count_revived(Work& work, TaskId task, TaskId revived, const TaskFacts& fac
   --work.tables.task_options.edit(facts.options).after_failed;
 }
 
+// Lets the task wait for `next` in place of the dependency that `next` has replaced.
+void follow_replacement(Work& work, TaskId task, TaskId replaced, TaskId next) {
+  Tables& tables = work.tables;
+  const TaskState state = state_of(tables, next);
+  const bool follows_already = tables.families.dependents.find({next, task}) != nullptr;
+  if (next == task || follows_already || state == TaskState::kDone)
+    return count_finished(work, task, replaced, facts_of(tables, task));
+  tables.families.undepend(task, replaced);
+  tables.families.depend(task, next);
+  // A repeated notice of a failure changes nothing for the others, and keeps a long chain within the budget.
+  if (state == TaskState::kDead)
+    tables.jobs.tellings.push_back({next, Ending::kDied, {}, TaskId(1)});
+  if (state == TaskState::kCancelled || state == TaskState::kQuarantined)
+    tables.jobs.tellings.push_back({next, Ending::kFailed, {}, TaskId(1)});
+}
+
 // REQUIRES: the task depends on `ended`, which implies that it still waits.
 void tell_dependent(Work& work, TaskId task, TaskId ended, Ending ending) {
   const TaskFacts facts = facts_of(work.tables, task);
   if (ending == Ending::kRevived) return count_revived(work, task, ended, facts);
   if (ending == Ending::kDone) return count_finished(work, task, ended, facts);
+  if (const TaskId next = replacement_of(work.tables, ended))
+    return follow_replacement(work, task, ended, next);
   switch (policy_of(options_of(work.tables, facts)->on_failed)) {
     case FailurePolicy::kIgnore:
       return count_finished(work, task, ended, facts);

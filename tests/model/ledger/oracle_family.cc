@@ -99,6 +99,19 @@ void Oracle::told_end(TaskId id, TaskState from, TaskState to) {
 void Oracle::tell_dependent(TaskId id, TaskId ended, bool failed) {
   OracleTask& task = tasks[id];
   if (!task.waits() || task.blocked_on() == 0) return;
+  if (tasks.contains(ended) && tasks[ended].kept && tasks[ended].replaced_by) {
+    // Being replaced is no failure. The replacement takes over, unless there is nothing to wait for.
+    const TaskId next = tasks[ended].replaced_by;
+    const TaskState state = seen(next);
+    const bool is_new = !task.after.contains(next) || task.after[next] == Bond::kOver;
+    if (next != id && is_new && state != TaskState::kDone) {
+      task.after[next] = Bond::kOpen;
+      if (state == TaskState::kDead || state == TaskState::kCancelled ||
+          state == TaskState::kQuarantined)
+        tellings_.push_back({next, true, false});
+    }
+    failed = false;
+  }
   const FailurePolicy policy = or_fail(task.options.on_failed);
   if (failed && policy == FailurePolicy::kWait && !has(Mistake::kFailureIsEnd)) {
     task.after[ended] = Bond::kFailed;

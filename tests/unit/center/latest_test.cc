@@ -95,5 +95,19 @@ TEST_CASE_METHOD(FlowWorld,
   CHECK(view(add(m, options)).ready_in == 5s);
 }
 
+TEST_CASE_METHOD(FlowWorld, "a task that runs after a replaced one waits for the replacement") {
+  const TaskId first = add(m, latest());
+  const TaskId early = add(m, {.after = {first}}, "other");
+  add(m, latest());
+  const TaskId last = add(m, latest());
+  const TaskId late = add(m, {.after = {first}}, "other");
+  CHECK(state(early) == kBlocked);
+  CHECK(state(late) == kBlocked);
+
+  ack(claim(last));
+  CHECK(state(early) == kReady);
+  CHECK(state(late) == kReady);
+}
+
 }  // namespace
 }  // namespace baton::center::test::latest_test
