@@ -33,8 +33,9 @@ void save_claim(Work& work, std::uint32_t slot, const Operation& save) {
     release_children(tables, row.task, row.token);
   }
   if (save.result) {
-    const bool has_steps = save.step || save.kind == OperationKind::kSuspend;
-    tables.checkpoints[row.task] = {save.result, row.token, has_steps};
+    const bool steps =
+        save.step || save.kind == OperationKind::kSuspend || has_steps(tables, row.task);
+    tables.checkpoints[row.task] = {save.result, row.token, steps};
   } else {
     tables.checkpoints.erase(row.task);
   }

@@ -245,7 +245,7 @@ void Oracle::save(OracleTask& task, TaskId id, const Operation& op) {
     if (!has(Mistake::kStepKeepsChildren)) let_children_go(id);
   }
   task.checkpoint = op.result;
-  task.has_steps = op.result && (op.step || op.kind == OperationKind::kSuspend);
+  task.has_steps = op.result && (task.has_steps || op.step || op.kind == OperationKind::kSuspend);
   task.checkpoint_token = task.token;
   effects_.transitions.push_back(
       {id, 1, TaskState::kClaimed, TaskState::kClaimed, Cause::kSaved, task.token, task.session});

@@ -198,5 +198,12 @@ TEST_CASE_METHOD(FlowWorld, "an awaited child is refused in its parent's series"
   CHECK(await_child(parent, {.order_key = key}, "other"));
 }
 
+TEST_CASE_METHOD(FlowWorld, "a plain save keeps a task's steps protected") {
+  const Grant grant = run();
+  save(grant, {.step = true});
+  save(grant, {});
+  CHECK(view(grant.task).has_steps);
+}
+
 }  // namespace
 }  // namespace baton::center::test::suspend_test
