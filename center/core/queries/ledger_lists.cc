@@ -218,8 +218,9 @@ PositionView Ledger::position_of(const std::string& item, std::string_view queue
   const QueueId id = tables_->queues.find(queue);
   if (!id) return {stored->version, stored->position, stored->lost};
   const Queue& fed = tables_->queues[id];
-  return {stored->version, stored->position, stored->lost, fed.unfinished(),
-          fed.blocked - fed.acked - fed.suspended};
+  // Suspended tasks leave room, because they may be waiting for a later event.
+  return {stored->version, stored->position, stored->lost,
+          fed.unfinished() - fed.suspended - fed.sleeping, fed.blocked - fed.acked - fed.suspended};
 }
 
 CatalogPage Ledger::list_catalog(const std::string& cursor, std::size_t bytes) const {

@@ -180,6 +180,7 @@ class SnapshotLinker {
                      facts.fair_key == kNoSlot ? nullptr : &t_.fair_keys[facts.fair_key]);
     } else if (facts.state == TaskState::kDelayed) {
       ++queue.delayed;
+      if (is_suspended(t_, facts)) ++queue.sleeping;
       if (is_retrying(t_, facts)) ++queue.retrying;
       if (facts.row == kNoSlot) {
         (facts.has_delay ? t_.delays : t_.not_before).insert({facts.ready_at_ms, task}, {});
@@ -188,7 +189,7 @@ class SnapshotLinker {
       }
     } else {
       ++(facts.state == TaskState::kBlocked ? queue.blocked : queue.pending);
-      if (t_.suspensions.find(task) != nullptr) ++queue.suspended;
+      if (is_suspended(t_, facts)) ++queue.suspended;
     }
     if (const std::int64_t end = waiting_end_ms(t_, facts); end != 0)
       t_.waiting_ends.insert({end, task}, {});

@@ -116,8 +116,9 @@ struct Queue {
   std::uint64_t held = 0;
   std::uint64_t blocked = 0;
   std::uint64_t acked = 0;  // blocked tasks that only wait for their children
-  // The next two are not in snapshots, but counted on loading.
+  // The next three are not in snapshots, but counted on loading.
   std::uint64_t suspended = 0;         // a part of `blocked`
+  std::uint64_t sleeping = 0;          // the suspended part of `delayed`
   std::uint64_t kept_for_parents = 0;  // finished rows that are not among `done_rows` yet
   std::uint64_t pending = 0;
   std::uint64_t done = 0;         // total

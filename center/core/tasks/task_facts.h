@@ -51,6 +51,10 @@ inline bool is_acked(const Tables& tables, const TaskFacts& facts) {
   return facts.row != kNoSlot && tables.rows[facts.row].acked;
 }
 
+inline bool is_suspended(const Tables& tables, const TaskFacts& facts) {
+  return facts.row != kNoSlot && tables.suspensions.find(tables.rows[facts.row].task) != nullptr;
+}
+
 // Returns true if an attempt since the last redrive failed, expired or was cut off, unless the task
 // was postponed after that.
 inline bool has_lost_attempt(const Tables& tables, const TaskFacts& facts) {

@@ -31,6 +31,7 @@ void count_state(Tables& tables, Queue& queue, Shard& shard, const TaskFacts& fa
   switch (state) {
     case TaskState::kDelayed:
       add(queue.delayed);
+      if (is_suspended(tables, facts)) add(queue.sleeping);
       if (has_lost_attempt(tables, facts)) add(queue.retrying);
       [[fallthrough]];
     case TaskState::kReady:  // queue.ready is the size of the ready sets, which maintain it
@@ -41,8 +42,7 @@ void count_state(Tables& tables, Queue& queue, Shard& shard, const TaskFacts& fa
       return add(tables.counters.claimed);
     case TaskState::kBlocked:
       if (is_acked(tables, facts)) add(queue.acked);
-      if (facts.row != kNoSlot && tables.suspensions.find(tables.rows[facts.row].task) != nullptr)
-        add(queue.suspended);
+      if (is_suspended(tables, facts)) add(queue.suspended);
       return add(queue.blocked);
     case TaskState::kPending:
       return add(queue.pending);

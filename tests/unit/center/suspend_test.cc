@@ -205,5 +205,16 @@ TEST_CASE_METHOD(FlowWorld, "a plain save keeps a task's steps protected") {
   CHECK(view(grant.task).has_steps);
 }
 
+TEST_CASE_METHOD(FlowWorld, "suspended tasks do not hold up a subscription") {
+  REQUIRE(tell({}, WriteCatalog{{{"s", 0, ""}}}).ok());
+  const Grant timed = run();
+  suspend(timed, {.delay = 1h, .signal = "go"});
+  suspend(run(), {.signal = "go"});
+  CHECK(ledger().position_of("s", "q").unfinished == 0);
+  restart();
+  signal(timed.task, "go");
+  CHECK(ledger().position_of("s", "q").unfinished == 1);
+}
+
 }  // namespace
 }  // namespace baton::center::test::suspend_test
