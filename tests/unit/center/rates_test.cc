@@ -111,6 +111,7 @@ TEST_CASE_METHOD(FlowWorld,
   REQUIRE(set({.max_rate_count = 100, .max_rate_period = 1min}).ok());
   CHECK(settings().max_rate == 2);
   REQUIRE(set({.max_rate = 2}).ok());
+  REQUIRE(set({.max_rate = 2, .max_rate_count = 10}).ok());  // The count contradicts it.
   run();
   demand(m, 1, 2);
   CHECK(why(add(m)) == "queue 'q' is limited to 100 claims a minute");
