@@ -157,7 +157,9 @@ class Explainer {
                   count_of(view_.children_open, "child", "children"),
               {}};
     }
-    const std::string rest = "another " + in_time(view_.ready_in) + "; run-now ends the wait";
+    const std::string rest = "another " + in_time(view_.ready_in) +
+                             (view_.waits_for_signal.empty() ? "; run-now ends the wait"
+                                                             : "; run-now makes the wait time out");
     if (view_.waits_for_signal.empty()) return {ExplainCode::kDelayed, "it sleeps for " + rest, {}};
     return {ExplainCode::kSignal,
             "it waits for the signal '" + view_.waits_for_signal + "'" +
