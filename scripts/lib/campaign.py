@@ -16,8 +16,9 @@ from campaign_progress import FAILING, Progress, State
 from campaign_runner import Part, Runner
 
 PARTS: list[type[Seeded]] = [
-    computing.Simulation, computing.RaftAsserts, computing.Restores, computing.LongRandom, computing.EveryStep, computing.Damage,
-    computing.Fuzz, computing.Planted, computing.Gcc, daemons.AddressSanitizer, daemons.GoBack, daemons.Upgrade, daemons.Centers,
+    computing.Simulation, computing.Workflows, computing.RaftAsserts, computing.Restores, computing.LongRandom,
+    computing.EveryStep, computing.Damage, computing.Fuzz, computing.Planted, computing.Gcc,
+    daemons.AddressSanitizer, daemons.GoBack, daemons.Upgrade, daemons.Centers,
     daemons.Copies, daemons.Security, daemons.Topics, daemons.Amqp, daemons.Packages, daemons.Manual, daemons.Deployment, daemons.Systemd,
     daemons.Rollout, daemons.ThreadSanitizer, daemons.Fresh, daemons.FreshTest]
 LOGS = Path("build/campaign")

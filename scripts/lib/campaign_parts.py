@@ -64,8 +64,9 @@ class Simulation(Seeded):
     name, share = "simulation", 40
     SEEDS_PER_JOB = 50
     PLAIN_SEEDS_PER_JOB = 400  # such a run takes a tenth of the time, and some of its events need thousands
-    SHAPES = ("", "", " --centers 3", " --replicas 3", " --replicas 3 --topics", " --centers 5", " --centers 3 --replicas 3",
-              " --topics", " --centers 3 --replicas 3 --topics")
+    KINDS = [kind for kind in SPECIAL_RUNS.values() if kind != "run with workflows"]
+    SHAPES: tuple[str, ...] = ("", "", " --centers 3", " --replicas 3", " --replicas 3 --topics", " --centers 5",
+                               " --centers 3 --replicas 3", " --topics", " --centers 3 --replicas 3 --topics")
     required = len(SHAPES)
 
     def __init__(self, plan: Plan) -> None:
@@ -88,7 +89,7 @@ class Simulation(Seeded):
         if piece.get("runs"):
             self.sum.add(piece)
         firsts = {seed: line for line, seed in reversed(re.findall(r"^(seed (\d+): .*)", output, re.MULTILINE))}
-        shape = "".join(re.findall(r" --(?:centers \d|replicas \d|topics)", job.command))
+        shape = "".join(re.findall(r" --(?:centers \d|replicas \d|topics|workflows)", job.command))
         return (self.count("runs", piece.get("runs", 0), job, code)
                 + [Failure(line, f"scripts/sim.sh --seed {seed}{shape}") for seed, line in sorted(firsts.items())])
 
@@ -98,9 +99,16 @@ class Simulation(Seeded):
             return f"{done}, too few to require the seldom events"
         if never := self.sum.never_happened():
             self.failures.append(Failure(f"never happened: {', '.join(never)}",
-                                         f"scripts/sim.sh --seeds {self.plan.seed}..{self.next_seed - 1}"))
-        too_few = [kind for kind in SPECIAL_RUNS.values() if self.sum.sometimes[kind] < EXPECTED_FROM_SPECIAL_RUNS]
+                                         f"scripts/sim.sh --seeds {self.plan.seed}..{self.next_seed - 1}{self.SHAPES[0]}"))
+        too_few = [kind for kind in self.KINDS if self.sum.sometimes[kind] < EXPECTED_FROM_SPECIAL_RUNS]
         return f"{done}, seldom events required" + (f", except those of a {' or a '.join(too_few)}" if too_few else "")
+
+
+class Workflows(Simulation):
+    name, share = "workflows", 10
+    KINDS = ["run with workflows"]
+    SHAPES = (" --workflows", " --centers 3 --workflows", " --replicas 3 --workflows", " --centers 3 --replicas 3 --workflows")
+    required = len(SHAPES)
 
 
 class RaftAsserts(Seeded):

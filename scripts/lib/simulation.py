@@ -23,7 +23,7 @@ EXPECTED_FROM_RUNS = 1000  # fewer runs may miss a rare event by chance
 # Events that only some runs can have: their key in the JSON, and the event that counts those runs.
 SPECIAL_RUNS = {"never_with_agents": "run with agents", "never_with_centers": "run with several centers",
                 "never_with_copies": "run with three copies", "never_with_topics": "run with topics",
-                "never_with_machines": "run with three machines"}
+                "never_with_machines": "run with three machines", "never_with_workflows": "run with workflows"}
 EXPECTED_FROM_SPECIAL_RUNS = 300
 
 
@@ -48,8 +48,8 @@ class Sum:
             names.update(piece.get(key, ()))
 
     def never_happened(self):
-        only_topics = 0 < self.sometimes["run with topics"] == self.numbers["runs"]  # those have no life cycle
-        names = set() if only_topics else set(self.never or ())
+        no_life_cycle = 0 < self.sometimes["run with topics"] + self.sometimes["run with workflows"] == self.numbers["runs"]
+        names = set() if no_life_cycle else set(self.never or ())
         for key, runs in SPECIAL_RUNS.items():
             if self.sometimes[runs] >= EXPECTED_FROM_SPECIAL_RUNS:
                 names |= self.never_special[key]
@@ -189,14 +189,17 @@ def main():
     parser.add_argument("--seconds", type=float, help="go on with the next seed for this long")
     parser.add_argument("--centers", choices=("1", "3", "5"), help="of each cluster (1)")
     parser.add_argument("--replicas", choices=("1", "3"), help="copies of each shard (1)")
-    parser.add_argument("--topics", action="store_true", help="publish, read and subscribe, beside a few tasks")
+    instead = parser.add_mutually_exclusive_group()
+    instead.add_argument("--topics", action="store_true", help="publish, read and subscribe, beside a few tasks")
+    instead.add_argument("--workflows", action="store_true", help="steps, signals, latest and rates, beside a few tasks")
     parser.add_argument("--jobs", type=int, default=os.cpu_count(), help="processes")
     parser.add_argument("--trace", action="store_true", help="of one seed: every line of its trace")
     options = parser.parse_args()
     if options.seeds and options.seed is not None:
         parser.error("--seeds and --seed do not go together")
     command = [options.program, *(["--centers", options.centers] if options.centers else []),
-               *(["--replicas", options.replicas] if options.replicas else []), *(["--topics"] if options.topics else [])]
+               *(["--replicas", options.replicas] if options.replicas else []), *(["--topics"] if options.topics else []),
+               *(["--workflows"] if options.workflows else [])]
     if options.seed is not None and options.seconds is None:
         os.execv(options.program, [*command, "--seed", str(options.seed), *(["--trace"] if options.trace else [])])
     if options.trace:

@@ -13,6 +13,10 @@ add_library(baton_sim_cluster STATIC
   ../topics/sim_topics.cc
   ../topics/topic_book.cc
   ../topics/topic_checkers.cc
+  ../workflows/sim_workflow_user.cc
+  ../workflows/sim_workflow_worker.cc
+  ../workflows/sim_workflows.cc
+  ../workflows/workflow_checkers.cc
   ledger_contents.cc
   raft_watch.cc
   replica_check.cc

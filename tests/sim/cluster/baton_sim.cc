@@ -7,6 +7,7 @@
 //   baton_sim --seconds S          from --seed on (default: from the clock) until the time is over
 //   baton_sim --centers 3 ...      any of these with 3 or 5 centers instead of one
 //   baton_sim --topics ...         any of these with topics
+//   baton_sim --workflows ...      any of these with workflows, signals, `latest` and rates
 //   baton_sim --sick KIND ...      any of these with three machines, of which one is sick
 //
 // One line per violation, beginning with its seed. Exit code 1 when there was one, or when
@@ -111,6 +112,8 @@ void print_json(const Sum& sum, double wall_seconds) {
   print_list("never_with_centers", missing_center_events(sum.sometimes, kCenterRunsForSeldom));
   print_list("never_with_copies", missing_copy_events(sum.sometimes, kCopyRunsForSeldom));
   print_list("never_with_topics", missing_topic_events(sum.sometimes, kTopicRunsForSeldom));
+  print_list("never_with_workflows",
+             missing_workflow_events(sum.sometimes, kWorkflowRunsForSeldom));
   print_list("never_with_machines", missing_machine_events(sum.sometimes, kMachineRunsForOften));
   std::printf("}\n");
 }
@@ -133,6 +136,7 @@ int run_shrink(std::uint64_t seed, SimShape shape) {
   if (shape.centers > 1) std::cout << " --centers " << shape.centers;
   if (shape.replicas > 1) std::cout << " --replicas " << shape.replicas;
   if (shape.topics) std::cout << " --topics";
+  if (shape.workflows) std::cout << " --workflows";
   const MachinesPlan machines = SimPlan::draw(seed, shape).machines;
   if (machines.only_sickness) std::cout << " --sick " << name_of(machines.sickness);
   const char* before = " --simplify ";
@@ -198,6 +202,9 @@ void declare(CLI::App& app, Flags& flags) {
   app.add_option("--replicas", flags.shape.replicas, "how many copies each shard has")
       ->check(CLI::IsMember({1, 3}));
   app.add_flag("--topics", flags.shape.topics, "publish, read and subscribe, beside a few tasks");
+  app.add_flag("--workflows", flags.shape.workflows,
+               "steps, signals, latest and rates, beside a few tasks")
+      ->excludes("--topics");
   std::map<std::string, Sickness> sicknesses;
   for (const Sickness sickness : kSicknesses) sicknesses[name_of(sickness)] = sickness;
   const auto choose_sickness = [&flags, sicknesses](const std::string& name) {
@@ -257,9 +264,10 @@ int run_all(const Range& range, const Flags& flags, const SimRunOptions& options
     print_summary(sum, elapsed(), flags.phrases);
   }
   if (single || flags.shape.only_sickness) return sum.bad_runs == 0 ? 0 : 1;
-  // Runs with topics have few tasks, and no life cycle.
+  // Runs with topics or workflows have few tasks, and no life cycle.
   auto missing = flags.shape.topics ? missing_topic_events(sum.sometimes, sum.runs)
                                     : missing_events(sum.sometimes, sum.runs);
+  if (flags.shape.workflows) missing = missing_workflow_events(sum.sometimes, sum.runs);
   for (const auto& what : missing_agent_events(sum.sometimes, sum.sometimes.count(kRunWithAgents)))
     missing.push_back(what);
   for (const auto& what :

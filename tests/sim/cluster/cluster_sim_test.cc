@@ -206,6 +206,23 @@ TEST_CASE("topics keep one order, feed each event once and judge conditions righ
   CHECK(missing_topic_events(sometimes, kTopicRunsForOften) == std::vector<std::string>{});
 }
 
+TEST_CASE("steps, signals, the option latest and rates keep their promises under faults") {
+  Sometimes sometimes;
+  SimRunOptions options;
+  options.adjust = [](SimPlan& plan) { plan.fault_phase = 12s; };
+  const auto missing = [&] { return missing_workflow_events(sometimes, kWorkflowRunsForOften); };
+  for (std::uint64_t seed = 1; seed <= (missing().empty() ? 4 : kWorkflowRunsForOften); seed++) {
+    const std::size_t copies = seed % 4 == 2 ? 3 : 1;
+    options.shape = {.centers = copies, .replicas = copies, .workflows = true};
+    CAPTURE(seed, copies);
+    const SimVerdict verdict = run_seed(seed, options);
+    CHECK(verdict.violations == std::vector<std::string>{});
+    sometimes.add(verdict.sometimes);
+  }
+
+  CHECK(missing() == std::vector<std::string>{});
+}
+
 TEST_CASE("one seed gives one run of a whole cluster, to the last line of its trace") {
   for (const std::uint64_t seed : {11U, 12U, 13U, 3003U}) {
     CAPTURE(seed);

@@ -27,6 +27,7 @@ namespace baton::sim {
 
 class SicknessCheck;
 class SimTopics;
+class SimWorkflows;
 
 class SimCluster {
  public:
@@ -81,7 +82,8 @@ class SimCluster {
   std::vector<std::unique_ptr<SimCenterPoller>> pollers_;
   std::unique_ptr<SimShardOperator> shard_operator_;  // Both are null with one copy.
   std::unique_ptr<CopyCheck> copy_check_;
-  std::unique_ptr<SimTopics> topics_;  // Null without topics.
+  std::unique_ptr<SimTopics> topics_;        // Null without topics.
+  std::unique_ptr<SimWorkflows> workflows_;  // Null without workflows.
   std::unique_ptr<SimFaults> faults_;
   std::unique_ptr<SicknessCheck> sickness_check_;  // Null unless a sickness is the only fault.
 };

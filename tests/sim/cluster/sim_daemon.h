@@ -29,6 +29,7 @@ class SimDaemon {
   SimDaemon& operator=(const SimDaemon&) = delete;
 
   [[nodiscard]] const std::string& host() const { return host_; }
+  [[nodiscard]] const SimClock& clock() const { return clock_; }
   [[nodiscard]] bool up() const { return life_ != nullptr; }
   // Returns null unless a center runs here.
   [[nodiscard]] const center::CenterNode* center() const;

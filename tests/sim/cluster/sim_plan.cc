@@ -129,7 +129,18 @@ void draw_copies(std::uint64_t seed, SimPlan& plan) {
   if (random.one_in(2)) plan.fault_interval = std::max<Duration>(plan.fault_interval, 1s);
 }
 
-// A few plain tasks remain, which share the managers' shards with those of subscriptions.
+// A few plain tasks remain, which share the managers' shards with those of subscriptions or workflows.
+void keep_few_tasks(Random& random, SimPlan& plan) {
+  plan.fault_phase = between(random, 10s, 30s);
+  plan.night = Duration(0);
+  plan.producers = plan.consumers = 1;
+  plan.rogues = 0;
+  plan.items_max = 20;
+  plan.payload_bytes_max = std::min<std::size_t>(plan.payload_bytes_max, 4000);
+  plan.stretch_bytes = one_of<std::size_t>(random, {2'000, 2'000, plan.stretch_bytes});
+  if (!random.one_in(4)) plan.fault_interval = between(random, 400ms, 2s);
+}
+
 void draw_topics(std::uint64_t seed, SimPlan& plan) {
   Random random(seed ^ 0x7091c5U);
   TopicsPlan& topics = plan.topics;
@@ -140,14 +151,7 @@ void draw_topics(std::uint64_t seed, SimPlan& plan) {
   topics.interval = one_of<Duration>(random, {60ms, 200ms, 400ms});
   topics.change_interval = one_of<Duration>(random, {300ms, 1s, 3s});
   topics.tombstone_life = one_of<Millis>(random, {1s, 1s, 4s});
-  plan.fault_phase = between(random, 10s, 30s);
-  plan.night = Duration(0);
-  plan.producers = plan.consumers = 1;
-  plan.rogues = 0;
-  plan.items_max = 20;
-  plan.payload_bytes_max = std::min<std::size_t>(plan.payload_bytes_max, 4000);
-  plan.stretch_bytes = one_of<std::size_t>(random, {2'000, 2'000, plan.stretch_bytes});
-  if (!random.one_in(4)) plan.fault_interval = between(random, 400ms, 2s);
+  keep_few_tasks(random, plan);
   // With clocks that are an hour apart, little ever grows old.
   plan.life.exact_calendar = !random.one_in(4);
   if (plan.life.exact_calendar) plan.weights.wall_jump = 0;
@@ -159,14 +163,31 @@ void draw_topics(std::uint64_t seed, SimPlan& plan) {
   plan.weights.pause += 10;
 }
 
+void draw_workflows(std::uint64_t seed, SimPlan& plan) {
+  using Rate = WorkflowsPlan::Rate;
+  Random random(seed ^ 0xf1035U);
+  plan.workflows = {.on = true,
+                    .starts = one_of<std::uint64_t>(random, {5, 15}),
+                    .latest = one_of<std::uint64_t>(random, {5, 20}),
+                    .rated = one_of<std::uint64_t>(random, {5, 20}),
+                    .acts = one_of<std::uint64_t>(random, {0, 10, 40}),
+                    .queue_rate = one_of<Rate>(random, {{}, {30, 1s}, {200, 1min}, {9000, 1h}}),
+                    .key_rate = one_of<Rate>(random, {{20, 1s}, {2, 1s}, {3, 2s}, {100, 1min}})};
+  keep_few_tasks(random, plan);
+  plan.finalize_after = below(random, plan.fault_phase / 3);  // Nothing can begin before it.
+  // These may cost a confirmed step.
+  plan.weights.put_back = plan.weights.copy = plan.weights.damage = 0;
+}
+
 // The cluster has the default timeouts, and disks and links that these allow.
 void make_only_sick(Sickness sickness, Random& random, SimPlan& plan) {
   const bool is_narrow = sickness == Sickness::kNarrowLink;
   // docs/concepts/replication.md asks for 100 Mbit/s.
-  plan.machines = {.narrow_bytes_per_second = 12'500'000,
-                   .only_sickness = true,
-                   .sickness = sickness,
-                   .twice = !is_narrow && !plan.topics.on && random.one_in(8)};
+  plan.machines = {
+      .narrow_bytes_per_second = 12'500'000,
+      .only_sickness = true,
+      .sickness = sickness,
+      .twice = !is_narrow && !plan.topics.on && !plan.workflows.on && random.one_in(8)};
   plan.weights = no_faults();
   plan.centers = {.count = kMachines,
                   .founders = kMachines,
@@ -357,8 +378,9 @@ SimPlan SimPlan::draw(std::uint64_t seed, SimShape shape) {
   plan.network = one_of<LinkQuality>(random, {{20us, 200us}, {100us, 3ms}, {1ms, 40ms}});
   plan.clock_error_ppm = one_of<std::int64_t>(random, {0, 200, 50'000});
   plan.snapshot_log_bytes = one_of<std::uint64_t>(random, {8'000, 40'000, 64'000'000});
+  const bool has_few_tasks = shape.topics || shape.workflows;
   // Relations between tasks are unspecified when disks are restored, copied or damaged.
-  if (!plan.disks_lie() && !shape.topics) plan.life = LifePlan::draw(seed);
+  if (!plan.disks_lie() && !has_few_tasks) plan.life = LifePlan::draw(seed);
   if (plan.life.exact_calendar) plan.weights.wall_jump = 0;
   if (plan.life.calm) {
     FaultWeights weights = no_faults();
@@ -369,12 +391,13 @@ SimPlan SimPlan::draw(std::uint64_t seed, SimShape shape) {
   // A produce with a key must be retried within the key window (see SimTasks).
   if (plan.life.key_windows > 0)
     plan.produce_timeout = std::min<Duration>(plan.produce_timeout, 15s);
-  if (!shape.topics) draw_agents(seed, plan);
+  if (!has_few_tasks) draw_agents(seed, plan);
   draw_upgrade(seed, plan);
   plan.paces = seed >= kFirstPacingSeed && seed % 4 == 2;
   if (shape.centers > 1) draw_centers(seed, shape.centers, plan);
   if (shape.replicas > 1) draw_copies(seed, plan);
   if (shape.topics) draw_topics(seed, plan);
+  if (shape.workflows) draw_workflows(seed, plan);
   if (shape.centers == kMachines && shape.replicas > 1)
     draw_machines(seed, shape.only_sickness, plan);
   return plan;

@@ -211,6 +211,23 @@ struct TopicsPlan {
   Millis tombstone_life{0};
 };
 
+// The workflows, tasks with `latest` and rates of a run, if it is `on`.
+struct WorkflowsPlan {
+  struct Rate {
+    std::uint32_t count = 0;  // 0 means no limit.
+    Millis period{1000};
+  };
+
+  bool on = false;
+  // The percentage of a user's turns, about five a second, in which each happens.
+  std::uint64_t starts = 0;
+  std::uint64_t latest = 0;
+  std::uint64_t rated = 0;
+  std::uint64_t acts = 0;  // It kills or cancels a task.
+  Rate queue_rate;
+  Rate key_rate;
+};
+
 // With three centers and three copies, machine i is center i with manager i.
 inline constexpr std::size_t kMachines = 3;
 
@@ -235,6 +252,7 @@ struct SimShape {
   std::size_t centers = 1;
   std::size_t replicas = 1;
   bool topics = false;
+  bool workflows = false;
   std::optional<Sickness> only_sickness = {};  // If unset, the seed decides.
 };
 
@@ -242,6 +260,7 @@ struct SimPlan {
   CentersPlan centers;
   CopiesPlan copies;
   TopicsPlan topics;
+  WorkflowsPlan workflows;
   MachinesPlan machines;
   std::size_t managers = 3;
   std::size_t producers = 2;

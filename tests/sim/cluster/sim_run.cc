@@ -195,6 +195,28 @@ constexpr std::string_view kWithCopiesOfTopics[] = {
     "lead of a topic moved",
     "two managers believed to lead a topic",
 };
+constexpr std::string_view kOftenWithWorkflows[] = {
+    "latest came after one that had begun",
+    "older save came late",
+    "rate of a key reached",
+    "rate of a queue reached",
+    "result of a child read",
+    "second signal ignored",
+    "signal came before its wait",
+    "sleep ended",
+    "task replaced",
+    "wait ended by its signal",
+    "wait timed out",
+};
+constexpr std::string_view kSeldomWithWorkflows[] = {
+    "awaited child failed",
+    "child of a failed gather dropped",
+    "claim expired between steps",
+    "signal to a claimed task",
+    "signal to a dead task",
+    "sleeper redriven",
+    "workflow went on after an unconfirmed save",
+};
 constexpr std::string_view kOftenWithMachines[] = {
     "busy topic behind a narrow link", "work went on with broken-link",
     "work went on with full-disk",     "work went on with narrow-link",
@@ -225,6 +247,7 @@ void count_what_happened(SimWorld& world, const check::Totals& totals) {
   }
   if (world.plan.copies.on) sometimes.happened(kRunWithCopies);
   if (world.plan.topics.on) sometimes.happened(kRunWithTopics);
+  if (world.plan.workflows.on) sometimes.happened(kRunWithWorkflows);
   if (world.plan.machines.narrow_bytes_per_second > 0) sometimes.happened(kRunWithMachines);
   if (!world.plan.agents.on()) return;
   sometimes.happened(kRunWithAgents);
@@ -370,6 +393,13 @@ std::vector<std::string> missing_topic_events(const Sometimes& sometimes, std::u
   if (runs >= kTopicRunsForSeldom) add_missing(sometimes, kSeldomWithTopics, missing);
   if (runs >= kTopicRunsForOften && sometimes.count(kRunWithCopies) > 0)
     add_missing(sometimes, kWithCopiesOfTopics, missing);
+  return missing;
+}
+
+std::vector<std::string> missing_workflow_events(const Sometimes& sometimes, std::uint64_t runs) {
+  std::vector<std::string> missing;
+  if (runs >= kWorkflowRunsForOften) add_missing(sometimes, kOftenWithWorkflows, missing);
+  if (runs >= kWorkflowRunsForSeldom) add_missing(sometimes, kSeldomWithWorkflows, missing);
   return missing;
 }
 

@@ -65,6 +65,12 @@ inline constexpr std::uint64_t kTopicRunsForOften = 40;
 inline constexpr std::uint64_t kTopicRunsForSeldom = 300;
 std::vector<std::string> missing_topic_events(const Sometimes& sometimes, std::uint64_t runs);
 
+// The same for the runs with workflows.
+inline constexpr std::string_view kRunWithWorkflows = "run with workflows";
+inline constexpr std::uint64_t kWorkflowRunsForOften = 40;
+inline constexpr std::uint64_t kWorkflowRunsForSeldom = 300;
+std::vector<std::string> missing_workflow_events(const Sometimes& sometimes, std::uint64_t runs);
+
 // The same for the runs whose seeds and shapes allow sick machines.
 inline constexpr std::string_view kRunWithMachines = "run with three machines";
 inline constexpr std::uint64_t kMachineRunsForOften = 40;

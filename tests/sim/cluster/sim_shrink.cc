@@ -15,7 +15,7 @@ constexpr std::uint64_t kSeedsTried = 12;  // for each simplification
 std::string kind_of(const std::string& violation) {
   const std::size_t end = violation.find_first_not_of("0123456789", 1);
   const bool has_number = end != std::string::npos && end > 1 && violation[end] == ' ';
-  if (has_number && violation.find_first_of("ACLT") == 0) return violation.substr(0, end);
+  if (has_number && violation.find_first_of("ACLTW") == 0) return violation.substr(0, end);
   // Names of machines and tasks differ from run to run.
   std::string words;
   std::ranges::remove_copy_if(violation.substr(0, 60), std::back_inserter(words),
@@ -69,6 +69,10 @@ constexpr struct {
     {"no-polling", [](SimPlan& plan) { plan.centers.polled = false; }},
     {"two-topics", [](SimPlan& plan) { plan.topics.count_max = 2; }},
     {"one-user", [](SimPlan& plan) { plan.topics.users = 1; }},
+    {"no-steps", [](SimPlan& plan) { plan.workflows.starts = 0; }},
+    {"no-latest", [](SimPlan& plan) { plan.workflows.latest = 0; }},
+    {"no-rated-tasks", [](SimPlan& plan) { plan.workflows.rated = 0; }},
+    {"no-workflow-acts", [](SimPlan& plan) { plan.workflows.acts = 0; }},
     {"sick-once", [](SimPlan& plan) { plan.machines.twice = false; }},
     {"no-pacing", [](SimPlan& plan) { plan.paces = false; }},
     {"no-night", [](SimPlan& plan) { plan.night = Duration(0); }},
