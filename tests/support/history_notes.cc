@@ -41,6 +41,7 @@ check::Action action_of(OperationKind kind) {
     case OperationKind::kHandOver:
     case OperationKind::kTimeOut:
     case OperationKind::kPostpone:
+    case OperationKind::kSuspend:
       return check::Action::kRelease;
     case OperationKind::kExtend:
     case OperationKind::kRenew:

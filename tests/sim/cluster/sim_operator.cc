@@ -46,6 +46,7 @@ const char* name_of(TaskAction action) {
       return "task run now";
     case TaskAction::kMigrate:
     case TaskAction::kMigrateNow:
+    case TaskAction::kSignal:
       break;
   }
   return "task acted on";
