@@ -117,8 +117,9 @@ class WorkflowJudge {
   }
 
   void check_signals(const client::Event& grant, const std::vector<Signal>& carried, Task& task) {
-    if (carried.size() != task.signal_count)
-      fail("W2", grant.task, "carries another number of signals than it has received");
+    // A grant that a manager fetches again after a lost link may also have later signals.
+    if (carried.size() < task.signal_count)
+      fail("W2", grant.task, "carries fewer signals than it has received");
     for (const Signal& earlier : std::exchange(task.signals, carried)) {
       if (std::ranges::count(carried, earlier) != 1)
         fail("W2", grant.task, "has lost or changed the signal " + earlier.name);
