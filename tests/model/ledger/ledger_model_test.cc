@@ -219,6 +219,7 @@ void check_mistakes(Mistake first, Mistake last) {
 TEST_CASE("the comparison tells a ledger with any mistake planted from a right one") {
   SECTION("tasks") { check_mistakes(Mistake::kNoFencing, Mistake::kNoTotalAttempts); }
   SECTION("agents") { check_mistakes(Mistake::kFeedsOverloaded, Mistake::kFlaps); }
+  if (!testing::is_slow_run()) return;
   SECTION("workflows") { check_mistakes(Mistake::kLateSaveWins, Mistake::kIdleKeyForgets); }
 }
 
