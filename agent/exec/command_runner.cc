@@ -118,13 +118,17 @@ void CommandRunner::not_started(const client::Claim& claim, const Status& why) {
 }
 
 // If the files cannot be written (a full disk, say), the command runs without them. But it
-// would take missing signals for a timeout.
+// would take missing signals for a timeout, and would start over without its checkpoint.
 Result<ChildFiles::Paths> CommandRunner::files_of(const client::Claim& claim) {
   std::string complaint;
   ChildFiles::Paths paths;
   if (support_.files) paths = support_.files->open(claim.delivery(), complaint);
-  if ((!support_.files || !complaint.empty()) && !claim.delivery().signals.empty())
-    return Status(ErrorCode::kUnavailable, "cannot write BATON_SIGNALS_FILE");
+  if (!support_.files || !complaint.empty()) {
+    if (!claim.delivery().checkpoint.empty())
+      return Status(ErrorCode::kUnavailable, "cannot write BATON_CHECKPOINT_FILE");
+    if (!claim.delivery().signals.empty())
+      return Status(ErrorCode::kUnavailable, "cannot write BATON_SIGNALS_FILE");
+  }
   if (!complaint.empty()) say(claim, complaint);
   return paths;
 }

@@ -10,6 +10,7 @@
 
 #include "client/admin/foresight.h"
 #include "common/base/messages.h"
+#include "common/base/text/setting_text.h"
 #include "common/base/text/time_text.h"
 #include "common/daemon/arguments.h"
 #include "programs/baton/kit/confirm.h"
@@ -162,12 +163,35 @@ void change_queue(Query& query, const std::string& name, const QueueChange& chan
   query.admin().set_queue(name, change, query.timeout(), report);
 }
 
-std::string settings_sentences(const std::string& name, const QueueChange& change) {
+// `kept_rate` is the queue's rate if the change leaves it alone, and otherwise empty.
+std::string settings_sentences(const std::string& name, const QueueChange& change,
+                               const std::string& kept_rate) {
   const Json texts = settings_text(change);
   std::ostringstream lines;
-  for (const auto& [setting, text] : texts.items())
-    lines << "queue " << name << ": " << setting << " is " << text.get<std::string>() << "\n";
+  for (const auto& [setting, text] : texts.items()) {
+    lines << "queue " << name << ": " << setting;
+    if (setting == "max_rate" && !kept_rate.empty()) {
+      lines << " stays " << kept_rate << "; write " << text.get<std::string>()
+            << "/s to change it\n";
+    } else {
+      lines << " is " << text.get<std::string>() << "\n";
+    }
+  }
   return lines.str();
+}
+
+// A bare number that equals the rounded rate leaves the exact rate alone, so look at that first.
+void set_queue(Query& query, const std::string& name, const QueueChange& change) {
+  if (change.max_rate.value_or(0) == 0 || change.max_rate_period)
+    return change_queue(query, name, change, settings_sentences(name, change, ""));
+  query.admin().show_queue(
+      name, query.timeout(), [&query, name, change](const Result<client::QueueDetail>& queue) {
+        const QueueSettings before = queue.ok() ? queue.value().settings : QueueSettings();
+        const bool stays =
+            change.max_rate == before.max_rate && before.max_rate_period != kRatePeriodMin;
+        const std::string kept_rate = stays ? setting_text(change_to(before), "max_rate") : "";
+        change_queue(query, name, change, settings_sentences(name, change, kept_rate));
+      });
 }
 
 std::string pause_sentence(const std::string& name, const QueueChange& change) {
@@ -203,7 +227,7 @@ void add_set(Program& program, CLI::App& noun) {
                   "waiting tasks. The value `default` resets a setting.",
        .examples = "  baton queue set mail --max-attempts 3 --backoff 10s..1h\n"
                    "  baton queue set pay --on-uncertain hold         hold interrupted tasks\n"
-                   "  baton queue set api --max-rate 50 --max-in-flight 8 --max-per-fair-key 2\n"
+                   "  baton queue set api --max-rate 50/s --max-in-flight 8 --max-per-fair-key 2\n"
                    "  baton queue set api --max-rate 5000/h --max-rate-per-fair-key 10/min\n"
                    "  baton queue set api --max-rate default"},
       [options](CommonOptions common) {
@@ -211,10 +235,8 @@ void add_set(Program& program, CLI::App& noun) {
           return usage_error("queue set", "no setting was given");
         const Status valid = settle_change(options->change, clock_now());
         if (!valid.ok()) return usage_error("queue set", valid.message());
-        return run_query(std::move(common), [&](Query& query) {
-          change_queue(query, options->name, options->change,
-                       settings_sentences(options->name, options->change));
-        });
+        return run_query(std::move(common),
+                         [&](Query& query) { set_queue(query, options->name, options->change); });
       });
   add_name(command, options->name);
   add_setting_flags(command, options->change, clock_now);
@@ -325,7 +347,8 @@ void add_purge(Program& program, CLI::App& noun) {
       noun,
       {.name = "purge",
        .summary =
-           "Cancel a queue's ready, delayed and blocked tasks. Claimed, held and dead tasks stay.",
+           "Cancel a queue's ready, delayed and blocked tasks. Claimed, held and dead tasks stay.\n"
+           "Workflows that sleep or wait are cancelled too.",
        .examples = "  baton queue purge mail --dry-run\n"
                    "  baton queue purge mail --yes"},
       [options](CommonOptions common) { return purge(std::move(common), *options); });

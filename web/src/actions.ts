@@ -88,6 +88,8 @@ export async function ask(content: Omit<Question, "answer">): Promise<boolean> {
 interface Plan {
   count: number;
   remark?: string | false;
+  /** Says which tasks are left out on purpose. */
+  skipped?: string;
   /** Records its progress, so that a partial failure can be reported. */
   carryOut: (tally: { done: number; trouble: string }) => Promise<void>;
 }
@@ -96,12 +98,12 @@ function countAskAndDo(action: Action | "purge", makePlan: () => Promise<Plan>):
   const { acting, actions } = words();
   const { label, ask: title, means, did } = actions[action];
   return perform(acting.counting, async () => {
-    const { count, remark, carryOut } = await makePlan();
-    if (count === 0) return { text: acting.nothing, tone: "bad" };
+    const { count, remark, skipped, carryOut } = await makePlan();
+    if (count === 0) return { text: skipped || acting.nothing, tone: "bad" };
     const topics = action === "redrive" || action === "resume" ? await api.topics().catch(() => []) : [];
     const warning = topics.some(({ subscriptions }) => subscriptions.length > 0) && acting.replayed;
-    if (!(await ask({ title: title(count), text: [means, remark, warning].filter(Boolean).join(" "), label })))
-      return undefined;
+    const text = [means, skipped, remark, warning].filter(Boolean).join(" ");
+    if (!(await ask({ title: title(count), text, label }))) return undefined;
 
     notice.value = { text: acting.working, tone: "busy" };
     const tally = { done: 0, trouble: "" };
@@ -130,15 +132,19 @@ function planFor(action: Action, ids: string[], remark: string | false): Plan {
   };
 }
 
-export const actOnChosen = (action: Action, ids: string[]) =>
+/** Running many tasks now must not end the waits of the workflows among them. */
+function inBulk(action: Action, tasks: Task[]): { ids: string[]; skipped: string } {
+  const ids = tasks.filter((task) => action !== "run-now" || !task.waitsFor).map((task) => task.taskId);
+  return { ids, skipped: ids.length < tasks.length ? words().acting.skipped(tasks.length - ids.length) : "" };
+}
+
+export const actOnChosen = (action: Action, tasks: Task[]) =>
   countAskAndDo(action, async () => {
+    const { ids, skipped } = tasks.length > 1 ? inBulk(action, tasks) : { ids: tasks.map((task) => task.taskId) };
     const allowed: string[] = [];
     for await (const { taskId, error } of actOnTasks(action, ids, true)) if (!error) allowed.push(taskId);
-    return planFor(
-      action,
-      allowed,
-      allowed.length < ids.length && words().acting.passedOver(ids.length - allowed.length),
-    );
+    const remark = allowed.length < ids.length && words().acting.passedOver(ids.length - allowed.length);
+    return { ...planFor(action, allowed, remark), skipped };
   });
 
 export const actOnMatching = (action: Action, filter: Query) =>
@@ -150,11 +156,9 @@ export const actOnMatching = (action: Action, filter: Query) =>
     if (states.length === 0) return planFor(action, [], false);
     const narrowed = filter.status && !created ? filter : { ...filter, status: undefined, state: states.join() };
     const { tasks, next } = await findTasks(narrowed, MATCHING_MAX, MATCHING_REQUESTS_MAX);
-    return planFor(
-      action,
-      tasks.filter((task) => isOffered(action, task)).map((task) => task.taskId),
-      Boolean(next) && words().acting.capped,
-    );
+    const offered = tasks.filter((task) => isOffered(action, task));
+    const { ids, skipped } = inBulk(action, offered);
+    return { ...planFor(action, ids, Boolean(next) && words().acting.capped), skipped };
   });
 
 export const actOnGroup = (action: "redrive" | "discard", group: DeadGroup) =>
@@ -230,8 +234,12 @@ export const orderAgent = (name: string, order: AgentOrder): Promise<boolean> =>
     return { text: agents.still(name, nodes[state]), tone: "bad" };
   });
 
-export const retry = (id: string) =>
+export const retry = ({ taskId, hasSteps }: Task) =>
   perform(words().acting.working, async () => {
-    go(toTask((await api.retry(id)).newTaskId));
-    return { text: words().task.retried, tone: "good" };
+    const { task, acting } = words();
+    if (hasSteps && !(await ask({ title: task.startOver, text: task.startOverMeans, label: task.retry })))
+      return undefined;
+    notice.value = { text: acting.working, tone: "busy" };
+    go(toTask((await api.retry(taskId)).newTaskId));
+    return { text: task.retried, tone: "good" };
   });

@@ -96,10 +96,8 @@ Json to_json(const client::TaskInfo& task) {
 }
 
 void put_signals(Json& object, const std::vector<Signal>& signals) {
-  for (const Signal& signal : signals) {
-    const Json value = Json::parse(signal.value, nullptr, false);  // It refuses 1e999.
-    object["signals"][signal.name] = value.is_discarded() ? Json(signal.value) : value;
-  }
+  for (const Signal& signal : signals)
+    object["signals"][signal.name] = Json::parse(signal.value, nullptr, false);
 }
 
 void put_result(Json& object, const client::TaskResult& result) {

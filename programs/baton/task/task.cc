@@ -86,17 +86,30 @@ void print_bytes(Query& query, const std::string& bytes, Json json, const std::s
   query.print_and_finish(json);
 }
 
+// Fails with `why`, and names the task's replacement if it has one.
+void fail_without_result(Query& query, TaskId task, const Status& why) {
+  if (why.code() != ErrorCode::kNotFound && why.code() != ErrorCode::kConflict)
+    return query.fail(why);
+  query.admin().task(
+      task, query.timeout(), [&query, task, why](const Result<client::TaskInfo>& info) {
+        if (!info.ok() || !info.value().replaced_by) return query.fail(why);
+        query.fail({why.code(), "task " + to_string(task) + " has no result: it was replaced by " +
+                                    to_string(info.value().replaced_by)});
+      });
+}
+
 int print_result(CommonOptions common, TaskId task) {
   return run_query(std::move(common), [&](Query& query) {
-    query.admin().task_result(task, query.timeout(), [&query](Result<client::TaskResult> result) {
-      if (!result.ok()) return query.fail(result.status());
-      const client::TaskResult& found = result.value();
-      Json json{{"id", to_string(found.task)}, {"token", std::to_string(found.token.value())}};
-      if (!found.content_type.empty()) json["content_type"] = found.content_type;
-      if (found.cut) json["result_cut"] = true;
-      if (found.cut) warn_of_cut_result(found.task);
-      print_bytes(query, found.result, json, "result");
-    });
+    query.admin().task_result(
+        task, query.timeout(), [&query, task](Result<client::TaskResult> result) {
+          if (!result.ok()) return fail_without_result(query, task, result.status());
+          const client::TaskResult& found = result.value();
+          Json json{{"id", to_string(found.task)}, {"token", std::to_string(found.token.value())}};
+          if (!found.content_type.empty()) json["content_type"] = found.content_type;
+          if (found.cut) json["result_cut"] = true;
+          if (found.cut) warn_of_cut_result(found.task);
+          print_bytes(query, found.result, json, "result");
+        });
   });
 }
 

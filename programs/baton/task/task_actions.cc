@@ -1,10 +1,13 @@
 #include "programs/baton/task/task_actions.h"
 
+#include <algorithm>
+#include <cstddef>
 #include <memory>
 #include <string>
 #include <utility>
 #include <vector>
 
+#include "common/base/messages.h"
 #include "common/daemon/arguments.h"
 #include "programs/baton/kit/confirm.h"
 #include "programs/baton/task/bulk.h"
@@ -27,6 +30,54 @@ struct ActionOptions {
   BulkFlags flags;
 };
 
+// Passes on the ids of tasks that are not suspended, and names the others on stderr.
+class WithoutSuspended final : public TaskIds {
+ public:
+  WithoutSuspended(Query& query, std::unique_ptr<TaskIds> all)
+      : query_(query), all_(std::move(all)) {}
+
+  void next(std::size_t max, Done done) override {
+    max_ = std::min(max, kLookupsMax);
+    done_ = std::move(done);
+    all_->next(max_, [this](const Result<std::vector<TaskId>>& ids) {
+      if (!ids.ok() || ids.value().empty()) return std::exchange(done_, {})(ids);
+      piece_ = ids.value();
+      open_ = piece_.size();
+      for (const TaskId task : ids.value()) {
+        query_.admin().task(
+            task, query_.timeout(),
+            [this, task](const Result<client::TaskInfo>& info) { on_task(task, info); });
+      }
+    });
+  }
+
+ private:
+  static constexpr std::size_t kLookupsMax = 100;
+
+  void on_task(TaskId task, const Result<client::TaskInfo>& info) {
+    if (info.ok() && info.value().suspended) {
+      print_message("skipped task " + to_string(task) + ": it is a workflow that sleeps or waits");
+      std::erase(piece_, task);
+    }
+    // The action reports an unknown or forbidden task in a row of its own.
+    const ErrorCode code = info.ok() ? ErrorCode::kOk : info.status().code();
+    if (is_retriable(code) || code == ErrorCode::kDeadlineExceeded) broken_ = info.status();
+    if (--open_ > 0) return;
+    const Done done = std::exchange(done_, {});
+    if (!broken_.ok()) return done(broken_);
+    if (piece_.empty()) return next(max_, done);
+    done(piece_);
+  }
+
+  Query& query_;
+  const std::unique_ptr<TaskIds> all_;
+  std::size_t max_ = 0;
+  Done done_;
+  std::vector<TaskId> piece_;
+  std::size_t open_ = 0;  // Lookups without an answer.
+  Status broken_;
+};
+
 int act(CommonOptions common, const ActionSpec& spec, const ActionOptions& options) {
   const bool ask = names_many(options.ids) && !options.flags.dry_run;
   const std::string question = spec.verb + " all of these tasks?";
@@ -37,8 +88,10 @@ int act(CommonOptions common, const ActionSpec& spec, const ActionOptions& optio
     plan.done = spec.done;
     plan.reason = options.reason;
     plan.dry_run = options.flags.dry_run;
-    query.own(std::make_unique<BulkAction>(query, plan, make_named_ids(query.loop(), options.ids)))
-        .start();
+    std::unique_ptr<TaskIds> ids = make_named_ids(query.loop(), options.ids);
+    if (spec.action == TaskAction::kRunNow && names_many(options.ids))
+      ids = std::make_unique<WithoutSuspended>(query, std::move(ids));
+    query.own(std::make_unique<BulkAction>(query, plan, std::move(ids))).start();
   });
 }
 
@@ -89,7 +142,10 @@ void add_task_actions(Program& program, CLI::App& noun) {
   add_action(
       program, noun,
       {TaskAction::kRunNow, "run-now", "made ready",
-       "End the delay or backoff of delayed tasks. Their failures still count.",
+       "End the delay or backoff of delayed tasks. Their failures still count.\n"
+       "It also ends a workflow's sleep, and makes its wait for a signal time out. So with "
+       "several\n"
+       "ids, or with -, suspended tasks are skipped.",
        "  baton task run-now 17592186044417\n"
        "  baton task ls -q mail --state delayed --all -o jsonl | jq -r .id | baton task run-now - "
        "--yes\n"});

@@ -20,6 +20,9 @@ namespace baton::commands {
 namespace {
 
 constexpr std::size_t kRetriesAtOnce = 256;
+constexpr const char* kStepsRepeat =
+    "A copy of a workflow repeats all steps under new idempotency keys; "
+    "`baton dead redrive` continues a dead one.";
 
 struct RetryOptions {
   std::vector<std::string> ids;
@@ -91,15 +94,27 @@ class RetryCommand {
 
   [[nodiscard]] bool dry_run() const { return options_.flags.dry_run; }
 
+  // Several tasks were confirmed before the command started.
+  [[nodiscard]] bool confirmed() const { return options_.flags.yes || names_many(options_.ids); }
+
   void look_up(Copy& copy) {
-    if (!copy.queue.empty() && !dry_run()) return produce(copy);
+    if (!copy.queue.empty() && !dry_run() && confirmed()) return produce(copy);
     query_.admin().task(copy.from, query_.timeout(),
                         [this, &copy](const Result<client::TaskInfo>& info) {
                           if (!info.ok()) return end(copy, info.status());
                           if (copy.queue.empty()) copy.queue = info.value().queue;
-                          if (!dry_run() && !copy.queue.empty()) return produce(copy);
-                          end(copy, check_copyable(info.value()));
+                          const Status copyable = check_copyable(info.value());
+                          if (dry_run() || copy.queue.empty()) return end(copy, copyable);
+                          if (!info.value().has_steps || confirmed()) return produce(copy);
+                          if (!copyable.ok()) return end(copy, copyable);
+                          ask_and_produce(copy);
                         });
+  }
+
+  void ask_and_produce(Copy& copy) {
+    const std::string question = std::string("this task has steps. ") + kStepsRepeat + " Copy it?";
+    if (const auto code = refuse_unconfirmed(false, question)) return query_.finish(*code);
+    produce(copy);
   }
 
   void produce(Copy& copy) {
@@ -179,6 +194,7 @@ int retry(CommonOptions common, const RetryOptions& options) {
   if (many && !options.task.key.empty())
     return usage_error("task retry", "--key names one task, but several were given");
   const bool ask = many && !options.flags.dry_run;
+  if (ask && !options.flags.yes && can_ask()) print_message(kStepsRepeat);
   if (const auto code = refuse_unconfirmed(options.flags.yes || !ask, "retry all of these tasks?"))
     return *code;
   return run_query(std::move(common), [&](Query& query) {
@@ -196,7 +212,8 @@ void add_task_retry(Program& program, CLI::App& noun) {
        .summary =
            "Copy done, cancelled or dead tasks as new tasks with the same payload and options.\n"
            "Flags override the options. A dead task stays dead, so a later redrive runs it too.\n"
-           "The payload of a done task is kept only with `baton queue set Q --keep all`.",
+           "The payload of a done task is kept only with `baton queue set Q --keep all`.\n"
+           "A copy of a workflow repeats all steps, so it requires confirmation or --yes.",
        .examples =
            "  baton task retry 17592186044417\n"
            "  baton task retry 17592186044417 -q mail/slow --priority 9 --delay 10m\n"

@@ -22,11 +22,6 @@ int send_signal(CommonOptions common, TaskId task, Signal signal) {
   if (signal.value.starts_with(kByteOrderMark)) signal.value.erase(0, kByteOrderMark.size());
   if (const Status valid = validate_signal(signal); !valid.ok())
     return usage_error("task signal", valid.message());
-  const Json value = Json::parse(signal.value, nullptr, false);
-  if (value.is_discarded())
-    return usage_error("task signal",
-                       "VALUE is not JSON: a text needs double quotes, as in '\"yes\"'");
-  if (value.is_null()) return usage_error("task signal", "VALUE must not be null");
 
   return run_query(std::move(common), [&](Query& query) {
     query.admin().signal(

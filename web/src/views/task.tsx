@@ -118,23 +118,29 @@ function MigrateButton({ task, holder }: { task: Task; holder: string }) {
   );
 }
 
-function Buttons({ task }: { task: Task }) {
-  const { taskId, state, worker } = task;
+/** A parent that was acked never runs again, although it has not ended well yet. */
+function wasAcked(task: Task, { because }: Explanation): boolean {
+  if (task.waitsFor) return false;
+  return diedOfChildren(task) || because === "children" || (because === "decision" && Boolean(task.childrenFailed));
+}
+
+function Buttons({ task, explanation }: { task: Task; explanation: Explanation }) {
+  const { state, worker } = task;
   const { actions, task: names } = words();
   return (
     <div class="buttons">
       {state === "claimed" && worker && may("operate", task.queue) && <MigrateButton task={task} holder={worker} />}
       {actionsOn([task]).map((action) => (
-        <button key={action} type="button" onClick={() => actOnChosen(action, [taskId])}>
+        <button key={action} type="button" onClick={() => actOnChosen(action, [task])}>
           {actions[action].label}
         </button>
       ))}
       {MAY_RETRY.includes(state) && task.payloadKept && may("operate", task.queue) && may("produce", task.queue) && (
-        <button type="button" onClick={() => retry(taskId)}>
+        <button type="button" onClick={() => retry(task)}>
           {names.retry}
         </button>
       )}
-      <SignalButton task={task} />
+      {!wasAcked(task, explanation) && <SignalButton task={task} />}
     </div>
   );
 }
@@ -168,7 +174,7 @@ export function TaskView({ id }: { id: string }) {
           {words().labels.task} <code>{id}</code>
           <Copy text={id} /> <span aria-live="polite">{task && <TaskLabel task={task} />}</span>
         </h1>
-        {task && <Buttons task={task} />}
+        {task && explanation && <Buttons task={task} explanation={explanation} />}
       </div>
       <Trouble error={error} />
       {task && explanation ? (

@@ -90,8 +90,7 @@ function BulkActions({ query, chosen, matching, select }: BulkProps) {
   const offered = matching ? actionsFor(query.state?.split(",") ?? STATES) : actionsOn(chosen);
 
   async function act(action: Action) {
-    const ids = chosen.map((row) => row.taskId);
-    if (await (matching ? actOnMatching(action, query) : actOnChosen(action, ids))) select([]);
+    if (await (matching ? actOnMatching(action, query) : actOnChosen(action, chosen))) select([]);
   }
 
   return (

@@ -337,6 +337,9 @@ export const de: Words = {
     retry: "Als neue Aufgabe wiederholen",
     retried: "Dies ist die neue Aufgabe.",
     duration: "Dauer",
+    startOver: "Diesen Workflow von vorn beginnen?",
+    startOverMeans:
+      "Eine Kopie wiederholt alle Schritte mit neuen Idempotenzschlüsseln. „Neu starten“ setzt dagegen einen aufgegebenen Workflow fort.",
     redriveOrRetry:
       "„Neu starten“ lässt dieselbe Aufgabe unter ihrer ID noch einmal laufen. „Wiederholen“ legt eine Kopie mit neuer ID an, und diese hier bleibt tot.",
     diedOfChildren:
@@ -743,6 +746,7 @@ export const de: Words = {
     replayed: "Hat ein Abonnement das Ereignis einer solchen Aufgabe erneut abgespielt, verfälscht sie das Ergebnis.",
     undo: "Rückgängig",
     nothing: "Das trifft auf keine Aufgabe zu.",
+    skipped: (n) => `${counted(n, "wartender Workflow wird", "wartende Workflows werden")} übersprungen.`,
     passedOver: (n) => `Auf ${number(n)} weitere trifft das nicht zu.`,
     capped: "Es kann weitere Treffer geben: Wiederhole es danach.",
     partly: (n) => `Für ${tasks(n)} nicht bestätigt.`,
@@ -794,7 +798,8 @@ export const de: Words = {
     purge: {
       label: "Leeren",
       ask: (n) => `${tasks(n)} dieser Queue abbrechen?`,
-      means: "Das gilt für alles, was bei der Bestätigung wartet. Was in Arbeit ist, läuft weiter.",
+      means:
+        "Das gilt für alles, was bei der Bestätigung wartet, auch für schlafende und wartende Workflows. Was in Arbeit ist, läuft weiter.",
       did: (n) => `${tasks(n)} abgebrochen.`,
     },
   },

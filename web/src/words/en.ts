@@ -336,6 +336,8 @@ export const en = {
     retry: "Retry as a new task",
     retried: "This is the new task.",
     duration: "Duration",
+    startOver: "Start this workflow over?",
+    startOverMeans: "A copy repeats all steps under new idempotency keys. To continue a dead workflow, redrive it.",
     redriveOrRetry:
       "Redrive runs this same task again, under its id. Retry makes a copy with a new id, and this one stays dead.",
     diedOfChildren: "It is dead because a child failed. Redrive its dead children first, or retry it as a new task.",
@@ -742,6 +744,7 @@ export const en = {
     replayed: "If a subscription has replayed the event of such a task, running the task corrupts the replayed state.",
     undo: "Undo",
     nothing: "There is no task that this applies to.",
+    skipped: (n: number) => `${counted(n, "waiting workflow is", "waiting workflows are")} skipped.`,
     passedOver: (n: number) => `It does not apply to ${counted(n, "other", "others")}.`,
     capped: "More tasks may match. Repeat the action afterwards.",
     partly: (n: number) => `Not confirmed for ${tasks(n)}.`,
@@ -792,7 +795,8 @@ export const en = {
     purge: {
       label: "Purge",
       ask: (n: number) => `Cancel ${tasks(n)} waiting in this queue?`,
-      means: "Tasks that arrive before you confirm are cancelled too. Claimed tasks keep running.",
+      means:
+        "Tasks that arrive before you confirm are cancelled too. So are workflows that sleep or wait. Claimed tasks keep running.",
       did: (n: number) => `${tasks(n)} cancelled.`,
     },
   },
