@@ -1,6 +1,7 @@
 #!/usr/bin/python3
 """Suspended tasks, signals, --latest and rates on the command line."""
 import json
+import os
 import re
 import subprocess
 
@@ -21,10 +22,14 @@ def expect(found, wanted):
     assert found == wanted, f"{found!r} instead of {wanted!r}"
 
 
-def refusal(*words):
+def said(*words, code=0):
     done = subprocess.run(TRIO.command(*words), input="x\n", capture_output=True, text=True, timeout=60, check=False)
-    expect((words, done.returncode), (words, 2))
+    expect((words, done.returncode), (words, code))
     return done.stderr
+
+
+def refusal(*words):
+    return said(*words, code=2)
 
 
 def produce(queue, payload, *flags):
@@ -81,6 +86,37 @@ def a_command_that_cannot_be_suspended_is_not_done():
         TRIO.baton("task", "checkpoint", row["id"], code=3)  # It would let the next attempt skip the wait.
 
 
+def sleeping(queue, delay):
+    task = produce(queue, "x")
+    expect(outcomes(queue, 1, f'echo paid > "$BATON_CHECKPOINT_FILE"; echo delay {delay} > "$BATON_SUSPEND_FILE"'), ["suspended"])
+    return task
+
+
+def a_workflow_is_not_woken_or_copied_by_accident():
+    task, plain = sleeping("naps", "1h"), produce("naps", "x", "--delay", "1h")
+    for words in ((task, "--dry-run"), (plain, "--yes")):
+        assert f"skipped task {task}" in said("task", "run-now", task, *words)
+    expect([show(task)["state"], show(plain)["state"]], ["delayed", "ready"])
+    expect(TRIO.rows("task", "run-now", task)[0]["state"], "ready")
+    TRIO.baton("task", "kill", task, plain, "--yes")
+    for flags in ((), ("-q", "naps")):
+        assert "baton dead redrive" in refusal("task", "retry", task, *flags)
+    expect(TRIO.rows("task", "ls", "-q", "naps", "--state", "ready"), [])
+    for words in ((task, "--yes"), (plain, "-q", "naps")):
+        expect(TRIO.rows("task", "retry", *words)[0]["outcome"], "copied")
+
+
+def a_command_does_not_run_without_its_checkpoint():
+    task = sleeping("diskless", "0s")
+    with subprocess.Popen(TRIO.command("consume", "-q", "diskless", "-n", 1, "--exec", "true"), stderr=subprocess.PIPE, text=True,
+                          env={**os.environ, "TMPDIR": str(TRIO.folder / "missing")}) as consumer:
+        assert any("cannot write BATON_CHECKPOINT_FILE" in line for line in consumer.stderr)
+        consumer.terminate()
+        consumer.communicate(timeout=60)
+    expect(outcomes("diskless", 1, 'cat "$BATON_CHECKPOINT_FILE"'), ["done"])
+    expect(TRIO.baton("task", "result", task), "paid\n")
+
+
 def waiting_for_a_replaced_task_gives_the_result_of_the_last():
     (TRIO.folder / "first").write_text("first")
     command = TRIO.command("produce", "-q", "index", "--latest", "doc", "--wait", "1m", TRIO.folder / "first")
@@ -92,6 +128,7 @@ def waiting_for_a_replaced_task_gives_the_result_of_the_last():
         expect((waiter.communicate(timeout=60)[0], waiter.returncode), (f"{first['id']}\tdone\tlast\n", 0))
     expect(TRIO.rows("task", "wait", second), [{"id": second, "outcome": "done", "replaced_by": last, "result": "last"}])
     expect(show(second)["replaced_by"], last)
+    assert f"replaced by {last}" in said("task", "result", second, code=3)
     assert "ordering key" in refusal("produce", "-q", "index", "--latest", "a", "--order-key", "b")
     assert "latest" in refusal("produce", "-q", "index", "--max-delay", "1s")
 
@@ -103,10 +140,13 @@ def rates_are_shown_as_they_were_set():
         expect(re.findall(r"^max_rate\w* +(.*)", TRIO.baton("queue", "show", "rated"), re.M), shown)
     expect(TRIO.rows("queue", "set", "rated", "--max-rate", "100/min")[0]["settings"],
            {"max_rate": 2, "max_rate_count": 100, "max_rate_period_ms": 60_000})
+    assert "max_rate stays 100/min; write 2/s to change it" in said("queue", "set", "rated", "--max-rate", 2)
+    assert "max_rate is 3" in said("queue", "set", "rated", "--max-rate", 3)
     assert "100/min" in refusal("queue", "set", "rated", "--max-rate", "0.5")
 
 
 with Trio(managers=1) as TRIO:
     run_cases([a_command_saves_steps_and_waits_for_a_signal_and_its_children, so_does_the_program_of_an_agent,
                a_command_that_cannot_be_suspended_is_not_done, waiting_for_a_replaced_task_gives_the_result_of_the_last,
-               rates_are_shown_as_they_were_set])
+               rates_are_shown_as_they_were_set, a_workflow_is_not_woken_or_copied_by_accident,
+               a_command_does_not_run_without_its_checkpoint])

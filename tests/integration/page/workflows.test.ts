@@ -125,6 +125,35 @@ suite("workflows on the page", () => {
     await sees(page, "Waits until");
   });
 
+  test("a workflow is not woken or copied by accident", async (page) => {
+    const claim = await claimNew("naps");
+    await cluster.report(claim, "release", { delay: "1h", checkpoint: saved(step("charge")) });
+    await cluster.create("naps", 50, { delay: "1h" });
+    await open(page, "tasks?q=queue:naps");
+    await page.getByLabel("Select this page").check();
+    await press(page, "Select all that match");
+    await press(page, "Run now");
+    await sees(page.getByRole("dialog", { name: "Run 50 delayed tasks now?" }), "1 waiting workflow is skipped.");
+    await press(page, "Yes, run now");
+    await sees(page, "50 tasks are no longer delayed.");
+
+    await open(page, `tasks/${claim.taskId}`);
+    await stateIs(page.locator("h1"), "delayed");
+    await cluster.call("POST", "/actions", { action: "kill", taskIds: [claim.taskId] });
+    await press(page, "Retry as a new task");
+    await press(page.getByRole("dialog", { name: "Start this workflow over?" }), "Yes, retry as a new task");
+    await stateIs(page.locator("h1"), "ready");
+  });
+
+  test("an acked parent that waits for its children is offered no signal", async (page) => {
+    const claim = await claimNew("parents");
+    await cluster.create("kids", 1, { parent: claim.taskId, parentToken: claim.token });
+    await cluster.report(claim, "complete");
+    await open(page, `tasks/${claim.taskId}`);
+    await sees(page.locator(".title .buttons"), "Cancel");
+    assert.doesNotMatch(await page.locator(".title .buttons").innerText(), /signal/);
+  });
+
   test("a replaced task links to its replacement", async (page) => {
     const [first] = await cluster.create("index", 1, { latest: "k" });
     const [second] = await cluster.create("index", 1, { latest: "k" });

@@ -339,7 +339,7 @@ export const de: Words = {
     duration: "Dauer",
     startOver: "Diesen Workflow von vorn beginnen?",
     startOverMeans:
-      "Eine Kopie wiederholt alle Schritte mit neuen Idempotenzschlüsseln. „Neu starten“ setzt dagegen einen aufgegebenen Workflow fort.",
+      "Eine Kopie wiederholt alle Schritte mit neuen Idempotenzschlüsseln. „Neu starten“ setzt dagegen einen toten Workflow fort.",
     redriveOrRetry:
       "„Neu starten“ lässt dieselbe Aufgabe unter ihrer ID noch einmal laufen. „Wiederholen“ legt eine Kopie mit neuer ID an, und diese hier bleibt tot.",
     diedOfChildren:
