@@ -181,7 +181,7 @@ suite("watching tasks", () => {
 
     await open(page, `tasks/${parent}`);
     await sees(page, "It is dead because a child failed.");
-    assert.deepEqual(await offered(page), ["Discard", "Retry as a new task", "Send a signal…"]);
+    assert.deepEqual(await offered(page), ["Discard", "Retry as a new task"]);
     await open(page, `tasks/${child}`);
     await sees(page, "Redrive runs this same task again, under its id. Retry makes a copy");
     assert.deepEqual(await offered(page), ["Redrive", "Discard", "Retry as a new task", "Send a signal…"]);
