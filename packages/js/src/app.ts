@@ -24,7 +24,11 @@ export class App {
   readonly #sendHooks: Hook<readonly Outgoing[], Run[]>[] = [];
   readonly #sends = new Set<Promise<unknown>>();
   readonly #workers: Worker[] = [];
-  readonly #client: Client = { send: (calls) => this.#send(calls, false), outcome: (id) => this.#broker.info(id, 0) };
+  readonly #client: Client = {
+    send: (calls) => this.#send(calls, false),
+    outcome: (id) => this.#broker.info(id, 0),
+    maxTasks: (queue) => this.#broker.maxTasks(queue),
+  };
   #broker: Broker;
   #closed = false;
 

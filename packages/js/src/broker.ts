@@ -24,6 +24,8 @@ export interface Broker {
   ended(id: string, timeout: number, withResult: boolean): Promise<TaskInfo>;
   signal(id: string, name: string, json: string): Promise<void>;
   cancel(id: string): Promise<void>;
+  /** Returns 0 if the queue has no limit. */
+  maxTasks(queue: string): Promise<number>;
   find(queue: string, key: string): Promise<string | undefined>;
   publish(topic: string, event: NewEvent): Promise<number>;
 }
@@ -86,6 +88,11 @@ export class RestBroker implements Broker {
 
   async cancel(id: string): Promise<void> {
     await this.cluster.ask({ method: "DELETE", path: `/tasks/${segment(id)}` });
+  }
+
+  async maxTasks(queue: string): Promise<number> {
+    const { settings } = await this.cluster.ask<{ settings: { maxTasks?: number } }>({ method: "GET", path: `/queues/${segment(queue)}` });
+    return settings.maxTasks ?? 0;
   }
 
   async find(queue: string, key: string): Promise<string | undefined> {

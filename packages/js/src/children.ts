@@ -1,13 +1,17 @@
 // The children of a gather: sending the next round of them, and reading what has become of a round.
 import { hasEnded } from "./broker.js";
-import { BatonError, errorOf, GiveUp } from "./errors.js";
+import { BatonError, errorOf, GiveUp, OutcomeUnknown, Postpone } from "./errors.js";
 import type { Client, Job } from "./job.js";
 import type { TaskInfo } from "./run.js";
 import { type Gather, outgrown } from "./steps.js";
 import type { Call } from "./task.js";
 import { digestOf, fromStored, STORED_BYTES_MAX } from "./values.js";
 
+const PAUSE = 5;
 const ROUND = 1000;
+/** It fits beside 1,000 spawned children, so asking for their number is not worth a request. */
+const SMALL_ROUND = 24;
+const UNFINISHED_CHILDREN_MAX = 1024;
 const READS_AT_ONCE = 16;
 /** These two keep the failures of 10,000 children within a checkpoint. */
 const REASONS_MAX = 100;
@@ -15,23 +19,47 @@ const REASON_LENGTH_MAX = 500;
 
 type Outcome = { value?: unknown; reason?: string };
 
-/** The children start only if this attempt ends by suspending. After an error it must fail, which discards them. */
+export function postponed(job: Job, gather: Gather, why: string): Postpone {
+  job.log(`[baton: postponed, because the children of '${gather.name}' ${why}]`);
+  return new Postpone(PAUSE);
+}
+
+/** The codes do not tell a full disk from a missing right, or an outage from a queue that may never have room. */
+function isOutage(error: BatonError): boolean {
+  const isTransient = error.retryable || error instanceof OutcomeUnknown;
+  return error.message.includes("nearly full") || (isTransient && !error.message.includes("has a limit"));
+}
+
+/** The children start only if this attempt ends by suspending. After an error it must fail or be postponed, which discards them. */
 export async function sendRound(client: Client, parent: Job, gather: Gather, calls: readonly Call[]): Promise<void> {
-  if (gather.total > ROUND) {
+  const round = calls.slice(gather.value.length, gather.value.length + ROUND);
+  round.splice(await roomFor(client, parent, round));
+  if (gather.digest || round.length < gather.total) {
     const digest = digestOf(calls.flatMap(({ name, input }) => [name, JSON.stringify(input)]));
     gather.digest ??= digest;
     if (gather.digest !== digest) {
       throw new GiveUp(`the list of the gather '${gather.name}' has changed since its first children ran: build it from a step`);
     }
   }
-  const round = calls.slice(gather.value.length, gather.value.length + ROUND);
   const children = round.map((call) => ({ ...call, options: { ...call.options, parent, withCompletion: true, awaited: true } }));
   try {
     gather.children = (await client.send(children)).map((run) => run.id);
   } catch (error) {
+    if (error instanceof BatonError && isOutage(error)) throw postponed(parent, gather, `cannot be sent: ${error.message}`);
     const final = error instanceof BatonError && ["invalid_argument", "too_large"].includes(error.code);
     throw final ? new GiveUp(`a child of the gather '${gather.name}' was refused: ${error.message}`) : error;
   }
+}
+
+/** No child starts before its whole round is stored. If a limit cannot be read, the send reports it. */
+async function roomFor(client: Client, parent: Job, calls: Call[]): Promise<number> {
+  const task = calls.length > SMALL_ROUND ? await client.outcome(parent.id).catch(() => undefined) : undefined;
+  let room = Math.min(calls.length, UNFINISHED_CHILDREN_MAX - Number(task?.childrenOpen ?? 0));
+  for (const queue of new Set(calls.map(({ options }) => options.queue ?? "default"))) {
+    const limit = room > 1 && (await client.maxTasks(queue).catch(() => 0));
+    if (limit) room = Math.min(room, Math.max(Math.floor(limit / 2), 1)); // The other half is for the parent and for other senders.
+  }
+  return room;
 }
 
 /** Adds the children's outcomes to the gather. Returns false, and changes nothing, if a child has not ended. */
@@ -48,15 +76,30 @@ export async function readRound(client: Client, gather: Gather): Promise<boolean
     }
   }
   for (const [id, { value = null, reason }] of outcomes) {
-    if (reason !== undefined) {
-      gather.failed ??= [];
-      const kept = gather.failed.length < REASONS_MAX ? reason.slice(0, REASON_LENGTH_MAX) : "";
-      gather.failed.push({ index: gather.value.length, id, reason: kept });
-    }
+    if (reason !== undefined) addFailure(gather, gather.value.length, id, reason);
     gather.value.push(value);
   }
   delete gather.children;
   return true;
+}
+
+/** Takes in the results of failed children that have been redriven since. */
+export async function rereadFailed(client: Client, parent: Job, gather: Gather): Promise<void> {
+  const { failed = [] } = gather;
+  delete gather.failed;
+  delete gather.reread;
+  for (const { index, id } of failed) {
+    const task = await client.outcome(id);
+    if (!hasEnded(task)) throw postponed(parent, gather, "are running again");
+    const { value = null, reason } = outcomeOf(task);
+    gather.value[index] = value;
+    if (reason !== undefined) addFailure(gather, index, id, reason);
+  }
+}
+
+function addFailure(gather: Gather, index: number, id: string, reason: string): void {
+  gather.failed ??= [];
+  gather.failed.push({ index, id, reason: gather.failed.length < REASONS_MAX ? reason.slice(0, REASON_LENGTH_MAX) : "" });
 }
 
 function outcomeOf({ status, queue, reason = "its reason is not kept", result, resultBase64, resultError }: TaskInfo): Outcome {

@@ -90,16 +90,22 @@ export class SendManyError extends BatonError {
 /** Fails this attempt. The next one starts after `delay` instead of the task's backoff. */
 export class Retry extends Error {
   override name = "Retry";
-  constructor(readonly delay?: Duration) {
-    super("the handler asked for another attempt");
+  constructor(
+    readonly delay?: Duration,
+    options?: { cause?: unknown },
+  ) {
+    super("the handler asked for another attempt", options);
   }
 }
 
 /** Runs the task again after `delay`, and counts neither a failure nor an attempt. */
 export class Postpone extends Error {
   override name = "Postpone";
-  constructor(readonly delay: Duration) {
-    super("the handler postponed its task");
+  constructor(
+    readonly delay: Duration,
+    options?: { cause?: unknown },
+  ) {
+    super("the handler postponed its task", options);
   }
 }
 

@@ -1,7 +1,7 @@
 // An app's handlers: finds the one for a claim, runs it, and turns its return or its error into the claim's ending.
 import { inspect, types } from "node:util";
 import { ChildFailed, GiveUp, invalid, Postpone, Retry } from "./errors.js";
-import { type Job, running } from "./job.js";
+import { type Job, running, warn } from "./job.js";
 import type { Claim, Ending } from "./keeper/messages.js";
 import { hasSteps } from "./steps.js";
 import { type Schema, validate } from "./task.js";
@@ -31,10 +31,6 @@ export async function through<S, V>(hooks: Hook<S, V>[], subject: S, action: () 
   });
   if (!outcome) throw invalid("a hook has returned without calling next()");
   return outcome;
-}
-
-export function warn(text: string): void {
-  running.run(undefined, () => console.warn(`baton: ${text.replace(/\p{Cc}+/gu, " ")}`));
 }
 
 export class Handlers {
@@ -81,7 +77,7 @@ export class Handlers {
         if (!isRecord(input)) throw new GiveUp("the payload is not a JSON object");
         if (served.schema) input = (await validate(served.schema, input, (reason) => new GiveUp(reason))) as object;
         const outcome = await outcomeOf(served.handler, input, job);
-        if (job.workflow) suspension = await job.workflow.finish("value" in outcome);
+        if (job.workflow) suspension = await job.workflow.finish("error" in outcome ? outcome : undefined);
         if (suspension) return undefined;
         if ("error" in outcome) throw outcome.error;
         return outcome.value;
@@ -131,16 +127,27 @@ function endingOfResult(result: unknown): Ending {
   }
 }
 
-function endingOfError(error: unknown, job: Job): Ending {
+/** Returns the member of an AggregateError that decides how the attempt ends. Any other error is returned as it is. */
+function decisive(thrown: unknown): unknown {
+  if (!(thrown instanceof AggregateError && thrown.errors?.length > 0)) return thrown;
+  const errors = thrown.errors.map(decisive);
+  return errors.find(isFinal) ?? errors.find((error) => !(error instanceof Postpone)) ?? errors[0];
+}
+
+/** Children stay failed until somebody redrives them. */
+const isFinal = (error: unknown): error is Error => error instanceof GiveUp || error instanceof ChildFailed;
+
+function endingOfError(thrown: unknown, job: Job): Ending {
   try {
+    const error = decisive(thrown);
     if (error instanceof Postpone) return { op: "release", delay: Math.max(0.001, seconds(error.delay, "the delay")) };
     const delay = error instanceof Retry && error.delay !== undefined ? seconds(error.delay, "the delay") : undefined;
-    const trace = stacksOf(error).slice(0, ERROR_LENGTH_MAX);
+    const trace = stacksOf(thrown).slice(0, ERROR_LENGTH_MAX);
     job.update({ op: "log", text: `${trace}\n`, stream: "stderr" });
-    // A gather's outcome is saved, so another attempt would meet it again.
-    const dead = error instanceof GiveUp || error instanceof ChildFailed;
+    const dead = isFinal(error);
     const summary = error instanceof Error || types.isNativeError(error) ? String(error) : trace;
-    return { op: "fail", reason: ((dead && error.message) || summary).slice(0, ERROR_LENGTH_MAX), delay, dead };
+    const reason = (job.workflow?.reasonPrefix(error) ?? "") + ((dead && error.message) || summary);
+    return { op: "fail", reason: reason.slice(0, ERROR_LENGTH_MAX), delay, dead };
   } catch (mistake) {
     return { op: "fail", reason: String(mistake) };
   }
@@ -164,7 +171,8 @@ function endingOfUnknown(job: Job): Ending {
   const dueAt = Math.max(Date.parse(runAt ?? createdAt), Date.parse(createdAt) + delay * 1000);
   const dueFor = (Date.now() - dueAt) / 1000 || 0;
   const reason = `the worker has no handler for the unknown type ${inspect(taskType)}`;
-  if (dueFor >= DAY) return { op: "fail", reason: `${reason}, and the task has waited for a day`, dead: true };
+  // A workflow may have slept for most of that time.
+  if (dueFor >= DAY && !hasSteps(job.claim)) return { op: "fail", reason: `${reason}, and the task has waited for a day`, dead: true };
   const pause = Math.min(Math.max(Math.round(dueFor) / 10, 1), 300);
   const warning = `${reason}, so task ${taskId} is postponed by ${pause} s`;
   warn(warning);

@@ -18,6 +18,7 @@ type ResultsOf<Calls> = { -readonly [I in keyof Calls]: ResultOf<Calls[I]> };
 export interface Client {
   send(calls: Call[]): Promise<Run[]>;
   outcome(id: string): Promise<TaskInfo>;
+  maxTasks(queue: string): Promise<number>;
 }
 
 /** What runs jobs: a worker, or `app.testing()`. It answers each checkpoint with `job.saved()`, in their order. */
@@ -140,6 +141,7 @@ export class Job {
 
   /** An idempotency key for another service, which is the same in every attempt. Each repetition of a step has its own keys. */
   key(name: string): string {
+    this.workflow?.noteKey(name, currentJob() === this);
     return digestOf([this.id, this.name, this.claim.payload ?? "", checkName(name) + (this.workflow?.stepSuffix ?? "")]);
   }
 
@@ -147,6 +149,11 @@ export class Job {
   asWorkflow(): Workflow {
     this.workflow ??= new Workflow(this, this.#host);
     return this.workflow;
+  }
+
+  /** @internal */
+  warn(text: string): void {
+    warn(`task ${this.id}: ${text}`);
   }
 
   #refuseSteps(): void {
@@ -190,6 +197,10 @@ export const running = new AsyncLocalStorage<Job | undefined>();
 
 /** The job whose handler has called this function, however indirectly. */
 export const currentJob = (): Job | undefined => running.getStore();
+
+export function warn(text: string): void {
+  running.run(undefined, () => console.warn(`baton: ${text.replace(/\p{Cc}+/gu, " ")}`));
+}
 
 const copiers = new WeakSet<object>();
 

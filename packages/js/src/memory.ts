@@ -93,6 +93,10 @@ export class MemoryBroker implements Broker, Testing {
     finish(this.#entry(id), "CANCELLED");
   }
 
+  async maxTasks(): Promise<number> {
+    return 0;
+  }
+
   async find(queue: string, key: string): Promise<string | undefined> {
     return this.#withKey(queue, key)?.info.taskId;
   }

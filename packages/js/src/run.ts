@@ -1,6 +1,6 @@
 // A run: the sender's handle on a task that was sent.
 import type { Broker } from "./broker.js";
-import { invalid, type Problem, ResultExpired, TaskCancelled, TaskFailed } from "./errors.js";
+import { BatonError, invalid, type Problem, ResultExpired, TaskCancelled, TaskFailed } from "./errors.js";
 import { checkName, checkOptions, type Duration, fromStored, now, seconds, toStoredJson } from "./values.js";
 
 const SIGNAL_BYTES_MAX = 1024;
@@ -49,15 +49,32 @@ export class Run<Result = unknown> {
     return (await this.info()).status;
   }
 
-  cancel(): Promise<void> {
-    return this.#broker.cancel(this.id);
+  /** Cancels the task, or the `latest` task that has replaced it. */
+  async cancel(): Promise<void> {
+    for (let id: string | undefined = this.id; id !== undefined; id = await this.#replacementOf(id)) await this.#broker.cancel(id);
   }
 
   /** Sends the value that `job.wait(name)` returns. The task keeps the first signal of each name, even if it does not wait yet. */
   async signal(name: string, value: unknown = true): Promise<void> {
     const json = toStoredJson(value, "the signal's value", SIGNAL_BYTES_MAX);
     if (json === "null") throw invalid("a signal's value cannot be null, which is what job.wait() returns at its timeout");
-    await this.#broker.signal(this.id, checkName(name), json);
+    for (let id: string | undefined = this.id; ; ) {
+      try {
+        return await this.#broker.signal(id, checkName(name), json);
+      } catch (error) {
+        id = error instanceof BatonError && error.code === "conflict" ? await this.#replacementOf(id) : undefined;
+        if (!id) throw error;
+      }
+    }
+  }
+
+  async #replacementOf(id: string): Promise<string | undefined> {
+    try {
+      return (await this.#broker.info(id, 0)).replacedBy;
+    } catch (error) {
+      if (!(error instanceof BatonError) || error.retryable) throw error;
+      return undefined; // The task is no longer kept, or the caller may not read it.
+    }
   }
 
   /** Waits until the task, or the `latest` task that has replaced it, has succeeded, or throws TaskFailed, TaskCancelled or TimeoutError. */

@@ -3,6 +3,8 @@ import { BatonError, type ChildFailure, GiveUp } from "./errors.js";
 import type { Claim } from "./keeper/messages.js";
 import { STORED_BYTES_MAX, toJson } from "./values.js";
 
+export type Raised = { name: string; message: string; classes: string[]; fields: Record<string, unknown> };
+
 export interface Step {
   name: string;
   kind: "step" | "sleep" | "wait" | "gather";
@@ -11,11 +13,14 @@ export interface Step {
   value?: unknown;
   until?: number;
   signal?: string;
+  error?: string;
+  raised?: Raised;
 }
 
 export interface Gather extends Step {
   value: unknown[];
   total: number;
+  reread?: boolean;
   digest?: string;
   children?: string[];
   failed?: ChildFailure[];
@@ -36,6 +41,7 @@ export class Steps {
   /** It rises with each change. */
   version = 0;
   readonly #encoded = new Map<string, string>();
+  #lastEarlier: string | undefined;
   readonly #uses = new Map<string, number>();
   #size = frame([]).length - 1; // Each step is counted with a comma, and the last has none.
 
@@ -45,6 +51,7 @@ export class Steps {
     if (batonSteps !== 1) throw new BatonError("unsupported_version", "the task's steps were saved by a newer version of this package");
     for (const step of steps) {
       this.earlier.set(step.name, step);
+      this.#lastEarlier = step.name;
       this.#store(step.name, JSON.stringify(step));
     }
   }
@@ -75,6 +82,26 @@ export class Steps {
     this.#store(step.name, piece);
     this.version++;
     return JSON.parse(piece);
+  }
+
+  amend(name: string, fields: Partial<Gather>): void {
+    this.put({ ...JSON.parse(this.#encoded.get(name) as string), ...fields });
+  }
+
+  remove(name: string): void {
+    this.#size -= Buffer.byteLength(`${this.#encoded.get(name)},`);
+    this.#encoded.delete(name);
+    this.version++;
+  }
+
+  /** Tells whether the replay has reached the last step of the earlier attempts. */
+  hasCaughtUp(): boolean {
+    return this.#lastEarlier === undefined || this.#uses.has(this.#lastEarlier);
+  }
+
+  hasUnreachedRepeat(unique: string): boolean {
+    const name = unique.replace(/#\d+$/, "");
+    return this.earlier.has(`${name}#${(this.#uses.get(name) ?? 0) + 1}`);
   }
 
   /** The fields of an operation that saves the steps. */

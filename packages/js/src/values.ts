@@ -25,6 +25,10 @@ export function seconds(duration: Duration, what: string): number {
   return total;
 }
 
+/** Like `seconds`, for a duration that may be computed from a time that has passed. */
+export const secondsLeft = (duration: Duration, what: string) =>
+  typeof duration === "number" && duration < 0 ? 0 : seconds(duration, what);
+
 /** Like JSON.stringify, but refuses what that would silently turn into `null` or `{}`. */
 export function toJson(value: unknown, what: string): string {
   try {

@@ -4,22 +4,27 @@
 // task only when its wait is over. So an open wait in a claim has ended, and no clock is needed to tell.
 import { AsyncLocalStorage } from "node:async_hooks";
 import { setImmediate as nextTurn, setTimeout as sleep } from "node:timers/promises";
-import { readRound, sendRound } from "./children.js";
-import { BatonError, ChildFailed, ClaimLost, GiveUp, invalid, Postpone, Suspended } from "./errors.js";
+import { postponed, readRound, rereadFailed, sendRound } from "./children.js";
+import { BatonError, ChildFailed, ClaimLost, GiveUp, invalid, Suspended } from "./errors.js";
 import type { Client, Job } from "./job.js";
 import type { Ending, Wait } from "./keeper/messages.js";
 import type { WaitOptions } from "./run.js";
+import { StepErrors } from "./step-errors.js";
 import { type Gather, type Step, Steps } from "./steps.js";
+import { newSuspended } from "./suspended.js";
 import type { Call } from "./task.js";
-import { checkName, checkOptions, type Duration, seconds } from "./values.js";
+import { checkName, checkOptions, type Duration, secondsLeft } from "./values.js";
 
 export const EXCLUSIVE = "a task can use either steps, or job.save() and job.checkpoint, but not both";
+const NO_RACE = "a wait cannot be raced, as by Promise.race(): use job.wait() with a timeout";
 const LOOK_INTERVAL_MS = 5;
-const OUTAGE_PAUSE = 5;
 const LATE_CALLS_MAX = 100;
 
 /** The error that fails the attempt, or the open step and what it waits for. */
 type Verdict = { error: unknown } | { step: Step; wait: Wait };
+
+/** Steps that are called without an `await` between them. It is `alone` if no step was running at its start. */
+type Batch = { alone: boolean };
 
 const inStep = new AsyncLocalStorage<{ workflow: Workflow; suffix: string }>();
 
@@ -29,7 +34,15 @@ export class Workflow {
   readonly #client: Client;
   readonly #steps: Steps;
   readonly #signals: Map<string | undefined, unknown>;
-  #running = 0;
+  readonly #errors: StepErrors;
+  /** The suffix of each running step. */
+  readonly #running = new Map<string, string>();
+  /** The batch that has used each name last. */
+  readonly #batches = new Map<string, Batch>();
+  #batch: Batch | undefined;
+  /** The keys that were made outside of steps since the last step of their name began. */
+  readonly #outsideKeys = new Set<string>();
+  #resuming = false;
   #waiting: string | undefined;
   #saving: Promise<void> | undefined;
   #savedVersion = 0;
@@ -42,6 +55,7 @@ export class Workflow {
     this.#job = job;
     this.#client = client;
     this.#steps = new Steps(job.claim);
+    this.#errors = new StepErrors(this.#steps);
     this.#signals = new Map(Object.entries(job.claim.signals ?? {}));
   }
 
@@ -53,6 +67,7 @@ export class Workflow {
 
   /** Saves the outcome of the open wait. It comes before the handler, because any save lets the cluster forget the children. */
   async resume(): Promise<void> {
+    this.#resuming = true;
     for (const step of this.#steps.earlier.values()) {
       if ("children" in step) {
         await this.#resumeGather(step as Gather);
@@ -61,33 +76,51 @@ export class Workflow {
         await this.#end(step);
       }
     }
+    this.#resuming = false;
   }
 
   async #resumeGather(step: Gather): Promise<void> {
     try {
       if (!(await readRound(this.#client, step))) this.#stop({ step, wait: { children: true } }); // A dead child was redriven.
+      if (step.value.length === step.total) step.end = Date.now();
+      this.#steps.put(step);
     } catch (error) {
+      if (error instanceof GiveUp) {
+        // The results do not fit. That must not stop a handler which no longer asks for them.
+        await this.#end(Object.assign(step, { children: undefined, value: undefined, failed: undefined, error: error.message }));
+        return;
+      }
       if (!(error instanceof BatonError && error.retryable)) throw error;
-      this.#job.log(`[baton: postponed, because the children of '${step.name}' cannot be read: ${error.message}]`);
-      throw new Postpone(OUTAGE_PAUSE);
+      throw postponed(this.#job, step, `cannot be read: ${error.message}`);
     }
-    await (step.value.length === step.total ? this.#end(step) : this.#save(step));
+    await this.#save(step);
   }
 
   /** Call it after the handler. It returns the operation that suspends the task, or throws, if that overrules the handler. */
-  async finish(returned: boolean): Promise<Ending | undefined> {
-    if (returned && this.#waiting) this.#verdict ??= { error: new GiveUp(`the handler has returned without awaiting '${this.#waiting}'`) };
+  async finish(failure?: { error: unknown }): Promise<Ending | undefined> {
+    if (!failure && this.#waiting) {
+      this.#verdict ??= { error: new GiveUp(`the handler has returned without awaiting '${this.#waiting}'; ${NO_RACE}`) };
+    }
     this.#finished = true;
     await this.#awaitSteps();
-    if (!this.#verdict) return undefined;
+    if (!this.#verdict) {
+      if (failure && this.#errors.forget(failure.error, this.#savedVersion)) await this.#job.store(this.#steps.toFields());
+      return undefined;
+    }
     if ("error" in this.#verdict) throw this.#verdict.error;
+    this.#errors.keep();
     this.#steps.put(this.#verdict.step);
     return { op: "release", ...this.#verdict.wait, ...this.#steps.toFields() };
   }
 
+  reasonPrefix(failure: unknown): string {
+    const [name] = this.#errors.behind(failure);
+    return name && !(failure instanceof ChildFailed) ? `step '${name}': ` : "";
+  }
+
   checkActive(): void {
     if (this.#job.lost) this.#stop({ error: new ClaimLost("this attempt no longer holds its task") });
-    if (this.#verdict || this.#finished) throw new Suspended();
+    if (this.#verdict || this.#finished) throw newSuspended();
   }
 
   /** Makes a call for the handler, and keeps two of its mistakes from harming the worker. */
@@ -101,26 +134,71 @@ export class Workflow {
 
   async step(name: string, action: () => unknown): Promise<unknown> {
     if (typeof action !== "function") throw invalid(`the step '${name}' needs a function, such as () => pay(order)`);
+    if (this.#verdict && "step" in this.#verdict) {
+      this.#job.warn(
+        `the step '${name}' was reached after the task began to wait for '${this.#verdict.step.name}', and cannot run until that is over`,
+      );
+    }
     const step = this.#begin(name, "step");
-    if (step.end !== undefined) return step.value;
-    this.#running++;
+    const suffix = step.name.slice(name.length);
+    this.#checkNumbering(name);
+    if (this.#outsideKeys.delete(name) && suffix) this.#refuseKey(name);
+    this.#running.set(step.name, suffix);
     try {
-      step.value = (await inStep.run({ workflow: this, suffix: step.name.slice(name.length) }, action)) ?? null;
-      return (await this.#end(step)).value;
+      // Each step returns in a turn of its own, even in a replay, so that the next steps of two branches never look like one batch.
+      return await this.#runStep(step, suffix, action).finally(nextTurn);
+    } catch (error) {
+      if (!step.raised && !(error instanceof Suspended)) this.#errors.add(step, error);
+      throw error;
     } finally {
-      this.#running--;
+      this.#running.delete(step.name);
     }
   }
 
+  async #runStep(step: Step, suffix: string, action: () => unknown): Promise<unknown> {
+    if (step.raised) throw this.#errors.replay(step.name, step.raised);
+    if (step.end !== undefined) return step.value;
+    step.value = (await inStep.run({ workflow: this, suffix }, action)) ?? null;
+    return (await this.#end(step)).value;
+  }
+
+  #checkNumbering(name: string): void {
+    if (!this.#batch) {
+      this.#batch = { alone: this.#running.size === 0 };
+      queueMicrotask(() => {
+        this.#batch = undefined;
+      });
+    }
+    const previous = this.#batches.get(name) ?? this.#batch;
+    if (previous !== this.#batch && !(previous.alone && this.#batch.alone)) {
+      this.#stop({
+        error: new GiveUp(`the step '${name}' is repeated in parallel branches, so a replay could swap results: put an id into the name`),
+      });
+    }
+    this.#batches.set(name, this.#batch);
+  }
+
+  noteKey(name: string, hasContext: boolean): void {
+    if (this.stepSuffix !== undefined) return;
+    this.#outsideKeys.add(name);
+    if (!hasContext && [...this.#running.values()].some(Boolean)) this.#refuseKey(name);
+  }
+
+  #refuseKey(name: string): never {
+    this.#stop({
+      error: new GiveUp(`job.key('${name}') cannot tell the rounds of a repeated step apart: call it directly in the step's function`),
+    });
+  }
+
   async sleep(name: string, duration: Duration): Promise<void> {
-    const delay = seconds(duration, "the duration");
+    const delay = secondsLeft(duration, "the duration");
     const step = this.#begin(name, "sleep");
     if (step.end === undefined) await this.#onlyWait(step, () => this.#suspend(step, {}, delay));
   }
 
   async wait(name: string, options: WaitOptions): Promise<unknown> {
     checkOptions(options, ["timeout"]);
-    const delay = options.timeout === undefined ? undefined : seconds(options.timeout, "timeout");
+    const delay = options.timeout === undefined ? undefined : secondsLeft(options.timeout, "timeout");
     const step = this.#begin(name, "wait");
     if (step.end !== undefined) return step.value;
     return this.#onlyWait(step, async () => {
@@ -141,8 +219,15 @@ export class Workflow {
         return this.#suspend(step, { children: true });
       });
     }
-    if (step.failed) throw new ChildFailed(step.name, step.failed, step.value);
-    return step.value;
+    if (step.reread) {
+      await rereadFailed(this.#client, this.#job, step).catch((error) => this.#stop({ error }));
+      await this.#end(step);
+    }
+    if (step.error) this.#stop({ error: new GiveUp(step.error) });
+    if (!step.failed) return step.value;
+    const error = new ChildFailed(step.name, step.failed, step.value);
+    this.#errors.addGather(step.name, error);
+    throw error;
   }
 
   #begin(name: string, kind: Step["kind"]): Step {
@@ -152,6 +237,7 @@ export class Workflow {
       if (this.stepSuffix !== undefined) {
         throw new GiveUp(`the ${kind} '${name}' is inside a step, which a replay skips: move it out of the step's function`);
       }
+      this.#errors.keep();
       return this.#steps.begin(checkName(name), kind);
     } catch (error) {
       this.#stop({ error });
@@ -181,7 +267,8 @@ export class Workflow {
 
   async #saveAll(): Promise<void> {
     const fields = this.#steps.toFields();
-    await this.#job.store({ ...fields, step: true });
+    // A step resets the count of failures. One whose name differs in each attempt must not do so for ever.
+    await this.#job.store({ ...fields, step: this.#resuming || this.#steps.hasCaughtUp() });
     this.#savedVersion = fields.sequence;
     this.#saving = undefined;
   }
@@ -198,12 +285,12 @@ export class Workflow {
   }
 
   async #awaitSteps(): Promise<void> {
-    while (this.#running > 0 && !this.#job.lost) await sleep(LOOK_INTERVAL_MS);
+    while (this.#running.size > 0 && !this.#job.lost) await sleep(LOOK_INTERVAL_MS);
   }
 
   #stop(verdict: Verdict): never {
     this.#verdict ??= verdict;
-    throw new Suspended();
+    throw newSuspended();
   }
 
   async #onlyWait<T>({ name }: Step, action: () => Promise<T>): Promise<T> {

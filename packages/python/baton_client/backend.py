@@ -115,6 +115,10 @@ class Backend:
         """Returns the task without its log."""
         return await self.request(waiter, "GET", f"/tasks/{task_id}?logs=false")
 
+    async def max_tasks(self, waiter: Waiter, queue: str) -> int:
+        """Returns 0 if the queue has no limit."""
+        return int((await self.request(waiter, "GET", f"/queues/{quote(queue, safe='')}"))["settings"].get("maxTasks", 0))
+
     async def signal(self, waiter: Waiter, task_id: str, name: str, value: object) -> None:
         await self.cluster.request(waiter, "POST", f"/tasks/{task_id}/signals/{quote(name, safe='')}", value)
 

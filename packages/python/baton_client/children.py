@@ -7,8 +7,8 @@ from contextlib import suppress
 from typing import TYPE_CHECKING, Any
 
 from .backend import ENDED, Backend
-from .endings import GiveUp
-from .errors import BatonError, from_problem
+from .endings import GiveUp, Postpone
+from .errors import BatonError, from_problem, is_transient
 from .run import result_of
 from .steps import outgrown
 from .values import MIB, Object, digest_of, encode
@@ -18,19 +18,34 @@ if TYPE_CHECKING:
     from .job import Job
     from .task import Call
 
+_PAUSE = 5
 _ROUND = 1000
+_SMALL_ROUND = 24  # It fits beside 1,000 spawned children, so asking for their number is not worth a request.
+_UNFINISHED_CHILDREN_MAX = 1024
 # These two keep the failures of 10,000 children within a checkpoint.
 _REASONS_MAX = 100
 _REASON_LENGTH_MAX = 500
 
 
+def postponed(job: Job, gather: Object, why: str) -> Postpone:
+    job.log(f"[baton: postponed, because the children of {gather['name']!r} {why}]")
+    return Postpone(_PAUSE)
+
+
+def _is_outage(error: BatonError) -> bool:
+    """The codes do not tell a full disk from a missing right, or an outage from a queue that may never have room."""
+    return "nearly full" in str(error) or (is_transient(error) and "has a limit" not in str(error))
+
+
 async def send_round(waiter: Waiter, job: Job, gather: Object, calls: Sequence[Call[Any]]) -> None:
-    """The children start only if this attempt ends by suspending. After an error it must fail, which discards them."""
-    if gather["total"] > _ROUND:
+    """The children start only if this attempt ends by suspending. After an error it must fail or be postponed, which discards them."""
+    batch = calls[len(gather["value"]):][:_ROUND]
+    batch = batch[:await _room_for(waiter, job, batch)]
+    if "digest" in gather or len(batch) < gather["total"]:
         digest = digest_of(text for call in calls for text in (call.name, call.payload))
         if gather.setdefault("digest", digest) != digest:
             raise GiveUp(f"the list of the gather {gather['name']!r} has changed since its first children ran: build it from a step")
-    children = [call._copy(parent=job, with_completion=True) for call in calls[len(gather["value"]):][:_ROUND]]
+    children = [call._copy(parent=job, with_completion=True) for call in batch]
     for child in children:
         child._fields["awaited"] = True
     try:
@@ -38,7 +53,22 @@ async def send_round(waiter: Waiter, job: Job, gather: Object, calls: Sequence[C
     except BatonError as error:
         if error.code in ("invalid_argument", "too_large"):
             raise GiveUp(f"a child of the gather {gather['name']!r} was refused: {error}") from None
+        if _is_outage(error):
+            raise postponed(job, gather, f"cannot be sent: {error}") from None
         raise
+
+
+async def _room_for(waiter: Waiter, job: Job, calls: Sequence[Call[Any]]) -> int:
+    """No child starts before its whole round is stored. If a limit cannot be read, the send reports it."""
+    backend, room = job._app._backend, len(calls)
+    with suppress(BatonError):
+        if room > _SMALL_ROUND:
+            room = min(room, _UNFINISHED_CHILDREN_MAX - (await backend.outcome(waiter, job.id)).get("childrenOpen", 0))
+    for queue in {call.queue for call in calls}:
+        with suppress(BatonError):
+            if room > 1 and (limit := await backend.max_tasks(waiter, queue)):
+                room = min(room, max(limit // 2, 1))  # The other half is for the parent and for other senders.
+    return room
 
 
 async def read_round(waiter: Waiter, backend: Backend, gather: Object) -> bool:
@@ -54,11 +84,25 @@ async def read_round(waiter: Waiter, backend: Backend, gather: Object) -> bool:
         outcomes.append(_outcome_of(task))
     for child, (value, reason) in zip(gather.pop("children"), outcomes):
         if reason is not None:
-            failed = gather.setdefault("failed", [])
-            kept = reason[:_REASON_LENGTH_MAX] if len(failed) < _REASONS_MAX else ""
-            failed.append({"index": len(gather["value"]), "id": child, "reason": kept})
+            _add_failure(gather, len(gather["value"]), child, reason)
         gather["value"].append(value)
     return True
+
+
+async def reread_failed(waiter: Waiter, job: Job, gather: Object) -> None:
+    """Takes in the results of failed children that have been redriven since."""
+    for failure in gather.pop("failed"):
+        task = await job._app._backend.outcome(waiter, failure["id"])
+        if task["status"] not in ENDED:
+            raise postponed(job, gather, "are running again")
+        gather["value"][failure["index"]], reason = _outcome_of(task)
+        if reason is not None:
+            _add_failure(gather, failure["index"], failure["id"], reason)
+
+
+def _add_failure(gather: Object, index: int, child: str, reason: str) -> None:
+    failed = gather.setdefault("failed", [])
+    failed.append({"index": index, "id": child, "reason": reason[:_REASON_LENGTH_MAX] if len(failed) < _REASONS_MAX else ""})
 
 
 def _outcome_of(task: Object) -> tuple[Any, str | None]:

@@ -1,5 +1,8 @@
 """The exceptions that end an attempt in a particular way."""
 
+import traceback
+
+from .errors import ChildFailed
 from .values import Duration, seconds
 
 
@@ -28,3 +31,15 @@ class GiveUp(Exception):
 
 class Suspended(BaseException):
     """Leaves a handler whose workflow waits, or cannot go on. The attempt's outcome is already decided, so catching it changes nothing."""
+
+
+def decisive(error: BaseException) -> BaseException:
+    """Returns the member of an exception group that decides how the attempt ends. Any other error is returned as it is."""
+    if not isinstance(error, BaseExceptionGroup):
+        return error
+    return max(map(decisive, error.exceptions),
+               key=lambda each: (isinstance(each, (GiveUp, ChildFailed)), isinstance(each, Exception), not isinstance(each, Postpone)))
+
+
+def summary_of(error: BaseException) -> str:
+    return "".join(traceback.format_exception_only(type(error), error)).strip()

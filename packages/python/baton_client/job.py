@@ -8,14 +8,14 @@ import json
 import re
 import threading
 import traceback
-from collections.abc import Awaitable, Callable, Container, Iterable
+from collections.abc import Awaitable, Callable, Container, Coroutine, Iterable
 from concurrent.futures import Future
 from contextlib import suppress
 from contextvars import ContextVar
 from types import AsyncGeneratorType, GeneratorType
 from typing import TYPE_CHECKING, Any, NamedTuple, Protocol, cast, overload
 
-from .endings import GiveUp, Postpone, Retry
+from .endings import GiveUp, Postpone, Retry, decisive, summary_of
 from .errors import BatonError, ChildFailed, invalid
 from .run import R, Run
 from .steps import has_steps
@@ -98,12 +98,12 @@ class Job:
         return cast(T, block(self._as_workflow().step(BLOCKING, name, function)))
 
     @overload
-    async def step_async(self, name: str, function: Callable[[], Awaitable[T]]) -> T: ...
+    def step_async(self, name: str, function: Callable[[], Awaitable[T]]) -> Coroutine[Any, Any, T]: ...
     @overload
-    async def step_async(self, name: str, function: Callable[[], T]) -> T: ...
+    def step_async(self, name: str, function: Callable[[], T]) -> Coroutine[Any, Any, T]: ...
 
-    async def step_async(self, name: str, function: Callable[[], Any]) -> Any:
-        return await self._as_workflow().step(ASYNC, name, function)
+    def step_async(self, name: str, function: Callable[[], Any]) -> Any:
+        return self._as_workflow().step(ASYNC, name, function)
 
     def sleep(self, name: str, duration: Duration) -> None:
         """Gives up the slot for this long. The handler then runs again from its start, and skips the saved steps."""
@@ -128,6 +128,8 @@ class Job:
 
     def key(self, name: str) -> str:
         """An idempotency key for another service, which is the same in every attempt. Each repetition of a step has its own keys."""
+        if self._workflow and step_suffix.get() is None:
+            self._workflow.note_outside_key(check_name(name), has_context=running_job.get() is self)
         return digest_of([self.id, self.name, self._claim.get("payload", ""), check_name(name) + (step_suffix.get() or "")])
 
     def _as_workflow(self) -> Workflow:
@@ -198,23 +200,24 @@ class Handler(NamedTuple):
                     value = self.invoke(job._claim)
                     if inspect.iscoroutine(value):  # A decorator may have hidden an `async def` in a plain function.
                         value = await value if self.is_async else asyncio.run(value)
-                except BaseException:
-                    if job._workflow and (suspension := await job._workflow.finish(waiter, returned=False)):
+                except BaseException as failure:
+                    if job._workflow and (suspension := await job._workflow.finish(waiter, failure)):
                         return suspension
                     raise
-                suspension = await job._workflow.finish(waiter, returned=True) if job._workflow else None
+                suspension = await job._workflow.finish(waiter, None) if job._workflow else None
                 return suspension or self._completion(value)
-        except Postpone as wish:
-            return {"op": "release", "delay": wish.delay}
-        except BaseException as error:
-            job.log("".join(traceback.format_exception(error)))
-            if isinstance(error, (KeyboardInterrupt, asyncio.CancelledError)):
+        except BaseException as raised:
+            error = decisive(raised)
+            if isinstance(error, Postpone):
+                return {"op": "release", "delay": error.delay}
+            job.log("".join(traceback.format_exception(raised)))
+            if isinstance(error, (KeyboardInterrupt, asyncio.CancelledError)) and error is raised:
                 raise
-            if isinstance(error, (GiveUp, ChildFailed)):  # A gather's outcome is saved, so another attempt would meet it again.
-                return {"op": "fail", "reason": str(error)[:4096], "dead": True}
+            prefix = job._workflow.reason_prefix(error) if job._workflow else ""
+            if isinstance(error, (GiveUp, ChildFailed)):  # Children stay failed until somebody redrives them.
+                return {"op": "fail", "reason": (prefix + str(error))[:4096], "dead": True}
             cause = (error.__cause__ or error) if isinstance(error, Retry) else error
-            reason = "".join(traceback.format_exception_only(type(cause), cause)).strip()
-            return {"op": "fail", "reason": reason[:4096], "delay": error.delay if isinstance(error, Retry) else None}
+            return {"op": "fail", "reason": (prefix + summary_of(cause))[:4096], "delay": error.delay if isinstance(error, Retry) else None}
         finally:
             running_job.reset(outer)
 

@@ -145,6 +145,9 @@ class Recorder(Backend):
     async def outcome(self, waiter: Waiter, task_id: str) -> Object:
         return self._task(task_id)
 
+    async def max_tasks(self, waiter: Waiter, queue: str) -> int:
+        return 0
+
     async def signal(self, waiter: Waiter, task_id: str, name: str, value: object) -> None:
         task = self._task(task_id)
         if task["status"] in ("SUCCESS", "CANCELLED"):
@@ -180,7 +183,7 @@ class Recorder(Backend):
 
     def save(self, job: Job, fields: Object) -> Future[None]:
         self._tasks[job.id]["checkpoint"] = fields["checkpoint"]
-        if "step" in fields:
+        if fields.get("step"):
             self._tasks[job.id]["failures"] = 0
         saved: Future[None] = Future()
         saved.set_result(None)

@@ -36,11 +36,11 @@ class Run(Generic[R]):
         return str((await self._backend.info(ASYNC, self.id))["status"])
 
     def cancel(self) -> None:
-        """Cancels the task. If it is running, its handler sees `job.lost` within a second."""
-        block(self._backend.cancel(BLOCKING, self.id))
+        """Cancels the task, or the task that has replaced it. If it is running, its handler sees `job.lost` within a second."""
+        block(self._cancel(BLOCKING))
 
     async def cancel_async(self) -> None:
-        await self._backend.cancel(ASYNC, self.id)
+        await self._cancel(ASYNC)
 
     def signal(self, name: str, value: object = True) -> None:
         """Sends the value that `job.wait(name)` returns. The task keeps the first signal of each name, even if it does not wait yet."""
@@ -66,7 +66,28 @@ class Run(Generic[R]):
     async def _signal(self, waiter: Waiter, name: str, value: object) -> None:
         if value is None:
             raise invalid("a signal's value cannot be None, which is what job.wait() returns at its timeout")
-        await self._backend.signal(waiter, self.id, check_name(name), json.loads(encode(value, "the signal's value", _SIGNAL_BYTES_MAX)))
+        value = json.loads(encode(value, "the signal's value", _SIGNAL_BYTES_MAX))
+        task_id: str | None = self.id
+        while task_id:
+            try:
+                return await self._backend.signal(waiter, task_id, check_name(name), value)
+            except BatonError as error:
+                if error.code != "conflict" or not (task_id := await self._replacement_of(waiter, task_id)):
+                    raise
+
+    async def _cancel(self, waiter: Waiter) -> None:
+        task_id: str | None = self.id
+        while task_id:
+            await self._backend.cancel(waiter, task_id)
+            task_id = await self._replacement_of(waiter, task_id)
+
+    async def _replacement_of(self, waiter: Waiter, task_id: str) -> str | None:
+        try:
+            return (await self._backend.outcome(waiter, task_id)).get("replacedBy")
+        except BatonError as error:
+            if error.retryable:
+                raise
+            return None  # The task is no longer kept, or the caller may not read it.
 
     async def _success(self, waiter: Waiter, timeout: Duration | None, needs_result: bool) -> Object:
         waiter.crowd += 1

@@ -1,6 +1,7 @@
 """The steps of a workflow as its checkpoint holds them. Each step is encoded once, and a save only joins the pieces."""
 
 import json
+import re
 import time
 
 from .endings import GiveUp
@@ -62,6 +63,21 @@ class Steps:
         self._encoded[name], self._size = piece, size
         self.version += 1
         return dict(json.loads(piece))
+
+    def amend(self, name: str, **fields: object) -> None:
+        self.put(json.loads(self._encoded[name]) | fields)
+
+    def remove(self, name: str) -> None:
+        self._size -= len(self._encoded.pop(name)) + len(b",")
+        self.version += 1
+
+    def has_caught_up(self) -> bool:
+        """Tells whether the replay has reached the last step of the earlier attempts."""
+        return not self.earlier or next(reversed(self.earlier)) in self._uses
+
+    def has_unreached_repeat(self, unique: str) -> bool:
+        name = re.sub(r"#\d+$", "", unique)
+        return f"{name}#{self._uses.get(name, 0) + 1}" in self.earlier
 
     def to_fields(self) -> Object:
         """The fields of an operation that saves the steps."""

@@ -65,6 +65,12 @@ def seconds(duration: Duration) -> float:
     return math.ceil(round(value * 1000, 3)) / 1000
 
 
+def seconds_left(duration: Duration) -> float:
+    """Like `seconds`, for a duration that may be computed from a time that has passed."""
+    value = duration.total_seconds() if isinstance(duration, timedelta) else duration
+    return 0 if isinstance(value, (int, float)) and value < 0 else seconds(duration)
+
+
 def timestamp(time: datetime | str | int) -> str:
     """Returns a datetime in RFC 3339. Other values are left for the manager to judge."""
     if not isinstance(time, datetime):

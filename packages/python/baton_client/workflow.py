@@ -6,20 +6,25 @@ wait is over. So an open wait in a claim has ended, and no clock is needed to te
 
 from __future__ import annotations
 
+import asyncio
 import inspect
 import json
+import logging
+import sys
 import threading
-from collections.abc import Callable, Iterator, Sequence
+import traceback
+from collections.abc import Callable, Coroutine, Iterator, Sequence
 from concurrent.futures import Future
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from contextvars import ContextVar
 from typing import TYPE_CHECKING, Any, NoReturn
 
-from .children import read_round, send_round
-from .endings import GiveUp, Postpone, Suspended
+from .children import postponed, read_round, reread_failed, send_round
+from .endings import GiveUp, Suspended, decisive
 from .errors import BatonError, ChildFailed, ClaimLost, invalid
+from .step_errors import StepErrors
 from .steps import Steps, wall_ms
-from .values import Duration, Object, check_name, seconds
+from .values import Duration, Object, check_name, seconds_left
 from .waiting import ASYNC, Waiter
 
 if TYPE_CHECKING:
@@ -27,10 +32,21 @@ if TYPE_CHECKING:
     from .task import Call
 
 EXCLUSIVE = "a task can use either steps, or job.save() and job.checkpoint, but not both"
+_NO_RACE = "a wait cannot be cancelled or raced, as by asyncio.wait_for(): use job.wait() with a timeout"
 _LOOK_INTERVAL = 0.005
-_OUTAGE_PAUSE = 5
 # Within a step's function, this is what was appended to the step's name: "", "#2" and so on.
 step_suffix: ContextVar[str | None] = ContextVar("baton_step", default=None)
+
+
+def _current_branch() -> object:
+    with suppress(RuntimeError):
+        return asyncio.current_task()
+    return threading.current_thread()
+
+
+def _has_left_wait_for(error: BaseException) -> bool:
+    frames = traceback.walk_tb(error.__traceback__)
+    return isinstance(error, Suspended) and any(frame.f_code is asyncio.wait_for.__code__ for frame, _ in frames)
 
 
 class Workflow:
@@ -40,7 +56,11 @@ class Workflow:
         self._job, self._steps = job, Steps(job._claim)
         self._signals: Object = job._claim.get("signals", {})
         self._lock = threading.RLock()
-        self._running: set[str] = set()
+        self._errors = StepErrors(self._steps)
+        self._running: dict[str, str] = {}  # The suffix of each running step.
+        self._branches: dict[str, object] = {}  # The thread or asyncio task that uses each name.
+        self._outside_keys: set[str] = set()  # The keys that were made outside of steps since the last step of their name began.
+        self._resuming = False
         self._waiting: str | None = None
         self._last_save: tuple[int, Future[None]] | None = None
         # The error that fails the attempt, or the open step and what it waits for. The first verdict stands.
@@ -49,6 +69,7 @@ class Workflow:
 
     async def resume(self, waiter: Waiter) -> None:
         """Saves the outcome of the open wait. It comes before the handler, because any save lets the cluster forget the children."""
+        self._resuming = True
         for step in self._steps.earlier.values():
             if "children" in step:
                 await self._resume_gather(waiter, step)
@@ -56,33 +77,56 @@ class Workflow:
                 if step["kind"] == "wait":
                     step["value"] = json.loads(json.dumps(self._signals.get(step["signal"])))  # A copy, which the handler may change.
                 await self._end(waiter, step)
+        self._resuming = False
 
     async def _resume_gather(self, waiter: Waiter, step: Object) -> None:
         try:
             if not await read_round(waiter, self._job._app._backend, step):  # A dead child was redriven.
                 self._stop((step, {"children": True}))
+            if len(step["value"]) == step["total"]:
+                step["end"] = wall_ms()
+            self._steps.put(step)
+        except GiveUp as error:  # The results do not fit. That must not stop a handler which no longer asks for them.
+            for field in ("children", "value", "failed"):
+                step.pop(field, None)
+            step.update(end=wall_ms(), error=str(error))
         except BatonError as error:
             if not error.retryable:
                 raise
-            self._job.log(f"[baton: postponed, because the children of {step['name']!r} cannot be read: {error}]")
-            raise Postpone(_OUTAGE_PAUSE) from None
-        await (self._end if len(step["value"]) == step["total"] else self._save)(waiter, step)
+            raise postponed(self._job, step, f"cannot be read: {error}") from None
+        await self._save(waiter, step)
 
-    async def finish(self, waiter: Waiter, returned: bool) -> Object | None:
+    async def finish(self, waiter: Waiter, failure: BaseException | None) -> Object | None:
         """Call it after the handler. It returns the operation that suspends the task, or raises, if that overrules the handler."""
         with self._lock:
-            if returned and self._waiting and not self._verdict:
-                self._verdict = GiveUp(f"the handler has returned without awaiting {self._waiting!r}")
+            if failure is None and self._waiting and not self._verdict:
+                self._verdict = GiveUp(f"the handler has returned without awaiting {self._waiting!r}; {_NO_RACE}")
             self._finished = True
         await self._await_steps(waiter)
+        if isinstance(self._verdict, asyncio.CancelledError):
+            if failure is None or isinstance(decisive(failure), Suspended):
+                raise self._verdict if self._job.lost else GiveUp(_NO_RACE)
+            self._verdict = None  # A TaskGroup has cancelled a gather because of this failure.
         if isinstance(self._verdict, BaseException):
             raise self._verdict
+        if not self._job.lost and (failed := self._errors.behind(failure)):  # It also overrules a wait beside the failed step.
+            if self._errors.forget(failed, self._last_save[0] if self._last_save else 0):
+                await waiter.result(self._job._reporter.save(self._job, self._steps.to_fields()))
+            return None
         if not self._verdict:
             return None
         step, wait = self._verdict
+        if failure is not None and _has_left_wait_for(decisive(failure)):
+            raise GiveUp(f"the time limit around {step['name']!r} would have no effect; {_NO_RACE}")
         with self._lock:
+            self._errors.keep()
             self._steps.put(step)
             return {"op": "release", **wait, **self._steps.to_fields()}
+
+    def reason_prefix(self, failure: BaseException) -> str:
+        with self._lock:
+            names = self._errors.behind(failure)
+        return f"step {min(names)!r}: " if names and not isinstance(failure, ChildFailed) else ""
 
     def check_active(self) -> None:
         if self._job.lost:
@@ -90,34 +134,70 @@ class Workflow:
         if self._verdict or self._finished:
             raise Suspended
 
-    async def step(self, waiter: Waiter, name: str, function: Callable[[], Any]) -> Any:
+    def note_outside_key(self, name: str, has_context: bool) -> None:
+        with self._lock:
+            self._outside_keys.add(name)
+            if not has_context and any(self._running.values()):
+                self._refuse_key(name)
+
+    def _refuse_key(self, name: str) -> NoReturn:
+        self._stop(GiveUp(f"job.key({name!r}) cannot tell the rounds of a repeated step apart: call it directly in the step's function"))
+
+    def step(self, waiter: Waiter, name: str, function: Callable[[], Any]) -> Coroutine[Any, Any, Any]:
+        """The step gets its number now, so that it does not matter when its coroutine starts."""
         if not callable(function):
             raise invalid(f"the step {name!r} needs a function, such as `lambda: pay(order)`")
         with self._lock:
+            self._check_in_time(name)
             step = self._begin(name, "step")
+            if self._branches.setdefault(name, _current_branch()) is not _current_branch():
+                self._stop(GiveUp(f"parallel branches repeat the step {name!r}, so a replay could swap their results: "
+                                  "put an id into the name"))
+            if step["name"] != name and name in self._outside_keys:
+                self._refuse_key(name)
+            self._outside_keys.discard(name)
+        return self._run_step(waiter, step, step["name"].removeprefix(name), function)
+
+    def _check_in_time(self, name: str) -> None:
+        if isinstance(self._verdict, tuple) and not isinstance(sys.exception(), Suspended):  # A `finally` block is not late.
+            logging.getLogger("baton_client").warning("task %s: the step %r was reached after the task began to wait for %r, "
+                                                      "and cannot run until that is over", self._job.id, name, self._verdict[0]["name"])
+        self.check_active()
+
+    async def _run_step(self, waiter: Waiter, step: Object, suffix: str, function: Callable[[], Any]) -> Any:
+        name = step["name"]
+        with self._lock:
+            if "raised" in step:
+                raise self._errors.replay(step)
             if "end" in step:
                 return step["value"]
-            self._running.add(step["name"])
-        outer = step_suffix.set(step["name"].removeprefix(name))
+            self._check_in_time(name)
+            self._running[name] = suffix
+        outer = step_suffix.set(suffix)
         try:
-            step["value"] = function()
-            if inspect.isawaitable(step["value"]):
+            value = function()
+            if inspect.isawaitable(value):
                 if waiter is not ASYNC:
                     self._stop(GiveUp(f"the step {name!r} has an async function, so it needs `await job.step_async()`"))
-                step["value"] = await step["value"]
-            return (await self._end(waiter, step))["value"]
+                value = await value
+            return (await self._end(waiter, dict(step, value=value)))["value"]
+        except Exception as error:
+            with self._lock:
+                self._errors.add(step, error)
+            raise
         finally:
-            self._running.remove(step["name"])
+            with self._lock:
+                del self._running[name]
             step_suffix.reset(outer)
 
     async def sleep(self, waiter: Waiter, name: str, duration: Duration) -> None:
-        delay = seconds(duration)
+        delay = seconds_left(duration)
         if "end" not in (step := self._begin(name, "sleep")):
             with self._only_wait(step):
                 await self._suspend(waiter, step, {}, delay)
 
     async def wait(self, waiter: Waiter, name: str, timeout: Duration | None) -> Any:
-        delay = None if timeout is None else seconds(timeout)
+        delay = None if timeout is None else seconds_left(timeout)
         if "end" not in (step := self._begin(name, "wait")):
             with self._only_wait(step):
                 step["signal"] = name
@@ -134,10 +214,18 @@ class Workflow:
                     await send_round(waiter, self._job, step, calls)
                     await self._suspend(waiter, step, {"children": True})
                 await self._end(waiter, step)
+        if step.pop("reread", False):
+            with self._fatal_errors():
+                await reread_failed(waiter, self._job, step)
+            await self._end(waiter, step)
+        if "error" in step:
+            self._stop(GiveUp(step["error"]))
         if failed := step.get("failed"):
             first = failed[0]
-            raise ChildFailed(f"{len(failed)} of {step['total']} children of {step['name']!r} failed, first task {first['id']}: "
-                              f"{first['reason']}", reason=first["reason"], failures=failed, results=step["value"])
+            error = ChildFailed(f"{len(failed)} of {step['total']} children of {step['name']!r} failed, first task {first['id']}: "
+                                f"{first['reason']}", reason=first["reason"], failures=failed, results=step["value"])
+            self._errors.add_gather(step["name"], error)
+            raise error
         return list(step["value"])
 
     def _begin(self, name: str, kind: str) -> Object:
@@ -147,6 +235,7 @@ class Workflow:
                 raise GiveUp(EXCLUSIVE)
             if step_suffix.get() is not None:
                 raise GiveUp(f"the {kind} {name!r} is inside a step, which a replay skips: move it out of the step's function")
+            self._errors.keep()
             return self._steps.begin(check_name(name), kind)
 
     async def _end(self, waiter: Waiter, step: Object) -> Object:
@@ -161,7 +250,9 @@ class Workflow:
         while saved < needed:
             with self._lock:
                 if not self._last_save or (self._last_save[0] < needed and self._last_save[1].done()):
-                    self._last_save = self._steps.version, self._job._reporter.save(self._job, dict(self._steps.to_fields(), step=True))
+                    # A step resets the count of failures. One whose name differs in each attempt must not do so for ever.
+                    fields = dict(self._steps.to_fields(), step=self._resuming or self._steps.has_caught_up())
+                    self._last_save = self._steps.version, self._job._reporter.save(self._job, fields)
                 saved, answer = self._last_save
             try:
                 await waiter.result(answer)

@@ -12,6 +12,8 @@ export interface SavedStep {
   /** Missing while it waits. */
   end?: number;
   value?: unknown;
+  /** It stands in place of a value. */
+  error?: string;
   /** The number of a gather's children, and those that have failed. */
   total?: number;
   failed?: { id: string; reason: string }[];
@@ -20,10 +22,11 @@ export interface SavedStep {
 const isTime = (value: unknown) => typeof value === "number" && value >= 0 && value <= TIME_MAX;
 
 function isStep(step: unknown): step is SavedStep {
-  const { name, kind, at, end = at, total = 0, failed = [] } = Object(step);
+  const { name, kind, at, end = at, total = 0, failed = [], error = "" } = Object(step);
   return (
     typeof name === "string" &&
     typeof kind === "string" &&
+    typeof error === "string" &&
     isTime(at) &&
     isTime(end) &&
     typeof total === "number" &&

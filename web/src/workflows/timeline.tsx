@@ -40,9 +40,11 @@ function Details({ step: { name, value, failed = [] }, onClose }: { step: SavedS
   );
 }
 
-function Result({ step: { kind, end, value, total, failed = [] }, onOpen }: { step: SavedStep; onOpen: () => void }) {
+function Result({ step, onOpen }: { step: SavedStep; onOpen: () => void }) {
+  const { kind, end, value, error, total, failed = [] } = step;
   const { workflow } = words();
   const preview = useMemo(() => JSON.stringify(value)?.slice(0, PREVIEW), [value]);
+  if (error) return <Foreign text={error} />;
   if (kind === "sleep") return null;
   if (kind === "wait" && (value ?? null) === null) return <div class="muted">{end && workflow.noSignal}</div>;
   const gathered = Array.isArray(value) ? value.length : 0;
@@ -76,12 +78,12 @@ export function Timeline({ state, steps }: { state: State; steps: SavedStep[] })
   const span = Math.max(...steps.map(endOf)) - first;
   const kinds = new Map(Object.entries(workflow.kinds));
 
-  function title({ name, kind, end }: SavedStep) {
+  function title({ name, kind, end, error, failed }: SavedStep) {
     const standing = end === undefined && (hasEnded ? workflow.unfinished : workflow.waiting);
     return (
       <>
         <div class="step-name">
-          <Mark state={!standing ? "done" : hasEnded ? "cancelled" : "delayed"} />
+          <Mark state={error || failed?.length ? "dead" : !standing ? "done" : hasEnded ? "cancelled" : "delayed"} />
           <Foreign text={name} />
         </div>
         <div>{[kinds.get(kind), standing].filter(Boolean).join(" · ")}</div>
@@ -95,7 +97,7 @@ export function Timeline({ state, steps }: { state: State; steps: SavedStep[] })
       <>
         <div
           class="span"
-          data-state={step.kind === "step" ? "done" : "delayed"}
+          data-state={step.error ? "dead" : step.kind === "step" ? "done" : "delayed"}
           style={{ "--from": (step.at - first) / (span || 1), "--length": length / (span || 1) }}
         />
         <div class="ends">

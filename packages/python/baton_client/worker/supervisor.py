@@ -13,6 +13,7 @@ from ..cluster import Cluster
 from ..errors import invalid
 from ..job import choose_handler
 from ..settings import Settings
+from ..steps import has_steps
 from ..values import Object
 from . import EXIT_TIMEOUT, UNSTARTED, logger
 from .attempt import CLAIM_LOST, Attempt, Log
@@ -33,7 +34,7 @@ def unknown_type_ending(claim: Object, now: float, log: Log) -> Object:
     if "runAt" in claim:
         due = max(due, datetime.fromisoformat(claim["runAt"]).timestamp())
     problem = f"no handler for the unknown type {claim.get('taskType', '')!r}"
-    if now - due >= _DAY:
+    if now - due >= _DAY and not has_steps(claim):  # A workflow may have slept for most of that time.
         return {"op": "fail", "reason": f"for a day, there was {problem}", "dead": True}
     delay = round(min(max((now - due) / 10, 1), 300), 1)
     logger.warning("task %s is postponed by %g s: this worker has %s", claim["taskId"], delay, problem)
