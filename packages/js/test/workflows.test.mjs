@@ -2,7 +2,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { setImmediate as nextTurn } from "node:timers/promises";
-import { App, ChildFailed, GiveUp, OutcomeUnknown } from "baton-client";
+import { App, BatonError, ChildFailed, GiveUp, OutcomeUnknown } from "baton-client";
+import { program } from "./support.mjs";
 
 const range = (length) => Array.from({ length }, (_, index) => index);
 
@@ -116,7 +117,8 @@ test("what can never work fails at once and says why", async () => {
   const broken = app.task("broken", () => assert.fail("no paper"));
   for (const [handler, reason] of [
     [(job) => Promise.race([job.wait("yes"), job.wait("no")]).catch(() => {}), /'yes' and 'no' at once/],
-    [(job) => void job.sleep("nap", 1), /without awaiting 'nap'/],
+    [(job) => void job.sleep("nap", 1), /without awaiting 'nap'.*Promise.race/],
+    [(job) => Promise.any([job.step("pay", () => Promise.reject(new GiveUp("declined")))]), /^step 'pay': declined/],
     [(job) => (seen.push(1) === 1 ? job.sleep("x", 1) : job.wait("x")), /saved as a sleep, and is now a wait/],
     [(job) => job.step("outer", () => job.sleep("nap", 1)), /'nap' is inside a step/],
     [(job) => job.step("odd", () => new Set()), /'odd' is not JSON/],
@@ -160,13 +162,15 @@ test("a gather goes on after a failed child, and reports it", async () => {
 });
 
 test("children whose send is in doubt are discarded, whatever the handler catches", async () => {
-  const { app, resultOf, seen, testing } = setUp();
+  const { app, drained, seen, testing } = setUp();
   app.aroundSend(async (_, next) => {
     await next();
     if (testing.sent.length === 2) throw new OutcomeUnknown("the task", "no answer");
   });
   const child = app.task("child", () => seen.push("ran"));
-  assert.deepEqual(await resultOf((job) => job.gather("all", [child.call()]).catch(() => "swallowed")), [1]);
+  const run = await drained((job) => job.gather("all", [child.call()]).catch(() => "swallowed"), { attempts: 1 });
+  await testing.drain();
+  assert.deepEqual(await run.result(), [1]);
 });
 
 test("a replaced run has the result of the latest", async () => {
@@ -175,4 +179,110 @@ test("a replaced run has the result of the latest", async () => {
   await testing.drain();
   assert.deepEqual(await Promise.all(runs.map((run) => run.result())), [3, 3, 2, 3]);
   await assert.rejects(echo.send({}, { latest: "a", orderKey: "b" }), { code: "invalid_argument" });
+});
+
+test("cancel and signal follow a replacement", async () => {
+  const { app, testing } = setUp();
+  const task = app.task("waits", (_, job) => job.wait("go"));
+  const runs = await app.sendMany([..."aaabbb"].map((latest) => task.call({}, { latest })));
+  await runs[0].signal("go", 7);
+  await runs[3].cancel();
+  await testing.drain();
+  assert.deepEqual([await runs[2].result(), await runs[5].status()], [7, "CANCELLED"]);
+});
+
+test("a caught error is replayed without running its step", async () => {
+  const { resultOf, seen } = setUp();
+  class Busy extends TypeError {
+    name = "Busy";
+    code = "EBUSY";
+    status = 503;
+  }
+  let calls = 0;
+  const pay = () => ++calls % 2 === 0 || Promise.reject(new Busy("later"));
+  const catching = (kind) => async (job) => {
+    await job.step("pay", pay).catch((error) => {
+      if (!(error instanceof kind)) throw error;
+      seen.push(`${error} ${error.code} ${error.status}`);
+      return job.step("pay", pay);
+    });
+    await job.sleep("nap", 1);
+  };
+  await resultOf(catching(TypeError));
+  assert.deepEqual([seen, calls], [Array(2).fill("Busy: later EBUSY 503"), 2]);
+  await assert.rejects(resultOf(catching(Busy)), { reason: /once caught the error of the step 'pay'/ });
+});
+
+test("an error that leaves the handler is retried, whatever was saved after it", async () => {
+  for (const cleanUp of [(job) => job.step("tidy", () => 1), (job) => job.sleep("nap", 1)]) {
+    const { resultOf, seen } = setUp();
+    const handler = async (job) => {
+      try {
+        await job.step("pay", () => assert(!seen.push(1)));
+      } catch (cause) {
+        throw new Error("unpaid", { cause });
+      } finally {
+        await cleanUp(job);
+      }
+    };
+    await assert.rejects(resultOf(handler, { attempts: 3 }), { reason: "step 'pay': Error: unpaid" });
+    assert.equal(seen.length, 3);
+  }
+});
+
+test("a time that has passed is no error", async () => {
+  const { drained, testing } = setUp();
+  const run = await drained((job) => job.sleep("nap", -1).then(() => job.wait("go", { timeout: -0.5 })));
+  await testing.drain();
+  assert.equal(await run.result(), null);
+});
+
+test("only an unhandled Suspended leaves the process alive, and a stranded step is reported", async () => {
+  const source = `import { App } from "baton-client";
+    const app = new App();
+    const testing = app.testing();
+    const run = await app.task("task", async (_, job) => {
+      const nap = job.sleep("nap", 1);
+      const derived = nap.finally(() => job.step("mail", () => 1));
+      await nap.catch(() => new Promise(setImmediate));
+      await derived;
+    }).send();
+    await testing.drain();
+    console.log(await run.status());
+    Promise.reject(new Error("another"));`;
+  await assert.rejects(program(source), { stdout: "SUCCESS\n", stderr: /'mail' was reached after.*Error: another/s });
+});
+
+test("flat lists can repeat a name, and branches cannot", async () => {
+  const { resultOf } = setUp();
+  const flat = (job) => Promise.all(range(3).map((value) => job.step("load", () => value)));
+  assert.deepEqual(await resultOf(async (job) => [...(await flat(job)), ...(await flat(job))]), [0, 1, 2, 0, 1, 2]);
+  const branches = (job) => Promise.all(range(2).map((value) => job.step("load", nextTurn).then(() => job.step("bill", () => value))));
+  await assert.rejects(resultOf(branches), { reason: /'bill' is repeated in parallel branches/ });
+});
+
+test("the rounds of a step never share a key by mistake", async () => {
+  const handler = async (job) => {
+    for (const _ of range(2)) await job.step("pay", String.bind(null, job.key("pay")));
+  };
+  await assert.rejects(setUp().resultOf(handler), { reason: /rounds of a repeated step/ });
+});
+
+test("a name that always changes gets no more attempts", async () => {
+  const handler = (job) => job.step(`mail-${job.token}`, () => job.attempt > 3).then(assert);
+  await assert.rejects(setUp().resultOf(handler, { attempts: 3 }), { code: "task_failed" });
+});
+
+test("new code can skip a gather that did not fit", async () => {
+  const { resultOf, echo, seen } = setUp();
+  const calls = Array(2).fill(echo.call({ value: "x".repeat(600_000) }));
+  assert.equal(await resultOf((job) => (seen.push(1) === 1 ? job.gather("all", calls) : "skipped")), "skipped");
+});
+
+test("a full disk postpones a gather", async () => {
+  const { app, drained, echo } = setUp();
+  const full = new BatonError("denied", "the manager takes no new tasks, its disk is nearly full");
+  app.aroundSend(([{ name }], next) => (name === "echo" ? Promise.reject(full) : next()));
+  const { waitsFor, failures } = await (await drained((job) => job.gather("all", [echo.call()]))).info();
+  assert.deepEqual([waitsFor, failures], [{ delay: 5 }, 0]);
 });

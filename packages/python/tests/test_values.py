@@ -79,6 +79,8 @@ class Values(Case):
         with self.assertLogs("baton_client", "WARNING"):
             self.assertEqual([unknown_type_ending(claim, now, log)["delay"] for now in (100, 700, 86499)], [1, 60, 300])
         self.assertTrue(unknown_type_ending(claim, 86500, log)["dead"])
+        with self.assertLogs("baton_client", "WARNING"):
+            self.assertEqual(unknown_type_ending(dict(claim, checkpoint='{"batonSteps":1,"steps":[]}'), 86500, log)["op"], "release")
         self.assertIn("unknown type 'new'", log.chunk()["text"])
 
     def test_a_log_that_is_refused_again_and_again_makes_way_for_the_ending(self):

@@ -2,12 +2,14 @@
 
 import asyncio
 import contextlib
+import functools
 import json
 import threading
 from concurrent.futures import Future, ThreadPoolExecutor
 from unittest import mock
+from urllib.error import HTTPError
 
-from baton_client import App, ChildFailed, GiveUp, OutcomeUnknown, Suspended, current_job
+from baton_client import App, BatonError, ChildFailed, GiveUp, OutcomeUnknown, Postpone, Suspended, current_job
 from support import PATIENCE, Case
 
 
@@ -36,6 +38,11 @@ class Workflows(Case):
         with self.raises("task_failed", reason):
             run.result()
         self.assertEqual(run.info()["failures"], 1)
+
+    def redrive(self, *ids):
+        for task in ids:
+            self.recorder._tasks[task].update(status="PENDING", failures=0)
+        self.recorder.drain()
 
     def test_the_first_run_and_a_replay_get_the_same_value(self):
         def handler(job):
@@ -198,7 +205,9 @@ class Workflows(Case):
                 return job.gather("all", [child.call()])
 
         child = self.app.task(name="child")(lambda: self.seen.append("ran"))
-        self.assertEqual((self.drained(handler).result(), self.seen), ([None], ["ran"]))
+        run = self.drained(handler, attempts=1)
+        self.recorder.drain()
+        self.assertEqual((run.result(), self.seen), ([None], ["ran"]))
 
     def test_a_replaced_run_has_the_result_of_the_latest(self):
         runs = [self.echo.options(latest=key, delay=5, max_delay="1m").send(value) for value, key in enumerate("aaba")]
@@ -206,3 +215,125 @@ class Workflows(Case):
         self.assertEqual([run.result() for run in runs], [3, 3, 2, 3])
         with self.raises("invalid_argument"):
             self.echo.options(latest="a", order_key="b").send(1)
+
+    def test_cancel_and_signal_follow_a_replacement(self):
+        task = self.app.task(name="waits")(lambda: current_job().wait("go"))
+        runs = [task.options(latest=key).send() for key in "aaabbb"]
+        runs[0].signal("go", 7)
+        runs[3].cancel()
+        self.recorder.drain()
+        self.assertEqual((runs[2].result(), runs[5].status()), (7, "CANCELLED"))
+
+    def test_a_caught_error_is_replayed_without_running_its_step(self):
+        class Local(OSError):
+            pass
+
+        def handler(job):
+            for _ in range(4):
+                try:
+                    job.step("pay", pay)
+                    break
+                except HTTPError as error:
+                    self.seen.append((str(error), error.code))
+                except caught as error:
+                    self.seen.append((str(error), error.errno))
+            job.sleep("nap", 1)
+
+        caught, pay = OSError, mock.Mock(side_effect=[HTTPError("", 503, "busy", {}, None), Local(5, "broken"), "paid"])
+        self.drained(handler).wait()
+        self.assertEqual((self.seen, pay.call_count), ([("HTTP Error 503: busy", 503), ("[Errno 5] broken", 5)] * 2, 3))
+        caught, pay = Local, mock.Mock(side_effect=[Local(), "paid"])
+        self.dies_at_once(handler, "once caught the error of the step 'pay'")
+
+    def test_an_error_that_leaves_the_handler_is_retried_whatever_was_saved_after_it(self):
+        def handler(job):
+            try:
+                return job.step("pay", pay)
+            except OSError as error:
+                raise ValueError("unpaid") from error
+            finally:
+                clean_up(job)
+
+        for clean_up in (lambda job: job.step("tidy", int), lambda job: job.sleep("nap", 1)):
+            pay = mock.Mock(side_effect=[HTTPError("", 503, "busy", {}, None), OSError(), "paid"])
+            run = self.drained(handler, attempts=2)
+            self.assertEqual((run.info()["reason"], pay.call_count), ("step 'pay': ValueError: unpaid", 2))
+            self.redrive(run.id)
+            self.assertEqual(run.result(), "paid")
+
+    def test_a_time_that_has_passed_is_no_error(self):
+        run = self.drained(lambda job: [job.sleep("nap", -1), job.wait("go", -0.5)])
+        self.recorder.drain()
+        self.assertEqual(run.result(), [None, None])
+
+    def test_branches_cannot_share_a_name(self):
+        async def handler(job):
+            async def branch():
+                await job.step_async("bill", int)
+            await asyncio.gather(branch(), branch())
+
+        self.dies_at_once(handler, "parallel branches repeat the step 'bill'")
+
+    def test_a_step_that_a_wait_has_stranded_is_reported(self):
+        async def handler(job):
+            await asyncio.gather(job.wait_async("go"), return_exceptions=True)
+            await job.step_async("mail", int)
+
+        with self.assertLogs("baton_client", "WARNING") as logs:
+            self.drained(handler)
+        self.assertRegex(logs.output[0], "'mail'.*'go'")
+
+    def test_the_rounds_of_a_step_never_share_a_key_by_mistake(self):
+        with ThreadPoolExecutor() as pool:
+            self.dies_at_once(lambda job: [job.step("a", lambda: pool.submit(job.key, "b").result()) for _ in "12"], "rounds")
+        self.dies_at_once(lambda job: [job.step("a", functools.partial(str, job.key("a"))) for _ in "12"], "rounds")
+
+    def test_the_error_in_a_task_group_decides_even_beside_a_wait(self):
+        async def handler(job):
+            async with asyncio.TaskGroup() as group:
+                group.create_task(wait(job))
+                group.create_task(job.step_async("pay", mock.Mock(side_effect=error)))
+
+        for wait in (lambda job: job.gather_async("all", [self.echo.call(1)]), lambda job: job.wait_async("go")):
+            error = GiveUp("declined")
+            self.dies_at_once(handler, "step 'pay': declined")
+            error = OSError("down")
+            self.dies_at_once(handler, "step 'pay': OSError: down", attempts=1)
+            error = Postpone(7)
+            self.assertEqual(self.drained(handler).info()["waitsFor"], {"delay": 7})
+
+    def test_a_wait_cannot_be_raced(self):
+        async def handler(job):
+            await asyncio.wait_for(job.wait_async("go"), PATIENCE)
+
+        self.dies_at_once(handler, "'go'.*wait_for")
+
+    def test_a_name_that_always_changes_gets_no_more_attempts(self):
+        run = self.drained(lambda job: 1 / job.step(f"mail-{job.token}", lambda: job.attempt // 9), attempts=3)
+        self.assertEqual((run.status(), len(steps_of(run))), ("FAILED", 3))
+
+    def test_new_code_can_skip_a_gather_that_did_not_fit(self):
+        calls = [self.echo.call("x" * 600_000)] * 2
+        run = self.drained(lambda job: calls and job.gather("all", calls))
+        calls.clear()
+        self.redrive(run.id)
+        self.assertEqual(run.result(), [])
+
+    def test_a_redriven_parent_reads_its_failed_children_again(self):
+        action = mock.Mock(side_effect=[GiveUp(), 2])
+        child = self.app.task(name="child")(lambda: action())
+        run = self.drained(lambda job: job.gather("all", [self.echo.call(1), child.call()]))
+        self.redrive(run.id)
+        self.redrive(run.id, steps_of(run)[0]["failed"][0]["id"])
+        self.recorder.drain()
+        self.assertEqual(run.result(), [1, 2])
+
+    def test_a_full_disk_postpones_a_gather(self):
+        @self.app.around_send
+        def refuse(calls):
+            if calls[0].name == "echo":
+                raise BatonError("the manager takes no new tasks, its disk is nearly full", code="denied")
+            yield
+
+        info = self.drained(lambda job: job.gather("all", [self.echo.call(1)])).info()
+        self.assertEqual((info["status"], info["failures"]), ("SCHEDULED", 0))

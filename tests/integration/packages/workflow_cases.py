@@ -105,6 +105,37 @@ def a_gather_waits_again_for_a_child_that_was_redriven(shop: Shop) -> None:
 
 
 @for_each()
+def a_gather_makes_its_rounds_as_small_as_the_limits_need(shop: Shop) -> None:
+    shop.worker(concurrency=8, threads=True)
+    shop.await_task(task := shop.sender.send("crowd", {"spawned": 30, "count": 1000}, attempts=1), state="blocked")
+    shop.open_gate()
+    assert shop.sender.result(task) == list(range(1000))
+    shop.cluster.baton("queue", "set", shop.queue, "--max-tasks", "10")
+    expect(shop.sender.result(shop.sender.send("crowd", {"spawned": 0, "count": 23}, attempts=1)), list(range(23)))
+    shop.check_tasks(1031 + 24)
+
+
+@for_each()
+def a_parent_that_died_of_its_child_is_repaired_by_two_redrives(shop: Shop) -> None:
+    shop.worker()
+    shop.await_task(task := shop.sender.send("insist"), state="dead")
+    for dead in (shop.get(f"/tasks/{task}/checkpoint")["steps"][0]["failed"][0]["id"], task):
+        shop.cluster.baton("dead", "redrive", dead)
+        shop.await_task(dead, state="done")
+    expect(shop.sender.result(task)[1]["failures"], 0)
+    shop.check_tasks(3)
+
+
+@for_each()
+def a_signal_and_a_cancellation_reach_the_replacement(shop: Shop) -> None:
+    first, last = [shop.sender.send("echo", {"value": value}, latest="ada", delay="1h") for value in range(2)]
+    shop.sender.call("signal", first, "go", 7)
+    shop.await_task(last, signals={"go": 7})
+    shop.driver(BATON_SECRET_FILE=shop.cluster.secret_file("owner")).call("cancel", first)
+    shop.await_task(last, state="cancelled")
+
+
+@for_each()
 def a_step_that_outlasts_the_drain_is_the_only_one_to_run_again(shop: Shop) -> None:
     worker = shop.worker(drain=0)
     task = shop.sender.send("linger", attempts=1)

@@ -23,7 +23,7 @@ suite("workflows on the page", () => {
   test("a checkpoint of another format has no steps", async () => {
     const read = (text: string) => stepsIn(new TextEncoder().encode(text));
     assert.equal(read(saved(step("a", { kind: "newer", more: 1 })))?.length, 1);
-    const faults = [{ name: {} }, { at: "now" }, { end: 1e300 }, { total: [] }, { failed: [null] }];
+    const faults = [{ name: {} }, { at: "now" }, { end: 1e300 }, { total: [] }, { error: {} }, { failed: [null] }];
     const others = ["row 7", "null", '{"batonSteps":2,"steps":[]}', saved(null)];
     for (const text of [...others, ...faults.map((fault) => saved(step("a", fault)))])
       assert.equal(read(text), undefined, text);
@@ -34,7 +34,8 @@ suite("workflows on the page", () => {
     const signal = "ok/<img>?";
     const charge = step("charge", { value: { receipt: LARGE } });
     const wait = step(signal, { kind: "wait", at: START + 1000, end: undefined });
-    await cluster.report(claim, "release", { signal, checkpoint: saved(charge, wait) });
+    const reserve = step("reserve", { error: "OSError: <b>503" });
+    await cluster.report(claim, "release", { signal, checkpoint: saved(reserve, charge, wait) });
     await open(page, "overview");
     await sees(page, "1 awaiting a signal or children");
     await sees(page, "Nothing needs attention.");
@@ -42,6 +43,7 @@ suite("workflows on the page", () => {
 
     await open(page, `tasks/${claim.taskId}`);
     await sees(row(page, "charge"), `{"receipt":${LARGE}}`);
+    await sees(row(page, "reserve"), "OSError: <b>503");
     await sees(row(page, signal), "waiting");
     await sees(fact(page, "Waits for the signal"), signal);
     const offered = page.locator(".title .buttons button");

@@ -89,6 +89,15 @@ define("tolerate", ({ skip = 0 }, job) => {
   return job.gather("all", calls.slice(skip)).catch(({ reason, results }) => ({ reason, results }));
 });
 
+define("crowd", async ({ spawned, count }, job) => {
+  await job.step("spawn", async () => {
+    for (let value = 0; value < spawned; value++) await job.spawn(tasks.gated.call({ value }));
+  });
+  return job.gather("all", Array.from({ length: count }, (_, value) => tasks.echo.call({ value })));
+});
+
+define("insist", (_, job) => job.gather("all", [tasks.echo.call({ value: 1 }), tasks.stumble.call({ how: "give up", times: 1 })]));
+
 define("linger", async (_, job) => {
   const value = await job.step("charge", () => effect(job, "charge", 1));
   return job.step("gated", () => gated({ value }, job));

@@ -143,6 +143,18 @@ async def tolerate(skip=0):
 
 
 @app.task(queue=QUEUE)
+def crowd(spawned, count):
+    job = current_job()
+    job.step("spawn", lambda: [job.spawn(gated.call(value)).id for value in range(spawned)])
+    return job.gather("all", map(echo.call, range(count)))
+
+
+@app.task(queue=QUEUE)
+def insist():
+    return current_job().gather("all", [echo.call(1), stumble.call("give up", 1)])
+
+
+@app.task(queue=QUEUE)
 def linger():
     value = current_job().step("charge", lambda: effect("charge", 1))
     return current_job().step("gated", lambda: gated(value))
