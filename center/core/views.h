@@ -92,7 +92,7 @@ struct CatalogPage {
 struct Explanation {
   ExplainCode because = ExplainCode::kTurn;
   std::string sentence;
-  TaskId other;  // the task that this one waits for, if any
+  TaskId other{};  // the task that this one waits for, if any
 };
 
 struct QueuePage {

@@ -1,7 +1,6 @@
 // Auditor: checks the transitions of every entry against the ledger's guarantees.
 //
-// It does not trust the ledger's tables, and builds a shadow state from transitions alone. It
-// checks:
+// It does not trust the ledger's tables, and builds a shadow state from transitions. It checks:
 // - each task is created once, and offsets have no gaps;
 // - each transition starts from the task's actual state and is allowed by transition_rules.h;
 // - a task has at most one claim, which starts once and ends with its own token;

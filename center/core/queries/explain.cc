@@ -54,33 +54,29 @@ class Explainer {
     switch (view_.state) {
       case TaskState::kDone:
         if (!facts_.queue)
-          return {ExplainCode::kFinished, "it has finished, and nothing of it is kept", {}};
-        return {ExplainCode::kFinished, "it is done", {}};
+          return {ExplainCode::kFinished, "it has finished, and nothing of it is kept"};
+        return {ExplainCode::kFinished, "it is done"};
       case TaskState::kCancelled:
         if (view_.replaced_by)
           return {ExplainCode::kFinished,
-                  "task " + to_string(view_.replaced_by) + " has replaced it",
-                  {}};
-        return {ExplainCode::kFinished, "it was cancelled" + because(), {}};
+                  "task " + to_string(view_.replaced_by) + " has replaced it"};
+        return {ExplainCode::kFinished, "it was cancelled" + because()};
       case TaskState::kClaimed:
         return {ExplainCode::kRunning,
                 "consumer '" + view_.consumer + "' works on it: attempt " +
                     std::to_string(view_.attempt) + ", and its lease lasts another " +
-                    in_time(view_.lease_left) + " unless it is renewed" + migration(),
-                {}};
+                    in_time(view_.lease_left) + " unless it is renewed" + migration()};
       case TaskState::kDead:
-        return {ExplainCode::kDead,
-                "it is dead after " + count_of(view_.failures, "failure", "failures") + " and " +
-                    count_of(view_.expiries, "lost attempt", "lost attempts") + because() +
-                    way_out_of_death(),
-                {}};
+        return {ExplainCode::kDead, "it is dead after " +
+                                        count_of(view_.failures, "failure", "failures") + " and " +
+                                        count_of(view_.expiries, "lost attempt", "lost attempts") +
+                                        because() + way_out_of_death()};
       case TaskState::kQuarantined:
-        return {ExplainCode::kQuarantined, "its payload cannot be served" + because(), {}};
+        return {ExplainCode::kQuarantined, "its payload cannot be served" + because()};
       case TaskState::kHeld:
         return {ExplainCode::kDecision,
                 "an attempt was cut off, and its queue holds such tasks until a person decides: "
-                "resume, complete, kill or cancel it",
-                {}};
+                "resume, complete, kill or cancel it"};
       case TaskState::kPending:
         return {ExplainCode::kPending,
                 "it begins when task " + to_string(view_.parent) + ", which spawned it, is acked",
@@ -92,7 +88,7 @@ class Explainer {
       case TaskState::kReady:
         return ready();
       default:
-        return {ExplainCode::kFinished, "the ledger has forgotten it", {}};
+        return {ExplainCode::kFinished, "the ledger has forgotten it"};
     }
   }
 
@@ -123,14 +119,11 @@ class Explainer {
         hint.clear();
       } else if (tables_.rows[facts_.row].last_end == LastEnd::kPostponed) {
         return {ExplainCode::kDelayed,
-                "it is postponed for another " + in_time(view_.ready_in) + hint,
-                {}};
+                "it is postponed for another " + in_time(view_.ready_in) + hint};
       }
-      return {
-          ExplainCode::kBackoff, why + " will be retried in " + in_time(view_.ready_in) + hint, {}};
+      return {ExplainCode::kBackoff, why + " will be retried in " + in_time(view_.ready_in) + hint};
     }
-    return {
-        ExplainCode::kDelayed, "it is delayed for another " + in_time(view_.ready_in) + hint, {}};
+    return {ExplainCode::kDelayed, "it is delayed for another " + in_time(view_.ready_in) + hint};
   }
 
   Explanation blocked() const {
@@ -138,7 +131,7 @@ class Explainer {
     if (facts_.order_key != kNoSlot) {
       const TaskId holder = tables_.order_keys[facts_.order_key].holder;
       if (!holder)
-        return {ExplainCode::kOrderKey, "its ordering key is being passed to the next task", {}};
+        return {ExplainCode::kOrderKey, "its ordering key is being passed to the next task"};
       if (holder != task_) {
         return {ExplainCode::kOrderKey,
                 "task " + to_string(holder) + ", which is " +
@@ -152,19 +145,16 @@ class Explainer {
 
   Explanation suspended() const {
     if (view_.waits_for_children) {
-      return {ExplainCode::kChildren,
-              "it goes on when its children have ended; it waits for " +
-                  count_of(view_.children_open, "child", "children"),
-              {}};
+      return {ExplainCode::kChildren, "it goes on when its children have ended; it waits for " +
+                                          count_of(view_.children_open, "child", "children")};
     }
-    const std::string rest = "another " + in_time(view_.ready_in) +
-                             (view_.waits_for_signal.empty() ? "; run-now ends the wait"
-                                                             : "; run-now makes the wait time out");
-    if (view_.waits_for_signal.empty()) return {ExplainCode::kDelayed, "it sleeps for " + rest, {}};
-    return {ExplainCode::kSignal,
-            "it waits for the signal '" + view_.waits_for_signal + "'" +
-                (view_.state == TaskState::kDelayed ? " for up to " + rest : ", without a timeout"),
-            {}};
+    const std::string rest = "another " + in_time(view_.ready_in) + "; run-now ";
+    if (view_.waits_for_signal.empty())
+      return {ExplainCode::kDelayed, "it sleeps for " + rest + "ends the wait"};
+    const std::string what = "it waits for the signal '" + view_.waits_for_signal + "'";
+    if (view_.state != TaskState::kDelayed)
+      return {ExplainCode::kSignal, what + ", without a timeout"};
+    return {ExplainCode::kSignal, what + " for up to " + rest + "makes the wait time out"};
   }
 
   Explanation waits_for_children() const {
@@ -172,13 +162,10 @@ class Explainer {
     if (family != nullptr && family->failed > 0) {
       return {ExplainCode::kDecision,
               "its own work is done, but " + count_of(family->failed, "child", "children") +
-                  " failed: redrive those that are dead, or resume, complete or kill it",
-              {}};
+                  " failed: redrive those that are dead, or resume, complete or kill it"};
     }
-    return {
-        ExplainCode::kChildren,
-        "its own work is done; it waits for " + count_of(view_.children_open, "child", "children"),
-        {}};
+    return {ExplainCode::kChildren, "its own work is done; it waits for " +
+                                        count_of(view_.children_open, "child", "children")};
   }
 
   Explanation runs_after() const {
@@ -235,15 +222,13 @@ class Explainer {
     const Shard& shard = tables_.members.shard(task_.shard());
     const Queue& queue = tables_.queues[facts_.queue];
     const std::string name = "queue '" + queue.name + "'";
-    if (queue.purging) return {ExplainCode::kPurging, name + " is being purged", {}};
-    if (queue.settings.paused)
-      return {ExplainCode::kPaused, name + " is paused" + until(queue), {}};
+    if (queue.purging) return {ExplainCode::kPurging, name + " is being purged"};
+    if (queue.settings.paused) return {ExplainCode::kPaused, name + " is paused" + until(queue)};
     if (!tables_.members.is_available(shard)) {
       return {ExplainCode::kManagerAway,
               "manager '" + tables_.members.manager(shard.server()).name +
                   "', which keeps its payload, is away" +
-                  (shard.group.has_rivals() ? ", and no other copy leads its shard" : ""),
-              {}};
+                  (shard.group.has_rivals() ? ", and no other copy leads its shard" : "")};
     }
     if (auto unserved = explain_routing(tables_, queue, task_, /*names_others=*/!sees_))
       return *std::move(unserved);
@@ -252,8 +237,7 @@ class Explainer {
               "no consumer waits for a task of " + name + ": " +
                   (queue.claimed == 0
                        ? "none of its tasks is claimed"
-                       : count_of(queue.claimed, "claim is", "claims are") + " being worked on"),
-              {}};
+                       : count_of(queue.claimed, "claim is", "claims are") + " being worked on")};
     }
     return limited(queue, name);
   }
@@ -270,44 +254,37 @@ class Explainer {
     const QueueSettings& settings = queue.settings;
     if (settings.max_in_flight > 0 && queue.claimed >= settings.max_in_flight) {
       return {ExplainCode::kInFlightLimit,
-              name + " has reached its limit of claims: " + std::to_string(settings.max_in_flight),
-              {}};
+              name + " has reached its limit of claims: " + std::to_string(settings.max_in_flight)};
     }
     if (queue.is_at_rate())
       return {ExplainCode::kRateLimit,
-              name + limited_to(settings.max_rate_count, settings.max_rate_period),
-              {}};
+              name + limited_to(settings.max_rate_count, settings.max_rate_period)};
     if (facts_.fair_key != kNoSlot && tables_.fair_keys[facts_.fair_key].throttled) {
-      return {ExplainCode::kRateLimit,
-              "fairness key '" + view_.fair_key + "'" +
-                  limited_to(settings.max_rate_per_fair_key, settings.max_rate_per_fair_key_period),
-              {}};
+      return {ExplainCode::kRateLimit, "fairness key '" + view_.fair_key + "'" +
+                                           limited_to(settings.max_rate_per_fair_key,
+                                                      settings.max_rate_per_fair_key_period)};
     }
     if (queue.changing_turns) {
-      return {ExplainCode::kFairKeyLimit, name + " is still applying a new max_per_fair_key", {}};
+      return {ExplainCode::kFairKeyLimit, name + " is still applying a new max_per_fair_key"};
     }
     if (settings.max_per_fair_key > 0 && facts_.fair_key != kNoSlot &&
         tables_.fair_keys[facts_.fair_key].claimed >= settings.max_per_fair_key) {
-      return {ExplainCode::kFairKeyLimit,
-              "fairness key '" + view_.fair_key +
-                  "' has reached its limit of claims: " + std::to_string(settings.max_per_fair_key),
-              {}};
+      return {ExplainCode::kFairKeyLimit, "fairness key '" + view_.fair_key +
+                                              "' has reached its limit of claims: " +
+                                              std::to_string(settings.max_per_fair_key)};
     }
     if (queue.ring_size == 0) {
       return {ExplainCode::kNoConsumer,
-              "all consumers of " + name + " are waiting for other, specific tasks",
-              {}};
+              "all consumers of " + name + " are waiting for other, specific tasks"};
     }
     if (is_barred_from_all(queue)) {
       return {
           ExplainCode::kBarred,
-          "the managers of the waiting consumers could not fetch its payload and will try again",
-          {}};
+          "the managers of the waiting consumers could not fetch its payload and will try again"};
     }
-    return {ExplainCode::kTurn,
-            count_of(queue.ready, "task", "tasks") + " of " + name +
-                (queue.ready == 1 ? " is" : " are") + " ready: its turn will come",
-            {}};
+    return {ExplainCode::kTurn, count_of(queue.ready, "task", "tasks") + " of " + name +
+                                    (queue.ready == 1 ? " is" : " are") +
+                                    " ready: its turn will come"};
   }
 
   // Returns true if the waiting lines are all barred from the task's shard. Checks a limited

@@ -105,20 +105,18 @@ std::optional<Explanation> explain_routing(const Tables& tables, const Queue& qu
   if (!survey.occupied.empty()) {
     const auto why = [](const Agent& agent) { return standing_or(agent, "is full"); };
     return Explanation{ExplainCode::kNoConsumer,
-                       "no agent that serves it has room: " + about_agents(survey.occupied, why),
-                       {}};
+                       "no agent that serves it has room: " + about_agents(survey.occupied, why)};
   }
   const std::string nobody =
       nobody_serves(queue, title_of(tables, task).type, needs, survey, names_others);
   const bool has_plain = tables.lines.count(queue.id) > survey.lines;
   const bool has_agents =
       !survey.unfit.empty() || (!needs.type.empty() && !survey.elsewhere.empty());
-  if (only_agents || (has_agents && !has_plain))
-    return Explanation{ExplainCode::kNoAgent, nobody, {}};
+  if (only_agents || (has_agents && !has_plain)) return Explanation{ExplainCode::kNoAgent, nobody};
   if (survey.unfit.empty() && (needs.type.empty() || has_plain || queue.claimed > 0))
     return std::nullopt;
   // Nothing tells whether the task is meant for an agent or for a plain consumer.
-  return Explanation{ExplainCode::kNoConsumer, "no consumer waits for it, and " + nobody, {}};
+  return Explanation{ExplainCode::kNoConsumer, "no consumer waits for it, and " + nobody};
 }
 
 }  // namespace baton::center
