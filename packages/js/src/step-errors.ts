@@ -86,7 +86,7 @@ export class StepErrors {
         const problem = `the handler once caught the error of the step '${name}' and repeated the step, but its replay does not`;
         throw new own.GiveUp(`${problem}: test the error's name or code instead of its class`);
       }
-      this.#steps.remove(name);
+      this.#steps.amend(name, { retry: true });
       needsSave ||= version <= savedVersion;
     }
     return needsSave;

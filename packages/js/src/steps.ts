@@ -15,6 +15,7 @@ export interface Step {
   signal?: string;
   error?: string;
   raised?: Raised;
+  retry?: boolean;
 }
 
 export interface Gather extends Step {
@@ -42,6 +43,8 @@ export class Steps {
   version = 0;
   readonly #encoded = new Map<string, string>();
   #lastEarlier: string | undefined;
+  readonly #toRetry = new Set<string>();
+  #hasRecovered = false;
   readonly #uses = new Map<string, number>();
   #size = frame([]).length - 1; // Each step is counted with a comma, and the last has none.
 
@@ -50,8 +53,12 @@ export class Steps {
     const { batonSteps, steps } = JSON.parse(claim.checkpoint as string) as { batonSteps: number; steps: Step[] };
     if (batonSteps !== 1) throw new BatonError("unsupported_version", "the task's steps were saved by a newer version of this package");
     for (const step of steps) {
-      this.earlier.set(step.name, step);
-      this.#lastEarlier = step.name;
+      if (step.retry) {
+        this.#toRetry.add(step.name);
+      } else {
+        this.earlier.set(step.name, step);
+        this.#lastEarlier = step.name;
+      }
       this.#store(step.name, JSON.stringify(step));
     }
   }
@@ -65,7 +72,11 @@ export class Steps {
       unique = `${name}#${number}`;
     }
     this.#uses.set(unique, 1);
-    if (!this.#encoded.has(unique)) this.#encoded.set(unique, ""); // This keeps the steps in the order of their start.
+    if (!this.earlier.has(unique)) {
+      const piece = this.#encoded.get(unique) ?? "";
+      this.#encoded.delete(unique);
+      this.#encoded.set(unique, piece); // This keeps the steps in the order of their start.
+    }
     const step = this.earlier.get(unique) ?? { name: unique, kind, at: Date.now() };
     if (step.kind !== kind) throw new GiveUp(`'${unique}' was saved as a ${step.kind}, and is now a ${kind}: give it another name`);
     return step;
@@ -80,6 +91,7 @@ export class Steps {
       throw new GiveUp((error as Error).message);
     }
     this.#store(step.name, piece);
+    this.#hasRecovered ||= this.#toRetry.has(step.name) && !step.error;
     this.version++;
     return JSON.parse(piece);
   }
@@ -88,15 +100,9 @@ export class Steps {
     this.put({ ...JSON.parse(this.#encoded.get(name) as string), ...fields });
   }
 
-  remove(name: string): void {
-    this.#size -= Buffer.byteLength(`${this.#encoded.get(name)},`);
-    this.#encoded.delete(name);
-    this.version++;
-  }
-
-  /** Tells whether the replay has reached the last step of the earlier attempts. */
-  hasCaughtUp(): boolean {
-    return this.#lastEarlier === undefined || this.#uses.has(this.#lastEarlier);
+  /** Tells whether a failed step has now succeeded, or the replay has reached the last step of the earlier attempts. */
+  hasAdvanced(): boolean {
+    return this.#hasRecovered || this.#lastEarlier === undefined || this.#uses.has(this.#lastEarlier);
   }
 
   hasUnreachedRepeat(unique: string): boolean {

@@ -219,15 +219,20 @@ export class Workflow {
         return this.#suspend(step, { children: true });
       });
     }
-    if (step.reread) {
-      await rereadFailed(this.#client, this.#job, step).catch((error) => this.#stop({ error }));
-      await this.#end(step);
-    }
+    if (step.reread) await this.#reread(step).catch((error) => this.#stop({ error }));
     if (step.error) this.#stop({ error: new GiveUp(step.error) });
     if (!step.failed) return step.value;
     const error = new ChildFailed(step.name, step.failed, step.value);
     this.#errors.addGather(step.name, error);
     throw error;
+  }
+
+  async #reread(gather: Gather): Promise<void> {
+    const failedBefore = gather.failed?.length;
+    await rereadFailed(this.#client, this.#job, gather);
+    // A save resets the count of failures, so it needs progress.
+    if (gather.failed?.length === failedBefore) this.#steps.put(gather);
+    else await this.#end(gather);
   }
 
   #begin(name: string, kind: Step["kind"]): Step {
@@ -268,7 +273,7 @@ export class Workflow {
   async #saveAll(): Promise<void> {
     const fields = this.#steps.toFields();
     // A step resets the count of failures. One whose name differs in each attempt must not do so for ever.
-    await this.#job.store({ ...fields, step: this.#resuming || this.#steps.hasCaughtUp() });
+    await this.#job.store({ ...fields, step: this.#resuming || this.#steps.hasAdvanced() });
     this.#savedVersion = fields.sequence;
     this.#saving = undefined;
   }

@@ -286,3 +286,29 @@ test("a full disk postpones a gather", async () => {
   const { waitsFor, failures } = await (await drained((job) => job.gather("all", [echo.call()]))).info();
   assert.deepEqual([waitsFor, failures], [{ delay: 5 }, 0]);
 });
+
+test("reading failed children again gives no more attempts", async () => {
+  const { app, drained, seen } = setUp();
+  const child = app.task("child", { attempts: 1 }, () => assert.fail("no paper"));
+  const handler = (job) =>
+    job.gather("all", [child.call()]).catch((cause) => {
+      if (cause instanceof ChildFailed && seen.push(1) < 9) throw new Error("no labels", { cause });
+    });
+  const run = await drained(handler, { attempts: 3 });
+  assert.deepEqual([await run.status(), seen.length], ["FAILED", 3]);
+});
+
+test("each step has its attempts, although a replay skips the report of an error", async () => {
+  const { resultOf, seen } = setUp();
+  const action = () => assert(seen.push(1) % 3 === 0);
+  const handler = async (job) => {
+    await job.step("pay", action).catch(async (error) => {
+      await job.step("alert", () => 1);
+      throw error;
+    });
+    await job.step("ship", action);
+    await job.step("mail", action);
+  };
+  await resultOf(handler, { attempts: 3 });
+  assert.equal(seen.length, 9);
+});

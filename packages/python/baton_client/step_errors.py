@@ -64,7 +64,7 @@ class StepErrors:
         unsaved = {name for name, version in self._versions.items() if version > saved_version}
         saved = (names & self._versions.keys()) - unsaved
         for name in saved | unsaved:
-            self._steps.remove(name)
+            self._steps.amend(name, retry=True)
         for name in names & self._gathers:
             self._steps.amend(name, reread=True)
         return bool(saved or names & self._gathers)

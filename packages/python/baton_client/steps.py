@@ -30,9 +30,11 @@ class Steps:
         saved = json.loads(claim["checkpoint"] if has_steps(claim) else _FRAME % b"")
         if saved["batonSteps"] != 1:
             raise BatonError("the task's steps were saved by a newer version of this package", code="unsupported_version")
-        self.earlier: dict[str, Object] = {step["name"]: step for step in saved["steps"]}
+        self.earlier: dict[str, Object] = {step["name"]: step for step in saved["steps"] if "retry" not in step}
         self.version = 0  # It rises with each change.
-        self._encoded = {name: encode(step) for name, step in self.earlier.items()}
+        self._encoded = {step["name"]: encode(step) for step in saved["steps"]}
+        self._to_retry = self._encoded.keys() - self.earlier.keys()
+        self._has_recovered = False
         self._size = len(_FRAME % b"") + sum(len(piece) + 1 for piece in self._encoded.values()) - 1
         self._uses: dict[str, int] = {}
 
@@ -43,7 +45,8 @@ class Steps:
             self._uses[name] += 1
             unique = f"{name}#{self._uses[name]}"
         self._uses[unique] = 1
-        self._encoded.setdefault(unique, b"")  # This keeps the steps in the order of their start.
+        if unique not in self.earlier:
+            self._encoded[unique] = self._encoded.pop(unique, b"")  # This keeps the steps in the order of their start.
         step = self.earlier.get(unique) or {"name": unique, "kind": kind, "at": wall_ms()}
         if step["kind"] != kind:
             raise GiveUp(f"{unique!r} was saved as a {step['kind']}, and is now a {kind}: give it another name")
@@ -61,19 +64,16 @@ class Steps:
         if size > MIB:
             raise outgrown(name, size)
         self._encoded[name], self._size = piece, size
+        self._has_recovered |= name in self._to_retry and "error" not in step
         self.version += 1
         return dict(json.loads(piece))
 
     def amend(self, name: str, **fields: object) -> None:
         self.put(json.loads(self._encoded[name]) | fields)
 
-    def remove(self, name: str) -> None:
-        self._size -= len(self._encoded.pop(name)) + len(b",")
-        self.version += 1
-
-    def has_caught_up(self) -> bool:
-        """Tells whether the replay has reached the last step of the earlier attempts."""
-        return not self.earlier or next(reversed(self.earlier)) in self._uses
+    def has_advanced(self) -> bool:
+        """Tells whether a failed step has now succeeded, or the replay has reached the last step of the earlier attempts."""
+        return self._has_recovered or not self.earlier or next(reversed(self.earlier)) in self._uses
 
     def has_unreached_repeat(self, unique: str) -> bool:
         name = re.sub(r"#\d+$", "", unique)

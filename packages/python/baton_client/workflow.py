@@ -215,9 +215,7 @@ class Workflow:
                     await self._suspend(waiter, step, {"children": True})
                 await self._end(waiter, step)
         if step.pop("reread", False):
-            with self._fatal_errors():
-                await reread_failed(waiter, self._job, step)
-            await self._end(waiter, step)
+            await self._reread(waiter, step)
         if "error" in step:
             self._stop(GiveUp(step["error"]))
         if failed := step.get("failed"):
@@ -227,6 +225,15 @@ class Workflow:
             self._errors.add_gather(step["name"], error)
             raise error
         return list(step["value"])
+
+    async def _reread(self, waiter: Waiter, gather: Object) -> None:
+        failed_before = len(gather["failed"])
+        with self._fatal_errors():
+            await reread_failed(waiter, self._job, gather)
+            with self._lock:
+                self._steps.put(gather)
+        if len(gather.get("failed", [])) < failed_before:  # A save resets the count of failures, so it needs progress.
+            await self._end(waiter, gather)
 
     def _begin(self, name: str, kind: str) -> Object:
         self.check_active()
@@ -251,7 +258,7 @@ class Workflow:
             with self._lock:
                 if not self._last_save or (self._last_save[0] < needed and self._last_save[1].done()):
                     # A step resets the count of failures. One whose name differs in each attempt must not do so for ever.
-                    fields = dict(self._steps.to_fields(), step=self._resuming or self._steps.has_caught_up())
+                    fields = dict(self._steps.to_fields(), step=self._resuming or self._steps.has_advanced())
                     self._last_save = self._steps.version, self._job._reporter.save(self._job, fields)
                 saved, answer = self._last_save
             try:

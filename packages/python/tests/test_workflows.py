@@ -337,3 +337,29 @@ class Workflows(Case):
 
         info = self.drained(lambda job: job.gather("all", [self.echo.call(1)])).info()
         self.assertEqual((info["status"], info["failures"]), ("SCHEDULED", 0))
+
+    def test_reading_failed_children_again_gives_no_more_attempts(self):
+        def handler(job):
+            try:
+                job.gather("all", [child.call()])
+            except ChildFailed as error:
+                self.seen.append("caught")
+                if len(self.seen) < 9:
+                    raise ValueError("no labels") from error
+
+        child = self.app.task(name="child", attempts=1)(lambda: 1 / 0)
+        self.assertEqual((self.drained(handler, attempts=3).status(), len(self.seen)), ("FAILED", 3))
+
+    def test_each_step_has_its_attempts_although_a_replay_skips_the_report_of_an_error(self):
+        def handler(job):
+            for name in "abc":
+                try:
+                    job.step(name, action)
+                except OSError:
+                    if name == "a":
+                        job.step("alert", int)
+                    raise
+
+        action = mock.Mock(side_effect=[OSError(), OSError(), 1] * 3)
+        run = self.drained(handler, attempts=3)
+        self.assertEqual((run.status(), [step for step in steps_of(run) if "error" in step]), ("SUCCESS", []))
