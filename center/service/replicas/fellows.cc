@@ -306,7 +306,8 @@ Status Fellows::check_membership() {
       std::ranges::any_of(reports_, has_removed_this)) {
     return {ErrorCode::kConflict, std::string(kRemovedFromCluster) + ": to let center " +
                                       options_.name +
-                                      " join again, add it, and give it an empty directory"};
+                                      " join again, add it, and give it an empty directory. Keep "
+                                      "this one until `baton center remove` has succeeded"};
   }
   history_.forget_all_but(group_->configuration());
   if (const Lsn index = history_.outvoted_at(group_->configuration(), self)) {
