@@ -103,6 +103,8 @@ void SimCenterOperator::remove() {
 }
 
 void SimCenterOperator::find_lost_disk() {
+  if (!lost_disk_ && leaving_ != nullptr && leaving_->swaps() != leaving_swaps_)
+    lost_disk_ = leaving_->take_disk_at_removal();
   if (!lost_disk_) return;
   leaving_->swap_disk(std::exchange(lost_disk_, std::nullopt));
   leaving_swaps_ = leaving_->swaps();

@@ -421,7 +421,7 @@ void SimDaemon::bury(bool power_cut, Duration back_after) {
     world_.revived.merge(std::exchange(dropped_before_final_, {}));
   }
   if (ended_itself && untorn_disk_) set_disk(*std::exchange(untorn_disk_, std::nullopt));
-  if (std::exchange(was_removed_, false)) swap_disk();
+  if (std::exchange(was_removed_, false)) disk_at_removal_ = swap_disk();
   was_cut_ = was_cut_ || power_cut;
   start_later(back_after);
 }

@@ -10,6 +10,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "common/base/logger.h"
@@ -82,6 +83,8 @@ class SimDaemon {
   // Stops the machine and gives it another disk, by default an empty one. Returns the old one.
   SimDisk swap_disk(std::optional<SimDisk> disk = {});
   [[nodiscard]] std::uint64_t swaps() const { return swaps_; }
+  // Returns the disk with which it last exited as removed, once.
+  std::optional<SimDisk> take_disk_at_removal() { return std::exchange(disk_at_removal_, {}); }
   // With its present disk, a center may exit because it was removed. It then gets an empty one.
   void forgive_removal() { may_be_removed_ = true; }
   // Makes it a member of groups, whose commits take time off the loop. Call it before start().
@@ -160,6 +163,7 @@ class SimDaemon {
   const SimDisk empty_disk_ = env_.disk().copy();
   std::uint64_t swaps_ = 0;
   bool may_be_removed_ = false;
+  std::optional<SimDisk> disk_at_removal_;
   bool was_removed_ = false;  // in this life
 };
 
