@@ -11,6 +11,9 @@ find_package(nlohmann_json 3.11 CONFIG REQUIRED)
 find_package(OpenSSL 3.0 REQUIRED)
 find_package(ZLIB 1.2 REQUIRED)
 find_package(prometheus-cpp CONFIG REQUIRED)  # 1.0; its package declares no version
+find_path(BATON_CCTZ_INCLUDE cctz/time_zone.h REQUIRED DOC "Debian's package libcctz-dev has it")  # 2.3
+find_library(BATON_CCTZ_LIBRARY cctz REQUIRED)
+find_path(BATON_CURL_INCLUDE curl/curl.h REQUIRED DOC "Debian's package libcurl4-openssl-dev has it")  # loaded when used
 include(BatonRaft)
 
 # The AMQP door's codec is generated from the specification.

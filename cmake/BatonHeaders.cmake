@@ -41,7 +41,7 @@ baton_share_headers(baton_flag_headers OPTIONS -O0
 baton_share_headers(baton_standard_headers
   HEADERS ${BATON_STANDARD_HEADERS}
   FOR baton_base baton_history baton_storage baton_center_core baton_manager_core baton_manager_storage baton_exec
-      baton_agent baton_fence)
+      baton_agent baton_fence baton_schedule)
 baton_share_headers(baton_protobuf_headers
   HEADERS <google/protobuf/descriptor.h> <google/protobuf/extension_set.h> <google/protobuf/map_field_inl.h>
           <google/protobuf/message.h> <google/protobuf/wire_format.h>

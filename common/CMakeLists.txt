@@ -1,5 +1,6 @@
 add_subdirectory(base)
 add_subdirectory(history)
+add_subdirectory(schedule)
 add_subdirectory(storage)
 add_subdirectory(net)
 add_subdirectory(access)

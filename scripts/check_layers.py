@@ -29,6 +29,7 @@ LAYERS = {
     "common/compat":   (("common/base",), ()),
     "common/storage":  (("common/base", "common/compat"), LEVELDB + OS),
     "common/history":  (("common/base",), JSON),
+    "common/schedule": (("common/base",), ("cctz/",)),
     "common/net":      (("common/base", "proto"), ASIO + PROTOBUF + OPENSSL + OS),
     "common/access":   (("common/base", "common/net", "proto"), ()),
     "common/raft":     (("common/base", "common/storage", "common/net", "proto"), ()),
@@ -38,7 +39,7 @@ LAYERS = {
     "center/storage":  (("center/core", "common/base", "common/compat", "common/storage", "common/log", "common/raft",
                          "proto"), LEVELDB + OPENSSL + PROTOBUF),
     "center/service":  (("center/core", "center/storage", "common/base", "common/compat", "common/storage", "common/net",
-                         "common/access", "common/log", "common/raft", "proto"), ()),
+                         "common/access", "common/log", "common/raft", "common/schedule", "proto"), ()),
     "manager/core":    (("common/base",), ()),
     "manager/storage": (("common/base", "common/storage"), ()),
     "manager/service": (("manager/core", "manager/storage", "common/base", "common/compat", "common/raft", "common/storage", "common/net",
@@ -58,7 +59,7 @@ LAYERS = {
     "programs/manager": (("manager/service", "programs/node", "common/daemon"), ()),
     "programs/baton":  (("client", "agent/exec", "center/service", "center/storage", "manager/service", "manager/storage",
                          "common/base", "common/storage", "common/history", "common/net", "common/daemon", "programs/node", "common/access",
-                         "agent", "agent/executors", "agent/host", "gateway/amqp/wire"),
+                         "agent", "agent/executors", "agent/host", "gateway/amqp/wire", "common/schedule"),
                         ASIO + LEVELDB + OPENSSL + CLI + JSON + REGEX + OS),
 }
 NO_LAYER = ("tests/", "examples/", "build/")  # may include everything

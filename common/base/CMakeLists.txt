@@ -11,6 +11,7 @@ add_library(baton_base STATIC
   messages.cc
   queue_settings.cc
   containers/run_set.cc
+  schedule_values.cc
   text/setting_text.cc
   status.cc
   strategies.cc
