@@ -103,6 +103,8 @@ class Ledger {
   [[nodiscard]] const std::string* catalog_value(const std::string& name) const;
   // Returns zeros for an item or a queue that does not exist.
   [[nodiscard]] PositionView position_of(const std::string& item, std::string_view queue) const;
+  // Returns the task that holds the ordering key, if any.
+  [[nodiscard]] TaskId holder_of(std::string_view queue, const std::string& order_key) const;
   // Lists items by name. The page ends with the one that makes it about `bytes` long.
   [[nodiscard]] CatalogPage list_catalog(const std::string& cursor, std::size_t bytes) const;
   // Explains the task's state in a sentence, as of `later` after the last entry. Fails like find().

@@ -223,6 +223,11 @@ PositionView Ledger::position_of(const std::string& item, std::string_view queue
           fed.unfinished() - fed.suspended - fed.sleeping, fed.blocked - fed.acked - fed.suspended};
 }
 
+TaskId Ledger::holder_of(std::string_view queue, const std::string& order_key) const {
+  const std::uint32_t slot = tables_->order_keys.find(tables_->queues.find(queue), order_key);
+  return slot == kNoSlot ? TaskId() : tables_->order_keys[slot].holder;
+}
+
 CatalogPage Ledger::list_catalog(const std::string& cursor, std::size_t bytes) const {
   CatalogPage page;
   auto at = tables_->catalog.by_name().lower_bound(cursor);

@@ -10,6 +10,7 @@
 #include "center/core/tasks/task_records.h"
 #include "center/core/tasks/waiting.h"
 #include "common/base/generations.h"
+#include "common/base/schedule_values.h"
 
 namespace baton::center {
 namespace {
@@ -174,14 +175,22 @@ void enter_waiting(Work& work, const Transition& step, TaskFacts facts, std::int
   start_waiting(work, step.first, facts);
 }
 
+// A dead run of a schedule never holds up the later ones.
+bool keeps_key_when_dead(const Work& work, const TaskFacts& facts) {
+  if (facts.order_key == kNoSlot) return false;
+  const bool of_schedule =
+      work.since(Rules::k7) &&
+      work.tables.order_keys[facts.order_key].name.starts_with(kScheduleOrderKeys);
+  return !of_schedule && work.tables.queues[facts.queue].settings.on_dead == OnDead::kHoldKey;
+}
+
 void enter_ended(Work& work, const Transition& step, const TaskFacts& facts,
                  const ResultPlace& result) {
   const TaskId task = step.first;
   // A quarantined task has already released its key and announced its end.
   if (step.from == TaskState::kQuarantined) return forget_task(work, task, facts.row, step.to);
-  const bool keeps_key = step.to == TaskState::kDead &&
-                         work.tables.queues[facts.queue].settings.on_dead == OnDead::kHoldKey;
-  if (!keeps_key) release_key(work, task, facts);
+  if (step.to != TaskState::kDead || !keeps_key_when_dead(work, facts))
+    release_key(work, task, facts);
   announce_end(work, task, facts, step.to);
   if (step.to == TaskState::kDead) return end_as_dead(work, task, facts);
   if (step.to == TaskState::kQuarantined) return end_as_quarantined(work, task, facts);
