@@ -43,6 +43,9 @@ add_library(baton_center_service STATIC
   replicas/replica.cc
   replicas/configuration_keeper.cc
   replicas/configuration_plan.cc
+  schedules/schedule_item.cc
+  schedules/schedule_service.cc
+  schedules/scheduler.cc
   shards/copy_plan.cc
   shards/shard_service.cc
   shards/shard_states.cc
@@ -58,5 +61,5 @@ add_library(baton_center_service STATIC
 add_library(baton::center_service ALIAS baton_center_service)
 target_include_directories(baton_center_service PUBLIC "${PROJECT_SOURCE_DIR}")
 target_link_libraries(baton_center_service
-  PUBLIC baton::access baton::center_core baton::center_storage baton::base baton::log baton::net baton::proto
+  PUBLIC baton::access baton::center_core baton::center_storage baton::base baton::log baton::net baton::proto baton::schedule
   PRIVATE baton::storage baton::warnings)

@@ -78,7 +78,8 @@ CenterState CenterNode::state() const {
           times_,
           *ready_,
           host != nullptr ? &host->figures() : nullptr,
-          serving ? channels_->service()->shards().count() : std::array<std::size_t, 3>()};
+          serving ? channels_->service()->shards().count() : std::array<std::size_t, 3>(),
+          [this] { return channels_->service()->scheduler().figures(); }};
 }
 
 void CenterNode::announce_drain() { replica_->fellows().set_stopping(); }

@@ -12,6 +12,7 @@
 
 #include "center/service/center_metrics.h"
 #include "center/service/peers.h"
+#include "center/service/schedules/schedule_figures.h"
 #include "common/base/containers/histogram.h"
 #include "common/base/generations.h"
 #include "common/base/job_gate.h"
@@ -75,9 +76,10 @@ struct CenterState {
   Millis since_entry{0};  // Time since the last entry. Valid only while serving.
   const Histogram& syncs;
   const TaskTimes& times;
-  const ReadyTimes& ready;              // Valid only while serving.
-  const LedgerFigures* figures;         // Not null while serving.
-  std::array<std::size_t, 3> shards{};  // By v1::ShardState. Valid only while serving.
+  const ReadyTimes& ready;                       // Valid only while serving.
+  const LedgerFigures* figures;                  // Not null while serving.
+  std::array<std::size_t, 3> shards{};           // By v1::ShardState. Valid only while serving.
+  std::function<ScheduleFigures()> schedules{};  // Call it only while serving.
 };
 
 // The fields of CenterState that are cheap to read.

@@ -50,12 +50,15 @@ ChannelService::ChannelService(Loop& loop, Logger& logger, LedgerHost& host, Out
       timekeeper_(loop, logger, host, liveness_, idle_, connections_, proposer_, metrics_),
       finalizer_(host, proposer_, timekeeper_, connections_, centers, outbox),
       shards_(host, proposer_, liveness_, connections_, centers),
-      queries_(loop, host, proposer_, order_, finalizer_, centers, shards_, access_,
-               timekeeper_.calendar(), room_,
-               ListQueries(loop, host, liveness_, connections_, centers),
-               [this](Incarnation manager, std::uint64_t number) {
-                 return pushes_.ask_for_beat(host_.ledger().index(), manager, number);
-               }) {}
+      scheduler_(loop, logger, host.ledger(), proposer_, access_, timekeeper_.calendar()),
+      schedules_(logger, host.ledger(), scheduler_, order_, room_, access_, timekeeper_.calendar()),
+      queries_(
+          loop, host, proposer_, order_, finalizer_, centers, shards_, access_,
+          timekeeper_.calendar(), room_, ListQueries(loop, host, liveness_, connections_, centers),
+          [this](Incarnation manager, std::uint64_t number) {
+            return pushes_.ask_for_beat(host_.ledger().index(), manager, number);
+          },
+          std::bind_front(&ScheduleService::on_query, &schedules_)) {}
 
 // ---- ledger events ----
 
@@ -64,6 +67,7 @@ void ChannelService::start() {
   proposer_.start();
   timekeeper_.start();
   queries_.start();
+  scheduler_.start();
   proposer_.continue_jobs();
   if (host_.log().is_shared() && host_.ledger().replicas() == 1) {
     logger_.warn("payloads have one copy",
@@ -77,6 +81,7 @@ void ChannelService::stop() {
   timekeeper_.stop_ticks();
   timekeeper_.stop_liveness_checks();
   queries_.stop();
+  scheduler_.stop();
   proposer_.stop();
 }
 
@@ -94,6 +99,7 @@ void ChannelService::on_applied(const Effects& effects) {
     tell_went_back("a worker has the token " + std::to_string(effects.future_token.value()));
   timekeeper_.on_applied(effects);
   queries_.on_applied(effects);
+  scheduler_.on_applied(effects);
   proposer_.continue_jobs();
 }
 
@@ -147,7 +153,7 @@ Result<v1::HelloOk> ChannelService::on_hello(ConnectionId id, const v1::Hello& h
   for (const std::string_view feature :
        {kBearerClaims, kTaskSearch, kEventFeed, kRuns, kAgents, kFeatureLevels, kInsight, kCenters,
         kCopies, kUsers, kTopicFrames, kTaskHeaders, kSoftTimeouts, kPostponing, kLookups,
-        kWorkflows}) {
+        kWorkflows, kSchedules}) {
     answer.add_feature(std::string(feature));
   }
   // Tell a manager that listens on all interfaces at which address it can be reached.
@@ -186,7 +192,10 @@ void ChannelService::on_commands(v1::ChannelCommands&& request, std::size_t byte
 
 void ChannelService::on_query(const v1::ChannelQuery& query, Reply<v1::ChannelAnswer> reply) {
   ++metrics_.queries;
-  queries_.on_query(connections_.at(reply.connection()).incarnation, query, QueryReply(reply));
+  const Incarnation asker = connections_.at(reply.connection()).incarnation;
+  if (query.has_due_runs() && asker)
+    return scheduler_.on_query(asker, query.due_runs(), QueryReply(reply));
+  queries_.on_query(asker, query, QueryReply(reply));
 }
 
 void ChannelService::on_follow(const v1::Follow& follow, Reply<v1::Events> reply) {
@@ -243,6 +252,7 @@ void ChannelService::drain(std::function<void()> done) {
   draining_ = true;
   drained_ = std::move(done);
   drain_deadline_ = loop_.now() + kDrainPatience;
+  scheduler_.stop();
   timekeeper_.stop_ticks();
   check_drained();
 }

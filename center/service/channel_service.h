@@ -23,6 +23,7 @@
 #include "center/service/manager_connections.h"
 #include "center/service/pushes.h"
 #include "center/service/queries/query_service.h"
+#include "center/service/schedules/schedule_service.h"
 #include "center/service/time/manager_liveness.h"
 #include "center/service/time/timekeeper.h"
 #include "common/base/limits.h"
@@ -67,6 +68,7 @@ class ChannelService {
   void tell_centers(std::vector<std::string> addresses);
   [[nodiscard]] Finalizer& finalizer() { return finalizer_; }
   [[nodiscard]] const ShardService& shards() const { return shards_; }
+  [[nodiscard]] const Scheduler& scheduler() const { return scheduler_; }
   void set_disk_low(std::string why) { commands_.set_disk_low(std::move(why)); }
   // Refuses new managers and commands. Calls `done` once the commands in flight are answered, which
   // may be at once, or after 5 s.
@@ -102,6 +104,8 @@ class ChannelService {
   Timekeeper timekeeper_;
   Finalizer finalizer_;
   ShardService shards_;
+  Scheduler scheduler_;
+  ScheduleService schedules_;
   QueryService queries_;
 
   std::vector<std::string> centers_told_;

@@ -47,6 +47,7 @@ bool may_be_done(v1::TaskAction action, v1::TaskState state) {
 Status settle_repetition(const v1::Query& query, bool repeated, Status status) {
   const bool removes = query.has_manager_remove() || query.has_queue_remove() ||
                        query.center_change().action() == v1::CENTER_REMOVE ||
+                       query.schedule_change().action() == v1::SCHEDULE_REMOVE ||
                        query.exchange_change().remove() ||
                        query.user_change().action() == v1::USER_REMOVE;
   const bool removed_before = repeated && removes && status.code() == ErrorCode::kNotFound;

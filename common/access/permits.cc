@@ -29,6 +29,13 @@ Permit on_topic(std::string_view what, RightSet any_of, const v1::TopicRequest& 
           true};
 }
 
+// The center checks the rights on the schedule's queues. A worker needs no right to set schedules
+// as long as those that it would create exist.
+Permit changing(const v1::ScheduleChange& change) {
+  return {"change a schedule", change.action() == v1::SCHEDULE_CREATE ? kAny : kOperate,
+          kSomeQueue};
+}
+
 bool is_subscription(const v1::TopicRequest& request) {
   return request.change().action() >= v1::TOPIC_SUBSCRIBE;
 }
@@ -66,6 +73,8 @@ Permit permit_for(const v1::Query& r) {
     case Q::kQueueList:      return {"list queues",          kLook,    kSomeQueue};
     case Q::kConsumerList:   return {"list consumers",       kLook,    kSomeQueue};
     case Q::kExchangeList:   return {"list exchanges",       kLook,    kSomeQueue};
+    case Q::kScheduleList:   return {"see schedules",        kLook,    kSomeQueue};
+    case Q::kScheduleChange: return changing(r.schedule_change());
     case Q::kQueueSet:       return {"change a queue",       kOperate, kQueue, r.queue_set().queue()};
     case Q::kQueuePurge:     return {"purge a queue",        kOperate, kQueue, r.queue_purge().queue()};
     case Q::kQueueRemove:    return {"remove a queue",       kOperate, kQueue, r.queue_remove().queue()};

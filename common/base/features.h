@@ -43,6 +43,8 @@ inline constexpr std::string_view kPostponing = "postponing";
 inline constexpr std::string_view kLookups = "lookups";
 // SUSPEND, steps, signals, the options `latest` and `awaited`, and rates with a period or by key.
 inline constexpr std::string_view kWorkflows = "workflows";
+// The queries schedule_list and schedule_change.
+inline constexpr std::string_view kSchedules = "schedules";
 // The sender can read runs of deliveries, grants, acks, outcomes and payloads (wire_runs.h).
 inline constexpr std::string_view kRuns = "runs";
 

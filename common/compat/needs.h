@@ -52,6 +52,7 @@ inline constexpr Need kExchangeChange  {"changes of exchanges",                 
 inline constexpr Need kKeyFind         {"finding a task by its key",             k1, kLookups};
 inline constexpr Need kClaimCheck      {"checks of claims",                      k1, kLookups};
 
+inline constexpr Need kScheduleList    {"schedules",                             k1, kSchedules};
 inline constexpr Need kCheckpointRead  {"reading a checkpoint",                  k1, kWorkflows};
 inline constexpr Need kRealDelays      {"delays that ignore wall clocks",        k5};
 inline constexpr Need kMaxExpiries     {"the option max_expiries",               k5};
@@ -95,13 +96,14 @@ inline constexpr Need kSignals         {"signals",                              
 inline constexpr Need kLatest          {"the option latest",                     k7, kWorkflows};
 inline constexpr Need kAwaited         {"the option awaited",                    k7, kWorkflows};
 inline constexpr Need kRates           {"rates with a period or by key",         k7, kWorkflows};
+inline constexpr Need kScheduleChange  {"schedules",                             k7, kSchedules};
 // clang-format on
 
 // Every feature that the list above names.
 inline constexpr std::array kFeatures{
     kFeatureLevels,   kTaskSearch,   kAgents,     kEventFeed,   kBearerClaims, kInsight,
     kCenters,         kCopies,       kUsers,      kTopicFrames, kTaskHeaders,  kExchangeLists,
-    kExchangeChanges, kSoftTimeouts, kPostponing, kLookups,     kWorkflows};
+    kExchangeChanges, kSoftTimeouts, kPostponing, kLookups,     kWorkflows,    kSchedules};
 
 }  // namespace needs
 
@@ -220,6 +222,8 @@ const Need& need_of_query(const Query& query) {
   if (query.has_exchange_list()) return needs::kExchangeList;
   if (query.has_exchange_import()) return needs::kExchangeImport;
   if (query.has_exchange_change()) return needs::kExchangeChange;
+  if (query.has_schedule_list()) return needs::kScheduleList;
+  if (query.has_schedule_change()) return needs::kScheduleChange;
   if (query.has_key_find()) return needs::kKeyFind;
   if (query.has_claim_check()) return needs::kClaimCheck;
   if (query.has_task_checkpoint()) return needs::kCheckpointRead;

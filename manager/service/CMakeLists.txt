@@ -66,6 +66,7 @@ if(TARGET baton::manager_storage)
     topics/topic_writer.cc
     wire.cc
     exchange_service.cc
+    scheduled_runs.cc
     signal_check.cc)
   add_library(baton::manager_service ALIAS baton_manager_service)
   target_link_libraries(baton_manager_service

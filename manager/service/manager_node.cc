@@ -113,6 +113,7 @@ void ManagerNode::tick() {
   if (parts_->registrar.registered()) {
     parts_->duties.beat();
     parts_->rules.tick();
+    parts_->scheduled_runs.ask();
     parts_->damage.tick();
     parts_->collector.tick();
     parts_->audit.tick();

@@ -5,6 +5,7 @@
 
 #include "common/base/features.h"
 #include "common/base/limits.h"
+#include "common/base/schedule_values.h"
 
 namespace baton::manager {
 namespace {
@@ -95,7 +96,8 @@ ManagerParts::ManagerParts(ServiceContext& shared, Transport& transport, ShardLo
                    [this] { return registrar.registered() && catalog.follows(); },
                    options.payload_bytes_max, options.tombstone_life}),
       topic_router(context, transport, logs, members, held_topics),
-      topics(context, link, catalog, members, held_topics, topic_router) {
+      topics(context, link, catalog, members, held_topics, topic_router),
+      scheduled_runs(context, link, produce, [this] { return takes_scheduled_runs(); }) {
   context.caller_of = [this](ConnectionId id) -> const Caller& { return callers.of(id); };
 }
 
@@ -122,6 +124,13 @@ bool ManagerParts::is_replicated() const {
 bool ManagerParts::refuses_tasks() const {
   const bool needs_copies = registrar.awaits_copies() || is_replicated();
   return needs_copies && !may_append() && context.loop.now() - appended_at_ >= kRefuseAfter;
+}
+
+bool ManagerParts::takes_scheduled_runs() const {
+  const auto first = catalog.entries().lower_bound(kScheduleItems);
+  const bool has_schedules =
+      first != catalog.entries().end() && first->first.starts_with(kScheduleItems);
+  return has_schedules && registrar.registered() && !draining && may_append() && !disk.is_low();
 }
 
 bool ManagerParts::offer_shard() {
@@ -258,6 +267,7 @@ void ManagerParts::on_members() {
 void ManagerParts::on_catalog_changed() {
   callers.on_catalog_changed();
   held_topics.on_catalog(catalog.entries());
+  scheduled_runs.ask();
   if (registrar.registered()) duties.beat();
 }
 

@@ -42,6 +42,7 @@
 #include "manager/service/produce/queue_rules.h"
 #include "manager/service/produce/task_copies.h"
 #include "manager/service/query_service.h"
+#include "manager/service/scheduled_runs.h"
 #include "manager/service/service_context.h"
 #include "manager/service/shard_logs.h"
 #include "manager/service/shards/damage_reports.h"
@@ -109,6 +110,7 @@ struct ManagerParts {
   HeldTopics held_topics;
   TopicRouter topic_router;
   TopicService topics;
+  ScheduledRuns scheduled_runs;
 
  private:
   Dispatcher::Services services();
@@ -121,6 +123,7 @@ struct ManagerParts {
 
   // Returns true if the active shard is a Raft group.
   [[nodiscard]] bool is_replicated() const;
+  [[nodiscard]] bool takes_scheduled_runs() const;
   void on_center_open();
   void on_level();
   void on_center_closed();

@@ -84,7 +84,7 @@ Result<v1::HelloOk> NodeIdentity::greet(const v1::Hello& hello, bool may_store) 
   for (const std::string_view feature :
        {kBearerClaims, kTaskSearch, kEventFeed, kRuns, kFeatureLevels, kChangeOrder, kInsight,
         kCenters, kCopies, kUsers, kTopicFrames, kTaskHeaders, kExchangeLists, kExchangeChanges,
-        kSoftTimeouts, kPostponing, kLookups, kWorkflows}) {
+        kSoftTimeouts, kPostponing, kLookups, kWorkflows, kSchedules}) {
     ok.add_feature(std::string(feature));
   }
   if (agents_) ok.add_feature(std::string(kAgents));

@@ -191,7 +191,9 @@ Status QueryService::check(const v1::Query& query) {
       return check_agent_set(query.agent_set());
     case v1::Query::kManagerRemove:
       return validate_manager_name(query.manager_remove().name());
-    case v1::Query::kCenterChange:  // The center checks these four.
+    case v1::Query::kCenterChange:  // The center checks these six.
+    case v1::Query::kScheduleList:
+    case v1::Query::kScheduleChange:
     case v1::Query::kClaimCheck:
     case v1::Query::kCenterSet:
     case v1::Query::kShardRecover:

@@ -73,7 +73,7 @@ add_library(baton::commands ALIAS baton_commands)
 target_link_libraries(baton_commands
   PUBLIC baton::agent_host baton::client baton::daemon baton::exec baton::fence baton::history
          CLI11::CLI11 nlohmann_json::nlohmann_json
-  PRIVATE baton_commands_hot baton::access baton::amqp_wire baton::archive baton::cert baton::warnings)
+  PRIVATE baton_commands_hot baton::access baton::amqp_wire baton::archive baton::cert baton::schedule baton::warnings)
 baton_never_optimise(baton_commands)
 
 if(TARGET baton::center_service AND TARGET baton::manager_service)

@@ -150,6 +150,7 @@ v1::ChannelAnswer answer_manager_query(const Ledger& ledger, Incarnation asker,
       answer_positions(ledger, query.positions(), answer);
       break;
     case v1::ChannelQuery::kCatalogWrite:
+    case v1::ChannelQuery::kDueRuns:
     case v1::ChannelQuery::kQuery:
     case v1::ChannelQuery::WHAT_NOT_SET:
       set_status(invalid_query("this center does not know this query"), &answer);

@@ -21,6 +21,7 @@ class QueryReply {
  public:
   explicit QueryReply(Reply<v1::ChannelAnswer> reply) : reply_(reply) {}
 
+  [[nodiscard]] bool is_open() const { return reply_.is_open(); }
   // Sends the answer, or too_large if it does not fit in a frame.
   void operator()(const v1::ChannelAnswer& answer) const;
   // Answers a client's query with an error.

@@ -134,6 +134,8 @@ void QueryService::answer_client(const v1::Query& asked, const Caller& caller, M
                                  QueryReply reply) {
   if (asked.has_center_change()) return change_centers(asked, deadline, reply);
   if (asked.has_shard_recover()) return recover_shard(asked, reply);
+  if (asked.has_schedule_list() || asked.has_schedule_change())
+    return schedules_(asked, caller, reply);
   // A refusal needs no fresh view, and its sender would wait for a second one.
   const Subjects subjects = subjects_of_query(asked);
   if (!needs_fresh_view(asked) ||

@@ -26,10 +26,13 @@ class QueryService {
   static constexpr Millis kTimeoutDefault = std::chrono::seconds(5);
   static constexpr Millis kTimeoutMax = std::chrono::seconds(60);
 
+  using ScheduleQueries = std::function<void(const v1::Query&, const Caller&, QueryReply)>;
+
   // The referenced objects must outlive this one.
   QueryService(Loop& loop, LedgerHost& host, EntryProposer& proposer, ChangeOrder& order,
                Finalizer& finalizer, Centers& centers, const ShardService& shards, Gate& access,
-               const Calendar& calendar, ClusterRoom& room, ListQueries lists, FreshView::Ask ask)
+               const Calendar& calendar, ClusterRoom& room, ListQueries lists, FreshView::Ask ask,
+               ScheduleQueries schedules)
       : loop_(loop),
         host_(host),
         proposer_(proposer),
@@ -43,7 +46,8 @@ class QueryService {
         lists_(std::move(lists)),
         tasks_(loop, host, access),
         catalog_(loop, host, proposer, order, shards, room),
-        fresh_(loop, host, std::move(ask)) {}
+        fresh_(loop, host, std::move(ask)),
+        schedules_(std::move(schedules)) {}
 
   // `asker` is unset if the manager has not registered. Calls `reply` once, now or later, unless the
   // service stops first.
@@ -88,6 +92,7 @@ class QueryService {
   TaskQueries tasks_;
   CatalogWrites catalog_;
   FreshView fresh_;
+  const ScheduleQueries schedules_;
   JobGate gate_;  // Declared last, so that it closes before the other members are destroyed.
 };
 

@@ -98,8 +98,8 @@ bool Calendar::check() {
 
   // A calendar that is only a little ahead stands still until the clocks have caught up.
   const Millis ahead(host_.ledger().times().calendar.ms - now().ms);
-  if (ahead <= ManagerLiveness::kClocksAgreeWithin || 2 * middle.agreeing <= middle.clocks)
-    not_ahead_at_ = at;
+  has_majority_ = 2 * middle.agreeing > middle.clocks;
+  if (ahead <= ManagerLiveness::kClocksAgreeWithin || !has_majority_) not_ahead_at_ = at;
   if (at - not_ahead_at_ < kPatience) return false;
   not_ahead_at_ = at;
   return true;

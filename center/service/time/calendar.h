@@ -29,6 +29,8 @@ class Calendar {
   [[nodiscard]] WallTime now() const;
   // Returns the last result of now(), carried on to this moment. It is cheap enough for every entry.
   [[nodiscard]] WallTime recent() const;
+  // Returns true if most clocks agreed with each other at the last check().
+  [[nodiscard]] bool has_majority() const { return has_majority_; }
   // Adds the times by which managers stamp and drop the events of topics.
   void tell(v1::MembersAnswer& members) const;
   // Dates the tasks of a report now, if their manager has dated them in the future.
@@ -56,6 +58,7 @@ class Calendar {
   const ManagerLiveness& liveness_;
   mutable std::optional<Reading> last_;
   MonoTime check_at_{};
+  bool has_majority_ = false;
   const MonoTime began_at_ = loop_.now();
   MonoTime compared_at_ = began_at_;   // when there last was a second clock, or none was missing
   MonoTime not_ahead_at_ = began_at_;  // when there last was no reason to set the calendar back

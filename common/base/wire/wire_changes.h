@@ -40,6 +40,8 @@ Subjects subjects_of_query(const Query& query) {
   if (query.has_manager_remove()) return named("manager", query.manager_remove().name());
   if (query.has_center_change()) return named("center", query.center_change().name());
   if (query.has_exchange_change()) return named("exchange", query.exchange_change().name());
+  if (query.has_schedule_change())
+    return named("schedule", query.schedule_change().schedule().name());
   if (query.has_user_change()) return named("user", query.user_change().name());
   return {};
 }

@@ -11,7 +11,7 @@ Result<std::size_t> ProduceService::store_marked(const std::string& queue, const
                                                  MarkedDone done) {
   ProduceRequest request;
   request.queue = queue;
-  request.of_subscription = true;
+  request.is_marked = true;
   request.options.resize(1);
   request.caller.arrived = request.caller.confirm_from = context_.loop.now();
   for (const MarkedTask& task : tasks) request.payloads.push_back(task.payload);
@@ -37,6 +37,7 @@ Result<std::size_t> ProduceService::store_marked(const std::string& queue, const
   attributes.waits = true;
   for (const MarkedTask& task : tasks) {
     attributes.options = task.options;
+    attributes.taken = task.options.delay > Millis(0) ? context_.machine_time() : MachineTime();
     attributes.mark = task.mark;
     const LogWriter::Appended appended = log_->append_tasks(attributes, {&task.payload, 1});
     if (request.queue_limited)

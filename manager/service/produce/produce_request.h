@@ -34,7 +34,7 @@ struct ProduceRequest {
   // Added by ProduceService.
   ProduceCaller caller;
   std::string user;
-  bool of_subscription = false;
+  bool is_marked = false;
   MachineTime taken;             // The time of arrival, from which delays count.
   std::set<std::size_t> waited;  // Items whose number was stored as a waiting record before.
   bool queue_ordered = false;

@@ -156,10 +156,10 @@ ProduceOutcome ProduceService::refusal(const ProduceRequest& request) {
             .retry_after_ms = kProduceRetryAfterMs / 10};
   }
   // A queue that has got tasks from here needs no question to the center, which may be away.
-  // A subscription was held to the limit of queues when it was made.
+  // A subscription or a schedule was held to the limit of queues when it was made.
   const bool exists =
-      request.of_subscription || (!rules_.has_room_for_queues() && sender_.reporter() != nullptr &&
-                                  sender_.reporter()->find_queue(request.queue));
+      request.is_marked || (!rules_.has_room_for_queues() && sender_.reporter() != nullptr &&
+                            sender_.reporter()->find_queue(request.queue));
   if (const Status name = exists ? Status() : rules_.check_name(request.queue); !name.ok()) {
     return {.code = name.code(),
             .message = name.message(),

@@ -1,0 +1,34 @@
+// ScheduleFigures: what the leading center's metrics say about schedules.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "common/base/time.h"
+
+namespace baton::center {
+
+struct ScheduleFigures {
+  static constexpr std::size_t kRowsMax = 1000;
+
+  struct Row {
+    std::string name;
+    std::string queue;
+    bool paused = false;
+    bool overdue = false;
+    std::optional<WallTime> next;
+    std::uint64_t runs = 0;  // since this center leads
+    std::uint64_t skipped = 0;
+    bool has_unfinished_run = false;
+  };
+
+  std::size_t count = 0;
+  std::size_t overdue = 0;
+  std::size_t bytes = 0;    // in the catalog
+  std::vector<Row> rows{};  // the overdue ones first, and then by name
+};
+
+}  // namespace baton::center

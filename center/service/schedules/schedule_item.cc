@@ -1,0 +1,28 @@
+#include "center/service/schedules/schedule_item.h"
+
+#include <utility>
+
+#include "common/base/wire/wire_schedule.h"
+
+namespace baton::center {
+
+std::optional<ScheduleItem> ScheduleItem::find(const Ledger& ledger, std::string_view name) {
+  const std::string item = schedule_item(name);
+  const std::string* value = ledger.catalog_value(item);
+  if (value == nullptr) return std::nullopt;
+  v1::StoredSchedule stored;
+  if (!stored.ParseFromString(*value)) stored.Clear();  // It can still be listed and removed.
+  Schedule schedule = schedule_from_wire(stored.schedule());
+  schedule.name = name;
+  const Status valid = validate_schedule(schedule);
+  Result<Timetable> times = valid.ok() ? Timetable::parse(schedule.timing) : valid;
+  return ScheduleItem{std::move(stored), std::move(schedule), ledger.position_of(item, {}),
+                      std::move(times)};
+}
+
+CatalogItem ScheduleItem::replaced_by(v1::StoredSchedule value, std::uint64_t position) const {
+  if (position != 0) value.set_skipped_before(skipped());  // The ledger then resets its count.
+  return {schedule_item(schedule.name), place.version, value.SerializeAsString(), position};
+}
+
+}  // namespace baton::center

@@ -1,0 +1,40 @@
+// ScheduleItem: a schedule as the ledger has it at one moment.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "proto/center.pb.h"
+
+#include "center/core/ledger.h"
+#include "common/schedule/timetable.h"
+
+namespace baton::center {
+
+inline std::string schedule_item(std::string_view name) {
+  return std::string(kScheduleItems).append(name);
+}
+
+struct ScheduleItem {
+  // Returns nothing if there is no such schedule.
+  static std::optional<ScheduleItem> find(const Ledger& ledger, std::string_view name);
+
+  v1::StoredSchedule stored;
+  Schedule schedule;
+  PositionView place;
+  Result<Timetable>
+      times;  // An error if this center cannot run it, as when it lacks the time zone.
+
+  // Returns the time up to which all are dealt with. REQUIRES: times.ok().
+  [[nodiscard]] WallTime reached() const { return times.value().time_of(place.position); }
+  [[nodiscard]] std::uint64_t skipped() const { return stored.skipped_before() + place.lost; }
+  [[nodiscard]] TaskId unfinished_run(const Ledger& ledger) const {
+    return ledger.holder_of(schedule.queue, order_key_of_schedule(schedule.name));
+  }
+  // Returns the write that replaces this version. A `position` of 0 keeps the current one.
+  [[nodiscard]] CatalogItem replaced_by(v1::StoredSchedule value, std::uint64_t position = 0) const;
+};
+
+}  // namespace baton::center

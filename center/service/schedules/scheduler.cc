@@ -1,0 +1,329 @@
+#include "center/service/schedules/scheduler.h"
+
+#include <algorithm>
+
+#include "common/base/text/time_text.h"
+#include "common/base/wire/wire_catalog.h"
+#include "common/base/wire/wire_options.h"
+#include "common/schedule/run_plan.h"
+
+namespace baton::center {
+namespace {
+
+constexpr Millis kWaiterTimeout{2000};
+// The calendar may jump, so it is read at least this often.
+constexpr Millis kStepEvery{500};
+constexpr Millis kReviewSoon{200};
+constexpr Millis kReviewBlocked{5000};
+
+// The limits of one step. The catalog's page is measured in bytes.
+constexpr std::size_t kSchedulePageBytes = std::size_t{128} << 10;
+constexpr std::size_t kReviewsPerStep = 500;
+constexpr std::size_t kCostPerStep = 10'000;
+constexpr int kDueRunsMax = 500;  // of up to 4 KiB each, which fit a frame
+
+// Returns how long a manager has for a run. That grows, so that a slow cluster finishes one at all.
+Millis time_for_attempt(int attempt) {
+  return std::chrono::seconds(1 << std::clamp(attempt - 2, 0, 2));
+}
+
+bool is_far_ahead(WallTime time, WallTime now) {
+  return Millis(time.ms - now.ms) > ManagerLiveness::kClocksAgreeWithin;
+}
+
+bool is_overdue(WallTime next, WallTime now) {
+  return Millis(now.ms - next.ms) > Scheduler::kOverdueAfter;
+}
+
+}  // namespace
+
+void Scheduler::start() {
+  started_ = true;
+  cursor_ = kScheduleItems;
+  read_page();
+}
+
+void Scheduler::stop() {
+  started_ = false;
+  loop_.cancel(std::exchange(timer_, 0));
+  waiters_.clear();
+}
+
+void Scheduler::wake_at(MonoTime time) {
+  if (!started_ || (timer_ != 0 && timer_at_ <= time)) return;
+  loop_.cancel(timer_);
+  timer_at_ = time;
+  timer_ = loop_.call_at(time, [this] {
+    timer_ = 0;
+    step();
+  });
+}
+
+void Scheduler::step() {
+  const MonoTime at = loop_.now();
+  const WallTime now = calendar_.now();
+  const bool went_back = is_far_ahead(latest_now_, now);
+  if (went_back) cursor_ = kScheduleItems;  // Any schedule may be ahead now.
+  if (went_back || now > latest_now_) latest_now_ = now;
+  if (!cursor_.empty()) read_page();
+  for (std::size_t i = 0; i < kReviewsPerStep && !reviews_.empty() && reviews_.begin()->first <= at;
+       ++i)
+    review(*entries_.find(reviews_.begin()->second), now);
+
+  std::erase_if(waiters_, [](const Waiter& waiter) { return !waiter.reply.is_open(); });
+  if (!waiters_.empty()) hand_out(now);
+
+  if (!entries_.empty() || !waiters_.empty()) wake_at(at + kStepEvery);
+  if (!cursor_.empty()) wake_at(at);
+  if (!reviews_.empty()) wake_at(reviews_.begin()->first);
+  if (waiters_.empty()) return;
+  wake_at(waiters_.front().until);
+  if (!due_.empty())
+    wake_at(at + std::clamp(Millis(due_.begin()->first.ms - now.ms), Millis(0), kStepEvery));
+}
+
+// ---- the catalog ----
+
+void Scheduler::read_page() {
+  const CatalogPage page = ledger_.list_catalog(cursor_, kSchedulePageBytes);
+  for (const CatalogItem& item : page.items) note_item(item);
+  cursor_ = page.next.starts_with(kScheduleItems) ? page.next : "";
+  has_read_all_ |= cursor_.empty();
+}
+
+void Scheduler::on_applied(const Effects& effects) {
+  for (const CatalogItem& item : effects.catalog) note_item(item);
+}
+
+void Scheduler::note_item(const CatalogItem& item) {
+  if (!item.name.starts_with(kScheduleItems)) return;
+  const auto named = entries_.try_emplace(item.name.substr(kScheduleItems.size())).first;
+  Entry& entry = named->second;
+  unlist(*named);
+  bytes_ -= entry.bytes;
+  if (!item.value) {
+    entries_.erase(named);
+    return;
+  }
+  entry.bytes = item.name.size() + item.value->size();
+  bytes_ += entry.bytes;
+  entry.retry_at = {};  // A new version voids the runs that are in flight.
+  review_at(*named, loop_.now());
+}
+
+void Scheduler::write(const CatalogItem& item, std::function<void(const Status&)> done) {
+  WriteCatalog command;
+  command.items = {item};
+  proposer_.push_own(command, [this, held = writing_.insert(item.name), done = std::move(done)](
+                                  Lsn, const Outcome* outcome) {
+    writing_.erase(held);
+    done(status_of_own(outcome));
+  });
+}
+
+// ---- reviews ----
+
+void Scheduler::unlist(Entries::reference named) {
+  const auto& [name, entry] = named;
+  if (entry.next) due_.erase({*entry.next, name});
+  reviews_.erase({entry.review_at, name});
+}
+
+void Scheduler::review_at(Entries::reference named, MonoTime time) {
+  unlist(named);
+  named.second.review_at = time;
+  reviews_.emplace(time, named.first);
+  wake_at(time);
+}
+
+void Scheduler::review(Entries::reference named, WallTime now) {
+  auto& [name, entry] = named;
+  unlist(named);
+  entry.next.reset();
+  const std::optional<ScheduleItem> item = ScheduleItem::find(ledger_, name);
+  if (!item) return;
+  if (item->place.position == entry.awaited_position)
+    entry.runs += std::exchange(entry.awaited_runs, 0);
+  if (item->stored.paused()) return;
+  if (item->times.ok() && is_far_ahead(item->reached(), now))
+    return review_ahead(named, *item, now);
+  entry.ahead_since.reset();
+  // A schedule whose times are unknown counts as overdue, so that the alert tells of it.
+  entry.next = item->times.ok() ? item->times.value().next_after(item->reached()) : WallTime();
+  if (item->place.position >= entry.awaited_position || *entry.next > now) {
+    entry.attempts = 0;
+    entry.refusal.clear();
+  } else if (loop_.now() < entry.retry_at) {
+    return review_at(named, std::min<MonoTime>(entry.retry_at, loop_.now() + kReviewSoon));
+  }
+  due_.emplace(*entry.next, name);
+}
+
+// Going back repeats times. So one wrong clock must not cause it, nor a clock that is soon corrected.
+void Scheduler::review_ahead(Entries::reference named, const ScheduleItem& item, WallTime now) {
+  std::optional<MonoTime>& since = named.second.ahead_since;
+  review_at(named, loop_.now() + kReviewBlocked);
+  if (!calendar_.has_majority()) return since.reset();
+  if (!since) since = loop_.now();
+  const Millis waited = std::chrono::floor<Millis>(loop_.now() - *since);
+  if (waited < Calendar::kPatience) return;
+  since.reset();
+  const WallTime from = item.reached();
+  const WallTime to{now.ms - waited.count()};
+  v1::StoredSchedule stored = item.stored;
+  stored.set_set_back_from_ms(from.ms);
+  stored.set_set_back_to_ms(to.ms);
+  write(item.replaced_by(stored, item.times.value().position_of(to)),
+        [this, name = named.first, from, to](const Status& status) {
+          if (!status.ok()) return;
+          logger_.warn(
+              "schedule goes back with the calendar",
+              {kv("schedule", name), kv("from", rfc3339(from.ms)), kv("to", rfc3339(to.ms)),
+               kv("hint", "the clocks were wrong, and the times that ran early will run again")});
+        });
+}
+
+Status Scheduler::check_runnable(const ScheduleItem& item) const {
+  if (!item.times.ok())
+    return {ErrorCode::kInvalidArgument,
+            "the leading center cannot read it: " + item.times.status().message()};
+  if ((access_.named(item.stored.user()).rights->on(item.schedule.queue) & right::kProduce) != 0)
+    return {};
+  return {ErrorCode::kDenied,
+          "user '" + item.stored.user() + "', who has set it, may no longer produce to its queue"};
+}
+
+// ---- managers ----
+
+void Scheduler::on_query(Incarnation manager, const v1::DueRunsQuery& query, QueryReply reply) {
+  for (const v1::RefusedRun& refused : query.refused()) {
+    if (!refused.item().starts_with(kScheduleItems)) continue;
+    const auto named = entries_.find(refused.item().substr(kScheduleItems.size()));
+    if (named == entries_.end() || named->second.attempts == 0) continue;
+    named->second.refusal = refused.message();
+    if (refused.code() == v1::UNAVAILABLE) named->second.retry_at = {};  // Another may take it.
+  }
+  if (const auto earlier = std::ranges::find(waiters_, manager, &Waiter::manager);
+      earlier != waiters_.end()) {
+    const QueryReply replaced = earlier->reply;
+    waiters_.erase(earlier);
+    replaced(v1::ChannelAnswer());
+  }
+  waiters_.push_back({manager, loop_.now() + kWaiterTimeout, reply});
+  wake_at(loop_.now());
+}
+
+void Scheduler::hand_out(WallTime now) {
+  v1::ChannelAnswer answer;
+  answer.set_index(ledger_.index().value());
+  v1::DueRuns& due = *answer.mutable_due_runs();
+  const auto size = [&due] { return due.run_size() + due.skip_size(); };
+  for (std::size_t cost = 0;
+       cost < kCostPerStep && size() < kDueRunsMax && !due_.empty() && due_.begin()->first <= now;)
+    cost += add_runs(*entries_.find(due_.begin()->second), now, due);
+  const Waiter first = waiters_.front();
+  if (size() == 0 && loop_.now() < first.until) return;
+  waiters_.pop_front();
+  first.reply(answer);
+}
+
+std::size_t Scheduler::add_runs(Entries::reference named, WallTime now, v1::DueRuns& due) {
+  constexpr std::size_t kCostOfReading = 10;
+  auto& [name, entry] = named;
+  review_at(named, loop_.now() + kReviewSoon);
+  const std::optional<ScheduleItem> item = ScheduleItem::find(ledger_, name);
+  if (!item || writing_.contains(schedule_item(name))) return kCostOfReading;
+  if (const Status runnable = check_runnable(*item); !runnable.ok()) {
+    logger_.warn("schedule cannot run", {kv("schedule", name), kv("reason", runnable.message()),
+                                         kv("hint", "see docs/runbooks/schedule-overdue.md")});
+    review_at(named, loop_.now() + kReviewBlocked);
+    return kCostOfReading;
+  }
+  const Timetable& times = item->times.value();
+  const RunPlan plan = plan_runs(item->schedule, times, item->reached(), now,
+                                 static_cast<bool>(item->unfinished_run(ledger_)));
+  Mark mark{schedule_item(name), item->place.version, 0, item->place.position};
+  const auto mark_up_to = [&](WallTime time, v1::Mark* out) {
+    mark.from = std::exchange(mark.to, times.position_of(time));
+    BATON_CHECK(mark.from < mark.to && time <= now);
+    baton::to_wire(mark, out);
+  };
+  if (plan.skipped() > 0) {
+    v1::MovePosition& skip = *due.add_skip();
+    mark_up_to(plan.last_skipped, skip.mutable_mark());
+    skip.set_lost(plan.skipped());
+    logger_.warn(
+        "schedule skips times",
+        {kv("schedule", name), kv("missed", plan.missed), kv("overlapping", plan.overlapped),
+         kv("up_to", rfc3339(plan.last_skipped.ms)), kv("hint", "see docs/guides/schedules.md")});
+  }
+  entry.awaited_runs =
+      std::min(plan.runs.size(), static_cast<std::size_t>(kDueRunsMax - due.run_size()));
+  for (std::size_t i = 0; i < entry.awaited_runs; ++i) {
+    v1::DueRun& run = *due.add_run();
+    mark_up_to(plan.runs[i], run.mutable_mark());
+    run.set_queue(item->schedule.queue);
+    run.set_user(item->stored.user());
+    run.set_payload(item->schedule.payload);
+    baton::to_wire(options_of_run(item->schedule, plan.runs[i]), run.mutable_options());
+  }
+  entry.awaited_position = mark.to;
+  entry.retry_at = loop_.now() + time_for_attempt(++entry.attempts);
+  return kCostOfReading + plan.cost;
+}
+
+// ---- for operators ----
+
+v1::ScheduleInfo Scheduler::describe(const ScheduleItem& item, WallTime now) const {
+  v1::ScheduleInfo info;
+  *info.mutable_schedule() = item.stored.schedule();
+  info.mutable_schedule()->set_name(item.schedule.name);
+  info.set_user(item.stored.user());
+  info.set_paused(item.stored.paused());
+  info.set_skipped(item.skipped());
+  info.set_unfinished_run(item.unfinished_run(ledger_).value());
+  info.set_set_back_from_wall_ms(item.stored.set_back_from_ms());
+  info.set_set_back_to_wall_ms(item.stored.set_back_to_ms());
+  info.set_problem(check_runnable(item).message());
+  if (!item.times.ok()) {
+    info.set_overdue(!info.paused());
+    return info;
+  }
+  for (WallTime time = info.paused() ? now : item.reached(); info.next_wall_ms_size() < 3;) {
+    time = item.times.value().next_after(time);
+    info.add_next_wall_ms(time.ms);
+  }
+  info.set_overdue(is_overdue({info.next_wall_ms(0)}, now));
+  if (info.paused() || !info.problem().empty()) return info;
+  const auto named = entries_.find(item.schedule.name);
+  if (is_far_ahead(item.reached(), now)) {
+    info.set_problem(
+        "the calendar has gone back; the schedule follows once most clocks have agreed for a "
+        "minute");
+  } else if (named != entries_.end() && !named->second.refusal.empty()) {
+    info.set_problem(named->second.refusal);
+  } else if (info.overdue() && waiters_.empty()) {
+    info.set_problem("no manager is ready to store tasks");
+  }
+  return info;
+}
+
+ScheduleFigures Scheduler::figures() const {
+  ScheduleFigures figures{.count = entries_.size(), .bytes = bytes_};
+  const WallTime now = calendar_.recent();
+  for (const bool overdue : {true, false}) {
+    for (const auto& [name, entry] : entries_) {
+      if (overdue != is_overdue(entry.next.value_or(now), now)) continue;
+      if (overdue) ++figures.overdue;
+      if (figures.rows.size() == ScheduleFigures::kRowsMax) continue;
+      if (const std::optional<ScheduleItem> item = ScheduleItem::find(ledger_, name)) {
+        figures.rows.push_back({name, item->schedule.queue, item->stored.paused(), overdue,
+                                item->times.ok() ? entry.next : std::nullopt, entry.runs,
+                                item->skipped(), static_cast<bool>(item->unfinished_run(ledger_))});
+      }
+    }
+  }
+  return figures;
+}
+
+}  // namespace baton::center
