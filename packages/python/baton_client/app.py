@@ -13,6 +13,7 @@ from .cluster import Cluster
 from .errors import BatonError, SendManyError, invalid
 from .hooks import Hooks, Tracing
 from .job import Handler, Job, arguments_of
+from .outbox import for_outbox, transaction_of
 from .recorder import Recorder
 from .run import R, Run
 from .settings import Settings
@@ -43,6 +44,8 @@ class TaskDecorator:
         name, keeps_result = options.pop("name", getattr(function, "__name__", "")), options.pop("result", True)
         if not callable(function) or not 0 < len(utf8(name)) <= 200:
             raise invalid("a task needs a function, and a name of 1 to 200 bytes: write @app.task or @app.task(name=...)")
+        if options.get("tx") is not None:
+            raise invalid("tx is an option of one send, not of a definition: write task.options(tx=connection).send(...)")
         task: Task[..., Any] = Task(self._app, function, name, options)
         handler = Handler.of(function, lambda claim: function(**arguments_of(claim)), options.get("queue") or "default", keeps_result)
         self._app._register(name, handler if self._served else None)
@@ -131,6 +134,9 @@ class App:
         if not calls:
             return []
         with self._send_hooks.around(tuple(calls)):
+            if (tx := transaction_of(calls)) is not None:
+                await self._backend.enqueue(waiter, tx, rows := [for_outbox(call) for call in calls])
+                return [Run(self._backend, None, queue=row.queue, key=row.options["key"]) for row in rows]
             outcomes = [each if isinstance(each, BatonError) else Run(self._backend, each["taskId"], each.get("duplicate", False))
                         for each in await self._backend.send(waiter, calls)]
             errors = [each for each in outcomes if isinstance(each, BatonError)]

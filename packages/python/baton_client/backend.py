@@ -6,6 +6,7 @@ was lost can be repeated without making a second task.
 
 from __future__ import annotations
 
+import math
 import os
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
@@ -15,6 +16,7 @@ from urllib.parse import quote, urlencode
 
 from .cluster import Cluster, Pool, Tries
 from .errors import BatonError, OutcomeUnknown, from_problem, is_transient
+from .outbox import enqueue
 from .values import MIB, Object
 from .waiting import Waiter
 
@@ -104,6 +106,9 @@ class Backend:
                     item.settle(error)
                 return False
 
+    async def enqueue(self, waiter: Waiter, tx: object, calls: Sequence[Call[Any]]) -> None:
+        await enqueue(waiter, tx, calls)
+
     async def info(self, waiter: Waiter, task_id: str, wait_until: float | None = None) -> Object:
         """With `wait_until`, it first waits a few seconds for the task to end, but not beyond that time."""
         if wait_until is None:
@@ -125,8 +130,8 @@ class Backend:
     async def cancel(self, waiter: Waiter, task_id: str) -> None:
         await self.request(waiter, "DELETE", f"/tasks/{task_id}")
 
-    async def find(self, waiter: Waiter, queue: str, key: str) -> str | None:
-        found = await self.request(waiter, "GET", "/tasks?" + urlencode({"queue": queue, "requestId": key}))
+    async def find(self, waiter: Waiter, queue: str, key: str, deadline: float = math.inf) -> str | None:
+        found = await self.cluster.request(waiter, "GET", "/tasks?" + urlencode({"queue": queue, "requestId": key}), deadline=deadline)
         return next((task["taskId"] for task in found["tasks"]), None)
 
     async def publish(self, waiter: Waiter, topic: str, event: Object) -> int:

@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 import itertools
 import json
+import math
 from collections.abc import Iterator, Sequence
 from concurrent.futures import Future
 from contextlib import closing
@@ -136,6 +137,11 @@ class Recorder(Backend):
                 outcomes.append(BatonError(f"the key belongs to task {known}, which has another name or other arguments", code="conflict"))
         return outcomes
 
+    async def enqueue(self, waiter: Waiter, tx: object, calls: Sequence[Call[Any]]) -> None:
+        for outcome in await self.send(waiter, calls):
+            if isinstance(outcome, BatonError):  # A relay would set the row aside, which a test should not overlook.
+                raise outcome
+
     async def info(self, waiter: Waiter, task_id: str, wait_until: float | None = None) -> Object:
         task = self._task(task_id)
         if wait_until is not None and task["status"] in ("PENDING", "SCHEDULED", "RUNNING"):
@@ -162,7 +168,7 @@ class Recorder(Backend):
             raise BatonError(f"task {task_id} has already ended", code="conflict")
         self._tasks[task_id]["status"] = "CANCELLED"
 
-    async def find(self, waiter: Waiter, queue: str, key: str) -> str | None:
+    async def find(self, waiter: Waiter, queue: str, key: str, deadline: float = math.inf) -> str | None:
         return next((task["taskId"] for task in list(self._tasks.values()) if (task["queue"], task.get("requestId")) == (queue, key)), None)
 
     async def publish(self, waiter: Waiter, topic: str, event: Object) -> int:

@@ -19,21 +19,30 @@ _LOOKS_PER_SECOND = 250  # Shared by the waits of one event loop that get no lon
 
 @dataclass(unsafe_hash=True)
 class Run(Generic[R]):
-    """A task in the cluster. `duplicate` says that its key was known, so that the send has returned the earlier task."""
+    """A task in the cluster. `duplicate` says that its key was known, so that the send has returned the earlier task.
+
+    Only a run that was sent with `tx` has a `queue` and a `key`. Its `id` is None until one of its methods has found the task by them.
+    """
     _backend: Backend = field(repr=False, compare=False)
-    id: str
+    id: str | Any = field(compare=False)  # `str | None` would force a check on all code that never uses `tx`.
     duplicate: bool = field(default=False, compare=False)
+    queue: str = ""
+    key: str = ""
+    _first_id: str | None = field(init=False, repr=False)  # The hash must not change when the task is found.
+
+    def __post_init__(self) -> None:
+        self._first_id = self.id
 
     def info(self) -> Object:
         """Returns the task as the REST API shows it."""
-        return block(self._backend.info(BLOCKING, self.id))
+        return block(self._backend.info(BLOCKING, block(self._find(BLOCKING))))
 
     def status(self) -> str:
         """Returns a word such as PENDING, SCHEDULED, RUNNING, SUCCESS, FAILED or CANCELLED."""
         return str(self.info()["status"])
 
     async def status_async(self) -> str:
-        return str((await self._backend.info(ASYNC, self.id))["status"])
+        return str((await self._backend.info(ASYNC, await self._find(ASYNC)))["status"])
 
     def cancel(self) -> None:
         """Cancels the task, or the task that has replaced it. If it is running, its handler sees `job.lost` within a second."""
@@ -63,11 +72,18 @@ class Run(Generic[R]):
     async def result_async(self, timeout: Duration | None = None) -> R:
         return cast(R, self._decode(await self._success(ASYNC, timeout, needs_result=True)))
 
+    async def _find(self, waiter: Waiter, deadline: float = math.inf) -> str:
+        if not (found := self.id or await self._backend.find(waiter, self.queue, self.key, deadline)):
+            raise BatonError(f"the queue {self.queue!r} has no task with the key {self.key!r}: its transaction has not committed, or the "
+                             "relay has not sent it yet or has set it aside", code="not_found", retryable=True)
+        self.id = found
+        return found
+
     async def _signal(self, waiter: Waiter, name: str, value: object) -> None:
         if value is None:
             raise invalid("a signal's value cannot be None, which is what job.wait() returns at its timeout")
         value = json.loads(encode(value, "the signal's value", _SIGNAL_BYTES_MAX))
-        task_id: str | None = self.id
+        task_id: str | None = await self._find(waiter)
         while task_id:
             try:
                 return await self._backend.signal(waiter, task_id, check_name(name), value)
@@ -76,7 +92,7 @@ class Run(Generic[R]):
                     raise
 
     async def _cancel(self, waiter: Waiter) -> None:
-        task_id: str | None = self.id
+        task_id: str | None = await self._find(waiter)
         while task_id:
             await self._backend.cancel(waiter, task_id)
             task_id = await self._replacement_of(waiter, task_id)
@@ -98,9 +114,12 @@ class Run(Generic[R]):
 
     async def _watch(self, waiter: Waiter, deadline: float, needs_result: bool) -> Object:
         task_id, obstacle, pause = self.id, "", 0.005
+        # After a rollback the task never comes, so the search for it ends even without a timeout.
+        search_until = monotonic() + self._backend.cluster.timeout if deadline == math.inf else deadline
         while True:
             next_look = min(monotonic() + pause, deadline)
             try:
+                task_id = task_id or await self._find(waiter, search_until + 1)
                 task = await self._backend.info(waiter, task_id, deadline)
                 if "replacedBy" in task:
                     task_id, obstacle = task["replacedBy"], "it was replaced"
@@ -120,8 +139,8 @@ class Run(Generic[R]):
                 if not error.retryable or isinstance(error, TimeoutError) or (isinstance(error, Unreachable) and not obstacle):
                     raise
                 obstacle = str(error)
-            if monotonic() >= deadline:
-                raise TimeoutError(f"the wait for task {task_id} has timed out: {obstacle}")
+            if monotonic() >= (deadline if task_id else search_until):
+                raise TimeoutError(f"the wait for task {task_id or repr(self.key)} has timed out: {obstacle}")
             await waiter.sleep(max(next_look - monotonic(), 0))
             pause = min(pause * 2, max(0.25, waiter.crowd / _LOOKS_PER_SECOND))
 

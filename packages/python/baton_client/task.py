@@ -52,6 +52,7 @@ class Options(TypedDict, total=False):
     on_failed: Literal["fail", "ignore", "wait"] | None
     parent: Job | None
     with_completion: bool | None
+    tx: object
 
 
 _PLAIN = {"queue": "queue", "attempts": "maxAttempts", "max_expiries": "maxExpiries", "max_total_attempts": "maxTotalAttempts",
@@ -78,7 +79,7 @@ def to_fields(options: Mapping[str, Any]) -> Object:
     for name, value in options.items():
         if name not in Options.__annotations__:
             raise invalid(f"there is no option {name!r}. The options are {', '.join(Options.__annotations__)}")
-        if value is None:
+        if value is None or name == "tx":
             continue
         if name in _PLAIN:
             fields[_PLAIN[name]] = value
@@ -94,6 +95,8 @@ def to_fields(options: Mapping[str, Any]) -> Object:
         elif name == "after":
             runs = [value] if isinstance(value, (Run, str, int)) else value
             fields["after"] = [run.id if isinstance(run, Run) else str(run) for run in runs]
+            if None in fields["after"]:
+                raise invalid("the option after needs ids, and a run that was sent with tx has no id until it is found by its key")
         elif name == "parent" and isinstance(value, Job):
             fields.update(parent=value.id, parentToken=value.token)
         else:
@@ -158,7 +161,7 @@ class Task(Generic[P, R]):
         return self._bind(args, kwargs)
 
     def send(self, /, *args: P.args, **kwargs: P.kwargs) -> Run[R]:
-        """Returns when the task is on the cluster's disk."""
+        """Returns when the task is on the cluster's disk, or with the option `tx`, when its row is written in that transaction."""
         return block(self._app._send(BLOCKING, [self._bind(args, kwargs)]))[0]
 
     async def send_async(self, /, *args: P.args, **kwargs: P.kwargs) -> Run[R]:
