@@ -9,8 +9,9 @@ from .recorder import Recorder
 from .run import Run
 from .task import Call, Options, Task
 from .topic import Event, Topic
+from .webhooks import verify_webhook
 
 __version__ = "0.4.0"
 __all__ = ["App", "BatonError", "Call", "ChildFailed", "ClaimLost", "Event", "GiveUp", "Job", "Options", "OutcomeUnknown", "Postpone",
            "Recorder", "ResultExpired", "Retry", "Run", "SendManyError", "Suspended", "Task", "TaskCancelled", "TaskFailed", "TimeoutError",
-           "Topic", "current_job"]
+           "Topic", "current_job", "verify_webhook"]
