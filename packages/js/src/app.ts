@@ -11,6 +11,7 @@ import type { Call, NewTask, Outgoing, Schema, SendOptions, Task, TaskOptions } 
 import { encode, mergeOptions, validate } from "./task.js";
 import { Topic } from "./topic.js";
 import { traceSend } from "./tracing.js";
+import { forOutbox, transactionOf } from "./transaction.js";
 import { Worker, type WorkOptions } from "./worker.js";
 
 type NoInput = Record<string, never>;
@@ -113,6 +114,7 @@ export class App {
   #define(name: string, options: TaskOptions & { input?: Schema }, handler?: AnyHandler): unknown {
     const { input: schema, result: keepsResult = true, ...sendOptions } = options;
     if (schema && !schema["~standard"]) throw invalid(`the option input of ${name} must be a Standard Schema`);
+    if ("tx" in options) throw invalid("tx is an option of one send, not of a definition: write task.send(input, { tx })");
     const taskWith = (defaults: SendOptions): Task<object, unknown> => {
       const call = (input = {}, given?: SendOptions) => ({ name, input, schema, options: mergeOptions(defaults, given) });
       return {
@@ -155,6 +157,12 @@ async function store(broker: Broker, tasks: NewTask[], calls: Outgoing[], many: 
     // The schema sees what the worker will see, which is the input after its way through JSON.
     if (schema) await validate(schema, JSON.parse(task.payload), (reason) => invalid(`cannot send ${name}: ${reason}`));
     if (Object.keys(headers).length > 0) task.headers = headers;
+  }
+  const tx = transactionOf(calls);
+  if (tx !== undefined) {
+    const rows = tasks.map(forOutbox);
+    await broker.enqueue(tx, rows, calls);
+    return rows.map(({ queue, requestId }) => Run.inOutbox(broker, queue, requestId));
   }
   const outcomes = (await broker.send(tasks, calls)).map((outcome) =>
     outcome instanceof BatonError ? outcome : new Run(broker, outcome.taskId, outcome.duplicate),

@@ -7,6 +7,7 @@ import { type Outcome, Sender } from "./sender.js";
 import type { Settings } from "./settings.js";
 import type { NewTask, Outgoing } from "./task.js";
 import type { NewEvent } from "./topic.js";
+import { enqueue, type Transaction } from "./transaction.js";
 import { Turns } from "./turns.js";
 import { now, segment, toJson } from "./values.js";
 
@@ -19,6 +20,7 @@ const POLLS_PER_SECOND = 2000;
 export interface Broker {
   readonly cluster: Cluster;
   send(tasks: NewTask[], calls: readonly Outgoing[]): Promise<Outcome[]>;
+  enqueue(tx: Transaction, tasks: NewTask[], calls: readonly Outgoing[]): Promise<void>;
   /** With `wait`, even 0, the log may be left out. */
   info(id: string, wait?: number): Promise<TaskInfo>;
   ended(id: string, timeout: number, withResult: boolean): Promise<TaskInfo>;
@@ -27,6 +29,8 @@ export interface Broker {
   /** Returns 0 if the queue has no limit. */
   maxTasks(queue: string): Promise<number>;
   find(queue: string, key: string): Promise<string | undefined>;
+  /** Like `find`, but waits for the task to appear. */
+  found(queue: string, key: string, timeout: number): Promise<string | undefined>;
   publish(topic: string, event: NewEvent): Promise<number>;
 }
 
@@ -34,6 +38,7 @@ export const hasEnded = ({ status }: TaskInfo) => status === "SUCCESS" || status
 
 export class RestBroker implements Broker {
   readonly cluster: Cluster;
+  readonly enqueue = enqueue;
   readonly #sender: Sender;
   /** This leaves connections both for polls beside the open waits, and for the app's other requests. */
   readonly #turns = new Turns(OPEN_WAITS_MAX + 32);
@@ -95,9 +100,25 @@ export class RestBroker implements Broker {
     return settings.maxTasks ?? 0;
   }
 
-  async find(queue: string, key: string): Promise<string | undefined> {
+  async find(queue: string, key: string, timeout?: number): Promise<string | undefined> {
     const path = `/tasks?queue=${segment(queue)}&requestId=${segment(key)}`;
-    return (await this.cluster.ask<{ tasks: TaskInfo[] }>({ method: "GET", path })).tasks[0]?.taskId;
+    return (await this.cluster.ask<{ tasks: TaskInfo[] }>({ method: "GET", path }, { timeout })).tasks[0]?.taskId;
+  }
+
+  async found(queue: string, key: string, timeout: number): Promise<string | undefined> {
+    // After a rollback the task never comes, so the search for it ends even without a timeout.
+    const deadline = now() + (timeout === Infinity ? this.cluster.settings.sendTimeout : timeout);
+    const left = () => Math.max(0, deadline - now());
+    for (let pause = 0.01; ; pause = Math.min(2 * pause, 1)) {
+      try {
+        const id = await this.#turns.take(left(), () => this.find(queue, key, left()));
+        if (id || left() === 0) return id;
+      } catch (error) {
+        if (!(error instanceof BatonError && error.retryable)) throw error;
+        if (left() === 0) throw new TimeoutError(`the search for the task has timed out: ${error.message}`);
+      }
+      await sleep(1000 * Math.min(pause, left()));
+    }
   }
 
   async publish(topic: string, event: NewEvent): Promise<number> {

@@ -23,6 +23,7 @@ export { Run, type Status, type TaskInfo, type WaitOptions } from "./run.js";
 export type { AppOptions } from "./settings.js";
 export type { Call, Outgoing, Schema, SendOptions, Task, TaskOptions } from "./task.js";
 export type { PublishOptions, ReadOptions, Topic, TopicEvent } from "./topic.js";
+export type { Transaction } from "./transaction.js";
 export type { Duration } from "./values.js";
 export { verifyWebhook, type WebhookHeaders } from "./webhooks.js";
 export type { Worker, WorkOptions } from "./worker.js";

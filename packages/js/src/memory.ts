@@ -70,6 +70,11 @@ export class MemoryBroker implements Broker, Testing {
     });
   }
 
+  async enqueue(_tx: unknown, tasks: NewTask[], calls: readonly Outgoing[]): Promise<void> {
+    // A relay would set a refused row aside, which a test should not overlook.
+    for (const outcome of await this.send(tasks, calls)) if (outcome instanceof BatonError) throw outcome;
+  }
+
   async info(id: string): Promise<TaskInfo> {
     return { ...this.#entry(id).info };
   }
@@ -100,6 +105,8 @@ export class MemoryBroker implements Broker, Testing {
   async find(queue: string, key: string): Promise<string | undefined> {
     return this.#withKey(queue, key)?.info.taskId;
   }
+
+  readonly found = this.find;
 
   async publish(topic: string, event: NewEvent): Promise<number> {
     const offset = (this.published.findLast((earlier) => earlier.topic === topic)?.offset ?? 0) + 1;

@@ -1,6 +1,6 @@
 // A run: the sender's handle on a task that was sent.
 import type { Broker } from "./broker.js";
-import { BatonError, invalid, type Problem, ResultExpired, TaskCancelled, TaskFailed } from "./errors.js";
+import { BatonError, invalid, type Problem, ResultExpired, TaskCancelled, TaskFailed, TimeoutError } from "./errors.js";
 import { checkName, checkOptions, type Duration, fromStored, now, seconds, toStoredJson } from "./values.js";
 
 const SIGNAL_BYTES_MAX = 1024;
@@ -29,7 +29,11 @@ export interface TaskInfo {
 export type WaitOptions = { timeout?: Duration | undefined };
 
 export class Run<Result = unknown> {
+  /** After a send with `tx` this is undefined, despite its type, until one of the methods has found the task by its key. */
   readonly id: string;
+  /** Only a run that was sent with `tx` has `queue` and `key`. */
+  declare readonly queue?: string;
+  declare readonly key?: string;
   /** True if the key was known, so that this is the run of an earlier send. */
   readonly duplicate: boolean;
   readonly #broker: Broker;
@@ -41,8 +45,13 @@ export class Run<Result = unknown> {
     this.duplicate = duplicate;
   }
 
+  /** @internal */
+  static inOutbox(broker: Broker, queue: string, key: string): Run {
+    return Object.assign(new Run(broker, ""), { id: undefined, queue, key });
+  }
+
   async info(): Promise<TaskInfo> {
-    return this.#broker.info(this.id);
+    return this.#broker.info(await this.#find());
   }
 
   async status(): Promise<Status> {
@@ -51,14 +60,16 @@ export class Run<Result = unknown> {
 
   /** Cancels the task, or the `latest` task that has replaced it. */
   async cancel(): Promise<void> {
-    for (let id: string | undefined = this.id; id !== undefined; id = await this.#replacementOf(id)) await this.#broker.cancel(id);
+    for (let id: string | undefined = await this.#find(); id !== undefined; id = await this.#replacementOf(id)) {
+      await this.#broker.cancel(id);
+    }
   }
 
   /** Sends the value that `job.wait(name)` returns. The task keeps the first signal of each name, even if it does not wait yet. */
   async signal(name: string, value: unknown = true): Promise<void> {
     const json = toStoredJson(value, "the signal's value", SIGNAL_BYTES_MAX);
     if (json === "null") throw invalid("a signal's value cannot be null, which is what job.wait() returns at its timeout");
-    for (let id: string | undefined = this.id; ; ) {
+    for (let id: string | undefined = await this.#find(); ; ) {
       try {
         return await this.#broker.signal(id, checkName(name), json);
       } catch (error) {
@@ -66,6 +77,17 @@ export class Run<Result = unknown> {
         if (!id) throw error;
       }
     }
+  }
+
+  /** Returns the id. With a timeout, it waits for the relay. */
+  async #find(timeout?: number): Promise<string> {
+    const { queue, key } = this;
+    if (this.id || !queue || !key) return this.id;
+    const id = await (timeout === undefined ? this.#broker.find(queue, key) : this.#broker.found(queue, key, timeout));
+    if (id) return Object.assign(this, { id }).id;
+    const causes = "its transaction has not committed, or the relay has not sent it yet or has set it aside";
+    const message = `the queue ${queue} has no task with the key ${JSON.stringify(key)}: ${causes}`;
+    throw timeout === undefined ? new BatonError("not_found", message, true) : new TimeoutError(message);
   }
 
   async #replacementOf(id: string): Promise<string | undefined> {
@@ -94,7 +116,8 @@ export class Run<Result = unknown> {
     const timeout = options.timeout === undefined ? Infinity : seconds(options.timeout, "timeout");
     const deadline = now() + timeout;
     const left = () => Math.max(0, Math.round(1000 * (deadline - now())) / 1000);
-    let info = await this.#broker.ended(this.id, timeout, withResult);
+    const [id, rest] = this.id ? [this.id, timeout] : [await this.#find(timeout), left()];
+    let info = await this.#broker.ended(id, rest, withResult);
     while (info.replacedBy) info = await this.#broker.ended(info.replacedBy, left(), withResult);
     if (info.status === "FAILED") throw new TaskFailed(info.taskId, info.reason ?? `it is ${info.state}`);
     if (info.status === "CANCELLED") throw new TaskCancelled(info.taskId);

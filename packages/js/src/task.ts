@@ -1,6 +1,7 @@
 // A task as its sender sees it: its options, its typed calls, and how a call is written for the REST API.
 import { invalid } from "./errors.js";
 import type { Run } from "./run.js";
+import type { Transaction } from "./transaction.js";
 import { checkOptions, type Duration, isRecord, seconds, toJson } from "./values.js";
 
 interface Options {
@@ -38,11 +39,13 @@ interface Options {
   onFailed: "fail" | "ignore" | "wait";
   parent: { readonly id: string; readonly token: string };
   withCompletion: boolean;
+  /** A client of `pg`. The task is written to the outbox in its transaction, and exists only if that commits. */
+  tx: Transaction;
 }
 export type SendOptions = { [Name in keyof Options]?: Options[Name] | undefined };
 
 /** With `result: false`, what the handler returns is not stored. */
-export type TaskOptions = SendOptions & { result?: boolean };
+export type TaskOptions = Omit<SendOptions, "tx"> & { result?: boolean };
 
 /** The part of Standard Schema that is used here. Zod, Valibot and ArkType have it. */
 export interface Schema<Input = unknown, Output = Input> {
@@ -72,7 +75,7 @@ type Arguments<Input> = Record<never, never> extends Input ? [input?: Input, opt
 
 export interface Task<Input, Result> {
   readonly name: string;
-  /** Returns once the task is on disk. */
+  /** Returns once the task is on disk, or with the option `tx`, once its row is written in that transaction. */
   send(...args: Arguments<Input>): Promise<Run<Result>>;
   /** Sends any number of tasks in their order. Throws SendManyError if some are refused. */
   sendMany(inputs: Iterable<Input>, options?: SendOptions): Promise<Run<Result>[]>;
@@ -98,10 +101,10 @@ const CONVERTED: { [Name in keyof Options]?: (value: Options[Name]) => object } 
   key: (requestId) => ({ requestId }),
   title: (taskName) => ({ taskName }),
   headers: () => ({}), // They are added after the hooks have run.
-  after: (runs) => ({ after: [runs].flat().map((run) => (typeof run === "string" ? run : run.id)) }),
+  after: (runs) => ({ after: [runs].flat().map(idOf) }),
   parent: (job) => ({ parent: String(job.id), parentToken: job.token }),
 };
-const OPTION_NAMES = [...LIMITS, ...UNCHANGED, ...DURATIONS, ...Object.keys(CONVERTED)];
+const OPTION_NAMES = [...LIMITS, ...UNCHANGED, ...DURATIONS, ...Object.keys(CONVERTED), "tx"];
 
 /** An option that is undefined leaves the default in place, headers add up, and `at` and `delay` replace each other. */
 export function mergeOptions(defaults: SendOptions, options?: SendOptions): SendOptions {
@@ -121,13 +124,19 @@ export function encode({ name, input, options }: Call): NewTask {
   if (!task.payload.startsWith("{")) throw invalid(`the input of ${name} must be an object, such as { user: 7 }`);
   if (options.key) task.payload = JSON.stringify(JSON.parse(task.payload, sortFields)); // Baton compares the payloads of a key as bytes.
   for (const [option, value] of Object.entries(options)) {
-    if (value === null) continue;
+    if (value === null || option === "tx") continue;
     if (typeof value !== "string" && option !== "parent") toJson(value, option);
     const convert = CONVERTED[option as keyof Options];
     if (convert) Object.assign(task, convert(value as never));
     else task[option] = DURATIONS.includes(option) ? seconds(value as Duration, option) : value;
   }
   return task;
+}
+
+function idOf(run: Run | string): string {
+  const id = typeof run === "string" ? run : run?.id;
+  if (id !== undefined) return id;
+  throw invalid("the option after needs ids, and a run that was sent with tx has no id until it is found by its key");
 }
 
 function sortFields(_: string, value: object): object {
