@@ -3,15 +3,17 @@ import { type Broker, RestBroker } from "./broker.js";
 import { CLOSED } from "./cluster.js";
 import { BatonError, errorOf, invalid, SendManyError } from "./errors.js";
 import { type Handler, Handlers, type Hook, through } from "./handlers.js";
-import type { Client, Job } from "./job.js";
+import { type Client, type Job, warn } from "./job.js";
 import { MemoryBroker, type Testing } from "./memory.js";
 import { Run } from "./run.js";
+import { type ScheduleChange, Schedules } from "./schedules.js";
 import { type AppOptions, settingsOf } from "./settings.js";
 import type { Call, NewTask, Outgoing, Schema, SendOptions, Task, TaskOptions } from "./task.js";
 import { encode, mergeOptions, validate } from "./task.js";
 import { Topic } from "./topic.js";
 import { traceSend } from "./tracing.js";
 import { forOutbox, transactionOf } from "./transaction.js";
+import { checkOptions } from "./values.js";
 import { Worker, type WorkOptions } from "./worker.js";
 
 type NoInput = Record<string, never>;
@@ -20,7 +22,9 @@ type RunsOf<Calls> = { -readonly [I in keyof Calls]: Calls[I] extends Call<infer
 type AnyHandler = Handler<never, unknown>;
 
 export class App {
+  readonly name: string | undefined;
   readonly #rest: RestBroker;
+  readonly #schedules: Schedules;
   readonly #handlers = new Handlers();
   readonly #sendHooks: Hook<readonly Outgoing[], Run[]>[] = [];
   readonly #sends = new Set<Promise<unknown>>();
@@ -36,6 +40,8 @@ export class App {
   /** Opens nothing: connections are made when they are needed. */
   constructor(options: AppOptions = {}) {
     this.#broker = this.#rest = new RestBroker(settingsOf(options));
+    this.name = options.name;
+    this.#schedules = new Schedules(options.name);
   }
 
   /** Defines a task with input I and result R. A schema in `input` checks I, and turns it into the handler's O. */
@@ -71,6 +77,19 @@ export class App {
     return id === undefined ? null : this.run(id);
   }
 
+  /** Sets the app's schedules, and with `prune` removes its others. Returns what became of each, by its name. */
+  async syncSchedules(options: { prune?: boolean | undefined } = {}): Promise<Record<string, ScheduleChange>> {
+    checkOptions(options, ["prune"]);
+    const changes: Record<string, ScheduleChange> = {};
+    for await (const [name, change] of this.syncEachSchedule(options.prune === true)) changes[name] = change;
+    return changes;
+  }
+
+  /** @internal */
+  syncEachSchedule(prune: boolean): AsyncIterable<[string, ScheduleChange]> {
+    return this.#schedules.sync(this.#broker.cluster, prune);
+  }
+
   topic<Payload = unknown>(name: string): Topic<Payload> {
     return new Topic(name, () => this.#broker, this.#handlers);
   }
@@ -88,7 +107,7 @@ export class App {
   /** Starts a worker, which runs until `stop()`, `app.close()`, SIGTERM or SIGINT. */
   work(options: WorkOptions = {}): Worker {
     if (this.#closed) throw errorOf(CLOSED);
-    const worker = new Worker(options, this.#broker.cluster.settings, this.#handlers, this.#client);
+    const worker = new Worker(options, this.#broker.cluster.settings, this.#handlers, this.#client, this.#schedules);
     this.#workers.push(worker);
     return worker;
   }
@@ -112,7 +131,7 @@ export class App {
   }
 
   #define(name: string, options: TaskOptions & { input?: Schema }, handler?: AnyHandler): unknown {
-    const { input: schema, result: keepsResult = true, ...sendOptions } = options;
+    const { input: schema, result: keepsResult = true, cron, zone, every, missed, overlap, ...sendOptions } = options;
     if (schema && !schema["~standard"]) throw invalid(`the option input of ${name} must be a Standard Schema`);
     if ("tx" in options) throw invalid("tx is an option of one send, not of a definition: write task.send(input, { tx })");
     const taskWith = (defaults: SendOptions): Task<object, unknown> => {
@@ -127,7 +146,10 @@ export class App {
     };
     const task = taskWith({}).options(sendOptions);
     const { queue } = encode(task.call()); // A malformed option is refused here, and not at the first send.
+    const addSchedule = this.#schedules.prepare(task.call(), { cron, zone, every, missed, overlap });
     this.#handlers.addTask({ name, queue, keepsResult, schema }, handler);
+    addSchedule?.();
+    if (addSchedule && this.#workers.length > 0) warn(`the worker may miss the schedule of ${name}: define its task before app.work()`);
     return task;
   }
 

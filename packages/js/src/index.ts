@@ -20,6 +20,7 @@ export type { Handler, Hook } from "./handlers.js";
 export { currentJob, type Job } from "./job.js";
 export type { Testing } from "./memory.js";
 export { Run, type Status, type TaskInfo, type WaitOptions } from "./run.js";
+export type { ScheduleChange, ScheduleOptions } from "./schedules.js";
 export type { AppOptions } from "./settings.js";
 export type { Call, Outgoing, Schema, SendOptions, Task, TaskOptions } from "./task.js";
 export type { PublishOptions, ReadOptions, Topic, TopicEvent } from "./topic.js";

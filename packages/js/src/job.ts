@@ -69,6 +69,12 @@ export class Job {
     this.#checkpoint = this.hasOwnCheckpoint ? fromStored(claim.checkpoint, claim.checkpointBase64) : null;
   }
 
+  /** The time for which a schedule has made this run, or null. It is read from the run's name, NAME@TIME. */
+  get scheduledFor(): Date | null {
+    const time = Date.parse(/.@(\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(\.\d{3})?Z)$/.exec(this.claim.taskName ?? "")?.[1] ?? "");
+    return Number.isNaN(time) ? null : new Date(time);
+  }
+
   /** The value that this or an earlier attempt saved last, or null. */
   get checkpoint(): unknown {
     this.#refuseSteps();

@@ -5,6 +5,8 @@ import { invalid } from "./errors.js";
 import { checkOptions, type Duration, seconds } from "./values.js";
 
 export interface AppOptions {
+  /** An app with schedules needs a name that no other application of the cluster has. */
+  name?: string | undefined;
   /** One or several managers. The default is BATON_URL, or else http://127.0.0.1:8080. */
   url?: string | readonly string[] | undefined;
   secret?: string | undefined;
@@ -19,7 +21,7 @@ export interface AppOptions {
 export type Settings = ReturnType<typeof settingsOf>;
 
 export function settingsOf(options: AppOptions) {
-  checkOptions(options, ["url", "secret", "secretFile", "tlsDir", "sendTimeout"]);
+  checkOptions(options, ["name", "url", "secret", "secretFile", "tlsDir", "sendTimeout"]);
   const { BATON_URL, BATON_SECRET_FILE, BATON_TLS_DIR } = process.env;
   const { url = BATON_URL, secret, secretFile = BATON_SECRET_FILE, tlsDir = BATON_TLS_DIR } = options;
   const addresses = String(url ?? "").match(/[^\s,]+/g) ?? ["127.0.0.1:8080"];

@@ -1,6 +1,7 @@
 // A task as its sender sees it: its options, its typed calls, and how a call is written for the REST API.
 import { invalid } from "./errors.js";
 import type { Run } from "./run.js";
+import type { ScheduleOptions } from "./schedules.js";
 import type { Transaction } from "./transaction.js";
 import { checkOptions, type Duration, isRecord, seconds, toJson } from "./values.js";
 
@@ -45,7 +46,7 @@ interface Options {
 export type SendOptions = { [Name in keyof Options]?: Options[Name] | undefined };
 
 /** With `result: false`, what the handler returns is not stored. */
-export type TaskOptions = Omit<SendOptions, "tx"> & { result?: boolean };
+export type TaskOptions = Omit<SendOptions, "tx"> & ScheduleOptions & { result?: boolean };
 
 /** The part of Standard Schema that is used here. Zod, Valibot and ArkType have it. */
 export interface Schema<Input = unknown, Output = Input> {

@@ -2,6 +2,7 @@
 import { randomBytes } from "node:crypto";
 import { hostname } from "node:os";
 import { MessageChannel, type MessagePort, receiveMessageOnPort, Worker as Thread } from "node:worker_threads";
+import { Cluster } from "./cluster.js";
 import { ClaimLost, errorOf, invalid } from "./errors.js";
 import type { Handlers } from "./handlers.js";
 import { type Client, copyConsoleToLogs, Job, type JobHost, warn } from "./job.js";
@@ -9,6 +10,7 @@ import { newGate, tryStart } from "./keeper/gate.js";
 import { type Ending, type FromKeeper, keyOf, type ToKeeper } from "./keeper/messages.js";
 import type { KeeperData } from "./keeper/thread.js";
 import { keeperSource } from "./keeper-source.js";
+import type { Schedules } from "./schedules.js";
 import type { Settings } from "./settings.js";
 import { checkOptions, type Duration, now, seconds } from "./values.js";
 
@@ -41,7 +43,7 @@ export class Worker {
   #failure: Error | undefined;
 
   /** @internal */
-  constructor(options: WorkOptions, settings: Settings, handlers: Handlers, client: Client) {
+  constructor(options: WorkOptions, settings: Settings, handlers: Handlers, client: Client, schedules: Schedules) {
     checkOptions(options, ["concurrency", "queues", "lease", "drain", "name"]);
     const { concurrency = 1, queues = [...handlers.queues] } = options;
     if (!Number.isInteger(concurrency) || concurrency < 1 || concurrency > 1024) {
@@ -60,7 +62,9 @@ export class Worker {
     const { port1, port2: port } = new MessageChannel();
     this.#port = port1.on("message", (message: FromKeeper) => this.#receive(message));
     const wish = JSON.stringify({ queues, worker: this.name, lease });
-    this.done = this.#runKeeper({ port, gate: this.#gate, settings, concurrency, wish });
+    const cluster = new Cluster(settings);
+    this.done = this.#runKeeper({ port, gate: this.#gate, settings, concurrency, wish }).finally(() => cluster.close());
+    void schedules.createMissing(cluster);
     if (!options.queues) handlers.workers.add(this);
     copyConsoleToLogs();
   }

@@ -6,7 +6,7 @@ from __future__ import annotations
 import os
 from collections.abc import Callable, Coroutine, Iterable, Iterator, Mapping, Sequence
 from contextlib import contextmanager, suppress
-from typing import Any, Unpack, overload
+from typing import Any, Literal, Unpack, overload
 
 from .backend import Backend
 from .cluster import Cluster
@@ -16,10 +16,11 @@ from .job import Handler, Job, arguments_of
 from .outbox import for_outbox, transaction_of
 from .recorder import Recorder
 from .run import R, Run
+from .schedules import SCHEDULE_OPTIONS, define, sync
 from .settings import Settings
 from .task import Call, Options, P, Task, merge
 from .topic import Topic
-from .values import Duration, seconds, utf8
+from .values import Duration, Object, seconds, utf8
 from .waiting import ASYNC, BLOCKING, Waiter, block
 
 
@@ -34,7 +35,9 @@ class TaskDecorator:
     @overload
     def __call__(self, function: Callable[P, R], /) -> Task[P, R]: ...
     @overload
-    def __call__(self, *, name: str = ..., result: bool = True, **options: Unpack[Options]) -> TaskDecorator: ...
+    def __call__(self, *, name: str = ..., result: bool = True, cron: str | None = None, zone: str | None = None,
+                 every: Duration | None = None, missed: Literal["last", "all", "skip"] | None = None,
+                 overlap: Literal["skip", "queue", "allow"] | None = None, **options: Unpack[Options]) -> TaskDecorator: ...
 
     def __call__(self, *functions: Any, **given: Any) -> Any:
         options = merge(self._options, given)
@@ -46,9 +49,12 @@ class TaskDecorator:
             raise invalid("a task needs a function, and a name of 1 to 200 bytes: write @app.task or @app.task(name=...)")
         if options.get("tx") is not None:
             raise invalid("tx is an option of one send, not of a definition: write task.options(tx=connection).send(...)")
+        timing = {option: value for option in SCHEDULE_OPTIONS if (value := options.pop(option, None)) is not None}
         task: Task[..., Any] = Task(self._app, function, name, options)
+        schedule = define(self._app.name, task, timing) if timing else {}
         handler = Handler.of(function, lambda claim: function(**arguments_of(claim)), options.get("queue") or "default", keeps_result)
         self._app._register(name, handler if self._served else None)
+        self._app._schedules.update(schedule)
         return task
 
 
@@ -61,11 +67,13 @@ class App:
     """Making one opens nothing. Threads, event loops and forked processes may share it.
 
     The defaults come from BATON_URL (else http://127.0.0.1:8080), BATON_SECRET_FILE and BATON_TLS_DIR.
+    An app with schedules needs a `name` that no other application of the cluster has.
     """
 
-    def __init__(self, url: str | Sequence[str] | None = None, *, secret: str | None = None,
+    def __init__(self, url: str | Sequence[str] | None = None, *, name: str | None = None, secret: str | None = None,
                  secret_file: str | os.PathLike[str] | None = None, tls_dir: str | os.PathLike[str] | None = None,
                  send_timeout: Duration = 60) -> None:
+        self.name = name
         urls = url if isinstance(url, str) else ",".join(url or ())
         settings = Settings(urls or os.environ.get("BATON_URL", ""), secret, _path(secret_file, "BATON_SECRET_FILE"),
                             _path(tls_dir, "BATON_TLS_DIR"))
@@ -76,6 +84,7 @@ class App:
         """Decorates the signature of a task that this app can send, and that another program runs."""
         self._names: set[str] = set()
         self._handlers: dict[str, Handler] = {}
+        self._schedules: dict[str, Object] = {}
         self._send_hooks: Hooks[Sequence[Call[Any]]] = Hooks()
         self._run_hooks: Hooks[Job] = Hooks()
         self.around_send = self._send_hooks.add
@@ -105,6 +114,10 @@ class App:
         """Returns the task that was sent with this key, for as long as the queue remembers the key."""
         found = block(self._backend.find(BLOCKING, queue, key))
         return self.run(found) if found else None
+
+    def sync_schedules(self, *, prune: bool = False) -> dict[str, str]:
+        """Sets the app's schedules, and with `prune` removes its others. Returns created, changed, unchanged or removed for each name."""
+        return dict(sync(self._backend, self.name, self._schedules, prune))
 
     def topic(self, name: str) -> Topic:
         return Topic(self, name)

@@ -96,6 +96,8 @@ class Cluster:
                 raise OutcomeUnknown(f"no answer from {manager}: {error}{why}") from None
             raise
         pool.put(connection)
+        if status == 204 and method == "DELETE":
+            return {}
         with suppress(ValueError):
             match json.loads(data.decode()):
                 case dict(answer) if status < 300:

@@ -91,6 +91,8 @@ class Connection:
         return int(head[9:12]), answer
 
     async def _read_body(self, head: bytearray) -> bytearray:
+        if head[9:12] == b"204":
+            return bytearray()
         if length := _CONTENT_LENGTH.search(head):
             return await self._read(int(length[1]))
         if not _CHUNKED.search(head):

@@ -12,6 +12,7 @@ from collections.abc import Awaitable, Callable, Container, Coroutine, Iterable
 from concurrent.futures import Future
 from contextlib import suppress
 from contextvars import ContextVar
+from datetime import datetime
 from types import AsyncGeneratorType, GeneratorType
 from typing import TYPE_CHECKING, Any, NamedTuple, Protocol, cast, overload
 
@@ -62,6 +63,15 @@ class Job:
         self._app, self._claim, self._reporter = app, claim, reporter
         self._has_own_checkpoint = ("checkpoint" in claim or "checkpointBase64" in claim) and not has_steps(claim)
         self._workflow: Workflow | None = None
+
+    @property
+    def scheduled_for(self) -> datetime | None:
+        """The time for which a schedule has made this run, in UTC, or None. It is read from the run's name, NAME@TIME."""
+        found = re.fullmatch(r".+@(\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(\.\d{3})?Z)", self._claim.get("taskName", ""))
+        try:
+            return datetime.fromisoformat(found[1]) if found else None
+        except ValueError:
+            return None
 
     @property
     def checkpoint(self) -> Any:

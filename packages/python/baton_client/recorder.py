@@ -177,7 +177,7 @@ class Recorder(Backend):
         return offset
 
     async def request(self, waiter: Waiter, method: str, path: str, body: Object | None = None) -> Object:
-        raise invalid("under app.testing(), a topic only records what is published: use dev_cluster() for the rest")
+        raise invalid("under app.testing(), a topic only records what is published, and no schedule is set: use dev_cluster() for the rest")
 
     # What a job reports.
 

@@ -43,7 +43,7 @@ class Runner:
     def serve(self) -> None:
         """Returns when the supervisor hangs up."""
         handlers = {name: {"queue": handler.queue, "async": handler.is_async} for name, handler in self._app._handlers.items()}
-        self._send("ready", {"handlers": handlers, "settings": vars(self._app._backend.cluster.settings)})
+        self._send("ready", {"handlers": handlers, "schedules": self._app._schedules, "settings": vars(self._app._backend.cluster.settings)})
         with self._work.makefile("rb") as lines:
             if shared_slots := int(lines.readline() or 0):
                 return asyncio.run(self._serve_shared(shared_slots))
@@ -144,7 +144,7 @@ def _leave_signals_to_supervisor() -> None:
         os.register_at_fork(after_in_child=functools.partial(signal.signal, number, usual))
 
 
-def _import_app(target: str) -> App:
+def import_app(target: str) -> App:
     module, _, name = target.partition(":")
     module = module.removesuffix(".py").removeprefix("./").replace("/", ".")
     try:
@@ -167,7 +167,7 @@ def main() -> None:
     os.register_at_fork(after_in_child=lambda: running_job.set(None))  # What a handler forks must not write to the supervisor.
     capture_streams()
     signal.alarm(_IMPORT_TIMEOUT)
-    app = _import_app(sys.argv[1])
+    app = import_app(sys.argv[1])
     signal.alarm(0)
     capture_logging()
     # The app may have replaced the class of sockets, as gevent does, or given them a default timeout.

@@ -12,6 +12,7 @@ from typing import Any
 from ..cluster import Cluster
 from ..errors import invalid
 from ..job import choose_handler
+from ..schedules import create_missing
 from ..settings import Settings
 from ..steps import has_steps
 from ..values import Object
@@ -83,6 +84,8 @@ class Supervisor:
         wish = {"queues": queues, "worker": self._name, "lease": self._lease}
         self._session = Session(cluster, wish, self._free_slots, self._on_claim)
         logger.info("worker %r serves the queues %r at %s, with concurrency %d", self._name, queues, cluster.current, self._concurrency)
+        # With a Cluster of its own, its retries do not move the session to another manager.
+        creating = asyncio.create_task(create_missing(Cluster(cluster.settings), self._pool.app["schedules"]))
         requests, failure = asyncio.create_task(self._session.run()), ""
         while not requests.done() or (self._running and not requests.exception()):
             if monotonic() > self._drain_until + EXIT_TIMEOUT:
@@ -96,6 +99,7 @@ class Supervisor:
             self._start_waiting()
             self._session.tick(self._stopping)
             await asyncio.sleep(_TICK)
+        creating.cancel()
         if not requests.cancel():
             await requests
         if failure:

@@ -1,0 +1,136 @@
+// The schedules that an app defines, and how they get into the cluster. Each is named APP/TASK, and records the app's name.
+import { setTimeout as sleep } from "node:timers/promises";
+import { inspect } from "node:util";
+import type { Cluster } from "./cluster.js";
+import { BatonError, invalid } from "./errors.js";
+import { warn } from "./job.js";
+import { type Call, encode } from "./task.js";
+import { type Duration, seconds, segment, toJson } from "./values.js";
+
+const NOT_FOR_RUNS = ["key", "after", "parent", "at", "title", "latest"] as const;
+const POLICIES = { missed: ["last", "all", "skip"], overlap: ["skip", "queue", "allow"] };
+const PAUSE_MS = 2000;
+
+export interface ScheduleOptions {
+  /** Five fields as in crontab(5), or a shorthand such as "@daily". */
+  cron?: string | undefined;
+  /** The time zone of `cron`, such as "Europe/Berlin". The default is UTC. */
+  zone?: string | undefined;
+  /** An interval of at least a second, instead of `cron`. */
+  every?: Duration | undefined;
+  /** Which of the times that passed over a minute ago get a run. The default is "last". */
+  missed?: "last" | "all" | "skip" | undefined;
+  /** What happens when a time comes while the last run is unfinished. The default is "skip". */
+  overlap?: "skip" | "queue" | "allow" | undefined;
+}
+
+export type ScheduleChange = "created" | "changed" | "unchanged" | "removed";
+type Page = { schedules: { name: string; app?: string }[]; next?: string };
+
+/** @internal */
+export class Schedules {
+  readonly #app: string | undefined;
+  readonly #bodies = new Map<string, string>();
+
+  constructor(app: string | undefined) {
+    this.#app = app;
+  }
+
+  /** Checks a task's schedule, and returns the function that adds it. Only the cluster judges the cron expression and the zone. */
+  prepare(call: Call, timing: ScheduleOptions): (() => void) | undefined {
+    if (!Object.values(timing).some(isGiven)) return undefined;
+    const app = this.#app;
+    if (!app) throw invalid(`the task ${call.name} has a schedule, so its app needs a name of its own, as in new App({ name: "shop" })`);
+    const name = `${app}/${call.name}`;
+    if (String(app).includes("/") || !/^[\w.:/+-]{1,160}$/.test(name)) {
+      throw invalid(`${inspect(name)} cannot name a schedule: use up to 160 of A-Z a-z 0-9 - _ . : / +, and no / in the app's name`);
+    }
+    checkRuns(name, call);
+    const body = toJson({ ...encode(call), ...encodeTiming(name, timing), headers: call.options.headers, app }, `the schedule ${name}`);
+    return () => {
+      this.#bodies.set(name, body);
+    };
+  }
+
+  /** Waits out an outage until the cluster is closed. It changes and removes nothing, because a worker may be older than the schedules. */
+  async createMissing(cluster: Cluster): Promise<void> {
+    for (const [name, body] of this.#bodies) {
+      for (; ; await sleep(PAUSE_MS, undefined, { ref: false })) {
+        try {
+          await cluster.ask({ method: "PUT", path: `${pathOf(name)}?ifMissing=true`, body });
+          break;
+        } catch (error) {
+          if (cluster.closed) return;
+          const { retryable, message } = error as BatonError;
+          warn(`the schedule ${name} cannot be created${retryable ? " yet" : ""}: ${message}`);
+          if (!retryable) break;
+        }
+      }
+    }
+  }
+
+  /** Yields each schedule's name with what became of it. Nothing is removed unless all that the app defines have been set. */
+  async *sync(cluster: Cluster, prune: boolean): AsyncGenerator<[string, ScheduleChange]> {
+    if (!this.#app) throw invalid('to sync its schedules, an app needs a name, as in new App({ name: "shop" })');
+    for (const [name, body] of this.#bodies) {
+      const { created, changed } = await change(cluster, "PUT", name, body);
+      yield [name, created ? "created" : changed ? "changed" : "unchanged"];
+    }
+    if (!prune) return;
+    const listed = await namesOf(cluster, this.#app);
+    const hidden = [...this.#bodies.keys()].find((name) => !listed.has(name));
+    if (hidden) throw new BatonError("denied", `pruning needs the right look, and this user cannot see the schedule ${hidden}`);
+    for (const name of listed) {
+      if (this.#bodies.has(name)) continue;
+      await change(cluster, "DELETE", name);
+      yield [name, "removed"];
+    }
+  }
+}
+
+const isGiven = <T>(value: T): value is NonNullable<T> => value !== undefined && value !== null;
+const pathOf = (name: string) => `/schedules/${segment(name)}`;
+
+function checkRuns(name: string, { options, schema }: Call): void {
+  const refused = NOT_FOR_RUNS.find((option) => isGiven(options[option]));
+  if (refused) throw invalid(`the runs of the schedule ${name} cannot have the option ${refused}`);
+  const checked = schema?.["~standard"].validate({});
+  if (checked instanceof Promise)
+    checked.catch(() => {}); // An asynchronous schema is left to the worker.
+  else if (checked?.issues) throw invalid(`the schedule ${name} runs its task with the input {}, which its schema refuses`);
+}
+
+function encodeTiming(name: string, timing: ScheduleOptions): object {
+  const every = isGiven(timing.every) ? seconds(timing.every, "every") : undefined;
+  if (isGiven(timing.cron) === isGiven(every) || (isGiven(timing.zone) && isGiven(every))) {
+    throw invalid(`the schedule ${name} needs either cron, which may have a zone, or every`);
+  }
+  if (isGiven(every) && every < 1) throw invalid(`the schedule ${name} cannot run more often than every second`);
+  for (const option of ["missed", "overlap"] as const) {
+    const [value, choices] = [timing[option], POLICIES[option]];
+    if (isGiven(value) && !choices.includes(value)) {
+      throw invalid(`the option ${option} must be one of ${choices.join(", ")}, not ${inspect(value)}`);
+    }
+  }
+  return { ...timing, every };
+}
+
+async function change(cluster: Cluster, method: "PUT" | "DELETE", name: string, body?: string) {
+  try {
+    return await cluster.ask<{ created?: boolean; changed?: boolean }>({ method, path: pathOf(name), body });
+  } catch (error) {
+    const { code, message, retryable } = error as BatonError;
+    if (method === "DELETE" && code === "not_found") return {}; // An earlier try or another process has removed it.
+    throw new BatonError(code, `the schedule ${name}: ${message}`, retryable);
+  }
+}
+
+async function namesOf(cluster: Cluster, app: string): Promise<Set<string>> {
+  const names = new Set<string>();
+  for (let cursor = ""; ; ) {
+    const page = await cluster.ask<Page>({ method: "GET", path: `/schedules?app=${segment(app)}${cursor}` });
+    for (const schedule of page.schedules) if (schedule.app === app) names.add(schedule.name);
+    if (!page.next) return names;
+    cursor = `&cursor=${segment(page.next)}`;
+  }
+}

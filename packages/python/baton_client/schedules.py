@@ -1,0 +1,103 @@
+"""The schedules that an app defines, and how they get into the cluster. Each is named APP/TASK, and records the app's name."""
+
+import asyncio
+import re
+from collections.abc import Iterator, Mapping
+from typing import Any
+from urllib.parse import quote, urlencode
+
+from .backend import Backend
+from .cluster import Cluster
+from .errors import BatonError, invalid, is_transient
+from .task import Task
+from .values import Object, seconds
+from .waiting import ASYNC, BLOCKING, block
+from .worker import logger
+
+SCHEDULE_OPTIONS = ("cron", "zone", "every", "missed", "overlap")
+_NOT_FOR_RUNS = ("key", "after", "parent", "at", "title", "latest")
+_POLICIES = {"missed": ("last", "all", "skip"), "overlap": ("skip", "queue", "allow")}
+_PAUSE = 2
+
+
+def define(app: str | None, task: Task[..., Any], timing: Object) -> dict[str, Object]:
+    """Returns the task's schedule under its name. Only the cluster judges the cron expression and the zone."""
+    if not app:
+        raise invalid(f'the task {task.name!r} has a schedule, so its app needs a name of its own, as in App(name="shop")')
+    name = f"{app}/{task.name}"
+    if "/" in app or not re.fullmatch(r"[A-Za-z0-9_.:/+-]{1,160}", name):
+        raise invalid(f"{name!r} cannot name a schedule: use up to 160 of A-Z a-z 0-9 - _ . : / +, and no / in the app's name")
+    if ("cron" in timing) == ("every" in timing) or {"zone", "every"} <= timing.keys():
+        raise invalid(f"the schedule {name} needs either cron, which may have a zone, or every")
+    if "every" in timing:
+        timing = timing | {"every": seconds(timing["every"])}
+        if timing["every"] < 1:
+            raise invalid(f"the schedule {name} cannot run more often than every second")
+    if "zone" in timing:
+        timing = timing | {"zone": str(timing["zone"])}  # It may be a ZoneInfo.
+    for option, choices in _POLICIES.items():
+        if option in timing and timing[option] not in choices:
+            raise invalid(f"the option {option} must be one of {', '.join(choices)}, not {timing[option]!r}")
+    try:
+        call = task.call()
+    except BatonError as error:
+        raise invalid(f"the schedule {name} runs its task without arguments, but {error}") from None
+    for option in _NOT_FOR_RUNS:
+        if call.options.get(option) is not None:
+            raise invalid(f"the runs of the schedule {name} cannot have the option {option}")
+    return {name: {**call._fields, **timing, "queue": call.queue, "taskType": call.name, "payload": call.payload, "app": app}}
+
+
+def _path_of(name: str) -> str:
+    return f"/schedules/{quote(name, safe='')}"
+
+
+async def create_missing(cluster: Cluster, schedules: Mapping[str, Object]) -> None:
+    """Waits out an outage, however long. It changes and removes nothing, because this worker may be older than the schedules."""
+    for name, schedule in schedules.items():
+        while True:
+            try:
+                if (await cluster.request(ASYNC, "PUT", _path_of(name) + "?ifMissing=true", schedule))["created"]:
+                    logger.info("the schedule %s is created", name)
+                break
+            except BatonError as error:
+                logger.warning("the schedule %s cannot be created%s: %r", name, " yet" if is_transient(error) else "", str(error))
+                if not is_transient(error):
+                    break
+            await asyncio.sleep(_PAUSE)
+
+
+def sync(backend: Backend, app: str | None, schedules: Mapping[str, Object], prune: bool) -> Iterator[tuple[str, str]]:
+    """Yields each schedule's name with what became of it. Nothing is removed unless all that the app defines have been set."""
+    if not app:
+        raise invalid('to sync its schedules, an app needs a name, as in App(name="shop")')
+    for name, schedule in schedules.items():
+        answer = _change(backend, "PUT", name, schedule)
+        yield name, "created" if answer["created"] else "changed" if answer["changed"] else "unchanged"
+    if not prune:
+        return
+    listed = set(_names_of(backend, app))
+    if hidden := schedules.keys() - listed:
+        raise BatonError(f"pruning needs the right look, and this user cannot see the schedule {min(hidden)}", code="denied")
+    for name in sorted(listed - schedules.keys()):
+        _change(backend, "DELETE", name)
+        yield name, "removed"
+
+
+def _change(backend: Backend, method: str, name: str, schedule: Object | None = None) -> Object:
+    try:
+        return block(backend.request(BLOCKING, method, _path_of(name), schedule))
+    except BatonError as error:
+        if method == "DELETE" and error.code == "not_found":  # An earlier try or another process has removed it.
+            return {}
+        raise BatonError(f"the schedule {name}: {error}", code=error.code, retryable=error.retryable) from None
+
+
+def _names_of(backend: Backend, app: str) -> Iterator[str]:
+    query = {"app": app}
+    while True:
+        page = block(backend.request(BLOCKING, "GET", f"/schedules?{urlencode(query)}"))
+        yield from (schedule["name"] for schedule in page["schedules"] if schedule.get("app") == app)
+        if not page.get("next"):
+            return
+        query["cursor"] = page["next"]
