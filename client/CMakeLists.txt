@@ -52,6 +52,7 @@ add_library(baton_client STATIC
   topics/topic_pages.cc
   topics/topic_wire.cc
   admin/admin_exchanges.cc
+  admin/admin_schedules.cc
   topics/topics_facade.cc)
 add_library(baton::client ALIAS baton_client)
 target_link_libraries(baton_client PUBLIC baton::base baton::net baton::proto PRIVATE baton::warnings)

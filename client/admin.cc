@@ -26,6 +26,9 @@ Status wait_for_ok(Ask ask) {
 }
 
 Status knows_no_users() { return {ErrorCode::kUnsupportedVersion, "this Admin knows no users"}; }
+Status knows_no_schedules() {
+  return {ErrorCode::kUnsupportedVersion, "this Admin knows no schedules"};
+}
 
 }  // namespace
 
@@ -396,6 +399,38 @@ Result<NewSecret> Admin::add_secret(std::string user, Millis valid_for, Duration
 Status Admin::remove_secret(std::string user, std::string id, Duration timeout) {
   return wait_for_ok(
       [&](auto done) { remove_secret(std::move(user), std::move(id), timeout, std::move(done)); });
+}
+
+// NOLINTBEGIN(performance-unnecessary-value-param): the overrides keep them
+void Admin::change_schedule(ScheduleAction, Schedule, Duration, Callback<ScheduleOutcome> done) {
+  done(knows_no_schedules());
+}
+void Admin::list_schedules(ScheduleFilter, std::uint32_t, std::string, Duration,
+                           Callback<SchedulePage> done) {
+  done(knows_no_schedules());
+}
+void Admin::show_schedule(std::string, std::uint32_t, Duration, Callback<ScheduleDetail> done) {
+  done(knows_no_schedules());
+}
+// NOLINTEND(performance-unnecessary-value-param)
+
+Result<ScheduleOutcome> Admin::change_schedule(ScheduleAction action, Schedule schedule,
+                                               Duration timeout) {
+  return wait_for<ScheduleOutcome>(
+      [&](auto done) { change_schedule(action, std::move(schedule), timeout, std::move(done)); });
+}
+
+Result<SchedulePage> Admin::list_schedules(ScheduleFilter filter, std::uint32_t limit,
+                                           std::string cursor, Duration timeout) {
+  return wait_for<SchedulePage>([&](auto done) {
+    list_schedules(std::move(filter), limit, std::move(cursor), timeout, std::move(done));
+  });
+}
+
+Result<ScheduleDetail> Admin::show_schedule(std::string name, std::uint32_t runs_max,
+                                            Duration timeout) {
+  return wait_for<ScheduleDetail>(
+      [&](auto done) { show_schedule(std::move(name), runs_max, timeout, std::move(done)); });
 }
 
 }  // namespace baton::client

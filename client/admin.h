@@ -15,6 +15,7 @@
 #include <vector>
 
 #include "client/admin_values.h"
+#include "client/schedules.h"
 #include "client/task_state.h"
 #include "common/base/agent_values.h"
 #include "common/base/ids.h"
@@ -190,6 +191,17 @@ class Admin {
   virtual void signal(TaskId task, Signal signal, Duration timeout, Callback<TaskState> done);
   // Returns the checkpoint that was saved last. Fails with not_found if there is none.
   virtual void task_checkpoint(TaskId task, Duration timeout, Callback<std::string> done);
+  // Sets, pauses, resumes or removes a schedule. The last three read only its name. Repeating a change
+  // is safe; after a retry, `changed` and `created` describe the last try. Needs feature level 7.
+  virtual void change_schedule(ScheduleAction action, Schedule schedule, Duration timeout,
+                               Callback<ScheduleOutcome> done);
+  // Returns a page of the schedules by name, without those whose queue the caller may not look at.
+  virtual void list_schedules(ScheduleFilter filter, std::uint32_t limit, std::string cursor,
+                              Duration timeout, Callback<SchedulePage> done);
+  // Returns a schedule with up to `runs_max` of its newest runs, or fails with not_found. The search
+  // for runs ends after 16 pages of the queue's tasks, each of which may take `timeout`.
+  virtual void show_schedule(std::string name, std::uint32_t runs_max, Duration timeout,
+                             Callback<ScheduleDetail> done);
 
   // Blocking versions of the calls above. Do not use them from a callback.
   Result<TaskInfo> task(TaskId task, Duration timeout);
@@ -249,6 +261,11 @@ class Admin {
                                std::optional<std::string> key, Duration timeout);
   Result<std::uint64_t> import_definitions(std::vector<AmqpDefinition> definitions, bool dry_run,
                                            Duration timeout);
+  Result<ScheduleOutcome> change_schedule(ScheduleAction action, Schedule schedule,
+                                          Duration timeout);
+  Result<SchedulePage> list_schedules(ScheduleFilter filter, std::uint32_t limit,
+                                      std::string cursor, Duration timeout);
+  Result<ScheduleDetail> show_schedule(std::string name, std::uint32_t runs_max, Duration timeout);
 
  protected:
   Admin() = default;

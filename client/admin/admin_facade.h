@@ -85,8 +85,19 @@ class AdminFacade final : public Admin {
                           Callback<std::uint64_t> done) override;
   void unbind(std::string exchange, std::string destination, std::optional<std::string> key,
               Duration timeout, Callback<std::uint64_t> done) override;
+  void change_schedule(ScheduleAction action, Schedule schedule, Duration timeout,
+                       Callback<ScheduleOutcome> done) override;
+  void list_schedules(ScheduleFilter filter, std::uint32_t limit, std::string cursor,
+                      Duration timeout, Callback<SchedulePage> done) override;
+  void show_schedule(std::string name, std::uint32_t runs_max, Duration timeout,
+                     Callback<ScheduleDetail> done) override;
 
  private:
+  using OnSchedules = std::function<void(const Status&, const v1::SchedulePage&)>;
+
+  // Sends the query only if `valid` is ok.
+  void ask_about_schedules(const Status& valid, v1::Query query, Duration timeout,
+                           OnSchedules done);
   void change_user(v1::UserChange change, Duration timeout, Done done);
   void change_centers(v1::CenterChange change, Duration timeout, Callback<Centers> done);
   void look_and_change(std::function<Result<v1::CenterChange>(const Centers&)> plan,
