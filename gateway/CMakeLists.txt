@@ -41,7 +41,8 @@ add_library(baton_http STATIC
   http/api/topic_writes.cc
   http/api/topics.cc
   http/api/workers.cc
-  http/api/exchanges.cc)
+  http/api/exchanges.cc
+  http/api/schedules.cc)
 add_library(baton::http ALIAS baton_http)
 target_link_libraries(baton_http
   PUBLIC baton::access baton::client

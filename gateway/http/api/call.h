@@ -77,12 +77,13 @@ struct Call {
   TaskId task = {};
   Token token = {};
   std::string topic = {};
-  std::string name = {};  // of a queue, a manager, an agent, an entity, an exchange or a signal
+  std::string name = {};  // of a queue, manager, agent, entity, exchange, signal or schedule
 };
 
 // new_tasks.cc
 Status create_tasks(Call& call);
 Status retry_task(Call& call);
+Status run_schedule(Call& call);
 
 // tasks.cc
 Status list_tasks(Call& call);
@@ -142,6 +143,12 @@ Status pause_queue(Call& call);
 Status resume_queue(Call& call);
 Status purge_queue(Call& call);
 Status show_past(Call& call);
+
+// schedules.cc
+Status list_schedules(Call& call);
+Status show_schedule(Call& call);
+Status set_schedule(Call& call);
+Status change_schedule(Call& call, client::ScheduleAction action);
 
 // topics.cc
 Status list_topics(Call& call);

@@ -1,4 +1,5 @@
-// Handlers that create one task, a list of tasks, or a copy of a task that has ended.
+// Handlers that create one task, a list of tasks, a copy of a task that has ended, or an extra run of
+// a schedule.
 
 #include <algorithm>
 #include <memory>
@@ -225,6 +226,18 @@ Status retry_task(Call& call) {
                                          "which tasks can be retried."});
         produce_one(reply, std::move(copy), "newTaskId", Millis(0));
       });
+  return {};
+}
+
+Status run_schedule(Call& call) {
+  BATON_RETURN_IF_ERROR(call.fields.check());
+  const auto produce = [reply = call.reply](const Result<client::ScheduleDetail>& found) {
+    if (!reply.passes(found.status())) return;
+    const Schedule& schedule = found.value().info.schedule;
+    produce_one(reply, {schedule.queue, schedule.payload, found.value().options_of_extra_run()},
+                "taskId", Millis(0));
+  };
+  call.admin().show_schedule(call.name, /*runs_max=*/0, kAskTimeout, produce);
   return {};
 }
 

@@ -140,6 +140,17 @@ constexpr Route kRoutes[] = {
     {"POST", "/queues/{queue}/purge", purge_queue},
     {"GET", "/past", show_past},
 
+    {"GET", "/schedules", list_schedules},
+    {"GET", "/schedules/{schedule}", show_schedule},
+    {"PUT", "/schedules/{schedule}", set_schedule},
+    {"DELETE", "/schedules/{schedule}",
+     with_action<change_schedule, client::ScheduleAction::kRemove>},
+    {"POST", "/schedules/{schedule}/pause",
+     with_action<change_schedule, client::ScheduleAction::kPause>},
+    {"POST", "/schedules/{schedule}/resume",
+     with_action<change_schedule, client::ScheduleAction::kResume>},
+    {"POST", "/schedules/{schedule}/run", run_schedule},
+
     // A name with slashes makes a path fit several of these, so the longer patterns come first.
     {"GET", "/topics/{topic}/entities/{entity}", show_entity},
     {"PUT", "/topics/{topic}/entities/{entity}", set_entity},
@@ -195,8 +206,8 @@ enum class Names : std::uint8_t { kOneSegment, kWithSlashes };
 // pattern.
 std::string_view take_part(std::string_view& path, std::string_view wanted, std::string_view rest,
                            Names names) {
-  constexpr std::string_view kWithSlashes[] = {"{queue}",  "{name}",     "{topic}",
-                                               "{entity}", "{exchange}", "{signal}"};
+  constexpr std::string_view kWithSlashes[] = {"{queue}",    "{name}",   "{topic}",   "{entity}",
+                                               "{exchange}", "{signal}", "{schedule}"};
   if (names == Names::kOneSegment || std::ranges::count(kWithSlashes, wanted) == 0)
     return take_until(path, '/');
   if (path.ends_with('/')) path.remove_suffix(1);
@@ -254,7 +265,7 @@ Status read_path(std::string_view pattern, std::string_view path, Names names, C
     } else if (wanted == "{exchange}") {
       call.name = percent_decoded(given, false);
       BATON_RETURN_IF_ERROR(validate_exchange_name(call.name));
-    } else if (wanted == "{signal}") {
+    } else if (wanted == "{signal}" || wanted == "{schedule}") {
       call.name = percent_decoded(given, false);
     } else if (wanted.starts_with('{')) {
       call.name = percent_decoded(given, false);
