@@ -68,6 +68,8 @@ add_library(baton_commands STATIC
   exchange/exchange.cc
   exchange/exchange_import.cc
   exchange/rabbitmq_definitions.cc
+  schedule/schedule.cc
+  schedule/schedule_output.cc
   check.cc)
 add_library(baton::commands ALIAS baton_commands)
 target_link_libraries(baton_commands

@@ -129,7 +129,7 @@ def sections() -> dict[str, str]:
     options = {name: flag for name, flag in commands["baton task retry"].flags.items()
                if name in commands["baton produce"].flags and name not in (*common, "--queue")}
     daemons = shared_flags(commands["baton-center"], commands["baton-manager"])
-    elsewhere = {"baton queue set": settings, "baton produce": options, "baton task retry": options,
+    elsewhere = {"baton queue set": settings, "baton produce": options, "baton task retry": options, "baton schedule set": options,
                  "baton-center": daemons, "baton-manager": daemons}
     index = [[f"[`{name}`](commands/{name.split()[1]}.md)", prose(re.split(r"\.(?: |$)", command.summary)[0])]
              for name, command in commands.items() if name.count(" ") == 1]

@@ -87,6 +87,7 @@ void add_consume(Program& program);
 void add_agent(Program& program);
 void add_task(Program& program);
 void add_queue(Program& program);
+void add_schedule(Program& program);
 void add_topic(Program& program);
 void add_exchange(Program& program);
 void add_dead(Program& program);

@@ -92,6 +92,8 @@ def every_verb_prints_text() -> None:
             "cert init": ["--center", "h", "--manager", "h", "--out", f"certs{BYTES}"], "cert show": [f"certs{BYTES}"],
             "cert add": ["--manager", BYTES, "--out", f"certs{BYTES}"], "cert renew": [BYTES, "--out", f"certs{BYTES}"],
             "user add": ["u", "--allow", BYTES], "user set": ["u", "--allow", BYTES], "secret add": ["u", "--expires", BYTES],
+            "schedule set": ["s", "-q", "timed", "--cron", "@yearly", "--payload", TEXT, "--app", TEXT, "--type", TEXT, "-o", "jsonl"],
+            "schedule ls": [], "schedule show": ["s"], "schedule next": ["--every", "1h", "--from", BYTES],
             "topic publish": ["t", BYTES], "topic read": ["t"], "topic get": ["t", TEXT + "none"],
             "topic create": ["u", "--keep-age", BYTES], "topic set": ["t", "--keep-bytes", BYTES],
             "topic seek": ["t", "-q", "q", "--to", BYTES], "exchange unbind": ["x", "--key", BYTES]}
@@ -104,6 +106,7 @@ def every_verb_prints_text() -> None:
             "audit status": [], "shard ls": [], "manager can-stop": [BYTES], "task run-now": [waiting],
             "user ls": [], "user show": [BYTES], "user remove": [BYTES], "secret ls": [BYTES], "secret remove": ["admin", BYTES],
             "whoami": ["--secret-file", BYTES], "topic subscribe": ["t", "-q", "fed", "--match", "\u202e\u2067.#"],
+            "schedule pause": ["s"], "schedule resume": ["s"], "schedule run": ["s"], "schedule remove": [BYTES],
             "topic show": ["t"], "topic ls": [], "topic delete": ["t", TEXT], "topic unsubscribe": ["t", "-q", BYTES],
             "topic remove": [BYTES], "exchange ls": [], "exchange show": [BYTES], "check ready": ["--exclude", BYTES],
             "check live": ["--http", BYTES], "exchange remove": [BYTES], "exchange import": [BYTES]}

@@ -20,7 +20,8 @@ from postgres_server import PROGRAMS, PostgresServer
 from trio import BIN, await_condition
 from watched import check_log
 
-NEED_NO_CLUSTER = {"audit verify", "cert add", "cert init", "cert renew", "cert show", "completion", "dev", "fence", "fsck"}
+NEED_NO_CLUSTER = {"audit verify", "cert add", "cert init", "cert renew", "cert show", "completion", "dev", "fence", "fsck",
+                   "schedule next"}
 
 
 class Operator:
@@ -146,6 +147,17 @@ def try_topic(operator: Operator, topic: str) -> None:
     baton(f"topic remove {topic} --yes")
 
 
+def try_schedules(operator: Operator) -> None:
+    baton = operator.type
+    baton("schedule set report -q reports --cron @yearly", "-01-01T")
+    baton("schedule pause report")
+    baton("schedule ls", "paused")
+    baton("schedule resume report")
+    baton("schedule run report")
+    baton("schedule show report", "report@")
+    baton("schedule remove report")
+
+
 def try_exchanges_and_users(operator: Operator) -> None:
     baton = operator.type
     baton("exchange import -", stdin=json.dumps({
@@ -219,6 +231,7 @@ def every_verb_works_while_one_machine_of_three_is_down() -> None:
         operator.type("topic set limited --keep-age 30d --yes")
         try_tasks(operator, tasks)
         try_agents(operator, tasks["script"])
+        try_schedules(operator)
         try_exchanges_and_users(operator)
         try_archive(operator)
         try_daemons(operator, shard)

@@ -1,0 +1,134 @@
+#include "programs/baton/schedule/schedule_output.h"
+
+#include <array>
+#include <cstddef>
+#include <string>
+
+#include "client/admin/schedule_words.h"
+#include "common/base/text/duration_text.h"
+#include "common/base/text/time_text.h"
+#include "common/schedule/timetable.h"
+#include "programs/baton/kit/info_json.h"
+
+namespace baton::commands {
+namespace {
+
+// Returns the options that are set, under the names of `baton produce --json-lines`.
+Json run_options_json(const TaskOptions& options) {
+  Json json{{"priority", options.priority}};
+  const auto put = [&]<class T>(const char* key, const T& value) {
+    if (value != T()) json[key] = value;
+  };
+  const auto put_span = [&](const char* key, Millis span) {
+    if (span != Millis(0)) json[key] = to_text(span);
+  };
+  put("type", options.type);
+  put_span("delay", options.delay);
+  put_span("ttl", options.time_to_live);
+  put_span("wait_timeout", options.wait_timeout);
+  put_span("attempt_timeout", options.attempt_timeout);
+  put_span("total_timeout", options.total_timeout);
+  put("max_attempts", options.max_attempts);
+  put("max_expiries", options.max_expiries);
+  put("max_total_attempts", options.max_total_attempts);
+  put_span("backoff_min", options.backoff_min);
+  put_span("backoff_max", options.backoff_max);
+  put("order_key", options.order_key);
+  put("fair_key", options.fair_key);
+  put("fair_weight", options.fair_weight);
+  put("label", options.labels);
+  constexpr std::array kOnFailed{"", "fail", "ignore", "wait"};
+  if (options.on_failed <= FailurePolicy::kWait)
+    put("on_failed", std::string(kOnFailed.at(static_cast<std::size_t>(options.on_failed))));
+  return json;
+}
+
+// This machine may lack a zone that the center knows. The times are then in UTC.
+Json next_times_json(const client::ScheduleInfo& info) {
+  const Result<Timetable> times = Timetable::parse(info.schedule.timing);
+  Json list = Json::array();
+  for (const WallTime time : info.next)
+    list.push_back(times.ok() ? times.value().local_text(time) : rfc3339(time.ms));
+  return list;
+}
+
+const char* state_word(const client::ScheduleInfo& info) {
+  if (info.paused) return "paused";
+  return info.overdue ? "overdue" : "active";
+}
+
+}  // namespace
+
+Json schedule_json(const client::ScheduleInfo& info) {
+  const Schedule& schedule = info.schedule;
+  Json json{{"name", schedule.name}, {"queue", schedule.queue}};
+  if (schedule.timing.cron.empty()) {
+    json["every_ms"] = schedule.timing.every.count();
+  } else {
+    json["cron"] = schedule.timing.cron;
+    json["zone"] = schedule.timing.zone;
+  }
+  put_bytes(json, "payload", schedule.payload);
+  json.update(Json{{"options", run_options_json(schedule.options)},
+                   {"missed", client::policy_word(schedule.missed)},
+                   {"overlap", client::policy_word(schedule.overlap)},
+                   {"app", text_or_null(schedule.app)},
+                   {"user", text_or_null(info.user)},
+                   {"paused", info.paused},
+                   {"overdue", info.overdue},
+                   {"next", next_times_json(info)},
+                   {"skipped", info.skipped}});
+  if (info.unfinished_run) json["unfinished_run"] = to_string(info.unfinished_run);
+  if (!info.problem.empty()) json["problem"] = info.problem;
+  if (info.set_back_from.ms != 0) {
+    json["set_back"] = {{"from", rfc3339(info.set_back_from.ms)},
+                        {"to", rfc3339(info.set_back_to.ms)}};
+  }
+  return json;
+}
+
+RowWriter schedule_rows(Output& out, OutputFormat format) {
+  return {out,
+          format,
+          {{"name", "NAME"},
+           {"queue", "QUEUE"},
+           {"when", "WHEN"},
+           {"state", "STATE"},
+           {"next", "NEXT"},
+           {"skipped", "SKIPPED"},
+           {"app", "APP", true},
+           {"problem", "PROBLEM", true}}};
+}
+
+Json schedule_row(const client::ScheduleInfo& info, OutputFormat format) {
+  Json row = schedule_json(info);
+  if (format != OutputFormat::kTable) return row;
+  const Timing& timing = info.schedule.timing;
+  row["when"] =
+      timing.cron.empty() ? "every " + to_text(timing.every) : timing.cron + " " + timing.zone;
+  row["state"] = state_word(info);
+  row["next"] = info.paused || info.next.empty() ? Json() : row["next"].front();
+  return row;
+}
+
+void print_schedule(Output& out, OutputFormat format, const client::ScheduleDetail& found) {
+  Json json = schedule_json(found.info);
+  Json runs = Json::array();
+  for (const client::TaskInfo& run : found.runs) runs.push_back(to_json(run));
+  const bool is_table = format == OutputFormat::kTable;
+  if (is_table && json.contains("set_back")) {
+    json["set_back"] = "the calendar went back from " + rfc3339(found.info.set_back_from.ms) +
+                       " to " + rfc3339(found.info.set_back_to.ms) +
+                       "; the times between them run again";
+  }
+  if (!is_table) json["runs"] = runs;
+  print_object(out, format, json);
+  if (!is_table || runs.empty()) return;
+  out.write_line("");
+  RowWriter rows(out, format,
+                 {{"id", "ID"}, {"name", "RUN"}, {"state", "STATE"}, {"reason", "REASON", true}});
+  for (const Json& run : runs) rows.add(run);
+  rows.finish();
+}
+
+}  // namespace baton::commands
