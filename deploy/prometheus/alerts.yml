@@ -210,6 +210,14 @@ groups:
           summary: "Topic {{ $labels.topic }} may have lost events, and refuses new events"
           description: "You can still read the topic. Copy its events to a new topic, and publish there."
           runbook_url: '{{ or $externalLabels.manual_url "http://127.0.0.1:8080/docs" }}/runbooks/topic-sealed.html'
+      - alert: BatonScheduleOverdue
+        expr: max by (schedule, queue) (baton_schedule_overdue or last_over_time(baton_schedule_overdue[1m])) == 1
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "Schedule {{ $labels.schedule }} cannot create its run in queue {{ $labels.queue }}"
+          description: "Its time has passed, and no task was created. `baton schedule ls --overdue` shows the reason."
+          runbook_url: '{{ or $externalLabels.manual_url "http://127.0.0.1:8080/docs" }}/runbooks/schedule-overdue.html'
       - alert: BatonEventsLost
         # The count stays until a seek, so the alert ends an hour after the last loss.
         expr: >-

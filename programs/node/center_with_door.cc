@@ -29,6 +29,31 @@ std::vector<http::ReadyCheck> checks_of(const center::CenterState& state) {
           {"disk", state.disk_low ? kDiskIsLow : ""}};
 }
 
+void add_schedule_metrics(MetricList& list, const center::ScheduleFigures& all) {
+  list.gauge("baton_schedules",
+             "Number of schedules, including those without metrics of their own.", all.count);
+  list.gauge("baton_schedules_overdue", "Schedules whose next time passed over 30 seconds ago.",
+             all.overdue);
+  list.gauge("baton_schedules_bytes", "Size of all schedules. The limit is 32 MiB.", all.bytes);
+  for (const center::ScheduleFigures::Row& row : all.rows) {
+    const MetricList::Labels labels{{"schedule", row.name}, {"queue", row.queue}};
+    if (row.next) {
+      list.gauge("baton_schedule_next_timestamp_seconds",
+                 "The schedule's next time, in seconds since 1970. Absent while it is paused.",
+                 static_cast<double>(row.next->ms) / 1000, labels);
+    }
+    list.gauge("baton_schedule_paused", "1 while the schedule is paused.", row.paused, labels);
+    list.gauge("baton_schedule_overdue",
+               "1 if the schedule's next time passed over 30 seconds ago.", row.overdue, labels);
+    list.gauge("baton_schedule_run_unfinished", "1 while a run holds the schedule's ordering key.",
+               row.has_unfinished_run, labels);
+    list.counter("baton_schedule_runs_total",
+                 "Times of the schedule that got a run since this center leads.", row.runs, labels);
+    list.counter("baton_schedule_skipped_total", "Times of the schedule that got no run.",
+                 row.skipped, labels);
+  }
+}
+
 void add_center_metrics(MetricList& list, CenterParts& parts, MonoTime now) {
   const center::CenterState state = parts.node->state();
   const center::CenterMetrics counts = parts.node->metrics();
@@ -43,6 +68,7 @@ void add_center_metrics(MetricList& list, CenterParts& parts, MonoTime now) {
   list.gauge("baton_center_term", "The term that this center is in. Each election raises it.",
              state.term.value());
   if (state.serving) {
+    add_schedule_metrics(list, state.schedules());
     list.gauge("baton_center_tolerates", "How many more voters may fail.", state.tolerates);
     for (std::size_t i = 0; i < kShardStates.size(); ++i) {
       list.gauge("baton_shards", "Shards, by the state of their copies.", state.shards.at(i),

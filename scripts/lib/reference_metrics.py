@@ -8,8 +8,8 @@ from pathlib import Path
 ROOT = Path(__file__).resolve().parents[2]
 EXPORT = re.compile(r'list\.(counter|gauge|histogram)\(\s*"(\w+)",\s*((?:"[^"]*"\s*)+),([^;]*);')
 # The first pattern that matches "FILE METRIC" chooses the table.
-TABLES = {"tls": " baton_(tls|unauthenticated|denied)_", "topic": " baton_(topic|subscription)_", "leader": "^ledger",
-          "center": "^center", "manager": "^manager", "daemon": ""}
+TABLES = {"tls": " baton_(tls|unauthenticated|denied)_", "topic": " baton_(topic|subscription)_", "schedule": " baton_schedule",
+          "leader": "^ledger", "center": "^center", "manager": "^manager", "daemon": ""}
 
 
 def labels(arguments: str, code_before: str) -> list[str]:

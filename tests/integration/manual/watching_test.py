@@ -116,6 +116,18 @@ def refused_tasks_are_accepted_after_the_repairs() -> None:
             reader.run(send)
 
 
+def an_overdue_schedule_runs_again() -> None:
+    with Reader("docs/runbooks/schedule-overdue.md") as reader:
+        reader.start_cluster()
+        reader.run("baton queue set chores --max-tasks 1 && echo filler | baton produce -q chores --key filler")
+        reader.run("baton user add shop --allow produce,operate:chores && (umask 077; baton secret add shop > shop.secret)")
+        reader.run("baton schedule set sweep -q chores --every 5s --payload uploads --overlap allow --secret-file shop.secret")
+        reader.follow("Find the cause", "If the queue is full", "Check that it worked")
+        reader.run("baton schedule set sweep -q chores --every 5s --payload uploads --secret-file shop.secret && baton user remove shop")
+        assert "may no longer produce" in reader.follow()
+        assert "problem" not in reader.run("baton schedule show sweep")
+
+
 def the_evidence_for_an_audit_can_be_verified() -> None:
     """No input makes a center violate a guarantee, so this cluster is healthy."""
     with Reader("docs/runbooks/audit-violation.md") as reader:
@@ -131,4 +143,4 @@ run([curl_sends_claims_and_completes_a_task, a_paused_queue_without_workers_runs
     slow=[the_example_worker_keeps_a_task_for_longer_than_its_lease, haproxy_serves_both_protocols,
           prometheus_scrapes_the_production_cluster, held_tasks_are_completed_resumed_or_killed,
           a_purge_frees_a_disk_that_a_backlog_has_filled, the_settings_for_a_slow_cluster_are_accepted,
-          refused_tasks_are_accepted_after_the_repairs, the_evidence_for_an_audit_can_be_verified])
+          refused_tasks_are_accepted_after_the_repairs, an_overdue_schedule_runs_again, the_evidence_for_an_audit_can_be_verified])

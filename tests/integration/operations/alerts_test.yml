@@ -262,6 +262,19 @@ tests:
       - {series: 'baton_subscription_lost_events{topic="t",queue="q"}', values: '4x70 _x20 4x70'}
     alert_rule_test: [{eval_time: 145m, alertname: BatonEventsLost, exp_alerts: []}]
 
+  - name: a schedule that stays overdue fires across a change of the leader, and a short delay does not
+    interval: 30s
+    input_series:
+      - {series: 'up{job="baton-center"}', values: '1x20'}
+      - {series: 'baton_schedule_overdue{instance="c1",schedule="stuck",queue="q"}', values: '1 1 1 stale'}
+      - {series: 'baton_schedule_overdue{instance="c2",schedule="stuck",queue="q"}', values: '_x4 1x4 0x9'}
+      - {series: 'baton_schedule_overdue{instance="c2",schedule="late",queue="q"}', values: '_x4 1 1 0x12'}
+    promql_expr_test:
+      - expr: count by (alertname, schedule) (ALERTS{alertstate="firing"})
+        eval_time: 2m30s
+        exp_samples: [{labels: '{alertname="BatonScheduleOverdue",schedule="stuck"}', value: 1}]
+      - {expr: 'ALERTS{alertstate="firing"}', eval_time: 6m, exp_samples: []}
+
   - name: a subscription that stalls or falls back is behind, and one that is busy or paused is not
     interval: 1m
     input_series:

@@ -168,6 +168,7 @@ def promtool_accepts_metrics_and_rules_and_the_manual_names_each() -> None:
         named |= set(METRIC.findall(part))
         with make_cluster() as trio:
             await_ready(*trio.daemons())
+            trio.baton("schedule", "set", "s", "-q", "q", "--cron", "@yearly")
             add_subscribed_topic(trio)
             texts = [ask(daemon.http, "/metrics")[1] for daemon in trio.daemons()]
         for text in texts:
