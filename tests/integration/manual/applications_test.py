@@ -50,6 +50,11 @@ def tasks_wait_expire_and_overtake():
         reader.follow()
 
 
+def tasks_run_on_a_schedule():
+    with Reader("docs/guides/schedules.md") as reader:
+        reader.follow()
+
+
 def tasks_keep_their_order_and_wait_in_a_paused_queue():
     with Reader("docs/guides/flow-control.md") as reader:
         reader.follow()
@@ -76,4 +81,5 @@ run([a_failing_task_dies_and_is_redriven,
           a_long_task_resumes_from_its_checkpoint,
           an_order_is_approved_or_refunded,
           tasks_wait_expire_and_overtake,
+          tasks_run_on_a_schedule,
           tasks_keep_their_order_and_wait_in_a_paused_queue])
