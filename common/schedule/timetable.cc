@@ -2,9 +2,8 @@
 
 #include <algorithm>
 #include <chrono>
-#include <string_view>
 
-#include "common/base/text/visible.h"
+#include "common/schedule/zones.h"
 
 namespace baton {
 namespace {
@@ -13,7 +12,6 @@ using Instant = cctz::time_point<cctz::seconds>;
 using LocalLookup = cctz::time_zone::civil_lookup;
 
 constexpr cctz::seconds kOneSecond{1};
-constexpr std::size_t kZoneBytesMax = 64;
 // Keeps positions above 0 in every zone, even if a clock starts in 1970.
 constexpr std::int64_t kPositionOf1970 = Millis(std::chrono::hours(24)).count();
 
@@ -21,17 +19,6 @@ Instant instant_of(WallTime time) {
   return Instant(std::chrono::floor<cctz::seconds>(Millis(time.ms)));
 }
 WallTime wall_of(Instant instant) { return {Millis(instant.time_since_epoch()).count()}; }
-
-// cctz would also take the path of any file, and "localtime", which differs between machines.
-bool is_zone_name(std::string_view name) {
-  const auto is_upper = [](char c) { return c >= 'A' && c <= 'Z'; };
-  const auto is_allowed = [&](char c) {
-    return is_upper(c) || (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9') || c == '/' ||
-           c == '_' || c == '+' || c == '-';
-  };
-  return name.size() <= kZoneBytesMax && is_upper(name.front()) &&
-         std::ranges::all_of(name, is_allowed) && name.find("//") == std::string_view::npos;
-}
 
 // Returns the latest local time that the zone's clocks have shown up to this instant.
 cctz::civil_second latest_shown(const cctz::time_zone& zone, Instant instant) {
@@ -72,12 +59,7 @@ Result<Timetable> Timetable::parse(const Timing& timing) {
   }
   BATON_ASSIGN_OR_RETURN(const Cron cron, Cron::parse(timing.cron));
   const std::string zone = timing.zone.empty() ? "UTC" : timing.zone;
-  if (!is_zone_name(zone) || !cctz::load_time_zone(zone, &times.zone_)) {
-    return Status(
-        kInvalid,
-        "the time zone '" + visible(zone.substr(0, kZoneBytesMax)) +
-            "' is not in tzdata; write it like Europe/Berlin or UTC, with the same capitals");
-  }
+  BATON_ASSIGN_OR_RETURN(times.zone_, load_zone(zone));
   times.cron_ = cron;
   times.timing_ = {.cron = cron.text(), .zone = zone};
   return times;

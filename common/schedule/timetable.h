@@ -2,7 +2,7 @@
 //
 // A fixed time of day that a change of the clocks skips comes when the gap ends, and one that it
 // repeats comes only the first time. With `*` in the hour or the minute, every real minute counts whose
-// local time matches. The rules of a zone are read from tzdata once in the life of a process.
+// local time matches.
 #pragma once
 
 #include <cstdint>
