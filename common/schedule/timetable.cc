@@ -28,15 +28,25 @@ cctz::civil_second latest_shown(const cctz::time_zone& zone, Instant instant) {
   return is_second_pass ? cctz::convert(found.trans - kOneSecond, zone) : local;
 }
 
+// Returns when the zone's offset may change next. cctz lists changes for only 400 years, after which
+// the calendar repeats itself.
+Instant next_change(const cctz::time_zone& zone, Instant from) {
+  constexpr std::chrono::years kCalendarCycle{400};
+  cctz::time_zone::civil_transition change;
+  Instant listed = from;
+  for (; !zone.next_transition(listed, &change); listed -= kCalendarCycle) {
+    if (listed.time_since_epoch() < kCalendarCycle) return Instant::max();
+  }
+  return from + cctz::seconds(change.from - cctz::convert(listed, zone));
+}
+
 // Looks for a match with the zone's current offset. If the offset changes before, it goes on there.
 Instant next_real_minute(const Cron& cron, const cctz::time_zone& zone, Instant from) {
   while (true) {
     const cctz::civil_second local = cctz::convert(from, zone);
     const Instant match =
         from + cctz::seconds(cctz::civil_second(cron.next_after(local - 1)) - local);
-    cctz::time_zone::civil_transition change;
-    if (!zone.next_transition(from, &change)) return match;
-    const Instant changes_at = from + cctz::seconds(change.from - local);
+    const Instant changes_at = next_change(zone, from);
     if (match < changes_at) return match;
     from = std::max(changes_at, from + kOneSecond);
   }
