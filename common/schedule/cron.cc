@@ -88,7 +88,9 @@ Result<unsigned> parse_value(const Field& field, std::string_view text) {
     if (text.size() >= 3 && field.names[i].starts_with(text)) return field.min + i;
   }
   if (text == "?") return bad_field(field, text, "is not part of crontab(5); write * instead");
-  if (text.ends_with('l') || text.ends_with('w') || text.find('#') != std::string_view::npos)
+  const bool has_l_or_w = (text.size() <= 2 || whole_number(text.substr(0, text.size() - 1))) &&
+                          (text.ends_with('l') || text.ends_with('w'));
+  if (has_l_or_w || text.find('#') != std::string_view::npos)
     return bad_field(field, text, "is not part of crontab(5), which has no L, W or #");
   const std::string or_name =
       field.names.empty() ? "" : " or a name such as " + std::string(field.names[1].substr(0, 3));
@@ -194,10 +196,10 @@ cctz::civil_minute Cron::next_after(cctz::civil_second time) const {
   for (cctz::civil_minute at = cctz::civil_minute(time) + 1;;) {
     if (!has(months_, at.month())) {
       at = cctz::civil_month(at) + 1;
-    } else if (!has(hours_, at.hour())) {
-      at = cctz::civil_hour(at) + 1;
     } else if (!matches(cctz::civil_day(at))) {
       at = cctz::civil_day(at) + 1;
+    } else if (!has(hours_, at.hour())) {
+      at = cctz::civil_hour(at) + 1;
     } else if (!has(minutes_, at.minute())) {
       ++at;
     } else {
