@@ -14,6 +14,15 @@ using LocalLookup = cctz::time_zone::civil_lookup;
 constexpr cctz::seconds kOneSecond{1};
 // Keeps positions above 0 in every zone, even if a clock starts in 1970.
 constexpr std::int64_t kPositionOf1970 = Millis(std::chrono::hours(24)).count();
+// A position in local time is a whole second. In place of milliseconds it has the zone's offset, in
+// steps from -24 hours.
+constexpr std::int64_t kOffsetStep = Millis(std::chrono::minutes(5)).count();
+constexpr std::int64_t kOffsetSteps = Millis(kOneSecond).count();
+
+std::int64_t bounded(std::uint64_t position) {
+  constexpr std::uint64_t kPositionMax = std::uint64_t{1} << 52;  // far from any overflow
+  return static_cast<std::int64_t>(std::min(position, kPositionMax));
+}
 
 Instant instant_of(WallTime time) {
   return Instant(std::chrono::floor<cctz::seconds>(Millis(time.ms)));
@@ -93,17 +102,25 @@ std::string Timetable::local_text(WallTime time) const {
 }
 
 std::uint64_t Timetable::position_of(WallTime time) const {
-  if (counts_local_time())
-    time = wall_of(cctz::convert(latest_shown(zone_, instant_of(time)), cctz::utc_time_zone()));
+  if (counts_local_time()) {
+    const cctz::civil_second local = latest_shown(zone_, instant_of(time));
+    time = wall_of(cctz::convert(local, cctz::utc_time_zone()));
+    const std::int64_t offset = time.ms - wall_of(cctz::convert(local, zone_)).ms;
+    time.ms += (kPositionOf1970 + offset + kOffsetStep - 1) / kOffsetStep;
+  }
   return static_cast<std::uint64_t>(std::max<std::int64_t>(1, kPositionOf1970 + time.ms));
 }
 
 WallTime Timetable::time_of(std::uint64_t position) const {
-  constexpr std::uint64_t kPositionMax = std::uint64_t{1} << 52;  // far from any overflow
-  const WallTime time{static_cast<std::int64_t>(std::min(position, kPositionMax)) -
-                      kPositionOf1970};
+  const WallTime time{bounded(position) - kPositionOf1970};
   if (!counts_local_time()) return time;
   return wall_of(cctz::convert(cctz::convert(instant_of(time), cctz::utc_time_zone()), zone_));
+}
+
+WallTime Timetable::recorded_time_of(std::uint64_t position) const {
+  if (!counts_local_time()) return time_of(position);
+  const std::int64_t steps = bounded(position) % kOffsetSteps;
+  return {bounded(position) - steps - (steps * kOffsetStep)};
 }
 
 }  // namespace baton

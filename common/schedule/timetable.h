@@ -32,7 +32,11 @@ class Timetable {
   // and rises with the times. For fixed times of day it counts local time, so that two machines with
   // different rules for the zone still agree on whether today's 02:30 has had its run.
   [[nodiscard]] std::uint64_t position_of(WallTime time) const;
+  // Returns the position's time by this machine's rules. The next run is the first after that.
   [[nodiscard]] WallTime time_of(std::uint64_t position) const;
+  // Returns its time by the rules of the machine that computed the position. Only if that lies in
+  // the future has the calendar gone back.
+  [[nodiscard]] WallTime recorded_time_of(std::uint64_t position) const;
 
  private:
   Timetable() = default;

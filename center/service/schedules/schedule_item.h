@@ -29,6 +29,8 @@ struct ScheduleItem {
 
   // Returns the time up to which all are dealt with. REQUIRES: times.ok().
   [[nodiscard]] WallTime reached() const { return times.value().time_of(place.position); }
+  // The same by the zone rules of the center that got there, which may have had another tzdata.
+  [[nodiscard]] WallTime recorded() const { return times.value().recorded_time_of(place.position); }
   [[nodiscard]] std::uint64_t skipped() const { return stored.skipped_before() + place.lost; }
   [[nodiscard]] TaskId unfinished_run(const Ledger& ledger) const {
     return ledger.holder_of(schedule.queue, order_key_of_schedule(schedule.name));

@@ -145,7 +145,7 @@ void Scheduler::review(Entries::reference named, WallTime now) {
   if (item->place.position == entry.awaited_position)
     entry.runs += std::exchange(entry.awaited_runs, 0);
   if (item->stored.paused()) return;
-  if (item->times.ok() && is_far_ahead(item->reached(), now))
+  if (item->times.ok() && is_far_ahead(item->recorded(), now))
     return review_ahead(named, *item, now);
   entry.ahead_since.reset();
   // A schedule whose times are unknown counts as overdue, so that the alert tells of it.
@@ -168,7 +168,7 @@ void Scheduler::review_ahead(Entries::reference named, const ScheduleItem& item,
   const Millis waited = std::chrono::floor<Millis>(loop_.now() - *since);
   if (waited < Calendar::kPatience) return;
   since.reset();
-  const WallTime from = item.reached();
+  const WallTime from = item.recorded();
   const WallTime to{now.ms - waited.count()};
   v1::StoredSchedule stored = item.stored;
   stored.set_set_back_from_ms(from.ms);
@@ -296,7 +296,7 @@ v1::ScheduleInfo Scheduler::describe(const ScheduleItem& item, WallTime now) con
   info.set_overdue(is_overdue({info.next_wall_ms(0)}, now));
   if (info.paused() || !info.problem().empty()) return info;
   const auto named = entries_.find(item.schedule.name);
-  if (is_far_ahead(item.reached(), now)) {
+  if (is_far_ahead(item.recorded(), now)) {
     info.set_problem(
         "the calendar has gone back; the schedule follows once most clocks have agreed for a "
         "minute");
