@@ -1,6 +1,7 @@
 // Generates task options, queue settings and operators' actions.
 #include <algorithm>
 
+#include "common/base/schedule_values.h"
 #include "tests/model/ledger/generator.h"
 
 namespace baton::center::model {
@@ -41,6 +42,7 @@ void Generator::add_wishes(CreatedRun& run) {
   if (wishes_.order && chance(50)) options.order_key = "o" + std::to_string(random_.below(3));
   if (wishes_.family && chance(40)) add_relations(options);
   if (workflows_ && oracle_.since(Rules::k7)) add_flow(run);
+  if (options.order_key == "o2") options.order_key = order_key_of_schedule("o2");
   if (wishes_.acts && chance(10) && any_shard()) options.retry_of = TaskId(any_shard(), Offset(1));
   if (chance(50)) {
     const bool each = chance(50);

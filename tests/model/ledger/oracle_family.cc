@@ -1,6 +1,7 @@
 // The oracle's series, dependencies, parents and children.
 #include <algorithm>
 
+#include "common/base/schedule_values.h"
 #include "tests/model/ledger/oracle.h"
 
 namespace baton::center::model {
@@ -86,7 +87,8 @@ void Oracle::told_end(TaskId id, TaskState from, TaskState to) {
   if (task.order_key) {
     OracleOrderKey& key = queue_of(task).order_keys[*task.order_key];
     std::erase(key.series, id);
-    const bool holds_on = to == TaskState::kDead &&
+    const bool of_schedule = since(Rules::k7) && task.order_key->starts_with(kScheduleOrderKeys);
+    const bool holds_on = to == TaskState::kDead && !of_schedule &&
                           queue_of(task).settings.on_dead == OnDead::kHoldKey &&
                           !has(Mistake::kDeadHoldsNothing);
     if (!holds_on) release_key(id);

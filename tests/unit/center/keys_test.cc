@@ -4,6 +4,7 @@
 
 #include <catch2/catch.hpp>
 
+#include "common/base/schedule_values.h"
 #include "tests/unit/center/ledger_driver.h"
 
 namespace keys_test {
@@ -16,7 +17,7 @@ using namespace std::chrono_literals;
 namespace {
 
 struct World {
-  World() {
+  explicit World(Rules rules = kRulesNewest) : world(rules) {
     m = world.manager(1);
     n = world.manager(2);
     world.attach(m, 1);
@@ -293,6 +294,24 @@ TEST_CASE("a queue may let an ordering key wait for its dead task") {
     REQUIRE(w.world.act(TaskAction::kDiscard, a).status.ok());
     CHECK(w.world.state(b) == TaskState::kClaimed);
   }
+}
+
+TEST_CASE("from level 7 a dead run of a schedule releases its key, even if the queue holds keys") {
+  const Rules rules = GENERATE(Rules::k6, Rules::k7);
+  World w(rules);
+  REQUIRE(w.world.set({.max_attempts = 1, .on_dead = OnDead::kHoldKey}).ok());
+  const TaskId a = w.ordered(order_key_of_schedule("report"), w.m);
+  const TaskId b = w.ordered(order_key_of_schedule("report"), w.m);
+  w.nack(w.claim(1).at(0));
+  REQUIRE(w.world.state(a) == TaskState::kDead);
+  w.world.restart();
+  CHECK(w.world.state(b) == (rules == Rules::k7 ? TaskState::kReady : TaskState::kBlocked));
+
+  REQUIRE(w.world.act(TaskAction::kRedrive, a).status.ok());
+  const TaskId holder = rules == Rules::k7 ? b : a;
+  const Explanation why = w.world.ledger().explain(holder == a ? b : a).value();
+  CHECK(why.because == ExplainCode::kOrderKey);
+  CHECK(why.other == holder);
 }
 
 TEST_CASE("a queue that stops holding keys for dead tasks lets go of those it holds") {
