@@ -49,6 +49,7 @@ baton_add_fuzz_target(segment_scanner LIBRARIES baton::storage)                 
 baton_add_fuzz_target(tls_filter LIBRARIES baton::cert)                                             # T11
 baton_add_fuzz_target(topic_requests ../sim/cluster/sim_boot.cc LIBRARIES baton_fuzz_nodes)         # T12
 baton_add_fuzz_target(amqp_frames LIBRARIES baton_fuzz_nodes baton::amqp)                           # T13
+baton_add_fuzz_target(schedule_times LIBRARIES baton::schedule)                                     # T14
 
 # Writes the seeds of the corpora from real encodings: fuzz_make_corpus DIR.
 add_executable(fuzz_make_corpus EXCLUDE_FROM_ALL
