@@ -85,6 +85,12 @@ export async function ask(content: Omit<Question, "answer">): Promise<boolean> {
   return yes;
 }
 
+/** `work` returns the notice's text. */
+export const askAndDo = (title: string, text: string, label: string, work: () => Promise<string>) =>
+  perform(words().acting.working, async () =>
+    (await ask({ title, text, label })) ? { text: await work(), tone: "good" } : undefined,
+  );
+
 interface Plan {
   count: number;
   remark?: string | false;

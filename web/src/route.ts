@@ -31,6 +31,7 @@ export const toView = (view: string, query: Query = {}) =>
 export const toTasks = (...terms: string[]) => toView("tasks", { q: terms.join(" ").trim() });
 export const toTask = (id: string) => `#/tasks/${id}`;
 export const toQueue = (name: string) => `#/queues/${encodeURIComponent(name)}`;
+export const toSchedule = (name: string) => `#/schedules/${encodeURIComponent(name)}`;
 export const toTopic = (name: string) => `#/topics/${encodeURIComponent(name)}`;
 export const toExchange = (name: string) => `#/exchanges/${encodeURIComponent(name)}`;
 

@@ -19,6 +19,7 @@ import type {
   Past,
   Problem,
   Queue,
+  Schedule,
   Settings,
   Shard,
   Span,
@@ -48,6 +49,13 @@ export class Refusal extends Error {
 }
 
 export const isRefusal = (error: unknown, code: string) => error instanceof Refusal && error.problem.code === code;
+
+/** The user lacks the right, or the manager or the cluster is too old. */
+export function noneIfRefused(error: unknown): never[] {
+  const status = error instanceof Refusal ? error.status : 0;
+  if (status === 403 || status === 404 || isRefusal(error, "unsupported_version")) return [];
+  throw error;
+}
 
 /** Builds "?a=1&b=2" from the values that are set, or "" if none is. */
 export function queryText(query: Query): string {
@@ -96,6 +104,7 @@ function segment(name: string, hint?: string): string {
 const inTopic = (name: string) => segment(name, "Use baton topic");
 const topic = (name: string) => `/topics/${encodeURIComponent(name)}`;
 const subscription = (name: string, queue: string) => `${topic(name)}/subscriptions/${inTopic(queue)}`;
+const schedule = (name: string) => `/schedules/${segment(name, "Use baton schedule")}`;
 
 export const api = {
   whoAmI: () => get<Caller>("/whoami"),
@@ -136,6 +145,11 @@ export const api = {
   seek: (name: string, queue: string, how: object) =>
     post<{ oldTasks: { dead: number; held: number } }>(`${subscription(name, queue)}/seek`, how),
 
+  schedule: (name: string) => get<Schedule & { runs: Task[] }>(schedule(name)),
+  setSchedulePaused: (name: string, paused: boolean) => post(`${schedule(name)}/${paused ? "pause" : "resume"}`),
+  runSchedule: (name: string) => post<{ taskId: string }>(`${schedule(name)}/run`),
+  removeSchedule: (name: string) => request(apiUrl(schedule(name)), { method: "DELETE" }),
+
   exchanges: async () => (await get<{ exchanges: Exchange[] }>("/exchanges")).exchanges,
   exchange: (name: string) => get<Exchange>(`/exchanges/${encodeURIComponent(name)}`),
 
@@ -151,19 +165,30 @@ export const api = {
   deadGroups: () => get<{ reasons: DeadGroup[]; more: boolean }>("/dead/reasons", { similar: "true" }),
 };
 
-/** Up to `wanted` tasks. The server may answer with short pages; at most `requests` of them are joined. */
-export async function findTasks(filter: Query, wanted: number, requests: number, cursor?: string): Promise<TaskPage> {
-  const tasks: Task[] = [];
+type Search = [filter: Query, wanted: number, requests: number, cursor?: string];
+
+/** Up to `wanted` rows. The server may answer with short pages; at most `requests` of them are joined. */
+async function find<Row>(list: "tasks" | "schedules", ...[filter, wanted, requests, cursor]: Search) {
+  const rows: Row[] = [];
   let next = cursor;
-  for (let left = requests; left > 0 && tasks.length < wanted; left--) {
-    const limit = Math.min(wanted - tasks.length, LIMIT_MAX);
-    const page = await get<TaskPage>("/tasks", { ...filter, limit, cursor: next });
-    tasks.push(...page.tasks);
+  for (let left = requests; left > 0 && rows.length < wanted; left--) {
+    const limit = Math.min(wanted - rows.length, LIMIT_MAX);
+    const page = await get<Record<typeof list, Row[]> & { next?: string }>(`/${list}`, {
+      ...filter,
+      limit,
+      cursor: next,
+    });
+    rows.push(...page[list]);
     next = page.next;
     if (!next) break;
   }
-  return { tasks, next };
+  return { rows, next };
 }
+
+export const findTasks = (...search: Search): Promise<TaskPage> =>
+  find<Task>("tasks", ...search).then(({ rows, next }) => ({ tasks: rows, next }));
+export const findSchedules = (...search: Search) =>
+  find<Schedule>("schedules", ...search).then(({ rows, next }) => ({ schedules: rows, next }));
 
 /** Up to `wanted` events that end at the cursor. The server's pages may be short or empty, so several are joined. */
 export async function findEvents(filter: Query, wanted: number, cursor: string): Promise<EventPage> {

@@ -429,3 +429,27 @@ export interface Skipped {
   total: number;
   byState: Partial<Record<State, number>>;
 }
+
+export interface Schedule {
+  name: string;
+  queue: string;
+  /** It has either `cron` and `zone`, or `every` in seconds. */
+  cron?: string;
+  zone?: string;
+  every?: number;
+  missed: "last" | "all" | "skip";
+  overlap: "skip" | "queue" | "allow";
+  app?: string;
+  payload?: string;
+  payloadBase64?: string;
+  options: Record<string, unknown>;
+  user?: string;
+  paused: boolean;
+  overdue: boolean;
+  skipped: number;
+  /** Empty if the center cannot read the times. */
+  nextTimes: string[];
+  problem?: string;
+  unfinishedRun?: string;
+  setBack?: { from: string; to: string };
+}

@@ -7,6 +7,8 @@ import { loggedOut, mayOpen } from "../live/caller";
 import { secondsSince } from "../live/clock";
 import { center, hasElections, own } from "../live/cluster";
 import { type Route, route } from "../route";
+import { SchedulesView } from "../schedules/list";
+import { ScheduleView } from "../schedules/schedule";
 import { TopicsView } from "../topics/list";
 import { TopicView } from "../topics/topic";
 import { ClusterView } from "../views/cluster";
@@ -39,6 +41,8 @@ function View({ view, item, query }: Route) {
       return <TasksView text={query.q ?? ""} cursor={query.cursor} />;
     case "queues":
       return item ? <QueueView name={item} /> : <QueuesView prefix={query.prefix} cursor={query.cursor} />;
+    case "schedules":
+      return item ? <ScheduleView name={item} /> : <SchedulesView query={query} />;
     case "topics":
       return item ? <TopicView name={item} /> : <TopicsView />;
     case "exchanges":

@@ -7,6 +7,7 @@ export const VIEWS = [
   ["overview", "o"],
   ["tasks", "t"],
   ["queues", "q"],
+  ["schedules", "s"],
   ["topics", "p"],
   ["exchanges", "b"],
   ["dead", "d"],

@@ -21,3 +21,5 @@ effect(() => {
 /** A text is a time of the server, and a number one of the browser. */
 export const secondsSince = (time: string | number) =>
   Math.max(0, (now.value - (typeof time === "string" ? Date.parse(time) - serverAheadMs : time)) / 1000);
+
+export const secondsUntil = (time: string) => (Date.parse(time) - serverAheadMs - now.value) / 1000;

@@ -19,20 +19,33 @@ export function CurlLine({ body }: { body: object }) {
   return <Command text={line} />;
 }
 
-export function WorkerHint({ queue, manager, agent }: { queue?: string; manager?: string; agent?: boolean }) {
-  const { picture } = words();
-  const served = `-q ${forShell(queue || "default")}`;
-  const where = [
+const connectionFlags = (manager?: string) =>
+  [
     manager ? ` --manager ${forShell(manager)}` : "",
     hasTls() ? " --tls-dir DIR" : "",
     isLoggedIn() ? " --secret-file FILE" : "",
   ].join("");
+
+export function WorkerHint({ queue, manager, agent }: { queue?: string; manager?: string; agent?: boolean }) {
+  const { picture } = words();
+  const served = `-q ${forShell(queue || "default")}`;
+  const where = connectionFlags(manager);
   return (
     <>
       <p>{agent ? picture.noAgents : picture.noWorkers}</p>
       <Command
         text={agent ? `baton agent --name worker-1 ${served}${where}` : `baton consume ${served} --exec cat${where}`}
       />
+    </>
+  );
+}
+
+export function ScheduleHint() {
+  const where = connectionFlags(knownManagers.value.data?.find(({ up }) => up)?.address);
+  return (
+    <>
+      <p>{words().schedules.none}</p>
+      <Command text={`baton schedule set report -q default --cron '30 2 * * *' --zone Europe/Berlin${where}`} />
     </>
   );
 }

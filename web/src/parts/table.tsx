@@ -1,6 +1,7 @@
 // A table whose columns keep their width whatever is in them, with its filter and its pages.
 import type { ComponentChildren } from "preact";
 import { useLayoutEffect, useRef } from "preact/hooks";
+import type { Query } from "../api/rest";
 import { go, route, toView } from "../route";
 import { words } from "../words";
 
@@ -84,8 +85,8 @@ export function Pages({ next, first, further }: { next?: string; first?: string;
   );
 }
 
-/** Puts its fields, given as name and label, into the address. */
-export function FilterForm({ fields }: { fields: Record<string, string> }) {
+/** Puts its fields, given as name and label, into the address, beside what is `kept`. */
+export function FilterForm({ fields, kept }: { fields: Record<string, string>; kept?: Query }) {
   const { view, query } = route.value;
   return (
     <form
@@ -93,7 +94,7 @@ export function FilterForm({ fields }: { fields: Record<string, string> }) {
       onSubmit={(event) => {
         event.preventDefault();
         const typed = [...new FormData(event.currentTarget)].map(([name, value]) => [name, String(value).trim()]);
-        go(toView(view, Object.fromEntries(typed)));
+        go(toView(view, { ...kept, ...Object.fromEntries(typed) }));
       }}
     >
       {Object.entries(fields).map(([name, label]) => (

@@ -3,7 +3,7 @@ import type { ComponentChildren } from "preact";
 import type { Explanation } from "../api/types";
 import { secondsSince } from "../live/clock";
 import { center } from "../live/cluster";
-import { toQueue, toTask, toTopic } from "../route";
+import { toQueue, toSchedule, toTask, toTopic } from "../route";
 import { asSentence, errorText, words } from "../words";
 import { clock, duration, moment, withDurations } from "../words/format";
 
@@ -30,6 +30,12 @@ export const QueueLink = ({ name }: { name?: string }) =>
 
 export const TopicLink = ({ name }: { name: string }) => (
   <a class="foreign" href={toTopic(name)} title={name}>
+    {name}
+  </a>
+);
+
+export const ScheduleLink = ({ name }: { name: string }) => (
+  <a class="foreign" href={toSchedule(name)} title={name}>
     {name}
   </a>
 );

@@ -1,15 +1,9 @@
 // The actions on topics that need no form.
-import { ask, perform } from "../actions";
+import { ask, askAndDo, perform } from "../actions";
 import { api } from "../api/rest";
 import type { Settings, TopicEvent } from "../api/types";
 import { go, toView } from "../route";
 import { words } from "../words";
-
-/** `work` returns the notice's text. */
-const askAndDo = (title: string, text: string, label: string, work: () => Promise<string>) =>
-  perform(words().acting.working, async () =>
-    (await ask({ title, text, label })) ? { text: await work(), tone: "good" } : undefined,
-  );
 
 export function removeTopic(name: string) {
   const { topics } = words();

@@ -3,7 +3,7 @@ import { effect, signal } from "@preact/signals";
 import { api, Refusal, tailUrl } from "../api/rest";
 import type { TopicEvent } from "../api/types";
 import { visible } from "../live/clock";
-import { BYTES_SHOWN, beginningOf } from "../views/task-content";
+import { BYTES_SHOWN, beginningOf, payloadOf } from "../views/task-content";
 
 /** So many are kept, and so many in one second pause the reader. */
 const EVENTS_MAX = 200;
@@ -15,9 +15,7 @@ export type Kept = ReturnType<typeof kept>;
 
 /** Of the payload, only as much as can be shown. */
 export function kept({ payload, payloadBase64, ...event }: TopicEvent) {
-  const bytes = payloadBase64
-    ? Uint8Array.from(atob(payloadBase64), (byte) => byte.charCodeAt(0))
-    : new TextEncoder().encode(payload);
+  const bytes = payloadOf({ payload, payloadBase64 });
   const data = bytes.slice(0, BYTES_SHOWN + 1);
   return { ...event, data, length: bytes.length, start: beginningOf(data).slice(0, START_CHARACTERS) };
 }

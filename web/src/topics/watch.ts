@@ -1,6 +1,6 @@
 // The topics for views that are about something else: polled slowly, and empty where there can be none.
 import { useMemo } from "preact/hooks";
-import { api, isRefusal, Refusal } from "../api/rest";
+import { api, noneIfRefused } from "../api/rest";
 import type { Topic } from "../api/types";
 import { usePoll } from "../live/poll";
 import { sum } from "../live/rate";
@@ -10,13 +10,6 @@ export interface WatchedTopics {
   topics: WatchedTopic[];
   /** The shards that have no copy left. */
   gone: number[];
-}
-
-/** The user lacks the right, or the manager or the cluster is too old. */
-function noneIfRefused(error: unknown): Topic[] {
-  const status = error instanceof Refusal ? error.status : 0;
-  if (status === 403 || status === 404 || isRefusal(error, "unsupported_version")) return [];
-  throw error;
 }
 
 export const useTopics = () => usePoll(() => api.topics().catch(noneIfRefused), { every: 10 });

@@ -9,6 +9,7 @@ import {
   type Manager,
   type Past,
   type Queue,
+  type Schedule,
   type Shard,
   type State,
   type Worker,
@@ -32,9 +33,10 @@ import { Mark, NODE_LOOKS, problemsText } from "../parts/state";
 import { Placeholder } from "../parts/table";
 import { explanationText, Foreign, Trouble } from "../parts/text";
 import { awayFor } from "../picture/picture";
-import { toQueue, toTask, toTasks, toTopic, toView } from "../route";
+import { toQueue, toSchedule, toTask, toTasks, toTopic, toView } from "../route";
+import { useOverdueSchedules } from "../schedules/watch";
 import { feeding, type WatchedTopics } from "../topics/watch";
-import { words } from "../words";
+import { asSentence, words } from "../words";
 import { duration } from "../words/format";
 
 const SHOWN_OF_A_KIND = 3;
@@ -237,6 +239,16 @@ function stalled(queue: Queue): Need {
   };
 }
 
+function overdue({ name, problem, nextTimes: [due] }: Schedule): Need {
+  return {
+    look: "dead",
+    text: words().schedules.isOverdue(name, due && duration(secondsSince(due))),
+    advice: problem && asSentence(problem),
+    runbook: "schedule-overdue",
+    address: toSchedule(name),
+  };
+}
+
 function topicNeeds({ topics, gone }: WatchedTopics) {
   const { needs } = words();
   const found: Record<keyof typeof needs.topic, Need[]> = {
@@ -268,6 +280,7 @@ function needsByKind(
   shards: Shard[],
   crew: Workers,
   groups: DeadGroup[],
+  overdueSchedules: Schedule[],
   watched?: WatchedTopics,
 ): Need[][] {
   const { agents, needs, dead } = words();
@@ -343,6 +356,7 @@ function needsByKind(
     withRunbook("shard-unavailable", topics.leaderless),
     withRunbook("topic-sealed", topics.sealed),
     withRunbook("subscription-behind", topics.stalled),
+    overdueSchedules.map(overdue),
     withRunbook(
       "queue-stuck",
       nobody ? [need("dead", needs.noWorkers(ready), refuses ? "" : advice.noWorkers, toView("workers"))] : [],
@@ -446,10 +460,19 @@ export function Needs({ queues, managers, workers, topics, past, older }: NeedsP
   const { needs } = words();
   const dead = useDeadGroups();
   const shards = usePoll(api.shards, { every: 5, only: hasCopies });
+  const late = useOverdueSchedules();
   const [unfolded, unfold] = useState(false);
   if (center.value.error) return <Outage />;
   if (!queues || !managers || !workers || !(dead.data || dead.error)) return <List />;
-  const kinds = needsByKind(queues, managers, shards.data ?? [], workers, dead.data?.reasons ?? [], topics.data);
+  const kinds = needsByKind(
+    queues,
+    managers,
+    shards.data ?? [],
+    workers,
+    dead.data?.reasons ?? [],
+    late.data ?? [],
+    topics.data,
+  );
   if (
     lacksWorkers(queues, workers) ||
     (past && (lacksManagers(managers, past) || nothingMoves(queues, topics.data, past)))
@@ -459,10 +482,10 @@ export function Needs({ queues, managers, workers, topics, past, older }: NeedsP
     kinds.push([{ look: "delayed", text: needs.older, advice: needs.advice.older, address: toView("cluster") }]);
   const shown = kinds.flatMap((kind) => (unfolded ? kind : kind.slice(0, SHOWN_OF_A_KIND)));
   const more = kinds.flat().length - shown.length;
-  const error = dead.error ?? topics.error;
+  const error = dead.error ?? topics.error ?? late.error;
   const isPartial = queues.length >= LIMIT_MAX;
   // The list of topics may wait for a silent leader, which must not hold back the other items.
-  if (shown.length === 0 && !topics.data && !error) return <List />;
+  if (shown.length === 0 && !(topics.data && late.data) && !error) return <List />;
   return (
     <>
       <List needs={shown.length > 0 || error || isPartial ? shown : [{ look: "done", text: needs.nothing }]}>

@@ -11,6 +11,11 @@ import { size } from "../words/format";
 
 export const BYTES_SHOWN = 16 * 1024;
 
+export const payloadOf = ({ payload, payloadBase64 }: { payload?: string; payloadBase64?: string }) =>
+  payloadBase64
+    ? Uint8Array.from(atob(payloadBase64), (byte) => byte.charCodeAt(0))
+    : new TextEncoder().encode(payload);
+
 export function beginningOf(bytes: Uint8Array): string {
   const shown = bytes.subarray(0, BYTES_SHOWN);
   try {

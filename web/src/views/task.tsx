@@ -12,8 +12,9 @@ import { TaskLog } from "../logs/task-log";
 import { Copy } from "../parts/copy";
 import { TaskLabel } from "../parts/state";
 import { Placeholder, Table } from "../parts/table";
-import { Age, explanationText, Facts, QueueLink, Section, TaskLink, Trouble } from "../parts/text";
+import { Age, explanationText, Facts, QueueLink, ScheduleLink, Section, TaskLink, Trouble } from "../parts/text";
 import { toTasks } from "../route";
+import { useScheduleOf } from "../schedules/watch";
 import { isTimeout, typeText, words } from "../words";
 import { duration, moment, size } from "../words/format";
 import { SignalButton, Signals } from "../workflows/signals";
@@ -38,15 +39,17 @@ function loaderOf(id: string) {
 }
 
 function TaskFacts({ task, waitsFor }: { task: Task; waitsFor?: string }) {
-  const { labels, task: names, workflow } = words();
+  const { labels, schedules, task: names, workflow } = words();
   const { signal, children, until } = task.waitsFor ?? {};
   const { taskType = "" } = task;
+  const schedule = useScheduleOf(task);
   const link = (id?: string) => id && <TaskLink id={id} />;
   const span = (seconds?: number) => seconds && duration(seconds);
   return (
     <Facts
       facts={[
         [labels.name, task.taskName],
+        [schedules.schedule, schedule && <ScheduleLink name={schedule} />],
         [labels.queue, task.queue && mayOpen("queues") ? <QueueLink name={task.queue} /> : task.queue],
         [labels.type, [...new Set([typeText(taskType), taskType])].join(" · ")],
         [labels.labels, task.labels?.join(", ")],

@@ -8,11 +8,13 @@ const UNITS = {
   zh: { d: "天", h: "小时", min: "分", s: "秒" },
 };
 
+const MOMENT = { dateStyle: "medium", timeStyle: "long", hourCycle: "h23" } as const;
+
 const formats = computed(() => ({
   number: new Intl.NumberFormat(language.value, { maximumFractionDigits: 1 }),
   compact: new Intl.NumberFormat(language.value, { notation: "compact", maximumFractionDigits: 1 }),
   clock: new Intl.DateTimeFormat(language.value, { timeStyle: "medium", hourCycle: "h23" }),
-  moment: new Intl.DateTimeFormat(language.value, { dateStyle: "medium", timeStyle: "long", hourCycle: "h23" }),
+  moment: new Intl.DateTimeFormat(language.value, MOMENT),
 }));
 
 /** With a decimal only below ten; a dash for what is not known. */
@@ -25,6 +27,15 @@ export const compact = (value: number) => (value < 1e6 ? number(value) : formats
 export const clock = (time: string | number) => formats.value.clock.format(new Date(time));
 export const moment = (time: string | number) => formats.value.moment.format(new Date(time));
 
+/** Falls back to UTC if the browser does not know the zone. */
+export function momentIn(timeZone: string, time: string): string {
+  try {
+    return new Date(time).toLocaleString(language.value, { ...MOMENT, timeZone });
+  } catch {
+    return time;
+  }
+}
+
 export const timeUnits = () => UNITS[language.value];
 
 /** The two largest units: "2 min 04 s". */
@@ -36,6 +47,18 @@ export function duration(seconds: number): string {
   if (seconds < 3600) return pair(seconds, 60, min, s);
   if (seconds < 86_400) return pair(seconds / 60, 60, h, min);
   return pair(seconds / 3600, 24, d, h);
+}
+
+/** In the largest unit that divides it: "90 min". */
+export function exactDuration(seconds: number): string {
+  const { d, h, min, s } = timeUnits();
+  const units: [number, string][] = [
+    [86_400, d],
+    [3600, h],
+    [60, min],
+  ];
+  const [length, unit] = units.find(([length]) => seconds % length === 0) ?? [1, s];
+  return `${(seconds / length).toLocaleString(language.value)} ${unit}`;
 }
 
 export const took = (seconds: number) => (seconds < 1 ? `${Math.round(seconds * 1000)} ms` : duration(seconds));
