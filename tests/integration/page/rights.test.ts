@@ -78,7 +78,16 @@ describe("the page with users", () => {
       await page.getByRole("button", { name: "Resume mail" }).waitFor();
       assert.deepEqual(await page.locator("tbody tr td:first-child a").allInnerTexts(), ["mail", "orders.eu"]);
       assert.equal(await page.getByRole("button", { name: "Pause orders.eu" }).count(), 0);
-      assert.deepEqual(await views(page), ["Tasks", "Queues", "Topics", "Exchanges", "Dead", "Workers", "Events"]);
+      assert.deepEqual(await views(page), [
+        "Tasks",
+        "Queues",
+        "Schedules",
+        "Topics",
+        "Exchanges",
+        "Dead",
+        "Workers",
+        "Events",
+      ]);
       await page.goto(`${pages[1]}/#/tasks`);
       await page.locator("tbody a[href^='#/tasks/']").first().click();
       await page.getByText("by shop").waitFor();
@@ -118,10 +127,24 @@ describe("the page with users", () => {
       assert.ok(await page.getByLabel("Kept for", { exact: true }).isDisabled());
     }));
 
+  it("a schedule has only the buttons that work", () =>
+    as("planner", ["look:plan.*", "produce:plan.p*", "operate:plan.o", "operate:plan.po"], async (page) => {
+      for (const [name, buttons] of Object.entries({
+        "plan.o": ["Pause"],
+        "plan.p": ["Run now"],
+        "plan.po": ["Run now", "Pause", "Remove"],
+      })) {
+        await baton("schedule", "set", name, "-q", name, "--cron", "@yearly");
+        await page.goto(`${pages[0]}/#/schedules/${name}`);
+        await page.locator(".facts").getByText(name, { exact: true }).waitFor();
+        assert.deepEqual(await page.locator(".title button").allInnerTexts(), buttons);
+      }
+    }));
+
   it("a user who is removed is asked to log in again", () =>
     as("root", ["admin"], async (page) => {
       await page.locator(".sentences li").first().waitFor();
-      assert.equal((await views(page)).length, 10);
+      assert.equal((await views(page)).length, 11);
       await page.goto(`${pages[0]}/#/workers`);
       await page
         .getByText(/baton consume .* --tls-dir DIR --secret-file FILE/)
