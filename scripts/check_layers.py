@@ -61,6 +61,8 @@ LAYERS = {
                          "common/base", "common/storage", "common/history", "common/net", "common/daemon", "programs/node", "common/access",
                          "agent", "agent/executors", "agent/host", "gateway/amqp/wire", "common/schedule"),
                         ASIO + LEVELDB + OPENSSL + CLI + JSON + REGEX + OS),
+    "programs/baton/outbox": (("programs/baton", "programs/node", "client", "gateway", "gateway/http", "common/base", "common/net",
+                               "common/daemon"), ()),
 }
 NO_LAYER = ("tests/", "examples/", "build/")  # may include everything
 PRODUCT = ("common/", "center/", "manager/", "client/", "agent/", "gateway/", "programs/")
