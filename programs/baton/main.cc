@@ -16,16 +16,32 @@ struct Verb {
 };
 
 // In the order of --help.
-constexpr Verb kVerbs[] = {
-    {"produce", add_produce},   {"consume", add_consume}, {"agent", add_agent},
-    {"task", add_task},         {"queue", add_queue},     {"dead", add_dead},
-    {"schedule", add_schedule}, {"topic", add_topic},     {"exchange", add_exchange},
-    {"events", add_events},     {"archive", add_archive}, {"manager", add_manager},
-    {"shard", add_shard},       {"center", add_center},   {"cert", add_cert},
-    {"user", add_user},         {"secret", add_secret},   {"whoami", add_whoami},
-    {"check", add_check},       {"dev", add_dev},         {"bench", add_bench},
-    {"fsck", add_fsck},         {"fence", add_fence},     {"completion", add_completion},
-    {"audit", add_audit}};
+constexpr Verb kVerbs[] = {{"produce", add_produce},
+                           {"consume", add_consume},
+                           {"agent", add_agent},
+                           {"task", add_task},
+                           {"queue", add_queue},
+                           {"dead", add_dead},
+                           {"schedule", add_schedule},
+                           {"topic", add_topic},
+                           {"exchange", add_exchange},
+                           {"events", add_events},
+                           {"archive", add_archive},
+                           {"outbox", add_outbox},
+                           {"manager", add_manager},
+                           {"shard", add_shard},
+                           {"center", add_center},
+                           {"cert", add_cert},
+                           {"user", add_user},
+                           {"secret", add_secret},
+                           {"whoami", add_whoami},
+                           {"check", add_check},
+                           {"dev", add_dev},
+                           {"bench", add_bench},
+                           {"fsck", add_fsck},
+                           {"fence", add_fence},
+                           {"completion", add_completion},
+                           {"audit", add_audit}};
 
 }  // namespace
 

@@ -8,29 +8,15 @@
 #include "common/base/messages.h"
 #include "programs/baton/archive/archiver.h"
 #include "programs/baton/archive/database.h"
+#include "programs/baton/archive/postgres_flag.h"
 #include "programs/baton/kit/output.h"
 #include "programs/baton/kit/program.h"
 
 namespace baton::commands {
 namespace {
 
-std::string postgres_url(std::string flag) {
-  const char* variable = std::getenv("BATON_POSTGRES");
-  std::string url = flag.empty() && variable != nullptr ? variable : std::move(flag);
-  url.erase(url.find_last_not_of(" \t\r\n") + 1);
-  return url.erase(0, url.find_first_not_of(" \t\r\n"));
-}
-
 int run_archive(CommonOptions common, archive::Archiver::Options options) {
-  options.url = postgres_url(std::move(options.url));
-  if (options.url.empty())
-    return usage_error("archive", "give --postgres URL or set BATON_POSTGRES");
-  if (const Status status = archive::check_postgres_url(options.url); !status.ok()) {
-    if (status.code() == ErrorCode::kInvalidArgument)
-      return usage_error("archive", status.message());
-    print_error(status.message());
-    return kFailed;
-  }
+  if (const int code = resolve_postgres_flag("archive", options.url); code != 0) return code;
   Runtime runtime(std::move(common));
   // There is nothing to save, and the worker may be waiting for PostgreSQL.
   runtime.set_on_interrupt([](int signal) { std::_Exit(128 + signal); });
@@ -67,12 +53,7 @@ void add_archive(Program& program) {
         if (*print_schema) return Output(stdout).write(archive::schema_script()) ? 0 : kFailed;
         return run_archive(std::move(common), *options);
       });
-  command
-      .add_option("--postgres", options->url,
-                  "the database, as a URL or as key=value pairs (environment: BATON_POSTGRES);\n"
-                  "put a password in that variable, in PGPASSWORD or in ~/.pgpass, where ps does "
-                  "not show it")
-      ->type_name("URL");
+  add_postgres_flag(command, options->url);
   command.add_flag("--once", options->once, "exit when everything up to now is written");
   command.add_flag("--print-schema", *print_schema, "only print the SQL that creates the tables");
 }

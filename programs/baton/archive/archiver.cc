@@ -22,7 +22,7 @@ Archiver::Archiver(Loop& loop, Worker& worker, client::Client& client, Options o
       worker_(worker),
       client_(client),
       options_(std::move(options)),
-      postgres_(options_.url, options_.timeout),
+      postgres_(options_.url, options_.timeout, "baton archive"),
       lookup_(client.admin(), options_.timeout) {}
 
 void Archiver::start() {

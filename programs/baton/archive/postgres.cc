@@ -64,6 +64,15 @@ ErrorCode code_of_sqlstate(std::string_view state) {
   return state == "42501" ? ErrorCode::kDenied : ErrorCode::kInternal;
 }
 
+void append_rows(const PGresult& result, std::vector<Postgres::Row>& rows) {
+  const Libpq& pq = libpq();
+  const int columns = pq.columns(&result);
+  for (int i = 0; columns > 0 && i < pq.rows(&result); ++i) {
+    Postgres::Row& row = rows.emplace_back();
+    for (int column = 0; column < columns; ++column) row.emplace_back(pq.value(&result, i, column));
+  }
+}
+
 }  // namespace
 
 Status check_postgres_url(const std::string& url) {
@@ -78,10 +87,16 @@ Status check_postgres_url(const std::string& url) {
 
 Result<Postgres::Row> Postgres::run(const char* statement,
                                     const std::vector<std::string>& parameters) {
+  BATON_ASSIGN_OR_RETURN(std::vector<Row> rows, query(statement, parameters));
+  return rows.empty() ? Row() : std::move(rows.front());
+}
+
+Result<std::vector<Postgres::Row>> Postgres::query(const char* statement,
+                                                   const std::vector<std::string>& parameters) {
   const Status connected = connection_ == nullptr ? connect() : Status();
-  Result<Row> row = connected.ok() ? exchange(statement, parameters) : connected;
-  if (!row.ok()) close();
-  return row;
+  Result<std::vector<Row>> rows = connected.ok() ? exchange(statement, parameters) : connected;
+  if (!rows.ok()) close();
+  return rows;
 }
 
 Status Postgres::connect() {
@@ -90,7 +105,7 @@ Status Postgres::connect() {
   // The URL overrides what comes before it.
   const char* const keys[] = {"connect_timeout", "fallback_application_name", "dbname",
                               "client_encoding", nullptr};
-  const char* const values[] = {seconds.c_str(), "baton archive", url_.c_str(), "UTF8", nullptr};
+  const char* const values[] = {seconds.c_str(), application_, url_.c_str(), "UTF8", nullptr};
   connection_ = libpq().connect(keys, values, 1);
   if (libpq().status(connection_) != CONNECTION_OK ||
       libpq().set_nonblocking(connection_, 1) != 0 || libpq().enter_pipeline(connection_) == 0)
@@ -116,31 +131,31 @@ Status Postgres::send(const char* statement, const std::vector<std::string>& par
 }
 
 // Everything up to the sync is one transaction, which ends without waiting for this process.
-Result<Postgres::Row> Postgres::exchange(const char* statement,
-                                         const std::vector<std::string>& parameters) {
+Result<std::vector<Postgres::Row>> Postgres::exchange(const char* statement,
+                                                      const std::vector<std::string>& parameters) {
   const Libpq& pq = libpq();
   // Otherwise the statements that we have given up would pile up behind a lock.
   BATON_RETURN_IF_ERROR(send("SELECT FROM set_config('statement_timeout', $1, true)",
                              {std::to_string(int_ms(timeout_))}));
+  if (preamble_ != nullptr) BATON_RETURN_IF_ERROR(send(preamble_, {}));
   BATON_RETURN_IF_ERROR(send(statement, parameters));
   if (pq.send_sync(connection_) == 0) return connection_error();
   // Read to the end: the commit can still fail after the rows have arrived.
-  for (Row row;;) {
+  for (std::vector<Row> rows;;) {
     BATON_RETURN_IF_ERROR(await_result());
     const std::unique_ptr<PGresult, decltype(pq.clear)> result(pq.get_result(connection_),
                                                                pq.clear);
     if (!result && pq.status(connection_) != CONNECTION_OK) return connection_error();
     if (!result) continue;  // The end of one statement's results.
     const ExecStatusType status = pq.result_status(result.get());
-    if (status == PGRES_PIPELINE_SYNC) return row;
+    if (status == PGRES_PIPELINE_SYNC) return rows;
     if (status != PGRES_TUPLES_OK && status != PGRES_COMMAND_OK) {
       const char* const state = pq.error_field(result.get(), PG_DIAG_SQLSTATE);
       const char* const message = pq.error_field(result.get(), PG_DIAG_MESSAGE_PRIMARY);
       if (state == nullptr || message == nullptr) return connection_error();
       return postgres_error(code_of_sqlstate(state), message);
     }
-    for (int i = 0; pq.rows(result.get()) > 0 && i < pq.columns(result.get()); ++i)
-      row.emplace_back(pq.value(result.get(), 0, i));
+    append_rows(*result, rows);
   }
 }
 

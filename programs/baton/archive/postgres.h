@@ -22,8 +22,10 @@ class Postgres {
  public:
   using Row = std::vector<std::string>;
 
-  // REQUIRES: check_postgres_url(url) succeeded.
-  Postgres(std::string url, Millis timeout) : url_(std::move(url)), timeout_(timeout) {}
+  // REQUIRES: check_postgres_url(url) succeeded. The server shows `application` as the client's name.
+  // `preamble` is a statement without columns that runs at the start of each transaction.
+  Postgres(std::string url, Millis timeout, const char* application, const char* preamble = nullptr)
+      : url_(std::move(url)), timeout_(timeout), application_(application), preamble_(preamble) {}
   ~Postgres() { close(); }
   Postgres(const Postgres&) = delete;
   Postgres& operator=(const Postgres&) = delete;
@@ -32,17 +34,22 @@ class Postgres {
   // empty if there is none. Fails with unavailable if trying again may help; the statement may then
   // have taken effect, or may still do so.
   Result<Row> run(const char* statement, const std::vector<std::string>& parameters = {});
+  // The same, but returns all rows.
+  Result<std::vector<Row>> query(const char* statement, const std::vector<std::string>& parameters);
 
  private:
   Status connect();
   void close();
-  Result<Row> exchange(const char* statement, const std::vector<std::string>& parameters);
+  Result<std::vector<Row>> exchange(const char* statement,
+                                    const std::vector<std::string>& parameters);
   Status send(const char* statement, const std::vector<std::string>& parameters);
   Status await_result();
   [[nodiscard]] Status connection_error() const;
 
   const std::string url_;
   const Millis timeout_;
+  const char* const application_;
+  const char* const preamble_;
   pg_conn* connection_ = nullptr;
 };
 

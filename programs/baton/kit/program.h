@@ -93,6 +93,7 @@ void add_exchange(Program& program);
 void add_dead(Program& program);
 void add_events(Program& program);
 void add_archive(Program& program);
+void add_outbox(Program& program);
 void add_manager(Program& program);
 void add_shard(Program& program);
 void add_center(Program& program);

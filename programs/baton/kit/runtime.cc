@@ -99,7 +99,7 @@ Runtime::Runtime(CommonOptions options)
 Runtime::~Runtime() = default;
 
 std::unique_ptr<client::Client> Runtime::make_client(std::vector<std::string> managers,
-                                                     std::string name) {
+                                                     std::string name, Transport* through) {
   if (!options_.tls_dir.empty() && !transport_.protection().tls) {
     Result<std::shared_ptr<Tls>> tls =
         await_tls([this] { return Tls::of_client(options_.tls_dir); });
@@ -128,7 +128,8 @@ std::unique_ptr<client::Client> Runtime::make_client(std::vector<std::string> ma
       print_message("note: the manager at " + manager.to_string() +
                     " does not answer; using another");
   };
-  auto opened = client::open_embedded({loop_, transport_, logger_, on_silent}, std::move(options));
+  Transport& used = through != nullptr ? *through : transport_;
+  auto opened = client::open_embedded({loop_, used, logger_, on_silent}, std::move(options));
   if (opened.ok()) return std::move(opened).value();
   fail(opened.status());
   return nullptr;

@@ -52,10 +52,10 @@ class Runtime {
   [[nodiscard]] AsyncOutput& async_out() { return async_out_; }
 
   // Creates a client of the configured or the given managers. If an address, a TLS file or the
-  // secret is invalid, calls fail() and returns null.
+  // secret is invalid, calls fail() and returns null. `through` may be a wrapper of transport().
   std::unique_ptr<client::Client> make_client() { return make_client(options_.managers); }
   std::unique_ptr<client::Client> make_client(std::vector<std::string> managers,
-                                              std::string name = {});
+                                              std::string name = {}, Transport* through = nullptr);
 
   // Runs the loop, beginning with `start`, until finish() is called. Returns the exit code.
   int run(const std::function<void()>& start);

@@ -1,0 +1,57 @@
+#include "programs/baton/outbox/delivery.h"
+
+namespace baton::outbox {
+namespace {
+
+// A missing right or an expired secret is the relay's fault, so its rows wait.
+bool is_fault_of_row(ErrorCode code) {
+  return code == ErrorCode::kInvalidArgument || code == ErrorCode::kTooLarge ||
+         code == ErrorCode::kConflict || code == ErrorCode::kNotFound ||
+         code == ErrorCode::kUnsupportedVersion;
+}
+
+}  // namespace
+
+Delivery::Delivery(Loop& loop, std::unique_ptr<client::Producer> producer, const std::string& queue,
+                   std::vector<Row> rows, std::function<void(const Status&)> on_end)
+    : loop_(loop), on_end_(std::move(on_end)), open_(rows.size()), producer_(std::move(producer)) {
+  end_after(kTimeLimit, {ErrorCode::kDeadlineExceeded,
+                         "the queue is full, or the cluster does not confirm its tasks"});
+  for (Row& row : rows) {
+    if (!row.options.ok()) {
+      outcomes_.refused.emplace_back(row.id, row.options.status().message());
+      count_outcome();
+      continue;
+    }
+    producer_->produce(
+        queue, std::move(row.payload), std::move(row.options).value(),
+        [this, id = row.id](const client::ProduceOutcome& outcome) { on_outcome(id, outcome); });
+  }
+}
+
+void Delivery::on_outcome(const std::string& id, const client::ProduceOutcome& outcome) {
+  if (outcome.confirmed()) {
+    outcomes_.confirmed.push_back(id);
+  } else if (outcome.state == client::ProduceState::kFailed &&
+             is_fault_of_row(outcome.status.code())) {
+    outcomes_.refused.emplace_back(id, outcome.status.message());
+  } else {
+    return end_after(Duration(0), outcome.status);
+  }
+  count_outcome();
+}
+
+void Delivery::count_outcome() {
+  outcomes_.complete = --open_ == 0;
+  if (outcomes_.complete) end_after(Duration(0), Status());
+}
+
+void Delivery::end_after(Duration delay, Status status) {
+  loop_.cancel(timer_);
+  timer_ = loop_.call_after(delay, [this, status = std::move(status)] {
+    if (!status.ok()) producer_.reset();
+    std::exchange(on_end_, nullptr)(status);
+  });
+}
+
+}  // namespace baton::outbox

@@ -1,0 +1,239 @@
+#include "programs/baton/outbox/relay.h"
+
+#include <algorithm>
+#include <chrono>
+#include <cstddef>
+#include <optional>
+#include <utility>
+
+#include "client/admin.h"
+#include "common/base/messages.h"
+
+namespace baton::outbox {
+namespace {
+
+constexpr std::size_t kJobsMax = 128;
+constexpr std::uint64_t kBatchRowsMax = 4096;
+constexpr int kRenewalsPerLease = 10;
+constexpr Duration kRetryPause = std::chrono::seconds(1);
+constexpr Duration kStopGrace = std::chrono::seconds(2);
+constexpr Duration kWarningPause = std::chrono::minutes(10);
+
+std::string in_seconds(Millis time) { return std::to_string(time.count() / 1000) + " s"; }
+
+}  // namespace
+
+Relay::Relay(Loop& loop, Worker& worker, client::Client& client, Tables& tables, Options options)
+    : loop_(loop),
+      worker_(worker),
+      client_(client),
+      tables_(tables),
+      options_(std::move(options)) {}
+
+template <class Step>
+auto Relay::next_step(const JobPtr& job, Step step) {
+  return [this, weak = std::weak_ptr(job), step](auto&&... values) {
+    if (const JobPtr alive = weak.lock(); alive && is_active())
+      step(alive, std::forward<decltype(values)>(values)...);
+  };
+}
+
+template <class Call, class Done>
+void Relay::in_database(Call call, Done done) {
+  const auto result = std::make_shared<std::optional<decltype(call(tables_))>>();
+  worker_.run(
+      [result, &tables = tables_, call = std::move(call)] { result->emplace(call(tables)); },
+      [result, done = std::move(done)] { done(std::move(result->value())); });
+}
+
+// ---- the lease ----------------------------------------------------------------------------------
+
+void Relay::renew_lease() {
+  if (stopping_) return;
+  in_database([](Tables& tables) { return tables.renew_lease(); },
+              [this, asked_at = loop_.now()](const Result<Survey>& survey) {
+                loop_.call_after(
+                    std::min<Duration>(options_.timeout / kRenewalsPerLease, kRetryPause),
+                    [this] { renew_lease(); });
+                if (!survey.ok()) return on_database_error(survey.status());
+                on_survey(survey.value(), asked_at);
+              });
+}
+
+void Relay::on_survey(const Survey& survey, MonoTime asked_at) {
+  figures_.survey = survey;
+  figures_.database_up = true;
+  // After a gap in the lease, another relay may have finished these jobs long ago.
+  if (!survey.has_lease || !is_active()) drop_jobs();
+  announce(survey.has_lease ? "this relay is active" : "standing by: another relay has the lease");
+  if (!survey.has_lease) return;
+  lease_end_ = asked_at + options_.timeout;
+  loop_.cancel(lease_timer_);
+  lease_timer_ = loop_.call_at(lease_end_, [this] { drop_jobs(); });
+  if (loop_.now() >= clear_warnings_at_) {
+    warned_.clear();
+    hidden_queues_.clear();
+    clear_warnings_at_ = loop_.now() + kWarningPause;
+  }
+  for (const auto& [queue, job] : jobs_) settle(job);  // A full queue takes only a part.
+  scan();
+}
+
+void Relay::drop_jobs() {
+  lease_end_ = {};
+  jobs_.clear();
+}
+
+void Relay::stop() {
+  stopping_ = true;
+  loop_.call_after(jobs_.empty() ? Duration(0) : kStopGrace, [this] { release_lease(); });
+}
+
+void Relay::release_lease() {
+  for (const auto& [queue, job] : jobs_) settle(job);
+  drop_jobs();
+  // If this fails, the lease runs out by itself.
+  in_database([](Tables& tables) { return tables.release_lease(); },
+              [this](const Status&) { options_.on_end(Status()); });
+}
+
+void Relay::on_database_error(const Status& error) {
+  drop_jobs();
+  figures_.database_up = false;
+  if (state_.empty() || error.code() != ErrorCode::kUnavailable) return options_.on_end(error);
+  announce("trying again: " + error.message());
+}
+
+// ---- finding work -------------------------------------------------------------------------------
+
+void Relay::scan() {
+  if (scanning_ || stopping_ || !is_active()) return;
+  scanning_ = true;
+  loop_.cancel(scan_timer_);
+  in_database([after = scan_after_](Tables& tables) { return tables.queues_after(after); },
+              [this](const Result<std::vector<std::string>>& queues) {
+                scanning_ = false;
+                if (!queues.ok()) return on_database_error(queues.status());
+                scan_timer_ = loop_.call_after(options_.poll, [this] { scan(); });
+                if (is_active() && !stopping_) start_jobs(queues.value());
+              });
+}
+
+void Relay::start_jobs(const std::vector<std::string>& queues) {
+  for (const std::string& queue : queues) {
+    if (jobs_.size() == kJobsMax) return;
+    scan_after_ = queue;
+    JobPtr& job = jobs_[queue];
+    if (job) continue;
+    job = std::make_shared<Job>();
+    job->queue = queue;
+    look_at_queue(job);
+  }
+  if (queues.size() < Tables::kQueuesPerScan) scan_after_.clear();
+}
+
+// ---- the steps of a job -------------------------------------------------------------------------
+
+void Relay::look_at_queue(const JobPtr& job) {
+  if (hidden_queues_.contains(job->queue)) return take(job, kBatchRowsMax);
+  client_.admin().show_queue(job->queue, options_.timeout,
+                             next_step(job, std::bind_front(&Relay::on_queue, this)));
+}
+
+void Relay::on_queue(const JobPtr& job, const Result<client::QueueDetail>& queue) {
+  if (!queue.ok()) {
+    const ErrorCode code = queue.status().code();
+    if (code == ErrorCode::kDenied) {
+      hidden_queues_.insert(job->queue);
+      warn(*job, "hidden", "cannot watch its window for keys: " + queue.status().message());
+    } else if (code != ErrorCode::kNotFound && code != ErrorCode::kInvalidArgument) {
+      return retry_later(job, queue.status());
+    }
+    return take(job, kBatchRowsMax);
+  }
+  const QueueSettings& settings = queue.value().settings;
+  job->key_window = queue.value().info.key_window;
+  if (job->key_window < settings.key_window) {
+    warn(*job, "window",
+         "its window for keys has shrunk from " + in_seconds(settings.key_window) + " to " +
+             in_seconds(job->key_window) +
+             ", because it has too many keys. A row that is sent again after its key is forgotten "
+             "makes a second task");
+  }
+  // A batch must not push its own keys out of the window, and leaves room for other producers.
+  take(job, std::clamp<std::uint64_t>(settings.key_count / 2, 1, kBatchRowsMax));
+}
+
+void Relay::take(const JobPtr& job, std::uint64_t rows_max) {
+  in_database(
+      [queue = job->queue, rows_max](Tables& tables) { return tables.take(queue, rows_max); },
+      next_step(job, [this](const JobPtr& same, Result<Batch> batch) {
+        if (!batch.ok()) return on_database_error(batch.status());
+        deliver(same, std::move(batch).value());
+      }));
+}
+
+void Relay::deliver(const JobPtr& job, Batch batch) {
+  if (batch.rows.empty()) return end_job(job);
+  if (batch.age > job->key_window) {
+    warn(*job, "late",
+         "repeating unconfirmed rows from " + in_seconds(batch.age) +
+             " ago, but its keys reach back only " + in_seconds(job->key_window) + ". Up to " +
+             std::to_string(batch.rows.size()) + " tasks may be created twice");
+  }
+  if (idle_producers_.empty())
+    idle_producers_.push_back(client_.make_producer({.timeout = 2 * Delivery::kTimeLimit}));
+  job->batch = std::move(batch.id);
+  job->delivery = std::make_unique<Delivery>(
+      loop_, std::move(idle_producers_.back()), job->queue, std::move(batch.rows),
+      next_step(job, std::bind_front(&Relay::on_delivered, this)));
+  idle_producers_.pop_back();
+}
+
+void Relay::on_delivered(const JobPtr& job, const Status& status) {
+  settle(job);
+  if (!status.ok()) return retry_later(job, status);
+  idle_producers_.push_back(job->delivery->take_producer());
+  end_job(job);  // The worker deletes these rows before it takes the next ones.
+  scan();
+}
+
+void Relay::settle(const JobPtr& job) {
+  Outcomes outcomes = job->delivery ? job->delivery->take_outcomes() : Outcomes();
+  const std::size_t confirmed = outcomes.confirmed.size();
+  if (!outcomes.refused.empty()) {
+    // A reason may quote the row, so it stays in the database.
+    warn(*job, "refused", "a row was refused; see the table baton.outbox_refused");
+  } else if (confirmed == 0) {
+    return;
+  }
+  in_database([queue = job->queue, batch = job->batch, outcomes = std::move(outcomes)](
+                  Tables& tables) { return tables.settle(queue, batch, outcomes); },
+              [this, confirmed](const Status& status) {
+                if (!status.ok()) return on_database_error(status);
+                figures_.relayed += confirmed;
+              });
+}
+
+void Relay::retry_later(const JobPtr& job, const Status& why) {
+  warn(*job, "waiting", "its rows wait: " + why.message());
+  loop_.call_after(kRetryPause, next_step(job, std::bind_front(&Relay::end_job, this)));
+}
+
+void Relay::end_job(const JobPtr& job) {
+  jobs_.erase(job->queue);
+  if (stopping_ && jobs_.empty()) release_lease();
+}
+
+// ---- messages -----------------------------------------------------------------------------------
+
+void Relay::warn(const Job& job, const char* kind, const std::string& text) {
+  if (warned_.insert(job.queue + ' ' + kind).second)
+    print_message("warning: queue " + job.queue + ": " + text);
+}
+
+void Relay::announce(const std::string& state) {
+  if (std::exchange(state_, state) != state) print_message("note: " + state);
+}
+
+}  // namespace baton::outbox

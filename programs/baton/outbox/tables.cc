@@ -1,0 +1,152 @@
+#include "programs/baton/outbox/tables.h"
+
+#include "common/base/text/base64.h"
+#include "gateway/http/api/fields.h"
+#include "gateway/http/api/input.h"
+#include "gateway/http/api/task_fields.h"
+#include "gateway/http/json_writer.h"
+
+namespace baton::outbox {
+namespace {
+
+// The table is empty one moment and huge the next, so the planner's statistics are always wrong.
+// For the same reason, the statements look up each id by itself: with `id = ANY (...)`, the planner
+// may compare every row of the queue with every id.
+constexpr const char* kUseTheIndex =
+    "SELECT FROM set_config('enable_seqscan', 'off', true) a, "
+    "set_config('enable_bitmapscan', 'off', true) b, set_config('jit', 'off', true) c";
+
+// Finds the first row of each queue after $1, without reading the rows behind it.
+constexpr const char* kFirstRows = R"(
+WITH RECURSIVE firsts AS (
+  (SELECT queue, enqueued_at FROM baton.outbox WHERE queue > $1 ORDER BY queue, id LIMIT 1)
+  UNION ALL
+  SELECT next.* FROM firsts, LATERAL (
+    SELECT queue, enqueued_at FROM baton.outbox WHERE queue > firsts.queue
+    ORDER BY queue, id LIMIT 1) next
+))";
+
+// A lease also ends when the server's clock goes far back.
+constexpr const char* kRenewLease = R"(, renewed AS (
+  INSERT INTO baton.outbox_lease AS lease (relay, during)
+  VALUES ($2, tstzrange(now() - $3::interval, now() + $3::interval))
+  ON CONFLICT (only_row) DO UPDATE SET relay = $2, during = excluded.during
+  WHERE lease.relay = $2 OR NOT lease.during @> clock_timestamp() RETURNING 1
+)
+SELECT EXISTS (SELECT FROM renewed),
+  (SELECT greatest(extract(epoch FROM now() - min(enqueued_at)) * 1000, 0)::bigint FROM firsts),
+  (SELECT count(*) FROM (SELECT FROM baton.outbox_refused LIMIT 10000) counted))";
+
+// A batch ends with the row that brings it to 2 MiB.
+constexpr const char* kTakeBatch = R"(
+WITH unfinished AS (
+  SELECT batch, taken_at FROM baton.outbox_batches WHERE queue = $1
+  AND EXISTS (SELECT FROM unnest(ids) wanted
+              WHERE (SELECT true FROM baton.outbox WHERE queue = $1 AND id = wanted))
+), sized AS (
+  SELECT id, octet_length(payload) + octet_length(options::text) AS bytes
+  FROM baton.outbox WHERE queue = $1 ORDER BY id LIMIT $2
+), recorded AS (
+  INSERT INTO baton.outbox_batches (queue, ids)
+  SELECT $1, array_agg(id) FROM (
+    SELECT id, sum(bytes) OVER (ORDER BY id ROWS UNBOUNDED PRECEDING) - bytes AS ahead FROM sized) s
+  WHERE ahead < 2097152 AND NOT EXISTS (SELECT FROM unfinished)
+    AND EXISTS (SELECT FROM baton.outbox_lease WHERE relay = $3 FOR SHARE)
+  HAVING count(*) > 0
+  ON CONFLICT (queue) DO UPDATE SET batch = excluded.batch, taken_at = now(), ids = excluded.ids
+  RETURNING batch, taken_at
+)
+SELECT batch, (extract(epoch FROM now() - taken_at) * 1000)::bigint
+FROM (TABLE unfinished UNION ALL TABLE recorded) taken)";
+
+constexpr const char* kReadBatch = R"(
+SELECT id, replace(encode(payload, 'base64'), chr(10), ''), key, options
+FROM unnest((SELECT ids FROM baton.outbox_batches WHERE queue = $1 AND batch = $2)) wanted,
+  LATERAL (SELECT * FROM baton.outbox WHERE queue = $1 AND id = wanted LIMIT 1) found
+ORDER BY id)";
+
+// A database that has lost the batch, as in a failover, may have given its ids to other rows.
+constexpr const char* kSettleRows = R"(
+WITH deleted AS (
+  DELETE FROM baton.outbox WHERE ctid = ANY (ARRAY(
+    SELECT (SELECT ctid FROM baton.outbox WHERE queue = $1 AND id = wanted)
+    FROM unnest($3::bigint[]) wanted))
+  AND EXISTS (SELECT FROM baton.outbox_batches WHERE queue = $1 AND batch = $2) RETURNING *
+), finished AS (
+  DELETE FROM baton.outbox_batches WHERE queue = $1 AND batch = $2 AND $5
+)
+INSERT INTO baton.outbox_refused (id, enqueued_at, queue, key, payload, options, reason)
+SELECT id, enqueued_at, queue, key, payload, options, $4::jsonb ->> id::text
+FROM deleted WHERE $4::jsonb ? id::text)";
+
+Result<TaskOptions> options_of_row(std::string key, const std::string& json) {
+  BATON_ASSIGN_OR_RETURN(std::vector<http::Field> members, http::read_members(json));
+  members.push_back({.name = "requestId", .text = std::move(key)});
+  http::Fields fields(std::move(members));
+  TaskOptions options = http::read_task_options(fields);
+  fields.require(!options.parent, "a task from the outbox cannot have a parent");
+  BATON_RETURN_IF_ERROR(fields.check());
+  return options;
+}
+
+}  // namespace
+
+Tables::Tables(std::string url, Millis timeout, std::string relay)
+    : postgres_(std::move(url), timeout, "baton outbox", kUseTheIndex),
+      lease_(timeout),
+      relay_(std::move(relay)) {}
+
+Result<Survey> Tables::renew_lease() {
+  const std::string statement = std::string(kFirstRows) + kRenewLease;
+  BATON_ASSIGN_OR_RETURN(
+      const auto row,
+      postgres_.run(statement.c_str(), {"", relay_, std::to_string(lease_.count()) + " ms"}));
+  return Survey{row.at(0) == "t", Millis(std::stoll(row.at(1))), std::stoull(row.at(2))};
+}
+
+Status Tables::release_lease() {
+  return postgres_.run("DELETE FROM baton.outbox_lease WHERE relay = $1", {relay_}).status();
+}
+
+Result<std::vector<std::string>> Tables::queues_after(const std::string& queue) {
+  const std::string statement = std::string(kFirstRows) + " SELECT queue FROM firsts LIMIT $2";
+  BATON_ASSIGN_OR_RETURN(
+      auto rows, postgres_.query(statement.c_str(), {queue, std::to_string(kQueuesPerScan)}));
+  std::vector<std::string> queues;
+  queues.reserve(rows.size());
+  for (auto& row : rows) queues.push_back(std::move(row.at(0)));
+  return queues;
+}
+
+Result<Batch> Tables::take(const std::string& queue, std::uint64_t rows_max) {
+  BATON_ASSIGN_OR_RETURN(const auto taken,
+                         postgres_.run(kTakeBatch, {queue, std::to_string(rows_max), relay_}));
+  if (taken.empty()) return Batch();
+  Batch batch{taken.at(0), Millis(std::stoll(taken.at(1))), {}};
+  BATON_ASSIGN_OR_RETURN(auto rows, postgres_.query(kReadBatch, {queue, batch.id}));
+  batch.rows.reserve(rows.size());
+  for (auto& row : rows) {
+    BATON_ASSIGN_OR_RETURN(std::string payload, decode_base64(row.at(1)));
+    batch.rows.push_back({std::move(row.at(0)), std::move(payload),
+                          options_of_row(std::move(row.at(2)), row.at(3))});
+  }
+  return batch;
+}
+
+Status Tables::settle(const std::string& queue, const std::string& batch,
+                      const Outcomes& outcomes) {
+  std::string ids;
+  std::string reasons;
+  for (const std::string& id : outcomes.confirmed) ids.append(ids.empty() ? "" : ",").append(id);
+  for (const auto& [id, reason] : outcomes.refused) {
+    ids.append(ids.empty() ? "" : ",").append(id);
+    reasons.append(reasons.empty() ? "\"" : ",\"").append(id).append("\":");
+    // A reason may quote a value that was decoded twice, and so has a NUL, which PostgreSQL refuses.
+    http::append_json_string(reasons, reason.substr(0, reason.find('\0')));
+  }
+  const std::vector<std::string> parameters = {queue, batch, "{" + ids + "}", "{" + reasons + "}",
+                                               outcomes.complete ? "t" : "f"};
+  return postgres_.run(kSettleRows, parameters).status();
+}
+
+}  // namespace baton::outbox
