@@ -269,6 +269,30 @@ groups:
           summary: "{{ $labels.instance }} cannot load the files in its --tls-dir"
           description: "The daemon still uses its previous certificate, but would fail to restart. Its log says what is wrong with the files."
           runbook_url: '{{ or $externalLabels.manual_url "http://127.0.0.1:8080/docs" }}/runbooks/certificates.html'
+      - alert: BatonOutboxRelayDown
+        expr: up{job="baton-outbox"} == 0 or baton_outbox_database_up == 0
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "The outbox relay {{ $labels.instance }} is down, or cannot reach PostgreSQL"
+          description: "Rows wait in the outbox unless another relay runs. Start the relay, and read its log."
+          runbook_url: '{{ or $externalLabels.manual_url "http://127.0.0.1:8080/docs" }}/runbooks/outbox-stuck.html'
+      - alert: BatonOutboxBehind
+        expr: baton_outbox_oldest_row_age_seconds > 60
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "The oldest row in the outbox of {{ $labels.instance }} has waited for over a minute"
+          description: "Committed rows are not becoming tasks in time. The active relay's log names a queue that does not take them."
+          runbook_url: '{{ or $externalLabels.manual_url "http://127.0.0.1:8080/docs" }}/runbooks/outbox-stuck.html'
+      - alert: BatonOutboxRowsRefused
+        expr: baton_outbox_refused_rows > 0
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "The outbox of {{ $labels.instance }} has rows that were refused"
+          description: "These rows have made no task. The table baton.outbox_refused has the reasons."
+          runbook_url: '{{ or $externalLabels.manual_url "http://127.0.0.1:8080/docs" }}/runbooks/outbox-stuck.html'
       - alert: BatonDiskFilling
         expr: baton_disk_free_bytes / baton_disk_size_bytes < 0.15
         for: 10m

@@ -9,7 +9,7 @@ ROOT = Path(__file__).resolve().parents[2]
 EXPORT = re.compile(r'list\.(counter|gauge|histogram)\(\s*"(\w+)",\s*((?:"[^"]*"\s*)+),([^;]*);')
 # The first pattern that matches "FILE METRIC" chooses the table.
 TABLES = {"tls": " baton_(tls|unauthenticated|denied)_", "topic": " baton_(topic|subscription)_", "schedule": " baton_schedule",
-          "leader": "^ledger", "center": "^center", "manager": "^manager", "daemon": ""}
+          "leader": "^ledger", "center": "^center", "manager": "^manager", "outbox": " baton_outbox_", "daemon": ""}
 
 
 def labels(arguments: str, code_before: str) -> list[str]:

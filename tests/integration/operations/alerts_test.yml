@@ -2,6 +2,25 @@
 rule_files:
   - ../../../deploy/prometheus/alerts.yml
 tests:
+  - name: each trouble of an outbox has its alert
+    interval: 1m
+    input_series:
+      - {series: 'up{job="baton-center"}', values: '1x10'}
+      - {series: 'up{job="baton-outbox",instance="dead"}', values: '0x10'}
+      - {series: 'baton_outbox_database_up{instance="cut-off"}', values: '0x10'}
+      - {series: 'baton_outbox_oldest_row_age_seconds{instance="stuck"}', values: '0+60x10'}
+      - {series: 'baton_outbox_oldest_row_age_seconds{instance="busy"}', values: '5x10'}
+      - {series: 'baton_outbox_refused_rows{instance="stuck"}', values: '0x10'}
+      - {series: 'baton_outbox_refused_rows{instance="busy"}', values: '1x10'}
+    promql_expr_test:
+      - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 5m
+        exp_samples:
+          - {labels: '{alertname="BatonOutboxRelayDown",instance="dead"}', value: 1}
+          - {labels: '{alertname="BatonOutboxRelayDown",instance="cut-off"}', value: 1}
+          - {labels: '{alertname="BatonOutboxBehind",instance="stuck"}', value: 1}
+          - {labels: '{alertname="BatonOutboxRowsRefused",instance="busy"}', value: 1}
+
   - interval: 1m
     input_series:
       - {series: 'up{job="baton-center"}', values: '1x30 0x40'}

@@ -17,7 +17,8 @@ from operator_tools import (DEPLOY, PATIENCE, ask, await_metrics, await_ready, e
 from agent_process import AgentProcess
 from trio import BIN, Trio, await_condition, run_cases
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "security"))
+sys.path[:0] = [str(Path(__file__).resolve().parents[1] / folder) for folder in ("postgres", "security")]
+from outbox_relay import database, relay
 from secured import Secured
 
 PROMTOOL, PROMETHEUS = program("promtool"), program("prometheus")
@@ -162,6 +163,8 @@ def only_the_leader_tells_of_a_topic_and_without_one_its_shard_is_unavailable() 
 def promtool_accepts_metrics_and_rules_and_the_manual_names_each() -> None:
     promtool("check", "config", DEPLOY / "prometheus/prometheus.yml")
     promtool("test", "rules", Path(__file__).with_name("alerts_test.yml"))
+    with database() as server, Trio(managers=1) as trio, relay(server.url(), trio.addresses()) as outbox:
+        of_relay = outbox.metrics()
     named: set[str] = set()
     page = (DEPLOY.parent / "docs/reference/metrics.md").read_text()
     for part, make_cluster in zip(page.split("### TLS metrics"), (lambda: Trio(managers=1, http=True), Secured), strict=True):
@@ -170,7 +173,7 @@ def promtool_accepts_metrics_and_rules_and_the_manual_names_each() -> None:
             await_ready(*trio.daemons())
             trio.baton("schedule", "set", "s", "-q", "q", "--cron", "@yearly")
             add_subscribed_topic(trio)
-            texts = [ask(daemon.http, "/metrics")[1] for daemon in trio.daemons()]
+            texts = [ask(daemon.http, "/metrics")[1] for daemon in trio.daemons()] + [of_relay]
         for text in texts:
             promtool("check", "metrics", stdin=text)
             for name, kind, sample in re.findall(r"^# TYPE (\w+) (\w+)\n(.*)", text, re.M):
