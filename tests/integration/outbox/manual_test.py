@@ -1,0 +1,46 @@
+#!/usr/bin/python3
+"""The guide and the runbook on the outbox do what they say."""
+import contextlib
+import sys
+from pathlib import Path
+
+sys.path[:0] = [str(Path(__file__).resolve().parents[1] / folder) for folder in (".", "manual", "postgres")]
+from postgres_server import PROGRAMS
+from reader import Reader, run
+
+
+@contextlib.contextmanager
+def postgres(reader):
+    as_nobody = f"unshare --map-user=nobody {PROGRAMS}"  # PostgreSQL refuses to run as root.
+    reader.run(f"export PATH={PROGRAMS}:$PATH PGHOST=/tmp PGDATA=/tmp/postgres")
+    reader.run(f"{as_nobody}/initdb --no-sync -A trust -U root && {as_nobody}/pg_ctl start -o '-F -k /tmp'")
+    try:
+        yield
+    finally:
+        reader.run(f"{as_nobody}/pg_ctl stop")  # Its shared memory would outlive the namespaces.
+
+
+def the_guide_ends_with_a_service_that_relays():
+    with Reader("docs/guides/outbox.md") as reader, postgres(reader):
+        reader.follow()
+        reader.run("kill %'baton outbox'")
+        reader.wait_until("journalctl -u baton-outbox@shop | grep 'is active'")
+        reader.run("""psql shop -U webshop -c "SELECT baton.enqueue('last', 'by the service')" """)
+        assert "by the service" in reader.run("baton consume -q last -n 1")
+
+
+def the_runbook_empties_both_tables():
+    with Reader("docs/runbooks/outbox-stuck.md") as reader, postgres(reader):
+        reader.run("baton dev &")
+        reader.run("createdb shop && baton outbox init --postgres dbname=shop")
+        reader.wait_until("baton queue set mail --max-tasks 2")
+        reader.run("""psql shop -c "SELECT baton.enqueue('mail', 'x') FROM generate_series(1, 5)" """)
+        reader.run("printf '%s\\n' BATON_POSTGRES=postgresql://root@localhost/shop OUTBOX_FLAGS=--http=127.0.0.1:0"
+                   " > /etc/default/baton-outbox-shop")
+        reader.follow("If rows wait")
+        reader.run("""psql shop -c "SELECT baton.enqueue('mail', 'urgent', priority => 99)" """)
+        reader.follow()
+        assert "urgent" in reader.run("baton consume -q mail -n 6")
+
+
+run([], slow=[the_guide_ends_with_a_service_that_relays, the_runbook_empties_both_tables])
