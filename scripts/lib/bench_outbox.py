@@ -1,0 +1,60 @@
+#!/usr/bin/python3
+"""The speed of the outbox; run by scripts/bench_outbox.sh. Prints one JSON line for each workload."""
+import json
+import random
+import subprocess
+import sys
+import time
+
+from outbox_relay import database, relay
+from postgres_server import PROGRAMS, PostgresServer
+from trio import Trio
+
+KEY_COUNT = 1_000_000
+ROWS_PER_COMMIT = 50_000
+SECONDS_MAX = 1800
+
+
+def latency(trio: Trio, server: PostgresServer, commits: int) -> dict[str, float]:
+    chance, times = random.Random(1), []
+    consume = trio.command("consume", "-q", "single", "-n", commits, "--wait", "30s")
+    with (relay(server.url(), trio.addresses()),
+          subprocess.Popen(consume, stdout=subprocess.PIPE, text=True) as consumer,
+          subprocess.Popen([PROGRAMS / "psql", "-Xq", server.url()], stdin=subprocess.PIPE, stdout=subprocess.DEVNULL, text=True) as psql):
+        assert consumer.stdout
+        for _ in range(commits):
+            time.sleep(chance.uniform(0, 0.05))  # Commits must not fall into step with the relay's polls.
+            print("SELECT baton.enqueue('single', extract(epoch FROM clock_timestamp())::text);", file=psql.stdin, flush=True)
+            enqueued = float(consumer.stdout.readline())
+            times.append(time.time() - enqueued)
+    return {f"p{percent}_ms": round(1000 * sorted(times)[commits * percent // 100], 1) for percent in (50, 99)}
+
+
+def backlog(trio: Trio, server: PostgresServer, rows: int) -> dict[str, float]:
+    began = time.monotonic()
+    for first in range(0, rows, ROWS_PER_COMMIT):
+        server.run("SELECT count(baton.enqueue('many', repeat('x', 100), type => 'mail')) "
+                   f"FROM generate_series(1, {min(ROWS_PER_COMMIT, rows - first)})")
+    figures: dict[str, float] = {"enqueued_per_second": round(rows / (time.monotonic() - began))}
+    samples = [(time.monotonic(), 0.0)]
+    with relay(server.url(), trio.addresses()) as process:
+        while samples[-1][1] < rows:
+            assert time.monotonic() < began + SECONDS_MAX, "the relay is stuck"
+            time.sleep(0.1)
+            samples.append((time.monotonic(), process.metric("relayed_total")))
+    assert trio.queue("many")["created"] == rows
+    for name, least in (("rows_per_second", 0), ("rows_per_second_beyond_key_count", KEY_COUNT)):
+        if start := next((sample for sample in samples[:-1] if sample[1] >= least), None):
+            figures[name] = round((rows - start[1]) / (samples[-1][0] - start[0]))
+    return figures
+
+
+def main() -> None:
+    rows, commits = map(int, sys.argv[1:])
+    with database("--fsync=on", "--shared_buffers=128MB") as server, Trio(managers=1) as trio:  # PostgreSQL's defaults
+        for workload, size in ((latency, commits), (backlog, rows)):
+            print(json.dumps({"workload": workload.__name__, "rows": size, **workload(trio, server, size)}), flush=True)
+
+
+if __name__ == "__main__":
+    main()
