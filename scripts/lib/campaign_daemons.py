@@ -143,6 +143,14 @@ class Amqp(Centers):
         return f"{self.counts['cases']} cases with AMQP clients, at Baton and at RabbitMQ"
 
 
+class Outbox(Centers):
+    name = "outbox"
+    packages = ("test", "rig", "node", "client-runtimes")
+
+    def conclude(self) -> str:
+        return f"{self.counts['cases']} cases with the outbox in a real PostgreSQL"
+
+
 class Packages(Centers):
     """Each script runs on the oldest and on the newest runtimes at the same time, since its cases mostly wait."""
     name = "packages"
