@@ -1,4 +1,4 @@
-"""Send and run the tasks of Baton. The names below and `baton_client.testing` are public; the other modules are not."""
+"""Send and run the tasks of Baton. Only the names below, `baton_client.testing` and `baton_client.django` are public."""
 
 from .app import App
 from .endings import GiveUp, Postpone, Retry, Suspended

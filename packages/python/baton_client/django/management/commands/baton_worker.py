@@ -1,0 +1,61 @@
+"""`manage.py baton_worker`: the package's worker, with the project's tasks as its handlers."""
+
+import os
+import sys
+from argparse import ArgumentParser, Namespace
+from contextlib import suppress
+from typing import Any
+from urllib.parse import quote
+
+from django.core.management import BaseCommand, CommandError
+from django.db import connections
+from django.tasks import task_backends
+
+from ....errors import BatonError
+from ....waiting import BLOCKING, block
+from ....worker.command import add_flags, check_flags, run_worker
+from ...backend import Backend
+from ...discovery import discover_tasks
+
+
+class Command(BaseCommand):  # type: ignore[misc]
+    help = "Runs the tasks that were enqueued in Baton."
+
+    def add_arguments(self, parser: ArgumentParser) -> None:
+        self._parser = parser
+        parser.add_argument("--backend", metavar="ALIAS", default="default", help="an entry of the setting TASKS (default: default)")
+        add_flags(parser, default_queues="the back end's QUEUES")
+
+    def handle(self, **options: Any) -> None:
+        flags = Namespace(**options)
+        check_flags(self._parser, flags)
+        if flags.backend not in task_backends or not isinstance(backend := task_backends[flags.backend], Backend):
+            raise CommandError(f"TASKS[{flags.backend!r}] must have the BACKEND 'baton_client.django.Backend'")
+        if not (tasks := discover_tasks(backend._options.imports)):
+            raise CommandError("the project has no tasks: put them into an application's tasks.py, or use the option imports")
+        if backend.queues and (unknown := set(flags.queue) - backend.queues):
+            raise CommandError(f"the queue {min(unknown)!r} is not in the back end's QUEUES")
+        flags.queue = flags.queue or sorted(backend.queues or {task.queue_name for task in tasks.values()})
+        with suppress(BatonError):  # The worker reports such problems itself, and waits for a cluster that is down.
+            for queue in flags.queue:
+                if not _keeps_all(backend, queue):
+                    self.stderr.write(f"warning: results in the queue {queue} cannot be read. Run `baton queue set {queue} --keep all`")
+        connections.close_all()
+        # The child processes do not run manage.py, which may have changed the path.
+        os.environ["PYTHONPATH"] = os.pathsep.join(map(str, sys.path))
+        os.environ.update(BATON_DJANGO_BACKEND=flags.backend, BATON_DJANGO_WORKER=flags.name)
+        try:
+            run_worker("baton_client.django.worker:app", flags)
+        except BatonError as error:
+            raise CommandError(f"{error.code}: {error}") from None
+
+
+def _keeps_all(backend: Backend, queue: str) -> bool:
+    cluster = backend.app._backend.cluster
+    try:
+        shown = block(cluster.try_once(BLOCKING, cluster.current, "GET", f"/queues/{quote(queue, safe='')}", b"", timeout=5))
+    except BatonError as error:
+        if error.code != "not_found":
+            raise
+        return queue == "default"  # Only this queue is created with keep=all.
+    return bool(shown["settings"]["keep"] == "all")

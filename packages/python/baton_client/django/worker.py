@@ -1,0 +1,86 @@
+"""The module that the processes of `manage.py baton_worker` import. It sets Django up, and gives `app` a handler for each task."""
+
+import os
+import traceback
+from contextlib import suppress
+from functools import partial
+
+import django
+from django import db
+from django.tasks import Task, TaskContext, TaskResult, TaskResultStatus, task_backends
+from django.tasks.base import TaskError
+from django.tasks.exceptions import InvalidTask
+from django.tasks.signals import task_finished, task_started
+from django.utils import timezone
+from django.utils.json import normalize_json
+
+from ..endings import GiveUp, Postpone, Suspended, decisive
+from ..errors import BatonError
+from ..job import Handler, arguments_of, current_job
+from ..values import MIB, Object, encode
+from .discovery import discover_tasks
+from .results import ERROR_MARK, add_history, local_time, new_result, update
+
+django.setup()
+backend = task_backends[os.environ["BATON_DJANGO_BACKEND"]]
+app = backend.app
+
+
+def _running_result(task: Task, claim: Object) -> TaskResult:
+    result_id = f"{claim['requestId']}@{claim['queue']}" if "requestId" in claim else claim["taskId"]
+    try:
+        result = new_result(task, backend.alias, result_id, claim["queue"], arguments_of(claim), local_time(claim.get("createdAt")))
+    except (ValueError, TypeError, InvalidTask) as error:
+        raise GiveUp(str(error)) from None
+    update(result, status=TaskResultStatus.RUNNING, worker_ids=[""] * claim["attempt"])
+    if claim["attempt"] > 1:
+        with suppress(BatonError):  # A worker need not have the right `look`.
+            add_history(result, app, claim["taskId"])
+    result.worker_ids[-1], now = os.environ["BATON_DJANGO_WORKER"], timezone.now()
+    update(result, started_at=result.started_at or now, last_attempted_at=now)
+    return result
+
+
+def _finish(result: TaskResult, status: TaskResultStatus) -> None:
+    update(result, status=status, finished_at=timezone.now())
+    db.close_old_connections()  # The task may have broken a connection that a receiver needs.
+    task_finished.send_robust(type(backend), task_result=result)
+
+
+def _call(result: TaskResult) -> object:
+    task_started.send_robust(type(backend), task_result=result)
+    context, returned = [TaskContext(task_result=result)] if result.task.takes_context else [], False
+    try:
+        value = result.task.call(*context, *result.args, **result.kwargs)
+        returned = True
+        value = normalize_json(value)
+        encode(value, "the result", MIB)
+    except BaseException as error:
+        if isinstance(decisive(error), (Postpone, Suspended)):
+            raise
+        path = f"{type(error).__module__}.{type(error).__qualname__}"
+        result.errors.append(TaskError(exception_class_path=path, traceback=traceback.format_exc()))
+        _finish(result, TaskResultStatus.FAILED)  # Receivers expect to be called while the exception is being handled.
+        current_job().log(ERROR_MARK.format(token=current_job().token, path=path))
+        if returned:  # Another attempt would do the work again, and end in the same way.
+            raise GiveUp(f"the return value cannot be stored: {error}") from error
+        raise
+    update(result, _return_value=value)
+    _finish(result, TaskResultStatus.SUCCESSFUL)
+    return value
+
+
+def _run(task: Task, claim: Object) -> object:
+    """Treats the database connections as Django does around a request."""
+    db.reset_queries()
+    db.close_old_connections()
+    try:
+        return _call(_running_result(task, claim))
+    finally:
+        db.close_old_connections()
+
+
+# An async task gets a process or thread too. Django runs its queries there, so that no two tasks share a connection.
+for name, found in discover_tasks(backend._options.imports).items():
+    app._register(name, Handler(partial(_run, found), found.queue_name, is_async=False, keeps_result=True))
+db.connections.close_all()
