@@ -164,6 +164,19 @@ class Packages(Centers):
         return f"{self.counts['cases']} cases with the packages for Python and JavaScript"
 
 
+class Django(Centers):
+    """Its folder has another name, because Python would take a folder `django` on the tests' path for Django itself."""
+    name = "django"
+    packages = ("test", "django")
+
+    def jobs(self) -> Iterator[Job]:
+        for script in ("backend_test.py", "guide_test.py"):
+            yield self.with_release(f"BATON_SLOW=1 tests/integration/django_tasks/{script}", script)
+
+    def conclude(self) -> str:
+        return f"{self.counts['cases']} cases with a Django project"
+
+
 class Deployment(Centers):
     name = "deployment"
     packages: tuple[str, ...] = ("test", "rig", "image", "container-tools")
@@ -212,7 +225,7 @@ class Rollout(Systemd):
 class AddressSanitizer(Centers):
     """Runs the cases that CI leaves out with CI's programs. Each campaign takes as many as its time allows."""
     name, share = "asan", 2
-    packages = ("test", "rig", "image", "node")
+    packages = ("test", "rig", "image", "node", "django")
     # These need the speed of an optimised build, or a RabbitMQ to compare with.
     WITHOUT = re.compile(r"(crowds?|pool|scripts|clients)_test\.py|under_full_load")
 
@@ -225,8 +238,8 @@ class AddressSanitizer(Centers):
         names: list[str] = []
         for script in daemon_cases.scripts():
             file = f"{script.area}/{script.path.name}"
-            # The cases of a deployment build on each other, and those of the packages share an installation.
-            whole = script.left and script.area in ("deployment", "packages")
+            # The cases of a deployment build on each other, and those of the packages and of Django share an installation.
+            whole = script.left and script.area in ("deployment", "packages", "django_tasks")
             names += [file] if whole else [f"{file} {case}" for case in script.left]
         for name in self.random.sample(names, len(names)):
             if not self.WITHOUT.search(name):

@@ -24,6 +24,10 @@ install_client_runtimes() {
   install_from_conda oldest-node node nodejs=18.20
 }
 
+install_django() {
+  install_from_conda django django-admin django=6.0 psycopg
+}
+
 install_temporal() {
   install_from_conda temporal temporal temporalio-cli=1.7
 }

@@ -1,0 +1,313 @@
+#!/usr/bin/python3
+"""A Django project with the installed wheel, a real cluster, PostgreSQL and the relay. This process is its web server."""
+import asyncio
+import contextlib
+import os
+import re
+import subprocess
+import sys
+import unittest
+from concurrent.futures import ThreadPoolExecutor
+from datetime import datetime, timedelta
+from zoneinfo import ZoneInfo
+
+from with_django import HERE, restart_with_django
+
+restart_with_django()
+import django
+from django.core import checks
+from django.core.management import CommandError, call_command
+from django.db import transaction
+from django.tasks import default_task_backend, task_backends
+from django.tasks.exceptions import InvalidTask, TaskResultDoesNotExist, TaskResultMismatch
+from django.test import Client, override_settings
+from django.utils import timezone
+
+from postgres_server import PostgresServer
+from trio import BIN, Trio, await_condition, run_cases
+from user_project import ROOT, copy_sources, pip_install
+from watched import Watched
+
+CASES: list = []
+TEXT = "O'Neil %s \\ \"ü\" 🎉\r\n"
+raises = unittest.TestCase().assertRaisesRegex
+equal = unittest.TestCase().assertEqual
+
+
+def case(function):
+    CASES.append(function)
+    return function
+
+
+@contextlib.contextmanager
+def running(name, command):
+    process = Watched(name, trio.folder / f"{name}.log")
+    process.spawn(command, cwd=trio.folder)
+    try:
+        yield process
+    except Exception:
+        print(process.said()[-3000:])
+        raise
+    finally:
+        process.terminate()
+
+
+def worker(name, *flags):
+    return running(name, [sys.executable, project / "manage.py", "baton_worker", "--name", name, *flags])
+
+
+def relay():
+    return running("relay", trio.command("outbox", "run", "--postgres", postgres.url()))
+
+
+def reaches(status, result):
+    await_condition(lambda: result.refresh() or result.status == status or result.is_finished, 120, f"{result.id} is {status}")
+    assert result.status == status, result
+    return result
+
+
+def value_of(result):
+    return reaches("SUCCESSFUL", result).return_value
+
+
+def heard(result):
+    return sorted(models.Heard.objects.filter(result=result.id).values_list("what", flat=True))
+
+
+def kept(queue, task):
+    trio.baton("queue", "set", queue, "--keep", "all")
+    return task.using(backend="anywhere", queue_name=queue)
+
+
+@case
+def a_result_has_the_arguments_the_value_the_times_and_the_worker():
+    arguments = [1, TEXT, [2]], {"args": None, "queue": {"b": 1, "a": 2}}
+    task = tasks.echo.using(priority=7)
+    result = task.enqueue(1, TEXT, (2,), **arguments[1])
+    equal((result.status, result.attempts, result.started_at), ("READY", 0, None))
+    equal(value_of(result), list(arguments))
+    found = tasks.echo.get_result(result.id)
+    equal(found, result)
+    equal((found.task, (found.args, found.kwargs), found.worker_ids, found.errors), (task, arguments, ["main"], []))
+    assert found.enqueued_at.tzinfo and found.started_at == found.last_attempted_at <= found.finished_at, found
+    equal(heard(result), ["Backend enqueued READY None", "Backend finished SUCCESSFUL None", "Backend started RUNNING None"])
+    with raises(TaskResultMismatch, "echo"):
+        tasks.flaky.get_result(result.id)
+
+
+@case
+def an_exception_fails_a_task_at_once_and_keeps_its_class_and_whole_traceback():
+    message = "ü" * 100_000
+    result = reaches("FAILED", tasks.flaky.enqueue(1, message))
+    error, = result.errors
+    equal((error.exception_class, result.attempts), (tasks.OutOfStock, 1))
+    assert error.traceback.startswith("Traceback") and error.traceback.endswith(f"OutOfStock: 1: {message}\n") and result.finished_at
+    assert f"Backend finished FAILED 1: {message}" in heard(result)
+    trio.baton("dead", "redrive", result.id)
+    died_at = result.finished_at
+    assert reaches("FAILED", result).started_at > died_at and (result.errors, result.attempts) == ([error], 1)
+
+
+@case
+def each_retry_adds_an_error_which_the_context_shows():
+    result = tasks.flaky.using(backend="retrying").enqueue(2)
+    equal(value_of(result), [result.id, "RUNNING", ["main"] * 3, 2])
+    equal([error.traceback.splitlines()[-1] for error in result.errors], [f"shop.tasks.OutOfStock: {n}: none left" for n in (1, 2)])
+    assert result.started_at < result.last_attempted_at
+
+
+@case
+def neither_postponing_nor_a_broken_receiver_fails_a_task():
+    result = tasks.postponed.enqueue()
+    equal((value_of(result), result.errors), (result.attempts, []))
+    assert not any("FAILED" in what for what in heard(result))
+    equal(value_of(tasks.echo.enqueue("upset the receiver")), [["upset the receiver"], {}])
+
+
+@case
+def a_timeout_a_crash_and_a_bad_return_value_are_errors():
+    for backend, how, kind, words in [("hasty", "hang", baton_client.TaskFailed, "time"),
+                                      ("default", "crash", baton_client.TaskFailed, "code 3"),
+                                      ("retrying", "set", TypeError, "set"),
+                                      ("retrying", "large", baton_client.BatonError, "1048578 bytes")]:
+        error, = reaches("FAILED", tasks.misbehave.using(backend=backend).enqueue(how)).errors
+        assert error.exception_class is kind and words in error.traceback, error
+
+
+@case
+def an_async_task_uses_the_database_in_a_process_or_a_thread():
+    with worker("threads", "--backend", "anywhere", "--queue", "threads", "--threads", "--concurrency", "4"):
+        for task in (tasks.create_customer, kept("threads", tasks.create_customer)):
+            for result in [asyncio.run(task.aenqueue(str(number))) for number in range(4)]:
+                customer, sees_its_job = value_of(result)
+                assert sees_its_job and [models.Customer.objects.get(pk=customer).name] == result.args
+                equal(asyncio.run(task.aget_result(result.id)), result)
+
+
+@case
+def higher_priorities_run_first():
+    task = kept("ranked", tasks.echo)
+    results = [task.using(priority=priority).enqueue() for priority in (-100, -75, -26, -1, 0, 1, 21, 60, 80, 100)]
+    equal([default_task_backend.app.run(result.id).info()["priority"] for result in results], list(range(1, 11)))
+    with worker("ranked", "--backend", "anywhere", "--queue", "ranked"):
+        times = [reaches("SUCCESSFUL", result).started_at for result in results]
+    equal(times, sorted(times, reverse=True))
+
+
+@case
+def a_task_waits_for_run_after_and_can_be_cancelled():
+    for seconds in (-3600, 1):
+        time = timezone.now() + timedelta(seconds=seconds)
+        assert reaches("SUCCESSFUL", tasks.echo.using(run_after=time).enqueue()).started_at >= time
+    year = timezone.now().year + 2
+    for zone in (ZoneInfo("Europe/Berlin"), None):
+        with override_settings(USE_TZ=bool(zone)):
+            time = datetime(year, 1, 4, 2, 30, 0, 1, zone)
+            result = tasks.echo.get_result(tasks.echo.using(run_after=time).enqueue().id)
+            run = default_task_backend.app.run(result.id)
+            equal((result.status, result.task.run_after, run.info()["runAt"]), ("READY", time, f"{year}-01-04T01:30:00.001Z"))
+            run.cancel()
+            equal([error.exception_class for error in reaches("FAILED", result).errors], [baton_client.TaskCancelled])
+            equal(timezone.is_aware(result.finished_at), bool(zone))
+
+
+@case
+def the_task_of_a_killed_worker_runs_again():
+    result = kept("killed", tasks.hang_once).enqueue()
+    with worker("first", "--backend", "anywhere", "--queue", "killed", "--lease", "3s") as first:
+        await_condition(lambda: "Backend started RUNNING None" in heard(result), 120, "the task starts")
+        equal(reaches("RUNNING", result).finished_at, None)
+        first.kill()
+    with worker("second", "--backend", "anywhere", "--queue", "killed"):
+        equal((value_of(result), result.worker_ids, result.errors), (None, ["first", "second"], []))
+
+
+@case
+def a_database_connection_is_reused_until_the_server_closes_it():
+    session = value_of(tasks.session.enqueue())
+    equal(value_of(tasks.session.enqueue()), session)
+    postgres.run(f"SELECT pg_terminate_backend({session}, 60000)")
+    assert value_of(tasks.session.enqueue()) != session
+
+
+@case
+def only_the_tasks_of_the_project_are_imported_and_run():
+    def produce(path, payload):
+        return trio.baton("produce", "-q", "default", "--type", path, stdin=payload).strip()
+
+    equal(value_of(reports.report.using(backend="default").enqueue()), "reported")
+    equal(value_of(tasks.echo.get_result(produce("shop.tasks.echo", '{"args": [7]}'))), [[7], {}])
+    for path in ("os.getpid", "this.s"):  # Importing `this` prints a poem.
+        task_id = produce(path, "{}")
+        await_condition(lambda: f"unknown type {path!r}" in main.said(), 120, "the worker postpones the task")
+        with raises(TaskResultDoesNotExist, "not a task of this project"):
+            default_task_backend.get_result(task_id)
+        default_task_backend.app.run(task_id).cancel()
+    assert "this" not in sys.modules and "Zen of Python" not in main.said()
+    task_id = produce("shop.tasks.echo", '{"user": 7}')
+    with raises(baton_client.TaskFailed, "must look like"):
+        default_task_backend.app.run(task_id).wait(120)
+    with raises(TaskResultDoesNotExist, "must look like"):
+        tasks.echo.get_result(task_id)
+
+
+@case
+def a_missing_result_says_why():
+    result = tasks.echo.using(queue_name="forgetful").enqueue()
+    default_task_backend.app.run(result.id).wait(120)
+    with raises(TaskResultDoesNotExist, "baton queue set forgetful --keep all"):
+        result.refresh()
+    equal(re.findall(r"baton queue set (\w+) --keep all", main.said()), ["forgetful"])
+    for result_id in ("", "0", 123, str(int(result.id) + 10**6), "9" * 20, "../queues", "a@default", "a@nowhere", "a@..", "\0@a", TEXT):
+        with raises(TaskResultDoesNotExist, "there is no task"):
+            default_task_backend.get_result(result_id)
+
+
+@case
+def wrong_settings_arguments_and_flags_are_refused_with_their_cause():
+    equal(checks.run_checks(), [])
+    for entry, words in [(baton([], URL="x"), "no option 'URL'"), (baton([], url="ftp://127.0.0.1"), "not the URL"),
+                         (baton([], outbox=True), "alias"), (baton([], outbox="lite"), "PostgreSQL"), (baton([], attempts="3"), "number"),
+                         (baton([], timeout="soon"), "duration"), (baton([], imports="shop"), "list"), (baton(["a b"]), "characters")]:
+        with override_settings(TASKS={"default": entry}), raises(CommandError, rf"baton_client.E00\d.*{words}"):
+            call_command("check")
+    for flag, words in [("--backend=immediate", "BACKEND"), ("--backend=x", "BACKEND"), ("--queue=x", "QUEUES"),
+                        ("--concurrency=0", "from 1")]:
+        with raises(CommandError, words):
+            call_command("baton_worker", flag)
+    with raises(InvalidTask, "characters"):
+        tasks.echo.using(backend="anywhere", queue_name="a b")
+    with raises(TypeError, "Unsupported type"):
+        tasks.echo.enqueue(timezone.now())
+
+
+@case
+def threads_share_an_app():
+    with ThreadPoolExecutor(1) as thread:
+        other = thread.submit(lambda: task_backends["default"]).result()
+    assert other is not task_backends["default"] and other.app is default_task_backend.app
+
+
+@case
+def a_view_makes_a_task_exactly_if_its_transaction_commits():
+    regretted = Client().post("/sign-up", {"name": "nobody", "regret": 1}).text
+    result = urls.welcome.get_result(Client().post("/sign-up", {"name": TEXT}).text)
+    assert result.status == "READY" and result.enqueued_at.tzinfo and result.task == urls.welcome and len(result.id) < 64, result
+    with relay():
+        equal(value_of(result), [TEXT, result.id])
+    with raises(TaskResultDoesNotExist, "there is no task"):
+        urls.welcome.get_result(regretted)
+    equal([row["priority"] for row in trio.rows("task", "ls", "-q", "default", "--type", "shop.urls.welcome")], [7])
+
+
+@case
+def the_outbox_heeds_savepoints_and_run_after_and_shows_a_refusal():
+    task, time = tasks.echo.using(backend="outbox"), timezone.now() + timedelta(seconds=2)
+    trio.baton("queue", "set", "tiny", "--max-bytes", "1KiB")
+    equal(reaches("READY", task.using(queue_name="new").enqueue()).attempts, 0)
+    with relay():
+        with transaction.atomic():
+            result = reaches("READY", task.using(run_after=time).enqueue(TEXT, "\0"))
+            with transaction.atomic():
+                undone = task.enqueue()
+                transaction.set_rollback(True)
+        equal(value_of(result), [[TEXT, "\0"], {}])
+        assert result.started_at >= time
+        equal(value_of(asyncio.run(task.aenqueue(1))), [[1], {}])
+        error, = reaches("FAILED", task.using(queue_name="tiny").enqueue("x" * 2000)).errors
+        assert postgres.rows("SELECT reason FROM baton.outbox_refused")[0][0] in error.traceback
+    with raises(TaskResultDoesNotExist, "there is no task"):
+        undone.refresh()
+
+
+@case
+def only_the_outbox_takes_a_task_while_the_cluster_is_down():
+    trio.managers[0].kill()
+    try:
+        result = tasks.echo.using(backend="outbox").enqueue(1)
+        for call in (tasks.echo.enqueue, result.refresh):
+            with raises(baton_client.BatonError, "no manager can be reached"):
+                call()
+    finally:
+        trio.managers[0].start()
+    with relay():
+        equal(value_of(result), [[1], {}])
+
+
+with Trio(managers=1, http=True) as trio, contextlib.closing(PostgresServer()) as postgres:
+    postgres.create()
+    postgres.start()
+    postgres.run("CREATE ROLE web LOGIN PASSWORD 'web'; GRANT CREATE ON SCHEMA public TO web")
+    subprocess.run([BIN / "baton", "outbox", "init", "--postgres", postgres.url()], check=True, timeout=120)
+    postgres.run("".join(re.findall("^GRANT .*", (ROOT / "docs/reference/django.md").read_text(), re.M)))
+    project = copy_sources(HERE / "project", trio.folder / "project")
+    pip_install(project, copy_sources(ROOT / "packages/python", trio.folder / "package"))
+    sys.path.insert(0, str(project))
+    os.environ.update(DJANGO_SETTINGS_MODULE="shop.settings", BATON_URL=trio.managers[0].http, SHOP_DATABASE_HOST=str(postgres.folder))
+    django.setup()
+    call_command("migrate", run_syncdb=True, verbosity=0)
+    import baton_client
+    from shop import models, reports, tasks, urls
+    from shop.settings import baton
+    with worker("main") as main:
+        run_cases(CASES)
