@@ -150,7 +150,7 @@ void ConsumerEngine::end_claim(Token token, Held& held, PendingOperation&& opera
   held.stage = Stage::kEnding;
   Session& session = *places_[held.session].session;
   const bool lost = session.lost(token);
-  operation.cut_off = lost && operation.started;
+  if (lost && operation.started) operation.cut_off = true;
   held.wanted_next = !lost && wants_next();
   ++(held.wanted_next ? anticipated_ : retiring_);
   operation.wants_next = held.wanted_next;
