@@ -16,6 +16,7 @@
 
 #include "agent/exec/child_files.h"
 #include "agent/exec/child_process.h"
+#include "agent/exec/claim_runner.h"
 #include "agent/exec/guardian.h"
 #include "agent/exec/kept_output.h"
 #include "agent/exec/nack_wish.h"
@@ -38,7 +39,7 @@ struct CommandSupport {
   std::unique_ptr<Guardian> guardian;
 };
 
-class CommandRunner {
+class CommandRunner final : public ClaimRunner {
  public:
   struct Options {
     std::string managers;  // The value of BATON_MANAGER.
@@ -59,14 +60,11 @@ class CommandRunner {
   CommandRunner(AsioLoop& loop, client::Admin& admin, CommandSupport support, Options options,
                 Events events);
 
-  void run(client::Claim claim);
-  // Terminates the command of a lost claim.
-  void lose(const client::Claim& claim);
-  // Terminates all commands and releases their tasks.
-  void end_all();
-  [[nodiscard]] std::size_t running() const { return children_.size(); }
-  // Returns true if no command runs, and `ended` was called for all that did.
-  [[nodiscard]] bool idle() const { return children_.empty() && unreported_ == 0; }
+  void run(client::Claim claim) override;
+  void lose(const client::Claim& claim) override;
+  void end_all() override;
+  [[nodiscard]] std::size_t running() const override { return children_.size(); }
+  [[nodiscard]] bool idle() const override { return children_.empty() && unreported_ == 0; }
 
  private:
   struct Child {
