@@ -17,6 +17,7 @@ PROTOBUF = ("google/protobuf/",)
 LEVELDB = ("leveldb/",)
 OPENSSL = ("openssl/",)
 CLI = ("CLI/",)
+CURL = ("curl/",)
 LOGGING = ("spdlog/",)
 JSON = ("nlohmann/",)
 REGEX = ("boost/regex",)
@@ -60,7 +61,7 @@ LAYERS = {
     "programs/baton":  (("client", "agent/exec", "center/service", "center/storage", "manager/service", "manager/storage",
                          "common/base", "common/storage", "common/history", "common/net", "common/daemon", "programs/node", "common/access",
                          "agent", "agent/executors", "agent/host", "gateway/amqp/wire", "common/schedule"),
-                        ASIO + LEVELDB + OPENSSL + CLI + JSON + REGEX + OS),
+                        ASIO + LEVELDB + OPENSSL + CLI + CURL + JSON + REGEX + OS),
     "programs/baton/outbox": (("programs/baton", "programs/node", "client", "gateway", "gateway/http", "common/base", "common/net",
                                "common/daemon"), ()),
 }
