@@ -2,6 +2,7 @@
 add_subdirectory(archive)
 add_subdirectory(cert)
 add_subdirectory(fence)
+add_subdirectory(push)
 # The part of the verbs that runs once for each task or event, and is therefore optimised.
 add_library(baton_commands_hot STATIC
   agent/agent_command.cc
@@ -22,7 +23,7 @@ add_library(baton_commands_hot STATIC
   topic/topic_publish.cc
   topic/topic_read.cc
   produce/task_flags.cc)
-target_link_libraries(baton_commands_hot PRIVATE baton_commands baton::amqp_wire baton::warnings)
+target_link_libraries(baton_commands_hot PRIVATE baton_commands baton::amqp_wire baton::push baton::warnings)
 baton_optimise_only_in_release(baton_commands_hot)
 
 add_library(baton_commands STATIC
@@ -88,7 +89,7 @@ if(TARGET baton::center_service AND TARGET baton::manager_service)
     baton::node baton::outbox baton::warnings)
   baton_never_optimise(baton)
   baton_link_first(baton ${common_libraries} ${center_libraries} ${manager_libraries}
-    agent archive commands_hot exec history)
+    agent archive commands_hot exec history push)
   install(TARGETS baton RUNTIME)
   baton_shell_files(baton)
 endif()

@@ -5,8 +5,11 @@
 
 #include "agent/exec/claim_words.h"
 #include "common/base/messages.h"
+#include "common/base/status_macros.h"
 #include "common/base/text/duration_text.h"
 #include "programs/baton/kit/info_json.h"
+#include "programs/baton/push/post_runner.h"
+#include "programs/baton/push/webhook.h"
 
 namespace baton::commands {
 namespace {
@@ -68,13 +71,13 @@ void ConsumeCommand::start() {
   consumer.queues = options_.queues;
   consumer.lease = options_.lease;
   consumer.concurrency = options_.concurrency;
-  // Commands can take long, so do not prefetch tasks that other consumers could start sooner.
-  consumer.prefetch_max = support_ ? 0 : kPrefetchMax;
+  // Work can take long, so do not prefetch tasks that other consumers could start sooner.
+  consumer.prefetch_max = options_.only_prints() ? kPrefetchMax : 0;
   consumer.tasks_max = options_.tasks_max;
   if (options_.wait) consumer.wait_max = *options_.wait;
   consumer.pick = options_.pick;
-  // Only a command runs long enough for the cut-off policy to matter.
-  consumer.cut_off = support_ ? options_.cut_off : CutOff::kStop;
+  // Printing is too quick for the cut-off policy to matter.
+  consumer.cut_off = options_.only_prints() ? CutOff::kStop : options_.cut_off;
   if (!options_.task.empty()) {
     auto task = parse_task_id(options_.task);
     if (!task.ok()) return runtime_.fail(task.status());
@@ -84,6 +87,9 @@ void ConsumeCommand::start() {
   client_ = runtime_.make_client();
   if (!client_) return;
   if (support_) start_runner();
+  if (!options_.post.url.empty()) {
+    if (const Status started = start_posting(); !started.ok()) return runtime_.fail(started);
+  }
   client::ConsumerHandlers handlers;
   handlers.on_task = [this](client::Claim claim) { on_task(std::move(claim)); };
   handlers.on_superseded = [this](const client::Claim& claim) { on_superseded(claim); };
@@ -93,10 +99,10 @@ void ConsumeCommand::start() {
     print_message("no manager can be reached, still trying: " + managers(" ") + " (" +
                   (why.ok() ? "no answer" : why.to_string()) + ")");
   };
-  handlers.on_uncertain = [](const client::Claim& claim) {
-    exec::say(
-        claim,
-        "the cluster is not answering and the lease may have expired; the command keeps running");
+  handlers.on_uncertain = [this](const client::Claim& claim) {
+    exec::say(claim,
+              std::string("the cluster is not answering and the lease may have expired; ") +
+                  (options_.exec.empty() ? "the request stays open" : "the command keeps running"));
   };
   handlers.on_retrying = [](const Status& why) { print_message("still trying: " + why.message()); };
   auto made = client_->make_consumer(consumer, std::move(handlers));
@@ -120,6 +126,20 @@ void ConsumeCommand::start_runner() {
             print_error(why.to_string());
             finish_if_over();
           }});
+}
+
+Status ConsumeCommand::start_posting() {
+  BATON_ASSIGN_OR_RETURN(auto keys, push::read_signing_keys(options_.signing_key_file));
+  BATON_ASSIGN_OR_RETURN(auto poster,
+                         push::Poster::open(runtime_.loop(), options_.post, options_.concurrency));
+  runner_ = std::make_unique<push::PostRunner>(
+      runtime_.loop(), client_->admin(), std::move(poster),
+      push::PostRunner::Options{std::move(keys), options_.result_type},
+      [this](const auto& claim, const auto& answer, const auto& outcome, const auto& result) {
+        if (check_answer(claim, answer)) return report(claim, outcome, result);
+        report(claim, exec::failed_word(claim, answer.status), {});
+      });
+  return {};
 }
 
 std::string ConsumeCommand::managers(const char* separator) const {

@@ -1,5 +1,5 @@
 // ConsumeCommand: one run of `baton consume`. Prints and acks each task or passes it to a
-// CommandRunner, handles interrupts, and chooses the exit code.
+// ClaimRunner, handles interrupts, and chooses the exit code.
 #pragma once
 
 #include <cstddef>
@@ -11,11 +11,13 @@
 #include <string>
 #include <vector>
 
+#include "agent/exec/claim_runner.h"
 #include "agent/exec/command_runner.h"
 #include "agent/exec/nack_wish.h"
 #include "client/client.h"
 #include "client/consumer.h"
 #include "programs/baton/kit/runtime.h"
+#include "programs/baton/push/poster.h"
 
 namespace baton::commands {
 
@@ -28,11 +30,15 @@ struct ConsumeOptions {
   client::Pick pick = client::Pick::kStay;
   std::string task;
   std::string exec;
+  push::Endpoint post;  // Its URL is empty without --post.
+  std::string signing_key_file;
   std::string result_type;
   exec::ExitCodes dead_on;
   Millis drain{0};
   Millis kill_grace{10'000};
   std::optional<CutOff> cut_off;  // If unset, use the queue's setting.
+
+  [[nodiscard]] bool only_prints() const { return exec.empty() && post.url.empty(); }
 };
 
 // Returns the row that `-o jsonl` prints when a command has ended.
@@ -49,6 +55,7 @@ class ConsumeCommand {
 
  private:
   void start_runner();
+  Status start_posting();
   void on_task(client::Claim claim);
   void print_then_ack(const client::Claim& claim);
   void print(std::string text, std::function<void(bool)> done);
@@ -72,8 +79,8 @@ class ConsumeCommand {
   std::optional<exec::CommandSupport> support_;  // Moved into the runner by start().
   std::unique_ptr<client::Client> client_;
   std::unique_ptr<client::Consumer> consumer_;
-  std::unique_ptr<exec::CommandRunner> runner_;  // Null without --exec.
-  std::set<Token> superseded_;                   // Lost claims, except the cancelled ones.
+  std::unique_ptr<exec::ClaimRunner> runner_;  // Null without --exec or --post.
+  std::set<Token> superseded_;                 // Lost claims, except the cancelled ones.
   std::set<Token> cancelled_;
   Status unanswered_;  // The last error of an operation, other than a lost claim.
   std::uint64_t prints_ = 0;

@@ -1,0 +1,71 @@
+// PostRunner: sends each claimed task as a signed request, and ends the claim by the response.
+//
+// 2xx acks, 429 and 503 postpone a task that is less than a day old, 410 makes the task dead, and
+// all else nacks. A request that is aborted at the task's time limit ends as an expiry.
+#pragma once
+
+#include <cstddef>
+#include <functional>
+#include <map>
+#include <memory>
+#include <string>
+
+#include "agent/exec/claim_runner.h"
+#include "agent/exec/output_limits.h"
+#include "agent/exec/run_result.h"
+#include "agent/exec/time_limit.h"
+#include "client/admin.h"
+#include "client/consumer.h"
+#include "common/base/loop.h"
+#include "programs/baton/push/poster.h"
+#include "programs/baton/push/webhook.h"
+
+namespace baton::push {
+
+class PostRunner final : public exec::ClaimRunner {
+ public:
+  struct Options {
+    SigningKeys keys;
+    std::string result_type;  // If empty, a result has the content type of its response.
+  };
+  // Called with the cluster's answer to the end of a claim, and the outcome if that answer is ok.
+  using Ended = std::function<void(const client::Claim&, const client::OperationResult& answer,
+                                   const std::string& outcome, const exec::RunResult&)>;
+  // Destroy the runner only when `loop` has stopped.
+  PostRunner(Loop& loop, client::Admin& admin, std::unique_ptr<Poster> poster, Options options,
+             Ended ended);
+
+  void run(client::Claim claim) override;
+  void lose(const client::Claim& claim) override;
+  void end_all() override;
+  [[nodiscard]] std::size_t running() const override { return posts_.size(); }
+  [[nodiscard]] bool idle() const override { return unreported_ == 0; }
+
+ private:
+  struct Post {
+    client::Claim claim;
+    std::unique_ptr<Poster::Request> request;
+    std::unique_ptr<exec::TimeLimit> time_limit;
+  };
+
+  void release(Token token);
+  void time_out(Token token);
+  void on_response(const client::Claim& claim, Response response);
+  void ack(const client::Claim& claim, const Response& response, std::size_t bytes_max);
+  void put_off(const client::Claim& claim, const Response& response);
+  void nack(const client::Claim& claim, const std::string& reason, client::NackOptions options);
+  client::OperationCallback reporting(const client::Claim& claim, const char* outcome,
+                                      exec::RunResult result = {});
+
+  Loop& loop_;
+  client::Admin& admin_;
+  const std::unique_ptr<Poster> poster_;
+  const Options options_;
+  const Ended ended_;
+  exec::OutputLimits limits_;
+  std::map<Token, Post> posts_;  // The requests that wait for a response.
+  std::size_t unreported_ = 0;   // Claims for which `ended_` has yet to be called.
+  bool ending_ = false;
+};
+
+}  // namespace baton::push

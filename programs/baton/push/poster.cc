@@ -1,0 +1,227 @@
+#include "programs/baton/push/poster.h"
+
+#include <array>
+#include <cerrno>
+#include <system_error>
+#include <utility>
+
+#include <boost/asio/io_context.hpp>
+#include <boost/asio/posix/stream_descriptor.hpp>
+#include <openssl/x509_vfy.h>
+#include <strings.h>
+#include <sys/epoll.h>
+
+#include "common/base/check.h"
+#include "common/base/limits.h"
+#include "common/base/status_macros.h"
+#include "common/net/tls/certificate.h"
+#include "programs/baton/push/libcurl.h"
+
+namespace baton::push {
+namespace {
+
+constexpr int kSocketsPerTurn = 64;
+
+const Libcurl& curl() { return load_libcurl().value(); }
+
+Status check_url(const std::string& url) {
+  const auto begins_with = [&](const std::string& start) {
+    return ::strncasecmp(url.c_str(), start.c_str(), start.size()) == 0;
+  };
+  if (!begins_with("http://") && !begins_with("https://"))
+    return {ErrorCode::kInvalidArgument, "the URL must begin with http:// or https://"};
+  CURLU* const parsed = curl().url();
+  const CURLUcode code = curl().url_set(parsed, CURLUPART_URL, url.c_str(), 0);
+  curl().url_cleanup(parsed);
+  if (code == CURLUE_OK) return {};
+  return {ErrorCode::kInvalidArgument,
+          std::string("the URL is invalid: ") + curl().url_strerror(code)};
+}
+
+// libcurl would notice a bad file only when it connects, and every task would fail.
+Status check_authorities(const std::string& path) {
+  if (const auto text = read_pem_file(path); !text.ok())
+    return {ErrorCode::kInvalidArgument, text.status().message()};
+  const Owned<X509_STORE, X509_STORE_free> store(X509_STORE_new());
+  if (X509_STORE_load_file(store.get(), path.c_str()) == 1) return {};
+  return {ErrorCode::kInvalidArgument, path + " is not a PEM file of certificates"};
+}
+
+class Transfer final : public Poster::Request {
+ public:
+  Transfer(CURLM* multi, const Endpoint& endpoint, const std::vector<std::string>& headers,
+           std::string_view body, std::function<void(Response)> done)
+      : multi_(multi), done_(std::move(done)) {
+    // Otherwise a large body waits a second for "100 Continue", which many servers never send.
+    add_header("Expect:");
+    for (const std::string& header : headers) add_header(header.c_str());
+    aim_at(endpoint);
+    set(CURLOPT_HTTPHEADER, headers_);
+    set(CURLOPT_POSTFIELDSIZE_LARGE, static_cast<curl_off_t>(body.size()));
+    set(CURLOPT_POSTFIELDS, body.empty() ? "" : &body.front());
+    set(CURLOPT_WRITEFUNCTION, &on_body);
+    set(CURLOPT_WRITEDATA, &response_.body);
+    set(CURLOPT_ERRORBUFFER, error_.data());
+    set(CURLOPT_PRIVATE, this);
+    BATON_CHECK(curl().multi_add_handle(multi_, easy_) == CURLM_OK);
+  }
+  ~Transfer() override {
+    curl().multi_remove_handle(multi_, easy_);
+    curl().easy_cleanup(easy_);
+    curl().slist_free_all(headers_);
+  }
+  Transfer(const Transfer&) = delete;
+  Transfer& operator=(const Transfer&) = delete;
+
+  void finish(CURLcode code) {
+    response_.was_sent = get<long>(CURLINFO_REQUEST_SIZE) > 0;
+    if (code == CURLE_OK || response_.body.size() > kResultBytesMax) {
+      response_.status = get<long>(CURLINFO_RESPONSE_CODE);
+      response_.retry_after = std::chrono::seconds(get<curl_off_t>(CURLINFO_RETRY_AFTER));
+      if (const char* type = get<char*>(CURLINFO_CONTENT_TYPE)) response_.content_type = type;
+    } else {
+      response_.error = error_[0] != '\0' ? error_.data() : curl().easy_strerror(code);
+    }
+    std::exchange(done_, {})(std::move(response_));
+  }
+
+ private:
+  void aim_at(const Endpoint& endpoint) {
+    set(CURLOPT_URL, endpoint.url.c_str());
+    set(CURLOPT_USERAGENT, "baton");
+    set(CURLOPT_HTTP_VERSION, static_cast<long>(CURL_HTTP_VERSION_1_1));
+    set(CURLOPT_TIMEOUT_MS, static_cast<long>(endpoint.timeout.count()));
+    set(CURLOPT_TCP_KEEPALIVE, 1L);
+    set(CURLOPT_NOSIGNAL, 1L);
+    if (!endpoint.ca_file.empty()) set(CURLOPT_CAINFO, endpoint.ca_file.c_str());
+    // Only the file counts. With a directory too, libcurl would parse the file for each connection.
+    curl().easy_setopt(easy_, CURLOPT_CAPATH, nullptr);
+#if CURL_AT_LEAST_VERSION(7, 87, 0)
+    // Ending a request must not wait for a slow DNS lookup, since heartbeats would wait too.
+    curl().easy_setopt(easy_, CURLOPT_QUICK_EXIT, 1L);
+#endif
+  }
+
+  void add_header(const char* line) {
+    headers_ = curl().slist_append(headers_, line);
+    BATON_CHECK(headers_ != nullptr);
+  }
+
+  template <class Value>
+  void set(CURLoption option, Value value) {
+    BATON_CHECK(curl().easy_setopt(easy_, option, value) == CURLE_OK);
+  }
+
+  template <class Value>
+  [[nodiscard]] Value get(CURLINFO what) const {
+    Value value{};
+    curl().easy_getinfo(easy_, what, &value);
+    return value;
+  }
+
+  static std::size_t on_body(char* bytes, std::size_t /*one*/, std::size_t size, void* body) {
+    return static_cast<std::string*>(body)->append(bytes, size).size() > kResultBytesMax ? 0 : size;
+  }
+
+  CURLM* const multi_;
+  CURL* const easy_ = curl().easy_init();
+  curl_slist* headers_ = nullptr;
+  std::function<void(Response)> done_;
+  Response response_;
+  std::array<char, CURL_ERROR_SIZE> error_{};
+};
+
+// libcurl opens and closes its sockets itself, which Asio does not allow. So they are in an epoll
+// set of their own, and the loop watches only that set.
+class CurlPoster final : public Poster {
+ public:
+  CurlPoster(AsioLoop& loop, Endpoint endpoint, std::size_t connections_kept, int epoll)
+      : loop_(loop), endpoint_(std::move(endpoint)), sockets_(loop.context(), epoll) {
+    curl().multi_setopt(multi_, CURLMOPT_MAXCONNECTS, static_cast<long>(connections_kept));
+    curl().multi_setopt(multi_, CURLMOPT_SOCKETFUNCTION, &watch_socket);
+    curl().multi_setopt(multi_, CURLMOPT_SOCKETDATA, this);
+    curl().multi_setopt(multi_, CURLMOPT_TIMERFUNCTION, &set_timer);
+    curl().multi_setopt(multi_, CURLMOPT_TIMERDATA, this);
+    await_sockets();
+  }
+  ~CurlPoster() override {
+    curl().multi_cleanup(multi_);
+    loop_.cancel(timer_);
+  }
+
+  std::unique_ptr<Request> post(const std::vector<std::string>& headers, std::string_view body,
+                                std::function<void(Response)> done) override {
+    return std::make_unique<Transfer>(multi_, endpoint_, headers, body, std::move(done));
+  }
+
+ private:
+  // If a socket cannot be watched, its request times out.
+  static int watch_socket(CURL* /*easy*/, curl_socket_t socket, int what, void* poster,
+                          void* /*own*/) {
+    const int epoll = static_cast<CurlPoster*>(poster)->sockets_.native_handle();
+    epoll_event event{.events = 0, .data = {.fd = socket}};
+    if ((what & CURL_POLL_IN) != 0) event.events |= EPOLLIN;
+    if ((what & CURL_POLL_OUT) != 0) event.events |= EPOLLOUT;
+    if (what == CURL_POLL_REMOVE) {
+      ::epoll_ctl(epoll, EPOLL_CTL_DEL, socket, nullptr);
+    } else if (::epoll_ctl(epoll, EPOLL_CTL_ADD, socket, &event) != 0) {
+      ::epoll_ctl(epoll, EPOLL_CTL_MOD, socket, &event);
+    }
+    return 0;
+  }
+
+  static int set_timer(CURLM* /*multi*/, long ms, void* poster) {
+    auto* const self = static_cast<CurlPoster*>(poster);
+    self->loop_.cancel(self->timer_);
+    if (ms >= 0)
+      self->timer_ =
+          self->loop_.call_after(Millis(ms), [self] { self->advance(CURL_SOCKET_TIMEOUT); });
+    return 0;
+  }
+
+  void await_sockets() {
+    sockets_.async_wait(boost::asio::posix::stream_descriptor::wait_read,
+                        [this](const boost::system::error_code& error) {
+                          if (!error) serve_sockets();
+                        });
+  }
+
+  void serve_sockets() {
+    std::array<epoll_event, kSocketsPerTurn> ready{};
+    const int count = ::epoll_wait(sockets_.native_handle(), ready.data(), kSocketsPerTurn, 0);
+    for (int i = 0; i < count; ++i) advance(ready[static_cast<std::size_t>(i)].data.fd);
+    await_sockets();
+  }
+
+  void advance(curl_socket_t socket) {
+    int count = 0;
+    curl().multi_socket_action(multi_, socket, 0, &count);
+    while (const CURLMsg* ended = curl().multi_info_read(multi_, &count)) {
+      void* transfer = nullptr;
+      curl().easy_getinfo(ended->easy_handle, CURLINFO_PRIVATE, &transfer);
+      static_cast<Transfer*>(transfer)->finish(ended->data.result);
+    }
+  }
+
+  AsioLoop& loop_;
+  const Endpoint endpoint_;
+  boost::asio::posix::stream_descriptor sockets_;
+  CURLM* const multi_ = curl().multi_init();
+  Loop::TimerId timer_ = 0;
+};
+
+}  // namespace
+
+Result<std::unique_ptr<Poster>> Poster::open(AsioLoop& loop, const Endpoint& endpoint,
+                                             std::size_t connections_kept) {
+  BATON_RETURN_IF_ERROR(load_libcurl().status());
+  BATON_RETURN_IF_ERROR(check_url(endpoint.url));
+  if (!endpoint.ca_file.empty()) BATON_RETURN_IF_ERROR(check_authorities(endpoint.ca_file));
+  const int epoll = ::epoll_create1(EPOLL_CLOEXEC);
+  if (epoll < 0)
+    return Status(ErrorCode::kInternal, "epoll: " + std::generic_category().message(errno));
+  return std::unique_ptr<Poster>(
+      std::make_unique<CurlPoster>(loop, endpoint, connections_kept, epoll));
+}
+
+}  // namespace baton::push

@@ -1,0 +1,314 @@
+#!/usr/bin/python3
+"""Tests `baton consume --post` against web services on loopback."""
+import base64
+import hmac
+import json
+import os
+import shutil
+import signal
+import socket
+import struct
+import subprocess
+import sys
+import time
+from email.utils import formatdate
+from pathlib import Path
+from unittest import mock
+from urllib.parse import unquote
+
+HERE = Path(__file__).resolve().parent
+sys.path[:0] = [str(HERE.parent), str(HERE.parent / "centers"), str(HERE.parent / "security")]
+from centers import run  # noqa: E402  (the path must be set first)
+from receiver import Receiver  # noqa: E402
+from secured import Secured, cert, issue, run_program  # noqa: E402
+from trio import BIN, Trio, await_condition  # noqa: E402
+from worker import Worker  # noqa: E402
+
+SECRET = bytes(range(32))
+KEY, OLD_KEY, OTHER_KEY = ("whsec_" + base64.b64encode(key).decode() for key in (SECRET, b"o" * 24, b"x" * 64))
+HOUR = 3600
+
+
+def expect(actual, wanted):
+    assert actual == wanted, f"{actual!r:.1000} instead of {wanted!r:.1000}"
+
+
+def file_of(name, content):
+    (TRIO.folder / name).write_bytes(content)
+    return TRIO.folder / name
+
+
+def posting(url, queue, *flags, keys=None, cluster=None):
+    return Worker(cluster or TRIO, queue, "--post", url, "--signing-key-file", keys or KEY_FILE, *flags)
+
+
+def outcomes(worker, code=0):
+    rows, said = worker.finish(code)
+    assert "hush" not in said and KEY[6:] not in said and "\x1b" not in said, said
+    return [row["outcome"] for row in rows]
+
+
+def show(task):
+    return TRIO.rows("task", "show", task)[0]
+
+
+def fill(queue, count, *settings):
+    """A failed task of this queue does not come back while the test runs."""
+    TRIO.baton("queue", "set", queue, "--backoff", "5h..5h", *settings)
+    return TRIO.produce(queue, range(count))
+
+
+def produce_objects(queue, *tasks):
+    return TRIO.baton("produce", "-q", queue, "--json-lines", stdin="\n".join(map(json.dumps, tasks))).split()
+
+
+def standardwebhooks_verifies_a_request_with_each_key_of_the_file():
+    TRIO.produce("signed", ['{"name": "Zoë"}'])
+    with Receiver() as receiver:
+        worker = posting(receiver.url, "signed", "-n", 1, keys=file_of("two", f"\ufeff{KEY}\r\n\r\n {OLD_KEY[6:]}".encode()))
+        request = receiver.take().answer(204)
+        expect(outcomes(worker), ["done"])
+    folder = shutil.copytree(HERE / "verifier", TRIO.folder / "verifier")
+    subprocess.run(["npm", "ci", "--silent", "--ignore-scripts", "--prefer-offline", "--no-audit"], cwd=folder, check=True, timeout=240)
+    body, headers = request.body.decode(), request.headers
+    tries = [(KEY, body, headers), (OLD_KEY, body, headers),
+             (OTHER_KEY, body, headers), (KEY, body + " ", headers), (KEY, body, headers | {"webhook-id": "1"})]
+    verdicts = subprocess.check_output(["node", folder / "verify.mjs"], input=json.dumps(tries), text=True, timeout=60)
+    expect(verdicts.splitlines(), ["valid"] * 2 + ["No matching signature found"] * 3)
+
+
+def any_payload_is_sent_and_signed_unchanged():
+    text, binary = "text/plain; charset=utf-8", "application/octet-stream"
+    types = {b"[1]\r\n": "application/json", b"": text, b"{}\0": binary, b"\xff": binary, b"x" * (1 << 20): text}
+    produce_objects("bytes", *({"payload_base64": base64.b64encode(payload).decode()} for payload in types))
+    with Receiver() as receiver:
+        worker = posting(receiver.url, "bytes", "-n", len(types))
+        for payload, content_type in types.items():
+            request = receiver.take().answer()
+            signed = "{webhook-id}.{webhook-timestamp}.".format_map(request.headers).encode() + payload
+            expect((request.headers["content-type"], request.body), (content_type, payload))
+            expect(request.headers["webhook-signature"], "v1," + base64.b64encode(hmac.digest(SECRET, signed, "sha256")).decode())
+        expect(outcomes(worker), ["done"] * len(types))
+
+
+def a_retry_has_the_same_id_and_a_larger_token_and_texts_stay_in_their_headers():
+    name = "ü 100%+\r\nx-added: 1"
+    TRIO.baton("queue", "set", "retried", "--backoff", "0s..0s")
+    task, = produce_objects("retried", {"payload": "x", "name": name, "type": "user.created", "order_key": "alice"})
+    with Receiver() as receiver:
+        worker = posting(receiver.url, "retried", "-n", 2)
+        requests = receiver.take().answer(500), receiver.take().answer(201, b"[42]", content_type="application/json")
+        rows, _ = worker.finish(0)
+    for attempt, request, row in zip("12", requests, rows, strict=True):
+        expect((request.line, request.headers["webhook-id"]), ("POST /hook?code=hush HTTP/1.1", task))
+        expect({header: unquote(value) for header, value in request.headers.items() if header.startswith(("baton-", "x-"))},
+               {"baton-token": row["token"], "baton-attempt": attempt, "baton-queue": "retried", "baton-task-name": name,
+                "baton-task-type": "user.created", "baton-order-key": "alice"})
+    assert int(rows[0]["token"]) < int(rows[1]["token"])
+    result, = TRIO.rows("task", "result", task)
+    expect((result["result"], result["content_type"]), ("[42]", "application/json"))
+
+
+def gone_makes_a_task_dead_and_other_statuses_fail_without_a_redirect():
+    tasks = fill("failing", 5)
+    with Receiver() as receiver:
+        worker = posting(receiver.url, "failing", "-n", 5)
+        for status in (410, 404, 502, 302, 307):
+            receiver.take().answer(status, b"no\x1bway\xff\r\n", location=receiver.url)
+        expect(outcomes(worker), ["nacked"] * 5)
+    expect([(row["state"], row["reason"]) for row in map(show, tasks)],
+           [("dead", "HTTP 410: no way�"), ("delayed", "HTTP 404: no way�"), ("delayed", "HTTP 502: no way�"),
+            ("delayed", "HTTP 302: redirects are not followed"), ("delayed", "HTTP 307: redirects are not followed")])
+
+
+def a_busy_service_postpones_a_task_for_as_long_as_it_asks():
+    tasks = fill("busy", 3, "--max-attempts", 1)
+    with Receiver() as receiver:
+        worker = posting(receiver.url, "busy", "-n", 3)
+        for status, until in ((429, HOUR), (503, formatdate(time.time() + 2 * HOUR, usegmt=True)), (429, 2**62)):
+            receiver.take().answer(status, retry_after=until)
+        expect(outcomes(worker), ["postponed"] * 3)
+    expect([(row["failures"], round(row["ready_in_ms"] / 1000 / HOUR)) for row in map(show, tasks)], [(0, 1), (0, 2), (0, 24)])
+
+
+def a_task_is_postponed_without_a_usable_time_too():
+    answers = [{}, *({"retry_after": text} for text in ("0", "-5", "soon", formatdate(1, usegmt=True)))]
+    fill("vague", 5, "--max-attempts", 1)
+    with Receiver() as receiver:
+        worker = posting(receiver.url, "vague", "-n", 10)
+        for headers in answers:
+            receiver.take().answer(503, **headers)
+        for _ in answers:
+            receiver.take().answer()
+        rows, said = worker.finish(0)
+    expect([row["outcome"] for row in rows], ["postponed"] * 5 + ["done"] * 5)
+    assert "postponed for 0" not in said, said
+
+
+def a_task_that_is_a_day_old_fails_instead():
+    clocks = TRIO.folder / "clocks.so"
+    subprocess.run(["gcc", "-shared", "-fPIC", "-o", clocks, HERE.parents[1] / "rig/clocks.c"], check=True)
+    fill("old", 2)
+    for hours, outcome in ((23, "postponed"), (25, "nacked")):
+        ahead = file_of("ahead", struct.pack("<q", hours * HOUR * 10**9))
+        with Receiver() as receiver, mock.patch.dict(os.environ, LD_PRELOAD=str(clocks), RIG_CLOCK=str(ahead)):
+            worker = posting(receiver.url, "old", "-n", 1)
+            receiver.take().answer(429, retry_after=HOUR)
+            expect(outcomes(worker), [outcome])
+
+
+def requests_run_at_once_on_connections_that_are_kept():
+    tasks = TRIO.produce("left", range(100)) + TRIO.produce("right", range(100, 200))
+    ports = set()
+    with Receiver() as receiver:
+        worker = posting(receiver.url, "left", "-q", "right", "-j", 100, "-n", 200, "--result-type", "text/csv")
+        for _ in range(2):
+            for request in reversed([receiver.take() for _ in range(100)]):
+                ports.add(request.answer(200, request.body, content_type="text/html").port)
+        expect({row["id"]: row["result"] for row in worker.finish(0)[0]}, dict(zip(tasks, map(str, range(200)))))
+    expect(len(ports), 100)
+    expect(TRIO.rows("task", "result", tasks[0])[0]["content_type"], "text/csv")
+
+
+def a_response_is_cut_to_what_the_queue_keeps_and_not_read_to_its_end():
+    for queue, limit in (("short", 10), ("long", 1 << 20)):
+        tasks = fill(queue, 2, "--output-bytes", limit)
+        with Receiver() as receiver:
+            worker = posting(receiver.url, queue, "-n", 2)
+            receiver.take().answer(200, b"x" * limit, content_type="\xff")
+            receiver.take().answer(200, b"x" * (2 << 20), content_length=1 << 40)
+            expect([len(row["result"]) for row in worker.finish(0)[0]], [limit, limit])
+        expect([show(task).get("result_cut", False) for task in tasks], [False, True])
+
+
+def a_missing_response_fails_and_is_uncertain_only_if_the_request_was_sent():
+    refused, broken, silent = fill("missing", 3, "--on-uncertain", "hold")
+    with Receiver() as receiver, socket.socket() as deaf:
+        deaf.bind(("127.0.0.1", 0))
+        url = f"http://me:hush@127.0.0.1:{deaf.getsockname()[1]}/hush"
+        expect(outcomes(posting(url, "missing", "--task", refused)), ["nacked"])
+        worker = posting(receiver.url, "missing", "--task", broken)
+        receiver.take().answer(200, b"half", content_length=8).socket.shutdown(socket.SHUT_WR)
+        expect(outcomes(worker), ["nacked"])
+        deaf.listen()
+        expect(outcomes(posting(url, "missing", "--task", silent, "--post-timeout", "100ms")), ["nacked"])
+    expect((show(refused)["state"], show(broken)["state"]), ("delayed", "held"))
+    assert "time" in (reason := show(silent)["reason"]), reason
+
+
+def a_certificate_needs_a_trusted_authority_and_the_name_of_the_host():
+    certs = TRIO.folder / "certs"
+    cert("init", "--center", "127.0.0.1", "--manager", "127.0.0.1", "--out", certs)
+    stranger = issue(certs / "stranger", certs / "authority", "subjectAltName=DNS:other.invalid")
+    trust = ("--post-ca-file", certs / "admin/ca.crt")
+    untrusted, misnamed, _ = fill("tls", 3)
+    with Receiver(certs / "127.0.0.1/manager") as receiver, Receiver(stranger) as other:
+        expect(outcomes(posting(receiver.url, "tls", "-n", 1)), ["nacked"])
+        expect(outcomes(posting(other.url, "tls", "-n", 1, *trust)), ["nacked"])
+        worker = posting(receiver.url, "tls", "-n", 1, *trust)
+        receiver.take().answer()
+        expect(outcomes(worker), ["done"])
+    assert "certificate problem" in show(untrusted)["reason"] and "subject name" in show(misnamed)["reason"]
+
+
+def a_signal_releases_open_requests_unless_they_end_within_the_drain():
+    task, = fill("stopping", 1, "--max-attempts", 1)
+    with Receiver() as receiver:
+        for flags, outcome in (([], "released"), (["--drain", "50ms"], "released"), (["--drain", "5m"], "done")):
+            worker = posting(receiver.url, "stopping", *flags)
+            request = receiver.take()
+            worker.signal(signal.SIGTERM)
+            if outcome == "done":
+                worker.await_said("claiming no more tasks; 1 running")
+                await_condition(lambda: show(task).get("started"), 60, "the task counts as started")
+                request.answer()
+            expect(outcomes(worker, 143), [outcome])
+
+
+def a_cancelled_task_loses_its_request_and_the_next_is_sent():
+    first, _ = fill("cancelled", 2)
+    with Receiver() as receiver:
+        worker = posting(receiver.url, "cancelled", "-n", 2, "--lease", "6s", "--post-timeout", "1h")
+        request = receiver.take()
+        TRIO.baton("task", "cancel", first)
+        request.await_abort()
+        receiver.take().answer()
+        expect(outcomes(worker), ["cancelled", "done"])
+
+
+def mistakes_are_refused_at_the_start_and_no_secret_is_quoted():
+    def refusal(*flags, code=2, **options):
+        said = run_program("baton", *TRIO.command("consume", "-q", "none", "--wait", "0s", *flags)[1:], code=code, **options)
+        assert "hush" not in said and KEY[6:20] not in said, said
+        return said
+
+    with Receiver() as receiver:
+        post, keys = ("--post", receiver.url), ("--signing-key-file", KEY_FILE)
+        for words, *flags in (("requires --signing-key-file", *post), ("requires --post", *keys),
+                              ("excludes", *post, *keys, "--exec", "true"), ("1ms to 12h", *post, *keys, "--post-timeout", "0s"),
+                              ("not a PEM file", *post, *keys, "--post-ca-file", KEY_FILE),
+                              ("must begin with http", "--post", receiver.url.replace("http", "ftp"), *keys),
+                              ("URL is invalid", "--post", receiver.url + "\r", *keys),
+                              ("not the key itself", *post, keys[0], KEY), ("No such file", *post, keys[0], TRIO.folder / "absent")):
+            assert words in (said := refusal(*flags)), said
+        for words, text in (("is empty", "\n"), ("24 to 64 bytes", KEY[:34]), ("in base64", f'"{KEY}"'), ("4 KiB", f"{KEY}\n" * 99)):
+            assert words in (said := refusal(*post, keys[0], "/dev/stdin", input=text)), said
+        file_of("libcurl.so.4", b"")
+        assert "install the package libcurl4" in refusal(*post, *keys, code=1, env=os.environ | {"LD_LIBRARY_PATH": str(TRIO.folder)})
+    assert b"libcurl" not in subprocess.check_output(["ldd", BIN / "baton"])
+
+
+def a_request_is_aborted_at_the_time_limit_of_its_task():
+    task, = fill("limited", 1, "--attempt-timeout", "3s")
+    with Receiver() as receiver:
+        worker = posting(receiver.url, "limited", "-n", 1, "--post-timeout", "1h")
+        receiver.take().await_abort()
+        expect(outcomes(worker, 4), ["superseded"])
+    expect((show(task)["expiries"], show(task)["failures"]), (1, 0))
+
+
+def without_a_center_a_request_is_aborted_unless_it_may_finish():
+    with Trio(managers=1) as trio, Receiver() as receiver:
+        workers, requests = {}, {}
+        for policy in ("stop", "finish"):
+            trio.produce(policy, ["x"])
+            workers[policy] = posting(receiver.url, policy, "-n", 1, "--lease", "3s", "--cut-off", policy, cluster=trio)
+            requests[policy] = receiver.take()
+        trio.center.kill()
+        requests["stop"].await_abort()
+        workers["finish"].await_said("the request stays open")
+        requests["finish"].answer()
+        trio.center.start()
+        expect((outcomes(workers["stop"], 4), outcomes(workers["finish"])), (["superseded"], ["done"]))
+
+
+def the_right_to_consume_is_enough_to_send_a_topic_with_its_tombstones():
+    with Secured() as cluster, Receiver() as receiver:
+        cluster.add_user("hook", "consume:crm")
+        cluster.baton("topic", "create", "users", "--compact")
+        cluster.baton("topic", "subscribe", "users", "-q", "crm")
+        cluster.baton("topic", "delete", "users", "alice")
+        worker = posting(receiver.url, "crm", "-n", 2, "--tls-dir", cluster.trust_only(), "--secret-file", cluster.secret_file("hook"),
+                         cluster=cluster)
+        receiver.take().answer(429, retry_after=1)
+        request = receiver.take().answer()
+        expect(outcomes(worker), ["postponed", "done"])
+    expect((request.body, request.headers["baton-order-key"], request.headers["baton-tombstone"]), (b"", "alice", "1"))
+
+
+if __name__ == "__main__":
+    os.environ["no_proxy"] = ",".join(filter(None, ["127.0.0.1", os.environ.get("no_proxy")]))
+    with Trio(managers=1) as TRIO:
+        KEY_FILE = file_of("key", f"{KEY}\n".encode())
+        run([standardwebhooks_verifies_a_request_with_each_key_of_the_file, any_payload_is_sent_and_signed_unchanged,
+             a_retry_has_the_same_id_and_a_larger_token_and_texts_stay_in_their_headers,
+             gone_makes_a_task_dead_and_other_statuses_fail_without_a_redirect, a_busy_service_postpones_a_task_for_as_long_as_it_asks,
+             a_task_that_is_a_day_old_fails_instead, requests_run_at_once_on_connections_that_are_kept,
+             a_response_is_cut_to_what_the_queue_keeps_and_not_read_to_its_end,
+             a_missing_response_fails_and_is_uncertain_only_if_the_request_was_sent,
+             a_certificate_needs_a_trusted_authority_and_the_name_of_the_host,
+             a_signal_releases_open_requests_unless_they_end_within_the_drain, a_cancelled_task_loses_its_request_and_the_next_is_sent,
+             mistakes_are_refused_at_the_start_and_no_secret_is_quoted],
+            slow=[a_task_is_postponed_without_a_usable_time_too, a_request_is_aborted_at_the_time_limit_of_its_task,
+                  without_a_center_a_request_is_aborted_unless_it_may_finish,
+                  the_right_to_consume_is_enough_to_send_a_topic_with_its_tombstones])
