@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""The guides and runbooks on topics, agents, AMQP and PostgreSQL do what they say."""
+"""The guides and runbooks on topics, webhooks, agents, AMQP and PostgreSQL do what they say."""
 import shlex
 import sys
 from dataclasses import replace
@@ -48,6 +48,13 @@ def await_orders(reader: Reader, condition: str) -> None:
 
 def events_are_published_replayed_and_counted_once() -> None:
     with Reader("docs/guides/events.md") as reader:
+        reader.follow()
+
+
+def a_web_service_gets_tasks_and_events() -> None:
+    with Reader("docs/guides/webhooks.md") as reader:
+        reader.follow("Make a signing key", "Write the service")
+        reader.wait_until("ss -ltn | grep -q ':3000 '")
         reader.follow()
 
 
@@ -150,6 +157,6 @@ def a_reconnected_manager_routes_by_the_new_binding() -> None:
         assert reader.run("baton consume -q invoices -n 1") == "again\n"
 
 
-run([events_are_published_replayed_and_counted_once, agents_run_scripts_and_hand_them_over],
+run([events_are_published_replayed_and_counted_once, a_web_service_gets_tasks_and_events, agents_run_scripts_and_hand_them_over],
     slow=[celery_runs_on_baton_and_beside_the_package, definitions_and_messages_move_from_rabbitmq, the_history_is_queried_in_postgresql,
           a_subscription_catches_up, a_sealed_topic_is_copied_and_no_event_runs_twice, a_reconnected_manager_routes_by_the_new_binding])
