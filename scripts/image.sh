@@ -62,7 +62,7 @@ done
 
 cp -a /usr/share/zoneinfo system/usr/share/
 rm -rf system/usr/share/zoneinfo/{right,posix,localtime}
-cp /usr/share/doc/ca-certificates/copyright client/licenses/ca-certificates || true
+for package in ca-certificates tzdata; do cp "/usr/share/doc/$package/copyright" "client/licenses/$package" || true; done
 # The package's, and none that this machine has added.
 cat /usr/share/ca-certificates/mozilla/*.crt >system/etc/ssl/certs/ca-certificates.crt
 ln -s /etc/ssl/certs/ca-certificates.crt system/usr/lib/ssl/cert.pem

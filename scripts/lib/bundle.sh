@@ -1,12 +1,13 @@
 # shellcheck shell=bash
 # Collects the shared libraries of the programs, for the archive and for the container image.
 
-# libraries_of BUILD: prints the libraries that the three programs need. `baton archive` loads libpq itself.
+# libraries_of BUILD: prints the libraries that the three programs need. `baton` loads libpq and libcurl itself.
 libraries_of() {
-  local libpq
+  local libpq libcurl
   libpq="$(dpkg -L libpq5 | grep '/libpq\.so\.5$')"
-  echo "$libpq"
-  ldd "$1"/bin/baton{,-center,-manager} "$libpq" | awk '$2 == "=>" { print $3 }' | sort -u
+  libcurl="${libpq%/*}/libcurl.so.4" # The name of its package differs between releases of Debian.
+  printf '%s\n' "$libpq" "$libcurl"
+  ldd "$1"/bin/baton{,-center,-manager} "$libpq" "$libcurl" | awk '$2 == "=>" { print $3 }' | sort -u
 }
 
 # copy_libraries FOLDER LIBRARY...: copies them into FOLDER/lib, and their licenses and Baton's into FOLDER/licenses.

@@ -82,7 +82,8 @@ def as_admin(path: str, body: object = None, **headers: str) -> tuple[int, str]:
 def the_image_runs_as_its_user_and_has_what_ldd_does_not_show() -> None:
     root, config = unpacked("baton")
     expect((config["User"], list(config["Volumes"]), os.stat(f"{root}/data").st_uid), ("10001:10001", ["/data"], 10001))
-    for file in ("usr/share/zoneinfo/Europe/Berlin", "opt/baton/lib/libpq.so.5", "etc/ssl/certs/ca-certificates.crt"):
+    for file in ("usr/share/zoneinfo/Europe/Berlin", "opt/baton/lib/libpq.so.5", "opt/baton/lib/libcurl.so.4",
+                 "etc/ssl/certs/ca-certificates.crt"):
         assert Path(root, file).stat().st_size, file
     buildah("run", "--isolation", "chroot", images()["baton"], "--", "baton-center", "--data", "/data", "--check-config")
     print(f"baton.tar has {(folder('image') / 'baton.tar').stat().st_size / 1e6:.0f} MB")

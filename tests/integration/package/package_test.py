@@ -37,10 +37,11 @@ def look_into(package: Path) -> None:
     assert not missing, f"not in the package: {missing}"
     assert any(re.fullmatch(r"/usr/lib/(.*/)?libbaton\.a", name) for name in names)
     depends = run("dpkg-deb", "--field", package, "Depends")
-    for library in ("libc6", "libstdc++6", "libprotobuf", "libleveldb", "libprometheus-cpp-core", "adduser", "tzdata"):
+    for library in ("libc6", "libstdc++6", "libprotobuf", "libleveldb", "libprometheus-cpp-core", "libcctz", "tzdata", "adduser"):
         assert library in depends, f"{library} is no dependency: {depends}"
     assert not re.search("prometheus-cpp-pu|civetweb|curl|nodejs", depends), f"needs too much: {depends}"
     assert "libpq5" in run("dpkg-deb", "--field", package, "Recommends") and "libpq5" not in depends
+    assert "libcurl4" in run("dpkg-deb", "--field", package, "Recommends")
     assert "/etc/default/baton" in run("dpkg-deb", "--info", package, "conffiles")
 
 

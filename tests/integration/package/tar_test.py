@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""The archive runs wherever it is unpacked, and takes nothing but glibc from the system.
+"""The archive runs wherever it is unpacked, and takes no library but glibc from the system.
 
 Usage: tar_test.py BUILD. Packs what is in BUILD.
 """
@@ -33,7 +33,10 @@ with tempfile.TemporaryDirectory(prefix="baton-tar-") as temporary:
     usual = {library for program in folder.glob("bin/*") for library in loaded_by(program, "--version")}
     with_sql = loaded_by(link, "archive", "--once", "--postgres", "no address at all")
     assert "libpq.so.5" in {library.name for library in with_sql - usual}, with_sql
-    for library in usual | with_sql:
+    (key := Path(temporary, "key")).write_text("whsec_" + "A" * 32)
+    with_curl = loaded_by(link, "consume", "-q", "none", "--post", "no address at all", "--signing-key-file", key)
+    assert "libcurl.so.4" in {library.name for library in with_curl - usual}, with_curl
+    for library in usual | with_sql | with_curl:
         assert library.resolve().is_relative_to(folder.resolve()) != bool(GLIBC.fullmatch(library.name)), library
 
     subprocess.run([TREE / "scripts/lib/main_job.py", "--limit", "10"], env={**os.environ, "BATON_BIN": f"{folder}/bin"}, check=True)
