@@ -135,6 +135,14 @@ class Topics(Copies):
         return f"{self.counts['cases']} cases with topics at real daemons"
 
 
+class Push(Centers):
+    name = "push"
+    packages = ("test", "node")
+
+    def conclude(self) -> str:
+        return f"{self.counts['cases']} cases with tasks sent to web services"
+
+
 class Amqp(Centers):
     name = "amqp"
     packages = ("test", "amqp", "node")
