@@ -1,7 +1,7 @@
 // The schedules that an app defines, and how they get into the cluster. Each is named APP/TASK, and records the app's name.
 import { setTimeout as sleep } from "node:timers/promises";
 import { inspect } from "node:util";
-import type { Cluster } from "./cluster.js";
+import { ANSWER_TIMEOUT, type Cluster } from "./cluster.js";
 import { BatonError, invalid } from "./errors.js";
 import { warn } from "./job.js";
 import { type Call, encode } from "./task.js";
@@ -57,7 +57,7 @@ export class Schedules {
     for (const [name, body] of this.#bodies) {
       for (; ; await sleep(PAUSE_MS, undefined, { ref: false })) {
         try {
-          await cluster.ask({ method: "PUT", path: `${pathOf(name)}?ifMissing=true`, body });
+          await cluster.ask({ method: "PUT", path: `${pathOf(name)}?ifMissing=true`, body }, { timeout: ANSWER_TIMEOUT });
           break;
         } catch (error) {
           if (cluster.closed) return;

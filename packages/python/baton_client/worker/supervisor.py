@@ -9,7 +9,7 @@ from datetime import datetime
 from time import monotonic
 from typing import Any
 
-from ..cluster import Cluster
+from ..cluster import ANSWER_TIMEOUT, Cluster
 from ..errors import invalid
 from ..job import choose_handler
 from ..schedules import create_missing
@@ -85,7 +85,7 @@ class Supervisor:
         self._session = Session(cluster, wish, self._free_slots, self._on_claim)
         logger.info("worker %r serves the queues %r at %s, with concurrency %d", self._name, queues, cluster.current, self._concurrency)
         # With a Cluster of its own, its retries do not move the session to another manager.
-        creating = asyncio.create_task(create_missing(Cluster(cluster.settings), self._pool.app["schedules"]))
+        creating = asyncio.create_task(create_missing(Cluster(cluster.settings, ANSWER_TIMEOUT), self._pool.app["schedules"]))
         requests, failure = asyncio.create_task(self._session.run()), ""
         while not requests.done() or (self._running and not requests.exception()):
             if monotonic() > self._drain_until + EXIT_TIMEOUT:
