@@ -22,6 +22,7 @@ install_amqp_reference() {
 install_client_runtimes() {
   install_from_conda newest-runtimes node nodejs=26 python=3.15 opentelemetry-sdk
   install_from_conda oldest-node node nodejs=18.20
+  install_from_conda sqlalchemy python3 python=3.13 sqlalchemy=2 greenlet psycopg psycopg2 asyncpg django
 }
 
 install_django() {

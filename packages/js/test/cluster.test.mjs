@@ -60,6 +60,13 @@ describe("with devCluster()", { concurrency: 4, timeout: 180_000 }, () => {
     assert.match((await program(source, cluster.url)).stdout, /^1 \{ eur: 3 \}\n/);
   });
 
+  it("a program can sync its schedules", async () => {
+    const [app, emptied] = [1, 2].map(() => new App({ url: cluster.url, name: "synced" }));
+    app.declare("tidy", { queue: "synced", every: "300d" });
+    assert.deepEqual(await app.syncSchedules(), { "synced/tidy": "created" });
+    assert.deepEqual(await emptied.syncSchedules({ prune: true }), { "synced/tidy": "removed" });
+  });
+
   it("the example counts words", async (t) => {
     const variables = { BATON_URL: cluster.url, PORT: "0" };
     const worker = started(t, node(["example/worker.mjs"], variables));

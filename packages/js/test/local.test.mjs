@@ -3,7 +3,8 @@ import assert from "node:assert/strict";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { test } from "node:test";
-import { App, currentJob, GiveUp, Postpone, ResultExpired, Retry, TaskCancelled, TaskFailed } from "baton-client";
+import { App, currentJob, GiveUp, Postpone, ResultExpired, Retry, TaskCancelled, TaskFailed, verifyWebhook } from "baton-client";
+import { Webhook } from "standardwebhooks";
 import { z } from "zod";
 import { settingsOf } from "../dist/cjs/settings.js";
 import { seconds } from "../dist/cjs/values.js";
@@ -166,4 +167,59 @@ test("at and delay replace each other", () => {
   const [at, delay] = [{ at: new Date(0) }, { delay: 5 }];
   assert.deepEqual(echo.options(delay).call({}, at).options, at);
   assert.deepEqual(echo.options(at).call({}, delay).options, delay);
+});
+
+test("a run that is recorded with tx has no id until it is found", async () => {
+  const { app, testing, echo } = setUp();
+  const tx = {};
+  const [run, other] = await echo.sendMany([{ value: 1 }, { value: 2 }], { tx });
+  assert.equal(run.id, undefined);
+  assert.equal(testing.sent[0].options.tx, tx);
+  await assert.rejects(echo.send({}, { after: [run] }), refusal(/no id until it is found/));
+  await other.cancel();
+  await testing.drain();
+  assert.deepEqual([await run.result(), await other.status()], [1, "CANCELLED"]);
+  assert.equal(run.id, (await app.find(run.queue, run.key)).id);
+});
+
+test("what the outbox cannot carry is refused", async () => {
+  const { app, testing, echo, resultOf } = setUp();
+  const tx = {};
+  await assert.rejects(echo.send({}, { tx, headers: { a: "\0" } }), refusal(/NUL/));
+  await assert.rejects(app.sendMany([echo.call(), echo.call({}, { tx })]), refusal(/the same tx/));
+  assert.throws(() => app.declare("other", { tx }), refusal(/not of a definition/));
+  await assert.rejects(resultOf(app.task("parent", (_, job) => job.spawn(echo.call(), { tx }))), /a child cannot be sent with tx/);
+  assert.equal(testing.sent.length, 1);
+});
+
+test("a schedule that cannot work is refused at its definition", () => {
+  for (const [options, reason, name = "shop"] of [
+    [{ cron: "@daily" }, /either cron/],
+    [{ zone: "UTC" }, /either cron/],
+    [{ every: undefined, missed: "all" }, /either cron/],
+    [{ every: 0 }, /every second/],
+    [{ overlap: "no" }, /skip, queue, allow/],
+    [{ key: "k" }, /option key/],
+    [{ input: z.object({ user: z.number() }) }, /its schema refuses/],
+    [{}, /needs a name/, ""],
+    [{}, /cannot name/, "a/b"],
+  ]) {
+    assert.throws(() => new App({ name }).declare("report", { every: 5, ...options }), refusal(reason));
+  }
+});
+
+test("scheduledFor comes from the name of the run", async () => {
+  const { app, resultOf } = setUp();
+  const report = app.task("report", (_, job) => String(job.scheduledFor?.toISOString() ?? job.scheduledFor));
+  assert.equal(await resultOf(report, {}, { title: "a@2027-01-04T01:30:00.250Z" }), "2027-01-04T01:30:00.250Z");
+  for (const title of ["a@2027-13-04T01:30:00Z", "orders@2027", undefined]) assert.equal(await resultOf(report, {}, { title }), "null");
+});
+
+test("verifyWebhook takes the bodies and headers of node:http and of the Fetch API", () => {
+  const [key, time] = [`whsec_${Buffer.alloc(32, 7).toString("base64")}`, Math.floor(Date.now() / 1000)];
+  const signature = new Webhook(key).sign("msg_1", new Date(1000 * time), "Zoë");
+  const headers = { "webhook-id": "msg_1", "webhook-timestamp": String(time), "webhook-signature": [signature] };
+  assert.equal(verifyWebhook(Buffer.from("Zoë"), headers, Buffer.from(key)), "msg_1");
+  assert.equal(verifyWebhook(new TextEncoder().encode("Zoë").buffer, new Headers(headers), key), "msg_1");
+  assert.throws(() => verifyWebhook("Zoë", new Headers(), key), { code: "unauthenticated" });
 });

@@ -16,6 +16,8 @@ declare const job: Job;
 job.step("count", async () => 7) satisfies Promise<number>;
 job.gather("both", [tidy.call(), resize.call({ file: "a" })]) satisfies Promise<[number, boolean]>;
 
+// @ts-expect-error: only a definition has a schedule.
+tidy.send({}, { cron: "@daily" });
 // @ts-expect-error: a wait may time out.
 job.wait<string>("name", { timeout: "3d" }) satisfies Promise<string>;
 // @ts-expect-error: a field has the wrong type.

@@ -39,6 +39,9 @@ welcome.send()  # refused
 welcome.options(delay=1).send(7, language="de")  # refused
 welcome.options(dealy=1)  # refused
 app.task(attempts="3")  # refused
+app.task(cron="@daily", zone="Europe/Berlin", overlap="queue")
+app.task(every=5, missed="some")  # refused
+welcome.options(cron="@daily")  # refused
 resize.call("wide")  # refused
 '''
 

@@ -5,8 +5,11 @@ import sys
 
 from shops import stage
 import failure_cases
+import outbox_cases
+import schedule_cases
 import setup_cases
 import task_cases
+import webhook_cases
 import worker_cases
 import workflow_cases
 from centers import run
@@ -25,6 +28,11 @@ with stage(with_tools=bool(os.environ.get("BATON_SLOW") or sys.argv[1:])):
         workflow_cases.a_replaced_task_has_the_result_of_the_latest,
         setup_cases.an_app_that_was_used_before_gunicorn_forks_works_in_each_child,
         setup_cases.commonjs_can_require_the_package,
+        schedule_cases.a_worker_creates_only_missing_schedules_and_a_run_knows_its_time,
+        schedule_cases.sync_changes_and_prunes_only_the_schedules_of_its_application,
+        schedule_cases.a_worker_that_may_not_create_a_schedule_warns_and_works,
+        outbox_cases.with_each_driver_a_commit_makes_one_task_and_a_rollback_none,
+        webhook_cases.only_a_genuine_and_recent_webhook_is_accepted,
     ], slow=[
         task_cases.a_wrong_secret_is_named_but_not_shown,
         task_cases.no_manager_and_an_untrusted_one_are_plain_errors,
@@ -71,6 +79,9 @@ with stage(with_tools=bool(os.environ.get("BATON_SLOW") or sys.argv[1:])):
         workflow_cases.a_worker_is_killed_before_and_after_each_request_of_a_workflow,
         workflow_cases.under_chaos_and_kills_every_workflow_ends_and_makes_each_child_once,
         workflow_cases.a_refused_save_or_wait_fails_the_attempt_and_starts_no_child,
+        schedule_cases.pruning_reads_every_page_and_removes_nothing_after_an_error,
+        schedule_cases.a_worker_creates_its_schedules_when_the_center_returns,
+        outbox_cases.transactions_work_with_sqlalchemy_2_and_the_newest_drivers,
         setup_cases.the_python_package_installs_from_a_git_url,
         setup_cases.a_minified_esbuild_bundle_sends_and_keeps_its_claims,
         setup_cases.a_trace_goes_from_a_sender_into_a_handler_of_the_other_language,

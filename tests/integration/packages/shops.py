@@ -16,7 +16,7 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from typing import Any
 
-sys.path[:0] = [str(Path(__file__).resolve().parents[1] / folder) for folder in (".", "security")]
+sys.path[:0] = [str(Path(__file__).resolve().parents[1] / folder) for folder in (".", "security", "postgres")]
 from secured import Secured
 from holding_proxy import HoldingProxy
 from operator_tools import PATIENCE, ask, ask_on, expect, post

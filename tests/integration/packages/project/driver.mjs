@@ -1,5 +1,5 @@
 // Makes one call of the package for each line of its input, and prints the value or the error. driver.py has the same calls.
-import { BatonError } from "baton-client";
+import { BatonError, verifyWebhook } from "baton-client";
 import { createInterface } from "node:readline";
 import { app, tasks, topic } from "./shop.mjs";
 
@@ -30,6 +30,7 @@ const calls = {
   cancel: (id) => app.run(id).cancel(),
   signal: (id, name, value) => app.run(id).signal(name, value),
   find: async (queue, key) => (await app.find(queue, key))?.id,
+  verify_webhook: verifyWebhook,
   publish: (subject, payload) => topic.publish(payload, { subject }),
   round_trips_at_once: (count) => Promise.all(Array.from({ length: count }, (_, value) => roundTrip(value))),
   async send_each(count) {

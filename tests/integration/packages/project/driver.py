@@ -5,7 +5,7 @@ import json
 import sys
 from concurrent.futures import ThreadPoolExecutor
 
-from baton_client import BatonError
+from baton_client import BatonError, verify_webhook
 
 import shop
 from shop import app, echo
@@ -68,6 +68,7 @@ CALLS = {
     "cancel": lambda task_id: app.run(task_id).cancel(),
     "signal": lambda task_id, name, value: app.run(task_id).signal(name, value),
     "find": lambda queue, key: (run := app.find(queue, key)) and run.id,
+    "verify_webhook": lambda body, headers, key, options: verify_webhook(body, headers, key, **options),
     "publish": lambda subject, payload: shop.topic.publish(payload, subject=subject),
     "read": lambda count: [(event.offset, event.subject, event.payload) for event in itertools.islice(shop.topic.read(), count)],
     **{call.__name__: call for call in (send_no_json, round_trips_at_once, create_topic, send_traced)},
