@@ -34,6 +34,7 @@ class TaskDecorator:
     def __call__(self, function: Callable[P, Coroutine[Any, Any, R]], /) -> Task[P, R]: ...
     @overload
     def __call__(self, function: Callable[P, R], /) -> Task[P, R]: ...
+
     @overload
     def __call__(self, *, name: str = ..., result: bool = True, cron: str | None = None, zone: str | None = None,
                  every: Duration | None = None, missed: Literal["last", "all", "skip"] | None = None,

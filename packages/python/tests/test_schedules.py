@@ -1,5 +1,6 @@
 """Defining a schedule on a task."""
 
+from contextlib import closing
 from datetime import timedelta
 from zoneinfo import ZoneInfo
 
@@ -32,8 +33,8 @@ class Schedules(Case):
         self.assertEqual([run.result() for run in runs], ["2027-01-04 01:30:00+00:00", "2027-01-04 01:30:00.250000+00:00", *["None"] * 3])
 
     def test_a_program_can_sync_its_schedules(self):
-        app = App(cluster_url(), name="synced")
+        app, emptied = (self.enterContext(closing(App(cluster_url(), name="synced"))) for _ in range(2))
         app.task(cron="@yearly", zone=ZoneInfo("Europe/Berlin"))(report)
         app.declare(name="tidy", every=timedelta(days=300))(report)
         self.assertEqual(app.sync_schedules(), {"synced/report": "created", "synced/tidy": "created"})
-        self.assertEqual(list(App(cluster_url(), name="synced").sync_schedules(prune=True).values()), ["removed"] * 2)
+        self.assertEqual(list(emptied.sync_schedules(prune=True).values()), ["removed"] * 2)

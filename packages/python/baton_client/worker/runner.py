@@ -43,7 +43,8 @@ class Runner:
     def serve(self) -> None:
         """Returns when the supervisor hangs up."""
         handlers = {name: {"queue": handler.queue, "async": handler.is_async} for name, handler in self._app._handlers.items()}
-        self._send("ready", {"handlers": handlers, "schedules": self._app._schedules, "settings": vars(self._app._backend.cluster.settings)})
+        settings = vars(self._app._backend.cluster.settings)
+        self._send("ready", {"handlers": handlers, "schedules": self._app._schedules, "settings": settings})
         with self._work.makefile("rb") as lines:
             if shared_slots := int(lines.readline() or 0):
                 return asyncio.run(self._serve_shared(shared_slots))
