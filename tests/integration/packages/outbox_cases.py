@@ -5,7 +5,7 @@ from pathlib import Path
 
 from shops import Shop, expect_fields, for_each
 from cases import skip
-from operator_tools import PATIENCE, expect
+from operator_tools import PATIENCE, expect, post
 from postgres_server import PostgresServer
 from trio import BIN, await_condition
 
@@ -13,7 +13,7 @@ NEWEST_DRIVERS = Path(os.environ.get("XDG_CACHE_HOME", Path.home() / ".cache")) 
 
 
 def check_transactions(shop: Shop, command: list[object]) -> None:
-    """The first five ids that the command prints share an ordering key, and the sixth has many options."""
+    """The first five ids that the command prints share an ordering key. It also sends a task with many options to another queue."""
     postgres = shop.enter_context(contextlib.closing(PostgresServer()))
     postgres.create()
     postgres.start()
@@ -25,8 +25,8 @@ def check_transactions(shop: Shop, command: list[object]) -> None:
     expect(postgres.rows("TABLE baton.outbox_refused"), [])
     shop.check_done(ids := [line for line in sender.said().splitlines() if line.isdigit()])
     expect([note["id"] for note in shop.notes() if note["id"] in ids[:5]], ids[:5])
-    task = shop.get(f"/tasks/{ids[5]}")
-    expect_fields(task, priority=9, maxAttempts=2, backoffMax=2, taskName="Grüße", headers={"text": task["requestId"]})
+    claim, = post(shop.cluster.door().http, "/claims", {"queues": [f"{shop.queue}.options"], "wait": 30})["claims"]
+    expect_fields(claim, priority=9, maxAttempts=2, backoffMax=2, taskName="Grüße", headers={"text": claim["requestId"]})
 
 
 @for_each()

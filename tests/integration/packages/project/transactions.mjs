@@ -23,6 +23,7 @@ await tx.query("BEGIN");
 const ordered = await echo.options({ tx, orderKey: "list" }).sendMany([0, 1, 2, 3, 4].map((number) => ({ value: number })));
 const keyed = echo.options({ key: text, priority: 9, attempts: 2, backoff: "1s..2s", delay: "10ms", title: "Grüße", headers: { text } });
 const run = await keyed.send({ value: { z: value, a: 2 } }, { tx });
+await keyed.send({ value: 0 }, { tx, queue: `${run.queue}.options` });
 await tx.query("COMMIT");
 for (const each of [...ordered, run]) {
   assert.equal(each.id, undefined);

@@ -1,13 +1,12 @@
 """Sends tasks with each driver, in transactions that commit and that roll back. Prints the ids of the tasks that should exist."""
 import asyncio
 import contextlib
-import inspect
 import os
 import sqlite3
 import unittest
 
 import django.conf
-import django.db
+import django.db.transaction
 import psycopg
 import psycopg2
 import sqlalchemy.orm
@@ -66,6 +65,7 @@ def use_sqlalchemy():
 
 def use_django():
     django.conf.settings.configure(DATABASES={"default": {"ENGINE": "django.db.backends.postgresql", "NAME": os.environ["PGDATABASE"]}})
+    django.setup()
     with django.db.transaction.atomic():
         committed.append(echo.options(tx=django.db.connection).send(VALUE))
         with contextlib.suppress(KeyError), django.db.transaction.atomic():
@@ -75,7 +75,7 @@ def use_django():
 
 def use_psycopg():
     connection = psycopg.connect(row_factory=psycopg.rows.dict_row)
-    impatient = App(send_timeout=1).declare(name="echo", queue=os.environ["SHOP_QUEUE"])(inspect.unwrap(echo))
+    impatient = App(send_timeout=1).declare(name="echo", queue=os.environ["SHOP_QUEUE"])(lambda value: None)
     with raises(BatonError, "has not committed"):
         echo.options(tx=connection).send(VALUE).status()
     with raises(TimeoutError, "timed out"):
@@ -87,6 +87,7 @@ def use_psycopg():
     ordered = echo.options(tx=connection, order_key="list").send_many({"value": number} for number in range(5))
     keyed = echo.options(key=TEXT, priority=9, attempts=2, backoff="1s..2s", delay="10ms", title="Grüße", headers={"text": TEXT})
     run = keyed.options(tx=connection).send({"z": 1, "a": 2})
+    keyed.options(tx=connection, queue=f"{run.queue}.options").send(0)
     connection.commit()
     for each in (*ordered, run):
         each.wait(50)
