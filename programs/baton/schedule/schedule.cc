@@ -11,7 +11,6 @@
 #include "client/admin/schedule_words.h"
 #include "common/base/messages.h"
 #include "common/base/text/time_text.h"
-#include "common/daemon/arguments.h"
 #include "common/daemon/flags.h"
 #include "common/schedule/timetable.h"
 #include "programs/baton/kit/list_flags.h"
@@ -68,7 +67,7 @@ void change_one_schedule(Query& query, const ScheduleFlags& flags) {
   const auto print = [&query, &name](const Result<client::ScheduleOutcome>& result) {
     if (!result.ok()) return query.fail(result.status());
     const client::ScheduleOutcome& outcome = result.value();
-    Json json = outcome.info ? schedule_json(*outcome.info) : Json{{"name", name}};
+    Json json = outcome.info ? schedule_json(*outcome.info, query.format()) : Json{{"name", name}};
     json["changed"] = outcome.changed;
     json["created"] = outcome.created;
     if (query.format() != OutputFormat::kTable) return query.print_and_finish(json);
@@ -193,18 +192,20 @@ CLI::Option* add_schedule_queue(CLI::App& verb, std::string& queue, const std::s
 void add_definition_flags(CLI::App& verb, Schedule& schedule) {
   add_schedule_queue(verb, schedule.queue, "the queue that gets the runs")->required();
   add_timing_flags(verb, schedule.timing);
-  may_be_empty(verb.add_option("--payload", schedule.payload, "the payload of each run"));
+  verb.add_option("--payload", schedule.payload, "the payload of each run (default: empty)");
   add_policy_flag(verb, "--missed", schedule.missed, client::kMissedWords,
                   "which of the times that passed over a minute ago get a run (default last)");
   add_policy_flag(verb, "--overlap", schedule.overlap, client::kOverlapWords,
                   "what happens to a time while the last run is unfinished (default skip)");
   verb.add_option("--app", schedule.app, "the application that the schedule belongs to");
   add_task_flags(verb, schedule.options);
-  verb.get_option("--delay")->remove_excludes(verb.get_option("--at"));
   for (const auto& refused : kRefusedForRuns) {
-    verb.get_option(refused.first)->group("")->check([why = refused.second](const std::string&) {
-      return std::string("a schedule cannot have this option: ") + why;
-    });
+    const auto refuse = [refused](const std::string&) {
+      throw CLI::ValidationError(
+          refused.first, std::string("a schedule cannot have this option: ") + refused.second);
+    };
+    verb.remove_option(verb.get_option(refused.first));
+    verb.add_option_function<std::string>(refused.first, refuse)->expected(0, 1)->group("");
   }
 }
 

@@ -44,11 +44,12 @@ Json run_options_json(const TaskOptions& options) {
 }
 
 // This machine may lack a zone that the center knows. The times are then in UTC.
-Json next_times_json(const client::ScheduleInfo& info) {
+Json next_times_json(const client::ScheduleInfo& info, OutputFormat format) {
   const Result<Timetable> times = Timetable::parse(info.schedule.timing);
+  const bool is_local = times.ok() && format == OutputFormat::kTable;
   Json list = Json::array();
   for (const WallTime time : info.next)
-    list.push_back(times.ok() ? times.value().local_text(time) : rfc3339(time.ms));
+    list.push_back(is_local ? times.value().local_text(time) : rfc3339(time.ms));
   return list;
 }
 
@@ -59,7 +60,7 @@ const char* state_word(const client::ScheduleInfo& info) {
 
 }  // namespace
 
-Json schedule_json(const client::ScheduleInfo& info) {
+Json schedule_json(const client::ScheduleInfo& info, OutputFormat format) {
   const Schedule& schedule = info.schedule;
   Json json{{"name", schedule.name}, {"queue", schedule.queue}};
   if (schedule.timing.cron.empty()) {
@@ -76,7 +77,7 @@ Json schedule_json(const client::ScheduleInfo& info) {
                    {"user", text_or_null(info.user)},
                    {"paused", info.paused},
                    {"overdue", info.overdue},
-                   {"next", next_times_json(info)},
+                   {"next", next_times_json(info, format)},
                    {"skipped", info.skipped}});
   if (info.unfinished_run) json["unfinished_run"] = to_string(info.unfinished_run);
   if (!info.problem.empty()) json["problem"] = info.problem;
@@ -101,7 +102,7 @@ RowWriter schedule_rows(Output& out, OutputFormat format) {
 }
 
 Json schedule_row(const client::ScheduleInfo& info, OutputFormat format) {
-  Json row = schedule_json(info);
+  Json row = schedule_json(info, format);
   if (format != OutputFormat::kTable) return row;
   const Timing& timing = info.schedule.timing;
   row["when"] =
@@ -112,7 +113,7 @@ Json schedule_row(const client::ScheduleInfo& info, OutputFormat format) {
 }
 
 void print_schedule(Output& out, OutputFormat format, const client::ScheduleDetail& found) {
-  Json json = schedule_json(found.info);
+  Json json = schedule_json(found.info, format);
   Json runs = Json::array();
   for (const client::TaskInfo& run : found.runs) runs.push_back(to_json(run));
   const bool is_table = format == OutputFormat::kTable;

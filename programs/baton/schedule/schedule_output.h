@@ -1,4 +1,4 @@
-// Prints schedules for `baton schedule`. Their times are shown in their own zones.
+// Prints schedules for `baton schedule`. Tables have the next times in the schedule's zone.
 #pragma once
 
 #include "client/schedules.h"
@@ -6,7 +6,7 @@
 
 namespace baton::commands {
 
-Json schedule_json(const client::ScheduleInfo& info);
+Json schedule_json(const client::ScheduleInfo& info, OutputFormat format);
 
 // The columns of a list, and one row of it.
 RowWriter schedule_rows(Output& out, OutputFormat format);
