@@ -255,6 +255,11 @@ void Fields::require(bool condition, std::string_view sentence) {
   if (!condition && first_error_.ok()) first_error_ = wrong(std::string(sentence));
 }
 
+void Fields::withdraw(Name name, std::string_view reason) {
+  if (find(name) != nullptr) judge(name, wrong(std::string(reason)));
+  known_count_ -= std::ranges::remove(std::span(known_.data(), known_count_), name).size();
+}
+
 Status Fields::check() const {
   for (const Field& field : fields_) {
     if (!field.asked) return unknown(field.name);

@@ -72,6 +72,8 @@ class Fields {
   void judge(Name name, const Status& status);
   // Notes the sentence as an error, unless the condition holds.
   void require(bool condition, std::string_view sentence);
+  // Refuses a field that a shared reader has asked for, and no longer lists it among the known ones.
+  void withdraw(Name name, std::string_view reason);
   template <class T>
   std::optional<T> judged(Name name, Result<T> value) {
     judge(name, value.status());

@@ -58,13 +58,9 @@ Response schedules_response(const client::SchedulePage& page) {
 
 TaskOptions read_run_options(Fields& fields) {
   TaskOptions options = read_task_options(fields);
-  for (const auto& [name, given] :
-       {std::pair("requestId", !options.key.empty()), std::pair("after", !options.after.empty()),
-        std::pair("parent", static_cast<bool>(options.parent)),
-        std::pair("runAt", options.not_before.ms != 0),
-        std::pair("taskName", !options.name.empty()), std::pair("latest", options.latest)}) {
-    if (given) fields.judge(name, wrong("the runs of a schedule cannot have this option"));
-  }
+  for (const Fields::Name name : {"requestId", "taskName", "runAt", "after", "parent",
+                                  "parentToken", "withCompletion", "awaited", "latest", "maxDelay"})
+    fields.withdraw(name, "the runs of a schedule cannot have this option");
   return options;
 }
 
