@@ -20,6 +20,7 @@ from worker_cases import worker_cases
 from workflow_cases import workflow_cases
 
 sys.path.append(str(Path(__file__).resolve().parents[1] / "security"))
+from schedule_cases import schedules_are_set_listed_run_and_removed  # noqa: E402
 from secured import Secured  # noqa: E402  (the path must be set first)
 
 NOBODY = str((1 << 44) + 10**9)
@@ -35,7 +36,7 @@ def listed(query: str) -> list[str]:
 
 def filled(name: str, task: str = NOBODY) -> str:
     return name.format(id=task, token=1 << 60, queue="nowhere", name="nobody", agent="nobody", topic="nothing", entity="nobody",
-                       exchange="nothing", signal="nothing")
+                       exchange="nothing", signal="nothing", schedule="nothing")
 
 
 def a_task_goes_through_its_statuses_at_any_manager() -> None:
@@ -704,6 +705,7 @@ with Trio(managers=2, http=True) as TRIO, Trio(managers=2, http=True) as SECOND:
         *worker_cases(*(Api(manager.http) for manager in SECOND.managers)),
         *workflow_cases(*(Api(manager.http) for manager in SECOND.managers)),
         exchanges_and_the_headers_of_messages_are_shown,
+        schedules_are_set_listed_run_and_removed,
         a_manager_whose_shard_lacks_its_copies_says_so,
         so_does_one_that_has_never_reached_the_center,
         a_manager_under_chaos_says_so,

@@ -109,6 +109,8 @@ QUERIES = {
     "queue_list": ("look", SOME, lambda *_: {"limit": 9}),
     "consumer_list": ("look", SOME, lambda *_: {"limit": 9}),
     "exchange_list": ("look", SOME, nothing),
+    "schedule_list": ("look", SOME, nothing),
+    "schedule_change": ("operate", SOME, lambda *_: {"action": broker.SCHEDULE_REMOVE, "schedule": {"name": "nothing"}}),
     **{name: ("operate", NAMED, lambda queue, _: {"queue": queue + ".spare"}) for name in ("queue_set", "queue_purge", "queue_remove")},
     "exchange_change": ("operate", NAMED, lambda queue, _: {"name": queue + ".spare", "remove": True}),
     "agent_set": ("operate", ALL, lambda *_: {"name": "nobody", "action": 1}),
@@ -299,6 +301,11 @@ ROUTES = {
     **{f"POST /queues/{{queue}}/{name}": ("operate", [("look consume operate", SEEN)], "") for name in ("pause", "resume")},
     **{f"POST /workers/{{agent}}/{name}": ("operate", ALL, "") for name in ("drain", "overload", "recover")},
     **{f"GET /{name}": ("look", ALL, "") for name in ("managers", "shards", "center", "centers", "audit")},
+    # No schedule exists before the last of these rows. check_schedules() has the rights on those that do.
+    **{route: ("look", SOME, "") for route in ("GET /schedules", "GET /schedules/{schedule}", "POST /schedules/{schedule}/run")},
+    **{f"POST /schedules/{{schedule}}/{name}": ("operate", SOME, "") for name in ("pause", "resume")},
+    "DELETE /schedules/{schedule}": ("operate", SOME, ""),
+    "PUT /schedules/{schedule}": ("operate", [("produce", NAMED)], "queue={queue}&cron=@yearly"),
     # The topics are named like the queues. The first of these rows creates them, and the last removes them.
     "POST /topics": ("operate", NAMED, "name={queue}&compact"),
     "GET /topics": ("look", SOME, ""),
@@ -326,7 +333,7 @@ def call(scene: Scene, secret: str, method: str, path: str, daemon=None) -> tupl
 def check_routes(scene: Scene) -> None:
     def outcome_of_route(route: str, user: str, queue: str, query: str) -> str:
         method, path = f"{route}?{query}".format(queue=queue, id=scene.done[queue], token=1, agent="nobody", name="nobody",
-                                                 topic=queue, entity="e", exchange=queue, signal="s").split()
+                                                 topic=queue, entity="e", exchange=queue, signal="s", schedule=user).split()
         status, body = call(scene, scene.secrets[user], method, "/api/v1" + path)
         problem = body["tasks"][0].get("error", {}) if route == "POST /actions" and status == 200 else body if status >= 400 else {}
         problem = body.get("claimError", problem)
@@ -341,6 +348,31 @@ def check_routes(scene: Scene) -> None:
         expect((user, call(scene, scene.secrets[user], "GET", "/metrics", daemon)[0]), (user, 200 if user in ("root", "look-all") else 403))
 
 
+def check_schedules(scene: Scene) -> None:
+    """Each user has all rights on the queue `new`, and only some on `old`, which has the schedule."""
+    create, move = ("PUT", "?cron=@yearly&queue=old"), ("PUT", "?cron=@yearly&queue=new")
+    requests = [("GET", ""), ("POST", "/run"), ("POST", "/pause"), create, move, ("DELETE", "")]
+    for number, (right, statuses) in enumerate({"look:elsewhere": [404, 404, 404, 403, 403, 404],
+                                                "look,produce:old": [200, 201, 403, 403, 403, 403],
+                                                "look,operate:old": [200, 403, 200, 403, 403, 403],
+                                                "produce,operate:old": [404, 404, 200, 200, 200, 204]}.items()):
+        def status_of(secret: str, method: str, rest: str) -> int:
+            return call(scene, secret, method, f"/api/v1/schedules/s{rest}")[0]
+        secret = scene.add_user(f"planner-{number}", "look,produce,operate:new", right)
+        status_of(scene.secrets["root"], *move)
+        expect((right, status_of(secret, *create)), (right, statuses[3]))
+        status_of(scene.secrets["root"], *create)
+        expect(len(call(scene, secret, "GET", "/api/v1/schedules")[1]["schedules"]), int(statuses[0] == 200))
+        expect((right, [status_of(secret, *request) for request in requests]), (right, statuses))
+
+    # A worker learns that its schedule exists, but not what it holds, and creates none.
+    query = "?ifMissing=true&cron=@yearly&queue=own.q"
+    expect(call(scene, scene.secrets["consume"], "PUT", f"/api/v1/schedules/w{query}")[0], 403)
+    expect(call(scene, scene.secrets["root"], "PUT", f"/api/v1/schedules/w{query}")[0], 201)
+    expect(call(scene, scene.secrets["consume"], "PUT", f"/api/v1/schedules/w{query}"),
+           (200, {"name": "w", "changed": False, "created": False}))
+
+
 def every_request_needs_its_right() -> None:
     with Scene() as scene:
         scene.prepare()
@@ -349,6 +381,7 @@ def every_request_needs_its_right() -> None:
         check_subscriptions(scene)
         check_links(scene)
         check_routes(scene)
+        check_schedules(scene)
         assert all(metrics(daemon.http)["baton_denied_total"] > 100 for daemon in scene.daemons())
         assert "request denied" in scene.door().said() and "request denied" in scene.center.said()
 

@@ -1,0 +1,57 @@
+"""The case of api_test.py for schedules. It runs it, because it checks that all of openapi.json is exercised."""
+from checked_api import Api, expect
+from secured import Secured
+
+NEVER_SOON = {"queue": "mail", "cron": "30 2 29 feb *", "zone": "Europe/Berlin"}
+OPTIONS = {"taskType": "digest", "priority": 9, "executionTimeout": 60, "maxAttempts": 2, "maxExpiries": 3, "maxTotalAttempts": 4,
+           "ttl": 600, "waitTimeout": 700, "totalTimeout": 800, "fairKey": "f", "fairWeight": 2, "onFailed": "ignore",
+           "backoffMin": 1, "backoffMax": 2, "headers": {"tenant": "7"}}
+
+
+def check_definitions(api: Api) -> None:
+    path, body = "/schedules/shop%2Fdigest", NEVER_SOON | OPTIONS | {"payload": {"b": 1}, "app": "shop"}
+    made = api(f"PUT {path}", body, 201)
+    expect(made, NEVER_SOON | {"name": "shop/digest", "options": OPTIONS, "missed": "last", "overlap": "skip", "created": True})
+    expect([time[4:] for time in made["nextTimes"]], ["-02-29T01:30:00.000Z"] * 3)
+    expect(api(f"POST {path}/pause"), {"paused": True, "changed": True})
+    expect(api(f"PUT {path}", body), {"paused": True, "changed": False})
+    expect(api(f"PUT {path}?ifMissing=true", NEVER_SOON), {"app": "shop", "changed": False})
+    expect(api(f"GET {path}"), {"runs": []})
+    task = api(f"POST {path}/run", status=201)["taskId"]
+    expect(api.claim("mail"), OPTIONS | {"taskId": task, "payload": '{"b":1}'})
+    shown = api(f"GET {path}")
+    expect([shown["unfinishedRun"], [run["taskId"] for run in shown["runs"]]], [task, [task]])
+    expect(api(f"POST {path}/resume"), {"paused": False})
+    for name, value in {"requestId": "k", "after": [task], "parent": task, "runAt": "2030-01-01T00:00:00Z", "taskName": "n",
+                        "latest": "k", "every": 0, "queue": None, "missed": "some"}.items():
+        assert api(f"PUT {path}", NEVER_SOON | {name: value}, 400)["detail"].startswith(f"{name}: "), name
+    api(f"PUT {path}", NEVER_SOON | {"cron": "*" * 900_000}, 413)
+    api("GET /schedules/%FF", status=400)
+
+    more = {"priority": 5, "orderKey": "k", "labels": ["gpu"], "delay": 5}
+    expect(api("PUT /schedules/a", {"queue": "other", "every": "10m", "overlap": "allow", "payloadBase64": "/w==", **more}, 201),
+           {"every": 600, "payloadBase64": "/w==", "options": more})
+
+
+def check_lists(api: Api) -> None:
+    def names(query: str) -> list[str]:
+        return [schedule["name"] for schedule in api(f"GET /schedules?{query}")["schedules"]]
+    cursor = api("GET /schedules?limit=1")["next"]
+    expect([names(query) for query in ("limit=1", f"cursor={cursor}", "queue=other", "app=shop", "overdue=true")],
+           [["a"], ["shop/digest"], ["a"], ["shop/digest"], []])
+    api("DELETE /schedules/a", status=204)
+    expect(names(""), ["shop/digest"])
+
+
+def schedules_are_set_listed_run_and_removed() -> None:
+    with Secured() as cluster:
+        api = Api(cluster.door().http)
+        api.connect = lambda: cluster.https(cluster.door())
+        secret = cluster.add_user("shop", "produce,consume,look,operate:*")
+        api.always = {"Authorization": f"Bearer {secret}"}
+        check_definitions(api)
+        check_lists(api)
+        api.always = {"Authorization": f"Bearer {cluster.add_user('eye', 'look:*')}"}
+        cluster.baton("user", "remove", "shop")
+        shown, = api("GET /schedules")["schedules"]
+        assert shown["user"] == "shop" and "may no longer produce" in shown["problem"], shown
