@@ -652,7 +652,9 @@ def every_status_and_field_of_the_document_was_seen() -> None:
                 for schema in [content.get("schema", {}), *content.get("x-events", {}).values()]:
                     described |= set(fields_of(schema, name))
     # These two need a broken ledger, and an archive that has dropped its oldest part.
-    expect(described - SEEN, {"GET /audit.firstViolation", "GET /events.keptFrom"})
+    unseen = {"GET /audit.firstViolation", "GET /events.keptFrom"}
+    # A schedule goes back only after a minute, so a slow case of schedules/troubles_test.py checks these.
+    expect(described - SEEN, unseen | {"Schedule.setBack", "Schedule.setBack.from", "Schedule.setBack.to"})
 
 
 def the_check_notices_a_field_too_many_too_few_or_of_another_type() -> None:
