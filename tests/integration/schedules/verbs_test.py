@@ -132,8 +132,10 @@ def a_full_queue_makes_only_its_own_schedule_overdue():
     C.await_shown("full", lambda shown: "max_tasks" in shown.get("problem", ""))
     expect([row["name"] for row in C.rows("schedule", "ls", "--overdue")], ["full"])
     await_metrics(C.center, {"baton_schedules_overdue": 1, 'baton_schedule_overdue{schedule="full",queue="full"}': 1})
+    C.jump(2)  # A new time takes the place of the refused one, which must not end the alert.
+    assert C.await_shown("full", lambda shown: shown["skipped"] == 1)["overdue"]
     operate(C.door(), filler, "complete")
-    expect(C.settled("full"), ([1], 0))
+    expect(C.settled("full"), ([2], 1))
     await_metrics(C.center, {"baton_schedules_overdue": 0})
 
 
