@@ -12,6 +12,7 @@ using Instant = cctz::time_point<cctz::seconds>;
 using LocalLookup = cctz::time_zone::civil_lookup;
 
 constexpr cctz::seconds kOneSecond{1};
+constexpr std::chrono::hours kOffsetsDifferMax{48};
 // Keeps positions above 0 in every zone, even if a clock starts in 1970.
 constexpr std::int64_t kPositionOf1970 = Millis(std::chrono::hours(24)).count();
 // A position in local time is a whole second. In place of milliseconds it has the zone's offset, in
@@ -57,7 +58,10 @@ Instant next_real_minute(const Cron& cron, const cctz::time_zone& zone, Instant 
         from + cctz::seconds(cctz::civil_second(cron.next_after(local - 1)) - local);
     const Instant changes_at = next_change(zone, from);
     if (match < changes_at) return match;
-    from = std::max(changes_at, from + kOneSecond);
+    // A change that is days away repeats no local time before `local`. The search can then go on
+    // shortly before the match, which may be dozens of changes ahead.
+    const bool is_far = changes_at - from > kOffsetsDifferMax;
+    from = std::max(changes_at, is_far ? match - kOffsetsDifferMax : from + kOneSecond);
   }
 }
 

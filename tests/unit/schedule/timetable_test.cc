@@ -55,6 +55,11 @@ TEST_CASE("a star in the hour or the minute follows real time") {
   check_sequence({"@hourly", kBerlin}, {"2024-10-27T02:00+02:00", "2024-10-27T02:00+01:00"});
 }
 
+TEST_CASE("a rare date is found across many changes of the clocks, in both passes of its hour") {
+  check_sequence({"*/60 2 27 10 */7", kBerlin},
+                 {"2020-01-01T00:00+01:00", "2024-10-27T02:00+02:00", "2024-10-27T02:00+01:00"});
+}
+
 TEST_CASE("Lord Howe changes its clocks by half an hour") {
   check_sequence({"15 2 * * *", kLordHowe}, {"2024-10-05T02:15+10:30", "2024-10-06T02:30+11:00"});
   check_sequence({"45 1 * * *", kLordHowe}, {"2024-04-07T01:45+11:00", "2024-04-08T01:45+10:30"});
