@@ -143,6 +143,13 @@ class Push(Centers):
         return f"{self.counts['cases']} cases with tasks sent to web services"
 
 
+class Schedules(Centers):
+    name = "schedules"
+
+    def conclude(self) -> str:
+        return f"{self.counts['cases']} cases with schedules and time zones"
+
+
 class Amqp(Centers):
     name = "amqp"
     packages = ("test", "amqp", "node")
