@@ -127,7 +127,7 @@ def every_named_argument_reaches_the_task():
         {"latest": "l", "delay": 0.001, "maxDelay": 1, "priority": 2, "taskType": "t", "requestId": "order-2"}}
     with relay():
         for arguments, fields in cases.items():
-            expect(SERVER.run(f"SET timezone = 'Asia/Kolkata'; SELECT baton.enqueue('named', '', {arguments})").strip(), fields["requestId"])
+            expect(SERVER.run(f"SET timezone = 'Asia/Kabul'; SELECT baton.enqueue('named', '', {arguments})").strip(), fields["requestId"])
             await_left()
             [claim] = rest("/queues/named/claims", {"worker": "w", "wait": 30})["claims"]
             expect({name: claim.get(name) for name in fields}, fields)
