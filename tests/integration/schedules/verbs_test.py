@@ -15,6 +15,23 @@ from secured import run_program
 from trio import await_condition
 
 
+def alone(case):
+    """Removes the schedules of earlier cases, and begins a new hour."""
+    @functools.wraps(case)
+    def prepared():
+        for schedule in get(C, "/schedules")["schedules"]:
+            API(f"DELETE /schedules/{schedule['name']}", status=204)
+        C.start_over()
+
+        def cluster_has_followed():
+            shown = API("PUT /schedules/probe", {"queue": "probe", "every": "1h"}, 201)
+            API("DELETE /schedules/probe", status=204)
+            return seconds_of(shown["nextTimes"][0]) > C.now
+        await_condition(cluster_has_followed, PATIENCE, "the cluster has the new time")
+        case()
+    return prepared
+
+
 def next_needs_no_cluster_and_ignores_the_zone_of_its_machine():
     def times(*arguments, code=0):
         return run_program("baton", "schedule", "next", "--from", "2027-03-27T00:00:00Z", *arguments, code=code,
@@ -26,6 +43,7 @@ def next_needs_no_cluster_and_ignores_the_zone_of_its_machine():
     assert "at least 1s" in times("--every", "999ms", code=2)
 
 
+@alone
 def what_a_schedule_cannot_have_is_refused_with_the_reason():
     def refusal(*arguments, code=2):
         return C.schedule("set", "bad", "-q", "bad", "--cron", "@daily", *arguments, code=code)
@@ -41,12 +59,14 @@ def what_a_schedule_cannot_have_is_refused_with_the_reason():
     C.hourly("large", "--payload", "x" * 4000)
 
 
+@alone
 def set_prints_three_local_times_and_json_has_them_in_utc():
     words = "schedule set local -q local --cron @daily --zone Asia/Kolkata".split()
     expect([time[10:] for time in C.baton(*words).split()], ["T00:00:00+05:30"] * 3)
     expect([time[10:] for time in C.rows(*words)[0]["next"]], ["T18:30:00.000Z"] * 3)
 
 
+@alone
 def the_same_set_from_many_processes_makes_one_schedule_and_one_run():
     flags = "--payload", "p", "--type", "report", "--priority", 9, "--overlap", "allow", "-o", "json"
     with ThreadPoolExecutor(6) as pool:
@@ -64,6 +84,7 @@ def the_same_set_from_many_processes_makes_one_schedule_and_one_run():
                              f"baton_schedule_next_timestamp_seconds{labels}": C.origin + 2 * HOUR})
 
 
+@alone
 def a_pause_outlasts_a_set_and_its_times_are_neither_run_nor_counted():
     C.hourly("rests", "--missed", "all")
     C.schedule("pause", "rests")
@@ -82,6 +103,7 @@ def a_pause_outlasts_a_set_and_its_times_are_neither_run_nor_counted():
     expect(C.settled("rests"), ([4], 0))
 
 
+@alone
 def missed_times_get_the_last_run_all_runs_or_none():
     for policy in ("last", "all", "skip"):
         C.hourly(f"missed-{policy}", "--missed", policy)
@@ -90,12 +112,14 @@ def missed_times_get_the_last_run_all_runs_or_none():
     await_metrics(C.center, {'baton_schedule_skipped_total{schedule="missed-skip",queue="missed-skip"}': 4})
 
 
+@alone
 def only_the_newest_thousand_missed_times_get_a_run():
     C.hourly("many", "--missed", "all")
     C.jump(1200, minutes=10)
     expect(C.settled("many"), (list(range(201, 1201)), 200))
 
 
+@alone
 def an_unfinished_run_skips_delays_or_allows_the_next():
     policies = "skip", "queue", "allow"
     for policy in policies:
@@ -110,6 +134,7 @@ def an_unfinished_run_skips_delays_or_allows_the_next():
     expect([claims(C.door(), policy)[0]["taskName"] for policy in policies[:2]], [C.name_of("skip", 3), C.name_of("queue", 2)])
 
 
+@alone
 def a_dead_run_blocks_nothing_even_where_the_queue_holds_ordering_keys():
     for policy in ("skip", "queue"):
         API(f"PATCH /queues/dead-{policy}", {"onDead": "hold"})
@@ -121,6 +146,7 @@ def a_dead_run_blocks_nothing_even_where_the_queue_holds_ordering_keys():
             expect([claim["taskName"], operate(C.door(), claim, "fail", dead=True)], [C.name_of(name, hour), 200])
 
 
+@alone
 def a_full_queue_makes_only_its_own_schedule_overdue():
     API("PATCH /queues/full", {"maxTasks": 1})
     submit(C.door(), "full")
@@ -139,6 +165,7 @@ def a_full_queue_makes_only_its_own_schedule_overdue():
     await_metrics(C.center, {"baton_schedules_overdue": 0})
 
 
+@alone
 def a_removed_schedule_leaves_its_runs_and_makes_no_more():
     for name in ("gone", "stays"):
         C.hourly(name, "--overlap", "allow")
@@ -149,6 +176,7 @@ def a_removed_schedule_leaves_its_runs_and_makes_no_more():
     expect([C.settled("stays"), len(tasks_of(C, "gone"))], [([1, 2], 0), 1])
 
 
+@alone
 def schedules_take_at_most_half_of_the_catalog():
     def put(number):
         connection = API.send(f"PUT /schedules/s{number:04}", {"queue": "q", "every": "1h", "payload": "x" * 4000})
@@ -168,34 +196,17 @@ def schedules_take_at_most_half_of_the_catalog():
     expect(put(9999), 201)
 
 
-def alone(case):
-    """Removes the schedules of earlier cases, and begins a new hour."""
-    @functools.wraps(case)
-    def prepared():
-        for schedule in get(C, "/schedules")["schedules"]:
-            API(f"DELETE /schedules/{schedule['name']}", status=204)
-        C.start_over()
-
-        def cluster_has_followed():
-            shown = API("PUT /schedules/probe", {"queue": "probe", "every": "1h"}, 201)
-            API("DELETE /schedules/probe", status=204)
-            return seconds_of(shown["nextTimes"][0]) > C.now
-        await_condition(cluster_has_followed, PATIENCE, "the cluster has the new time")
-        case()
-    return prepared
-
-
 with Clocked() as C:
     API = Api(C.door().http)
     run([next_needs_no_cluster_and_ignores_the_zone_of_its_machine,
-         *map(alone, [what_a_schedule_cannot_have_is_refused_with_the_reason,
-                      set_prints_three_local_times_and_json_has_them_in_utc,
-                      the_same_set_from_many_processes_makes_one_schedule_and_one_run,
-                      a_pause_outlasts_a_set_and_its_times_are_neither_run_nor_counted,
-                      missed_times_get_the_last_run_all_runs_or_none,
-                      an_unfinished_run_skips_delays_or_allows_the_next,
-                      a_dead_run_blocks_nothing_even_where_the_queue_holds_ordering_keys])],
-        slow=list(map(alone, [a_full_queue_makes_only_its_own_schedule_overdue,
-                              a_removed_schedule_leaves_its_runs_and_makes_no_more,
-                              only_the_newest_thousand_missed_times_get_a_run,
-                              schedules_take_at_most_half_of_the_catalog])))
+         what_a_schedule_cannot_have_is_refused_with_the_reason,
+         set_prints_three_local_times_and_json_has_them_in_utc,
+         the_same_set_from_many_processes_makes_one_schedule_and_one_run,
+         a_pause_outlasts_a_set_and_its_times_are_neither_run_nor_counted,
+         missed_times_get_the_last_run_all_runs_or_none,
+         an_unfinished_run_skips_delays_or_allows_the_next,
+         a_dead_run_blocks_nothing_even_where_the_queue_holds_ordering_keys],
+        slow=[a_full_queue_makes_only_its_own_schedule_overdue,
+              a_removed_schedule_leaves_its_runs_and_makes_no_more,
+              only_the_newest_thousand_missed_times_get_a_run,
+              schedules_take_at_most_half_of_the_catalog])
