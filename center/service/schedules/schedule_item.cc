@@ -20,8 +20,10 @@ std::optional<ScheduleItem> ScheduleItem::find(const Ledger& ledger, std::string
                       std::move(times)};
 }
 
-CatalogItem ScheduleItem::replaced_by(v1::StoredSchedule value, std::uint64_t position) const {
-  if (position != 0) value.set_skipped_before(skipped());  // The ledger then resets its count.
+CatalogItem ScheduleItem::replaced_by(v1::StoredSchedule value, std::uint64_t position,
+                                      std::uint64_t newly_skipped) const {
+  // With a new position, the ledger resets its count.
+  if (position != 0) value.set_skipped_before(skipped() + newly_skipped);
   return {schedule_item(schedule.name), place.version, value.SerializeAsString(), position};
 }
 

@@ -35,8 +35,10 @@ struct ScheduleItem {
   [[nodiscard]] TaskId unfinished_run(const Ledger& ledger) const {
     return ledger.holder_of(schedule.queue, order_key_of_schedule(schedule.name));
   }
-  // Returns the write that replaces this version. A `position` of 0 keeps the current one.
-  [[nodiscard]] CatalogItem replaced_by(v1::StoredSchedule value, std::uint64_t position = 0) const;
+  // Returns the write that replaces this version. A `position` of 0 keeps the current one,
+  // and the count of skipped times.
+  [[nodiscard]] CatalogItem replaced_by(v1::StoredSchedule value, std::uint64_t position = 0,
+                                        std::uint64_t newly_skipped = 0) const;
 };
 
 }  // namespace baton::center

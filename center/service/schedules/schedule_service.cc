@@ -5,6 +5,7 @@
 
 #include "common/base/wire/wire_catalog.h"
 #include "common/base/wire/wire_schedule.h"
+#include "common/schedule/run_plan.h"
 
 namespace baton::center {
 namespace {
@@ -18,10 +19,16 @@ Status no_schedule(const std::string& name) {
   return {ErrorCode::kNotFound, "schedule '" + name + "' does not exist"};
 }
 
-// Returns the position from which a schedule goes on after a pause, or with other times. Another center
-// may have run it with a calendar that was a little ahead.
-std::uint64_t start_position(const ScheduleItem& item, const Timetable& times, WallTime now) {
-  return times.position_of(item.times.ok() ? std::max(now, item.reached()) : now);
+// Returns the write with which a schedule goes on from now. The times that are still due count as skipped.
+CatalogItem restarted(const ScheduleItem& item, const v1::StoredSchedule& stored,
+                      const Timetable& times, WallTime now) {
+  if (!item.times.ok()) return item.replaced_by(stored, times.position_of(now));
+  const RunPlan due = item.stored.paused() ? RunPlan()
+                                           : plan_runs(item.schedule, item.times.value(),
+                                                       item.reached(), now, false);
+  // Another center may have run it with a calendar that was a little ahead.
+  return item.replaced_by(stored, times.position_of(std::max(now, item.reached())),
+                          due.skipped() + due.runs.size());
 }
 
 const char* schedule_event(v1::ScheduleAction action) {
@@ -74,7 +81,8 @@ Status ScheduleService::list(const v1::ScheduleList& request, const Caller& call
   return {};
 }
 
-Status ScheduleService::change(const v1::Query& query, const Caller& caller, QueryReply reply) {
+Status ScheduleService::change(const v1::Query& query, const Caller& caller, QueryReply reply,
+                               bool is_fenced) {
   const v1::ScheduleChange& request = query.schedule_change();
   BATON_ASSIGN_OR_RETURN(const Write write, plan(request, caller));
   const Subjects subjects = subjects_of_query(query);
@@ -84,8 +92,15 @@ Status ScheduleService::change(const v1::Query& query, const Caller& caller, Que
     reply(answer_change(request.schedule().name(), caller, write));
     return {};
   }
-  if (const Status admitted = order_.admit(query.stamp(), subjects); !admitted.ok()) {
+  if (const Status admitted = is_fenced ? Status() : order_.admit(query.stamp(), subjects);
+      !admitted.ok()) {
     reply.refuse_overtaken(admitted, ledger_.index(), order_.revision());
+    return {};
+  }
+  // A new position would overwrite what runs and skips in flight do to the old position and the count.
+  if (const Current item = ScheduleItem::find(ledger_, request.schedule().name());
+      item && !item->stored.paused() && write->position != 0 && !is_fenced) {
+    fence(*item, query, caller, reply);
     return {};
   }
   // Pausing and resuming add a few bytes, and must work in a full catalog too.
@@ -105,6 +120,16 @@ Status ScheduleService::change(const v1::Query& query, const Caller& caller, Que
     reply(answer_change(name, caller, write));
   });
   return {};
+}
+
+void ScheduleService::fence(const ScheduleItem& item, const v1::Query& query, const Caller& caller,
+                            QueryReply reply) {
+  scheduler_.write(
+      item.replaced_by(item.stored), [this, query, caller, reply](const Status& written) {
+        if (written.code() == ErrorCode::kConflict) return on_query(query, caller, reply);
+        const Status status = written.ok() ? change(query, caller, reply, true) : written;
+        if (!status.ok()) reply.refuse(status);
+      });
 }
 
 Result<ScheduleService::Write> ScheduleService::plan(const v1::ScheduleChange& request,
@@ -135,10 +160,10 @@ Result<ScheduleService::Write> ScheduleService::plan(const v1::ScheduleChange& r
   v1::StoredSchedule stored = current->stored;
   stored.set_paused(action == v1::SCHEDULE_PAUSE);
   if (stored.paused() == current->stored.paused()) return Write();
-  if (stored.paused()) return Write(current->replaced_by(stored));
-  if (!current->times.ok()) return current->times.status();
-  return Write(current->replaced_by(
-      stored, start_position(*current, current->times.value(), calendar_.now())));
+  if (current->times.ok())
+    return Write(restarted(*current, stored, current->times.value(), calendar_.now()));
+  if (!stored.paused()) return current->times.status();
+  return Write(current->replaced_by(stored));
 }
 
 Result<ScheduleService::Write> ScheduleService::plan_set(Schedule wanted, const Current& current,
@@ -172,8 +197,8 @@ Result<ScheduleService::Write> ScheduleService::plan_set(Schedule wanted, const 
   stored.set_paused(current->stored.paused());
   stored.set_skipped_before(current->stored.skipped_before());
   const bool keeps_times = wanted.timing == current->schedule.timing;
-  return Write(
-      current->replaced_by(stored, keeps_times ? 0 : start_position(*current, times, now)));
+  return Write(keeps_times ? current->replaced_by(stored)
+                           : restarted(*current, stored, times, now));
 }
 
 Status ScheduleService::check_may_set(const Caller& caller, const std::string& queue) {

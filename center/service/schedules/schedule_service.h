@@ -31,7 +31,12 @@ class ScheduleService {
   using Write = std::optional<CatalogItem>;  // Unset if the request changes nothing.
 
   Status list(const v1::ScheduleList& request, const Caller& caller, v1::SchedulePage& page) const;
-  Status change(const v1::Query& query, const Caller& caller, QueryReply reply);
+  // `is_fenced` means that the change is admitted, and that no run or skip is in flight.
+  Status change(const v1::Query& query, const Caller& caller, QueryReply reply,
+                bool is_fenced = false);
+  // Gives the schedule a new version, which voids what is in flight, and then makes the change.
+  void fence(const ScheduleItem& item, const v1::Query& query, const Caller& caller,
+             QueryReply reply);
   Result<Write> plan(const v1::ScheduleChange& request, const Caller& caller);
   Result<Write> plan_set(Schedule wanted, const Current& current, const Caller& caller);
   Status check_may_set(const Caller& caller, const std::string& queue);
