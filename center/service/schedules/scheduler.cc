@@ -107,7 +107,8 @@ void Scheduler::note_item(const CatalogItem& item) {
   }
   entry.bytes = item.name.size() + item.value->size();
   bytes_ += entry.bytes;
-  entry.retry_at = {};  // A new version voids the runs that are in flight.
+  entry.retry_at = {};        // A new version voids the runs that are in flight.
+  entry.ahead_since.reset();  // Going back must not reach into a pause, or before a change.
   review_at(*named, loop_.now());
 }
 
@@ -163,7 +164,8 @@ void Scheduler::review(Entries::reference named, WallTime now) {
 void Scheduler::review_ahead(Entries::reference named, const ScheduleItem& item, WallTime now) {
   std::optional<MonoTime>& since = named.second.ahead_since;
   review_at(named, loop_.now() + kReviewBlocked);
-  if (!calendar_.has_majority()) return since.reset();
+  // Without a manager, this center's clock is a majority by itself.
+  if (!calendar_.has_majority() || loop_.now() > has_manager_until_) return since.reset();
   if (!since) since = loop_.now();
   const Millis waited = std::chrono::floor<Millis>(loop_.now() - *since);
   if (waited < Calendar::kPatience) return;
@@ -209,6 +211,7 @@ void Scheduler::on_query(Incarnation manager, const v1::DueRunsQuery& query, Que
     waiters_.erase(earlier);
     replaced(v1::ChannelAnswer());
   }
+  has_manager_until_ = loop_.now() + 2 * kWaiterTimeout;
   waiters_.push_back({manager, loop_.now() + kWaiterTimeout, reply});
   wake_at(loop_.now());
 }

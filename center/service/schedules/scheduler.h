@@ -111,6 +111,7 @@ class Scheduler {
   bool has_read_all_ = false;
   std::size_t bytes_ = 0;
   WallTime latest_now_;
+  MonoTime has_manager_until_{};  // A manager that is well asks again before this.
   bool started_ = false;
   Loop::TimerId timer_ = 0;
   MonoTime timer_at_{};
