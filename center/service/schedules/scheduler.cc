@@ -143,8 +143,7 @@ void Scheduler::review(Entries::reference named, WallTime now) {
   entry.next.reset();
   const std::optional<ScheduleItem> item = ScheduleItem::find(ledger_, name);
   if (!item) return;
-  if (item->place.position == entry.awaited_position)
-    entry.runs += std::exchange(entry.awaited_runs, 0);
+  entry.count_runs(item->place.position);
   if (item->stored.paused()) return;
   if (item->times.ok() && is_far_ahead(item->recorded(), now))
     return review_ahead(named, *item, now);
@@ -242,6 +241,7 @@ std::size_t Scheduler::add_runs(Entries::reference named, WallTime now, v1::DueR
     review_at(named, loop_.now() + kReviewBlocked);
     return kCostOfReading;
   }
+  entry.count_runs(item->place.position);
   const Timetable& times = item->times.value();
   const RunPlan plan = plan_runs(item->schedule, times, item->reached(), now,
                                  static_cast<bool>(item->unfinished_run(ledger_)));

@@ -72,6 +72,10 @@ class Scheduler {
     std::string refusal;                  // the last one by a manager
     std::optional<MonoTime> ahead_since;  // It is ahead of a calendar on which most clocks agree.
     std::uint64_t runs = 0;
+
+    void count_runs(std::uint64_t position) {
+      if (position == awaited_position) runs += std::exchange(awaited_runs, 0);
+    }
   };
   using Entries = std::map<std::string, Entry, std::less<>>;
   struct Waiter {
