@@ -68,19 +68,21 @@ void ScheduledRuns::store(std::vector<v1::DueRun> runs, MonoTime deadline) {
       refused.set_message(stored.status().message());
     }
   };
+  Duration pause = kRetryRunsAfter;
   if (stored.ok()) {
     in_flight_ += stored.value();
     runs.erase(runs.begin(), runs.begin() + static_cast<std::ptrdiff_t>(stored.value()));
   } else if (stored.status().code() == ErrorCode::kTooLarge) {
     // The first payload can never fit its queue. That must not stop the other schedules.
     refuse_first(1);
+    pause = Duration(0);
     std::erase_if(
         runs, [&](const v1::DueRun& run) { return run.mark().item() == tasks.front().mark.item; });
   } else if (stored.status().code() != ErrorCode::kRetryLater || context_.loop.now() >= deadline) {
     return refuse_first(runs.size());
   }
   if (runs.empty() || context_.loop.now() >= deadline) return;
-  context_.call_after(kRetryRunsAfter, [this, runs = std::move(runs), deadline]() mutable {
+  context_.call_after(pause, [this, runs = std::move(runs), deadline]() mutable {
     store(std::move(runs), deadline);
   });
 }
