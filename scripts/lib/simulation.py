@@ -23,7 +23,8 @@ EXPECTED_FROM_RUNS = 1000  # fewer runs may miss a rare event by chance
 # Events that only some runs can have: their key in the JSON, and the event that counts those runs.
 SPECIAL_RUNS = {"never_with_agents": "run with agents", "never_with_centers": "run with several centers",
                 "never_with_copies": "run with three copies", "never_with_topics": "run with topics",
-                "never_with_machines": "run with three machines", "never_with_workflows": "run with workflows"}
+                "never_with_machines": "run with three machines", "never_with_workflows": "run with workflows",
+                "never_with_schedules": "run with schedules"}
 EXPECTED_FROM_SPECIAL_RUNS = 300
 
 
@@ -48,7 +49,8 @@ class Sum:
             names.update(piece.get(key, ()))
 
     def never_happened(self):
-        no_life_cycle = 0 < self.sometimes["run with topics"] + self.sometimes["run with workflows"] == self.numbers["runs"]
+        with_few_tasks = sum(self.sometimes[f"run with {kind}"] for kind in ("topics", "workflows", "schedules"))
+        no_life_cycle = 0 < with_few_tasks == self.numbers["runs"]
         names = set() if no_life_cycle else set(self.never or ())
         for key, runs in SPECIAL_RUNS.items():
             if self.sometimes[runs] >= EXPECTED_FROM_SPECIAL_RUNS:
@@ -192,6 +194,7 @@ def main():
     instead = parser.add_mutually_exclusive_group()
     instead.add_argument("--topics", action="store_true", help="publish, read and subscribe, beside a few tasks")
     instead.add_argument("--workflows", action="store_true", help="steps, signals, latest and rates, beside a few tasks")
+    instead.add_argument("--schedules", action="store_true", help="schedules, beside a few tasks")
     parser.add_argument("--jobs", type=int, default=os.cpu_count(), help="processes")
     parser.add_argument("--trace", action="store_true", help="of one seed: every line of its trace")
     options = parser.parse_args()
@@ -199,7 +202,7 @@ def main():
         parser.error("--seeds and --seed do not go together")
     command = [options.program, *(["--centers", options.centers] if options.centers else []),
                *(["--replicas", options.replicas] if options.replicas else []), *(["--topics"] if options.topics else []),
-               *(["--workflows"] if options.workflows else [])]
+               *(["--workflows"] if options.workflows else []), *(["--schedules"] if options.schedules else [])]
     if options.seed is not None and options.seconds is None:
         os.execv(options.program, [*command, "--seed", str(options.seed), *(["--trace"] if options.trace else [])])
     if options.trace:

@@ -7,6 +7,9 @@ add_library(baton_sim_cluster STATIC
   ../machines/sickness_check.cc
   ../machines/sim_faults_machines.cc
   ../machines/sim_probe.cc
+  ../schedules/schedule_checkers.cc
+  ../schedules/sim_schedule_client.cc
+  ../schedules/sim_schedules.cc
   ../topics/sim_subscribers.cc
   ../topics/sim_topic_operator.cc
   ../topics/sim_topic_user.cc
@@ -61,5 +64,5 @@ if(NOT BATON_SANITIZE)
 endif()
 
 baton_add_test(NAME cluster_sim_test KIND sim
-  SOURCES ../copies/lost_lead_test.cc cluster_sim_test.cc
+  SOURCES ../copies/lost_lead_test.cc ../schedules/schedule_scenarios_test.cc cluster_sim_test.cc
   LIBRARIES baton_sim_cluster baton::scripted_connection)

@@ -8,6 +8,7 @@
 //   baton_sim --centers 3 ...      any of these with 3 or 5 centers instead of one
 //   baton_sim --topics ...         any of these with topics
 //   baton_sim --workflows ...      any of these with workflows, signals, `latest` and rates
+//   baton_sim --schedules ...      any of these with schedules
 //   baton_sim --sick KIND ...      any of these with three machines, of which one is sick
 //
 // One line per violation, beginning with its seed. Exit code 1 when there was one, or when
@@ -114,6 +115,8 @@ void print_json(const Sum& sum, double wall_seconds) {
   print_list("never_with_topics", missing_topic_events(sum.sometimes, kTopicRunsForSeldom));
   print_list("never_with_workflows",
              missing_workflow_events(sum.sometimes, kWorkflowRunsForSeldom));
+  print_list("never_with_schedules",
+             missing_schedule_events(sum.sometimes, kScheduleRunsForSeldom));
   print_list("never_with_machines", missing_machine_events(sum.sometimes, kMachineRunsForOften));
   std::printf("}\n");
 }
@@ -137,6 +140,7 @@ int run_shrink(std::uint64_t seed, SimShape shape) {
   if (shape.replicas > 1) std::cout << " --replicas " << shape.replicas;
   if (shape.topics) std::cout << " --topics";
   if (shape.workflows) std::cout << " --workflows";
+  if (shape.schedules) std::cout << " --schedules";
   const MachinesPlan machines = SimPlan::draw(seed, shape).machines;
   if (machines.only_sickness) std::cout << " --sick " << name_of(machines.sickness);
   const char* before = " --simplify ";
@@ -205,6 +209,8 @@ void declare(CLI::App& app, Flags& flags) {
   app.add_flag("--workflows", flags.shape.workflows,
                "steps, signals, latest and rates, beside a few tasks")
       ->excludes("--topics");
+  app.add_flag("--schedules", flags.shape.schedules, "schedules, beside a few tasks")
+      ->excludes("--topics", "--workflows");
   std::map<std::string, Sickness> sicknesses;
   for (const Sickness sickness : kSicknesses) sicknesses[name_of(sickness)] = sickness;
   const auto choose_sickness = [&flags, sicknesses](const std::string& name) {
@@ -264,10 +270,11 @@ int run_all(const Range& range, const Flags& flags, const SimRunOptions& options
     print_summary(sum, elapsed(), flags.phrases);
   }
   if (single || flags.shape.only_sickness) return sum.bad_runs == 0 ? 0 : 1;
-  // Runs with topics or workflows have few tasks, and no life cycle.
+  // Runs with topics, workflows or schedules have few tasks, and no life cycle.
   auto missing = flags.shape.topics ? missing_topic_events(sum.sometimes, sum.runs)
                                     : missing_events(sum.sometimes, sum.runs);
   if (flags.shape.workflows) missing = missing_workflow_events(sum.sometimes, sum.runs);
+  if (flags.shape.schedules) missing = missing_schedule_events(sum.sometimes, sum.runs);
   for (const auto& what : missing_agent_events(sum.sometimes, sum.sometimes.count(kRunWithAgents)))
     missing.push_back(what);
   for (const auto& what :

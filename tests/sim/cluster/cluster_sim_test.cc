@@ -223,6 +223,22 @@ TEST_CASE("steps, signals, the option latest and rates keep their promises under
   CHECK(missing() == std::vector<std::string>{});
 }
 
+TEST_CASE("each time of a schedule has one task or one reason under faults", "[schedules]") {
+  Sometimes sometimes;
+  const auto missing = [&] { return missing_schedule_events(sometimes, kScheduleRunsForOften); };
+  for (std::uint64_t seed = 1; seed <= (missing().empty() ? 3 : kScheduleRunsForOften); seed++) {
+    SimRunOptions options;
+    if (seed == 2) options.shape = {.centers = 3, .replicas = 3};
+    options.shape.schedules = true;
+    const SimVerdict verdict = run_seed(seed, options);
+    for (const std::string& violation : verdict.violations)
+      FAIL_CHECK("seed " << seed << ": " << violation);
+    sometimes.add(verdict.sometimes);
+  }
+
+  CHECK(missing() == std::vector<std::string>{});
+}
+
 TEST_CASE("one seed gives one run of a whole cluster, to the last line of its trace") {
   for (const std::uint64_t seed : {11U, 12U, 13U, 3003U}) {
     CAPTURE(seed);

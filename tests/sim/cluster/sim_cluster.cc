@@ -8,6 +8,7 @@
 
 #include "tests/sim/cluster/replica_check.h"
 #include "tests/sim/machines/sickness_check.h"
+#include "tests/sim/schedules/sim_schedules.h"
 #include "tests/sim/topics/sim_topics.h"
 #include "tests/sim/workflows/sim_workflows.h"
 #include "tests/support/draw.h"
@@ -74,6 +75,8 @@ SimCluster::SimCluster(SimWorld& world)
     topics_ = std::make_unique<SimTopics>(world, centers_, managers_, addresses);
   if (world.plan.workflows.on)
     workflows_ = std::make_unique<SimWorkflows>(world, centers_, addresses);
+  if (world.plan.schedules.on)
+    schedules_ = std::make_unique<SimSchedules>(world, daemons(), addresses);
   faults_ = std::make_unique<SimFaults>(world, centers_, managers_, daemons(), programs());
   if (world.plan.machines.only_sickness) {
     sickness_check_ =
@@ -109,6 +112,7 @@ std::vector<SimClient*> SimCluster::programs() {
   for (const auto& agent : agents_) all.push_back(agent.get());
   if (topics_) std::ranges::copy(topics_->programs(), std::back_inserter(all));
   if (workflows_) std::ranges::copy(workflows_->programs(), std::back_inserter(all));
+  if (schedules_) std::ranges::copy(schedules_->programs(), std::back_inserter(all));
   return all;
 }
 
@@ -133,6 +137,7 @@ void SimCluster::start() {
   }
   if (topics_) topics_->start();
   if (workflows_) workflows_->start();
+  if (schedules_) schedules_->start();
   if (upgrader_)
     world_.scheduler.after(world_.plan.finalize_after, [this] { upgrader_->come_back(); });
 }
@@ -167,6 +172,7 @@ void SimCluster::look_after_daemons() {
   managers_.look_after();
   if (topics_) topics_->look_after();
   if (workflows_) workflows_->look_after();
+  if (schedules_) schedules_->look_after();
   for (const auto& copy : faults_->copies()) copy->bury_if_dead();
 }
 
@@ -205,6 +211,7 @@ void SimCluster::finish(Duration limit) {
     world_.fail("the upgrade cannot be finalized long after healing");
   if (topics_) topics_->finish([&](const auto& done) { return run_until(done, limit); });
   if (workflows_) workflows_->finish([&](const auto& done) { return run_until(done, limit); });
+  if (schedules_) schedules_->finish([&](const auto& done) { return run_until(done, limit); });
   if (finished && !agents_.empty()) inspect_agents(limit);
   if (finished && shard_operator_) inspect_copies(limit);
   if (center_operator_) inspect_centers(limit);

@@ -26,6 +26,7 @@
 namespace baton::sim {
 
 class SicknessCheck;
+class SimSchedules;
 class SimTopics;
 class SimWorkflows;
 
@@ -84,6 +85,7 @@ class SimCluster {
   std::unique_ptr<CopyCheck> copy_check_;
   std::unique_ptr<SimTopics> topics_;        // Null without topics.
   std::unique_ptr<SimWorkflows> workflows_;  // Null without workflows.
+  std::unique_ptr<SimSchedules> schedules_;  // Null without schedules.
   std::unique_ptr<SimFaults> faults_;
   std::unique_ptr<SicknessCheck> sickness_check_;  // Null unless a sickness is the only fault.
 };

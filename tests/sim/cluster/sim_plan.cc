@@ -179,15 +179,31 @@ void draw_workflows(std::uint64_t seed, SimPlan& plan) {
   plan.weights.put_back = plan.weights.copy = plan.weights.damage = 0;
 }
 
+void draw_schedules(std::uint64_t seed, SimPlan& plan) {
+  Random random(seed ^ 0x5c4edU);
+  plan.schedules = {.on = true,
+                    .count = 2 + random.below(5),
+                    .change_interval = one_of<Duration>(random, {700ms, 3s, 10s})};
+  keep_few_tasks(random, plan);
+  plan.finalize_after = below(random, plan.fault_phase / 3);
+  // These may cost a run its payload.
+  plan.weights.put_back = plan.weights.copy = plan.weights.damage = 0;
+  // The checkers know best what was due if the clocks are right, as they are in half of the runs.
+  plan.life.exact_calendar = !random.one_in(6);
+  const bool jumps = !plan.life.exact_calendar || random.below(5) < 2;
+  plan.weights.wall_jump *= jumps ? 6 : 0;
+  plan.schedules.common_jumps = plan.weights.wall_jump;
+}
+
 // The cluster has the default timeouts, and disks and links that these allow.
 void make_only_sick(Sickness sickness, Random& random, SimPlan& plan) {
   const bool is_narrow = sickness == Sickness::kNarrowLink;
   // docs/concepts/replication.md asks for 100 Mbit/s.
-  plan.machines = {
-      .narrow_bytes_per_second = 12'500'000,
-      .only_sickness = true,
-      .sickness = sickness,
-      .twice = !is_narrow && !plan.topics.on && !plan.workflows.on && random.one_in(8)};
+  plan.machines = {.narrow_bytes_per_second = 12'500'000,
+                   .only_sickness = true,
+                   .sickness = sickness,
+                   .twice = !is_narrow && !plan.topics.on && !plan.workflows.on &&
+                            !plan.schedules.on && random.one_in(8)};
   plan.weights = no_faults();
   plan.centers = {.count = kMachines,
                   .founders = kMachines,
@@ -201,6 +217,7 @@ void make_only_sick(Sickness sickness, Random& random, SimPlan& plan) {
   // The checkers of these two must know every task, and those of the probes are not in the history.
   plan.life = {.exact_calendar = true};
   plan.agents = AgentPlan();
+  plan.schedules.common_jumps = 0;
   plan.items_max = std::min<std::uint64_t>(plan.items_max, 60);
   plan.burst_max = 2;
   plan.produce_interval =
@@ -378,7 +395,7 @@ SimPlan SimPlan::draw(std::uint64_t seed, SimShape shape) {
   plan.network = one_of<LinkQuality>(random, {{20us, 200us}, {100us, 3ms}, {1ms, 40ms}});
   plan.clock_error_ppm = one_of<std::int64_t>(random, {0, 200, 50'000});
   plan.snapshot_log_bytes = one_of<std::uint64_t>(random, {8'000, 40'000, 64'000'000});
-  const bool has_few_tasks = shape.topics || shape.workflows;
+  const bool has_few_tasks = shape.topics || shape.workflows || shape.schedules;
   // Relations between tasks are unspecified when disks are restored, copied or damaged.
   if (!plan.disks_lie() && !has_few_tasks) plan.life = LifePlan::draw(seed);
   if (plan.life.exact_calendar) plan.weights.wall_jump = 0;
@@ -398,6 +415,7 @@ SimPlan SimPlan::draw(std::uint64_t seed, SimShape shape) {
   if (shape.replicas > 1) draw_copies(seed, plan);
   if (shape.topics) draw_topics(seed, plan);
   if (shape.workflows) draw_workflows(seed, plan);
+  if (shape.schedules) draw_schedules(seed, plan);
   if (shape.centers == kMachines && shape.replicas > 1)
     draw_machines(seed, shape.only_sickness, plan);
   return plan;

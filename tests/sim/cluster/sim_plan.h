@@ -228,6 +228,14 @@ struct WorkflowsPlan {
   Rate key_rate;
 };
 
+// The schedules of a run, if it is `on`.
+struct SchedulesPlan {
+  bool on = false;
+  std::size_t count = 0;
+  Duration change_interval{};      // between two requests about one schedule, on average
+  std::uint64_t common_jumps = 0;  // The percentage of those before which all clocks jump together.
+};
+
 // With three centers and three copies, machine i is center i with manager i.
 inline constexpr std::size_t kMachines = 3;
 
@@ -253,6 +261,7 @@ struct SimShape {
   std::size_t replicas = 1;
   bool topics = false;
   bool workflows = false;
+  bool schedules = false;
   std::optional<Sickness> only_sickness = {};  // If unset, the seed decides.
 };
 
@@ -261,6 +270,7 @@ struct SimPlan {
   CopiesPlan copies;
   TopicsPlan topics;
   WorkflowsPlan workflows;
+  SchedulesPlan schedules;
   MachinesPlan machines;
   std::size_t managers = 3;
   std::size_t producers = 2;

@@ -217,6 +217,14 @@ constexpr std::string_view kSeldomWithWorkflows[] = {
     "sleeper redriven",
     "workflow went on after an unconfirmed save",
 };
+constexpr std::string_view kOftenWithSchedules[] = {
+    "run of a schedule died", "run waited for an earlier one",      "schedule resumed",
+    "schedule set again",     "time skipped for an unfinished run",
+};
+constexpr std::string_view kSeldomWithSchedules[] = {
+    "mark did not hold",        "schedule went back",           "time skipped as missed",
+    "time skipped by a change", "time skipped for a newer one",
+};
 constexpr std::string_view kOftenWithMachines[] = {
     "busy topic behind a narrow link", "work went on with broken-link",
     "work went on with full-disk",     "work went on with narrow-link",
@@ -248,6 +256,7 @@ void count_what_happened(SimWorld& world, const check::Totals& totals) {
   if (world.plan.copies.on) sometimes.happened(kRunWithCopies);
   if (world.plan.topics.on) sometimes.happened(kRunWithTopics);
   if (world.plan.workflows.on) sometimes.happened(kRunWithWorkflows);
+  if (world.plan.schedules.on) sometimes.happened(kRunWithSchedules);
   if (world.plan.machines.narrow_bytes_per_second > 0) sometimes.happened(kRunWithMachines);
   if (!world.plan.agents.on()) return;
   sometimes.happened(kRunWithAgents);
@@ -400,6 +409,13 @@ std::vector<std::string> missing_workflow_events(const Sometimes& sometimes, std
   std::vector<std::string> missing;
   if (runs >= kWorkflowRunsForOften) add_missing(sometimes, kOftenWithWorkflows, missing);
   if (runs >= kWorkflowRunsForSeldom) add_missing(sometimes, kSeldomWithWorkflows, missing);
+  return missing;
+}
+
+std::vector<std::string> missing_schedule_events(const Sometimes& sometimes, std::uint64_t runs) {
+  std::vector<std::string> missing;
+  if (runs >= kScheduleRunsForOften) add_missing(sometimes, kOftenWithSchedules, missing);
+  if (runs >= kScheduleRunsForSeldom) add_missing(sometimes, kSeldomWithSchedules, missing);
   return missing;
 }
 

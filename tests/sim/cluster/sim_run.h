@@ -71,6 +71,12 @@ inline constexpr std::uint64_t kWorkflowRunsForOften = 40;
 inline constexpr std::uint64_t kWorkflowRunsForSeldom = 300;
 std::vector<std::string> missing_workflow_events(const Sometimes& sometimes, std::uint64_t runs);
 
+// The same for the runs with schedules.
+inline constexpr std::string_view kRunWithSchedules = "run with schedules";
+inline constexpr std::uint64_t kScheduleRunsForOften = 40;
+inline constexpr std::uint64_t kScheduleRunsForSeldom = 300;
+std::vector<std::string> missing_schedule_events(const Sometimes& sometimes, std::uint64_t runs);
+
 // The same for the runs whose seeds and shapes allow sick machines.
 inline constexpr std::string_view kRunWithMachines = "run with three machines";
 inline constexpr std::uint64_t kMachineRunsForOften = 40;

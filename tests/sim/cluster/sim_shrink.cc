@@ -15,7 +15,7 @@ constexpr std::uint64_t kSeedsTried = 12;  // for each simplification
 std::string kind_of(const std::string& violation) {
   const std::size_t end = violation.find_first_not_of("0123456789", 1);
   const bool has_number = end != std::string::npos && end > 1 && violation[end] == ' ';
-  if (has_number && violation.find_first_of("ACLTW") == 0) return violation.substr(0, end);
+  if (has_number && violation.find_first_of("ACLSTW") == 0) return violation.substr(0, end);
   // Names of machines and tasks differ from run to run.
   std::string words;
   std::ranges::remove_copy_if(violation.substr(0, 60), std::back_inserter(words),
@@ -73,6 +73,9 @@ constexpr struct {
     {"no-latest", [](SimPlan& plan) { plan.workflows.latest = 0; }},
     {"no-rated-tasks", [](SimPlan& plan) { plan.workflows.rated = 0; }},
     {"no-workflow-acts", [](SimPlan& plan) { plan.workflows.acts = 0; }},
+    {"one-schedule", [](SimPlan& plan) { plan.schedules.count = 1; }},
+    {"no-common-jumps", [](SimPlan& plan) { plan.schedules.common_jumps = 0; }},
+    {"no-schedule-changes", [](SimPlan& plan) { plan.schedules.change_interval = 1000h; }},
     {"sick-once", [](SimPlan& plan) { plan.machines.twice = false; }},
     {"no-pacing", [](SimPlan& plan) { plan.paces = false; }},
     {"no-night", [](SimPlan& plan) { plan.night = Duration(0); }},
