@@ -67,7 +67,10 @@ Status ScheduleService::list(const v1::ScheduleList& request, const Caller& call
     add(request.name());
     return page.schedule().empty() ? no_schedule(request.name()) : Status();
   }
-  CatalogPage items = ledger_.list_catalog(schedule_item(request.cursor()), kScheduleListBytes);
+  const std::optional<std::string> from =
+      request.overdue() ? scheduler_.skip_to_overdue(request.cursor(), now) : request.cursor();
+  if (!from) return {};
+  CatalogPage items = ledger_.list_catalog(schedule_item(*from), kScheduleListBytes);
   for (const CatalogItem& item : items.items) {
     if (!item.name.starts_with(kScheduleItems) ||
         std::cmp_equal(page.schedule_size(), page_limit(request.limit()))) {

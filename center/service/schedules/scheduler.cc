@@ -311,6 +311,14 @@ v1::ScheduleInfo Scheduler::describe(const ScheduleItem& item, WallTime now) con
   return info;
 }
 
+std::optional<std::string> Scheduler::skip_to_overdue(const std::string& from, WallTime now) const {
+  if (!has_read_all_) return from;
+  for (auto named = entries_.lower_bound(from); named != entries_.end(); ++named) {
+    if (is_overdue(named->second.next.value_or(now), now)) return named->first;
+  }
+  return std::nullopt;
+}
+
 ScheduleFigures Scheduler::figures() const {
   ScheduleFigures figures{.count = entries_.size(), .bytes = bytes_};
   const WallTime now = calendar_.recent();

@@ -57,6 +57,9 @@ class Scheduler {
   // Returns an error if the schedule can have no run as it is.
   [[nodiscard]] Status check_runnable(const ScheduleItem& item) const;
   [[nodiscard]] v1::ScheduleInfo describe(const ScheduleItem& item, WallTime now) const;
+  // Returns the name at which a search for overdue schedules can go on, or nothing if none is left.
+  [[nodiscard]] std::optional<std::string> skip_to_overdue(const std::string& from,
+                                                           WallTime now) const;
   [[nodiscard]] ScheduleFigures figures() const;
 
  private:

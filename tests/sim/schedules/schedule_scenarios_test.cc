@@ -176,5 +176,31 @@ TEST_CASE_METHOD(ScheduleWorld, "a pause counts the times that were due, but not
   CHECK(skipped("job") == 2);
 }
 
+TEST_CASE_METHOD(ScheduleWorld, "a schedule that cannot run holds up no other, and is overdue",
+                 "[schedules]") {
+  client::Admin& admin = user.client().admin();
+  admin.set_queue("reports", {.max_bytes = 2000}, 1s,
+                  [](const Status& status) { CHECK(status.ok()); });
+  for (int i = 0; i < 30; i++)
+    change(kSet, {"big" + std::to_string(i),
+                  "reports",
+                  {.every = 20s},
+                  std::string(3000, 'x'),
+                  {},
+                  MissedPolicy::kAll,
+                  OverlapPolicy::kAllow});
+  set("annual", 365 * kDay);
+  set("small", 20s);
+  run_to(51s);
+  std::vector<client::ScheduleInfo> overdue;
+  admin.list_schedules({.overdue = true}, 100, "", 1s,
+                       [&](const auto& page) { overdue = page.value().schedules; });
+  run_to(52s);
+
+  CHECK(checked_runs("small") == Seconds{20, 40});
+  REQUIRE(overdue.size() == 30);
+  CHECK_THAT(overdue.back().problem, Catch::Contains("bytes"));
+}
+
 }  // namespace
 }  // namespace baton::sim::schedule_scenarios_test

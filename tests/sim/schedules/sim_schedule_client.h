@@ -22,6 +22,7 @@ class SimScheduleClient : public SimClient {
       : SimClient(world, "schedule-operator", std::move(managers)), daemons_(std::move(daemons)) {}
   ~SimScheduleClient() override { shut_down(); }
 
+  using SimClient::client;
   [[nodiscard]] const ScheduleBook& book() const { return book_; }
   [[nodiscard]] WallTime true_time() const { return SimClock().wall(world_.scheduler.now()); }
   // Repeats the request until it is confirmed.
