@@ -13,6 +13,8 @@ namespace {
 constexpr Millis kWaiterTimeout{2000};
 // The calendar may jump, so it is read at least this often.
 constexpr Millis kStepEvery{500};
+// A timer for a time in the past would run before the loop's other timers, such as Raft's heartbeat.
+constexpr Duration kPauseBeforeStep = std::chrono::microseconds(200);
 constexpr Millis kReviewSoon{200};
 constexpr Millis kReviewBlocked{5000};
 
@@ -50,6 +52,7 @@ void Scheduler::stop() {
 }
 
 void Scheduler::wake_at(MonoTime time) {
+  time = std::max<MonoTime>(time, loop_.now() + kPauseBeforeStep);
   if (!started_ || (timer_ != 0 && timer_at_ <= time)) return;
   loop_.cancel(timer_);
   timer_at_ = time;
@@ -73,6 +76,7 @@ void Scheduler::step() {
   std::erase_if(waiters_, [](const Waiter& waiter) { return !waiter.reply.is_open(); });
   if (!waiters_.empty()) hand_out(now);
 
+  loop_.cancel(std::exchange(timer_, 0));  // The pause counts from the end of this step.
   if (!entries_.empty() || !waiters_.empty()) wake_at(at + kStepEvery);
   if (!cursor_.empty()) wake_at(at);
   if (!reviews_.empty()) wake_at(reviews_.begin()->first);
