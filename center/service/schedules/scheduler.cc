@@ -39,6 +39,10 @@ bool is_overdue(WallTime next, WallTime now) {
 
 }  // namespace
 
+bool Scheduler::Entry::is_overdue_at(WallTime now) const {
+  return is_overdue(next.value_or(now), now) || is_overdue(due_since.value_or(now), now);
+}
+
 void Scheduler::start() {
   started_ = true;
   cursor_ = kScheduleItems;
@@ -111,7 +115,8 @@ void Scheduler::note_item(const CatalogItem& item) {
   }
   entry.bytes = item.name.size() + item.value->size();
   bytes_ += entry.bytes;
-  entry.retry_at = {};        // A new version voids the runs that are in flight.
+  entry.retry_at = {};  // A new version voids the runs that are in flight.
+  entry.due_since.reset();
   entry.ahead_since.reset();  // Going back must not reach into a pause, or before a change.
   review_at(*named, loop_.now());
 }
@@ -156,6 +161,7 @@ void Scheduler::review(Entries::reference named, WallTime now) {
   entry.next = item->times.ok() ? item->times.value().next_after(item->reached()) : WallTime();
   if (item->place.position >= entry.awaited_position || *entry.next > now) {
     entry.attempts = 0;
+    entry.due_since.reset();
     entry.refusal.clear();
   } else if (loop_.now() < entry.retry_at) {
     return review_at(named, std::min<MonoTime>(entry.retry_at, loop_.now() + kReviewSoon));
@@ -275,6 +281,7 @@ std::size_t Scheduler::add_runs(Entries::reference named, WallTime now, v1::DueR
     baton::to_wire(options_of_run(item->schedule, plan.runs[i]), run.mutable_options());
   }
   entry.awaited_position = mark.to;
+  if (!entry.due_since && !plan.runs.empty()) entry.due_since = plan.runs.front();
   entry.retry_at = loop_.now() + time_for_attempt(++entry.attempts);
   return kCostOfReading + plan.cost;
 }
@@ -300,9 +307,10 @@ v1::ScheduleInfo Scheduler::describe(const ScheduleItem& item, WallTime now) con
     time = item.times.value().next_after(time);
     info.add_next_wall_ms(time.ms);
   }
-  info.set_overdue(is_overdue({info.next_wall_ms(0)}, now));
-  if (info.paused() || !info.problem().empty()) return info;
   const auto named = entries_.find(item.schedule.name);
+  const WallTime due_since = named == entries_.end() ? now : named->second.due_since.value_or(now);
+  info.set_overdue(is_overdue({info.next_wall_ms(0)}, now) || is_overdue(due_since, now));
+  if (info.paused() || !info.problem().empty()) return info;
   if (is_far_ahead(item.recorded(), now)) {
     info.set_problem(
         "the calendar has gone back; the schedule follows once most clocks have agreed for a "
@@ -318,7 +326,7 @@ v1::ScheduleInfo Scheduler::describe(const ScheduleItem& item, WallTime now) con
 std::optional<std::string> Scheduler::skip_to_overdue(const std::string& from, WallTime now) const {
   if (!has_read_all_) return from;
   for (auto named = entries_.lower_bound(from); named != entries_.end(); ++named) {
-    if (is_overdue(named->second.next.value_or(now), now)) return named->first;
+    if (named->second.is_overdue_at(now)) return named->first;
   }
   return std::nullopt;
 }
@@ -328,7 +336,7 @@ ScheduleFigures Scheduler::figures() const {
   const WallTime now = calendar_.recent();
   for (const bool overdue : {true, false}) {
     for (const auto& [name, entry] : entries_) {
-      if (overdue != is_overdue(entry.next.value_or(now), now)) continue;
+      if (overdue != entry.is_overdue_at(now)) continue;
       if (overdue) ++figures.overdue;
       if (figures.rows.size() == ScheduleFigures::kRowsMax) continue;
       if (const std::optional<ScheduleItem> item = ScheduleItem::find(ledger_, name)) {

@@ -72,10 +72,12 @@ class Scheduler {
     std::size_t awaited_runs = 0;
     MonoTime retry_at{};
     int attempts = 0;
+    std::optional<WallTime> due_since;    // Newer times may have replaced this one.
     std::string refusal;                  // the last one by a manager
     std::optional<MonoTime> ahead_since;  // It is ahead of a calendar on which most clocks agree.
     std::uint64_t runs = 0;
 
+    [[nodiscard]] bool is_overdue_at(WallTime now) const;
     void count_runs(std::uint64_t position) {
       if (position == awaited_position) runs += std::exchange(awaited_runs, 0);
     }

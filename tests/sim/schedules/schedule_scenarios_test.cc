@@ -182,13 +182,7 @@ TEST_CASE_METHOD(ScheduleWorld, "a schedule that cannot run holds up no other, a
   admin.set_queue("reports", {.max_bytes = 2000}, 1s,
                   [](const Status& status) { CHECK(status.ok()); });
   for (int i = 0; i < 30; i++)
-    change(kSet, {"big" + std::to_string(i),
-                  "reports",
-                  {.every = 20s},
-                  std::string(3000, 'x'),
-                  {},
-                  MissedPolicy::kAll,
-                  OverlapPolicy::kAllow});
+    change(kSet, {"big" + std::to_string(i), "reports", {.every = 20s}, std::string(3000, 'x')});
   set("annual", 365 * kDay);
   set("small", 20s);
   run_to(51s);
