@@ -26,8 +26,11 @@ CatalogItem restarted(const ScheduleItem& item, const v1::StoredSchedule& stored
   const RunPlan due = item.stored.paused() ? RunPlan()
                                            : plan_runs(item.schedule, item.times.value(),
                                                        item.reached(), now, false);
-  // Another center may have run it with a calendar that was a little ahead.
-  return item.replaced_by(stored, times.position_of(std::max(now, item.reached())),
+  // Another center may have run it with a calendar that was a little ahead, or other zone rules.
+  const std::uint64_t reached = times.timing() == item.schedule.timing
+                                    ? item.place.position
+                                    : times.position_of(item.recorded());
+  return item.replaced_by(stored, std::max(times.position_of(now), reached),
                           due.skipped() + due.runs.size());
 }
 
