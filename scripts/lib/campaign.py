@@ -16,7 +16,8 @@ from campaign_progress import FAILING, Progress, State
 from campaign_runner import Part, Runner
 
 PARTS: list[type[Seeded]] = [
-    computing.Simulation, computing.Workflows, computing.RaftAsserts, computing.Restores, computing.LongRandom,
+    computing.Simulation, computing.Workflows, computing.SimulatedSchedules,
+    computing.RaftAsserts, computing.Restores, computing.LongRandom,
     computing.EveryStep, computing.Damage, computing.Fuzz, computing.Planted, computing.Gcc,
     daemons.AddressSanitizer, daemons.GoBack, daemons.Upgrade, daemons.Centers, daemons.Django, daemons.Outbox, daemons.Push,
     daemons.Copies, daemons.Security, daemons.Topics, daemons.Amqp, daemons.Packages, daemons.Manual, daemons.Deployment, daemons.Systemd,

@@ -64,7 +64,7 @@ class Simulation(Seeded):
     name, share = "simulation", 40
     SEEDS_PER_JOB = 50
     PLAIN_SEEDS_PER_JOB = 400  # such a run takes a tenth of the time, and some of its events need thousands
-    KINDS = [kind for kind in SPECIAL_RUNS.values() if kind != "run with workflows"]
+    KINDS = [kind for kind in SPECIAL_RUNS.values() if kind not in ("run with workflows", "run with schedules")]
     SHAPES: tuple[str, ...] = ("", "", " --centers 3", " --replicas 3", " --replicas 3 --topics", " --centers 5",
                                " --centers 3 --replicas 3", " --topics", " --centers 3 --replicas 3 --topics")
     required = len(SHAPES)
@@ -89,7 +89,7 @@ class Simulation(Seeded):
         if piece.get("runs"):
             self.sum.add(piece)
         firsts = {seed: line for line, seed in reversed(re.findall(r"^(seed (\d+): .*)", output, re.MULTILINE))}
-        shape = "".join(re.findall(r" --(?:centers \d|replicas \d|topics|workflows)", job.command))
+        shape = "".join(re.findall(r" --(?:centers \d|replicas \d|topics|workflows|schedules)", job.command))
         return (self.count("runs", piece.get("runs", 0), job, code)
                 + [Failure(line, f"scripts/sim.sh --seed {seed}{shape}") for seed, line in sorted(firsts.items())])
 
@@ -108,6 +108,13 @@ class Workflows(Simulation):
     name, share = "workflows", 10
     KINDS = ["run with workflows"]
     SHAPES = (" --workflows", " --centers 3 --workflows", " --replicas 3 --workflows", " --centers 3 --replicas 3 --workflows")
+    required = len(SHAPES)
+
+
+class SimulatedSchedules(Simulation):
+    name, share = "schedule-sim", 5
+    KINDS = ["run with schedules"]
+    SHAPES = tuple(shape.replace("workflows", "schedules") for shape in Workflows.SHAPES)
     required = len(SHAPES)
 
 
