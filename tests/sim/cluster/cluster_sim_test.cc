@@ -226,9 +226,10 @@ TEST_CASE("steps, signals, the option latest and rates keep their promises under
 TEST_CASE("each time of a schedule has one task or one reason under faults", "[schedules]") {
   Sometimes sometimes;
   const auto missing = [&] { return missing_schedule_events(sometimes, kScheduleRunsForOften); };
-  for (std::uint64_t seed = 1; seed <= (missing().empty() ? 3 : kScheduleRunsForOften); seed++) {
+  // Seed 1 costs more than these three together.
+  for (std::uint64_t seed = 3; seed <= (missing().empty() ? 5 : kScheduleRunsForOften); seed++) {
     SimRunOptions options;
-    if (seed == 2) options.shape = {.centers = 3, .replicas = 3};
+    if (seed == 4) options.shape = {.centers = 3, .replicas = 3};
     options.shape.schedules = true;
     const SimVerdict verdict = run_seed(seed, options);
     for (const std::string& violation : verdict.violations)

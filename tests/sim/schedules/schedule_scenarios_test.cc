@@ -91,8 +91,11 @@ TEST_CASE_METHOD(ScheduleWorld, "another manager stores a run within 2 s", "[sch
   run_to(9990ms);
   // The three take turns, so the one that stored the third run from the end is next.
   const auto& runs = user.book().schedules.at("job").runs;
-  const std::string host = runs.at(runs.size() - 3)->manager;
-  SimDaemon& next = **std::ranges::find(managers.all(), host, &SimDaemon::host);
+  const std::string address = runs.at(runs.size() - 3)->manager;
+  const auto found =
+      std::ranges::find(managers.all(), address.substr(0, address.find(':')), &SimDaemon::host);
+  REQUIRE(found != managers.all().end());
+  SimDaemon& next = **found;
   SECTION("after a power cut") { next.cut_power(4s); }
   SECTION("while the first stands still, and stores the run later") { next.pause(4s); }
   run_to(24500ms);
@@ -101,7 +104,7 @@ TEST_CASE_METHOD(ScheduleWorld, "another manager stores a run within 2 s", "[sch
   CHECK(longest_delay_ms() > 500);
   CHECK(longest_delay_ms() < 2000);
   CHECK(std::any_of(runs.end() - 3, runs.end(),
-                    [&](const auto* run) { return run->manager == host; }));
+                    [&](const auto* run) { return run->manager == address; }));
 }
 
 TEST_CASE_METHOD(ScheduleWorld, "after an outage the policy decides on missed times",
