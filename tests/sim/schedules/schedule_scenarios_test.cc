@@ -86,25 +86,30 @@ class ScheduleWorld {
   SimScheduleClient user{world, daemons(), {manager_address("manager1").to_string()}};
 };
 
-TEST_CASE_METHOD(ScheduleWorld, "another manager stores a run within 2 s", "[schedules]") {
-  set("job", 1s);
-  run_to(9990ms);
-  // The three take turns, so the one that stored the third run from the end is next.
-  const auto& runs = user.book().schedules.at("job").runs;
-  const std::string address = runs.at(runs.size() - 3)->manager;
-  const auto found =
-      std::ranges::find(managers.all(), address.substr(0, address.find(':')), &SimDaemon::host);
-  REQUIRE(found != managers.all().end());
-  SimDaemon& next = **found;
-  SECTION("after a power cut") { next.cut_power(4s); }
-  SECTION("while the first stands still, and stores the run later") { next.pause(4s); }
-  run_to(24500ms);
+TEST_CASE("another manager stores a run within 2 s", "[schedules]") {
+  const bool stands_still = GENERATE(false, true);
+  std::int64_t longest_ms = 0;
+  for (const unsigned lost : {0U, 1U, 2U}) {
+    CAPTURE(stands_still, lost);
+    ScheduleWorld cluster;
+    cluster.set("job", 1s);
+    cluster.run_to(9900ms);
+    SimDaemon* manager = cluster.managers.all().at(lost);
+    stands_still ? manager->pause(4s) : manager->cut_power(4s);
+    cluster.run_to(24500ms);
+    CHECK(cluster.checked_runs("job").size() == 21);
+    longest_ms = std::max(longest_ms, cluster.longest_delay_ms());
 
-  CHECK(checked_runs("job").size() == 21);
-  CHECK(longest_delay_ms() > 500);
-  CHECK(longest_delay_ms() < 2000);
-  CHECK(std::any_of(runs.end() - 3, runs.end(),
-                    [&](const auto* run) { return run->manager == address; }));
+    // It has come back, and can do the work alone.
+    for (SimDaemon* other : cluster.managers.all()) {
+      if (other != manager) other->kill(1min);
+    }
+    cluster.run_to(28500ms);
+    CHECK(cluster.user.book().schedules.at("job").states.back().reached == SimClock().wall(28s));
+  }
+
+  CHECK(longest_ms > 500);  // One of the three had been given a run.
+  CHECK(longest_ms < 2000);
 }
 
 TEST_CASE_METHOD(ScheduleWorld, "after an outage the policy decides on missed times",
