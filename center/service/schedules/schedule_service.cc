@@ -179,8 +179,10 @@ Result<ScheduleService::Write> ScheduleService::plan_set(Schedule wanted, const 
   if (current) BATON_RETURN_IF_ERROR(check_may_set(caller, current->schedule.queue));
   BATON_ASSIGN_OR_RETURN(const Timetable times, Timetable::parse(wanted.timing));
   wanted.timing = times.timing();
-  // If its user has lost the right to produce, setting it again takes it over.
-  if (current && current->schedule == wanted && scheduler_.check_runnable(*current).ok())
+  // Setting it again takes it over if it has no user yet, or if that has lost the right to produce.
+  const bool gets_user = current && current->stored.user().empty() && !caller.user.empty();
+  if (current && !gets_user && current->schedule == wanted &&
+      scheduler_.check_runnable(*current).ok())
     return Write();
 
   v1::Command creating;

@@ -253,8 +253,10 @@ std::size_t Scheduler::add_runs(Entries::reference named, WallTime now, v1::DueR
   }
   entry.count_runs(item->place.position);
   const Timetable& times = item->times.value();
-  const RunPlan plan = plan_runs(item->schedule, times, item->reached(), now,
-                                 static_cast<bool>(item->unfinished_run(ledger_)));
+  const TaskId unfinished = item->unfinished_run(ledger_);
+  const RunPlan plan =
+      plan_runs(item->schedule, times, item->reached(), now, static_cast<bool>(unfinished));
+  entry.skipped_for = plan.overlapped > 0 ? unfinished : TaskId();
   Mark mark{schedule_item(name), item->place.version, 0, item->place.position};
   const auto mark_up_to = [&](WallTime time, v1::Mark* out) {
     mark.from = std::exchange(mark.to, times.position_of(time));
@@ -319,6 +321,9 @@ v1::ScheduleInfo Scheduler::describe(const ScheduleItem& item, WallTime now) con
     info.set_problem(named->second.refusal);
   } else if (info.overdue() && waiters_.empty()) {
     info.set_problem("no manager is ready to store tasks");
+  } else if (const TaskId run(info.unfinished_run());
+             run && named != entries_.end() && named->second.skipped_for == run) {
+    info.set_problem("it skips its times while run " + to_string(run) + " is unfinished");
   }
   return info;
 }

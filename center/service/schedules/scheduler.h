@@ -75,6 +75,7 @@ class Scheduler {
     std::optional<WallTime> due_since;    // Newer times may have replaced this one.
     std::string refusal;                  // the last one by a manager
     std::optional<MonoTime> ahead_since;  // It is ahead of a calendar on which most clocks agree.
+    TaskId skipped_for;  // the unfinished run because of which its last time was skipped
     std::uint64_t runs = 0;
 
     [[nodiscard]] bool is_overdue_at(WallTime now) const;

@@ -43,6 +43,18 @@ def a_restart_of_all_daemons_runs_only_the_last_missed_time():
         expect(cluster.settled("report"), ([1, 9], 7))
 
 
+def a_schedule_names_the_run_for_which_it_skips_its_times():
+    with Clocked() as cluster:
+        cluster.hourly("report")
+        cluster.jump(1)
+        expect(cluster.settled("report"), ([1], 0))
+        cluster.jump(2)
+        shown = cluster.await_shown("report", lambda shown: shown["skipped"] == 1)
+        expect(shown["problem"], f"it skips its times while run {shown['unfinishedRun']} is unfinished")
+        cluster.baton("task", "cancel", shown["unfinishedRun"])
+        cluster.await_shown("report", lambda shown: "problem" not in shown)
+
+
 def a_schedule_goes_back_with_the_calendar_and_says_so():
     with Clocked() as cluster:
         cluster.hourly("report", "--overlap", "allow")
@@ -90,5 +102,6 @@ def schedules_are_refused_until_an_upgrade_is_final():
 run([runs_name_their_user_and_stop_when_it_loses_the_right_to_produce],
     slow=[each_second_has_one_run_while_managers_and_leading_centers_are_killed,
           a_restart_of_all_daemons_runs_only_the_last_missed_time,
+          a_schedule_names_the_run_for_which_it_skips_its_times,
           a_schedule_goes_back_with_the_calendar_and_says_so,
           schedules_are_refused_until_an_upgrade_is_final])
