@@ -59,7 +59,8 @@ Result<cctz::time_zone> load_zone(const std::string& name) {
       return bad_zone(
           name, "needs the package tzdata, which cannot be read in " + visible(tzdata_directory()));
     return bad_zone(name,
-                    "is not in tzdata; write it like Europe/Berlin or UTC, with the same capitals");
+                    "is not in tzdata; write it like Europe/Berlin or UTC, with the same capitals "
+                    "(old names such as US/Eastern may need the package tzdata-legacy)");
   }
   // From slim files cctz 2.3 computes wrong times for some zones, such as Europe/Lisbon.
   if (is_slim(header))

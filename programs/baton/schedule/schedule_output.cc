@@ -63,7 +63,9 @@ const char* state_word(const client::ScheduleInfo& info) {
 Json schedule_json(const client::ScheduleInfo& info, OutputFormat format) {
   const Schedule& schedule = info.schedule;
   Json json{{"name", schedule.name}, {"queue", schedule.queue}};
-  if (schedule.timing.cron.empty()) {
+  if (schedule.timing.cron.empty() && format == OutputFormat::kTable) {
+    json["every"] = to_text(schedule.timing.every);
+  } else if (schedule.timing.cron.empty()) {
     json["every_ms"] = schedule.timing.every.count();
   } else {
     json["cron"] = schedule.timing.cron;
