@@ -8,9 +8,11 @@
 #include "agent/exec/claim_words.h"
 #include "agent/exec/command_times.h"
 #include "common/base/limits.h"
+#include "common/base/queue_settings.h"
 #include "common/base/text/duration_text.h"
 #include "common/base/text/utf8.h"
 #include "common/base/text/visible.h"
+#include "programs/baton/push/task_age.h"
 
 namespace baton::push {
 namespace {
@@ -19,12 +21,12 @@ using std::chrono::seconds;
 
 constexpr long kGone = 410;
 constexpr long kTooManyRequests = 429;
+constexpr long kBadGateway = 502;
 constexpr long kServiceUnavailable = 503;
-constexpr seconds kPostponedAgeMax = std::chrono::hours(24);
+constexpr long kGatewayTimeout = 504;
 // Without Retry-After, a task waits for as long as it is old, which doubles the wait each time.
 constexpr seconds kPauseMin{1};
 constexpr seconds kPauseMax = std::chrono::minutes(5);
-constexpr seconds kLookupPatience{2};
 constexpr std::size_t kQuotedBytesMax = 200;
 
 std::string reason_of(const Response& response) {
@@ -35,6 +37,12 @@ std::string reason_of(const Response& response) {
   quoted.erase(quoted.find_last_not_of(' ') + 1);
   if (!quoted.empty()) reason += ": " + quoted;
   return reason;
+}
+
+// With 502 and 504, a proxy says that it has no response from the service.
+bool is_uncertain(const Response& response) {
+  if (response.status == 0) return response.was_sent;
+  return response.status == kBadGateway || response.status == kGatewayTimeout;
 }
 
 }  // namespace
@@ -70,16 +78,31 @@ void PostRunner::run(client::Claim claim) {
 
 // ---- aborting a request ------------------------------------------------------------------------
 
-void PostRunner::lose(const client::Claim& claim) { release(claim.delivery().token); }
+void PostRunner::lose(const client::Claim& claim) {
+  if (posts_.erase(claim.delivery().token) > 0) release(claim);
+}
 
 void PostRunner::end_all() {
   ending_ = true;
-  while (!posts_.empty()) release(posts_.begin()->first);
+  while (!posts_.empty()) abandon(posts_.begin()->first);
 }
 
-void PostRunner::release(Token token) {
-  if (const auto post = posts_.extract(token))
-    post.mapped().claim.release(true, reporting(post.mapped().claim, "released"));
+// The service may go on working. Only a nack can say so, but that counts as a failure in a queue
+// that does not hold such tasks.
+void PostRunner::abandon(Token token) {
+  const auto post = posts_.extract(token);
+  const client::Claim& claim = post.mapped().claim;
+  if (!post.mapped().request->was_sent()) return release(claim);
+  auto decide = [this, claim](const Result<client::QueueDetail>& queue) {
+    if (queue.ok() && queue.value().settings.on_uncertain != OnUncertain::kHold)
+      return release(claim);
+    nack(claim, "the consumer stopped before the response arrived", {.cut_off = true});
+  };
+  admin_.show_queue(claim.delivery().queue, kLookupPatience, std::move(decide));
+}
+
+void PostRunner::release(const client::Claim& claim) {
+  claim.release(true, reporting(claim, "released"));
 }
 
 // To the user this is a lost claim, as it is if the ledger comes first.
@@ -109,8 +132,7 @@ void PostRunner::on_response(const client::Claim& claim, Response response) {
   } else if (status == kTooManyRequests || status == kServiceUnavailable) {
     put_off(claim, response);
   } else {
-    nack(claim, reason_of(response),
-         {.dead = status == kGone, .cut_off = status == 0 && response.was_sent});
+    nack(claim, reason_of(response), {.dead = status == kGone, .cut_off = is_uncertain(response)});
   }
 }
 
@@ -131,17 +153,14 @@ void PostRunner::ack(const client::Claim& claim, const Response& response, std::
 void PostRunner::put_off(const client::Claim& claim, const Response& response) {
   std::optional<Millis> asked;
   if (response.retry_after > seconds(0)) asked = std::min(response.retry_after, kPostponedAgeMax);
-  // A delivery does not tell the task's age. If the cluster does not either, the task counts as new.
-  auto decide = [this, claim, asked,
-                 reason = reason_of(response)](const Result<client::TaskInfo>& task) {
-    const seconds age(task.ok() ? (loop_.wall_now().ms - task.value().created.ms) / 1000 : 0);
+  auto decide = [this, claim, asked, reason = reason_of(response)](seconds age) {
     if (age >= kPostponedAgeMax)
       return nack(claim, reason + "; the task is over a day old", {.delay = asked});
     const Millis delay = asked.value_or(std::clamp(age, kPauseMin, kPauseMax));
     exec::say(claim, reason + "; postponed for " + to_text(delay));
     claim.postpone(delay, reporting(claim, "postponed"));
   };
-  admin_.task(claim.delivery().task, kLookupPatience, std::move(decide));
+  find_age(admin_, claim.delivery().task, loop_.wall_now(), std::move(decide));
 }
 
 void PostRunner::nack(const client::Claim& claim, const std::string& reason,

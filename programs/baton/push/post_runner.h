@@ -48,7 +48,8 @@ class PostRunner final : public exec::ClaimRunner {
     std::unique_ptr<exec::TimeLimit> time_limit;
   };
 
-  void release(Token token);
+  void abandon(Token token);
+  void release(const client::Claim& claim);
   void time_out(Token token);
   void on_response(const client::Claim& claim, Response response);
   void ack(const client::Claim& claim, const Response& response, std::size_t bytes_max);

@@ -20,7 +20,12 @@
 namespace baton::push {
 namespace {
 
+using Descriptor = boost::asio::posix::stream_descriptor;
+
 constexpr int kSocketsPerTurn = 64;
+// Servers close idle connections after 2 seconds or more. A request that crossed such a close could
+// not be told from one that crashed its handler, so a connection is given up earlier.
+constexpr long kIdleSecondsMax = 1;
 
 const Libcurl& curl() { return load_libcurl().value(); }
 
@@ -61,6 +66,8 @@ class Transfer final : public Poster::Request {
     set(CURLOPT_POSTFIELDS, body.empty() ? "" : &body.front());
     set(CURLOPT_WRITEFUNCTION, &on_body);
     set(CURLOPT_WRITEDATA, &response_.body);
+    set(CURLOPT_PREREQFUNCTION, &before_sending);
+    set(CURLOPT_PREREQDATA, &response_.was_sent);
     set(CURLOPT_ERRORBUFFER, error_.data());
     set(CURLOPT_PRIVATE, this);
     BATON_CHECK(curl().multi_add_handle(multi_, easy_) == CURLM_OK);
@@ -73,12 +80,19 @@ class Transfer final : public Poster::Request {
   Transfer(const Transfer&) = delete;
   Transfer& operator=(const Transfer&) = delete;
 
+  [[nodiscard]] bool was_sent() const override { return response_.was_sent; }
+
+  void use_new_connection() { set(CURLOPT_FRESH_CONNECT, 1L); }
+
   void finish(CURLcode code) {
-    response_.was_sent = get<long>(CURLINFO_REQUEST_SIZE) > 0;
-    if (code == CURLE_OK || response_.body.size() > kResultBytesMax) {
-      response_.status = get<long>(CURLINFO_RESPONSE_CODE);
+    const long status = get<long>(CURLINFO_RESPONSE_CODE);
+    // Only a success needs its whole body.
+    if (code == CURLE_OK || status >= 300 || response_.body.size() > kResultBytesMax) {
+      response_.status = status;
       response_.retry_after = std::chrono::seconds(get<curl_off_t>(CURLINFO_RETRY_AFTER));
       if (const char* type = get<char*>(CURLINFO_CONTENT_TYPE)) response_.content_type = type;
+    } else if (code == CURLE_ABORTED_BY_CALLBACK) {
+      response_.error = "the service closed the connection without a response";
     } else {
       response_.error = error_[0] != '\0' ? error_.data() : curl().easy_strerror(code);
     }
@@ -92,6 +106,7 @@ class Transfer final : public Poster::Request {
     set(CURLOPT_HTTP_VERSION, static_cast<long>(CURL_HTTP_VERSION_1_1));
     set(CURLOPT_TIMEOUT_MS, static_cast<long>(endpoint.timeout.count()));
     set(CURLOPT_TCP_KEEPALIVE, 1L);
+    set(CURLOPT_MAXAGE_CONN, kIdleSecondsMax);
     set(CURLOPT_NOSIGNAL, 1L);
     if (!endpoint.ca_file.empty()) set(CURLOPT_CAINFO, endpoint.ca_file.c_str());
     // Only the file counts. With a directory too, libcurl would parse the file for each connection.
@@ -119,6 +134,13 @@ class Transfer final : public Poster::Request {
     return value;
   }
 
+  // If a kept connection closes without a response, libcurl wants to send the request again.
+  static int before_sending(void* was_sent, char* /*peer*/, char* /*local*/, int /*peer_port*/,
+                            int /*local_port*/) {
+    return std::exchange(*static_cast<bool*>(was_sent), true) ? CURL_PREREQFUNC_ABORT
+                                                              : CURL_PREREQFUNC_OK;
+  }
+
   static std::size_t on_body(char* bytes, std::size_t /*one*/, std::size_t size, void* body) {
     return static_cast<std::string*>(body)->append(bytes, size).size() > kResultBytesMax ? 0 : size;
   }
@@ -135,8 +157,12 @@ class Transfer final : public Poster::Request {
 // set of their own, and the loop watches only that set.
 class CurlPoster final : public Poster {
  public:
-  CurlPoster(AsioLoop& loop, Endpoint endpoint, std::size_t connections_kept, int epoll)
-      : loop_(loop), endpoint_(std::move(endpoint)), sockets_(loop.context(), epoll) {
+  CurlPoster(AsioLoop& loop, Endpoint endpoint, std::size_t connections_kept, Descriptor sockets,
+             Descriptor idle)
+      : loop_(loop),
+        endpoint_(std::move(endpoint)),
+        sockets_(std::move(sockets)),
+        idle_(std::move(idle)) {
     curl().multi_setopt(multi_, CURLMOPT_MAXCONNECTS, static_cast<long>(connections_kept));
     curl().multi_setopt(multi_, CURLMOPT_SOCKETFUNCTION, &watch_socket);
     curl().multi_setopt(multi_, CURLMOPT_SOCKETDATA, this);
@@ -151,14 +177,23 @@ class CurlPoster final : public Poster {
 
   std::unique_ptr<Request> post(const std::vector<std::string>& headers, std::string_view body,
                                 std::function<void(Response)> done) override {
-    return std::make_unique<Transfer>(multi_, endpoint_, headers, body, std::move(done));
+    auto transfer = std::make_unique<Transfer>(multi_, endpoint_, headers, body, std::move(done));
+    // Input on an idle connection means that the server has closed it. With TLS, libcurl 7 would
+    // still send on it, until it drops the connection for its age.
+    if (epoll_event input{}; ::epoll_wait(idle_.native_handle(), &input, 1, 0) > 0)
+      transfer->use_new_connection();
+    return transfer;
   }
 
  private:
   // If a socket cannot be watched, its request times out.
   static int watch_socket(CURL* /*easy*/, curl_socket_t socket, int what, void* poster,
                           void* /*own*/) {
-    const int epoll = static_cast<CurlPoster*>(poster)->sockets_.native_handle();
+    auto* const self = static_cast<CurlPoster*>(poster);
+    epoll_event input{.events = EPOLLIN, .data = {}};
+    ::epoll_ctl(self->idle_.native_handle(),
+                what == CURL_POLL_REMOVE ? EPOLL_CTL_ADD : EPOLL_CTL_DEL, socket, &input);
+    const int epoll = self->sockets_.native_handle();
     epoll_event event{.events = 0, .data = {.fd = socket}};
     if ((what & CURL_POLL_IN) != 0) event.events |= EPOLLIN;
     if ((what & CURL_POLL_OUT) != 0) event.events |= EPOLLOUT;
@@ -180,10 +215,9 @@ class CurlPoster final : public Poster {
   }
 
   void await_sockets() {
-    sockets_.async_wait(boost::asio::posix::stream_descriptor::wait_read,
-                        [this](const boost::system::error_code& error) {
-                          if (!error) serve_sockets();
-                        });
+    sockets_.async_wait(Descriptor::wait_read, [this](const boost::system::error_code& error) {
+      if (!error) serve_sockets();
+    });
   }
 
   void serve_sockets() {
@@ -205,7 +239,8 @@ class CurlPoster final : public Poster {
 
   AsioLoop& loop_;
   const Endpoint endpoint_;
-  boost::asio::posix::stream_descriptor sockets_;
+  Descriptor sockets_;
+  Descriptor idle_;  // An epoll set of the kept sockets that no request uses.
   CURLM* const multi_ = curl().multi_init();
   Loop::TimerId timer_ = 0;
 };
@@ -217,11 +252,16 @@ Result<std::unique_ptr<Poster>> Poster::open(AsioLoop& loop, const Endpoint& end
   BATON_RETURN_IF_ERROR(load_libcurl().status());
   BATON_RETURN_IF_ERROR(check_url(endpoint.url));
   if (!endpoint.ca_file.empty()) BATON_RETURN_IF_ERROR(check_authorities(endpoint.ca_file));
-  const int epoll = ::epoll_create1(EPOLL_CLOEXEC);
-  if (epoll < 0)
-    return Status(ErrorCode::kInternal, "epoll: " + std::generic_category().message(errno));
-  return std::unique_ptr<Poster>(
-      std::make_unique<CurlPoster>(loop, endpoint, connections_kept, epoll));
+  Descriptor sockets(loop.context());
+  Descriptor idle(loop.context());
+  for (Descriptor* const set : {&sockets, &idle}) {
+    const int epoll = ::epoll_create1(EPOLL_CLOEXEC);
+    if (epoll < 0)
+      return Status(ErrorCode::kInternal, "epoll: " + std::generic_category().message(errno));
+    set->assign(epoll);
+  }
+  return std::unique_ptr<Poster>(std::make_unique<CurlPoster>(loop, endpoint, connections_kept,
+                                                              std::move(sockets), std::move(idle)));
 }
 
 }  // namespace baton::push

@@ -1,7 +1,7 @@
 // Poster: sends POST requests to one URL, many at once, without blocking the loop.
 //
-// It speaks HTTP/1.1, keeps its connections, verifies certificates and follows no redirect. No
-// message quotes the URL, whose path or password may be a secret.
+// It speaks HTTP/1.1, keeps its connections, verifies certificates and follows no redirect. It
+// never repeats a request. No message quotes the URL, whose path or password may be a secret.
 #pragma once
 
 #include <chrono>
@@ -25,7 +25,7 @@ struct Endpoint {
 };
 
 struct Response {
-  long status = 0;        // 0 if the response is missing or broke off.
+  long status = 0;        // 0 if the response is missing, or if a success broke off.
   std::string error;      // Why the status is 0.
   bool was_sent = false;  // The server may have seen the request.
   std::string body;       // Reading stops as soon as this is larger than kResultBytesMax.
@@ -39,6 +39,7 @@ class Poster {
   class Request {
    public:
     virtual ~Request() = default;
+    [[nodiscard]] virtual bool was_sent() const = 0;  // As in Response.
   };
 
   // Loads libcurl. Fails with invalid_argument if the URL or the file of authorities is unusable.

@@ -145,16 +145,85 @@ def a_task_is_postponed_without_a_usable_time_too():
     assert "postponed for 0" not in said, said
 
 
-def a_task_that_is_a_day_old_fails_instead():
+def clock_ahead(seconds):
     clocks = TRIO.folder / "clocks.so"
     subprocess.run(["gcc", "-shared", "-fPIC", "-o", clocks, HERE.parents[1] / "rig/clocks.c"], check=True)
+    return mock.patch.dict(os.environ, LD_PRELOAD=str(clocks), RIG_CLOCK=str(file_of("ahead", struct.pack("<q", seconds * 10**9))))
+
+
+def a_task_that_is_a_day_old_fails_instead():
     fill("old", 2)
     for hours, outcome in ((23, "postponed"), (25, "nacked")):
-        ahead = file_of("ahead", struct.pack("<q", hours * HOUR * 10**9))
-        with Receiver() as receiver, mock.patch.dict(os.environ, LD_PRELOAD=str(clocks), RIG_CLOCK=str(ahead)):
+        with Receiver() as receiver, clock_ahead(hours * HOUR):
             worker = posting(receiver.url, "old", "-n", 1)
             receiver.take().answer(429, retry_after=HOUR)
             expect(outcomes(worker), [outcome])
+
+
+def the_day_begins_when_a_task_becomes_due_or_is_redriven():
+    redriven, plain = fill("due", 2)
+    delayed, = produce_objects("due", {"payload": "x", "delay": "20s"})
+    with Receiver() as receiver:
+        worker = posting(receiver.url, "due", "--task", redriven)
+        receiver.take().answer(410)
+        expect(outcomes(worker), ["nacked"])
+        await_condition(lambda: show(delayed)["state"] == "ready", 60, "the delay is over")
+        TRIO.baton("dead", "redrive", redriven)
+        with clock_ahead(24 * HOUR - 19):
+            worker = posting(receiver.url, "due", "-n", 3)
+        for _ in range(3):
+            receiver.take().answer(429, retry_after=HOUR)
+        expect({row["id"]: row["outcome"] for row in worker.finish(0)[0]}, {plain: "nacked", redriven: "postponed", delayed: "postponed"})
+
+
+def a_request_is_not_repeated_when_its_kept_connection_closes():
+    _, crashing = fill("once", 2, "--on-uncertain", "hold")
+    with Receiver() as receiver:
+        worker = posting(receiver.url, "once", "-n", 2)
+        receiver.take().answer()
+        receiver.take().hang_up()
+        expect(outcomes(worker), ["done", "nacked"])
+    expect(show(crashing)["state"], "held")
+
+
+def idle_connections_that_the_service_closes_cost_no_attempt():
+    certs = TRIO.folder / "idle"
+    cert("init", "--center", "127.0.0.1", "--manager", "127.0.0.1", "--out", certs)
+    for tls_dir in (None, certs / "127.0.0.1/manager"):
+        tasks = fill("idle", 8)
+        with Receiver(tls_dir) as receiver:
+            worker = posting(receiver.url, "idle", "-j", 8, "-n", 9, "--post-ca-file", certs / "admin/ca.crt")
+            requests = [receiver.take() for _ in tasks]
+            for request in requests:
+                request.answer(last=True)
+            TRIO.baton("task", "wait", *tasks)
+            for request in requests:
+                request.hang_up()
+            TRIO.produce("idle", ["x"])
+            receiver.take().answer()
+            expect(outcomes(worker), ["done"] * 9)
+
+
+def a_task_is_held_if_a_proxy_or_a_signal_ends_its_request():
+    tasks = fill("holding", 4, "--on-uncertain", "hold")
+    with Receiver() as receiver:
+        worker = posting(receiver.url, "holding")
+        for status in (500, 502, 504):
+            receiver.take().answer(status)
+        receiver.take()
+        worker.signal(signal.SIGTERM)
+        expect(outcomes(worker, 143), ["nacked"] * 4)
+    expect([show(task)["state"] for task in tasks], ["delayed", "held", "held", "held"])
+
+
+def a_refusal_counts_even_if_its_body_breaks_off():
+    _, gone = fill("torn", 2)
+    with Receiver() as receiver:
+        worker = posting(receiver.url, "torn", "-n", 2)
+        for status in (503, 410):
+            receiver.take().answer(status, b"half", last=True, content_length=8, retry_after=HOUR).hang_up()
+        expect(outcomes(worker), ["postponed", "nacked"])
+    expect(show(gone)["state"], "dead")
 
 
 def requests_run_at_once_on_connections_that_are_kept():
@@ -308,7 +377,9 @@ if __name__ == "__main__":
              a_missing_response_fails_and_is_uncertain_only_if_the_request_was_sent,
              a_certificate_needs_a_trusted_authority_and_the_name_of_the_host,
              a_signal_releases_open_requests_unless_they_end_within_the_drain, a_cancelled_task_loses_its_request_and_the_next_is_sent,
-             mistakes_are_refused_at_the_start_and_no_secret_is_quoted],
+             a_request_is_not_repeated_when_its_kept_connection_closes, a_task_is_held_if_a_proxy_or_a_signal_ends_its_request,
+             a_refusal_counts_even_if_its_body_breaks_off, mistakes_are_refused_at_the_start_and_no_secret_is_quoted],
             slow=[a_task_is_postponed_without_a_usable_time_too, a_request_is_aborted_at_the_time_limit_of_its_task,
+                  the_day_begins_when_a_task_becomes_due_or_is_redriven, idle_connections_that_the_service_closes_cost_no_attempt,
                   without_a_center_a_request_is_aborted_unless_it_may_finish,
                   the_right_to_consume_is_enough_to_send_a_topic_with_its_tombstones])

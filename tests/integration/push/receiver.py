@@ -1,6 +1,7 @@
 """A web service on loopback, whose requests the test takes and answers one by one."""
 import contextlib
 import queue
+import socket
 import ssl
 import threading
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
@@ -15,12 +16,22 @@ class Request:
         self.body = handler.rfile.read(int(self.headers.get("content-length", 0)))
         self.over = threading.Event()
 
-    def answer(self, status=200, body=b"", **headers):
+    def answer(self, status=200, body=b"", last=False, **headers):
+        """After the `last` answer on a connection, the test must call hang_up()."""
         lines = [f"{name.replace('_', '-')}: {value}\r\n" for name, value in ({"content_length": len(body)} | headers).items()]
         with contextlib.suppress(ConnectionError):  # The consumer may stop reading.
             self.socket.sendall(f"HTTP/1.1 {status} Any\r\n{''.join(lines)}\r\n".encode("latin-1") + body)
-        self.over.set()
+        if not last:
+            self.over.set()
         return self
+
+    def hang_up(self):
+        if isinstance(self.socket, ssl.SSLSocket):
+            self.socket.setblocking(False)
+            with contextlib.suppress(ssl.SSLWantReadError):
+                self.socket.unwrap()  # This sends close_notify.
+        self.socket.shutdown(socket.SHUT_RDWR)
+        self.over.set()
 
     def await_abort(self):
         assert self.socket.recv(1) == b""
