@@ -11,6 +11,7 @@ export type Transaction = { query(text: string, values: string[]): PromiseLike<u
 const ENQUEUE =
   "SELECT count(baton.enqueue(task->>'queue', task->>'payload', options => task - 'queue' - 'payload')) " +
   "FROM jsonb_array_elements($1::text::jsonb) AS task";
+const NOT_A_CLIENT = "tx must be a client of the package pg";
 const UNSTORABLE = /\\u(0000|d[89a-f])/;
 
 export function transactionOf(calls: readonly Call[]): Transaction | undefined {
@@ -32,7 +33,9 @@ export function forOutbox(task: NewTask): NewTask & { requestId: string } {
 
 /** Neither commits nor rolls back. */
 export async function enqueue(tx: Transaction, tasks: NewTask[]): Promise<void> {
-  if (typeof tx.query !== "function") throw invalid("tx must be a client of the package pg");
+  if (typeof tx.query !== "function") throw invalid(NOT_A_CLIENT);
   if ("idleCount" in tx) throw invalid("tx is a pool, which would write outside of your transaction: pass the client from pool.connect()");
+  // The pools of other libraries have a method query() too. Both of pg's clients have this one.
+  if (!("getTypeParser" in tx)) throw invalid(NOT_A_CLIENT);
   await tx.query(ENQUEUE, [JSON.stringify(tasks)]);
 }

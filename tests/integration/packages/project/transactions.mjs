@@ -12,6 +12,7 @@ const tx = await pool.connect();
 
 await assert.rejects(echo.send({ value }, { tx: pool }), /is a pool/);
 await assert.rejects(echo.send({ value }, { tx: "postgresql://" }), /must be a client/);
+await assert.rejects(echo.send({ value }, { tx: { query: pool.query.bind(pool) } }), /must be a client/);
 await tx.query("BEGIN");
 await assert.rejects((await echo.send({ value }, { tx })).status(), /has not committed/);
 const impatient = new App({ sendTimeout: 1 }).declare("echo", { queue: process.env.SHOP_QUEUE });
