@@ -1,6 +1,7 @@
 """The schedules that an app defines, and how they get into the cluster. Each is named APP/TASK, and records the app's name."""
 
 import asyncio
+import logging
 import re
 from collections.abc import Iterator, Mapping
 from typing import Any
@@ -61,7 +62,9 @@ async def create_missing(cluster: Cluster, schedules: Mapping[str, Object]) -> N
                     logger.info("the schedule %s is created", name)
                 break
             except BatonError as error:
-                logger.warning("the schedule %s cannot be created%s: %r", name, " yet" if is_transient(error) else "", str(error))
+                level = logging.ERROR if error.code == "invalid_argument" else logging.WARNING
+                reason = str(error).partition(". Correct the request.")[0]  # That hint is for those who use REST directly.
+                logger.log(level, "the schedule %s cannot be created%s: %r", name, " yet" if is_transient(error) else "", reason)
                 if not is_transient(error):
                     break
             await asyncio.sleep(_PAUSE)

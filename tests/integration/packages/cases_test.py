@@ -79,6 +79,7 @@ with stage(with_tools=bool(os.environ.get("BATON_SLOW") or sys.argv[1:])):
         workflow_cases.a_worker_is_killed_before_and_after_each_request_of_a_workflow,
         workflow_cases.under_chaos_and_kills_every_workflow_ends_and_makes_each_child_once,
         workflow_cases.a_refused_save_or_wait_fails_the_attempt_and_starts_no_child,
+        schedule_cases.a_mistyped_zone_is_logged_as_an_error,
         schedule_cases.pruning_reads_every_page_and_removes_nothing_after_an_error,
         schedule_cases.a_worker_creates_its_schedules_when_the_center_returns,
         outbox_cases.transactions_work_with_sqlalchemy_2_and_the_newest_drivers,

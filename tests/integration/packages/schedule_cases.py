@@ -85,6 +85,13 @@ def a_worker_that_may_not_create_a_schedule_warns_and_works(shop: Shop) -> None:
     expect_fields(shop.get(path_of(shop, "quiet")), code="not_found")
 
 
+@for_each(["python"])
+def a_mistyped_zone_is_logged_as_an_error(shop: Shop) -> None:
+    worker = start(shop, "work", {"report": RARELY | {"zone": "Europe/Berln"}})
+    await_warning(worker, f"ERROR baton_client: the schedule {shop.queue}/report cannot be created: ")
+    assert "Berln" in worker.said() and "openapi" not in worker.said(), worker.said()
+
+
 @for_each(harms_cluster=True)
 def a_worker_creates_its_schedules_when_the_center_returns(shop: Shop) -> None:
     shop.cluster.center.kill()
