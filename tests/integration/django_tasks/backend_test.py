@@ -9,6 +9,7 @@ import sys
 import unittest
 from concurrent.futures import ThreadPoolExecutor
 from datetime import datetime, timedelta
+from unittest import mock
 from zoneinfo import ZoneInfo
 
 from with_django import HERE, restart_with_django
@@ -17,7 +18,7 @@ restart_with_django()
 import django
 from django.core import checks
 from django.core.management import CommandError, call_command
-from django.db import transaction
+from django.db import ProgrammingError, transaction
 from django.tasks import default_task_backend, task_backends
 from django.tasks.exceptions import InvalidTask, TaskResultDoesNotExist, TaskResultMismatch
 from django.test import Client, override_settings
@@ -239,6 +240,26 @@ def wrong_settings_arguments_and_flags_are_refused_with_their_cause():
         tasks.echo.using(backend="anywhere", queue_name="a b")
     with raises(TypeError, "Unsupported type"):
         tasks.echo.enqueue(timezone.now())
+
+
+@case
+def the_worker_prints_each_of_djangos_records_once():
+    for name, variables in (("plain", {}), ("debug", {"SHOP_DEBUG": "1"})):
+        result = kept(name, tasks.echo).enqueue()
+        with mock.patch.dict(os.environ, variables), worker(name, "--backend", "anywhere", "--queue", name) as process:
+            value_of(result)
+            equal(process.said().count("state=RUNNING"), 1)
+
+
+@case
+def a_missing_outbox_names_the_command_that_creates_it():
+    postgres.run("ALTER SCHEMA baton RENAME TO away")
+    try:
+        with raises(ProgrammingError, "does not exist") as caught:
+            tasks.echo.using(backend="outbox").enqueue()
+        assert "baton outbox init" in caught.exception.__notes__[0]
+    finally:
+        postgres.run("ALTER SCHEMA away RENAME TO baton")
 
 
 @case

@@ -10,7 +10,7 @@ from typing import Any
 
 from django.core import checks
 from django.core.exceptions import ImproperlyConfigured
-from django.db import connections
+from django.db import ProgrammingError, connections
 from django.tasks import Task, TaskResult, TaskResultStatus
 from django.tasks.backends.base import BaseTaskBackend
 from django.tasks.exceptions import InvalidTask, TaskResultDoesNotExist
@@ -84,7 +84,11 @@ class Backend(BaseTaskBackend):  # type: ignore[misc]
         if outbox := self._options.outbox:
             options["tx"] = connections[outbox]
         sender: BatonTask[..., Any] = BatonTask(self.app, lambda **payload: None, task.module_path, options)
-        run = sender.send(**payload)
+        try:
+            run = sender.send(**payload)
+        except ProgrammingError as error:
+            error.add_note("The option outbox needs `baton outbox init` on this database, and a role that may use the schema baton.")
+            raise
         result_id = run.id or f"{run.key}@{run.queue}"
         result = new_result(task, self.alias, result_id, task.queue_name, payload, timezone.now())
         task_enqueued.send(type(self), task_result=result)

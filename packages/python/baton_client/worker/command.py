@@ -7,7 +7,7 @@ import socket
 from argparse import ArgumentParser, Namespace
 
 from ..values import seconds
-from . import LOG_FORMAT
+from .console import log_to_stderr
 from .supervisor import CLAIMS_MAX, Supervisor
 
 
@@ -30,6 +30,6 @@ def check_flags(parser: ArgumentParser, flags: Namespace) -> None:
 
 def run_worker(target: str, flags: Namespace) -> None:
     """Returns when the worker has been stopped. `target` is MODULE:APP."""
-    logging.basicConfig(level=logging.INFO, format=LOG_FORMAT)
+    log_to_stderr(logging.INFO)
     asyncio.run(Supervisor(target, name=flags.name, queues=flags.queue, concurrency=flags.concurrency, threads=flags.threads,
                            prefetch=flags.prefetch, lease=seconds(flags.lease) if flags.lease else None, drain=seconds(flags.drain)).run())

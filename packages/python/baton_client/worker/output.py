@@ -8,7 +8,7 @@ from contextvars import ContextVar
 from typing import Any, TextIO
 
 from ..job import running_job
-from . import LOG_FORMAT
+from .console import log_to_stderr
 
 _copied_at = ContextVar("baton_copied_at", default=0.0)
 
@@ -48,6 +48,6 @@ def capture_streams() -> None:
 
 def capture_logging() -> None:
     """Call it after importing the app, so that its own logging setup stands."""
-    logging.basicConfig(level=logging.INFO if logging.root.level == logging.WARNING else None, format=LOG_FORMAT, stream=sys.__stderr__)
+    log_to_stderr(logging.INFO if logging.root.level == logging.WARNING else None)
     logging.root.addHandler(_TaskLog())
     capture_streams()  # The app may have opened them anew.

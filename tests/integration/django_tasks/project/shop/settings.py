@@ -6,6 +6,7 @@ def baton(queues, **options):
     return {"BACKEND": "baton_client.django.Backend", "QUEUES": queues, "OPTIONS": {"imports": ["shop.reports"], **options}}
 
 
+DEBUG = "SHOP_DEBUG" in os.environ
 SECRET_KEY = "test"
 ALLOWED_HOSTS = ["testserver"]
 ROOT_URLCONF = "shop.urls"

@@ -1,0 +1,23 @@
+"""Prints the log records of a worker's process, each of them once."""
+
+import logging
+import sys
+
+from . import LOG_FORMAT
+
+
+def log_to_stderr(level: int | None) -> None:
+    """Does nothing if the application has given the root logger a handler."""
+    handler = logging.StreamHandler(sys.__stderr__)
+    handler.addFilter(_is_unprinted)
+    logging.basicConfig(level=level, format=LOG_FORMAT, handlers=[handler])
+
+
+def _is_unprinted(record: logging.LogRecord) -> bool:
+    """A logger may print its records and still pass them on to the root, as Django's does with DEBUG."""
+    source = logging.getLogger(record.name)
+    while source.parent:
+        if any(type(each) is logging.StreamHandler and record.levelno >= each.level and each.filter(record) for each in source.handlers):
+            return False
+        source = source.parent
+    return True
