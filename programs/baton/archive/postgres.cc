@@ -103,9 +103,12 @@ Status Postgres::connect() {
   const std::string seconds =
       std::to_string(std::chrono::ceil<std::chrono::seconds>(Millis(int_ms(timeout_))).count());
   // The URL overrides what comes before it.
-  const char* const keys[] = {"connect_timeout", "fallback_application_name", "dbname",
-                              "client_encoding", nullptr};
-  const char* const values[] = {seconds.c_str(), application_, url_.c_str(), "UTF8", nullptr};
+  const char* const keys[] = {"connect_timeout",      "fallback_application_name",
+                              "target_session_attrs", "dbname",
+                              "client_encoding",      nullptr};
+  const char* const values[] = {
+      seconds.c_str(), application_, options_.writable_host ? "read-write" : nullptr,
+      url_.c_str(),    "UTF8",       nullptr};
   connection_ = libpq().connect(keys, values, 1);
   if (libpq().status(connection_) != CONNECTION_OK ||
       libpq().set_nonblocking(connection_, 1) != 0 || libpq().enter_pipeline(connection_) == 0)
@@ -134,11 +137,14 @@ Status Postgres::send(const char* statement, const std::vector<std::string>& par
 Result<std::vector<Postgres::Row>> Postgres::exchange(const char* statement,
                                                       const std::vector<std::string>& parameters) {
   const Libpq& pq = libpq();
+  if (options_.read_committed)
+    BATON_RETURN_IF_ERROR(send("BEGIN ISOLATION LEVEL READ COMMITTED", {}));
   // Otherwise the statements that we have given up would pile up behind a lock.
   BATON_RETURN_IF_ERROR(send("SELECT FROM set_config('statement_timeout', $1, true)",
                              {std::to_string(int_ms(timeout_))}));
-  if (preamble_ != nullptr) BATON_RETURN_IF_ERROR(send(preamble_, {}));
+  if (options_.preamble != nullptr) BATON_RETURN_IF_ERROR(send(options_.preamble, {}));
   BATON_RETURN_IF_ERROR(send(statement, parameters));
+  if (options_.read_committed) BATON_RETURN_IF_ERROR(send("COMMIT", {}));
   if (pq.send_sync(connection_) == 0) return connection_error();
   // Read to the end: the commit can still fail after the rows have arrived.
   for (std::vector<Row> rows;;) {

@@ -18,14 +18,20 @@ namespace baton::archive {
 // malformed.
 Status check_postgres_url(const std::string& url);
 
+struct PostgresOptions {
+  // A statement without columns that runs at the start of each transaction.
+  const char* preamble = nullptr;
+  bool read_committed = false;  // Overrides the database's default isolation level.
+  bool writable_host = false;   // Skips the hosts of the URL that are read-only.
+};
+
 class Postgres {
  public:
   using Row = std::vector<std::string>;
 
   // REQUIRES: check_postgres_url(url) succeeded. The server shows `application` as the client's name.
-  // `preamble` is a statement without columns that runs at the start of each transaction.
-  Postgres(std::string url, Millis timeout, const char* application, const char* preamble = nullptr)
-      : url_(std::move(url)), timeout_(timeout), application_(application), preamble_(preamble) {}
+  Postgres(std::string url, Millis timeout, const char* application, PostgresOptions options = {})
+      : url_(std::move(url)), timeout_(timeout), application_(application), options_(options) {}
   ~Postgres() { close(); }
   Postgres(const Postgres&) = delete;
   Postgres& operator=(const Postgres&) = delete;
@@ -49,7 +55,7 @@ class Postgres {
   const std::string url_;
   const Millis timeout_;
   const char* const application_;
-  const char* const preamble_;
+  const PostgresOptions options_;
   pg_conn* connection_ = nullptr;
 };
 

@@ -39,7 +39,7 @@ int report_outbox_end(const Status& status) {
 int init_outbox(const CommonOptions& common, OutboxFlags flags) {
   if (flags.print_schema) return Output(stdout).write(outbox::schema_script()) ? 0 : kFailed;
   if (const int code = resolve_postgres_flag("outbox init", flags.url); code != 0) return code;
-  archive::Postgres postgres(flags.url, common.timeout, "baton outbox");
+  archive::Postgres postgres(flags.url, common.timeout, "baton outbox", {.writable_host = true});
   return report_outbox_end(postgres.run(outbox::schema_statement().c_str()).status());
 }
 

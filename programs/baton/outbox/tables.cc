@@ -12,9 +12,14 @@ namespace {
 // The table is empty one moment and huge the next, so the planner's statistics are always wrong.
 // For the same reason, the statements look up each id by itself: with `id = ANY (...)`, the planner
 // may compare every row of the queue with every id.
-constexpr const char* kUseTheIndex =
+//
+// With synchronous_commit=off, a row is visible before it is durable. The commit that records its
+// batch therefore waits for the log, so that no task outlives its transaction in a crash.
+constexpr const char* kSettings =
     "SELECT FROM set_config('enable_seqscan', 'off', true) a, "
-    "set_config('enable_bitmapscan', 'off', true) b, set_config('jit', 'off', true) c";
+    "set_config('enable_bitmapscan', 'off', true) b, set_config('jit', 'off', true) c, "
+    "set_config('synchronous_commit', "
+    "replace(current_setting('synchronous_commit'), 'off', 'on'), true) d";
 
 // Finds the first row of each queue after $1, without reading the rows behind it.
 constexpr const char* kFirstRows = R"(
@@ -92,7 +97,8 @@ Result<TaskOptions> options_of_row(std::string key, const std::string& json) {
 }  // namespace
 
 Tables::Tables(std::string url, Millis timeout, std::string relay)
-    : postgres_(std::move(url), timeout, "baton outbox", kUseTheIndex),
+    : postgres_(std::move(url), timeout, "baton outbox",
+                {.preamble = kSettings, .read_committed = true, .writable_host = true}),
       lease_(timeout),
       relay_(std::move(relay)) {}
 

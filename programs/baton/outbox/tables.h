@@ -1,7 +1,8 @@
 // Tables: what the relay reads and writes in PostgreSQL. All calls block.
 //
 // Each statement is a transaction of its own, and none that writes has a long answer. A relay that
-// freezes therefore holds no lock on a row, and a pooler may change the session at any time.
+// freezes therefore holds no lock on a row, and a pooler may change the session at any time. The level
+// is always read committed, because serializable reads would abort the application's transactions.
 #pragma once
 
 #include <cstddef>
