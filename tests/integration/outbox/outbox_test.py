@@ -140,7 +140,7 @@ def a_refused_row_is_set_aside_and_its_ordering_key_goes_on():
     TRIO.baton("queue", "set", "refusing", "--max-bytes", "64KiB")
     rows = {"'1', key => 'k'": "", "'1'::json, key => 'k'": "", "'other', key => 'k'": "key", "'x', priority => 99": "priority",
             "repeat('x', 70000)": "max_bytes", """'x', options => '{"colour": "s3cret"}'""": "colour",
-            "'x', run_at => 'infinity'": "runAt", "'x', delay => '-1s'": "delay", "'2'": ""}
+            "'x', run_at => 'infinity'": "runAt", "'x', ttl => '-1s'": "ttl", "'2'": ""}
     with relay() as one:
         SERVER.run("".join(f"SELECT baton.enqueue('refusing', {row}, order_key => 'o');" for row in rows))
         expect_tasks("refusing", 2)
