@@ -22,7 +22,7 @@ CREATE TABLE IF NOT EXISTS baton.outbox (
   PRIMARY KEY (queue, id)
 ) WITH (autovacuum_vacuum_scale_factor = 0, autovacuum_vacuum_threshold = 1000);
 
--- The rows that can never become tasks.
+-- The rows that Baton has refused.
 CREATE TABLE IF NOT EXISTS baton.outbox_refused (
   LIKE baton.outbox,
   refused_at timestamptz NOT NULL DEFAULT now(),
@@ -63,9 +63,12 @@ BEGIN
   IF problem IS NOT NULL THEN
     RAISE invalid_parameter_value USING MESSAGE = 'baton.enqueue: ' || problem;
   END IF;
+  IF delay < interval '0' THEN delay := interval '0'; END IF;
   options := (coalesce(options, '{}') - 'requestId') || jsonb_strip_nulls(jsonb_build_object()";
 
 constexpr const char* kEnqueueEnd = R"());
+  -- A database in SQL_ASCII would store bytes that the relay cannot read.
+  PERFORM convert_to(key || options::text, 'UTF8');
   INSERT INTO baton.outbox (queue, key, payload, options) VALUES (queue, key, payload, options);
   RETURN key;
 END $$;
