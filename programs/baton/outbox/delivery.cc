@@ -3,11 +3,18 @@
 namespace baton::outbox {
 namespace {
 
-// A missing right or an expired secret is the relay's fault, so its rows wait.
-bool is_fault_of_row(ErrorCode code) {
-  return code == ErrorCode::kInvalidArgument || code == ErrorCode::kTooLarge ||
-         code == ErrorCode::kConflict || code == ErrorCode::kNotFound ||
-         code == ErrorCode::kUnsupportedVersion;
+// Rows wait if the error concerns their whole queue, such as a missing right or the limit of queues.
+// A row that is refused alone cannot wait, because later rows have overtaken it. Two codes are used
+// for both cases, so their messages decide.
+bool is_fault_of_row(const Status& error) {
+  const ErrorCode code = error.code();
+  const auto says = [&](const char* words) {
+    return error.message().find(words) != std::string::npos;
+  };
+  if (code == ErrorCode::kTooLarge) return !says("raise --queues-max");
+  if (code == ErrorCode::kDenied) return says("may not run a task after");
+  return code == ErrorCode::kInvalidArgument || code == ErrorCode::kConflict ||
+         code == ErrorCode::kNotFound || code == ErrorCode::kUnsupportedVersion;
 }
 
 }  // namespace
@@ -32,8 +39,7 @@ Delivery::Delivery(Loop& loop, std::unique_ptr<client::Producer> producer, const
 void Delivery::on_outcome(const std::string& id, const client::ProduceOutcome& outcome) {
   if (outcome.confirmed()) {
     outcomes_.confirmed.push_back(id);
-  } else if (outcome.state == client::ProduceState::kFailed &&
-             is_fault_of_row(outcome.status.code())) {
+  } else if (outcome.state == client::ProduceState::kFailed && is_fault_of_row(outcome.status)) {
     outcomes_.refused.emplace_back(id, outcome.status.message());
   } else {
     return end_after(Duration(0), outcome.status);

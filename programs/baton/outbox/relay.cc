@@ -203,7 +203,10 @@ void Relay::settle(const JobPtr& job) {
   const std::size_t confirmed = outcomes.confirmed.size();
   if (!outcomes.refused.empty()) {
     // A reason may quote the row, so it stays in the database.
-    warn(*job, "refused", "a row was refused; see the table baton.outbox_refused");
+    warn(*job, "refused",
+         "a row was refused; see why with: SELECT key, reason FROM baton.outbox_refused WHERE id "
+         "= " +
+             outcomes.refused.front().first);
   } else if (confirmed == 0) {
     return;
   }
