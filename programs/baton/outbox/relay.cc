@@ -16,6 +16,8 @@ constexpr std::size_t kJobsMax = 128;
 constexpr std::uint64_t kBatchRowsMax = 4096;
 constexpr int kRenewalsPerLease = 10;
 constexpr Duration kRetryPause = std::chrono::seconds(1);
+// Every other relay asks for the lease several times in this time.
+constexpr Duration kYieldPause = 3 * kRetryPause;
 constexpr Duration kStopGrace = std::chrono::seconds(2);
 constexpr Duration kWarningPause = std::chrono::minutes(10);
 
@@ -50,6 +52,10 @@ void Relay::in_database(Call call, Done done) {
 
 void Relay::renew_lease() {
   if (stopping_) return;
+  if (loop_.now() < yield_end_) {
+    loop_.call_at(yield_end_, [this] { renew_lease(); });
+    return;
+  }
   in_database([](Tables& tables) { return tables.renew_lease(); },
               [this, asked_at = loop_.now()](const Result<Survey>& survey) {
                 loop_.call_after(
@@ -63,13 +69,17 @@ void Relay::renew_lease() {
 void Relay::on_survey(const Survey& survey, MonoTime asked_at) {
   figures_.survey = survey;
   figures_.database_up = true;
+  if (asked_at < yield_end_) return;  // The lease was freed after this renewal.
   // After a gap in the lease, another relay may have finished these jobs long ago.
   if (!survey.has_lease || !is_active()) drop_jobs();
   announce(survey.has_lease ? "this relay is active" : "standing by: another relay has the lease");
   if (!survey.has_lease) return;
   lease_end_ = asked_at + options_.timeout;
   loop_.cancel(lease_timer_);
-  lease_timer_ = loop_.call_at(lease_end_, [this] { drop_jobs(); });
+  lease_timer_ = loop_.call_at(lease_end_, [this] {
+    announce("the lease ended before it was renewed; raise --timeout if this happens often");
+    drop_jobs();
+  });
   if (loop_.now() >= clear_warnings_at_) {
     warned_.clear();
     hidden_queues_.clear();
@@ -80,8 +90,15 @@ void Relay::on_survey(const Survey& survey, MonoTime asked_at) {
 }
 
 void Relay::drop_jobs() {
+  loop_.cancel(lease_timer_);
   lease_end_ = {};
   jobs_.clear();
+}
+
+void Relay::yield_lease(const Status& why) {
+  announce("offering the lease to other relays, because Baton cannot be used: " + why.message());
+  yield_end_ = loop_.now() + kYieldPause;
+  release_lease();
 }
 
 void Relay::stop() {
@@ -94,7 +111,9 @@ void Relay::release_lease() {
   drop_jobs();
   // If this fails, the lease runs out by itself.
   in_database([](Tables& tables) { return tables.release_lease(); },
-              [this](const Status&) { options_.on_end(Status()); });
+              [this](const Status&) {
+                if (stopping_) options_.on_end(Status());
+              });
 }
 
 void Relay::on_database_error(const Status& error) {
@@ -147,7 +166,7 @@ void Relay::on_queue(const JobPtr& job, const Result<client::QueueDetail>& queue
       hidden_queues_.insert(job->queue);
       warn(*job, "hidden", "cannot watch its window for keys: " + queue.status().message());
     } else if (code != ErrorCode::kNotFound && code != ErrorCode::kInvalidArgument) {
-      return retry_later(job, queue.status());
+      return yield_lease(queue.status());
     }
     return take(job, kBatchRowsMax);
   }
@@ -220,6 +239,7 @@ void Relay::settle(const JobPtr& job) {
 
 void Relay::retry_later(const JobPtr& job, const Status& why) {
   warn(*job, "waiting", "its rows wait: " + why.message());
+  hidden_queues_.erase(job->queue);  // The next look tells whether the cluster answers at all.
   loop_.call_after(kRetryPause, next_step(job, std::bind_front(&Relay::end_job, this)));
 }
 

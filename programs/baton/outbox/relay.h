@@ -64,6 +64,8 @@ class Relay {
   void renew_lease();
   void on_survey(const Survey& survey, MonoTime asked_at);
   void drop_jobs();
+  // Frees the lease for a moment, since another relay may still reach the cluster.
+  void yield_lease(const Status& why);
   void release_lease();
   void on_database_error(const Status& error);
   void scan();
@@ -100,6 +102,7 @@ class Relay {
   bool scanning_ = false;
   bool stopping_ = false;
   MonoTime lease_end_{};
+  MonoTime yield_end_{};
   Loop::TimerId lease_timer_ = 0;
   Loop::TimerId scan_timer_ = 0;
 
