@@ -1,6 +1,7 @@
 # `baton outbox`: turns rows of a table in PostgreSQL into tasks. Start at relay.h.
 add_library(baton_outbox STATIC
   delivery.cc
+  earlier_task.cc
   guarded_transport.cc
   metrics_port.cc
   relay.cc

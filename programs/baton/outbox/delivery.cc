@@ -25,6 +25,11 @@ Delivery::Delivery(Loop& loop, std::unique_ptr<client::Producer> producer, const
   end_after(kTimeLimit, {ErrorCode::kDeadlineExceeded,
                          "the queue is full, or the cluster does not confirm its tasks"});
   for (Row& row : rows) {
+    if (row.has_task) {
+      outcomes_.confirmed.push_back(row.id);
+      count_outcome();
+      continue;
+    }
     if (!row.options.ok()) {
       outcomes_.refused.emplace_back(row.id, row.options.status().message());
       count_outcome();

@@ -8,6 +8,8 @@
 
 #include "client/admin.h"
 #include "common/base/messages.h"
+#include "common/base/queue_settings.h"
+#include "programs/baton/outbox/earlier_task.h"
 
 namespace baton::outbox {
 namespace {
@@ -171,6 +173,7 @@ void Relay::on_queue(const JobPtr& job, const Result<client::QueueDetail>& queue
     return take(job, kBatchRowsMax);
   }
   const QueueSettings& settings = queue.value().settings;
+  job->frees_keys = settings.failed_keys == FailedKeys::kFree;
   job->key_window = queue.value().info.key_window;
   if (job->key_window < settings.key_window) {
     warn(*job, "window",
@@ -188,11 +191,26 @@ void Relay::take(const JobPtr& job, std::uint64_t rows_max) {
       [queue = job->queue, rows_max](Tables& tables) { return tables.take(queue, rows_max); },
       next_step(job, [this](const JobPtr& same, Result<Batch> batch) {
         if (!batch.ok()) return on_database_error(batch.status());
-        deliver(same, std::move(batch).value());
+        same->batch = std::move(batch).value();
+        if (same->frees_keys && same->batch.age != Millis(0)) return check_rows(same, 0);
+        deliver(same);
       }));
 }
 
-void Relay::deliver(const JobPtr& job, Batch batch) {
+void Relay::check_rows(const JobPtr& job, std::size_t next) {
+  std::vector<Row>& rows = job->batch.rows;
+  while (next < rows.size() && !rows[next].options.ok()) ++next;
+  if (next == rows.size()) return deliver(job);
+  check_earlier_task(client_.admin(), job->queue, std::move(rows[next]), options_.timeout,
+                     next_step(job, [this, next](const JobPtr& same, Result<Row> row) {
+                       if (!row.ok()) return retry_later(same, row.status());
+                       same->batch.rows[next] = std::move(row).value();
+                       check_rows(same, next + 1);
+                     }));
+}
+
+void Relay::deliver(const JobPtr& job) {
+  Batch& batch = job->batch;
   if (batch.rows.empty()) return end_job(job);
   if (batch.age > job->key_window) {
     warn(*job, "late",
@@ -202,7 +220,6 @@ void Relay::deliver(const JobPtr& job, Batch batch) {
   }
   if (idle_producers_.empty())
     idle_producers_.push_back(client_.make_producer({.timeout = 2 * Delivery::kTimeLimit}));
-  job->batch = std::move(batch.id);
   job->delivery = std::make_unique<Delivery>(
       loop_, std::move(idle_producers_.back()), job->queue, std::move(batch.rows),
       next_step(job, std::bind_front(&Relay::on_delivered, this)));
@@ -229,7 +246,7 @@ void Relay::settle(const JobPtr& job) {
   } else if (confirmed == 0) {
     return;
   }
-  in_database([queue = job->queue, batch = job->batch, outcomes = std::move(outcomes)](
+  in_database([queue = job->queue, batch = job->batch.id, outcomes = std::move(outcomes)](
                   Tables& tables) { return tables.settle(queue, batch, outcomes); },
               [this, confirmed](const Status& status) {
                 if (!status.ok()) return on_database_error(status);

@@ -9,6 +9,7 @@
 // forgets its batches, as a new process would. Runs on the loop; only the worker talks to PostgreSQL.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <functional>
 #include <map>
@@ -55,7 +56,8 @@ class Relay {
   // The work on one batch of a queue.
   struct Job {
     std::string queue;
-    std::string batch;
+    Batch batch;  // Its rows move to the delivery.
+    bool frees_keys = false;
     Millis key_window = Millis::max();
     std::unique_ptr<Delivery> delivery;
   };
@@ -75,7 +77,8 @@ class Relay {
   void look_at_queue(const JobPtr& job);
   void on_queue(const JobPtr& job, const Result<client::QueueDetail>& queue);
   void take(const JobPtr& job, std::uint64_t rows_max);
-  void deliver(const JobPtr& job, Batch batch);
+  void check_rows(const JobPtr& job, std::size_t next);
+  void deliver(const JobPtr& job);
   void on_delivered(const JobPtr& job, const Status& status);
   void settle(const JobPtr& job);
   void retry_later(const JobPtr& job, const Status& why);

@@ -22,6 +22,7 @@ struct Row {
   std::string id;
   std::string payload;
   Result<TaskOptions> options;
+  bool has_task = false;  // It is confirmed without being sent again.
 };
 
 struct Batch {
