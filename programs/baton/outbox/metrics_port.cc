@@ -27,6 +27,11 @@ std::string metrics_of(const Relay& relay) {
   list.gauge("baton_outbox_active", "1 while this relay has the lease, else 0.", relay.is_active());
   list.counter("baton_outbox_relayed_total",
                "Rows that this relay deleted because their tasks were confirmed.", figures.relayed);
+  for (const std::string& queue : figures.queues) {
+    list.gauge("baton_outbox_queue_info",
+               "1 for each of the first 1,000 queues for which this relay has found rows.", 1,
+               {{"queue", queue}});
+  }
   return list.text();
 }
 

@@ -15,6 +15,7 @@ namespace baton::outbox {
 namespace {
 
 constexpr std::size_t kJobsMax = 128;
+constexpr std::size_t kNamedQueuesMax = 1000;
 constexpr std::uint64_t kBatchRowsMax = 4096;
 constexpr int kRenewalsPerLease = 10;
 constexpr Duration kRetryPause = std::chrono::seconds(1);
@@ -148,6 +149,7 @@ void Relay::start_jobs(const std::vector<std::string>& queues) {
     if (job) continue;
     job = std::make_shared<Job>();
     job->queue = queue;
+    if (figures_.queues.size() < kNamedQueuesMax) figures_.queues.insert(queue);
     look_at_queue(job);
   }
   if (queues.size() < Tables::kQueuesPerScan) scan_after_.clear();

@@ -41,6 +41,7 @@ class Relay {
     Survey survey;  // The last one that succeeded.
     bool database_up = false;
     std::uint64_t relayed = 0;
+    std::set<std::string> queues;  // The first ones for which it has found rows.
   };
 
   // The tables must outlive the worker.
