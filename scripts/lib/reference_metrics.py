@@ -33,7 +33,7 @@ def alerts() -> str:
 
 def sections() -> dict[str, str]:
     tables = {table: ["| Metric | Type | Labels | Meaning |", "|---|---|---|---|"] for table in TABLES}
-    for file in sorted(ROOT.glob("programs/node/*.cc")):
+    for file in [*sorted(ROOT.glob("programs/node/*.cc")), ROOT / "programs/baton/outbox/metrics_port.cc"]:
         code = file.read_text()
         for found in EXPORT.finditer(code):
             kind, name, literals, arguments = found.groups()
