@@ -131,7 +131,11 @@ groups:
           description: "Run `baton queue show {{ $labels.queue }}` to see what the oldest task waits for, or why attempts fail."
           runbook_url: '{{ or $externalLabels.manual_url "http://127.0.0.1:8080/docs" }}/runbooks/queue-stuck.html'
       - alert: BatonKeyWindowShrunk
-        expr: min without (instance) (baton_queue_key_window_ratio or last_over_time(baton_queue_key_window_ratio[1m])) < 0.9
+        # An outbox gives every task a key, so for its queues 4% is enough: about an hour by default.
+        expr: >
+          min without (instance) (baton_queue_key_window_ratio or last_over_time(baton_queue_key_window_ratio[1m])) < 0.9
+          unless (min without (instance) (baton_queue_key_window_ratio or last_over_time(baton_queue_key_window_ratio[1m])) > 0.04
+          and on (queue) last_over_time(baton_outbox_queue_info[1d]))
         for: 10m
         labels: {severity: warning}
         annotations:

@@ -2,6 +2,19 @@
 rule_files:
   - ../../../deploy/prometheus/alerts.yml
 tests:
+  - name: the queue of an outbox may use up its keys, unless they reach back less than about an hour
+    interval: 1m
+    input_series:
+      - {series: 'baton_queue_key_window_ratio{queue="modest"}', values: '0.1x30'}
+      - {series: 'baton_queue_key_window_ratio{queue="flooded"}', values: '0.01x30'}
+      - {series: 'baton_queue_key_window_ratio{queue="direct"}', values: '0.8x30'}
+      - {series: 'baton_outbox_queue_info{queue="modest"}', values: '1x5 stale'}  # its relay has restarted
+      - {series: 'baton_outbox_queue_info{queue="flooded"}', values: '1x30'}
+    promql_expr_test:
+      - expr: count by (queue) (ALERTS{alertname="BatonKeyWindowShrunk",alertstate="firing"})
+        eval_time: 30m
+        exp_samples: [{labels: '{queue="flooded"}', value: 1}, {labels: '{queue="direct"}', value: 1}]
+
   - name: each trouble of an outbox has its alert
     interval: 1m
     input_series:

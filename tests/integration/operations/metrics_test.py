@@ -164,6 +164,8 @@ def promtool_accepts_metrics_and_rules_and_the_manual_names_each() -> None:
     promtool("check", "config", DEPLOY / "prometheus/prometheus.yml")
     promtool("test", "rules", Path(__file__).with_name("alerts_test.yml"))
     with database() as server, Trio(managers=1) as trio, relay(server.url(), trio.addresses()) as outbox:
+        server.run("SELECT baton.enqueue('q', '')")
+        trio.consume("q", 1)
         of_relay = outbox.metrics()
     named: set[str] = set()
     page = (DEPLOY.parent / "docs/reference/metrics.md").read_text()
