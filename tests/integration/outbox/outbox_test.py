@@ -61,8 +61,8 @@ def rest(path, body=None):
         return json.load(answer)
 
 
-def error_of(sql):
-    done = subprocess.run([PROGRAMS / "psql", "-Xqc", sql, SERVER.url()], capture_output=True, text=True, timeout=PATIENCE)
+def error_of(sql, url=""):
+    done = subprocess.run([PROGRAMS / "psql", "-Xqc", sql, url or SERVER.url()], capture_output=True, text=True, timeout=PATIENCE)
     assert done.returncode, sql
     return done.stderr
 
@@ -355,6 +355,114 @@ def rows_wait_for_a_right_that_the_relay_lacks():
         expect([cluster.queue(queue)["created"] for queue in ("allowed", "denied")], [1, 1])
 
 
+def a_denied_link_is_set_aside_and_its_queue_goes_on():
+    with Secured() as cluster:
+        cluster.add_user("relay", "produce:*")
+        [before] = cluster.produce("before", [1])
+        SERVER.run(numbers("linked", 1, 1, f"order_key => 'o', after => '{{{before}}}'") + numbers("linked", 2, 2, "order_key => 'o'"))
+        with running(cluster.command_of("relay", "outbox", "run", "--postgres", SERVER.url())):
+            await_left()
+        assert "the right look" in SERVER.run("DELETE FROM baton.outbox_refused WHERE queue = 'linked' RETURNING reason")
+        expect(cluster.queue("linked")["created"], 1)
+
+
+def rows_wait_at_the_limit_of_queues():
+    with Trio(managers=1, center_arguments=["--queues-max", "1"]) as cluster:
+        cluster.baton("queue", "set", "unused", "--max-attempts", 2)
+        cluster.center.restart()
+        cluster.managers[0].restart()  # It learns of the limit when it registers.
+        SERVER.run(numbers("extra", 1, 3))
+        with running(cluster.command("outbox", "run", "--postgres", SERVER.url())) as one:
+            one.await_said("--queues-max")
+            cluster.baton("queue", "remove", "unused", "--yes")
+            await_left()
+        expect(cluster.queue("extra")["created"], 3)
+
+
+def a_repeat_does_not_bring_back_a_task_whose_key_is_free():
+    TRIO.baton("queue", "set", "freeing", "--failed-keys", "free")
+    SERVER.run(numbers("freeing", 1, 4, "key => n::text") + "SELECT baton.enqueue('freeing', 'other', key => '3')")
+    with gate_after(DELETING):
+        kill_at_gate()
+    # This makes the fourth row one that was never sent.
+    SERVER.run("UPDATE baton.outbox SET key = '5', payload = '5' WHERE key = '4'")
+    expect(consume("freeing", 1), [1])
+    TRIO.baton("task", "cancel", TRIO.baton("produce", "-q", "freeing", "--key", 2, stdin="2\n").split()[0])
+    end_lease()
+    with relay():
+        expect_tasks("freeing", 5)
+        expect(SERVER.run("DELETE FROM baton.outbox_refused WHERE queue = 'freeing' RETURNING key").split(), ["2", "3"])
+        SERVER.run(numbers("freeing", 2, 2, "key => '2'"))
+        expect(consume("freeing", 4), [3, 4, 5, 2])
+
+
+def a_relay_that_is_cut_off_from_the_cluster_makes_way():
+    with Trio(managers=2) as cluster:
+        command = ("outbox", "run", "--postgres", SERVER.url(), "--timeout", "3s")
+        first, second = (cluster.command(*command, managers=manager.address) for manager in cluster.managers)
+        cluster.managers[0].kill()
+        with running(first) as cut_off:
+            with running(second):
+                SERVER.run(numbers("cut", 1, 3))
+                await_left()
+            said = len(cut_off.said())
+            SERVER.run(numbers("cut", 4, 6))
+            await_condition(lambda: "offering the lease" in cut_off.said()[said:], PATIENCE, "it offers the lease to nobody")
+            cluster.managers[0].start()
+            await_left()
+        expect(cluster.queue("cut")["created"], 6)
+
+
+def the_relay_aborts_no_serializable_transaction():
+    SERVER.run("CREATE TABLE stock AS SELECT 1 n; ALTER DATABASE postgres SET default_transaction_isolation = serializable")
+    try:
+        with relay() as one:
+            with uncommitted("SELECT baton.enqueue('serial', n::text) FROM stock;"):
+                SERVER.run("UPDATE stock SET n = 2;" + numbers("serial", 2, 2))
+                await_condition(lambda: one.metric("relayed_total") == 1, PATIENCE, "the relay has read past the open row")
+            expect_tasks("serial", 2)
+    finally:
+        SERVER.run("ALTER DATABASE postgres RESET default_transaction_isolation")
+
+
+def no_task_outlives_an_asynchronous_commit():
+    with database("--synchronous_commit=off", "--wal_writer_delay=10s") as server:
+        init(server.url())
+        server.run("CREATE TABLE users (id int)")
+        with relay(server.url()):
+            server.run("CHECKPOINT")
+            server.run("INSERT INTO users VALUES (7);" + numbers("durable", 7, 7))
+            expect(consume("durable", 1), [7])
+            server.crash()
+        server.start()
+        expect(server.rows("TABLE users"), [(7,)])
+
+
+def a_read_only_host_of_the_url_is_skipped():
+    with database("--default_transaction_read_only=on") as standby:
+        init(url := f"{standby.url()},{SERVER.folder}")
+        SERVER.run(numbers("hosts", 1, 1))
+        with relay(url):
+            expect_tasks("hosts", 1)
+
+
+def a_database_in_sql_ascii_takes_only_utf8():
+    SERVER.run("CREATE DATABASE ascii ENCODING SQL_ASCII TEMPLATE template0")
+    init(url := SERVER.url(database="ascii"))
+    for argument in ("name", "key"):
+        assert "invalid byte sequence" in error_of(rf"SELECT baton.enqueue('ascii', '', {argument} => E'M\xfcller') IS NULL", url)
+    SERVER.run(numbers("ascii", 1, 1, "name => 'Müller'"), url)
+    with relay(url):
+        expect(consume("ascii", 1), [1])
+
+
+def a_negative_delay_means_now():
+    SERVER.run(numbers("due", 1, 1, "delay => '-1 hour'"))
+    with relay():
+        expect_tasks("due", 1)
+    expect(consume("due", 1), [1])
+
+
 for variable in [name for name in os.environ if name.startswith("PG")]:
     del os.environ[variable]
 with database("--log_min_messages=panic") as SERVER, Trio(managers=1, http=True) as TRIO:
@@ -363,10 +471,14 @@ with database("--log_min_messages=panic") as SERVER, Trio(managers=1, http=True)
     run([a_commit_makes_one_task_with_the_same_bytes_and_a_rollback_none, every_named_argument_reaches_the_task,
          a_refused_row_is_set_aside_and_its_ordering_key_goes_on, the_function_needs_a_grant_and_explains_mistakes,
          unconfirmed_rows_go_before_lower_ids_that_commit_later, a_kill_at_any_statement_doubles_nothing,
-         two_relays_take_turns_behind_pgbouncer_and_leave_its_session_as_it_was],
+         two_relays_take_turns_behind_pgbouncer_and_leave_its_session_as_it_was, a_negative_delay_means_now,
+         the_relay_aborts_no_serializable_transaction],
         slow=[the_printed_schema_works_and_a_missing_one_is_explained, a_repeat_beyond_the_window_is_warned_of,
               kills_behind_pgbouncer_double_nothing, a_kill_between_storing_and_confirming_doubles_nothing,
               a_paused_relay_is_replaced_and_does_not_send_its_old_rows, ordering_keys_keep_their_order_across_a_full_queue_and_kills,
               random_kills_of_every_process_lose_and_double_nothing, large_payloads_are_taken_a_few_at_a_time,
               a_batch_reads_only_its_own_rows_although_the_statistics_are_stale,
-              a_full_queue_with_a_large_backlog_stops_no_other, rows_wait_for_a_right_that_the_relay_lacks])
+              a_full_queue_with_a_large_backlog_stops_no_other, rows_wait_for_a_right_that_the_relay_lacks,
+              a_denied_link_is_set_aside_and_its_queue_goes_on, rows_wait_at_the_limit_of_queues,
+              a_repeat_does_not_bring_back_a_task_whose_key_is_free, a_relay_that_is_cut_off_from_the_cluster_makes_way,
+              no_task_outlives_an_asynchronous_commit, a_read_only_host_of_the_url_is_skipped, a_database_in_sql_ascii_takes_only_utf8])
