@@ -23,7 +23,6 @@ def postgres(reader):
 def the_guide_ends_with_a_service_that_relays():
     with Reader("docs/guides/outbox.md") as reader, postgres(reader):
         reader.follow()
-        reader.run("kill %'baton outbox'")
         reader.wait_until("journalctl -u baton-outbox@shop | grep 'is active'")
         reader.run("""psql shop -U webshop -c "SELECT baton.enqueue('last', 'by the service')" """)
         assert "by the service" in reader.run("baton consume -q last -n 1")
