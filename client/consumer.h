@@ -134,6 +134,9 @@ class Claim {
   // Gives the task back without a failure; it is ready again immediately. The attempt counts only
   // if `started` is true.
   void release(bool started = true, OperationCallback done = {}) const;
+  // Like release(true), for work that may still go on elsewhere. A queue with on_uncertain=hold holds
+  // the task.
+  void abandon(OperationCallback done = {}) const;
   // Gives the task back for `delay`. That counts neither a failure nor an attempt, and does not
   // lengthen a later backoff. Needs feature level 7.
   void postpone(Millis delay, OperationCallback done = {}) const;

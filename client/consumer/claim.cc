@@ -48,6 +48,11 @@ void Claim::nack(std::string reason, NackOptions options, OperationCallback done
   state_->operate(nack_operation(std::move(reason), options, std::move(done)));
 }
 
+void Claim::abandon(OperationCallback done) const {
+  state_->operate(PendingOperation{
+      {.kind = OperationKind::kRelease, .started = true, .cut_off = true}, std::move(done)});
+}
+
 void Claim::release(bool started, OperationCallback done) const {
   state_->operate(
       PendingOperation{{.kind = OperationKind::kRelease, .started = started}, std::move(done)});

@@ -87,18 +87,12 @@ void PostRunner::end_all() {
   while (!posts_.empty()) abandon(posts_.begin()->first);
 }
 
-// The service may go on working. Only a nack can say so, but that counts as a failure in a queue
-// that does not hold such tasks.
+// The service may go on working on a request that was sent.
 void PostRunner::abandon(Token token) {
   const auto post = posts_.extract(token);
   const client::Claim& claim = post.mapped().claim;
   if (!post.mapped().request->was_sent()) return release(claim);
-  auto decide = [this, claim](const Result<client::QueueDetail>& queue) {
-    if (queue.ok() && queue.value().settings.on_uncertain != OnUncertain::kHold)
-      return release(claim);
-    nack(claim, "the consumer stopped before the response arrived", {.cut_off = true});
-  };
-  admin_.show_queue(claim.delivery().queue, kLookupPatience, std::move(decide));
+  claim.abandon(reporting(claim, "released"));
 }
 
 void PostRunner::release(const client::Claim& claim) {

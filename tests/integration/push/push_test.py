@@ -212,7 +212,7 @@ def a_task_is_held_if_a_proxy_or_a_signal_ends_its_request():
             receiver.take().answer(status)
         receiver.take()
         worker.signal(signal.SIGTERM)
-        expect(outcomes(worker, 143), ["nacked"] * 4)
+        expect(outcomes(worker, 143), ["nacked"] * 3 + ["released"])
     expect([show(task)["state"] for task in tasks], ["delayed", "held", "held", "held"])
 
 
