@@ -228,15 +228,17 @@ def a_refusal_counts_even_if_its_body_breaks_off():
 
 def requests_run_at_once_on_connections_that_are_kept():
     tasks = TRIO.produce("left", range(100)) + TRIO.produce("right", range(100, 200))
-    ports, began = set(), time.monotonic()
+    ports, arrived = set(), []
     with Receiver() as receiver:
         worker = posting(receiver.url, "left", "-q", "right", "-j", 100, "-n", 200, "--result-type", "text/csv")
         for _ in range(2):
-            for request in reversed([receiver.take() for _ in range(100)]):
+            requests = [receiver.take() for _ in range(100)]
+            arrived.append(time.monotonic())
+            for request in reversed(requests):
                 ports.add(request.answer(200, request.body, content_type="text/html").port)
         expect({row["id"]: row["result"] for row in worker.finish(0)[0]}, dict(zip(tasks, map(str, range(200)))))
     # On a slow machine, some connections may be idle for too long to be reused.
-    assert len(ports) == 100 or (len(ports) < 200 and time.monotonic() - began > 1), len(ports)
+    assert len(ports) == 100 or arrived[1] - arrived[0] > 1, len(ports)
     expect(TRIO.rows("task", "result", tasks[0])[0]["content_type"], "text/csv")
 
 
