@@ -21,27 +21,26 @@ struct Check {
 };
 using CheckPtr = std::shared_ptr<Check>;
 
-// A row with another payload is sent, so that the cluster refuses it.
+// Unless the payloads are known to be equal, the row is sent, and the cluster compares them.
 void on_payload(const CheckPtr& check, const Result<std::string>& payload) {
-  const ErrorCode code = payload.status().code();
-  if (!payload.ok() && code != ErrorCode::kNotFound && code != ErrorCode::kDenied)
-    return check->done(payload.status());
-  check->row.has_task = !payload.ok() || payload.value() == check->row.payload;
+  check->row.has_task = payload.ok() && payload.value() == check->row.payload;
   check->done(std::move(check->row));
 }
 
 void on_task(const CheckPtr& check, TaskId id, const Result<TaskInfo>& task) {
   if (!task.ok() && task.status().code() != ErrorCode::kNotFound) return check->done(task.status());
-  const TaskState state = task.ok() ? task.value().state : TaskState::kNone;
+  // A task that its queue has not kept reads as done, even if it was cancelled.
+  const bool is_kept = task.ok() && !task.value().queue.empty();
+  const TaskState state = is_kept ? task.value().state : TaskState::kCancelled;
   const bool failed = state == TaskState::kDead || state == TaskState::kCancelled ||
                       state == TaskState::kQuarantined;
-  if (!failed || task.value().replaced_by)
+  if (!failed)
     return check->admin->task_payload(id, check->timeout, std::bind_front(on_payload, check));
   check->row.options =
       Status(ErrorCode::kConflict,
              "this row may already have made task " + to_string(id) +
-                 ", which has failed or was cancelled. "
-                 "With failed_keys=free, sending the row again would make another task");
+                 ", which has failed, was cancelled or is no longer kept. "
+                 "With failed_keys=free, sending the row again could make another task");
   check->done(std::move(check->row));
 }
 

@@ -1,7 +1,7 @@
 // Finds out whether a row may be sent again to a queue with failed_keys=free.
 //
 // There, a key stops a second task only until the first one fails. So a row whose task exists
-// counts as confirmed without being sent. A row whose key has a failed task is refused, because that
+// counts as confirmed without being sent. A row whose key has a failed or forgotten task is refused, because that
 // task may be the row's own, or an older one that the row is meant to replace.
 #pragma once
 

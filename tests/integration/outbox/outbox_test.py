@@ -391,7 +391,7 @@ def a_repeat_does_not_bring_back_a_task_whose_key_is_free():
     end_lease()
     with relay():
         expect_tasks("freeing", 5)
-        expect(SERVER.run("DELETE FROM baton.outbox_refused WHERE queue = 'freeing' RETURNING key").split(), ["2", "3"])
+        expect(SERVER.run("DELETE FROM baton.outbox_refused WHERE queue = 'freeing' RETURNING key").split(), ["1", "2", "3"])
         SERVER.run(numbers("freeing", 2, 2, "key => '2'"))
         expect(consume("freeing", 4), [3, 4, 5, 2])
 
