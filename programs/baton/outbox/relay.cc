@@ -17,6 +17,8 @@ namespace {
 constexpr std::size_t kJobsMax = 128;
 constexpr std::size_t kNamedQueuesMax = 1000;
 constexpr std::uint64_t kBatchRowsMax = 4096;
+// With several requests in flight, the relay, the manager and the center work at the same time.
+constexpr std::size_t kRequestRowsMax = 256;
 constexpr int kRenewalsPerLease = 10;
 constexpr Duration kRetryPause = std::chrono::seconds(1);
 // Every other relay asks for the lease several times in this time.
@@ -221,7 +223,8 @@ void Relay::deliver(const JobPtr& job) {
              std::to_string(batch.rows.size()) + " tasks may be created twice");
   }
   if (idle_producers_.empty())
-    idle_producers_.push_back(client_.make_producer({.timeout = 2 * Delivery::kTimeLimit}));
+    idle_producers_.push_back(client_.make_producer(
+        {.timeout = 2 * Delivery::kTimeLimit, .batch_items_max = kRequestRowsMax}));
   job->delivery = std::make_unique<Delivery>(
       loop_, std::move(idle_producers_.back()), job->queue, std::move(batch.rows),
       next_step(job, std::bind_front(&Relay::on_delivered, this)));

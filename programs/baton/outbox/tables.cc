@@ -10,8 +10,8 @@ namespace baton::outbox {
 namespace {
 
 // The table is empty one moment and huge the next, so the planner's statistics are always wrong.
-// For the same reason, the statements look up each id by itself: with `id = ANY (...)`, the planner
-// may compare every row of the queue with every id.
+// For the same reason, the statements scan the range of a batch's ids, and `IS TRUE` makes them look
+// each row up in a hash table. In a join, the planner may compare every row with every id.
 //
 // With synchronous_commit=off, a row is visible before it is durable. The commit that records its
 // batch therefore waits for the log, so that no task outlives its transaction in a crash.
@@ -65,17 +65,18 @@ SELECT batch, (extract(epoch FROM now() - taken_at) * 1000)::bigint
 FROM (TABLE unfinished UNION ALL TABLE recorded) taken)";
 
 constexpr const char* kReadBatch = R"(
-SELECT id, replace(encode(payload, 'base64'), chr(10), ''), key, options
-FROM unnest((SELECT ids FROM baton.outbox_batches WHERE queue = $1 AND batch = $2)) wanted,
-  LATERAL (SELECT * FROM baton.outbox WHERE queue = $1 AND id = wanted LIMIT 1) found
+WITH wanted AS (SELECT unnest(ids) AS id FROM baton.outbox_batches WHERE queue = $1 AND batch = $2)
+SELECT id, encode(payload, 'base64'), key, options FROM baton.outbox
+WHERE queue = $1 AND id BETWEEN (SELECT min(id) FROM wanted) AND (SELECT max(id) FROM wanted)
+  AND (id IN (TABLE wanted)) IS TRUE
 ORDER BY id)";
 
 // A database that has lost the batch, as in a failover, may have given its ids to other rows.
 constexpr const char* kSettleRows = R"(
-WITH deleted AS (
-  DELETE FROM baton.outbox WHERE ctid = ANY (ARRAY(
-    SELECT (SELECT ctid FROM baton.outbox WHERE queue = $1 AND id = wanted)
-    FROM unnest($3::bigint[]) wanted))
+WITH wanted AS (SELECT unnest($3::bigint[]) AS id), deleted AS (
+  DELETE FROM baton.outbox
+  WHERE queue = $1 AND id BETWEEN (SELECT min(id) FROM wanted) AND (SELECT max(id) FROM wanted)
+  AND (id IN (TABLE wanted)) IS TRUE
   AND EXISTS (SELECT FROM baton.outbox_batches WHERE queue = $1 AND batch = $2) RETURNING *
 ), finished AS (
   DELETE FROM baton.outbox_batches WHERE queue = $1 AND batch = $2 AND $5
@@ -132,6 +133,7 @@ Result<Batch> Tables::take(const std::string& queue, std::uint64_t rows_max) {
   BATON_ASSIGN_OR_RETURN(auto rows, postgres_.query(kReadBatch, {queue, batch.id}));
   batch.rows.reserve(rows.size());
   for (auto& row : rows) {
+    std::erase(row.at(1), '\n');
     BATON_ASSIGN_OR_RETURN(std::string payload, decode_base64(row.at(1)));
     batch.rows.push_back({std::move(row.at(0)), std::move(payload),
                           options_of_row(std::move(row.at(2)), row.at(3))});
