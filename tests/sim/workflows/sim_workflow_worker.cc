@@ -9,14 +9,14 @@
 namespace baton::sim {
 
 void SimWorkflowWorker::on_start() {
-  client::ConsumerOptions options{
+  const client::ConsumerOptions options{
       .queues = {kWorkflowQueue, kChildQueue, kLatestQueue, kRatedQueue},
       .lease = std::chrono::duration_cast<Millis>(world_.plan.lease),
       .concurrency = world_.plan.concurrency,
       .prefetch_max = world_.plan.prefetch,
       .cut_off = one_of(random_, {CutOff::kStop, CutOff::kFinish})};
   client::ConsumerHandlers handlers{.on_task = std::bind_front(&SimWorkflowWorker::on_task, this)};
-  consumer_ = client().make_consumer(std::move(options), std::move(handlers)).value();
+  consumer_ = client().make_consumer(options, std::move(handlers)).value();
 }
 
 void SimWorkflowWorker::on_gone() {
