@@ -46,12 +46,12 @@ struct FlowWorld : LedgerDriver {
     REQUIRE(try_to(OperationKind::kNack, grant, {.delay = Millis(0)}, 0) == ErrorCode::kOk);
     settle();
   }
-  void save(const Grant& grant, Operation op, std::uint32_t bytes = 8) {
-    REQUIRE(try_to(OperationKind::kSave, grant, std::move(op), bytes) == ErrorCode::kOk);
+  void save(const Grant& grant, const Operation& op, std::uint32_t bytes = 8) {
+    REQUIRE(try_to(OperationKind::kSave, grant, op, bytes) == ErrorCode::kOk);
   }
   // Returns the task's new state.
-  TaskState suspend(const Grant& grant, Operation op) {
-    REQUIRE(try_to(OperationKind::kSuspend, grant, std::move(op), 8) == ErrorCode::kOk);
+  TaskState suspend(const Grant& grant, const Operation& op) {
+    REQUIRE(try_to(OperationKind::kSuspend, grant, op, 8) == ErrorCode::kOk);
     return state(grant.task);
   }
   ErrorCode signal(TaskId task, const std::string& name, const std::string& value = "true") {
