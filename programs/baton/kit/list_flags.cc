@@ -82,7 +82,7 @@ std::vector<Column> task_columns(bool all_queues) {
                               {"created", "CREATED"},
                               {"reason", "REASON"},
                               {"status", "STATUS", true},
-                              {"waits_for", "WAITS_FOR", true}};
+                              {"waits_for", "WAITS_FOR", true, true}};
   if (all_queues) columns.insert(columns.begin() + 1, {"queue", "QUEUE"});
   return columns;
 }

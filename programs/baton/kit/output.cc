@@ -64,14 +64,16 @@ bool RowWriter::finish() {
 
 bool RowWriter::print_table() {
   if (std::exchange(first_, false)) {
-    const auto kept = std::ranges::find_if(columns_, &Column::optional) - columns_.begin();
-    const auto unused = [kept](const std::vector<std::string>& cells) {
-      return std::all_of(cells.begin() + kept, cells.end(),
-                         [](const std::string& cell) { return cell == "-" || cell == "0"; });
-    };
-    if (std::ranges::all_of(cells_, unused)) {
-      columns_.erase(columns_.begin() + kept, columns_.end());
-      for (auto& cells : cells_) cells.resize(columns_.size());
+    for (const auto droppable : {&Column::by_itself, &Column::optional}) {
+      const auto kept = std::ranges::find_if(columns_, droppable) - columns_.begin();
+      const auto unused = [kept](const std::vector<std::string>& cells) {
+        return std::all_of(cells.begin() + kept, cells.end(),
+                           [](const std::string& cell) { return cell == "-" || cell == "0"; });
+      };
+      if (std::ranges::all_of(cells_, unused)) {
+        columns_.erase(columns_.begin() + kept, columns_.end());
+        for (auto& cells : cells_) cells.resize(columns_.size());
+      }
     }
     std::vector<std::string> titles;
     for (const Column& column : columns_) titles.push_back(column.title);

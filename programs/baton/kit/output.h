@@ -38,6 +38,8 @@ struct Column {
   std::string title;
   // The optional columns come last. They are left out if the first 10,000 rows have nothing or 0 there.
   bool optional = false;
+  // The last column may be optional by itself, so that a released table keeps its shape without it.
+  bool by_itself = false;
 };
 
 // Prints rows as an aligned table, a JSON array or JSON lines. A table is buffered 10,000 rows at a
