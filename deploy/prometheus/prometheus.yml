@@ -18,4 +18,4 @@ scrape_configs:
       - targets: ["127.0.0.1:8080", "127.0.0.1:8081", "127.0.0.1:8082"]
   # - job_name: baton-outbox  # if you use the outbox, list every relay
   #   static_configs:
-  #     - targets: ["127.0.0.1:7390"]
+  #     - targets: ["localhost:7390"]
