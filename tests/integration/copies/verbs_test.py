@@ -16,6 +16,7 @@ from centers import run
 from command_tree import Command
 from copies import claims, new_claim, operate, submit
 from operator_tools import PATIENCE, expect, post
+from outbox_relay import running
 from postgres_server import PROGRAMS, PostgresServer
 from trio import BIN, await_condition
 from watched import check_log
@@ -181,13 +182,18 @@ def try_exchanges_and_users(operator: Operator) -> None:
 def try_archive(operator: Operator) -> None:
     if not (PROGRAMS / "initdb").exists():
         skip_part("`baton archive` needs PostgreSQL")
-        operator.tried.add("archive")
+        operator.tried |= {"archive", "outbox init", "outbox run"}
         return
     with contextlib.closing(PostgresServer()) as server:
         server.create()
         server.start()
         operator.type(f"archive --postgres {server.url()} --once")
         assert server.rows("SELECT 1 FROM baton.tasks")
+        operator.type(f"outbox init --postgres {server.url()}")
+        server.run("SELECT baton.enqueue('relayed', 'from a row')")
+        with running(operator.cluster.command("outbox", "run", "--postgres", server.url())):
+            operator.type("consume -q relayed -n 1 --wait 30s", "from a row")
+        operator.tried.add("outbox run")
 
 
 def try_daemons(operator: Operator, shard: int) -> None:
