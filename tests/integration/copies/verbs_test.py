@@ -39,7 +39,7 @@ class Operator:
         """`wanted` is a regular expression for a part of stdout and stderr. Returns stdout."""
         words = shlex.split(line)
         self.tried.add(next(verb for verb in (" ".join(words[:2]), words[0]) if verb in self.verbs))
-        command = [BIN / "baton", *words] if words[0] == "check" else self.cluster.command(*words)
+        command = [BIN / "baton", *words] if words[0] in ("check", "outbox") else self.cluster.command(*words)
         try:
             done = subprocess.run(command, input=stdin, capture_output=True, text=True, timeout=PATIENCE, check=False)
         except subprocess.TimeoutExpired:
