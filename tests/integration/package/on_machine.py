@@ -108,10 +108,11 @@ def the_scripts_obey_the_policy() -> None:
         path.write_text(f"#!/bin/sh\n{script}\n")
         path.chmod(0o755)
     Path("/run/systemd/system").mkdir(parents=True)
-    units = ["baton-center.service", "baton-manager@one.service", "baton-agent@one.service"]
+    units = ["baton-center.service", "baton-manager@one.service", "baton-agent@one.service", "baton-outbox@one.service"]
     looks = [f"look {unit}" for unit in units]
     steps = [f"{step} {unit}" for unit in units for step in ("try-restart", "look", "look")]  # It needs a moment.
-    stops = ["stop baton-agent@one.service", "stop baton-manager@one.service baton-center.service baton-daemons.target"]
+    stops = ["stop baton-agent@one.service baton-outbox@one.service",
+             "stop baton-manager@one.service baton-center.service baton-daemons.target"]
     for policy, ill, breaks, done in ((0, "", units[1], steps[:4] + [looks[1]] * 121 + stops), (0, "", "", steps + stops),
                                       (0, units[0], "", steps[:1] + steps[3:] + stops), (101, "", "", looks)):
         for name, text in (("policy", policy), ("ill", ill), ("breaks", breaks)):
