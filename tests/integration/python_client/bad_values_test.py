@@ -374,7 +374,7 @@ def B24_demand():
 def B25_an_operation():
     with Claimed("ops") as (consumer, claim):
         expect_refused(operate(consumer, claim, broker.ACK, seq=0), "numbered from 1")
-        for kind in (0, 11, 99, -1):
+        for kind in (0, max(broker.OperationKind.values()) + 1, 99, -1):
             expect_refused(operate(consumer, claim, kind), "no such kind", what=f"kind {kind}")
         expect_refused(operate(consumer, claim, broker.POSTPONE, delay_ms=2**63), "the delay is outside")
         for limit in (0, 2**63):
