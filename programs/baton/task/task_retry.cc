@@ -101,6 +101,9 @@ class RetryCommand {
     if (!copy.queue.empty() && !dry_run() && confirmed()) return produce(copy);
     query_.admin().task(copy.from, query_.timeout(),
                         [this, &copy](const Result<client::TaskInfo>& info) {
+                          // With a queue given, only the steps were asked for. The manager decides on the copy.
+                          const bool is_unknown = info.status().code() == ErrorCode::kNotFound;
+                          if (is_unknown && !copy.queue.empty() && !dry_run()) return produce(copy);
                           if (!info.ok()) return end(copy, info.status());
                           if (copy.queue.empty()) copy.queue = info.value().queue;
                           const Status copyable = check_copyable(info.value());
