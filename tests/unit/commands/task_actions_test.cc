@@ -225,7 +225,7 @@ TEST_CASE("a retry copies into the queue where the task was, or into another") {
   CHECK(produced[0].message.options(0).retry_of() == FakeCluster::kFirstTask);
   CHECK(produced[0].message.options(0).priority() == 8);
   CHECK(produced[1].message.queue() == "slow");
-  CHECK(cluster.queries().size() == 1);
+  CHECK(cluster.queries().size() == 2);  // Each asks whether the task has steps.
 }
 
 TEST_CASE("a task of which nothing is kept cannot be retried") {
