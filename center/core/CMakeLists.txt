@@ -6,6 +6,7 @@ add_library(baton_center_core STATIC
   commands/apply_created.cc
   commands/apply_copies.cc
   commands/apply_members.cc
+  commands/apply_moves.cc
   commands/apply_operations.cc
   commands/apply_queues.cc
   commands/apply_sessions.cc

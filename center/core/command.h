@@ -62,7 +62,7 @@ struct Lead {
   bool went_back = false;
 };
 
-// Wants a copy in store `to`, instead of the one in `from` if that is set.
+// Wants a copy in store `to`, instead of the one in `from` if that is set. Without `to`, drops a surplus copy.
 struct PlaceCopy {
   ShardId shard;
   StoreId to;
@@ -70,7 +70,16 @@ struct PlaceCopy {
 };
 
 struct SetReplicas {
-  std::uint32_t replicas = 1;
+  std::uint32_t replicas = 1;            // 0 keeps the number
+  std::optional<Millis> repair_after{};  // 0 turns repair off
+};
+
+// Changes what is set.
+struct SetManager {
+  std::string name;
+  std::optional<bool> draining{};
+  std::optional<std::string> zone{};
+  ShardId close_shard{};  // If this is its current shard, it gets a new one.
 };
 
 struct RecoverShard {
@@ -226,7 +235,7 @@ using Command =
                  SessionClosed, SessionOperations, SessionHeartbeat, GiveBack, Report, ProducerDone,
                  ShardOffline, Seal, TermStart, Tick, Remove, Quarantine, Continue, SetQueue, ActOn,
                  Purge, Borrow, RemoveQueue, SetAgent, Lead, PlaceCopy, SetReplicas, RecoverShard,
-                 WriteCatalog, MovePosition>;
+                 WriteCatalog, MovePosition, SetManager>;
 
 // The commands that one manager sent in one frame. The whole batch is denied if its incarnation is
 // stale, or if the manager was declared offline and has not registered again. Incarnation 0 is used

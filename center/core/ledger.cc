@@ -8,6 +8,7 @@
 #include "center/core/commands/apply_copies.h"
 #include "center/core/commands/apply_created.h"
 #include "center/core/commands/apply_members.h"
+#include "center/core/commands/apply_moves.h"
 #include "center/core/commands/apply_operations.h"
 #include "center/core/commands/apply_queues.h"
 #include "center/core/commands/apply_sessions.h"
@@ -50,6 +51,9 @@ class Dispatcher {
   }
   Outcome operator()(const SetReplicas& command) {
     return of_center([&] { return apply_set_replicas(work_, command); });
+  }
+  Outcome operator()(const SetManager& command) {
+    return of_center([&] { return apply_set_manager(work_, command); });
   }
   Outcome operator()(const PlaceCopy& command) {
     return of_center([&] { return apply_place_copy(work_, command); });
@@ -220,6 +224,7 @@ Rules Ledger::rules() const { return tables_->counters.rules; }
 ClusterId Ledger::cluster() const { return tables_->counters.cluster; }
 Generation Ledger::generation() const { return tables_->counters.generation; }
 std::uint32_t Ledger::replicas() const { return tables_->counters.replicas; }
+Millis Ledger::repair_after() const { return Millis(tables_->counters.repair_after_ms); }
 const Lineage& Ledger::lineage() const { return tables_->counters.lineage; }
 std::uint64_t Ledger::state_hash() const { return tables_->counters.state_hash; }
 

@@ -113,6 +113,7 @@ class Ledger {
                                             const Sees& sees = {}) const;
   [[nodiscard]] std::vector<ManagerView> managers(bool removed_too = false) const;
   [[nodiscard]] std::uint32_t replicas() const;  // the copies that a shard is to have
+  [[nodiscard]] Millis repair_after() const;     // 0 if repair is off
   [[nodiscard]] std::vector<PlacedShard> placed_shards()
       const;  // also removed ones and topics', in order
   [[nodiscard]] std::optional<ManagerView> find_manager(Incarnation incarnation) const;

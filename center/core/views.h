@@ -110,6 +110,8 @@ struct ShardView {
   bool sealed = false;
   bool removed = false;
   std::uint64_t waiting = 0;
+  bool placeholder = false;  // see MemberTable::is_placeholder
+  bool left_owner = false;   // all its copies are at other managers
 };
 
 struct PositionView {
@@ -142,6 +144,9 @@ struct ManagerView {
   bool online = false;
   WallTime since;  // calendar time at which the manager last went up or down
   bool removed = false;
+  bool draining = false;
+  bool drained = false;
+  std::string zone{};
 };
 
 struct SessionView {

@@ -47,6 +47,7 @@ add_library(baton_center_service STATIC
   schedules/schedule_service.cc
   schedules/scheduler.cc
   shards/copy_plan.cc
+  shards/manager_loads.cc
   shards/shard_service.cc
   shards/shard_states.cc
   queries/catalog_writes.cc

@@ -153,7 +153,7 @@ Result<v1::HelloOk> ChannelService::on_hello(ConnectionId id, const v1::Hello& h
   for (const std::string_view feature :
        {kBearerClaims, kTaskSearch, kEventFeed, kRuns, kAgents, kFeatureLevels, kInsight, kCenters,
         kCopies, kUsers, kTopicFrames, kTaskHeaders, kSoftTimeouts, kPostponing, kLookups,
-        kWorkflows, kSchedules}) {
+        kWorkflows, kSchedules, kMoves, kBackups}) {
     answer.add_feature(std::string(feature));
   }
   // Tell a manager that listens on all interfaces at which address it can be reached.
@@ -239,7 +239,7 @@ void ChannelService::on_beat(ConnectionId id, const v1::ChannelBeat& beat) {
 
 // Every reason for a new copy is followed by a beat. Those of a moment share one look at the shards.
 void ChannelService::place_copies() {
-  if (host_.ledger().replicas() == 1 || std::exchange(placing_planned_, true)) return;
+  if (std::exchange(placing_planned_, true)) return;
   loop_.call_after(kPlaceAfter, gate_.on_loop([this] {
     placing_planned_ = false;
     if (!draining_ && host_.serving()) shards_.place_copies();

@@ -85,9 +85,25 @@ Result<Command> decode(const v1::PlaceCopy& wire) {
 }
 
 Result<Command> decode(const v1::CenterSet& wire) {
-  BATON_RETURN_IF_ERROR(check(wire.replicas() == 1 || wire.replicas() == kCopiesOfShard,
-                              "a shard has 1 or 3 copies"));
-  return Command(SetReplicas{wire.replicas()});
+  const bool keeps_replicas = wire.replicas() == 0 && wire.has_repair_after_ms();
+  BATON_RETURN_IF_ERROR(
+      check(keeps_replicas || wire.replicas() == 1 || wire.replicas() == kCopiesOfShard,
+            "a shard has 1 or 3 copies"));
+  if (!wire.has_repair_after_ms()) return Command(SetReplicas{wire.replicas()});
+  const Millis after = millis_from_wire(wire.repair_after_ms());
+  BATON_RETURN_IF_ERROR(
+      check(after == Millis(0) || (after >= kRepairAfterMin && after <= kRepairAfterMax),
+            "repair_after must be between 1 second and 365 days, or off"));
+  return Command(SetReplicas{wire.replicas(), after});
+}
+
+Result<Command> decode(const v1::SetManager& wire) {
+  BATON_RETURN_IF_ERROR(validate_manager_name(wire.name()));
+  if (!wire.zone().empty()) BATON_RETURN_IF_ERROR(validate_zone_name(wire.zone()));
+  SetManager command{.name = wire.name(), .close_shard = ShardId(wire.close_shard())};
+  if (wire.has_draining()) command.draining = wire.draining();
+  if (wire.has_zone()) command.zone = wire.zone();
+  return Command(std::move(command));
 }
 
 Result<Command> decode(const v1::RecoverShard& wire) {
@@ -452,6 +468,8 @@ Result<Command> decode_command(const v1::Command& wire) {
       return decode(wire.place_copy());
     case v1::Command::kSetReplicas:
       return decode(wire.set_replicas());
+    case v1::Command::kSetManager:
+      return decode(wire.set_manager());
     case v1::Command::kRecoverShard:
       return decode(wire.recover_shard());
     case v1::Command::kCreated:
@@ -524,6 +542,8 @@ bool is_center_command(const v1::Command& wire) {
     case v1::Command::kContinue:
     case v1::Command::kPlaceCopy:
     case v1::Command::kSetReplicas:
+    case v1::Command::kSetManager:
+    case v1::Command::kRestoreBackup:
     case v1::Command::kRecoverShard:
     case v1::Command::kWriteCatalog:
       return true;

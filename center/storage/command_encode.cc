@@ -58,6 +58,17 @@ void encode(const PlaceCopy& command, v1::Command* out) {
 
 void encode(const SetReplicas& command, v1::Command* out) {
   out->mutable_set_replicas()->set_replicas(command.replicas);
+  if (command.repair_after)
+    out->mutable_set_replicas()->set_repair_after_ms(
+        static_cast<std::uint64_t>(command.repair_after->count()));
+}
+
+void encode(const SetManager& command, v1::Command* out) {
+  v1::SetManager* wire = out->mutable_set_manager();
+  wire->set_name(command.name);
+  if (command.draining) wire->set_draining(*command.draining);
+  if (command.zone) wire->set_zone(*command.zone);
+  wire->set_close_shard(command.close_shard.value());
 }
 
 void encode(const RecoverShard& command, v1::Command* out) {

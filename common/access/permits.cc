@@ -89,6 +89,7 @@ Permit permit_for(const v1::Query& r) {
     case Q::kManagerRemove:  return {"remove a manager",     kAdmin,   kAllQueues};
     case Q::kCenterFinalize: return {"finalize an upgrade",  kAdmin,   kAllQueues};
     case Q::kCenterChange:   return {"change the centers",   kAdmin,   kAllQueues};
+    case Q::kManagerDrain:   return {"drain a manager",      kAdmin,   kAllQueues};
     case Q::kCenterSet:      return {"change the cluster",   kAdmin,   kAllQueues};
     case Q::kShardRecover:   return {"recover a shard",      kAdmin,   kAllQueues};
     case Q::kUserList:       return {"list users",           kAdmin,   kAllQueues};

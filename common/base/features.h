@@ -45,6 +45,10 @@ inline constexpr std::string_view kLookups = "lookups";
 inline constexpr std::string_view kWorkflows = "workflows";
 // The queries schedule_list and schedule_change.
 inline constexpr std::string_view kSchedules = "schedules";
+// The query manager_drain, and the setting repair_after.
+inline constexpr std::string_view kMoves = "moves";
+// The frames BACKUP_REQUEST and BACKUP_ANSWER (proto/backup.proto).
+inline constexpr std::string_view kBackups = "backups";
 // The sender can read runs of deliveries, grants, acks, outcomes and payloads (wire_runs.h).
 inline constexpr std::string_view kRuns = "runs";
 

@@ -42,6 +42,10 @@ Status validate_manager_name(std::string_view name) {
   return validate_name("manager name", name, kManagerNameBytesMax);
 }
 
+Status validate_zone_name(std::string_view name) {
+  return validate_name("zone name", name, kManagerNameBytesMax);
+}
+
 Status validate_exchange_name(std::string_view name) {
   return validate_name("exchange name", name, kQueueNameBytesMax);
 }

@@ -21,6 +21,10 @@ inline constexpr std::uint16_t kManagerPortDefault = 7101;
 inline constexpr std::size_t kQueueNameBytesMax = 200;
 inline constexpr std::size_t kManagerNameBytesMax = 200;
 inline constexpr std::uint32_t kCopiesOfShard = 3;  // if it has more than one
+// How long a manager may be down before its copies are made anew on others.
+inline constexpr Millis kRepairAfterDefault = std::chrono::minutes(30);
+inline constexpr Millis kRepairAfterMin = std::chrono::seconds(1);
+inline constexpr Millis kRepairAfterMax = std::chrono::days(365);
 inline constexpr std::size_t kCenterNameBytesMax = 64;
 inline constexpr std::size_t kCentersMax = 9;  // five voters, and standbys
 inline constexpr std::size_t kConsumerNameBytesMax = 200;
@@ -118,6 +122,7 @@ Status validate_queue_name(std::string_view name);
 Status validate_new_queue_name(std::string_view name);
 // Applies the same rule, which admits a manager's default name: its listen address.
 Status validate_manager_name(std::string_view name);
+Status validate_zone_name(std::string_view name);
 // The same rule again. The AMQP door writes other bytes as +XX.
 Status validate_exchange_name(std::string_view name);
 // Returns invalid_argument unless the name is 1 to 64 bytes of the same characters.

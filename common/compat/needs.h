@@ -97,13 +97,17 @@ inline constexpr Need kLatest          {"the option latest",                    
 inline constexpr Need kAwaited         {"the option awaited",                    k7, kWorkflows};
 inline constexpr Need kRates           {"rates with a period or by key",         k7, kWorkflows};
 inline constexpr Need kScheduleChange  {"schedules",                             k7, kSchedules};
+inline constexpr Need kDrain           {"draining a manager",                    k7, kMoves};
+inline constexpr Need kRepair          {"the setting repair_after",              k7, kMoves};
+inline constexpr Need kBackup          {"backups",                               k7, kBackups};
 // clang-format on
 
 // Every feature that the list above names.
-inline constexpr std::array kFeatures{
-    kFeatureLevels,   kTaskSearch,   kAgents,     kEventFeed,   kBearerClaims, kInsight,
-    kCenters,         kCopies,       kUsers,      kTopicFrames, kTaskHeaders,  kExchangeLists,
-    kExchangeChanges, kSoftTimeouts, kPostponing, kLookups,     kWorkflows,    kSchedules};
+inline constexpr std::array kFeatures{kFeatureLevels,   kTaskSearch,   kAgents,      kEventFeed,
+                                      kBearerClaims,    kInsight,      kCenters,     kCopies,
+                                      kUsers,           kTopicFrames,  kTaskHeaders, kExchangeLists,
+                                      kExchangeChanges, kSoftTimeouts, kPostponing,  kLookups,
+                                      kWorkflows,       kSchedules,    kMoves,       kBackups};
 
 }  // namespace needs
 
@@ -215,6 +219,8 @@ const Need& need_of_query(const Query& query) {
   if (query.has_past_show()) return needs::kPast;
   if (!query.center_change().address().empty()) return needs::kMoreCenters;
   if (query.has_center_list() || query.has_center_change()) return needs::kCenterList;
+  if (query.has_manager_drain()) return needs::kDrain;
+  if (query.center_set().has_repair_after_ms()) return needs::kRepair;
   if (query.has_center_set()) return needs::kMoreCopies;
   if (query.has_shard_list() || query.has_shard_recover()) return needs::kShardList;
   if (query.has_user_change()) return needs::kCatalog;
@@ -247,6 +253,9 @@ const Need& need_of_command(const Command& command) {
   if (command.has_attach()) return need_of_attach(command.attach());
   if (command.has_set_queue()) return need_of_settings(command.set_queue().settings());
   if (command.has_remove_queue()) return needs::kQueueRemoval;
+  if (command.has_set_manager()) return needs::kDrain;
+  if (command.has_restore_backup()) return needs::kBackup;
+  if (command.set_replicas().has_repair_after_ms()) return needs::kRepair;
   if (command.has_lead() || command.register_().keeps_copies() || command.has_place_copy() ||
       command.has_set_replicas() || command.has_recover_shard())
     return needs::kMoreCopies;

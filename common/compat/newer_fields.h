@@ -95,6 +95,7 @@ void clear_settings_of_level_7(SetQueue& command) {
 template <class Command>
 void clear_fields_of_level_7(Command& command) {
   if (command.has_tick()) command.mutable_tick()->clear_sets_back();
+  if (command.has_set_replicas()) command.mutable_set_replicas()->clear_repair_after_ms();
   if (command.has_act_on()) command.mutable_act_on()->clear_signal();
   if (command.has_set_queue()) clear_settings_of_level_7(*command.mutable_set_queue());
   if (command.write_catalog().has_set_queue())

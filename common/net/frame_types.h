@@ -6,6 +6,7 @@
 namespace baton {
 
 namespace v1 {
+class BackupAnswer;
 class CatchUpPart;
 class CopyPart;
 class CenterReport;
@@ -31,6 +32,7 @@ constexpr v1::FrameType frame_type_of(const v1::Acted&) { return v1::ACTED; }
 constexpr v1::FrameType frame_type_of(const v1::Answer&) { return v1::ANSWER; }
 constexpr v1::FrameType frame_type_of(const v1::Events&) { return v1::EVENTS; }
 constexpr v1::FrameType frame_type_of(const v1::TopicAnswer&) { return v1::TOPIC_ANSWER; }
+constexpr v1::FrameType frame_type_of(const v1::BackupAnswer&) { return v1::BACKUP_ANSWER; }
 constexpr v1::FrameType frame_type_of(const v1::ChannelOutcomes&) { return v1::CHANNEL_OUTCOMES; }
 constexpr v1::FrameType frame_type_of(const v1::ChannelGrants&) { return v1::CHANNEL_GRANTS; }
 constexpr v1::FrameType frame_type_of(const v1::ChannelAnswer&) { return v1::CHANNEL_ANSWER; }

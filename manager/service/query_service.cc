@@ -189,6 +189,8 @@ Status QueryService::check(const v1::Query& query) {
       return check_consumer_list(query.consumer_list());
     case v1::Query::kAgentSet:
       return check_agent_set(query.agent_set());
+    case v1::Query::kManagerDrain:
+      return validate_manager_name(query.manager_drain().name());
     case v1::Query::kManagerRemove:
       return validate_manager_name(query.manager_remove().name());
     case v1::Query::kCenterChange:  // The center checks these six.

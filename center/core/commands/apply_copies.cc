@@ -14,13 +14,6 @@ namespace {
 Status refused(const char* why) { return {ErrorCode::kConflict, why}; }
 Status no_such_shard() { return {ErrorCode::kNotFound, "no such shard"}; }
 
-Shard* find_kept(Tables& tables, ShardId id) {
-  if (const auto topic = tables.topics.find(id); topic != tables.topics.end())
-    return &topic->second;
-  Shard* shard = tables.members.find_shard(id);
-  return shard == nullptr || shard->removed ? nullptr : shard;
-}
-
 // A restored ledger may lack the shard, which was assigned after the backup.
 Shard* find_or_adopt(Tables& tables, Sender sender, const Lead& command) {
   MemberTable& members = tables.members;
@@ -55,7 +48,13 @@ Status judge_seat(const Tables& tables, const Shard& shard, Sender sender, const
     return alone ? Status() : refused("the shard is being recovered");
   }
   const bool is_alone = std::ranges::count(command.seats, true, &LeadSeat::voter) == 1;
-  return is_alone && !adopts && group.has_rivals() ? refused("other copies vote too") : Status();
+  if (!is_alone || adopts || !group.has_rivals()) return {};
+  // The move of a single copy ends when its source leaves. An old directory has an older roster.
+  const bool ends_move = tables.counters.rules >= Rules::k7 && copy->voter &&
+                         group.count(&Copy::voter) == 2 &&
+                         command.roster_version > group.roster_version &&
+                         command.roster_version >> kIndexBits == group.roster_version >> kIndexBits;
+  return ends_move ? Status() : refused("other copies vote too");
 }
 
 Status went_back() {
@@ -168,61 +167,13 @@ Status lead_topic(Work& work, Shard& shard, Sender sender, const Lead& command) 
   return {};
 }
 
-// A topic whose first `lead` the ledger has not accepted has no event, and can begin elsewhere.
-Status move_founder(Work& work, Shard& shard, const PlaceCopy& command) {
-  const MemberTable& members = work.tables.members;
-  ShardGroup& group = shard.group;
-  const std::uint32_t slot = members.find_by_store(command.to);
-  const Copy* founder = group.in(command.from);
-  const bool is_unused =
-      group.led_in == work.tables.counters.generation && group.recovers_from == 0;
-  const bool may_found = slot != MemberTable::kNoManager && !members.manager(slot).removed;
-  if (!is_unused || !may_found || founder == nullptr || !founder->voter)
-    return refused("the copies have changed meanwhile");
-  shard.manager = slot;
-  group.copies = {{++group.last_copy, command.to, true, true, true}};
-  work.effects.shards_changed = true;
-  return {};
-}
-
 }  // namespace
 
-SimpleOutcome apply_set_replicas(Work& work, const SetReplicas& command) {
-  Counters& counters = work.tables.counters;
-  if (command.replicas < counters.replicas) return {refused("there is no way back to one copy")};
-  counters.replicas = command.replicas;
-  return {};
-}
-
-SimpleOutcome apply_place_copy(Work& work, const PlaceCopy& command) {
-  Tables& tables = work.tables;
-  Shard* shard = find_kept(tables, command.shard);
-  if (shard == nullptr) return {no_such_shard()};
-  const bool is_new_topic = is_topic_shard(shard->id) && !shard->epoch;
-  if (work.since(Rules::k7) && is_new_topic && command.from)
-    return {move_founder(work, *shard, command)};
-  ShardGroup& group = shard->group;
-  const std::uint32_t slot = tables.members.find_by_store(command.to);
-  const auto from = std::ranges::find(group.copies, command.from, &Copy::store);
-  const bool has_room = command.from ? from != group.copies.end() && from->wanted
-                                     : group.count(&Copy::wanted) < kCopiesOfShard;
-  const auto to = std::ranges::find(group.copies, command.to, &Copy::store);
-  const bool stays = to != group.copies.end();
-  if (slot == MemberTable::kNoManager || tables.members.manager(slot).removed || !has_room ||
-      (stays && (to->wanted || command.from)) || group.recovers_from != 0 ||
-      (group.copies.empty() && (command.to == shard->store || is_topic_shard(shard->id))))
-    return {refused("the copies have changed meanwhile")};
-  work.effects.shards_changed = true;
-  if (stays) {  // It was about to leave, and is not deleted while it is listed.
-    to->wanted = true;
-    return {};
-  }
-  if (command.from) from->wanted = false;
-  if (group.copies.empty()) group.copies.push_back({kOwnersCopy, shard->store, true, true, true});
-  // A restored ledger must not give out an id again.
-  group.last_copy = 1 + std::max(group.last_copy, copy_ids_of(tables.counters.generation));
-  group.copies.push_back({group.last_copy, command.to, /*wanted=*/true});
-  return {};
+Shard* find_kept(Tables& tables, ShardId id) {
+  if (const auto topic = tables.topics.find(id); topic != tables.topics.end())
+    return &topic->second;
+  Shard* shard = tables.members.find_shard(id);
+  return shard == nullptr || shard->removed ? nullptr : shard;
 }
 
 SimpleOutcome apply_recover_shard(Work& work, const RecoverShard& command) {
@@ -262,7 +213,9 @@ CreatedOutcome apply_lead(Work& work, Sender sender, const Lead& command) {
   group.led_by = tables.members.manager(sender.manager).incarnation;
   group.led_in = generation;
   take_roster(group, command, adopts);
-  if (adopts) tables.counters.replicas = kCopiesOfShard;
+  // From level 7 a single copy is a group too, once it has begun to move.
+  if (adopts && (!work.since(Rules::k7) || command.seats.size() >= kCopiesOfShard))
+    tables.counters.replicas = kCopiesOfShard;
   seal_if_closing(work, *shard, command.end, recovers);
   if (command.empty && may_retire(tables, *shard)) {
     drop_shard(tables, *shard);

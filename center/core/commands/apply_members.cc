@@ -67,7 +67,8 @@ EnrollOutcome enrolled(const Tables& tables, const Shard& shard) {
 
 EnrollOutcome assign_shard(Tables& tables, std::uint32_t manager) {
   Shard& shard = tables.members.add_shard(manager, next_shard(tables));
-  shard.group.awaits_copies = tables.counters.replicas > 1;
+  shard.group.awaits_copies =
+      tables.counters.replicas > 1 || tables.members.manager(manager).draining;
   return enrolled(tables, shard);
 }
 
@@ -365,7 +366,9 @@ SimpleOutcome apply_remove(Work& work, const Remove& command) {
   const std::uint32_t slot = tables.members.find_by_name(command.name);
   if (slot == MemberTable::kNoManager) return {not_found("no manager '" + command.name + "'")};
   Manager& manager = tables.members.manager(slot);
-  if (manager.online) return {conflict("manager '" + command.name + "' is online")};
+  if (manager.online && !is_drained(tables, manager))
+    return {conflict("manager '" + command.name + "' is online")};
+  if (manager.online) end_life(work, tables.members.current_shard(manager));
   end_connections(work, slot);
   tables.lent.forget_manager(slot);
   manager.removed = true;

@@ -149,6 +149,7 @@ SimpleOutcome apply_term_start(Work& work, const TermStart& command) {
   if (!counters.cluster) {
     counters.cluster = command.cluster;
     counters.replicas = std::max(counters.replicas, command.replicas);
+    if (work.since(Rules::k7)) counters.repair_after_ms = kRepairAfterDefault.count();
   }
   counters.term = std::max(counters.term, command.term);
   counters.grace_until_ms = counters.lease_ms + kGraceAfterTermStart.count();

@@ -14,8 +14,17 @@ namespace {
 
 ShardView shard_view(const Tables& tables, const Shard& shard) {
   const bool sealed = shard.sealed || predates(shard.id, tables.counters.generation);
-  return {shard.id,     shard.epoch, shard.life,    shard.created_hi(), shard.durable_end,
-          shard.online, sealed,      shard.removed, shard.waiting};
+  return {shard.id,
+          shard.epoch,
+          shard.life,
+          shard.created_hi(),
+          shard.durable_end,
+          shard.online,
+          sealed,
+          shard.removed,
+          shard.waiting,
+          !is_topic_shard(shard.id) && tables.members.is_placeholder(shard),
+          !shard.has_copy_in(shard.store)};
 }
 
 ManagerView view_of(const Tables& tables, const Manager& manager) {
@@ -28,6 +37,9 @@ ManagerView view_of(const Tables& tables, const Manager& manager) {
   view.online = manager.online;
   view.removed = manager.removed;
   view.since = manager.since;
+  view.draining = manager.draining;
+  view.drained = is_drained(tables, manager);
+  view.zone = manager.zone;
   for (const ShardId id : manager.shards) {
     const Shard& shard = tables.members.shard(id);
     if (!shard.removed) view.shards.push_back(shard_view(tables, shard));

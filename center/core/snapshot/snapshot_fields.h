@@ -30,6 +30,7 @@ void fields(Archive& ar, Counters& c) {
   ar.list(c.lineage.restores,
           [](auto& a, Lineage::Start& start) { a(start.generation), a(start.first); });
   ar(c.replicas), ar(c.catalog_version), ar(c.topic_ids);
+  if (ar.since(Rules::k7)) ar(c.repair_after_ms);
 }
 
 template <class Archive>
@@ -43,6 +44,7 @@ void fields(Archive& ar, Manager& m) {
   ar(m.name), ar(m.address), ar(static_cast<Uuid&>(m.store)), ar(m.incarnation);
   ar.list(m.shards, [](auto& a, ShardId& id) { a(id); });
   ar(m.online), ar(m.removed), ar(m.since), ar(m.sessions);
+  if (ar.since(Rules::k7)) ar(m.draining), ar(m.zone);
 }
 
 // The shard's task pages are separate items. `end` is its created_hi.

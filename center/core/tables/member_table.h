@@ -42,6 +42,10 @@ struct Shard {
   // Returns the slot of the manager that reports and serves it.
   [[nodiscard]] std::uint32_t server() const { return group.led_by ? group.leader : manager; }
   [[nodiscard]] Offset created_hi() const { return tasks.end(); }
+  [[nodiscard]] bool is_open() const { return !sealed && !group.closing; }
+  [[nodiscard]] bool has_copy_in(StoreId other) const {
+    return group.copies.empty() ? store == other : group.in(other) != nullptr;
+  }
   // Returns true if the shard is sealed and has nothing left to report.
   [[nodiscard]] bool all_reported() const { return sealed && created_hi() >= missing_from; }
   // Returns true if the shard was sealed without this payload.
@@ -62,6 +66,8 @@ struct Manager {
   bool removed = false;
   WallTime since;  // when the manager last went up or down
   std::uint64_t sessions = 0;
+  bool draining = false;  // stays set once it is empty
+  std::string zone;
 };
 
 class MemberTable {
@@ -108,6 +114,12 @@ class MemberTable {
   // Returns the shard that the manager appends to.
   [[nodiscard]] Shard& current_shard(const Manager& manager) {
     return shard(manager.shards.back());
+  }
+  // A manager needs a shard to register. A draining one gets a placeholder, which takes no task and gets
+  // no copies unless the drain is cancelled.
+  [[nodiscard]] bool is_placeholder(const Shard& shard) const {
+    return managers_[shard.manager].draining && shard.is_open() && shard.group.awaits_copies &&
+           shard.group.copies.empty();
   }
   // Returns true if the shard's payloads can be served, so that its tasks may be granted.
   [[nodiscard]] bool is_available(const Shard& shard) const {

@@ -70,6 +70,7 @@ struct Counters {
   Rules rules = Rules::k1;  // the rules of the latest entry
   OutcomeTotals outcomes;
   std::uint32_t replicas = 1;          // the copies that each shard is to have
+  std::int64_t repair_after_ms = 0;    // 0 if the copies of a manager that is down stay there
   CatalogVersion catalog_version = 0;  // of its last write
   std::uint32_t topic_ids = 0;         // the shard ids of topics that were given out or skipped
 
@@ -177,5 +178,18 @@ struct Tables {
            rates.memory_bytes();
   }
 };
+
+// Returns true if the manager is draining, and has no copy of any shard or topic left.
+inline bool is_drained(const Tables& tables, const Manager& manager) {
+  const auto holds_tasks = [&](const Shard& shard) {
+    return !shard.removed && shard.has_copy_in(manager.store) &&
+           !tables.members.is_placeholder(shard);
+  };
+  const auto holds_topic = [&](const auto& topic) {
+    return topic.second.group.in(manager.store) != nullptr;
+  };
+  return manager.draining && std::ranges::none_of(tables.members.shards(), holds_tasks) &&
+         std::ranges::none_of(tables.topics, holds_topic);
+}
 
 }  // namespace baton::center

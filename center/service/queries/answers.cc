@@ -52,7 +52,10 @@ void encode_view(const ManagerView& view, const ManagerLiveness::Beat* beat,
   wire->set_sessions(view.sessions);
   to_wire(view.store, wire->mutable_store());
   wire->set_incarnation(view.incarnation.value());
+  wire->set_zone(view.zone);
+  if (view.draining) wire->set_drain(view.drained ? v1::DRAIN_DRAINED : v1::DRAIN_DRAINING);
   for (const ShardView& shard : view.shards) {
+    if (shard.placeholder || shard.left_owner) continue;
     wire->add_shard(shard.shard.value());
     wire->set_waiting(wire->waiting() + shard.waiting);
     wire->set_sealed(wire->sealed() || shard.sealed);
@@ -119,11 +122,14 @@ void encode_view(const LiveOffsets& view, v1::LiveAnswer* wire) {
 
 void encode_members(const Ledger& ledger, v1::MembersAnswer* wire) {
   std::map<StoreId, v1::Member*> members;
+  const bool has_moves = ledger.rules() >= Rules::k7;
+  if (has_moves) wire->set_replicas(ledger.replicas());
   for (const ManagerView& manager : ledger.managers()) {
     v1::Member* member = members[manager.store] = wire->add_member();
     member->set_name(manager.name);
     member->set_address(manager.address);
     member->set_online(manager.online);
+    member->set_draining(manager.draining);
   }
   for (const PlacedShard& shard : ledger.placed_shards()) {
     const auto server = members.find(shard.server);
@@ -135,6 +141,7 @@ void encode_members(const Ledger& ledger, v1::MembersAnswer* wire) {
     place->set_shard(shard.view.shard.value());
     place->set_last_copy(group.last_copy);
     place->set_settled(shard.settled);
+    if (has_moves) place->set_roster_version(group.roster_version);
     place->set_closing(group.closing);
     place->set_sealed(shard.view.sealed);
     place->set_end(

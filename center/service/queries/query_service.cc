@@ -64,6 +64,10 @@ Result<v1::Command> requested_change(const Ledger& ledger, const v1::Query& quer
     wire.mutable_purge()->set_queue(query.queue_purge().queue());
     wire.mutable_purge()->set_user(user);
   }
+  if (query.has_manager_drain()) {
+    wire.mutable_set_manager()->set_name(query.manager_drain().name());
+    wire.mutable_set_manager()->set_draining(!query.manager_drain().cancel());
+  }
   if (query.has_center_set()) *wire.mutable_set_replicas() = query.center_set();
   if (query.has_agent_set()) *wire.mutable_set_agent() = query.agent_set();
   if (query.has_queue_set()) {

@@ -1,90 +1,243 @@
 #include "center/service/shards/copy_plan.h"
 
 #include <algorithm>
-#include <map>
 #include <optional>
 #include <tuple>
 
+#include "center/service/shards/manager_loads.h"
 #include "common/base/generations.h"
 #include "common/net/health.h"
 
 namespace baton::center {
 namespace {
 
-using Loads = std::map<StoreId, std::size_t>;  // of the managers that can take a copy now
+// A move gets another target if its own has been down for longer than a restart takes.
+constexpr Millis kTargetDownMax = std::chrono::seconds(30);
+// A single copy depends on two machines at the end of its move. So it moves only to a much emptier disk.
+constexpr double kSingleCopyFillGap = 0.2;
 
 bool holds(const ShardState& shard, StoreId store) {
   return std::ranges::any_of(shard.copies,
                              [store](const CopyState& copy) { return copy.copy.store == store; });
 }
 
-void fill_up(const ShardState& shard, const Holders& holders, Loads& loads,
-             std::vector<PlaceCopy>& plan) {
-  const PlacedShard& placed = shard.shard;
-  if (placed.forgotten || placed.group.recovers_from != 0 ||
-      (placed.group.copies.empty() && !loads.contains(placed.owner)))
-    return;
-  std::vector<StoreId> free;
-  for (const auto& [store, load] : loads) {
-    const Copy* copy = placed.group.in(store);
-    if (copy != nullptr ? !copy->wanted : !holds(shard, store)) free.push_back(store);
-  }
-  // A copy that was moving away comes first, because it has the tasks already. Sick managers come last.
-  std::ranges::sort(free, {}, [&](StoreId store) {
-    return std::tuple(!holds(shard, store), !is_well(holders.at(store).health), loads.at(store),
-                      store);
-  });
-  std::size_t wanted = placed.group.copies.empty() ? 1 : placed.group.count(&Copy::wanted);
-  for (const StoreId store : free) {
-    if (wanted++ >= kCopiesOfShard) return;
-    plan.push_back({placed.view.shard, store});
-    ++loads.at(store);
-  }
+std::size_t count_wanted(const ShardState& shard) {
+  return static_cast<std::size_t>(
+      std::ranges::count_if(shard.copies, [](const CopyState& copy) { return copy.copy.wanted; }));
 }
 
-// Of the moves that narrow the widest gap, takes the one with the fewest tasks. A topic may have
-// any size, and comes last.
-std::optional<PlaceCopy> even_out(const std::vector<ShardState>& shards, const Loads& loads) {
-  if (loads.empty()) return std::nullopt;
-  const auto& [to, fewest] = *std::ranges::min_element(loads, {}, &Loads::value_type::second);
-  std::optional<PlaceCopy> move;
-  std::pair<std::size_t, std::uint64_t> best;
-  for (const ShardState& shard : shards) {
-    if (holds(shard, to)) continue;
+bool has_learner(const ShardState& shard) {
+  return std::ranges::any_of(shard.copies, [](const CopyState& copy) { return !copy.copy.voter; });
+}
+
+// A topic without an epoch has not begun.
+bool can_change(const ShardState& shard) {
+  const PlacedShard& placed = shard.shard;
+  return shard.leader && !shard.needs_recovery && !placed.forgotten &&
+         (placed.owner || placed.view.epoch);
+}
+
+// Unlike the state `ok`, this allows a full disk, since a move is what relieves it.
+bool is_at_rest(const ShardState& shard) {
+  return can_change(shard) && std::ranges::all_of(shard.copies, [](const CopyState& copy) {
+           return copy.copy.wanted && copy.copy.voter && copy.state == v1::CENTER_UP &&
+                  !copy.health.disk_slow() && copy.health.cannot_reach().empty();
+         });
+}
+
+class CopyPlanner {
+ public:
+  CopyPlanner(const std::vector<ShardState>& shards, const Holders& holders, const PlanRules& rules)
+      : shards_(shards), holders_(holders), rules_(rules), loads_(shards, holders) {}
+
+  std::vector<PlaceCopy> plan() {
+    std::vector<PlaceCopy> plan;
+    for (const ShardState& shard : shards_) fill_up(shard, plan);
+    if (!plan.empty()) return plan;
+    if (const Move move = next_move()) plan.push_back(*move);
+    return plan;
+  }
+
+ private:
+  using Move = std::optional<PlaceCopy>;
+  using Reason = Move (CopyPlanner::*)(const ShardState&, const Copy&) const;
+
+  // In the order of urgency.
+  [[nodiscard]] Move next_move() const {
+    if (std::ranges::any_of(shards_, &ShardState::unheard)) return {};
+    if (const Move move = first(&CopyPlanner::drop_surplus)) return move;
+    if (std::ranges::any_of(shards_, [this](const ShardState& shard) { return is_moving(shard); }))
+      return {};
+    if (const Move move = first(&CopyPlanner::change_target)) return move;
+    if (const Move move = first(&CopyPlanner::repair)) return move;
+    if (is_backing_up(holders_)) return {};
+    if (const Move move = first(&CopyPlanner::drain)) return move;
+    if (!std::ranges::all_of(shards_, is_at_rest)) return {};
+    if (const Move move = first(&CopyPlanner::separate_zones)) return move;
+    return balance();
+  }
+
+  // Returns the move of the first wanted copy that has this reason to move, and a place to go.
+  [[nodiscard]] Move first(Reason reason) const {
+    if (!rules_.has_moves) return {};
+    for (const ShardState& shard : shards_) {
+      for (const CopyState& copy : shard.copies) {
+        if (!copy.copy.wanted || !can_change(shard)) continue;
+        if (const Move move = (this->*reason)(shard, copy.copy)) return move;
+      }
+    }
+    return {};
+  }
+
+  // A move that waits for a manager does not count, so that it holds up no other.
+  [[nodiscard]] bool is_moving(const ShardState& shard) const {
+    const auto goes_on = [this](const CopyState& state) {
+      const Copy& copy = state.copy;
+      const Holder& holder = holder_of(holders_, copy.store);
+      return !copy.wanted ||
+             (holder.runs() && (copy.voter || (!holder.health.disk_full() && !holder.draining)));
+    };
+    const bool is_changing = has_learner(shard) || shard.copies.size() > count_wanted(shard);
+    return is_changing && can_change(shard) && count_wanted(shard) >= rules_.replicas &&
+           std::ranges::all_of(shard.copies, goes_on);
+  }
+
+  // ---- targets ----
+
+  [[nodiscard]] bool can_take(const ShardState& shard, StoreId store) const {
+    const Holder& holder = holders_.at(store);
+    return holder.runs() && is_well(holder.health) && loads_.has_room(store, shard);
+  }
+
+  // A copy that was moving away comes first, because it has the data already. Then come the managers that are well
+  // and have room, those in a zone without a copy, and the emptiest.
+  [[nodiscard]] StoreId best_target(const ShardState& shard, StoreId leaving) const {
+    std::vector<StoreId> free = loads_.stores();
     for (const CopyState& copy : shard.copies) {
-      const auto from = loads.find(copy.copy.store);
-      if (from == loads.end() || from->first == shard.shard.owner || from->second < fewest + 2)
-        continue;
-      const std::pair rank(from->second,
-                           is_topic_shard(shard.shard.view.shard) ? 0 : ~shard.shard.view.waiting);
-      if (move && rank <= best) continue;
-      move = PlaceCopy{shard.shard.view.shard, to, from->first};
-      best = rank;
+      if (copy.copy.wanted) std::erase(free, copy.copy.store);
+    }
+    const auto best = std::ranges::min_element(free, {}, [&](StoreId store) {
+      return std::tuple(!holds(shard, store), !can_take(shard, store),
+                        zone_mates(shard, holders_, store, leaving),
+                        loads_.load_with(store, shard));
+    });
+    return best == free.end() ? StoreId() : *best;
+  }
+
+  [[nodiscard]] Move move_away(const ShardState& shard, const Copy& copy) const {
+    const StoreId to = best_target(shard, copy.store);
+    if (!to || (!holds(shard, to) && !can_take(shard, to))) return {};
+    return PlaceCopy{shard.shard.view.shard, to, copy.store};
+  }
+
+  // A missing copy goes even to a sick manager, if there is no other.
+  void fill_up(const ShardState& shard, std::vector<PlaceCopy>& plan) {
+    const PlacedShard& placed = shard.shard;
+    const Holder& owner = holder_of(holders_, placed.owner);
+    if (count_wanted(shard) >= rules_.replicas || placed.forgotten ||
+        placed.group.recovers_from != 0 ||
+        (placed.group.copies.empty() && !(owner.online && owner.keeps_copies)))
+      return;
+    for (ShardState planned = shard; count_wanted(planned) < rules_.replicas;) {
+      const StoreId to = best_target(planned, {});
+      if (!to) return;
+      plan.push_back({placed.view.shard, to});
+      loads_.add(to, shard);
+      planned.copies.push_back({.copy = {.store = to, .wanted = true}});
     }
   }
-  return move;
-}
+
+  // ---- the reasons for a move ----
+
+  // A ledger that was restored during a move wants both its source and its target.
+  [[nodiscard]] Move drop_surplus(const ShardState& shard, const Copy& copy) const {
+    if (count_wanted(shard) <= rules_.replicas || is_pinned(shard, copy)) return {};
+    // A topic with three copies in a cluster with one: the ledger is yet to learn that the cluster has grown.
+    if (count_wanted(shard) == kCopiesOfShard || (copy.voter && has_learner(shard))) return {};
+    return PlaceCopy{shard.shard.view.shard, {}, copy.store};
+  }
+
+  [[nodiscard]] Move change_target(const ShardState& shard, const Copy& copy) const {
+    const Holder& holder = holder_of(holders_, copy.store);
+    const bool is_unfit =
+        holder.draining || holder.health.disk_full() || holder.down_for >= kTargetDownMax;
+    return !copy.voter && is_unfit ? move_away(shard, copy) : Move();
+  }
+
+  [[nodiscard]] Move repair(const ShardState& shard, const Copy& copy) const {
+    const Millis down_for = holder_of(holders_, copy.store).down_for;
+    const bool is_due = rules_.repair_after > Millis(0) && down_for >= rules_.repair_after;
+    return is_due && shard.has_majority(copy.store) ? move_away(shard, copy) : Move();
+  }
+
+  [[nodiscard]] Move drain(const ShardState& shard, const Copy& copy) const {
+    return holder_of(holders_, copy.store).draining && !has_learner(shard) ? move_away(shard, copy)
+                                                                           : Move();
+  }
+
+  [[nodiscard]] Move separate_zones(const ShardState& shard, const Copy& copy) const {
+    const std::size_t mates = zone_mates(shard, holders_, copy.store);
+    const Move move = mates == 0 || is_pinned(shard, copy) ? Move() : move_away(shard, copy);
+    return move && zone_mates(shard, holders_, move->to, copy.store) < mates ? move : Move();
+  }
+
+  // Of the moves that gain the most, takes the one with the fewest tasks.
+  [[nodiscard]] Move balance() const {
+    Move best;
+    std::pair<double, std::uint64_t> best_rank;
+    for (const ShardState& shard : shards_) {
+      for (const CopyState& state : shard.copies) {
+        const StoreId from = state.copy.store;
+        if (is_pinned(shard, state.copy) || !loads_.contains(from)) continue;
+        const Move move = move_away(shard, state.copy);
+        if (!move ||
+            zone_mates(shard, holders_, move->to, from) > zone_mates(shard, holders_, from))
+          continue;
+        if (rules_.replicas == 1 && loads_.fill(from) - loads_.fill(move->to) < kSingleCopyFillGap)
+          continue;
+        const std::pair rank(loads_.gain(shard, from, move->to),
+                             shard.shard.owner ? ~shard.shard.view.waiting : 0);
+        if (rank.first == 0 || rank <= best_rank) continue;
+        best = move;
+        best_rank = rank;
+      }
+    }
+    return best;
+  }
+
+  // The owner needs its copy to append. Only a drain or a repair is worth sealing the shard for.
+  [[nodiscard]] bool is_pinned(const ShardState& shard, const Copy& copy) const {
+    return copy.store == shard.shard.owner && !(rules_.has_moves && shard.shard.view.sealed);
+  }
+
+  const std::vector<ShardState>& shards_;
+  const Holders& holders_;
+  const PlanRules rules_;
+  ManagerLoads loads_;
+};
 
 }  // namespace
 
-std::vector<PlaceCopy> plan_copies(const std::vector<ShardState>& shards, const Holders& holders) {
-  Loads loads;
-  for (const auto& [store, holder] : holders) {
-    if (holder.online && holder.keeps_copies) loads[store] = 0;
-  }
-  for (const ShardState& shard : shards) {
-    for (const CopyState& copy : shard.copies) {
-      const auto load = loads.find(copy.copy.store);
-      if (copy.copy.wanted && load != loads.end()) ++load->second;
-    }
-  }
-  std::vector<PlaceCopy> plan;
-  for (const ShardState& shard : shards) fill_up(shard, holders, loads, plan);
-  const auto is_ok = [](const ShardState& shard) { return shard.state == v1::SHARD_OK; };
-  if (!plan.empty() || !std::ranges::all_of(shards, is_ok)) return plan;
-  std::erase_if(loads, [&](const auto& load) { return !is_well(holders.at(load.first).health); });
-  if (const std::optional<PlaceCopy> move = even_out(shards, loads)) plan.push_back(*move);
-  return plan;
+std::vector<PlaceCopy> plan_copies(const std::vector<ShardState>& shards, const Holders& holders,
+                                   const PlanRules& rules) {
+  return CopyPlanner(shards, holders, rules).plan();
+}
+
+// The owner takes no task until its next shard has three voters. So all copies of this one must be well, and
+// only one manager changes its shard at a time.
+const ShardState* find_oversized(const std::vector<ShardState>& shards, const Holders& holders) {
+  const auto is_unready = [&](const ShardState& shard) {
+    const PlacedShard& placed = shard.shard;
+    const bool is_new = placed.group.awaits_copies && holder_of(holders, placed.owner).online;
+    return shard.in_flux || (!placed.view.sealed && is_new);
+  };
+  const std::uint64_t bytes_max = ManagerLoads(shards, holders).shard_bytes_max();
+  if (bytes_max == 0 || is_backing_up(holders) || std::ranges::any_of(shards, is_unready))
+    return nullptr;
+  const auto found = std::ranges::find_if(shards, [&](const ShardState& shard) {
+    return shard.shard.view.online && shard.state == v1::SHARD_OK && shard.bytes >= bytes_max;
+  });
+  return found == shards.end() ? nullptr : &*found;
 }
 
 }  // namespace baton::center

@@ -21,6 +21,10 @@ constexpr Millis kMayReturnWithin = std::chrono::seconds(2);
 constexpr Millis kLeaderlessMax = std::chrono::seconds(5);
 // The leaders of shards may report a manager as up for this long after it has died.
 constexpr Millis kDeathNoticedWithin = std::chrono::seconds(3);
+// In a longer gap between two looks this center stood still or heard no manager, which is nobody's time down.
+constexpr Millis kLookGapMax = std::chrono::seconds(1);
+// So many of a generation's shard ids are kept for new, drained and repaired managers.
+constexpr std::uint32_t kShardIdsReserved = 500;
 
 // Returns true for a topic whose founder has never led it, so that it can begin at another manager.
 bool has_not_begun(const PlacedShard& shard) {
@@ -41,6 +45,10 @@ Holders ShardService::holders() const {
   for (const ManagerView& manager : ledger_.managers(/*removed_too=*/true)) {
     Holder& holder = holders[manager.store];
     holder = {manager.name, manager.online, manager.removed};
+    holder.draining = manager.draining;
+    holder.zone = manager.zone;
+    if (!manager.online && down_for_.contains(manager.store))
+      holder.down_for = down_for_.at(manager.store);
     const auto connection = connections_.find_open(manager.incarnation);
     holder.keeps_copies = connection && connections_.at(*connection).can_keep_copies;
     const ManagerLiveness::Beat* beat = liveness_.find(manager.incarnation);
@@ -59,6 +67,7 @@ Holders ShardService::holders() const {
     if (!manager.online) continue;
     holder.beats = &*beat->copies;
     holder.health = beat->health;
+    if (beat->storage) holder.storage = &*beat->storage;
     if (holder.runs()) running.insert(holder.name);
   }
   for (auto& [store, holder] : holders)
@@ -84,7 +93,7 @@ void ShardService::mark_cut_off(std::set<StoreId> offline, Holders& holders) con
 std::vector<ShardState> ShardService::states(const Holders& holders) const {
   std::vector<ShardState> states;
   for (PlacedShard& shard : ledger_.placed_shards()) {
-    if (shard.view.removed) continue;
+    if (shard.view.removed || shard.view.placeholder) continue;
     const auto since = leaderless_since_ms_.find(shard.view.shard);
     const bool is_overdue =
         since != leaderless_since_ms_.end() && now_ms() - since->second >= kLeaderlessMax.count();
@@ -96,7 +105,8 @@ std::vector<ShardState> ShardService::states(const Holders& holders) const {
 }
 
 void ShardService::place_copies() {
-  if (ledger_.replicas() == 1 || placing_ > 0) return;
+  const PlanRules rules{ledger_.replicas(), ledger_.repair_after(), ledger_.rules() >= Rules::k7};
+  if ((rules.replicas == 1 && !rules.has_moves) || placing_ > 0) return;
   const Holders known = holders();
   const std::vector<ShardState> shards = states(known);
   const auto before = std::exchange(leaderless_since_ms_, {});
@@ -104,25 +114,55 @@ void ShardService::place_copies() {
     const ShardId id = shard.shard.view.shard;
     if (!shard.leader) leaderless_since_ms_[id] = before.contains(id) ? before.at(id) : now_ms();
   }
-  for (const PlaceCopy& command : plan_copies(shards, known)) {
-    ++placing_;
-    proposer_.push_own(command, [this](Lsn, const Outcome*) { --placing_; });
+  if (rules.has_moves) note_managers(known);
+  if (rules.has_moves && rules.replicas > 1) {
+    replace_absent_founders(shards, known);
+    seal_oversized(shards, known);
   }
-  replace_absent_founders(shards, known);
+  if (placing_ > 0) return;  // The plan would rest on what is about to change.
+  for (const PlaceCopy& command : plan_copies(shards, known, rules)) propose(command);
+}
+
+void ShardService::propose(const Command& command) {
+  ++placing_;
+  proposer_.push_own(command, [this](Lsn, const Outcome*) { --placing_; });
+}
+
+// Counts each manager's time down. The ledger keeps its zone, which also matters while it is down.
+void ShardService::note_managers(const Holders& holders) {
+  const Millis gap(now_ms() - std::exchange(noted_at_ms_, now_ms()));
+  const auto before = std::exchange(down_for_, {});
+  for (const auto& [store, holder] : holders) {
+    if (!holder.online && !holder.removed)
+      down_for_[store] = before.contains(store)
+                             ? before.at(store) + std::clamp(gap, Millis(0), kLookGapMax)
+                             : Millis(0);
+    if (holder.storage == nullptr || holder.storage->zone() == holder.zone) continue;
+    const std::string& zone = holder.storage->zone();
+    if (zone.empty() || validate_zone_name(zone).ok())
+      propose(SetManager{.name = holder.name, .zone = zone});
+  }
+}
+
+void ShardService::seal_oversized(const std::vector<ShardState>& shards, const Holders& holders) {
+  const ShardState* large = find_oversized(shards, holders);
+  if (large == nullptr) return;
+  if (!predates(ShardId(ledger_.shards().back().value() + kShardIdsReserved),
+                ledger_.generation().next()))
+    return;
+  propose(SetManager{.name = holders.at(large->shard.owner).name,
+                     .close_shard = large->shard.view.shard});
 }
 
 // A manager may have fallen silent just before it was chosen to found a topic.
 void ShardService::replace_absent_founders(const std::vector<ShardState>& shards,
                                            const Holders& holders) {
-  if (ledger_.rules() < Rules::k7) return;
   for (const ShardState& state : shards) {
     const PlacedShard& shard = state.shard;
     if (!has_not_begun(shard)) continue;
     const StoreId founder = shard.group.copies.front().store;
     if (holders.at(founder).online || !founder_of_topic()) continue;
-    ++placing_;
-    proposer_.push_own(PlaceCopy{shard.view.shard, founder_of_topic(), founder},
-                       [this](Lsn, const Outcome*) { --placing_; });
+    propose(PlaceCopy{shard.view.shard, founder_of_topic(), founder});
   }
 }
 
@@ -130,7 +170,7 @@ StoreId ShardService::founder_of_topic() const {
   std::map<StoreId, std::size_t> led;
   const Holders known = holders();
   for (const auto& [store, holder] : known) {
-    if (holder.runs()) led[store] = 0;
+    if (holder.runs() && !holder.draining) led[store] = 0;
   }
   for (const PlacedShard& shard : ledger_.placed_shards()) {
     const auto server = led.find(shard.server);
@@ -171,6 +211,8 @@ void ShardService::amend(v1::Answer& answer) const {
     const std::array<std::size_t, 3> counts = count();
     v1::CenterInfo& info = *answer.mutable_center();
     info.set_replicas(ledger_.replicas());
+    info.set_repair_after_ms(static_cast<std::uint64_t>(ledger_.repair_after().count()));
+    info.set_backup_running(is_backing_up(holders()));
     info.set_shards_degraded(static_cast<std::uint32_t>(counts[v1::SHARD_DEGRADED]));
     info.set_shards_unavailable(static_cast<std::uint32_t>(counts[v1::SHARD_UNAVAILABLE]));
   }
@@ -179,7 +221,13 @@ void ShardService::amend(v1::Answer& answer) const {
   for (v1::ManagerInfo& row : *answer.mutable_managers()->mutable_manager())
     rows[StoreId(from_wire(row.store()))] = &row;
   for (const auto& [store, holder] : holders()) {
-    if (rows.contains(store)) *rows[store]->mutable_health() = holder.health;
+    if (!rows.contains(store)) continue;
+    v1::ManagerInfo& row = *rows[store];
+    *row.mutable_health() = holder.health;
+    if (holder.storage == nullptr) continue;
+    row.set_room_bytes(holder.storage->room_bytes());
+    for (const v1::ShardSize& size : holder.storage->size())
+      row.set_bytes(row.bytes() + size.bytes());
   }
   for (const ShardState& shard : states({})) {
     if (is_topic_shard(shard.shard.view.shard)) continue;
@@ -193,8 +241,10 @@ void ShardService::amend(v1::Answer& answer) const {
 Status ShardService::check(const v1::Query& query) const {
   if (query.has_manager_remove()) return check_removal(query.manager_remove().name());
   if (query.center_set().replicas() <= ledger_.replicas()) return {};
-  const std::size_t up = ledger_.online().size();
-  if (up >= kCopiesOfShard) return {};
+  const auto up = std::ranges::count_if(ledger_.managers(), [](const ManagerView& manager) {
+    return manager.online && !manager.draining;
+  });
+  if (std::cmp_greater_equal(up, kCopiesOfShard)) return {};
   return {ErrorCode::kConflict,
           "three copies need three managers that are up, and there are " + std::to_string(up)};
 }

@@ -51,6 +51,9 @@ class ShardService {
   Result<RecoverShard> plan_recovery(ShardId shard, v1::ShardRecovery& told) const;
 
  private:
+  void propose(const Command& command);
+  void note_managers(const Holders& holders);
+  void seal_oversized(const std::vector<ShardState>& shards, const Holders& holders);
   void replace_absent_founders(const std::vector<ShardState>& shards, const Holders& holders);
   [[nodiscard]] std::int64_t now_ms() const {
     return ledger_.entry_time().ms + host_.since_entry().count();
@@ -68,6 +71,8 @@ class ShardService {
   const Centers& centers_;
   std::size_t placing_ = 0;  // commands in flight
   std::map<ShardId, std::int64_t> leaderless_since_ms_;
+  std::map<StoreId, Millis> down_for_;  // the managers that are offline
+  std::int64_t noted_at_ms_ = 0;
 };
 
 }  // namespace baton::center

@@ -9,10 +9,11 @@
 namespace baton::center {
 namespace {
 
-const Holder& holder_of(const Holders& holders, StoreId store) {
-  static const Holder kUnknown{.name = {}, .removed = true};
-  const auto found = holders.find(store);
-  return found == holders.end() ? kUnknown : found->second;
+std::uint64_t size_at(const Holder& holder, ShardId shard) {
+  if (holder.storage == nullptr) return 0;
+  const auto& sizes = holder.storage->size();
+  const auto found = std::ranges::find(sizes, shard.value(), &v1::ShardSize::shard);
+  return found == sizes.end() ? 0 : found->bytes();
 }
 
 const v1::CopyBeat* beat_of(const Holder& holder, ShardId shard, const Copy& copy) {
@@ -43,6 +44,29 @@ void take_leaders_view(ShardState& state) {
 }
 
 }  // namespace
+
+const Holder& holder_of(const Holders& holders, StoreId store) {
+  static const Holder kUnknown{.name = {}, .removed = true};
+  const auto found = holders.find(store);
+  return found == holders.end() ? kUnknown : found->second;
+}
+
+bool is_backing_up(const Holders& holders) {
+  return std::ranges::any_of(holders, [](const auto& holder) {
+    return holder.second.storage != nullptr && holder.second.storage->holds_for_backup();
+  });
+}
+
+std::size_t zone_mates(const ShardState& shard, const Holders& holders, StoreId store,
+                       StoreId leaving) {
+  const std::string& zone = holder_of(holders, store).zone;
+  if (zone.empty()) return 0;
+  return static_cast<std::size_t>(std::ranges::count_if(shard.copies, [&](const CopyState& state) {
+    const Copy& copy = state.copy;
+    return copy.wanted && copy.store != store && copy.store != leaving &&
+           holder_of(holders, copy.store).zone == zone;
+  }));
+}
 
 bool ShardState::has_majority(StoreId without) const {
   std::size_t voters = 0;
@@ -93,6 +117,8 @@ ShardState state_of(PlacedShard shard, const Holders& holders, std::uint32_t rep
     CopyState& added = state.copies.emplace_back(CopyState{.copy = copy, .health = holder.health});
     if (holder.online) keep_unreached_if(added.health, has_copy);
     added.beat = beat_of(holder, placed.view.shard, copy);
+    added.bytes = size_at(holder, placed.view.shard);
+    state.bytes = std::max(state.bytes, added.bytes);
     state.unheard |= holder.online && holder.beats == nullptr;
     state.in_flux |= holder.just_left || (holder.online && holder.stopping);
     if (added.beat != nullptr) {
@@ -129,6 +155,7 @@ void encode_view(const ShardState& state, const Holders& holders, v1::ShardInfo*
   wire->set_state(state.state);
   wire->set_tasks(view.waiting);
   wire->set_sealed(view.sealed);
+  wire->set_bytes(state.bytes);
   for (const CopyState& copy : state.copies) {
     v1::CopyInfo* row = wire->add_copy();
     row->set_manager(holder_of(holders, copy.copy.store).name);
@@ -141,6 +168,12 @@ void encode_view(const ShardState& state, const Holders& holders, v1::ShardInfo*
       row->set_state(v1::CENTER_BEHIND);
     *row->mutable_health() = copy.health;
     row->set_lag(copy.lag);
+    row->set_zone(holder_of(holders, copy.copy.store).zone);
+    row->set_bytes(copy.bytes);
+    if (!copy.copy.wanted) wire->set_moving_from(row->manager());
+    if (copy.copy.wanted && !copy.copy.voter) wire->set_moving_to(row->manager());
+    if (copy.copy.voter && zone_mates(state, holders, copy.copy.store) > 0)
+      wire->set_shares_zone(true);
   }
   std::ranges::sort(*wire->mutable_copy(), {}, &v1::CopyInfo::manager);
 }

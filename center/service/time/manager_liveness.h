@@ -30,6 +30,7 @@ class ManagerLiveness {
     std::uint64_t sessions = 0;
     std::optional<std::vector<v1::CopyBeat>> copies;  // Unset before the first beat.
     v1::Health health;
+    std::optional<v1::Storage> storage;  // Unset if the manager is older than level 7.
   };
 
   static constexpr Millis kCheckInterval = std::chrono::milliseconds(50);
