@@ -28,6 +28,7 @@ Status check_manager_options(const ManagerOptions& options) {
     return Status(ErrorCode::kInvalidArgument, "the payload limit must be 1 byte to 16 MiB");
   }
   if (options.advertise) BATON_RETURN_IF_ERROR(check_advertise(*options.advertise));
+  if (!options.zone.empty()) BATON_RETURN_IF_ERROR(validate_zone_name(options.zone));
   return {};
 }
 

@@ -29,6 +29,9 @@ struct ManagerOptions {
   // New tasks are refused below this many free bytes. If unset, it depends on the disk size
   // (disk_room.h).
   std::optional<std::uint64_t> disk_free_min;
+  std::string zone;  // The copies of a shard go to different zones. May be empty.
+  std::uint64_t move_rate = std::uint64_t{64}
+                            << 20;  // The most bytes a second for filling a new copy.
   SurplusPacer::Options surplus{};
   // Of the shards' groups. Producers do not wait for it, so it may be longer than the centers'.
   Duration election_timeout = 2 * kElectionTimeoutDefault;

@@ -13,6 +13,7 @@ namespace {
 // Longer than it takes to hand a lead back.
 constexpr Duration kSendAwayAfter = std::chrono::seconds(1);
 constexpr Duration kRefuseAfter = std::chrono::seconds(3);
+constexpr Duration kMeasureShardsEvery = std::chrono::milliseconds(500);
 // Clients that fill a manager must not keep its fellows out, each of which has four connections.
 constexpr std::size_t kPeersBeyondMax = 64;
 
@@ -98,6 +99,8 @@ ManagerParts::ManagerParts(ServiceContext& shared, Transport& transport, ShardLo
       topic_router(context, transport, logs, members, held_topics),
       topics(context, link, catalog, members, held_topics, topic_router),
       scheduled_runs(context, link, produce, [this] { return takes_scheduled_runs(); }) {
+  storage_.set_zone(options.zone);
+  storage_.set_stretch_bytes(options.stretch_bytes);
   context.caller_of = [this](ConnectionId id) -> const Caller& { return callers.of(id); };
 }
 
@@ -208,13 +211,24 @@ CenterDuties::Hooks ManagerParts::duties_hooks() {
   return {.registered = [this] { return registrar.registered(); },
           .sessions = [this] { return relay.sessions(); },
           .on_members = [this] { on_members(); },
-          .fill_beat =
-              [this](v1::ChannelBeat& beat) {
-                shard_copies.fill(beat);
-                if (disk.is_low())
-                  beat.mutable_health()->set_disk_full(true);  // also with one copy
-                if (catalog.follows()) beat.set_catalog_version(catalog.version().value_or(0));
-              }};
+          .fill_beat = [this](v1::ChannelBeat& beat) { fill_beat(beat); }};
+}
+
+void ManagerParts::fill_beat(v1::ChannelBeat& beat) {
+  shard_copies.fill(beat);
+  if (disk.is_low()) beat.mutable_health()->set_disk_full(true);  // also with one copy
+  if (catalog.follows()) beat.set_catalog_version(catalog.version().value_or(0));
+  if (context.loop.now() >= measure_at_) {
+    measure_at_ = context.loop.now() + kMeasureShardsEvery;
+    storage_.set_room_bytes(disk.room());
+    storage_.clear_size();
+    for (const auto& [shard, log] : logs.all()) {
+      v1::ShardSize& size = *storage_.add_size();
+      size.set_shard(shard.value());
+      size.set_bytes(logs.bytes_of(shard));
+    }
+  }
+  *beat.mutable_storage() = storage_;
 }
 
 LeadContext ManagerParts::lead_context() {
@@ -260,7 +274,11 @@ void ManagerParts::on_members() {
   shard_copies.reconcile();
   if (!registrar.registered()) return;
   const v1::ShardPlace& own = members.place_of(logs.active()->shard());
-  if (own.closing()) link.reconnect({ErrorCode::kConflict, "this manager needs a new shard"});
+  if (own.closing())
+    return link.reconnect({ErrorCode::kConflict, "this manager needs a new shard"});
+  // With one copy, only the placeholder of a draining manager waits.
+  if (registrar.awaits_copies() && members.has_single_copies() && !members.is_draining())
+    link.reconnect({ErrorCode::kConflict, "the drain was cancelled"});
 }
 
 // The center answers the write when every manager's beat has told of it.

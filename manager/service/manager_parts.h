@@ -130,11 +130,14 @@ struct ManagerParts {
   Status on_shard_opened(LogStore& log);
   void on_registered(Incarnation incarnation, Offset created_hi);
   void on_members();
+  void fill_beat(v1::ChannelBeat& beat);
   void on_catalog_changed();
   // Like may_append(), for a client that will rely on the answer.
   bool offer_shard();
   void stop_appending(const char* why);
 
+  v1::Storage storage_;  // as last measured
+  MonoTime measure_at_{};
   MonoTime appended_at_ = context.loop.now();  // when copies last let the active shard take records
   bool offered_shard_ = false;                 // to a client, since the clients were last sent away
 };

@@ -33,6 +33,8 @@ class Members {
   // Replaces the list. `own_name` identifies this manager in the answer.
   void update(const v1::MembersAnswer& answer, const std::string& own_name, MonoTime now) {
     known_ = current_ = true;
+    has_single_copies_ = answer.replicas() == 1;
+    draining_.clear();
     if (answer.calendar_ms() != 0) take_calendar(answer, now);
     if (answer.has_room()) room_ = answer.room();
     addresses_.clear();
@@ -42,6 +44,8 @@ class Members {
     absent_.clear();
     shards_.clear();
     for (const v1::Member& member : answer.member()) {
+      if (member.draining()) draining_.insert(member.name());
+      if (member.name() == own_name) is_draining_ = member.draining();
       const auto address = parse_address(member.address());
       if (!address.ok()) continue;
       addresses_[member.name()] = address.value();
@@ -88,6 +92,11 @@ class Members {
     const auto found = addresses_.find(name);
     return found == addresses_.end() ? std::nullopt : std::optional(found->second);
   }
+  // Returns true if an operator has this manager emptied, or that one.
+  [[nodiscard]] bool is_draining() const { return is_draining_; }
+  [[nodiscard]] bool is_draining(const std::string& name) const { return draining_.contains(name); }
+  // Returns true if each shard is to have one copy. Always false below level 7, where none of those moves.
+  [[nodiscard]] bool has_single_copies() const { return has_single_copies_; }
   // Returns true if the list has come on the current channel, which brings every later change.
   [[nodiscard]] bool is_current() const { return current_; }
   void channel_closed() { current_ = false; }
@@ -148,6 +157,9 @@ class Members {
   std::optional<Address> self_;
   bool known_ = false;
   bool current_ = false;
+  bool has_single_copies_ = false;
+  bool is_draining_ = false;
+  std::set<std::string> draining_;
   std::map<std::string, Address> addresses_;
   std::map<ShardId, v1::ShardPlace> places_;
   std::vector<Peer> peers_;

@@ -176,6 +176,16 @@ PayloadLog* ShardLogs::stored(ShardId shard) {
   return found == logs_.end() ? nullptr : found->second.get();
 }
 
+std::uint64_t ShardLogs::bytes_of(ShardId shard) const {
+  const PayloadLog& log = *logs_.at(shard);
+  const ShardId next(shard.value() + 1);
+  std::uint64_t bytes = log.open_stretch().bytes() +
+                        store_->table_bytes(survivor_key(shard, {}), survivor_key(next, {})) +
+                        store_->table_bytes(entity_key(shard, {}), entity_key(next, {}));
+  for (const StretchRecord& stretch : log.stretches().all()) bytes += stretch.bytes;
+  return bytes;
+}
+
 Result<LogStore*> ShardLogs::open_shard(ShardId shard) {
   if (LogStore* known = stored(shard); known != nullptr) {
     if (known == active_) return known;

@@ -63,6 +63,8 @@ class ShardLogs {
   void set_writer(LogWriter* writer) { writer_ = writer; }
   // REQUIRES: the shard is stored here.
   [[nodiscard]] ShardRole& role(ShardId shard) { return roles_.at(shard); }
+  // Returns about how much of the disk it takes. REQUIRES: the shard is stored here.
+  [[nodiscard]] std::uint64_t bytes_of(ShardId shard) const;
   // Returns null if the shard is not stored here.
   [[nodiscard]] PayloadLog* stored(ShardId shard);
   // Returns the log if tasks are read from it here. A follower has them only if it has led last.

@@ -39,6 +39,10 @@ int main(int argc, char** argv) {
         "Address at which managers and clients reach this manager; by default the --listen address "
         "or, if that is a wildcard, the address that the center sees")
         ->default_str("");
+    app.add_option(
+           "--zone", options.zone,
+           "Rack or availability zone of this manager; the copies of a shard go to different zones")
+        ->type_name("NAME");
     baton::add_bytes_flag(app, "--payload-max", payload_max,
                           "Largest payload of a task, up to 16MiB");
     disk_free_min_flag =

@@ -12,7 +12,7 @@ ConfigurationStep next_configuration_step(const Configuration& configuration, Me
                                           const v1::ShardPlace& place,
                                           const std::function<bool(MemberId)>& is_up,
                                           const std::function<bool(MemberId)>& is_down,
-                                          std::size_t enough_voters) {
+                                          std::size_t enough_voters, std::size_t copies) {
   const std::size_t voters = configuration.voters().size();
   Configuration next = configuration;
   const auto without = [&next](MemberId id) {
@@ -51,9 +51,10 @@ ConfigurationStep next_configuration_step(const Configuration& configuration, Me
     ready.front()->voter = true;
     return {next};
   }
+  // The ledger accepts a sole voter only as one of the two that it knew.
+  if (voters == 2 && place.roster_version() != configuration.version) return {};
   // An unwanted voter that is up leaves last, when its successor votes.
-  if (unwanted.empty() || voters <= kCopiesOfShard ||
-      !std::ranges::all_of(configuration.voters(), is_up))
+  if (unwanted.empty() || voters <= copies || !std::ranges::all_of(configuration.voters(), is_up))
     return {};
   return unwanted.front() == leader ? ConfigurationStep{.hand_over = true}
                                     : without(unwanted.front());

@@ -17,11 +17,12 @@ struct ConfigurationStep {
 };
 
 // `is_up` returns true for a member that has caught up, and `is_down` for one that is not heard.
-// Learners are promoted once they can make `enough_voters`.
+// Learners are promoted once they can make `enough_voters`. A voter that is up leaves only if `copies` stay.
 ConfigurationStep next_configuration_step(const Configuration& configuration, MemberId leader,
                                           const v1::ShardPlace& place,
                                           const std::function<bool(MemberId)>& is_up,
                                           const std::function<bool(MemberId)>& is_down,
-                                          std::size_t enough_voters = kCopiesOfShard);
+                                          std::size_t enough_voters = kCopiesOfShard,
+                                          std::size_t copies = kCopiesOfShard);
 
 }  // namespace baton::manager

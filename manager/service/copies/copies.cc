@@ -17,6 +17,7 @@ constexpr Duration kStuckAfter = std::chrono::seconds(1);
 // A slow leader delays other clients too. So wait longer than the HTTP door repeats a request by itself.
 constexpr Duration kStuckAfterIfSlow = std::chrono::seconds(12);
 constexpr Duration kRestAfterStall = std::chrono::seconds(3);
+constexpr Duration kSpreadLeadsEvery = std::chrono::milliseconds(500);
 
 v1::CenterState state_to_wire(MemberState state) {
   switch (state) {
@@ -150,6 +151,24 @@ void Copies::reconcile() {
     held.lead->reconcile();
     held.catch_up->advance();
   }
+  spread_topic_leads();
+}
+
+// Hands one topic to a voter that leads at least two fewer. The pause lets the center announce the new leader.
+void Copies::spread_topic_leads() {
+  if (!shared_.follows_ledger() || context_.loop.now() < spread_at_) return;
+  spread_at_ = context_.loop.now() + kSpreadLeadsEvery;
+  std::map<std::string, int> led;
+  for (const auto& [shard, place] : shared_.members.places()) {
+    const Members::Place* leader = shared_.members.find(shard);
+    if (is_topic_shard(shard) && leader != nullptr) ++led[leader->name];
+  }
+  const auto leads_fewer = [&, own = led[logs_.identity().name]](const std::string& name) {
+    return led[name] + 2 <= own;
+  };
+  for (auto& [shard, held] : held_) {
+    if (is_topic_shard(shard) && held.lead->share_lead(leads_fewer)) return;
+  }
 }
 
 void Copies::follow_place(const v1::ShardPlace& place) {
@@ -245,7 +264,10 @@ void Copies::check_against_ledger(ShardId shard) {
   const bool is_listed =
       std::ranges::count(place.copy(), group.self().value(), &v1::PlacedCopy::id) > 0;
   const bool has_left = !is_listed && place.settled();
-  const bool others_vote = voters_of(place) > 1 || group.leader();
+  // The source of a single copy's move has left, and this copy has restarted before it could report that.
+  const bool ends_move = voters_of(place) == 2 && place.roster_version() != 0 &&
+                         group.configuration().version > place.roster_version();
+  const bool others_vote = (voters_of(place) > 1 && !ends_move) || group.leader();
   if (recovers || (!others_vote && !has_left)) return group.stop_waiting();
   group.doubt_configuration();
 }
@@ -316,7 +338,10 @@ std::string Copies::voters_without_room(ShardId shard) const {
   return held == held_.end() ? "" : held->second.lead->voters_without_room();
 }
 
-bool Copies::may_lead() const { return !shared_.draining && context_.loop.now() >= may_lead_from_; }
+bool Copies::may_lead() const {
+  return !shared_.draining && !shared_.members.is_draining() &&
+         context_.loop.now() >= may_lead_from_;
+}
 
 void Copies::fill(v1::ChannelBeat& beat) const {
   if (mesh_) *beat.mutable_health() = mesh_->health();

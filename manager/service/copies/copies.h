@@ -83,6 +83,7 @@ class Copies {
   void check_against_ledger(ShardId shard);
   void recover_alone(const v1::ShardPlace& place);
   void choose_peers();
+  void spread_topic_leads();
   ShardPolicy& policy_of(ShardId shard);
   void stop_unless_ok(const Status& status);
 
@@ -99,6 +100,7 @@ class Copies {
   bool stopped_ = false;
   bool grows_again_ = false;  // A timer will try again to make a growing shard a group.
   MonoTime may_lead_from_{};
+  MonoTime spread_at_{};
   std::unique_ptr<RaftMesh> mesh_;
   std::unique_ptr<CopyLinks> links_;
   RaftMesh::Addresses peers_;

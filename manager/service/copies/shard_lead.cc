@@ -13,6 +13,8 @@ constexpr Duration kReportLeadAgain = std::chrono::milliseconds(500);
 // A new keeper needs a moment to hear whether the owner is stopping.
 constexpr Duration kKeepAtLeast = std::chrono::milliseconds(300);
 constexpr Duration kTransferAgain = std::chrono::seconds(2);
+// So that a manager which keeps restarting is given no topic.
+constexpr Duration kUpBeforeSharing = std::chrono::seconds(5);
 constexpr Duration kProbeDiskEvery = std::chrono::seconds(2);
 constexpr Duration kCollectPauseFirst = std::chrono::seconds(1);
 constexpr Duration kCollectPauseMax = std::chrono::seconds(10);
@@ -196,6 +198,22 @@ MemberId ShardLead::successor() const {
   return registered ? registered : leadership.best_transferee();
 }
 
+bool ShardLead::share_lead(const std::function<bool(const std::string&)>& should_lead) {
+  const MonoTime now = shared_.context.loop.now();
+  if (!accepted_ || !copy_.group().takes_entries() || now < transfer_at_) return false;
+  Leadership& leadership = copy_.group().leadership();
+  const MemberId next = leadership.best_transferee([&](const Member& member) {
+    const auto copy = std::ranges::find(place().copy(), member.id.value(), &v1::PlacedCopy::id);
+    return copy != place().copy().end() && copy->wanted() && should_lead(member.name) &&
+           shared_.peers.may_lead(member.name, kUpBeforeSharing) &&
+           shared_.mesh->is_well(member.name);
+  });
+  if (!next) return false;
+  transfer_at_ = now + kTransferAgain;
+  leadership.transfer_to(next);
+  return true;
+}
+
 void ShardLead::transfer_if_due() {
   if (const MemberId transferee = choose_transferee()) {
     transfer_at_ = shared_.context.loop.now() + kTransferAgain;
@@ -216,7 +234,7 @@ MemberId ShardLead::choose_transferee() const {
   if (shared_.context.loop.now() < transfer_at_) return {};
   const Leadership& leadership = copy_.group().leadership();
   const PeerService& peers = shared_.peers;
-  if (shared_.link.away_for() >= kCenterMissed) {
+  if (shared_.link.away_for() >= kCenterMissed || (shared_.members.is_draining() && accepted_)) {
     return leadership.best_transferee(
         [&](const Member& member) { return peers.may_lead(member.name, kCenterMissed); });
   }
@@ -251,11 +269,12 @@ void ShardLead::move_configuration() {
   if (!group.may_change_configuration() || shared_.draining) return;
   if (!place().settled() || place().recovers_from() != 0) return;
   Leadership& leadership = group.leadership();
+  const bool is_single = shared_.members.has_single_copies();
   ConfigurationStep step = next_configuration_step(
       group.configuration(), group.self(), place(),
       [&](MemberId id) { return leadership.state_of(id) == MemberState::kUp; },
       [&](MemberId id) { return leadership.state_of(id) == MemberState::kDown; },
-      policy_.enough_voters(place()));
+      is_single ? 2 : policy_.enough_voters(place()), is_single ? 1 : kCopiesOfShard);
   if (step.hand_over && successor()) leadership.transfer_to(successor());
   if (!step.next) return;
   std::string names;

@@ -53,6 +53,8 @@ class ShardLead {
   void end() { perform(role_.end_lead()); }
   // Has the lead reported again, as each new channel to the center needs.
   void forget_acceptance();
+  // If it leads, hands that to a voter that `should_lead` and has been well for a while. Returns true if it did.
+  bool share_lead(const std::function<bool(const std::string&)>& should_lead);
 
   [[nodiscard]] ShardCopy& copy() const { return copy_; }
   [[nodiscard]] ShardRole& role() const { return role_; }

@@ -32,6 +32,7 @@ class DiskWatch {
   void set_copies_without_room(std::string names) { copies_without_room_ = std::move(names); }
   // The last half of the floor is for this manager's own results, and for collecting.
   [[nodiscard]] bool has_room_for_copies() const { return disk_.free >= floor_ / 2; }
+  [[nodiscard]] std::uint64_t room() const { return disk_.free > floor_ ? disk_.free - floor_ : 0; }
   [[nodiscard]] bool is_low() const { return state_ != State::kRoom; }
   // Returns true if free space is below the floor and consuming tasks would not change that.
   [[nodiscard]] bool is_full() const { return state_ == State::kFull; }

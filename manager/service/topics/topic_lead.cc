@@ -79,18 +79,11 @@ void TopicLead::end() {
 
 void TopicLead::describe(v1::TopicInfo& info, bool subscriptions) const {
   const PayloadLog& log = copy_.log();
-  const ShardId shard = log.shard();
-  const ShardId next(shard.value() + 1);
-  const Store& store = shared_.logs.store();
-  std::uint64_t bytes = log.open_stretch().bytes() +
-                        store.table_bytes(survivor_key(shard, {}), survivor_key(next, {})) +
-                        store.table_bytes(entity_key(shard, {}), entity_key(next, {}));
-  for (const StretchRecord& stretch : log.stretches().all()) bytes += stretch.bytes;
   info.set_leader(shared_.logs.identity().name);
   info.set_sealed(policy_.is_sealed());
   info.set_first(bounds_of(log).first.value());
   info.set_end(log.next_offset().value());
-  info.set_bytes(bytes);
+  info.set_bytes(shared_.logs.bytes_of(log.shard()));
   for (const auto& [queue, feeder] : feeders_) {
     if (subscriptions && !feeder.describe(*info.add_subscription()))
       info.mutable_subscription()->RemoveLast();
