@@ -7,7 +7,7 @@
 # After applying a new tag or any other change to the daemons, run upgrade.sh. They do not restart by themselves.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
-resources: [cluster, consumers] # With the Prometheus Operator, add: monitoring
+resources: [cluster, backup, consumers] # With the Prometheus Operator, add: monitoring
 # Say where you have pushed the images of scripts/image.sh. Give each build a tag of its own, or nodes keep an older one.
 images:
   - {name: baton, newName: baton, newTag: build-1}

@@ -4,6 +4,7 @@ import base64
 import functools
 import json
 import re
+import shutil
 import signal
 import subprocess
 import sys
@@ -145,6 +146,20 @@ def a_busy_consumer_counts_and_drains_when_it_is_removed() -> None:
     expect((shown["state"], shown["attempt"], demand()), ("done", 1, 0))
 
 
+def the_cron_job_keeps_the_last_seven_backups() -> None:
+    pod = Pod("baton-backup", OBJECTS["CronJob", "baton-backup"]["spec"]["jobTemplate"]["spec"]["template"]["spec"], secrets())
+    backups = volume(OBJECTS["PersistentVolumeClaim", "baton-backups"]["metadata"]["name"])
+    shutil.chown(backups, "root")  # as the kubelet leaves a volume with an fsGroup
+    backups.chmod(0o2775)
+    made: set[Path] = set()
+    for _ in range(8):
+        pod.start()
+        pod.await_exit(0)
+        made.update(backups.glob("2*"))
+    expect((len(made), sorted(backups.glob("[!.]*"))), (8, [*sorted(made)[1:], backups / "lost+found"]))
+    pod.run("baton", "backup", "verify", max(made).name)
+
+
 def new_addresses_are_followed() -> None:
     addresses[f"baton.{DOMAIN}"] = [pods("baton-manager")[2].machine.address]
     check_moves(job(), pods("baton-center"), pods("baton-manager"))
@@ -173,5 +188,5 @@ with engine(SEARCH):
     run([each_role_has_a_secret_and_none_has_the_authority],
         slow=[the_pods_become_ready_and_the_job_can_be_repeated, a_busy_consumer_counts_and_drains_when_it_is_removed,
               every_usual_name_of_a_service_passes_tls_and_http, the_pods_listen_on_ipv6_too,
-              each_pod_can_be_scraped_as_its_monitor_says,
+              each_pod_can_be_scraped_as_its_monitor_says, the_cron_job_keeps_the_last_seven_backups,
               new_addresses_are_followed, managers_stay_in_the_service_without_centers_and_all_can_stop_at_once])

@@ -22,12 +22,12 @@ UNITS = {"center": "baton-center.service", "manager": "baton-manager@.service", 
 WATCHDOG_SECONDS = 0.4
 
 
-def text_of(kind: str) -> str:
-    return (DEPLOY / "systemd" / f"{UNITS[kind]}.in").read_text().replace("@BATON_BIN@", str(BIN)).replace("@BATON_ETC@", "/etc")
+def installed(unit: str) -> str:
+    return (DEPLOY / "systemd" / f"{unit}.in").read_text().replace("@BATON_BIN@", str(BIN)).replace("@BATON_ETC@", "/etc")
 
 
 def setting(kind: str, key: str) -> str | None:
-    found = re.search(rf"^{key}=(.*)$", text_of(kind), re.MULTILINE)
+    found = re.search(rf"^{key}=(.*)$", installed(UNITS[kind]), re.MULTILINE)
     return found and found[1]
 
 
@@ -182,17 +182,27 @@ def lines_carry_their_priority() -> None:
         assert center.said().startswith("<3>baton-center: --replicas"), center.said()
 
 
+def check_valid_and_confined(exposure_max: float, service: Path, *others: Path) -> None:
+    expect(subprocess.run([program("systemd-analyze"), "verify", "--man=no", service, *others], capture_output=True).stderr, b"")
+    said = subprocess.check_output([program("systemd-analyze"), "security", "--offline=true", service], text=True)
+    exposure = float(re.search(r"Overall exposure level for .*: ([\d.]+)", said)[1])
+    print(f"exposure of {service.name}: {exposure}")
+    assert exposure <= exposure_max
+
+
 def the_units_are_valid_confined_and_never_give_up() -> None:
     with nothing_running() as cluster:
         for kind, exposure_max in (("center", 1.6), ("manager", 1.6), ("agent", 5.3)):
             expect([setting(kind, key) for key in ("Type", "StartLimitIntervalSec", "Restart", "RestartPreventExitStatus")],
                    ["notify", "0", "on-failure", None])
-            (file := cluster.folder / UNITS[kind].replace("@", "@one")).write_text(text_of(kind))
-            expect(subprocess.run([program("systemd-analyze"), "verify", "--man=no", file], capture_output=True).stderr, b"")
-            said = subprocess.check_output([program("systemd-analyze"), "security", "--offline=true", file], text=True)
-            exposure = float(re.search(r"Overall exposure level for .*: ([\d.]+)", said)[1])
-            print(f"exposure of {UNITS[kind]}: {exposure}")
-            assert exposure <= exposure_max
+            (file := cluster.folder / UNITS[kind].replace("@", "@one")).write_text(installed(UNITS[kind]))
+            check_valid_and_confined(exposure_max, file)
+
+
+def the_backup_and_its_timer_are_valid_and_confined() -> None:
+    with nothing_running() as cluster:
+        (file := cluster.folder / "baton-backup.service").write_text(installed(file.name))
+        check_valid_and_confined(1.6, file, DEPLOY / "systemd/baton-backup.timer")
 
 
 enter_rig()
@@ -200,4 +210,4 @@ run([the_units_start_in_any_order, a_center_is_started_without_its_quorum_and_ex
      a_stopped_process_misses_the_watchdog_and_sighup_still_stops_it, a_daemon_waits_for_its_address_and_its_name,
      the_start_is_told_again_if_the_socket_did_not_take_it, lines_carry_their_priority, the_units_are_valid_confined_and_never_give_up,
      the_status_names_an_expired_certificate, the_config_for_a_host_name_listens_on_both_kinds_of_address,
-     a_line_of_the_config_file_that_the_unit_overrides_is_named])
+     a_line_of_the_config_file_that_the_unit_overrides_is_named, the_backup_and_its_timer_are_valid_and_confined])

@@ -14,6 +14,7 @@ from pathlib import Path
 
 UNITS = Path("/usr/lib/systemd/system")
 DOCS = Path("/usr/share/doc/baton")
+BACKUPS = Path("/var/lib/baton-backups")
 
 
 def run(*command: object, code: int = 0) -> str:
@@ -32,8 +33,7 @@ def command_of(unit: str, instance: str, state: Path, **flags: str) -> tuple[lis
     text = (UNITS / unit).read_text()
     variables = {"STATE_DIRECTORY": str(state), **flags}
     for line in re.findall(r"^Environment=(.*)$", text, re.MULTILINE):
-        name, _, value = shlex.split(line)[0].partition("=")
-        variables[name] = value
+        variables.update(word.split("=", 1) for word in shlex.split(line))
     words = []
     for word in re.search(r"^ExecStart=(.*)$", text, re.MULTILINE)[1].replace("%i", instance).split():
         whole = re.fullmatch(r"\$(\w+)", word)  # without braces it is split into words
@@ -58,7 +58,8 @@ def repeating_the_copy_of_the_docs_renews_the_certificates() -> None:
 def units_are_valid() -> None:
     if Path("/usr/bin/systemd-analyze").exists():
         said = run("systemd-analyze", "verify", UNITS / "baton-center.service", UNITS / "baton-manager@one.service",
-                   UNITS / "baton-agent@one.service", UNITS / "baton-outbox@one.service")
+                   UNITS / "baton-agent@one.service", UNITS / "baton-outbox@one.service",
+                   UNITS / "baton-backup.service", UNITS / "baton-backup.timer")
         assert "baton" not in said, said
     else:
         print("skipped: no systemd-analyze to verify the units")
@@ -111,7 +112,7 @@ def the_scripts_obey_the_policy() -> None:
     units = ["baton-center.service", "baton-manager@one.service", "baton-agent@one.service", "baton-outbox@one.service"]
     looks = [f"look {unit}" for unit in units]
     steps = [f"{step} {unit}" for unit in units for step in ("try-restart", "look", "look")]  # It needs a moment.
-    stops = ["stop baton-agent@one.service baton-outbox@one.service",
+    stops = ["stop baton-backup.timer baton-backup.service", "stop baton-agent@one.service baton-outbox@one.service",
              "stop baton-manager@one.service baton-center.service baton-daemons.target"]
     for policy, ill, breaks, done in ((0, "", units[1], steps[:4] + [looks[1]] * 121 + stops), (0, "", "", steps + stops),
                                       (0, units[0], "", steps[:1] + steps[3:] + stops), (101, "", "", looks)):
@@ -142,11 +143,19 @@ def start(unit: str, instance: str = "") -> subprocess.Popen:
     raise AssertionError(f"{unit} did not start:\n{''.join(said)}")
 
 
+def the_backup_needs_no_settings() -> None:
+    words, user = command_of("baton-backup.service", "", BACKUPS)
+    run("install", "-d", "-o", user, BACKUPS)
+    run("setpriv", "--reuid", user, *words)
+    run("baton", "backup", "verify", *BACKUPS.glob("2*"))
+
+
 def units_work() -> None:
     center = start("baton-center.service")
     manager = start("baton-manager@.service", "one")
     done = run("sh", "-c", "echo hello | baton produce -q mail && baton consume -q mail -n 1")
     assert "hello" in done, done
+    the_backup_needs_no_settings()
     an_agent_takes_the_operators_flags()
     for daemon in (manager, center):
         assert daemon.poll() is None, daemon.communicate()
@@ -165,7 +174,7 @@ def main() -> None:
     agents_stop_before_the_daemons()
     each_agent_has_a_user_that_systemd_takes()
     units_work()
-    run("systemctl", "enable", "baton-center", "baton-manager@one")
+    run("systemctl", "enable", "baton-center", "baton-manager@one", "baton-backup.timer")
     the_scripts_obey_the_policy()
     said = run("/usr/share/doc/baton/examples/main_job.py", "--limit", "40")
     assert "All there, none twice." in said, said
@@ -173,7 +182,7 @@ def main() -> None:
     assert not Path("/usr/bin/baton").exists() and not Path("/etc/default/baton").exists()
     assert not (left := run("find", "/etc/systemd", "-name", "baton-*")), left
     assert not Path("/etc/baton-agents").exists()
-    assert any(Path("/var/lib/baton/center").iterdir()), "what was kept stays"
+    assert any(Path("/var/lib/baton/center").iterdir()) and any(BACKUPS.iterdir()), "what was kept stays"
     print("installed, did the main job, removed; its data is kept")
 
 

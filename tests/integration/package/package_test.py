@@ -19,6 +19,7 @@ FILES = ["/usr/bin/baton", "/usr/bin/baton-center", "/usr/bin/baton-manager", "/
          "/usr/lib/systemd/system/baton-center.service", "/usr/lib/systemd/system/baton-manager@.service", "/etc/default/baton",
          "/usr/lib/systemd/system/baton-agent@.service", "/usr/lib/systemd/system/baton-daemons.target",
          "/usr/lib/systemd/system/baton-outbox@.service",
+         "/usr/lib/systemd/system/baton-backup.service", "/usr/lib/systemd/system/baton-backup.timer",
          "/usr/share/doc/baton/copyright", "/usr/share/doc/baton/examples/main_job.py",
          "/usr/share/doc/baton/examples/haproxy.cfg", "/usr/share/doc/baton/examples/grafana/baton.json",
          "/usr/share/doc/baton/examples/prometheus/alerts.yml"]

@@ -1,0 +1,48 @@
+# Backups share the files that they have in common. If all data changes every day, this needs room for eight whole ones.
+apiVersion: v1
+kind: PersistentVolumeClaim
+metadata: {name: baton-backups}
+spec:
+  accessModes: [ReadWriteOnce]
+  resources: {requests: {storage: 50Gi}}
+---
+# Backs up the cluster every night, and keeps the last seven backups.
+apiVersion: batch/v1
+kind: CronJob
+metadata: {name: baton-backup}
+spec:
+  schedule: "15 4 * * *"
+  concurrencyPolicy: Forbid
+  jobTemplate:
+    spec:
+      backoffLimit: 6 # A backup fails if a manager restarts meanwhile.
+      activeDeadlineSeconds: 72000
+      template:
+        spec:
+          restartPolicy: Never # keeps the log of each failure
+          automountServiceAccountToken: false
+          enableServiceLinks: false
+          securityContext:
+            runAsNonRoot: true
+            runAsUser: 10001
+            runAsGroup: 10001
+            fsGroup: 10001
+            fsGroupChangePolicy: OnRootMismatch
+            seccompProfile: {type: RuntimeDefault}
+          containers:
+            - name: backup
+              image: baton
+              imagePullPolicy: IfNotPresent
+              securityContext: {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}
+              env:
+                - {name: BATON_MANAGER, value: "baton:7101"}
+                - {name: BATON_TLS_DIR, value: /tls}
+              command: [baton, backup, create, --keep=7, /data]
+              resources:
+                requests: {cpu: 250m, memory: 256Mi}
+              volumeMounts:
+                - {name: tls, mountPath: /tls, readOnly: true}
+                - {name: backups, mountPath: /data}
+          volumes:
+            - {name: tls, secret: {secretName: baton-user-admin, defaultMode: 0440}}
+            - {name: backups, persistentVolumeClaim: {claimName: baton-backups}}
