@@ -1,7 +1,7 @@
 # protoc by hand: protobuf_generate() of CMake 3.25 drops the proto/ folder from the output paths.
 set(generated "${PROJECT_BINARY_DIR}/generated")
 file(MAKE_DIRECTORY "${generated}")
-foreach(name error broker center events topics exchanges peer replica storage)
+foreach(name error broker center events topics exchanges peer replica storage backup)
   add_custom_command(
     OUTPUT "${generated}/proto/${name}.pb.cc" "${generated}/proto/${name}.pb.h"
     COMMAND protobuf::protoc --cpp_out "${generated}" -I "${PROJECT_SOURCE_DIR}" "proto/${name}.proto"

@@ -45,6 +45,7 @@ LAYERS = {
     "manager/storage": (("common/base", "common/storage"), ()),
     "manager/service": (("manager/core", "manager/storage", "common/base", "common/compat", "common/raft", "common/storage", "common/net",
                          "common/access", "proto"), JSON),
+    "backup":          (("manager/storage", "common/base", "common/compat", "common/storage", "common/net", "proto"), OPENSSL),
     "client":          (("common/base", "common/compat", "common/net", "proto"), ()),
     "agent/exec":      (("client", "common/base", "common/net"), ASIO + OS),
     "agent":           (("client", "agent/exec", "common/base"), ()),
@@ -60,13 +61,13 @@ LAYERS = {
     "programs/manager": (("manager/service", "programs/node", "common/daemon"), ()),
     "programs/baton":  (("client", "agent/exec", "center/service", "center/storage", "manager/service", "manager/storage",
                          "common/base", "common/storage", "common/history", "common/net", "common/daemon", "programs/node", "common/access",
-                         "agent", "agent/executors", "agent/host", "gateway/amqp/wire", "common/schedule"),
+                         "agent", "agent/executors", "agent/host", "gateway/amqp/wire", "common/schedule", "backup"),
                         ASIO + LEVELDB + OPENSSL + CLI + CURL + JSON + REGEX + OS),
     "programs/baton/outbox": (("programs/baton", "programs/node", "client", "gateway", "gateway/http", "common/base", "common/net",
                                "common/daemon"), ()),
 }
 NO_LAYER = ("tests/", "examples/", "build/")  # may include everything
-PRODUCT = ("common/", "center/", "manager/", "client/", "agent/", "gateway/", "programs/")
+PRODUCT = ("common/", "center/", "manager/", "backup/", "client/", "agent/", "gateway/", "programs/")
 # Only these may use Asio, so that everything else also runs in the simulator.
 ASIO_HOMES = re.compile(r"(common/net|gateway)/asio_|common/daemon/|programs/baton/|agent/exec/"
                         r"|agent/(executors|host)/")

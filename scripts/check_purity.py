@@ -40,7 +40,7 @@ IMPURE = (r"\bgetenv\b|\bLogger\b|\bLoop\b|std::unordered_|\bstd::(?:cout|cerr|o
           r"|\bfopen\b|\bprintf\b")
 # A loop over an unordered container would make two replicas differ; lookups alone are harmless.
 UNORDERED_ALLOWED = re.compile(r"//.*never iterated")
-PRODUCT = ("common", "center", "manager", "client", "agent", "gateway", "programs")
+PRODUCT = ("common", "center", "manager", "backup", "client", "agent", "gateway", "programs")
 QUICK_TESTS = ("tests/unit", "tests/scenarios", "tests/model", "tests/sim", "tests/formats", "tests/support")
 
 
