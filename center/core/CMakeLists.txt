@@ -9,6 +9,7 @@ add_library(baton_center_core STATIC
   commands/apply_moves.cc
   commands/apply_operations.cc
   commands/apply_queues.cc
+  commands/apply_restore.cc
   commands/apply_sessions.cc
   commands/apply_time.cc
   audit/auditor.cc

@@ -82,6 +82,19 @@ struct SetManager {
   ShardId close_shard{};  // If this is its current shard, it gets a new one.
 };
 
+struct RestoredShard {
+  ShardId shard;
+  StoreId store;  // has its only copy
+  Offset end;     // the first offset that the backup lacks
+};
+
+// Follows the TermStart of a new generation, and lists every shard and topic that has a copy, in order.
+struct RestoreBackup {
+  ClusterId cluster;  // replaces that of the backup
+  std::vector<RestoredShard> shards;
+  bool continues_topics = false;
+};
+
 struct RecoverShard {
   ShardId shard;
   StoreId store;  // has the best copy
@@ -235,7 +248,7 @@ using Command =
                  SessionClosed, SessionOperations, SessionHeartbeat, GiveBack, Report, ProducerDone,
                  ShardOffline, Seal, TermStart, Tick, Remove, Quarantine, Continue, SetQueue, ActOn,
                  Purge, Borrow, RemoveQueue, SetAgent, Lead, PlaceCopy, SetReplicas, RecoverShard,
-                 WriteCatalog, MovePosition, SetManager>;
+                 WriteCatalog, MovePosition, SetManager, RestoreBackup>;
 
 // The commands that one manager sent in one frame. The whole batch is denied if its incarnation is
 // stale, or if the manager was declared offline and has not registered again. Incarnation 0 is used

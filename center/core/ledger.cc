@@ -11,6 +11,7 @@
 #include "center/core/commands/apply_moves.h"
 #include "center/core/commands/apply_operations.h"
 #include "center/core/commands/apply_queues.h"
+#include "center/core/commands/apply_restore.h"
 #include "center/core/commands/apply_sessions.h"
 #include "center/core/commands/apply_time.h"
 #include "center/core/commands/presence.h"
@@ -54,6 +55,9 @@ class Dispatcher {
   }
   Outcome operator()(const SetManager& command) {
     return of_center([&] { return apply_set_manager(work_, command); });
+  }
+  Outcome operator()(const RestoreBackup& command) {
+    return of_center([&] { return apply_restore_backup(work_, command); });
   }
   Outcome operator()(const PlaceCopy& command) {
     return of_center([&] { return apply_place_copy(work_, command); });

@@ -106,6 +106,21 @@ Result<Command> decode(const v1::SetManager& wire) {
   return Command(std::move(command));
 }
 
+Result<Command> decode(const v1::RestoreBackup& wire) {
+  BATON_RETURN_IF_ERROR(check(is_uuid(wire.cluster()), "restore_backup: no cluster"));
+  RestoreBackup command{ClusterId(from_wire(wire.cluster())), {}, wire.continues_topics()};
+  for (const v1::RestoredShard& shard : wire.shard()) {
+    const bool follows =
+        command.shards.empty() || command.shards.back().shard.value() < shard.shard();
+    BATON_RETURN_IF_ERROR(
+        check(is_shard(shard.shard()) && follows, "restore_backup: a shard out of order"));
+    BATON_RETURN_IF_ERROR(check(is_offset(shard.end()), "restore_backup: end out of range"));
+    command.shards.push_back(
+        {ShardId(shard.shard()), StoreId(from_wire(shard.store())), Offset(shard.end())});
+  }
+  return Command(std::move(command));
+}
+
 Result<Command> decode(const v1::RecoverShard& wire) {
   BATON_RETURN_IF_ERROR(check(is_shard(wire.shard()), "recover_shard: no shard"));
   BATON_RETURN_IF_ERROR(check(is_offset(wire.end()), "recover_shard: end out of range"));
@@ -472,6 +487,8 @@ Result<Command> decode_command(const v1::Command& wire) {
       return decode(wire.set_manager());
     case v1::Command::kRecoverShard:
       return decode(wire.recover_shard());
+    case v1::Command::kRestoreBackup:
+      return decode(wire.restore_backup());
     case v1::Command::kCreated:
       return decode(wire.created());
     case v1::Command::kAttach:

@@ -71,6 +71,18 @@ void encode(const SetManager& command, v1::Command* out) {
   wire->set_close_shard(command.close_shard.value());
 }
 
+void encode(const RestoreBackup& command, v1::Command* out) {
+  v1::RestoreBackup* wire = out->mutable_restore_backup();
+  to_wire(command.cluster, wire->mutable_cluster());
+  wire->set_continues_topics(command.continues_topics);
+  for (const RestoredShard& shard : command.shards) {
+    v1::RestoredShard* item = wire->add_shard();
+    item->set_shard(shard.shard.value());
+    to_wire(shard.store, item->mutable_store());
+    item->set_end(shard.end.value());
+  }
+}
+
 void encode(const RecoverShard& command, v1::Command* out) {
   out->mutable_recover_shard()->set_shard(command.shard.value());
   out->mutable_recover_shard()->set_end(command.end.value());

@@ -23,6 +23,7 @@ baton_add_test(NAME ledger_test KIND unit
     queue_removal_test.cc
     queues_test.cc
     rates_test.cc
+    restore_backup_test.cc
     restore_test.cc
     routing_test.cc
     runs_test.cc

@@ -244,6 +244,9 @@ Command RandomCommands::without_user(int kind) {
       return SetReplicas{kCopiesOfShard};
     case 28:
       return RecoverShard{shard(), StoreId(random_.uuid()), offset()};
+    case 32:
+      return RestoreBackup{
+          ClusterId(random_.uuid()), {{shard(), StoreId(random_.uuid()), offset()}}, true};
     case 29: {
       WriteCatalog write{{{"a/" + name(), number(1000), name(), number(1000), shard()},
                           {"b/" + name(), number(1000), {}, number(1000), shard()}},
