@@ -6,6 +6,7 @@
 #include <string>
 #include <utility>
 
+#include "center/service/last_backup.h"
 #include "center/service/shards/copy_plan.h"
 #include "common/base/generations.h"
 #include "common/base/wire/wire_uuid.h"
@@ -213,6 +214,9 @@ void ShardService::amend(v1::Answer& answer) const {
     info.set_replicas(ledger_.replicas());
     info.set_repair_after_ms(static_cast<std::uint64_t>(ledger_.repair_after().count()));
     info.set_backup_running(is_backing_up(holders()));
+    const v1::BackupRecord backup = last_backup(ledger_);
+    info.set_last_backup_wall_ms(backup.began_wall_ms());
+    info.set_last_backup_bytes(backup.bytes());
     info.set_shards_degraded(static_cast<std::uint32_t>(counts[v1::SHARD_DEGRADED]));
     info.set_shards_unavailable(static_cast<std::uint32_t>(counts[v1::SHARD_UNAVAILABLE]));
   }
