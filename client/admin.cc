@@ -412,6 +412,14 @@ void Admin::list_schedules(ScheduleFilter, std::uint32_t, std::string, Duration,
 void Admin::show_schedule(std::string, std::uint32_t, Duration, Callback<ScheduleDetail> done) {
   done(knows_no_schedules());
 }
+
+void Admin::drain_manager(std::string, bool, Duration, Done done) {
+  done(Status(ErrorCode::kUnsupportedVersion, "this Admin cannot drain managers"));
+}
+
+void Admin::set_repair_after(Millis, Duration, Callback<CenterInfo> done) {
+  done(Status(ErrorCode::kUnsupportedVersion, "this Admin cannot set repair_after"));
+}
 // NOLINTEND(performance-unnecessary-value-param)
 
 Result<ScheduleOutcome> Admin::change_schedule(ScheduleAction action, Schedule schedule,
@@ -431,6 +439,16 @@ Result<ScheduleDetail> Admin::show_schedule(std::string name, std::uint32_t runs
                                             Duration timeout) {
   return wait_for<ScheduleDetail>(
       [&](auto done) { show_schedule(std::move(name), runs_max, timeout, std::move(done)); });
+}
+
+Status Admin::drain_manager(std::string name, bool cancel, Duration timeout) {
+  return wait_for_ok(
+      [&](auto done) { drain_manager(std::move(name), cancel, timeout, std::move(done)); });
+}
+
+Result<CenterInfo> Admin::set_repair_after(Millis repair_after, Duration timeout) {
+  return wait_for<CenterInfo>(
+      [&](auto done) { set_repair_after(repair_after, timeout, std::move(done)); });
 }
 
 }  // namespace baton::client

@@ -84,8 +84,8 @@ class Admin {
   virtual void list_queues(std::string prefix, std::uint32_t limit, std::string cursor,
                            Duration timeout, Callback<QueuePage> done) = 0;
   virtual void list_managers(Duration timeout, Callback<std::vector<ManagerInfo>> done) = 0;
-  // Frees the name of a manager whose store is lost or sealed. Fails with conflict if the manager
-  // is up or a shard with other copies has no majority without it, and with not_found if the name
+  // Frees the name of a manager that is drained, or whose store is lost. Fails with conflict if the manager
+  // is up and not drained, or a shard with other copies has no majority without it, and with not_found if the name
   // is unknown. After a retry, not_found is reported as ok, because the first try may have succeeded.
   virtual void remove_manager(std::string name, Duration timeout,
                               std::function<void(const Status&)> done) = 0;
@@ -202,6 +202,13 @@ class Admin {
   // for runs ends after 16 pages of the queue's tasks, each of which may take `timeout`.
   virtual void show_schedule(std::string name, std::uint32_t runs_max, Duration timeout,
                              Callback<ScheduleDetail> done);
+  // Begins to move all copies off a manager, or with `cancel` puts it back into service. It does not wait:
+  // see ManagerInfo::drain. Repeating it is safe. Fails with not_found, or with conflict if fewer managers
+  // than copies would be left. Needs feature level 7.
+  virtual void drain_manager(std::string name, bool cancel, Duration timeout, Done done);
+  // Sets how long a manager may be down before its copies are made anew on others: from a second to 365
+  // days, or 0 for never. Needs feature level 7.
+  virtual void set_repair_after(Millis repair_after, Duration timeout, Callback<CenterInfo> done);
 
   // Blocking versions of the calls above. Do not use them from a callback.
   Result<TaskInfo> task(TaskId task, Duration timeout);
@@ -266,6 +273,8 @@ class Admin {
   Result<SchedulePage> list_schedules(ScheduleFilter filter, std::uint32_t limit,
                                       std::string cursor, Duration timeout);
   Result<ScheduleDetail> show_schedule(std::string name, std::uint32_t runs_max, Duration timeout);
+  Status drain_manager(std::string name, bool cancel, Duration timeout);
+  Result<CenterInfo> set_repair_after(Millis repair_after, Duration timeout);
 
  protected:
   Admin() = default;

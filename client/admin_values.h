@@ -80,6 +80,13 @@ struct Health {
 std::vector<std::string> problems_of(
     const Health& health);  // "disk full", "disk slow", "cannot reach m2"
 
+enum class DrainState : std::uint8_t {
+  kNone,
+  kDraining,  // it takes no new tasks, and its copies are moving to other managers
+  kDrained,   // it holds nothing any more, and can be removed
+};
+std::string_view to_string(DrainState state);  // "", "draining", "drained"
+
 struct ManagerInfo {
   std::string name;
   std::string address;
@@ -100,6 +107,11 @@ struct ManagerInfo {
   bool tls_optional = false;
   bool auth = false;
   Health health{};
+  DrainState drain = DrainState::kNone;
+  std::string zone{};  // its --zone
+  // Both are 0 while it is down.
+  std::uint64_t bytes = 0;       // about how much its copies take, those of topics too
+  std::uint64_t room_bytes = 0;  // its free disk space above --disk-free-min
 };
 
 struct CenterInfo {
@@ -135,6 +147,10 @@ struct CenterInfo {
       0;  // copies that each shard is to have; 0 if the center is too old to say
   std::uint32_t shards_degraded = 0;
   std::uint32_t shards_unavailable = 0;
+  Millis repair_after{0};  // 0 if repair is off
+  WallTime last_backup{};  // when the last finished backup began; 0 if there was none
+  std::uint64_t last_backup_bytes = 0;
+  bool backup_running = false;
 };
 
 enum class CenterRole : std::uint8_t { kStandby, kVoter, kLeader };
@@ -170,7 +186,7 @@ Status can_stop(const Centers& centers, std::string_view name);
 enum class ShardState : std::uint8_t {
   kUnavailable,  // it has no majority of voters, or stays without a leader
   kDegraded,
-  kOk,  // all wanted copies vote, and are up and well
+  kOk,  // it has all its copies, and they are up and well; one may be moving
 };
 std::string_view to_string(ShardState state);  // "unavailable", "degraded", "ok"
 
@@ -179,8 +195,10 @@ struct CopyInfo {
   std::string manager;
   CenterRole role = CenterRole::kStandby;
   CenterState state = CenterState::kDown;
-  std::uint64_t lag = 0;  // committed batches that it lacks
-  Health health{};        // its manager's; names only the managers of this shard
+  std::uint64_t lag = 0;    // committed batches that it lacks
+  Health health{};          // its manager's; names only the managers of this shard
+  std::string zone{};       // its manager's
+  std::uint64_t bytes = 0;  // about how much it takes; 0 if its manager is down
 };
 
 struct ShardInfo {
@@ -193,12 +211,16 @@ struct ShardInfo {
   bool sealed = false;           // it takes no new tasks any more
   std::vector<CopyInfo> copies;  // ordered by manager
   std::string topic = {};        // if set, it has the events of this topic, and no owner
+  std::uint64_t bytes = 0;       // about how much one copy takes
+  bool shares_zone = false;      // two of its copies are in the same zone
+  std::string moving_from{};     // the manager whose copy is being replaced
+  std::string moving_to{};       // the manager that is getting a copy
 };
 using Shards = std::vector<ShardInfo>;                         // ordered by id
 std::vector<std::string> problems_of(const ShardInfo& shard);  // "m2: down", "m3: disk full"
 
-// Returns ok if every shard has a majority of its voters up without that manager. Otherwise returns
-// not_found, or conflict with the shards that have none.
+// Returns ok if that manager is drained, or every shard has a majority of its voters up without it.
+// Otherwise returns not_found, or conflict with the shards that have none.
 Status can_stop(const std::vector<ManagerInfo>& managers, const Shards& shards,
                 std::string_view name);
 

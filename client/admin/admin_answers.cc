@@ -39,6 +39,10 @@ ManagerInfo read_manager(const v1::ManagerInfo& from) {
   info.auth = from.protection().auth();
   info.up = from.up();
   info.health = read_health(from.health());
+  if (v1::DrainState_IsValid(from.drain())) info.drain = static_cast<DrainState>(from.drain());
+  info.zone = from.zone();
+  info.bytes = from.bytes();
+  info.room_bytes = from.room_bytes();
   info.since = WallTime{from.since_wall_ms()};
   for (const std::uint32_t shard : from.shard()) info.shards.emplace_back(shard);
   for (const std::uint32_t shard : from.copy()) info.copies.emplace_back(shard);
@@ -140,6 +144,10 @@ CenterInfo read_center(const v1::CenterInfo& from) {
   info.replicas = from.replicas();
   info.shards_degraded = from.shards_degraded();
   info.shards_unavailable = from.shards_unavailable();
+  info.repair_after = Millis(from.repair_after_ms());
+  info.last_backup = WallTime{from.last_backup_wall_ms()};
+  info.last_backup_bytes = from.last_backup_bytes();
+  info.backup_running = from.backup_running();
   return info;
 }
 
@@ -169,9 +177,13 @@ ShardInfo read_shard(const v1::ShardInfo& from) {
   info.tasks = from.tasks();
   info.sealed = from.sealed();
   info.topic = from.topic();
+  info.bytes = from.bytes();
+  info.shares_zone = from.shares_zone();
+  info.moving_from = from.moving_from();
+  info.moving_to = from.moving_to();
   for (const v1::CopyInfo& copy : from.copy()) {
     info.copies.push_back({copy.manager(), read_role(copy.role()), read_state(copy.state()),
-                           copy.lag(), read_health(copy.health())});
+                           copy.lag(), read_health(copy.health()), copy.zone(), copy.bytes()});
   }
   return info;
 }

@@ -433,6 +433,22 @@ void AdminFacade::set_replicas(std::uint32_t replicas, Duration timeout,
       [](const v1::Answer& answer, std::string_view) { return read_center(answer.center()); });
 }
 
+void AdminFacade::set_repair_after(Millis repair_after, Duration timeout,
+                                   Callback<CenterInfo> done) {
+  v1::Query query;
+  query.mutable_center_set()->set_repair_after_ms(static_cast<std::uint64_t>(repair_after.count()));
+  ask<CenterInfo>(
+      std::move(query), timeout, std::move(done),
+      [](const v1::Answer& answer, std::string_view) { return read_center(answer.center()); });
+}
+
+void AdminFacade::drain_manager(std::string name, bool cancel, Duration timeout, Done done) {
+  v1::Query query;
+  query.mutable_manager_drain()->set_name(std::move(name));
+  query.mutable_manager_drain()->set_cancel(cancel);
+  ask_for_ok(std::move(query), timeout, std::move(done));
+}
+
 void AdminFacade::recover_shard(ShardId shard, bool dry_run, Duration timeout,
                                 Callback<ShardRecovery> done) {
   v1::Query query;

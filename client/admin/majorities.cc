@@ -61,6 +61,11 @@ std::string_view to_string(ShardState state) {
   return kNames.at(static_cast<std::size_t>(state));
 }
 
+std::string_view to_string(DrainState state) {
+  constexpr std::array<std::string_view, 3> kNames{"", "draining", "drained"};
+  return kNames.at(static_cast<std::size_t>(state));
+}
+
 std::vector<std::string> problems_of(const Health& health) {
   std::vector<std::string> problems;
   if (health.disk_full) problems.emplace_back("disk full");
@@ -70,6 +75,8 @@ std::vector<std::string> problems_of(const Health& health) {
 }
 
 std::vector<std::string> problems_of(const ShardInfo& shard) {
+  // The target of a planned move is expected to be behind.
+  if (shard.state == ShardState::kOk && !shard.moving_from.empty()) return {};
   std::vector<std::string> problems;
   for (const CopyInfo& copy : shard.copies) {
     const std::string prefix = copy.manager + ": ";
@@ -93,8 +100,10 @@ Status can_stop(const Centers& centers, std::string_view name) {
 
 Status can_stop(const std::vector<ManagerInfo>& managers, const Shards& shards,
                 std::string_view name) {
-  if (std::ranges::find(managers, name, &ManagerInfo::name) == managers.end())
+  const auto manager = std::ranges::find(managers, name, &ManagerInfo::name);
+  if (manager == managers.end())
     return {ErrorCode::kNotFound, "no manager '" + std::string(name) + "'"};
+  if (manager->drain == DrainState::kDrained) return {};
   std::size_t count = 0;
   std::string ids;
   std::string first_reason;

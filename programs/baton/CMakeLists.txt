@@ -46,7 +46,9 @@ add_library(baton_commands STATIC
   produce/known_key.cc
   kit/list_flags.cc
   task/listed_actions.cc
-  manager.cc
+  manager/drain_wait.cc
+  manager/manager.cc
+  kit/move_text.cc
   user.cc
   bench/own_trio.cc
   produce/produce.cc

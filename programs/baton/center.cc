@@ -5,10 +5,13 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 
+#include "common/base/limits.h"
 #include "common/base/messages.h"
+#include "common/base/text/duration_text.h"
 #include "common/daemon/flags.h"
 #include "programs/baton/kit/confirm.h"
 #include "programs/baton/kit/info_json.h"
@@ -22,7 +25,10 @@ int status(CommonOptions common) {
   return run_query(std::move(common), [](Query& query) {
     query.admin().center_status(query.timeout(), [&query](Result<client::CenterInfo> center) {
       if (!center.ok()) return query.fail(center.status());
-      query.print_and_finish(to_json(center.value()));
+      Json json = to_json(center.value());
+      if (query.format() == OutputFormat::kTable && center.value().repair_after == Millis(0))
+        json["repair_after_ms"] = "off";
+      query.print_and_finish(json);
     });
   });
 }
@@ -187,33 +193,78 @@ void add_member_verbs(Program& program, CLI::App& noun) {
       .required();
 }
 
-int set_replicas(CommonOptions common, std::uint32_t replicas) {
-  return run_query(std::move(common), [replicas](Query& query) {
+struct ClusterSettings {
+  std::uint32_t replicas = 0;  // 0 keeps the number.
+  std::optional<Millis> repair_after;
+};
+
+Result<Millis> parse_repair_after(const std::string& text) {
+  if (text == "off") return Millis(0);
+  const Result<Millis> given = parse_duration(text);
+  if (given.ok() && given.value() >= kRepairAfterMin && given.value() <= kRepairAfterMax)
+    return given.value();
+  return Status(ErrorCode::kInvalidArgument, "must be off, or a duration from " +
+                                                 to_text(kRepairAfterMin) + " to " +
+                                                 to_text(kRepairAfterMax) + ", such as 30m");
+}
+
+void set_repair_after(Query& query, std::optional<Millis> after) {
+  if (!after) return query.finish();
+  query.admin().set_repair_after(
+      *after, query.timeout(), [&query](const Result<client::CenterInfo>& center) {
+        if (!center.ok()) return query.fail(center.status());
+        const Millis set = center.value().repair_after;
+        print_message(set == Millis(0)
+                          ? "set: repair is off"
+                          : "set: a manager's copies are made anew after it has been down for " +
+                                to_text(set));
+        if (set != Millis(0) && center.value().replicas == 1)
+          print_message("note: repair needs three copies, and this cluster has one");
+        query.finish();
+      });
+}
+
+int change_cluster(CommonOptions common, ClusterSettings settings) {
+  if (settings.replicas == 0 && !settings.repair_after)
+    return usage_error("center set", "--replicas or --repair-after is required");
+  return run_query(std::move(common), [settings](Query& query) {
+    if (settings.replicas == 0) return set_repair_after(query, settings.repair_after);
     query.admin().set_replicas(
-        replicas, query.timeout(), [&query](const Result<client::CenterInfo>& center) {
+        settings.replicas, query.timeout(),
+        [&query, settings](const Result<client::CenterInfo>& center) {
           if (!center.ok()) return query.fail(center.status());
           print_message(
               center.value().replicas == 1
                   ? "set: each shard has one copy"
                   : "set: each shard gets three copies; `baton shard ls` shows the progress");
-          query.finish();
+          set_repair_after(query, settings.repair_after);
         });
   });
 }
 
 void add_center_set(Program& program, CLI::App& noun) {
-  auto replicas = std::make_shared<std::uint32_t>(0);
+  auto settings = std::make_shared<ClusterSettings>();
   CLI::App& command = program.add_command(
       noun,
       {.name = "set",
-       .summary = "Give every payload three copies while the cluster runs. Returns at once.\n"
-                  "There is no way back to one copy. Safe to repeat.",
-       .examples = "  baton center set --replicas 3",
+       .summary = "Give every payload three copies, or set when lost copies are made anew.\n"
+                  "Returns at once. There is no way back to one copy. Safe to repeat.",
+       .examples = "  baton center set --replicas 3\n"
+                   "  baton center set --repair-after 30m",
        .formats = {}},
-      [replicas](CommonOptions common) { return set_replicas(std::move(common), *replicas); });
-  add_replicas_flag(command, *replicas,
-                    "copies of every payload; 3 needs three managers that are up")
-      ->required();
+      [settings](CommonOptions common) { return change_cluster(std::move(common), *settings); });
+  add_replicas_flag(command, settings->replicas,
+                    "copies of every payload; 3 needs three managers that are up");
+  command
+      .add_option_function<std::string>(
+          "--repair-after",
+          [settings](const std::string& text) {
+            const Result<Millis> after = parse_repair_after(text);
+            if (!after.ok()) throw CLI::ValidationError("--repair-after", after.status().message());
+            settings->repair_after = after.value();
+          },
+          "how long a manager may be down before its copies are made anew on others, or off")
+      ->type_name("DURATION");
 }
 
 // A leader that has not been upgraded is at its own newest level already, and so reports success.

@@ -10,6 +10,7 @@
 #include "common/base/messages.h"
 #include "programs/baton/kit/confirm.h"
 #include "programs/baton/kit/info_json.h"
+#include "programs/baton/kit/move_text.h"
 #include "programs/baton/kit/program.h"
 #include "programs/baton/kit/query.h"
 
@@ -32,6 +33,12 @@ Json copies_in_short(const client::ShardInfo& shard) {
   return copies;
 }
 
+std::string placement_notes(const client::ShardInfo& shard) {
+  std::string notes = move_text(shard);
+  if (shard.shares_zone) notes += notes.empty() ? "shares a zone" : ", shares a zone";
+  return notes;
+}
+
 // Such an owner refuses tasks, although no list shows a problem.
 bool owner_waits_to_lead(const client::ShardInfo& shard) {
   if (shard.sealed || shard.leader.empty() || shard.leader == shard.owner) return false;
@@ -50,10 +57,14 @@ void print_shards(Query& query, const client::Shards& shards) {
                   {"tasks", "TASKS"},
                   {"sealed", "SEALED"},
                   {"copies", "COPIES"},
-                  {"topic", "TOPIC", /*optional=*/true}});
+                  {"topic", "TOPIC", /*optional=*/true},
+                  {"notes", "NOTES", /*optional=*/true, /*by_itself=*/true}});
   for (const client::ShardInfo& shard : shards) {
     Json row = to_json(shard);
-    if (query.format() == OutputFormat::kTable) row["copies"] = copies_in_short(shard);
+    if (query.format() == OutputFormat::kTable) {
+      row["copies"] = copies_in_short(shard);
+      row["notes"] = placement_notes(shard);
+    }
     rows.add(row);
   }
   rows.finish();

@@ -22,6 +22,10 @@ void write_managers(JsonWriter& json, const std::vector<client::ManagerInfo>& ma
         .number("lag", manager.lag)
         .number("sessions", manager.sessions)
         .flag("sealed", manager.sealed)
+        .text_if_any("drain", to_string(manager.drain))
+        .text_if_any("zone", manager.zone)
+        .number("bytes", manager.bytes)
+        .number("roomBytes", manager.room_bytes)
         .seconds("clockOff", manager.clock_off);
     write_problems(json, problems_of(manager.health));
     json.list("shards");
@@ -43,7 +47,11 @@ void write_shards(JsonWriter& json, const client::Shards& shards) {
         .number("term", shard.term)
         .text("state", to_string(shard.state))
         .number("tasks", shard.tasks)
-        .flag("sealed", shard.sealed);
+        .flag("sealed", shard.sealed)
+        .number("bytes", shard.bytes)
+        .flag("sharesZone", shard.shares_zone)
+        .text_if_any("movingFrom", shard.moving_from)
+        .text_if_any("movingTo", shard.moving_to);
     write_problems(json, problems_of(shard));
     json.list("copies");
     for (const client::CopyInfo& copy : shard.copies) {
@@ -52,6 +60,8 @@ void write_shards(JsonWriter& json, const client::Shards& shards) {
           .text("role", to_string(copy.role))
           .text("state", to_string(copy.state))
           .number("lag", copy.lag)
+          .text_if_any("zone", copy.zone)
+          .number("bytes", copy.bytes)
           .end();
     }
     json.end().end();
@@ -86,6 +96,9 @@ void write_center(JsonWriter& json, const client::CenterInfo& center) {
     json.number("replicas", center.replicas)
         .number("shardsDegraded", center.shards_degraded)
         .number("shardsUnavailable", center.shards_unavailable);
+  json.seconds("repairAfter", center.repair_after).flag("backupRunning", center.backup_running);
+  if (center.last_backup.ms != 0)
+    json.time("lastBackup", center.last_backup).number("lastBackupBytes", center.last_backup_bytes);
   if (center.feature_level == 0) return;
   json.number("featureLevel", center.feature_level)
       .flag("final", center.feature_level == center.feature_level_max);

@@ -172,41 +172,50 @@ Json to_json(const client::ManagerInfo& manager) {
           {"copies", numbers(manager.copies)},
           {"tls", manager.tls ? Json(manager.tls_optional ? "optional" : "required") : Json()},
           {"auth", manager.auth},
-          {"problems", problems_of(manager.health)}};
+          {"problems", problems_of(manager.health)},
+          {"drain", text_or_null(std::string(to_string(manager.drain)))},
+          {"zone", text_or_null(manager.zone)},
+          {"bytes", manager.bytes},
+          {"room_bytes", manager.room_bytes}};
 }
 
 Json to_json(const client::CenterInfo& center) {
-  return {{"address", center.address},
-          {"version", center.version},
-          {"cluster", to_string(center.cluster)},
-          {"leader", center.leader},
-          {"up_since", time_or_null(center.up_since)},
-          {"generation", center.generation.value()},
-          {"term", center.term},
-          {"index", center.index},
-          {"snapshot_index", center.snapshot_index},
-          {"lease_time_ms", center.lease_time.count()},
-          {"tasks_waiting", center.tasks_waiting},
-          {"tasks_claimed", center.tasks_claimed},
-          {"tasks_held", center.tasks_held},
-          {"tasks_blocked", center.tasks_blocked},
-          {"tasks_dead", center.tasks_dead},
-          {"sessions", center.sessions},
-          {"grants", center.grants},
-          {"completions", center.completions},
-          {"superseded", center.superseded},
-          {"audit_violations", center.audit_violations},
-          {"memory_bytes", center.memory_bytes},
-          {"state_hash", hex(center.state_hash)},
-          {"clock_off_ms", center.clock_off.count()},
-          {"feature_level", center.feature_level == 0 ? Json() : Json(center.feature_level)},
-          {"final", center.feature_level == center.feature_level_max},
-          {"name", center.voters == 0 ? Json() : Json(center.name)},
-          {"voters", center.voters == 0 ? Json() : Json(center.voters)},
-          {"tolerates", center.voters == 0 ? Json() : Json(center.tolerates)},
-          {"replicas", center.replicas == 0 ? Json() : Json(center.replicas)},
-          {"shards_degraded", center.replicas == 0 ? Json() : Json(center.shards_degraded)},
-          {"shards_unavailable", center.replicas == 0 ? Json() : Json(center.shards_unavailable)}};
+  return {
+      {"address", center.address},
+      {"version", center.version},
+      {"cluster", to_string(center.cluster)},
+      {"leader", center.leader},
+      {"up_since", time_or_null(center.up_since)},
+      {"generation", center.generation.value()},
+      {"term", center.term},
+      {"index", center.index},
+      {"snapshot_index", center.snapshot_index},
+      {"lease_time_ms", center.lease_time.count()},
+      {"tasks_waiting", center.tasks_waiting},
+      {"tasks_claimed", center.tasks_claimed},
+      {"tasks_held", center.tasks_held},
+      {"tasks_blocked", center.tasks_blocked},
+      {"tasks_dead", center.tasks_dead},
+      {"sessions", center.sessions},
+      {"grants", center.grants},
+      {"completions", center.completions},
+      {"superseded", center.superseded},
+      {"audit_violations", center.audit_violations},
+      {"memory_bytes", center.memory_bytes},
+      {"state_hash", hex(center.state_hash)},
+      {"clock_off_ms", center.clock_off.count()},
+      {"feature_level", center.feature_level == 0 ? Json() : Json(center.feature_level)},
+      {"final", center.feature_level == center.feature_level_max},
+      {"name", center.voters == 0 ? Json() : Json(center.name)},
+      {"voters", center.voters == 0 ? Json() : Json(center.voters)},
+      {"tolerates", center.voters == 0 ? Json() : Json(center.tolerates)},
+      {"replicas", center.replicas == 0 ? Json() : Json(center.replicas)},
+      {"shards_degraded", center.replicas == 0 ? Json() : Json(center.shards_degraded)},
+      {"shards_unavailable", center.replicas == 0 ? Json() : Json(center.shards_unavailable)},
+      {"repair_after_ms", center.repair_after.count()},
+      {"last_backup", time_or_null(center.last_backup)},
+      {"last_backup_bytes", center.last_backup.ms == 0 ? Json() : Json(center.last_backup_bytes)},
+      {"backup_running", center.backup_running}};
 }
 
 Json to_json(const client::CenterMember& center) {
@@ -230,7 +239,9 @@ Json to_json(const client::ShardInfo& shard) {
     copies.push_back(Json{{"manager", copy.manager},
                           {"role", to_string(copy.role)},
                           {"state", to_string(copy.state)},
-                          {"lag", copy.lag}});
+                          {"lag", copy.lag},
+                          {"zone", text_or_null(copy.zone)},
+                          {"bytes", copy.bytes}});
   }
   return {{"shard", shard.shard.value()},
           {"owner", text_or_null(shard.owner)},
@@ -241,7 +252,11 @@ Json to_json(const client::ShardInfo& shard) {
           {"sealed", shard.sealed},
           {"topic", text_or_null(shard.topic)},
           {"copies", std::move(copies)},
-          {"problems", problems_of(shard)}};
+          {"problems", problems_of(shard)},
+          {"bytes", shard.bytes},
+          {"shares_zone", shard.shares_zone},
+          {"moving_from", text_or_null(shard.moving_from)},
+          {"moving_to", text_or_null(shard.moving_to)}};
 }
 
 Json to_json(const client::HistoryEvent& event) {
