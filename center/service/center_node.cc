@@ -78,7 +78,7 @@ CenterState CenterNode::state() const {
           times_,
           *ready_,
           host != nullptr ? &host->figures() : nullptr,
-          serving ? channels_->service()->shards().count() : std::array<std::size_t, 3>(),
+          serving ? channels_->service()->shards().count() : ShardCounts(),
           [this] { return channels_->service()->scheduler().figures(); }};
 }
 

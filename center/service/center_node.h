@@ -4,7 +4,6 @@
 // once, like kill -9, except that files are closed.
 #pragma once
 
-#include <array>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -13,6 +12,7 @@
 #include "center/service/center_metrics.h"
 #include "center/service/peers.h"
 #include "center/service/schedules/schedule_figures.h"
+#include "center/service/shards/shard_counts.h"
 #include "common/base/containers/histogram.h"
 #include "common/base/generations.h"
 #include "common/base/job_gate.h"
@@ -78,7 +78,7 @@ struct CenterState {
   const TaskTimes& times;
   const ReadyTimes& ready;                       // Valid only while serving.
   const LedgerFigures* figures;                  // Not null while serving.
-  std::array<std::size_t, 3> shards{};           // By v1::ShardState. Valid only while serving.
+  ShardCounts shards{};                          // Valid only while serving.
   std::function<ScheduleFigures()> schedules{};  // Call it only while serving.
 };
 

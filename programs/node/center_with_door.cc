@@ -1,16 +1,18 @@
 #include "programs/node/center_with_door.h"
 
+#include <algorithm>
 #include <array>
 #include <memory>
 #include <utility>
 
+#include "center/service/last_backup.h"
 #include "programs/node/ledger_metrics.h"
 #include "programs/node/node_door.h"
 
 namespace baton::node {
 namespace {
 
-// In the order of CenterState::shards.
+// In the order of ShardCounts::by_state.
 constexpr std::array kShardStates{"unavailable", "degraded", "ok"};
 
 // Each part uses those above it.
@@ -54,11 +56,11 @@ void add_schedule_metrics(MetricList& list, const center::ScheduleFigures& all) 
   }
 }
 
-void add_center_metrics(MetricList& list, CenterParts& parts, MonoTime now) {
+void add_center_metrics(MetricList& list, CenterParts& parts, const Loop& loop) {
   const center::CenterState state = parts.node->state();
   const center::CenterMetrics counts = parts.node->metrics();
   // During replay the counts are old, and Prometheus would treat the drop as a counter reset.
-  if (state.serving) parts.ledger_metrics.add(list, state, now);
+  if (state.serving) parts.ledger_metrics.add(list, state, loop.now());
   list.counter("baton_audit_violations_total", "Violations of guarantees found by the auditor.",
                counts.audit_violations);
   list.counter("baton_ledger_entries_total", "Entries applied, replay included.", counts.entries);
@@ -71,8 +73,16 @@ void add_center_metrics(MetricList& list, CenterParts& parts, MonoTime now) {
     add_schedule_metrics(list, state.schedules());
     list.gauge("baton_center_tolerates", "How many more voters may fail.", state.tolerates);
     for (std::size_t i = 0; i < kShardStates.size(); ++i) {
-      list.gauge("baton_shards", "Shards, by the state of their copies.", state.shards.at(i),
-                 {{"state", kShardStates.at(i)}});
+      list.gauge("baton_shards", "Shards, by the state of their copies.",
+                 state.shards.by_state.at(i), {{"state", kShardStates.at(i)}});
+    }
+    list.gauge("baton_shards_moving", "Shards of which a copy is being moved or made.",
+               state.shards.moving);
+    list.gauge("baton_shards_sharing_zone", "Shards with two copies in the same zone.",
+               state.shards.sharing_zone);
+    if (const auto began_ms = center::last_backup(state.ledger).began_wall_ms(); began_ms != 0) {
+      list.gauge("baton_backup_age_seconds", "Time since the last finished backup began.",
+                 std::max(0.0, static_cast<double>(loop.wall_now().ms - began_ms) / 1000));
     }
   }
   if (state.serving || !state.has_rivals) {
@@ -118,8 +128,8 @@ Result<RunningNode> open_center(NodeContext context, const center::CenterOptions
       .role = "center",
       .data = options.data,
       .checks = [&parts] { return checks_of(parts.node->state()); },
-      .add_metrics = [&parts, context](
-                         MetricList& list) { add_center_metrics(list, parts, context.loop.now()); },
+      .add_metrics = [&parts,
+                      context](MetricList& list) { add_center_metrics(list, parts, context.loop); },
       .gate = *parts.gate,
       .refusals =
           [&parts] {

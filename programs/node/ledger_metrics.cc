@@ -64,6 +64,10 @@ void add_members(MetricList& list, const center::Ledger& ledger) {
   for (const center::ManagerView& manager : ledger.managers()) {
     list.gauge("baton_manager_up", "1 while the center hears from the manager.", manager.online,
                {{"manager", manager.name}});
+    list.gauge("baton_manager_draining", "1 while the manager's data is being moved off it.",
+               manager.draining && !manager.drained, {{"manager", manager.name}});
+    list.gauge("baton_manager_drained", "1 if the manager is drained, and can be removed.",
+               manager.drained, {{"manager", manager.name}});
   }
 }
 

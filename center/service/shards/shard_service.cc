@@ -183,9 +183,16 @@ StoreId ShardService::founder_of_topic() const {
   return fewest == led.end() ? StoreId() : fewest->first;
 }
 
-std::array<std::size_t, 3> ShardService::count() const {
-  std::array<std::size_t, 3> counts{};
-  for (const ShardState& shard : states(holders())) ++counts[static_cast<std::size_t>(shard.state)];
+ShardCounts ShardService::count() const {
+  const Holders known = holders();
+  ShardCounts counts;
+  for (const ShardState& shard : states(known)) {
+    v1::ShardInfo shown;
+    encode_view(shard, known, &shown);
+    ++counts.by_state[static_cast<std::size_t>(shown.state())];
+    if (!shown.moving_from().empty() || !shown.moving_to().empty()) ++counts.moving;
+    if (shown.shares_zone()) ++counts.sharing_zone;
+  }
   return counts;
 }
 
@@ -209,7 +216,7 @@ void ShardService::list(const v1::ShardList& query, v1::ShardPage& page) const {
 
 void ShardService::amend(v1::Answer& answer) const {
   if (answer.has_center()) {
-    const std::array<std::size_t, 3> counts = count();
+    const auto counts = count().by_state;
     v1::CenterInfo& info = *answer.mutable_center();
     info.set_replicas(ledger_.replicas());
     info.set_repair_after_ms(static_cast<std::uint64_t>(ledger_.repair_after().count()));

@@ -2,7 +2,6 @@
 // answers and checks what operators ask about them.
 #pragma once
 
-#include <array>
 #include <cstddef>
 #include <cstdint>
 #include <map>
@@ -15,6 +14,7 @@
 #include "center/service/entry_proposer.h"
 #include "center/service/ledger_host.h"
 #include "center/service/manager_connections.h"
+#include "center/service/shards/shard_counts.h"
 #include "center/service/shards/shard_states.h"
 #include "center/service/time/manager_liveness.h"
 
@@ -39,8 +39,7 @@ class ShardService {
   // Returns the manager that is up and leads the fewest topics, or none. Prefers one that is well.
   [[nodiscard]] StoreId founder_of_topic() const;
 
-  // By v1::ShardState.
-  [[nodiscard]] std::array<std::size_t, 3> count() const;
+  [[nodiscard]] ShardCounts count() const;
   void list(const v1::ShardList& query, v1::ShardPage& page) const;
   // Adds what is known of copies to the center's status, or to a list of managers.
   void amend(v1::Answer& answer) const;

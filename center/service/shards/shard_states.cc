@@ -43,6 +43,22 @@ void take_leaders_view(ShardState& state) {
   }
 }
 
+// The target may be behind, and the source may be gone once the target votes.
+bool is_safe_move(const ShardState& shard, const Holders& holders, std::uint32_t replicas) {
+  std::uint32_t sound_voters = 0;
+  bool has_source = false;
+  for (const CopyState& state : shard.copies) {
+    const Copy& copy = state.copy;
+    const bool is_up =
+        copy.voter ? state.state == v1::CENTER_UP : holder_of(holders, copy.store).runs();
+    const bool is_sound = is_up && is_well(state.health);
+    if (copy.wanted && !is_sound) return false;
+    if (copy.voter && is_sound) ++sound_voters;
+    has_source |= !copy.wanted;
+  }
+  return shard.leader && has_source && sound_voters >= replicas;
+}
+
 }  // namespace
 
 const Holder& holder_of(const Holders& holders, StoreId store) {
@@ -141,6 +157,7 @@ ShardState state_of(PlacedShard shard, const Holders& holders, std::uint32_t rep
     const bool ok = state.leader && state.copies.size() >= replicas &&
                     std::ranges::all_of(state.copies, is_complete);
     state.state = ok ? v1::SHARD_OK : v1::SHARD_DEGRADED;
+    state.moves_safely = is_safe_move(state, holders, replicas);
   }
   return state;
 }
@@ -152,7 +169,7 @@ void encode_view(const ShardState& state, const Holders& holders, v1::ShardInfo*
     wire->set_owner(owner.name);
   if (state.leader) wire->set_leader(holder_of(holders, state.leader).name);
   wire->set_term(view.epoch.value());
-  wire->set_state(state.state);
+  wire->set_state(state.moves_safely ? v1::SHARD_OK : state.state);
   wire->set_tasks(view.waiting);
   wire->set_sealed(view.sealed);
   wire->set_bytes(state.bytes);
@@ -172,7 +189,7 @@ void encode_view(const ShardState& state, const Holders& holders, v1::ShardInfo*
     row->set_bytes(copy.bytes);
     if (!copy.copy.wanted) wire->set_moving_from(row->manager());
     if (copy.copy.wanted && !copy.copy.voter) wire->set_moving_to(row->manager());
-    if (copy.copy.voter && zone_mates(state, holders, copy.copy.store) > 0)
+    if (copy.copy.wanted && zone_mates(state, holders, copy.copy.store) > 0)
       wire->set_shares_zone(true);
   }
   std::ranges::sort(*wire->mutable_copy(), {}, &v1::CopyInfo::manager);

@@ -52,6 +52,8 @@ struct ShardState {
   bool needs_recovery =
       true;  // The copies that are up cannot go on, even if they reach each other.
   v1::ShardState state = v1::SHARD_UNAVAILABLE;
+  // It is degraded only by a move that costs it no copy, so operators see it as ok.
+  bool moves_safely = false;
 
   // Returns true if a majority of the voters is up or catching up, not counting that store.
   [[nodiscard]] bool has_majority(StoreId without = {}) const;

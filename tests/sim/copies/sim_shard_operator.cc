@@ -100,8 +100,10 @@ void SimShardOperator::judge(const client::Shards& shards) {
   } else if (world_.healed && !machines_.has_doubts()) {
     lost_a_disk_ = false;
   }
-  finished_ = world_.healed && machines_.all_well() &&
-              std::ranges::all_of(shards, [](const auto& shard) { return shard.state == kOk; });
+  finished_ =
+      world_.healed && machines_.all_well() && std::ranges::all_of(shards, [](const auto& shard) {
+        return shard.state == kOk && shard.moving_from.empty();
+      });
 }
 
 // A power cut has made a copy doubtful, and the lost one cannot tell where its log ended.
