@@ -116,9 +116,17 @@ def fail_to_start(reader: Reader, daemon: str, text: str) -> None:
 
 def start_generation(reader: Reader, managers_on: str) -> None:
     """Where no manager was restored, the page starts all that have data at once, and skips the step that holds m1 back."""
-    for block in section_of("runbooks/restore.md", "Start a new generation"):
+    for block in section_of("runbooks/restore-directories.md", "Start a new generation"):
         if not re.search("shard ls|@m1", block.text):
             reader.type(replace(block, text=block.text.replace("# On h2 and h3", f"# On {managers_on}")))
+
+
+def add_host(reader: Reader, host: str, heading: str) -> None:
+    certificates, *rest = section_of("guides/growing.md", heading)
+    reader.type(certificates)
+    reader.run(SET_UP_HOST, host)
+    for block in rest:
+        reader.type(block)
 
 
 def one_host_grows_to_four_and_shrinks() -> None:
@@ -131,13 +139,29 @@ def one_host_grows_to_four_and_shrinks() -> None:
         kill(reader, "c1", "m1")
         check_delivers(reader, tasks, HOSTS[1:])
         reader.run("systemctl start baton-center baton-manager@m1", "h1")
-        certificates, starting = reader.section("Add a manager")
-        reader.type(certificates)
-        reader.run(SET_UP_HOST, "h4")
-        reader.type(starting)
+        add_host(reader, "h4", "Add a manager")
         tasks = send(reader, "added", ["h4"])
-        reader.follow("Remove a manager", "Remove a center")
-        check_delivers(reader, tasks)
+        reader.follow("Spread the clients")
+        *setting, counting = reader.section("Use zones")
+        for number, rack in zip("1234", "abca"):
+            for block in setting:
+                reader.untyped.discard(block)
+                reader.type(replace(block, text=re.sub(r"(?<=\b[hm])1", number, block.text).replace("rack-a", f"rack-{rack}")))
+        reader.wait_until("baton shard ls -o jsonl | jq -se 'all([.copies[].zone[5:]] | sort == [\"a\", \"b\", \"c\"])'")
+        reader.type(counting)
+        drain, remove, disable, cancel = reader.section("Drain and remove a manager")
+        reader.type(drain)
+        reader.type(cancel)
+        tasks += send(reader, "cancelled", ["h4"])
+        reader.type(drain)
+        reader.type(remove)
+        reader.wait_until(f"! systemctl is-active {unit('m4')}", "h4")
+        reader.type(disable)
+        add_host(reader, "h5", "Replace a machine")
+        reader.run("systemctl restart baton-center baton-manager@m5", "h5")
+        reader.wait_until("baton center can-stop c3")
+        reader.follow("Remove a center")
+        check_delivers(reader, tasks, ["h2", "h3", "h5"])
 
         reader.start_over()
         tasks = start(reader)
@@ -183,6 +207,15 @@ def a_manager_is_started_or_replaced() -> None:
         check_delivers(reader, tasks, HOSTS[1:])
 
         reader.start_over()
+        tasks = start(reader)
+        kill(reader, "m2")
+        reader.follow(SEE)
+        add_host(reader, "h4", "Add a manager")
+        reader.follow("Let Baton repair the copies", CHECK)
+        kill(reader, "m1")
+        check_delivers(reader, tasks, ["h3", "h4"])
+
+        reader.start_over()
         start(reader, 1)
         reader.run("baton topic create orders && echo lost | baton topic publish orders")
         lose_disks(reader, "m1")
@@ -213,7 +246,7 @@ def the_centers_get_a_leader_after_crashes_a_power_cut_and_the_loss_of_two_machi
         reader.follow(SEE, "Rebuild the cluster from one center")
         start_generation(reader, "h3")
         for block in (*section_of("runbooks/shard-unavailable.md", "Recover from the last copy"),
-                      *section_of("runbooks/restore.md", "Clean up before work resumes")):
+                      *section_of("runbooks/restore-directories.md", "Clean up before work resumes")):
             reader.type(block)
         reader.follow(CHECK)
         check_delivers(reader, tasks)
@@ -283,10 +316,51 @@ def a_task_with_a_damaged_payload_is_sent_again() -> None:
         check_delivers(reader, [*tasks, ORDER], ["h1"])
 
 
+def backups_are_taken_by_hand_and_by_the_timer_and_tried_beside_the_cluster() -> None:
+    with Reader("docs/guides/backups.md") as reader:
+        tasks = start(reader)
+        reader.follow("Take a backup")
+        tasks += send(reader, "newer")
+        reader.follow("Fetch only what is new")
+        reader.run("rm -r monday")
+        reader.follow("Check a backup", "Back up every night")
+        first, = reader.run("ls /var/lib/baton-backups", "h1").split()
+        kept = reader.run("for _ in {1..7}; do systemctl start baton-backup; done; ls /var/lib/baton-backups", "h1").split()
+        assert len(kept) == 7 and first not in kept, kept
+        *rehearsal, stopping = reader.section("Rehearse a restore")
+        for block in rehearsal:
+            reader.type(block)
+        check_delivers(reader, tasks, ["localhost"])
+        reader.type(stopping)
+        reader.run("export BATON_MANAGER=h1:7101,h2:7101,h3:7101 BATON_TLS_DIR=$PWD/certs/admin")
+        reader.follow("Copy the data directories instead")
+        check_delivers(reader, tasks)
+
+
+def the_timers_backup_undoes_a_purge_and_replaces_all_machines() -> None:
+    for machines_are_lost in (False, True):
+        with Reader("docs/runbooks/restore.md") as reader:
+            tasks = start(reader)
+            reader.run("baton user add former && baton topic create orders && echo kept | baton topic publish orders")
+            for block in section_of("guides/backups.md", "Back up every night"):
+                reader.type(block)
+            send(reader, "lost")
+            reader.run("baton queue purge mail --yes && baton user remove former")
+            if machines_are_lost:
+                kill(reader, "c1", "c2", "c3", "m1", "m2", "m3")
+                for host in HOSTS:
+                    reader.run(f"rm -r /var/lib/baton /etc/baton && {SET_UP_HOST}", host)
+            reader.follow()
+            if not machines_are_lost:
+                reader.run("systemctl start baton-backup", "h1")  # The newest backup there is of the old cluster.
+            kill(reader, "c1", "m1")
+            check_delivers(reader, tasks, HOSTS[1:])
+            assert "former" in reader.run("baton user ls")
+            assert reader.run("baton topic read orders -o jsonl 2> /dev/null | jq -r .payload").split() == ["kept"]
+
+
 def back_up(reader: Reader) -> list[str]:
-    """Follows the whole backup guide. Returns the tasks that were sent after the center was copied, and before the managers."""
-    assert {block.headings[1] for block in blocks_in((ROOT / "docs/guides/backups.md").read_text())} == {
-        "Copy one center", "Copy every manager"}
+    """Copies the data directories. Returns the tasks that were sent after the center was copied, and before the managers."""
     follow_for("h3", reader, "guides/backups.md", "Copy one center", instead_of="h3")
     tasks = send(reader, "between")
     for host in HOSTS:
@@ -296,7 +370,7 @@ def back_up(reader: Reader) -> list[str]:
 
 
 def a_backup_undoes_a_purge_and_replaces_lost_centers_or_lost_managers() -> None:
-    with Reader("docs/runbooks/restore.md") as reader:
+    with Reader("docs/runbooks/restore-directories.md") as reader:
         tasks = start(reader)
         reader.run("baton user add former")
         tasks += back_up(reader)
@@ -329,7 +403,7 @@ def a_backup_undoes_a_purge_and_replaces_lost_centers_or_lost_managers() -> None
 
 
 def a_backup_is_restored_on_new_machines() -> None:
-    with Reader("docs/runbooks/restore.md") as reader:
+    with Reader("docs/runbooks/restore-directories.md") as reader:
         tasks = start(reader)
         reader.run("baton topic create orders")
         tasks += back_up(reader)
@@ -352,4 +426,6 @@ run([], slow=[one_host_grows_to_four_and_shrinks, no_send_fails_while_a_host_res
               a_manager_is_started_or_replaced, the_centers_get_a_leader_after_crashes_a_power_cut_and_the_loss_of_two_machines,
               shards_return_after_crashes_the_loss_of_two_disks_and_a_power_cut, daemons_with_foreign_or_damaged_files_start_again,
               a_dropped_write_is_read_and_cleared, a_task_with_a_damaged_payload_is_sent_again,
+              backups_are_taken_by_hand_and_by_the_timer_and_tried_beside_the_cluster,
+              the_timers_backup_undoes_a_purge_and_replaces_all_machines,
               a_backup_undoes_a_purge_and_replaces_lost_centers_or_lost_managers, a_backup_is_restored_on_new_machines])
