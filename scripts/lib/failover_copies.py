@@ -10,6 +10,7 @@ import time
 from collections import Counter
 from collections.abc import Iterator
 from contextlib import closing, contextmanager, suppress
+from pathlib import Path
 from typing import Any
 
 from demo_cluster import wait_until
@@ -23,6 +24,10 @@ FILL_BYTES = 4000
 
 def summary(gaps: list[float]) -> Figures:
     return {"median_seconds": statistics.median(gaps), "worst_seconds": max(gaps), "gaps": gaps}
+
+
+def p99_ms(waits: list[float]) -> float:
+    return 1000 * sorted(waits)[len(waits) * 99 // 100]
 
 
 def settled(server: Baton, totals: Counter[str]) -> Counter[str]:
@@ -45,12 +50,12 @@ def post(address: str, path: str) -> Any:
 class Producer:
     """Gives `baton produce` evenly spaced tasks. Each payload is the task's number."""
 
-    def __init__(self, server: Baton, queue: str, rate: int) -> None:
+    def __init__(self, programs: Path, managers: str, queue: str, rate: int) -> None:
         self.rate = rate
         self.sent = 0
         self.waits: list[float] = []  # from when each was due until it was confirmed
         self.over = threading.Event()
-        self.process = subprocess.Popen([server.programs / "baton", "produce", "-q", queue, "--manager", server.address],
+        self.process = subprocess.Popen([programs / "baton", "produce", "-q", queue, "--manager", managers],
                                         stdin=subprocess.PIPE, stdout=subprocess.PIPE)
         self.began = time.monotonic()
         self.threads = [threading.Thread(target=work, daemon=True) for work in (self._feed, self._read)]
@@ -105,7 +110,7 @@ class Copies:
     def producing(self) -> Iterator[Producer]:
         """Afterwards its tasks are consumed and counted."""
         queue = next(QUEUES)
-        producer = Producer(self.server, queue, self.flags.rate)
+        producer = Producer(self.server.programs, self.server.address, queue, self.flags.rate)
         try:
             yield producer
             producer.finish()
@@ -162,9 +167,6 @@ class Copies:
             self.own.update(tasks=filled["tasks"])
 
     def catch_up(self) -> Figures:
-        def p99_ms(waits: list[float]) -> float:
-            return 1000 * sorted(waits)[len(waits) * 99 // 100]
-
         away = self.take_away()
         self.fill(self.flags.megabytes * 10**6 // FILL_BYTES, FILL_BYTES)
         with self.producing() as producer:
