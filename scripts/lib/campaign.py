@@ -21,7 +21,7 @@ PARTS: list[type[Seeded]] = [
     computing.EveryStep, computing.Damage, computing.Fuzz, computing.Planted, computing.Gcc,
     daemons.AddressSanitizer, daemons.GoBack, daemons.Upgrade, daemons.Centers, daemons.Django, daemons.Outbox, daemons.Push,
     daemons.Copies, daemons.Security, daemons.Topics, daemons.Amqp, daemons.Packages, daemons.Manual, daemons.Deployment, daemons.Systemd,
-    daemons.Rollout, daemons.Schedules, daemons.ThreadSanitizer, daemons.Fresh, daemons.FreshTest]
+    daemons.Rollout, daemons.Schedules, daemons.Moves, daemons.Backup, daemons.ThreadSanitizer, daemons.Fresh, daemons.FreshTest]
 LOGS = Path("build/campaign")
 CAMPAIGNS_KEPT = 10
 NAMES_SHOWN = 3

@@ -118,6 +118,20 @@ class Copies(Centers):
         return f"{self.counts['cases']} cases with three copies at real managers"
 
 
+class Moves(Centers):
+    name = "moves"
+
+    def conclude(self) -> str:
+        return f"{self.counts['cases']} cases that drain, repair and balance real managers"
+
+
+class Backup(Centers):
+    name = "backup"
+
+    def conclude(self) -> str:
+        return f"{self.counts['cases']} cases that back up and restore real clusters"
+
+
 class Security(Copies):
     name = "security"
 
