@@ -111,7 +111,7 @@ struct ShardView {
   bool removed = false;
   std::uint64_t waiting = 0;
   bool placeholder = false;  // see MemberTable::is_placeholder
-  bool left_owner = false;   // all its copies are at other managers
+  std::string moved_to{};    // the manager that serves it, if its owner has no copy
 };
 
 struct PositionView {

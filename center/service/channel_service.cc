@@ -49,7 +49,7 @@ ChannelService::ChannelService(Loop& loop, Logger& logger, LedgerHost& host, Out
                 metrics_),
       timekeeper_(loop, logger, host, liveness_, idle_, connections_, proposer_, metrics_),
       finalizer_(host, proposer_, timekeeper_, connections_, centers, outbox),
-      shards_(host, proposer_, liveness_, connections_, centers),
+      shards_(logger, host, proposer_, liveness_, connections_, centers),
       scheduler_(loop, logger, host.ledger(), proposer_, access_, timekeeper_.calendar()),
       schedules_(logger, host.ledger(), scheduler_, order_, room_, access_, timekeeper_.calendar()),
       queries_(

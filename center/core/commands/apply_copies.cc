@@ -123,7 +123,7 @@ void seal_if_closing(Work& work, Shard& shard, Offset end, bool recovers) {
 
 bool may_retire(const Tables& tables, const Shard& shard) {
   const Manager& owner = tables.members.manager(shard.manager);
-  return shard.all_reported() && !shard.sealing &&
+  return shard.all_reported() && !shard.sealing && !shard.online &&
          (owner.removed || owner.shards.back() != shard.id);
 }
 

@@ -141,6 +141,8 @@ RegisterResult judge(const Shard& shard, const Register& command) {
 RegisterOutcome refuse_after_restore(const Tables& tables, Shard& shard, const Register& command) {
   if (command.keeps_copies) {
     shard.group.closing = true;
+    if (tables.counters.rules >= Rules::k7)
+      shard.list_owners_copy();  // so that it can be recovered
     return answer(RegisterResult::kSealed, tables, shard);
   }
   if (!shard.epoch) std::tie(shard.epoch, shard.life) = std::tie(command.epoch, command.life);
@@ -149,6 +151,8 @@ RegisterOutcome refuse_after_restore(const Tables& tables, Shard& shard, const R
 
 void set_online(Work& work, Shard& shard, bool online) {
   Manager& manager = work.tables.members.manager(shard.manager);
+  // A shard that the center has closed carries the manager's life until the next one is registered.
+  for (const ShardId id : manager.shards) work.tables.members.shard(id).online = false;
   shard.online = online;
   work.effects.shards_changed |= work.tables.counters.replicas > 1;
   if (manager.online == online) return;
@@ -226,7 +230,7 @@ EnrollOutcome apply_enroll(Work& work, const Enroll& command) {
     return assign_shard(tables, slot);
   }
   const Shard& current = tables.members.current_shard(tables.members.manager(slot));
-  const bool wants_new = command.sealed == current.id && (current.sealed || current.group.closing);
+  const bool wants_new = current.removed || (command.sealed == current.id && !current.is_open());
   if (!wants_new) return enrolled(tables, current);
   if (is_full(tables)) {
     return {{ErrorCode::kRetryLater, "the cluster has too many shards"}, {}, {}, {}, {}};
@@ -368,7 +372,7 @@ SimpleOutcome apply_remove(Work& work, const Remove& command) {
   Manager& manager = tables.members.manager(slot);
   if (manager.online && !is_drained(tables, manager))
     return {conflict("manager '" + command.name + "' is online")};
-  if (manager.online) end_life(work, tables.members.current_shard(manager));
+  if (manager.online) set_online(work, tables.members.current_shard(manager), false);
   end_connections(work, slot);
   tables.lent.forget_manager(slot);
   manager.removed = true;
@@ -376,7 +380,11 @@ SimpleOutcome apply_remove(Work& work, const Remove& command) {
   for (const Shard& each : tables.members.shards()) {
     Shard& shard = tables.members.shard(each.id);
     unwant(shard.group, manager.store);
-    if (shard.removed || !tables.members.manager(shard.manager).removed) continue;
+    // A shard that has left its owner goes with the last manager that has a copy.
+    const bool has_moved = work.since(Rules::k7) && !shard.has_copy_in(shard.store);
+    const bool is_lost = has_moved && !has_keepers(tables.members, shard);
+    if (shard.removed || !(is_lost || tables.members.manager(shard.manager).removed)) continue;
+    end_life(work, shard);
     // A restored ledger may not know that the shard has begun to take tasks.
     const bool is_unused =
         shard.group.awaits_copies && !predates(shard.id, tables.counters.generation);

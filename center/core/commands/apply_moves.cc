@@ -4,7 +4,6 @@
 #include <string>
 
 #include "center/core/commands/apply_copies.h"
-#include "center/core/commands/apply_members.h"
 #include "common/base/generations.h"
 
 namespace baton::center {
@@ -29,19 +28,12 @@ Status move_founder(Work& work, Shard& shard, const PlaceCopy& command) {
   return {};
 }
 
-// Has the owner turn a shard with one copy into a Raft group.
-void list_owners_copy(Shard& shard) {
-  if (!shard.group.copies.empty()) return;
-  shard.group.copies.push_back({kOwnersCopy, shard.store, true, true, true});
-  shard.group.last_copy = std::max(shard.group.last_copy, kOwnersCopy);
-}
-
-// The next `lead` seals the shard, and its owner asks for a new one. A restore has that effect anyway.
+// The next `lead` seals the shard. Its owner stays online while it asks for a new one.
+// A restore has closed the shards from before it already.
 void close_shard(Work& work, Shard& shard) {
   if (!shard.is_open() || predates(shard.id, work.tables.counters.generation)) return;
-  list_owners_copy(shard);
+  shard.list_owners_copy();
   shard.group.closing = true;
-  end_life(work, shard);
 }
 
 bool may_place(const Work& work, const Shard& shard, const PlaceCopy& command) {
@@ -105,7 +97,7 @@ SimpleOutcome apply_place_copy(Work& work, const PlaceCopy& command) {
   if (moves && is_topic && !shard->epoch) return {move_founder(work, *shard, command)};
   if (!may_place(work, *shard, command)) return {copies_changed()};
   work.effects.shards_changed = true;
-  list_owners_copy(*shard);
+  shard->list_owners_copy();
   ShardGroup& group = shard->group;
   for (Copy& copy : group.copies) {
     if (command.from && copy.store == command.from) copy.wanted = false;
@@ -119,8 +111,8 @@ SimpleOutcome apply_place_copy(Work& work, const PlaceCopy& command) {
   }
   if (!moves) return {};
   std::erase_if(group.copies, [](const Copy& copy) { return !copy.wanted && !copy.member; });
-  if (!is_topic && command.from == shard->store)
-    close_shard(work, *shard);  // Only the owner appends.
+  // Only the owner appends, so the shard ends when the owner's copy leaves.
+  if (!is_topic && command.from == shard->store) close_shard(work, *shard);
   return {};
 }
 

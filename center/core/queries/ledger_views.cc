@@ -24,7 +24,7 @@ ShardView shard_view(const Tables& tables, const Shard& shard) {
           shard.removed,
           shard.waiting,
           !is_topic_shard(shard.id) && tables.members.is_placeholder(shard),
-          !shard.has_copy_in(shard.store)};
+          shard.has_copy_in(shard.store) ? "" : tables.members.manager(shard.server()).name};
 }
 
 ManagerView view_of(const Tables& tables, const Manager& manager) {

@@ -46,6 +46,11 @@ struct Shard {
   [[nodiscard]] bool has_copy_in(StoreId other) const {
     return group.copies.empty() ? store == other : group.in(other) != nullptr;
   }
+  // Has the owner turn a shard with one copy into a Raft group.
+  void list_owners_copy() {
+    if (group.copies.empty()) group.copies.push_back({kOwnersCopy, store, true, true, true});
+    group.last_copy = std::max(group.last_copy, kOwnersCopy);
+  }
   // Returns true if the shard is sealed and has nothing left to report.
   [[nodiscard]] bool all_reported() const { return sealed && created_hi() >= missing_from; }
   // Returns true if the shard was sealed without this payload.

@@ -14,7 +14,8 @@ namespace baton::center {
 std::string manager_of(TaskId task, const std::vector<ManagerView>& managers) {
   for (const ManagerView& manager : managers) {
     for (const ShardView& shard : manager.shards) {
-      if (shard.shard == task.shard()) return manager.name;
+      if (shard.shard == task.shard())
+        return shard.moved_to.empty() ? manager.name : shard.moved_to;
     }
   }
   return {};
@@ -55,7 +56,7 @@ void encode_view(const ManagerView& view, const ManagerLiveness::Beat* beat,
   wire->set_zone(view.zone);
   if (view.draining) wire->set_drain(view.drained ? v1::DRAIN_DRAINED : v1::DRAIN_DRAINING);
   for (const ShardView& shard : view.shards) {
-    if (shard.placeholder || shard.left_owner) continue;
+    if (shard.placeholder || !shard.moved_to.empty()) continue;
     wire->add_shard(shard.shard.value());
     wire->set_waiting(wire->waiting() + shard.waiting);
     wire->set_sealed(wire->sealed() || shard.sealed);

@@ -11,7 +11,8 @@
 namespace baton::center {
 namespace {
 
-// A move gets another target if its own has been down for longer than a restart takes.
+constexpr Millis kRestartTakes = std::chrono::seconds(5);
+// A move gets another target if its own has been down for this long.
 constexpr Millis kTargetDownMax = std::chrono::seconds(30);
 // A single copy depends on two machines at the end of its move. So it moves only to a much emptier disk.
 constexpr double kSingleCopyFillGap = 0.2;
@@ -50,12 +51,10 @@ class CopyPlanner {
   CopyPlanner(const std::vector<ShardState>& shards, const Holders& holders, const PlanRules& rules)
       : shards_(shards), holders_(holders), rules_(rules), loads_(shards, holders) {}
 
-  std::vector<PlaceCopy> plan() {
+  CopyPlan plan() {
     std::vector<PlaceCopy> plan;
     for (const ShardState& shard : shards_) fill_up(shard, plan);
-    if (!plan.empty()) return plan;
-    if (const Move move = next_move()) plan.push_back(*move);
-    return plan;
+    return plan.empty() ? next_move() : CopyPlan{plan, "too few copies"};
   }
 
  private:
@@ -63,18 +62,20 @@ class CopyPlanner {
   using Reason = Move (CopyPlanner::*)(const ShardState&, const Copy&) const;
 
   // In the order of urgency.
-  [[nodiscard]] Move next_move() const {
+  [[nodiscard]] CopyPlan next_move() const {
     if (std::ranges::any_of(shards_, &ShardState::unheard)) return {};
-    if (const Move move = first(&CopyPlanner::drop_surplus)) return move;
+    if (const Move move = first(&CopyPlanner::drop_surplus)) return {{*move}, "too many copies"};
     if (std::ranges::any_of(shards_, [this](const ShardState& shard) { return is_moving(shard); }))
       return {};
-    if (const Move move = first(&CopyPlanner::change_target)) return move;
-    if (const Move move = first(&CopyPlanner::repair)) return move;
+    if (const Move move = first(&CopyPlanner::change_target))
+      return {{*move}, "the first target is unfit"};
+    if (const Move move = first(&CopyPlanner::repair)) return {{*move}, "repair"};
     if (is_backing_up(holders_)) return {};
-    if (const Move move = first(&CopyPlanner::drain)) return move;
+    if (const Move move = first(&CopyPlanner::drain)) return {{*move}, "drain"};
     if (!std::ranges::all_of(shards_, is_at_rest)) return {};
-    if (const Move move = first(&CopyPlanner::separate_zones)) return move;
-    return balance();
+    if (const Move move = first(&CopyPlanner::separate_zones)) return {{*move}, "zones"};
+    if (const Move move = balance()) return {{*move}, "balance"};
+    return {};
   }
 
   // Returns the move of the first wanted copy that has this reason to move, and a place to go.
@@ -89,17 +90,27 @@ class CopyPlanner {
     return {};
   }
 
-  // A move that waits for a manager does not count, so that it holds up no other.
+  // A move that waits for a manager does not count, so that it holds up no other. One that only waits for an
+  // election or a restart does.
   [[nodiscard]] bool is_moving(const ShardState& shard) const {
-    const auto goes_on = [this](const CopyState& state) {
-      const Copy& copy = state.copy;
-      const Holder& holder = holder_of(holders_, copy.store);
-      return !copy.wanted ||
-             (holder.runs() && (copy.voter || (!holder.health.disk_full() && !holder.draining)));
+    const auto holds_up = [this](const CopyState& state) {
+      const Holder& holder = holder_of(holders_, state.copy.store);
+      const bool is_away = holder.removed || holder.down_for >= kRestartTakes ||
+                           !state.health.cannot_reach().empty();
+      const bool takes_nothing = holder.health.disk_full() && state.state != v1::CENTER_UP;
+      return state.copy.wanted &&
+             (is_away || takes_nothing || (!state.copy.voter && holder.draining));
+    };
+    const auto is_being_filled = [&](const CopyState& state) {
+      return state.copy.wanted && !state.copy.voter && state.state != v1::CENTER_UP &&
+             !holds_up(state);
     };
     const bool is_changing = has_learner(shard) || shard.copies.size() > count_wanted(shard);
-    return is_changing && can_change(shard) && count_wanted(shard) >= rules_.replicas &&
-           std::ranges::all_of(shard.copies, goes_on);
+    if (!is_changing || count_wanted(shard) < rules_.replicas || shard.shard.forgotten ||
+        shard.is_stuck)
+      return false;
+    return std::ranges::any_of(shard.copies, is_being_filled) ||
+           std::ranges::none_of(shard.copies, holds_up);
   }
 
   // ---- targets ----
@@ -218,8 +229,8 @@ class CopyPlanner {
 
 }  // namespace
 
-std::vector<PlaceCopy> plan_copies(const std::vector<ShardState>& shards, const Holders& holders,
-                                   const PlanRules& rules) {
+CopyPlan plan_copies(const std::vector<ShardState>& shards, const Holders& holders,
+                     const PlanRules& rules) {
   return CopyPlanner(shards, holders, rules).plan();
 }
 
@@ -229,7 +240,8 @@ const ShardState* find_oversized(const std::vector<ShardState>& shards, const Ho
   const auto is_unready = [&](const ShardState& shard) {
     const PlacedShard& placed = shard.shard;
     const bool is_new = placed.group.awaits_copies && holder_of(holders, placed.owner).online;
-    return shard.in_flux || (!placed.view.sealed && is_new);
+    const bool is_replaced = placed.group.closing && placed.view.online;
+    return shard.in_flux || is_replaced || (!placed.view.sealed && is_new);
   };
   const std::uint64_t bytes_max = ManagerLoads(shards, holders).shard_bytes_max();
   if (bytes_max == 0 || is_backing_up(holders) || std::ranges::any_of(shards, is_unready))

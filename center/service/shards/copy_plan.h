@@ -13,13 +13,18 @@ namespace baton::center {
 struct PlanRules {
   std::uint32_t replicas = kCopiesOfShard;
   Millis repair_after{0};  // 0 if repair is off
-  bool has_moves =
-      true;  // The cluster is at level 7, so owners' copies can move and moves can be undone.
+  // The cluster is at level 7, so owners' copies can move and moves can be undone.
+  bool has_moves = true;
+};
+
+struct CopyPlan {
+  std::vector<PlaceCopy> commands;
+  const char* reason = "";  // for the log
 };
 
 // Returns the copies that are missing. If there are none, it may begin one move.
-std::vector<PlaceCopy> plan_copies(const std::vector<ShardState>& shards, const Holders& holders,
-                                   const PlanRules& rules = {});
+CopyPlan plan_copies(const std::vector<ShardState>& shards, const Holders& holders,
+                     const PlanRules& rules = {});
 
 // Returns an open shard that should be sealed while it is still small enough to move, or null.
 const ShardState* find_oversized(const std::vector<ShardState>& shards, const Holders& holders);

@@ -101,6 +101,7 @@ std::vector<ShardState> ShardService::states(const Holders& holders) const {
     ShardState& state =
         states.emplace_back(state_of(std::move(shard), holders, ledger_.replicas()));
     if (!state.leader && is_overdue) state.state = v1::SHARD_UNAVAILABLE;
+    state.is_stuck = state.refused || (!state.leader && is_overdue);
   }
   return states;
 }
@@ -121,7 +122,19 @@ void ShardService::place_copies() {
     seal_oversized(shards, known);
   }
   if (placing_ > 0) return;  // The plan would rest on what is about to change.
-  for (const PlaceCopy& command : plan_copies(shards, known, rules)) propose(command);
+  const CopyPlan plan = plan_copies(shards, known, rules);
+  for (const PlaceCopy& command : plan.commands) {
+    const std::string& to = holder_of(known, command.to).name;
+    if (command.from) {
+      logger_.info("moving a copy",
+                   {kv("shard", command.shard), kv("from", holder_of(known, command.from).name),
+                    kv("to", to), kv("reason", plan.reason)});
+    } else {
+      logger_.info("adding a copy",
+                   {kv("shard", command.shard), kv("to", to), kv("reason", plan.reason)});
+    }
+    propose(command);
+  }
 }
 
 void ShardService::propose(const Command& command) {
@@ -151,6 +164,8 @@ void ShardService::seal_oversized(const std::vector<ShardState>& shards, const H
   if (!predates(ShardId(ledger_.shards().back().value() + kShardIdsReserved),
                 ledger_.generation().next()))
     return;
+  logger_.info("closing a large shard",
+               {kv("shard", large->shard.view.shard), kv("bytes", large->bytes)});
   propose(SetManager{.name = holders.at(large->shard.owner).name,
                      .close_shard = large->shard.view.shard});
 }
@@ -242,6 +257,9 @@ void ShardService::amend(v1::Answer& answer) const {
   }
   for (const ShardState& shard : states({})) {
     if (is_topic_shard(shard.shard.view.shard)) continue;
+    if (const auto server = rows.find(shard.shard.server);
+        server != rows.end() && !shard.shard.view.moved_to.empty())
+      server->second->set_waiting(server->second->waiting() + shard.shard.view.waiting);
     for (const CopyState& copy : shard.copies) {
       if (const auto row = rows.find(copy.copy.store); row != rows.end())
         row->second->add_copy(shard.shard.view.shard.value());

@@ -23,9 +23,11 @@ namespace baton::center {
 class ShardService {
  public:
   // The referenced objects must outlive this one.
-  ShardService(const LedgerHost& host, EntryProposer& proposer, const ManagerLiveness& liveness,
-               ManagerConnections& connections, const Centers& centers)
-      : host_(host),
+  ShardService(Logger& logger, const LedgerHost& host, EntryProposer& proposer,
+               const ManagerLiveness& liveness, ManagerConnections& connections,
+               const Centers& centers)
+      : logger_(logger),
+        host_(host),
         ledger_(host.ledger()),
         proposer_(proposer),
         liveness_(liveness),
@@ -62,6 +64,7 @@ class ShardService {
   [[nodiscard]] std::vector<ShardState> states(const Holders& holders) const;
   [[nodiscard]] Status check_removal(const std::string& name) const;
 
+  Logger& logger_;
   const LedgerHost& host_;
   const Ledger& ledger_;
   EntryProposer& proposer_;

@@ -46,6 +46,7 @@ struct ShardState {
   StoreId leader;
   std::uint64_t bytes = 0;  // of its largest copy
   bool refused = false;     // The ledger finds that the leader has lost tasks.
+  bool is_stuck = false;    // It has had no accepted leader for longer than an election takes.
   bool unheard = false;     // A manager that is online has not told of its copy yet.
   bool in_flux =
       false;  // One has just left, or is stopping: it counts as down, but may not stay so.
