@@ -21,8 +21,14 @@ constexpr int kTimeoutsUntilDown = 2;
 
 }  // namespace
 
-Leadership::Leadership(Loop& loop, RaftStore& store, RaftMesh* mesh, const Lsn& commit, Hooks hooks)
-    : loop_(loop), store_(store), mesh_(mesh), commit_(commit), hooks_(std::move(hooks)) {
+Leadership::Leadership(Loop& loop, RaftStore& store, RaftMesh* mesh, const Lsn& commit,
+                       std::uint64_t learner_rate, Hooks hooks)
+    : loop_(loop),
+      store_(store),
+      mesh_(mesh),
+      commit_(commit),
+      learner_rate_(learner_rate),
+      hooks_(std::move(hooks)) {
   on_configuration_changed();
 }
 
@@ -35,6 +41,7 @@ void Leadership::on_configuration_changed() {
   for (const Member& member : configuration().members) {
     if (member.id == store_.self() || !member.store || followers_.contains(member.id)) continue;
     followers_[member.id].next = store_.last().index.next();
+    followers_[member.id].budget = FillBudget(learner_rate_, now());
   }
 }
 
@@ -56,6 +63,22 @@ Lsn Leadership::match_of(MemberId id) const {
   return found == followers_.end() ? Lsn() : found->second.match;
 }
 
+bool Leadership::may_send_to(MemberId id) const {
+  const auto found = followers_.find(id);
+  return found == followers_.end() || found->second.budget.allows_sending() ||
+         configuration().votes(id);
+}
+
+void Leadership::note_sent(MemberId id, std::size_t bytes) {
+  if (const auto found = followers_.find(id); found != followers_.end())
+    found->second.budget.sent(bytes);
+}
+
+void Leadership::on_entry_added(std::size_t bytes) {
+  for (auto& [id, follower] : followers_) follower.budget.appended(bytes);
+  replicate();
+}
+
 Lsn Leadership::first_needed() const {
   Lsn everywhere = commit_;
   for (const auto& [id, follower] : followers_) everywhere = std::min(everywhere, follower.match);
@@ -74,7 +97,11 @@ void Leadership::on_heartbeat() {
   const MonoTime now = this->now();
   commits_.push_back({commit_, now});
   while (now - commits_[1].at >= kBehindAfter) commits_.pop_front();
-  for (auto& [id, follower] : followers_) send_append(id, follower);
+  for (auto& [id, follower] : followers_) {
+    follower.budget.advance(now);
+    if (state_of(id) == MemberState::kDown) follower.budget.forget_appends();
+    send_append(id, follower);
+  }
   replicate();
 
   if (transferee_ && now >= transfer_deadline_) transferee_ = {};
@@ -94,7 +121,7 @@ void Leadership::replicate(MemberId id, Progress& follower) {
   if (!mesh_->reaches(name)) return follower.loaded.clear();
   if (store_.is_recording() || now() < follower.paused_until) return;
   while (follower.next <= store_.last().index && follower.next >= store_.readable_from() &&
-         follower.inflight_bytes < kInflightBytesMax) {
+         follower.inflight_bytes < kInflightBytesMax && may_send_to(id)) {
     std::vector<BatchPtr> batches;
     std::size_t bytes = 0;
     while (bytes < kAppendBytes) {

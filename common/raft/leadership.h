@@ -25,7 +25,8 @@ class Leadership {
     Closure on_read_confirmed;  // Only at a sole voter, which gets no answers.
   };
   // `commit` is the group's commit index. `mesh` may be null while there is no other member.
-  Leadership(Loop& loop, RaftStore& store, RaftMesh* mesh, const Lsn& commit, Hooks hooks);
+  Leadership(Loop& loop, RaftStore& store, RaftMesh* mesh, const Lsn& commit,
+             std::uint64_t learner_rate, Hooks hooks);
 
   // ---- For the owner of the group ----
 
@@ -33,6 +34,9 @@ class Leadership {
   [[nodiscard]] MemberState state_of(MemberId id) const;
   // Returns the last entry that the member is known to have stored.
   [[nodiscard]] Lsn match_of(MemberId id) const;
+  // What the owner sends to a learner outside of Raft comes from the same budget. A voter always may.
+  [[nodiscard]] bool may_send_to(MemberId id) const;
+  void note_sent(MemberId id, std::size_t bytes);
 
   // Read index (thesis 6.4): asks the voters whether this member still leads, and writes nothing. Once
   // confirmed_read_request() reaches the result, no later term had a leader at the time of this call.
@@ -57,6 +61,7 @@ class Leadership {
   [[nodiscard]] Lsn first_needed() const;
   // The same without the followers that are behind. Their entries are read from the disk.
   [[nodiscard]] Lsn first_needed_soon() const;
+  void on_entry_added(std::size_t bytes);
   void on_configuration_changed();
   void on_heartbeat();
   // What was sent on the earlier connection may be lost.
@@ -94,6 +99,7 @@ class Leadership {
   RaftStore& store_;
   RaftMesh* const mesh_;
   const Lsn& commit_;
+  const std::uint64_t learner_rate_;
   const Hooks hooks_;
   std::map<MemberId, Progress> followers_;  // voters and learners
   std::deque<IndexAt> commits_;             // at each heartbeat; the first is about a second old

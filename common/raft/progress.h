@@ -17,6 +17,7 @@
 #include "common/base/check.h"
 #include "common/base/ids.h"
 #include "common/base/time.h"
+#include "common/raft/fill_budget.h"
 #include "common/storage/batch_envelope.h"
 
 namespace baton {
@@ -38,6 +39,8 @@ struct Progress {
   std::vector<BatchPtr> loaded;
   // It gets no entries before this time, because it has dropped some for lack of room.
   MonoTime paused_until{};
+  // Counts only while it is a learner.
+  FillBudget budget;
   // The follower's last answer said that its tail is in doubt, so it would not vote.
   bool doubtful = false;
   // The newest read request that it has answered. It only rises, and never exceeds the leader's.
@@ -59,6 +62,7 @@ struct Progress {
     BATON_CHECK(!probing && next <= last);
     inflight.push_back({last, bytes});
     inflight_bytes += bytes;
+    budget.sent(bytes);
     next = last.next();
     std::erase_if(loaded, [last](const BatchPtr& entry) { return entry->lsn() <= last; });
   }

@@ -197,7 +197,7 @@ void RaftGroup::become_leader() {
                               std::span<const BatchPtr> batches) {
     send(to, std::move(message), batches);
   };
-  leadership_ = std::make_unique<Leadership>(loop_, *store_, mesh_, commit_,
+  leadership_ = std::make_unique<Leadership>(loop_, *store_, mesh_, commit_, options_.learner_rate,
                                              Leadership::Hooks{send_to, [this] { notify(); }});
   std::erase_if(peers_, [this](const auto& peer) { return !configuration().find(peer.first); });
   if (core_->take_barrier()) store_->append(BatchKind::kBarrier, {});
@@ -210,7 +210,7 @@ Lsn RaftGroup::append(BatchKind kind, std::string_view body, std::uint32_t work,
   core_->submit(now());
   store_->append(kind, body, work, end_mark);
   if (kind == BatchKind::kData) last_data_at_ = loop_.now();
-  leadership_->replicate();
+  leadership_->on_entry_added(kBatchHeaderBytes + body.size() + kBatchFooterBytes);
   return store_->last().index;
 }
 

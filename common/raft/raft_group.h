@@ -45,6 +45,7 @@ class RaftGroup final : private RaftMesh::Group {
     StoreId directory{};  // This member's store, in case no configuration has named it yet.
     // Returns true for a data entry that is taken even without room.
     std::function<bool(const BatchPtr&)> frees_room{};
+    std::uint64_t learner_rate = 0;  // See FillBudget.
   };
   struct Events {
     Closure on_change;  // The owner should look at whatever it depends on.

@@ -30,8 +30,8 @@ struct ManagerOptions {
   // (disk_room.h).
   std::optional<std::uint64_t> disk_free_min;
   std::string zone;  // The copies of a shard go to different zones. May be empty.
-  std::uint64_t move_rate = std::uint64_t{64}
-                            << 20;  // The most bytes a second for filling a new copy.
+  // The most bytes a second at which it fills a new copy, besides what is written meanwhile. 0 is no bound.
+  std::uint64_t move_rate = std::uint64_t{64} << 20;
   SurplusPacer::Options surplus{};
   // Of the shards' groups. Producers do not wait for it, so it may be longer than the centers'.
   Duration election_timeout = 2 * kElectionTimeoutDefault;

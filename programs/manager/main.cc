@@ -43,6 +43,9 @@ int main(int argc, char** argv) {
            "--zone", options.zone,
            "Rack or availability zone of this manager; the copies of a shard go to different zones")
         ->type_name("NAME");
+    baton::add_bytes_flag(app, "--move-rate", options.move_rate,
+                          "Bytes per second at which this manager fills a new copy of a shard that "
+                          "it leads, in addition to what is written meanwhile; 0 is no limit");
     baton::add_bytes_flag(app, "--payload-max", payload_max,
                           "Largest payload of a task, up to 16MiB");
     disk_free_min_flag =

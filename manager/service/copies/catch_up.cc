@@ -13,6 +13,12 @@ constexpr Duration kPartTimeout = std::chrono::seconds(10);
 constexpr int kTimeoutsToRepair = 2;  // A consumer waits for it.
 constexpr Duration kFetchAgain = std::chrono::milliseconds(100);
 
+std::size_t bytes_of_values(const StretchPart& content) {
+  std::size_t bytes = 0;
+  for (const std::string& value : content.values) bytes += value.size();
+  return bytes;
+}
+
 void send(v1::CopyPart head, const StretchPart& content, const Reply<v1::CopyPart>& reply) {
   head.mutable_key()->Assign(content.keys.begin(), content.keys.end());
   head.set_is_last(content.is_last);
@@ -87,9 +93,8 @@ void CatchUp::fetch_part() {
                    not_before_ = context_.loop.now() + kFetchAgain;
                    return;
                  }
-                 bytes_ += answer.value().head.ByteSizeLong();
-                 for (const std::string& value : answer.value().content.values)
-                   bytes_ += value.size();
+                 bytes_ +=
+                     answer.value().head.ByteSizeLong() + bytes_of_values(answer.value().content);
                  answer_ = std::move(answer).value();
                  advance();
                });
@@ -193,7 +198,8 @@ bool CatchUp::take_replaced(const v1::CopyPart& head, std::vector<std::string>& 
 
 // ---- for the others ----
 
-void CatchUp::serve(const v1::CopyFetch& request, Reply<v1::CopyPart> reply) {
+void CatchUp::serve(const std::string& asker, const v1::CopyFetch& request,
+                    Reply<v1::CopyPart> reply) {
   PayloadLog& log = copy_.log();
   if (request.key_size() > 0) {
     const std::vector<std::string> keys(request.key().begin(), request.key().end());
@@ -204,13 +210,18 @@ void CatchUp::serve(const v1::CopyFetch& request, Reply<v1::CopyPart> reply) {
       send(head, part.value(), reply);
     });
   }
+  const std::vector<Member>& members = copy_.group().configuration().members;
+  const auto member = std::ranges::find(members, asker, &Member::name);
+  const MemberId to = member == members.end() ? MemberId() : member->id;
+  if (copy_.group().leads() && !copy_.group().leadership().may_send_to(to))
+    return reply.fail({ErrorCode::kRetryLater, "the copy is being filled at --move-rate"});
   const Lsn from(request.from());
   // Raft cannot send a damaged batch. Its stretch has to be closed and collected first.
   if (copy_.led_term() && from > log.base().last && from < copy_.group().store().readable_from())
     copy_.close_stretch();
   log.transfer().read_part(
       from, request.after(),
-      [this, reply, watch = JobGate::Watch(gate_)](const Result<StretchTransfer::Part>& part) {
+      [this, to, reply, watch = JobGate::Watch(gate_)](const Result<StretchTransfer::Part>& part) {
         if (!part.ok()) return reply.fail(part.status());
         if (!watch.open()) return reply.fail({ErrorCode::kUnavailable, "the copy has left"});
         const StretchRecord& stretch = part.value().stretch;
@@ -223,6 +234,8 @@ void CatchUp::serve(const v1::CopyFetch& request, Reply<v1::CopyPart> reply) {
           head.set_stretch(encode_stretch(stretch));
           head.set_configuration(encode_configuration(copy_.group().committed_configuration()));
         }
+        if (copy_.group().leads())
+          copy_.group().leadership().note_sent(to, bytes_of_values(part.value().content));
         send(std::move(head), part.value().content, reply);
       });
 }

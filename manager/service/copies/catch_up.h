@@ -28,7 +28,7 @@ class CatchUp {
 
   // Takes the next step, if there is one. Call it whenever the copy has changed, and now and then.
   void advance();
-  void serve(const v1::CopyFetch& request, Reply<v1::CopyPart> reply);
+  void serve(const std::string& asker, const v1::CopyFetch& request, Reply<v1::CopyPart> reply);
   // Returns true if this copy of a topic may lack a tombstone that the leader no longer has. It must
   // then be erased and fetched anew, or the deleted value would come back.
   [[nodiscard]] bool is_outdated() const { return outdated_; }

@@ -53,11 +53,13 @@ ConfigurationStep next_configuration_step(const Configuration& configuration, Me
   }
   // The ledger accepts a sole voter only as one of the two that it knew.
   if (voters == 2 && place.roster_version() != configuration.version) return {};
-  // An unwanted voter that is up leaves last, when its successor votes.
-  if (unwanted.empty() || voters <= copies || !std::ranges::all_of(configuration.voters(), is_up))
-    return {};
-  return unwanted.front() == leader ? ConfigurationStep{.hand_over = true}
-                                    : without(unwanted.front());
+  // An unwanted voter that runs leaves last, when its successor votes and all who stay are up. It may be
+  // behind itself, as one with a full disk is.
+  if (unwanted.empty() || voters <= copies) return {};
+  const MemberId leaving = *std::ranges::min_element(unwanted, {}, is_up);
+  const auto is_ready = [&](MemberId id) { return id == leaving || is_up(id); };
+  if (!std::ranges::all_of(configuration.voters(), is_ready)) return {};
+  return leaving == leader ? ConfigurationStep{.hand_over = true} : without(leaving);
 }
 
 }  // namespace baton::manager

@@ -42,6 +42,7 @@ Copies::Copies(LeadContext shared, Transport& transport, Outbox& outbox, ShardLo
       outbox_(outbox),
       logs_(logs),
       election_timeout_(options.election_timeout),
+      move_rate_(options.move_rate),
       events_(std::move(events)),
       trusts_tails_(options.trust_tail) {}
 
@@ -95,12 +96,12 @@ Status Copies::open(ShardId shard, Generation restored, Lsn restored_to) {
     held.catch_up->advance();
     policy.on_changed();
   };
-  const RaftGroup::Options options{
-      .mesh = mesh_.get(),
-      .trust_tail = trusts_tails_,
-      .restored = restored,
-      .restored_to = restored_to,
-      .frees_room = std::bind_front(&ShardPolicy::frees_room, &policy)};
+  const RaftGroup::Options options{.mesh = mesh_.get(),
+                                   .trust_tail = trusts_tails_,
+                                   .restored = restored,
+                                   .restored_to = restored_to,
+                                   .frees_room = std::bind_front(&ShardPolicy::frees_room, &policy),
+                                   .learner_rate = move_rate_};
   Held held;
   BATON_ASSIGN_OR_RETURN(held.copy,
                          ShardCopy::open(logs_, *logs_.stored(shard), options, {on_change, fail}));
@@ -415,7 +416,7 @@ Status Copies::on_frame(ConnectionId id, const v1::Hello& hello, const Frame& fr
   if (held == held_.end()) {
     reply.fail({ErrorCode::kUnavailable, "this manager has no such copy"});
   } else {
-    held->second.catch_up->serve(request, reply);
+    held->second.catch_up->serve(hello.name(), request, reply);
   }
   return {};
 }

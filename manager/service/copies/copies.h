@@ -93,6 +93,7 @@ class Copies {
   Outbox& outbox_;
   ShardLogs& logs_;
   const Duration election_timeout_;
+  const std::uint64_t move_rate_;
   const Events events_;
   bool trusts_tails_;
   bool has_room_ = true;

@@ -12,10 +12,12 @@ class TaskPolicy final : public ShardPolicy {
   TaskPolicy(const LeadContext& shared, ShardId shard)
       : shared_(shared), sender_(shared.context, shared.link, sender_events(shard)) {}
 
-  // An owner that alone votes and lacks the shard has lost it, and has nobody to fetch it from.
-  [[nodiscard]] Start how_to_start(const v1::ShardPlace&,
+  // An owner that alone votes and lacks the shard has lost it, and has nobody to fetch it from. But a restored
+  // ledger may list a shard that has moved and ended since, and `shard recover` needs an empty copy of that.
+  [[nodiscard]] Start how_to_start(const v1::ShardPlace& place,
                                    const v1::PlacedCopy& own) const override {
-    return own.id() == kOwnersCopy ? Start::kWait : Start::kJoinGroup;
+    const bool may_have_moved = place.closing() && !place.settled();
+    return own.id() == kOwnersCopy && !may_have_moved ? Start::kWait : Start::kJoinGroup;
   }
   void on_opened(ShardLead& lead) override { lead_ = &lead; }
   void on_closed() override { lead_ = nullptr; }
