@@ -60,6 +60,11 @@ Registration::Step Registration::opened(const ShardFacts& facts) {
   return ask_crc(created_hi_);
 }
 
+Registration::Step Registration::closed_elsewhere(ShardId shard) {
+  sealed_ = shard;
+  return connected();
+}
+
 Registration::Step Registration::ask_crc(Offset created_hi) {
   created_hi_ = std::max(created_hi, Offset(1));
   unproven_ = Status();

@@ -117,6 +117,8 @@ class Registration {
 
   Step enrolled(const Status& status, ShardId shard, Offset created_hi, MonoTime now);
   Step opened(const ShardFacts& facts);
+  // Answers OpenShard instead, if that shard has left this store and the ledger has closed it.
+  Step closed_elsewhere(ShardId shard);
   // Completes ReadCrc; unavailable means a temporary error. A read error never causes a seal,
   // because the store's other records are intact and were confirmed to producers.
   Step crc_read(const Result<std::uint32_t>& crc, MonoTime now);

@@ -274,11 +274,10 @@ void ManagerParts::on_members() {
   shard_copies.reconcile();
   if (!registrar.registered()) return;
   const v1::ShardPlace& own = members.place_of(logs.active()->shard());
-  if (own.closing())
-    return link.reconnect({ErrorCode::kConflict, "this manager needs a new shard"});
+  if (own.closing()) return link.register_again("this manager needs a new shard");
   // With one copy, only the placeholder of a draining manager waits.
   if (registrar.awaits_copies() && members.has_single_copies() && !members.is_draining())
-    link.reconnect({ErrorCode::kConflict, "the drain was cancelled"});
+    link.register_again("the drain was cancelled");
 }
 
 // The center answers the write when every manager's beat has told of it.

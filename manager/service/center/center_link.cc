@@ -228,9 +228,17 @@ void CenterLink::on_error(const Frame& frame) {
   finish_follow(frame.request_id, status);
 }
 
+void CenterLink::register_again(const char* why) {
+  if (!is_open()) return;
+  context_.logger.info("registering again", {kv("reason", why)});
+  closes_on_purpose_ = true;
+  reconnect({ErrorCode::kConflict, why});
+}
+
 void CenterLink::on_channel_closed(const Status& reason) {
   lost_at_ = context_.loop.now();
-  if (!stopped_) context_.logger.warn("center lost", {kv("reason", reason)});
+  if (!std::exchange(closes_on_purpose_, false) && !stopped_)
+    context_.logger.warn("center lost", {kv("reason", reason)});
   const auto commands = std::exchange(commands_, {});
   const v1::ChannelOutcomes nothing;
   for (const auto& [request, done] : commands) done(closed_status(), nothing);

@@ -60,6 +60,8 @@ class CenterLink {
   void set_page(const Address& page) { page_ = page.to_string(); }
   // Drops the connection and looks for the center again.
   void reconnect(const Status& reason) { channel().reconnect(reason); }
+  // The same when nothing has failed, so it logs no warning.
+  void register_again(const char* why);
 
   // Sets the incarnation that send() puts into every frame. send_before_registration() omits it.
   void set_incarnation(Incarnation incarnation) { incarnation_ = incarnation; }
@@ -150,6 +152,7 @@ class CenterLink {
   Generation generation_;
   Lsn index_;
   bool stopped_ = false;
+  bool closes_on_purpose_ = false;
   bool unreachable_ = false;  // Whether the current outage has been logged.
   MonoTime unreachable_told_{};
   std::map<std::uint64_t, OutcomesDone> commands_;

@@ -43,7 +43,8 @@ void Registrar::act(const Registration::SendEnroll& step) {
     const v1::EnrollOutcome& enrolled = outcome.enroll();
     if (enrolled.code() == v1::OK) {
       has_other_voters_ = enrolled.has_rivals();
-      if (!std::exchange(awaits_copies_, enrolled.awaits_copies()) && awaits_copies_) {
+      awaits_copies_ = enrolled.awaits_copies();
+      if (awaits_copies_ && log() == nullptr) {
         context_.logger.info("shard waits for its copies",
                              {kv("hint", "it takes tasks once three managers are up")});
       }
@@ -58,12 +59,20 @@ void Registrar::act(const Registration::OpenShard& step) {
   const Generation generation = link_.generation_seen();
   earlier_ = predates(step.shard, generation) ? logs_.stored(step.shard) : nullptr;
   if (earlier_ != nullptr) return run(machine_.opened(facts()));
+  const bool was_deleted = logs_.active() != nullptr && step.shard < logs_.active()->shard();
+  if (was_deleted && predates(step.shard, generation) && link_.level() >= FeatureLevel::k7)
+    return close_moved_shard(step.shard);
+  // The center closes a shard by making it a group, and a draining manager's next shard awaits copies.
+  const bool was_closed = !std::exchange(has_sealed_, false) && log() != nullptr &&
+                          (role().state() != ShardRole::State::kSole || awaits_copies_);
   Result<LogStore*> opened = logs_.open_shard(step.shard);
   if (!opened.ok()) return events_.on_failed(opened.status());
   if (predates(step.sealed, generation)) {
     context_.logger.warn(
         "ledger restored, shard sealed",
         {kv("generation", generation), kv("shard", step.sealed), kv("new_shard", step.shard)});
+  } else if (was_closed) {
+    context_.logger.info("shard replaced", {kv("shard", step.sealed), kv("new_shard", step.shard)});
   } else if (step.sealed) {
     context_.logger.error("shard sealed",
                           {kv("shard", step.sealed), kv("new_shard", step.shard),
@@ -75,6 +84,22 @@ void Registrar::act(const Registration::OpenShard& step) {
   }
   events_.on_shard_opened(*opened.value());
   run(machine_.opened(facts()));
+}
+
+// A restored ledger expects a shard here that has moved away since. Registering it as one copy among others
+// leaves its seal to the manager that has it. An empty log in its place would have its tasks quarantined.
+void Registrar::close_moved_shard(ShardId shard) {
+  v1::ChannelCommands commands;
+  v1::Register& request = *commands.add_command()->mutable_register_();
+  request.set_shard(shard.value());
+  to_wire(logs_.identity().store, request.mutable_store());
+  request.set_epoch(1);
+  to_wire(logs_.active()->life(), request.mutable_life());
+  request.set_next_offset(1);
+  request.set_created_hi_seen(1);
+  request.set_address(address_);
+  request.set_keeps_copies(true);
+  send(commands, [this, shard](const v1::Outcome&) { run(machine_.closed_elsewhere(shard)); });
 }
 
 void Registrar::act(const Registration::ReadCrc& step) {
@@ -125,13 +150,16 @@ void Registrar::on_register_outcome(const v1::RegisterOutcome& outcome) {
     role().registration_ended();
     // The seal must cover what was confirmed while the request was on its way.
     machine_.set_next_offset(log()->next_offset());
-    context_.logger.warn("registration refused",
-                         {kv("verdict", to_string(answer.verdict)), kv("shard", log()->shard())});
+    if (answer.verdict != RegisterResult::kSealed) {
+      context_.logger.warn("registration refused",
+                           {kv("verdict", to_string(answer.verdict)), kv("shard", log()->shard())});
+    }
   }
   run(machine_.answered(answer, context_.loop.now()));
 }
 
 void Registrar::act(const Registration::SendSeal& step) {
+  has_sealed_ = true;
   v1::ChannelCommands commands;
   to_wire(step, *commands.add_command()->mutable_seal());
   send(commands, [this](const v1::Outcome& outcome) {

@@ -53,6 +53,7 @@ class Registrar {
   void act(const Registration::RetryAt& step);
   void act(const Registration::Registered& step);
   void act(const Registration::Failed& step);
+  void close_moved_shard(ShardId shard);
   void on_register_outcome(const v1::RegisterOutcome& outcome);
   // Sends one command. `done` is not called if the channel has changed in the meantime.
   void send(v1::ChannelCommands& commands, std::function<void(const v1::Outcome&)> done);
@@ -70,6 +71,7 @@ class Registrar {
   PayloadLog* earlier_ = nullptr;
   Registration machine_;
   bool has_other_voters_ = false;
+  bool has_sealed_ = false;  // This process has found its shard outdated.
   bool awaits_copies_ = false;
   std::uint64_t attempt_ = 0;  // Incremented to invalidate pending callbacks.
 };

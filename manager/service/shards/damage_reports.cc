@@ -16,6 +16,9 @@ constexpr Duration kSendAgain = std::chrono::seconds(1);
 void DamageReports::tick() {
   gather();
   if (sending_ || !link_.is_open() || context_.loop.now() < not_before_) return;
+  // A copy that has moved away may come back whole.
+  std::erase_if(unanswered_,
+                [this](const auto& one) { return logs_.stored(one.first) == nullptr; });
   for (const auto& [shard, offsets] : unanswered_) {
     if (const std::optional<Epoch> epoch = epoch_of(shard)) return send(shard, *epoch);
   }

@@ -1,6 +1,7 @@
 #include "manager/service/shards/live_audit.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "common/base/generations.h"
 
@@ -21,12 +22,12 @@ void LiveAudit::tick() {
   if (now < begin_at_ || asking_ || collecting_() || !link_.is_open()) return;
   for (const auto& [shard, log] : logs_.all()) {
     if (done_.contains(shard) || is_topic_shard(shard)) continue;
+    if (std::exchange(current_, shard) != shard) next_ = Offset(1);
     if (const auto dropped = log->next_dropped(next_)) {
       const Offset end(std::min(dropped->to.value(), dropped->from.value() + kOffsetsPerQuestion));
       return ask(*log, dropped->from, end);
     }
     done_.insert(shard);
-    next_ = Offset(1);
   }
 }
 

@@ -38,7 +38,8 @@ class LiveAudit {
   const std::function<bool()> collecting_;
   MonoTime begin_at_{};
   std::set<ShardId> done_;
-  Offset next_{1};  // The next offset to check in the first unfinished shard.
+  ShardId current_;  // The first unfinished shard, which changes when copies come and go.
+  Offset next_{1};   // The next offset to check in it.
   bool asking_ = false;
 };
 

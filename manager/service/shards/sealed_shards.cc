@@ -16,7 +16,8 @@ constexpr Duration kSealedAskAgain = std::chrono::seconds(1);
 void SealedShards::registered() {
   ++channel_;
   for (const auto& [shard, log] : logs_.all()) {
-    if (log.get() != logs_.active() && !log->is_copy()) ask(*log);
+    const bool grows = logs_.role(shard).state() == ShardRole::State::kGrowing;
+    if (log.get() != logs_.active() && !log->is_copy() && !grows) ask(*log);
   }
 }
 
