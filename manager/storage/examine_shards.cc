@@ -43,10 +43,10 @@ constexpr char kAdviceEvents[] =
     "copy";
 
 constexpr char kAdviceCopy[] =
-    "this is one of several copies, so start the manager: it fetches from the others what is "
-    "damaged. "
-    "If it refuses to start, run `baton manager remove` and start it with an empty directory; see "
-    "docs/runbooks/manager-down.md";
+    "start the manager: it fetches what is damaged from the shard's other copies. If it refuses to "
+    "start and `baton shard ls` shows such copies, run `baton manager remove` and start it with an "
+    "empty directory; see docs/runbooks/manager-down.md. If this is the only copy, keep the "
+    "directory, and see docs/runbooks/tasks-quarantined.md";
 
 bool is_newer(const Status& status) { return status.code() == ErrorCode::kUnsupportedVersion; }
 

@@ -31,13 +31,17 @@ ConfigurationStep next_configuration_step(const Configuration& configuration, Me
     }
   }
 
-  // A dead voter goes before its successor comes, which would otherwise be needed for a majority.
+  // A dead voter goes before its successor votes, which would otherwise be needed for a majority.
   // But those who stay must be a majority without it, because it cannot come back to help them.
   const auto heard =
       voters - static_cast<std::size_t>(std::ranges::count_if(configuration.voters(), is_down));
   const bool may_shrink = voters >= kCopiesOfShard && 2 * heard > voters - 1;
   for (const MemberId id : unwanted) {
-    if (!configuration.votes(id) || (may_shrink && is_down(id))) return without(id);
+    // Unless its manager was removed, it may only be restarting, and stays until its successor has the data.
+    const auto copy = std::ranges::find(place.copy(), id.value(), &v1::PlacedCopy::id);
+    const bool is_removed = copy == place.copy().end() || copy->name().empty();
+    const bool is_spare = is_removed || voters + ready.size() > kCopiesOfShard;
+    if (!configuration.votes(id) || (may_shrink && is_down(id) && is_spare)) return without(id);
   }
   for (const v1::PlacedCopy& copy : place.copy()) {
     if (!copy.wanted() || copy.name().empty() || configuration.find(MemberId(copy.id())) != nullptr)
