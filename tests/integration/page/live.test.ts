@@ -219,6 +219,57 @@ suite("the live page", () => {
     await sees(needs, "New tasks are still accepted.");
   });
 
+  test("a drain, its moves, zones and the last backup are shown, and only an old backup is trouble", async (page) => {
+    const needs = region(page, "Needs attention");
+    const center = { ...(await cluster.call<Center>("GET", "/center")), replicas: 3 };
+    const { managers } = await cluster.call<{ managers: [Manager] }>("GET", "/managers");
+    Object.assign(managers[0], { drain: "draining", zone: "north", sealed: true });
+    const shard: Shard = {
+      shard: 1,
+      owner: "m1",
+      leader: "m2",
+      term: 2,
+      state: "ok",
+      tasks: 5,
+      sealed: true,
+      bytes: 5000,
+      sharesZone: true,
+      movingFrom: "m1",
+      movingTo: "m4",
+      copies: [
+        { manager: "m1", zone: "north", role: "voter", state: "up", lag: 0 },
+        { manager: "m2", zone: "south", role: "leader", state: "up", lag: 0 },
+        { manager: "m3", zone: "south", role: "voter", state: "up", lag: 0 },
+        { manager: "m4", zone: "north", role: "standby", state: "behind", lag: 3, bytes: 2000 },
+      ],
+    };
+    for (const [path, json] of Object.entries({ center, managers: { managers }, shards: { shards: [shard] } })) {
+      await page.route(`**/api/v1/${path}`, (route) => route.fulfill({ json }));
+    }
+    await open(page, "overview");
+    await sees(needs, "Manager m1 is being drained.");
+    assert.doesNotMatch(await needs.innerText(), /sealed|unhealthy|backup/);
+
+    await open(page, "cluster");
+    await sees(page.getByRole("table", { name: "Managers" }), /m1.*draining.*north/s);
+    await sees(page.getByRole("table", { name: "Shards" }), /m2 \(south\).*from m1 to m4\s+40 %.*share a zone/s);
+    await sees(region(page, "Center"), /after\s*30 min.*Last backup\s*none yet/s);
+    Object.assign(center, {
+      lastBackup: new Date(Date.now() - 50 * 3600_000).toISOString(),
+      lastBackupBytes: 5000,
+      backupRunning: true,
+    });
+    await sees(region(page, "Center"), /Last backup\s*2 d.*ago.*a backup is running/s);
+    await page.setViewportSize({ width: 390, height: 844 });
+    await assertFits(page, "a drain");
+    await assertAccessible(page, "a drain");
+
+    Object.assign(managers[0], { drain: "drained", up: false });
+    await open(page, "overview");
+    await sees(needs, /The last backup is 2 d.*Manager m1 is drained/s);
+    assert.doesNotMatch(await needs.innerText(), /unreachable/);
+  });
+
   // The last one, since it leaves three centers.
   test("of three centers the leader is shown, and so is the loss of one and of the majority", async (page) => {
     const needs = region(page, "Needs attention");

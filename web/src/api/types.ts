@@ -242,6 +242,10 @@ export interface Manager extends WithProblems {
   /** HOST:PORT */
   page?: string;
   tls?: "required" | "optional";
+  drain?: "draining" | "drained";
+  zone?: string;
+  bytes?: number;
+  roomBytes?: number;
 }
 
 export type Right = "produce" | "consume" | "look" | "operate";
@@ -290,6 +294,11 @@ export interface Center {
   replicas?: number;
   shardsDegraded?: number;
   shardsUnavailable?: number;
+  /** In seconds; 0 is off. */
+  repairAfter?: number;
+  lastBackup?: string;
+  lastBackupBytes?: number;
+  backupRunning?: boolean;
 }
 
 export interface CenterMember extends WithProblems {
@@ -316,7 +325,11 @@ export interface Shard extends WithProblems {
   state: "ok" | "degraded" | "unavailable";
   tasks: number;
   sealed: boolean;
-  copies: ({ manager: string } & Pick<CenterMember, "role" | "state" | "lag">)[];
+  bytes?: number;
+  sharesZone?: boolean;
+  movingFrom?: string;
+  movingTo?: string;
+  copies: ({ manager: string; zone?: string; bytes?: number } & Pick<CenterMember, "role" | "state" | "lag">)[];
 }
 
 export interface Topic extends WithProblems {

@@ -1,5 +1,5 @@
 // A state has a colour and a shape, the same everywhere. Its colour is in styles/base.css.
-import { type Skipped, STATES, type State, type WithProblems } from "../api/types";
+import { type Manager, type Skipped, STATES, type State, type WithProblems } from "../api/types";
 import { words } from "../words";
 import { number } from "../words/format";
 
@@ -71,6 +71,7 @@ export const NODE_LOOKS = {
   idle: "ready",
   overloaded: "held",
   draining: "delayed",
+  drained: "cancelled",
   offline: "dead",
   behind: "delayed",
   doubtful: "held",
@@ -81,6 +82,9 @@ export const NODE_LOOKS = {
   unavailable: "dead",
 } as const;
 export type NodeState = keyof typeof NODE_LOOKS;
+
+export const managerState = ({ up, drain }: Pick<Manager, "up" | "drain">): NodeState =>
+  up ? (drain ?? "up") : "away";
 
 /** The state of a center, a manager, a worker, a shard or a copy. */
 export function NodeLabel({ state }: { state: NodeState }) {

@@ -9,7 +9,7 @@ import { journal } from "../live/journal";
 import { sum } from "../live/rate";
 import { useNews } from "../live/stream";
 import { WorkerHint } from "../parts/hints";
-import { Mark, NODE_LOOKS, type NodeState, problemsText, StateCounts } from "../parts/state";
+import { Mark, managerState, NODE_LOOKS, type NodeState, problemsText, StateCounts } from "../parts/state";
 import { Foreign } from "../parts/text";
 import { toView } from "../route";
 import { reducedMotion } from "../settings";
@@ -50,6 +50,12 @@ function Node({ place, view, state, name, detail = "–", problems, silent, lead
       {children}
     </li>
   );
+}
+
+function managerDetail(manager: Manager): string {
+  const { nodes, picture } = words();
+  if (!manager.up) return picture.awayFor(awayFor(manager));
+  return manager.drain ? nodes[manager.drain] : picture.waiting(manager.waiting);
 }
 
 function detailOf(worker: Worker): string {
@@ -104,9 +110,9 @@ function Nodes({ layout: { centers, managers, workers, others }, more }: { layou
           key={manager.name}
           place={manager}
           view="cluster"
-          state={manager.up ? "up" : "away"}
+          state={managerState(manager)}
           name={`${labels.manager} ${manager.name}`}
-          detail={manager.up ? picture.waiting(manager.waiting) : picture.awayFor(awayFor(manager))}
+          detail={managerDetail(manager)}
           problems={problemsText(manager)}
         >
           <Waiting manager={manager} waiting={waiting} />

@@ -1,13 +1,14 @@
 // The cluster: its managers, shards and centers, and what the audit says.
 import { api } from "../api/rest";
 import type { Audit, Center, CenterMember, Manager, Shard } from "../api/types";
+import { secondsSince } from "../live/clock";
 import { center, centers, hasElections, useManagers, useSurvey } from "../live/cluster";
 import { usePoll } from "../live/poll";
-import { NodeLabel, Problems } from "../parts/state";
+import { managerState, NodeLabel, Problems, Progress } from "../parts/state";
 import { type Column, Placeholder, Table } from "../parts/table";
 import { Age, Facts, Foreign, Section, TopicLink, Trouble } from "../parts/text";
 import { words } from "../words";
-import { number, size } from "../words/format";
+import { duration, exactDuration, moment, number, size } from "../words/format";
 
 const nameAndProblems = ({ name, problems }: Manager | CenterMember) => (
   <>
@@ -16,21 +17,21 @@ const nameAndProblems = ({ name, problems }: Manager | CenterMember) => (
   </>
 );
 
-function managerColumns(): Column<Manager>[] {
+function managerColumns(managers: Manager[] = []): Column<Manager>[] {
   const { cluster, labels } = words();
+  const zones: Column<Manager> = { head: cluster.zone, look: "w-s wide", cell: ({ zone }) => <Foreign text={zone} /> };
   return [
     { head: labels.manager, cell: nameAndProblems },
-    { head: labels.state, look: "w-s", cell: ({ up }) => <NodeLabel state={up ? "up" : "away"} /> },
+    { head: labels.state, look: "w-m", cell: (manager) => <NodeLabel state={managerState(manager)} /> },
     { head: cluster.since, look: "w-m", cell: ({ since }) => <Age since={since} /> },
     { head: labels.address, look: "wide", cell: ({ address }) => <code>{address}</code> },
-    {
-      head: cluster.shards,
-      look: "w-m wide",
-      cell: ({ shards, sealed }) => shards.join(", ") + (sealed ? ` (${cluster.sealed})` : ""),
-    },
+    ...(managers.some(({ zone }) => zone) ? [zones] : []),
+    { head: cluster.shards, look: "w-s wide", cell: ({ shards }) => shards.join(", ") },
+    { head: cluster.size, look: "w-s right wide", cell: ({ up, bytes = 0 }) => up && size(bytes) },
+    { head: cluster.room, look: "w-s right widest", cell: ({ up, roomBytes = 0 }) => up && size(roomBytes) },
     { head: labels.waiting, look: "w-s right", cell: ({ waiting }) => number(waiting) },
-    { head: cluster.lag, look: "w-s right wide", cell: ({ lag }) => number(lag) },
-    { head: cluster.sessions, look: "w-s right wide", cell: ({ sessions }) => number(sessions) },
+    { head: cluster.lag, look: "w-s right widest", cell: ({ lag }) => number(lag) },
+    { head: cluster.sessions, look: "w-s right widest", cell: ({ sessions }) => number(sessions) },
   ];
 }
 
@@ -38,14 +39,32 @@ function Copies({ copies }: Pick<Shard, "copies">) {
   const { cluster } = words();
   return (
     <ul>
-      {copies.map(({ manager, role, state, lag }) => (
+      {copies.map(({ manager, zone, role, state, lag }) => (
         <li key={manager}>
-          <Foreign text={manager} /> <NodeLabel state={state} />{" "}
-          {role !== "voter" && <small>{cluster.roles[role]}</small>}{" "}
+          <Foreign text={manager} />{" "}
+          {zone && (
+            <small>
+              (<Foreign text={zone} />)
+            </small>
+          )}{" "}
+          <NodeLabel state={state} /> {role !== "voter" && <small>{cluster.roles[role]}</small>}{" "}
           {state !== "up" && lag > 0 && <small>{`${cluster.lag} ${number(lag)}`}</small>}
         </li>
       ))}
     </ul>
+  );
+}
+
+function Move({ shard: { movingFrom, movingTo, bytes, copies } }: { shard: Shard }) {
+  const { cluster } = words();
+  if (!movingTo) return movingFrom ? <p>{cluster.leaving(movingFrom)}</p> : null;
+  const copied = copies.find(({ manager }) => manager === movingTo)?.bytes ?? 0;
+  // Sizes are estimates, and the copy is not complete before it votes.
+  const percent = bytes ? Math.min(99, Math.floor((100 * copied) / bytes)) : 0;
+  return (
+    <p>
+      {movingFrom ? cluster.moving(movingFrom, movingTo) : cluster.copying(movingTo)} <Progress percent={percent} />
+    </p>
   );
 }
 
@@ -66,13 +85,16 @@ function shardColumns(): Column<Shard>[] {
     { head: cluster.owner, look: "w-m wide", cell: ({ owner }) => <Foreign text={owner} /> },
     {
       head: cluster.copies,
-      cell: ({ copies, problems }) => (
+      cell: (shard) => (
         <>
-          <Copies copies={copies} />
-          <Problems problems={problems} />
+          <Copies copies={shard.copies} />
+          <Move shard={shard} />
+          {shard.sharesZone && <p data-state="held">{cluster.sharesZone}</p>}
+          <Problems problems={shard.problems} />
         </>
       ),
     },
+    { head: cluster.size, look: "w-s right wide", cell: ({ bytes = 0 }) => size(bytes) },
     { head: cluster.term, look: "w-s right wide", cell: ({ term }) => number(term) },
     { head: labels.waiting, look: "w-s right wide", cell: ({ tasks }) => number(tasks) },
   ];
@@ -109,6 +131,24 @@ function centerColumns(): Column<CenterMember>[] {
   ];
 }
 
+function LastBackup({ data: { lastBackup, lastBackupBytes = 0, backupRunning } }: { data: Center }) {
+  const { cluster } = words();
+  return (
+    <>
+      {lastBackup ? (
+        <time dateTime={lastBackup} title={moment(lastBackup)}>
+          {cluster.backedUp(duration(secondsSince(lastBackup)), size(lastBackupBytes))}
+        </time>
+      ) : (
+        <a href="docs/guides/backups.html" target="_blank" rel="noopener">
+          {cluster.noBackup}
+        </a>
+      )}
+      {backupRunning && ` (${cluster.backupRunning})`}
+    </>
+  );
+}
+
 function CenterFacts({ data }: { data?: Center }) {
   const { cluster, labels, views } = words();
   if (!data) return <Placeholder />;
@@ -120,6 +160,11 @@ function CenterFacts({ data }: { data?: Center }) {
         [cluster.term, elected && number(data.term)],
         [cluster.tolerates, elected && number(data.tolerates)],
         [cluster.replicas, data.replicas],
+        [
+          cluster.repairAfter,
+          (data.replicas ?? 1) > 1 && (data.repairAfter ? exactDuration(data.repairAfter) : cluster.repairOff),
+        ],
+        [cluster.lastBackup, <LastBackup data={data} />],
         [labels.address, <code>{data.address}</code>],
         [views.cluster, <code>{data.cluster}</code>],
         [cluster.version, data.version],
@@ -165,7 +210,12 @@ export function ClusterView() {
         <h1>{views.cluster}</h1>
       </div>
       <Trouble error={managers.error ?? audit.error} />
-      <Table label={cluster.managers} columns={managerColumns()} rows={managers.data} rowKey={({ name }) => name} />
+      <Table
+        label={cluster.managers}
+        columns={managerColumns(managers.data)}
+        rows={managers.data}
+        rowKey={({ name }) => name}
+      />
       {center.value.data?.replicas !== undefined && <Shards />}
       {members.length > 0 && (
         <Table label={cluster.centers} columns={centerColumns()} rows={members} rowKey={({ id }) => id} />

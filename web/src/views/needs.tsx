@@ -184,6 +184,25 @@ function weakCenters(): Need[] {
   return [{ look: "held", text: needs.twoVoters, advice: needs.advice.twoVoters, address }];
 }
 
+/** As in the alert BatonBackupOld. */
+const BACKUP_OLD_SECONDS = 30 * 3600;
+
+function oldBackup(): Need[] {
+  const { lastBackup } = center.value.data ?? {};
+  const age = lastBackup ? secondsSince(lastBackup) : 0;
+  if (age <= BACKUP_OLD_SECONDS) return [];
+  const { needs } = words();
+  return [
+    {
+      look: "held",
+      text: needs.backupOld(duration(age)),
+      advice: needs.advice.backupOld,
+      address: toView("cluster"),
+      runbook: "backup-old",
+    },
+  ];
+}
+
 function sick(daemon: Manager | CenterMember): Need {
   const need: Need = { look: "held", text: `${daemon.name}: ${problemsText(daemon)}`, address: toView("cluster") };
   if (daemon.problems?.includes("disk full")) return { ...need, runbook: "disk-full" };
@@ -196,8 +215,9 @@ function sick(daemon: Manager | CenterMember): Need {
   };
 }
 
-const waitsToLead = ({ name, up, problems }: Manager, shards: Shard[]) =>
+const waitsToLead = ({ name, up, drain, problems }: Manager, shards: Shard[]) =>
   up &&
+  !drain &&
   !problems?.length &&
   shards.some(({ owner, leader, sealed }) => owner === name && !sealed && leader && leader !== name);
 
@@ -336,7 +356,7 @@ function needsByKind(
     withRunbook(
       "manager-down",
       managers
-        .filter(({ up, problems }) => !up && !problems?.length)
+        .filter(({ up, drain, problems }) => !up && drain !== "drained" && !problems?.length)
         .map((one) =>
           need("dead", needs.away(one.name, awayFor(one), waitingFor(one)), advice.startIt, toView("cluster")),
         ),
@@ -392,6 +412,10 @@ function needsByKind(
       runbook: "tasks-failing",
       quote: varies ? `${reason} (${dead.varies})` : reason || dead.noReason,
     })),
+    oldBackup(),
+    managers.flatMap(({ name, drain }) =>
+      drain ? [need(NODE_LOOKS[drain], needs[drain](name), advice[drain], toView("cluster"))] : [],
+    ),
     final === false ? [need("delayed", needs.upgrade, advice.upgrade, toView("cluster"))] : [],
   ];
 }
