@@ -52,7 +52,9 @@ groups:
           description: "No task is handed out during an election. Look for crashes, slow disks and packet loss, or raise --election-timeout."
           runbook_url: '{{ or $externalLabels.manual_url "http://127.0.0.1:8080/docs" }}/runbooks/slow-cluster.html'
       - alert: BatonManagerDown
-        expr: max without (instance) (baton_manager_up or last_over_time(baton_manager_up[1m])) == 0
+        expr: >
+          max without (instance) (baton_manager_up or last_over_time(baton_manager_up[1m])) == 0
+          unless max without (instance) (baton_manager_drained or last_over_time(baton_manager_drained[1m])) == 1
         for: 2m
         labels: {severity: critical}
         annotations:
@@ -297,6 +299,15 @@ groups:
           summary: "The outbox of {{ $labels.instance }} has rows that were refused"
           description: "These rows have made no task. The table baton.outbox_refused has the reasons."
           runbook_url: '{{ or $externalLabels.manual_url "http://127.0.0.1:8080/docs" }}/runbooks/outbox-stuck.html'
+      - alert: BatonBackupOld
+        # For daily backups, with six hours to finish or retry. The metric is absent until the first backup.
+        expr: min without (instance) (baton_backup_age_seconds or last_over_time(baton_backup_age_seconds[1m])) > 30 * 3600
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "The last backup is more than 30 hours old"
+          description: "A restore would lose everything since then. Read the log of the job that runs `baton backup create`."
+          runbook_url: '{{ or $externalLabels.manual_url "http://127.0.0.1:8080/docs" }}/runbooks/backup-old.html'
       - alert: BatonDiskFilling
         expr: baton_disk_free_bytes / baton_disk_size_bytes < 0.15
         for: 10m

@@ -337,6 +337,17 @@ def backups_are_taken_by_hand_and_by_the_timer_and_tried_beside_the_cluster() ->
         check_delivers(reader, tasks)
 
 
+def an_old_backup_is_followed_by_a_new_one() -> None:
+    with Reader("docs/runbooks/backup-old.md") as reader:
+        reader.start_cluster()
+        for block in section_of("guides/backups.md", "Back up every night"):
+            reader.type(block)
+        last_backup = "baton center status | grep 'last_backup '"
+        before = reader.run(last_backup)
+        reader.follow()
+        assert reader.run(last_backup) > before
+
+
 def the_timers_backup_undoes_a_purge_and_replaces_all_machines() -> None:
     for machines_are_lost in (False, True):
         with Reader("docs/runbooks/restore.md") as reader:
@@ -427,5 +438,5 @@ run([], slow=[one_host_grows_to_four_and_shrinks, no_send_fails_while_a_host_res
               shards_return_after_crashes_the_loss_of_two_disks_and_a_power_cut, daemons_with_foreign_or_damaged_files_start_again,
               a_dropped_write_is_read_and_cleared, a_task_with_a_damaged_payload_is_sent_again,
               backups_are_taken_by_hand_and_by_the_timer_and_tried_beside_the_cluster,
-              the_timers_backup_undoes_a_purge_and_replaces_all_machines,
+              the_timers_backup_undoes_a_purge_and_replaces_all_machines, an_old_backup_is_followed_by_a_new_one,
               a_backup_undoes_a_purge_and_replaces_lost_centers_or_lost_managers, a_backup_is_restored_on_new_machines])

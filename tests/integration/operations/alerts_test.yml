@@ -205,6 +205,33 @@ tests:
           - {labels: '{alertstate="firing",alertname="BatonShardUnavailable"}', value: 1}
       - {expr: 'count by (alertstate, alertname) (ALERTS)', eval_time: 22m, exp_samples: *shards}
 
+  - name: a backup is old after 30 hours, also across an election, until the next one has finished
+    interval: 1m
+    input_series:
+      - {series: 'up{job="baton-center"}', values: '1x40'}
+      - {series: 'baton_backup_age_seconds{instance="c1"}', values: '_x5 107700+60x19 stale'}
+      - {series: 'baton_backup_age_seconds{instance="c2"}', values: '_x25 108900+60x5 600+60x9'}
+    promql_expr_test:
+      - {expr: 'count_over_time(ALERTS[10m])', eval_time: 10m, exp_samples: []}
+      - expr: ALERTS
+        eval_time: 27m
+        exp_samples: [{labels: 'ALERTS{alertname="BatonBackupOld",alertstate="firing",severity="warning"}', value: 1}]
+      - {expr: ALERTS, eval_time: 32m, exp_samples: []}
+
+  - name: a manager may be down once it is drained, but not before
+    interval: 1m
+    input_series:
+      - {series: 'up{job="baton-center"}', values: '1x10'}
+      - {series: 'baton_manager_up{manager="empty"}', values: '0x10'}
+      - {series: 'baton_manager_drained{manager="empty"}', values: '1x10'}
+      - {series: 'baton_manager_up{manager="half"}', values: '0x10'}
+      - {series: 'baton_manager_draining{manager="half"}', values: '1x10'}
+      - {series: 'baton_manager_drained{manager="half"}', values: '0x10'}
+    promql_expr_test:
+      - expr: count by (alertname, manager) (ALERTS{alertstate="firing"})
+        eval_time: 5m
+        exp_samples: [{labels: '{alertname="BatonManagerDown",manager="half"}', value: 1}]
+
   - name: centers in different zones are one cluster
     interval: 1m
     input_series:

@@ -160,6 +160,34 @@ def only_the_leader_tells_of_a_topic_and_without_one_its_shard_is_unavailable() 
         await_metrics(trio.center, {'baton_shards{state="unavailable"}': 2})
 
 
+def the_age_of_a_backup_appears_with_the_first_and_outlasts_a_restart() -> None:
+    with Trio(managers=1, http=True) as trio:
+        await_ready(*trio.daemons())
+        assert "baton_backup_age_seconds" not in metrics(trio.center.http)
+        trio.baton("backup", "create", trio.folder / "backup")
+        status = json.loads(ask(trio.managers[0].http, "/api/v1/center")[1])
+        assert status["lastBackup"] and status["lastBackupBytes"] > 0, status
+        await_ready(trio.center.restart())
+        await_condition(lambda: 0.5 < metrics(trio.center.http).get("baton_backup_age_seconds", 0) < 300, PATIENCE, "it ages, in seconds")
+
+
+def a_drain_is_counted_and_its_move_degrades_no_shard() -> None:
+    with Trio(managers=2, http=True, manager_arguments=["--zone", "north", "--move-rate", "64KiB"]) as trio:
+        await_ready(*trio.daemons())
+        trio.baton("produce", "-q", "q", stdin=("x" * 200_000 + "\n") * 45)
+        trio.baton("manager", "drain", "m1")
+        await_metrics(trio.center, {'baton_manager_draining{manager="m1"}': 1, 'baton_manager_drained{manager="m1"}': 0,
+                                    'baton_manager_draining{manager="m2"}': 0, "baton_shards_moving": 1,
+                                    'baton_shards{state="ok"}': 2, "baton_shards_sharing_zone": 0})
+        door = trio.managers[1].http
+        moving, = (row for row in json.loads(ask(door, "/api/v1/shards")[1])["shards"] if "movingFrom" in row)
+        expect((moving["movingFrom"], moving["movingTo"], moving["copies"][0]["zone"]), ("m1", "m2", "north"))
+        expect({row["name"]: row.get("drain") for row in json.loads(ask(door, "/api/v1/managers")[1])["managers"]},
+               {"m1": "draining", "m2": None})
+        trio.managers[1].kill()
+        await_metrics(trio.center, {'baton_shards{state="ok"}': 0, 'baton_shards{state="degraded"}': 1})
+
+
 def promtool_accepts_metrics_and_rules_and_the_manual_names_each() -> None:
     promtool("check", "config", DEPLOY / "prometheus/prometheus.yml")
     promtool("test", "rules", Path(__file__).with_name("alerts_test.yml"))
@@ -175,6 +203,7 @@ def promtool_accepts_metrics_and_rules_and_the_manual_names_each() -> None:
             await_ready(*trio.daemons())
             trio.baton("schedule", "set", "s", "-q", "q", "--cron", "@yearly")
             add_subscribed_topic(trio)
+            trio.baton("backup", "create", trio.folder / "backup")
             texts = [ask(daemon.http, "/metrics")[1] for daemon in trio.daemons()] + [of_relay]
         for text in texts:
             promtool("check", "metrics", stdin=text)
@@ -267,6 +296,7 @@ if __name__ == "__main__":
                agents_are_counted_by_state_and_their_history_replays,
                only_the_leader_tells_of_a_topic_and_without_one_its_shard_is_unavailable,
                promtool_accepts_metrics_and_rules_and_the_manual_names_each,
-           every_alert_links_to_a_runbook_that_names_it, an_external_label_sets_the_address_of_the_runbooks,
+               the_age_of_a_backup_appears_with_the_first_and_outlasts_a_restart, a_drain_is_counted_and_its_move_degrades_no_shard,
+               every_alert_links_to_a_runbook_that_names_it, an_external_label_sets_the_address_of_the_runbooks,
                the_dashboard_counts_work_once_when_the_lead_goes_there_and_back,
                every_query_of_the_dashboard_has_data_in_prometheus])
