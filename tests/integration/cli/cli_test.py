@@ -173,7 +173,7 @@ def help_and_version_need_no_cluster():
     assert code == 0 and out.startswith("baton "), out
     for verb in (["produce"], ["consume"], ["task", "show"], ["task", "ls"], ["task", "result"], ["queue", "ls"],
                  ["manager", "ls"], ["manager", "remove"], ["center", "status"], ["dev"], ["bench"],
-                 ["manager", "can-stop"], ["shard", "ls"], ["shard", "recover"], ["center", "set"]):
+                 ["manager", "can-stop"], ["manager", "drain"], ["shard", "ls"], ["shard", "recover"], ["center", "set"]):
         code, out, _ = run(*verb, "--help")
         assert code == 0 and "Examples:" in out, f"{verb}: {out}"
 

@@ -88,6 +88,7 @@ def every_verb_prints_text() -> None:
             "queue set": ["q", "--keep", BYTES], "queue pause": ["q", "--until", BYTES], "queue resume": ["q", BYTES],
             "manager remove": ["x", BYTES], "archive": [BYTES], "dev": ["--http", BYTES], "bench": [BYTES],
             "center add": ["c2", BYTES], "center set": ["--replicas", BYTES], "shard recover": ["1", BYTES],
+            "manager drain": ["x", BYTES],
             "fsck": ["--data", folder], "audit verify": ["--data", folder], "fence": [f"none/{BYTES}", 1], "completion": [BYTES],
             "cert init": ["--center", "h", "--manager", "h", "--out", f"certs{BYTES}"], "cert show": [f"certs{BYTES}"],
             "cert add": ["--manager", BYTES, "--out", f"certs{BYTES}"], "cert renew": [BYTES, "--out", f"certs{BYTES}"],

@@ -115,6 +115,7 @@ QUERIES = {
     "exchange_change": ("operate", NAMED, lambda queue, _: {"name": queue + ".spare", "remove": True}),
     "agent_set": ("operate", ALL, lambda *_: {"name": "nobody", "action": 1}),
     **{name: ("look", ALL, nothing) for name in ("manager_list", "center_status", "center_list", "shard_list", "audit_status")},
+    "manager_drain": ("", ALL, lambda *_: {"name": "nobody"}),
     "manager_remove": ("", ALL, lambda *_: {"name": "nobody"}),
     "exchange_import": ("", ALL, nothing),
     "center_finalize": ("", ALL, nothing),

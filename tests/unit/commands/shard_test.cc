@@ -62,7 +62,7 @@ TEST_CASE("shard ls reads every page, and its table tells what is unusual about 
   CHECK(rows[0]["owner"].is_null());
   CHECK(rows[1]["state"] == "degraded");
   CHECK(rows[1]["copies"][2].dump() ==
-        R"({"manager":"c","role":"voter","state":"behind","lag":12})");
+        R"({"manager":"c","role":"voter","state":"behind","lag":12,"zone":null,"bytes":0})");
   CHECK(has(run_baton({"shard", "ls"}, &cluster).out, "a,b,c(behind,lag=12)\n"));
 }
 
@@ -119,6 +119,129 @@ TEST_CASE("center set sends only 1 or 3, and only to a manager that knows copies
   CHECK(run_baton({"center", "set", "--replicas", "2"}, &older).code == 2);
   CHECK(run_baton({"center", "set", "--replicas", "3"}, &older).code == 1);
   CHECK(older.queries().empty());
+}
+
+TEST_CASE("center set takes off or a duration in range for --repair-after") {
+  FakeCluster cluster;
+  cluster.features = {std::string(kMoves)};
+  cluster.on_query = [](const v1::Query& query) {
+    v1::Answer answer;
+    answer.mutable_center()->set_repair_after_ms(query.center_set().repair_after_ms());
+    return answer;
+  };
+  const auto set = [&](const char* text) {
+    return run_baton({"center", "set", "--repair-after", text}, &cluster);
+  };
+  for (const char* wrong : {"0", "999ms", "366d", "30", "never"}) CHECK(set(wrong).code == 2);
+  CHECK(cluster.queries().empty());
+
+  CHECK(has(set("90m").err, "down for 1h30m"));
+  CHECK(has(set("off").err, "repair is off"));
+  CHECK(cluster.queries().back().center_set().has_repair_after_ms());
+}
+
+TEST_CASE("shard ls notes moves and shared zones, and a planned move is no problem") {
+  FakeCluster cluster;
+  v1::ShardInfo shard = shard_of(1);
+  shard.set_bytes(1000);
+  shard.set_shares_zone(true);
+  shard.set_moving_from("a");
+  shard.set_moving_to("d");
+  v1::CopyInfo& target = *shard.add_copy();
+  target.set_manager("d");
+  target.set_state(v1::CENTER_BEHIND);
+  target.set_bytes(400);
+  serve(cluster, {shard});
+
+  CHECK(has(run_baton({"shard", "ls"}, &cluster).out, "moving from a to d (40%), shares a zone\n"));
+  CHECK(lines(run_baton({"shard", "ls", "-o", "jsonl"}, &cluster).out).at(0)["problems"].empty());
+}
+
+// Manager a is draining, and d could take its copy. The drain ends after `polls` lists of managers.
+struct Drain {
+  Drain() {
+    shard.set_bytes(1536);
+    for (const char* name : {"a", "b", "c", "d"}) {
+      v1::ManagerInfo& manager = *managers.add_manager();
+      manager.set_name(name);
+      manager.set_up(true);
+      manager.set_room_bytes(4096);
+    }
+    center.set_replicas(3);
+    cluster.features = {std::string(kCopies), std::string(kMoves)};
+    cluster.on_query = [this](const v1::Query& query) { return answer_to(query); };
+  }
+
+  v1::Answer answer_to(const v1::Query& query) {
+    v1::Answer answer;
+    if (query.has_center_status()) *answer.mutable_center() = center;
+    if (query.has_shard_list()) {
+      *answer.mutable_shards()->add_shard() = shard;
+      answer.set_code(shard_list_code);
+    }
+    if (query.has_manager_list()) {
+      *answer.mutable_managers() = managers;
+      answer.mutable_managers()->mutable_manager(0)->set_drain(polls-- > 0 ? v1::DRAIN_DRAINING
+                                                                           : end);
+    }
+    return answer;
+  }
+
+  Ran wait() const { return run_baton({"manager", "drain", "a", "--wait"}, &cluster); }
+
+  v1::ShardInfo shard = shard_of(1);
+  v1::ManagerPage managers;
+  v1::CenterInfo center;
+  v1::ErrorCode shard_list_code = v1::OK;
+  int polls = 1;
+  v1::DrainState end = v1::DRAIN_DRAINED;
+  FakeCluster cluster;
+};
+
+TEST_CASE("manager drain --wait shows progress, and fails if the drain is cancelled") {
+  Drain drain;
+  const bool cancelled = GENERATE(false, true);
+  if (cancelled) drain.end = v1::DRAIN_NONE;
+
+  const Ran ran = drain.wait();
+  CHECK(ran.code == (cancelled ? 4 : 0));
+  CHECK(has(ran.err, "1 copy (1.5KiB) left"));
+  CHECK(has(ran.err, cancelled ? "was cancelled" : "drained: a"));
+}
+
+TEST_CASE("manager drain --wait says once why nothing moves") {
+  const std::string why = GENERATE("d has no room", "d is down", "a backup is running");
+  Drain drain;
+  drain.polls = 6;
+  if (why == "d has no room") drain.managers.mutable_manager(3)->set_room_bytes(1600);
+  drain.managers.mutable_manager(3)->set_up(why != "d is down");
+  drain.center.set_backup_running(why == "a backup is running");
+
+  const Ran ran = drain.wait();
+  CHECK(ran.code == 0);
+  CHECK(has(ran.err, why));
+  CHECK(ran.err.find("waiting:") == ran.err.rfind("waiting:"));
+}
+
+TEST_CASE("manager drain --wait outlasts a cluster that does not answer, but not a refusal") {
+  Drain drain;
+  drain.shard_list_code = GENERATE(v1::UNAVAILABLE, v1::DENIED);
+
+  const Ran ran = run_baton({"manager", "drain", "a", "--wait", "--timeout", "2s"}, &drain.cluster);
+  CHECK(ran.code == (drain.shard_list_code == v1::DENIED ? 7 : 0));
+}
+
+TEST_CASE("a drained manager can always stop, and does not count among those that are left") {
+  Drain drain;
+  drain.polls = 0;
+  drain.shard = shard_of(1, v1::CENTER_DOWN);
+
+  CHECK(has(run_baton({"manager", "ls"}, &drain.cluster).out, "4KiB  drained\n"));
+  CHECK(run_baton({"manager", "can-stop", "a"}, &drain.cluster).code == 0);
+  CHECK(run_baton({"manager", "remove", "a"}, &drain.cluster).err ==
+        "removed: the name a is free\n");
+  CHECK(has(run_baton({"manager", "remove", "c"}, &drain.cluster).err,
+            "fewer managers are left (2)"));
 }
 
 }  // namespace
