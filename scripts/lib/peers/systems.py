@@ -69,8 +69,8 @@ class Baton(Server):
             raise BenchError(f"the centers are not up after {seconds} s: {rows}\n{self.output()[-1000:]}")
         return next(row["name"] for row in rows if row["role"] == "leader")
 
-    def await_shards(self,
-                     condition: Callable[[dict[str, Any]], object] = lambda row: row["state"] == "ok" and not row.get("moving_from")) -> None:
+    def await_shards(
+            self, condition: Callable[[dict[str, Any]], object] = lambda row: row["state"] == "ok" and not row.get("moving_from")) -> None:
         """Waits until every manager owns a shard that has a leader and meets the condition. An `ok` one must be led by its owner."""
         rows: list[dict[str, Any]] = []
 

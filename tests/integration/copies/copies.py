@@ -52,7 +52,8 @@ class Copies(Centers):
     def await_ok(self, seconds: float = PATIENCE) -> Shards:
         """Waits until all shards are `ok` and at rest, and each manager that runs leads an open one of its own."""
         running = {manager.name for manager in self.managers if manager.alive()}
-        return self.await_shards(lambda shards: all(row["state"] == "ok" and "movingFrom" not in row for row in shards.values()) and running == {
+        return self.await_shards(lambda shards: all(row["state"] == "ok" and "movingFrom" not in row
+                                                    for row in shards.values()) and running == {
             row["owner"] for row in shards.values() if row["owner"] == row["leader"] and not row["sealed"]} - {None}, "all are ok", seconds)
 
     def await_even(self) -> None:
