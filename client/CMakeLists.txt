@@ -18,6 +18,7 @@ add_library(baton_client STATIC
   door/receiver.cc
   door/session_pool.cc
   environment.cc
+  manager_search.cc
   events/event_engine.cc
   events.cc
   admin/foresight.cc

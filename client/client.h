@@ -64,6 +64,11 @@ struct ClientOptions {
   // restart. A secret counts before a certificate, and is sent without TLS only to loopback.
   std::string secret = {};
   std::string secret_file = {};
+
+  // Starts each connection at a random manager: one of `managers`, or another one of their cluster.
+  // The others are also used when a manager fails. An address that this client cannot reach delays a
+  // connection by at most half a second. BATON_SPREAD=1 in the environment also turns this on.
+  bool spread = false;
 };
 
 class Client {

@@ -10,7 +10,18 @@
 
 namespace baton::client {
 
-ChannelOptions Environment::channel_options(std::size_t first) const {
+void Environment::spread() {
+  known.spreads = known.learns = true;
+  shuffle(managers, random);
+}
+
+ChannelOptions Environment::channel_options(std::size_t first) {
+  ChannelOptions options = task_channel_options(first);
+  options.needs_no_shard = true;
+  return options;
+}
+
+ChannelOptions Environment::task_channel_options(std::size_t first) {
   ChannelOptions options;
   for (std::size_t i = 0; i < managers.size(); ++i) {
     options.addresses.push_back(managers[(first + i) % managers.size()]);
@@ -21,6 +32,7 @@ ChannelOptions Environment::channel_options(std::size_t first) const {
   options.software = "baton client";
   options.what = "manager";
   options.secret = secret;
+  options.detours = std::make_shared<ManagerSearch>(loop, random, managers, known);
   return options;
 }
 

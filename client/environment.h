@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "client/client.h"
+#include "client/manager_search.h"
 #include "client/metrics.h"
 #include "common/base/logger.h"
 #include "common/base/loop.h"
@@ -29,9 +30,17 @@ struct Environment {
   ClientMetrics metrics;
   std::function<std::string()> secret = {};            // See ChannelOptions.
   std::function<void(const Address&)> on_silent = {};  // Likewise.
+  KnownManagers known = {};
 
   // Returns the options for a channel that tries managers[first] first.
-  [[nodiscard]] ChannelOptions channel_options(std::size_t first = 0) const;
+  [[nodiscard]] ChannelOptions channel_options(std::size_t first = 0);
+  // The same for a channel that produces or consumes.
+  [[nodiscard]] ChannelOptions task_channel_options(std::size_t first = 0);
+  // Call it before the first channel is made. See ClientOptions::spread.
+  void spread();
+  [[nodiscard]] bool has_other_managers() const {
+    return managers.size() + known.learnt.size() > 1;
+  }
 };
 
 // Parses the addresses. Returns invalid_argument if the list is empty or an address is malformed.

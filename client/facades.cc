@@ -1,4 +1,5 @@
 // Opens a Client, and gives it and its engines the faces that the installed headers declare.
+#include <cstdlib>
 #include <utility>
 
 #include <unistd.h>
@@ -152,7 +153,9 @@ class ClientCore {
                      Random(options.seed),
                      {},
                      std::move(secret),
-                     std::move(on_silent)} {}
+                     std::move(on_silent)} {
+    if (options.spread) environment_.spread();
+  }
   // REQUIRES: the loop's thread has been started.
   void start() {
     home_->run([this] {
@@ -274,6 +277,8 @@ ClientOptions normal(ClientOptions options) {
 Result<std::unique_ptr<Client>> Client::open(ClientOptions options) {
   BATON_ASSIGN_OR_RETURN(auto managers, manager_addresses(options.managers));
   BATON_ASSIGN_OR_RETURN(auto secret, secret_source(options));
+  const char* spread = std::getenv("BATON_SPREAD");
+  options.spread |= spread != nullptr && std::string_view(spread) == "1";
   auto own = std::make_unique<OwnThread>();
   if (!options.tls_dir.empty()) {
     BATON_ASSIGN_OR_RETURN(auto tls, Tls::of_client(options.tls_dir));

@@ -274,7 +274,7 @@ void QueryEngine::retry(Question& question, Status why) {
       std::min<Duration>(kRetryFirst * (1 << std::min(failures_, 6)), kRetryLast);
   const bool others = ++failures_ < static_cast<int>(env_.managers.size());
   pause_until_ = env_.loop.now() + (others ? Duration(0) : backoff);
-  if (env_.managers.size() > 1 && channel_->is_open()) channel_->reconnect(std::move(why));
+  if (env_.has_other_managers() && channel_->is_open()) channel_->reconnect(std::move(why));
 }
 
 void QueryEngine::restamp(Question& question, std::uint64_t revision) {
@@ -325,7 +325,7 @@ void QueryEngine::flush() {
   bool outstanding = false;
   for (auto& [number, question] : questions_) {
     // With a single manager there is no fail-over, so only the requests that failed back off.
-    const bool untouched = env_.managers.size() == 1 && question.last_error.ok();
+    const bool untouched = !env_.has_other_managers() && question.last_error.ok();
     const bool may_send = open && (untouched || now >= pause_until_) && question.deadline > now;
     if (question.request == 0 && may_send && is_first(number, question)) send(question, now);
     outstanding = outstanding || question.request != 0;

@@ -29,7 +29,7 @@ BearerLink::BearerLink(BearerEnvironment& environment, Uuid session, std::string
       consumer_(std::move(consumer)),
       events_(std::move(events)),
       turns_(env_.loop, [this] { turn(); }) {
-  ChannelOptions options = env_.channel_options();
+  ChannelOptions options = env_.task_channel_options();
   options.retry_max = kLinkRetryMax;
   options.ping_interval = kLinkPingInterval;
   options.dead_after = 3 * kLinkPingInterval;

@@ -58,7 +58,7 @@ void Session::start() {
   events.on_locked_out = [weak](const Status& why) {
     if (const auto self = weak.lock()) self->event([&] { self->events_.on_refused(why); });
   };
-  ChannelOptions options = env_.channel_options(options_.first_manager);
+  ChannelOptions options = env_.task_channel_options(options_.first_manager);
   if (options_.agent) options.retry_max = kAgentHeartbeatEvery / 2;
   if (options_.of_door) {
     options.retry_max = std::chrono::seconds(1);

@@ -80,7 +80,7 @@ Status Session::on_operations_done(const Frame& frame) {
     // This manager's disk may be full, while another has room for the results.
     constexpr int kRefusalsMax = 4;
     if (retried.code() == ErrorCode::kRetryLater && failures_ >= kRefusalsMax &&
-        env_.managers.size() > 1)
+        env_.has_other_managers())
       move_on(retried);
   } else {
     failures_ = 0;
@@ -165,7 +165,7 @@ Status Session::on_heartbeat_done(const Frame& frame) {
 void Session::heartbeat_failed(const Status& status) {
   arm(heartbeats_.failed(env_.loop.now()));
   // Attach again: another manager may still reach the center, or the ledger forgot the session.
-  if (env_.managers.size() > 1 || !may_repeat(status.code())) move_on(status);
+  if (env_.has_other_managers() || !may_repeat(status.code())) move_on(status);
 }
 
 void Session::ask_cut_off(const std::string& queue) {

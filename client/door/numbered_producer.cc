@@ -1,6 +1,7 @@
 #include "client/door/numbered_producer.h"
 
 #include <deque>
+#include <iterator>
 #include <map>
 #include <span>
 #include <utility>
@@ -45,8 +46,13 @@ struct NumberedRequest {
     tasks = tasks.subspan(done.size());
   }
 
+  // A refusal says nothing about a try whose answer was lost.
+  [[nodiscard]] ProduceState doubted(ProduceState state) const {
+    return was_cut_off ? ProduceState::kUnknown : state;
+  }
+
   void fail(ProduceState state, const Status& why) const {
-    for (const ProduceCallback& callback : done) callback({state, TaskId(), why});
+    for (const ProduceCallback& callback : done) callback({doubted(state), TaskId(), why});
   }
 
   v1::Produce message;
@@ -54,7 +60,8 @@ struct NumberedRequest {
   std::vector<ProduceCallback> done;
   std::size_t bytes = 0;
   MonoTime deadline{};
-  Status refusal;  // If set, the request is not sent.
+  bool was_cut_off = false;  // It was sent on a connection that closed before the answer.
+  Status refusal;            // If set, the request is not sent.
 
  private:
   static Status check(const NumberedTask& task, std::size_t payload_bytes_max) {
@@ -109,9 +116,8 @@ class NumberedEngine final : public NumberedProducer {
       return Status();
     };
     events.on_frame = [this](const Frame& frame) { on_frame(frame); };
-    events.on_closed = [this](const Status& why) {
-      while (!sent_.empty()) take(sent_.begin()).fail(ProduceState::kUnknown, why);
-    };
+    events.on_goodbye = [this] { going_ = true; };
+    events.on_closed = [this](const Status&) { on_closed(); };
     channel_ = Channel::create(loop_, context.transport, context.logger, options_.seed,
                                std::move(link), std::move(events));
   }
@@ -151,11 +157,23 @@ class NumberedEngine final : public NumberedProducer {
     while (!unsent_.empty() && unsent_.front().deadline <= now)
       take_unsent().fail(ProduceState::kFailed,
                          {ErrorCode::kUnavailable, "this manager takes no tasks now"});
-    while (!unsent_.empty() && channel_->is_open() && sent_bytes_ < kSentBytesMax)
+    while (!unsent_.empty() && channel_->is_open() && !going_ && sent_bytes_ < kSentBytesMax)
       send(take_unsent());
     if (channel_->is_open()) channel_->set_outstanding(!sent_.empty());
     if (!sent_.empty()) turns_.by(sent_.begin()->second.deadline);
     if (!unsent_.empty()) turns_.by(unsent_.front().deadline);
+  }
+
+  // The next connection may lead to another shard, so the ledger must decide about the repeats.
+  void on_closed() {
+    going_ = false;
+    while (!sent_.empty()) {
+      NumberedRequest& request = unsent_.emplace_front(take(std::prev(sent_.end())));
+      request.was_cut_off = true;
+      request.message.set_moved(true);
+      unsent_bytes_ += request.bytes;
+    }
+    turns_.soon();
   }
 
   void send(NumberedRequest request) {
@@ -194,8 +212,8 @@ class NumberedEngine final : public NumberedProducer {
           (*done)({ProduceState::kConfirmed, TaskId(run.first_task() + i), Status(),
                    run.duplicate(), task_state_from_wire(run.state())});
         } else {
-          (*done)({is_open ? ProduceState::kUnknown : ProduceState::kFailed, TaskId(),
-                   Status(code, run.message())});
+          (*done)({is_open ? ProduceState::kUnknown : request.doubted(ProduceState::kFailed),
+                   TaskId(), Status(code, run.message())});
         }
       }
     }
@@ -221,6 +239,7 @@ class NumberedEngine final : public NumberedProducer {
   Sent sent_;
   std::size_t sent_bytes_ = 0;
   bool started_ = false;
+  bool going_ = false;  // The manager has sent GOODBYE.
   TurnTimer turns_;
   std::unique_ptr<Channel> channel_;
 };

@@ -1,8 +1,9 @@
 // NumberedProducer: produces for callers that number their tasks themselves, and so can repeat them at
 // any manager without making a second task.
 //
-// It makes one try, and keeps nothing about a caller. For embedded clients only; this header is not
-// installed. Each callback runs once, in a later turn of the loop, and must not destroy this object.
+// It repeats a request only if its connection closes, and keeps nothing about a caller. For embedded
+// clients only; this header is not installed.
+// Each callback runs once, in a later turn of the loop, and must not destroy this object.
 #pragma once
 
 #include <cstdint>

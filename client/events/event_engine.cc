@@ -359,7 +359,7 @@ void EventEngine::on_error(const ReaderPtr& reader, const Status& why) {
   ask_after(reader, kFollowAgainAfter);
   // Another manager may still reach the center. Stay with one that is merely busy, since it serves
   // the other readers.
-  if (why.code() != ErrorCode::kRetryLater && env_.managers.size() > 1) channel_->reconnect(why);
+  if (why.code() != ErrorCode::kRetryLater && env_.has_other_managers()) channel_->reconnect(why);
 }
 
 // Outages are not reported to a paused reader: it sends no requests and would not see the recovery.

@@ -66,7 +66,7 @@ void ProducerEngine::start() {
     if (const auto self = weak.lock()) self->event([&] { self->expire(MonoTime::max()); });
   };
   channel_ = Channel::create(env_.loop, env_.transport, env_.logger, random_.next(),
-                             env_.channel_options(), std::move(events));
+                             env_.task_channel_options(), std::move(events));
   channel_->start();
 }
 
@@ -206,7 +206,7 @@ void ProducerEngine::on_timer() {
 // Returns when the oldest request times out and the next manager is tried, or MonoTime::max() if
 // there is no request or no other manager.
 MonoTime ProducerEngine::answer_due() const {
-  if (in_flight_.empty() || env_.managers.size() < 2 || !channel_->is_open()) {
+  if (in_flight_.empty() || !env_.has_other_managers() || !channel_->is_open()) {
     return MonoTime::max();
   }
   return in_flight_.begin()->second.sent_at + env_.answer_timeout;

@@ -128,7 +128,7 @@ void ProducerEngine::refused(const Request& request, const Status& status,
     refused_at_ = env_.loop.now();
   }
   const bool elsewhere =
-      env_.managers.size() > 1 && channel_->is_open() &&
+      env_.has_other_managers() && channel_->is_open() &&
       (status.code() != ErrorCode::kRetryLater || refusals_ >= kRefusalsBeforeMove);
   Duration backoff = kBackoffFirst * (1 << std::min(refusals_ - 1, 8));
   // Keep the pause below the timeout, so that a task added during the pause is still tried.

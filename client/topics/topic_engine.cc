@@ -136,7 +136,7 @@ void TopicEngine::on_answer(std::uint64_t id, const Status& status, const Frame&
       opened_at_,
       failing_since_.try_emplace(question.request.topic(), question.asked_at).first->second);
   const bool may_move =
-      env_.managers.size() > 1 && channel_->is_open() &&
+      env_.has_other_managers() && channel_->is_open() &&
       now - since >=
           (served_at_ > since + kStayAtLeast / 2 ? kStayWhileOthersAreServed : kStayAtLeast);
   if (may_move && answer.status.code() == ErrorCode::kUnavailable)

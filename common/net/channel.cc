@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "common/base/check.h"
+#include "common/net/forwarding.h"
 #include "common/net/server.h"
 #include "common/net/tls/secret.h"
 
@@ -62,17 +63,31 @@ void Channel::start() {
   attempt();
 }
 
-void Channel::attempt() {
-  state_ = State::kConnecting;
+// Returns false if an attempt is under way at every listed address.
+bool Channel::choose_address() {
+  if (const auto detour = options_.detours ? options_.detours->next() : std::nullopt) {
+    address_ = *detour;
+    address_index_ = kDetour;
+    return true;
+  }
   const std::size_t all = options_.addresses.size();
-  if (attempts_.size() >= all) return;  // The first that ends schedules the next.
+  const auto is_listed = [](const auto& open) { return open.second.index != kDetour; };
+  if (std::cmp_greater_equal(std::ranges::count_if(attempts_, is_listed), all)) return false;
   const auto is_there = [this](const auto& open) { return open.second.index == address_index_; };
   address_index_ = next_address_++ % all;
   while (std::ranges::any_of(attempts_, is_there)) address_index_ = next_address_++ % all;
   address_ = options_.addresses[address_index_];
+  return true;
+}
+
+void Channel::attempt() {
+  state_ = State::kConnecting;
+  if (!choose_address()) return;  // The first that ends schedules the next.
   const std::uint64_t number = ++last_number_;
   attempts_.emplace(number, Attempt{address_, address_index_});
-  if (options_.next_address_after && all > 1)
+  const bool has_others =
+      options_.addresses.size() > 1 || (options_.detours && options_.detours->knows_others());
+  if (options_.next_address_after && has_others)
     timer_ = loop_.call_after(*options_.next_address_after, guarded([this] { on_slow_attempt(); }));
   transport_.connect(address_, options_.connect_timeout,
                      guarded(number, std::bind_front(&Channel::on_connected, this, number)));
@@ -123,8 +138,20 @@ void Channel::make_current(std::uint64_t number) {
 }
 
 void Channel::fail_attempt(std::uint64_t number, Status reason) {
+  if (attempts_.at(number).index == kDetour) return skip_attempt(number, reason);
   make_current(number);
   end_connection(std::move(reason));
+}
+
+void Channel::skip_attempt(std::uint64_t number, const Status& reason) {
+  Attempt skipped = std::move(attempts_.extract(number).mapped());
+  loop_.cancel(skipped.hello_timer);
+  close(std::move(skipped.connection), reason);
+  refused_hello_ = false;
+  logger_.debug("address passed over",
+                {kv("address", skipped.address.to_string()), kv("reason", reason)});
+  loop_.cancel(std::exchange(timer_, 0));
+  attempt();
 }
 
 void Channel::drop_attempts() {
@@ -137,6 +164,7 @@ void Channel::drop_attempts() {
 Status Channel::say_hello(Attempt& attempt) {
   v1::Hello hello;
   if (events_.fill_hello) events_.fill_hello(hello);
+  if (options_.needs_no_shard) hello.add_feature(std::string(kNeedsNoShard));
   if (options_.role != v1::ROLE_CLIENT) {
     BATON_RETURN_IF_ERROR(attempt.connection->admit(
         options_.other_role.value_or(options_.role),
@@ -183,17 +211,20 @@ void Channel::on_hello_answer(std::uint64_t number, const Frame& frame) {
                         Status(ErrorCode::kUnsupportedVersion,
                                "the daemon chose version " + std::to_string(answer.version())));
   }
+  if (options_.detours && !options_.detours->stays_at(attempts_.at(number).address, answer))
+    return skip_attempt(number, {ErrorCode::kUnavailable, "another daemon is preferred"});
   on_hello_ok(number, answer);
 }
 
 void Channel::on_hello_ok(std::uint64_t number, const v1::HelloOk& answer) {
   make_current(number);
   for (const auto& [other, attempt] : attempts_) {
-    if (other < number && options_.on_silent) options_.on_silent(attempt.address);
+    if (other < number && attempt.index != kDetour && options_.on_silent)
+      options_.on_silent(attempt.address);
   }
   drop_attempts();
   // The addresses that were tried after this one are next in turn again.
-  if (number != last_number_) next_address_ = address_index_ + 1;
+  if (number != last_number_ && address_index_ != kDetour) next_address_ = address_index_ + 1;
   bytes_sent_ = connection_->bytes_queued();
   loop_.cancel(std::exchange(timer_, 0));
   // Cap the daemon's limit, so that it cannot make us buffer arbitrary amounts.

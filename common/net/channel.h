@@ -27,6 +27,18 @@
 
 namespace baton {
 
+// Leads a channel to daemons that are not in its list. A failure at such a detour is not reported, and
+// is followed by the next attempt at once.
+class Detours {
+ public:
+  virtual ~Detours() = default;
+  [[nodiscard]] virtual bool knows_others() const = 0;
+  // Is asked before each attempt. Returns nothing if it is the list's turn.
+  virtual std::optional<Address> next() = 0;
+  // Is asked at each HELLO_OK. If it returns false, the connection is dropped like a failed detour.
+  virtual bool stays_at(const Address& address, const v1::HelloOk& hello) = 0;
+};
+
 struct ChannelOptions {
   std::vector<Address> addresses;  // tried in order, wrapping around
   v1::Role role = v1::ROLE_CLIENT;
@@ -51,6 +63,8 @@ struct ChannelOptions {
   std::string what = "server";  // "center", "manager": for log lines
   // Returns a client's secret for the next HELLO. It is never sent in plain, except to loopback.
   std::function<std::string()> secret = {};
+  bool needs_no_shard = false;  // See forwarding.h.
+  std::shared_ptr<Detours> detours = {};
 };
 
 // Callbacks run on the loop, never inside a call to the channel. All but on_frame are optional.
@@ -135,10 +149,12 @@ class Channel {
     kStopped,
   };
 
+  static constexpr std::size_t kDetour = SIZE_MAX;
+
   // One try at one address, until it fails or HELLO_OK arrives.
   struct Attempt {
     Address address;
-    std::size_t index = 0;          // into options_.addresses
+    std::size_t index = 0;          // into options_.addresses, or kDetour
     ConnectionPtr connection = {};  // null until it is established
     std::uint64_t hello_request = 0;
     Loop::TimerId hello_timer = 0;
@@ -148,6 +164,8 @@ class Channel {
           ChannelOptions options, ChannelEvents events);
 
   void attempt();
+  [[nodiscard]] bool choose_address();
+  void skip_attempt(std::uint64_t number, const Status& reason);
   void on_slow_attempt();
   void on_connected(std::uint64_t number, Result<ConnectionPtr> result);
   Status say_hello(Attempt& attempt);
@@ -195,7 +213,7 @@ class Channel {
   Address address_;
   std::size_t address_index_ = 0;
   ConnectionPtr connection_;
-  std::map<std::uint64_t, Attempt> attempts_;  // by number; at most one for each address
+  std::map<std::uint64_t, Attempt> attempts_;  // by number; at most one for each listed address
   std::uint64_t last_number_ = 0;
   std::uint64_t connection_number_ =
       0;  // that of the connection's attempt, or 0 without a connection

@@ -21,6 +21,7 @@ namespace {
 
 constexpr int kUsageError = 2;
 constexpr char kManagerEnvironment[] = "BATON_MANAGER";
+constexpr char kSpreadEnvironment[] = "BATON_SPREAD";
 
 OutputFormat format_of(const std::string& text) {
   if (text == "json") return OutputFormat::kJson;
@@ -50,6 +51,13 @@ std::vector<Address> managers_of_environment() {
   auto parsed = parse_addresses(text);
   if (parsed.ok()) return std::move(parsed).value();
   throw CLI::ValidationError(kManagerEnvironment, parsed.status().message());
+}
+
+bool spread_of_environment() {
+  const char* variable = std::getenv(kSpreadEnvironment);
+  const std::string text = variable == nullptr ? "" : variable;
+  if (text.empty() || text == "0" || text == "1") return text == "1";
+  throw CLI::ValidationError(kSpreadEnvironment, "must be 1 or 0");
 }
 
 // The commands of tasks get it too, and run elsewhere.
@@ -173,6 +181,7 @@ ManualFacts manual_facts() {
                       {"129, 130, 143", "stopped: the terminal was closed, Ctrl-C, SIGTERM"}};
   facts.environment = {
       {kManagerEnvironment, "the managers to connect to if --manager is not given"},
+      {kSpreadEnvironment, "1 has the effect of --spread"},
       {kTlsDirEnvironment, "the directory with the files for TLS if --tls-dir is not given"},
       {kSecretFileEnvironment,
        "the file with the secret to log in with if --secret-file is not given"},
@@ -209,6 +218,9 @@ void CommonFlags::add_manager_flags(CLI::App& app) {
       add_addresses_flag(app, "--manager", managers_,
                          "the managers to connect to; if one fails, the next is tried\n"
                          "(environment: BATON_MANAGER; default 127.0.0.1:7101)");
+  app.add_flag("--spread", spread_,
+               "start at a random manager of the cluster, listed in --manager or not\n"
+               "(environment: BATON_SPREAD=1)");
   app.add_option("--tls-dir", tls_dir_,
                  "use TLS, with ca.crt from this directory; log in with its tls.crt and tls.key if "
                  "present\n"
@@ -256,6 +268,8 @@ CommonOptions CommonFlags::merge(const CommonFlags& before) const {
   options.timeout =
       given(timeout_option_) || !given(before.timeout_option_) ? timeout_ : before.timeout_;
   options.format = format_of(given(format_option_) ? format_ : before.format_);
+  options.spread =
+      spread_ || before.spread_ || (managers_option_ != nullptr && spread_of_environment());
   options.verbose = verbose_ || before.verbose_;
   return options;
 }

@@ -35,6 +35,7 @@ class CommonFlags {
   std::string format_;
   std::vector<std::string> formats_;
   bool verbose_ = false;
+  bool spread_ = false;
   CLI::Option* managers_option_ = nullptr;
   CLI::Option* timeout_option_ = nullptr;
   CLI::Option* format_option_ = nullptr;

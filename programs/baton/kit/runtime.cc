@@ -122,6 +122,7 @@ std::unique_ptr<client::Client> Runtime::make_client(std::vector<std::string> ma
   options.secret_file = options_.secret_file;
   options.managers = std::move(managers);
   options.name = std::move(name);
+  options.spread = options_.spread;
   options.seed = system_seed() | 1U;  // Avoid 0, which means "unset".
   const auto on_silent = [this](const Address& manager) {
     if (silent_managers_.insert(manager.to_string()).second)

@@ -31,6 +31,7 @@ struct CommonOptions {
   Millis timeout{0};
   OutputFormat format = OutputFormat::kTable;
   bool verbose = false;
+  bool spread = false;
 
   // A pipe can be read only once, so no other program can get such a secret.
   [[nodiscard]] bool has_piped_secret() const;

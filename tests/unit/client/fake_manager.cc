@@ -59,7 +59,8 @@ void FakeManager::on_frame(const ConnectionPtr& connection, const Frame& frame) 
   const ConnectionPtr alive = connection;
   if (frame.type == v1::HELLO) {
     REQUIRE(parse_metadata(frame.metadata, last_hello_).ok());
-    v1::HelloOk hello;
+    if (is_silent_) return;
+    v1::HelloOk hello = greeting_;
     hello.set_version(1);
     hello.set_name(name_);
     hello.set_payload_bytes_max(payload_bytes_max_);

@@ -72,6 +72,10 @@ class FakeManager {
   void say_goodbye();
   // Adds a feature to later handshakes. A manager without features looks like version 0.1.0.
   void announce(std::string_view feature) { features_.emplace_back(feature); }
+  // What later handshakes start from.
+  [[nodiscard]] v1::HelloOk& greeting() { return greeting_; }
+  // Leaves every HELLO unanswered from now on.
+  void fall_silent() { is_silent_ = true; }
   void set_shard(std::uint32_t shard) { shard_ = shard; }
   void set_payload_bytes_max(std::uint64_t bytes) { payload_bytes_max_ = bytes; }
 
@@ -89,6 +93,8 @@ class FakeManager {
   std::vector<ConnectionPtr> connections_;
   std::size_t greeted_ = 0;
   v1::Hello last_hello_;
+  v1::HelloOk greeting_;
+  bool is_silent_ = false;
   std::vector<std::string> features_;
   std::deque<Received> received_;
 };
