@@ -12,6 +12,9 @@ const FIRST_TRY_TIMEOUT = 4;
 const UNREACHED_TIMEOUT = 5;
 const AVOID_SILENT_FOR = 10;
 const REQUESTS_MAX = 256;
+const SEARCH_TIMEOUT = 0.5;
+const SEARCH_EVERY = 60;
+const LOOPBACK = /^(127\.[\d.]+|\[::1\]|localhost)$/;
 const HOW_TO_START = "start a manager with `baton dev`, or set BATON_URL to one that runs";
 const HOW_TO_LOG_IN = "check BATON_SECRET_FILE, or the app's option `secret`";
 const WHY_CLOSED = " (the manager has failed, or this is not its HTTP port, usually 8080)";
@@ -19,6 +22,7 @@ const TOO_LARGE: Problem = { code: "too_large", detail: "the request is too larg
 export const CLOSED: Problem = { code: "closed", detail: "the app is closed" };
 
 export type Manager = { readonly url: URL; idle: Connection[]; avoidUntil: number };
+type Listed = { name: string; up: boolean; page?: string; drain?: string };
 export type Answer<T> = { value: T; problem?: undefined } | { value?: undefined; problem: Problem };
 
 export class Cluster {
@@ -27,6 +31,9 @@ export class Cluster {
   readonly #connections = new Set<Connection>();
   readonly #turns = new Turns(REQUESTS_MAX);
   #seekAt = 0;
+  #searchAt = 0;
+  #firstSearch: Promise<void> | undefined;
+  #hasSpread = false;
   closed = false;
 
   constructor(readonly settings: Settings) {
@@ -53,7 +60,42 @@ export class Cluster {
   }
 
   /** Makes one try, and leaves a manager that fails. It never throws. */
-  async tryOnce<T>(request: Request, patience: number, manager = this.current): Promise<Answer<T>> {
+  async tryOnce<T>(request: Request, patience: number, manager?: Manager): Promise<Answer<T>> {
+    if (this.settings.spread && now() >= this.#searchAt) {
+      const search = this.#spread();
+      this.#firstSearch ??= search;
+    }
+    if (this.#firstSearch && !manager) await this.#firstSearch;
+    return this.#exchange(request, patience, manager ?? this.current);
+  }
+
+  /** Adds the cluster's other managers that answer. The first time, it also moves to a random one. */
+  async #spread(): Promise<void> {
+    this.#searchAt = now() + SEARCH_EVERY;
+    const asked = this.current;
+    const request = { method: "GET", path: "/managers" } as const;
+    const { value, problem } = await this.#exchange<{ managers?: Listed[] }>(request, 2 * SEARCH_TIMEOUT, asked);
+    if (problem && !problem.retryable) this.#searchAt = Infinity;
+    const found = (await Promise.all(value?.managers?.map((row) => this.#add(row, asked.url)) ?? [])).flat();
+    if (!this.#hasSpread) this.current = found[Math.floor(Math.random() * found.length)] ?? this.current;
+    this.#hasSpread ||= found.length > 0;
+  }
+
+  async #add({ name, up, page, drain }: Listed, toldBy: URL): Promise<Manager[]> {
+    const text = `${toldBy.protocol}//${page}/api/v1`;
+    if (!up || drain || !page || !URL.canParse(text)) return [];
+    const manager: Manager = { url: new URL(text), idle: [], avoidUntil: 0 };
+    const known = this.#managers.find(({ url }) => url.href === manager.url.href);
+    if (known) return [known];
+    // Another machine's loopback address would lead to this machine.
+    if (LOOPBACK.test(manager.url.hostname) && !LOOPBACK.test(toldBy.hostname)) return [];
+    const { value } = await this.#exchange<{ manager?: string }>({ method: "GET", path: "/info" }, SEARCH_TIMEOUT, manager);
+    if (value?.manager !== name) return [];
+    this.#managers.push(manager);
+    return [manager];
+  }
+
+  async #exchange<T>(request: Request, patience: number, manager: Manager): Promise<Answer<T>> {
     let connection: Connection | undefined;
     try {
       // Two turns have a poll between them, which notices a connection that was closed while the event loop was busy.

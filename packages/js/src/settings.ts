@@ -16,17 +16,20 @@ export interface AppOptions {
   tlsDir?: string | undefined;
   /** How long a send or another request is repeated. The default is 60 s. */
   sendTimeout?: Duration | undefined;
+  /** Also uses the managers of the cluster that `url` does not list. The default is true if BATON_SPREAD is 1. */
+  spread?: boolean | undefined;
 }
 
 export type Settings = ReturnType<typeof settingsOf>;
 
 export function settingsOf(options: AppOptions) {
-  checkOptions(options, ["name", "url", "secret", "secretFile", "tlsDir", "sendTimeout"]);
+  checkOptions(options, ["name", "url", "secret", "secretFile", "tlsDir", "sendTimeout", "spread"]);
   const { BATON_URL, BATON_SECRET_FILE, BATON_TLS_DIR } = process.env;
   const { url = BATON_URL, secret, secretFile = BATON_SECRET_FILE, tlsDir = BATON_TLS_DIR } = options;
   const addresses = String(url ?? "").match(/[^\s,]+/g) ?? ["127.0.0.1:8080"];
   const urls = addresses.map((address) => apiUrl(address, Boolean(tlsDir)));
-  return { urls, secret, secretFile, tlsDir, sendTimeout: seconds(options.sendTimeout ?? 60, "sendTimeout") };
+  const spread = options.spread ?? process.env.BATON_SPREAD === "1";
+  return { urls, secret, secretFile, tlsDir, spread, sendTimeout: seconds(options.sendTimeout ?? 60, "sendTimeout") };
 }
 
 function apiUrl(address: string, tls: boolean): string {

@@ -65,6 +65,25 @@ test("a wait ends at its deadline while its request is still queued", slow, asyn
   await assert.rejects(run.result({ timeout: 0.1 }), { code: "deadline_exceeded", message: /too many requests/ });
 });
 
+test("an app that spreads moves to another manager, unless that is draining or is not the listed one", async (t) => {
+  const managers = [];
+  for (const name of ["given", "draining", "foreign", "other"]) {
+    const answer = { managers, manager: name === "foreign" ? "stranger" : name, tasks: [{ taskId: name }] };
+    const server = createHttpServer((_, response) => response.end(JSON.stringify(answer)));
+    await once(server.listen(0, "127.0.0.1").unref(), "listening");
+    managers.push({ name, up: true, page: `127.0.0.1:${server.address().port}`, drain: name === "draining" ? name : undefined });
+  }
+  async function managerUsed(spread) {
+    const app = new App({ url: managers[0].page, spread });
+    t.after(() => app.close());
+    return (await app.declare("task").send()).id;
+  }
+  const used = new Set();
+  for (let count = 0; count < 40; count++) used.add(await managerUsed(true));
+  assert.deepEqual(used, new Set(["given", "other"]));
+  assert.equal(await managerUsed(undefined), "given");
+});
+
 const FULL = { error: { code: "retry_later", detail: "full", retryable: true } };
 
 test("a sender leaves a manager without a center only for one that has it", { ...slow, timeout: 40_000 }, async (t) => {

@@ -4,7 +4,7 @@ import { readFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
 
-for (const name of ["BATON_URL", "BATON_SECRET_FILE", "BATON_TLS_DIR"]) delete process.env[name];
+for (const name of ["BATON_URL", "BATON_SECRET_FILE", "BATON_TLS_DIR", "BATON_SPREAD"]) delete process.env[name];
 
 export const root = fileURLToPath(new URL("..", import.meta.url));
 export const slow = { skip: !process.env.BATON_SLOW && "needs BATON_SLOW=1" };

@@ -67,17 +67,17 @@ def _path(given: str | os.PathLike[str] | None, variable: str) -> str | None:
 class App:
     """Making one opens nothing. Threads, event loops and forked processes may share it.
 
-    The defaults come from BATON_URL (else http://127.0.0.1:8080), BATON_SECRET_FILE and BATON_TLS_DIR.
+    The defaults come from BATON_URL (else http://127.0.0.1:8080), BATON_SECRET_FILE, BATON_TLS_DIR and BATON_SPREAD.
     An app with schedules needs a `name` that no other application of the cluster has.
     """
 
     def __init__(self, url: str | Sequence[str] | None = None, *, name: str | None = None, secret: str | None = None,
                  secret_file: str | os.PathLike[str] | None = None, tls_dir: str | os.PathLike[str] | None = None,
-                 send_timeout: Duration = 60) -> None:
+                 send_timeout: Duration = 60, spread: bool | None = None) -> None:
         self.name = name
         urls = url if isinstance(url, str) else ",".join(url or ())
         settings = Settings(urls or os.environ.get("BATON_URL", ""), secret, _path(secret_file, "BATON_SECRET_FILE"),
-                            _path(tls_dir, "BATON_TLS_DIR"))
+                            _path(tls_dir, "BATON_TLS_DIR"), os.environ.get("BATON_SPREAD") == "1" if spread is None else spread)
         self._backend = Backend(Cluster(settings, seconds(send_timeout)))
         self.task = TaskDecorator(self, served=True, options={})
         """Decorates a function that this app can send, and that its workers run."""

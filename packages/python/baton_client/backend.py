@@ -76,6 +76,7 @@ class Backend:
 
     async def _send_batch(self, waiter: Waiter, producer: str, pending: list[_Item]) -> bool:
         """Gives each item its outcome. Returns False if it has given up on some."""
+        await self.cluster.spread(waiter)
         tries = Tries(self.cluster, waiter)
         while True:
             path = f"/tasks?producer={producer}&seq={pending[0].number}&resolvedBelow={pending[0].number}"

@@ -21,6 +21,8 @@ from .waiting import T, Waiter
 ANSWER_TIMEOUT = 15.0  # A manager that works answers within 10 s.
 _CONNECT_TIMEOUT = 3.0
 _UNREACHABLE_TIMEOUT = 5.0
+_SEARCH_TIMEOUT = 0.5
+_SEARCH_EVERY = 60.0
 _random = random.SystemRandom()  # It leaves the application's seed alone, and differs after a fork.
 
 
@@ -55,9 +57,11 @@ class Cluster:
         self.current = _random.choice(self.managers)
         self._pools = {manager: Pool[Connection]() for manager in self.managers}
         self._seek_at = 0.0
+        self._search_at = 0.0 if settings.spread else math.inf
+        self._searched: set[str] = set()
 
     def close(self) -> None:
-        for pool in self._pools.values():
+        for pool in list(self._pools.values()):
             while connection := pool.take():
                 connection.close()
 
@@ -65,6 +69,37 @@ class Cluster:
         """Moves on to the next manager, unless another caller has already done so."""
         if self.current is manager:
             self.current = self.managers[(self.managers.index(manager) + 1) % len(self.managers)]
+
+    def should_search(self) -> bool:
+        return monotonic() >= self._search_at
+
+    async def spread(self, waiter: Waiter) -> None:
+        """Now and then, adds the cluster's other managers that answer. The first time, it also moves to a random one."""
+        if not self.should_search():
+            return
+        self._search_at, asked, moves = monotonic() + _SEARCH_EVERY, self.current, not self._searched
+        try:
+            rows = (await self.try_once(waiter, asked, "GET", "/managers", b"", 2 * _SEARCH_TIMEOUT)).get("managers", [])
+        except BatonError as error:
+            self._search_at = self._search_at if is_transient(error) else math.inf
+            return
+        deadline = monotonic() + _SEARCH_TIMEOUT
+        for row in _random.sample(rows, len(rows)):
+            if not row["up"] or "drain" in row or "page" not in row or row["page"] in self._searched or monotonic() >= deadline:
+                continue
+            self._searched.add(row["page"])
+            with suppress(BatonError):
+                if (found := self.settings.manager_at(row["page"], asked)) and (added := await self._add(waiter, found, row["name"])):
+                    self.current, moves = added if moves else self.current, False
+
+    async def _add(self, waiter: Waiter, manager: Manager, name: str) -> Manager | None:
+        if known := next((known for known in self.managers if str(known) == str(manager)), None):
+            return known
+        self._pools[manager] = Pool[Connection]()
+        if (await self.try_once(waiter, manager, "GET", "/info", b"", _SEARCH_TIMEOUT)).get("manager") != name:
+            return None
+        self.managers.append(manager)
+        return manager
 
     async def seek_center(self, waiter: Waiter) -> None:
         """Now and then, moves to a manager that reaches the center. Moving blindly could lead to the machine that has died with it."""
@@ -114,6 +149,7 @@ class Cluster:
         data = b"" if body is None else encode(body)
         async with waiter.turn(min(self.timeout, deadline - monotonic()), long=wait > 0) as long:
             headers = f"Prefer: wait={wait}\r\n" if long else ""
+            await self.spread(waiter)
             tries = Tries(self, waiter, deadline)
             while True:
                 timeout = tries.timeout(wait if repeatable else ANSWER_TIMEOUT)

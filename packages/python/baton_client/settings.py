@@ -8,6 +8,8 @@ from urllib.parse import quote, urlsplit
 
 from .errors import invalid
 
+_LOOPBACK = re.compile(r"127\.[\d.]+|::1|localhost")
+
 
 @dataclass(frozen=True, eq=False)
 class Manager:
@@ -31,9 +33,15 @@ class Settings:
     secret: str | None = field(default=None, repr=False)
     secret_file: str | None = None
     tls_dir: str | None = None
+    spread: bool = False
 
     def managers(self) -> list[Manager]:
         return [self._parse(url) for url in self.url.replace(",", " ").split() or ["127.0.0.1"]]
+
+    def manager_at(self, page: str, told_by: Manager) -> Manager | None:
+        """Another machine's loopback address is left out, because it would lead to this machine."""
+        manager = self._parse(f"{'https' if told_by.tls else 'http'}://{page}")
+        return None if _LOOPBACK.fullmatch(manager.host) and not _LOOPBACK.fullmatch(told_by.host) else manager
 
     def _parse(self, url: str) -> Manager:
         if "@" in url:

@@ -25,7 +25,7 @@ ROOT = Path(__file__).resolve().parents[1]
 PATIENCE = 30
 slow = unittest.skipUnless(os.environ.get("BATON_SLOW"), "runs with BATON_SLOW=1")
 
-for variable in ("BATON_URL", "BATON_SECRET_FILE", "BATON_TLS_DIR"):
+for variable in ("BATON_URL", "BATON_SECRET_FILE", "BATON_TLS_DIR", "BATON_SPREAD"):
     os.environ.pop(variable, None)
 
 

@@ -62,8 +62,11 @@ class Session:
 
     async def run(self) -> None:
         """Makes the requests, until the worker is stopping and has no claim left."""
+        await self._cluster.spread(ASYNC)
         async with asyncio.TaskGroup() as requests:
             while not self._stopping or self.held or self._asked:
+                if self._cluster.should_search():
+                    requests.create_task(self._cluster.spread(ASYNC))
                 while self._due and self._reports < _REPORTS_AT_ONCE and not self._gathers():
                     self._reported_at = monotonic()
                     self._reports += 1
