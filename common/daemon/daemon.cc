@@ -28,6 +28,7 @@
 #include "common/daemon/stderr_logger.h"
 #include "common/net/asio_loop.h"
 #include "common/net/asio_transport.h"
+#include "common/net/removal.h"
 #include "common/net/tls/tls.h"
 #include "common/storage/files/durable_env.h"
 #include "version.h"
@@ -64,7 +65,7 @@ ManualFacts manual_of(const DaemonSpec& spec) {
   facts.section = 8;
   facts.version = version_of_build();
   facts.exit_codes = {
-      {"0", "stopped cleanly by a signal"},
+      {"0", "stopped cleanly by a signal, or because the drained manager was removed"},
       {"1", "failed to start, could not continue (a failed write), or did not drain within 10 s"},
       {"2", "wrong usage, or --check-config has found a mistake"}};
   for (const std::string other : {"baton-center", "baton-manager"}) {
@@ -377,6 +378,7 @@ class DaemonRun {
   }
 
   void drain() {
+    if (std::exchange(is_draining_, true)) return;
     loop_.call_after(node_.http || node_.amqp ? kDoorCloseMax + kDrainMax : kDrainMax, [this] {
       logger_.warn("draining took too long");
       exit_code_ = kExitFailure;
@@ -391,6 +393,12 @@ class DaemonRun {
   }
 
   void on_failed(const Status& status) {
+    if (is_removal(status)) {
+      logger_.info("removed from the cluster, stopping",
+                   {kv("hint", "its data directory is no longer needed")});
+      service_.stopping(2 * (kDoorCloseMax + kDrainMax));
+      return drain();
+    }
     logger_.error("the node cannot go on",
                   {kv("reason", status), kv("hint", next_step(status, flags_.daemon.data))});
     exit_code_ = kExitFailure;
@@ -399,6 +407,7 @@ class DaemonRun {
 
   const DaemonSpec& spec_;
   CommonFlags flags_;
+  bool is_draining_ = false;
   StderrLogger logger_;
   ServiceManager service_;
   AsioLoop loop_;

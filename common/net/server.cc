@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "common/net/forwarding.h"
+
 namespace baton {
 namespace {
 
@@ -194,7 +196,8 @@ void Server::on_hello(ServerConnection& connection, std::uint64_t request_id, v1
     error.set_version_max(kProtocolVersion);
     return connection.close_for(CloseCause::kVersion, status, &error);
   }
-  if (Status admitted = connection.wire().admit(hello.role(), hello.name()); !admitted.ok())
+  const v1::Role sender = is_forwarded(hello) ? v1::ROLE_MANAGER : hello.role();
+  if (Status admitted = connection.wire().admit(sender, hello.name()); !admitted.ok())
     return connection.close_for(CloseCause::kRefused, std::move(admitted));
   connection.set_hello(std::move(hello));
   connection.hello_request_ = request_id;

@@ -42,7 +42,8 @@ Result<std::unique_ptr<Site>> Site::open(Loop& loop, Logger& logger, const DoorO
 
 Response Site::readiness(const Request& request, bool draining) const {
   std::vector<ReadyCheck> checks = options_.checks ? options_.checks() : std::vector<ReadyCheck>();
-  checks.push_back({"draining", draining ? "this daemon was told to stop" : ""});
+  if (std::ranges::count(checks, "draining", &ReadyCheck::name) == 0)
+    checks.push_back({"draining", draining ? "this daemon was told to stop" : ""});
   for (std::string_view query = request.query; !query.empty();) {
     std::string_view value = take_until(query, '&');
     if (take_until(value, '=') != "exclude") continue;

@@ -23,6 +23,9 @@ if(TARGET baton::manager_storage)
     shards/damage_reports.cc
     produce/disk_watch.cc
     dispatcher.cc
+    forwarding/forwarder.cc
+    forwarding/shard_room.cc
+    forwarding/tunnel.cc
     event_relay.cc
     peers/fetched_frame.cc
     shards/garbage_collector.cc

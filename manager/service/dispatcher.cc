@@ -16,6 +16,7 @@
 #include "manager/service/copies/copies.h"
 #include "manager/service/event_relay.h"
 #include "manager/service/exchange_service.h"
+#include "manager/service/forwarding/forwarder.h"
 #include "manager/service/peers/peer_service.h"
 #include "manager/service/produce/produce_service.h"
 #include "manager/service/query_service.h"
@@ -32,6 +33,7 @@ constexpr std::size_t kFollowBytesMax = 2048;
 
 Dispatcher::Dispatcher(ServiceContext& context, ServerOptions options, Services services)
     : services_(std::move(services)),
+      payload_bytes_max_(options.payload_bytes_max),
       server_(context.loop, context.logger, *this, std::move(options)) {}
 
 template <typename Answer, typename Message, typename Handle>
@@ -59,15 +61,23 @@ Result<v1::HelloOk> Dispatcher::on_hello(ServerConnection& connection, const v1:
   if (hello.role() == v1::ROLE_COPY)
     return services_.shard_copies.on_hello(connection.id(), hello, connection.address());
   BATON_ASSIGN_OR_RETURN(v1::HelloOk answer, services_.greet(hello));
-  if (hello.role() == v1::ROLE_CLIENT)
-    BATON_RETURN_IF_ERROR(
-        services_.callers.log_in(connection.id(), connection.shown(), connection.address()));
+  if (hello.role() != v1::ROLE_CLIENT) return answer;
+  BATON_ASSIGN_OR_RETURN(const Shown shown, services_.forwarder.shown_by(connection));
+  BATON_RETURN_IF_ERROR(services_.callers.log_in(connection.id(), shown, connection.address()));
+  if (services_.forwarder.defers(connection, services_.callers.of(connection.id()))) {
+    services_.callers.on_closed(connection.id());  // It logs in again when it is greeted again.
+    return answer;
+  }
+  answer.set_payload_bytes_max(payload_bytes_max_);
+  services_.forwarder.complete(connection, answer);
   return answer;
 }
 
 void Dispatcher::close_clients(const Status& reason) {
   server_.for_each([&](ServerConnection& connection) {
-    if (connection.role() == v1::ROLE_CLIENT) server_.close(connection.id(), reason);
+    if (connection.role() == v1::ROLE_CLIENT &&
+        services_.forwarder.tunnel_of(connection.id()) == nullptr)
+      server_.close(connection.id(), reason);
   });
 }
 
@@ -75,6 +85,10 @@ Status Dispatcher::on_frame(ServerConnection& connection, const Frame& frame) {
   if (connection.role() == v1::ROLE_COPY)
     return services_.shard_copies.on_frame(connection.id(), connection.hello(), frame);
   if (connection.role() == v1::ROLE_MANAGER) return on_peer_frame(connection, frame);
+  if (Tunnel* tunnel = services_.forwarder.tunnel_of(connection.id())) {
+    tunnel->send(frame);
+    return {};
+  }
   if (!held_.concerns(connection.id(), frame.type) || (held_.empty() && !services_.awaits_leader()))
     return on_client_frame(connection, frame);
   held_.add(connection.id(), frame);
@@ -207,6 +221,8 @@ Status Dispatcher::on_producer_resolved(ConnectionId id, const Frame& frame) {
 
 void Dispatcher::on_drained(ServerConnection& connection) {
   if (connection.role() != v1::ROLE_CLIENT) return;
+  if (Tunnel* tunnel = services_.forwarder.tunnel_of(connection.id()))
+    return tunnel->on_client_drained();
   services_.courier.go_on(connection.id());
   services_.events.on_drained(connection.id());
 }
@@ -217,6 +233,7 @@ void Dispatcher::on_closed(ServerConnection& connection, const Status&) {
   if (connection.role() != v1::ROLE_CLIENT) return services_.peers.on_closed(connection.id());
   serve_held(connection);  // A consumer that leaves need not wait for the answer.
   services_.callers.on_closed(connection.id());
+  services_.forwarder.on_closed(connection.id());
   services_.links.on_closed(connection.id());
   services_.produce.on_closed(connection.id());
   services_.sessions.on_closed(connection.id());

@@ -22,6 +22,7 @@ class Copies;
 class Courier;
 class EventRelay;
 class ExchangeService;
+class Forwarder;
 class LinkChecks;
 class PeerService;
 class ProduceService;
@@ -36,6 +37,7 @@ class Dispatcher final : private ServerHandler {
   struct Services {
     Gate& gate;
     Callers& callers;
+    Forwarder& forwarder;
     LinkChecks& links;
     UserService& users;
     ExchangeService& exchanges;
@@ -57,6 +59,7 @@ class Dispatcher final : private ServerHandler {
 
   [[nodiscard]] Server& server() { return server_; }
   [[nodiscard]] const Server& server() const { return server_; }
+  // Leaves out those that are forwarded to another manager.
   void close_clients(const Status& reason);
   // Serves the requests that were held, unless there is still a leader to wait for.
   void release_held();
@@ -84,6 +87,7 @@ class Dispatcher final : private ServerHandler {
   Status on_producer_resolved(ConnectionId id, const Frame& frame);
 
   const Services services_;
+  const std::size_t payload_bytes_max_;
   // The two most frequent requests are reused to avoid allocations.
   v1::Produce produce_;
   v1::Operations operations_;

@@ -97,7 +97,10 @@ ManagerState ManagerNode::state() const {
           parts_->disk.is_low(),
           logs_->syncs(),
           parts_->may_append(),
-          parts_->refuses_tasks()};
+          parts_->refuses_tasks(),
+          parts_->members.is_draining(),
+          parts_->forwarder.has_targets(),
+          parts_->forwarder.changes_shard()};
 }
 
 void ManagerNode::tick() {
@@ -110,6 +113,8 @@ void ManagerNode::tick() {
   parts_->dispatcher.release_held();
   parts_->disk.look();
   parts_->disk.set_room_elsewhere(room_elsewhere());
+  parts_->review_clients();
+  parts_->forwarder.tick();
   parts_->review_copies();
   if (parts_->registrar.registered()) {
     parts_->duties.beat();
@@ -168,7 +173,7 @@ void ManagerNode::drain_step() {
     parts_->shard_copies.drain();
     parts_->tell_peers();
   }
-  const bool idle = served && parts_->shard_copies.is_drained();
+  const bool idle = served && parts_->shard_copies.is_drained() && parts_->forwarder.idle();
   if (!idle && context_.loop.now() < drain_deadline_) {
     context_.call_after(kDrainStep, [this] { drain_step(); });
     return;

@@ -32,6 +32,9 @@ struct ManagerState {
   const Histogram& syncs;
   bool leads_shard = true;     // It may append to its own shard.
   bool refuses_tasks = false;  // Its copies have kept it from that for some seconds.
+  bool draining = false;       // An operator has it emptied.
+  bool forwards = false;       // Other managers store the tasks of its clients.
+  bool changes_shard = false;  // It is about to get its next shard, which clients do not notice.
 };
 
 // What the leader of a topic knows of it. The fields are those of TopicInfo in proto/topics.proto.

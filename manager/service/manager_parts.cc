@@ -6,6 +6,7 @@
 #include "common/base/features.h"
 #include "common/base/limits.h"
 #include "common/base/schedule_values.h"
+#include "common/net/removal.h"
 
 namespace baton::manager {
 namespace {
@@ -14,6 +15,8 @@ namespace {
 constexpr Duration kSendAwayAfter = std::chrono::seconds(1);
 constexpr Duration kRefuseAfter = std::chrono::seconds(3);
 constexpr Duration kMeasureShardsEvery = std::chrono::milliseconds(500);
+// The answer to `baton manager remove` may still have to pass through this manager.
+constexpr Duration kStopAfterRemoval = std::chrono::milliseconds(500);
 // Clients that fill a manager must not keep its fellows out, each of which has four connections.
 constexpr std::size_t kPeersBeyondMax = 64;
 
@@ -79,6 +82,10 @@ ManagerParts::ManagerParts(ServiceContext& shared, Transport& transport, ShardLo
           [this] { return offer_shard(); }, produce_options(options, context.metrics, relay)),
       links(context, link, produce),
       peers(context, logs, members, frame_bytes_max_of(options.payload_bytes_max)),
+      forwarder(context, transport, dispatcher.server(), logs, members,
+                [this](const std::string& name) {
+                  return name == logs.identity().name ? disk.is_low() : peers.is_low(name);
+                }),
       courier(context, dispatcher.server(), logs, records, relay,
               frame_bytes_max_of(options.payload_bytes_max), [this] { sessions.changed(); }),
       sessions(context, dispatcher.server(), logs, link, relay, results, courier, disk,
@@ -126,6 +133,7 @@ bool ManagerParts::is_replicated() const {
 
 bool ManagerParts::refuses_tasks() const {
   const bool needs_copies = registrar.awaits_copies() || is_replicated();
+  if (forwarder.has_targets() || forwarder.changes_shard()) return false;
   return needs_copies && !may_append() && context.loop.now() - appended_at_ >= kRefuseAfter;
 }
 
@@ -149,19 +157,21 @@ void ManagerParts::review_copies() {
   const MonoTime now = context.loop.now();
   if (is_replicated() ? may_append() && !logs.writer().is_stalled() : !registrar.awaits_copies())
     appended_at_ = now;
+  if (forwarder.has_targets()) appended_at_ = now;
   if (!is_replicated()) return;
   disk.set_copies_without_room(shard_copies.voters_without_room(logs.active()->shard()));
   shard_copies.lead_for_stuck_result(logs.active()->shard(), sessions.take_longest_refusal());
   sessions.set_sends_away(now - appended_at_ >= kSendAwayAfter && !members.peers().empty());
 }
 
+void ManagerParts::review_clients() { forwarder.review(rules.known() && may_append()); }
+
 void ManagerParts::tell_peers() {
   v1::PeerBeat state;
   state.set_full(disk.is_full());
-  if (!members.places().empty()) {
-    state.set_low(disk.is_low());
+  state.set_low(disk.is_low());
+  if (!members.places().empty())
     state.set_may_lead(registrar.registered() && shard_copies.may_lead());
-  }
   peer_links.beat(state);
 }
 
@@ -170,10 +180,11 @@ Dispatcher::Services ManagerParts::services() {
     return identity.greet(hello, rules.known() && offer_shard());
   };
   const auto awaits_leader = [this] {
-    return !registrar.registered() && !draining && link.expects_leader();
+    return !registrar.registered() && !draining &&
+           (link.expects_leader() || forwarder.changes_shard());
   };
-  return {gate,    callers, links, users,  exchanges,    produce, sessions, courier,      acts,
-          queries, events,  peers, duties, shard_copies, topics,  greet,    awaits_leader};
+  return {gate, callers, forwarder, links, users,  exchanges,    produce, sessions, courier,
+          acts, queries, events,    peers, duties, shard_copies, topics,  greet,    awaits_leader};
 }
 
 CenterLink::Events ManagerParts::link_events() {
@@ -203,7 +214,10 @@ Registrar::Events ManagerParts::registrar_events() {
   hooks.on_registered = [this](Incarnation incarnation, Offset created_hi) {
     on_registered(incarnation, created_hi);
   };
-  hooks.on_failed = fail;
+  hooks.on_failed = [this](const Status& why) {
+    // The ledger denies an enrolment only to a store that was removed.
+    members.is_draining() && why.code() == ErrorCode::kDenied ? on_removed() : fail(why);
+  };
   return hooks;
 }
 
@@ -267,7 +281,14 @@ void ManagerParts::stop_appending(const char* why) {
     dispatcher.close_clients({ErrorCode::kUnavailable, why});
 }
 
+void ManagerParts::on_removed() {
+  context.call_after(kStopAfterRemoval, [this] { fail(removal()); });
+}
+
 void ManagerParts::on_members() {
+  if (members.is_draining() && !members.is_draining(logs.identity().name))
+    return on_removed();  // It is not listed.
+  review_clients();
   rules.set_room(members.room());
   peer_links.update();
   topic_router.on_members();

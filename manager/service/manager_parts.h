@@ -31,6 +31,7 @@
 #include "manager/service/dispatcher.h"
 #include "manager/service/event_relay.h"
 #include "manager/service/exchange_service.h"
+#include "manager/service/forwarding/forwarder.h"
 #include "manager/service/manager_options.h"
 #include "manager/service/members.h"
 #include "manager/service/node_identity.h"
@@ -69,6 +70,7 @@ struct ManagerParts {
   void tell_peers();
   // Call a few times a second.
   void review_copies();
+  void review_clients();
 
   ServiceContext& context;
   ShardLogs& logs;
@@ -99,6 +101,7 @@ struct ManagerParts {
   ProduceService produce;
   LinkChecks links;
   PeerService peers;
+  Forwarder forwarder;
   Courier courier;
   SessionService sessions;
   QueryService queries;
@@ -130,6 +133,7 @@ struct ManagerParts {
   Status on_shard_opened(LogStore& log);
   void on_registered(Incarnation incarnation, Offset created_hi);
   void on_members();
+  void on_removed();
   void fill_beat(v1::ChannelBeat& beat);
   void on_catalog_changed();
   // Like may_append(), for a client that will rely on the answer.
@@ -138,7 +142,7 @@ struct ManagerParts {
 
   v1::Storage storage_;  // as last measured
   MonoTime measure_at_{};
-  MonoTime appended_at_ = context.loop.now();  // when copies last let the active shard take records
+  MonoTime appended_at_ = context.loop.now();  // when records could last be stored or forwarded
   bool offered_shard_ = false;                 // to a client, since the clients were last sent away
 };
 

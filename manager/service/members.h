@@ -122,11 +122,13 @@ class Members {
   [[nodiscard]] bool known() const { return known_; }
   // Returns when each other manager was last seen online, by name.
   [[nodiscard]] const std::map<std::string, MonoTime>& others() const { return others_; }
-  // Returns HOST:PORT of every online manager, this one first.
+  // Returns HOST:PORT of this manager, and then of the others that are up and not draining.
   [[nodiscard]] std::vector<std::string> addresses() const {
     std::vector<std::string> addresses;
     if (self_) addresses.push_back(self_->to_string());
-    for (const Peer& peer : peers_) addresses.push_back(peer.address.to_string());
+    for (const Peer& peer : peers_) {
+      if (!is_draining(peer.name)) addresses.push_back(peer.address.to_string());
+    }
     return addresses;
   }
 

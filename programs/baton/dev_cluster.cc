@@ -192,8 +192,18 @@ Status DevCluster::open_manager(const DevOptions& options, std::size_t number,
     amqp = {
         share.listen, options.amqp.vhosts, share.connections_max, share.sockets_max, &loop_, {}};
   }
+  const auto on_manager_failed = [this, part = part.get(), on_failed](const Status& why) {
+    if (!why.message().ends_with(center::kRemovedFromCluster)) return on_failed(why);
+    part->logger.warn("the node cannot go on", {kv("reason", why)});
+    loop_.post([part] {
+      part->node = {.node = nullptr,
+                    .address = part->node.address,
+                    .drain = [](const Closure& done) { done(); },
+                    .can_store = [] { return true; }};
+    });
+  };
   auto opened =
-      node::open_manager(context_of(*part), manager, door, amqp, on_failed, options.chaos);
+      node::open_manager(context_of(*part), manager, door, amqp, on_manager_failed, options.chaos);
   if (!opened.ok()) return named(name, opened.status());
   part->node = std::move(opened).value();
   managers_.push_back(std::move(part));

@@ -48,15 +48,20 @@ NodeContext with_transport(NodeContext context, Transport& transport) {
 }
 
 std::vector<http::ReadyCheck> checks_of(const manager::ManagerState& state) {
-  return {
-      {"center", state.has_center ? "" : "no center can be reached"},
-      {"registered", state.registered ? "" : "this manager is not registered with the center"},
+  const bool changes = state.changes_shard;
+  std::vector<http::ReadyCheck> checks{
+      {"center", state.has_center || changes ? "" : "no center can be reached"},
+      {"registered",
+       state.registered || changes ? "" : "this manager is not registered with the center"},
       {"shard",
-       state.leads_shard
+       state.leads_shard || changes || state.draining
            ? ""
            : "this manager does not lead its shard, or that waits for three managers; "
              "its disk may be full or slow, or was within the last minute: see `baton manager ls`"},
       {"disk", state.disk_low ? kDiskIsLow : ""}};
+  if (state.draining)
+    checks.push_back({"draining", "this manager is draining or drained: see `baton manager ls`"});
+  return checks;
 }
 
 void add_topic_metrics(MetricList& list, const manager::LedTopic& topic) {
@@ -146,6 +151,7 @@ OwnManager own_manager(ManagerParts& parts, const manager::ManagerOptions& optio
       .refuses_tasks =
           [&parts] {
             const manager::ManagerState state = parts.node->state();
+            if (state.forwards || state.changes_shard) return false;
             return state.refuses_tasks || state.disk_low ||
                    (!state.has_center && !state.leads_shard);
           },
@@ -196,7 +202,7 @@ Result<RunningNode> open_manager(NodeContext context, const manager::ManagerOpti
   running.announce_drain = [&parts] { parts.node->announce_drain(); };
   running.can_store = [&parts] {
     const manager::ManagerState state = parts.node->state();
-    return state.registered && state.leads_shard;
+    return state.registered && (state.leads_shard || state.draining);
   };
   running.status = [&parts] {
     return status_of("manager " + parts.node->name(), checks_of(parts.node->state()));

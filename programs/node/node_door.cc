@@ -151,8 +151,10 @@ void NodeDoor::add_own_metrics(MetricList& list) const {
   const auto add_check = [&list](const std::string& name, bool passes) {
     list.gauge("baton_ready", "1 while this check of /readyz passes.", passes, {{"check", name}});
   };
-  add_check("draining", !draining_);
-  for (const http::ReadyCheck& check : checks()) add_check(check.name, check.problem.empty());
+  const std::vector<http::ReadyCheck> of_node = checks();
+  if (std::ranges::count(of_node, "draining", &http::ReadyCheck::name) == 0)
+    add_check("draining", !draining_);
+  for (const http::ReadyCheck& check : of_node) add_check(check.name, check.problem.empty());
   const http::DoorCounts counts = door_->counts();
   list.gauge("baton_http_connections", "Open HTTP connections.", counts.connections);
   for (std::size_t i = 0; i < std::size(counts.responses); ++i) {
