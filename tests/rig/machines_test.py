@@ -263,8 +263,8 @@ def a_consumer_takes_its_results_to_a_manager_with_room():
         baton("produce", "-q", "q", "--manager", other.address, stdin="x\n")
         fill(place, 8 * MIB)
         full.await_said("disk almost full")
-        baton("consume", "-q", "q", "-n", 1, "--exec", "cat", "--manager", f"{full.address},{other.address}")
-        full.await_said("results, checkpoints and logs are refused")
+        baton("consume", "-q", "q", "-n", 1, "--exec", "cat", "--manager", full.address)
+        full.await_said("clients are forwarded to other managers")
 
 
 def both_daemons_start_on_disks_without_a_free_byte():
