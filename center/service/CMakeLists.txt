@@ -4,6 +4,7 @@ if(NOT TARGET baton::center_storage OR NOT TARGET baton::net)
 endif()
 add_library(baton_center_service STATIC
   queries/answers.cc
+  backup_service.cc
   center_directory.cc
   center_node.cc
   change_order.cc

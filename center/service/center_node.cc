@@ -173,9 +173,9 @@ void CenterNode::on_review() {
       context_.logger.warn("upgrade is not final", {kv("feature_level", level_number(host.level())),
                                                     kv("hint", kFinalizeAdvice)});
     }
-    channels_->start(
-        host, replica_->keeper(),
-        {directory_->identity().cluster, options_.manager_dead_after, options_.queues_max});
+    channels_->start(host, replica_->keeper(),
+                     {directory_->identity().cluster, options_.manager_dead_after,
+                      options_.queues_max, &replica_->sender()});
   }
   if (ChannelService* service = channels_->service()) {
     service->tell_centers(replica_->fellows().addresses());

@@ -149,6 +149,12 @@ Status ChannelServer::dispatch(ServerConnection& connection, const Frame& frame)
       service_->on_follow(follow, {server_, id, frame.request_id});
       break;
     }
+    case v1::BACKUP_REQUEST: {
+      v1::BackupRequest request;
+      BATON_RETURN_IF_ERROR(parse_metadata(frame.metadata, request));
+      service_->backups().on_request(request, {server_, id, frame.request_id});
+      break;
+    }
     case v1::CHANNEL_BEAT: {
       v1::ChannelBeat beat;
       BATON_RETURN_IF_ERROR(parse_metadata(frame.metadata, beat));

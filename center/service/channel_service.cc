@@ -50,6 +50,7 @@ ChannelService::ChannelService(Loop& loop, Logger& logger, LedgerHost& host, Out
       timekeeper_(loop, logger, host, liveness_, idle_, connections_, proposer_, metrics_),
       finalizer_(host, proposer_, timekeeper_, connections_, centers, outbox),
       shards_(logger, host, proposer_, liveness_, connections_, centers),
+      backups_(loop, host, proposer_, options.sender),
       scheduler_(loop, logger, host.ledger(), proposer_, access_, timekeeper_.calendar()),
       schedules_(logger, host.ledger(), scheduler_, order_, room_, access_, timekeeper_.calendar()),
       queries_(
@@ -81,6 +82,7 @@ void ChannelService::stop() {
   timekeeper_.stop_ticks();
   timekeeper_.stop_liveness_checks();
   queries_.stop();
+  backups_.stop();
   scheduler_.stop();
   proposer_.stop();
 }

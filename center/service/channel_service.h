@@ -13,6 +13,7 @@
 
 #include "proto/center.pb.h"
 
+#include "center/service/backup_service.h"
 #include "center/service/center_metrics.h"
 #include "center/service/centers.h"
 #include "center/service/change_order.h"
@@ -37,6 +38,7 @@ class ChannelService {
     ClusterId cluster;  // From the data directory.
     Duration manager_dead_after = kConnectionDeadAfter;
     std::size_t queues_max = kQueuesMaxDefault;
+    CatchUpSender* sender = nullptr;  // Only backups need it.
   };
 
   // One serves for one term. The referenced objects must outlive it. REQUIRES: the host is serving.
@@ -69,7 +71,11 @@ class ChannelService {
   [[nodiscard]] Finalizer& finalizer() { return finalizer_; }
   [[nodiscard]] const ShardService& shards() const { return shards_; }
   [[nodiscard]] const Scheduler& scheduler() const { return scheduler_; }
-  void set_disk_low(std::string why) { commands_.set_disk_low(std::move(why)); }
+  [[nodiscard]] BackupService& backups() { return backups_; }
+  void set_disk_low(std::string why) {
+    backups_.set_disk_low(!why.empty());
+    commands_.set_disk_low(std::move(why));
+  }
   // Refuses new managers and commands. Calls `done` once the commands in flight are answered, which
   // may be at once, or after 5 s.
   void drain(std::function<void()> done);
@@ -104,6 +110,7 @@ class ChannelService {
   Timekeeper timekeeper_;
   Finalizer finalizer_;
   ShardService shards_;
+  BackupService backups_;
   Scheduler scheduler_;
   ScheduleService schedules_;
   QueryService queries_;

@@ -189,8 +189,15 @@ void LedgerHost::look_up(TaskId task, std::string_view cursor, std::size_t limit
                     });
 }
 
+void LedgerHost::request_snapshot(Snapshotted done) {
+  if (loop_.now() < no_snapshot_until_)
+    return done(Status(ErrorCode::kRetryLater, "the center's disk has no room for a snapshot"));
+  snapshot_requests_.push_back(std::move(done));
+}
+
 bool LedgerHost::is_snapshot_due() const {
-  return !saving_ && serving_ && schedule_.is_due(log_->bytes_since_snapshot()) &&
+  const bool requested = is_snapshot_requested() && ledger_.index() > snapshot_index_;
+  return !saving_ && serving_ && (requested || schedule_.is_due(log_->bytes_since_snapshot())) &&
          loop_.now() >= no_snapshot_until_;
 }
 
@@ -227,9 +234,16 @@ void LedgerHost::save_snapshot() {
       std::make_shared<std::unique_ptr<SnapshotSource>>(std::make_unique<CenterSnapshotSource>(
           archive_->head(), ledger_.snapshot(),
           [this](std::size_t bytes) { schedule_.wrote(bytes); }));
-  archive_->seal([this, index, source](const Status& sealed) {
+  std::vector<PlacedShard> placed;
+  if (is_snapshot_requested()) placed = ledger_.placed_shards();
+  const auto tell = [requests = std::exchange(snapshot_requests_, {}),
+                     shards = std::move(placed)](const Status& saved) {
+    for (const Snapshotted& done : requests) saved.ok() ? done(shards) : done(saved);
+  };
+  archive_->seal([this, index, source, tell](const Status& sealed) {
     if (!sealed.ok() || failed_) return;  // Reported through on_failed.
-    log_->save_snapshot(index, std::move(*source), [this, index](const Status& saved) {
+    log_->save_snapshot(index, std::move(*source), [this, index, tell](const Status& saved) {
+      tell(saved);
       if (saved.code() == ErrorCode::kRetryLater) {
         constexpr Duration kTryAgainAfter = std::chrono::minutes(1);
         saving_ = false;

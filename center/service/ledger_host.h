@@ -12,6 +12,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "proto/storage.pb.h"
 
@@ -94,6 +95,13 @@ class LedgerHost {
   // not, a snapshot is on its way, and on_saved_alone follows. REQUIRES: serving().
   [[nodiscard]] bool prepare_for_newcomer();
 
+  // Makes a snapshot due, which begins with one of the next entries. When that is saved, `done` gets the
+  // shards that it has. If the disk has no room for it, `done` may be called at once.
+  using Snapshotted = std::function<void(const Result<std::vector<PlacedShard>>&)>;
+  void request_snapshot(Snapshotted done);
+  [[nodiscard]] bool is_snapshot_requested() const { return !snapshot_requests_.empty(); }
+  void hold_archive(bool held) { archive_->set_held(held); }
+
   // Like HistoryLookups::look_up, but with public indexes, and the manager of the creation event.
   void look_up(TaskId task, std::string_view cursor, std::size_t limit, HistoryLookups::Done done);
 
@@ -163,6 +171,7 @@ class LedgerHost {
   const std::unique_ptr<EntryRecorder> recorder_;
   const Effects* effects_ = nullptr;  // The effects of the last entry.
   SnapshotSchedule schedule_;
+  std::vector<Snapshotted> snapshot_requests_;  // Their snapshot has not begun yet.
   LedgerFigures figures_{ledger_, loop_.now()};
   Lsn audited_from_;  // The first entry that the auditor checked.
   Rules level_ = Rules::k1;

@@ -15,15 +15,23 @@ std::string name_in(const std::string& path) { return path.substr(path.rfind('/'
 
 void CatchUpSender::on_request(const v1::CatchUp& request, LedgerHost& host,
                                Reply<v1::CatchUpPart> reply) {
-  std::shared_ptr<Transfer>& transfer = transfers_[reply.connection()];
+  serve(reply.connection(), request, host,
+        [reply](const Result<v1::CatchUpPart>& head, std::string_view bytes) {
+          head.ok() ? reply(head.value(), {&bytes, 1}) : reply.fail(head.status());
+        });
+}
+
+void CatchUpSender::serve(ConnectionId id, const v1::CatchUp& request, LedgerHost& host,
+                          const Done& done) {
+  std::shared_ptr<Transfer>& transfer = transfers_[id];
   if (!transfer) transfer = std::make_shared<Transfer>();
   if (transfer->busy)
-    return reply.fail({ErrorCode::kRetryLater, "the last request is not answered yet"});
+    return done(Status(ErrorCode::kRetryLater, "the last request is not answered yet"), {});
   const bool wants_offer = request.file().empty();
   const Lsn snapshot = log_.snapshots().place().index;
   if (wants_offer ? !log_.group().store().term_of(snapshot) || !snapshot
                   : !transfer->names.contains(request.file()))
-    return reply.fail({ErrorCode::kNotFound, "this center does not offer that"});
+    return done(Status(ErrorCode::kNotFound, "this center does not offer that"), {});
   if (wants_offer) list(*transfer, host);
 
   transfer->busy = true;
@@ -37,14 +45,13 @@ void CatchUpSender::on_request(const v1::CatchUp& request, LedgerHost& host,
     return {};
   };
   worker_.run(gate_.job([job, outcome] { *outcome = job(); }),
-              gate_.on_loop([transfer, outcome, reply, wants_offer] {
+              gate_.on_loop([transfer, outcome, done, wants_offer] {
                 transfer->busy = false;
                 const std::string part = std::exchange(transfer->part, {});
-                const std::string_view payload = part;
                 if (!outcome->ok() && wants_offer) transfer->names.clear();
                 if (!outcome->ok())
-                  return reply.fail({outcome->code(), "the sender cannot read its file"});
-                wants_offer ? reply(transfer->offer) : reply(v1::CatchUpPart(), {&payload, 1});
+                  return done(Status(outcome->code(), "the sender cannot read its file"), {});
+                done(wants_offer ? transfer->offer : v1::CatchUpPart(), part);
               }));
 }
 

@@ -1,10 +1,11 @@
 // CatchUpSender: offers this center's snapshot and archive to centers that are too far behind for the
-// log, and sends the parts that they ask for, each on a connection of its own.
+// log, and sends the parts that they ask for, each on a connection of its own. Backups use it too.
 //
 // The snapshot's file is held open from the offer on, so it may be replaced meanwhile.
 #pragma once
 
 #include <cstddef>
+#include <functional>
 #include <map>
 #include <memory>
 #include <set>
@@ -28,6 +29,9 @@ class CatchUpSender {
 
   // Fails with not_found for a file that was not offered, or is gone. One request at a time.
   void on_request(const v1::CatchUp& request, LedgerHost& host, Reply<v1::CatchUpPart> reply);
+  // The same for a transfer that has no connection of its own. `done` may be called at once.
+  using Done = std::function<void(const Result<v1::CatchUpPart>&, std::string_view bytes)>;
+  void serve(ConnectionId id, const v1::CatchUp& request, LedgerHost& host, const Done& done);
   void on_closed(ConnectionId id) { transfers_.erase(id); }
 
  private:

@@ -63,6 +63,7 @@ class Replica final : public ServerHandler {
   [[nodiscard]] Fellows& fellows() { return *fellows_; }
   // REQUIRES: it has a group.
   [[nodiscard]] ConfigurationKeeper& keeper() { return *keeper_; }
+  [[nodiscard]] CatchUpSender& sender() { return *sender_; }
   // Returns true if it leads, and all founders have joined.
   [[nodiscard]] bool may_serve() const;
   // Returns "" if it leads, or keeps up with a leader.

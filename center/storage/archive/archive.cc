@@ -344,6 +344,10 @@ void Archive::snapshot_saved(Lsn index) {
               }));
 }
 
+void Archive::set_held(bool held) {
+  if (std::exchange(held_, held)) drop_oldest();
+}
+
 void Archive::judge_replaced(Lsn index, std::uint64_t file_bytes) {
   if (should_keep(index, file_bytes)) {
     kept_.push_back({index, file_bytes});
@@ -375,7 +379,7 @@ void Archive::drop_oldest() {
     return closed_bytes_ + kept_bytes_ > options_.bytes_max && segments_.size() > 1 &&
            segments_[1].first <= snapshot_.next();
   };
-  while (too_large()) {
+  while (!held_ && too_large()) {
     const Lsn first = segments_.front().first;
     const auto next = std::find_if(kept_.begin(), kept_.end(),
                                    [&](const Kept& kept) { return kept.index >= first; });

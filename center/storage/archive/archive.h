@@ -99,6 +99,8 @@ class Archive {
   // Call this when the log was truncated at `index`; a restart does not need earlier segments. Also
   // decides whether to keep the replaced snapshot.
   void snapshot_saved(Lsn index);
+  // While it is held for a backup, no file is dropped.
+  void set_held(bool held);
 
   // Entries below this one are not in the archive.
   [[nodiscard]] Lsn first_index() const;
@@ -166,6 +168,7 @@ class Archive {
   Postings open_postings_;
   std::string buffer_;  // Bytes of the open segment not yet handed to the worker.
   Status failure_;
+  bool held_ = false;
   bool job_failed_ = false;  // Used only by the worker.
   JobGate gate_;  // Declared last, so that it closes before the other members are destroyed.
 };
