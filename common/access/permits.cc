@@ -52,6 +52,7 @@ Permit permit_for(const v1::Heartbeat&)        { return {"consume", kConsume, kS
 Permit permit_for(const v1::Operations&)       { return {"work on a task", kConsume, kTask}; }
 Permit permit_for(const v1::Act& r)            { return permit_for(r.action()); }
 Permit permit_for(const v1::Follow& r)         { return looking("read events", r.queue(), kSomeQueue); }
+Permit permit_for(const v1::BackupRequest&)    { return {"take a backup", kAdmin, kAllQueues}; }
 Permit permit_for_metrics()                    { return {"read metrics", kLook, kAllQueues}; }
 
 Permit permit_for(const v1::Query& r) {

@@ -16,8 +16,9 @@
 namespace baton {
 
 namespace v1 {
+class BackupRequest;
 class TopicRequest;
-}
+}  // namespace v1
 
 struct Permit {
   // Where the right must hold.
@@ -51,6 +52,7 @@ Permit permit_for(const v1::Act& request);
 Permit permit_for(v1::TaskAction action);
 Permit permit_for(const v1::Query& request);
 Permit permit_for(const v1::Follow& request);
+Permit permit_for(const v1::BackupRequest& request);
 Permit permit_for(const v1::TopicRequest& request);
 // What a change of a subscription also needs, on its queue. Other requests pass these.
 std::array<Permit, 2> permits_on_queue(const v1::TopicRequest& request);

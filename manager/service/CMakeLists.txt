@@ -6,6 +6,9 @@ if(TARGET baton::manager_storage)
     access/link_checks.cc
     access/user_changes.cc
     access/user_service.cc
+    backups/backup_service.cc
+    backups/stretch_files.cc
+    peers/peer_channels.cc
     act_service.cc
     center/center_duties.cc
     center/center_dialer.cc

@@ -10,6 +10,7 @@
 #include "manager/service/access/link_checks.h"
 #include "manager/service/access/user_service.h"
 #include "manager/service/act_service.h"
+#include "manager/service/backups/backup_service.h"
 #include "manager/service/center/center_duties.h"
 #include "manager/service/consume/courier.h"
 #include "manager/service/consume/session_service.h"
@@ -144,6 +145,8 @@ Status Dispatcher::on_client_frame(ServerConnection& connection, const Frame& fr
       return on_follow(id, frame);
     case v1::TOPIC_REQUEST:
       return on_topic_request(id, frame);
+    case v1::BACKUP_REQUEST:
+      return serve(id, frame, services_.backups, &BackupService::on_request);
     default:
       connection.refuse_type(frame);
       return {};
@@ -163,6 +166,11 @@ Status Dispatcher::on_peer_frame(ServerConnection& connection, const Frame& fram
       services_.topics.on_forwarded(std::move(request), frame.payload,
                                     {server_, connection.id(), frame.request_id});
       return {};
+    }
+    case v1::BACKUP_REQUEST: {
+      v1::BackupRequest request;
+      BATON_RETURN_IF_ERROR(parse_metadata(frame.metadata, request));
+      return services_.backups.on_forwarded(request, {server_, connection.id(), frame.request_id});
     }
     case v1::PEER_BEAT: {
       v1::PeerBeat beat;

@@ -16,6 +16,7 @@
 namespace baton::manager {
 
 class ActService;
+class BackupService;
 class Callers;
 class CenterDuties;
 class Copies;
@@ -51,6 +52,7 @@ class Dispatcher final : private ServerHandler {
     CenterDuties& duties;
     Copies& shard_copies;
     TopicService& topics;
+    BackupService& backups;
     std::function<Result<v1::HelloOk>(const v1::Hello&)> greet;
     std::function<bool()> awaits_leader;  // See HeldRequests.
   };

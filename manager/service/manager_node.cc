@@ -183,6 +183,7 @@ void ManagerNode::drain_step() {
     parts_->link.stop();
     parts_->peer_links.stop();
     parts_->topic_router.stop();
+    parts_->backups.channels().stop();
     drained_();
   }));
 }

@@ -105,6 +105,7 @@ ManagerParts::ManagerParts(ServiceContext& shared, Transport& transport, ShardLo
                    options.payload_bytes_max, options.tombstone_life}),
       topic_router(context, transport, logs, members, held_topics),
       topics(context, link, catalog, members, held_topics, topic_router),
+      backups(context, transport, logs, link, members, shard_copies, disk),
       scheduled_runs(context, link, produce, [this] { return takes_scheduled_runs(); }) {
   storage_.set_zone(options.zone);
   storage_.set_stretch_bytes(options.stretch_bytes);
@@ -154,6 +155,7 @@ void ManagerParts::review_copies() {
   shard_copies.set_disk(disk.is_low(), disk.has_room_for_copies());
   shard_copies.reconcile();
   held_topics.review();
+  backups.review();
   const MonoTime now = context.loop.now();
   if (is_replicated() ? may_append() && !logs.writer().is_stalled() : !registrar.awaits_copies())
     appended_at_ = now;
@@ -183,8 +185,9 @@ Dispatcher::Services ManagerParts::services() {
     return !registrar.registered() && !draining &&
            (link.expects_leader() || forwarder.changes_shard());
   };
-  return {gate, callers, forwarder, links, users,  exchanges,    produce, sessions, courier,
-          acts, queries, events,    peers, duties, shard_copies, topics,  greet,    awaits_leader};
+  return {gate,         callers, forwarder, links,   users,        exchanges, produce,
+          sessions,     courier, acts,      queries, events,       peers,     duties,
+          shard_copies, topics,  backups,   greet,   awaits_leader};
 }
 
 CenterLink::Events ManagerParts::link_events() {
@@ -242,6 +245,7 @@ void ManagerParts::fill_beat(v1::ChannelBeat& beat) {
       size.set_bytes(logs.bytes_of(shard));
     }
   }
+  storage_.set_holds_for_backup(context.holds_for_backup());
   *beat.mutable_storage() = storage_;
 }
 
@@ -292,6 +296,7 @@ void ManagerParts::on_members() {
   rules.set_room(members.room());
   peer_links.update();
   topic_router.on_members();
+  backups.channels().on_members();
   shard_copies.reconcile();
   if (!registrar.registered()) return;
   const v1::ShardPlace& own = members.place_of(logs.active()->shard());

@@ -6,6 +6,7 @@
 //              ─► PeerService ─► ShardLogs                      │
 //              ─► Copies ─► ShardLogs, and other managers ──────┤
 //              ─► TopicService ─► HeldTopics, or a peer's ──────┤
+//              ─► BackupService ─► ShardLogs, or a peer's ──────┤
 //              ─► UserService, ExchangeService, LinkChecks ─────┤
 //   Registrar, CenterDuties, QueueRules, CatalogCopy, and more ─┘
 //
@@ -21,6 +22,7 @@
 #include "manager/service/access/link_checks.h"
 #include "manager/service/access/user_service.h"
 #include "manager/service/act_service.h"
+#include "manager/service/backups/backup_service.h"
 #include "manager/service/center/center_duties.h"
 #include "manager/service/center/center_link.h"
 #include "manager/service/center/created_sender.h"
@@ -113,6 +115,7 @@ struct ManagerParts {
   HeldTopics held_topics;
   TopicRouter topic_router;
   TopicService topics;
+  BackupService backups;
   ScheduledRuns scheduled_runs;
 
  private:

@@ -10,6 +10,7 @@
 #include "common/base/loop.h"
 #include "common/base/machine_time.h"
 #include "common/base/random.h"
+#include "manager/core/backup_hold.h"
 #include "manager/service/manager_metrics.h"
 
 namespace baton::manager {
@@ -26,6 +27,10 @@ struct ServiceContext {
     return Caller::anybody();
   };
 
+  BackupHold backup_hold{};
+
+  // Whatever deletes records must ask this right before it begins.
+  [[nodiscard]] bool holds_for_backup() const { return backup_hold.is_held(loop.now()); }
   [[nodiscard]] MachineTime machine_time() const {
     // 64 bits of the boot id are enough to distinguish the boots of one machine.
     return {31 * boot.hi + boot.lo,

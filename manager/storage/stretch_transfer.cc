@@ -18,6 +18,8 @@ constexpr std::size_t kPartValuesMax = 1024;
 
 class PartBuilder {
  public:
+  explicit PartBuilder(std::size_t bytes_max) : bytes_max_(bytes_max) {}
+
   // Returns false once the part is full.
   bool add(std::string_view key, std::string value) {
     if (!key.empty()) part_.keys.emplace_back(key);
@@ -26,7 +28,7 @@ class PartBuilder {
     return !is_full();
   }
   [[nodiscard]] bool is_full() const {
-    return bytes_ >= kPartBytes || part_.values.size() >= kPartValuesMax;
+    return bytes_ >= bytes_max_ || part_.values.size() >= kPartValuesMax;
   }
   [[nodiscard]] std::size_t size() const { return part_.values.size(); }
   StretchPart take(bool is_last) {
@@ -35,6 +37,7 @@ class PartBuilder {
   }
 
  private:
+  const std::size_t bytes_max_;
   StretchPart part_;
   std::size_t bytes_ = 0;
 };
@@ -98,8 +101,10 @@ void StretchTransfer::store_part(StretchPart part, std::optional<StretchRecord> 
 
 Result<StretchTransfer::Part> StretchTransfer::read_stretch(StretchRecord stretch, Lsn from,
                                                             std::string_view after) const {
-  BATON_ASSIGN_OR_RETURN(StretchPart content, stretch.collected ? read_collected(stretch, after)
-                                                                : read_batches(stretch, from));
+  BATON_ASSIGN_OR_RETURN(StretchPart content,
+                         stretch.collected
+                             ? read_collected(store_, shard_, stretch, after, kPartBytes)
+                             : read_batches(store_, shard_, from, stretch.last, kPartBytes));
   // A stretch from before the shard had copies lacks its last CRC, but the next batch has it.
   if (stretch.collected && stretch.chain == 0) {
     const Result<StoredBatch> next = BatchReader(store_, shard_.value()).get(stretch.last.next());
@@ -108,32 +113,32 @@ Result<StretchTransfer::Part> StretchTransfer::read_stretch(StretchRecord stretc
   return Part{std::move(stretch), std::move(content)};
 }
 
-Result<StretchPart> StretchTransfer::read_batches(const StretchRecord& stretch, Lsn from) const {
-  PartBuilder part;
-  const Status read = BatchReader(store_, shard_.value())
-                          .scan_raw(from, stretch.last, [&](Lsn lsn, std::string_view bytes) {
-                            Result<StoredBatch> batch =
-                                check_batch(shard_.value(), lsn, std::string(bytes));
-                            return batch.ok() && lsn.value() == from.value() + part.size() &&
-                                   part.add({}, std::move(batch.value().bytes));
-                          });
+Result<StretchPart> read_batches(const Store& store, ShardId shard, Lsn from, Lsn last,
+                                 std::size_t bytes) {
+  PartBuilder part(bytes);
+  const Status read =
+      BatchReader(store, shard.value()).scan_raw(from, last, [&](Lsn lsn, std::string_view raw) {
+        Result<StoredBatch> batch = check_batch(shard.value(), lsn, std::string(raw));
+        return batch.ok() && lsn.value() == from.value() + part.size() &&
+               part.add({}, std::move(batch.value().bytes));
+      });
   if (part.size() > 0) return part.take(false);
   BATON_RETURN_IF_ERROR(read);
   return Status(ErrorCode::kDataLoss, "batch " + std::to_string(from.value()) + " is damaged");
 }
 
-Result<StretchPart> StretchTransfer::read_collected(const StretchRecord& stretch,
-                                                    std::string_view after) const {
+Result<StretchPart> read_collected(const Store& store, ShardId shard, const StretchRecord& stretch,
+                                   std::string_view after, std::size_t bytes) {
   const Lsn end = stretch.last.next();
   const std::array<std::pair<std::string, std::string>, 3> ranges{
-      {{dedup_key(shard_, stretch.first), dedup_key(shard_, end)},
-       {result_survivors_from(shard_, stretch.first), result_survivors_from(shard_, end)},
-       {survivor_key(shard_, stretch.from), survivor_key(shard_, stretch.to)}}};
+      {{dedup_key(shard, stretch.first), dedup_key(shard, end)},
+       {result_survivors_from(shard, stretch.first), result_survivors_from(shard, end)},
+       {survivor_key(shard, stretch.from), survivor_key(shard, stretch.to)}}};
   const std::string next = std::string(after) + '\0';
-  PartBuilder part;
+  PartBuilder part(bytes);
   for (const auto& [from, to] : std::span(ranges).first(stretch.empty() ? 1 : 3)) {
     if (next >= to) continue;
-    const Status read = store_.scan(std::max(from, next), to, [&](auto key, auto value) {
+    const Status read = store.scan(std::max(from, next), to, [&](auto key, auto value) {
       return part.add(key, std::string(value));
     });
     // What is damaged here is missing there, and is then repaired like any damage.
@@ -146,7 +151,7 @@ Result<StretchPart> StretchTransfer::read_collected(const StretchRecord& stretch
 Result<StretchPart> StretchTransfer::read_records(std::span<const WantedRecord> wanted) const {
   const RecordFinder finder(store_, shard_);
   RecordFinder::Batches nearby;
-  PartBuilder part;
+  PartBuilder part(kPartBytes);
   for (const WantedRecord& record : wanted) {
     if (part.is_full()) return part.take(false);
     Result<std::string> value = Status(ErrorCode::kNotFound, "no record");

@@ -62,8 +62,6 @@ class StretchTransfer {
 
   // These run on the Worker, and must not touch log_.
   Result<Part> read_stretch(StretchRecord stretch, Lsn from, std::string_view after) const;
-  Result<StretchPart> read_batches(const StretchRecord& stretch, Lsn from) const;
-  Result<StretchPart> read_collected(const StretchRecord& stretch, std::string_view after) const;
   Result<StretchPart> read_records(std::span<const WantedRecord> wanted) const;
   Status write(const StretchPart& part, const StretchRecord* whole);
 
@@ -75,6 +73,12 @@ class StretchTransfer {
   Repairer& repairer_;
   JobGate gate_;  // must be last, so that it closes before other members are destroyed
 };
+
+// The two ways of read_part(), for a part that ends once it has `bytes`. They block.
+Result<StretchPart> read_batches(const Store& store, ShardId shard, Lsn from, Lsn last,
+                                 std::size_t bytes);
+Result<StretchPart> read_collected(const Store& store, ShardId shard, const StretchRecord& stretch,
+                                   std::string_view after, std::size_t bytes);
 
 // Removes every record of a shard. The log and the stretches go last, together with `changes`. Blocks.
 Status erase_shard(Store& store, ShardId shard, KvBatch& changes);

@@ -183,7 +183,8 @@ void CenterLink::on_frame(const Frame& frame) {
       if (!grants_.center().empty()) note_centers(grants_.center());
       return events_.on_grants(grants_);
     case v1::EVENTS:
-      return finish_follow(frame.request_id, Status(), frame.metadata);
+    case v1::BACKUP_ANSWER:
+      return finish_forwarded(frame.request_id, Status(), frame);
     case v1::ERROR:
       return on_error(frame);
     default:
@@ -225,7 +226,7 @@ void CenterLink::on_error(const Frame& frame) {
     return done(status, outcomes_);
   }
   finish_query(frame.request_id, status, {});
-  finish_follow(frame.request_id, status);
+  finish_forwarded(frame.request_id, status);
 }
 
 void CenterLink::register_again(const char* why) {
@@ -243,7 +244,7 @@ void CenterLink::on_channel_closed(const Status& reason) {
   const v1::ChannelOutcomes nothing;
   for (const auto& [request, done] : commands) done(closed_status(), nothing);
   while (!queries_.empty()) finish_query(queries_.begin()->first, closed_status(), {});
-  while (!follows_.empty()) finish_follow(follows_.begin()->first, closed_status());
+  while (!forwarded_.empty()) finish_forwarded(forwarded_.begin()->first, closed_status());
   events_.on_closed();
 }
 
@@ -289,22 +290,30 @@ void CenterLink::finish_query(std::uint64_t request, const Status& status,
 }
 
 std::uint64_t CenterLink::follow(const v1::Follow& question, EventsDone done) {
-  const std::uint64_t request = channel().next_request_id();
-  follows_.emplace(request, std::move(done));
-  channel().send(v1::FOLLOW, request, question);
-  return request;
+  return forward(v1::FOLLOW, question,
+                 [done = std::move(done)](const Status& status, const Frame& answer) {
+                   done(status, answer.metadata);
+                 });
+}
+
+std::uint64_t CenterLink::forward(v1::FrameType type, const google::protobuf::MessageLite& request,
+                                  FrameDone done) {
+  const std::uint64_t id = channel().next_request_id();
+  forwarded_.emplace(id, std::move(done));
+  channel().send(type, id, request);
+  return id;
 }
 
 void CenterLink::cancel_follow(std::uint64_t request) {
-  if (follows_.erase(request) == 0) return;
+  if (forwarded_.erase(request) == 0) return;
   v1::Follow cancel;
   cancel.set_cancel(request);
   channel().send(v1::FOLLOW, channel().next_request_id(), cancel);
 }
 
-void CenterLink::finish_follow(std::uint64_t request, const Status& status,
-                               std::string_view events) {
-  if (const auto pending = follows_.extract(request)) pending.mapped()(status, events);
+void CenterLink::finish_forwarded(std::uint64_t request, const Status& status,
+                                  const Frame& answer) {
+  if (const auto pending = forwarded_.extract(request)) pending.mapped()(status, answer);
 }
 
 void CenterLink::send_beat(const v1::ChannelBeat& beat) {

@@ -85,6 +85,12 @@ class CenterLink {
   std::uint64_t follow(const v1::Follow& question, EventsDone done);
   void cancel_follow(std::uint64_t request);
 
+  // Passes a client's request on. `done` receives ok and the answer, the center's refusal, or
+  // unavailable. REQUIRES: is_open().
+  using FrameDone = std::function<void(const Status&, const Frame&)>;
+  std::uint64_t forward(v1::FrameType type, const google::protobuf::MessageLite& request,
+                        FrameDone done);
+
   void send_beat(const v1::ChannelBeat& beat);
 
   // Returns the address of the current or last connection attempt.
@@ -132,7 +138,7 @@ class CenterLink {
   void on_attempt_failed(const Status& reason);
   void tell_unreachable(const Status& reason);
   void finish_query(std::uint64_t request, const Status& status, const v1::ChannelAnswer& answer);
-  void finish_follow(std::uint64_t request, const Status& status, std::string_view events = {});
+  void finish_forwarded(std::uint64_t request, const Status& status, const Frame& answer = {});
   void note_position(Generation generation, Lsn index);
   void note_level(std::uint32_t number, Lsn index);
 
@@ -157,7 +163,7 @@ class CenterLink {
   MonoTime unreachable_told_{};
   std::map<std::uint64_t, OutcomesDone> commands_;
   std::map<std::uint64_t, PendingQuery> queries_;
-  std::map<std::uint64_t, EventsDone> follows_;
+  std::map<std::uint64_t, FrameDone> forwarded_;
   v1::ChannelOutcomes outcomes_;  // Reused to avoid allocations.
   v1::ChannelGrants grants_;
 };

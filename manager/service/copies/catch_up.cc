@@ -126,6 +126,7 @@ Status CatchUp::store(CopyLinks::Answer& answer) {
 // A part's values are stored first. advance() then calls this again with the emptied answer, and only
 // then is the stretch's record taken, so that no record names a survivor that is not durable.
 Status CatchUp::store_collected(CopyLinks::Answer& answer) {
+  context_.backup_hold.note_caught_up_from(sender_);
   // If the sender has merged the stretch with others, there are new keys before `after_`. Start over.
   const Lsn last(answer.head.last());
   if (std::exchange(last_, last) != last && !after_.empty()) {

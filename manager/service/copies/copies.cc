@@ -211,7 +211,7 @@ void Copies::add(const v1::ShardPlace& place, const v1::PlacedCopy& own) {
 }
 
 void Copies::erase(ShardId shard) {
-  if (logs_.stored(shard)->is_collecting()) return;
+  if (logs_.stored(shard)->is_collecting() || context_.holds_for_backup()) return;
   close(shard);
   stop_unless_ok(logs_.erase(shard));
   context_.logger.info("copy deleted", {kv("shard", shard)});
@@ -328,6 +328,11 @@ void Copies::channel_closed() {
 }
 
 // ---- state ----
+
+ShardCopy* Copies::leading(ShardId shard) const {
+  const auto held = held_.find(shard);
+  return held != held_.end() && held->second.copy->led_term() ? held->second.copy.get() : nullptr;
+}
 
 ShardRole::Facts Copies::facts_of(ShardId shard) const {
   const auto held = held_.find(shard);

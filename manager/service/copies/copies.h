@@ -44,6 +44,8 @@ class Copies {
   // A disk that is low gives up its leads. One without room also takes no entries from others.
   void set_disk(bool is_low, bool has_room);
 
+  // Returns the copy if it leads, and has applied the entries of all earlier leaders. Otherwise null.
+  [[nodiscard]] ShardCopy* leading(ShardId shard) const;
   // Returns what the shard's role needs to know.
   [[nodiscard]] ShardRole::Facts facts_of(ShardId shard) const;
   // Returns the names of that shard's voters whose disks are low, if the others are no majority.

@@ -61,7 +61,7 @@ void GarbageCollector::settle() {
 }
 
 void GarbageCollector::begin_round() {
-  if (busy_ || !link_.is_open()) return;
+  if (busy_ || !link_.is_open() || context_.holds_for_backup()) return;
   const MonoTime now = context_.loop.now();
   for (const auto& [shard, log] : logs_.all()) {
     if (is_topic_shard(shard)) continue;  // See TopicUpkeep.
@@ -215,6 +215,12 @@ void GarbageCollector::end_questions() {
   // Save the ledger position before deleting anything, so that an older ledger, which would still
   // need these records, is refused later.
   const auto on_saved = [this](const Status& status) {
+    if (context_.holds_for_backup()) {
+      for (const QuestionPtr& question : std::exchange(garbage_, {}))
+        plan_.retry_at(question->key(), context_.loop.now());
+      busy_ = false;
+      return;
+    }
     for (const QuestionPtr& question : std::exchange(garbage_, {})) {
       if (status.ok()) {
         collect(question);

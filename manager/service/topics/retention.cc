@@ -20,7 +20,7 @@ constexpr Duration kTopicIdleAfter = std::chrono::seconds(20);
 }  // namespace
 
 void Retention::go_on(const v1::TopicSettings& settings) {
-  if (busy_ > 0 || shared_.now() < next_at_) return;
+  if (busy_ > 0 || shared_.now() < next_at_ || shared_.context.holds_for_backup()) return;
   next_at_ = shared_.now() + kRetentionStepMin;
   const PayloadLog& log = copy_.log();
   // Only a closed stretch is collected or swept.

@@ -10,7 +10,6 @@ namespace {
 
 constexpr Duration kNextRound = std::chrono::milliseconds(20);
 constexpr Duration kNextRoundMax = std::chrono::milliseconds(100);
-constexpr Duration kDialAgainMax = std::chrono::milliseconds(500);
 
 }  // namespace
 
@@ -72,7 +71,7 @@ void TopicRouter::try_next(const RoutingPtr& routing) {
 }
 
 void TopicRouter::forward(const RoutingPtr& routing, const std::string& name) {
-  RequestChannel* channel = channel_to(name);
+  RequestChannel* channel = channels_.to(name);
   if (channel == nullptr || !channel->is_open()) {
     routing->asks_for_relay = true;
     return try_next(routing);
@@ -106,46 +105,16 @@ void TopicRouter::on_reply(const RoutingPtr& routing, const std::string& name, T
   context_.post([this, routing] { try_next(routing); });
 }
 
-RequestChannel* TopicRouter::channel_to(const std::string& name) {
-  if (const auto link = links_.find(name); link != links_.end()) return link->second.channel.get();
-  const std::optional<Address> address = members_.address_of(name);
-  if (!address || stopped_) return nullptr;
-  ChannelOptions options;
-  options.addresses = {*address};
-  options.role = v1::ROLE_MANAGER;
-  options.what = "topics of " + name;
-  options.connect_timeout = kConnectionDeadAfter;
-  options.retry_max = kDialAgainMax;
-  ChannelEvents events;
-  events.fill_hello = [this](v1::Hello& hello) {
-    to_wire(logs_.identity().cluster, hello.mutable_cluster());
-    to_wire(logs_.identity().store, hello.mutable_store());
-    hello.set_name(logs_.identity().name);
-  };
-  events.on_open = [this, name](const v1::HelloOk& hello) {
-    if (ClusterId(from_wire(hello.cluster())) != logs_.identity().cluster || hello.name() != name)
-      return Status(ErrorCode::kConflict, "another manager answers there");
-    return links_.at(name).channel->channel().admit(name);
-  };
-  Link& link = links_[name];
-  link = {*address, std::make_unique<RequestChannel>(context_.loop, transport_, context_.logger,
-                                                     context_.random.next(), std::move(options),
-                                                     std::move(events))};
-  return link.channel.get();
-}
-
 // The timers of their requests answer those.
 void TopicRouter::on_members() {
-  std::erase_if(links_, [this](const auto& link) {
-    return members_.address_of(link.first) != link.second.address;
-  });
+  channels_.on_members();
   std::erase_if(answered_last_,
                 [this](const auto& last) { return !members_.places().contains(last.first); });
 }
 
 void TopicRouter::stop() {
   stopped_ = true;
-  links_.clear();
+  channels_.stop();
 }
 
 }  // namespace baton::manager

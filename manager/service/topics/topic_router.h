@@ -10,7 +10,7 @@
 #include <set>
 #include <string>
 
-#include "common/net/request_channel.h"
+#include "manager/service/peers/peer_channels.h"
 #include "manager/service/topics/held_topics.h"
 
 namespace baton::manager {
@@ -20,7 +20,11 @@ class TopicRouter {
   // The referenced objects must outlive this one.
   TopicRouter(ServiceContext& context, Transport& transport, const ShardLogs& logs,
               const Members& members, HeldTopics& held)
-      : context_(context), transport_(transport), logs_(logs), members_(members), held_(held) {}
+      : context_(context),
+        logs_(logs),
+        members_(members),
+        held_(held),
+        channels_(context, transport, logs, members, "topics") {}
 
   // Calls `done` within the request's timeout, perhaps inside the call. The answer is unavailable if
   // no leader is found within `patience`. REQUIRES: the request has a route and a timeout.
@@ -46,10 +50,6 @@ class TopicRouter {
     [[nodiscard]] ShardId shard() const { return ShardId(call->request.route().shard()); }
   };
   using RoutingPtr = std::shared_ptr<Routing>;
-  struct Link {
-    Address address;
-    std::unique_ptr<RequestChannel> channel;
-  };
 
   [[nodiscard]] std::string next_to_ask(const Routing& routing) const;
   void start(const RoutingPtr& routing);
@@ -57,14 +57,12 @@ class TopicRouter {
   void forward(const RoutingPtr& routing, const std::string& name);
   void on_reply(const RoutingPtr& routing, const std::string& name, TopicReply reply);
   void finish(Routing& routing, TopicReply reply);
-  RequestChannel* channel_to(const std::string& name);
 
   ServiceContext& context_;
-  Transport& transport_;
   const ShardLogs& logs_;
   const Members& members_;
   HeldTopics& held_;
-  std::map<std::string, Link> links_;
+  PeerChannels channels_;
   std::map<ShardId, std::string> answered_last_;
   bool stopped_ = false;
 };

@@ -76,7 +76,7 @@ void TopicUpkeep::index_next() {
 // ---- collecting ----
 
 void TopicUpkeep::collect_next() {
-  if (collecting_ || shared_.now() < not_before_) return;
+  if (collecting_ || shared_.now() < not_before_ || shared_.context.holds_for_backup()) return;
   if (sweeps_) return sweep_next();
   if (const std::optional<Stretch> dropped = next_dropped())
     return collect(*dropped, {}, [this] { collect_next(); });
@@ -134,7 +134,7 @@ bool TopicUpkeep::is_sweep_due() const {
 }
 
 void TopicUpkeep::sweep_next() {
-  if (!sweeps_) return;
+  if (!sweeps_ || shared_.context.holds_for_backup()) return;
   const StretchRecord* record = log_.stretches().find(sweep_.stretch);
   while (record != nullptr && record->empty())
     record = log_.stretches().find(sweep_.stretch = record->last.next());
