@@ -1,0 +1,198 @@
+#include "backup/writer.h"
+
+#include <algorithm>
+
+#include "center/storage/archive/archive_segment.h"
+#include "common/base/wire/wire_uuid.h"
+
+namespace baton::backup {
+namespace {
+
+bool can_stand_for(const v1::BackupFile& present, const v1::BackupFile& wanted) {
+  return !wanted.fingerprint().empty() && present.fingerprint() == wanted.fingerprint() &&
+         (wanted.bytes() == 0 || present.bytes() == wanted.bytes());
+}
+
+Status remove_if_present(leveldb::Env& env, const std::string& path) {
+  return env.FileExists(path) ? from_leveldb(env.RemoveFile(path)) : Status();
+}
+
+// The manifest goes first, so that what an interruption leaves counts as unfinished.
+Status remove_locked_backup(leveldb::Env& env, const std::string& directory) {
+  const std::string folder = directory + "/";
+  BATON_RETURN_IF_ERROR(remove_if_present(env, folder + kManifestFile));
+  std::vector<std::string> names;
+  BATON_RETURN_IF_ERROR(from_leveldb(env.GetChildren(directory, &names)));
+  for (const std::string& name : names) {
+    if (is_data_file(name) || name == kManifestScratchFile)
+      BATON_RETURN_IF_ERROR(remove_if_present(env, folder + name));
+  }
+  return remove_if_present(env, folder + kUnfinishedFile);
+}
+
+Status lock_backup(leveldb::Env& env, const std::string& directory, leveldb::FileLock*& lock) {
+  const std::string path = directory + "/" + kUnfinishedFile;
+  Status locked = from_leveldb(env.LockFile(path, &lock));
+  if (locked.ok() || !env.FileExists(path)) return locked;
+  return {ErrorCode::kConflict,
+          "another backup is being written to " + directory + " (" + locked.message() + ")"};
+}
+
+}  // namespace
+
+bool is_empty_directory(leveldb::Env& env, const std::string& directory) {
+  std::vector<std::string> names;
+  return env.GetChildren(directory, &names).ok() &&
+         std::ranges::all_of(names, [](const std::string& name) {
+           return name == "." || name == ".." || name == "lost+found";
+         });
+}
+
+Status remove_backup_files(leveldb::Env& env, const std::string& directory) {
+  leveldb::FileLock* lock = nullptr;
+  BATON_RETURN_IF_ERROR(lock_backup(env, directory, lock));
+  Status removed = remove_locked_backup(env, directory);
+  env.UnlockFile(lock);
+  return removed;
+}
+
+Status Writer::begin() {
+  if (!options_.since.empty()) {
+    BATON_ASSIGN_OR_RETURN(Reader older, Reader::open(base_, options_.since));
+    for (const v1::BackupFile* file : files_of(older_.emplace(std::move(older)).manifest()))
+      older_files_[file->name()] = file;
+  }
+  BATON_RETURN_IF_ERROR(env_.ensure_directory(options_.directory));
+  if (!is_empty_directory(base_, options_.directory))
+    return {ErrorCode::kConflict,
+            options_.directory + " is not an empty directory; give each backup a new one"};
+  return lock_backup(base_, options_.directory, lock_);
+}
+
+void Writer::check_older(const v1::BackupManifest& offer) {
+  if (!older_) return;
+  const v1::BackupManifest& older = older_->manifest();
+  const bool is_foreign = from_wire(older.cluster()) != from_wire(offer.cluster());
+  if (!is_foreign && older.generation() == offer.generation()) return;
+  warnings_.push_back(options_.since + " is a backup of another " +
+                      (is_foreign ? "cluster" : "generation") + ", so everything is fetched");
+  older_files_.clear();
+  older_.reset();
+}
+
+Result<std::optional<std::uint64_t>> Writer::reuse(const v1::BackupFile& file) {
+  using Bytes = std::optional<std::uint64_t>;
+  if (const auto here = written_.find(file.name());
+      here != written_.end() && can_stand_for(here->second, file))
+    return Bytes(0);
+  const auto found = older_files_.find(file.name());
+  if (!older_ || found == older_files_.end() || !can_stand_for(*found->second, file))
+    return Bytes();
+  const Reader& older = *older_;
+  const v1::BackupFile& old = *found->second;
+  BATON_RETURN_IF_ERROR(remove(file.name()));
+  const bool is_linked = options_.link && options_.link(older.path_of(old), path_of(file.name()));
+  if (!is_linked) BATON_RETURN_IF_ERROR(create(file));
+  Status copied;
+  const Status read = older.read(old, [&](std::string_view piece) {
+    if (!is_linked) copied = append(file, piece);
+    return copied;
+  });
+  BATON_RETURN_IF_ERROR(copied);
+  if (!read.ok()) {
+    warnings_.push_back(read.message() + "; the new backup fetches it anew");
+    older_files_.erase(found);
+    return Bytes();
+  }
+  if (!is_linked) BATON_RETURN_IF_ERROR(close(file));
+  written_[file.name()] = old;
+  return Bytes(old.bytes());
+}
+
+Status Writer::remove(const std::string& name) {
+  open_.erase(name);
+  written_.erase(name);
+  return remove_if_present(base_, path_of(name));
+}
+
+Status Writer::create(const v1::BackupFile& file) {
+  if (!is_data_file(file.name()))
+    return {ErrorCode::kInternal, "the cluster offers a file with a strange name"};
+  BATON_RETURN_IF_ERROR(remove(file.name()));
+  BATON_ASSIGN_OR_RETURN(BlockFilePtr created, env_.begin_preparing(path_of(file.name())));
+  open_.emplace(file.name(), Open{std::move(created)});
+  return {};
+}
+
+Status Writer::append(const v1::BackupFile& file, std::string_view bytes) {
+  if (bytes.empty()) return {};
+  Open& open = open_.at(file.name());
+  open.checksum.add(bytes);
+  return open.file->write_at(std::exchange(open.bytes, open.bytes + bytes.size()), {&bytes, 1});
+}
+
+Status Writer::close(const v1::BackupFile& file) {
+  Open open = std::move(open_.extract(file.name()).mapped());
+  BATON_RETURN_IF_ERROR(open.file->sync());
+  v1::BackupFile& written = written_[file.name()] = file;
+  written.set_bytes(open.bytes);
+  written.set_sha256(open.checksum.finish());
+  if (file.name().starts_with("segment-")) BATON_RETURN_IF_ERROR(check_segment(file.name()));
+  // On a machine of the cluster, the daemons have better use for the cache.
+  open.file->drop_cached_pages();
+  return {};
+}
+
+// The center sends its files as they are, whereas a manager checks each batch.
+Status Writer::check_segment(const std::string& name) {
+  const Result<center::SegmentInfo> info = center::read_segment_info(env_, path_of(name));
+  Status intact = info.ok() ? center::verify_segment(env_, info.value()) : info.status();
+  if (intact.code() != ErrorCode::kDataLoss && intact.code() != ErrorCode::kNotFound) return intact;
+  damaged_segment_ = std::max(damaged_segment_, name);
+  return {};
+}
+
+Status Writer::finish(v1::BackupManifest& manifest) {
+  // An archive has no holes, so it begins after a damaged segment.
+  auto& ledger = *manifest.mutable_ledger();
+  const auto damaged =
+      std::find_if(ledger.begin(), ledger.end(),
+                   [this](const v1::BackupFile& file) { return file.name() == damaged_segment_; });
+  if (damaged != ledger.end()) {
+    ledger.erase(ledger.begin() + 1, damaged + 1);
+    warnings_.push_back("the center's archive/" + damaged_segment_ +
+                        " is damaged; the backup lacks the history up to its end, but no task");
+  }
+  const auto complete = [this](v1::BackupFile& file) {
+    file = written_.at(file.name());
+    written_.erase(file.name());
+  };
+  for (v1::BackupFile& file : ledger) complete(file);
+  for (v1::BackupShard& shard : *manifest.mutable_shard()) {
+    for (v1::BackupFile& file : *shard.mutable_file()) complete(file);
+  }
+  while (!open_.empty() || !written_.empty()) {
+    const std::string unlisted = open_.empty() ? written_.begin()->first : open_.begin()->first;
+    BATON_RETURN_IF_ERROR(remove(unlisted));
+  }
+  BATON_RETURN_IF_ERROR(from_leveldb(env_.sync_directory(options_.directory)));
+  BATON_RETURN_IF_ERROR(write_file_atomically(
+      env_, path_of(kManifestFile), path_of(kManifestScratchFile), encode_manifest(manifest)));
+  BATON_RETURN_IF_ERROR(remove(kUnfinishedFile));
+  unlock();
+  return {};
+}
+
+void Writer::discard() {
+  if (lock_ == nullptr) return;  // Whatever the directory has is not ours.
+  open_.clear();
+  if (const Status removed = remove_locked_backup(base_, options_.directory); !removed.ok())
+    warnings_.push_back("the unfinished backup cannot be removed: " + removed.message());
+  unlock();
+}
+
+void Writer::unlock() {
+  if (lock_ != nullptr) base_.UnlockFile(std::exchange(lock_, nullptr));
+}
+
+}  // namespace baton::backup
