@@ -98,6 +98,7 @@ void add_outbox(Program& program);
 void add_manager(Program& program);
 void add_shard(Program& program);
 void add_center(Program& program);
+void add_backup(Program& program);
 void add_cert(Program& program);
 void add_user(Program& program);
 void add_secret(Program& program);

@@ -98,16 +98,25 @@ Runtime::Runtime(CommonOptions options)
 
 Runtime::~Runtime() = default;
 
+Status Runtime::set_up_tls() {
+  if (options_.tls_dir.empty() || transport_.protection().tls) return {};
+  BATON_ASSIGN_OR_RETURN(std::shared_ptr<Tls> tls,
+                         await_tls([this] { return Tls::of_client(options_.tls_dir); }));
+  transport_.use_tls(std::move(tls));
+  return {};
+}
+
+Result<std::string> Runtime::load_credentials() {
+  BATON_RETURN_IF_ERROR(set_up_tls());
+  if (options_.secret_file.empty()) return std::string();
+  return read_secret_file(options_.secret_file);
+}
+
 std::unique_ptr<client::Client> Runtime::make_client(std::vector<std::string> managers,
                                                      std::string name, Transport* through) {
-  if (!options_.tls_dir.empty() && !transport_.protection().tls) {
-    Result<std::shared_ptr<Tls>> tls =
-        await_tls([this] { return Tls::of_client(options_.tls_dir); });
-    if (!tls.ok()) {
-      fail(tls.status());
-      return nullptr;
-    }
-    transport_.use_tls(std::move(tls).value());
+  if (const Status tls = set_up_tls(); !tls.ok()) {
+    fail(tls);
+    return nullptr;
   }
   if (piped_secret_.empty() && options_.has_piped_secret()) {
     Result<std::string> secret = read_secret_file(options_.secret_file);

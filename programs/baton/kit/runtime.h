@@ -58,6 +58,9 @@ class Runtime {
   std::unique_ptr<client::Client> make_client(std::vector<std::string> managers,
                                               std::string name = {}, Transport* through = nullptr);
 
+  // For a command that uses transport() without a client: sets up TLS, and returns the secret or "".
+  Result<std::string> load_credentials();
+
   // Runs the loop, beginning with `start`, until finish() is called. Returns the exit code.
   int run(const std::function<void()>& start);
   void finish(int exit_code);
@@ -76,6 +79,8 @@ class Runtime {
   }
 
  private:
+  Status set_up_tls();
+
   CommonOptions options_;
   std::string piped_secret_;  // A pipe can be read only once, and a run may have several clients.
   std::set<std::string> silent_managers_;  // Each is named only once.
