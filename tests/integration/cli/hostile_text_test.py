@@ -95,6 +95,7 @@ def every_verb_prints_text() -> None:
             "user add": ["u", "--allow", BYTES], "user set": ["u", "--allow", BYTES], "secret add": ["u", "--expires", BYTES],
             "schedule set": ["s", "-q", "timed", "--cron", "@yearly", "--payload", TEXT, "--app", TEXT, "--type", TEXT, "-o", "jsonl"],
             "schedule ls": [], "schedule show": ["s"], "schedule next": ["--every", "1h", "--from", BYTES],
+            "backup create": [f"backup{BYTES}"], "backup verify": [f"backup{BYTES}"],
             "outbox init": [BYTES], "outbox run": ["--poll", BYTES],
             "topic publish": ["t", BYTES], "topic read": ["t"], "topic get": ["t", TEXT + "none"],
             "topic create": ["u", "--keep-age", BYTES], "topic set": ["t", "--keep-bytes", BYTES],

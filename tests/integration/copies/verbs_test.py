@@ -22,7 +22,7 @@ from trio import BIN, await_condition
 from watched import check_log
 
 NEED_NO_CLUSTER = {"audit verify", "cert add", "cert init", "cert renew", "cert show", "completion", "dev", "fence", "fsck",
-                   "schedule next"}
+                   "schedule next", "backup verify"}
 
 
 class Operator:
@@ -202,6 +202,7 @@ def try_daemons(operator: Operator, shard: int) -> None:
         baton(f"check live --http {daemon.http}")
         baton(f"check ready --http {daemon.http}")
     baton("audit status")
+    baton(f"backup create {cluster.folder}/backup", "backed up")
     baton("center status")
     baton("shard ls", "degraded")
     baton(f"shard recover {shard} --dry-run", "needs no recovery", code=4)

@@ -14,13 +14,14 @@ from pathlib import Path
 
 ROOT, GENERATED = Path(__file__).resolve().parents[3], tempfile.TemporaryDirectory()
 subprocess.run(["protoc", "--python_out", GENERATED.name, "proto/error.proto", "proto/broker.proto", "proto/events.proto",
-                "proto/topics.proto"], cwd=ROOT, check=True)
+                "proto/topics.proto", "proto/backup.proto"], cwd=ROOT, check=True)
 sys.path[:0] = [GENERATED.name, str(ROOT / "tests/integration/python_client")]
 from secured import AUTH, OPTIONAL, Secured
 import baton_client as client
 from centers import run
 from copies import claims, operate, submit
 from operator_tools import PATIENCE, expect, metrics
+from proto import backup_pb2 as backup
 from proto import broker_pb2 as broker
 from proto import error_pb2 as error
 from proto import events_pb2 as events
@@ -202,6 +203,8 @@ TOPIC_REQUESTS = {
 }
 FRAMES = {
     **{f"TOPIC_REQUEST {name}": (needs, where, about_topic(make)) for name, (needs, where, make) in TOPIC_REQUESTS.items()},
+    "BACKUP_REQUEST": ("", ALL, lambda connection, *_: connection.ask(
+        broker.BACKUP_REQUEST, backup.BackupRequest(hold={}), broker.BACKUP_ANSWER, backup.BackupAnswer)),
     "PRODUCE": ("produce", NAMED, lambda connection, queue, _: produce(connection, queue + ".filled")),
     "PRODUCER_RESOLVED": ("produce", SOME, resolve),
     "ATTACH": ("consume", SOME, lambda connection, *_: attach(connection)),
@@ -217,7 +220,7 @@ FRAMES = {
        for name, (needs, where, make) in QUERIES.items()},
 }
 FROM_MANAGERS = {"PRODUCED", "ATTACHED", "WAIT_ENDED", "TASKS", "CLAIMS_LOST", "WAKE", "OPERATIONS_DONE", "HEARTBEAT_DONE", "ACTED",
-                 "ANSWER", "EVENTS", "TOPIC_ANSWER"}
+                 "ANSWER", "EVENTS", "TOPIC_ANSWER", "BACKUP_ANSWER"}
 
 
 def outcome_of_frames(scene: Scene, secret: str, ask) -> str:

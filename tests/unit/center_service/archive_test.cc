@@ -333,6 +333,21 @@ TEST_CASE("the oldest segments go when there are too many, but never what a rest
   CHECK(bench.failures.empty());
 }
 
+TEST_CASE("an archive that is held for a backup drops its oldest segments only afterwards") {
+  Bench bench(2000, 6000);
+  REQUIRE(bench.open().ok());
+  bench.archive->set_held(true);
+  bench.append(1, 100);
+  const Archive::Position snapshot = bench.seal();
+  bench.archive->snapshot_saved(snapshot.index);
+  bench.archive->set_held(true);
+  CHECK(bench.archive->first_index() == Lsn(1));
+
+  bench.archive->set_held(false);
+  baton::testing::run_until_idle(bench.loop, bench.worker);
+  CHECK(bench.archive->bytes() <= 6000);
+}
+
 TEST_CASE("a write error of the archive is reported once") {
   Bench bench;
   REQUIRE(bench.open().ok());

@@ -1,0 +1,316 @@
+#!/usr/bin/python3
+"""`baton backup create` and `verify` with real daemons, and each way in which they fail."""
+import contextlib
+import hashlib
+import json
+import resource
+import shutil
+import signal
+import stat
+import subprocess
+import sys
+import tempfile
+from collections.abc import Iterator
+from pathlib import Path
+from typing import Any
+
+sys.path[:0] = [str(Path(__file__).resolve().parents[1] / folder) for folder in ("topics", "security")]
+from topics import Topics
+from cases import skip
+from centers import Load, Row, run
+from copies import NO_ROOM, await_stored, files_with, set_flag, submit
+from operator_tools import PATIENCE, expect
+from secured import Secured, run_program
+from trio import Daemon, await_condition
+from watched import Watched, check_log
+
+MIB = 1 << 20
+
+
+def create(cluster: Topics, name: str | Path, *flags: object, code: int = 0, says: str = "", **options: Any) -> Row:
+    """Returns the summary. A backup that succeeds must also pass `verify`."""
+    done = subprocess.run(cluster.command("backup", "create", name, *flags, "-o", "json"), cwd=cluster.folder, capture_output=True,
+                          text=True, timeout=2 * PATIENCE, check=False, **options)
+    check_log("baton", done.stderr)
+    assert done.returncode == code and says in done.stderr, f"exit {done.returncode}: {done.stderr}"
+    assert "warning" not in done.stderr or says, done.stderr
+    if code != 0:
+        return {}
+    summary = json.loads(done.stdout)
+    verify(cluster.folder / summary["directory"])
+    return summary
+
+
+def verify(backup: Path, code: int = 0, says: str = "") -> None:
+    said = run_program("baton", "backup", "verify", backup, code=code)
+    assert says in said, said
+
+
+def count(backup: Path, text: str) -> int:
+    return sum(path.read_bytes().count(text.encode()) for path in backup.glob("shard-*"))
+
+
+def flip(path: Path, at: int) -> None:
+    """Changes one bit in place. A second call changes it back."""
+    with open(path, "r+b") as file:
+        changed = file.read()[at] ^ 1
+        file.seek(at)
+        file.write(bytes([changed]))
+
+
+def status(cluster: Topics) -> Row:
+    return cluster.rows("center", "status")[0]
+
+
+def await_released(*managers: Daemon) -> None:
+    for manager in managers:
+        await_condition(lambda: (said := manager.said()).count("backup ended") == said.count("backup began") > 0, PATIENCE,
+                        f"the hold of {manager.name} ends")
+
+
+class Slow(Watched):
+    """A backup in the background. At the default rate it does not finish."""
+
+    def __init__(self, cluster: Topics, name: str, *flags: str, rate: str = "1", lease: str = "10m") -> None:
+        super().__init__(name, cluster.folder / f"{name}.log")
+        self.folder = cluster.folder / name
+        self.spawn(cluster.command("backup", "create", self.folder, "--rate", rate, "--lease", lease, *flags))
+
+    def await_file(self, pattern: str = "snapshot-*") -> "Slow":
+        await_condition(lambda: any(self.folder.glob(pattern)) or not self.alive(), PATIENCE, f"the backup has {pattern}")
+        assert self.alive(), self.said()
+        return self
+
+    @contextlib.contextmanager
+    def paused_at(self, pattern: str) -> Iterator[None]:
+        self.await_file(pattern).process.send_signal(signal.SIGSTOP)
+        yield
+        self.process.send_signal(signal.SIGCONT)
+
+    def check_fails(self, code: int, reason: str) -> None:
+        self.await_exit(code)
+        assert reason in self.said(), self.said()
+        expect(list(self.folder.iterdir()), [])
+
+    def check_succeeds(self) -> None:
+        self.await_exit(0)
+        verify(self.folder)
+
+
+def a_backup_is_private_is_recorded_and_is_refused_by_the_name_of_a_damaged_file() -> None:
+    with Topics(managers=2, replicas=1) as cluster:
+        for manager in cluster.managers:
+            submit(manager, "q", "a task")
+        cluster.topic("create t")
+        cluster.publish("t", ["an event"])
+        (backup := cluster.folder / "backup").mkdir(0o755)
+        summary = create(cluster, "backup", umask=0)
+        expect((summary["format"], summary["shards"], summary["topics"]), (1, 2, 1))
+        expect((count(backup, "a task"), count(backup, "an event")), (2, 1))
+        expect((stat.S_IMODE(backup.stat().st_mode), {stat.S_IMODE(path.stat().st_mode) for path in backup.iterdir()}), (0o700, {0o600}))
+        expect(status(cluster)["last_backup"], summary["began"])
+        await_released(*cluster.managers)
+        create(cluster, "backup", code=4, says="is not an empty directory")
+
+        for path in backup.iterdir():
+            flip(path, path.stat().st_size // 2)
+            verify(backup, 1, f"{path} is damaged")
+            flip(path, path.stat().st_size // 2)
+        path = backup / "shard-1-1"
+        path.write_bytes(path.read_bytes() + b"x")
+        verify(backup, 1, f"{path} is damaged")
+        path.unlink()
+        verify(backup, 1, f"{path} is missing")
+        newer = (backup / "manifest").read_bytes()[:-32].replace(b"Baton backup, format 1\n", b"Baton backup, format 2\n")
+        (backup / "manifest").write_bytes(newer + hashlib.sha256(newer).digest())
+        verify(backup, 1, "manifest has format version 2")
+
+
+def since_links_what_is_intact_and_fetches_the_rest() -> None:
+    with Topics(managers=1, replicas=1) as cluster:
+        cluster.fill(cluster.door(), "q", 7)
+        create(cluster, "first")
+        submit(cluster.door(), "q", "a later task")
+        summary = create(cluster, "second", "--since", "first")
+        first, second = (cluster.folder / name / "shard-1-1" for name in ("first", "second"))
+        assert summary["reused_bytes"] >= 4 * MIB > summary["fetched_bytes"] and first.samefile(second), summary
+        verify(first.parent)
+        shutil.rmtree(first.parent)
+        expect(count(second.parent, "a later task"), 1)
+        flip(second, 1000)
+        create(cluster, "third", "--since", "second", says="warning: second/shard-1-1 is damaged")
+        verify(second.parent, 1, "shard-1-1 is damaged")  # It was not written through the link.
+
+
+def a_backup_that_is_interrupted_or_loses_its_hold_says_why_and_leaves_nothing() -> None:
+    with Topics(managers=2, replicas=1) as cluster:
+        interrupted, disturbed = (Slow(cluster, name).await_file() for name in ("interrupted", "disturbed"))
+        await_condition(lambda: status(cluster)["backup_running"], PATIENCE, "the status shows the backup")
+        interrupted.process.send_signal(signal.SIGINT)
+        interrupted.check_fails(130, "interrupted")
+        assert "backup ended" not in cluster.door().said()
+        set_flag(cluster.managers[1], "--disk-free-min", NO_ROOM)
+        cluster.managers[1].restart()
+        disturbed.check_fails(4, "manager m2: it has restarted")
+        create(cluster, "low", code=4, says="manager m2: its disk has reached the reserve")
+        await_released(cluster.door())
+        expect(status(cluster)["last_backup"], None)
+
+
+def keep_removes_old_and_unfinished_backups_and_nothing_else() -> None:
+    with Topics(managers=1, replicas=1) as cluster:
+        parent = cluster.folder / "all"
+        by_hand = create(cluster, parent / "by-hand")["directory"]
+        running = Slow(cluster, "all", "--keep", "2").await_file("2*/snapshot-*")
+        unfinished, = parent.glob("2*")
+        create(cluster, parent, "--keep", 2)
+        second = create(cluster, parent, "--keep", 2)
+        assert second["reused_bytes"] > 0, second
+        running.kill()
+        verify(unfinished, 1, f"{unfinished}/manifest is missing: the backup is unfinished")
+        third = create(cluster, parent, "--keep", 2)
+        expect(set(map(str, parent.iterdir())), {by_hand, second["directory"], third["directory"]})
+
+
+def a_lease_that_lapses_ends_the_hold_and_the_backup() -> None:
+    with Topics(managers=1, replicas=1) as cluster:
+        backup = Slow(cluster, "backup", lease="3s")
+        with backup.paused_at("snapshot-*"):
+            await_released(cluster.door())
+        backup.check_fails(4, "hold has lapsed")
+
+
+def nothing_is_deleted_during_a_backup_and_all_of_it_afterwards() -> None:
+    with Topics(managers=2, replicas=1) as cluster:
+        first, second = sorted(cluster.managers, key=cluster.shard_of)
+        cluster.fill(first, "backlog", 8)
+        submit(second, "kept", "a survivor")
+        tasks = cluster.produce("q", ["finished meanwhile" + "x" * 200_000] * 35, managers=second.address)
+        for topic in ("removed", "limited"):
+            cluster.topic(f"create {topic}")
+            cluster.publish(topic, [f"event of {topic}"])
+        backup = Slow(cluster, "backup", rate="4MiB")
+        with backup.paused_at("snapshot-*"):
+            cluster.consume("q", len(tasks))
+            cluster.topic("remove removed --yes")
+            cluster.topic("set limited --keep-age 1s --yes")
+            # A manager that has joined since has no hold, and shows that there was time to collect.
+            control = cluster.add_manager("m3")
+            cluster.start()
+            submit(control, "kept", "a survivor")
+            cluster.churn(control, 10)
+            await_stored("a survivor", control, folder="store")
+            expect((files_with(second, "a survivor", "store"), cluster.show("limited")["first"]), ([], 1))
+        backup.check_succeeds()
+        expect([count(backup.folder, text) for text in ("finished meanwhile", "event of removed", "event of limited")], [len(tasks), 1, 1])
+        await_stored("a survivor", second, folder="store")
+        cluster.await_topic("limited", first=2)
+        await_condition(lambda: "copy deleted" in first.said() + second.said(), PATIENCE, "the removed topic is deleted")
+        create(cluster, "later", "--since", "backup")
+        expect(count(cluster.folder / "later", "a survivor"), 2)
+
+
+def the_death_of_the_manager_that_leads_and_forwards_does_not_fail_a_backup() -> None:
+    with Topics() as cluster:
+        shard = cluster.shard_of(cluster.door())
+        tasks = cluster.produce("q", ["marked" + "x" * 200_000] * 50)
+        backup = Slow(cluster, "backup", rate="3MiB")
+        with backup.paused_at(f"shard-{shard}-*"):
+            cluster.door().kill()
+        backup.check_succeeds()
+        assert create(cluster, "later", "--since", "backup")["reused_bytes"] >= 4 * MIB
+        expect([count(cluster.folder / name, "marked") for name in ("backup", "later")], [len(tasks)] * 2)
+
+
+def a_new_leader_of_the_centers_does_not_fail_a_backup() -> None:
+    with Topics(centers=3) as cluster:
+        with Load(cluster):
+            create(cluster, "first")
+        create(cluster, "idle")
+        snapshot_bytes = max((cluster.folder / "idle").glob("snapshot-*")).stat().st_size
+        backup = Slow(cluster, "backup", "--since", str(cluster.folder / "idle"), rate=str(snapshot_bytes // 2))
+        with backup.paused_at("snapshot-*"):
+            cluster.leader().kill()
+        backup.check_succeeds()
+        cluster.start()
+        cluster.stop_and_verify()
+
+
+def a_damaged_batch_is_read_from_another_copy_and_otherwise_fails_the_backup() -> None:
+    with Topics() as cluster:
+        submit(cluster.door(), "q", "marked")
+        await_stored("marked", *cluster.managers)
+        for manager in cluster.managers:
+            create(cluster, f"before-{manager.name}")
+            expect(count(cluster.folder / f"before-{manager.name}", "marked"), 1)
+            path, = files_with(manager, "marked")
+            flip(path, path.read_bytes().index(b"marked"))
+        create(cluster, "last", code=1, says=f"shard {cluster.shard_of(cluster.door())} cannot be read")
+
+
+def a_shard_whose_only_manager_is_down_fails_the_backup() -> None:
+    with Topics(managers=2, replicas=1) as cluster:
+        shard = cluster.shard_of(cluster.managers[1])
+        cluster.managers[1].kill()
+        create(cluster, "all", "--keep", 1, "--timeout", "3s", code=5, says=f"shard {shard} cannot be read: its manager is down")
+        expect(list((cluster.folder / "all").iterdir()), [])
+        await_released(cluster.door())
+
+
+def a_damaged_archive_costs_only_history() -> None:
+    with Topics(managers=1, replicas=1) as cluster:
+        create(cluster, "first")
+        segment = min((cluster.center.data / "archive").glob("segment-*"))
+        flip(segment, segment.stat().st_size // 2)
+        create(cluster, "second", says=f"{segment.name} is damaged")
+        assert min((cluster.folder / "second").glob("segment-*")).name > segment.name
+
+
+def a_payload_of_the_largest_size_is_backed_up_unless_the_disk_has_no_room() -> None:
+    with Topics(managers=1, replicas=1, manager_arguments=["--payload-max", "16MiB"]) as cluster:
+        payload = "".join(f"{number:016}" for number in range(MIB))
+        cluster.baton("produce", "-q", "q", "--file-per-task", stdin=payload)
+        create(cluster, "backup", code=5, says="backup/shard-1-1", preexec_fn=lambda: resource.setrlimit(resource.RLIMIT_FSIZE, (MIB, MIB)))
+        await_released(cluster.door())
+        create(cluster, "backup")
+        expect(count(cluster.folder / "backup", payload), 1)
+
+
+def since_takes_nothing_from_another_cluster_or_generation() -> None:
+    with Topics(managers=1, replicas=1) as cluster, Topics(managers=1, replicas=1) as other:
+        submit(cluster.door(), "q")
+        create(cluster, "first", "--since", "none", code=3, says="none does not exist")
+        create(cluster, "first")
+        expect(create(other, "second", "--since", cluster.folder / "first", says="of another cluster")["reused_bytes"], 0)
+        cluster.center.terminate()
+        cluster.center.arguments += ["--restored", "2"]
+        cluster.start()
+        expect(create(cluster, "second", "--since", "first", says="of another generation")["reused_bytes"], 0)
+
+
+def since_copies_from_another_file_system() -> None:
+    with Topics(managers=1, replicas=1) as cluster, tempfile.TemporaryDirectory(dir="/dev/shm") as older:
+        if Path(older).stat().st_dev == cluster.folder.stat().st_dev:
+            skip("needs two file systems")
+        cluster.fill(cluster.door(), "q", 3)
+        create(cluster, older)
+        assert create(cluster, "second", "--since", older)["reused_bytes"] > 2 * MIB
+
+
+def only_an_admin_can_take_a_backup_by_certificate_or_by_secret() -> None:
+    with Secured(managers=2) as cluster:
+        cluster.add_user("operator", "operate:*", "look:*")
+        cluster.add_user("nightly", "admin")
+        assert "take a backup" in cluster.run_as("operator", "backup", "create", cluster.folder / "first", code=7)
+        cluster.run_as("nightly", "backup", "create", cluster.folder / "first")
+        cluster.baton("backup", "create", cluster.folder / "second")
+
+
+run([a_backup_is_private_is_recorded_and_is_refused_by_the_name_of_a_damaged_file, since_links_what_is_intact_and_fetches_the_rest,
+     a_backup_that_is_interrupted_or_loses_its_hold_says_why_and_leaves_nothing, keep_removes_old_and_unfinished_backups_and_nothing_else],
+    slow=[a_lease_that_lapses_ends_the_hold_and_the_backup, nothing_is_deleted_during_a_backup_and_all_of_it_afterwards,
+          the_death_of_the_manager_that_leads_and_forwards_does_not_fail_a_backup, a_new_leader_of_the_centers_does_not_fail_a_backup,
+          a_damaged_batch_is_read_from_another_copy_and_otherwise_fails_the_backup, a_shard_whose_only_manager_is_down_fails_the_backup,
+          a_damaged_archive_costs_only_history, a_payload_of_the_largest_size_is_backed_up_unless_the_disk_has_no_room,
+          since_takes_nothing_from_another_cluster_or_generation, since_copies_from_another_file_system,
+          only_an_admin_can_take_a_backup_by_certificate_or_by_secret])
