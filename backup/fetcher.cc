@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "backup/shard_fetch.h"
+#include "common/base/generations.h"
 
 namespace baton::backup {
 namespace {
@@ -110,7 +111,10 @@ void Steps::find_ends(MonoTime deadline) {
                            {ErrorCode::kUnavailable,
                             "its manager is down, or it has no leader; see `baton shard ls`"}));
   v1::BackupRequest request;
+  // Topics come last, so that no shard has a task that was made of an event beyond its topic's end.
+  const bool wants_topics = is_topic_shard(ShardId(without_end_.begin()->first));
   for (const auto& [id, shard] : without_end_) {
+    if (is_topic_shard(ShardId(id)) != wants_topics) break;
     if (std::cmp_less(request.ends().shard_size(), kBatchItemsMax))
       request.mutable_ends()->add_shard(id);
   }

@@ -1,6 +1,5 @@
 #include "backup/shard_fetch.h"
 
-#include <algorithm>
 #include <utility>
 
 namespace baton::backup {
@@ -13,11 +12,11 @@ Status unreadable(const v1::BackupShard& shard, const Status& why) {
 ShardFetch::ShardFetch(const Download::Shared& shared, Holds& holds, v1::BackupShard& shard,
                        std::function<void(const Status&)> done)
     : shared_(shared), holds_(holds), shard_(shard), done_(std::move(done)) {
-  for (const std::string& name : shard_.voter()) {
-    if (holds_.has(name)) others_.push_back(name);
+  for (const bool is_up : {true, false}) {
+    for (const std::string& name : shard_.voter()) {
+      if (holds_.has(name) && holds_.online().contains(name) == is_up) others_.push_back(name);
+    }
   }
-  std::stable_partition(others_.begin(), others_.end(),
-                        [this](const std::string& name) { return holds_.online().contains(name); });
   shared_.loop.post(gate_.on_loop([this] { try_next_copy(); }));
 }
 
