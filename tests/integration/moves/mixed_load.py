@@ -17,7 +17,7 @@ from watched import Watched
 TICK_SECONDS = 0.1
 TICKS_PER_JOB = 10
 BENCH_ROUND = "20s"
-JOB = 'read number; echo "log of $number." >&2; printf "result of $number."'
+JOB = 'echo "log of {0}." >&2; printf "result of {0}."'
 
 
 def payload(number: int) -> str:
@@ -65,7 +65,7 @@ class Confirmed:
     flowing: list[str]
     waiting: list[str]
     offsets: list[int]
-    jobs: list[Row]
+    jobs: list[str]  # that are done
     names: list[str]  # each of a user and of a schedule
 
     def check_in(self, cluster: Copies, delivered: list[Row]) -> None:
@@ -81,10 +81,10 @@ class Confirmed:
         gone = {row["id"] for row in delivered}
         check_once_each("flowing tasks", ((task, str(number)) for number, task in enumerate(self.flowing) if task not in gone),
                         ((row["id"], row["payload"]) for row in take_all(cluster, "flowing")))
-        for job in self.jobs:
+        for number, job in enumerate(self.jobs):
             for path, word in (("result", "result"), ("logs", "log")):
-                status, text = ask(cluster.door().http, f"/api/v1/tasks/{job['id']}/{path}")
-                assert status == 200 and job["result"].replace("result", word) in text, (job, path, status, text)
+                status, text = ask(cluster.door().http, f"/api/v1/tasks/{job}/{path}")
+                assert status == 200 and f"{word} of {number}." in text, (job, path, status, text)
         for kind in ("user", "schedule"):
             check_once_each(f"{kind}s", self.names, (row["name"] for row in cluster.rows(kind, "ls")))
         expect([row for row in cluster.rows("queue", "ls", "--all") if row["quarantined"] or row["dead"]], [])
@@ -106,8 +106,9 @@ class MixedLoad:
         self.flowing = Load(cluster, "flowing", max(Load.TURNS, rate // 2))
         self._waiting = Client(cluster, "waiting", "produce", "-q", "waiting")
         self._events = Client(cluster, "events", "topic", "publish", "events")
-        self._jobs = Client(cluster, "jobs", "produce", "-q", "jobs")
-        self._worker = Client(cluster, "worker", "consume", "-q", "jobs", "-j", "4", "--exec", JOB)
+        self._jobs = Client(cluster, "jobs", "produce", "-q", "jobs", "--type", "SHELL", "--wait", "10m")
+        self._agent = Watched("agent", cluster.folder / "agent.log")
+        self._agent.spawn(cluster.command("agent", "--name", "a1", "-q", "jobs", "--work-dir", cluster.folder / "work"))
 
     @contextlib.contextmanager
     def running(self) -> Iterator["MixedLoad"]:
@@ -122,18 +123,15 @@ class MixedLoad:
             thread.result()
         for sender in (self._waiting, self._events, self._jobs):
             sender.finish()
-        await_condition(lambda: len(self._jobs_done()) >= self._jobs.sent, PATIENCE, "all jobs are done")
-        self._worker.kill()
-        check_once_each("jobs", ((row["id"], f"result of {number}.") for number, row in enumerate(self._jobs.rows())),
-                        ((row["id"], row["result"]) for row in self._jobs_done()))
+        self._agent.terminate()
 
     def await_progress(self) -> None:
         for thread in self._threads:
             if thread.done():
                 thread.result()
         self.flowing.await_progress()
-        for client, sender in ((self._waiting, self._waiting), (self._events, self._events), (self._worker, self._jobs)):
-            sent = sender.sent
+        for client in (self._waiting, self._events, self._jobs):
+            sent = client.sent
             await_condition(lambda: len(client.rows()) > sent, PATIENCE, f"the client `{client.name}` makes progress")
 
     def add_to_catalog(self, name: str) -> None:
@@ -143,17 +141,15 @@ class MixedLoad:
 
     def confirmed(self) -> Confirmed:
         return Confirmed(self.flowing.confirmed(), [row["id"] for row in self._waiting.rows()],
-                         [int(row["offset"]) for row in self._events.rows()], self._jobs_done(), list(self._names))
-
-    def _jobs_done(self) -> list[Row]:
-        return [row for row in self._worker.rows() if row["outcome"] == "done"]
+                         [int(row["offset"]) for row in self._events.rows()],
+                         [row["id"] for row in self._jobs.rows()], list(self._names))
 
     def _feed(self) -> None:
         while not self._over.wait(TICK_SECONDS):
             for sender in (self._waiting, self._events):
                 sender.send(payload(sender.sent))
             if self._waiting.sent % TICKS_PER_JOB == 0:
-                self._jobs.send(str(self._jobs.sent))
+                self._jobs.send(JOB.format(self._jobs.sent))
 
     def _bench(self) -> None:
         """Few of its results are kept, so that the managers have something to collect."""
