@@ -9,6 +9,7 @@ namespace {
 
 ChannelOptions channel_options(const FetchOptions& options) {
   ChannelOptions channel;
+  channel.needs_no_shard = true;
   channel.addresses = options.managers;
   channel.secret = options.secret;
   channel.what = "manager";
