@@ -39,6 +39,16 @@ std::string why_no_target(const client::ManagerInfo& manager, std::uint64_t byte
   return problems.empty() ? "" : manager.name + ": " + problems.front();
 }
 
+// The old copy leaves only when all the others are up.
+std::string why_source_stays(const client::ShardInfo& shard) {
+  const auto unfit = std::ranges::find_if(shard.copies, [&shard](const client::CopyInfo& copy) {
+    return copy.manager != shard.moving_from && copy.state != client::CenterState::kUp;
+  });
+  if (unfit == shard.copies.end()) return "";
+  return shard_name(shard) + " needs its copy at " + shard.moving_from + " while " +
+         unfit->manager + " is " + std::string(to_string(unfit->state));
+}
+
 // Returns what keeps a copy of the shard from moving, or "".
 std::string why_not_moving(const client::ShardInfo& shard, const Managers& managers,
                            bool backup_running) {
@@ -52,7 +62,7 @@ std::string why_not_moving(const client::ShardInfo& shard, const Managers& manag
     const std::string why = why_no_target(*target, 0);
     return why.empty() ? "" : shard_name(shard) + " is moving to " + target->name + ", but " + why;
   }
-  if (!shard.moving_from.empty()) return "";
+  if (!shard.moving_from.empty()) return why_source_stays(shard);
   if (backup_running) return "a backup is running, and no move begins before it ends";
   std::string reasons;
   for (const client::ManagerInfo& manager : managers) {
@@ -136,8 +146,7 @@ class DrainWait {
     std::uint64_t bytes = 0;
     std::string move;
     for (const client::ShardInfo& shard : shards) {
-      if (move.empty() && !move_text(shard).empty())
-        move = "; " + shard_name(shard) + " is " + move_text(shard);
+      if (!shard.moving_to.empty()) move = "; " + shard_name(shard) + " is " + move_text(shard);
       if (!has_copy_at(shard, name_)) continue;
       ++count;
       bytes += shard.bytes;

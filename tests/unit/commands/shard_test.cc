@@ -210,9 +210,14 @@ TEST_CASE("manager drain --wait shows progress, and fails if the drain is cancel
 }
 
 TEST_CASE("manager drain --wait says once why nothing moves") {
-  const std::string why = GENERATE("d has no room", "d is down", "a backup is running");
+  const std::string why =
+      GENERATE("d has no room", "d is down", "c is down", "a backup is running");
   Drain drain;
   drain.polls = 6;
+  if (why == "c is down") {
+    drain.shard = shard_of(1, v1::CENTER_DOWN);
+    drain.shard.set_moving_from("a");
+  }
   if (why == "d has no room") drain.managers.mutable_manager(3)->set_room_bytes(1600);
   drain.managers.mutable_manager(3)->set_up(why != "d is down");
   drain.center.set_backup_running(why == "a backup is running");
