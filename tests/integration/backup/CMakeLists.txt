@@ -1,0 +1,1 @@
+baton_add_script_test(NAME backup_create SCRIPT create_test.py)
