@@ -6,6 +6,7 @@
 
 #include "common/base/bytes.h"
 #include "common/storage/leveldb/wal_check.h"
+#include "common/storage/unfinished_restore.h"
 
 namespace baton {
 namespace {
@@ -131,6 +132,12 @@ Status DataDir::lock() {
       return refuse(ErrorCode::kInvalidArgument, path_,
                     "is not a directory or cannot be read: " + listed.ToString());
     }
+  }
+  if (std::ranges::count(names, kUnfinishedRestoreFile) > 0) {
+    return refuse(
+        ErrorCode::kInvalidArgument, path_,
+        "is part of a restore that has not finished: if `baton backup restore` has ended, "
+        "delete all that it wrote and run it again");
   }
   const bool ours = std::find(names.begin(), names.end(), kIdentity) != names.end() ||
                     std::find(names.begin(), names.end(), kStore) != names.end();

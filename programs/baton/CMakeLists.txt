@@ -85,13 +85,13 @@ baton_never_optimise(baton_commands)
 if(TARGET baton::center_service AND TARGET baton::manager_service)
   add_subdirectory(outbox)
   add_executable(baton audit.cc chaos/chaos.cc chaos/chaos_plan.cc chaos/chaos_transport.cc dev.cc dev_agents.cc
-    backup/backup.cc backup/rotation.cc dev_cluster.cc fsck.cc main.cc outbox/outbox.cc)
+    backup/backup.cc backup/restore.cc backup/rotation.cc dev_cluster.cc fsck.cc main.cc outbox/outbox.cc)
   target_link_libraries(baton PRIVATE
     baton::commands baton::center_service baton::center_storage baton::manager_service baton::manager_storage
-    baton::backup baton::node baton::outbox baton::warnings)
+    baton::backup baton::node baton::outbox baton::restore baton::warnings)
   baton_never_optimise(baton)
   baton_link_first(baton ${common_libraries} ${center_libraries} ${manager_libraries}
-    agent archive backup commands_hot exec history push)
+    agent archive backup commands_hot exec history push restore)
   install(TARGETS baton RUNTIME)
   baton_shell_files(baton)
 endif()

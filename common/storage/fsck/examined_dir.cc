@@ -6,6 +6,7 @@
 #include "common/base/bytes.h"
 #include "common/storage/files/dropped_writes.h"
 #include "common/storage/leveldb/wal_check.h"
+#include "common/storage/unfinished_restore.h"
 
 namespace baton {
 namespace {
@@ -50,6 +51,8 @@ Result<std::unique_ptr<ExaminedDir>> ExaminedDir::open(DurableEnv& env, std::str
   if (!has(names, kIdentity) && !has(names, kStore)) {
     return Status(ErrorCode::kInvalidArgument, dir->path_ + " is not a Baton data directory");
   }
+  if (has(names, kUnfinishedRestoreFile))
+    return Status(ErrorCode::kDataLoss, dir->path_ + " is part of a restore that has not finished");
   BATON_RETURN_IF_ERROR(dir->lock(names));
   BATON_RETURN_IF_ERROR(dir->read_identity(names, tell));
   return dir;

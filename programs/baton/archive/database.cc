@@ -166,9 +166,12 @@ Result<Tables> open_database(Postgres& postgres, const ClusterId& cluster) {
   if (feed.empty() || feed[0] != kTablesVersion)
     return Status(ErrorCode::kConflict, "the tables were made by another version of Baton");
   if (feed[1] != ours) {
-    return Status(ErrorCode::kConflict, "the database belongs to cluster " + feed[1] +
-                                            ", but this is cluster " + ours +
-                                            ": use another database, or rename the schema baton");
+    return Status(
+        ErrorCode::kConflict,
+        "the database belongs to cluster " + feed[1] + ", but this is cluster " + ours +
+            ": use another database, or rename the schema baton. If this cluster was restored from "
+            "a backup of that one and replaces it, run UPDATE baton.feed SET cluster = '" +
+            ours + "'");
   }
   BATON_RETURN_IF_ERROR(postgres.run(kAddColumns).status());
   BATON_ASSIGN_OR_RETURN(const Postgres::Row counts, postgres.run(kCountColumns));

@@ -19,6 +19,7 @@
 #include "common/base/wire/wire_uuid.h"
 #include "common/daemon/flags.h"
 #include "common/net/backup_limits.h"
+#include "programs/baton/backup/restore.h"
 #include "programs/baton/backup/rotation.h"
 #include "programs/baton/kit/program.h"
 
@@ -247,6 +248,7 @@ void add_backup(Program& program) {
       program.add_noun("backup", "Back up a running cluster, and check or restore a backup.");
   add_backup_create(program, noun);
   add_backup_verify(program, noun);
+  add_backup_restore(program, noun);
 }
 
 }  // namespace baton::commands
