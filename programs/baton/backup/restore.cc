@@ -38,12 +38,9 @@ std::vector<std::string> consequences_of(const RestorePlan& plan) {
           std::to_string(plan.waiting + plan.unreported) + " waiting"};
   for (const RestorePlan::Shard& shard : plan.shards) {
     if (shard.topic.empty()) continue;
-    const std::string last = std::to_string(shard.end.value() - 1);
-    lines.push_back("topic " + shard.topic +
-                    (shard.end == Offset(1) ? " is empty" : " ends at offset " + last) +
-                    (shard.continues
-                         ? ", and continues with offset " + std::to_string(shard.end.value())
-                         : ", and is sealed"));
+    lines.push_back("topic " + shard.topic + " ends before offset " +
+                    std::to_string(shard.end.value()) +
+                    (shard.continues ? ", and continues there" : ", and is sealed"));
   }
   return lines;
 }

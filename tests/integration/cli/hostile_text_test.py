@@ -96,6 +96,7 @@ def every_verb_prints_text() -> None:
             "schedule set": ["s", "-q", "timed", "--cron", "@yearly", "--payload", TEXT, "--app", TEXT, "--type", TEXT, "-o", "jsonl"],
             "schedule ls": [], "schedule show": ["s"], "schedule next": ["--every", "1h", "--from", BYTES],
             "backup create": [f"backup{BYTES}"], "backup verify": [f"backup{BYTES}"],
+            "backup restore": [f"backup{BYTES}", "--to", f"restored{BYTES}", "--generation", 2],
             "outbox init": [BYTES], "outbox run": ["--poll", BYTES],
             "topic publish": ["t", BYTES], "topic read": ["t"], "topic get": ["t", TEXT + "none"],
             "topic create": ["u", "--keep-age", BYTES], "topic set": ["t", "--keep-bytes", BYTES],

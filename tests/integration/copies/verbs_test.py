@@ -22,7 +22,7 @@ from trio import BIN, await_condition
 from watched import check_log
 
 NEED_NO_CLUSTER = {"audit verify", "cert add", "cert init", "cert renew", "cert show", "completion", "dev", "fence", "fsck",
-                   "schedule next", "backup verify"}
+                   "schedule next", "backup verify", "backup restore"}
 
 
 class Operator:
