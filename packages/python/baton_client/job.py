@@ -191,6 +191,7 @@ class Handler(NamedTuple):
     queue: str
     is_async: bool
     keeps_result: bool
+    defaults: Object | None = None  # Options as REST names them, which the worker applies to a task that lacks them.
 
     @staticmethod
     def of(function: object, invoke: Callable[[Object], Any], queue: str, keeps_result: bool) -> Handler:

@@ -2,11 +2,13 @@
 """A Django project with the installed wheel, a real cluster, PostgreSQL and the relay. This process is its web server."""
 import asyncio
 import contextlib
+import json
 import os
 import re
 import subprocess
 import sys
 import unittest
+import urllib.request
 from concurrent.futures import ThreadPoolExecutor
 from datetime import datetime, timedelta
 from unittest import mock
@@ -19,7 +21,7 @@ import django
 from django.core import checks
 from django.core.management import CommandError, call_command
 from django.db import ProgrammingError, transaction
-from django.tasks import default_task_backend, task_backends
+from django.tasks import TaskResult, default_task_backend, task_backends
 from django.tasks.exceptions import InvalidTask, TaskResultDoesNotExist, TaskResultMismatch
 from django.test import Client, override_settings
 from django.utils import timezone
@@ -210,6 +212,26 @@ def only_the_tasks_of_the_project_are_imported_and_run():
         default_task_backend.app.run(task_id).wait(120)
     with raises(TaskResultDoesNotExist, "must look like"):
         tasks.echo.get_result(task_id)
+
+
+@case
+def the_run_of_a_schedule_gets_the_options_that_it_lacks():
+    def run_of(queue: str, name: str, args: list[object], *flags: object) -> TaskResult:
+        trio.baton("schedule", "set", name, "-q", queue, "--cron", "0 0 29 2 *", "--overlap", "allow", "--type", f"shop.tasks.{name}",
+                   "--payload", json.dumps({"args": args}), *flags)
+        return task_backends["anywhere"].get_result(trio.baton("schedule", "run", name).strip())
+
+    error, = reaches("FAILED", run_of("default", "flaky", [1])).errors
+    equal(error.exception_class, tasks.OutOfStock)
+    equal(reaches("SUCCESSFUL", run_of("default", "flaky", [1], "--max-attempts", 2, "--backoff-min", "1ms")).attempts, 2)
+    trio.baton("queue", "set", "nightly", "--backoff", "1h..1h")
+    interrupted = run_of("nightly", "echo", [])
+    with urllib.request.urlopen(f"http://{trio.managers[0].http}/api/v1/queues/nightly/claims?lease=1&wait=60", b"") as answer:
+        equal(len(json.load(answer)["claims"]), 1)
+    with worker("nightly", "--backend", "nightly"):
+        equal(["timeout after 0.5 s" in error.traceback for error in reaches("FAILED", run_of("nightly", "misbehave", ["hang"])).errors],
+              [True, True])
+        assert "interrupted" in reaches("FAILED", interrupted).errors[0].traceback and not heard(interrupted)
 
 
 @case

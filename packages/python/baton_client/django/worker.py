@@ -17,6 +17,7 @@ from django.utils.json import normalize_json
 from ..endings import GiveUp, Postpone, Suspended, decisive
 from ..errors import BatonError
 from ..job import Handler, arguments_of, current_job
+from ..task import to_fields
 from ..values import MIB, Object, encode
 from .discovery import discover_tasks
 from .results import ERROR_MARK, add_history, local_time, new_result, update
@@ -82,5 +83,6 @@ def _run(task: Task, claim: Object) -> object:
 
 # An async task gets a process or thread too. Django runs its queries there, so that no two tasks share a connection.
 for name, found in discover_tasks(backend._options.imports).items():
-    app._register(name, Handler(partial(_run, found), found.queue_name, is_async=False, keeps_result=True))
+    app._register(name, Handler(partial(_run, found), found.queue_name, is_async=False, keeps_result=True,
+                                defaults=to_fields(backend._options.of_tasks)))
 db.connections.close_all()

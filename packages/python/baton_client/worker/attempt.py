@@ -58,6 +58,8 @@ class Attempt:
         self.time_limit: float = claim.get("timeLimit", math.inf)
         self.stop_at = self.evict_at = math.inf
         self.handler = ""
+        self.defaults: Object = {}
+        self._failures: int = claim.get("failures", 0)
         self.started = False
         self.process: Process | None = None
         self.log = Log()
@@ -68,6 +70,21 @@ class Attempt:
         self.held = True
         self.in_flight = False  # At most one request has its operations, which keeps them in order.
         self._heartbeat_at = self._check_at = now + _CHECK_INTERVAL
+
+    def adopt(self, defaults: Object) -> None:
+        """Takes the handler's options where the task has none of its own. The cluster does not know them, and keeps its queue's limits."""
+        own = {*self.claim, *(("maxAttempts", "maxExpiries") if "maxTotalAttempts" in self.claim else ())}
+        self.defaults = {name: value for name, value in defaults.items() if name not in own}
+        self.time_limit = min(self.time_limit, self.defaults.get("executionTimeout") or math.inf)
+
+    def with_defaults(self, ending: Object) -> Object:
+        if ending["op"] != "fail" or ending.get("dead"):
+            return ending
+        if self._failures + 1 >= self.defaults.get("maxAttempts", math.inf):
+            return {**ending, "dead": True, "delay": None}
+        if ending.get("delay") is None and self.defaults.keys() >= {"backoffMin", "backoffMax"}:
+            return {**ending, "delay": min(self.defaults["backoffMin"] * 2**self._failures, self.defaults["backoffMax"])}
+        return ending
 
     def is_urgent(self) -> bool:
         return bool(self.ending or self.saves) or not self.log.fits_one_chunk()
@@ -105,6 +122,8 @@ class Attempt:
             self.log.confirm(operation)
             self._log_refusals = 0
         elif kind == "checkpoint":
+            if operation.get("step") and not problem:
+                self._failures = 0
             self._tell("saved", self.saves.pop(0)[0], problem)
         elif kind == "complete" and problem and problem["code"] == "too_large":
             self.ending = {"op": "fail", "reason": f"the result was refused: {problem['detail']}", "dead": True}

@@ -42,7 +42,8 @@ class Runner:
 
     def serve(self) -> None:
         """Returns when the supervisor hangs up."""
-        handlers = {name: {"queue": handler.queue, "async": handler.is_async} for name, handler in self._app._handlers.items()}
+        handlers = {name: {"queue": handler.queue, "async": handler.is_async, "defaults": handler.defaults}
+                    for name, handler in self._app._handlers.items()}
         settings = vars(self._app._backend.cluster.settings)
         self._send("ready", {"handlers": handlers, "schedules": self._app._schedules, "settings": settings})
         with self._work.makefile("rb") as lines:

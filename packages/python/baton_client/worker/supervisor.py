@@ -156,6 +156,10 @@ class Supervisor:
     def _on_claim(self, attempt: Attempt) -> None:
         if handler := choose_handler(attempt.claim, self._pool.shares):
             attempt.handler = handler
+            if defaults := self._pool.app["handlers"][handler]["defaults"]:
+                attempt.adopt(defaults)
+                if attempt.claim["expiries"] >= attempt.defaults.get("maxExpiries", math.inf):
+                    return self._end(attempt, {"op": "fail", "reason": "too many attempts were interrupted", "dead": True})
             self._waiting.append(attempt)
             self._start_waiting()
         else:
@@ -213,7 +217,7 @@ class Supervisor:
     def _end(self, attempt: Attempt, ending: Object) -> None:
         """The first ending of an attempt stands."""
         if attempt.held and not attempt.ending:
-            attempt.ending = ending
+            attempt.ending = attempt.with_defaults(ending)
             if ending["op"] == "fail":
                 logger.warning("an attempt of task %s has failed: %r", attempt.id, ending["reason"])
         self._session.report(attempt, more_soon=bool(self._waiting))
