@@ -324,6 +324,19 @@ def the_outbox_heeds_savepoints_and_run_after_and_shows_a_refusal():
 
 
 @case
+def a_result_of_the_outbox_outlives_its_key():
+    trio.baton("queue", "set", "brief", "--keep", "all", "--key-window", "1s")
+    app, result = default_task_backend.app, tasks.echo.using(backend="outbox", queue_name="brief").enqueue(7)
+    with relay():
+        row, = await_condition(lambda: trio.rows("task", "ls", "-q", "brief"), 120, "the row is relayed")
+        await_condition(lambda: not app.find("brief", result.id.partition("@")[0]), 120, "the key is forgotten")
+    equal(reaches("READY", result).args, [7])
+    app.run(row["id"]).cancel()
+    trio.baton("task", "retry", row["id"])
+    equal([error.exception_class for error in reaches("FAILED", result).errors], [baton_client.TaskCancelled])
+
+
+@case
 def only_the_outbox_takes_a_task_while_the_cluster_is_down():
     trio.managers[0].kill()
     try:

@@ -3,6 +3,7 @@
 import json
 import math
 import re
+import uuid
 from collections.abc import Mapping, Sequence
 from datetime import timedelta
 from functools import cached_property
@@ -24,10 +25,11 @@ from ..task import Task as BatonTask
 from ..values import Object, utf8
 from .discovery import find_task
 from .options import Options
-from .results import add_outcome, error_without_exception, local_time, new_result, read, update
+from .results import add_outcome, error_without_exception, local_time, new_result, read, read_pages, update
 
 _QUEUE = r"[A-Za-z0-9_.:/+-]{1,200}"
 _QUEUE_RULE = "the name of a queue must have 1 to 200 of the characters A-Z a-z 0-9 - _ . : / +"
+_SEARCH_PAGES_MAX = 4096  # The cluster looks at about 260,000 tasks for a page.
 _ROW_OF_OUTBOX = """
     SELECT options ->> 'taskType', payload, to_json(enqueued_at), NULL FROM baton.outbox WHERE key = %(key)s AND queue = %(queue)s
     UNION ALL
@@ -82,7 +84,8 @@ class Backend(BaseTaskBackend):  # type: ignore[misc]
             payload["run_after"] = time.isoformat()
             options["at"] = time.astimezone(timezone.get_fixed_timezone(0)) + timedelta(microseconds=999)  # It is cut to milliseconds.
         if outbox := self._options.outbox:
-            options["tx"] = connections[outbox]
+            key = str(uuid.uuid4())
+            options.update(tx=connections[outbox], key=key, title=f"{task.name[:40]} {key}")
         sender: BatonTask[..., Any] = BatonTask(self.app, lambda **payload: None, task.module_path, options)
         try:
             run = sender.send(**payload)
@@ -101,7 +104,7 @@ class Backend(BaseTaskBackend):  # type: ignore[misc]
                 result = self._by_id(result_id, result_id)
             elif re.fullmatch(f"[!-~]{{1,200}}@{_QUEUE}", result_id):
                 # The relay may create the task and delete its row between the first two looks.
-                result = self._by_key(result_id) or self._in_outbox(result_id) or self._by_key(result_id)
+                result = self._by_key(result_id) or self._in_outbox(result_id) or self._by_key(result_id) or self._by_name(result_id)
         except BatonError as error:
             if error.code != "not_found":
                 raise
@@ -125,6 +128,14 @@ class Backend(BaseTaskBackend):  # type: ignore[misc]
         key, _, queue = result_id.rpartition("@")
         run = self.app.find(queue, key)
         return self._by_id(result_id, run.id) if run else None
+
+    def _by_name(self, result_id: str) -> TaskResult | None:
+        """Searches for a task whose key the queue has forgotten. A copy of the task has the same name."""
+        key, _, queue = result_id.rpartition("@")
+        if not re.fullmatch("[0-9a-f-]{36}", key):
+            return None
+        named = read_pages(self.app, "/tasks", "tasks", pages_max=_SEARCH_PAGES_MAX, queue=queue, name=key)
+        return next((self._by_id(result_id, task["taskId"]) for task in named if "retryOf" not in task), None)
 
     def _in_outbox(self, result_id: str) -> TaskResult | None:
         if not self._options.outbox:

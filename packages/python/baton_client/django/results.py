@@ -1,6 +1,7 @@
 """Converts between Django's TaskResult and a task's payload, history and log."""
 
 import re
+from collections.abc import Iterator
 from datetime import datetime
 from itertools import groupby
 from typing import Any
@@ -59,21 +60,19 @@ def read(app: App, path: str, **query: object) -> Object:
     return block(app._backend.request(BLOCKING, "GET", f"{path}?{urlencode(query)}"))
 
 
-def _read_pages(app: App, path: str, items: str, **query: object) -> list[Object]:
-    found = []
-    for _ in range(_PAGES_MAX):
+def read_pages(app: App, path: str, items: str, pages_max: int = _PAGES_MAX, **query: object) -> Iterator[Object]:
+    for _ in range(pages_max):
         page = read(app, path, **query)
-        found += page[items]
+        yield from page[items]
         query["cursor"] = page["cursor"] if page.get("more") else page.get("next")
         if not query["cursor"]:
             break
-    return found
 
 
 def _logged_errors(app: App, task_id: str) -> dict[str, TaskError]:
     """Returns the exceptions by the tokens of their claims."""
     errors = {}
-    for _, pieces in groupby(_read_pages(app, f"/tasks/{task_id}/logs", "pieces"), lambda piece: piece.get("attempt")):
+    for _, pieces in groupby(read_pages(app, f"/tasks/{task_id}/logs", "pieces"), lambda piece: piece.get("attempt")):
         parts = _ERROR_MARKS.split("".join(piece.get("text", "") for piece in pieces))
         for token, path, traceback in zip(parts[1::3], parts[2::3], parts[3::3]):
             errors[token] = TaskError(exception_class_path=path, traceback=traceback)
@@ -83,7 +82,7 @@ def _logged_errors(app: App, task_id: str) -> dict[str, TaskError]:
 def add_history(result: TaskResult, app: App, task_id: str) -> None:
     """Fills in the times, the errors, and the names in `worker_ids`, which must already have an item for each attempt."""
     failures: list[Object] = []
-    for change in _read_pages(app, f"/tasks/{task_id}/history", "events", limit=1000):
+    for change in read_pages(app, f"/tasks/{task_id}/history", "events", limit=1000):
         time = local_time(change.get("time"))
         if change["cause"] == "redriven":  # The attempts count from 1 again.
             failures.clear()
