@@ -226,7 +226,7 @@ def the_run_of_a_schedule_gets_the_options_that_it_lacks():
     equal(reaches("SUCCESSFUL", run_of("default", "flaky", [1], "--max-attempts", 2, "--backoff-min", "1ms")).attempts, 2)
     trio.baton("queue", "set", "nightly", "--backoff", "1h..1h")
     interrupted = run_of("nightly", "echo", [])
-    with urllib.request.urlopen(f"http://{trio.managers[0].http}/api/v1/queues/nightly/claims?lease=1&wait=60", b"") as answer:
+    with urllib.request.urlopen(f"http://{trio.managers[0].http}/api/v1/queues/nightly/claims?lease=3&wait=30", b"") as answer:
         equal(len(json.load(answer)["claims"]), 1)
     with worker("nightly", "--backend", "nightly"):
         equal(["timeout after 0.5 s" in error.traceback for error in reaches("FAILED", run_of("nightly", "misbehave", ["hang"])).errors],
@@ -325,11 +325,12 @@ def the_outbox_heeds_savepoints_and_run_after_and_shows_a_refusal():
 
 @case
 def a_result_of_the_outbox_outlives_its_key():
-    trio.baton("queue", "set", "brief", "--keep", "all", "--key-window", "1s")
+    trio.baton("queue", "set", "brief", "--keep", "all", "--key-count", 1)
     app, result = default_task_backend.app, tasks.echo.using(backend="outbox", queue_name="brief").enqueue(7)
     with relay():
         row, = await_condition(lambda: trio.rows("task", "ls", "-q", "brief"), 120, "the row is relayed")
-        await_condition(lambda: not app.find("brief", result.id.partition("@")[0]), 120, "the key is forgotten")
+    trio.baton("produce", "-q", "brief", "--key", "newer", stdin="x")
+    equal(app.find("brief", result.id.partition("@")[0]), None)
     equal(reaches("READY", result).args, [7])
     app.run(row["id"]).cancel()
     trio.baton("task", "retry", row["id"])
