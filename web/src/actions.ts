@@ -246,6 +246,6 @@ export const retry = ({ taskId, hasSteps }: Task) =>
     if (hasSteps && !(await ask({ title: task.startOver, text: task.startOverMeans, label: task.retry })))
       return undefined;
     notice.value = { text: acting.working, tone: "busy" };
-    go(toTask((await api.retry(taskId)).newTaskId));
+    go(toTask((await api.retry(taskId, hasSteps)).newTaskId));
     return { text: task.retried, tone: "good" };
   });

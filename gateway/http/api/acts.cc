@@ -1,6 +1,8 @@
 // Handlers for an operator's actions on tasks that are named by id.
 
+#include <functional>
 #include <memory>
+#include <utility>
 
 #include "client/admin/foresight.h"
 #include "common/base/task_signal.h"
@@ -11,6 +13,9 @@ namespace baton::http {
 namespace {
 
 using Outcomes = std::vector<client::ActOutcome>;
+using OnOutcomes = std::function<void(const Result<Outcomes>&)>;
+
+constexpr int kLooksAtOnce = 32;
 
 void write_outcomes(JsonWriter& json, const Outcomes& outcomes) {
   json.list("tasks");
@@ -25,20 +30,20 @@ void write_outcomes(JsonWriter& json, const Outcomes& outcomes) {
 // room for other callers.
 class DryRun : public std::enable_shared_from_this<DryRun> {
  public:
-  DryRun(const Reply& reply, TaskAction action, const std::vector<TaskId>& tasks)
-      : reply_(reply), foresight_(reply.cluster.loop, reply.cluster.admin(), kAskTimeout, action) {
+  DryRun(const Reply& reply, TaskAction action, const std::vector<TaskId>& tasks, OnOutcomes done)
+      : reply_(reply),
+        done_(std::move(done)),
+        foresight_(reply.cluster.loop, reply.cluster.admin(), kAskTimeout, action) {
     for (const TaskId task : tasks) outcomes_.push_back({task, {}});
   }
 
   void start() {
     foresight_.begin([self = shared_from_this()] {
-      for (int i = 0; i < kAtOnce; ++i) self->look_at_next();
+      for (int i = 0; i < kLooksAtOnce; ++i) self->look_at_next();
     });
   }
 
  private:
-  static constexpr int kAtOnce = 32;
-
   void look_at_next() {
     if (reply_.exchange->over() || asked_ == outcomes_.size()) return;
     client::ActOutcome& outcome = outcomes_[asked_++];
@@ -49,12 +54,74 @@ class DryRun : public std::enable_shared_from_this<DryRun> {
                       outcome.status = seen.status;
                       outcome.state = seen.state;
                       if (++answered_ < outcomes_.size()) return look_at_next();
-                      reply_.with(write_outcomes)(Result(outcomes_));
+                      done_(outcomes_);
                     });
   }
 
   const Reply reply_;
+  const OnOutcomes done_;
   client::Foresight foresight_;
+  Outcomes outcomes_;
+  std::size_t asked_ = 0;
+  std::size_t answered_ = 0;
+};
+
+// Refuses the suspended tasks of a list, acts on the others, and answers in the list's order.
+class SparingWorkflows : public std::enable_shared_from_this<SparingWorkflows> {
+ public:
+  using Act = std::function<void(const std::vector<TaskId>&, OnOutcomes)>;
+
+  SparingWorkflows(Reply reply, const std::vector<TaskId>& tasks, Act act)
+      : reply_(std::move(reply)), act_(std::move(act)) {
+    for (const TaskId task : tasks) outcomes_.push_back({task, {}});
+  }
+
+  void start() {
+    for (int i = 0; i < kLooksAtOnce; ++i) look_at_next();
+  }
+
+ private:
+  void look_at_next() {
+    if (reply_.exchange->over() || asked_ == outcomes_.size()) return;
+    client::ActOutcome& outcome = outcomes_[asked_++];
+    reply_.cluster.admin().task(
+        outcome.task, kAskTimeout,
+        [self = shared_from_this(), &outcome](const Result<client::TaskInfo>& task) {
+          self->on_task(outcome, task);
+        });
+  }
+
+  void on_task(client::ActOutcome& outcome, const Result<client::TaskInfo>& task) {
+    if (reply_.exchange->over()) return;
+    // The action itself reports an unknown or forbidden task.
+    const ErrorCode code = task.status().code();
+    if (is_retriable(code) || code == ErrorCode::kDeadlineExceeded)
+      return reply_.exchange->refuse({task.status()});
+    if (task.ok() && task.value().suspended) {
+      outcome.state = task.value().state;
+      outcome.status = {ErrorCode::kConflict,
+                        "it is a workflow that sleeps or waits, so run-now must name it alone"};
+    }
+    if (++answered_ < outcomes_.size()) return look_at_next();
+    std::vector<TaskId> others;
+    for (const client::ActOutcome& each : outcomes_) {
+      if (each.status.ok()) others.push_back(each.task);
+    }
+    if (others.empty()) return answer(Outcomes());
+    act_(others, std::bind_front(&SparingWorkflows::answer, shared_from_this()));
+  }
+
+  void answer(const Result<Outcomes>& acted) {
+    if (!reply_.passes(acted.status())) return;
+    std::size_t next = 0;
+    for (client::ActOutcome& outcome : outcomes_) {
+      if (outcome.status.ok()) outcome = acted.value().at(next++);
+    }
+    reply_.with(write_outcomes)(Result(outcomes_));
+  }
+
+  const Reply reply_;
+  const Act act_;
   Outcomes outcomes_;
   std::size_t asked_ = 0;
   std::size_t answered_ = 0;
@@ -112,10 +179,15 @@ Status act_on_tasks(Call& call) {
   if (!chosen || tasks.empty())
     return wrong("an action and at least one id in taskIds are required");
   const TaskAction action = kActions[*chosen];
-  if (dry_run) {
-    std::make_shared<DryRun>(call.reply, action, tasks)->start();
+  const auto act = [reply = call.reply, action, reason, dry_run](const std::vector<TaskId>& ids,
+                                                                 OnOutcomes done) {
+    if (dry_run) return std::make_shared<DryRun>(reply, action, ids, std::move(done))->start();
+    reply.cluster.admin().act(action, ids, reason, kAskTimeout, std::move(done));
+  };
+  if (action == kRunNow && tasks.size() > 1) {
+    std::make_shared<SparingWorkflows>(call.reply, tasks, act)->start();
   } else {
-    call.admin().act(action, tasks, reason, kAskTimeout, call.reply.with(write_outcomes));
+    act(tasks, call.reply.with(write_outcomes));
   }
   return {};
 }

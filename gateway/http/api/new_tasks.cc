@@ -213,17 +213,24 @@ Status create_tasks(Call& call) {
 Status retry_task(Call& call) {
   NewTask copy{call.fields.queue().value_or(""), "", read_task_options(call.fields)};
   copy.options.retry_of = call.task;
+  const bool repeat_steps = call.fields.flag("repeatSteps").value_or(false);
   BATON_RETURN_IF_ERROR(call.fields.check());
   BATON_RETURN_IF_ERROR(take_header_key(call.request(), copy.options));
   call.admin().task(
       call.task, kAskTimeout,
-      [reply = call.reply, copy](const Result<client::TaskInfo>& task) mutable {
+      [reply = call.reply, copy, repeat_steps](const Result<client::TaskInfo>& task) mutable {
         if (!reply.passes(task.status())) return;
         if (copy.queue.empty()) copy.queue = task.value().queue;
         if (copy.queue.empty())
           return reply.exchange->refuse({{ErrorCode::kNotFound, "this task was not kept"},
                                          "Create the task anew. A queue's 'keep' settings decide "
                                          "which tasks can be retried."});
+        if (task.value().has_steps && !repeat_steps)
+          return reply.exchange->refuse(
+              {{ErrorCode::kConflict,
+                "this task has steps, which a copy repeats under new idempotency keys"},
+               "A redrive continues a dead workflow. To copy one that has ended, set repeatSteps "
+               "to true."});
         produce_one(reply, std::move(copy), "newTaskId", Millis(0));
       });
   return {};

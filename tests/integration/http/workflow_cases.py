@@ -93,6 +93,23 @@ def a_wait_ends_at_its_time_and_a_step_has_its_own_attempts(a, b):
     expect(a.claim("steps"), {"checkpoint": "asleep"})
 
 
+def a_workflow_is_neither_woken_in_bulk_nor_copied_by_accident(a: Api, b: Api) -> None:
+    task = a.make("guarded")
+    a(f"POST {a.claim('guarded')['url']}/release", {"delay": "7d", "checkpoint": "charged"})
+    plain = [a.make("guarded-plain", delay="1h") for _ in range(40)]
+    for ids in ([task, task], [plain[0], task, *plain[1:]]):
+        for dry_run in (True, False):
+            rows = b("POST /actions", {"action": "run-now", "taskIds": ids, "dryRun": dry_run})["tasks"]
+            expect([(row["taskId"], row["state"], row.get("error", {}).get("code")) for row in rows],
+                   [(each, "delayed", "conflict") if each == task else (each, "delayed" if dry_run else "ready", None) for each in ids])
+    expect(b("POST /actions", {"action": "run-now", "taskIds": [task]})["tasks"][0], {"state": "ready", "error": None})
+    a(f"POST {a.claim('guarded')['url']}/fail", {"dead": True})
+    for fields in ({}, {"queue": "guarded-plain"}, {"repeatSteps": False}):
+        assert "has steps" in b(f"POST /tasks/{task}/retry", fields, 409)["detail"]
+    copy = b(f"POST /tasks/{task}/retry", {"repeatSteps": True}, 201)["newTaskId"]
+    expect(a.claim("guarded"), {"taskId": copy, "checkpoint": None})
+
+
 def awaited_children_are_kept_until_their_parent_saves_a_step(a, b):
     a("PATCH /queues/gather", {"keep": "none"})
     parent = a.make("gather", orderKey="k")
@@ -188,6 +205,7 @@ def workflow_cases(a, b):
         a_signal_is_kept_before_the_wait_while_the_task_runs_and_while_it_is_dead,
         signals_are_json_within_limits,
         a_wait_ends_at_its_time_and_a_step_has_its_own_attempts,
+        a_workflow_is_neither_woken_in_bulk_nor_copied_by_accident,
         awaited_children_are_kept_until_their_parent_saves_a_step,
         a_task_whose_steps_are_lost_is_dead,
         the_latest_task_replaces_one_that_has_not_begun,

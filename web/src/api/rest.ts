@@ -158,7 +158,7 @@ export const api = {
   signal: (id: string, name: string, json: string) => send("POST", `${task(id)}/signals/${segment(name)}`, json),
   explain: (id: string) => get<Explanation>(`${task(id)}/explain`),
   history: (id: string) => get<{ events: Step[]; next?: string }>(`${task(id)}/history`, { limit: LIMIT_MAX }),
-  retry: (id: string) => post<{ newTaskId: string }>(`${task(id)}/retry`),
+  retry: (id: string, repeatSteps?: boolean) => post<{ newTaskId: string }>(`${task(id)}/retry`, { repeatSteps }),
   migrate: (id: string, how: { to?: string; token?: string; now?: boolean }) => post<Task>(`${task(id)}/migrate`, how),
   logs: (id: string, cursor?: string) => get<LogPage>(`${task(id)}/logs`, { cursor }),
 
