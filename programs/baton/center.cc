@@ -268,12 +268,13 @@ void add_center_set(Program& program, CLI::App& noun) {
 }
 
 // A leader that has not been upgraded is at its own newest level already, and so reports success.
-void report_final_level(Query& query, std::uint32_t level) {
-  query.admin().list_centers(query.timeout(), [&query,
-                                               level](const Result<client::Centers>& centers) {
+void report_final_level(Query& query, std::uint32_t level,
+                        const std::function<void(const Status&)>& on_error) {
+  query.admin().list_centers(query.timeout(), [&query, level,
+                                               on_error](const Result<client::Centers>& centers) {
     // Before 0.3.0 there is only one center, and no list.
     if (!centers.ok() && centers.status().code() != ErrorCode::kUnsupportedVersion)
-      return query.fail(centers.status());
+      return on_error(centers.status());
     for (const client::CenterMember& center : centers.ok() ? centers.value() : client::Centers()) {
       if (center.feature_level_max > level) {
         return query.fail({ErrorCode::kConflict,
@@ -284,16 +285,28 @@ void report_final_level(Query& query, std::uint32_t level) {
   });
 }
 
+// A center that has just started waits for its managers, and may act after the timeout. Only
+// asking again tells whether it has, and that does no harm.
+void try_to_finalize(Query& query, int tries) {
+  const auto on_error = [&query, tries](const Status& error) {
+    const bool may_pass =
+        is_retriable(error.code()) || error.code() == ErrorCode::kDeadlineExceeded;
+    if (!may_pass || tries == 1 || query.client().metrics().connections_opened == 0)
+      return query.fail(error);
+    print_message("note: trying again: " + error.message());
+    try_to_finalize(query, tries - 1);
+  };
+  query.admin().finalize(query.timeout(), [&query, on_error](Result<client::CenterInfo> center) {
+    if (!center.ok()) return on_error(center.status());
+    report_final_level(query, center.value().feature_level, on_error);
+  });
+}
+
 int finalize(CommonOptions common, bool yes) {
   const char* question =
       "finish the upgrade, so that older versions of Baton refuse this cluster's data?";
   if (const auto code = refuse_unconfirmed(yes, question, DryRun::kAbsent)) return *code;
-  return run_query(std::move(common), [](Query& query) {
-    query.admin().finalize(query.timeout(), [&query](Result<client::CenterInfo> center) {
-      if (!center.ok()) return query.fail(center.status());
-      report_final_level(query, center.value().feature_level);
-    });
-  });
+  return run_query(std::move(common), [](Query& query) { try_to_finalize(query, /*tries=*/3); });
 }
 
 void add_finalize(Program& program, CLI::App& noun) {

@@ -116,6 +116,17 @@ def a_config_key_finalizes_at_start() -> None:
         await_condition(lambda: {identity_version(daemon) for daemon in trio.daemons()} == {IDENTITY}, 60, "identities")
 
 
+def finalize_is_repeated_if_the_center_answers_late() -> None:
+    with upgraded() as trio:
+        trio.center.pause()
+        command = trio.command("center", "finalize", "--yes", "--timeout", "3s", "-o", "json")
+        with subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True) as process:
+            repeated = any("note: trying again" in line for line in process.stderr or ())
+            trio.center.resume()
+            printed, said = process.communicate(timeout=60)
+        assert repeated and process.returncode == 0 and json.loads(printed)["feature_level"] == NEWEST_LEVEL, said
+
+
 def check_keeps_formats(release: Release) -> None:
     with opened(DIRECTORIES / release.version, SNAPSHOTS) as (trio, _):
         def formats() -> tuple[set[int], int]:
@@ -134,4 +145,5 @@ def a_cluster_of_each_later_release_keeps_its_formats_until_finalize() -> None:
 
 
 run_cases([nothing_newer_is_written_before_finalize, finalize_under_load_reaches_a_manager_that_was_away,
-           a_config_key_finalizes_at_start, a_cluster_of_each_later_release_keeps_its_formats_until_finalize])
+           a_config_key_finalizes_at_start, finalize_is_repeated_if_the_center_answers_late,
+           a_cluster_of_each_later_release_keeps_its_formats_until_finalize])
