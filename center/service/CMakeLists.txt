@@ -44,6 +44,7 @@ add_library(baton_center_service STATIC
   replicas/replica.cc
   replicas/configuration_keeper.cc
   replicas/configuration_plan.cc
+  schedules/kept_runs.cc
   schedules/schedule_item.cc
   schedules/schedule_service.cc
   schedules/scheduler.cc

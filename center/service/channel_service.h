@@ -70,7 +70,7 @@ class ChannelService {
   void tell_centers(std::vector<std::string> addresses);
   [[nodiscard]] Finalizer& finalizer() { return finalizer_; }
   [[nodiscard]] const ShardService& shards() const { return shards_; }
-  [[nodiscard]] const Scheduler& scheduler() const { return scheduler_; }
+  [[nodiscard]] Scheduler& scheduler() { return scheduler_; }
   [[nodiscard]] BackupService& backups() { return backups_; }
   void set_disk_low(std::string why) {
     backups_.set_disk_low(!why.empty());

@@ -49,6 +49,11 @@ void add_schedule_metrics(MetricList& list, const center::ScheduleFigures& all) 
                "1 if the schedule's next time passed over 30 seconds ago.", row.overdue, labels);
     list.gauge("baton_schedule_run_unfinished", "1 while a run holds the schedule's ordering key.",
                row.has_unfinished_run, labels);
+    if (row.runs_kept) {
+      list.gauge("baton_schedule_runs_kept",
+                 "Runs of the schedule that its queue keeps, in any state.", *row.runs_kept,
+                 labels);
+    }
     list.counter("baton_schedule_runs_total",
                  "Times of the schedule that got a run since this center leads.", row.runs, labels);
     list.counter("baton_schedule_skipped_total", "Times of the schedule that got no run.",

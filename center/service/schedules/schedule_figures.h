@@ -23,6 +23,7 @@ struct ScheduleFigures {
     std::uint64_t runs = 0;  // since this center leads
     std::uint64_t skipped = 0;
     bool has_unfinished_run = false;
+    std::optional<std::uint64_t> runs_kept{};  // Unset until they have been counted.
   };
 
   std::size_t count = 0;

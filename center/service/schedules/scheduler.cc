@@ -51,6 +51,7 @@ void Scheduler::start() {
 
 void Scheduler::stop() {
   started_ = false;
+  kept_runs_.stop();
   loop_.cancel(std::exchange(timer_, 0));
   waiters_.clear();
 }
@@ -336,7 +337,7 @@ std::optional<std::string> Scheduler::skip_to_overdue(const std::string& from, W
   return std::nullopt;
 }
 
-ScheduleFigures Scheduler::figures() const {
+ScheduleFigures Scheduler::figures() {
   ScheduleFigures figures{.count = entries_.size(), .bytes = bytes_};
   const WallTime now = calendar_.recent();
   for (const bool overdue : {true, false}) {
@@ -351,6 +352,7 @@ ScheduleFigures Scheduler::figures() const {
       }
     }
   }
+  if (started_) kept_runs_.fill(figures.rows);
   return figures;
 }
 

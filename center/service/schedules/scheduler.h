@@ -19,6 +19,7 @@
 
 #include "center/service/entry_proposer.h"
 #include "center/service/queries/query_reply.h"
+#include "center/service/schedules/kept_runs.h"
 #include "center/service/schedules/schedule_figures.h"
 #include "center/service/schedules/schedule_item.h"
 #include "center/service/time/calendar.h"
@@ -60,7 +61,7 @@ class Scheduler {
   // Returns the name at which a search for overdue schedules can go on, or nothing if none is left.
   [[nodiscard]] std::optional<std::string> skip_to_overdue(const std::string& from,
                                                            WallTime now) const;
-  [[nodiscard]] ScheduleFigures figures() const;
+  [[nodiscard]] ScheduleFigures figures();
 
  private:
   struct Entry {
@@ -112,6 +113,7 @@ class Scheduler {
   const Calendar& calendar_;
 
   Entries entries_;
+  KeptRuns kept_runs_{loop_, ledger_};
   // An entry is in one of these two, unless it is paused. The names point into entries_.
   std::set<std::pair<WallTime, std::string_view>> due_;
   std::set<std::pair<MonoTime, std::string_view>> reviews_;

@@ -80,8 +80,20 @@ def the_same_set_from_many_processes_makes_one_schedule_and_one_run():
     submit(C.door(), "same", taskName=C.name_of("not-the-same", 1), requestId="waits for the ledger")
     expect([task["id"] for task in C.rows("schedule", "show", "same")[0]["runs"]], [claim["taskId"]])
     labels = '{schedule="same",queue="same"}'
-    await_metrics(C.center, {"baton_schedules": 1, f"baton_schedule_runs_total{labels}": 1,
+    await_metrics(C.center, {"baton_schedules": 1, f"baton_schedule_runs_total{labels}": 1, f"baton_schedule_runs_kept{labels}": 1,
                              f"baton_schedule_next_timestamp_seconds{labels}": C.origin + 2 * HOUR})
+
+
+@alone
+def the_metric_of_kept_runs_counts_beyond_a_page_and_only_in_the_schedules_queue() -> None:
+    C.hourly("kept")
+    metric = 'baton_schedule_runs_kept{schedule="kept",queue="kept"}'
+    await_metrics(C.center, {metric: 0})
+    for queue in ("kept", "kept-elsewhere"):
+        C.baton("produce", "-q", queue, "--name", C.name_of("kept", 1), stdin="x\n" * 1001)
+    await_metrics(C.center, {metric: 1001})
+    C.consume("kept", 1)
+    await_metrics(C.center, {metric: 1000})
 
 
 @alone
@@ -202,6 +214,7 @@ with Clocked() as C:
          what_a_schedule_cannot_have_is_refused_with_the_reason,
          set_prints_three_local_times_and_json_has_them_in_utc,
          the_same_set_from_many_processes_makes_one_schedule_and_one_run,
+         the_metric_of_kept_runs_counts_beyond_a_page_and_only_in_the_schedules_queue,
          a_pause_outlasts_a_set_and_its_times_are_neither_run_nor_counted,
          missed_times_get_the_last_run_all_runs_or_none,
          an_unfinished_run_skips_delays_or_allows_the_next,
