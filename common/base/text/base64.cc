@@ -1,6 +1,7 @@
 #include "common/base/text/base64.h"
 
 #include <algorithm>
+#include <array>
 #include <cstddef>
 #include <cstdint>
 
@@ -9,6 +10,15 @@ namespace {
 
 constexpr std::string_view kAlphabet =
     "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
+
+constexpr std::uint8_t kNotInAlphabet = 0xff;
+constexpr auto kPlacesInAlphabet = [] {
+  std::array<std::uint8_t, 256> places{};
+  places.fill(kNotInAlphabet);
+  std::uint8_t next = 0;
+  for (const char c : kAlphabet) places[static_cast<std::uint8_t>(c)] = next++;
+  return places;
+}();
 
 std::uint8_t byte_at(std::string_view bytes, std::size_t at) {
   return static_cast<std::uint8_t>(bytes[at]);
@@ -42,8 +52,8 @@ Result<std::string> decode_base64(std::string_view text) {
     const std::size_t padding = !last ? 0 : text.ends_with("==") ? 2 : text.ends_with('=') ? 1 : 0;
     std::uint32_t group = 0;
     for (std::size_t i = 0; i < 4; ++i) {
-      const std::size_t value = i < 4 - padding ? kAlphabet.find(text[at + i]) : 0;
-      if (value == std::string_view::npos) return not_base64();
+      const std::size_t value = i < 4 - padding ? kPlacesInAlphabet[byte_at(text, at + i)] : 0U;
+      if (value == kNotInAlphabet) return not_base64();
       group = (group << 6) | static_cast<std::uint32_t>(value);
     }
     // Reject non-canonical input: unused trailing bits must be zero (RFC 4648, 3.5).

@@ -3,6 +3,9 @@
 namespace baton::outbox {
 namespace {
 
+// While so many rows are being confirmed, PostgreSQL can delete the rest of a full batch.
+constexpr std::size_t kLastRows = 768;
+
 // Rows wait if the error concerns their whole queue, such as a missing right or the limit of queues.
 // A row that is refused alone cannot wait, because later rows have overtaken it. Two codes are used
 // for both cases, so their messages decide.
@@ -20,8 +23,13 @@ bool is_fault_of_row(const Status& error) {
 }  // namespace
 
 Delivery::Delivery(Loop& loop, std::unique_ptr<client::Producer> producer, const std::string& queue,
-                   std::vector<Row> rows, std::function<void(const Status&)> on_end)
-    : loop_(loop), on_end_(std::move(on_end)), open_(rows.size()), producer_(std::move(producer)) {
+                   std::vector<Row> rows, Closure on_most_done,
+                   std::function<void(const Status&)> on_end)
+    : loop_(loop),
+      on_most_done_(std::move(on_most_done)),
+      on_end_(std::move(on_end)),
+      open_(rows.size()),
+      producer_(std::move(producer)) {
   end_after(kTimeLimit, {ErrorCode::kDeadlineExceeded,
                          "the queue is full, or the cluster does not confirm its tasks"});
   for (Row& row : rows) {
@@ -54,6 +62,7 @@ void Delivery::on_outcome(const std::string& id, const client::ProduceOutcome& o
 
 void Delivery::count_outcome() {
   outcomes_.complete = --open_ == 0;
+  if (open_ == kLastRows && outcomes_.confirmed.size() >= kLastRows) on_most_done_();
   if (outcomes_.complete) end_after(Duration(0), Status());
 }
 

@@ -27,8 +27,9 @@ class Delivery {
 
   // The producer's timeout must be longer than kTimeLimit. `on_end` runs once, never inside this call,
   // and is ok if every row has an outcome. After the destructor nothing is sent or called.
+  // `on_most_done` runs when only the last rows of a large batch are open, perhaps inside this call.
   Delivery(Loop& loop, std::unique_ptr<client::Producer> producer, const std::string& queue,
-           std::vector<Row> rows, std::function<void(const Status&)> on_end);
+           std::vector<Row> rows, Closure on_most_done, std::function<void(const Status&)> on_end);
   ~Delivery() { loop_.cancel(timer_); }
   Delivery(const Delivery&) = delete;
   Delivery& operator=(const Delivery&) = delete;
@@ -44,6 +45,7 @@ class Delivery {
   void end_after(Duration delay, Status status);
 
   Loop& loop_;
+  Closure on_most_done_;
   std::function<void(const Status&)> on_end_;
   std::size_t open_;
   Outcomes outcomes_;

@@ -227,6 +227,7 @@ void Relay::deliver(const JobPtr& job) {
         {.timeout = 2 * Delivery::kTimeLimit, .batch_items_max = kRequestRowsMax}));
   job->delivery = std::make_unique<Delivery>(
       loop_, std::move(idle_producers_.back()), job->queue, std::move(batch.rows),
+      next_step(job, std::bind_front(&Relay::settle, this)),
       next_step(job, std::bind_front(&Relay::on_delivered, this)));
   idle_producers_.pop_back();
 }

@@ -37,6 +37,13 @@ CREATE TABLE IF NOT EXISTS baton.outbox_batches (
   taken_at timestamptz NOT NULL DEFAULT now(),
   ids bigint[] NOT NULL
 );
+-- Compressing the ids takes longer than writing them. The condition spares a running relay the lock.
+DO $$ BEGIN
+  IF (SELECT attstorage <> 'e' FROM pg_attribute
+      WHERE attrelid = 'baton.outbox_batches'::regclass AND attname = 'ids') THEN
+    ALTER TABLE baton.outbox_batches ALTER ids SET STORAGE EXTERNAL;
+  END IF;
+END $$;
 
 -- The relay that is active.
 CREATE TABLE IF NOT EXISTS baton.outbox_lease (

@@ -1,5 +1,8 @@
 #include "programs/baton/outbox/tables.h"
 
+#include <algorithm>
+#include <limits>
+
 #include "common/base/text/base64.h"
 #include "gateway/http/api/fields.h"
 #include "gateway/http/api/input.h"
@@ -72,18 +75,21 @@ WHERE queue = $1 AND id BETWEEN (SELECT min(id) FROM wanted) AND (SELECT max(id)
 ORDER BY id)";
 
 // A database that has lost the batch, as in a failover, may have given its ids to other rows.
-constexpr const char* kSettleRows = R"(
-WITH wanted AS (SELECT unnest($3::bigint[]) AS id), deleted AS (
+constexpr const char* kDeleteRows = R"(
+WITH finished AS (
+  DELETE FROM baton.outbox_batches WHERE queue = $1 AND batch = $2 AND $6
+), deleted AS (
   DELETE FROM baton.outbox
-  WHERE queue = $1 AND id BETWEEN (SELECT min(id) FROM wanted) AND (SELECT max(id) FROM wanted)
-  AND (id IN (TABLE wanted)) IS TRUE
-  AND EXISTS (SELECT FROM baton.outbox_batches WHERE queue = $1 AND batch = $2) RETURNING *
-), finished AS (
-  DELETE FROM baton.outbox_batches WHERE queue = $1 AND batch = $2 AND $5
+  WHERE queue = $1 AND id BETWEEN $4 AND $5 AND (id IN (SELECT unnest($3::bigint[]))) IS TRUE
+  AND EXISTS (SELECT FROM baton.outbox_batches WHERE queue = $1 AND batch = $2))";
+
+// One of these two ends kDeleteRows. Returning the rows reads each of them again.
+constexpr const char* kKeepNone = ") SELECT";
+constexpr const char* kKeepRefused = R"( RETURNING *
 )
 INSERT INTO baton.outbox_refused (id, enqueued_at, queue, key, payload, options, reason)
-SELECT id, enqueued_at, queue, key, payload, options, $4::jsonb ->> id::text
-FROM deleted WHERE $4::jsonb ? id::text)";
+SELECT id, enqueued_at, queue, key, payload, options, $7::jsonb ->> id::text
+FROM deleted WHERE $7::jsonb ? id::text)";
 
 Result<TaskOptions> options_of_row(std::string key, const std::string& json) {
   BATON_ASSIGN_OR_RETURN(std::vector<http::Field> members, http::read_members(json));
@@ -145,16 +151,31 @@ Status Tables::settle(const std::string& queue, const std::string& batch,
                       const Outcomes& outcomes) {
   std::string ids;
   std::string reasons;
-  for (const std::string& id : outcomes.confirmed) ids.append(ids.empty() ? "" : ",").append(id);
-  for (const auto& [id, reason] : outcomes.refused) {
+  std::int64_t lowest = std::numeric_limits<std::int64_t>::max();
+  std::int64_t highest = std::numeric_limits<std::int64_t>::min();
+  const auto add = [&](const std::string& id) {
     ids.append(ids.empty() ? "" : ",").append(id);
+    const std::int64_t number = std::stoll(id);
+    lowest = std::min(lowest, number);
+    highest = std::max(highest, number);
+  };
+  for (const std::string& id : outcomes.confirmed) add(id);
+  for (const auto& [id, reason] : outcomes.refused) {
+    add(id);
     reasons.append(reasons.empty() ? "\"" : ",\"").append(id).append("\":");
     // A reason may quote a value that was decoded twice, and so has a NUL, which PostgreSQL refuses.
     http::append_json_string(reasons, reason.substr(0, reason.find('\0')));
   }
-  const std::vector<std::string> parameters = {queue, batch, "{" + ids + "}", "{" + reasons + "}",
-                                               outcomes.complete ? "t" : "f"};
-  return postgres_.run(kSettleRows, parameters).status();
+  std::vector<std::string> parameters = {queue,
+                                         batch,
+                                         "{" + ids + "}",
+                                         std::to_string(lowest),
+                                         std::to_string(highest),
+                                         outcomes.complete ? "t" : "f"};
+  if (!reasons.empty()) parameters.push_back("{" + reasons + "}");
+  const std::string statement =
+      std::string(kDeleteRows) + (reasons.empty() ? kKeepNone : kKeepRefused);
+  return postgres_.run(statement.c_str(), parameters).status();
 }
 
 }  // namespace baton::outbox

@@ -331,6 +331,17 @@ def a_batch_reads_only_its_own_rows_although_the_statistics_are_stale():
     assert int(await_condition(lambda: SERVER.run(reads, url), PATIENCE, "PostgreSQL has counted")) < 10 * 5000
 
 
+def a_large_batch_is_deleted_in_parts_and_a_kill_between_them_doubles_nothing() -> None:
+    SERVER.run(numbers("parts", 1, 3000))
+    with gate_after(DELETING):
+        kill_at_gate(commits=True)
+    await_true("count(*) BETWEEN 1 AND 2999 FROM baton.outbox")
+    expect(SERVER.rows("SELECT cardinality(ids), pg_column_size(ids) >= 8 * 3000 FROM baton.outbox_batches"), [(3000, True)])
+    end_lease()
+    with relay():
+        expect_tasks("parts", 3000)
+
+
 def large_payloads_are_taken_a_few_at_a_time():
     SERVER.run("SELECT baton.enqueue('large', repeat('x', 900000)) FROM generate_series(1, 10)")
     with gate_after(DELETING):
@@ -472,7 +483,7 @@ with database("--log_min_messages=panic") as SERVER, Trio(managers=1, http=True)
          a_refused_row_is_set_aside_and_its_ordering_key_goes_on, the_function_needs_a_grant_and_explains_mistakes,
          unconfirmed_rows_go_before_lower_ids_that_commit_later, a_kill_at_any_statement_doubles_nothing,
          two_relays_take_turns_behind_pgbouncer_and_leave_its_session_as_it_was, a_negative_delay_means_now,
-         the_relay_aborts_no_serializable_transaction],
+         the_relay_aborts_no_serializable_transaction, a_large_batch_is_deleted_in_parts_and_a_kill_between_them_doubles_nothing],
         slow=[the_printed_schema_works_and_a_missing_one_is_explained, a_repeat_beyond_the_window_is_warned_of,
               kills_behind_pgbouncer_double_nothing, a_kill_between_storing_and_confirming_doubles_nothing,
               a_paused_relay_is_replaced_and_does_not_send_its_old_rows, ordering_keys_keep_their_order_across_a_full_queue_and_kills,
