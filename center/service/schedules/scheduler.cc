@@ -23,6 +23,7 @@ constexpr std::size_t kSchedulePageBytes = std::size_t{128} << 10;
 constexpr std::size_t kReviewsPerStep = 500;
 constexpr std::size_t kCostPerStep = 10'000;
 constexpr int kDueRunsMax = 500;  // of up to 4 KiB each, which fit a frame
+constexpr std::size_t kManagersTriedMax = 32;
 
 // Returns how long a manager has for a run. That grows, so that a slow cluster finishes one at all.
 Millis time_for_attempt(int attempt) {
@@ -161,6 +162,7 @@ void Scheduler::review(Entries::reference named, WallTime now) {
   // A schedule whose times are unknown counts as overdue, so that the alert tells of it.
   entry.next = item->times.ok() ? item->times.value().next_after(item->reached()) : WallTime();
   if (item->place.position >= entry.awaited_position || *entry.next > now) {
+    if (entry.attempts > 0 && !entry.tried.empty()) entry.tried.pop_back();
     entry.attempts = 0;
     entry.due_since.reset();
     entry.refusal.clear();
@@ -226,21 +228,36 @@ void Scheduler::on_query(Incarnation manager, const v1::DueRunsQuery& query, Que
   wake_at(loop_.now());
 }
 
+// One manager may have borrowed all the room of a limited queue. So the schedule that is due longest avoids the
+// managers that have failed it, until all have.
+std::deque<Scheduler::Waiter>::iterator Scheduler::choose_waiter(WallTime now) {
+  if (due_.empty() || due_.begin()->first > now) return waiters_.begin();
+  std::vector<Incarnation>& tried = entries_.find(due_.begin()->second)->second.tried;
+  const auto untried = std::ranges::find_if(waiters_, [&](const Waiter& waiter) {
+    return std::ranges::count(tried, waiter.manager) == 0;
+  });
+  if (untried != waiters_.end()) return untried;
+  tried.clear();
+  return waiters_.begin();
+}
+
 void Scheduler::hand_out(WallTime now) {
+  const auto chosen = choose_waiter(now);
+  const Waiter waiter = *chosen;
   v1::ChannelAnswer answer;
   answer.set_index(ledger_.index().value());
   v1::DueRuns& due = *answer.mutable_due_runs();
   const auto size = [&due] { return due.run_size() + due.skip_size(); };
   for (std::size_t cost = 0;
        cost < kCostPerStep && size() < kDueRunsMax && !due_.empty() && due_.begin()->first <= now;)
-    cost += add_runs(*entries_.find(due_.begin()->second), now, due);
-  const Waiter first = waiters_.front();
-  if (size() == 0 && loop_.now() < first.until) return;
-  waiters_.pop_front();
-  first.reply(answer);
+    cost += add_runs(*entries_.find(due_.begin()->second), waiter.manager, now, due);
+  if (size() == 0 && loop_.now() < waiter.until) return;
+  waiters_.erase(chosen);
+  waiter.reply(answer);
 }
 
-std::size_t Scheduler::add_runs(Entries::reference named, WallTime now, v1::DueRuns& due) {
+std::size_t Scheduler::add_runs(Entries::reference named, Incarnation manager, WallTime now,
+                                v1::DueRuns& due) {
   constexpr std::size_t kCostOfReading = 10;
   auto& [name, entry] = named;
   review_at(named, loop_.now() + kReviewSoon);
@@ -284,6 +301,9 @@ std::size_t Scheduler::add_runs(Entries::reference named, WallTime now, v1::DueR
     baton::to_wire(options_of_run(item->schedule, plan.runs[i]), run.mutable_options());
   }
   entry.awaited_position = mark.to;
+  std::erase(entry.tried, manager);
+  if (entry.tried.size() == kManagersTriedMax) entry.tried.erase(entry.tried.begin());
+  entry.tried.push_back(manager);
   if (!entry.due_since && !plan.runs.empty()) entry.due_since = plan.runs.front();
   entry.retry_at = loop_.now() + time_for_attempt(++entry.attempts);
   return kCostOfReading + plan.cost;

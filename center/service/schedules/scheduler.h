@@ -73,6 +73,8 @@ class Scheduler {
     std::size_t awaited_runs = 0;
     MonoTime retry_at{};
     int attempts = 0;
+    std::vector<Incarnation>
+        tried;  // The managers that were given its runs, and have not stored them.
     std::optional<WallTime> due_since;    // Newer times may have replaced this one.
     std::string refusal;                  // the last one by a manager
     std::optional<MonoTime> ahead_since;  // It is ahead of a calendar on which most clocks agree.
@@ -101,9 +103,11 @@ class Scheduler {
   // Compares the entry with the ledger, and decides when it needs attention again.
   void review(Entries::reference named, WallTime now);
   void review_ahead(Entries::reference named, const ScheduleItem& item, WallTime now);
+  std::deque<Waiter>::iterator choose_waiter(WallTime now);
   void hand_out(WallTime now);
   // Adds what is due of one schedule, and returns the cost of that.
-  std::size_t add_runs(Entries::reference named, WallTime now, v1::DueRuns& due);
+  std::size_t add_runs(Entries::reference named, Incarnation manager, WallTime now,
+                       v1::DueRuns& due);
 
   Loop& loop_;
   Logger& logger_;

@@ -112,6 +112,18 @@ TEST_CASE("another manager stores a run within 2 s", "[schedules]") {
   CHECK(longest_ms < 2000);
 }
 
+TEST_CASE_METHOD(ScheduleWorld, "runs stay with the manager that has a limited queue's credit",
+                 "[schedules]") {
+  user.client().admin().set_queue("reports", {.max_tasks = 300}, 2s,
+                                  [](const Status& status) { CHECK(status.ok()); });
+  set("job", 1s);
+  run_to(20500ms);
+  for (auto time = 21s; time < 35s; ++time) {
+    run_to(time + 500ms);
+    CHECK(user.book().schedules.at("job").states.back().reached == SimClock().wall(time));
+  }
+}
+
 TEST_CASE_METHOD(ScheduleWorld, "after an outage the policy decides on missed times",
                  "[schedules]") {
   set("last", 20s, MissedPolicy::kLast);
