@@ -135,6 +135,17 @@ TEST_CASE("workflows, replacements and rates have the bytes of version 8") {
              Catch::EndsWith("3 claims a minute"));
 }
 
+TEST_CASE("drains, zones and the time until a repair have the bytes of version 8") {
+  test::CopiesWorld world(Rules::k7);
+  REQUIRE(world.tell({}, SetManager{world.a.name, true, "east"}).ok());
+  REQUIRE(world.tell({}, SetReplicas{0, Millis(5000)}).ok());
+
+  const Ledger ledger = golden_ledger("ledger_snapshot_v8_moves.hex", world.ledger());
+  CHECK(ledger.repair_after() == Millis(5000));
+  CHECK(ledger.managers().at(0).draining);
+  CHECK(ledger.managers().at(0).zone == "east");
+}
+
 TEST_CASE("the copies of shards have the bytes of version 7") {
   test::CopiesWorld world(Rules::k6);
   world.manager(5);

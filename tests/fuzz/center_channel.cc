@@ -224,7 +224,8 @@ class Manager {
     return !command.has_tick() && !command.has_term_start() && !command.has_continue_() &&
            !command.has_shard_offline() && !command.has_remove() && !command.has_place_copy() &&
            !command.has_set_replicas() && !command.has_recover_shard() &&
-           !command.has_write_catalog();
+           !command.has_write_catalog() && !command.has_set_manager() &&
+           !command.has_restore_backup();
   }
 
   CenterWorld& world_;

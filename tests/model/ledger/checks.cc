@@ -518,6 +518,14 @@ Complaint compare_state(const Ledger& real, const Oracle& expected) {
       return c;
   }
   BATON_SAME("replicas", real.replicas(), expected.replicas);
+  BATON_SAME("repair after", real.repair_after().count(), expected.repair_after.count());
+  for (const ManagerView& view : real.managers()) {
+    const OracleManager& manager = expected.managers.at(view.name);
+    BATON_SAME("online", view.online, expected.is_online(view.name));
+    BATON_SAME("draining", view.draining, manager.draining);
+    BATON_SAME("drained", view.drained, expected.is_drained(manager));
+    BATON_SAME("zone", view.zone, manager.zone);
+  }
   if (const Complaint c = same_agents(real, expected)) return c;
   std::size_t signal_bytes = 0;
   for (const auto& [id, task] : expected.tasks) {

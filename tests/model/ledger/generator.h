@@ -52,6 +52,7 @@ class Generator {
   }
   void use_restores() { restores_ = true; }
   void use_copies() { copies_ = true; }
+  void use_moves() { moves_ = true; }  // with use_copies()
   void use_users() { users_ = true; }  // and the catalog
   void use_marks() { users_ = marks_ = true; }
   // Adds suspends, steps, signals, awaited children, the option `latest` and exact rates.
@@ -113,6 +114,7 @@ class Generator {
 
   // generator_copies.cc
   std::optional<Command> copies_command(const std::string& manager);
+  Command move_command();
   Command lead(const std::string& manager);
 
   // generator_agents.cc
@@ -144,6 +146,7 @@ class Generator {
   int fills_left_ = 0;
   bool restores_ = false;
   bool copies_ = false;
+  bool moves_ = false;
   bool users_ = false;
   bool marks_ = false;
   bool workflows_ = false;

@@ -78,6 +78,7 @@ class CrashingLedger {
 struct Uses {
   bool restores = false;
   bool copies = false;
+  bool moves = false;
   bool users = false;
   bool marks = false;
   bool workflows = false;
@@ -92,6 +93,7 @@ Complaint run(std::uint64_t seed, std::uint64_t entries, Rules first, Uses uses)
   if (fills_pages) generator.fill_pages(5);
   if (uses.restores) generator.use_restores();
   if (uses.copies) generator.use_copies();
+  if (uses.moves) generator.use_moves();
   if (uses.users) generator.use_users();
   if (uses.marks) generator.use_marks();
   if (uses.workflows) generator.use_workflows();
@@ -168,6 +170,12 @@ TEST_CASE("the ledger does what the oracle does, with copies") {
   check_runs(kRulesNewest, 2, {.copies = true});
   check_runs(kRulesNewest, 2, {.restores = true, .copies = true});
   check_runs(Rules::k5, 1, {.copies = true});
+}
+
+TEST_CASE("the ledger does what the oracle does, with drains and moves") {
+  check_runs(kRulesNewest, 2, {.copies = true, .moves = true});
+  check_runs(kRulesNewest, 1, {.restores = true, .copies = true, .moves = true});
+  check_runs(Rules::k6, 1, {.copies = true, .moves = true});
 }
 
 TEST_CASE("the ledger does what the oracle does, with workflows and rates") {

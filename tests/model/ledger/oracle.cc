@@ -125,13 +125,14 @@ Outcome Oracle::apply_command(const std::string& from, const Command& command) {
       std::holds_alternative<Tick>(command) || std::holds_alternative<Remove>(command) ||
       std::holds_alternative<Continue>(command) || std::holds_alternative<SetReplicas>(command) ||
       std::holds_alternative<WriteCatalog>(command) || std::holds_alternative<PlaceCopy>(command) ||
-      std::holds_alternative<RecoverShard>(command);
+      std::holds_alternative<RecoverShard>(command) || std::holds_alternative<SetManager>(command);
   if (of_center != from.empty()) return refused(command);
   if (const auto* c = std::get_if<ShardOffline>(&command)) return simple(shard_offline(*c));
   if (const auto* c = std::get_if<Remove>(&command)) return simple(remove(*c));
   if (const auto* c = std::get_if<WriteCatalog>(&command)) return simple(write_catalog(*c));
   if (const auto* c = std::get_if<SetReplicas>(&command)) return simple(set_replicas(*c));
   if (const auto* c = std::get_if<PlaceCopy>(&command)) return simple(place_copy(*c));
+  if (const auto* c = std::get_if<SetManager>(&command)) return simple(set_manager(*c));
   if (const auto* c = std::get_if<RecoverShard>(&command)) return simple(recover_shard(*c));
   if (const auto* c = std::get_if<TermStart>(&command)) begin_term(*c);
   if (const auto* c = std::get_if<Tick>(&command)) tick(*c);
@@ -160,7 +161,8 @@ Outcome Oracle::apply_command(const std::string& from, const Command& command) {
 bool Oracle::is_online(const std::string& manager) const {
   const auto found = managers.find(manager);
   return found != managers.end() && !found->second.removed &&
-         shards.at(found->second.shards.back()).online;
+         std::ranges::any_of(found->second.shards,
+                             [this](ShardId id) { return shards.at(id).online; });
 }
 
 TaskState Oracle::seen(TaskId id) const {

@@ -151,6 +151,7 @@ class Oracle {
   std::uint64_t superseded = 0;  // operations executed and refused for their token
   std::uint32_t generation = 1;
   std::uint32_t replicas = 1;
+  Millis repair_after{0};
   [[nodiscard]] std::uint32_t first_shard() const {
     return generation == 1 ? 1 : 14'000 + 1000 * (generation - 2);
   }
@@ -159,6 +160,8 @@ class Oracle {
   }
 
   [[nodiscard]] bool is_online(const std::string& manager) const;
+  [[nodiscard]] bool is_placeholder(const OracleShard& shard) const;
+  [[nodiscard]] bool is_drained(const OracleManager& manager) const;
   // Returns the visible state, in which a forgotten task is done.
   [[nodiscard]] TaskState seen(TaskId task) const;
   [[nodiscard]] std::uint64_t count(const std::string& queue, TaskState state) const;
@@ -214,6 +217,8 @@ class Oracle {
   bool follow(const Mark& mark, std::uint64_t lost = 0);
   Status set_replicas(const SetReplicas& c);
   Status place_copy(const PlaceCopy& c);
+  Status set_manager(const SetManager& c);
+  void close_shard(ShardId id);
   Status recover_shard(const RecoverShard& c);
   CreatedOutcome lead(const std::string& from, const Lead& c);
   void adopt(const std::string& from, const Lead& c);

@@ -25,6 +25,7 @@ void take_roster(OracleShard& shard, const Lead& c, bool adopts) {
     shard.last_copy = std::max(shard.last_copy, seat.id);
   }
   shard.forget_strangers();
+  shard.roster_version = c.roster_version;
   if (shard.voters() >= 3) shard.awaits_copies = false;
 }
 
@@ -38,34 +39,80 @@ std::string Oracle::manager_with(StoreId store) const {
 }
 
 Status Oracle::set_replicas(const SetReplicas& c) {
-  if (c.replicas < replicas) return conflict();
-  replicas = c.replicas;
+  if (c.replicas == 1 && replicas == 3) return conflict();
+  if (c.replicas != 0) replicas = c.replicas;
+  repair_after = c.repair_after.value_or(repair_after);
+  return {};
+}
+
+bool Oracle::is_placeholder(const OracleShard& shard) const {
+  return managers.at(shard.manager).draining && shard.awaits_copies && shard.copies.empty() &&
+         !shard.sealed && !shard.closing;
+}
+
+bool Oracle::is_drained(const OracleManager& manager) const {
+  for (const auto& [id, shard] : shards) {
+    if (!shard.removed && !is_placeholder(shard) && shard.is_in(manager.store)) return false;
+  }
+  return manager.draining;
+}
+
+void Oracle::close_shard(ShardId id) {
+  OracleShard& shard = shards[id];
+  if (shard.sealed || shard.closing || id.value() < first_shard()) return;
+  shard.become_group();
+  shard.closing = true;
+}
+
+Status Oracle::set_manager(const SetManager& c) {
+  if (!managers.contains(c.name) || managers[c.name].removed) return not_found();
+  OracleManager& manager = managers[c.name];
+  const ShardId current = manager.shards.back();
+  if (c.draining == true) {
+    const auto serving = std::ranges::count_if(
+        managers, [](const auto& one) { return !one.second.removed && !one.second.draining; });
+    if (!manager.draining && serving <= replicas) return conflict();
+    manager.draining = true;
+    if (!is_placeholder(shards[current])) close_shard(current);
+  } else if (c.draining == false) {
+    if (is_placeholder(shards[current]) && replicas == 1) shards[current].awaits_copies = false;
+    manager.draining = false;
+  }
+  manager.zone = c.zone.value_or(manager.zone);
+  if (c.close_shard == current) close_shard(current);
   return {};
 }
 
 Status Oracle::place_copy(const PlaceCopy& c) {
   if (!shards.contains(c.shard) || shards[c.shard].removed) return not_found();
-  OracleShard& shard = shards[c.shard];
-  const std::string taker = manager_with(c.to);
-  if (taker.empty() || managers[taker].removed || shard.recovers_from != 0) return conflict();
-  Copy* held = copy_in(shard, c.to);
-  if (held != nullptr && !held->wanted && !c.from &&
-      std::ranges::count(shard.copies, true, &Copy::wanted) < 3) {
-    held->wanted = true;
-    return {};
-  }
-  if (shard.copies.empty() ? c.to == shard.store : held != nullptr) return conflict();
-  if (c.from) {
-    Copy* leaving = copy_in(shard, c.from);
-    if (leaving == nullptr || !leaving->wanted) return conflict();
-    leaving->wanted = false;
-  } else if (std::ranges::count(shard.copies, true, &Copy::wanted) >= 3) {
+  OracleShard shard = shards[c.shard];  // A refusal discards it.
+  const bool has_moves = since(Rules::k7);
+  if (shard.recovers_from != 0 || is_placeholder(shard)) return conflict();
+  if (c.from && !has_moves && (shard.copies.empty() || !c.to || shard.is_in(c.to)))
+    return conflict();
+  shard.become_group();
+  const auto wanted = std::ranges::count(shard.copies, true, &Copy::wanted);
+  const Copy* leaving = copy_in(shard, c.from);
+  const Copy* held = copy_in(shard, c.to);
+  if (c.from ? leaving == nullptr || !leaving->wanted : wanted >= 3) return conflict();
+  if (c.to) {
+    const std::string taker = manager_with(c.to);
+    if (taker.empty() || managers[taker].removed || managers[taker].draining) return conflict();
+    if (held != nullptr && held->wanted) return conflict();
+  } else if (!c.from || wanted <= replicas) {
     return conflict();
   }
-  if (shard.copies.empty()) shard.copies = {{kOwnersCopy, shard.store, true, true, true}};
-  const std::uint64_t of_generation = kGivenMemberIds + public_index(Generation(generation), {});
-  shard.last_copy = std::max(shard.last_copy, of_generation) + 1;
-  shard.copies.push_back({shard.last_copy, c.to, true});
+
+  for (Copy& copy : shard.copies)
+    copy.wanted = copy.store == c.to || (copy.wanted && copy.store != c.from);
+  if (c.to && held == nullptr) {
+    const std::uint64_t of_generation = kGivenMemberIds + public_index(Generation(generation), {});
+    shard.last_copy = std::max(shard.last_copy, of_generation) + 1;
+    shard.copies.push_back({shard.last_copy, c.to, true});
+  }
+  if (has_moves && c.from) shard.forget_strangers();
+  shards[c.shard] = shard;
+  if (has_moves && c.from == shard.store) close_shard(c.shard);
   return {};
 }
 
@@ -107,7 +154,10 @@ ErrorCode Oracle::judge(const std::string& from, const Lead& c, bool adopts) {
   }
   if (adopts) return ErrorCode::kOk;
   const bool has_rivals = shard.voters() > 1;
-  if (has_rivals && std::ranges::count(c.seats, true, &LeadSeat::voter) == 1)
+  const bool ends_move = since(Rules::k7) && shard.voters() == 2 && copy->voter &&
+                         c.roster_version > shard.roster_version &&
+                         (c.roster_version ^ shard.roster_version) >> kIndexBits == 0;
+  if (has_rivals && !ends_move && std::ranges::count(c.seats, true, &LeadSeat::voter) == 1)
     return ErrorCode::kConflict;
   if (shard.led_by && shard.leader == from && c.term == shard.epoch)
     return shard.sealed || c.end.value() >= shard.created_hi ? ErrorCode::kOk
@@ -149,7 +199,7 @@ CreatedOutcome Oracle::lead(const std::string& from, const Lead& c) {
   shard.led_by = managers[from].incarnation;
   shard.led_in = generation;
   take_roster(shard, c, adopts);
-  if (adopts) replicas = 3;
+  if (adopts && (c.seats.size() >= 3 || !since(Rules::k7))) replicas = 3;
   shard.closing |= is_old && !shard.sealed;
   if (shard.closing || recovers) {
     std::uint64_t end = c.end.value();
@@ -158,7 +208,8 @@ CreatedOutcome Oracle::lead(const std::string& from, const Lead& c) {
     if (!shard.sealed || moves) seal_at(c.shard, end);
   }
   const OracleManager& owner = managers[shard.manager];
-  if (c.empty && all_reported(shard) && (owner.removed || owner.shards.back() != c.shard))
+  if (c.empty && all_reported(shard) && !shard.online &&
+      (owner.removed || owner.shards.back() != c.shard))
     drop(c.shard);
   if (available(shard)) offer_shard(c.shard);
   return {{}, Offset(shard.created_hi), {}, {}};

@@ -24,11 +24,11 @@ EnrollOutcome Oracle::enroll(const Enroll& c) {
   const bool replaces = !is_new && c.sealed == manager.shards.back() &&
                         (shards[c.sealed].sealed || shards[c.sealed].closing);
   if (is_new) manager.address = c.address;
-  if (is_new || replaces) {
+  if (is_new || replaces || shards[manager.shards.back()].removed) {
     const ShardId id(std::max(last_shard() + 1, first_shard()));
     shards[id].manager = c.name;
     shards[id].store = c.store;
-    shards[id].awaits_copies = replicas > 1;
+    shards[id].awaits_copies = replicas > 1 || manager.draining;
     manager.shards.push_back(id);
   }
   const OracleShard& shard = shards[manager.shards.back()];
@@ -68,6 +68,7 @@ RegisterOutcome Oracle::register_shard(const Register& c) {
   OracleShard& shard = found->second;
   const bool is_old = !shard.sealed && c.shard.value() < first_shard();
   shard.closing |= is_old && c.keeps_copies;
+  if (is_old && c.keeps_copies && since(Rules::k7)) shard.become_group();
   const bool must_seal = is_old && !c.keeps_copies;
   if (must_seal && !shard.epoch) std::tie(shard.epoch, shard.life) = std::tie(c.epoch, c.life);
   const RegisterResult result = must_seal ? RegisterResult::kBehind : judge(shard, c);
@@ -101,6 +102,7 @@ RegisterOutcome Oracle::register_shard(const Register& c) {
       caught_up(shard);
     }
     if (!shard.online) {
+      for (const ShardId earlier : manager.shards) shards[earlier].online = false;
       shard.online = true;
       offer_shards(shard.manager);
     }
@@ -233,7 +235,8 @@ void Oracle::drop(ShardId id) {
 Status Oracle::remove(const Remove& c) {
   const auto found = managers.find(c.name);
   if (found == managers.end() || found->second.removed) return not_found();
-  if (is_online(c.name)) return conflict();
+  if (is_online(c.name) && !is_drained(found->second)) return conflict();
+  for (const ShardId id : found->second.shards) shards[id].online = false;
   void_credit(c.name, true);
   OracleManager manager = found->second;
   managers.erase(found);
@@ -253,7 +256,10 @@ Status Oracle::remove(const Remove& c) {
     if (shard.leader == c.name) shard.leader = gone;
     for (Copy& copy : shard.copies) copy.wanted &= copy.store != manager.store;
     shard.forget_strangers();
-    if (shard.removed || !managers[shard.manager].removed) continue;
+    const bool was_last_copy = since(Rules::k7) && !shard.is_in(shard.store) &&
+                               std::ranges::none_of(shard.copies, is_kept);
+    if (shard.removed || (!managers[shard.manager].removed && !was_last_copy)) continue;
+    if (std::exchange(shard.online, false)) void_credit(shard.manager, false);
     shard.removed = std::ranges::none_of(shard.copies, is_kept) ||
                     (shard.awaits_copies && id.value() >= first_shard());
     shard.closing |= !shard.removed && !shard.sealed;

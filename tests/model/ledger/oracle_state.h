@@ -148,6 +148,7 @@ struct OracleShard {
 
   std::vector<Copy> copies;
   std::uint64_t last_copy = 0;
+  std::uint64_t roster_version = 0;
   std::string leader;
   Incarnation led_by;        // the leader's life, or 0 if nobody leads
   std::uint32_t led_in = 0;  // a generation
@@ -158,6 +159,12 @@ struct OracleShard {
 
   [[nodiscard]] const std::string& server() const { return led_by ? leader : manager; }
   [[nodiscard]] auto voters() const { return std::ranges::count(copies, true, &Copy::voter); }
+  [[nodiscard]] bool is_in(StoreId other) const {
+    return copies.empty() ? store == other : std::ranges::count(copies, other, &Copy::store) > 0;
+  }
+  void become_group() {
+    if (copies.empty()) copies = {{kOwnersCopy, store, true, true, true}};
+  }
   void forget_strangers() {
     std::erase_if(copies, [](const Copy& copy) { return !copy.wanted && !copy.member; });
   }
@@ -169,6 +176,8 @@ struct OracleManager {
   Incarnation incarnation;
   std::vector<ShardId> shards;
   bool removed = false;
+  bool draining = false;
+  std::string zone;
 };
 
 struct OracleLine {

@@ -16,6 +16,7 @@ baton_add_test(NAME ledger_test KIND unit
     lists_test.cc
     members_test.cc
     memory_test.cc migrations_test.cc
+    moves_test.cc
     newest_test.cc
     order_test.cc
     produce_test.cc

@@ -1,4 +1,4 @@
-// CopiesWorld: a ledger with four managers. The shard of `a` is to have copies at `b` and `c`.
+// CopiesWorld: a ledger with four managers. With three replicas, the shard of `a` is to have copies at `b` and `c`.
 #pragma once
 
 #include <string>
@@ -9,7 +9,9 @@
 namespace baton::center::test {
 
 struct CopiesWorld : LedgerDriver {
-  explicit CopiesWorld(Rules rules = kRulesNewest) : LedgerDriver(rules) {
+  explicit CopiesWorld(Rules rules = kRulesNewest, std::uint32_t replicas = 3)
+      : LedgerDriver(rules) {
+    if (replicas == 1) return;
     REQUIRE(tell({}, SetReplicas{3}).ok());
     REQUIRE(place(b).ok());
     REQUIRE(place(c).ok());

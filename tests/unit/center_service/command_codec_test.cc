@@ -311,7 +311,7 @@ TEST_CASE("only the center may issue ticks, term starts, removals, shard_offline
   for (int kind = 0; kind < RandomCommands::kKinds; ++kind) {
     CAPTURE(kind);
     const bool own = kind == 12 || kind == 14 || kind == 15 || kind == 16 || kind == 18 ||
-                     (kind > 25 && kind < 30);
+                     (kind > 25 && kind != 30);
     CHECK(is_center_command(valid(kind)) == own);
   }
 }

@@ -241,9 +241,11 @@ Command RandomCommands::without_user(int kind) {
     case 26:
       return PlaceCopy{shard(), StoreId(random_.uuid()), StoreId(random_.uuid())};
     case 27:
-      return SetReplicas{kCopiesOfShard};
+      return SetReplicas{kCopiesOfShard, std::chrono::seconds(number(1000))};
     case 28:
       return RecoverShard{shard(), StoreId(random_.uuid()), offset()};
+    case 31:
+      return SetManager{name(), true, name(), shard()};
     case 32:
       return RestoreBackup{
           ClusterId(random_.uuid()), {{shard(), StoreId(random_.uuid()), offset()}}, true};

@@ -10,6 +10,7 @@ namespace shards_test {
 
 using namespace baton;
 using namespace baton::center;
+using namespace std::chrono_literals;
 
 StoreId store(char name) { return StoreId(Uuid{1, static_cast<std::uint64_t>(name)}); }
 
@@ -52,10 +53,40 @@ class Cluster {
   [[nodiscard]] ShardState state(const PlacedShard& shard, std::uint32_t replicas = 3) const {
     return state_of(shard, holders, replicas);
   }
+  [[nodiscard]] std::vector<ShardState> states() const {
+    std::vector<ShardState> all;
+    all.reserve(shards.size());
+    for (const PlacedShard& shard : shards) all.push_back(state(shard, rules.replicas));
+    return all;
+  }
   [[nodiscard]] std::vector<PlaceCopy> plan() const {
-    std::vector<ShardState> states;
-    for (const PlacedShard& shard : shards) states.push_back(state(shard));
-    return plan_copies(states, holders);
+    return plan_copies(states(), holders, rules).commands;
+  }
+  // Returns a text such as "drain a>d", or an empty one.
+  [[nodiscard]] std::string next_move() const {
+    const CopyPlan next = plan_copies(states(), holders, rules);
+    if (next.commands.empty()) return "";
+    return std::string(next.reason) + " " + holder_of(holders, next.commands[0].from).name + ">" +
+           holder_of(holders, next.commands[0].to).name;
+  }
+  // The target is a learner that has not caught up.
+  void begin_move(PlacedShard& shard, char from, char to) {
+    carry_out({shard.view.shard, store(to)});
+    shard.group.copies.back().voter = false;
+    beat(shard, shard.owner).mutable_progress()->rbegin()->set_state(v1::CENTER_DOUBTFUL);
+    std::ranges::find(shard.group.copies, store(from), &Copy::store)->wanted = false;
+  }
+  // Every shard that it holds has `shard_bytes`.
+  void tell_disk(char name, std::uint64_t room, std::uint64_t shard_bytes) {
+    v1::Storage& disk = disks[name] = {};
+    disk.set_room_bytes(room);
+    for (const PlacedShard& shard : shards) {
+      if (shard.group.in(store(name)) == nullptr) continue;
+      v1::ShardSize& size = *disk.add_size();
+      size.set_shard(shard.view.shard.value());
+      size.set_bytes(shard_bytes);
+    }
+    holders[store(name)].storage = &disk;
   }
   // Follows the plan to its end. Returns the number of copies at each manager.
   std::string settle() {
@@ -72,6 +103,8 @@ class Cluster {
   }
 
   Holders holders;
+  PlanRules rules;
+  std::map<char, v1::Storage> disks;
   std::map<StoreId, std::vector<v1::CopyBeat>> beats;
   std::list<PlacedShard> shards;
 };
@@ -228,6 +261,102 @@ TEST_CASE("a sick manager gets a copy only if no other can take it") {
   cluster.add("c");
 
   CHECK(cluster.settle() == (has_choice ? "2022" : "222"));
+}
+
+TEST_CASE(
+    "a copy is repaired when it is due, has a place with room, and the others are a majority") {
+  Cluster cluster("abcd");
+  const PlacedShard& shard = cluster.add("abc");
+  cluster.stop('c');
+  cluster.beat(shard, store('a')).mutable_progress(2)->set_state(v1::CENTER_DOWN);
+  cluster.holders[store('c')].down_for = 30min;
+  CHECK(cluster.next_move().empty());
+  cluster.rules.repair_after = 31min;
+  CHECK(cluster.next_move().empty());
+  cluster.rules.repair_after = 30min;
+  CHECK(cluster.next_move() == "repair c>d");
+
+  SECTION("no majority") {
+    cluster.beat(shard, store('a')).mutable_progress(1)->set_state(v1::CENTER_DOWN);
+  }
+  SECTION("no room") {
+    for (const char name : {'a', 'b', 'd'}) cluster.tell_disk(name, 900, 1000);
+  }
+  CHECK(cluster.next_move().empty());
+}
+
+TEST_CASE("a drain moves a single copy too, but waits for a backup") {
+  Cluster cluster("ab");
+  cluster.rules.replicas = 1;
+  cluster.add("a");
+  cluster.holders[store('a')].draining = true;
+  CHECK(cluster.next_move() == "drain a>b");
+
+  cluster.tell_disk('b', 1000, 0);
+  cluster.disks['b'].set_holds_for_backup(true);
+  CHECK(cluster.next_move().empty());
+}
+
+TEST_CASE("a move holds up the next one for as long as its target is being filled") {
+  Cluster cluster("abcde");
+  PlacedShard& moving = cluster.add("abc");
+  cluster.add("abc");
+  cluster.holders[store('c')].draining = true;
+  cluster.begin_move(moving, 'c', 'd');
+
+  SECTION("also during an election") {
+    cluster.beat(moving, store('a')).clear_progress();
+    CHECK(cluster.next_move().empty());
+  }
+  SECTION("also while another voter is down") {
+    cluster.stop('b');
+    cluster.holders[store('b')].down_for = 1min;
+    CHECK(cluster.next_move().empty());
+  }
+  SECTION("but not if the target stays down") {
+    cluster.stop('d');
+    CHECK(cluster.next_move().empty());
+    cluster.holders[store('d')].down_for = 10s;
+    CHECK(cluster.next_move() == "drain c>e");
+    cluster.holders[store('d')].down_for = 1min;
+    CHECK(cluster.next_move() == "the first target is unfit d>e");
+  }
+}
+
+TEST_CASE("copies go to different zones, and balance does not bring them together again") {
+  Cluster cluster("abcd");
+  for (const char name : {'a', 'b', 'c', 'd'})
+    cluster.holders[store(name)].zone = {std::max(name, 'b')};
+  for (int shard = 0; shard < 3; ++shard) cluster.add("abc");
+
+  CHECK(cluster.next_move() == "zones b>d");
+  CHECK(cluster.settle() == "3033");
+}
+
+TEST_CASE("large shards are spread by the room that the managers have") {
+  Cluster cluster("abcde");
+  for (int shard = 0; shard < 6; ++shard) cluster.add("abc");
+  for (const char name : {'a', 'b', 'c'}) cluster.tell_disk(name, 2000, 1000);
+  cluster.tell_disk('d', 20'000, 0);
+  cluster.tell_disk('e', 1100, 0);
+
+  CHECK(cluster.settle() == "63360");
+}
+
+TEST_CASE("an open shard is closed at an eighth of the median disk, and only once") {
+  Cluster cluster("abcd");
+  cluster.tell_disk('d', 0, 0);
+  PlacedShard& shard = cluster.add("abc");
+  shard.view.online = true;
+  const auto is_closed_at = [&](std::uint64_t bytes) {
+    for (const char name : {'a', 'b', 'c'}) cluster.tell_disk(name, 8000 - bytes, bytes);
+    return find_oversized(cluster.states(), cluster.holders) != nullptr;
+  };
+
+  CHECK_FALSE(is_closed_at(999));
+  CHECK(is_closed_at(1000));
+  shard.group.closing = true;
+  CHECK_FALSE(is_closed_at(1000));
 }
 
 }  // namespace shards_test
