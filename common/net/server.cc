@@ -297,9 +297,13 @@ void Server::on_closed(ConnectionId id, const Status& reason) {
                             reason.code() == ErrorCode::kUnavailable;
   const bool is_early =
       connection->cause() == CloseCause::kRefused && reason.code() == ErrorCode::kRetryLater;
+  // A manager does that to all its clients when its shard changes, and logs the reason once.
+  const bool is_sent_away = connection->cause() == CloseCause::kHandler &&
+                            connection->role() == v1::ROLE_CLIENT &&
+                            reason.code() == ErrorCode::kUnavailable;
   const bool expected = &counter == &counters_.closed_by_other_end || is_early ||
                         connection->cause() == CloseCause::kDraining ||
-                        reason.code() == ErrorCode::kNotLeader || is_redialled;
+                        reason.code() == ErrorCode::kNotLeader || is_redialled || is_sent_away;
   const LogLevel level = expected ? LogLevel::kDebug : LogLevel::kWarn;
   if (logger_.enabled(level)) {
     const LogField fields[] = {kv("peer", connection->address()), kv("reason", reason),
