@@ -1,12 +1,12 @@
 #include "center/service/shards/manager_loads.h"
 
 #include <algorithm>
-#include <limits>
 
 namespace baton::center {
 namespace {
 
-// Both are fractions of the smallest manager's capacity.
+// Both are fractions of the median capacity. With the smallest, one disk that something else has filled
+// would have all shards cut into tiny pieces.
 constexpr std::uint64_t kShardsPerDisk = 8;
 constexpr std::uint64_t kEmptyCopiesPerDisk = 1024;
 constexpr std::uint64_t kStretchesPerShardMin = 4;
@@ -25,18 +25,20 @@ ManagerLoads::ManagerLoads(const std::vector<ShardState>& shards, const Holders&
     knows_disks &= holder.storage != nullptr;
   }
   if (knows_disks && !disks_.empty()) {
-    std::uint64_t smallest = std::numeric_limits<std::uint64_t>::max();
+    std::vector<std::uint64_t> capacities;
     std::uint64_t stretch = 1;
     for (auto& [store, disk] : disks_) {
       const v1::Storage& storage = *holders.at(store).storage;
       std::uint64_t capacity = storage.room_bytes();
       for (const v1::ShardSize& size : storage.size()) capacity += size.bytes();
       disk.capacity = std::max(1.0, static_cast<double>(capacity));
-      smallest = std::min(smallest, capacity);
+      capacities.push_back(capacity);
       stretch = std::max(stretch, storage.stretch_bytes());
     }
-    empty_weight_ = static_cast<double>(std::max(stretch, smallest / kEmptyCopiesPerDisk));
-    shard_bytes_max_ = std::max(kStretchesPerShardMin * stretch, smallest / kShardsPerDisk);
+    std::ranges::sort(capacities);
+    const std::uint64_t median = capacities[capacities.size() / 2];
+    empty_weight_ = static_cast<double>(std::max(stretch, median / kEmptyCopiesPerDisk));
+    shard_bytes_max_ = std::max(kStretchesPerShardMin * stretch, median / kShardsPerDisk);
   }
   for (const ShardState& shard : shards) {
     for (const CopyState& copy : shard.copies) {
