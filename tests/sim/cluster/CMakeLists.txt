@@ -7,6 +7,10 @@ add_library(baton_sim_cluster STATIC
   ../machines/sickness_check.cc
   ../machines/sim_faults_machines.cc
   ../machines/sim_probe.cc
+  ../moves/capacity.cc
+  ../moves/move_check.cc
+  ../moves/sim_move_operator.cc
+  ../moves/sim_moves.cc
   ../schedules/schedule_checkers.cc
   ../schedules/sim_schedule_client.cc
   ../schedules/sim_schedules.cc

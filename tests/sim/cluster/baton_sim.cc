@@ -10,6 +10,10 @@
 //   baton_sim --workflows ...      any of these with workflows, signals, `latest` and rates
 //   baton_sim --schedules ...      any of these with schedules
 //   baton_sim --sick KIND ...      any of these with three machines, of which one is sick
+//   baton_sim --moves ...          any of these with drains, repairs and growth
+//   baton_sim --backups ...        any of these with backups, which are then restored
+//   baton_sim --every-step WHAT    one operation, again and again with a crash at its next step
+//   baton_sim --capacity MIB       what 3, 5 and 9 managers with so much room can hold
 //
 // One line per violation, beginning with its seed. Exit code 1 when there was one, or when
 // something that must happen now and then never did.
@@ -27,6 +31,7 @@
 
 #include "tests/sim/cluster/sim_run.h"
 #include "tests/sim/cluster/sim_shrink.h"
+#include "tests/sim/moves/capacity.h"
 
 namespace baton::sim {
 namespace {
@@ -68,6 +73,34 @@ void run_one(std::uint64_t seed, const SimRunOptions& options, bool stories, Sum
   }
   std::cout.flush();
   add(sum, verdict);
+}
+
+void sweep_one(std::uint64_t seed, const SimRunOptions& options, std::uint64_t stride, Sum& sum) {
+  sweep_seed(seed, options, stride, [&](std::uint64_t step, const SimVerdict& verdict) {
+    for (const std::string& violation : verdict.violations)
+      std::cout << "seed " << seed << ": step " << step << ": " << violation << "\n" << std::flush;
+    add(sum, verdict);
+    if (step == 0) sum.sometimes.happened("step counted", verdict.steps);
+    if (step != 0) sum.sometimes.happened("step with a crash");
+  });
+}
+
+int print_capacities(std::uint64_t seed, std::uint64_t room_mib, const SimRunOptions& options) {
+  std::printf("managers  MiB held  of the ideal  emptiest  fullest  moves\n");
+  int code = 0;
+  for (const auto& [first, last] : {std::pair(3U, 3U), {5U, 5U}, {3U, 5U}, {9U, 9U}}) {
+    const Capacity found = measure_capacity(seed, {first, last, room_mib << 20}, options);
+    const std::string name =
+        (first == last ? "" : std::to_string(first) + " to ") + std::to_string(last);
+    std::printf("%8s %9.1f %11.0f %% %7.0f %% %6.0f %% %6" PRIu64 "\n", name.c_str(),
+                static_cast<double>(found.bytes) / (1 << 20), 100 * found.of_ideal,
+                100 * found.emptiest, 100 * found.fullest, found.moves);
+    for (const std::string& violation : found.violations)
+      std::cout << "seed " << seed << ": " << violation << "\n";
+    std::cout.flush();
+    if (!found.violations.empty()) code = 1;
+  }
+  return code;
 }
 
 void print_summary(const Sum& sum, double wall_seconds, bool with_log_phrases) {
@@ -117,6 +150,8 @@ void print_json(const Sum& sum, double wall_seconds) {
              missing_workflow_events(sum.sometimes, kWorkflowRunsForSeldom));
   print_list("never_with_schedules",
              missing_schedule_events(sum.sometimes, kScheduleRunsForSeldom));
+  print_list("never_with_moves", missing_move_events(sum.sometimes, kRunsForOften));
+  print_list("never_with_backups", missing_backup_events(sum.sometimes, kRunsForOften));
   print_list("never_with_machines", missing_machine_events(sum.sometimes, kMachineRunsForOften));
   std::printf("}\n");
 }
@@ -141,6 +176,8 @@ int run_shrink(std::uint64_t seed, SimShape shape) {
   if (shape.topics) std::cout << " --topics";
   if (shape.workflows) std::cout << " --workflows";
   if (shape.schedules) std::cout << " --schedules";
+  if (shape.moves) std::cout << " --moves";
+  if (shape.backups) std::cout << " --backups";
   const MachinesPlan machines = SimPlan::draw(seed, shape).machines;
   if (machines.only_sickness) std::cout << " --sick " << name_of(machines.sickness);
   const char* before = " --simplify ";
@@ -188,6 +225,9 @@ struct Flags {
   std::string seeds;
   SimShape shape;
   double seconds = 0;
+  std::uint64_t stride = 1;
+  std::optional<std::uint64_t> step;
+  std::uint64_t room_mib = 0;
   bool shrinks = false;
   std::vector<std::string> simplify;
   bool trace = false;
@@ -196,6 +236,34 @@ struct Flags {
   bool phrases = false;
   bool json = false;
 };
+
+void declare_moves_and_backups(CLI::App& app, Flags& flags) {
+  app.add_flag("--moves", flags.shape.moves, "drain, remove, repair and add managers")
+      ->excludes("--sick");
+  app.add_flag("--backups", flags.shape.backups, "take backups, and restore them")
+      ->excludes("--sick", "--workflows", "--schedules");
+  const std::map<std::string, Swept> operations{{"drain", Swept::kDrain},
+                                                {"repair", Swept::kRepair},
+                                                {"balance", Swept::kBalance},
+                                                {"backup", Swept::kBackup},
+                                                {"restore", Swept::kRestore}};
+  const auto choose = [&flags, operations](const std::string& name) {
+    flags.shape.swept = operations.at(name);
+    if (name == "repair" || name == "balance") flags.shape.replicas = kCopiesOfShard;
+  };
+  auto* sweep =
+      app.add_option_function<std::string>("--every-step", choose,
+                                           "one run for each step, with a crash at it")
+          ->check(CLI::IsMember(operations))
+          ->excludes("--sick", "--workflows", "--schedules", "--moves", "--backups", "--shrink");
+  app.add_option("--stride", flags.stride, "only one step in so many")
+      ->check(CLI::PositiveNumber)
+      ->needs(sweep);
+  app.add_option("--step", flags.step, "only this step; 0 is the run without a crash")
+      ->needs(sweep);
+  app.add_option("--capacity", flags.room_mib, "fill managers that have so many MiB of room each")
+      ->check(CLI::Range(4, 1024));
+}
 
 void declare(CLI::App& app, Flags& flags) {
   auto* one = app.add_option("--seed", flags.seed, "one run; with --seconds, the first of many");
@@ -230,6 +298,7 @@ void declare(CLI::App& app, Flags& flags) {
   app.add_flag("--until-violation", flags.first_only, "end with the first seed that has one");
   app.add_flag("--phrases", flags.phrases, "also count the phrases that daemons logged");
   app.add_flag("--json", flags.json, "end with one line of JSON instead of the table");
+  declare_moves_and_backups(app, flags);
 }
 
 // Returns false if the flags select no seeds.
@@ -251,30 +320,14 @@ bool choose_seeds(const Flags& flags, Range& range) {
   return true;
 }
 
-// Returns the exit code.
-int run_all(const Range& range, const Flags& flags, const SimRunOptions& options) {
-  const auto began = std::chrono::steady_clock::now();
-  const auto elapsed = [&began] {
-    return std::chrono::duration<double>(std::chrono::steady_clock::now() - began).count();
-  };
-  const bool single = range.first == range.last;
-  Sum sum;
-  for (std::uint64_t next = range.first;; next++) {
-    run_one(next, options, single, sum);
-    if (flags.first_only && sum.bad_runs > 0) break;
-    if (next == range.last || (flags.seconds > 0 && elapsed() >= flags.seconds)) break;
-  }
-  if (flags.json) {
-    print_json(sum, elapsed());
-  } else {
-    print_summary(sum, elapsed(), flags.phrases);
-  }
-  if (single || flags.shape.only_sickness) return sum.bad_runs == 0 ? 0 : 1;
+std::vector<std::string> never_happened(const Sum& sum, const SimShape& shape) {
+  if (shape.backups) return missing_backup_events(sum.sometimes, sum.runs);
+  if (shape.moves) return missing_move_events(sum.sometimes, sum.runs);
   // Runs with topics, workflows or schedules have few tasks, and no life cycle.
-  auto missing = flags.shape.topics ? missing_topic_events(sum.sometimes, sum.runs)
-                                    : missing_events(sum.sometimes, sum.runs);
-  if (flags.shape.workflows) missing = missing_workflow_events(sum.sometimes, sum.runs);
-  if (flags.shape.schedules) missing = missing_schedule_events(sum.sometimes, sum.runs);
+  auto missing = shape.topics ? missing_topic_events(sum.sometimes, sum.runs)
+                              : missing_events(sum.sometimes, sum.runs);
+  if (shape.workflows) missing = missing_workflow_events(sum.sometimes, sum.runs);
+  if (shape.schedules) missing = missing_schedule_events(sum.sometimes, sum.runs);
   for (const auto& what : missing_agent_events(sum.sometimes, sum.sometimes.count(kRunWithAgents)))
     missing.push_back(what);
   for (const auto& what :
@@ -285,6 +338,33 @@ int run_all(const Range& range, const Flags& flags, const SimRunOptions& options
   for (const auto& what :
        missing_machine_events(sum.sometimes, sum.sometimes.count(kRunWithMachines)))
     missing.push_back(what);
+  return missing;
+}
+
+// Returns the exit code.
+int run_all(const Range& range, const Flags& flags, const SimRunOptions& options) {
+  const auto began = std::chrono::steady_clock::now();
+  const auto elapsed = [&began] {
+    return std::chrono::duration<double>(std::chrono::steady_clock::now() - began).count();
+  };
+  const bool single = range.first == range.last;
+  Sum sum;
+  for (std::uint64_t next = range.first;; next++) {
+    if (flags.shape.swept && !flags.step) {
+      sweep_one(next, options, flags.stride, sum);
+    } else {
+      run_one(next, options, single, sum);
+    }
+    if (flags.first_only && sum.bad_runs > 0) break;
+    if (next == range.last || (flags.seconds > 0 && elapsed() >= flags.seconds)) break;
+  }
+  if (flags.json) {
+    print_json(sum, elapsed());
+  } else {
+    print_summary(sum, elapsed(), flags.phrases);
+  }
+  if (single || flags.shape.only_sickness || flags.shape.swept) return sum.bad_runs == 0 ? 0 : 1;
+  const std::vector<std::string> missing = never_happened(sum, flags.shape);
   if (!flags.json) {
     for (const std::string& what : missing) std::cout << "never happened: " << what << "\n";
   }
@@ -302,8 +382,10 @@ int main_program(int argc, char** argv) {
   SimRunOptions options;
   if (flags.trace) options.trace = print_line;
   options.shape = flags.shape;
+  options.shape.crash_step = flags.step.value_or(0);
   options.frames = flags.frames;
   if (!parse_simplifications(flags.simplify, options)) return 2;
+  if (flags.room_mib > 0) return print_capacities(range.first, flags.room_mib, options);
   return run_all(range, flags, options);
 }
 

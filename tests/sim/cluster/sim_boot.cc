@@ -57,6 +57,8 @@ Boot boot_manager(const std::string& host, const BootOptions& boot) {
   if (boot.paces) options.surplus = {.allowance = 1, .saved_max = Duration(0)};
   options.disk_free_min = boot.disk_free_min;
   options.anonymous = boot.anonymous;
+  options.zone = boot.zone;
+  if (boot.move_rate > 0) options.move_rate = boot.move_rate;
   return [options](NodeContext context, OnFailed on_failed) -> Result<RunningNode> {
     BATON_ASSIGN_OR_RETURN(auto opened,
                            manager::ManagerNode::open(context, options, std::move(on_failed)));

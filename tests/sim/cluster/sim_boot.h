@@ -60,6 +60,8 @@ struct BootOptions {
   bool trust_tail = false;                     // of managers
   std::string anonymous = {};
   std::uint64_t disk_free_min = kSmallDiskFloor;
+  std::string zone = {};
+  std::uint64_t move_rate = 0;  // 0 is the managers' default
 };
 // What tells one of several centers from a sole one.
 struct CenterSeat {

@@ -8,6 +8,7 @@
 
 #include "tests/sim/cluster/replica_check.h"
 #include "tests/sim/machines/sickness_check.h"
+#include "tests/sim/moves/sim_moves.h"
 #include "tests/sim/schedules/sim_schedules.h"
 #include "tests/sim/topics/sim_topics.h"
 #include "tests/sim/workflows/sim_workflows.h"
@@ -77,6 +78,10 @@ SimCluster::SimCluster(SimWorld& world)
     workflows_ = std::make_unique<SimWorkflows>(world, centers_, addresses);
   if (world.plan.schedules.on)
     schedules_ = std::make_unique<SimSchedules>(world, daemons(), addresses);
+  if (world.plan.moves.on) {
+    moves_ = std::make_unique<SimMoves>(world, centers_, managers_, addresses,
+                                        std::bind_front(&SimCluster::run_until, this));
+  }
   faults_ = std::make_unique<SimFaults>(world, centers_, managers_, daemons(), programs());
   if (world.plan.machines.only_sickness) {
     sickness_check_ =
@@ -138,6 +143,7 @@ void SimCluster::start() {
   if (topics_) topics_->start();
   if (workflows_) workflows_->start();
   if (schedules_) schedules_->start();
+  if (moves_) moves_->start();
   if (upgrader_)
     world_.scheduler.after(world_.plan.finalize_after, [this] { upgrader_->come_back(); });
 }
@@ -146,11 +152,22 @@ void SimCluster::run() {
   start();
   if (sickness_check_) {
     sickness_check_->run();
+  } else if (world_.plan.sweep.operation) {
+    run_swept(*world_.plan.sweep.operation);
   } else {
     faults_->start();
     run_for(world_.plan.fault_phase);
   }
   finish(world_.plan.heal_limit);
+}
+
+// By then the shards hold results, collected stretches and waiting tasks, and more tasks come.
+void SimCluster::run_swept(Swept operation) {
+  run_for(4s);
+  for (const auto& consumer : consumers_) consumer->vanish(Death::kProcess, world_.plan.heal_limit);
+  run_for(2s);
+  if (moves_) moves_->run_once(operation);
+  world_.counts_steps = false;
 }
 
 void SimCluster::run_for(Duration length) {
@@ -173,6 +190,7 @@ void SimCluster::look_after_daemons() {
   if (topics_) topics_->look_after();
   if (workflows_) workflows_->look_after();
   if (schedules_) schedules_->look_after();
+  if (moves_) moves_->look_after();
   for (const auto& copy : faults_->copies()) copy->bury_if_dead();
 }
 
@@ -183,6 +201,8 @@ void SimCluster::finish(Duration limit) {
   for (const auto& producer : producers_) producer->finish();
   for (const auto& consumer : consumers_) consumer->behave();
   for (const auto& rogue : rogues_) rogue->retire();
+  // Waiting tasks have to move too. A cluster that is stuck is not worth the whole limit.
+  if (moves_ && !moves_->finish()) limit = 10s;
   // The existing consumers must be able to finish unaided, which exposes leaked slots.
   const bool agents_serve_all = !agents_.empty() && world_.plan.life.copies == 0;
   for (std::size_t i = 0; !agents_serve_all && i < finishers_.size(); i++) {

@@ -26,6 +26,7 @@
 namespace baton::sim {
 
 class SicknessCheck;
+class SimMoves;
 class SimSchedules;
 class SimTopics;
 class SimWorkflows;
@@ -49,11 +50,15 @@ class SimCluster {
   void finish(Duration limit);
   // Lets tests inspect the first center's data.
   [[nodiscard]] SimDaemon& center() { return *centers_.all().front(); }
+  [[nodiscard]] const SimManagers& managers() const { return managers_; }
+  // REQUIRES: the plan has moves.
+  [[nodiscard]] SimMoves& moves() { return *moves_; }
 
  private:
   [[nodiscard]] std::vector<SimDaemon*> daemons();
   [[nodiscard]] std::vector<SimClient*> programs();
   void look_after_daemons();
+  void run_swept(Swept operation);
   void add_agents(const std::vector<std::string>& managers);
   // Waits until the agents are idle, then reads what the cluster knows about their tasks.
   void inspect_agents(Duration limit);
@@ -86,6 +91,7 @@ class SimCluster {
   std::unique_ptr<SimTopics> topics_;        // Null without topics.
   std::unique_ptr<SimWorkflows> workflows_;  // Null without workflows.
   std::unique_ptr<SimSchedules> schedules_;  // Null without schedules.
+  std::unique_ptr<SimMoves> moves_;          // Null without moves.
   std::unique_ptr<SimFaults> faults_;
   std::unique_ptr<SicknessCheck> sickness_check_;  // Null unless a sickness is the only fault.
 };

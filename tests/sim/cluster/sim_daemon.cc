@@ -13,8 +13,7 @@ namespace baton::sim {
 namespace {
 
 constexpr std::uint64_t kNever = ~std::uint64_t{0};
-constexpr std::uint64_t kRoom = std::uint64_t{1} << 50;    // bytes of a disk that is not full
-constexpr std::uint64_t kPlenty = std::uint64_t{1} << 40;  // Free bytes on such a disk.
+constexpr std::uint64_t kRoom = std::uint64_t{1} << 50;  // bytes of a disk that is not full
 constexpr std::string_view kCalendarAlarm = "calendar jumped";
 constexpr std::string_view kDirectory = "/data";  // Errors must name a path in here.
 
@@ -101,7 +100,7 @@ void SimDaemon::start() {
   world_.trace(host_ + " starts, life " + std::to_string(lives_));
   faults_before_ = env_.faults_met();
   write_faults_before_ = env_.write_faults_met();
-  disk_was_full_ = env_.free_bytes("/") < kPlenty;
+  disk_was_full_ = env_.capacity() != disk_bytes_;
   life_ = std::make_unique<Life>(*this);
   SimLife& process = life_->process;
   process.loop.set_death_probe([this] { return env_.stopped(); });
@@ -113,10 +112,13 @@ void SimDaemon::start() {
     auto& [own, first, second, third] = life_->commits;
     workers.commits = &own;
     workers.copies = {&first, &second, &third};
-    process.transport.watch([this](v1::FrameType type, const auto& message) {
-      if (!env_.stopped()) on_sent_(type, message);
-    });
   }
+  process.transport.watch([this](v1::FrameType type, const auto& message) {
+    if (env_.stopped()) return;
+    if (on_sent_) on_sent_(type, message);
+    // The source of a transfer writes nothing, so its steps are the parts that it sends.
+    if ((type == v1::COPY_PART || type == v1::BACKUP_ANSWER) && crashes_at_step()) env_.stop();
+  });
   const NodeContext context{process.loop,
                             process.worker,
                             process.transport,
@@ -140,7 +142,14 @@ void SimDaemon::start() {
   }
 }
 
+bool SimDaemon::crashes_at_step() {
+  if (!world_.crashes_at_step()) return false;
+  back_after_cut_ = world_.plan.sweep.back_after;
+  return true;
+}
+
 void SimDaemon::on_operation(const char* kind) {
+  if (crashes_at_step()) env_.crash_at(env_.operations() + 1);
   if (disk_error_armed_ && env_.write_faults_met() > write_faults_before_ &&
       !env_.operation_overlaps_fault()) {
     world_.fail(host_ + " goes on with " + kind + " after an I/O error");
@@ -194,6 +203,9 @@ void SimDaemon::ended(const char* how, const Status& why) {
     return;
   }
   if (untorn_disk_) return world_.sometimes.happened("damaged tail refused");
+  if (may_be_removed_ && host_.starts_with("manager") &&
+      (why.ok() || why.message().find("removed") != std::string::npos))
+    return world_.sometimes.happened("manager exited as removed");
   was_removed_ = may_be_removed_ && why.message().starts_with(center::kRemovedFromCluster);
   if (was_removed_) return world_.sometimes.happened("center exited as removed");
   if (!has_an_excuse()) {
@@ -283,7 +295,7 @@ void SimDaemon::fill_disk(std::uint64_t bytes_left, Duration length) {
   env_.set_capacity(env_.disk().used_bytes() + bytes_left);
   const std::uint64_t turn = ++room_turn_;
   world_.scheduler.after(length, [this, turn] {
-    if (turn == room_turn_) env_.set_capacity(kRoom);
+    if (turn == room_turn_) env_.set_capacity(disk_bytes_);
   });
 }
 
@@ -376,7 +388,7 @@ void SimDaemon::heal() {
     env_.fail_read_at(kNever);
   }
   room_turn_++;
-  env_.set_capacity(kRoom);
+  set_disk_bytes(kRoom);
   slow_until_ = SimTime(0);
   start();
 }
@@ -389,7 +401,9 @@ void SimDaemon::shut_down() {
 
 void SimDaemon::bury_if_dead() {
   if (!up()) return;
-  if (env_.stopped()) {
+  if (env_.stopped() && world_.plan.sweep.keeps_power) {
+    kill(back_after_cut_);
+  } else if (env_.stopped()) {
     world_.trace(host_ + " lost power in the middle of a file operation");
     world_.sometimes.happened("power cut in a file operation");
     bury(true, back_after_cut_);

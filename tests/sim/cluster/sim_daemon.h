@@ -59,6 +59,8 @@ class SimDaemon {
   void fail_read(std::uint64_t reads);
   // Limits free space to `bytes_left` for `length`. The daemon may exit.
   void fill_disk(std::uint64_t bytes_left, Duration length);
+  // Gives the disk a size until the healing. Unlike fill_disk(), that excuses no exit.
+  void set_disk_bytes(std::uint64_t bytes) { env_.set_capacity(disk_bytes_ = bytes); }
   // Every sync takes up to `time_max`, for a while.
   void slow_disk(Duration time_max, Duration length);
   // Every sync takes `time` longer, for a while.
@@ -85,7 +87,7 @@ class SimDaemon {
   [[nodiscard]] std::uint64_t swaps() const { return swaps_; }
   // Returns the disk with which it last exited as removed, once.
   std::optional<SimDisk> take_disk_at_removal() { return std::exchange(disk_at_removal_, {}); }
-  // With its present disk, a center may exit because it was removed. It then gets an empty one.
+  // With its present disk, the daemon may exit because it was removed. A center then gets an empty one.
   void forgive_removal() { may_be_removed_ = true; }
   // Makes it a member of groups, whose commits take time off the loop. Call it before start().
   void set_replicated(RunsTransport::OnSent on_sent) { on_sent_ = std::move(on_sent); }
@@ -122,6 +124,7 @@ class SimDaemon {
   [[nodiscard]] bool has_an_excuse() const;
   void ended(const char* how, const Status& why);
   [[nodiscard]] Duration draw_sync_time();
+  bool crashes_at_step();
   void on_operation(const char* kind);
   void on_log(LogLevel level, std::string_view event, const std::string& line);
 
@@ -131,6 +134,7 @@ class SimDaemon {
   Random random_;
   SimClock clock_;
   SimEnv env_;
+  std::uint64_t disk_bytes_ = env_.capacity();
   std::unique_ptr<Life> life_;
   std::uint64_t lives_ = 0;
   std::uint64_t start_turn_ = 0;  // Identifies the planned start; a later plan replaces it.

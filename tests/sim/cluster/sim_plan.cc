@@ -250,6 +250,73 @@ void draw_machines(std::uint64_t seed, std::optional<Sickness> only, SimPlan& pl
   if (plan.life.exact_calendar) plan.weights.sick_wrong_clock = 0;
 }
 
+// Tasks come until the healing, and in one run of three they all wait for it.
+void keep_tasks_coming(Random& random, SimPlan& plan) {
+  plan.fault_phase = between(random, 12s, 30s);
+  plan.night = Duration(0);
+  plan.finalize_after = below(random, plan.fault_phase / 3);
+  plan.items_max = std::min<std::uint64_t>(plan.items_max, 100);
+  plan.burst_max = 3;
+  plan.produce_interval =
+      plan.fault_phase * static_cast<int>(2 * plan.producers) / static_cast<int>(plan.items_max);
+  plan.consumers = random.one_in(3) ? 0 : std::min<std::size_t>(plan.consumers, 3);
+  if (!random.one_in(4)) plan.fault_interval = between(random, 500ms, 3s);
+  // Nothing excuses a loss here.
+  plan.weights.put_back = plan.weights.copy = plan.weights.damage = 0;
+}
+
+void draw_moves(std::uint64_t seed, SimPlan& plan) {
+  Random random(seed ^ 0x30fe5U);
+  keep_tasks_coming(random, plan);
+  const std::size_t spare = 1 + random.below(2);
+  plan.managers = spare + (plan.copies.on ? kCopiesOfShard : 1);
+  plan.moves = {.on = true,
+                .calm = seed % 6 == 4 || plan.centers.unnoticed,
+                .late = random.below(spare + 1),
+                .zones = one_of<std::size_t>(random, {0, 0, 2, 3}),
+                .drains = one_of<std::uint64_t>(random, {5, 15, 40}),
+                .cancels = one_of<std::uint64_t>(random, {0, 5, 30}),
+                .removals = one_of<std::uint64_t>(random, {0, 30, 60}),
+                .absences = one_of<std::uint64_t>(random, {0, 3, 8}),
+                .repair_after = one_of<Millis>(random, {0s, 1s, 1s, 4s}),
+                .rate = one_of<std::uint64_t>(random, {0, 200'000})};
+  if (random.one_in(3)) {
+    plan.moves.room_bytes = 2'000'000;
+    plan.disk_free_min = std::uint64_t{64} << 20;  // so that a full disk stops no daemon
+    plan.stretch_bytes = 20'000;
+    plan.payload_bytes_max = 60'000;
+  }
+  if (!plan.moves.calm) return;
+  plan.weights = no_faults();
+  plan.copies.one_fails = plan.centers.unnoticed = false;
+  plan.copies.lost_disks = plan.centers.transfers = plan.centers.replacements = 0;
+}
+
+void draw_backups(std::uint64_t seed, SimPlan& plan) {
+  Random random(seed ^ 0xbac09U);
+  plan.backups = true;
+  if (!plan.moves.on) keep_tasks_coming(random, plan);
+  // Collection has to be busy, since a backup must hold it.
+  plan.stretch_bytes = one_of<std::size_t>(random, {2'000, 2'000, plan.stretch_bytes});
+  // Every task of the restored cluster must be free to run.
+  plan.life = {.exact_calendar = plan.life.exact_calendar};
+  plan.agents = AgentPlan();
+}
+
+SimPlan draw_sweep(std::uint64_t seed, Swept operation, SimShape shape) {
+  SimPlan plan = SimPlan::draw_quiet(seed, shape);
+  Random random(seed ^ 0x57e95U);
+  plan.sweep = {operation, shape.crash_step, random.one_in(3),
+                one_of<Duration>(random, {50ms, 3s})};
+  plan.managers = shape.replicas + 1;
+  plan.backups = operation == Swept::kBackup || operation == Swept::kRestore;
+  plan.moves = {.on = !plan.backups,
+                .calm = shape.crash_step == 0,
+                .late = operation == Swept::kBalance ? 1U : 0U,
+                .repair_after = Millis(operation == Swept::kRepair ? 1000 : 0)};
+  return plan;
+}
+
 }  // namespace
 
 std::string name_of(Sickness sickness) {
@@ -344,7 +411,36 @@ void LifePlan::draw_more(Random& random) {
   key_counts = random.below(8);
 }
 
+SimPlan SimPlan::draw_quiet(std::uint64_t seed, SimShape shape) {
+  const SimPlan drawn = draw(seed, {.topics = shape.topics});
+  SimPlan plan;
+  plan.centers = {.count = shape.centers, .founders = shape.centers, .managers_know_all = true};
+  plan.copies = {.on = shape.replicas > 1, .grow_after = {}, .election_timeout = 600ms};
+  plan.topics = drawn.topics;
+  plan.weights = no_faults();
+  plan.life.exact_calendar = true;
+  plan.heal_limit = 5min;
+  plan.producers = 3;
+  plan.consumers = 2;
+  plan.queues = 1;
+  plan.items_max = 45;
+  plan.produce_interval = 500ms;
+  plan.payload_bytes_max = 1000;
+  plan.produce_timeout = 60s;
+  plan.lease = 3s;
+  plan.slow_tasks = 0;
+  plan.concurrency = 3;
+  plan.sync = drawn.sync;
+  plan.worker = drawn.worker;
+  plan.sync_time_max = plan.worker_delay_max = 500us;
+  plan.network = {100us, 3ms};
+  plan.stretch_bytes = 2'000;
+  plan.snapshot_log_bytes = drawn.snapshot_log_bytes;
+  return plan;
+}
+
 SimPlan SimPlan::draw(std::uint64_t seed, SimShape shape) {
+  if (shape.swept) return draw_sweep(seed, *shape.swept, shape);
   Random random(seed ^ 0x5eedF1a9U);
   SimPlan plan;
   plan.runs_now = seed % 16 == 12;  // No such run starts at a lower feature level.
@@ -416,7 +512,9 @@ SimPlan SimPlan::draw(std::uint64_t seed, SimShape shape) {
   if (shape.topics) draw_topics(seed, plan);
   if (shape.workflows) draw_workflows(seed, plan);
   if (shape.schedules) draw_schedules(seed, plan);
-  if (shape.centers == kMachines && shape.replicas > 1)
+  if (shape.moves) draw_moves(seed, plan);
+  if (shape.backups) draw_backups(seed, plan);
+  if (shape.centers == kMachines && shape.replicas > 1 && !shape.moves && !shape.backups)
     draw_machines(seed, shape.only_sickness, plan);
   return plan;
 }

@@ -236,6 +236,33 @@ struct SchedulesPlan {
   std::uint64_t common_jumps = 0;  // The percentage of those before which all clocks jump together.
 };
 
+// The drains, repairs and growth of a run, if it is `on`.
+struct MovesPlan {
+  bool on = false;
+  bool calm = false;      // Only the operator disturbs the cluster, so no move has to wait.
+  std::size_t late = 0;   // So many of the managers start only when the cluster grows.
+  std::size_t zones = 0;  // The managers are dealt out to these.
+  // The percentage of the operator's turns, about two a second, in which each happens.
+  std::uint64_t drains = 0;
+  std::uint64_t cancels = 0;
+  std::uint64_t removals = 0;
+  std::uint64_t absences = 0;  // A manager stays down for longer than `repair_after`.
+  Millis repair_after{0};
+  std::uint64_t room_bytes = 0;  // of each manager until the healing; 0 is unlimited
+  std::uint64_t rate = 0;        // 0 is the managers' default
+};
+
+// The operations that can be run once for each of their steps, with a crash at that step.
+enum class Swept : std::uint8_t { kDrain, kRepair, kBalance, kBackup, kRestore };
+
+// If `operation` is set, a run does it once, and has no fault but one crash.
+struct SweepPlan {
+  std::optional<Swept> operation;
+  std::uint64_t crash_step = 0;  // With 0, the steps are only counted.
+  bool keeps_power = false;      // The crash is that of the process.
+  Duration back_after{};
+};
+
 // With three centers and three copies, machine i is center i with manager i.
 inline constexpr std::size_t kMachines = 3;
 
@@ -263,6 +290,10 @@ struct SimShape {
   bool workflows = false;
   bool schedules = false;
   std::optional<Sickness> only_sickness = {};  // If unset, the seed decides.
+  bool moves = false;
+  bool backups = false;
+  std::optional<Swept> swept = {};
+  std::uint64_t crash_step = 0;
 };
 
 struct SimPlan {
@@ -272,6 +303,9 @@ struct SimPlan {
   WorkflowsPlan workflows;
   SchedulesPlan schedules;
   MachinesPlan machines;
+  MovesPlan moves;
+  bool backups = false;
+  SweepPlan sweep;
   std::size_t managers = 3;
   std::size_t producers = 2;
   std::size_t consumers = 3;
@@ -315,6 +349,8 @@ struct SimPlan {
   std::uint64_t disk_free_min = kSmallDiskFloor;
 
   static SimPlan draw(std::uint64_t seed, SimShape shape = {});
+  // Returns a plan with a little work, quick machines and no faults.
+  static SimPlan draw_quiet(std::uint64_t seed, SimShape shape);
   // The clocks of one machine.
   [[nodiscard]] SimClock draw_clock(Random& random) const;
   // Returns true if directories are restored, copied or damaged, which causes alarms and

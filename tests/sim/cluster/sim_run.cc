@@ -225,6 +225,26 @@ constexpr std::string_view kSeldomWithSchedules[] = {
     "mark did not hold",        "schedule went back",           "time skipped as missed",
     "time skipped by a change", "time skipped for a newer one",
 };
+constexpr std::string_view kOftenWithMoves[] = {
+    "cluster came to rest",      "cluster grown",       "copy moved for a drain",
+    "drain cancelled midway",    "drain refused",       "manager drained",
+    "manager exited as removed", "waiting tasks moved",
+};
+constexpr std::string_view kWithMovesOfCopies[] = {
+    "copy moved for a repair",
+    "copy moved for balance",
+    "shard sealed for its size",
+    "zones compared",
+};
+constexpr std::string_view kOftenWithBackups[] = {
+    "backup failed",
+    "backup finished under faults",
+    "backup restored",
+    "backup since an older one",
+    "restored result compared",
+    "restored task delivered",
+    "unfinished backup refused",
+};
 constexpr std::string_view kOftenWithMachines[] = {
     "busy topic behind a narrow link", "work went on with broken-link",
     "work went on with full-disk",     "work went on with narrow-link",
@@ -257,6 +277,8 @@ void count_what_happened(SimWorld& world, const check::Totals& totals) {
   if (world.plan.topics.on) sometimes.happened(kRunWithTopics);
   if (world.plan.workflows.on) sometimes.happened(kRunWithWorkflows);
   if (world.plan.schedules.on) sometimes.happened(kRunWithSchedules);
+  if (world.plan.moves.on) sometimes.happened(kRunWithMoves);
+  if (world.plan.backups) sometimes.happened(kRunWithBackups);
   if (world.plan.machines.narrow_bytes_per_second > 0) sometimes.happened(kRunWithMachines);
   if (!world.plan.agents.on()) return;
   sometimes.happened(kRunWithAgents);
@@ -358,7 +380,8 @@ std::uint64_t count_crashes(const Sometimes& sometimes) {
 
 // Uses the daemons' counters to tell whether all shards stayed available.
 bool shards_stayed(const SimWorld& world) {
-  return world.plan.life.calm && world.sometimes.count("center shards_declared_offline") == 0 &&
+  return world.plan.life.calm && !world.plan.moves.on &&
+         world.sometimes.count("center shards_declared_offline") == 0 &&
          world.sometimes.count("manager given_back_unreachable") == 0;
 }
 
@@ -374,6 +397,8 @@ SimVerdict run_seed(std::uint64_t seed, const SimRunOptions& options) {
     cluster.run();
   }
   verdict.seed = seed;
+  verdict.steps = world.steps;
+  if (world.steps < plan.sweep.crash_step) world.fail("the operation has no such step");
   if (shards_stayed(world)) world.sometimes.happened("run in which no shard was away");
   world.tasks.book.set_shards_stayed(shards_stayed(world));
   const check::History history = without_uncertain(world);
@@ -387,6 +412,31 @@ SimVerdict run_seed(std::uint64_t seed, const SimRunOptions& options) {
   verdict.sometimes = world.sometimes;
   verdict.crashes = count_crashes(world.sometimes);
   return verdict;
+}
+
+void sweep_seed(std::uint64_t seed, SimRunOptions options, std::uint64_t stride,
+                const std::function<void(std::uint64_t step, const SimVerdict&)>& on_verdict) {
+  const SimVerdict whole = run_seed(seed, options);
+  on_verdict(0, whole);
+  if (!whole.violations.empty()) return;
+  for (std::uint64_t step = 1 + seed % stride; step <= whole.steps; step += stride) {
+    options.shape.crash_step = step;
+    on_verdict(step, run_seed(seed, options));
+  }
+}
+
+std::vector<std::string> missing_move_events(const Sometimes& sometimes, std::uint64_t runs) {
+  std::vector<std::string> missing;
+  if (runs >= kRunsForOften) add_missing(sometimes, kOftenWithMoves, missing);
+  if (runs >= kRunsForOften && sometimes.count(kRunWithCopies) > 0)
+    add_missing(sometimes, kWithMovesOfCopies, missing);
+  return missing;
+}
+
+std::vector<std::string> missing_backup_events(const Sometimes& sometimes, std::uint64_t runs) {
+  std::vector<std::string> missing;
+  if (runs >= kRunsForOften) add_missing(sometimes, kOftenWithBackups, missing);
+  return missing;
 }
 
 std::vector<std::string> missing_copy_events(const Sometimes& sometimes, std::uint64_t runs) {

@@ -22,6 +22,7 @@ struct SimVerdict {
   std::uint64_t events = 0;
   std::uint64_t operations = 0;  // answers, deliveries and states that the checkers judged
   std::uint64_t crashes = 0;     // of daemons: killed, without power, stopped by their disk
+  std::uint64_t steps = 0;       // of the swept operation
   Duration simulated{};
   check::Totals totals;
   Sometimes sometimes;
@@ -35,6 +36,10 @@ struct SimRunOptions {
 };
 
 SimVerdict run_seed(std::uint64_t seed, const SimRunOptions& options = {});
+// Runs the shape's swept operation without a crash, as step 0, and then with a crash at one step in
+// `stride`. The seed chooses the first of them.
+void sweep_seed(std::uint64_t seed, SimRunOptions options, std::uint64_t stride,
+                const std::function<void(std::uint64_t step, const SimVerdict&)>& on_verdict);
 
 // After this many runs, an expected event that never happened means that coverage is missing.
 inline constexpr std::uint64_t kRunsForOften = 40;
@@ -76,6 +81,14 @@ inline constexpr std::string_view kRunWithSchedules = "run with schedules";
 inline constexpr std::uint64_t kScheduleRunsForOften = 40;
 inline constexpr std::uint64_t kScheduleRunsForSeldom = 300;
 std::vector<std::string> missing_schedule_events(const Sometimes& sometimes, std::uint64_t runs);
+
+// The same for the runs with moves. Some events count only if runs had three copies.
+inline constexpr std::string_view kRunWithMoves = "run with moves";
+std::vector<std::string> missing_move_events(const Sometimes& sometimes, std::uint64_t runs);
+
+// The same for the runs with backups.
+inline constexpr std::string_view kRunWithBackups = "run with backups";
+std::vector<std::string> missing_backup_events(const Sometimes& sometimes, std::uint64_t runs);
 
 // The same for the runs whose seeds and shapes allow sick machines.
 inline constexpr std::string_view kRunWithMachines = "run with three machines";

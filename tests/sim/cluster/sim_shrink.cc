@@ -15,7 +15,7 @@ constexpr std::uint64_t kSeedsTried = 12;  // for each simplification
 std::string kind_of(const std::string& violation) {
   const std::size_t end = violation.find_first_not_of("0123456789", 1);
   const bool has_number = end != std::string::npos && end > 1 && violation[end] == ' ';
-  if (has_number && violation.find_first_of("ACLSTW") == 0) return violation.substr(0, end);
+  if (has_number && violation.find_first_of("ABCLMSTW") == 0) return violation.substr(0, end);
   // Names of machines and tasks differ from run to run.
   std::string words;
   std::ranges::remove_copy_if(violation.substr(0, 60), std::back_inserter(words),
@@ -76,6 +76,14 @@ constexpr struct {
     {"one-schedule", [](SimPlan& plan) { plan.schedules.count = 1; }},
     {"no-common-jumps", [](SimPlan& plan) { plan.schedules.common_jumps = 0; }},
     {"no-schedule-changes", [](SimPlan& plan) { plan.schedules.change_interval = 1000h; }},
+    {"no-manager-drains", [](SimPlan& plan) { plan.moves.drains = 0; }},
+    {"no-drain-cancels", [](SimPlan& plan) { plan.moves.cancels = 0; }},
+    {"no-removals", [](SimPlan& plan) { plan.moves.removals = 0; }},
+    {"no-absences", [](SimPlan& plan) { plan.moves.absences = 0; }},
+    {"no-repair", [](SimPlan& plan) { plan.moves.repair_after = Millis(0); }},
+    {"no-growth", [](SimPlan& plan) { plan.moves.late = 0; }},
+    {"no-zones", [](SimPlan& plan) { plan.moves.zones = 0; }},
+    {"large-disks", [](SimPlan& plan) { plan.moves.room_bytes = 0; }},
     {"sick-once", [](SimPlan& plan) { plan.machines.twice = false; }},
     {"no-pacing", [](SimPlan& plan) { plan.paces = false; }},
     {"no-night", [](SimPlan& plan) { plan.night = Duration(0); }},

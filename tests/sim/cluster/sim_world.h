@@ -68,6 +68,8 @@ struct SimWorld {
     sometimes.happened(what);
     if (!receiver_announced) fail(what + " for a process that did not announce runs");
   }
+  // Counts a step of the swept operation. Returns true if the process that takes it is to crash.
+  bool crashes_at_step() { return counts_steps && ++steps == plan.sweep.crash_step; }
   // Names a session or a producer in the history: each life of each has its own.
   std::uint64_t next_process() { return ++last_process; }
 
@@ -95,6 +97,8 @@ struct SimWorld {
   bool copy_took_over = false;
   std::uint64_t items_produced = 0;
   std::uint64_t last_process = 0;
+  bool counts_steps = false;
+  std::uint64_t steps = 0;
   bool healed = false;  // no more faults; consumers only finish tasks
 };
 

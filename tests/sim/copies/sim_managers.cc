@@ -32,7 +32,7 @@ SimManagers::SimManagers(SimWorld& world, const SimCenters& centers, BootOptions
   for (std::size_t i = 1; i <= world.plan.managers; i++) {
     SimDaemon& daemon = *daemons_.emplace_back(make("manager" + std::to_string(i)));
     all_.push_back(&daemon);
-    if (!world.plan.copies.on) continue;
+    if (!world.plan.copies.on && !world.plan.moves.on) continue;
     daemon.set_replicated(std::bind_front(&SimManagers::on_sent, this, std::cref(daemon)));
     daemon.count_logged({"copy deleted", "record repaired"});
     // An outdated copy of a topic is fetched anew under its id.
@@ -50,6 +50,9 @@ std::unique_ptr<SimDaemon> SimManagers::make(const std::string& host) {
       world_, host, [this, host](NodeContext context, OnFailed on_failed) {
         BootOptions options = options_;
         options.trust_tail = trusted_.erase(host) > 0;
+        options.move_rate = world_.plan.moves.rate;
+        if (const std::size_t zones = world_.plan.moves.zones; zones > 0)
+          options.zone = "zone" + std::to_string(static_cast<std::size_t>(host.back()) % zones);
         return boot_manager(host, options)(context, std::move(on_failed));
       });
 }
