@@ -5,7 +5,7 @@
 #
 # The parts are simulation, workflows, raft-asserts, restores, long-random, every-step, damage, fuzz, planted, gcc, asan, go-back,
 # upgrade, centers, copies, security, topics, amqp, outbox, push, packages, django, manual, deployment, systemd, rollout,
-# moves, backup, schedules, schedule-sim, tsan and fresh (scripts/run.sh on a bare Debian).
+# moves, backup, schedules, schedule-sim, move-sim, backup-sim, tsan and fresh (scripts/run.sh on a bare Debian).
 # The part fresh-test (scripts/test.sh on a bare Debian) runs only if --only names it.
 # It first installs and builds what the parts need, which does not count towards the minutes. A job that the last
 # campaign cut off, or that failed there, may run past the end.

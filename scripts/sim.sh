@@ -7,7 +7,8 @@
 #
 # Every third seed from 3000 on has agents and migrations. --centers 3 or 5 gives each cluster that many, and
 # --replicas 3 gives each shard three copies. --topics runs topics beside a few tasks, and --workflows runs
-# steps, signals, the option latest and rates. --schedules runs schedules.
+# steps, signals, the option latest and rates. --schedules runs schedules. --moves drains, repairs and adds
+# managers, and --backups takes backups and restores them.
 #
 # Installs what is missing and builds release. Prints each violation, then one summary of all processes: how
 # often each rare event happened, simulated hours, crashes and checked operations per machine-hour, and a line of

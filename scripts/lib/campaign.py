@@ -16,7 +16,7 @@ from campaign_progress import FAILING, Progress, State
 from campaign_runner import Part, Runner
 
 PARTS: list[type[Seeded]] = [
-    computing.Simulation, computing.Workflows, computing.SimulatedSchedules,
+    computing.Simulation, computing.Workflows, computing.SimulatedSchedules, computing.SimulatedMoves, computing.SimulatedBackups,
     computing.RaftAsserts, computing.Restores, computing.LongRandom,
     computing.EveryStep, computing.Damage, computing.Fuzz, computing.Planted, computing.Gcc,
     daemons.AddressSanitizer, daemons.GoBack, daemons.Upgrade, daemons.Centers, daemons.Django, daemons.Outbox, daemons.Push,

@@ -64,7 +64,7 @@ class Simulation(Seeded):
     name, share = "simulation", 40
     SEEDS_PER_JOB = 50
     PLAIN_SEEDS_PER_JOB = 400  # such a run takes a tenth of the time, and some of its events need thousands
-    KINDS = [kind for kind in SPECIAL_RUNS.values() if kind not in ("run with workflows", "run with schedules")]
+    KINDS = [kind for kind in SPECIAL_RUNS.values() if not kind.endswith(("workflows", "schedules", "moves", "backups"))]
     SHAPES: tuple[str, ...] = ("", "", " --centers 3", " --replicas 3", " --replicas 3 --topics", " --centers 5",
                                " --centers 3 --replicas 3", " --topics", " --centers 3 --replicas 3 --topics")
     required = len(SHAPES)
@@ -89,7 +89,7 @@ class Simulation(Seeded):
         if piece.get("runs"):
             self.sum.add(piece)
         firsts = {seed: line for line, seed in reversed(re.findall(r"^(seed (\d+): .*)", output, re.MULTILINE))}
-        shape = "".join(re.findall(r" --(?:centers \d|replicas \d|topics|workflows|schedules)", job.command))
+        shape = "".join(re.findall(r" --(?:centers \d|replicas \d|topics|workflows|schedules|moves|backups)", job.command))
         return (self.count("runs", piece.get("runs", 0), job, code)
                 + [Failure(line, f"scripts/sim.sh --seed {seed}{shape}") for seed, line in sorted(firsts.items())])
 
@@ -116,6 +116,43 @@ class SimulatedSchedules(Simulation):
     KINDS = ["run with schedules"]
     SHAPES = tuple(shape.replace("workflows", "schedules") for shape in Workflows.SHAPES)
     required = len(SHAPES)
+
+
+class SimulatedMoves(Simulation):
+    """Seeds under random faults take turns with sweeps, which have one crash at a step of an operation."""
+    name, share = "move-sim", 10
+    SEEDS_PER_JOB = 25
+    KINDS = ["run with moves"]
+    SHAPES = tuple(f"{shape} --moves"
+                   for shape in (" --replicas 3", "", " --replicas 3 --topics", " --topics", " --centers 3 --replicas 3"))
+    SWEEPS: tuple[str, ...] = ("drain", "drain --replicas 3", "repair", "balance", "drain --topics")
+    STRIDE = 17
+    required = len(SHAPES) + len(SWEEPS)
+
+    def jobs(self) -> Iterator[Job]:
+        program = shlex.quote(str(self.bin / "baton_sim"))
+        for seeds, sweep in zip(super().jobs(), itertools.cycle(self.SWEEPS)):
+            yield seeds
+            yield Job(f"{program} --every-step {sweep} --stride {self.STRIDE} --seed {self.fresh_seed()}")
+
+    def read(self, job: Job, output: str, code: int | None) -> list[Failure]:
+        if "--every-step" not in job.command:
+            return super().read(job, output, code)
+        steps = sum(map(int, re.findall(r"(\d+) +step with a crash", output)))
+        failed = re.search(r"^seed \d+: step (\d+): .*", output, re.MULTILINE)
+        return self.count("steps", steps, job, code) + ([Failure(failed[0], f"{job.command} --step {failed[1]}")] if failed else [])
+
+    def conclude(self) -> str:
+        return f"{super().conclude()}; a crash at {self.counts['steps']:,} steps"
+
+
+class SimulatedBackups(SimulatedMoves):
+    name, share = "backup-sim", 5
+    KINDS = ["run with backups"]
+    SHAPES = tuple(f"{shape} --backups"
+                   for shape in ("", " --centers 3 --replicas 3", " --topics --moves", " --replicas 3 --topics --moves"))
+    SWEEPS = ("backup", "restore", "backup --centers 3 --replicas 3 --topics", "restore --replicas 3 --topics")
+    required = len(SHAPES) + len(SWEEPS)
 
 
 class RaftAsserts(Seeded):

@@ -24,7 +24,10 @@ EXPECTED_FROM_RUNS = 1000  # fewer runs may miss a rare event by chance
 SPECIAL_RUNS = {"never_with_agents": "run with agents", "never_with_centers": "run with several centers",
                 "never_with_copies": "run with three copies", "never_with_topics": "run with topics",
                 "never_with_machines": "run with three machines", "never_with_workflows": "run with workflows",
-                "never_with_schedules": "run with schedules"}
+                "never_with_schedules": "run with schedules", "never_with_moves": "run with moves",
+                "never_with_backups": "run with backups"}
+# The flags that give a run other work. The seldom events of plain tasks are not expected then.
+WORKLOADS = ("topics", "workflows", "schedules", "moves", "backups")
 EXPECTED_FROM_SPECIAL_RUNS = 300
 
 
@@ -49,11 +52,13 @@ class Sum:
             names.update(piece.get(key, ()))
 
     def never_happened(self):
-        with_few_tasks = sum(self.sometimes[f"run with {kind}"] for kind in ("topics", "workflows", "schedules"))
-        no_life_cycle = 0 < with_few_tasks == self.numbers["runs"]
+        with_few_tasks = sum(self.sometimes[f"run with {kind}"] for kind in WORKLOADS)
+        no_life_cycle = with_few_tasks >= self.numbers["runs"] > 0
         names = set() if no_life_cycle else set(self.never or ())
+        # Runs with moves or backups leave out some faults of the other kinds.
+        only = next((kind for kind in ("run with backups", "run with moves") if self.sometimes[kind]), None)
         for key, runs in SPECIAL_RUNS.items():
-            if self.sometimes[runs] >= EXPECTED_FROM_SPECIAL_RUNS:
+            if self.sometimes[runs] >= EXPECTED_FROM_SPECIAL_RUNS and only in (None, runs):
                 names |= self.never_special[key]
         return sorted(name for name in names if not self.sometimes[name])
 
@@ -195,14 +200,16 @@ def main():
     instead.add_argument("--topics", action="store_true", help="publish, read and subscribe, beside a few tasks")
     instead.add_argument("--workflows", action="store_true", help="steps, signals, latest and rates, beside a few tasks")
     instead.add_argument("--schedules", action="store_true", help="schedules, beside a few tasks")
+    parser.add_argument("--moves", action="store_true", help="drain, remove, repair and add managers")
+    parser.add_argument("--backups", action="store_true", help="take backups, and restore them")
     parser.add_argument("--jobs", type=int, default=os.cpu_count(), help="processes")
     parser.add_argument("--trace", action="store_true", help="of one seed: every line of its trace")
     options = parser.parse_args()
     if options.seeds and options.seed is not None:
         parser.error("--seeds and --seed do not go together")
     command = [options.program, *(["--centers", options.centers] if options.centers else []),
-               *(["--replicas", options.replicas] if options.replicas else []), *(["--topics"] if options.topics else []),
-               *(["--workflows"] if options.workflows else []), *(["--schedules"] if options.schedules else [])]
+               *(["--replicas", options.replicas] if options.replicas else []),
+               *(f"--{kind}" for kind in WORKLOADS if getattr(options, kind))]
     if options.seed is not None and options.seconds is None:
         os.execv(options.program, [*command, "--seed", str(options.seed), *(["--trace"] if options.trace else [])])
     if options.trace:
