@@ -1,5 +1,8 @@
 # Whole clusters: the real nodes and the real client library in a simulated world.
 add_library(baton_sim_cluster STATIC
+  ../backups/restore_check.cc
+  ../backups/restored_cluster.cc
+  ../backups/sim_backups.cc
   ../copies/copy_check.cc
   ../copies/sim_faults_copies.cc
   ../copies/sim_managers.cc
@@ -55,7 +58,7 @@ add_library(baton_sim_cluster STATIC
   sim_tasks.cc)
 target_link_libraries(baton_sim_cluster
   PUBLIC baton::sim_world baton::sim_env baton::sim_notes baton::sim_life baton::client baton::agent
-         baton::center_service baton::manager_service)
+         baton::center_service baton::manager_service baton::restore)
 baton_test_code(baton_sim_cluster HOT)
 
 add_executable(baton_sim baton_sim.cc)

@@ -6,6 +6,7 @@
 #include <set>
 #include <utility>
 
+#include "tests/sim/backups/sim_backups.h"
 #include "tests/sim/cluster/replica_check.h"
 #include "tests/sim/machines/sickness_check.h"
 #include "tests/sim/moves/sim_moves.h"
@@ -82,6 +83,10 @@ SimCluster::SimCluster(SimWorld& world)
     moves_ = std::make_unique<SimMoves>(world, centers_, managers_, addresses,
                                         std::bind_front(&SimCluster::run_until, this));
   }
+  if (world.plan.backups) {
+    backups_ = std::make_unique<SimBackups>(world, addresses,
+                                            std::bind_front(&SimCluster::run_until, this));
+  }
   faults_ = std::make_unique<SimFaults>(world, centers_, managers_, daemons(), programs());
   if (world.plan.machines.only_sickness) {
     sickness_check_ =
@@ -144,6 +149,7 @@ void SimCluster::start() {
   if (workflows_) workflows_->start();
   if (schedules_) schedules_->start();
   if (moves_) moves_->start();
+  if (backups_) backups_->start();
   if (upgrader_)
     world_.scheduler.after(world_.plan.finalize_after, [this] { upgrader_->come_back(); });
 }
@@ -167,6 +173,7 @@ void SimCluster::run_swept(Swept operation) {
   for (const auto& consumer : consumers_) consumer->vanish(Death::kProcess, world_.plan.heal_limit);
   run_for(2s);
   if (moves_) moves_->run_once(operation);
+  if (backups_) backups_->run_once(operation);
   world_.counts_steps = false;
 }
 
@@ -191,6 +198,7 @@ void SimCluster::look_after_daemons() {
   if (workflows_) workflows_->look_after();
   if (schedules_) schedules_->look_after();
   if (moves_) moves_->look_after();
+  if (backups_) backups_->look_after();
   for (const auto& copy : faults_->copies()) copy->bury_if_dead();
 }
 
@@ -214,6 +222,7 @@ void SimCluster::finish(Duration limit) {
   if (operator_ && operator_->up()) operator_->tidy_up();
   if (shard_operator_ && !run_until([this] { return !shard_operator_->is_needed(); }, limit))
     world_.fail("a lost disk holds up a shard long after healing: " + shard_operator_->last_seen());
+  if (backups_) backups_->take_last();
   inspector_->start();
   const SimTime healed_at = world_.scheduler.now();
   const bool finished = finish_everything(limit);
@@ -236,6 +245,7 @@ void SimCluster::finish(Duration limit) {
   if (finished && shard_operator_) inspect_copies(limit);
   if (center_operator_) inspect_centers(limit);
   inspector_->note_states();
+  if (backups_) backups_->restore_some(topics_ ? &topics_->book() : nullptr);
 }
 
 void SimCluster::inspect_centers(Duration limit) {

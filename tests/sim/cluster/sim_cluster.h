@@ -26,6 +26,7 @@
 namespace baton::sim {
 
 class SicknessCheck;
+class SimBackups;
 class SimMoves;
 class SimSchedules;
 class SimTopics;
@@ -92,6 +93,7 @@ class SimCluster {
   std::unique_ptr<SimWorkflows> workflows_;  // Null without workflows.
   std::unique_ptr<SimSchedules> schedules_;  // Null without schedules.
   std::unique_ptr<SimMoves> moves_;          // Null without moves.
+  std::unique_ptr<SimBackups> backups_;      // Null without backups.
   std::unique_ptr<SimFaults> faults_;
   std::unique_ptr<SicknessCheck> sickness_check_;  // Null unless a sickness is the only fault.
 };

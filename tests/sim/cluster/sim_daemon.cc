@@ -7,6 +7,7 @@
 #include <string_view>
 #include <utility>
 
+#include "common/net/removal.h"
 #include "tests/support/draw.h"
 
 namespace baton::sim {
@@ -203,8 +204,7 @@ void SimDaemon::ended(const char* how, const Status& why) {
     return;
   }
   if (untorn_disk_) return world_.sometimes.happened("damaged tail refused");
-  if (may_be_removed_ && host_.starts_with("manager") &&
-      (why.ok() || why.message().find("removed") != std::string::npos))
+  if (may_be_removed_ && is_removal(why))
     return world_.sometimes.happened("manager exited as removed");
   was_removed_ = may_be_removed_ && why.message().starts_with(center::kRemovedFromCluster);
   if (was_removed_) return world_.sometimes.happened("center exited as removed");

@@ -28,6 +28,7 @@ class SimTopics {
   // find. `await` runs the world until its argument holds, or returns false.
   using Await = std::function<bool(const std::function<bool()>&)>;
   void finish(const Await& await);
+  [[nodiscard]] const TopicBook& book() const { return book_; }
 
  private:
   // Returns what does not happen, or "".
