@@ -19,14 +19,22 @@ bool has_count(const Messages& items) {
   return std::any_of(items.begin(), items.end(), [](const auto& item) { return item.count() > 0; });
 }
 
+// A manager that forwards a client's frame does not give it its type.
+template <class Message>
+const Message& typed(const MessageLite& message, Message&& parsed) {
+  if (const auto* own = dynamic_cast<const Message*>(&message)) return *own;
+  BATON_CHECK(parsed.ParseFromString(message.SerializeAsString()));
+  return parsed;
+}
+
 bool holds_run(v1::FrameType type, const MessageLite& message) {
   switch (type) {
     case v1::TASKS:
-      return has_count(dynamic_cast<const v1::Tasks&>(message).delivery());
+      return has_count(typed(message, v1::Tasks()).delivery());
     case v1::OPERATIONS:
-      return has_count(dynamic_cast<const v1::Operations&>(message).operation());
+      return has_count(typed(message, v1::Operations()).operation());
     case v1::OPERATIONS_DONE:
-      return has_count(dynamic_cast<const v1::OperationsDone&>(message).outcome());
+      return has_count(typed(message, v1::OperationsDone()).outcome());
     case v1::CHANNEL_GRANTS:
       return has_count(dynamic_cast<const v1::ChannelGrants&>(message).grant());
     case v1::PEER_FETCHED:
