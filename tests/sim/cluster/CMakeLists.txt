@@ -71,5 +71,6 @@ if(NOT BATON_SANITIZE)
 endif()
 
 baton_add_test(NAME cluster_sim_test KIND sim
-  SOURCES ../copies/lost_lead_test.cc ../schedules/schedule_scenarios_test.cc cluster_sim_test.cc
+  SOURCES ../copies/lost_lead_test.cc ../moves/moves_sim_test.cc ../schedules/schedule_scenarios_test.cc
+          cluster_sim_test.cc
   LIBRARIES baton_sim_cluster baton::scripted_connection)
