@@ -487,7 +487,7 @@ def the_cluster_is_shown_and_a_lost_manager_removed() -> None:
     shards = {shard["owner"]: shard for shard in A("GET /shards")["shards"]}
     expect(shards["m3"], {"state": "unavailable", "leader": None})
     expect(shards["m1"], {"state": "ok", "leader": "m1", "sealed": False})
-    expect(shards["m1"]["copies"], [{"manager": "m1", "role": "leader", "state": "up", "lag": 0}])
+    expect(shards["m1"]["copies"], [{"manager": "m1", "role": "leader", "state": "up", "lag": 0, "bytes": shards["m1"]["bytes"]}])
     expect(A("GET /managers")["managers"][0]["copies"], [shards["m1"]["shard"]])
     assert A(f"GET /tasks/{task}")["resultError"]["retryable"]
     expect(A("GET /tasks?queue=far&preview=9")["tasks"][0], {"taskId": stored, "payloadKept": True, "payloadStart": None})
