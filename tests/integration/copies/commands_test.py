@@ -40,7 +40,8 @@ def rows_status_health_and_metrics_agree(cluster: Copies) -> None:
     rows = cluster.rows("shard", "ls")
     expect(sorted(row["owner"] for row in rows), NAMES)
     for row in rows:
-        expect(set(row), set("shard owner leader term state tasks sealed copies topic problems bytes shares_zone moving_from moving_to".split()))
+        expect(set(row), set("shard owner leader term state tasks sealed copies topic problems "
+                             "bytes shares_zone moving_from moving_to".split()))
         expect((row["leader"], row["state"], row["sealed"]), (row["owner"], "ok", False))
         expect(copies_of(row, "role"), {name: "leader" if name == row["owner"] else "voter" for name in NAMES})
         expect([set(copy) for copy in row["copies"]], [{"manager", "role", "state", "lag", "zone", "bytes"}] * 3)
