@@ -28,7 +28,10 @@ void describe_for_backup(const PlacedShard& shard, Generation generation, v1::Ba
   // A restored ledger does not know what a shard has taken since.
   const bool is_known =
       is_topic_shard(view.shard) ? !shard.forgotten : !predates(view.shard, generation);
-  out.set_may_be_absent(is_known && out.end() == 1 && (shard.group.awaits_copies || !view.epoch));
+  const bool is_unused = is_known && out.end() == 1 && (shard.group.awaits_copies || !view.epoch);
+  // A topic stays listed after the manager with its last copy was removed.
+  const bool is_lost = is_topic_shard(view.shard) && shard.group.copies.empty();
+  out.set_may_be_absent(is_unused || is_lost);
 }
 
 void add_offered_files(const v1::CatchUpPart& offered, v1::BackupManifest& offer) {

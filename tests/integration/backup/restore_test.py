@@ -59,9 +59,9 @@ def files_in(folder: Path) -> dict[Path, tuple[int, bytes]]:
     return {path: (path.stat().st_ctime_ns, path.read_bytes()) for path in folder.rglob("*") if path.is_file()}
 
 
-def check_refuses_to_start(daemon: Daemon, reason: str) -> None:
+def check_refuses_to_start(daemon: Daemon, code: int, reason: str) -> None:
     daemon.launch()
-    daemon.await_exit(1)
+    daemon.await_exit(code)
     assert reason in daemon.said(), daemon.said()
 
 
@@ -157,7 +157,7 @@ def a_restore_that_is_refused_or_interrupted_leaves_nothing_that_starts() -> Non
         with cluster_on(out) as cluster:
             expect(len(cluster.daemons()), 2)
             for daemon in cluster.daemons():
-                check_refuses_to_start(daemon, "a restore that has not finished")
+                check_refuses_to_start(daemon, 2, "a restore that has not finished")
 
 
 def a_restored_cluster_has_all_kinds_of_data_and_grows_and_is_restored_again() -> None:
@@ -254,7 +254,7 @@ def live_and_restored_daemons_refuse_each_other() -> None:
             live.managers[1].kill()
             for cluster, other in ((trial, live), (live, trial)):
                 cluster.tell_managers(other.center.address)
-                check_refuses_to_start(cluster.managers[1], "foreign cluster")
+                check_refuses_to_start(cluster.managers[1], 1, "foreign cluster")
                 cluster.tell_managers(cluster.center.address)
             for cluster in (trial, live):
                 cluster.start()
@@ -295,6 +295,24 @@ def a_backup_during_a_move_restores_without_the_drain() -> None:
             cluster.stop_and_verify()
 
 
+def a_topic_that_was_lost_with_its_manager_prevents_no_backup() -> None:
+    with Topics(managers=2, replicas=1) as live:
+        live.topic("create events")
+        live.publish("events", [1])
+        lost = live.leader_of("events")
+        lost.kill()
+        live.await_down(lost)
+        live.baton("manager", "remove", lost.name, "--yes")
+        waiting = submit(live.door(), "q")
+        restore(back_up(live), live.folder / "out")
+        with cluster_on(live.folder / "out") as cluster:
+            start(*cluster.daemons())
+            cluster.await_up()
+            cluster.check_delivers("q", waiting)
+            cluster.topic("remove events --yes")
+            cluster.stop_and_verify()
+
+
 def a_managers_name_does_not_lead_out_of_its_folder() -> None:
     with Topics(managers=1, replicas=1, start=False) as live:
         live.managers[0].arguments[1] = "../rack/1"
@@ -308,4 +326,5 @@ run([three_copies_under_load_are_restored_as_one, a_restore_that_is_refused_or_i
     slow=[one_copy_under_load_is_restored, three_centers_under_load_are_restored_as_one,
           a_restored_cluster_has_all_kinds_of_data_and_grows_and_is_restored_again, live_and_restored_daemons_refuse_each_other,
           the_shards_of_removed_and_drained_managers_stay_where_they_went, a_backup_during_a_move_restores_without_the_drain,
-          a_managers_name_does_not_lead_out_of_its_folder, a_subscription_under_load_gets_each_restored_event_once])
+          a_managers_name_does_not_lead_out_of_its_folder, a_subscription_under_load_gets_each_restored_event_once,
+          a_topic_that_was_lost_with_its_manager_prevents_no_backup])
