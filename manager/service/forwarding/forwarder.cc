@@ -198,6 +198,8 @@ void Forwarder::on_tunnel_changed(ConnectionId client, const Status& status) {
     if (!server_.is_open(client))
       on_closed(client);  // The server tells only of those that were open.
   } else if (tunnel.answer()) {
+    context_.logger.info("forwarded connection ended",
+                         {kv("manager", tunnel.peer()), kv("reason", status)});
     server_.close(client, {ErrorCode::kUnavailable,
                            "forwarding to manager " + tunnel.peer() + ": " + status.message()});
   } else {
