@@ -70,6 +70,7 @@ class CopyPlanner {
     if (const Move move = first(&CopyPlanner::change_target))
       return {{*move}, "the first target is unfit"};
     if (const Move move = first(&CopyPlanner::repair)) return {{*move}, "repair"};
+    if (const Move move = first(&CopyPlanner::drain_single_topic)) return {{*move}, "drain"};
     if (is_backing_up(holders_)) return {};
     if (const Move move = first(&CopyPlanner::drain)) return {{*move}, "drain"};
     if (!std::ranges::all_of(shards_, is_at_rest)) return {};
@@ -184,6 +185,12 @@ class CopyPlanner {
   [[nodiscard]] Move drain(const ShardState& shard, const Copy& copy) const {
     return holder_of(holders_, copy.store).draining && !has_learner(shard) ? move_away(shard, copy)
                                                                            : Move();
+  }
+
+  // Its subscriptions stand still until it has moved, because a draining leader has no shard for their tasks.
+  [[nodiscard]] Move drain_single_topic(const ShardState& shard, const Copy& copy) const {
+    return rules_.replicas == 1 && is_topic_shard(shard.shard.view.shard) ? drain(shard, copy)
+                                                                          : Move();
   }
 
   [[nodiscard]] Move separate_zones(const ShardState& shard, const Copy& copy) const {

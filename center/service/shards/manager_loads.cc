@@ -26,6 +26,7 @@ ManagerLoads::ManagerLoads(const std::vector<ShardState>& shards, const Holders&
   }
   if (knows_disks && !disks_.empty()) {
     std::vector<std::uint64_t> capacities;
+    capacities.reserve(disks_.size());
     std::uint64_t stretch = 1;
     for (auto& [store, disk] : disks_) {
       const v1::Storage& storage = *holders.at(store).storage;

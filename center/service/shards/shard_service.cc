@@ -162,8 +162,12 @@ void ShardService::seal_oversized(const std::vector<ShardState>& shards, const H
   const ShardState* large = find_oversized(shards, holders);
   if (large == nullptr) return;
   if (!predates(ShardId(ledger_.shards().back().value() + kShardIdsReserved),
-                ledger_.generation().next()))
-    return;
+                ledger_.generation().next())) {
+    if (std::exchange(warned_of_ids_, true)) return;
+    return logger_.warn(
+        "large shards stay open",
+        {kv("hint", "this generation has few shard ids left, so data will spread less evenly")});
+  }
   logger_.info("closing a large shard",
                {kv("shard", large->shard.view.shard), kv("bytes", large->bytes)});
   propose(SetManager{.name = holders.at(large->shard.owner).name,

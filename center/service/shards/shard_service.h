@@ -75,6 +75,7 @@ class ShardService {
   std::map<ShardId, std::int64_t> leaderless_since_ms_;
   std::map<StoreId, Millis> down_for_;  // the managers that are offline
   std::int64_t noted_at_ms_ = 0;
+  bool warned_of_ids_ = false;
 };
 
 }  // namespace baton::center

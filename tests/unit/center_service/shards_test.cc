@@ -297,6 +297,18 @@ TEST_CASE("a drain moves a single copy too, but waits for a backup") {
   CHECK(cluster.next_move().empty());
 }
 
+TEST_CASE("a topic's single copy is drained first, even during a backup") {
+  Cluster cluster("ab");
+  cluster.rules.replicas = 1;
+  cluster.add("a");
+  cluster.add("a").view.shard = ShardId(kShardIdMax);
+  cluster.holders[store('a')].draining = true;
+  cluster.tell_disk('b', 1000, 0);
+  cluster.disks['b'].set_holds_for_backup(GENERATE(false, true));
+
+  CHECK(cluster.plan().at(0).shard == ShardId(kShardIdMax));
+}
+
 TEST_CASE("a move holds up the next one for as long as its target is being filled") {
   Cluster cluster("abcde");
   PlacedShard& moving = cluster.add("abc");
