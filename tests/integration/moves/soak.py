@@ -5,6 +5,7 @@ import itertools
 import json
 import os
 import shutil
+import subprocess
 import sys
 import time
 from collections import Counter
@@ -15,7 +16,7 @@ from copies import Copies, copies_of
 from centers import Center
 from mixed_load import MixedLoad
 from operator_tools import PATIENCE, expect
-from trio import Daemon
+from trio import BIN, Daemon
 
 MACHINES = 5
 MINUTES_PER_REPLACEMENT = 2
@@ -120,8 +121,8 @@ class Soak:
         backup, = self.cluster.folder.glob("backups/2*")
         with Copies(managers=0, replicas=1, start=False, keep=self.cluster.keep) as trial:
             out = trial.folder / "out"
-            self.cluster.baton("backup", "verify", backup)
-            self.cluster.baton("backup", "restore", backup, "--to", out, "--generation", 2)
+            for words in (["verify", backup], ["restore", backup, "--to", out, "--generation", "2"]):
+                subprocess.check_output([BIN / "baton", "backup", *words], timeout=MOVES_END_WITHIN)
             trial.center.data = out / "center"
             for folder in sorted(out.glob("managers/*")):
                 trial.add_manager(folder.name).data = folder
