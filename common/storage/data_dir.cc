@@ -134,10 +134,7 @@ Status DataDir::lock() {
     }
   }
   if (std::ranges::count(names, kUnfinishedRestoreFile) > 0) {
-    return refuse(
-        ErrorCode::kInvalidArgument, path_,
-        "is part of a restore that has not finished: if `baton backup restore` has ended, "
-        "delete all that it wrote and run it again");
+    return refuse(ErrorCode::kInvalidArgument, path_, "is part of a restore that has not finished");
   }
   const bool ours = std::find(names.begin(), names.end(), kIdentity) != names.end() ||
                     std::find(names.begin(), names.end(), kStore) != names.end();
