@@ -107,7 +107,8 @@ class Soak:
         runs = center.alive()
         self._operate("center", "remove", center.name)
         if runs:
-            center.await_exit(0)
+            center.await_exit(1)
+            assert "removed from the cluster" in center.said(), center.said()
             center.wipe()
         self.cluster.centers.remove(center)
         self.cluster.await_voters(3)
@@ -150,6 +151,8 @@ def main() -> None:
         confirmed = load.confirmed()
         expect(cluster.queue("waiting")["ready"], len(confirmed.waiting))
         confirmed.check_in(cluster, load.flowing.delivered())
+        for name in confirmed.names:  # A run during the stop would reach only some copies.
+            cluster.baton("schedule", "pause", name)
         cluster.stop_and_verify()
     tasks = load.judged + sum(map(len, (confirmed.flowing, confirmed.waiting, confirmed.jobs)))
     print(json.dumps({"minutes": round((time.monotonic() - began) / 60, 1), "tasks": tasks, "events": len(confirmed.offsets),
