@@ -299,6 +299,7 @@ void ManagerParts::on_members() {
   backups.channels().on_members();
   shard_copies.reconcile();
   if (!registrar.registered()) return;
+  registrar.log_replacement(members.place_of(registrar.replaced()).closing());
   const v1::ShardPlace& own = members.place_of(logs.active()->shard());
   if (own.closing()) return link.register_again("this manager needs a new shard");
   // With one copy, only the placeholder of a draining manager waits.

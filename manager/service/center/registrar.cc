@@ -62,28 +62,34 @@ void Registrar::act(const Registration::OpenShard& step) {
   const bool was_deleted = logs_.active() != nullptr && step.shard < logs_.active()->shard();
   if (was_deleted && predates(step.shard, generation) && link_.level() >= FeatureLevel::k7)
     return close_moved_shard(step.shard);
-  // The center closes a shard by making it a group, and a draining manager's next shard awaits copies.
-  const bool was_closed = !std::exchange(has_sealed_, false) && log() != nullptr &&
-                          (role().state() != ShardRole::State::kSole || awaits_copies_);
+  const bool has_sealed = std::exchange(has_sealed_, false);
   Result<LogStore*> opened = logs_.open_shard(step.shard);
   if (!opened.ok()) return events_.on_failed(opened.status());
   if (predates(step.sealed, generation)) {
     context_.logger.warn(
         "ledger restored, shard sealed",
         {kv("generation", generation), kv("shard", step.sealed), kv("new_shard", step.shard)});
-  } else if (was_closed) {
-    context_.logger.info("shard replaced", {kv("shard", step.sealed), kv("new_shard", step.shard)});
   } else if (step.sealed) {
-    context_.logger.error("shard sealed",
-                          {kv("shard", step.sealed), kv("new_shard", step.shard),
-                           kv("hint",
-                              "this directory is older than the centers expect, so tasks may be "
-                              "missing; see docs/runbooks/tasks-quarantined.md")});
+    replaced_ = step.sealed;
+    if (has_sealed) log_replacement(/*was_closed=*/false);
   } else {
     context_.logger.info("shard given", {kv("shard", step.shard)});
   }
   events_.on_shard_opened(*opened.value());
   run(machine_.opened(facts()));
+}
+
+void Registrar::log_replacement(bool was_closed) {
+  const ShardId shard = std::exchange(replaced_, {});
+  if (!shard) return;
+  if (was_closed)
+    return context_.logger.info("shard replaced",
+                                {kv("shard", shard), kv("new_shard", log()->shard())});
+  context_.logger.error("shard sealed",
+                        {kv("shard", shard), kv("new_shard", log()->shard()),
+                         kv("hint",
+                            "this directory is older than the centers expect, so tasks may be "
+                            "missing; see docs/runbooks/tasks-quarantined.md")});
 }
 
 // A restored ledger expects a shard here that has moved away since. Registering it as one copy among others

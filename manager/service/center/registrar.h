@@ -42,6 +42,11 @@ class Registrar {
   // Returns true if registration has succeeded on the current channel.
   [[nodiscard]] bool registered() const { return machine_.registered(); }
 
+  // The shard that this manager has had to give up, until log_replacement() has said why. Only the list of
+  // members shows whether the center has closed it, which is routine.
+  [[nodiscard]] ShardId replaced() const { return replaced_; }
+  void log_replacement(bool was_closed);
+
  private:
   void run(const Registration::Step& step);
   void act(const Registration::Nothing&) {}
@@ -71,6 +76,7 @@ class Registrar {
   PayloadLog* earlier_ = nullptr;
   Registration machine_;
   bool has_other_voters_ = false;
+  ShardId replaced_;
   bool has_sealed_ = false;  // This process has found its shard outdated.
   bool awaits_copies_ = false;
   std::uint64_t attempt_ = 0;  // Incremented to invalidate pending callbacks.
