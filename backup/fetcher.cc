@@ -17,6 +17,8 @@ using Step = FetchProgress::Step;
 constexpr Duration kSnapshotTimeout = std::chrono::minutes(10);
 // A new leader of the centers, or a manager that has come up, needs another snapshot.
 constexpr int kSnapshotsMax = 8;
+// A disk that hangs must not hold the cluster for ever. With the default lease, this is 10 minutes.
+constexpr int kLeasesPerDiskJobMax = 20;
 
 // The steps of a backup, in the order of its methods.
 class Steps final : public Fetcher {
@@ -47,6 +49,7 @@ class Steps final : public Fetcher {
   void finish(const Result<v1::BackupManifest>& outcome) { std::exchange(done_, nullptr)(outcome); }
   void enter(Step step);
   void on_disk(std::function<Status(Writer&)> job, Closure then);
+  void on_disk_hung();
   [[nodiscard]] bool should_hold_newcomer() const {
     return holds_.has_newcomer() && snapshots_ < kSnapshotsMax;
   }
@@ -209,14 +212,25 @@ void Steps::enter(Step step) {
 void Steps::on_disk(std::function<Status(Writer&)> job, Closure then) {
   const auto outcome = std::make_shared<Status>();
   const auto warnings = std::make_shared<std::vector<std::string>>();
+  const auto timer = context_.loop.call_after(options_.lease * kLeasesPerDiskJobMax,
+                                              step_->on_loop([this] { on_disk_hung(); }));
   context_.worker.run(gate_.job([this, outcome, warnings, job = std::move(job)] {
     *outcome = job(writer_);
     *warnings = writer_.take_warnings();
   }),
-                      step_->on_loop([this, outcome, warnings, then = std::move(then)] {
+                      step_->on_loop([this, outcome, warnings, timer, then = std::move(then)] {
+                        context_.loop.cancel(timer);
                         for (const std::string& warning : *warnings) options_.on_warning(warning);
                         outcome->ok() ? then() : fail(*outcome);
                       }));
+}
+
+// It warns at once, because the failure is reported only when the disk answers again.
+void Steps::on_disk_hung() {
+  if (progress_.step == Step::kRelease) return;
+  const std::string why = "the disk of " + options_.directory + " does not answer";
+  options_.on_warning(why + ", so the backup ends its hold");
+  fail({ErrorCode::kUnavailable, why});
 }
 
 }  // namespace

@@ -42,7 +42,9 @@ void Holds::take_until(MonoTime deadline, const Closure& then) {
     note_online(answer.value().head);
     online_at_take_ = online_;
     hold_managers([=, this] {
-      const bool has_all = std::ranges::includes(held_, online_at_take_);
+      const bool has_all = std::ranges::all_of(online_at_take_, [this](const std::string& name) {
+        return has(name) || refusals_.contains(name);
+      });
       has_all || loop_.now() >= deadline ? then() : take_until(deadline, then);
     });
   });
@@ -53,8 +55,13 @@ void Holds::hold_managers(const Closure& then) {
   for (const std::string& name : online_) {
     asked_.insert(name);
     const auto on_answer = [=, this](const Result<Answer>& answer) {
-      if (!answer.ok() && !is_retriable(answer.status().code())) return on_failed_(answer.status());
-      if (answer.ok()) held_.insert(name);
+      if (answer.ok()) {
+        held_.insert(name);
+      } else if (answer.status().code() == ErrorCode::kConflict && !has(name)) {
+        refusals_[name] = answer.status();
+      } else if (!is_retriable(answer.status().code())) {
+        return on_failed_(answer.status());
+      }
       count_down();
     };
     link_.ask(name, request(has(name)), kShortPatience, on_answer, kHoldTimeout);

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <functional>
+#include <map>
 #include <set>
 #include <string>
 #include <utility>
@@ -35,6 +36,10 @@ class Holds {
   }
   [[nodiscard]] const Names& online() const { return online_; }
   [[nodiscard]] bool has(const std::string& manager) const { return held_.contains(manager); }
+  // Returns why the manager has refused to begin a hold, or ok. It then counts as one that is down.
+  [[nodiscard]] Status refusal_of(const std::string& manager) const {
+    return refusals_.contains(manager) ? refusals_.at(manager) : Status();
+  }
   // Returns true if a manager has come up since take().
   [[nodiscard]] bool has_newcomer() const;
 
@@ -56,6 +61,7 @@ class Holds {
   Names renewing_;
   Names senders_;
   Names confirmed_;
+  std::map<std::string, Status> refusals_;
   JobGate gate_;
 };
 

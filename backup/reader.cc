@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "backup/checksum.h"
+#include "backup/disk.h"
 #include "common/base/bytes.h"
 #include "common/storage/leveldb/wal_check.h"
 #include "common/storage/log/batch_reader.h"
@@ -46,7 +47,12 @@ Result<Reader> Reader::open(leveldb::Env& env, const std::string& directory) {
   if (!env.FileExists(directory))
     return Status(ErrorCode::kNotFound, directory + " does not exist, or this user cannot see it");
   std::vector<std::string> names;
-  BATON_RETURN_IF_ERROR(from_leveldb(env.GetChildren(directory, &names)));
+  const Status listed = from_leveldb(env.GetChildren(directory, &names));
+  if (is_system_error(listed, std::errc::not_a_directory))
+    return Status(
+        ErrorCode::kInvalidArgument,
+        directory + " is a file: name the backup's directory, and unpack an archive first");
+  BATON_RETURN_IF_ERROR(listed);
   const std::string path = directory + "/" + kManifestFile;
   if (std::ranges::count(names, kManifestFile) == 0)
     return Status(ErrorCode::kDataLoss,

@@ -25,10 +25,14 @@ Duration ShardFetch::patience() const {
 }
 
 void ShardFetch::try_next_copy() {
-  if (others_.empty())
-    return finish(unreadable(
-        shard_,
-        {ErrorCode::kUnavailable, "none of its managers could be reached when the backup began"}));
+  if (others_.empty()) {
+    Status why(ErrorCode::kUnavailable,
+               "none of its managers could be reached when the backup began");
+    for (const std::string& name : shard_.voter()) {
+      if (!holds_.refusal_of(name).ok()) why = holds_.refusal_of(name);
+    }
+    return finish(unreadable(shard_, why));
+  }
   shard_.set_manager(others_.front());
   others_.pop_front();
   shard_.clear_file();

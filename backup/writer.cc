@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "backup/disk.h"
 #include "center/storage/archive/archive_segment.h"
 #include "common/base/wire/wire_uuid.h"
 
@@ -32,10 +33,32 @@ Status remove_locked_backup(leveldb::Env& env, const std::string& directory) {
 
 Status lock_backup(leveldb::Env& env, const std::string& directory, leveldb::FileLock*& lock) {
   const std::string path = directory + "/" + kUnfinishedFile;
+  const bool existed = env.FileExists(path);
   Status locked = from_leveldb(env.LockFile(path, &lock));
   if (locked.ok() || !env.FileExists(path)) return locked;
+  const bool is_held = is_system_error(locked, std::errc::resource_unavailable_try_again) ||
+                       is_system_error(locked, std::errc::permission_denied) ||
+                       locked.message().ends_with("already held by process");
+  if (!is_held) {
+    if (!existed) BATON_RETURN_IF_ERROR(remove_if_present(env, path));
+    return {locked.code(), "files in " + directory + " cannot be locked: " + locked.message()};
+  }
   return {ErrorCode::kConflict,
           "another backup is being written to " + directory + " (" + locked.message() + ")"};
+}
+
+// Some shares cannot sync a directory, and a backup's parent need not be readable. The DurableEnv is a
+// new one, because any failure stops it.
+Status sync_directory_if_possible(leveldb::Env& env, const std::string& directory) {
+  const Status synced = from_leveldb(DurableEnv(env).sync_directory(directory));
+  return is_system_error(synced, std::errc::invalid_argument) ? Status() : synced;
+}
+
+Status ensure_backup_directory(leveldb::Env& env, const std::string& directory) {
+  const Status ensured = DurableEnv(env).ensure_directory(directory);
+  const bool cannot_sync = is_system_error(ensured, std::errc::invalid_argument) ||
+                           is_system_error(ensured, std::errc::permission_denied);
+  return cannot_sync && env.FileExists(directory) ? Status() : ensured;
 }
 
 }  // namespace
@@ -62,7 +85,8 @@ Status Writer::begin() {
     for (const v1::BackupFile* file : files_of(older_.emplace(std::move(older)).manifest()))
       older_files_[file->name()] = file;
   }
-  BATON_RETURN_IF_ERROR(env_.ensure_directory(options_.directory));
+  BATON_RETURN_IF_ERROR(ensure_backup_directory(base_, options_.directory));
+  reserve_ = disk_reserve(env_, options_.directory);
   if (!is_empty_directory(base_, options_.directory))
     return {ErrorCode::kConflict,
             options_.directory + " is not an empty directory; give each backup a new one"};
@@ -126,6 +150,10 @@ Status Writer::create(const v1::BackupFile& file) {
 
 Status Writer::append(const v1::BackupFile& file, std::string_view bytes) {
   if (bytes.empty()) return {};
+  if (reserve_ > 0 && env_.free_bytes(options_.directory) < reserve_ + bytes.size())
+    return {ErrorCode::kUnavailable,
+            "the disk of " + options_.directory + " is too full: a backup leaves " +
+                std::to_string(reserve_ >> 20) + " MiB free for daemons that share it"};
   Open& open = open_.at(file.name());
   open.checksum.add(bytes);
   return open.file->write_at(std::exchange(open.bytes, open.bytes + bytes.size()), {&bytes, 1});
@@ -175,12 +203,21 @@ Status Writer::finish(v1::BackupManifest& manifest) {
     const std::string unlisted = open_.empty() ? written_.begin()->first : open_.begin()->first;
     BATON_RETURN_IF_ERROR(remove(unlisted));
   }
-  BATON_RETURN_IF_ERROR(from_leveldb(env_.sync_directory(options_.directory)));
-  BATON_RETURN_IF_ERROR(write_file_atomically(
-      env_, path_of(kManifestFile), path_of(kManifestScratchFile), encode_manifest(manifest)));
+  BATON_RETURN_IF_ERROR(write_manifest(encode_manifest(manifest)));
   BATON_RETURN_IF_ERROR(remove(kUnfinishedFile));
   unlock();
   return {};
+}
+
+Status Writer::write_manifest(std::string_view bytes) {
+  const std::string scratch = path_of(kManifestScratchFile);
+  BATON_ASSIGN_OR_RETURN(BlockFilePtr file, env_.begin_preparing(scratch));
+  BATON_RETURN_IF_ERROR(file->write_at(0, {&bytes, 1}));
+  BATON_RETURN_IF_ERROR(file->sync());
+  file = nullptr;  // Some shares cannot rename an open file.
+  BATON_RETURN_IF_ERROR(sync_directory_if_possible(base_, options_.directory));
+  BATON_RETURN_IF_ERROR(from_leveldb(base_.RenameFile(scratch, path_of(kManifestFile))));
+  return sync_directory_if_possible(base_, options_.directory);
 }
 
 void Writer::discard() {

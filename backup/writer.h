@@ -65,12 +65,14 @@ class Writer {
   }
   Status remove(const std::string& name);
   Status check_segment(const std::string& name);
+  Status write_manifest(std::string_view bytes);
   void unlock();
 
   leveldb::Env& base_;  // It can still remove files when `env_` has stopped.
   DurableEnv env_;
   const FetchOptions& options_;
   leveldb::FileLock* lock_ = nullptr;
+  std::uint64_t reserve_ = 0;
   std::optional<Reader> older_;
   std::map<std::string, const v1::BackupFile*> older_files_;
   std::map<std::string, Open> open_;

@@ -5,6 +5,7 @@
 #include <utility>
 #include <vector>
 
+#include "backup/disk.h"
 #include "backup/restore/center_writer.h"
 #include "backup/restore/shard_writer.h"
 #include "common/base/generations.h"
@@ -58,12 +59,14 @@ class Restoration {
  private:
   // Filling the disk could stop a live daemon on the same machine.
   [[nodiscard]] Status check_room() const {
-    const std::uint64_t needed = plan_.bytes + backup_.manifest().ledger(0).bytes();
+    const std::uint64_t needed =
+        plan_.bytes + backup_.manifest().ledger(0).bytes() + disk_reserve(env_, plan_.center);
     const std::uint64_t free = env_.free_bytes(plan_.center);
     if (free >= needed || env_.total_bytes(plan_.center) == 0) return {};
     return {ErrorCode::kUnavailable, "the restore needs " + std::to_string((needed >> 20) + 1) +
-                                         " MiB, but the disk of " + options_.out + " has only " +
-                                         std::to_string(free >> 20) + " MiB free"};
+                                         " MiB with the daemons' reserve, but the disk of " +
+                                         options_.out + " has only " + std::to_string(free >> 20) +
+                                         " MiB free"};
   }
 
   Identity identity_of(StoreKind kind, const center::Ledger& ledger) {

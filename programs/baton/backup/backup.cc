@@ -131,16 +131,22 @@ Status CreateBackup::prepare_directory() {
   while (directory.size() > 1 && directory.ends_with('/')) directory.pop_back();
   if (flags_.keep > 0) {
     BATON_ASSIGN_OR_RETURN(directory, make_dated_directory(directory, runtime_.loop().wall_now()));
+    remove_unfinished_backups(directory);
     if (flags_.since.empty()) flags_.since = previous_backup(directory);
   }
   std::error_code error;
   std::filesystem::create_directories(directory, error);
   if (error) return {ErrorCode::kInternal, "cannot create " + directory + ": " + error.message()};
   // The fetcher refuses any other directory, which must stay as it is.
-  if (backup::is_empty_directory(*leveldb::Env::Default(), directory))
-    std::filesystem::permissions(directory, std::filesystem::perms::owner_all, error);
+  if (!backup::is_empty_directory(*leveldb::Env::Default(), directory)) return {};
+  using std::filesystem::perms;
+  // Some shares refuse every change of a mode.
+  if ((std::filesystem::status(directory, error).permissions() & perms::all) != perms::owner_all)
+    std::filesystem::permissions(directory, perms::owner_all, error);
   if (error)
-    return {ErrorCode::kInternal, "cannot make " + directory + " private: " + error.message()};
+    return {ErrorCode::kInternal,
+            "cannot make " + directory + " private: " + error.message() +
+                "; name a new directory inside it, or mount an SMB share with dir_mode=0700"};
   return {};
 }
 
@@ -164,12 +170,13 @@ void CreateBackup::on_done(const Result<v1::BackupManifest>& manifest) {
     return runtime_.finish(signal_ != 0 ? 128 + signal_ : exit_code_of_request(why));
   }
   print_message("backed up: " + flags_.directory);
-  const bool rotated = flags_.keep == 0 || remove_older_backups(flags_.directory, flags_.keep - 1);
+  if (flags_.keep > 0)
+    remove_older_backups(flags_.directory, manifest.value().cluster(), flags_.keep - 1);
   Json summary = summary_of_backup(flags_.directory, manifest.value());
   summary["fetched_bytes"] = fetcher_->progress().fetched_bytes;
   summary["reused_bytes"] = fetcher_->progress().reused_bytes;
   print_object(runtime_.out(), runtime_.options().format, summary);
-  runtime_.finish(rotated ? 0 : kPartlyDone);
+  runtime_.finish(0);
 }
 
 Status verify_backup(const std::string& directory, OutputFormat format) {
@@ -226,18 +233,20 @@ void add_backup_create(Program& program, CLI::App& noun) {
 
 void add_backup_verify(Program& program, CLI::App& noun) {
   const auto directory = std::make_shared<std::string>();
-  CLI::App& verify =
-      program.add_command(noun,
-                          {.name = "verify",
-                           .summary = "Check every byte of a backup, without a cluster. Exits with "
-                                      "1 if it is unfinished or damaged.",
-                           .examples = "  baton backup verify /backups/monday",
-                           .talks_to_cluster = false},
-                          [directory](const CommonOptions& common) {
-                            const Status status = verify_backup(*directory, common.format);
-                            if (!status.ok()) print_error(status.to_string());
-                            return exit_code(status.code());
-                          });
+  CLI::App& verify = program.add_command(
+      noun,
+      {.name = "verify",
+       .summary = "Check every byte of a backup, without a cluster. Exits with "
+                  "1 if it is unfinished or damaged.",
+       .examples = "  baton backup verify /backups/monday",
+       .talks_to_cluster = false},
+      [directory](const CommonOptions& common) {
+        const Status status = verify_backup(*directory, common.format);
+        if (!status.ok()) print_error(status.to_string());
+        if (const std::string newest = newest_backup(*directory); !status.ok() && !newest.empty())
+          print_message("hint: name one of the backups in it; the newest is " + newest);
+        return exit_code(status.code());
+      });
   verify.add_option("DIR", *directory, "the backup's directory")->type_name("DIR")->required();
 }
 

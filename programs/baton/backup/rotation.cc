@@ -9,6 +9,7 @@
 #include "backup/writer.h"
 #include "common/base/messages.h"
 #include "common/base/text/time_text.h"
+#include "common/base/wire/wire_uuid.h"
 
 namespace baton::commands {
 namespace {
@@ -33,6 +34,14 @@ std::vector<std::string> backups_before(const std::filesystem::path& own) {
   return paths;
 }
 
+void remove_and_report(leveldb::Env& env, const std::string& path) {
+  const Status emptied = backup::remove_backup_files(env, path);
+  if (emptied.code() == ErrorCode::kConflict) return;  // It is still being taken.
+  const Status removed = emptied.ok() ? from_leveldb(env.RemoveDir(path)) : emptied;
+  print_message(removed.ok() ? "removed: " + path
+                             : "warning: an old backup cannot be removed: " + removed.message());
+}
+
 }  // namespace
 
 Result<std::string> make_dated_directory(const std::filesystem::path& parent, WallTime now) {
@@ -53,23 +62,36 @@ std::string previous_backup(const std::filesystem::path& own) {
   return "";
 }
 
-bool remove_older_backups(const std::filesystem::path& own, std::uint64_t kept) {
+std::string newest_backup(const std::filesystem::path& parent) {
+  return previous_backup(parent / "99999999T999999.999Z");
+}
+
+void remove_unfinished_backups(const std::filesystem::path& own) {
   leveldb::Env& env = *leveldb::Env::Default();
-  bool removed_all = true;
   for (const std::string& path : backups_before(own)) {
-    // One whose manifest cannot be read does not count, and stays until it is older than all that are kept.
-    if (kept > 0 && env.FileExists(path + "/" + backup::kManifestFile)) {
-      if (backup::Reader::open(env, path).ok()) --kept;
-      continue;
-    }
-    const Status emptied = backup::remove_backup_files(env, path);
-    if (emptied.code() == ErrorCode::kConflict) continue;  // It is still being taken.
-    removed_all &= emptied.ok();
-    const Status removed = emptied.ok() ? from_leveldb(env.RemoveDir(path)) : emptied;
-    print_message(removed.ok() ? "removed: " + path
-                               : "warning: an old backup cannot be removed: " + removed.message());
+    if (env.FileExists(path + "/" + backup::kUnfinishedFile) &&
+        !env.FileExists(path + "/" + backup::kManifestFile))
+      remove_and_report(env, path);
   }
-  return removed_all;
+}
+
+void remove_older_backups(const std::filesystem::path& own, const v1::Uuid& cluster,
+                          std::uint64_t kept) {
+  leveldb::Env& env = *leveldb::Env::Default();
+  std::string foreign;
+  for (const std::string& path : backups_before(own)) {
+    const Result<backup::Reader> older = backup::Reader::open(env, path);
+    if (older.ok() && from_wire(older.value().manifest().cluster()) != from_wire(cluster)) {
+      foreign += " " + path;
+    } else if (kept > 0 && env.FileExists(path + "/" + backup::kManifestFile)) {
+      // One whose manifest cannot be read does not count, and stays until it is older than all that are kept.
+      if (older.ok()) --kept;
+    } else {
+      remove_and_report(env, path);
+    }
+  }
+  if (!foreign.empty())
+    print_message("note: backups of another cluster stay until you remove them:" + foreign);
 }
 
 }  // namespace baton::commands

@@ -6,6 +6,8 @@
 #include <filesystem>
 #include <string>
 
+#include "proto/broker.pb.h"
+
 #include "common/base/status.h"
 #include "common/base/time.h"
 
@@ -15,8 +17,14 @@ namespace baton::commands {
 Result<std::string> make_dated_directory(const std::filesystem::path& parent, WallTime now);
 // Returns the newest finished backup before `own`, or "" if there is none.
 std::string previous_backup(const std::filesystem::path& own);
-// Of the backups before `own`, removes all but the newest `kept` finished ones, and says so. Returns
-// false if one could not be removed.
-bool remove_older_backups(const std::filesystem::path& own, std::uint64_t kept);
+// Returns the newest finished backup in `parent`, or "" if there is none.
+std::string newest_backup(const std::filesystem::path& parent);
+// Removes what runs before `own` left when they were killed.
+void remove_unfinished_backups(const std::filesystem::path& own);
+// Of the backups before `own`, removes all but the newest `kept` finished ones, and says so. Those of
+// other clusters neither count nor are removed. A failure is only a warning: a timer would repeat a
+// failed run, and each repetition would push out a good backup.
+void remove_older_backups(const std::filesystem::path& own, const v1::Uuid& cluster,
+                          std::uint64_t kept);
 
 }  // namespace baton::commands

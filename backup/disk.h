@@ -1,0 +1,27 @@
+// What taking, reading and restoring a backup need to know about the disk.
+#pragma once
+
+#include <algorithm>
+#include <cstdint>
+#include <limits>
+#include <string>
+#include <system_error>
+
+#include "common/storage/files/durable_env.h"
+
+namespace baton::backup {
+
+// Returns how many bytes must stay free, or 0 if the disk has no known size. It is a quarter more than
+// the default of --disk-free-min, so that daemons on the same disk keep working.
+inline std::uint64_t disk_reserve(const DurableEnv& env, const std::string& directory) {
+  const std::uint64_t total = env.total_bytes(directory);
+  if (total == std::numeric_limits<std::uint64_t>::max()) return 0;
+  return std::min(std::uint64_t{1} << 30, total / 8) / 4 * 5;
+}
+
+// LevelDB keeps only the text of a system error.
+inline bool is_system_error(const Status& status, std::errc error) {
+  return status.message().ends_with(std::make_error_code(error).message());
+}
+
+}  // namespace baton::backup
