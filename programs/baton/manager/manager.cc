@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -121,6 +122,40 @@ void ask_to_drain_manager(Query& query, const std::string& name, DrainFlags flag
       });
 }
 
+void warn_of_lost_zone(const std::string& name, const std::vector<client::ManagerInfo>& managers,
+                       std::uint32_t replicas) {
+  std::string zone;
+  std::set<std::string> left;
+  for (const client::ManagerInfo& manager : managers) {
+    if (manager.name == name) zone = manager.zone;
+    if (manager.name != name && is_in_service(manager)) left.insert(manager.zone);
+  }
+  if (zone.empty() || left.empty() || left.contains(zone) || left.size() >= replicas) return;
+  print_message("warning: " + name + " is the last manager of zone " + zone +
+                "; without it, copies of a shard share a zone");
+}
+
+// If the zones cannot be read, the drain itself says what is wrong.
+void check_zones_and_drain(Query& query, const std::string& name, DrainFlags flags) {
+  query.admin().list_managers(
+      query.timeout(),
+      [&query, name, flags](const Result<std::vector<client::ManagerInfo>>& managers) {
+        if (!managers.ok() && is_retriable(managers.status().code()))
+          return query.fail(managers.status());
+        const auto has_zone = [](const client::ManagerInfo& manager) {
+          return !manager.zone.empty();
+        };
+        if (!managers.ok() || std::ranges::none_of(managers.value(), has_zone))
+          return ask_to_drain_manager(query, name, flags);
+        const auto go_on = [&query, name, flags,
+                            managers](const Result<client::CenterInfo>& center) {
+          if (center.ok()) warn_of_lost_zone(name, managers.value(), center.value().replicas);
+          ask_to_drain_manager(query, name, flags);
+        };
+        query.admin().center_status(query.timeout(), go_on);
+      });
+}
+
 void ask_to_stop_manager(Query& query, const std::string& name) {
   query.admin().list_managers(
       query.timeout(), [&query, name](const Result<std::vector<client::ManagerInfo>>& managers) {
@@ -166,7 +201,8 @@ void add_manager_drain(Program& program, CLI::App& noun) {
        .examples = "  baton manager drain b --wait && baton manager remove b\n"
                    "  baton manager drain b --cancel"},
       [flags](Query& query, const std::string& name) {
-        ask_to_drain_manager(query, name, *flags);
+        flags->cancel ? ask_to_drain_manager(query, name, *flags)
+                      : check_zones_and_drain(query, name, *flags);
       });
   CLI::Option* wait = command.add_flag("--wait", flags->wait,
                                        "show the progress, and return when the manager is drained");
