@@ -144,6 +144,7 @@ def since_links_what_is_intact_and_fetches_the_rest() -> None:
 
 def a_backup_that_is_interrupted_or_loses_its_hold_says_why_and_leaves_nothing() -> None:
     with Topics(managers=2, replicas=1) as cluster:
+        submit(cluster.managers[1], "q")
         interrupted, disturbed = (Slow(cluster, name).await_file() for name in ("interrupted", "disturbed"))
         await_condition(lambda: status(cluster)["backup_running"], PATIENCE, "the status shows the backup")
         interrupted.process.send_signal(signal.SIGINT)

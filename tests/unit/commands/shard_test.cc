@@ -193,7 +193,7 @@ struct Drain {
   v1::ManagerPage managers;
   v1::CenterInfo center;
   v1::ErrorCode shard_list_code = v1::OK;
-  int polls = 1;
+  int polls = 2;  // The command reads the zones before it begins to wait.
   v1::DrainState end = v1::DRAIN_DRAINED;
   FakeCluster cluster;
 };
