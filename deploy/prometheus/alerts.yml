@@ -302,10 +302,11 @@ groups:
       - alert: BatonBackupOld
         # For daily backups, with six hours to finish or retry. The metric is absent until the first backup.
         expr: min without (instance) (baton_backup_age_seconds or last_over_time(baton_backup_age_seconds[1m])) > 30 * 3600
+          or (absent_over_time(baton_backup_age_seconds[30h]) and on () up{job="baton-center"} offset 30h)
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: "The last backup is more than 30 hours old"
+          summary: "There has been no backup for more than 30 hours"
           description: "A restore would lose everything since then. Read the log of the job that runs `baton backup create`."
           runbook_url: '{{ or $externalLabels.manual_url "http://127.0.0.1:8080/docs" }}/runbooks/backup-old.html'
       - alert: BatonDiskFilling

@@ -12,6 +12,7 @@ kind: CronJob
 metadata: {name: baton-backup}
 spec:
   schedule: "15 4 * * *"
+  timeZone: Etc/UTC
   concurrencyPolicy: Forbid
   jobTemplate:
     spec:
