@@ -21,6 +21,7 @@ from centers import Load, Row, run
 from copies import NO_ROOM, await_stored, files_with, set_flag, submit
 from operator_tools import PATIENCE, expect
 from secured import Secured, run_program
+from tracing import injected, why_no_strace
 from trio import Daemon, await_condition
 from watched import Watched, check_log
 
@@ -66,6 +67,17 @@ def await_released(*managers: Daemon) -> None:
     for manager in managers:
         await_condition(lambda: (said := manager.said()).count("backup ended") == said.count("backup began") > 0, PATIENCE,
                         f"the hold of {manager.name} ends")
+
+
+def run_and_expect(command: list[str], code: int, says: str) -> None:
+    done = subprocess.run(command, capture_output=True, text=True, timeout=2 * PATIENCE, check=False)
+    assert done.returncode == code and says in done.stderr, f"exit {done.returncode}: {done.stderr}"
+
+
+def kill_and_await_down(cluster: Topics, manager: Daemon) -> None:
+    manager.kill()
+    await_condition(lambda: any(row["name"] == manager.name and row["state"] == "down" for row in cluster.rows("manager", "ls")),
+                    PATIENCE, f"{manager.name} is down")
 
 
 class Slow(Watched):
@@ -307,6 +319,98 @@ def only_an_admin_can_take_a_backup_by_certificate_or_by_secret() -> None:
         cluster.baton("backup", "create", cluster.folder / "second")
 
 
+def keep_spares_other_clusters_and_succeeds_if_it_cannot_remove_a_backup() -> None:
+    with Topics(managers=1, replicas=1) as cluster, Topics(managers=1, replicas=1) as other:
+        parent = cluster.folder / "all"
+        foreign = create(other, parent, "--keep", 1)["directory"]
+        own = create(cluster, parent, "--keep", 1, says=f"until you remove them: {foreign}")["directory"]
+        (Path(own) / "manifest.part").mkdir()  # Not even root can unlink it.
+        newest = create(cluster, parent, "--keep", 1, says="an old backup cannot be removed")["directory"]
+        verify(Path(foreign))
+        verify(parent, 1, f"the newest is {newest}")
+        verify(Path(newest) / "manifest", 2, "name the backup's directory")
+
+
+def keep_removes_what_a_killed_run_left_before_it_fetches() -> None:
+    with Topics(managers=1, replicas=1) as cluster:
+        Slow(cluster, "all", "--keep", "2").await_file("2*/snapshot-*").kill()
+        cluster.door().kill()
+        create(cluster, "all", "--keep", 2, "--timeout", "1s", code=5, says="removed: ")
+        expect(list((cluster.folder / "all").iterdir()), [])
+
+
+def a_manager_that_was_full_before_is_left_out() -> None:
+    with Topics() as cluster:
+        submit(full := cluster.managers[2], "q", "marked")
+        set_flag(full, "--disk-free-min", NO_ROOM)
+        full.restart()
+        create(cluster, "backup")
+        expect(count(cluster.folder / "backup", "marked"), 1)
+
+
+def a_topic_that_was_lost_with_its_manager_fails_no_backup() -> None:
+    with Topics(managers=2, replicas=1) as cluster:
+        cluster.topic("create t")
+        cluster.publish("t", ["an event"])
+        kill_and_await_down(cluster, lost := cluster.leader_of("t"))
+        cluster.baton("manager", "remove", lost.name)
+        create(cluster, "backup")
+
+
+def a_disk_that_hangs_ends_the_hold() -> None:
+    if why_no_strace():
+        skip(why_no_strace())
+    with Topics(managers=1, replicas=1) as cluster:
+        cluster.fill(cluster.door(), "q", 8)
+        backup = Slow(cluster, "backup", rate="1MiB", lease="2s").await_file()
+        with injected(backup, "fdatasync", "delay_enter=50s:when=1"):
+            await_condition(lambda: "ends its hold" in backup.said(), 40 + PATIENCE, "the backup gives up")
+            await_released(cluster.door())
+        backup.check_fails(5, "does not answer")
+
+
+def a_share_needs_locks_but_neither_chmod_nor_synced_directories() -> None:
+    if why_no_strace():
+        skip(why_no_strace())
+    with Topics(managers=1, replicas=1) as cluster:
+        backup = cluster.folder / "backup"
+        strace = ["strace", "-f", "-o", "/dev/null", "-E", "LSAN_OPTIONS=detect_leaks=0"]
+        command = cluster.command("backup", "create", backup)
+        run_and_expect([*strace, "-P", f"{backup}/unfinished", "--inject=fcntl:error=ENOLCK", *command], 5, "cannot be locked")
+        run_and_expect([*strace, "-P", str(backup), "--inject=fsync:error=EINVAL", "--inject=/chmod:error=EPERM", *command], 0, "backed up")
+        verify(backup)
+
+
+def create_and_restore_leave_a_reserve_on_their_disk() -> None:
+    with Topics(managers=1, replicas=1) as cluster:
+        (disk := cluster.folder / "disk").mkdir()
+        script = 'mount -t tmpfs -o size=64M none "$0"; fallocate -l 55M "$0/filler"; exec "$@"'
+        on_full_disk = ["unshare", "--map-root-user", "--mount", "sh", "-ec", script, str(disk)]
+        if subprocess.run([*on_full_disk, "true"], check=False).returncode != 0:
+            skip("may not mount a file system")
+        command = cluster.command("backup", "create", disk / "backup")
+        run_and_expect([*on_full_disk, *command], 5, "leaves 10 MiB free")
+        backup = create(cluster, cluster.folder / "backup")["directory"]
+        run_and_expect([*on_full_disk, command[0], "backup", "restore", backup, "--to", f"{disk}/out", "--generation", "2"], 1, "reserve")
+
+
+def a_drain_needs_others_that_are_up() -> None:
+    with Topics(managers=2, replicas=1) as cluster:
+        kill_and_await_down(cluster, cluster.managers[1])
+        run_and_expect(cluster.command("manager", "drain", "m1"), 4, "those that are down: m2")
+        submit(cluster.managers[0], "q")
+        cluster.baton("manager", "drain", "m2")
+
+
+def a_drain_warns_of_the_last_manager_of_a_zone() -> None:
+    with Topics(managers=4) as cluster:
+        for manager, zone in zip(cluster.managers, "abca"):
+            manager.arguments += ["--zone", zone]
+            manager.restart()
+        await_condition(lambda: all(row["zone"] for row in cluster.rows("manager", "ls")), PATIENCE, "the zones are known")
+        run_and_expect(cluster.command("manager", "drain", "m3"), 0, "warning: m3 is the last manager of zone c")
+
+
 run([a_backup_is_private_is_recorded_and_is_refused_by_the_name_of_a_damaged_file, since_links_what_is_intact_and_fetches_the_rest,
      a_backup_that_is_interrupted_or_loses_its_hold_says_why_and_leaves_nothing, keep_removes_old_and_unfinished_backups_and_nothing_else],
     slow=[a_lease_that_lapses_ends_the_hold_and_the_backup, nothing_is_deleted_during_a_backup_and_all_of_it_afterwards,
@@ -314,4 +418,9 @@ run([a_backup_is_private_is_recorded_and_is_refused_by_the_name_of_a_damaged_fil
           a_damaged_batch_is_read_from_another_copy_and_otherwise_fails_the_backup, a_shard_whose_only_manager_is_down_fails_the_backup,
           a_damaged_archive_costs_only_history, a_payload_of_the_largest_size_is_backed_up_unless_the_disk_has_no_room,
           since_takes_nothing_from_another_cluster_or_generation, since_copies_from_another_file_system,
-          only_an_admin_can_take_a_backup_by_certificate_or_by_secret])
+          only_an_admin_can_take_a_backup_by_certificate_or_by_secret,
+          keep_spares_other_clusters_and_succeeds_if_it_cannot_remove_a_backup, keep_removes_what_a_killed_run_left_before_it_fetches,
+          a_manager_that_was_full_before_is_left_out, a_topic_that_was_lost_with_its_manager_fails_no_backup,
+          a_disk_that_hangs_ends_the_hold, a_share_needs_locks_but_neither_chmod_nor_synced_directories,
+          create_and_restore_leave_a_reserve_on_their_disk, a_drain_needs_others_that_are_up,
+          a_drain_warns_of_the_last_manager_of_a_zone])

@@ -232,6 +232,14 @@ def an_external_label_sets_the_address_of_the_runbooks() -> None:
         promtool("test", "rules", "/dev/stdin", stdin=json.dumps({"rule_files": [str(ALERTS)], "tests": [test]}))
 
 
+def a_cluster_that_never_had_a_backup_alerts_after_30_hours() -> None:
+    firing = 'count(ALERTS{alertname="BatonBackupOld",alertstate="firing"})'
+    test = {"interval": "5m", "input_series": [{"series": 'up{job="baton-center"}', "values": "1x380"}],
+            "promql_expr_test": [{"expr": firing, "eval_time": "29h", "exp_samples": []},
+                                 {"expr": firing, "eval_time": "31h", "exp_samples": [{"labels": "{}", "value": 1}]}]}
+    promtool("test", "rules", "/dev/stdin", stdin=json.dumps({"rule_files": [str(ALERTS)], "evaluation_interval": "5m", "tests": [test]}))
+
+
 def dashboard_queries() -> set[str]:
     """Returns the dashboard's queries with Grafana's variables substituted."""
     dashboard = json.loads((DEPLOY / "grafana/baton.json").read_text())
@@ -299,4 +307,4 @@ if __name__ == "__main__":
                the_age_of_a_backup_appears_with_the_first_and_outlasts_a_restart, a_drain_is_counted_and_its_move_degrades_no_shard,
                every_alert_links_to_a_runbook_that_names_it, an_external_label_sets_the_address_of_the_runbooks,
                the_dashboard_counts_work_once_when_the_lead_goes_there_and_back,
-               every_query_of_the_dashboard_has_data_in_prometheus])
+               every_query_of_the_dashboard_has_data_in_prometheus, a_cluster_that_never_had_a_backup_alerts_after_30_hours])
