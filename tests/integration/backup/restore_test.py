@@ -19,7 +19,7 @@ from topics import Topics, check_numbers, column, span
 from agent_process import AgentProcess
 from centers import Load, examine, run, start
 from copies import await_stored, checked, claims, copies_of, new_claim, operate, submit
-from operator_tools import PATIENCE, expect
+from operator_tools import PATIENCE, ask, expect
 from trio import BIN, Daemon, await_condition
 from watched import check_log
 
@@ -219,7 +219,7 @@ def a_restored_cluster_has_all_kinds_of_data_and_grows_and_is_restored_again() -
             expect(cluster.publish("events", [5]), [5])
             cluster.await_known("fed", 5)
             expect(sorted(int(payload) for _, payload in take_rest(cluster, "fed")), span(1, 5))
-            cluster.await_shards(lambda shards: 2 not in shards, "an empty shard is retired")
+            cluster.await_shards(lambda shards: {1, 2, 3} - set(shards), "an empty shard is retired")
             cluster.stop_and_verify()
 
 
@@ -251,6 +251,7 @@ def live_and_restored_daemons_refuse_each_other() -> None:
             start(trial.center, trial.managers[0])
             trial.await_up()
             expect([row["address"] or None for row in trial.rows("manager", "ls")], [trial.managers[0].address, None])
+            expect(ask(trial.door().http, f"/api/v1/tasks/{list(waiting)[1]}/payload")[0], 503)
             live.managers[1].kill()
             for cluster, other in ((trial, live), (live, trial)):
                 cluster.tell_managers(other.center.address)
@@ -269,7 +270,7 @@ def the_shards_of_removed_and_drained_managers_stay_where_they_went() -> None:
             live.baton("manager", "drain", name, "--wait")
         live.named("m4").kill()
         live.await_down(live.named("m4"))
-        live.baton("manager", "remove", "m4", "--yes")
+        live.baton("manager", "remove", "m4")
         holders = {shard: copies_of(row) for shard, row in live.shards().items()}
         restore(back_up(live), live.folder / "out")
         with cluster_on(live.folder / "out") as cluster:
@@ -302,7 +303,7 @@ def a_topic_that_was_lost_with_its_manager_prevents_no_backup() -> None:
         lost = live.leader_of("events")
         lost.kill()
         live.await_down(lost)
-        live.baton("manager", "remove", lost.name, "--yes")
+        live.baton("manager", "remove", lost.name)
         waiting = submit(live.door(), "q")
         restore(back_up(live), live.folder / "out")
         with cluster_on(live.folder / "out") as cluster:
