@@ -37,6 +37,10 @@ BearerLink::BearerLink(BearerEnvironment& environment, Uuid session, std::string
   channel_events.fill_hello = fill_session_hello;
   channel_events.on_open = [this](const v1::HelloOk& hello) { return on_open(hello); };
   channel_events.on_frame = [this](const Frame& frame) { on_frame(frame); };
+  channel_events.on_goodbye = [this] {
+    going_ = true;
+    on_frame({v1::GOODBYE, 0, {}, {}});
+  };
   channel_ = Channel::create(env_.loop, env_.transport, env_.logger, env_.random.next(),
                              std::move(options), std::move(channel_events));
   channel_->start();
@@ -50,16 +54,18 @@ std::uint64_t BearerLink::send(v1::FrameType type, const google::protobuf::Messa
 }
 
 Status BearerLink::on_open(const v1::HelloOk& hello) {
-  attached_ = false;
+  attached_ = going_ = false;
   const PeerFeatures features(hello);
   if (!features.meet(needs::kBearers)) {
     Status refusal = manager_too_old(needs::kBearers);
     events_.on_refused(refusal);
     return refusal;
   }
-  manager_ = hello.name();
+  const std::string last = std::exchange(manager_, hello.name());
   features_ = features;
-  attach();
+  // A forwarded session has moved. Its last manager can give undelivered grants back only until the attach.
+  const bool has_moved = env_.managers.size() == 1 && !last.empty() && last != manager_;
+  has_moved ? attach_later() : attach();
   return {};
 }
 
@@ -89,6 +95,11 @@ void BearerLink::on_attach_answer(const Status& status) {
   attached_ = status.ok();
   if (attached_) return events_.on_attached();
   if (!is_retriable(status.code())) events_.on_refused(status);
+  attach_later();
+}
+
+void BearerLink::attach_later() {
+  attach_request_ = 0;
   try_again_at_ = env_.loop.now() + kAttachPause;
   turns_.by(try_again_at_);
 }

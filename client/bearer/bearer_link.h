@@ -40,6 +40,8 @@ class BearerLink {
   BearerLink(BearerEnvironment& environment, Uuid session, std::string consumer, Events events);
   ~BearerLink() { channel_->stop(Status(ErrorCode::kUnavailable, "the session is not needed")); }
 
+  // Returns true after GOODBYE, which on_frame gets too. The link then closes once nothing is outstanding.
+  [[nodiscard]] bool is_going() const { return going_; }
   [[nodiscard]] bool attached() const { return attached_ && channel_->is_open(); }
   // Returns the name of the manager.
   [[nodiscard]] const std::string& manager() const { return manager_; }
@@ -57,6 +59,7 @@ class BearerLink {
   void on_frame(const Frame& frame);
   void on_attach_answer(const Status& status);
   void attach();
+  void attach_later();
   void turn();
 
   BearerEnvironment& env_;
@@ -67,6 +70,7 @@ class BearerLink {
   std::string manager_;
   PeerFeatures features_;
   bool attached_ = false;
+  bool going_ = false;
   std::uint64_t attach_request_ = 0;  // 0 if no ATTACH is in flight
   MonoTime try_again_at_{};           // when to retry if the session is still not attached
   TurnTimer turns_;

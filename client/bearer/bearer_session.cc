@@ -208,7 +208,9 @@ void BearerSession::turn() {
   const MonoTime now = env_.loop.now();
   give_up(now);
   if (!link_.attached()) return;
-  if (now < pause_until_) {
+  if (link_.is_going()) {
+    end_lines();  // A grant that is lost with the connection would stay claimed until its lease ends.
+  } else if (now < pause_until_) {
     turns_.by(pause_until_);
   } else {
     state_credit();

@@ -49,6 +49,19 @@ const std::string& name_of(const ManagerOptions& options, const ShardLogs& logs)
   return options.name.empty() && logs.identity().name.empty() ? options.name_default : options.name;
 }
 
+// The channel is kept until the ledger has ended the closed sessions, and has their last grants back.
+// A bearer's grant that is lost with the channel would stay claimed until its lease ends.
+void ask_for_next_shard(ManagerParts& parts, ShardId closed, int looks_left = 10) {
+  constexpr Duration kLookEvery = std::chrono::milliseconds(100);
+  parts.context.call_after(kLookEvery, [&parts, closed, looks_left] {
+    if (!parts.registrar.registered() || parts.logs.active()->shard() != closed) return;
+    const bool is_quiet =
+        parts.relay.sessions() == 0 && parts.sessions.idle() && parts.courier.idle();
+    if (!is_quiet && looks_left > 1) return ask_for_next_shard(parts, closed, looks_left - 1);
+    parts.link.register_again("this manager needs a new shard");
+  });
+}
+
 }  // namespace
 
 ManagerParts::ManagerParts(ServiceContext& shared, Transport& transport, ShardLogs& shard_logs,
@@ -301,7 +314,7 @@ void ManagerParts::on_members() {
   if (!registrar.registered()) return;
   registrar.log_replacement(members.place_of(registrar.replaced()).closing());
   const v1::ShardPlace& own = members.place_of(logs.active()->shard());
-  if (own.closing()) return link.register_again("this manager needs a new shard");
+  if (own.closing()) return ask_for_next_shard(*this, logs.active()->shard());
   // With one copy, only the placeholder of a draining manager waits.
   if (registrar.awaits_copies() && members.has_single_copies() && !members.is_draining())
     link.register_again("the drain was cancelled");

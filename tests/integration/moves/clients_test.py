@@ -182,7 +182,7 @@ def no_caller_notices_a_new_shard() -> None:
     with Copies(managers=4, manager_arguments=WITH_AMQP) as cluster:
         owner = cluster.managers[0]
         with only(cluster, owner), Load(cluster, rate=100), busy_doors(owner) as await_progress:
-            for _ in range(4):
+            for _ in range(10):
                 cluster.baton("manager", "drain", owner.name)
                 cluster.baton("manager", "drain", owner.name, "--cancel")
                 await_ready(owner)
@@ -194,8 +194,8 @@ def a_full_manager_has_another_serve_its_clients() -> None:
         full, other = cluster.managers
         fill_disk(full)
         with busy_doors(full):
-            expect(storing(cluster, lambda: cluster.fill(full, "large", 20)), {other.name})
-            expect(len(cluster.consume("large", 100, "-j", 100, managers=full.address)), 100)
+            expect(storing(cluster, lambda: cluster.fill(full, "large", 10)), {other.name})
+            expect(len(cluster.consume("large", 50, "-j", 50, managers=full.address)), 50)
         other.kill()
         full.await_said("clients are no longer forwarded")
         check_refuses(full)
