@@ -223,6 +223,8 @@ suite("the live page", () => {
     const needs = region(page, "Needs attention");
     const center = { ...(await cluster.call<Center>("GET", "/center")), replicas: 3 };
     const { managers } = await cluster.call<{ managers: [Manager] }>("GET", "/managers");
+    const target: Manager = { ...managers[0], name: "m4" };
+    managers.push(target);
     Object.assign(managers[0], { drain: "draining", zone: "north", sealed: true });
     const shard: Shard = {
       shard: 1,
@@ -247,7 +249,7 @@ suite("the live page", () => {
       await page.route(`**/api/v1/${path}`, (route) => route.fulfill({ json }));
     }
     await open(page, "overview");
-    await sees(needs, "Manager m1 is being drained.");
+    await sees(needs, /Manager m1 is being drained\..*its data is moving/s);
     assert.doesNotMatch(await needs.innerText(), /sealed|unhealthy|backup/);
 
     await open(page, "cluster");
@@ -263,6 +265,19 @@ suite("the live page", () => {
     await page.setViewportSize({ width: 390, height: 844 });
     await assertFits(page, "a drain");
     await assertAccessible(page, "a drain");
+
+    center.replicas = 1;
+    await open(page, "overview");
+    await page.reload();
+    await sees(needs, "its data is moving");
+    target.problems = ["disk full"];
+    const info = { ...(await cluster.call<object>("GET", "/info")), refusesTasks: true };
+    await page.route("**/api/v1/info", (route) => route.fulfill({ json: info }));
+    await page.reload();
+    await sees(needs, /m1 takes no new tasks.*drain m1 --cancel.*The drain is waiting.*drain m1 --wait/s);
+    info.refusesTasks = false;
+    target.problems = [];
+    await open(page, "cluster");
 
     Object.assign(managers[0], { drain: "drained", up: false });
     await open(page, "overview");

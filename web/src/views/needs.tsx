@@ -1,6 +1,7 @@
 // What is in the way of the work, in the order of harm. No item promises that other work goes on, since it cannot know.
+import { useSignal } from "@preact/signals";
 import type { ComponentChildren } from "preact";
-import { useState } from "preact/hooks";
+import { useEffect, useState } from "preact/hooks";
 import { api, LIMIT_MAX, Refusal } from "../api/rest";
 import {
   type CenterMember,
@@ -221,6 +222,14 @@ const waitsToLead = ({ name, up, drain, problems }: Manager, shards: Shard[]) =>
   !problems?.length &&
   shards.some(({ owner, leader, sealed }) => owner === name && !sealed && leader && leader !== name);
 
+/** Moves run one at a time, so a drain also advances while another manager's shard has its turn. */
+const isAnyMoving = (shards: Shard[], managers: Manager[]) =>
+  shards.some(
+    ({ state, movingTo }) =>
+      state !== "unavailable" &&
+      managers.some(({ name, up, problems }) => name === movingTo && up && !problems?.length),
+  );
+
 function failing(queue: Queue): Need {
   const { needs, dead } = words();
   const { name, retrying, lastFailure } = queue;
@@ -310,7 +319,9 @@ function needsByKind(
   const { shardsDegraded = 0, shardsUnavailable = 0 } = (hasCopies() && center.value.data) || {};
   const waitingFor = ({ up, waiting }: Manager) => (up || hasCopies() ? 0 : waiting);
   const { manager = "", droppedWrites = 0, refusesTasks } = own.value.data ?? {};
-  const refuses = refusesTasks && hasCopies();
+  const hasDrain = managers.some(({ name, drain }) => name === manager && drain);
+  const refuses = refusesTasks && (hasCopies() || hasDrain);
+  const onRefusal = hasDrain ? advice.refusesInDrain(manager) : advice.refuses;
   const topics = topicNeeds(watched ?? { topics: [], gone: [] });
   const nobody = lacksWorkers(queues, crew);
   const stranded = shardsUnavailable > 0 || managers.some(waitingFor);
@@ -343,10 +354,7 @@ function needsByKind(
     managers
       .filter((one) => waitsToLead(one, shards))
       .map(({ name }) => need("delayed", needs.waitsToLead(name), advice.waitsToLead, toView("cluster"))),
-    withRunbook(
-      "sends-refused",
-      refuses ? [need("dead", needs.refuses(manager), advice.refuses, toView("cluster"))] : [],
-    ),
+    withRunbook("sends-refused", refuses ? [need("dead", needs.refuses(manager), onRefusal, toView("cluster"))] : []),
     withRunbook(
       "shard-unavailable",
       shardsUnavailable
@@ -413,9 +421,12 @@ function needsByKind(
       quote: varies ? `${reason} (${dead.varies})` : reason || dead.noReason,
     })),
     oldBackup(),
-    managers.flatMap(({ name, drain }) =>
-      drain ? [need(NODE_LOOKS[drain], needs[drain](name), advice[drain], toView("cluster"))] : [],
-    ),
+    managers.flatMap(({ name, drain }) => {
+      if (!drain) return [];
+      const waits = drain === "draining" && !isAnyMoving(shards, managers);
+      const help = waits ? advice.drainWaits(name) : advice[drain];
+      return [need(NODE_LOOKS[drain], needs[drain](name), help, toView("cluster"))];
+    }),
     final === false ? [need("delayed", needs.upgrade, advice.upgrade, toView("cluster"))] : [],
   ];
 }
@@ -483,7 +494,11 @@ interface NeedsProps {
 export function Needs({ queues, managers, workers, topics, past, older }: NeedsProps) {
   const { needs } = words();
   const dead = useDeadGroups();
-  const shards = usePoll(api.shards, { every: 5, only: hasCopies });
+  const draining = useSignal(false);
+  useEffect(() => {
+    draining.value = !!managers?.some(({ drain }) => drain === "draining");
+  }, [managers, draining]);
+  const shards = usePoll(api.shards, { every: 5, only: () => hasCopies() || draining.value });
   const late = useOverdueSchedules();
   const [unfolded, unfold] = useState(false);
   if (center.value.error) return <Outage />;

@@ -265,6 +265,10 @@ export const de: Words = {
       waitsToLead: "Nach einer vollen oder langsamen Platte dauert das eine Minute.",
       startIt: "Starte ihn mit seinem Datenverzeichnis neu.",
       draining: "Er nimmt keine neuen Aufgaben an, und seine Daten ziehen zu den anderen Managern um.",
+      drainWaits: (name) =>
+        `Das Leeren kommt gerade nicht voran. „baton manager drain ${name} --wait“ nennt den Grund.`,
+      refusesInDrain: (name) =>
+        `Er soll geleert werden und kann Aufgaben an keinen anderen Manager weitergeben. Prüfe die anderen Manager, oder führe „baton manager drain ${name} --cancel“ aus.`,
       drained: "Er hat keine Daten mehr. Entferne ihn mit „baton manager remove“.",
       backupOld: "Prüfe den Job, der die Backups erstellt.",
       refuses:

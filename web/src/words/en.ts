@@ -262,6 +262,9 @@ export const en = {
       waitsToLead: "After a full or slow disk, that takes a minute.",
       startIt: "Start it again on its data directory.",
       draining: "It takes no new tasks, and its data is moving to the other managers.",
+      drainWaits: (name: string) => `The drain is waiting. “baton manager drain ${name} --wait” says why.`,
+      refusesInDrain: (name: string) =>
+        `It has been told to drain, and cannot pass tasks to another manager. Check the other managers, or run “baton manager drain ${name} --cancel”.`,
       drained: "It holds no data any more. Remove it with “baton manager remove”.",
       backupOld: "Check the job that takes the backups.",
       refuses:

@@ -253,6 +253,9 @@ export const zh: Words = {
       waitsToLead: "磁盘已满或过慢的问题消除后，这需要一分钟。",
       startIt: "请用原数据目录重新启动它。",
       draining: "它不再接收新任务，其数据正在迁移到其他管理节点。",
+      drainWaits: (name) => `排空正在等待。运行“baton manager drain ${name} --wait”可查看原因。`,
+      refusesInDrain: (name) =>
+        `它已被要求排空，且无法将任务转交给其他管理节点。请检查其他管理节点，或运行“baton manager drain ${name} --cancel”。`,
       drained: "它已不再保存数据。请用“baton manager remove”移除它。",
       backupOld: "请检查执行备份的作业。",
       refuses:
