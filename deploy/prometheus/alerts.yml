@@ -299,6 +299,20 @@ groups:
           summary: "The outbox of {{ $labels.instance }} has rows that were refused"
           description: "These rows have made no task. The table baton.outbox_refused has the reasons."
           runbook_url: '{{ or $externalLabels.manual_url "http://127.0.0.1:8080/docs" }}/runbooks/outbox-stuck.html'
+      - alert: BatonDrainStuck
+        # A move whose target is down or full still counts as moving, so the length of a drain is limited too.
+        expr: >
+          max without (instance) (baton_manager_draining or last_over_time(baton_manager_draining[1m])) == 1
+          unless (
+          max without (instance) (baton_manager_draining or last_over_time(baton_manager_draining[1m]))
+          and ignoring (manager) max without (instance) (max_over_time(baton_shards_moving[5m])) > 0
+          unless max without (instance) (max_over_time(baton_manager_draining[5m] offset 6h)) == 1)
+        for: 30m
+        labels: {severity: warning}
+        annotations:
+          summary: "The drain of manager {{ $labels.manager }} moves nothing, or has lasted over six hours"
+          description: "The manager stores no new tasks. `baton manager drain {{ $labels.manager }} --wait` says what the drain waits for."
+          runbook_url: '{{ or $externalLabels.manual_url "http://127.0.0.1:8080/docs" }}/runbooks/sends-refused.html'
       - alert: BatonBackupOld
         # For daily backups, with six hours to finish or retry. The metric is absent until the first backup.
         expr: min without (instance) (baton_backup_age_seconds or last_over_time(baton_backup_age_seconds[1m])) > 30 * 3600
