@@ -16,10 +16,10 @@ SECTOR = 512
 RECYCLED_AT = 9  # in the header of a segment
 
 
-def send(reader: Reader, word: str, hosts: Sequence[str] = HOSTS) -> list[str]:
+def send(reader: Reader, word: str, hosts: Sequence[str] = HOSTS, port: int = 7101) -> list[str]:
     """Sends a task to each host's manager, and returns the payloads."""
     for host in hosts:
-        reader.run(f"echo {word}-{host} | baton produce -q mail --manager {host}:7101")
+        reader.run(f"echo {word}-{host} | baton produce -q mail --manager {host}:{port}")
     return [f"{word}-{host}" for host in hosts]
 
 
@@ -30,9 +30,9 @@ def start(reader: Reader, size: int = 3) -> list[str]:
     return tasks
 
 
-def check_delivers(reader: Reader, tasks: list[str], hosts: Sequence[str] = HOSTS) -> None:
+def check_delivers(reader: Reader, tasks: list[str], hosts: Sequence[str] = HOSTS, port: int = 7101) -> None:
     """The cluster takes new tasks, and has no others than those and `tasks`."""
-    tasks = tasks + send(reader, "last", hosts)
+    tasks = tasks + send(reader, "last", hosts, port)
     got = reader.run(f"baton consume -q mail -n {len(tasks)} -o jsonl 2> /dev/null | jq -r .payload").splitlines()
     assert sorted(got) == sorted(tasks), (got, tasks)
     reader.wait_until("baton queue ls mail -o jsonl | jq -en 'input | .ready + .dead + .quarantined == 0'")
@@ -330,7 +330,7 @@ def backups_are_taken_by_hand_and_by_the_timer_and_tried_beside_the_cluster() ->
         *rehearsal, stopping = reader.section("Rehearse a restore")
         for block in rehearsal:
             reader.type(block)
-        check_delivers(reader, tasks, ["localhost"])
+        check_delivers(reader, tasks, ["localhost"], port=17101)
         reader.type(stopping)
         reader.run("export BATON_MANAGER=h1:7101,h2:7101,h3:7101 BATON_TLS_DIR=$PWD/certs/admin")
         reader.follow("Copy the data directories instead")
