@@ -80,7 +80,9 @@ void Scheduler::step() {
     review(*entries_.find(reviews_.begin()->second), now);
 
   std::erase_if(waiters_, [](const Waiter& waiter) { return !waiter.reply.is_open(); });
-  if (!waiters_.empty()) hand_out(now);
+  // A new leader estimates the time until it has heard all clocks, and a clock's jump may be in that estimate.
+  const WallTime certain = std::min(now, calendar_.by_clocks());
+  if (!waiters_.empty()) hand_out(certain);
 
   loop_.cancel(std::exchange(timer_, 0));  // The pause counts from the end of this step.
   if (!entries_.empty() || !waiters_.empty()) wake_at(at + kStepEvery);
@@ -89,7 +91,7 @@ void Scheduler::step() {
   if (waiters_.empty()) return;
   wake_at(waiters_.front().until);
   if (!due_.empty())
-    wake_at(at + std::clamp(Millis(due_.begin()->first.ms - now.ms), Millis(0), kStepEvery));
+    wake_at(at + std::clamp(Millis(due_.begin()->first.ms - certain.ms), Millis(0), kStepEvery));
 }
 
 // ---- the catalog ----

@@ -29,6 +29,10 @@ class Calendar {
   [[nodiscard]] WallTime now() const;
   // Returns the last result of now(), carried on to this moment. It is cheap enough for every entry.
   [[nodiscard]] WallTime recent() const;
+  // The median of the wall clocks heard so far. Only just after a take-over can now() be later.
+  [[nodiscard]] WallTime by_clocks() const {
+    return liveness_.middle_walls(loop_.wall_now(), loop_.now()).low;
+  }
   // Returns true if most clocks agreed with each other at the last check().
   [[nodiscard]] bool has_majority() const { return has_majority_; }
   // Adds the times by which managers stamp and drop the events of topics.
