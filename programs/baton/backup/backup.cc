@@ -171,7 +171,8 @@ void CreateBackup::on_done(const Result<v1::BackupManifest>& manifest) {
   }
   print_message("backed up: " + flags_.directory);
   if (flags_.keep > 0)
-    remove_older_backups(flags_.directory, manifest.value().cluster(), flags_.keep - 1);
+    remove_older_backups(flags_.directory, ClusterId(from_wire(manifest.value().cluster())),
+                         flags_.keep - 1);
   Json summary = summary_of_backup(flags_.directory, manifest.value());
   summary["fetched_bytes"] = fetcher_->progress().fetched_bytes;
   summary["reused_bytes"] = fetcher_->progress().reused_bytes;

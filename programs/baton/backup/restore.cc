@@ -98,7 +98,8 @@ void remove_restored(const std::string& out) {
 int run_restore(OutputFormat format, backup::RestoreOptions options) {
   while (options.out.size() > 1 && options.out.back() == '/') options.out.pop_back();
   if (options.out.empty() || is_inside_backup(options)) {
-    return usage_error("backup restore", "--to must name a directory outside the backup " + options.backup);
+    return usage_error("backup restore",
+                       "--to must name a directory outside the backup " + options.backup);
   }
   umask(S_IRWXG | S_IRWXO);
   Output out(stdout);

@@ -75,13 +75,12 @@ void remove_unfinished_backups(const std::filesystem::path& own) {
   }
 }
 
-void remove_older_backups(const std::filesystem::path& own, const v1::Uuid& cluster,
-                          std::uint64_t kept) {
+void remove_older_backups(const std::filesystem::path& own, ClusterId cluster, std::uint64_t kept) {
   leveldb::Env& env = *leveldb::Env::Default();
   std::string foreign;
   for (const std::string& path : backups_before(own)) {
     const Result<backup::Reader> older = backup::Reader::open(env, path);
-    if (older.ok() && from_wire(older.value().manifest().cluster()) != from_wire(cluster)) {
+    if (older.ok() && ClusterId(from_wire(older.value().manifest().cluster())) != cluster) {
       foreign += " " + path;
     } else if (kept > 0 && env.FileExists(path + "/" + backup::kManifestFile)) {
       // One whose manifest cannot be read does not count, and stays until it is older than all that are kept.

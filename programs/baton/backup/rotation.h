@@ -6,8 +6,7 @@
 #include <filesystem>
 #include <string>
 
-#include "proto/broker.pb.h"
-
+#include "common/base/ids.h"
 #include "common/base/status.h"
 #include "common/base/time.h"
 
@@ -24,7 +23,6 @@ void remove_unfinished_backups(const std::filesystem::path& own);
 // Of the backups before `own`, removes all but the newest `kept` finished ones, and says so. Those of
 // other clusters neither count nor are removed. A failure is only a warning: a timer would repeat a
 // failed run, and each repetition would push out a good backup.
-void remove_older_backups(const std::filesystem::path& own, const v1::Uuid& cluster,
-                          std::uint64_t kept);
+void remove_older_backups(const std::filesystem::path& own, ClusterId cluster, std::uint64_t kept);
 
 }  // namespace baton::commands
