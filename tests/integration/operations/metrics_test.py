@@ -191,6 +191,7 @@ def a_drain_is_counted_and_its_move_degrades_no_shard() -> None:
 def promtool_accepts_metrics_and_rules_and_the_manual_names_each() -> None:
     promtool("check", "config", DEPLOY / "prometheus/prometheus.yml")
     promtool("test", "rules", Path(__file__).with_name("alerts_test.yml"))
+    promtool("test", "rules", Path(__file__).with_name("alerts_hours_test.yml"))
     with database() as server, Trio(managers=1) as trio, relay(server.url(), trio.addresses()) as outbox:
         server.run("SELECT baton.enqueue('q', '')")
         trio.consume("q", 1)
