@@ -54,29 +54,6 @@ bool needs_fresh_view(const v1::Query& query) {
   }
 }
 
-// A drain closes the manager's shard at once, so the others that are up must be able to take new tasks.
-// The ledger checks only that enough of them exist.
-Status check_drain(const Ledger& ledger, const std::string& name) {
-  bool is_serving = false;
-  std::uint32_t others_up = 0;
-  std::string down;
-  for (const ManagerView& manager : ledger.managers()) {
-    if (manager.draining) continue;
-    if (manager.name == name) {
-      is_serving = manager.online;
-    } else if (manager.online) {
-      ++others_up;
-    } else {
-      down += (down.empty() ? "" : ", ") + manager.name;
-    }
-  }
-  if (!is_serving || down.empty() || others_up > ledger.replicas() / 2) return {};
-  return {ErrorCode::kConflict, "draining '" + name +
-                                    "' would leave too few running managers to take new tasks; "
-                                    "first start those that are down: " +
-                                    down};
-}
-
 // Returns a command without a kind if the query changes nothing.
 Result<v1::Command> requested_change(const Ledger& ledger, const v1::Query& query,
                                      const std::string& user) {
@@ -88,8 +65,6 @@ Result<v1::Command> requested_change(const Ledger& ledger, const v1::Query& quer
     wire.mutable_purge()->set_user(user);
   }
   if (query.has_manager_drain()) {
-    if (!query.manager_drain().cancel())
-      BATON_RETURN_IF_ERROR(check_drain(ledger, query.manager_drain().name()));
     wire.mutable_set_manager()->set_name(query.manager_drain().name());
     wire.mutable_set_manager()->set_draining(!query.manager_drain().cancel());
   }

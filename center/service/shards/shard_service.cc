@@ -33,6 +33,32 @@ bool has_not_begun(const PlacedShard& shard) {
   return is_new_topic && shard.settled && shard.group.recovers_from == 0;
 }
 
+// A drain closes the manager's shard at once, so the others must be able to take new tasks. The ledger checks
+// only that enough of them exist.
+Status check_drain(const Holders& holders, std::uint32_t replicas, const std::string& name) {
+  bool takes_tasks = false;
+  std::uint32_t others = 0;
+  std::string down;
+  std::string full;
+  for (const auto& [store, holder] : holders) {
+    if (holder.removed || holder.draining) continue;
+    const bool can_store = holder.online && !holder.health.disk_full();
+    if (holder.name == name) {
+      takes_tasks = can_store;
+    } else if (can_store) {
+      ++others;
+    } else {
+      std::string& names = holder.online ? full : down;
+      names += (names.empty() ? "" : ", ") + holder.name;
+    }
+  }
+  if (!takes_tasks || (down.empty() && full.empty()) || others > replicas / 2) return {};
+  return {ErrorCode::kConflict,
+          "draining '" + name + "' would leave too few managers that can take new tasks; first " +
+              (down.empty() ? "make room on those that are full: " + full
+                            : "start those that are down: " + down)};
+}
+
 Status not_heard_yet() {
   return {ErrorCode::kRetryLater, "the state of the copies is not known yet"};
 }
@@ -273,6 +299,8 @@ void ShardService::amend(v1::Answer& answer) const {
 
 Status ShardService::check(const v1::Query& query) const {
   if (query.has_manager_remove()) return check_removal(query.manager_remove().name());
+  if (query.has_manager_drain() && !query.manager_drain().cancel())
+    return check_drain(holders(), ledger_.replicas(), query.manager_drain().name());
   if (query.center_set().replicas() <= ledger_.replicas()) return {};
   const auto up = std::ranges::count_if(ledger_.managers(), [](const ManagerView& manager) {
     return manager.online && !manager.draining;

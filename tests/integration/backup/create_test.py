@@ -396,6 +396,10 @@ def create_and_restore_leave_a_reserve_on_their_disk() -> None:
 
 def a_drain_needs_others_that_are_up() -> None:
     with Topics(managers=2, replicas=1) as cluster:
+        set_flag(cluster.managers[1], "--disk-free-min", NO_ROOM)
+        cluster.managers[1].restart()
+        await_condition(lambda: cluster.rows("manager", "ls")[1]["problems"], PATIENCE, "the center knows of the full disk")
+        run_and_expect(cluster.command("manager", "drain", "m1"), 4, "those that are full: m2")
         kill_and_await_down(cluster, cluster.managers[1])
         run_and_expect(cluster.command("manager", "drain", "m1"), 4, "those that are down: m2")
         submit(cluster.managers[0], "q")
