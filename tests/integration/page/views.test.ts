@@ -97,7 +97,7 @@ suite("the views", () => {
       assert.equal(
         await page
           .locator(
-            "body :is(img, script), a:not([href^='#/'], [download], [href='docs/index.html'], .needs [href^='docs/runbooks/'])",
+            "body :is(img, script), a:not([href^='#/'], [download], [href='docs/index.html'], [href='docs/guides/backups.html'], .needs [href^='docs/runbooks/'])",
           )
           .count(),
         0,
