@@ -558,6 +558,21 @@ def so_does_one_that_has_never_reached_the_center() -> None:
         expect(Api(trio.managers[0].start().http)("GET /info"), {"refusesTasks": True})
 
 
+def zones_backups_and_moves_are_shown() -> None:
+    with Trio(managers=2, http=True, manager_arguments=["--zone", "east", "--move-rate", "1KiB"]) as trio:
+        api = Api(trio.managers[0].http)
+        for _ in range(8):  # so much that the move does not end
+            api.make("large", payload="x" * 400_000)
+        trio.baton("backup", "create", str(trio.folder / "backup"))
+        center = api("GET /center")
+        assert center["lastBackup"] and center["lastBackupBytes"] > 3_200_000, center
+        trio.baton("manager", "drain", "m1")
+        moving, = await_condition(lambda: [one for one in api("GET /shards")["shards"] if one.get("movingTo")], 60, "a shard moves")
+        expect(moving, {"movingFrom": "m1", "movingTo": "m2"})
+        expect([copy["zone"] for copy in moving["copies"]], ["east", "east"])
+        expect(api("GET /managers")["managers"][0], {"zone": "east", "drain": "draining"})
+
+
 def a_manager_under_chaos_says_so() -> None:
     expect(A("GET /info"), {"chaos": None})
     for given, plan in (([" delay = 1ms, "], "delay=1ms"), ([], "delay=50ms,again=5%,cut=1%")):
@@ -710,6 +725,7 @@ with Trio(managers=2, http=True) as TRIO, Trio(managers=2, http=True) as SECOND:
         schedules_are_set_listed_run_and_removed,
         a_manager_whose_shard_lacks_its_copies_says_so,
         so_does_one_that_has_never_reached_the_center,
+        zones_backups_and_moves_are_shown,
         a_manager_under_chaos_says_so,
         an_event_source_stops_after_a_log_without_output,
         integers_and_lengths_are_described_as_they_are,
