@@ -125,6 +125,12 @@ TEST_CASE("an entry of version 7 differs from version 6 only in its first byte")
   check_reads_as(bytes, wire, Rules::k7);
 }
 
+TEST_CASE("the commands for moves and restores have the bytes of version 7") {
+  const v1::LedgerEntry wire = entry_in_words("ledger_entry_v7_moves");
+  check_reads_as(golden("ledger_entry_v7_moves", encode_entry(wire, Rules::k7)), wire, Rules::k7);
+  CHECK_FALSE(decode_entry(Lsn(9), encode_entry(wire, Rules::k6)).ok());
+}
+
 TEST_CASE("entries of the versions 2 to 4 are refused by name") {
   const int version = GENERATE(2, 3, 4);
   std::string bytes = from_hex_lines(read("ledger_entry_v1.hex"));
@@ -204,6 +210,7 @@ TEST_CASE("the golden entries have every kind of command") {
   v1::LedgerEntry wire = entry_in_words("ledger_entry_v5_times");
   wire.MergeFrom(entry_in_words("ledger_entry_v5_agents"));
   wire.MergeFrom(entry_in_words("ledger_entry_v6"));
+  wire.MergeFrom(entry_in_words("ledger_entry_v7_moves"));
   std::set<int> kinds;
   for (const v1::LedgerBatch& batch : wire.batch()) {
     for (const v1::Command& command : batch.command()) kinds.insert(command.kind_case());
