@@ -11,6 +11,7 @@
 #include "center/core/shard_group.h"
 #include "center/core/tables/task_pages.h"
 #include "common/base/containers/paged_map.h"
+#include "common/base/generations.h"
 
 namespace baton::center {
 
