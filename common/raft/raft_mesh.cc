@@ -102,7 +102,9 @@ v1::Health RaftMesh::health() const {
   health.set_disk_full(disk_.is_full());
   health.set_disk_slow(disk_.is_slow(loop_.now()) || hangs_for_ >= DiskHealth::kSlowAfter);
   for (const auto& [name, link] : links_) {
-    if (link.channel && !link.is_dialled()) health.add_cannot_reach(name);
+    // A first attempt that is still under way says nothing yet. Most moves of a copy begin with one.
+    if (link.channel && !link.is_dialled() && !link.channel->last_error().ok())
+      health.add_cannot_reach(name);
   }
   return health;
 }

@@ -63,6 +63,16 @@ TEST_CASE("entries arrive in order although connections break in the middle of f
   CHECK(w.soon([&] { return w.a.has("last") && w.b.has("last") && w.c.has("last"); }));
 }
 
+TEST_CASE("a new peer counts as unreachable only after an attempt has failed") {
+  RaftWorld w;
+  RaftMesh& mesh = w.a.process->mesh;
+
+  mesh.set_peers({{"new", {parse_address("new:1").value()}}});
+
+  CHECK(mesh.health().cannot_reach().empty());
+  CHECK(w.soon([&] { return mesh.health().cannot_reach_size() == 1; }));
+}
+
 TEST_CASE("a second process of a name is refused while the first is heard") {
   RaftWorld w;
   RaftMesh& mesh = w.a.process->mesh;
