@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "common/net/removal.h"
+#include "manager/service/manager_parts.h"
 #include "tests/support/draw.h"
 
 namespace baton::sim {
@@ -206,6 +207,10 @@ void SimDaemon::ended(const char* how, const Status& why) {
   if (untorn_disk_) return world_.sometimes.happened("damaged tail refused");
   if (may_be_removed_ && is_removal(why))
     return world_.sometimes.happened("manager exited as removed");
+  // It was removed before this process heard of its drain, so it is refused like any that was down.
+  if (may_be_removed_ && why.message() == "this store was removed from the cluster" &&
+      life_->running.manager != nullptr && !life_->running.manager->members.is_draining())
+    return world_.sometimes.happened("removed manager refused at its start");
   was_removed_ = may_be_removed_ && why.message().starts_with(center::kRemovedFromCluster);
   if (was_removed_) return world_.sometimes.happened("center exited as removed");
   if (!has_an_excuse()) {
