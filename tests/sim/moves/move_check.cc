@@ -86,6 +86,7 @@ void MoveCheck::compare(const Shard& before, const Shard& now) {
 
 void MoveCheck::on_move_began(const Shard& shard, StoreId from) {
   moves_++;
+  replicas_at_move_[shard.view.shard] = replicas_;
   const center::ManagerView& source = managers_.at(from);
   world_.sometimes.happened(source.draining ? "copy moved for a drain"
                             : source.online ? "copy moved for balance"
@@ -116,7 +117,10 @@ void MoveCheck::on_voter_left(const Shard& before, const Shard& now) {
   const auto left = std::ranges::count_if(now.group.copies, [&](const center::Copy& copy) {
     return copy.voter || (copy.member && may_be_filled(now.view.shard, copy));
   });
-  if (std::cmp_less(left, std::min(replicas_, before.group.count(&center::Copy::voter))))
+  // The move of a single copy may end as one, although three copies have just been asked for.
+  const std::size_t voters = before.group.count(&center::Copy::voter);
+  const bool was_single = voters == 2 && replicas_at_move_[now.view.shard] == 1;
+  if (std::cmp_less(left, was_single ? 1 : std::min(replicas_, voters)))
     world_.fail("M1 " + describe(before) + " loses a copy, and becomes " + describe(now));
 }
 

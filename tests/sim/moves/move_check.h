@@ -53,7 +53,8 @@ class MoveCheck {
   std::map<ShardId, Shard> shards_;
   // The life that its manager had when a copy was first listed.
   std::map<std::pair<ShardId, std::uint64_t>, std::uint64_t> listed_in_;
-  std::map<StoreId, SimTime> unfit_at_;  // when the manager was last down or full
+  std::map<ShardId, std::size_t> replicas_at_move_;  // when its last move began
+  std::map<StoreId, SimTime> unfit_at_;              // when the manager was last down or full
   SimTime changed_at_{0};
   std::uint64_t moves_ = 0;
 };
