@@ -11,6 +11,14 @@ namespace {
 
 constexpr Duration kFitAgainWithin = 5s;  // to register, and for its shards to elect
 
+bool has_sound_copy(const manager::ManagerParts& manager, ShardId shard) {
+  v1::ChannelBeat beat;
+  manager.shard_copies.fill(beat);
+  return std::ranges::any_of(beat.copy(), [shard](const v1::CopyBeat& held) {
+    return held.shard() == shard.value() && !held.doubtful();
+  });
+}
+
 }  // namespace
 
 SimDaemon& MoveCheck::machine_of(StoreId store) const {
@@ -129,11 +137,22 @@ bool MoveCheck::may_be_filled(ShardId shard, const center::Copy& copy) const {
   const SimDaemon& machine = machine_of(copy.store);
   if (machine.manager() == nullptr || machine.lives() != listed_in_.at({shard, copy.id}))
     return true;
-  v1::ChannelBeat beat;
-  machine.manager()->shard_copies.fill(beat);
-  return std::ranges::any_of(beat.copy(), [shard](const v1::CopyBeat& held) {
-    return held.shard() == shard.value() && !held.doubtful();
-  });
+  return has_sound_copy(*machine.manager(), shard);
+}
+
+bool MoveCheck::waits_for_trust(const SimDaemon& absent) const {
+  for (const auto& [id, shard] : shards_) {
+    bool has_absent = false;
+    bool has_doubtful = false;
+    for (const center::Copy& copy : shard.group.copies) {
+      if (!copy.voter) continue;
+      const SimDaemon& machine = machine_of(copy.store);
+      has_absent |= &machine == &absent && !absent.up();
+      has_doubtful |= machine.manager() != nullptr && !has_sound_copy(*machine.manager(), id);
+    }
+    if (has_absent && has_doubtful) return true;
+  }
+  return false;
 }
 
 // ---- rest ----

@@ -24,6 +24,8 @@ class MoveCheck {
   void look_after();
   // Returns what the cluster still has to do, or "". The manager `absent` is down, and must hold no copy.
   [[nodiscard]] std::string unrest(const SimDaemon* absent = nullptr) const;
+  // Returns true if a shard has no majority, because one voter is `absent` and another is doubtful.
+  [[nodiscard]] bool waits_for_trust(const SimDaemon& absent) const;
   // Returns when a shard last got other copies or another leader.
   [[nodiscard]] SimTime changed_at() const { return changed_at_; }
   [[nodiscard]] std::uint64_t moves() const { return moves_; }

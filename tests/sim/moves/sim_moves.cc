@@ -10,11 +10,12 @@ namespace baton::sim {
 namespace {
 
 constexpr Duration kRestLimit = 2min;
+constexpr Duration kRunbookAfter = 20s;
 constexpr Duration kRestLength = 8s;  // longer than any pause between two moves
 
 }  // namespace
 
-SimMoves::SimMoves(SimWorld& world, const SimCenters& centers, const SimManagers& machines,
+SimMoves::SimMoves(SimWorld& world, const SimCenters& centers, SimManagers& machines,
                    const std::vector<std::string>& addresses, RunUntil run_until)
     : world_(world),
       centers_(centers),
@@ -94,7 +95,13 @@ void SimMoves::run_once(Swept operation) {
   SimDaemon& manager = check_.busiest();
   world_.counts_steps = true;
   if (operation == Swept::kDrain) operator_.drain(manager);
-  if (operation == Swept::kRepair) manager.cut_power(2 * kRestLimit);
+  if (operation == Swept::kRepair) {
+    manager.cut_power(2 * kRestLimit);
+    // A repair never recovers a shard. If the crash tears a write of a second voter, the operator must act.
+    world_.scheduler.after(kRunbookAfter, [this, &manager] {
+      if (check_.waits_for_trust(manager)) machines_.trust_tails();
+    });
+  }
   grow();
   if (!run_until_([&] { return check_.moves() > moves_before; }, kRestLimit))
     return world_.fail("M3 no move begins");

@@ -15,7 +15,7 @@ class SimMoves {
   // Runs the world until its argument holds, or returns false after the limit.
   using RunUntil = std::function<bool(const std::function<bool()>&, Duration)>;
 
-  SimMoves(SimWorld& world, const SimCenters& centers, const SimManagers& machines,
+  SimMoves(SimWorld& world, const SimCenters& centers, SimManagers& machines,
            const std::vector<std::string>& addresses, RunUntil run_until);
 
   // From now on the operator acts at random, if the plan has a phase with faults.
@@ -40,7 +40,7 @@ class SimMoves {
 
   SimWorld& world_;
   const SimCenters& centers_;
-  const SimManagers& machines_;
+  SimManagers& machines_;
   const RunUntil run_until_;
   Random random_;
   MoveCheck check_;
