@@ -28,6 +28,8 @@ class SimBackups {
   void look_after();
   // Takes one backup, and counts its steps if that is the swept operation.
   void run_once(Swept operation);
+  // Fails the run unless the running backup soon succeeds or fails.
+  void await_end();
   // Fails the run unless the healed cluster soon gives a backup.
   void take_last();
   // Call it at the end of the run. `topics` may be null.
@@ -39,7 +41,6 @@ class SimBackups {
   void disturb();
   void on_done(const Status& status);
   void end_process(bool power_cut);
-  void await_end();
   [[nodiscard]] Status verify(const std::string& directory);
   void restore(const TakenBackup& backup, const TopicBook* topics, bool counts_steps);
   Status write_restore(const TakenBackup& backup, const std::string& out);

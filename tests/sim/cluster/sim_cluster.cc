@@ -209,6 +209,7 @@ void SimCluster::finish(Duration limit) {
   for (const auto& producer : producers_) producer->finish();
   for (const auto& consumer : consumers_) consumer->behave();
   for (const auto& rogue : rogues_) rogue->retire();
+  if (moves_ && backups_) backups_->await_end();  // A drain waits for it.
   // Waiting tasks have to move too. A cluster that is stuck is not worth the whole limit.
   if (moves_ && !moves_->finish()) limit = 10s;
   // The existing consumers must be able to finish unaided, which exposes leaked slots.
