@@ -25,6 +25,13 @@ SettleVerdict verdict_from_wire(v1::SettleVerdict verdict) {
   return SettleVerdict::kOpen;
 }
 
+// While the center was asked, the copy may have moved away, and even have come back with other stretches.
+bool still_has(const PayloadLog* log, const Stretch& stretch) {
+  if (log == nullptr) return false;
+  const std::optional<Stretch> found = log->closed_stretch(stretch.first);
+  return found && found->last == stretch.last;
+}
+
 }  // namespace
 
 void GarbageCollector::tick() {
@@ -209,18 +216,19 @@ bool GarbageCollector::worth_collecting(const Question& question) {
 }
 
 void GarbageCollector::end_questions() {
-  collecting_ = garbage_.size();
-  busy_ = collecting_ > 0;
+  busy_ = !garbage_.empty();
   if (!busy_) return;
   // Save the ledger position before deleting anything, so that an older ledger, which would still
   // need these records, is refused later.
   const auto on_saved = [this](const Status& status) {
-    if (context_.holds_for_backup()) {
-      for (const QuestionPtr& question : std::exchange(garbage_, {}))
-        plan_.retry_at(question->key(), context_.loop.now());
-      busy_ = false;
-      return;
-    }
+    std::erase_if(garbage_, [this](const QuestionPtr& question) {
+      const bool waits = context_.holds_for_backup() ||
+                         !still_has(logs_.stored(question->shard), question->stretch);
+      if (waits) plan_.retry_at(question->key(), context_.loop.now());
+      return waits;
+    });
+    collecting_ = garbage_.size();
+    busy_ = collecting_ > 0;
     for (const QuestionPtr& question : std::exchange(garbage_, {})) {
       if (status.ok()) {
         collect(question);
@@ -236,7 +244,6 @@ void GarbageCollector::collect(const QuestionPtr& question) {
   const auto done = std::bind_front(&GarbageCollector::on_collected, this, question->key(),
                                     question->live_records() > 0);
   LogStore* log = logs_.stored(question->shard);
-  if (log == nullptr) return context_.post([done] { done(Status()); });
   log->collect(question->stretch, std::move(question->live), std::move(question->live_results),
                context_.guarded(done));
 }
