@@ -98,6 +98,9 @@ Status ScheduleService::change(const v1::Query& query, const Caller& caller, Que
     reply(answer_change(request.schedule().name(), caller, write));
     return {};
   }
+  // A new leader's estimate of the time may include a clock's jump, and the schedule would skip up to it.
+  if (Millis(calendar_.now().ms - calendar_.by_clocks().ms) > ManagerLiveness::kClocksAgreeWithin)
+    return {ErrorCode::kRetryLater, "the center has not yet heard the clocks of all managers"};
   if (const Status admitted = is_fenced ? Status() : order_.admit(query.stamp(), subjects);
       !admitted.ok()) {
     reply.refuse_overtaken(admitted, ledger_.index(), order_.revision());

@@ -240,6 +240,14 @@ TEST_CASE("each time of a schedule has one task or one reason under faults", "[s
   CHECK(missing() == std::vector<std::string>{});
 }
 
+TEST_CASE("no schedule runs or skips by a new leader's estimate of the time", "[schedules]") {
+  SimRunOptions options;
+  options.shape = {.centers = 3, .schedules = true};
+  // Clocks jump during an election. Then a schedule is changed, or in the second run is due.
+  for (const std::uint64_t seed : {2270ULL, 395754862608ULL})
+    CHECK(run_seed(seed, options).violations == std::vector<std::string>{});
+}
+
 TEST_CASE("one seed gives one run of a whole cluster, to the last line of its trace") {
   for (const std::uint64_t seed : {11U, 12U, 13U, 3003U}) {
     CAPTURE(seed);
