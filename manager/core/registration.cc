@@ -123,7 +123,7 @@ Registration::Step Registration::answered(const RegisterAnswer& answer, MonoTime
       break;
   }
   state_ = State::kFailed;
-  return Failed{Status(ErrorCode::kConflict,
+  return Failed{Status(ErrorCode::kDenied,
                        "the center does not know shard " + std::to_string(facts_.shard.value()) +
                            " of this store: it was removed, or the ledger went back")};
 }

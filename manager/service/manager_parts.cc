@@ -231,7 +231,7 @@ Registrar::Events ManagerParts::registrar_events() {
     on_registered(incarnation, created_hi);
   };
   hooks.on_failed = [this](const Status& why) {
-    // The ledger denies an enrolment only to a store that was removed.
+    // Only a store that was removed is denied: before its enrolment, or between that and its registration.
     members.is_draining() && why.code() == ErrorCode::kDenied ? on_removed() : fail(why);
   };
   return hooks;

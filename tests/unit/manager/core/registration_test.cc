@@ -207,7 +207,9 @@ TEST_CASE("a shard that the center does not know ends the process") {
   Registration machine(facts(3, 5, 90));
   machine.connected();
   machine.enrolled(Status(), ShardId(3), Offset(1), kNow);
-  expect<Registration::Failed>(machine.answered(answer(RegisterResult::kUnknown), kNow));
+  const auto [why] =
+      expect<Registration::Failed>(machine.answered(answer(RegisterResult::kUnknown), kNow));
+  CHECK(why.code() == ErrorCode::kDenied);  // as for a removal just before the enrolment
 }
 
 TEST_CASE("a center that knows more tasks than are stored is not believed") {
