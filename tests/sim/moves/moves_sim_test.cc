@@ -29,6 +29,10 @@ TEST_CASE("data moves under faults without a loss, and comes to rest", "[moves]"
   CHECK(sometimes.count("waiting tasks moved") > 0);
 }
 
+TEST_CASE("a copy may leave and come back while its garbage is judged", "[moves]") {
+  run_checked(1111, {.centers = 3, .moves = true});
+}
+
 TEST_CASE("a backup under faults fails, or restores to all that was confirmed", "[backups]") {
   const Sometimes sometimes = run_checked(1, {.topics = true, .backups = true}).sometimes;
 
