@@ -104,8 +104,8 @@ Status BackupService::hold(const v1::BackupHold& request, const Call& call) {
 void BackupService::review() {
   if (disk_.is_low())
     context_.backup_hold.break_all(
-        "its disk has reached the reserve of --disk-free-min, so it cannot hold its garbage for a "
-        "backup",
+        "its disk has reached the reserve of --disk-free-min, and nothing can be deleted during a "
+        "backup; make room on that disk first",
         context_.loop.now());
   const bool is_held = context_.holds_for_backup();
   if (std::exchange(was_held_, is_held) != is_held)

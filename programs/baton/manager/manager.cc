@@ -197,7 +197,8 @@ void add_manager_drain(Program& program, CLI::App& noun) {
       {.name = "drain",
        .summary =
            "Move all data and clients off a manager while the cluster runs. Safe to repeat.\n"
-           "Exits with 4 if fewer managers than copies would be left.",
+           "Exits with 4 if fewer managers than copies would be left, or if too many of the\n"
+           "others are down or full to take new tasks.",
        .examples = "  baton manager drain b --wait && baton manager remove b\n"
                    "  baton manager drain b --cancel"},
       [flags](Query& query, const std::string& name) {
