@@ -3,6 +3,7 @@
 import contextlib
 import hashlib
 import json
+import random
 import resource
 import shutil
 import signal
@@ -19,8 +20,10 @@ from topics import Topics
 from cases import skip
 from centers import Load, Row, run
 from copies import NO_ROOM, await_stored, files_with, set_flag, submit
+from machine import own_machine
 from operator_tools import PATIENCE, expect
 from secured import Secured, run_program
+from terminal import Terminal
 from tracing import injected, why_no_strace
 from trio import Daemon, await_condition
 from watched import Watched, check_log
@@ -223,6 +226,45 @@ def nothing_is_deleted_during_a_backup_and_all_of_it_afterwards() -> None:
         expect(count(cluster.folder / "later", "a survivor"), 2)
 
 
+def a_value_that_is_replaced_during_a_backup_is_swept_only_afterwards() -> None:
+    def replace_value(topic: str) -> None:
+        draw = random.Random(1)
+        cluster.publish(topic, ({"entity": "e", "payload": draw.randbytes(50_000).hex()} for _ in range(200)))
+
+    def is_swept(topic: str) -> bool:
+        return cluster.show(topic)["bytes"] < 15 * MIB
+
+    with Topics(managers=1, replicas=1) as cluster:
+        cluster.fill(cluster.door(), "backlog", 3)
+        cluster.topic("create t --compact")
+        cluster.publish("t", [{"entity": "e", "payload": "the old value"}])
+        backup = Slow(cluster, "backup", rate="1MiB")
+        with backup.paused_at("snapshot-*"):
+            replace_value("t")
+            # A manager that has joined since has no hold, and shows that there was time to sweep.
+            cluster.add_manager("m2")
+            cluster.start()
+            cluster.topic("create control --compact")
+            replace_value("control")
+            await_condition(lambda: is_swept("control"), PATIENCE, "the other manager sweeps")
+            assert not is_swept("t")
+        backup.check_succeeds()
+        expect(count(backup.folder, "the old value"), 1)
+        await_condition(lambda: is_swept("t"), PATIENCE, "the sweep follows the backup")
+
+
+def a_backup_shows_its_progress_and_fails_when_a_manager_reaches_its_reserve() -> None:
+    with Topics(managers=1, replicas=1, variables_of=own_machine) as cluster:
+        cluster.fill(cluster.door(), "q", 8)
+        with Terminal(cluster.command("backup", "create", cluster.folder / "backup", "--rate", 1)) as terminal:
+            terminal.await_text("backing up: 0 MiB of about ")
+            (cluster.folder / "m1.free").write_bytes(bytes(MIB))
+            terminal.await_text("manager m1: its disk has reached the reserve")
+            expect(terminal.process.wait(PATIENCE), 4)
+        await_released(cluster.door())
+        expect(list((cluster.folder / "backup").iterdir()), [])
+
+
 def the_death_of_the_manager_that_leads_and_forwards_does_not_fail_a_backup() -> None:
     with Topics() as cluster:
         shard = cluster.shard_of(cluster.door())
@@ -418,6 +460,8 @@ def a_drain_warns_of_the_last_manager_of_a_zone() -> None:
 run([a_backup_is_private_is_recorded_and_is_refused_by_the_name_of_a_damaged_file, since_links_what_is_intact_and_fetches_the_rest,
      a_backup_that_is_interrupted_or_loses_its_hold_says_why_and_leaves_nothing, keep_removes_old_and_unfinished_backups_and_nothing_else],
     slow=[a_lease_that_lapses_ends_the_hold_and_the_backup, nothing_is_deleted_during_a_backup_and_all_of_it_afterwards,
+          a_value_that_is_replaced_during_a_backup_is_swept_only_afterwards,
+          a_backup_shows_its_progress_and_fails_when_a_manager_reaches_its_reserve,
           the_death_of_the_manager_that_leads_and_forwards_does_not_fail_a_backup, a_new_leader_of_the_centers_does_not_fail_a_backup,
           a_damaged_batch_is_read_from_another_copy_and_otherwise_fails_the_backup, a_shard_whose_only_manager_is_down_fails_the_backup,
           a_damaged_archive_costs_only_history, a_payload_of_the_largest_size_is_backed_up_unless_the_disk_has_no_room,
