@@ -121,6 +121,9 @@ class Copies(Centers):
 class Moves(Centers):
     name = "moves"
 
+    def builds(self) -> list[str]:
+        return [*super().builds(), "scripts/go_back.sh --build-only"]
+
     def conclude(self) -> str:
         return f"{self.counts['cases']} cases that drain, repair and balance real managers"
 

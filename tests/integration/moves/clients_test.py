@@ -16,7 +16,7 @@ from unittest import mock
 import pika
 
 INTEGRATION = Path(__file__).resolve().parents[1]
-sys.path[:0] = [str(INTEGRATION / folder) for folder in ("amqp", "security", "../../packages/python")]
+sys.path[:0] = [str(INTEGRATION / folder) for folder in ("amqp", "security", "topics", "../../packages/python")]
 from doors import WITH_AMQP, channel_at, door_of, drain, publish
 from baton_client import App
 from centers import Load, run
@@ -24,6 +24,7 @@ from copies import NO_ROOM, Copies, check_refuses, claims, copies_of, operate, s
 from crc32c import crc32c
 from operator_tools import PATIENCE, await_ready, expect, failed_checks, metrics, post
 from secured import Secured, context_of
+from topics import programs_of
 from trio import Daemon, await_condition
 from watched import Watched
 from worker import Worker
@@ -189,6 +190,16 @@ def no_caller_notices_a_new_shard() -> None:
                 await_condition(lambda: owner.name in storing(cluster, await_progress), PATIENCE, "it stores tasks again")
 
 
+def clients_of_earlier_releases_work_through_a_drained_manager() -> None:
+    releases = {release: programs_of(release) for release in ("0.1.0", "0.2.0", "0.3.0")}
+    with Copies(managers=4) as cluster, only(cluster, leaving := cluster.managers[0]), contextlib.ExitStack() as stack:
+        before = stack.enter_context(Load(cluster, rate=100, programs=releases["0.3.0"]))
+        cluster.baton("manager", "drain", leaving.name, "--wait")
+        before.await_progress()
+        for release, programs in releases.items():
+            stack.enter_context(Load(cluster, f"of-{release}", rate=100, programs=programs))
+
+
 def a_full_manager_has_another_serve_its_clients() -> None:
     with Copies(managers=2, replicas=1, manager_arguments=WITH_AMQP) as cluster:
         full, other = cluster.managers
@@ -244,4 +255,5 @@ def a_forwarded_client_keeps_its_user_and_rights() -> None:
 
 run([one_address_is_enough_to_spread, clients_outlive_their_only_manager, a_forwarded_client_keeps_its_user_and_rights],
     slow=[clients_outlive_their_only_manager_with_three_copies, agents_publishers_and_readers_outlive_their_only_manager,
-          no_caller_notices_a_new_shard, a_full_manager_has_another_serve_its_clients, a_shard_whose_copies_all_have_room_is_preferred])
+          no_caller_notices_a_new_shard, a_full_manager_has_another_serve_its_clients, a_shard_whose_copies_all_have_room_is_preferred,
+          clients_of_earlier_releases_work_through_a_drained_manager])
