@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "center/core/ledger.h"
+#include "manager/service/manager_parts.h"
 #include "tests/support/draw.h"
 
 namespace baton::sim {
@@ -12,6 +13,17 @@ namespace {
 constexpr Duration kRestLimit = 2min;
 constexpr Duration kRunbookAfter = 20s;
 constexpr Duration kRestLength = 8s;  // longer than any pause between two moves
+
+// Returns how long `--move-rate` makes it take to fill each present copy once.
+Duration time_to_copy(const SimManagers& machines, std::uint64_t rate) {
+  std::uint64_t bytes = 0;
+  for (const SimDaemon* machine : machines.all()) {
+    const manager::ManagerParts* parts = machine->manager();
+    if (parts == nullptr) continue;
+    for (const auto& [shard, log] : parts->logs.all()) bytes += parts->logs.bytes_of(shard);
+  }
+  return std::chrono::seconds(rate == 0 ? 0 : bytes / rate);
+}
 
 }  // namespace
 
@@ -120,7 +132,7 @@ bool SimMoves::await_rest(Duration quiet, const SimDaemon* absent) {
     if (!operator_.doing().empty()) why = "the operator still " + operator_.doing();
     if (why.empty() && now - check_.changed_at() < quiet) why = "copies or leads keep moving";
     if (why.empty()) return true;
-    stuck_ = now >= end;
+    stuck_ = now >= end && now >= end + time_to_copy(machines_, world_.plan.moves.rate);
     if (stuck_) world_.fail("M3 the cluster does not come to rest: " + why);
   }
   return false;
