@@ -15,6 +15,12 @@ constexpr std::size_t kOperationBytes = 56;
 constexpr std::size_t kSaveBytes = 24;  // more for a save or a suspend
 constexpr std::size_t kMetadataSpare = 1024;
 
+// The ledger itself keeps numbered saves in order.
+bool is_unnumbered_checkpoint(const PendingOperation* operation, Token token) {
+  return operation != nullptr && operation->kind == OperationKind::kSave && operation->checkpoint &&
+         operation->save_number == 0 && operation->token == token;
+}
+
 }  // namespace
 
 PendingOperation& OperationQueue::add(PendingOperation&& operation) {
@@ -40,6 +46,24 @@ PendingOperation OperationQueue::take_answered(OpSeq seq) {
     first_ = first_.next();
   }
   return taken;
+}
+
+void OperationQueue::supersede_saves(const PendingOperation& accepted) {
+  if (!is_unnumbered_checkpoint(&accepted, accepted.token)) return;
+  for (OpSeq seq = first_; seq < accepted.seq; seq = seq.next()) {
+    PendingOperation* earlier = find(seq);
+    if (!is_unnumbered_checkpoint(earlier, accepted.token)) continue;
+    earlier->bytes = accepted.bytes;
+    if (accepted.bytes.empty()) earlier->step = false;  // A step needs a checkpoint.
+  }
+}
+
+bool OperationQueue::awaits_later_save(const PendingOperation& operation) {
+  if (!is_unnumbered_checkpoint(&operation, operation.token)) return false;
+  for (OpSeq seq = operation.seq.next(); seq < unsent_; seq = seq.next()) {
+    if (is_unnumbered_checkpoint(find(seq), operation.token) && !again_.contains(seq)) return true;
+  }
+  return false;
 }
 
 // Skips operations that were given up before they were sent.
@@ -74,7 +98,7 @@ std::vector<PendingOperation*> OperationQueue::take_to_send(std::size_t items_ma
   while (has_to_send() && batch.size() < items_max) {
     PendingOperation* operation = find(again_.empty() ? unsent_ : *again_.begin());
     BATON_CHECK(operation != nullptr);
-    if (!may_send(operation->seq)) break;
+    if (!may_send(operation->seq) || awaits_later_save(*operation)) break;
     if (!batch.empty() && bytes + operation->bytes.size() > bytes_max) break;
     metadata += kOperationBytes + operation->content_type.size() + operation->progress.size();
     if (operation->saves()) metadata += kSaveBytes + operation->signal.size();

@@ -41,6 +41,10 @@ class OperationQueue {
   // Removes the operation, invalidating references to it, and advances answered_through().
   PendingOperation take_answered(OpSeq seq);
 
+  // Call it when `accepted` was answered ok. If it has overtaken saves of its claim, which a manager refused
+  // for the moment, they get its checkpoint. Their repetition would otherwise put an older one back.
+  void supersede_saves(const PendingOperation& accepted);
+
   // Schedules all unanswered operations for a new connection. Returns how many had been sent
   // before.
   std::size_t send_all_again();
@@ -74,6 +78,8 @@ class OperationQueue {
 
   [[nodiscard]] OpSeq end() const { return OpSeq(first_.value() + operations_.size()); }
   void advance_unsent();
+  // Returns true if a later save of the same claim is in flight, whose answer may supersede this one.
+  [[nodiscard]] bool awaits_later_save(const PendingOperation& operation);
 
   Slots<PendingOperation> slots_;
   OpSeq first_{1};                // The number of operations_.front(), which is unanswered.

@@ -109,6 +109,7 @@ void Session::operation_answered(OpSeq seq, const OperationResult& result) {
     if (refused) events_.on_refused(status);
     events_.on_answered(operation.token);
   } else if (status.ok()) {
+    operations_.supersede_saves(operation);
     if (operation.kind == OperationKind::kExtend)
       leases_.extended(operation.token, operation.lease, operation.sent_at);
   } else if (status.code() == ErrorCode::kClaimSuperseded) {

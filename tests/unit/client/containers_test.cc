@@ -39,6 +39,34 @@ TEST_CASE("operations that were given up before they were sent are skipped") {
   CHECK_FALSE(queue.has_to_send());
 }
 
+TEST_CASE("a refused save that is repeated does not undo a later one") {
+  OperationQueue queue;
+  const auto save = [&queue](std::uint64_t token, const char* checkpoint) -> PendingOperation& {
+    PendingOperation& added = queue.add({{.kind = OperationKind::kSave, .token = Token(token)}});
+    added.checkpoint = true;
+    added.bytes = checkpoint;
+    return added;
+  };
+  const OpSeq older = save(1, "older").seq;
+  const OpSeq other = save(2, "of another claim").seq;
+  const OpSeq newer = save(1, "newer").seq;
+  REQUIRE(queue.take_to_send(10, 100, {}).size() == 3);
+
+  queue.send_again(older);
+  CHECK(queue.take_to_send(10, 100, {}).empty());
+
+  SECTION("if that is accepted") {
+    queue.supersede_saves(queue.take_answered(newer));
+    CHECK(queue.take_to_send(10, 100, {}) == std::vector{queue.find(older)});
+    CHECK(queue.find(older)->bytes == "newer");
+    CHECK(queue.find(other)->bytes == "of another claim");
+  }
+  SECTION("if that is refused too") {
+    queue.send_again(newer);
+    CHECK(queue.take_to_send(10, 100, {}) == std::vector{queue.find(older), queue.find(newer)});
+  }
+}
+
 TEST_CASE("an inbox hands over whole batches, in order with the closures between them") {
   ClientWorld world;
   const auto home = std::make_shared<Home>(world.context().loop, false);
