@@ -6,7 +6,10 @@
 #   --systems A,B       baton, baton-2, baton-3 (managers), baton-3x3 (and three centers), baton-3x3x3 (and three copies), redis,
 #                       postgres, rabbitmq-quorum, rabbitmq-quorum-3 (nodes), rabbitmq-classic, beanstalkd, nats.
 #                       Default: all, but sizes and backlog with one manager or node only.
-#                       Only if named: amqp, amqp-3x3x3 (Baton through its AMQP door; no size-1mib or backlog)
+#                       Only if named: amqp, amqp-3x3x3 (Baton through its AMQP door; no size-1mib or backlog), and
+#                       baton-machines, rabbitmq-machines (three nodes, each with an emulated disk, and a delay between them)
+#   --sync-ms MS        how long a sync takes on those machines. Default: 1
+#   --round-trip-ms MS  the round trip between them. Default: 0.5
 #   --workloads A,B     cycle-64, cycle-256, single, paced-2000, paced-10000, size-64b, size-4kib, size-64kib, size-1mib,
 #                       backlog; or cycle, paced, size for all of a kind. Default: all
 #   --runs N            default: 5 for Baton and Redis in the chart's workloads, otherwise 3
@@ -14,8 +17,8 @@
 #   --tasks N           produce this many instead
 #   --backlog N         default: 1000000
 #   --fill-seconds S    end a fill after this long. Default: 180
-#   --baton NAME=DIR    adds the programs in DIR as the systems NAME, NAME-2, NAME-3 and, if --systems names them, NAME-3x3
-#                       and NAME-3x3x3; may be repeated
+#   --baton NAME=DIR    adds the programs in DIR as the systems NAME, NAME-2, NAME-3 and, if --systems names them, NAME-3x3,
+#                       NAME-3x3x3 and NAME-machines; may be repeated
 #   --out DIR           where peers.md, peers.json and peers.svg are written after every run. Default: docs/benchmarks
 #   --update            keep the results that are there, except those that are measured again
 #

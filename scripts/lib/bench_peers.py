@@ -11,7 +11,8 @@ from pathlib import Path
 from demo_cluster import uninterrupted
 from peers import measure
 from peers.chart import chart
-from peers.command_line import chosen, count, run, seconds
+from peers.command_line import chosen, count, milliseconds, run, seconds
+from peers.machines import Machines
 from peers.results import Results, hardware, number_text
 from peers.server import BenchError, Server
 from peers.systems import all_systems
@@ -39,6 +40,8 @@ def parse() -> argparse.Namespace:
     length.add_argument("--tasks", type=count)
     parser.add_argument("--backlog", type=count, default=1_000_000)
     parser.add_argument("--fill-seconds", type=seconds, default=180)
+    parser.add_argument("--sync-ms", type=milliseconds, default=Machines().sync_ms)
+    parser.add_argument("--round-trip-ms", type=milliseconds, default=Machines().round_trip_ms)
     parser.add_argument("--baton", type=build, action="append", default=[])
     parser.add_argument("--out", type=Path, default=Path(__file__).resolve().parents[2] / "docs/benchmarks")
     parser.add_argument("--update", action="store_true")
@@ -49,7 +52,7 @@ def parse() -> argparse.Namespace:
 class Comparison:
     def __init__(self, flags: argparse.Namespace) -> None:
         self.flags = flags
-        known = all_systems({"baton": measure.PROGRAMS, **dict(flags.baton)})
+        known = all_systems({"baton": measure.PROGRAMS, **dict(flags.baton)}, Machines(flags.sync_ms, flags.round_trip_ms))
         self.systems = {name: known[name] for name in chosen("system", flags.systems, known)}
         self.workloads = chosen("workload", flags.workloads, WORKLOADS)
         self.running: dict[str, ExitStack] = {}
@@ -75,6 +78,8 @@ class Comparison:
 
     def runs_of(self, workload: str, system: str) -> int:
         if system.startswith("amqp") and (self.flags.systems is None or workload in ("size-1mib", "backlog")):
+            return 0
+        if self.flags.systems is None and system.endswith("-machines"):
             return 0
         if self.flags.systems is None and system.endswith(("-2", "-3", "-3x3", "-3x3x3")) and workload.startswith(("size", "backlog")):
             return 0

@@ -23,6 +23,13 @@ def seconds(text: str) -> float:
     raise ArgumentTypeError(f"must be a number of seconds from 0.01 to 36000, not {text!r}")
 
 
+def milliseconds(text: str) -> float:
+    with suppress(ValueError):
+        if 0 <= float(text) <= 50:
+            return float(text)
+    raise ArgumentTypeError(f"must be a number of milliseconds from 0 to 50, not {text!r}")
+
+
 def chosen(what: str, text: str | None, names: Iterable[str]) -> list[str]:
     """The names in a list with commas, or all of them. `paced` stands for every `paced-…` unless it is a name itself."""
     names = list(names)

@@ -21,11 +21,12 @@ QUEUES = (f"q{number}" for number in itertools.count())
 
 @contextmanager
 def connected_load(server: Server, kind: str, watch: Callable[[int], None] = lambda _: None, adapter: str = "",
-                   **flags: object) -> Iterator[Figures]:
+                   variables: dict[str, str] | None = None, **flags: object) -> Iterator[Figures]:
     """Yields the figures while the clients are still connected. `watch` gets the number of confirms at each step of `progress`."""
     flags = {"progress": 2_000_000_000, "patience": 60, **flags}
     command = [str(LOAD), adapter or server.adapter, kind, server.address, *(f"--{key}={value}" for key, value in flags.items())]
-    with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True) as process:
+    with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True,
+                          env=os.environ | (variables or {})) as process:
         assert process.stdout and process.stderr
         try:
             for figures in map(json.loads, process.stdout):

@@ -14,6 +14,7 @@ from typing import Any
 
 from demo_cluster import wait_until
 from main_job import REPORT
+from peers.machines import Machines
 from peers.server import HOST, BenchError, Server
 
 
@@ -94,6 +95,7 @@ class Baton(Server):
     def prepare(self) -> None:
         (self.folder / "output").touch()
         self.daemons: dict[str, subprocess.Popen[bytes]] = {}
+        self.variables: dict[str, dict[str, str]] = {}  # of each daemon
         self.listening = {name: f"{HOST}:{port}" for name, port in zip(self.CENTERS, self.ports)}
 
     def launch(self) -> None:
@@ -127,7 +129,7 @@ class Baton(Server):
         """Waits only at the first start, until it listens."""
         first, said = name not in self.daemons, len(self.output())
         self.daemons[name] = process = self.spawn(self.programs / program, "--data", name, "--disk-free-min", "64MiB", *flags,
-                                                  "--listen", self.listening.get(name, f"{HOST}:0"))
+                                                  "--listen", self.listening.get(name, f"{HOST}:0"), variables=self.variables.get(name))
 
         def listens() -> bool:
             if found := re.search(r" listening address=(\S+)\s", self.output()[said:]):
@@ -143,6 +145,21 @@ class Baton(Server):
         for name in names:
             self.daemons[name].wait()
             self.processes.remove(self.daemons[name])
+
+
+class BatonOnMachines(Baton):
+    """Each machine has a center and a manager."""
+
+    def __init__(self, programs: Path, name: str, machines: Machines) -> None:
+        super().__init__(programs, 3, name, centers=3, replicas=3)
+        self.machines = machines
+        self.title = f"{name}, {machines}"
+
+    def launch(self) -> None:
+        names = (*self.centers, *self.managers)
+        self.listening = {name: f"{HOST}:{port}" for name, port in zip(names, self.ports)}
+        self.variables = dict(zip(names, 2 * self.machines.connect(self, [self.ports[number:6:3] for number in range(3)])))
+        super().launch()
 
 
 class Redis(Server):
@@ -199,6 +216,7 @@ class RabbitMq(Server):
 
     def __init__(self, kind: str, nodes: int = 1, plugins: tuple[str, ...] = ()) -> None:
         self.plugins = plugins
+        self.variables: list[dict[str, str]] = [{}] * nodes
         self.adapter = f"rabbitmq-{kind}"
         self.title = f"RabbitMQ {kind}"
         self.nodes = [f"bench{number}@localhost" for number in range(nodes)]
@@ -236,7 +254,7 @@ class RabbitMq(Server):
         files = {"CONFIG_FILE": f"{number}.conf", "ADVANCED_CONFIG_FILE": "none.config", "CONF_ENV_FILE": "none",
                  "ENABLED_PLUGINS_FILE": "plugins", "MNESIA_BASE": "data", "LOG_BASE": "log"}
         self.spawn(self.PREFIX / "lib/rabbitmq/sbin/rabbitmq-server", variables={
-            "PATH": f"{self.PREFIX}/bin:/usr/bin:/bin",
+            "PATH": f"{self.PREFIX}/bin:/usr/bin:/bin", **self.variables[number],
             **{f"RABBITMQ_{key}": str(self.folder / name) for key, name in files.items()},
             "ERL_EPMD_ADDRESS": HOST, "ERL_EPMD_PORT": str(self.ports[-1]), "RABBITMQ_DIST_PORT": str(self.ports[2 * number + 1]),
             "ERL_AFLAGS": self.ON_LOOPBACK,
@@ -261,6 +279,17 @@ class RabbitMq(Server):
 
         if not wait_until(joined, 120):
             raise BenchError(f"{self.nodes[number]} has not joined the cluster:\n{self.output()[-1000:]}")
+
+
+class RabbitMqOnMachines(RabbitMq):
+    def __init__(self, machines: Machines) -> None:
+        super().__init__("quorum", nodes=3)
+        self.machines = machines
+        self.title = f"RabbitMQ, {machines}"
+
+    def launch(self) -> None:
+        self.variables = self.machines.connect(self, [[port] for port in self.ports[1:6:2]])
+        super().launch()
 
 
 class BatonByAmqp(Baton):
@@ -311,14 +340,16 @@ class Postgres(Server):
         self.complete("psql", "-X", f"postgresql://load@{self.address}/postgres", sql=f'DROP TABLE "{queue}"')
 
 
-def all_systems(builds: dict[str, Path]) -> dict[str, Server]:
+def all_systems(builds: dict[str, Path], machines: Machines = Machines()) -> dict[str, Server]:
     systems: dict[str, Server] = {}
     for name, programs in builds.items():
         title = "Baton" if name == "baton" else f"Baton {name}"
         for managers, centers, replicas, suffix in ((1, 1, 1, ""), (2, 1, 1, "-2"), (3, 1, 1, "-3"), (3, 3, 1, "-3x3"),
                                                     (3, 3, 3, "-3x3x3")):
             systems[name + suffix] = Baton(programs, managers, title, centers=centers, replicas=replicas)
+        systems[f"{name}-machines"] = BatonOnMachines(programs, title, machines)
     systems["amqp"] = BatonByAmqp(builds["baton"], name="Baton by AMQP")
     systems["amqp-3x3x3"] = BatonByAmqp(builds["baton"], 3, "Baton by AMQP", centers=3, replicas=3)
     peers = (Redis(), Postgres(), RabbitMq("quorum"), RabbitMq("classic"), Beanstalkd(), Nats())
-    return systems | {peer.adapter: peer for peer in peers} | {"rabbitmq-quorum-3": RabbitMq("quorum", nodes=3)}
+    clusters = {"rabbitmq-quorum-3": RabbitMq("quorum", nodes=3), "rabbitmq-machines": RabbitMqOnMachines(machines)}
+    return systems | {peer.adapter: peer for peer in peers} | clusters
