@@ -63,7 +63,8 @@ endfunction()
 # libraries here, or they would call the slow copies from its unoptimised files.
 function(baton_link_first program)
   list(TRANSFORM ARGN REPLACE ".+" "$<TARGET_FILE:baton_\\0>")
-  target_link_options(${program} PRIVATE -Wl,--whole-archive ${ARGN} -Wl,--no-whole-archive)
+  target_link_options(${program} PRIVATE -Wl,--whole-archive ${ARGN} -Wl,--no-whole-archive
+    "-Wl,--version-script=${PROJECT_SOURCE_DIR}/cmake/unexported.map")
 endfunction()
 
 # The presets use unity builds, which halve the build time: a large unit instantiates and optimises each template once.
