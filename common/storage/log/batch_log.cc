@@ -150,8 +150,12 @@ void BatchLog::schedule_commit() {
   commit_posted_ = true;
   // Everything added in this turn shares one sync, and the turn's answers do not wait for it.
   loop_.post_last(gate_.on_loop([this] {
-    commit_posted_ = false;
-    commit_when_due();
+    const auto commit = [this] {
+      commit_posted_ = false;
+      commit_when_due();
+    };
+    // A sync on the loop would hold up what has arrived during this turn, so that is read first.
+    pacer_.runs_on_worker(waiting()) ? commit() : loop_.post_last(gate_.on_loop(commit));
   }));
 }
 
