@@ -19,6 +19,13 @@ void lose_one_of_two_copies(RaftWorld& w) {
   REQUIRE(w.b.doubtful());
 }
 
+// `b` hears of its log. If `a` heard from `c` too, it would campaign at once.
+void start_a_without_election(RaftWorld& w) {
+  w.network.partition("a", "c");
+  w.start(w.a);
+  w.run_for(200ms);
+}
+
 bool has_dropped(const RaftMachine& machine, const std::string& text) {
   for (const auto& [path, file] : machine.disk->disk().files()) {
     if (path.find("/dropped/entries-") != std::string::npos &&
@@ -47,8 +54,7 @@ TEST_CASE("nobody leads while a doubtful member's lost entry is only on a stoppe
 TEST_CASE("a doubtful member that has heard every voter elects no log worse than the best") {
   RaftWorld w;
   lose_one_of_two_copies(w);
-  w.start(w.a);
-  w.run_for(200ms);
+  start_a_without_election(w);
   REQUIRE(w.leader() == nullptr);
 
   w.kill(w.a);
@@ -59,8 +65,7 @@ TEST_CASE("a doubtful member that has heard every voter elects no log worse than
 TEST_CASE("a doubtful member votes in no term that another had begun before it started") {
   RaftWorld w;
   lose_one_of_two_copies(w);
-  w.start(w.a);
-  w.run_for(200ms);
+  start_a_without_election(w);
   const Term term = w.b.group().term();
   REQUIRE(w.a.group().term() == term);
   REQUIRE_FALSE(w.b.group().store().voted_for());

@@ -59,8 +59,8 @@ TEST_CASE("a power cut at any write of an election and its first entries loses n
   CAPTURE(operation, victim);
   RaftWorld w({.seed = operation});
   w.a.process->commits.hold();
-  w.append("only on the followers");
-  w.run_for(10ms);
+  const Lsn entry = w.append("only on the followers");
+  REQUIRE(w.soon([&] { return w.a.group().committed() == entry; }));
   sim::SimEnv& disk = *w.machines.at(victim).disk;
   disk.crash_at(disk.operations() + operation);
 
