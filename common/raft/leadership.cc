@@ -16,6 +16,13 @@ constexpr std::size_t kInflightBytesMax = std::size_t{2} << 20;
 constexpr Duration kPauseWithoutRoom = std::chrono::seconds(1);
 constexpr Duration kBehindAfter = std::chrono::seconds(1);
 constexpr Duration kSyncHangsAfter = std::chrono::seconds(1);
+constexpr Duration kQuietAfter = std::chrono::seconds(2);
+constexpr Duration kQuietHeartbeatAfter =
+    Leadership::kQuietMax - 3 * RaftMesh::kVisitQuietEvery / 2;
+constexpr Duration kDeferMax = std::chrono::milliseconds(30);
+constexpr Duration kCheckDeferredEvery = std::chrono::milliseconds(10);
+// An answer is late when the deferred voter could have given this many.
+constexpr int kLateFactor = 4;
 constexpr int kTimeoutsToTransfer = 3;
 constexpr int kTimeoutsUntilDown = 2;
 
@@ -33,6 +40,7 @@ Leadership::Leadership(Loop& loop, RaftStore& store, RaftMesh* mesh, const Lsn& 
 }
 
 void Leadership::on_configuration_changed() {
+  note_activity();
   // A group of one has no heartbeats, so its samples of the commit index are out of date.
   if (followers_.empty()) commits_ = {{commit_, now()}};
   std::erase_if(followers_, [this](const auto& follower) {
@@ -50,8 +58,8 @@ MemberState Leadership::state_of(MemberId id) const {
   const auto found = followers_.find(id);
   if (found == followers_.end()) return MemberState::kDown;
   const Progress& follower = found->second;
-  const bool is_heard = follower.heard_at &&
-                        now() - *follower.heard_at < kTimeoutsUntilDown * mesh_->election_timeout();
+  const std::optional<MonoTime> heard = heard_at(id, follower);
+  const bool is_heard = heard && now() - *heard < kTimeoutsUntilDown * mesh_->election_timeout();
   if (!is_heard || !mesh_->reaches(configuration().find(id)->name)) return MemberState::kDown;
   if (follower.doubtful) return MemberState::kDoubtful;
   return is_behind(follower) ? MemberState::kBehind : MemberState::kUp;
@@ -75,6 +83,7 @@ void Leadership::note_sent(MemberId id, std::size_t bytes) {
 }
 
 void Leadership::on_entry_added(std::size_t bytes) {
+  note_activity();
   for (auto& [id, follower] : followers_) follower.budget.appended(bytes);
   replicate();
 }
@@ -95,6 +104,9 @@ Lsn Leadership::first_needed_soon() const {
 
 void Leadership::on_heartbeat() {
   const MonoTime now = this->now();
+  if (!is_idle()) busy_at_ = now;
+  leave_quiet();
+  if (now - busy_at_ >= kQuietAfter) quiet_since_ = now;
   commits_.push_back({commit_, now});
   while (now - commits_[1].at >= kBehindAfter) commits_.pop_front();
   for (auto& [id, follower] : followers_) {
@@ -109,10 +121,90 @@ void Leadership::on_heartbeat() {
   send_timeout_now();
 }
 
+// ---- quiet groups ----
+
+bool Leadership::is_idle() const {
+  const Lsn last = store_.last().index;
+  if (mesh_ == nullptr || transferee_ || commit_ < last || !store_.is_settled()) return false;
+  return std::ranges::all_of(followers_, [&](const auto& entry) {
+    const auto& [id, follower] = entry;
+    const bool has_answered = follower.heard_at >= commits_.back().at;  // the last heartbeat
+    return has_answered && follower.match == last && !follower.probing && !follower.doubtful &&
+           mesh_->is_steady(configuration().find(id)->name);
+  });
+}
+
+bool Leadership::stays_quiet() const {
+  return quiet_since_ && now() - *quiet_since_ < kQuietHeartbeatAfter && is_idle();
+}
+
+// Once a follower has answered the last quiet heartbeat, the heartbeats of its link count as answers.
+std::optional<MonoTime> Leadership::heard_at(MemberId id, const Progress& follower) const {
+  const Member* member = configuration().find(id);
+  if (!quiet_since_ || member == nullptr || follower.heard_at < quiet_since_)
+    return follower.heard_at;
+  return std::max(follower.heard_at, std::optional(mesh_->last_heartbeat(member->name)));
+}
+
+// Brings up to date what the heartbeats that were left out would have.
+void Leadership::leave_quiet() {
+  if (!quiet_since_) return;
+  for (auto& [id, follower] : followers_) follower.heard_at = heard_at(id, follower);
+  stored_.at = now();
+  quiet_since_.reset();
+  mesh_->wake(store_.log());
+}
+
+void Leadership::note_activity() {
+  busy_at_ = now();
+  leave_quiet();
+}
+
 // ---- log replication (thesis 3.5, pipelined as in 10.2.2) ----
 
 void Leadership::replicate() {
-  for (auto& [id, follower] : followers_) replicate(id, follower);
+  by_speed_.clear();
+  for (const auto& [id, follower] : followers_) {
+    if (follower.next <= store_.last().index) by_speed_.emplace_back(follower.answer_time, id);
+  }
+  std::ranges::sort(by_speed_);
+  for (const auto& [time, id] : by_speed_) replicate(id, followers_.at(id));
+}
+
+// A commit needs only a majority. Any further voter gets many entries at once, and syncs them together
+// (replicas.md, rule 9).
+bool Leadership::may_defer(MemberId id, const Progress& follower) const {
+  const MonoTime now = loop_.now();
+  if (transferee_ || follower.doubtful || !configuration().votes(id)) return false;
+  if (now - follower.deferred_since.value_or(now) >= kDeferMax) return false;
+  std::size_t voters = 1;
+  std::size_t expected = 1;  // the voters that should soon have the whole log
+  for (const auto& [other_id, other] : followers_) {
+    if (!configuration().votes(other_id)) continue;
+    ++voters;
+    const bool is_late = !other.inflight.empty() &&
+                         now - other.inflight.front().sent_at > kLateFactor * follower.answer_time;
+    if (other.next > store_.last().index && !other.probing && !is_late) ++expected;
+  }
+  if (2 * expected <= voters) return false;
+  std::size_t bytes = 0;
+  for (Lsn index = follower.next; index <= store_.last().index; index = index.next()) {
+    const BatchPtr entry = store_.recent(index);
+    // Other entries are rare, and may tell of a new leader, new members or the end of a stretch.
+    if (!entry || entry->header.kind != BatchKind::kData || entry->header.end_mark) return false;
+    bytes += entry->bytes.size();
+    if (bytes >= kAppendBytes) return false;
+  }
+  return true;
+}
+
+void Leadership::defer(Progress& follower) {
+  if (!follower.deferred_since) follower.deferred_since = loop_.now();
+  if (std::exchange(checks_deferred_, true)) return;
+  loop_.call_after(kCheckDeferredEvery, gate_.on_loop([this] {
+    checks_deferred_ = false;
+    replicate();
+  }));
 }
 
 void Leadership::replicate(MemberId id, Progress& follower) {
@@ -120,6 +212,7 @@ void Leadership::replicate(MemberId id, Progress& follower) {
   const std::string& name = configuration().find(id)->name;
   if (!mesh_->reaches(name)) return follower.loaded.clear();
   if (store_.is_recording() || now() < follower.paused_until) return;
+  if (may_defer(id, follower)) return defer(follower);
   while (follower.next <= store_.last().index && follower.next >= store_.readable_from() &&
          follower.inflight_bytes < kInflightBytesMax && may_send_to(id)) {
     std::vector<BatchPtr> batches;
@@ -179,11 +272,13 @@ void Leadership::send_append(MemberId id, Progress& follower, std::span<const Ba
   append.set_keep_from(first_needed().value());
   append.set_behind(is_behind(follower));
   append.set_too_far(next != follower.next);
+  append.set_quiet(is_quiet());
   hooks_.send(id, std::move(message), batches);
   if (batches.empty()) return;
   std::size_t bytes = 0;
   for (const BatchPtr& batch : batches) bytes += batch->bytes.size();
-  follower.sent(batches.back()->lsn(), bytes);
+  follower.sent(batches.back()->lsn(), bytes, loop_.now());
+  if (follower.next > store_.last().index) follower.deferred_since.reset();
 }
 
 void Leadership::on_reconnected(MemberId id) {
@@ -192,6 +287,7 @@ void Leadership::on_reconnected(MemberId id) {
 }
 
 void Leadership::probe(MemberId id, Progress& follower, Lsn next) {
+  note_activity();
   follower.probe_from(next);
   // A follower that needs a snapshot would reject at once, so it waits for the next heartbeat.
   if (next >= store_.readable_from()) send_append(id, follower);
@@ -206,7 +302,7 @@ Leadership::Answer Leadership::on_appended(MemberId from, const v1::RaftAppended
   follower.doubtful = appended.doubtful();
   follower.read_request = std::clamp(appended.read_request(), follower.read_request, read_request_);
   if (!appended.rejected()) {
-    follower.accepted(index, appended.round());
+    follower.accepted(index, appended.round(), loop_.now());
     replicate(from, follower);
     if (from == transferee_ && !sent_timeout_now_) send_timeout_now();
     return Answer::kTaken;
@@ -235,6 +331,7 @@ std::uint64_t Leadership::request_read_index() {
     loop_.post(gate_.on_loop([this] {
       read_request_posted_ = false;
       ++read_request_;
+      note_activity();
       for (auto& [id, follower] : followers_) {
         if (configuration().votes(id)) send_append(id, follower);
       }
@@ -276,6 +373,8 @@ void Leadership::transfer_to(MemberId transferee) {
   transferee_ = transferee;
   sent_timeout_now_ = false;
   transfer_deadline_ = now() + kTimeoutsToTransfer * mesh_->election_timeout();
+  note_activity();
+  replicate();
   send_timeout_now();
 }
 

@@ -8,7 +8,10 @@
 #include <deque>
 #include <functional>
 #include <map>
+#include <optional>
 #include <span>
+#include <utility>
+#include <vector>
 
 #include "common/raft/progress.h"
 #include "common/raft/raft_mesh.h"
@@ -20,6 +23,9 @@ enum class MemberState : std::uint8_t { kDown, kDoubtful, kBehind, kUp };
 
 class Leadership {
  public:
+  // A quiet group still has a heartbeat of its own at least this often.
+  static constexpr Duration kQuietMax = std::chrono::seconds(4);
+
   struct Hooks {
     std::function<void(MemberId to, v1::RaftMessage, std::span<const BatchPtr>)> send;
     Closure on_read_confirmed;  // Only at a sole voter, which gets no answers.
@@ -64,9 +70,13 @@ class Leadership {
   void on_entry_added(std::size_t bytes);
   void on_configuration_changed();
   void on_heartbeat();
+  // Returns true if this heartbeat may be left out (replicas.md, "Quiet groups").
+  [[nodiscard]] bool stays_quiet() const;
+  [[nodiscard]] bool is_quiet() const { return quiet_since_.has_value(); }
+  void note_activity();
   // What was sent on the earlier connection may be lost.
   void on_reconnected(MemberId id);
-  // Sends the followers what they lack, as far as the limits allow.
+  // Sends the followers what they lack, as far as the limits allow and it is not deferred.
   void replicate();
 
   enum class Answer : std::uint8_t {
@@ -87,6 +97,11 @@ class Leadership {
   [[nodiscard]] bool is_behind(const Progress& follower) const {
     return follower.match < commits_.front().index;
   }
+  [[nodiscard]] bool is_idle() const;
+  [[nodiscard]] std::optional<MonoTime> heard_at(MemberId id, const Progress& follower) const;
+  void leave_quiet();
+  [[nodiscard]] bool may_defer(MemberId id, const Progress& follower) const;
+  void defer(Progress& follower);
   void replicate(MemberId id, Progress& follower);
   [[nodiscard]] BatchPtr find_entry(const Progress& follower, Lsn index) const;
   void read_from_disk(MemberId id, Progress& follower);
@@ -102,10 +117,15 @@ class Leadership {
   const std::uint64_t learner_rate_;
   const Hooks hooks_;
   std::map<MemberId, Progress> followers_;  // voters and learners
-  std::deque<IndexAt> commits_;             // at each heartbeat; the first is about a second old
+  std::deque<IndexAt> commits_;             // at each heartbeat; the first is at least a second old
   IndexAt stored_;                  // when its own disk last made progress, or had nothing to do
   std::uint64_t read_request_ = 0;  // the newest that has been sent
   bool read_request_posted_ = false;
+  std::vector<std::pair<Duration, MemberId>> by_speed_;  // kept for its memory
+  bool checks_deferred_ = false;                         // A timer will call replicate().
+  MonoTime busy_at_ = now();                             // when the group last had anything to do
+  std::optional<MonoTime>
+      quiet_since_;  // the last heartbeat, if that told the followers to be quiet
   MemberId transferee_;
   MonoTime transfer_deadline_{};
   bool sent_timeout_now_ = false;

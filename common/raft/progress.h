@@ -47,10 +47,15 @@ struct Progress {
   std::uint64_t read_request = 0;
   // When it last answered in this term, on the mesh's clock.
   std::optional<MonoTime> heard_at;
+  // How long it has lately taken to store an append and answer.
+  Duration answer_time{};
+  // Since when it lacks an entry that is held back, because quicker voters make a majority.
+  std::optional<MonoTime> deferred_since;
 
   struct Inflight {
     Lsn last;
     std::size_t bytes = 0;
+    MonoTime sent_at{};
   };
   // The unanswered appends. Invariant: their last entries rise, and match < last < next.
   std::deque<Inflight> inflight;
@@ -58,9 +63,9 @@ struct Progress {
   std::size_t inflight_bytes = 0;
 
   // The entries from `next` through `last` were sent.
-  void sent(Lsn last, std::size_t bytes) {
+  void sent(Lsn last, std::size_t bytes, MonoTime now) {
     BATON_CHECK(!probing && next <= last);
-    inflight.push_back({last, bytes});
+    inflight.push_back({last, bytes, now});
     inflight_bytes += bytes;
     budget.sent(bytes);
     next = last.next();
@@ -68,12 +73,14 @@ struct Progress {
   }
 
   // The follower has stored the log through `index`. That holds whichever round the answer is from.
-  void accepted(Lsn index, std::uint64_t answered_round) {
+  void accepted(Lsn index, std::uint64_t answered_round, MonoTime now) {
     match = std::max(match, index);
     next = std::max(next, index.next());
     if (answered_round == round) probing = false;
-    for (; !inflight.empty() && inflight.front().last <= index; inflight.pop_front())
+    for (; !inflight.empty() && inflight.front().last <= index; inflight.pop_front()) {
       inflight_bytes -= inflight.front().bytes;
+      answer_time += (now - inflight.front().sent_at - answer_time) / 4;
+    }
   }
 
   // Counts all that is in flight as lost.

@@ -298,6 +298,12 @@ void RaftGroup::on_message(const std::string& sender, const v1::RaftMessage& mes
   peer.name = sender;
   peer.term = std::max(peer.term, sent_in);
   peer.held = std::max(peer.held, Lsn(message.held()));
+  // Whoever sends anything else misses a leader, or has a new connection.
+  if (!message.has_append() && !message.has_appended()) {
+    if (leads()) leadership_->note_activity();
+    if (from == leader_.id && leader_.quiet_until)
+      leader_.quiet_until = std::min(*leader_.quiet_until, now());
+  }
   if (message.has_log_status()) on_log_status(peer, message);
   if (sent_in > term()) {
     core_->see_term(sent_in, now());
@@ -324,6 +330,7 @@ void RaftGroup::on_message(const std::string& sender, const v1::RaftMessage& mes
   }
   if (failed_) return;
   apply_core_output();
+  if (message.has_log_status()) campaign_after_start();
   notify();
 }
 
@@ -332,10 +339,12 @@ void RaftGroup::on_reached(const std::string& name) {
   if (failed_ || member == nullptr || member->id == self()) return;
   send_log_status(member->id);
   if (leads()) leadership_->on_reconnected(member->id);
+  campaign_after_start();
 }
 
 void RaftGroup::on_lost(const std::string& name) {
   if (failed_ || leads() || name != leader_name()) return;
+  if (is_quiet()) leader_.heard_at = now();
   campaign_soon();
   leader_.id = {};
   notify();
@@ -345,10 +354,11 @@ void RaftGroup::on_room() {
   if (leads()) leadership_->replicate();
 }
 
-void RaftGroup::on_heartbeat() {
+bool RaftGroup::on_heartbeat() {
   if (!store_->is_settled()) mesh_->note_writing();
+  if (leads() ? leadership_->stays_quiet() : hears_quiet_leader()) return false;
   restart_core_if_stale();
-  if (failed_ || !core_) return;
+  if (failed_ || !core_) return true;
   if (leader_.id && now() - leader_.heard_at >= election_timeout()) leader_.id = {};
   if (!leader()) {
     for (const Member& member : configuration().members) send_log_status(member.id);
@@ -367,6 +377,7 @@ void RaftGroup::on_heartbeat() {
   apply_core_output();
   if (leads()) leadership_->on_heartbeat();
   notify();
+  return true;
 }
 
 void RaftGroup::send(MemberId to, v1::RaftMessage message, std::span<const BatchPtr> batches) {

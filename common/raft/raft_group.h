@@ -77,6 +77,10 @@ class RaftGroup final : private RaftMesh::Group {
   // The last entry that is committed and on this disk.
   [[nodiscard]] Lsn usable() const { return std::min(commit_, store_->stored()); }
   [[nodiscard]] Lsn committed() const { return commit_; }
+  // Returns true if the group is so idle that it does without heartbeats of its own.
+  [[nodiscard]] bool is_quiet() const {
+    return leads() ? leadership_->is_quiet() : leader_.id && leader_.quiet_until;
+  }
   // When a data entry was last added to the log, if one was since the open.
   [[nodiscard]] std::optional<MonoTime> last_data_at() const { return last_data_at_; }
 
@@ -154,6 +158,7 @@ class RaftGroup final : private RaftMesh::Group {
   struct KnownLeader {
     MemberId id;  // unset once it is silent, or the term is over
     MonoTime heard_at{};
+    std::optional<MonoTime> quiet_until;  // So long the link's heartbeats count as the leader's.
     std::uint64_t round = 0;
     std::uint64_t read_request = 0;
     bool behind = false;
@@ -165,7 +170,8 @@ class RaftGroup final : private RaftMesh::Group {
   };
   // A term whose leader is not known yet.
   struct Election {
-    int failed = 0;  // the number of elections in a row that have failed before it
+    int failed =
+        0;  // the elections in a row that have failed before it, or -1 in a quiet leader's term
     MonoTime since{};
     Duration timeout{};
   };
@@ -176,7 +182,7 @@ class RaftGroup final : private RaftMesh::Group {
                   std::span<const std::string_view> batches) override;
   void on_reached(const std::string& name) override;
   void on_lost(const std::string& name) override;
-  void on_heartbeat() override;
+  bool on_heartbeat() override;
   void on_room() override;
 
   [[nodiscard]] MonoTime now() const { return mesh_ != nullptr ? mesh_->now() : loop_.now(); }
@@ -195,6 +201,9 @@ class RaftGroup final : private RaftMesh::Group {
   [[nodiscard]] bool may_vote_for(LogPosition last) const;
   [[nodiscard]] bool may_campaign() const;
   void campaign_soon();
+  void campaign_after(Duration delay);
+  void campaign_after_start();
+  bool hears_quiet_leader();
   void reset_election_timer();
   void campaign_if_due();
   void send(MemberId to, const RaftCore::RequestVote& request);
@@ -231,6 +240,7 @@ class RaftGroup final : private RaftMesh::Group {
   bool waits_;
   bool trusts_tail_;
   bool has_room_ = true;
+  bool has_just_started_ = true;  // It has neither heard a leader nor called an early election.
   bool failed_ = false;
   bool notify_posted_ = false;
   Lsn commit_;  // never falls, and never exceeds the last entry

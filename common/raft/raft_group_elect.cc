@@ -11,6 +11,11 @@ namespace baton {
 namespace {
 
 constexpr int kDoublingsMax = 3;
+constexpr Duration kLookAtSyncEvery = std::chrono::milliseconds(5);
+
+Duration randomized(Duration timeout, Random& random) {
+  return timeout + Duration(random.below(static_cast<std::uint64_t>(timeout.count())));
+}
 
 }  // namespace
 
@@ -44,12 +49,38 @@ bool RaftGroup::may_campaign() const {
 void RaftGroup::campaign_soon() {
   const auto is_ahead = [this](MemberId id) { return id < self() && id != leader_.id; };
   const Duration turn = election_timeout() / RaftMesh::kHeartbeatsPerTimeout;
-  const Duration delay =
-      turn / 8 + turn * std::ranges::count_if(configuration().voters(), is_ahead);
+  campaign_after(turn / 8 + turn * std::ranges::count_if(configuration().voters(), is_ahead));
+}
+
+// If all voters have just started, there is no leader to wait for either. Each must have told its log
+// status first, since that may show that this member has lost data.
+void RaftGroup::campaign_after_start() {
+  const auto is_ready = [this](MemberId id) {
+    const auto peer = peers_.find(id);
+    return id == self() ||
+           (peer != peers_.end() && peer->second.last && mesh_->reaches(peer->second.name));
+  };
+  if (!has_just_started_ || !std::ranges::all_of(configuration().voters(), is_ready)) return;
+  has_just_started_ = false;
+  campaign_soon();
+}
+
+// Returns true while the link's heartbeats stand in for the leader's (replicas.md, "Quiet groups").
+bool RaftGroup::hears_quiet_leader() {
+  if (!leader_.id || !leader_.quiet_until) return false;
+  const MonoTime link_heard_at = mesh_->last_heartbeat(peers_.at(leader_.id).name);
+  leader_.heard_at = std::max(leader_.heard_at, std::min(link_heard_at, *leader_.quiet_until));
+  return now() < *leader_.quiet_until && now() - leader_.heard_at < election_timeout();
+}
+
+void RaftGroup::campaign_after(Duration delay) {
   loop_.cancel(campaign_timer_);
   campaign_timer_ = loop_.call_after(delay, [this, term = term()] {
     campaign_timer_ = 0;
     if (failed_ || leader() || term != this->term() || !may_campaign()) return;
+    if (core_->is_candidate()) return;
+    // C-Raft would refuse, and this may be the only voter that has all entries.
+    if (!store_->is_settled()) return campaign_after(kLookAtSyncEvery);
     core_->campaign(now());
     apply_core_output();
   });
@@ -74,12 +105,14 @@ bool RaftGroup::campaign_despite_sickness() {
 // syncs does not count, and the wait doubles with each election that fails.
 void RaftGroup::reset_election_timer() {
   const int failed = election_ ? std::min(election_->failed + 1, kDoublingsMax) : 0;
-  const Duration timeout = election_timeout() * (1 << failed);
-  const Duration extra(random_.below(static_cast<std::uint64_t>(timeout.count())));
-  election_ = {failed, now(), timeout + extra};
+  election_ = {failed, now(), randomized(election_timeout() * (1 << failed), random_)};
 }
 
 void RaftGroup::campaign_if_due() {
+  if (is_quiet()) return;
+  // C-Raft has not heard of the link's heartbeats, so all followers would find its timer expired at once.
+  if (std::exchange(leader_.quiet_until, std::nullopt) && !election_)
+    election_ = {-1, leader_.heard_at, randomized(election_timeout(), random_)};
   if (election_ && store_->is_recording()) election_->since = now();
   if (election_ && now() - election_->since < election_->timeout) return;
   if (!core_->is_candidate()) return core_->tick(now());
@@ -111,6 +144,11 @@ void RaftGroup::on_vote(MemberId from, const v1::RaftVote& vote) {
   // A member that still hears a leader ignores pre-votes (thesis 9.6). A real request has a later
   // term, which has made it forget the leader. So unlike in 4.2.3, a transfer needs no flag.
   if (leader() || !may_vote_for(request.last)) return;
+  // A voter whose entries were deferred cannot win, so this one does not wait for its own turn.
+  // Among five, two would do so at once and split the vote.
+  if (campaign_timer_ != 0 && request.pre_vote && request.last < store_->last() &&
+      core_voters_.size() <= 3)
+    campaign_after(Duration(0));
   // A doubtful member may also have lost a vote, and must not vote twice in that term. Such a term
   // began before this member started, so the first log status of some peer has it, or a later one.
   const auto had_begun = [this](const auto& peer) { return peer.second.first_term >= term(); };

@@ -43,6 +43,9 @@ void RaftGroup::on_append(MemberId from, const v1::RaftAppend& append,
   if (leads() || !checked || Lsn(append.last()) < commit_) return;
   leader_.id = from;
   leader_.heard_at = now();
+  leader_.quiet_until.reset();
+  if (append.quiet()) leader_.quiet_until = leader_.heard_at + Leadership::kQuietMax;
+  has_just_started_ = false;
   leader_.round = append.round();
   leader_.read_request = append.read_request();
   leader_.behind = append.behind();

@@ -42,6 +42,16 @@ bool RaftMesh::reaches(const std::string& name) const {
   return link != nullptr && link->is_dialled() && link->dialled_member;
 }
 
+MonoTime RaftMesh::last_heartbeat(const std::string& name) const {
+  const Link* link = find(name);
+  return link == nullptr ? MonoTime::min() : link->heartbeat_at;
+}
+
+bool RaftMesh::is_steady(const std::string& name) const {
+  const Link* link = find(name);
+  return link != nullptr && link->is_steady;
+}
+
 bool RaftMesh::misses(const std::string& name) const {
   const Link* link = find(name);
   return link != nullptr && link->missed.has_value();
@@ -256,6 +266,8 @@ Result<v1::HelloOk> RaftMesh::on_hello(ConnectionId id, const v1::Hello& hello,
   link.accepted = id;
   link.received_bytes = link.reported_bytes = 0;
   link.accepted_member = cluster_ && hello.has_cluster();
+  // That daemon has just started, so the pause before the next attempt would be wasted.
+  if (life != link.life && link.channel && link.missed) dial(hello.name(), link);
   link.life = life;
   link.heard_at = now();
   arm();
@@ -285,6 +297,7 @@ void RaftMesh::on_closed(ConnectionId id, const std::string& name) {
   if (found == links_.end() || found->second.accepted != id) return;
   found->second.accepted = 0;
   if (!found->second.channel) links_.erase(found);
+  visit_quiet_at_ = {};
   for (const auto& [log, group] : groups_) group->on_lost(name);
 }
 
@@ -296,6 +309,7 @@ Status RaftMesh::receive(const std::string& name, const Frame& frame, bool from_
   if (frame.type != v1::RAFT) return events_.on_frame(name, frame);
   if (!from_member) return {};
   BATON_RETURN_IF_ERROR(parse_metadata(frame.metadata, received_));
+  if (received_.heartbeat()) link.heartbeat_at = link.heard_at;
   link.was_sick = received_.was_sick();
   link.last_sync.reset();
   if (received_.sync_ms() != 0) link.last_sync = Millis(received_.sync_ms());
@@ -313,8 +327,10 @@ Status RaftMesh::receive(const std::string& name, const Frame& frame, bool from_
   std::span<const std::string_view> rest(batches);
   for (const v1::RaftMessage& message : received_.message()) {
     const auto count = static_cast<std::size_t>(message.append().length_size());
-    if (const auto group = groups_.find(message.log()); group != groups_.end())
+    if (const auto group = groups_.find(message.log()); group != groups_.end()) {
+      wake(message.log());
       group->second->on_message(name, message, rest.first(count));
+    }
     rest = rest.subspan(count);
   }
   return {};
@@ -355,7 +371,10 @@ void RaftMesh::send(const std::string& name, v1::RaftMessage message,
     link.window.on_sent(batch->bytes.size());
   }
   *pending.frame.add_message() = std::move(message);
-  if (pending.bytes >= kFrameBytesEnough) return flush(link);
+  pending.bytes >= kFrameBytesEnough ? flush(link) : flush_later();
+}
+
+void RaftMesh::flush_later() {
   if (std::exchange(flush_posted_, true)) return;
   loop_.post(gate_.on_loop([this] {
     flush_posted_ = false;
@@ -369,7 +388,7 @@ void RaftMesh::flush(Link& link) {
     frame->set_sync_ms(static_cast<std::uint32_t>(disk_.last_sync() / Millis(1)) + 1);
     frame->set_was_sick(!disk_.is_well(loop_.now()));
   }
-  if (requests.frame.message_size() > 0 && link.channel) {
+  if ((requests.frame.message_size() > 0 || requests.frame.heartbeat()) && link.channel) {
     std::vector<std::string_view> payload;
     payload.reserve(requests.batches.size());
     for (const BatchPtr& batch : requests.batches) payload.emplace_back(batch->bytes);
@@ -404,12 +423,28 @@ void RaftMesh::heartbeat() {
   slept_ += std::max(Duration(0), loop_.now() - heartbeat_due_ - heartbeat_interval());
   timer_ = 0;
   arm();
-  for (auto& [name, link] : links_)
+  for (auto& [name, link] : links_) {
     link.window.advance(now(), options_.election_timeout / kPeriodsPerTimeout);
+    link.is_steady = reaches(name) && link.heartbeat_at > now() - options_.election_timeout / 2;
+    // A center has only one group, so it would save nothing.
+    link.requests.frame.set_heartbeat(options_.role == v1::ROLE_COPY);
+  }
+  flush_later();
   is_writing_ = false;
-  for (const auto& [log, group] : groups_) group->on_heartbeat();
+  call_groups();
   hangs_for_ = is_writing_ ? hangs_for_ + heartbeat_interval() : Duration(0);
   events_.on_heartbeat();
+}
+
+void RaftMesh::call_groups() {
+  const bool all_steady =
+      std::ranges::all_of(links_, [](const auto& link) { return link.second.is_steady; });
+  if (!all_steady || now() >= visit_quiet_at_) {
+    visit_quiet_at_ = now() + kVisitQuietEvery;
+    for (const auto& [log, group] : groups_) wake(log);
+  }
+  for (auto log = awake_.begin(); log != awake_.end();)
+    log = groups_.at(*log)->on_heartbeat() ? std::next(log) : awake_.erase(log);
 }
 
 }  // namespace baton

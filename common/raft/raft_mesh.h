@@ -13,6 +13,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <span>
 #include <string>
 #include <string_view>
@@ -32,6 +33,7 @@ namespace baton {
 class RaftMesh {
  public:
   static constexpr int kHeartbeatsPerTimeout = 6;
+  static constexpr Duration kVisitQuietEvery = std::chrono::seconds(1);
 
   class Group {
    public:
@@ -43,7 +45,9 @@ class RaftMesh {
     virtual void on_reached(const std::string& name) = 0;
     // That daemon has closed its connection, as when it is killed.
     virtual void on_lost(const std::string& name) = 0;
-    virtual void on_heartbeat() = 0;
+    // Returns false if the group is quiet. It is then called only every kVisitQuietEvery, until it gets
+    // a message, wake() is called, or any link is not steady.
+    virtual bool on_heartbeat() = 0;
     // See ask_for_room().
     virtual void on_room() = 0;
   };
@@ -73,8 +77,19 @@ class RaftMesh {
   void set_cluster(ClusterId cluster);
   // Sets whom to dial. A daemon's addresses are tried in turn.
   void set_peers(const Addresses& peers);
-  void attach(std::uint32_t log, Group& group) { groups_[log] = &group; }
-  void detach(std::uint32_t log) { groups_.erase(log); }
+  void attach(std::uint32_t log, Group& group) {
+    groups_[log] = &group;
+    wake(log);
+  }
+  void detach(std::uint32_t log) {
+    groups_.erase(log);
+    awake_.erase(log);
+  }
+  // REQUIRES: the group is attached.
+  void wake(std::uint32_t log) { awake_.insert(log); }
+  [[nodiscard]] bool is_quiet(std::uint32_t log) const {
+    return !awake_.contains(log) && groups_.contains(log);
+  }
 
   [[nodiscard]] Duration election_timeout() const { return options_.election_timeout; }
   // The time for elections. It stands still while this process does, so that a pause of its own is not
@@ -82,6 +97,10 @@ class RaftMesh {
   [[nodiscard]] MonoTime now() const;
   // Returns true if requests of groups get through.
   [[nodiscard]] bool reaches(const std::string& name) const;
+  // Returns when the last heartbeat of that daemon's link came. Only managers send those.
+  [[nodiscard]] MonoTime last_heartbeat(const std::string& name) const;
+  // Returns true if that daemon is reached, and the heartbeats of its link were on time at the last look.
+  [[nodiscard]] bool is_steady(const std::string& name) const;
   // Returns true if an attempt to reach that daemon has failed, and none has succeeded since.
   [[nodiscard]] bool misses(const std::string& name) const;
   // Returns true if another daemon has a connection to this one's port.
@@ -144,6 +163,8 @@ class RaftMesh {
     bool accepted_member = false;
     Uuid life;
     MonoTime heard_at{};
+    MonoTime heartbeat_at = MonoTime::min();
+    bool is_steady = false;
     std::optional<ErrorCode> missed;  // why the last attempt failed
     std::optional<Address> reached_at;
     std::string seen_host;
@@ -179,8 +200,10 @@ class RaftMesh {
   Status receive(const std::string& name, const Frame& frame, bool from_member);
   void share_room(Link& link);
   void flush(Link& link);
+  void flush_later();
   void arm();
   void heartbeat();
+  void call_groups();
 
   Loop& loop_;
   Transport& transport_;
@@ -197,6 +220,8 @@ class RaftMesh {
   std::map<const Worker*, MonoTime> synced_at_;
   std::map<std::string, Link> links_;
   std::map<std::uint32_t, Group*> groups_;
+  std::set<std::uint32_t> awake_;
+  MonoTime visit_quiet_at_{};
   v1::RaftFrame received_;  // kept for its memory
   bool flush_posted_ = false;
   Loop::TimerId timer_ = 0;

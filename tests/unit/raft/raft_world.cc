@@ -39,7 +39,7 @@ RaftProcess::RaftProcess(RaftWorld& world, RaftMachine& machine)
       env(*machine.disk),
       server(loop, *this, *this, {.listen = {machine.name, kRaftPort}}),
       mesh(loop, transport, *this, server, world.scheduler.random().next(),
-           {machine.name, world.options.election_timeout}, {}),
+           {machine.name, world.options.election_timeout, world.options.role}, {}),
       world_(world),
       machine_(machine) {
   loop.set_death_probe([&machine] { return machine.disk->stopped(); });

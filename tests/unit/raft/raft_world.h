@@ -121,6 +121,7 @@ class RaftWorld {
     std::uint64_t seed = 1;
     std::uint32_t more_groups = 0;  // of a, b and c, which all vote
     Duration election_timeout = kElectionTimeoutDefault;
+    v1::Role role = v1::ROLE_CENTER;  // Only the groups of ROLE_COPY fall quiet.
   };
   // `a` founds the group of log 0 and leads it. The next machines join.
   explicit RaftWorld(Options options);

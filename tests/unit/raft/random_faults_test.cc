@@ -94,6 +94,22 @@ void take_a_step(RaftWorld& w) {
   w.run_for(sim::up_to(random, random.one_in(2) ? 3ms : 200ms));
 }
 
+void end_all_faults(RaftWorld& w) {
+  w.network.heal();
+  for (RaftMachine& machine : w.machines) {
+    machine.disk->crash_at(~std::uint64_t{0});
+    machine.runs() ? machine.process->commits.let_go() : w.start(machine);
+  }
+}
+
+// The rest is long enough for the group to fall quiet.
+void disturb_after_rest(RaftWorld& w) {
+  end_all_faults(w);
+  w.run_for(4s);
+  disturb(w, w.machines.at(w.scheduler.random().below(w.machines.size())));
+  w.run_for(sim::up_to(w.scheduler.random(), 1s));
+}
+
 bool all_members_have_all(RaftWorld& w) {
   const RaftMachine* leader = w.leader();
   return leader != nullptr && std::ranges::all_of(w.machines, [&](const RaftMachine& machine) {
@@ -109,15 +125,16 @@ TEST_CASE("under random faults all members use the same entries, and afterwards 
   const std::uint64_t seed =
       GENERATE_COPY(range(first, first + number_from_environment("BATON_RUNS", 8)));
   CAPTURE(seed);
-  RaftWorld w({.voters = 3, .learners = 2, .seed = seed});
+  const v1::Role role = GENERATE(v1::ROLE_CENTER, v1::ROLE_COPY);
+  CAPTURE(role);
+  RaftWorld w({.voters = 3, .learners = 2, .seed = seed, .role = role});
 
-  for (int step = 0; step < 200; ++step) take_a_step(w);
-
-  w.network.heal();
-  for (RaftMachine& machine : w.machines) {
-    machine.disk->crash_at(~std::uint64_t{0});
-    machine.runs() ? machine.process->commits.let_go() : w.start(machine);
+  for (int step = 0; step < 200; ++step) {
+    if (role == v1::ROLE_COPY && step % 40 == 0) disturb_after_rest(w);
+    take_a_step(w);
   }
+
+  end_all_faults(w);
   w.run_for(2s);
   w.append("last");
   for (int i = 0; i < 50 && !all_members_have_all(w); ++i) {
