@@ -23,15 +23,15 @@ TEST_CASE("300 idle groups cost no job, no write, no segment and no frame of the
     return process.worker.jobs + process.commits.jobs + w.a.disk->operations();
   };
   const std::uint64_t work_before = work();
-  const ServerCounters before = process.server.counters();
+  const ServerCounters before = w.b.process->server.counters();
   int frames = 0;
-  w.spy = [&](const RaftMachine& to, auto&&...) { frames += &to == &w.a ? 1 : 0; };
+  w.spy = [&](auto&&...) { ++frames; };  // `a` has the first turn, and so leads all groups.
 
   w.run_for(kTimeout);
 
   CHECK(work() == work_before);
   CHECK(frames == 2 * RaftMesh::kHeartbeatsPerTimeout);
-  const ServerCounters& after = process.server.counters();
+  const ServerCounters& after = w.b.process->server.counters();
   CHECK(after.frames_out - before.frames_out <= after.frames_in - before.frames_in);
   CHECK(w.a.disk->disk().files().size() < 20);
   CHECK(all_are_led());
