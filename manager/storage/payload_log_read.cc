@@ -30,6 +30,20 @@ struct PayloadLog::ColdRead {
   std::vector<std::size_t> indexes;  // where each belongs in `tasks`
   Tasks found;
   RecordFinder::Batches batches;
+
+  void add(const ReadPlace& place, Tasks& answer) {
+    places.push_back(place);
+    indexes.push_back(answer.size());
+    answer.emplace_back(StoredTask());
+  }
+  // Saves the search for a task that is in the same batches as the last one.
+  bool add_if_beside_last(Offset offset, Tasks& answer) {
+    ReadPlace place = places.back();
+    if (place.collected || offset < place.offset || offset >= place.end) return false;
+    place.offset = offset;
+    add(place, answer);
+    return true;
+  }
 };
 
 void PayloadLog::read_tasks(std::vector<Offset> offsets, std::size_t bytes_max,
@@ -64,6 +78,7 @@ void PayloadLog::read_local_tasks(const std::vector<Offset>& offsets, std::size_
       tasks.emplace_back(RecordFinder::not_read());
       continue;
     }
+    if (cold != nullptr && cold->add_if_beside_last(offset, tasks)) continue;
     if (!reader.has(offset)) reader.open(batch_at_hand(offset));
     if (reader.has(offset)) {
       Result<StoredTask>& task = tasks.emplace_back(reader.read(offset));
@@ -78,9 +93,7 @@ void PayloadLog::read_local_tasks(const std::vector<Offset>& offsets, std::size_
       tasks.emplace_back(no_such_task(TaskId(options_.shard, offset)));
     } else {
       if (cold == nullptr) cold = std::make_shared<ColdRead>();
-      cold->places.push_back(place_of(offset));
-      cold->indexes.push_back(tasks.size());
-      tasks.emplace_back(StoredTask());
+      cold->add(place_of(offset), tasks);
     }
   }
   if (cold == nullptr) {

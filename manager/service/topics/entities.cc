@@ -1,6 +1,7 @@
 #include "manager/service/topics/entities.h"
 
 #include <algorithm>
+#include <ranges>
 #include <utility>
 
 #include "common/base/topic_rules.h"
@@ -10,19 +11,13 @@ namespace {
 
 // The events of some stretches. Their entities take 100 bytes each, or 300 with the longest names.
 constexpr std::uint64_t kUnindexedMax = 500'000;
+constexpr std::size_t kPartEntitiesMax = 16'384;
 
 }  // namespace
 
 void Entities::go_on() {
-  // Forgetting looks at all that is kept, so it waits until there is much to forget.
-  const Offset indexed_to = index_.indexed_to();
-  if (indexed_to > recent_from_ &&
-      (indexed_to >= log_.stretches().end_offset() ||
-       indexed_to.value() - recent_from_.value() >= kUnindexedMax / 4)) {
-    std::erase_if(recent_, [&](const auto& entry) { return entry.second.offset < indexed_to; });
-    if (recent_.empty()) recent_.rehash(0);  // frees the buckets
-    recent_from_ = indexed_to;
-  }
+  recent_from_ = std::max(recent_from_, index_.indexed_to());
+  while (!recent_.empty() && recent_.front().last < recent_from_) recent_.pop_front();
   const Offset end = log_.next_offset();
   loaded_to_ = std::max(loaded_to_, recent_from_);
   loaded_ |= loaded_to_ >= end && !loading_;
@@ -45,15 +40,33 @@ void Entities::go_on() {
 }
 
 Status Entities::check() const {
-  if (loaded_ && index_.indexed_to() >= recent_from_ &&
-      log_.stretches().end_offset().value() <= recent_from_.value() + kUnindexedMax)
-    return {};
+  // Appends go on after each step of the index. That cannot get beyond the closed stretches.
+  const Offset indexed_to = index_.indexed_to();
+  const bool keeps_up = log_.next_offset().value() <= indexed_to.value() + kUnindexedMax ||
+                        indexed_to >= log_.stretches().end_offset();
+  if (loaded_ && indexed_to >= recent_from_ && keeps_up) return {};
   return {ErrorCode::kRetryLater, "the topic's index is catching up"};
 }
 
 Newest Entities::now(const std::string& entity, Newest found) const {
-  const auto recent = recent_.find(entity);
-  return recent == recent_.end() ? found : recent->second;
+  for (const Part& part : recent_ | std::views::reverse) {
+    const auto recent = part.newest.find(entity);
+    if (recent != part.newest.end())
+      return recent->second.offset >= recent_from_ ? recent->second : found;
+  }
+  return found;
+}
+
+void Entities::appended(const std::string& entity, Newest newest) {
+  if (recent_.empty() || recent_.back().newest.size() >= kPartEntitiesMax) recent_.emplace_back();
+  Part& part = recent_.back();
+  part.last = newest.offset;
+  if (const auto known = part.newest.find(entity); known != part.newest.end()) {
+    known->second = newest;
+    return;
+  }
+  char* const name = static_cast<char*>(part.memory.allocate(entity.size(), 1));
+  part.newest.emplace(std::string_view(name, entity.copy(name, entity.size())), newest);
 }
 
 // What is appended during the lookup is still in memory afterwards: it is indexed by a later job.

@@ -4,8 +4,11 @@
 // appended and is not committed yet, so an answer that rests on it must wait for the commit.
 #pragma once
 
+#include <deque>
 #include <functional>
+#include <memory_resource>
 #include <string>
+#include <string_view>
 #include <unordered_map>
 #include <vector>
 
@@ -20,12 +23,13 @@ class Entities {
   Entities(PayloadLog& log, EntityIndex& index, TopicUpkeep& upkeep)
       : log_(log), index_(index), upkeep_(upkeep) {}
 
-  // Reads what the index lacks, and forgets what it has. Call it a few times a second.
+  // Reads what the index lacks, and forgets what it has. Call it every second or sooner.
   void go_on();
   // Returns retry_later while it cannot answer, or the index is so far behind that appends must wait.
   [[nodiscard]] Status check() const;
 
-  void appended(const std::string& entity, Newest newest) { recent_[entity] = newest; }
+  // REQUIRES: the offsets rise from call to call.
+  void appended(const std::string& entity, Newest newest);
   // Gives one for each entity, perhaps inside the call. REQUIRES: check() is ok.
   void find(const std::vector<std::string>& entities,
             std::function<void(const Result<std::vector<Newest>>&)> done);
@@ -33,12 +37,20 @@ class Entities {
   [[nodiscard]] Newest now(const std::string& entity, Newest found) const;
 
  private:
+  // The entities of some consecutive events. One large map would stall the loop whenever it grows or
+  // forgets.
+  struct Part {
+    std::pmr::monotonic_buffer_resource memory;  // also of the names
+    std::pmr::unordered_map<std::string_view, Newest> newest{&memory};
+    Offset last;
+  };
+
   PayloadLog& log_;
   EntityIndex& index_;
   TopicUpkeep& upkeep_;
-  std::unordered_map<std::string, Newest> recent_;
-  Offset recent_from_{1};  // recent_ has every event from here on,
-  Offset loaded_to_{1};    // or, until it is loaded, up to here
+  std::deque<Part> recent_;  // the oldest first
+  Offset recent_from_{1};    // recent_ has every event from here on,
+  Offset loaded_to_{1};      // or, until it is loaded, up to here
   bool loading_ = false;
   bool loaded_ = false;
   JobGate gate_;  // must be last, so that it closes before other members are destroyed

@@ -12,6 +12,10 @@ namespace baton::manager {
 namespace {
 
 constexpr Duration kUpkeepPause = std::chrono::seconds(1);
+// The more entities a step has, the more of them share a sync, or a block of the index.
+constexpr std::size_t kStepBytes = std::size_t{2} << 20;
+constexpr std::size_t kDigestEntitiesMax = 4'000'000;
+constexpr Duration kBusyAfterIndexing = std::chrono::seconds(1);
 constexpr std::size_t kAllOffsets = std::numeric_limits<std::size_t>::max();
 
 }  // namespace
@@ -56,6 +60,7 @@ void TopicUpkeep::on_index_error(const Status& status) {
 }
 
 void TopicUpkeep::go_on() {
+  if (!sweeps_) sweep_.digest.reset();
   const LogStore::StretchNews news = log_.take_stretch_news();
   for (const auto& [first, records] : news.closed) to_look_at_.insert(first);
   to_look_at_.insert(news.urgent.begin(), news.urgent.end());
@@ -67,10 +72,13 @@ void TopicUpkeep::index_next() {
   const Offset from = index_.indexed_to();
   const Offset end = log_.stretches().end_offset();
   if (!compact_ || indexing_ || from >= end || shared_.now() < not_before_) return;
+  busy_until_ = shared_.now() + kBusyAfterIndexing;
   read_events(log_, from, end, kPageEventsMax,
-              unless_failed(indexing_, [this](const EventRange& range) {
-                index_.add(range, unless_failed(indexing_, [this] { go_on(); }));
-              }));
+              unless_failed(indexing_,
+                            [this](const EventRange& range) {
+                              index_.add(range, unless_failed(indexing_, [this] { go_on(); }));
+                            }),
+              kStepBytes);
 }
 
 // ---- collecting ----
@@ -88,10 +96,7 @@ void TopicUpkeep::collect_next() {
       return collect(*stretch, kept_offsets(log_, stretch->from, stretch->to, kAllOffsets),
                      [this] { collect_next(); });
   }
-  if (!is_sweep_due()) return;
-  sweep_ = {bounds_of(log_).tombstones_from, index_.indexed_to()};
-  sweeps_ = true;
-  sweep_next();
+  if (is_sweep_due()) begin_sweep();
 }
 
 std::optional<Stretch> TopicUpkeep::next_dropped() const {
@@ -123,14 +128,29 @@ void TopicUpkeep::collect(const Stretch& stretch, std::vector<Offset> kept, Clos
 // ---- sweeping ----
 
 // A sweep reads all that is kept. Waiting for half as many new events makes that a constant for each.
+// While events stream in, it waits for twice as many, since it would copy values that are soon replaced.
 bool TopicUpkeep::is_sweep_due() const {
   const Offset indexed_to = index_.indexed_to();
   const Offset tombstones_from = bounds_of(log_).tombstones_from;
   if (!compact_ || indexed_to < tombstones_from || indexed_to < swept_end_) return false;
   const std::uint64_t fresh = indexed_to.value() - swept_end_.value();
+  const bool has_enough = shared_.now() < busy_until_ ? fresh >= 2 * live_ : 2 * fresh >= live_;
   return index_.swept_to() < tombstones_from ||
-         (fresh > 0 &&
-          (2 * fresh >= live_ || shared_.now() - swept_at_ >= shared_.tombstone_step()));
+         (fresh > 0 && (has_enough || shared_.now() - swept_at_ >= shared_.tombstone_step()));
+}
+
+void TopicUpkeep::begin_sweep() {
+  sweep_ = {bounds_of(log_).tombstones_from, index_.indexed_to()};
+  sweeps_ = true;
+  if (live_ > kDigestEntitiesMax) return sweep_next();
+  collecting_ = true;
+  index_.read_digest(kDigestEntitiesMax,
+                     [this, watch = JobGate::Watch(gate_)](EntityIndex::Digest digest) {
+                       if (!watch.open()) return;
+                       collecting_ = false;
+                       sweep_.digest = std::move(digest);
+                       sweep_next();
+                     });
 }
 
 void TopicUpkeep::sweep_next() {
@@ -143,17 +163,27 @@ void TopicUpkeep::sweep_next() {
   if (!stretch) return;  // Its record is not durable yet.
   sweep_.next = std::max(sweep_.next, stretch->from);
   if (sweep_.next == stretch->to) return end_stretch(*stretch);
-  read_events(log_, sweep_.next, stretch->to, kPageEventsMax,
-              unless_failed(collecting_, [this](const EventRange& range) {
-                std::vector<std::string> entities;
-                entities.reserve(range.events.size());
-                for (const StoredEvent& event : range.events) entities.push_back(event.entity());
-                index_.find(
-                    std::move(entities),
-                    unless_failed(collecting_, [this, range](const std::vector<Newest>& newest) {
-                      if (sweeps_) sift(range, newest);
-                      sweep_next();
-                    }));
+  const auto on_read = [this](const EventRange& range) { find_newest(range); };
+  read_events(log_, sweep_.next, stretch->to, kPageEventsMax, unless_failed(collecting_, on_read),
+              kStepBytes);
+}
+
+void TopicUpkeep::find_newest(const EventRange& range) {
+  if (sweep_.digest) {
+    std::vector<Newest> newest;
+    newest.reserve(range.events.size());
+    for (const StoredEvent& event : range.events)
+      newest.push_back({sweep_.digest->newest(event.entity(), event.offset)});
+    if (sweeps_) sift(range, newest);
+    return sweep_next();
+  }
+  std::vector<std::string> entities;
+  entities.reserve(range.events.size());
+  for (const StoredEvent& event : range.events) entities.push_back(event.entity());
+  index_.find(std::move(entities),
+              unless_failed(collecting_, [this, range](const std::vector<Newest>& newest) {
+                if (sweeps_) sift(range, newest);
+                sweep_next();
               }));
 }
 

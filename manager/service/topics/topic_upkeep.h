@@ -25,7 +25,7 @@ class TopicUpkeep {
 
   // Until this is called, every event counts as needed that retention has not dropped.
   void set_compact() { compact_ = true; }
-  // Call it a few times a second.
+  // Call it every second or sooner.
   void go_on();
   // The last tombstone of each stretch that the last sweep has kept, oldest first.
   [[nodiscard]] const std::vector<TimedOffset>& tombstones() const { return tombstones_; }
@@ -35,6 +35,7 @@ class TopicUpkeep {
   struct Sweep {
     Offset tombstones_from;
     Offset indexed_to;
+    EntityIndex::Digest digest{};  // Without it, each entity is looked up.
     Lsn stretch{1};
     std::uint64_t live = 0;
     std::vector<TimedOffset> tombstones{};
@@ -51,7 +52,9 @@ class TopicUpkeep {
   void collect(const Stretch& stretch, std::vector<Offset> kept, Closure then);
 
   [[nodiscard]] bool is_sweep_due() const;
+  void begin_sweep();
   void sweep_next();
+  void find_newest(const EventRange& range);
   void sift(const EventRange& range, const std::vector<Newest>& newest);
   void end_stretch(const Stretch& stretch);
   void end_sweep();
@@ -67,6 +70,7 @@ class TopicUpkeep {
   bool indexing_ = false;
   bool collecting_ = false;
   MonoTime not_before_{};
+  MonoTime busy_until_{};     // a moment after the last step of the index
   std::set<Lsn> to_look_at_;  // stretches that may have no event, or be damaged
 
   Sweep sweep_;

@@ -185,13 +185,14 @@ Result<TaskBatch::ResultView> TaskBatch::result(TaskId task, Token token, Record
 
 Result<std::vector<StoredRun>> TaskBatch::runs(Offset from, std::size_t tasks_max) const {
   std::vector<StoredRun> found;
+  found.reserve(std::min(runs_.size(), tasks_max));
   for (const Run& run : runs_) {
     const std::uint64_t skipped =
         from > run.first ? std::min<std::uint64_t>(from.value() - run.first.value(), run.count) : 0;
     const std::uint64_t count = std::min<std::uint64_t>(run.count - skipped, tasks_max);
     if (count == 0) continue;
     tasks_max -= count;
-    StoredRun stored;
+    StoredRun& stored = found.emplace_back();
     stored.first = Offset(run.first.value() + skipped);
     stored.count = static_cast<std::uint32_t>(count);
     BATON_ASSIGN_OR_RETURN(stored.attributes, decode_attributes(run.attributes));
@@ -205,7 +206,6 @@ Result<std::vector<StoredRun>> TaskBatch::runs(Offset from, std::size_t tasks_ma
       stored.content_hash.push_back(content_hash(header.payload_crc, header.length));
       stored.crc_last = header.record_crc;
     }
-    found.push_back(std::move(stored));
   }
   return found;
 }

@@ -24,15 +24,48 @@ void put_pair(const std::string& key, NumberPair numbers, KvBatch& changes) {
   changes.put(key, seal_record(key, kEntityVersion, body));
 }
 
-Result<NumberPair> get_pair(const KvStore& store, const std::string& key) {
-  BATON_ASSIGN_OR_RETURN(const std::string record, store.get(key));
+Result<NumberPair> open_pair(std::string_view key, std::string_view record) {
   BATON_ASSIGN_OR_RETURN(const std::string_view body,
                          open_record(key, record, kEntityVersion, "the index of a topic"));
   ByteReader in(body);
   return NumberPair{in.varint(), in.varint()};
 }
 
+Result<NumberPair> get_pair(const KvStore& store, const std::string& key) {
+  BATON_ASSIGN_OR_RETURN(const std::string record, store.get(key));
+  return open_pair(key, record);
+}
+
 }  // namespace
+
+struct EntityIndex::Scan {
+  static constexpr std::size_t kEntitiesPerStep = 16'384;
+
+  // Runs on the worker.
+  void step(const KvStore& store, ShardId shard) {
+    if (next.empty()) return digest->sort_some(kEntitiesPerStep);
+    const std::size_t prefix = entity_key(shard, {}).size();
+    const std::size_t enough = digest->size() + kEntitiesPerStep;
+    const auto take = [&](std::string_view key, std::string_view record) {
+      if (digest->size() == enough) {
+        next = key;
+        return false;
+      }
+      const Result<NumberPair> stored = open_pair(key, record);
+      is_intact = stored.ok();
+      if (stored.ok()) digest->add(key.substr(prefix), Offset(stored.value().first));
+      return stored.ok();
+    };
+    const Status read = store.scan(std::exchange(next, {}), entity_key(shard.next(), {}), take);
+    is_intact &= read.ok();
+  }
+
+  std::string next;  // empty at the end
+  std::size_t entities_max = 0;
+  std::function<void(Digest)> done;
+  std::shared_ptr<IndexDigest> digest = std::make_shared<IndexDigest>();
+  bool is_intact = true;
+};
 
 EntityIndex::EntityIndex(Worker& worker, KvStore& store, ShardId shard)
     : worker_(worker), store_(store), shard_(shard) {
@@ -66,15 +99,35 @@ void EntityIndex::find(std::vector<std::string> entities,
               gate_.on_loop([found, done = std::move(done)] { done(std::move(*found)); }));
 }
 
+void EntityIndex::read_digest(std::size_t entities_max, std::function<void(Digest)> done) {
+  // The key without a name has the progress.
+  continue_scan(
+      std::make_shared<Scan>(Scan{entity_key(shard_, {}) + '\0', entities_max, std::move(done)}));
+}
+
+void EntityIndex::continue_scan(const std::shared_ptr<Scan>& scan) {
+  const auto after_step = [this, scan] {
+    if (!scan->is_intact || scan->digest->size() > scan->entities_max) return scan->done(Digest());
+    scan->digest->is_sorted() ? scan->done(Digest(std::move(scan->digest))) : continue_scan(scan);
+  };
+  worker_.run(gate_.job([this, scan] { scan->step(store_, shard_); }), gate_.on_loop(after_step));
+}
+
 void EntityIndex::add(const EventRange& range, Done done) {
-  std::map<std::string, NumberPair> newest;
+  std::vector<std::pair<std::string, NumberPair>> events;
+  events.reserve(range.events.size());
   for (const StoredEvent& event : range.events)
-    newest[entity_key(shard_, event.entity())] = {event.offset.value(), event.deleted()};
-  const auto fill = [newest = std::move(newest)](KvBatch& changes) {
-    for (const auto& [key, numbers] : newest) put_pair(key, numbers, changes);
+    events.emplace_back(event.entity(), NumberPair{event.offset.value(), event.deleted()});
+  auto fill = [this, events = std::move(events)](KvBatch& changes) mutable {
+    std::ranges::sort(events);  // The newest event of an entity comes last.
+    for (std::size_t i = 0; i < events.size(); ++i) {
+      const auto& [entity, numbers] = events[i];
+      if (i + 1 == events.size() || events[i + 1].first != entity)
+        put_pair(entity_key(shard_, entity), numbers, changes);
+    }
     return Status();
   };
-  run(fill, {range.next, queued_.swept_to}, std::move(done));
+  run(std::move(fill), {range.next, queued_.swept_to}, std::move(done));
 }
 
 void EntityIndex::forget(const std::vector<StoredEvent>& tombstones, Done done) {

@@ -6,12 +6,14 @@
 
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <string>
 #include <vector>
 
 #include "common/base/job_gate.h"
 #include "common/base/loop.h"
 #include "common/storage/leveldb/kv_store.h"
+#include "manager/storage/topics/index_digest.h"
 #include "manager/storage/topics/topic_log.h"
 
 namespace baton::manager {
@@ -42,6 +44,11 @@ class EntityIndex {
   void find(std::vector<std::string> entities,
             std::function<void(Result<std::vector<Newest>>)> done);
 
+  // Reads the whole index, in steps between which other jobs run. The digest has at least the events
+  // below the present indexed_to(). It is null if there are over `entities_max`, or any cannot be read.
+  using Digest = std::shared_ptr<const IndexDigest>;
+  void read_digest(std::size_t entities_max, std::function<void(Digest)> done);
+
   // REQUIRES: the range begins at indexed_to(), and no other is being added.
   void add(const EventRange& range, Done done);
   // Forgets the entities whose newest event is still one of these.
@@ -56,6 +63,9 @@ class EntityIndex {
     Offset swept_to{1};
   };
 
+  struct Scan;
+
+  void continue_scan(const std::shared_ptr<Scan>& scan);
   [[nodiscard]] Result<Newest> get(const std::string& entity) const;
   void run(std::function<Status(KvBatch&)> fill, Progress next, Done done);
 

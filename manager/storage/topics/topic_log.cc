@@ -7,8 +7,6 @@
 namespace baton::manager {
 namespace {
 
-constexpr std::size_t kRangeBytes = std::size_t{512} << 10;
-
 // A bisection by time. An event from the future says nothing about where the time lies. The first
 // pass takes such events for old. If the event before its answer is one of them, a second pass takes
 // them for young, so that nothing before them is missed.
@@ -113,31 +111,29 @@ Offset start_of_last(const PayloadLog& log, std::uint64_t count) {
 }
 
 void read_events(PayloadLog& log, Offset from, Offset to, std::size_t count,
-                 std::function<void(Result<EventRange>)> done) {
+                 std::function<void(Result<EventRange>)> done, std::size_t bytes) {
   const std::vector<Offset> offsets = kept_offsets(log, from, to, count);
   const Offset next = offsets.size() < count ? to : offsets.back().next();
-  log.read_tasks(offsets, kRangeBytes,
-                 [offsets, next, done = std::move(done)](LogStore::Tasks read) {
-                   EventRange range{.events = {}, .damaged = {}, .next = next};
-                   range.events.reserve(read.size());
-                   for (std::size_t i = 0; i < read.size(); ++i) {
-                     if (read[i].ok()) {
-                       range.events.push_back({offsets[i], std::move(read[i]).value()});
-                       continue;
-                     }
-                     const Status status = read[i].status();
-                     if (status.code() == ErrorCode::kNotFound)
-                       continue;  // It was collected meanwhile.
-                     if (status.code() == ErrorCode::kDataLoss) {
-                       range.damaged.push_back(offsets[i]);
-                       continue;
-                     }
-                     if (i == 0) return done(status);
-                     range.next = offsets[i];
-                     break;
-                   }
-                   done(std::move(range));
-                 });
+  log.read_tasks(offsets, bytes, [offsets, next, done = std::move(done)](LogStore::Tasks read) {
+    EventRange range{.events = {}, .damaged = {}, .next = next};
+    range.events.reserve(read.size());
+    for (std::size_t i = 0; i < read.size(); ++i) {
+      if (read[i].ok()) {
+        range.events.push_back({offsets[i], std::move(read[i]).value()});
+        continue;
+      }
+      const Status status = read[i].status();
+      if (status.code() == ErrorCode::kNotFound) continue;  // It was collected meanwhile.
+      if (status.code() == ErrorCode::kDataLoss) {
+        range.damaged.push_back(offsets[i]);
+        continue;
+      }
+      if (i == 0) return done(status);
+      range.next = offsets[i];
+      break;
+    }
+    done(std::move(range));
+  });
 }
 
 void find_time(PayloadLog& log, Offset from, Offset to, WallTime time, WallTime now,

@@ -53,10 +53,11 @@ struct EventRange {
   std::vector<Offset> damaged;  // in all copies
   Offset next;
 };
-// Reads up to `count` events of [from, to), and about half a MiB. Posts `done`, unless the log is
+inline constexpr std::size_t kRangeBytes = std::size_t{512} << 10;
+// Reads up to `count` events of [from, to), and about `bytes`. Posts `done`, unless the log is
 // destroyed first. REQUIRES: from <= to <= log.next_offset(), and count > 0.
 void read_events(PayloadLog& log, Offset from, Offset to, std::size_t count,
-                 std::function<void(Result<EventRange>)> done);
+                 std::function<void(Result<EventRange>)> done, std::size_t bytes = kRangeBytes);
 
 // The first event of [from, to) at `time` or later, or `to` and no time if there is none.
 // Events that a wrong clock has dated after `now` count only if no older event follows them.

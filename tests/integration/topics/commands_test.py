@@ -80,6 +80,14 @@ def a_reader_chooses_by_start_pattern_and_count() -> None:
     expect(follower.finish(), ["9\tnew\t\tlive"])
 
 
+def the_newest_value_is_found_among_many_recent_entities() -> None:
+    """The leader keeps them in parts of 16,384."""
+    cluster.topic("create crowd --compact")
+    cluster.publish("crowd", ({"entity": str(number % 16_400), "payload": str(number)} for number in range(16_402)))
+    expect([cluster.topic(f"get crowd {entity} --raw") for entity in (1, 2, 16_399)], ["16401", "2", "16399"])
+    cluster.topic("remove crowd --yes")
+
+
 def an_entity_topic_has_the_newest_value_of_each_entity() -> None:
     cluster.topic("create prices --compact")
     cluster.publish("prices", [{"entity": entity, "payload": price} for entity, price in zip("abca", ["1", "2", "", "4"])])
@@ -218,4 +226,4 @@ with Topics() as cluster:
               what_makes_no_sense_is_refused_with_its_reason, a_reader_that_is_stuck_delays_nobody_and_one_of_a_removed_topic_ends,
               a_pattern_of_many_wildcards_is_answered_in_time, a_start_within_the_kept_age_has_missed_nothing,
               the_advice_after_an_invalid_line_publishes_the_rest, readers_add_nothing_to_a_topic,
-              the_first_list_of_a_manager_waits_for_the_leader])
+              the_first_list_of_a_manager_waits_for_the_leader, the_newest_value_is_found_among_many_recent_entities])

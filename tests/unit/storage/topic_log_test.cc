@@ -216,6 +216,38 @@ TEST_CASE("an entity is forgotten with its tombstone, unless it has come back") 
   CHECK(rig.values(index, {"back"}) == Numbers{3});
 }
 
+TEST_CASE("a digest has every entity of its topic, unless they are too many or one is damaged") {
+  constexpr std::uint64_t kEntities = 17'000;  // more than one step reads
+  TopicRig rig;
+  EntityIndex index(rig.worker(), rig.store(), rig.shard());
+  EntityIndex neighbour(rig.worker(), rig.store(), rig.shard().next());
+  EventRange range;
+  for (std::uint64_t i = 1; i <= kEntities + 1; ++i) {
+    range.events.push_back(
+        {Offset(i), StoredTask("", event_options("", std::to_string(i % kEntities), false, {}))});
+  }
+  index.add(range, must_succeed);
+  neighbour.add({{range.events.front()}, {}, Offset(2)}, must_succeed);
+  const auto read = [&](std::size_t most) {
+    return rig.await<EntityIndex::Digest>([&](auto done) { index.read_digest(most, done); })
+        .value();
+  };
+
+  const EntityIndex::Digest digest = read(kEntities);
+  REQUIRE(digest);
+  CHECK(digest->size() == kEntities);
+  CHECK(digest->newest("1", Offset(1)) == Offset(kEntities + 1));
+  CHECK(digest->newest("9999", Offset(9999)) == Offset(9999));
+  CHECK_FALSE(digest->newest("2", Offset(3)));
+  CHECK_FALSE(digest->newest("unknown", Offset(1)));
+  CHECK_FALSE(read(kEntities - 1));
+
+  KvBatch damage;
+  damage.put(entity_key(rig.shard(), "10"), "something else");
+  REQUIRE(rig.store().write(damage).ok());
+  CHECK_FALSE(read(kEntities));
+}
+
 TEST_CASE("a damaged index says so, and is built again once") {
   TopicRig rig;
   rig.publish("k", "v");
