@@ -22,6 +22,8 @@ constexpr std::uint64_t kHistoryPerKeptByte = 8;
 constexpr std::uint64_t kKeptApartMin = std::uint64_t{2} << 20;
 // Bytes to buffer before writing, so that each hand-over to the worker is worth its cost.
 constexpr std::size_t kFlushBytes = std::size_t{256} << 10;
+// All centers end a segment at the same entry. If each then synced all of it, no commit would get a disk.
+constexpr std::size_t kUnsyncedMax = std::size_t{512} << 10;
 
 std::string segment_path(const std::string& directory, Lsn first) {
   return numbered_path(directory, kFilePrefix, first);
@@ -47,7 +49,8 @@ Archive::Archive(Loop& loop, Worker& worker, DurableEnv& env, Options options, P
       writer_([this](const SessionId& session) {
         return name_of_ ? name_of_(session) : SessionName{session, {}, {}};
       }),
-      indexes_(worker, env, options_.directory, [this](const Status& status) { fail(status); }),
+      indexes_(loop, worker, env, options_.directory,
+               [this](const Status& status) { fail(status); }),
       head_(snapshot),
       snapshot_(snapshot.index) {}
 
@@ -294,7 +297,11 @@ void Archive::begin_segment(Lsn first, std::uint8_t version) {
 
 void Archive::flush() {
   run([open = open_, bytes = std::exchange(buffer_, {})] {
-    return from_leveldb(open->file->Append(leveldb::Slice(bytes.data(), bytes.size())));
+    BATON_RETURN_IF_ERROR(from_leveldb(open->file->Append(bytes)));
+    open->unsynced += bytes.size();
+    if (open->unsynced < kUnsyncedMax) return Status();
+    open->unsynced = 0;
+    return from_leveldb(open->file->Sync());
   });
 }
 

@@ -1,7 +1,7 @@
 // Archive: keeps every applied entry and its transitions after the log is truncated.
 //
 // Entries go into segment files (archive_segment.h) that form one hash chain. No request waits for
-// these writes, and a segment is synced only when it ends: whatever a crash loses is replayed from
+// these writes, and a segment is durable only once it ends: whatever a crash loses is replayed from
 // the log. A segment ends at every snapshot, before the log is truncated. After a restart the
 // archive therefore has whole segments up to the snapshot, and later ones are compared with the
 // replay. The oldest segments are dropped when the directory is too large.
@@ -87,7 +87,7 @@ class Archive {
   [[nodiscard]] std::optional<Located> locate(Lsn from, TaskId task);
   // Flushes the open segment and returns all segments, oldest first.
   [[nodiscard]] std::vector<SegmentInfo> readable_segments();
-  // Flushes the open segment in the background so that others can read it. Does not sync.
+  // Flushes the open segment in the background so that others can read it. It may not sync.
   void write_out();
   [[nodiscard]] IndexKeeper& indexes() { return indexes_; }
   [[nodiscard]] const IndexKeeper& indexes() const { return indexes_; }
@@ -138,6 +138,7 @@ class Archive {
   struct Open {
     std::string path;
     std::unique_ptr<leveldb::WritableFile> file;
+    std::size_t unsynced = 0;
   };
 
   Loop& loop_;

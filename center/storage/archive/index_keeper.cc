@@ -10,6 +10,8 @@ namespace {
 
 // Bytes of a segment that one job reads.
 constexpr std::uint64_t kReadPerStep = std::uint64_t{256} << 10;
+constexpr std::uint64_t kLargeSegmentBytes = std::uint64_t{1} << 20;
+constexpr Duration kPauseInLargeIndex = std::chrono::milliseconds(25);
 
 }  // namespace
 
@@ -55,8 +57,10 @@ struct IndexKeeper::Build {
   }
 };
 
-IndexKeeper::IndexKeeper(Worker& worker, DurableEnv& env, std::string directory, Done on_failed)
-    : worker_(worker),
+IndexKeeper::IndexKeeper(Loop& loop, Worker& worker, DurableEnv& env, std::string directory,
+                         Done on_failed)
+    : loop_(loop),
+      worker_(worker),
       env_(env),
       directory_(std::move(directory)),
       on_failed_(std::move(on_failed)) {}
@@ -129,8 +133,15 @@ void IndexKeeper::step() {
   }),
               gate_.on_loop([this] {
                 const bool over = building_->written || !building_->status.ok();
-                over ? end(building_->status) : step();
+                over ? end(building_->status) : step_soon();
               }));
+}
+
+// All centers build the same index at once, which must not take the processor from their commits.
+void IndexKeeper::step_soon() {
+  const bool is_awaited = !building_->waiters.empty() || !queue_.empty();
+  if (is_awaited || building_->segment.bytes < kLargeSegmentBytes) return step();
+  loop_.call_after(kPauseInLargeIndex, gate_.on_loop([this] { step(); }));
 }
 
 void IndexKeeper::end(const Status& status) {

@@ -24,7 +24,7 @@ class IndexKeeper {
   using Done = std::function<void(const Status&)>;
 
   // The referenced objects must outlive this one.
-  IndexKeeper(Worker& worker, DurableEnv& env, std::string directory, Done on_failed);
+  IndexKeeper(Loop& loop, Worker& worker, DurableEnv& env, std::string directory, Done on_failed);
 
   // Queues a segment that has just ended. If the queue is long, the postings are discarded and
   // later read back from the segment.
@@ -47,8 +47,10 @@ class IndexKeeper {
   void enqueue(std::shared_ptr<Build> build, bool first);
   void start_next();
   void step();
+  void step_soon();
   void end(const Status& status);
 
+  Loop& loop_;
   Worker& worker_;
   DurableEnv& env_;
   const std::string directory_;
