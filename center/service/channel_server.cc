@@ -156,9 +156,8 @@ Status ChannelServer::dispatch(ServerConnection& connection, const Frame& frame)
       break;
     }
     case v1::CHANNEL_BEAT: {
-      v1::ChannelBeat beat;
-      BATON_RETURN_IF_ERROR(parse_metadata(frame.metadata, beat));
-      service_->on_beat(id, beat);
+      BATON_RETURN_IF_ERROR(parse_metadata(frame.metadata, beat_));
+      service_->on_beat(id, beat_);
       break;
     }
     default:

@@ -67,6 +67,7 @@ class ChannelServer final : private ServerHandler {
   LedgerHost* host_ = nullptr;  // Set while it serves.
   // It outlives its term, because stop() may be called from within it.
   std::unique_ptr<ChannelService> service_;
+  v1::ChannelBeat beat_;  // kept for its memory
   std::set<ConnectionId> served_;
   std::vector<ConnectionId> waiting_;
   ConnectionId confirmed_ = 0;  // A barrier has just passed for its HELLO.

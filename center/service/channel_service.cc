@@ -15,6 +15,8 @@ namespace {
 constexpr Millis kDrainPatience = std::chrono::seconds(5);
 constexpr Millis kDrainCheckInterval = std::chrono::milliseconds(20);
 constexpr Millis kPlaceAfter = std::chrono::milliseconds(100);
+// The looks must stay less than a second apart, or ShardService miscounts a manager's time down.
+constexpr Millis kPlaceAfterIfIdle = std::chrono::milliseconds(500);
 // Events are held back while a connection has this much queued, so that they do not delay grants.
 constexpr std::size_t kEventsQueuedMax = std::size_t{256} << 10;
 
@@ -241,9 +243,13 @@ void ChannelService::on_beat(ConnectionId id, const v1::ChannelBeat& beat) {
 
 // Every reason for a new copy is followed by a beat. Those of a moment share one look at the shards.
 void ChannelService::place_copies() {
+  const bool is_idle = placed_index_ == host_.ledger().index();
+  if (is_idle && loop_.now() - placed_at_ < kPlaceAfterIfIdle) return;
   if (std::exchange(placing_planned_, true)) return;
   loop_.call_after(kPlaceAfter, gate_.on_loop([this] {
     placing_planned_ = false;
+    placed_index_ = host_.ledger().index();
+    placed_at_ = loop_.now();
     if (!draining_ && host_.serving()) shards_.place_copies();
   }));
 }

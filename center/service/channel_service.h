@@ -117,6 +117,8 @@ class ChannelService {
 
   std::vector<std::string> centers_told_;
   bool placing_planned_ = false;
+  Lsn placed_index_;  // of the ledger, at the last look at the shards
+  MonoTime placed_at_{};
   bool draining_ = false;
   std::function<void()> drained_;  // Set from drain() until it is called.
   MonoTime drain_deadline_{};

@@ -166,7 +166,7 @@ bool ManagerParts::offer_shard() {
 
 void ManagerParts::review_copies() {
   shard_copies.set_disk(disk.is_low(), disk.has_room_for_copies());
-  shard_copies.reconcile();
+  shard_copies.tick();
   held_topics.review();
   backups.review();
   const MonoTime now = context.loop.now();

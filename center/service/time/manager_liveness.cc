@@ -46,7 +46,8 @@ void ManagerLiveness::beat(Incarnation manager, const v1::ChannelBeat& beat, Wal
   known.sessions = beat.sessions();
   known.health = beat.health();
   if (beat.has_storage()) known.storage = beat.storage();
-  known.copies.emplace(beat.copy().begin(), beat.copy().end());
+  if (!known.copies) known.copies.emplace();
+  known.copies->assign(beat.copy().begin(), beat.copy().end());
   if (beat.shard() != 0) known.durable_end[ShardId(beat.shard())] = Offset(beat.durable_end());
 }
 

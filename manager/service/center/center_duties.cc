@@ -26,7 +26,8 @@ void CenterDuties::on_asked(std::uint64_t number) {
 
 void CenterDuties::beat(std::uint64_t asked) {
   LogStore* log = logs_.active();
-  v1::ChannelBeat beat;
+  v1::ChannelBeat& beat = beat_;
+  beat.Clear();
   beat.set_incarnation(link_.incarnation().value());
   beat.set_shard(log->shard().value());
   beat.set_wall_ms(context_.loop.wall_now().ms);

@@ -54,6 +54,7 @@ class CenterDuties {
   const Hooks hooks_;
   std::uint64_t asked_early_ = 0;  // A probe that arrived before registration finished.
   bool asking_members_ = false;
+  v1::ChannelBeat beat_;  // kept for its memory
 };
 
 }  // namespace baton::manager

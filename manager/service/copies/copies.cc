@@ -17,6 +17,8 @@ constexpr Duration kStuckAfter = std::chrono::seconds(1);
 // A slow leader delays other clients too. So wait longer than the HTTP door repeats a request by itself.
 constexpr Duration kStuckAfterIfSlow = std::chrono::seconds(12);
 constexpr Duration kRestAfterStall = std::chrono::seconds(3);
+// A little longer than the list of members takes to come again, which reconciles too.
+constexpr Duration kReconcileQuietEvery = std::chrono::milliseconds(1100);
 constexpr Duration kSpreadLeadsEvery = std::chrono::milliseconds(500);
 
 v1::CenterState state_to_wire(MemberState state) {
@@ -124,35 +126,48 @@ void Copies::close(ShardId shard) {
 
 // ---- what the ledger wants (copies.md, "Where the copies are") ----
 
-void Copies::reconcile() {
+void Copies::tick() { reconcile(/*skips_quiet=*/context_.loop.now() < reconcile_quiet_at_); }
+
+void Copies::reconcile(bool skips_quiet) {
   if (!stopped_) stop_unless_ok(start());
   if (stopped_ || !mesh_) return;
+  if (!skips_quiet) reconcile_quiet_at_ = context_.loop.now() + kReconcileQuietEvery;
+  // The mesh knows this without touching the memory of each group.
+  const auto skips = [&](ShardId shard) {
+    return skips_quiet && is_topic_shard(shard) && mesh_->is_quiet(shard.value());
+  };
   if (shared_.follows_ledger() && !shared_.draining) {
     for (const auto& [shard, place] : shared_.members.places()) {
-      if (!stopped_) follow_place(place);
+      if (!stopped_ && !skips(shard)) follow_place(place);
     }
     std::vector<ShardId> shards;  // The check may close a copy.
-    shards.reserve(held_.size());
-    for (const auto& [shard, held] : held_) shards.push_back(shard);
+    for (const auto& [shard, held] : held_) {
+      if (!skips(shard)) shards.push_back(shard);
+    }
     for (const ShardId shard : shards) check_against_ledger(shard);
   }
-  choose_peers();
+  if (std::ranges::none_of(held_, [&](const auto& held) { return skips(held.first); }))
+    choose_peers();
   for (auto& [shard, held] : held_) {
-    RaftGroup& group = held.copy->group();
-    group.set_has_room(has_room_);
-    if (group.store().doubtful() && !held.doubtful)
-      context_.logger.warn(
-          "tail in doubt",
-          {kv("shard", shard),
-           kv("hint",
-              "this copy may lack its last writes, and votes again when it has "
-              "them. If another manager is gone for good, restart this one with --trust-tail: what "
-              "only the lost machine had is lost. See docs/runbooks/shard-unavailable.md")});
-    held.doubtful = group.store().doubtful();
-    held.lead->reconcile();
-    held.catch_up->advance();
+    if (!skips(shard)) advance(shard, held);
   }
   spread_topic_leads();
+}
+
+void Copies::advance(ShardId shard, Held& held) {
+  RaftGroup& group = held.copy->group();
+  group.set_has_room(has_room_);
+  if (group.store().doubtful() && !held.doubtful)
+    context_.logger.warn(
+        "tail in doubt",
+        {kv("shard", shard),
+         kv("hint",
+            "this copy may lack its last writes, and votes again when it has "
+            "them. If another manager is gone for good, restart this one with --trust-tail: what "
+            "only the lost machine had is lost. See docs/runbooks/shard-unavailable.md")});
+  held.doubtful = group.store().doubtful();
+  held.lead->reconcile();
+  held.catch_up->advance();
 }
 
 // Hands one topic to a voter that leads at least two fewer. The pause lets the center announce the new leader.
@@ -167,6 +182,8 @@ void Copies::spread_topic_leads() {
   const auto leads_fewer = [&, own = led[logs_.identity().name]](const std::string& name) {
     return led[name] + 2 <= own;
   };
+  if (std::ranges::none_of(peers_, [&](const auto& peer) { return leads_fewer(peer.first); }))
+    return;
   for (auto& [shard, held] : held_) {
     if (is_topic_shard(shard) && held.lead->share_lead(leads_fewer)) return;
   }
@@ -287,12 +304,11 @@ void Copies::recover_alone(const v1::ShardPlace& place) {
 void Copies::choose_peers() {
   RaftMesh::Addresses peers;
   const auto add = [&](const std::string& name, const std::string& hint) {
-    const Result<Address> stored = parse_address(hint);
-    if (name == logs_.identity().name) return;
+    if (name == logs_.identity().name || peers.contains(name)) return;
     if (const std::optional<Address> address = shared_.members.address_of(name)) {
       peers[name] = {*address};
-    } else if (stored.ok()) {
-      peers.try_emplace(name, std::vector{stored.value()});
+    } else if (const Result<Address> stored = parse_address(hint); stored.ok()) {
+      peers[name] = {stored.value()};
     }
   };
   for (const auto& [shard, held] : held_) {
@@ -319,7 +335,7 @@ void Copies::lead_for_stuck_result(ShardId own, Duration refused_for) {
 }
 
 void Copies::set_disk(bool is_low, bool has_room) {
-  has_room_ = has_room;
+  if (std::exchange(has_room_, has_room) != has_room) reconcile_quiet_at_ = {};
   if (mesh_) mesh_->set_disk_full(is_low);
 }
 

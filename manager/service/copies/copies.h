@@ -32,9 +32,10 @@ class Copies {
 
   // Opens the copies that the directory has. Does nothing twice, or before the cluster is known.
   Status start();
-  // Makes the copies match the ledger. Call it a few times a second, and when the members or the
-  // registration have changed.
-  void reconcile();
+  // Makes the copies match the ledger. Call it when the members or the registration have changed.
+  void reconcile() { reconcile(/*skips_quiet=*/false); }
+  // Call it a few times a second. It does the same, but looks at quiet topics only once a second.
+  void tick();
   void channel_closed();
   // Makes a shard of this store a doubtful copy, because others vote. It may have to be repeated.
   void join_other_voters(ShardId shard);
@@ -77,6 +78,8 @@ class Copies {
 
   Status open(ShardId shard, Generation restored = {}, Lsn restored_to = {});
   void close(ShardId shard);
+  void reconcile(bool skips_quiet);
+  void advance(ShardId shard, Held& held);
   void follow_place(const v1::ShardPlace& place);
   void add(const v1::ShardPlace& place, const v1::PlacedCopy& own);
   void erase(ShardId shard);
@@ -104,6 +107,7 @@ class Copies {
   bool grows_again_ = false;  // A timer will try again to make a growing shard a group.
   MonoTime may_lead_from_{};
   MonoTime spread_at_{};
+  MonoTime reconcile_quiet_at_{};
   std::unique_ptr<RaftMesh> mesh_;
   std::unique_ptr<CopyLinks> links_;
   RaftMesh::Addresses peers_;

@@ -47,7 +47,7 @@ class ShardLead {
 
   // Call it whenever the copy has changed. It is cheap unless the term or the configuration has.
   void on_change();
-  // Does whatever is due. Call it a few times a second, and when the members have changed.
+  // Does whatever is due. Call it every second or sooner, and when the members have changed.
   void reconcile();
   // Call it before the copy is closed.
   void end() { perform(role_.end_lead()); }

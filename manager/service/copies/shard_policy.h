@@ -56,7 +56,7 @@ class ShardPolicy {
   virtual void complete_report(v1::Lead& /*lead*/) {}
   // Takes the ledger's answer. Returns true if that seals a topic.
   virtual bool on_verdict(ErrorCode verdict, Offset created_hi) = 0;
-  // Called a few times a second once the ledger has accepted the lead on the current channel.
+  // Called every second or sooner once the ledger has accepted the lead on the current channel.
   virtual void while_accepted(const v1::ShardPlace& /*place*/) {}
   // The channel to the center has closed, or the lead has ended.
   virtual void on_acceptance_lost() {}

@@ -29,7 +29,7 @@ class Feeder {
   ~Feeder() { shared_.context.loop.cancel(timer_); }
 
   [[nodiscard]] CatalogVersion version() const { return subscription_.version; }
-  // Takes the next step, if there is one. Call it when events were committed, and a few times a second.
+  // Takes the next step, if there is one. Call it when events were committed, and every second or sooner.
   void feed();
   void channel_closed() { position_known_ = false; }
   // Returns false until the ledger has told the position.

@@ -4,6 +4,8 @@
 
 namespace baton::manager {
 
+constexpr Duration kReviewQuietEvery = std::chrono::seconds(1);
+
 HeldTopics::Held::Held(const TopicContext& shared, ShardCopy& shard_copy, TopicPolicy& its_policy)
     : copy(shard_copy),
       policy(its_policy),
@@ -42,6 +44,7 @@ void HeldTopics::on_catalog(const CatalogEntries& entries) {
   topics_ = read_topics(entries);
   by_shard_.clear();
   for (const auto& [name, topic] : topics_) by_shard_[topic.shard] = &topic;
+  review_quiet_at_ = {};
   review();
 }
 
@@ -52,7 +55,10 @@ void HeldTopics::channel_closed() {
 }
 
 void HeldTopics::review() {
+  const bool includes_quiet = shared_.now() >= review_quiet_at_;
+  if (includes_quiet) review_quiet_at_ = shared_.now() + kReviewQuietEvery;
   for (auto& [shard, held] : held_) {
+    if (!includes_quiet && held.copy.group().is_quiet()) continue;
     const Topic* topic = topic_of(shard);
     // After a restore, the id may have gone to another topic.
     if (topic != nullptr && !held.policy.is_placed()) topic = nullptr;

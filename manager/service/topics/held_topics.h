@@ -52,6 +52,7 @@ class HeldTopics {
   Topics topics_;
   std::map<ShardId, const Topic*> by_shard_;
   std::map<ShardId, Held> held_;
+  MonoTime review_quiet_at_{};
 };
 
 }  // namespace baton::manager

@@ -19,7 +19,7 @@ class Retention {
   Retention(const TopicContext& shared, ShardCopy& copy, const TopicUpkeep& upkeep)
       : shared_(shared), copy_(copy), upkeep_(upkeep) {}
 
-  // Call it a few times a second, while the settings are current and the copy takes entries.
+  // Call it every second or sooner, while the settings are current and the copy takes entries.
   void go_on(const v1::TopicSettings& settings);
 
  private:

@@ -26,7 +26,7 @@ class TopicLead {
   void serve(const TopicCallPtr& call, TopicDone done);
   // Call it whenever the copy has changed.
   void on_change();
-  // Call it a few times a second, and when the catalog has changed. `topic` is null if that lacks it.
+  // Call it every second or sooner, and when the catalog has changed. `topic` is null if that lacks it.
   void review(const Topic* topic);
   void channel_closed();
   // Answers what is open. Call it before the object is destroyed, unless the manager is.
