@@ -1,9 +1,9 @@
 #!/usr/bin/env bash
 # Measures how Baton scales with the work. Checks every task and prints lines of JSON.
 #
-#   scripts/bench_scale.sh [drain] [steady] [crowd] [elections] [grow] [--managers 1] [--centers 1|3] [FLAGS]
+#   scripts/bench_scale.sh [drain] [steady] [crowd] [elections] [grow] [--managers 1] [--centers 1|3] [--replicas 1|3] [FLAGS]
 #
-# Without a part it runs all, in about half an hour.
+# Without a part it runs all, in about half an hour. The part grow always has one copy.
 #
 #   drain    fills and drains backlogs: rates, and memory and disk per waiting task
 #            --backlogs 100000,1000000,10000000  --runs 3

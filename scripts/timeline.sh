@@ -22,6 +22,6 @@ export PYTHONDONTWRITEBYTECODE=1
 source scripts/lib/packages.sh
 # shellcheck source=scripts/lib/release.sh
 source scripts/lib/release.sh
-install_packages build run rig
+install_packages build run timeline
 use_release_binaries baton_load
 exec scripts/lib/bench_timeline.py "$@"

@@ -20,7 +20,7 @@ SLICE_SECONDS = 5  # of a long cycle; what has piled up is drained after each, s
 
 
 def cluster(flags: argparse.Namespace, *manager_flags: str) -> Baton:
-    return Baton(PROGRAMS, flags.managers or 1, flags=manager_flags, centers=flags.centers)
+    return Baton(PROGRAMS, max(flags.managers or 1, flags.replicas), flags=manager_flags, centers=flags.centers, replicas=flags.replicas)
 
 
 def drain(flags: argparse.Namespace) -> Iterator[Figures]:
@@ -92,7 +92,7 @@ def crowd(flags: argparse.Namespace) -> Iterator[Figures]:
 
 
 def elections(flags: argparse.Namespace) -> Iterator[Figures]:
-    with Baton(PROGRAMS, flags.managers or 3, centers=3) as server:
+    with Baton(PROGRAMS, max(flags.managers or 3, flags.replicas), centers=3, replicas=flags.replicas) as server:
         term, said, ticks = server.status()["term"], len(server.output()), processor_ticks()
         runs: list[Figures] = []
         while sum(figures["seconds"] for figures in runs) < flags.seconds:
@@ -133,6 +133,7 @@ def main() -> int:
     for name, default in (("managers", None), ("runs", 3), ("rate", 50_000), ("consumers", 10_000), ("queues", 1_000)):
         parser.add_argument(f"--{name}", type=count, default=default)
     parser.add_argument("--centers", type=int, choices=(1, 3), default=1)
+    parser.add_argument("--replicas", type=int, choices=(1, 3), default=1)
     parser.add_argument("--seconds", type=seconds, default=600)
     parser.add_argument("--idle-seconds", type=seconds, default=3)
     parser.add_argument("--check", action="store_true")  # only checks the flags

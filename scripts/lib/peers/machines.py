@@ -11,6 +11,8 @@ SOURCES = Path(__file__).resolve().parents[3] / "tests/bench/preload"
 
 
 def compiled(name: str, folder: Path, *flags: str) -> Path:
+    if (folder / name).exists():
+        return folder / name
     done = subprocess.run(["clang-19", "-O2", *flags, SOURCES / f"{name}.c", "-o", folder / name], capture_output=True, text=True,
                           check=False)
     if done.returncode:
@@ -20,8 +22,7 @@ def compiled(name: str, folder: Path, *flags: str) -> Path:
 
 def preloading(name: str, folder: Path) -> dict[str, str]:
     """The variables that load this library into a program. LD_PRELOAD itself cannot hold a path with a space."""
-    return {"LD_PRELOAD": compiled(name, folder, "-shared", "-fPIC").name, "LD_LIBRARY_PATH": str(folder),
-            "ASAN_OPTIONS": "verify_asan_link_order=0"}
+    return {"LD_PRELOAD": compiled(name, folder, "-shared", "-fPIC").name, "LD_LIBRARY_PATH": str(folder)}
 
 
 class Machines(NamedTuple):
@@ -38,9 +39,9 @@ class Machines(NamedTuple):
                 stack.enter_context(socket.create_server((HOST, port)))
             listeners = {port: stack.enter_context(socket.create_server((HOST, 0))) for own in ports for port in own}
             detours = {port: listener.getsockname()[1] for port, listener in listeners.items()}
-            server.spawn(compiled("delay_relay", server.folder), round(self.round_trip_ms * 1e6 / 2),
-                         *(word for port, listener in listeners.items() for word in (listener.fileno(), port)),
-                         pass_fds=[listener.fileno() for listener in listeners.values()])
+            server.relay = server.spawn(compiled("delay_relay", server.folder), round(self.round_trip_ms * 1e6 / 2),
+                                        *(word for port, listener in listeners.items() for word in (listener.fileno(), port)),
+                                        pass_fds=[listener.fileno() for listener in listeners.values()]).pid
         common = preloading("own_machine", server.folder) | {"MACHINE_SYNC_NS": str(round(self.sync_ms * 1e6))}
         variables = []
         for number, own in enumerate(ports):

@@ -55,6 +55,7 @@ class Server:
     confirmed = ""  # what a confirm promises
     usage = ""
     synced = True
+    relay = 0  # the process of an emulated network, whose work is not the server's
     crash_signal = signal.SIGKILL
     scratch: tuple[str, ...] = ()  # beginnings of the names of files that are no cost of a waiting task
 
@@ -125,7 +126,7 @@ class Server:
             self.processes.pop().wait()
 
     def cpu_seconds(self) -> float:
-        return sum(map(cpu_seconds_of, self.pids()))
+        return sum(cpu_seconds_of(pid) for pid in self.pids() if pid != self.relay)
 
     def memory_bytes(self) -> int:
         """Resident memory without files and shared buffers. A forked child would count the same pages again."""

@@ -65,8 +65,7 @@ def read_events(file: Path, process: str, threads: dict[int, str]) -> Iterator[E
             if not kind:
                 return
             event = Event(process, threads.get(thread, "loop"), KINDS[kind], began, ended, (own_port, other_port), size)
-            data = records.read(size)
             if own_port:
-                streams[kind, event.ports] += data
+                streams[kind, event.ports] += records.read(size)
                 event.frames += take_frames(streams[kind, event.ports])
             yield event

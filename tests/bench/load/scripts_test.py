@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Tiny runs of scripts/bench_peers.sh, scripts/bench_scale.sh, scripts/bench_topics.sh and scripts/failover.sh, with Baton alone."""
+"""Tiny runs of the scripts bench_peers.sh, bench_scale.sh, bench_topics.sh, failover.sh and timeline.sh, with Baton alone."""
 import json
 import os
 import signal
@@ -33,7 +33,7 @@ class Scripts(unittest.TestCase):
     def start(self, line: str) -> subprocess.Popen[str]:
         name, *flags = line.split()
         harmless = ["--out=out", "--systems=baton", "--runs=1"] if name == "peers" else []
-        script = "failover.sh" if name == "failover" else f"bench_{name}.sh"
+        script = f"{name}.sh" if name in ("failover", "timeline") else f"bench_{name}.sh"
         return subprocess.Popen([SCRIPTS / script, *harmless, *flags], stdout=subprocess.PIPE, stderr=subprocess.PIPE,
                                 text=True, cwd=self.folder, env={**os.environ, "TMPDIR": str(self.folder)})
 
@@ -107,8 +107,20 @@ class Scripts(unittest.TestCase):
         self.assertGreater(figures["pause"]["median_seconds"], 0.2)  # Nobody can notice a pause sooner.
         self.assertEqual([len(figures[kind]["gaps"]) for kind in ("kill", "pause", "transfer")], [1, 1, 1])
 
+    def test_emulated_machines_delay_each_sync_and_each_round_trip(self) -> None:
+        self.call("peers --systems baton-machines --workloads single --tasks 5 --sync-ms 8 --round-trip-ms 12")
+        figures = json.loads((self.folder / "out/peers.json").read_text())["runs"]["single"]["baton-machines"]
+        self.assertGreater(figures["end_to_end_p50_ms"][0], 39)  # two commits in a row
+
+    def test_the_timeline_follows_a_task_through_both_daemons(self) -> None:
+        out = self.call("timeline --copies 1 --workloads single --seconds 0.05 --events")
+        own = [line.split("*")[1].split() for line in out.splitlines() if "*" in line]
+        self.assertEqual([words[-1] for words in own if words[0] == "sends"], ["m0", "center", "m0", "client"])
+        self.assertRegex(out, r"(?s)m0 .* syncs.*center .* syncs.*\| The floor, ms \| \d")
+
     def test_bad_flags_are_refused_with_the_cause(self) -> None:
         for line, cause in (("peers --systems kafka", "no system 'kafka'"), ("peers --workloads=", "choose from cycle-64"),
+                            ("peers --sync-ms 1,5", "from 0 to 50"), ("timeline --copies 2", "choose from 1, 3"),
                             ("peers --runs 0", "whole number"), ("peers --seconds nan", "number of seconds"),
                             ("peers --baton old=nowhere", "no baton-manager"), ("scale all", "no part 'all'"),
                             ("scale --consumers 5", "--queues"), ("topics --replicas 2", "choose from 1, 3")):

@@ -3,8 +3,11 @@
    delay_relay NANOSECONDS FD PORT [FD PORT]...
 
    What connects to the listening socket FD is joined to that PORT of loopback. A single thread serves all
-   connections, so that the relay takes little processor time from the servers. */
+   connections, so that the relay takes little processor time from the servers. So a server that
+   stops reading holds up all links. */
 #define _GNU_SOURCE  // NOLINT(bugprone-reserved-identifier): for epoll_pwait2
+#include <err.h>
+#include <errno.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <stdint.h>
@@ -106,6 +109,7 @@ int main(int argc, char** argv) {
     const struct timespec timeout = {wait / kSecond, wait % kSecond};
     struct epoll_event events[kEventsMax];
     const int ready = epoll_pwait2(epoll, events, kEventsMax, oldest ? &timeout : NULL, NULL);
+    if (ready < 0 && errno != EINTR) err(1, "epoll_pwait2");
     for (int i = 0; i < ready; ++i) {
       const int fd = events[i].data.fd;
       sockets[fd].port != 0 ? join(fd) : receive(fd, delay);

@@ -21,7 +21,7 @@
 enum Kind { kSend = 1, kReceive, kWrite, kSync, kWake, kHandOver };
 enum { kFileBytes = 1 << 28, kSocketsMax = 4096 };
 
-/* It is followed by `size` bytes. */
+/* The event of a socket is followed by its `size` bytes. */
 struct __attribute__((packed)) Event {
   int64_t began;
   int64_t ended;
@@ -66,22 +66,18 @@ static void find_ports(int fd, struct Event* event) {
   memcpy(event->ports, ports[fd], sizeof event->ports);
 }
 
-/* Returns `result`, which is how many bytes of `parts` belong to the event. A failure is no event. */
-static ssize_t record(enum Kind kind, int64_t began, int socket, const struct iovec* parts,
+/* Returns `result`, which is the event's size. A failure is no event. */
+static ssize_t record(enum Kind kind, int64_t began, int socket, const void* bytes,
                       ssize_t result) {
   static _Thread_local pid_t thread;
   if (result < 0 || !file) return result;
   if (thread == 0) thread = gettid();
-  size_t left = (size_t)result;
-  struct Event event = {began, now(), (uint32_t)thread, (uint32_t)left, {0, 0}, kind};
+  struct Event event = {began, now(), (uint32_t)thread, (uint32_t)result, {0, 0}, kind};
   find_ports(socket, &event);
-  const size_t at = atomic_fetch_add(&used, sizeof event + left);
-  if (at + 2 * sizeof event + left > kFileBytes) return result;
-  for (char* to = file + at + sizeof event; left > 0; ++parts) {
-    const size_t size = parts->iov_len < left ? parts->iov_len : left;
-    to = mempcpy(to, parts->iov_base, size);
-    left -= size;
-  }
+  const size_t kept = event.ports[0] != 0 ? event.size : 0;
+  const size_t at = atomic_fetch_add(&used, sizeof event + kept);
+  if (at + 2 * sizeof event + kept > kFileBytes) return result;
+  if (kept > 0) memcpy(file + at + sizeof event, bytes, kept);
   memcpy(file + at, &event, sizeof event);
   return result;
 }
@@ -91,20 +87,19 @@ static void note(enum Kind kind, int64_t began) { record(kind, began, -1, NULL, 
 ssize_t send(int fd, const void* bytes, size_t size, int flags) {
   REAL(send);
   const int64_t began = now();
-  return record(kSend, began, fd, &(struct iovec){(void*)bytes, size},
-                real(fd, bytes, size, flags));
+  return record(kSend, began, fd, bytes, real(fd, bytes, size, flags));
 }
 
 ssize_t recv(int fd, void* bytes, size_t size, int flags) {
   REAL(recv);
   const int64_t began = now();
-  return record(kReceive, began, fd, &(struct iovec){bytes, size}, real(fd, bytes, size, flags));
+  return record(kReceive, began, fd, bytes, real(fd, bytes, size, flags));
 }
 
 ssize_t pwritev(int fd, const struct iovec* parts, int count, off_t offset) {
   REAL(pwritev);
   const int64_t began = now();
-  return record(kWrite, began, -1, parts, real(fd, parts, count, offset));
+  return record(kWrite, began, -1, NULL, real(fd, parts, count, offset));
 }
 
 int fdatasync(int fd) {
