@@ -194,6 +194,7 @@ def entities(flags: argparse.Namespace) -> Iterator[Figures]:
 
 def at_rest(server: Baton, span: float) -> Figures:
     server.settle()
+    time.sleep(span)  # A topic falls quiet and closes its files only some seconds after its last event.
     cpu = server.cpu_seconds()
     time.sleep(span)
     return {"cpu_percent": 100 * (server.cpu_seconds() - cpu) / span, "memory_mb": server.memory_bytes() / 1e6,
