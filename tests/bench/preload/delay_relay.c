@@ -52,14 +52,14 @@ static void watch(int fd, int partner) {
   epoll_ctl(epoll, EPOLL_CTL_ADD, fd, &(struct epoll_event){EPOLLIN, {.fd = fd}});
 }
 
-/* If nothing listens at the port, the first read fails and ends the connection. */
+/* If nothing listens at the port, the first reads fail and end the connection. */
 static void join(int listener) {
   const struct sockaddr_in address = {.sin_family = AF_INET,
                                       .sin_port = htons(sockets[listener].port),
                                       .sin_addr = {htonl(INADDR_LOOPBACK)}};
   const int caller = accept(listener, NULL, NULL);
   const int server = socket(AF_INET, SOCK_STREAM, 0);
-  (void)connect(server, &address, sizeof address);
+  if (connect(server, &address, sizeof address) != 0) shutdown(caller, SHUT_RDWR);
   watch(caller, server);
   watch(server, caller);
 }
