@@ -4,9 +4,11 @@
 #   scripts/timeline.sh [--copies 1,3] [--workloads single,paced-2000,paced-10000] [--seconds 1] [--one-manager] [--events]
 #
 #   --copies        1 is a center and a manager. 3 is three centers, and three managers with three copies
-#   --workloads     as in scripts/bench_peers.sh
+#   --workloads     single sends a task when the last is done. The others send so many tasks a second
+#   --seconds       how long each workload runs
 #   --one-manager   connects all clients to the first manager, as the AMQP benchmark does
-#   --events        also lists each wake-up, frame, hand-over between threads, write and sync during the task with the median time
+#   --events        also lists each wake-up, frame, hand-over between threads, write and sync during the task with the median time.
+#                   The managers are m0, m1 and m2. A daemon's thread `loop` hands its syncs over to threads such as `commits`
 #
 # Prints a table with the median time of each step, the work for each task, and the floor that this disk and loopback set.
 # The programs are not changed: a preloaded library records their system calls, which makes them a little slower.

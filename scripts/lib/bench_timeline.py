@@ -59,14 +59,14 @@ def floor_ms(copies: int) -> float:
 
 def print_events(title: str, events: list[Event], journey: list[int]) -> None:
     owners = {event.ports: event.process for event in events}
-    print(f"{title}\n\n at, µs  takes  process  thread")
+    print(f"{title}\n\n at, µs  for, µs  process  thread")
     for event in events:
         if journey[0] <= event.began <= journey[-1]:
             what = ", ".join(frame.type for frame in event.frames) or (f"{event.size} bytes" if event.size else "")
             if event.ports[0]:
                 what += f" {'to' if event.kind == 'sends' else 'from'} {owners.get((event.ports[1], event.ports[0]), 'another process')}"
             mark = "*" if event.began in journey or event.ended in journey else " "
-            print(f"{(event.began - journey[0]) // 1000:7} {(event.ended - event.began) // 1000 or '':6}  {event.process:8} "
+            print(f"{(event.began - journey[0]) // 1000:7} {(event.ended - event.began) // 1000 or '':8}  {event.process:8} "
                   f"{event.thread:10}{mark} {event.kind} {what}".rstrip())
     print("\nA star marks the frames of the task itself.\n")
 

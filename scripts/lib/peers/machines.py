@@ -30,7 +30,7 @@ class Machines(NamedTuple):
     round_trip_ms: float = 0.5
 
     def __str__(self) -> str:
-        return f"sync {self.sync_ms:g} ms, round trip {self.round_trip_ms:g} ms"
+        return f"3 emulated machines, sync {self.sync_ms:g} ms, round trip {self.round_trip_ms:g} ms"
 
     def connect(self, server: Server, ports: list[list[int]]) -> list[dict[str, str]]:
         """Starts the network between machines that will listen on these ports. Returns the variables for the processes of each."""
