@@ -78,7 +78,7 @@ def a_worker_that_knows_only_the_sick_manager_stores_its_result() -> None:
             cluster.await_keeper(shard, sick.manager)
             row, = cluster.consume("q", 1, "--exec", "echo result", managers=sick.manager.address)
             expect((row["attempt"], row["outcome"]), (1, "done"))
-            assert "taking the shard back" in sick.manager.said()
+            assert "clients are forwarded to other managers" in sick.manager.said()
 
 
 def a_machine_with_a_slow_disk_hands_over_all_that_it_leads_under_load() -> None:

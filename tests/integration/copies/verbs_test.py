@@ -212,7 +212,7 @@ def try_daemons(operator: Operator, shard: int) -> None:
         baton(f"{kind} can-stop {needed}", code=4)
     baton("center set --replicas 3")
     baton("center set --repair-after 1h")
-    baton("manager drain m2", "fewer managers", code=4)
+    baton("manager drain m2", "too few managers.*down: m1", code=4)
     baton("manager drain m2 --cancel")
     baton("center finalize --yes")
     baton("center transfer")
