@@ -179,7 +179,9 @@ void ManagerParts::review_copies() {
   sessions.set_sends_away(now - appended_at_ >= kSendAwayAfter && !members.peers().empty());
 }
 
-void ManagerParts::review_clients() { forwarder.review(rules.known() && may_append()); }
+void ManagerParts::review_clients() {
+  forwarder.review(rules.known() && may_append(), shard_copies.was_sick());
+}
 
 void ManagerParts::tell_peers() {
   v1::PeerBeat state;

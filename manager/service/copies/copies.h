@@ -53,6 +53,8 @@ class Copies {
   [[nodiscard]] std::string voters_without_room(ShardId shard) const;
   // Returns false for a while after this manager's disk has held up its shard.
   [[nodiscard]] bool may_lead() const;
+  // Returns true if this manager's disk has been full or slow within the last minute.
+  [[nodiscard]] bool was_sick() const { return mesh_ && !mesh_->is_well(logs_.identity().name); }
   void fill(v1::ChannelBeat& beat) const;
 
   // From now on its copies count as down, so that no other manager is stopped meanwhile.

@@ -58,7 +58,7 @@ Forwarder::Forwarder(ServiceContext& context, Transport& transport, Server& serv
 
 // ---- where clients belong -----------------------------------------------------------------------
 
-void Forwarder::review(bool can_store) {
+void Forwarder::review(bool can_store, bool was_sick) {
   // Below this level, the other managers may be too old to take a forwarded connection.
   if (logs_.active() == nullptr || logs_.identity().level < FeatureLevel::k7) return;
   const ShardId own = logs_.active()->shard();
@@ -70,7 +70,7 @@ void Forwarder::review(bool can_store) {
         client.close({ErrorCode::kUnavailable, kConnectAgain});
     });
   }
-  room_ = own_room(can_store);
+  room_ = own_room(can_store, was_sick);
   choose_targets(room_);
   // Only HELLO_OK tells a client of the drain, and of the other managers.
   const bool drain_began = !std::exchange(was_draining_, members_.is_draining()) && was_draining_;
@@ -83,10 +83,10 @@ void Forwarder::review(bool can_store) {
 }
 
 // A manager that has only lost its lead or its center forwards nothing: it may be the one that is cut off.
-Room Forwarder::own_room(bool can_store) {
+Room Forwarder::own_room(bool can_store, bool was_sick) {
   const ShardId own = logs_.active()->shard();
   lacks_shard_ = members_.is_draining() || own == closed_shard_ || is_low_(logs_.identity().name) ||
-                 (lacks_shard_ && !can_store);
+                 ((lacks_shard_ || was_sick) && !can_store);
   if (lacks_shard_) return Room::kNone;
   changes_until_ = {};
   return room_of_copies(members_.place_of(own), is_low_);

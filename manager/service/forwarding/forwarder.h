@@ -1,5 +1,5 @@
 // Forwarder: has other managers serve this one's producers and consumers while their shards have more
-// room, or while this manager is draining or between two shards.
+// room, or while this manager is draining, is between two shards or has a slow disk.
 //
 // It decides once for each connection, at its HELLO, and asks the client to connect again when the
 // decision is outdated. So it also serves the doors, and clients that can reach no other manager. A
@@ -27,7 +27,8 @@ class Forwarder {
   // ---- the state of this manager ----
 
   // Chooses the targets. Call it when the members have changed, and before tick().
-  void review(bool can_store);
+  // `was_sick` says that its disk has been full or slow within the last minute.
+  void review(bool can_store, bool was_sick);
   // Call it every kPingInterval.
   void tick();
   [[nodiscard]] bool has_targets() const { return !targets_.empty(); }
@@ -53,7 +54,7 @@ class Forwarder {
     MonoTime until{};
   };
 
-  Room own_room(bool can_store);
+  Room own_room(bool can_store, bool was_sick);
   void choose_targets(Room own);
   [[nodiscard]] bool is_misplaced(const ServerConnection& client) const;
   void send_away(ServerConnection& client);
@@ -70,7 +71,7 @@ class Forwarder {
 
   ShardId closed_shard_;  // the last of its own
   MonoTime changes_until_{};
-  bool lacks_shard_ = false;  // since a drain, a full disk or the end of a shard
+  bool lacks_shard_ = false;  // since a drain, a sick disk or the end of a shard
   bool was_draining_ = false;
   Room room_ = Room::kAtAllCopies;
   std::vector<Members::Peer> targets_;
