@@ -17,6 +17,7 @@ using Closure = std::function<void()>;
 class Loop {
  public:
   using TimerId = std::uint64_t;  // 0 is never a valid id
+  static constexpr Duration kTimerSlack = std::chrono::milliseconds(5);
 
   virtual ~Loop() = default;
 
@@ -37,6 +38,11 @@ class Loop {
   virtual TimerId call_at(MonoTime at, Closure closure) = 0;
   TimerId call_after(Duration delay, Closure closure) {
     return call_at(now() + delay, std::move(closure));
+  }
+  // Like call_at(), but may wait up to kTimerSlack longer, to share a wake-up with another timer.
+  // Repeating timers thereby fall into step, which makes an idle daemon cheaper.
+  virtual TimerId call_with_slack(MonoTime at, Closure closure) {
+    return call_at(at, std::move(closure));
   }
 
   // Prevents the timer's closure from running. Ignores 0 and timers that have already fired.

@@ -88,11 +88,11 @@ class AsioLoop::Impl {
     unread_input = false;
   }
 
-  TimerId add_timer(MonoTime at, Closure closure) {
+  TimerId add_timer(MonoTime at, Duration slack, Closure closure) {
     if (closing) return 0;
     const TimerId id = ++last_timer_;
-    times_.emplace(id, at);
-    timers_.emplace(Key{at, id}, std::move(closure));
+    times_.emplace(id, at + slack);
+    timers_.emplace(Key{at + slack, id}, Timer{at, std::move(closure)});
     arm();
     return id;
   }
@@ -107,8 +107,12 @@ class AsioLoop::Impl {
   }
 
  private:
-  // Timers with the same deadline run in creation order.
+  // The deadline includes the slack. Timers with the same deadline run in creation order.
   using Key = std::pair<MonoTime, TimerId>;
+  struct Timer {
+    MonoTime not_before;
+    Closure closure;
+  };
 
   void arm() {
     if (timers_.empty()) return;
@@ -119,8 +123,9 @@ class AsioLoop::Impl {
     timer_.expires_at(earliest);  // cancels the previous wait
     timer_.async_wait([this](const boost::system::error_code& error) {
       if (error) return;  // replaced by an earlier one
-      armed_ = false;
       run_due();
+      // Only now, or a closure that adds a timer would arm for one that is about to run anyway.
+      armed_ = false;
       arm();
     });
   }
@@ -132,8 +137,8 @@ class AsioLoop::Impl {
     const TimerId last = last_timer_;
     while (!timers_.empty()) {
       const auto first = timers_.begin();
-      if (first->first.first > now || first->first.second > last) return;
-      Closure closure = std::move(first->second);
+      if (first->second.not_before > now || first->first.second > last) return;
+      Closure closure = std::move(first->second.closure);
       times_.erase(first->first.second);
       timers_.erase(first);
       closure();
@@ -144,7 +149,7 @@ class AsioLoop::Impl {
   bool armed_ = false;
   MonoTime armed_for_{};
   TimerId last_timer_ = 0;
-  std::map<Key, Closure> timers_;
+  std::map<Key, Timer> timers_;
   std::unordered_map<TimerId, MonoTime> times_;
 };
 
@@ -175,7 +180,10 @@ void AsioLoop::note_unread_input() { impl_->unread_input = true; }
 bool AsioLoop::has_unread_input() const { return impl_->unread_input; }
 
 Loop::TimerId AsioLoop::call_at(MonoTime at, Closure closure) {
-  return impl_->add_timer(at, std::move(closure));
+  return impl_->add_timer(at, Duration(0), std::move(closure));
+}
+Loop::TimerId AsioLoop::call_with_slack(MonoTime at, Closure closure) {
+  return impl_->add_timer(at, kTimerSlack, std::move(closure));
 }
 void AsioLoop::cancel(TimerId timer) { impl_->remove_timer(timer); }
 

@@ -28,6 +28,7 @@ class AsioLoop : public Loop {
   void post_last(Closure closure) override;
   [[nodiscard]] bool has_unread_input() const override;
   TimerId call_at(MonoTime at, Closure closure) override;
+  TimerId call_with_slack(MonoTime at, Closure closure) override;
   void cancel(TimerId timer) override;
 
   // For connections: runs `closure` when the posted closures of this turn have run.

@@ -317,10 +317,10 @@ void Channel::set_outstanding(bool outstanding) {
 void Channel::arm_ping() {
   if (!outstanding_ || ping_timer_ != 0) return;
   const MonoTime due = loop_.now() + options_.ping_interval;
-  ping_timer_ = loop_.call_at(due, guarded([this, due] {
-                                ping_timer_ = 0;
-                                on_ping_time(due);
-                              }));
+  ping_timer_ = loop_.call_with_slack(due, guarded([this, due] {
+                                        ping_timer_ = 0;
+                                        on_ping_time(due);
+                                      }));
 }
 
 // A large frame in either direction delays pings and pongs, so any progress counts as liveness.

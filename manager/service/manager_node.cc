@@ -128,7 +128,8 @@ void ManagerNode::tick() {
   parts_->tell_peers();
   if (ticks_ % kTicksPerScrub == 0) logs_->scrub();
   if (ticks_ % kTicksPerTrim == 0) logs_->trim_caches();
-  context_.call_after(kPingInterval, [this] { tick(); });
+  context_.loop.call_with_slack(context_.loop.now() + kPingInterval,
+                                context_.guarded([this] { tick(); }));
 }
 
 // Returns true if another manager may have room. That includes one that went offline recently, and

@@ -99,8 +99,8 @@ void Timekeeper::check_liveness() {
                                              "declared offline after silence: register again"));
     }
   }
-  liveness_timer_ = loop_.call_after(ManagerLiveness::kCheckInterval,
-                                     gate_.on_loop([this] { check_liveness(); }));
+  liveness_timer_ = loop_.call_with_slack(loop_.now() + ManagerLiveness::kCheckInterval,
+                                          gate_.on_loop([this] { check_liveness(); }));
 }
 
 std::vector<Command> Timekeeper::before_register(const v1::Register& request) const {

@@ -76,6 +76,31 @@ TEST_CASE("timers run at their time, earliest first, whatever order they were ma
   CHECK(last - begin >= milliseconds(30));
 }
 
+TEST_CASE("a timer with slack waits for another timer, but only within its slack") {
+  AsioLoop loop;
+  std::string order;
+  const MonoTime at = loop.now() + milliseconds(10);
+  loop.call_with_slack(at, [&] { order += 'b'; });
+  loop.cancel(loop.call_with_slack(at, [&] { order += 'x'; }));
+  loop.call_at(at + Loop::kTimerSlack / 2, [&] {
+    order += 'a';
+    loop.post([&] { CHECK(order.starts_with("ab")); });  // Both share a turn.
+  });
+  loop.call_at(at + 2 * Loop::kTimerSlack, [&] { order += 'c'; });
+  CHECK(loop.run_until([&] { return order.size() == 3; }, seconds(5)));
+  CHECK(order == "abc");
+}
+
+TEST_CASE("a timer with slack does not join an earlier timer") {
+  AsioLoop loop;
+  const MonoTime at = loop.now() + milliseconds(10);
+  MonoTime ran_at{};
+  loop.call_at(at - Loop::kTimerSlack / 2, [] {});
+  loop.call_with_slack(at, [&] { ran_at = loop.now(); });
+  CHECK(loop.run_until([&] { return ran_at != MonoTime(); }, seconds(5)));
+  CHECK(ran_at >= at);
+}
+
 TEST_CASE("a timer whose time has passed runs, but not inside the call") {
   AsioLoop loop;
   bool ran = false;
