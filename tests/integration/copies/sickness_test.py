@@ -1,10 +1,12 @@
 #!/usr/bin/python3
 """A leader whose disk is full or slow hands over to a voter that is well, and work goes on."""
 import time
+from collections.abc import Callable
+from contextlib import AbstractContextManager
 
 from sickness import FULL, Machine, Machines, addresses_of, await_hand_over, hand_overs
 from centers import Load, run
-from copies import submit
+from copies import copies_of, submit
 from operator_tools import PATIENCE, await_ready, expect
 from topics import Background, check_numbers
 from trio import await_condition
@@ -79,6 +81,49 @@ def a_worker_that_knows_only_the_sick_manager_stores_its_result() -> None:
             row, = cluster.consume("q", 1, "--exec", "echo result", managers=sick.manager.address)
             expect((row["attempt"], row["outcome"]), (1, "done"))
             assert "clients are forwarded to other managers" in sick.manager.said()
+
+
+def a_manager_with_a_slow_disk_forwards_the_clients_that_know_no_other() -> None:
+    with Machines() as cluster:
+        sick, *_ = cluster.machines  # The load begins at the first.
+        shard = cluster.shard_of(sick.manager)
+        with Load(cluster), sick.slow_disk():
+            await_hand_over(sick.manager, reason="disk slow", shard=shard)
+            cluster.await_keeper(shard, sick.manager)
+            task, = cluster.produce("q", ["x"], managers=sick.manager.address)
+            row, = cluster.consume("q", 1, "--exec", "echo result", managers=sick.manager.address)
+            expect((row["id"], row["attempt"], row["outcome"]), (task, 1, "done"))
+            cluster.check_delivers("rest", submit(sick.manager, "rest"))
+            assert "taking the shard back" not in sick.manager.said()
+
+
+def check_takes_its_shard_back_for_a_minute(sicken: Callable[[Machine], AbstractContextManager[None]]) -> None:
+    with Machines(start=False) as cluster:
+        cluster.start_on_data_of("0.3.0")  # Nothing is forwarded until the upgrade is finalized.
+        cluster.baton("center", "set", "--replicas", 3)
+        cluster.await_shards(lambda shards: all(len(copies_of(row)) == 3 for row in shards.values()), "each has three copies")
+        cluster.await_ok()
+        well, _, sick = cluster.machines
+        shard = cluster.shard_of(sick.manager)
+        with Load(cluster), sicken(sick):
+            await_hand_over(sick.manager, shard=shard)
+            cluster.await_keeper(shard, sick.manager)
+            cluster.produce("lone", ["x"], managers=well.manager.address)
+            began = time.monotonic()
+            row, = cluster.consume("lone", 1, "--exec", "echo result", managers=sick.manager.address)
+            expect((row["attempt"], row["outcome"]), (1, "done"))
+            assert "taking the shard back" in sick.manager.said()
+            await_condition(lambda: [fields["shard"] for fields in hand_overs(sick.manager)].count(str(shard)) > 1, 90,
+                            "it hands the shard over again")
+            assert time.monotonic() - began >= 60
+
+
+def a_manager_with_a_slow_disk_that_cannot_forward_takes_its_shard_back() -> None:
+    check_takes_its_shard_back_for_a_minute(Machine.slow_disk)
+
+
+def a_manager_with_a_full_disk_that_cannot_forward_takes_its_shard_back() -> None:
+    check_takes_its_shard_back_for_a_minute(Machine.full_disk)
 
 
 def a_machine_with_a_slow_disk_hands_over_all_that_it_leads_under_load() -> None:
@@ -190,7 +235,9 @@ def a_sick_voter_still_wins_an_election() -> None:
 
 run([a_center_with_a_full_disk_hands_over_and_cannot_be_given_the_lead,
      an_owner_with_a_full_disk_hands_its_shard_to_a_keeper_and_its_producer_moves],
-    slow=[a_worker_that_knows_only_the_sick_manager_stores_its_result,
+    slow=[a_worker_that_knows_only_the_sick_manager_stores_its_result, a_manager_with_a_slow_disk_forwards_the_clients_that_know_no_other,
+          a_manager_with_a_slow_disk_that_cannot_forward_takes_its_shard_back,
+          a_manager_with_a_full_disk_that_cannot_forward_takes_its_shard_back,
           an_idle_manager_notices_that_its_disk_is_fast_again, a_leader_of_a_topic_with_a_full_disk_hands_over,
           a_machine_with_a_slow_disk_hands_over_all_that_it_leads_under_load, a_sick_leader_passes_over_a_voter_that_was_sick_a_moment_ago,
           a_sick_leader_passes_over_a_voter_that_is_down, a_machine_is_handed_no_lead_until_it_has_been_well_for_a_minute,

@@ -190,21 +190,6 @@ TEST_CASE("many groups that wait for one fast disk do not make it slow") {
   CHECK(w.a.process->mesh.is_well("a"));
 }
 
-TEST_CASE("a sick voter that has called an election keeps the lead for a minute") {
-  RaftWorld w;
-  w.run_for(1s);
-  CHECK_FALSE(w.b.group().campaign_despite_sickness());
-  w.b.process->mesh.set_disk_full(true);
-  REQUIRE(w.b.group().campaign_despite_sickness());
-
-  w.run_for(58s);
-  work_for(w, 1s);
-  CHECK(w.b.leads());
-  work_for(w, 2s);
-
-  CHECK_FALSE(w.b.leads());
-}
-
 TEST_CASE("a disk is reported as slow while it hangs") {
   RaftWorld w;
   w.c.process->commits.hold();
