@@ -129,9 +129,6 @@ class RaftGroup final : private RaftMesh::Group {
   // If this member leads and its disk is sick, begins a transfer to a voter that is up, is well and
   // `may_lead`, and returns that. Does so at most once a minute (replicas.md, "A sick leader").
   const Member* transfer_if_sick(const std::function<bool(const Member&)>& may_lead);
-  // If this voter is current but not well, calls an election and returns true. Should it win, it does
-  // not hand over for its sickness within a minute.
-  bool campaign_despite_sickness();
   // The entries up to this one are those of earlier leaders, and the empty one that commits them.
   [[nodiscard]] Lsn inherited() const { return inherited_; }
   // Returns the entry's index. REQUIRES: takes_entries(), and the entry is no configuration.

@@ -86,20 +86,6 @@ void RaftGroup::campaign_after(Duration delay) {
   });
 }
 
-// It skips the pre-vote as a transferee does, since the others hear a leader.
-bool RaftGroup::campaign_despite_sickness() {
-  if (state() != MemberState::kUp || !may_campaign() || mesh_->is_well(options_.store.name))
-    return false;
-  const Term before = term();
-  core_->on_timeout_now(leader_.id, store_->last(), now());
-  apply_core_output();
-  if (term() == before) return false;  // C-Raft refuses while an entry is not stored yet.
-  sick_transfer_in_ = before;
-  sick_transfer_at_ = now();
-  notify_later();
-  return true;
-}
-
 // A vote takes a sync at the candidate, and then at the voter. Those may take longer than the election
 // timeout, and a new term would void the votes that are on their way. So the time of this member's own
 // syncs does not count, and the wait doubles with each election that fails.

@@ -187,6 +187,7 @@ void ManagerParts::tell_peers() {
   v1::PeerBeat state;
   state.set_full(disk.is_full());
   state.set_low(disk.is_low());
+  state.set_needs_shard(shard_copies.needs_shard());
   if (!members.places().empty())
     state.set_may_lead(registrar.registered() && shard_copies.may_lead());
   peer_links.beat(state);

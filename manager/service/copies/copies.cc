@@ -16,6 +16,7 @@ constexpr Duration kGrowAgain = std::chrono::milliseconds(5);
 constexpr Duration kStuckAfter = std::chrono::seconds(1);
 // A slow leader delays other clients too. So wait longer than the HTTP door repeats a request by itself.
 constexpr Duration kStuckAfterIfSlow = std::chrono::seconds(12);
+constexpr Duration kLeadDespiteSickness = std::chrono::minutes(1);
 constexpr Duration kRestAfterStall = std::chrono::seconds(3);
 // A little longer than the list of members takes to come again, which reconciles too.
 constexpr Duration kReconcileQuietEvery = std::chrono::milliseconds(1100);
@@ -325,8 +326,8 @@ void Copies::lead_for_stuck_result(ShardId own, Duration refused_for) {
   if (refused_for < kStuckAfter || !held_.contains(own)) return;
   if (refused_for < kStuckAfterIfSlow && mesh_->health().disk_slow()) return;
   if (!may_lead() || !shared_.follows_ledger()) return;
-  if (!held_.at(own).copy->group().campaign_despite_sickness()) return;
-  may_lead_from_ = context_.loop.now() + kRestAfterStall;  // The election needs some syncs.
+  if (needs_shard() || !was_sick() || held_.at(own).copy->group().leads()) return;
+  shared_.needs_shard_until = context_.loop.now() + kLeadDespiteSickness;
   context_.logger.warn(
       "taking the shard back",
       {kv("shard", own),

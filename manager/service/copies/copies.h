@@ -39,7 +39,7 @@ class Copies {
   void channel_closed();
   // Makes a shard of this store a doubtful copy, because others vote. It may have to be repeated.
   void join_other_voters(ShardId shard);
-  // Takes back the shard that it has given up for its disk, if a consumer has brought a result for so long
+  // Asks for the shard that it has given up for its disk, if a consumer has brought a result for so long
   // that it seems to know no other manager.
   void lead_for_stuck_result(ShardId own, Duration refused_for);
   // A disk that is low gives up its leads. One without room also takes no entries from others.
@@ -55,6 +55,7 @@ class Copies {
   [[nodiscard]] bool may_lead() const;
   // Returns true if this manager's disk has been full or slow within the last minute.
   [[nodiscard]] bool was_sick() const { return mesh_ && !mesh_->is_well(logs_.identity().name); }
+  [[nodiscard]] bool needs_shard() const { return shared_.needs_shard(); }
   void fill(v1::ChannelBeat& beat) const;
 
   // From now on its copies count as down, so that no other manager is stopped meanwhile.

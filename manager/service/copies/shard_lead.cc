@@ -219,6 +219,7 @@ void ShardLead::transfer_if_due() {
     transfer_at_ = shared_.context.loop.now() + kTransferAgain;
     return copy_.group().leadership().transfer_to(transferee);
   }
+  if (role_.owns() && shared_.needs_shard()) return;
   const auto may_lead = [this](const Member& member) {
     return shared_.peers.may_lead(member.name, Duration(0)) && !shared_.peers.is_low(member.name);
   };
@@ -245,11 +246,11 @@ MemberId ShardLead::choose_transferee() const {
   const auto is_well_voter = [&](const Member& member) {
     return member.voter && is_well(member) && leadership.state_of(member.id) != MemberState::kDown;
   };
-  // A sick owner gets it only if no voter is well. With all disks full, no manager could otherwise
-  // store the results of the tasks whose end frees the disks.
+  // A sick owner gets it only if it asks, or if no voter is well. With all disks full, no manager could
+  // otherwise store the results of the tasks whose end frees the disks.
   return leadership.best_transferee([&](const Member& member) {
     if (member.id != kFounder || !peers.may_lead(member.name, Duration(0))) return false;
-    return is_well(member) ||
+    return is_well(member) || peers.needs_shard(member.name) ||
            std::ranges::none_of(copy_.group().configuration().members, is_well_voter);
   });
 }
@@ -260,6 +261,8 @@ void ShardLead::probe_slow_owner() {
   const Member* owner = group.configuration().find(kFounder);
   if (role_.owns() || place().sealed() || owner == nullptr) return;
   if (shared_.mesh->is_well(owner->name) || shared_.peers.is_low(owner->name)) return;
+  // A new entry would make the owner lose the election, for which its disk may need seconds.
+  if (shared_.peers.needs_shard(owner->name)) return;
   const bool has_synced_all = group.leadership().match_of(kFounder) == group.store().last().index;
   if (has_synced_all) copy_.append_barrier_after(kProbeDiskEvery);
 }

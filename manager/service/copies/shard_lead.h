@@ -37,6 +37,10 @@ struct LeadContext {
       follows_ledger;              // It is registered on this channel, and `members` is current.
   const RaftMesh* mesh = nullptr;  // set before the first copy is opened
   bool draining = false;
+  MonoTime needs_shard_until{};
+
+  // Returns true while this manager wants to lead its own shard although its disk is sick.
+  [[nodiscard]] bool needs_shard() const { return context.loop.now() < needs_shard_until; }
 };
 
 class ShardLead {

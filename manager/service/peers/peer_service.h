@@ -33,6 +33,10 @@ class PeerService {
   [[nodiscard]] bool is_full(const std::string& name) const;
   // Likewise, that it takes no new tasks for now.
   [[nodiscard]] bool is_low(const std::string& name) const;
+  // Likewise, that it asks to lead its own shard although its disk is sick.
+  [[nodiscard]] bool needs_shard(const std::string& name) const {
+    return told_by(name).needs_shard;
+  }
   // Likewise, that it is registered and not stopping, and has been so for that long.
   [[nodiscard]] bool may_lead(const std::string& name, Duration since) const;
 
@@ -52,6 +56,7 @@ class PeerService {
     std::string name;
     bool full = false;
     bool low = false;
+    bool needs_shard = false;
     std::optional<MonoTime> may_lead_since;
   };
 
