@@ -323,10 +323,14 @@ void Copies::choose_peers() {
 }
 
 void Copies::lead_for_stuck_result(ShardId own, Duration refused_for) {
-  if (refused_for < kStuckAfter || !held_.contains(own)) return;
+  if (!held_.contains(own)) return;
+  const bool leads = held_.at(own).copy->group().leads();
+  // A disk that is too slow to keep the lead would otherwise be given it again and again.
+  if (std::exchange(led_own_, leads) && !leads) shared_.needs_shard_until = {};
+  if (leads || refused_for < kStuckAfter) return;
   if (refused_for < kStuckAfterIfSlow && mesh_->health().disk_slow()) return;
   if (!may_lead() || !shared_.follows_ledger()) return;
-  if (needs_shard() || !was_sick() || held_.at(own).copy->group().leads()) return;
+  if (needs_shard() || !was_sick()) return;
   shared_.needs_shard_until = context_.loop.now() + kLeadDespiteSickness;
   context_.logger.warn(
       "taking the shard back",
@@ -364,6 +368,10 @@ std::string Copies::voters_without_room(ShardId shard) const {
 bool Copies::may_lead() const {
   return !shared_.draining && !shared_.members.is_draining() &&
          context_.loop.now() >= may_lead_from_;
+}
+
+bool Copies::was_sick() const {
+  return mesh_ && (!mesh_->is_well(logs_.identity().name) || mesh_->health().disk_slow());
 }
 
 void Copies::fill(v1::ChannelBeat& beat) const {

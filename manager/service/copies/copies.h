@@ -40,7 +40,7 @@ class Copies {
   // Makes a shard of this store a doubtful copy, because others vote. It may have to be repeated.
   void join_other_voters(ShardId shard);
   // Asks for the shard that it has given up for its disk, if a consumer has brought a result for so long
-  // that it seems to know no other manager.
+  // that it seems to know no other manager. Call it with each tick().
   void lead_for_stuck_result(ShardId own, Duration refused_for);
   // A disk that is low gives up its leads. One without room also takes no entries from others.
   void set_disk(bool is_low, bool has_room);
@@ -53,8 +53,8 @@ class Copies {
   [[nodiscard]] std::string voters_without_room(ShardId shard) const;
   // Returns false for a while after this manager's disk has held up its shard.
   [[nodiscard]] bool may_lead() const;
-  // Returns true if this manager's disk has been full or slow within the last minute.
-  [[nodiscard]] bool was_sick() const { return mesh_ && !mesh_->is_well(logs_.identity().name); }
+  // Returns true if this manager's disk hangs, or has been full or slow within the last minute.
+  [[nodiscard]] bool was_sick() const;
   [[nodiscard]] bool needs_shard() const { return shared_.needs_shard(); }
   void fill(v1::ChannelBeat& beat) const;
 
@@ -103,6 +103,7 @@ class Copies {
   const Duration election_timeout_;
   const std::uint64_t move_rate_;
   const Events events_;
+  bool led_own_ = false;  // at the last call of lead_for_stuck_result()
   bool trusts_tails_;
   bool has_room_ = true;
   bool stopping_ = false;

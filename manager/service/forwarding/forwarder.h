@@ -27,7 +27,7 @@ class Forwarder {
   // ---- the state of this manager ----
 
   // Chooses the targets. Call it when the members have changed, and before tick().
-  // `was_sick` says that its disk has been full or slow within the last minute.
+  // `was_sick` says that its disk hangs, or has been full or slow within the last minute.
   void review(bool can_store, bool was_sick);
   // Call it every kPingInterval.
   void tick();

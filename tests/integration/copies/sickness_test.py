@@ -3,6 +3,8 @@
 import time
 from collections.abc import Callable
 from contextlib import AbstractContextManager
+from datetime import datetime, timedelta
+from itertools import dropwhile
 
 from sickness import FULL, Machine, Machines, addresses_of, await_hand_over, hand_overs
 from centers import Load, run
@@ -97,6 +99,25 @@ def a_manager_with_a_slow_disk_forwards_the_clients_that_know_no_other() -> None
             assert "taking the shard back" not in sick.manager.said()
 
 
+def a_manager_whose_disk_hangs_forwards_the_result_of_a_worker_that_knows_no_other() -> None:
+    with Machines() as cluster:
+        sick, well, _ = cluster.machines
+        shard = cluster.shard_of(sick.manager)
+        cluster.baton("center", "transfer", well.center.name)
+        cluster.produce("q", ["x"], managers=well.manager.address)
+        with Load(cluster), sick.slow_disk(120_000):
+            cluster.await_keeper(shard, sick.manager)
+            row, = cluster.consume("q", 1, "--exec", "echo result", managers=sick.manager.address)
+            expect((row["attempt"], row["outcome"]), (1, "done"))
+
+
+def since_request(owner: Machine, shard: int) -> list[datetime]:
+    """When the owner asked for its shard, and each time that it has lost the lead since."""
+    lines = dropwhile(lambda line: "taking the shard back" not in line, owner.manager.said().splitlines())
+    return [datetime.fromisoformat(line.split()[0]) for line in lines
+            if "taking the shard back" in line or line.endswith(f"lead lost shard={shard}")]
+
+
 def check_takes_its_shard_back_for_a_minute(sicken: Callable[[Machine], AbstractContextManager[None]]) -> None:
     with Machines(start=False) as cluster:
         cluster.start_on_data_of("0.3.0")  # Nothing is forwarded until the upgrade is finalized.
@@ -109,13 +130,12 @@ def check_takes_its_shard_back_for_a_minute(sicken: Callable[[Machine], Abstract
             await_hand_over(sick.manager, shard=shard)
             cluster.await_keeper(shard, sick.manager)
             cluster.produce("lone", ["x"], managers=well.manager.address)
-            began = time.monotonic()
             row, = cluster.consume("lone", 1, "--exec", "echo result", managers=sick.manager.address)
             expect((row["attempt"], row["outcome"]), (1, "done"))
             assert "taking the shard back" in sick.manager.said()
-            await_condition(lambda: [fields["shard"] for fields in hand_overs(sick.manager)].count(str(shard)) > 1, 90,
-                            "it hands the shard over again")
-            assert time.monotonic() - began >= 60
+            await_condition(lambda: len(since_request(sick, shard)) > 1, 90, "it loses the lead again")
+            asked, lost = since_request(sick, shard)
+            assert lost - asked >= timedelta(seconds=59.9), (asked, lost)
 
 
 def a_manager_with_a_slow_disk_that_cannot_forward_takes_its_shard_back() -> None:
@@ -236,6 +256,7 @@ def a_sick_voter_still_wins_an_election() -> None:
 run([a_center_with_a_full_disk_hands_over_and_cannot_be_given_the_lead,
      an_owner_with_a_full_disk_hands_its_shard_to_a_keeper_and_its_producer_moves],
     slow=[a_worker_that_knows_only_the_sick_manager_stores_its_result, a_manager_with_a_slow_disk_forwards_the_clients_that_know_no_other,
+          a_manager_whose_disk_hangs_forwards_the_result_of_a_worker_that_knows_no_other,
           a_manager_with_a_slow_disk_that_cannot_forward_takes_its_shard_back,
           a_manager_with_a_full_disk_that_cannot_forward_takes_its_shard_back,
           an_idle_manager_notices_that_its_disk_is_fast_again, a_leader_of_a_topic_with_a_full_disk_hands_over,
