@@ -70,9 +70,10 @@ void print_shards(Query& query, const client::Shards& shards) {
   rows.finish();
   for (const client::ShardInfo& shard : shards) {
     if (owner_waits_to_lead(shard))
-      print_message("note: " + shard.owner +
-                    " accepts no tasks until it leads its shard again, which takes a minute after "
-                    "a full or slow disk");
+      print_message(
+          "note: " + shard.owner +
+          " stores no new tasks until it leads its shard again, which takes a minute after "
+          "a full or slow disk");
   }
   const auto is_in_doubt = [](const client::ShardInfo& shard) {
     const auto count = [&shard](client::CenterState state) {

@@ -188,7 +188,7 @@ suite("the operator's page", () => {
     const center = { ...(await cluster.call<object>("GET", "/center")), replicas: 3 };
     await answerWith(page, { center, managers: { managers }, shards: { shards } });
     await open(page, "overview");
-    await sees(needs(page), "Manager back accepts no tasks until it leads its shard again.");
+    await sees(needs(page), "Manager back stores no new tasks until it leads its shard again.");
     assert.doesNotMatch(await needs(page).innerText(), /Manager (full|slow|cut|well)/);
     for (const [hasText, runbook] of Object.entries({
       "full: disk full": "disk-full",

@@ -204,7 +204,7 @@ export const de: Words = {
     backupOld: (age) => `Das letzte Backup ist ${age} alt.`,
     refuses: (name) => `Manager ${name} nimmt keine neuen Aufgaben an.`,
     cutOff: (name) => `${name} führt, aber dieser Manager erreicht es nicht.`,
-    waitsToLead: (name) => `Manager ${name} nimmt erst wieder Aufgaben an, wenn er seinen Shard führt.`,
+    waitsToLead: (name) => `Manager ${name} speichert erst wieder neue Aufgaben, wenn er seinen Shard führt.`,
     member: {
       down: (name) => `Center ${name} fehlt.`,
       behind: (name) => `Center ${name} ist im Rückstand.`,

@@ -202,7 +202,7 @@ export const en = {
     backupOld: (age: string) => `The last backup is ${age} old.`,
     refuses: (name: string) => `Manager ${name} takes no new tasks.`,
     cutOff: (name: string) => `${name} leads, but this manager cannot reach it.`,
-    waitsToLead: (name: string) => `Manager ${name} accepts no tasks until it leads its shard again.`,
+    waitsToLead: (name: string) => `Manager ${name} stores no new tasks until it leads its shard again.`,
     member: {
       down: (name: string) => `Center ${name} is down.`,
       behind: (name: string) => `Center ${name} is behind.`,

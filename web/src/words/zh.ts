@@ -201,7 +201,7 @@ export const zh: Words = {
     backupOld: (age) => `距上次备份已有 ${age}。`,
     refuses: (name) => `管理节点 ${name} 不接收新任务。`,
     cutOff: (name) => `${name} 是主中心节点，但此管理节点无法连接它。`,
-    waitsToLead: (name) => `管理节点 ${name} 在重新成为其分片的主节点之前不接收任务。`,
+    waitsToLead: (name) => `管理节点 ${name} 在重新成为其分片的主节点之前不存储新任务。`,
     member: {
       down: (name) => `中心节点 ${name} 已离线。`,
       behind: (name) => `中心节点 ${name} 进度落后。`,
