@@ -83,7 +83,9 @@ def a_manager_with_more_clients_than_files_refuses_them_and_keeps_storing():
         manager = trio.managers[0]
         lowered = re.search(r"the file limit is below the connection limit .*lowered_to=(\d+)", manager.said())
         assert lowered and 10 <= int(lowered.group(1)) < FILES, manager.said()
-        trio.produce("before", ["a", "b"])
+        trio.produce("before", ["a", "b"], managers=manager.address)
+        # The other manager must connect first. Later it would be let in above the limit, and use up the room that is freed below.
+        trio.consume("before", 1, managers=trio.managers[1].address)
         inside, codes = crowd(manager.address)
         try:
             assert set(codes) == {error.RETRY_LATER}, set(codes)
