@@ -210,6 +210,9 @@ bool ShardLead::share_lead(const std::function<bool(const std::string&)>& should
   });
   if (!next) return false;
   transfer_at_ = now + kTransferAgain;
+  shared_.context.logger.info(
+      "spreading topic leads",
+      {kv("shard", copy_.shard()), kv("to", copy_.group().configuration().find(next)->name)});
   leadership.transfer_to(next);
   return true;
 }
