@@ -17,6 +17,10 @@ constexpr Duration kBetweenRounds = 70s;
 constexpr Duration kHealthyWithin = 30s;
 constexpr std::size_t kLoadTopics = 24;
 
+std::uint64_t shard_in(const std::string& line) {
+  return std::stoull(line.substr(line.find('=') + 1));
+}
+
 }  // namespace
 
 SicknessCheck::SicknessCheck(SimWorld& world, const SimCenters& centers,
@@ -30,16 +34,21 @@ SicknessCheck::SicknessCheck(SimWorld& world, const SimCenters& centers,
       jobs_(world) {
   for (std::size_t machine = 0; machine < kMachines; machine++)
     probes_.push_back(std::make_unique<SimProbe>(world, jobs_, machine, addresses));
-  for (SimDaemon* manager : managers.all())
+  for (SimDaemon* manager : managers.all()) {
     manager->when_logged("leading shard", std::bind_front(&SicknessCheck::on_lead, this));
+    manager->when_logged("spreading topic leads", [this](const std::string& line) {
+      spread_shards_.insert(shard_in(line));
+    });
+  }
 }
 
 // A topic that is created meanwhile may get its first leaders.
 void SicknessCheck::on_lead(const std::string& line) {
-  const std::uint64_t shard = std::stoull(line.substr(line.find('=') + 1));
+  const std::uint64_t shard = shard_in(line);
+  const bool was_handed_over = spread_shards_.erase(shard) > 0;
   if (world_.scheduler.now() >= leads_stay_until_) {
     led_shards_.insert(shard);
-  } else if (led_shards_.contains(shard)) {
+  } else if (led_shards_.contains(shard) && !was_handed_over) {
     jobs_.fail("a healthy leader is deposed: shard " + std::to_string(shard));
   }
 }

@@ -39,6 +39,7 @@ class SicknessCheck {
   ProbeJobs jobs_;
   std::vector<std::unique_ptr<SimProbe>> probes_;  // by machine
   std::set<std::uint64_t> led_shards_;
+  std::set<std::uint64_t> spread_shards_;  // Their leaders are handing over to even out the leads.
   SimTime leads_stay_until_{0};
 };
 
