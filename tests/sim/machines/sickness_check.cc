@@ -15,6 +15,7 @@ constexpr Duration kWorkAfterwards = 3s;
 // A leader hands over at most once a minute, and only to a daemon that has been well for a minute.
 constexpr Duration kBetweenRounds = 70s;
 constexpr Duration kHealthyWithin = 30s;
+constexpr Duration kHandOverWithin = 3s;
 constexpr std::size_t kLoadTopics = 24;
 
 std::uint64_t shard_in(const std::string& line) {
@@ -37,7 +38,7 @@ SicknessCheck::SicknessCheck(SimWorld& world, const SimCenters& centers,
   for (SimDaemon* manager : managers.all()) {
     manager->when_logged("leading shard", std::bind_front(&SicknessCheck::on_lead, this));
     manager->when_logged("spreading topic leads", [this](const std::string& line) {
-      spread_shards_.insert(shard_in(line));
+      spread_at_[shard_in(line)] = world_.scheduler.now();
     });
   }
 }
@@ -45,7 +46,8 @@ SicknessCheck::SicknessCheck(SimWorld& world, const SimCenters& centers,
 // A topic that is created meanwhile may get its first leaders.
 void SicknessCheck::on_lead(const std::string& line) {
   const std::uint64_t shard = shard_in(line);
-  const bool was_handed_over = spread_shards_.erase(shard) > 0;
+  const auto spread = spread_at_.extract(shard);
+  const bool was_handed_over = spread && world_.scheduler.now() - spread.mapped() < kHandOverWithin;
   if (world_.scheduler.now() >= leads_stay_until_) {
     led_shards_.insert(shard);
   } else if (led_shards_.contains(shard) && !was_handed_over) {

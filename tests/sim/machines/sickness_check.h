@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
 #include <set>
 #include <string>
@@ -39,7 +40,8 @@ class SicknessCheck {
   ProbeJobs jobs_;
   std::vector<std::unique_ptr<SimProbe>> probes_;  // by machine
   std::set<std::uint64_t> led_shards_;
-  std::set<std::uint64_t> spread_shards_;  // Their leaders are handing over to even out the leads.
+  // By shard, when its leader began a hand-over to even out the leads.
+  std::map<std::uint64_t, SimTime> spread_at_;
   SimTime leads_stay_until_{0};
 };
 
