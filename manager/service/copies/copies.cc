@@ -326,8 +326,11 @@ void Copies::lead_for_stuck_result(ShardId own, Duration refused_for) {
   if (!held_.contains(own)) return;
   const bool leads = held_.at(own).copy->group().leads();
   // A disk that is too slow to keep the lead would otherwise be given it again and again.
-  if (std::exchange(led_own_, leads) && !leads) shared_.needs_shard_until = {};
-  if (leads || refused_for < kStuckAfter) return;
+  if (std::exchange(led_own_, leads) && !leads && needs_shard()) {
+    shared_.needs_shard_until = {};
+    may_ask_from_ = context_.loop.now() + kStuckAfterIfSlow;
+  }
+  if (leads || refused_for < kStuckAfter || context_.loop.now() < may_ask_from_) return;
   if (refused_for < kStuckAfterIfSlow && mesh_->health().disk_slow()) return;
   if (!may_lead() || !shared_.follows_ledger()) return;
   if (needs_shard() || !was_sick()) return;

@@ -103,7 +103,8 @@ class Copies {
   const Duration election_timeout_;
   const std::uint64_t move_rate_;
   const Events events_;
-  bool led_own_ = false;  // at the last call of lead_for_stuck_result()
+  bool led_own_ = false;     // at the last call of lead_for_stuck_result()
+  MonoTime may_ask_from_{};  // for its shard, after it could not keep the lead that it asked for
   bool trusts_tails_;
   bool has_room_ = true;
   bool stopping_ = false;

@@ -44,6 +44,7 @@ if(TARGET baton::manager_service AND TARGET baton::center_service AND TARGET bat
       service/catch_up_test.cc
       service/cluster_world.cc
       service/configuration_step_test.cc
+      service/copies_test.cc
       service/copy_links_test.cc
       service/feeder_test.cc
       service/record_source_test.cc
