@@ -1,12 +1,13 @@
 #!/usr/bin/env bash
 # Shows where a task's time goes, from the producer through all daemons to the consumer.
 #
-#   scripts/timeline.sh [--copies 1,3] [--workloads single,paced-2000,paced-10000] [--seconds 1] [--one-manager] [--events]
+#   scripts/timeline.sh [--copies 1,3] [--workloads single,paced-2000,paced-10000] [--seconds 1] [--one-manager] [--machines] [--events]
 #
 #   --copies        1 is a center and a manager. 3 is three centers, and three managers with three copies
 #   --workloads     single sends a task when the last is done. The others send so many tasks a second
 #   --seconds       how long each workload runs
 #   --one-manager   connects all clients to the first manager, as the AMQP benchmark does
+#   --machines      puts three copies on the emulated machines of bench_peers.sh: a sync takes 1 ms, and a round trip 0.5 ms
 #   --events        also lists each wake-up, frame, hand-over between threads, write and sync during the task with the median time.
 #                   The managers are m0, m1 and m2. A daemon's thread `loop` hands its syncs over to threads such as `commits`
 #

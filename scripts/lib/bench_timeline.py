@@ -11,11 +11,11 @@ from pathlib import Path
 from statistics import median
 
 from peers.command_line import chosen, run, seconds
-from peers.machines import preloading
+from peers.machines import Machines, preloading
 from peers.measure import PROGRAMS, load
 from peers.results import hardware
 from peers.server import HOST, BenchError
-from peers.systems import Baton
+from peers.systems import Baton, BatonOnMachines
 from peers.tables import table
 from peers.workloads import WORKLOADS
 from timeline.events import Event, read_events
@@ -25,14 +25,19 @@ COUNTED = {"syncs": "Syncs", "sends": "Sends", "wakes": "Wake-ups", "hands over"
 
 
 class RecordedBaton(Baton):
-    def __init__(self, copies: int, records: Path) -> None:
-        super().__init__(PROGRAMS, copies, centers=copies, replicas=copies)
+    def recorded_in(self, records: Path) -> "RecordedBaton":
         self.records = records
+        return self
 
     def prepare(self) -> None:
         super().prepare()
         self.recording = preloading("timeline", self.folder) | {"TIMELINE": str(self.records)}
-        self.variables = dict.fromkeys((*self.centers, *self.managers), self.recording)
+
+    def start_daemon(self, name: str, program: str, *flags: str) -> None:
+        own = self.variables.get(name, {})
+        # The recorder comes first, so that it sees the syncs of an emulated disk.
+        self.variables[name] = own | self.recording | {"LD_PRELOAD": f"{self.recording['LD_PRELOAD']} {own.get('LD_PRELOAD', '')}"}
+        super().start_daemon(name, program, *flags)
 
     def stop_and_read(self) -> list[Event]:
         names = {daemon.pid: name for name, daemon in self.daemons.items()}
@@ -43,8 +48,14 @@ class RecordedBaton(Baton):
         return sorted(events, key=lambda event: event.began)
 
 
-def floor_ms(copies: int) -> float:
+class RecordedMachines(RecordedBaton, BatonOnMachines):
+    pass
+
+
+def floor_ms(copies: int, machines: Machines | None) -> float:
     """Two syncs in a row and four hops. With copies, each of the syncs is two more hops away."""
+    if machines:  # The two hops between a client and its manager stay on one machine.
+        return 2 * machines.sync_ms + 3 * machines.round_trip_ms
     with tempfile.TemporaryFile(buffering=0) as file:
         def overwrite() -> None:
             os.pwrite(file.fileno(), bytes(512), 0)
@@ -72,8 +83,10 @@ def print_events(title: str, events: list[Event], journey: list[int]) -> None:
 
 
 def measure(title: str, copies: int, workload: str, flags: argparse.Namespace) -> dict[str, float]:
+    cluster = (RecordedMachines(PROGRAMS, "Baton", flags.machines) if flags.machines
+               else RecordedBaton(PROGRAMS, copies, centers=copies, replicas=copies))
     # The records stay in memory, so that they do not compete for the disk.
-    with tempfile.TemporaryDirectory(dir="/dev/shm") as records, RecordedBaton(copies, Path(records)) as server:
+    with tempfile.TemporaryDirectory(dir="/dev/shm") as records, cluster.recorded_in(Path(records)) as server:
         load(server, "cycle", tasks=5000, seconds=flags.seconds)  # The logs leave their small first files.
         if flags.one_manager:
             server.aim_at(server.managers[0])
@@ -87,7 +100,8 @@ def measure(title: str, copies: int, workload: str, flags: argparse.Namespace) -
     began, ended = min(journey[0] for journey in found), max(journey[-1] for journey in found)
     counts = Counter(event.kind for event in events if began <= event.began <= ended and event.process != "client")
     return {**{f"{step}, ms": median(journey[n] - journey[n - 1] for journey in found) / 1e6 for n, step in enumerate(STEPS.values()) if n},
-            "End to end, ms": median(journey[-1] - journey[0] for journey in found) / 1e6, "The floor, ms": floor_ms(copies),
+            "End to end, ms": median(journey[-1] - journey[0] for journey in found) / 1e6,
+            "The floor, ms": floor_ms(copies, flags.machines),
             **{f"{name} for each task": counts[kind] / len(found) for kind, name in COUNTED.items()},
             "Processor time for each task, ms": figures["server_cpu_us"] / 1000}
 
@@ -98,15 +112,16 @@ def main() -> int:
     parser.add_argument("--workloads")
     parser.add_argument("--seconds", type=seconds, default=1)
     parser.add_argument("--one-manager", action="store_true")
+    parser.add_argument("--machines", action="store_const", const=Machines())
     parser.add_argument("--events", action="store_true")
     flags = parser.parse_args()
     columns = {}
-    for copies in map(int, chosen("number of copies", flags.copies, "13")):
+    for copies in map(int, chosen("number of copies", flags.copies, "3" if flags.machines else "13")):
         for workload in chosen("workload", flags.workloads, ("single", "paced-2000", "paced-10000")):
             title = f"{WORKLOADS[workload].title}, {'one copy' if copies == 1 else 'three copies'}"
             columns[title] = measure(title, copies, workload, flags)
     rows = ([name, *(f"{column[name]:.2f}" for column in columns.values())] for name in next(iter(columns.values())))
-    print(*table(hardware(), ["", *columns], rows))
+    print(*table(str(flags.machines or hardware()), ["", *columns], rows))
     return 0
 
 

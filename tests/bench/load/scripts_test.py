@@ -118,6 +118,10 @@ class Scripts(unittest.TestCase):
         self.assertEqual([words[-1] for words in own if words[0] == "sends"], ["m0", "center", "m0", "client"])
         self.assertRegex(out, r"(?s)m0 .* syncs.*center .* syncs.*\| The floor, ms \| \d")
 
+    def test_the_timeline_sees_the_syncs_of_emulated_machines(self) -> None:
+        out = self.call("timeline --machines --workloads single --seconds 0.05 --events")
+        self.assertRegex(out, r"(?s) \d{4,} +center\d? +commits +syncs.*\| The floor, ms \| 3.50")
+
     def test_bad_flags_are_refused_with_the_cause(self) -> None:
         for line, cause in (("peers --systems kafka", "no system 'kafka'"), ("peers --workloads=", "choose from cycle-64"),
                             ("peers --sync-ms 1,5", "from 0 to 50"), ("timeline --copies 2", "choose from 1, 3"),
