@@ -57,6 +57,7 @@ bool add_own(MergedEntry& merged, const std::vector<Command>& commands) {
 
 void CommandQueue::push(CommandFramePtr frame) {
   BATON_CHECK(!frame->commands.empty());
+  for (const v1::Command& command : frame->commands) weight_ += command_weight(command);
   (is_bulk(*frame) ? bulk_ : urgent_).push_back(std::move(frame));
 }
 
@@ -89,6 +90,7 @@ MergedEntry CommandQueue::take() {
     bulk_waited_ = before > 0 && bulk_.size() == before;
   }
   merged.work = static_cast<std::uint32_t>(kEntryTasksMax - budget.weight);
+  BATON_CHECK(!empty() || weight_ == 0);
   return merged;
 }
 
@@ -111,6 +113,7 @@ bool CommandQueue::take_frame(const CommandFramePtr& frame, Budget& budget, Merg
     if (!first && (weight > budget.weight || bytes > budget.bytes)) return false;
     budget.weight -= std::min(weight, budget.weight);
     budget.bytes -= std::min(bytes, budget.bytes);
+    weight_ -= weight;
 
     if (command.has_register_()) {
       if (add_own(merged, before_register_(command.register_()))) batch = nullptr;
@@ -127,6 +130,7 @@ void CommandQueue::clear() {
   const auto own = std::exchange(own_, {});
   urgent_.clear();
   bulk_.clear();
+  weight_ = 0;
   bulk_waited_ = false;
   for (const auto& [command, done] : own) {
     if (done) done(Lsn(), nullptr);

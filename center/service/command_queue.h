@@ -81,6 +81,9 @@ class CommandQueue {
 
   [[nodiscard]] bool has_own() const { return !own_.empty(); }
 
+  // Returns the sum of command_weight() over the managers' commands that wait.
+  [[nodiscard]] std::size_t weight() const { return weight_; }
+
   // Returns the next entry. A frame may be split across entries. REQUIRES: !empty().
   MergedEntry take();
 
@@ -103,6 +106,7 @@ class CommandQueue {
   std::vector<std::pair<Command, OwnDone>> own_;
   Frames urgent_;
   Frames bulk_;
+  std::size_t weight_ = 0;
   bool bulk_waited_ = false;  // The previous entry had no room for the first bulk frame.
 };
 

@@ -45,12 +45,14 @@ void EntryProposer::schedule_pump() {
 }
 
 void EntryProposer::pump() {
-  while (host_.serving() && !queue_.empty() && in_flight_ < kInFlightMax) {
+  while (host_.serving() && !queue_.empty() &&
+         window_.may_propose(in_flight_, {.tasks = queue_.weight()}, loop_.now())) {
     // A tick spends the entry's budget on unfinished jobs, as a Continue does. While there are such
     // jobs, the entries between two Continues keep their budget for grants.
     if (queue_.has_own() || !continue_in_flight_) before_entry_();
     MergedEntry merged = queue_.take();
     ++in_flight_;
+    window_.proposed(loop_.now());
     v1::LedgerEntry entry = std::exchange(merged.entry, {});
     const std::uint32_t work = merged.work;
     auto done = [this, merged = std::move(merged), turn = turn_](Lsn index,

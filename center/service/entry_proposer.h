@@ -1,7 +1,7 @@
 // EntryProposer: turns queued commands into log entries.
 //
-// An entry is built at the end of a loop turn, so all commands of that turn share it. At most two
-// entries are in flight: one being synced and one behind it. Later commands wait in the queue.
+// An entry is built at the end of a loop turn, so all commands of that turn share it. While
+// earlier entries are uncommitted, commands may have to wait in the queue (see ProposalWindow).
 #pragma once
 
 #include <cstdint>
@@ -12,13 +12,12 @@
 #include "center/service/ledger_host.h"
 #include "common/base/job_gate.h"
 #include "common/base/loop.h"
+#include "common/raft/proposal_window.h"
 
 namespace baton::center {
 
 class EntryProposer {
  public:
-  static constexpr int kInFlightMax = 2;
-
   // Called when an entry was applied. It is not called if the entry was lost or its fate is
   // unknown; the connections are closed in that case, and the managers retry.
   using Applied = std::function<void(const MergedEntry&, Lsn, const Effects&)>;
@@ -55,7 +54,8 @@ class EntryProposer {
   const Closure before_entry_;
   CommandQueue queue_;
   const Applied applied_;
-  int in_flight_ = 0;
+  ProposalWindow window_;
+  std::uint64_t in_flight_ = 0;
   bool started_ = false;
   bool continue_in_flight_ = false;
   bool pump_posted_ = false;

@@ -12,8 +12,6 @@ namespace {
 
 constexpr std::uint32_t kBatchRecordsMax = 1024;
 constexpr std::size_t kBatchBytesMax = std::size_t{1} << 20;
-// One is being synced, and one is behind it. What comes meanwhile shares the next batch.
-constexpr std::uint64_t kUncommittedMax = 2;
 constexpr Duration kStalledAfter = std::chrono::seconds(1);
 
 Status not_now() { return {ErrorCode::kRetryLater, "the copy cannot take this now"}; }
@@ -233,8 +231,11 @@ void ShardCopy::answer_read_requests() {
 void ShardCopy::propose(bool all) {
   while (!gathered_.empty() && group_->takes_entries()) {
     const std::uint64_t open = group_->store().last().index.value() - log_.durable_lsn().value();
-    if (!all && gathered_.size() == 1 && open >= kUncommittedMax) return;
     const Gathered& next = gathered_.front();
+    const bool may_wait = !all && gathered_.size() == 1;
+    if (may_wait && !window_.may_propose(open, {next.records, next.body.size()}, loop_.now()))
+      return;
+    window_.proposed(loop_.now());
     since_mark_ += kBatchHeaderBytes + next.body.size() + kBatchFooterBytes + kSegmentFrameBytes;
     const bool ends = since_mark_ >= stretch_bytes_;
     const Lsn lsn = group_->append(BatchKind::kData, next.body, next.records, ends);

@@ -15,6 +15,7 @@
 #include <string>
 #include <string_view>
 
+#include "common/raft/proposal_window.h"
 #include "common/raft/raft_group.h"
 #include "manager/service/shard_logs.h"
 #include "manager/storage/payload_log.h"
@@ -120,6 +121,7 @@ class ShardCopy final : public LogWriter {
   Term led_term_;
   Offset next_offset_;             // counts what is gathered or not committed yet
   std::deque<Gathered> gathered_;  // not proposed yet
+  ProposalWindow window_;
   bool proposal_posted_ = false;
   std::uint64_t since_mark_ = 0;  // bytes proposed since the last end mark
   Lsn marked_;                    // the entry with that mark

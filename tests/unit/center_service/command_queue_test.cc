@@ -97,6 +97,18 @@ TEST_CASE("an entry touches no more tasks than it may, and a frame goes on in th
   CHECK(queue.empty());
 }
 
+TEST_CASE("the weight of the queue is that of the commands that still wait") {
+  CommandQueue queue = queue_without_registers();
+  queue.push(frame_of(1, {created_of(4000), created_of(4000), created_of(50)}));
+  CHECK(queue.weight() == 8050);
+
+  queue.take();
+  CHECK(queue.weight() == 4050);
+
+  queue.clear();
+  CHECK(queue.weight() == 0);
+}
+
 TEST_CASE("a tick in every entry does not starve a command that is larger than an entry") {
   CommandQueue queue = queue_without_registers();
   v1::Command large = ack_of(1);
