@@ -46,6 +46,7 @@ class EntryProposer {
 
  private:
   void schedule_pump();
+  [[nodiscard]] bool may_propose() const;
   void pump();
   void entry_done(const MergedEntry& merged, Lsn index, const Effects* effects);
 

@@ -1,6 +1,6 @@
 // ProposalWindow: decides whether a leader proposes its next entry now, or lets it grow.
 //
-// At most two entries are uncommitted. A small second entry costs every voter a sync, and delays what
+// It allows two uncommitted entries. A small second entry costs every voter a sync, and delays what
 // arrives after it. So it waits for the commit of the first, as in Nagle's algorithm. That wait would be
 // long if the voters are far apart, so it does not apply once the first entry is 10 ms old.
 //
@@ -25,7 +25,7 @@ class ProposalWindow {
 
   struct Waiting {
     std::size_t tasks = 0;
-    std::size_t bytes = 0;
+    std::size_t bytes = 0;  // The ledger has no payloads, and leaves this out.
   };
 
   [[nodiscard]] bool may_propose(std::uint64_t uncommitted, Waiting waiting, MonoTime now) const {

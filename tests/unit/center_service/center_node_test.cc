@@ -1,6 +1,7 @@
 // Tests a whole center from the managers' side, on a simulated network and disk.
 #include <catch2/catch.hpp>
 
+#include "center/core/ledger.h"
 #include "center/storage/wire_values.h"
 #include "tests/unit/center_service/center_fixture.h"
 
@@ -440,6 +441,25 @@ TEST_CASE("a wait returns how the task ended, even if its row is dropped") {
     CHECK(task.state() == v1::CANCELLED);
     CHECK(task.reason() == "its queue was purged");
   }
+}
+
+TEST_CASE("the purge of a large queue does not hold up the grants of another") {
+  CenterWorld world;
+  world.options.sync_mode = SyncMode::kWorker;
+  world.worker_mode = sim::SimWorker::Mode::kDelayed;
+  TestManager& manager = with_three_tasks(world, 0);
+  for (std::uint64_t i = 0; i < 25; ++i)
+    manager.send({created(manager, Offset(4 + i * 4000), 4000, "large")});
+  const auto is_purging = [&world] { return world.center->role().ledger.wants_continue(); };
+  v1::Query purge;
+  purge.mutable_queue_purge()->set_queue("large");
+  manager.post_client_query(purge);
+  REQUIRE(world.scheduler.run_until(is_purging, 1s));
+
+  manager.send_without_waiting({demand(kSession, 1, 1, "q", 1)});
+
+  REQUIRE(world.scheduler.run_until([&] { return !manager.grants.empty(); }, 1s));
+  CHECK(is_purging());
 }
 
 TEST_CASE("a purged task is not said to be done because the archive cannot be read") {

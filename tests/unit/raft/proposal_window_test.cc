@@ -23,7 +23,7 @@ TEST_CASE_METHOD(Window, "a large entry follows an uncommitted one at once") {
   CHECK(may_propose(1, {.tasks = 1, .bytes = kLargeBytes}, start));
 }
 
-TEST_CASE_METHOD(Window, "a small entry does not wait for a slow commit") {
+TEST_CASE_METHOD(Window, "a small entry may follow one whose commit is slow") {
   CHECK_FALSE(may_propose(1, {.tasks = 1}, start + kSlowCommit - 1ms));
   CHECK(may_propose(1, {.tasks = 1}, start + kSlowCommit));
 }
