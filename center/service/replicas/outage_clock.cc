@@ -8,6 +8,8 @@ namespace {
 
 // Within a term an old reading is as true as a new one, but for the drift of the clocks.
 constexpr Duration kKeepEvery = std::chrono::seconds(10);
+// This machine's clock may be faster than the last leader's by one part in so many.
+constexpr int kDriftParts = 8;
 
 }  // namespace
 
@@ -52,7 +54,9 @@ Millis OutageClock::away(Stand ledger, std::optional<MonoTime> arrived) const {
   if (!loaded_ || loaded_->ledger.term != ledger.term) return Millis(0);
   const Millis passed =
       kTaskSpanMax - left_of(kTaskSpanMax, loaded_->at, machine_time(now - Millis(1)));
-  return std::max(Millis(0), loaded_->ledger.real_time + passed - ledger.real_time);
+  // Both clocks have measured the time from the reading to the last entry. Their difference is no outage.
+  const Millis counted = ledger.real_time - loaded_->ledger.real_time;
+  return std::max(Millis(0), passed - counted - std::chrono::abs(counted) / kDriftParts);
 }
 
 }  // namespace baton::center

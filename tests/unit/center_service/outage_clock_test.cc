@@ -34,6 +34,11 @@ TEST_CASE("after a restart, an outage is measured from a reading of the last ter
   const Millis away = after.away({Term(2), 100s}, std::nullopt);
   CHECK(away <= 60s);
   CHECK((away > 59s) == is_kept);
+
+  // The last entry came after 10 of the 60 seconds, of which the leader's slow clock counted 9.
+  const Millis since_entry = after.away({Term(2), 109s}, std::nullopt);
+  CHECK(since_entry <= 50s);
+  CHECK((since_entry > 49s) == is_kept);
 }
 
 }  // namespace baton::center::outage_clock_test
