@@ -8,7 +8,7 @@ namespace {
 
 // Within a term an old reading is as true as a new one, but for the drift of the clocks.
 constexpr Duration kKeepEvery = std::chrono::seconds(10);
-// This machine's clock may be faster than the last leader's by one part in so many.
+// This machine's clock may run up to an eighth faster than the last leader's.
 constexpr int kDriftParts = 8;
 
 }  // namespace
