@@ -22,4 +22,4 @@ install_packages bench
 # shellcheck source=scripts/lib/release.sh
 source scripts/lib/release.sh
 use_release_binaries
-PYTHONPATH="$PWD/tests/integration" PYTHONDONTWRITEBYTECODE=1 exec scripts/lib/bench_agents.py "$@"
+PYTHONPATH="$PWD" PYTHONDONTWRITEBYTECODE=1 exec scripts/lib/bench_agents.py "$@"

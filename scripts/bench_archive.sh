@@ -21,5 +21,5 @@ source scripts/lib/release.sh
 source scripts/lib/packages.sh
 install_packages postgres
 use_release_binaries
-PYTHONPATH="$PWD/tests/integration:$PWD/tests/integration/postgres" PYTHONDONTWRITEBYTECODE=1 \
+PYTHONPATH="$PWD" PYTHONDONTWRITEBYTECODE=1 \
   exec scripts/lib/bench_archive.py "${1:-10}" "${2:-20000}" "${older[@]}"

@@ -21,4 +21,4 @@ source scripts/lib/release.sh
 source scripts/lib/packages.sh
 install_packages bench-backup
 use_release_binaries
-PYTHONPATH="$PWD/tests/integration/copies" PYTHONDONTWRITEBYTECODE=1 exec scripts/lib/bench_backup.py "$@"
+PYTHONPATH="$PWD" PYTHONDONTWRITEBYTECODE=1 exec scripts/lib/bench_backup.py "$@"

@@ -17,4 +17,4 @@ cd "$(dirname "${BASH_SOURCE[0]}")/.."
 # shellcheck source=scripts/lib/release.sh
 source scripts/lib/release.sh
 use_release_binaries
-PYTHONPATH="$PWD/tests/integration/copies" PYTHONDONTWRITEBYTECODE=1 exec scripts/lib/bench_drain.py "$@"
+PYTHONPATH="$PWD" PYTHONDONTWRITEBYTECODE=1 exec scripts/lib/bench_drain.py "$@"

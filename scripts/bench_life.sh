@@ -16,4 +16,4 @@ cd "$(dirname "${BASH_SOURCE[0]}")/.."
 source scripts/lib/release.sh
 use_release_binaries life_bench
 "$BATON_BIN/life_bench"
-PYTHONPATH="$PWD/tests/integration" PYTHONDONTWRITEBYTECODE=1 exec scripts/lib/bench_life.py "${1:-5}" "${2:-1000000}"
+PYTHONPATH="$PWD" PYTHONDONTWRITEBYTECODE=1 exec scripts/lib/bench_life.py "${1:-5}" "${2:-1000000}"

@@ -19,5 +19,5 @@ source scripts/lib/release.sh
 source scripts/lib/packages.sh
 install_packages postgres
 use_release_binaries
-PYTHONPATH="$PWD/tests/integration:$PWD/tests/integration/postgres" PYTHONDONTWRITEBYTECODE=1 \
+PYTHONPATH="$PWD" PYTHONDONTWRITEBYTECODE=1 \
   exec scripts/lib/bench_outbox.py "${1:-1300000}" "${2:-200}"

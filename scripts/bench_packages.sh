@@ -31,4 +31,4 @@ install_servers bench-packages
 install_amqp_reference
 use_release_binaries
 tests="$PWD/tests/integration"
-PYTHONPATH="$tests:$tests/operations:$tests/amqp:$tests/packages" PYTHONDONTWRITEBYTECODE=1 exec scripts/lib/bench_packages.py "$@"
+PYTHONPATH="$PWD" PYTHONDONTWRITEBYTECODE=1 exec scripts/lib/bench_packages.py "$@"

@@ -17,5 +17,5 @@ source scripts/lib/release.sh
 source scripts/lib/packages.sh
 install_packages bench
 use_release_binaries
-PYTHONPATH="$PWD/tests/integration:$PWD/tests/integration/operations" PYTHONDONTWRITEBYTECODE=1 no_proxy=127.0.0.1 \
+PYTHONPATH="$PWD" PYTHONDONTWRITEBYTECODE=1 no_proxy=127.0.0.1 \
   exec scripts/lib/bench_push.py "${1:-50000}"

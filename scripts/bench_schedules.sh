@@ -34,4 +34,4 @@ source scripts/lib/release.sh
 install_packages run
 use_release_binaries
 tests="$PWD/tests/integration"
-PYTHONPATH="$tests/centers:$tests/copies" PYTHONDONTWRITEBYTECODE=1 exec scripts/lib/bench_schedules.py "$@"
+PYTHONPATH="$PWD" PYTHONDONTWRITEBYTECODE=1 exec scripts/lib/bench_schedules.py "$@"

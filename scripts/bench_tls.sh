@@ -19,4 +19,4 @@ source scripts/lib/release.sh
 source scripts/lib/packages.sh
 install_packages tls
 use_release_binaries
-PYTHONPATH="$PWD/tests/integration:$PWD/tests/integration/security" PYTHONDONTWRITEBYTECODE=1 exec scripts/lib/bench_tls.py "${1:-5}" "${@:2}"
+PYTHONPATH="$PWD" PYTHONDONTWRITEBYTECODE=1 exec scripts/lib/bench_tls.py "${1:-5}" "${@:2}"

@@ -35,4 +35,4 @@ install_servers bench-packages
 install_temporal
 use_release_binaries
 tests="$PWD/tests/integration"
-PYTHONPATH="$tests:$tests/operations:$tests/amqp:$tests/packages" PYTHONDONTWRITEBYTECODE=1 exec scripts/lib/bench_workflows.py "$@"
+PYTHONPATH="$PWD" PYTHONDONTWRITEBYTECODE=1 exec scripts/lib/bench_workflows.py "$@"

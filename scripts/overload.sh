@@ -26,4 +26,4 @@ source scripts/lib/release.sh
 use_release_binaries herd surge
 # The client and the manager need thousands of file descriptors.
 ulimit -n "$(ulimit -Hn)"
-PYTHONPATH="$PWD/tests/integration" PYTHONDONTWRITEBYTECODE=1 exec scripts/lib/overload.py "$@"
+PYTHONPATH="$PWD" PYTHONDONTWRITEBYTECODE=1 exec scripts/lib/overload.py "$@"

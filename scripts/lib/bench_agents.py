@@ -12,8 +12,9 @@ from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack
 from pathlib import Path
 
-from agent_process import AgentProcess
-from trio import Trio, await_condition
+from tests.harness.agent_process import AgentProcess
+from tests.harness.cluster import Cluster
+from tests.harness.waiting import await_condition
 
 Figures = Iterator[tuple[str, float]]
 RUNS = 5
@@ -23,7 +24,7 @@ MOVABLE = ('''trap 'head -c 1048576 /dev/urandom > next; mv next "$BATON_CHECKPO
            "date +%s.%N >> {starts}; while :; do sleep 100 & wait; done")
 
 
-def run_script(trio: Trio, queue: str, script: str) -> str:
+def run_script(trio: Cluster, queue: str, script: str) -> str:
     return trio.baton("produce", "-q", queue, "--type", "SHELL", stdin=script).strip()
 
 
@@ -33,7 +34,7 @@ def await_start(starts: Path, number: int) -> float:
     return float(starts.read_text().split()[number - 1])
 
 
-def failover(trio: Trio) -> Figures:
+def failover(trio: Cluster) -> Figures:
     def once(run: int) -> float:
         queue, starts = f"q{run}", trio.folder / f"starts{run}"
         with AgentProcess(trio, f"first{run}", "-q", queue) as first:
@@ -50,7 +51,7 @@ def failover(trio: Trio) -> Figures:
             yield "kill -9 to running elsewhere, s (the lease is 6 s)", seconds
 
 
-def migration(trio: Trio) -> Figures:
+def migration(trio: Cluster) -> Figures:
     starts = trio.folder / "starts"
     with AgentProcess(trio, "one"), AgentProcess(trio, "two", managers=trio.addresses(1)):
         task = run_script(trio, "default", MOVABLE.format(starts=starts))
@@ -62,7 +63,7 @@ def migration(trio: Trio) -> Figures:
         assert trio.rows("task", "show", task)[0]["checkpoint_bytes"] == 1 << 20
 
 
-def starts(trio: Trio) -> Figures:
+def starts(trio: Cluster) -> Figures:
     count = 2000
     with AgentProcess(trio, "one", "--slots", 4, "--exec", "true"):
         for run in range(1, RUNS + 1):
@@ -77,7 +78,7 @@ def starts(trio: Trio) -> Figures:
             yield "GNU parallel, tasks/s", count / (time.monotonic() - began)
 
 
-def lines(trio: Trio) -> Figures:
+def lines(trio: Cluster) -> Figures:
     count = 1_000_000
     with AgentProcess(trio, "one"):
         for _ in range(RUNS):
@@ -92,7 +93,7 @@ def lines(trio: Trio) -> Figures:
             yield "of the lines written, % delivered", 100 * seen / count
 
 
-def cost_of_center(trio: Trio, name: str) -> Figures:
+def cost_of_center(trio: Cluster, name: str) -> Figures:
     def used() -> tuple[float, int]:
         fields = Path(f"/proc/{trio.center.process.pid}/stat").read_text().rpartition(")")[2].split()
         return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK"), trio.rows("center", "status")[0]["index"]
@@ -105,7 +106,7 @@ def cost_of_center(trio: Trio, name: str) -> Figures:
         yield f"center with {name}: entries/s", (after[1] - before[1]) / seconds
 
 
-def heartbeats(trio: Trio) -> Figures:
+def heartbeats(trio: Cluster) -> Figures:
     yield from cost_of_center(trio, "no agent")
     with ExitStack() as stack:
         for number in range(1000):
@@ -124,7 +125,7 @@ def main(names: list[str]) -> None:
         sys.exit(f"error: no part is called {min(unknown)}; choose from {', '.join(parts)}")
     for name in names or parts:
         figures = defaultdict(list)
-        with Trio() as trio:
+        with Cluster() as trio:
             for figure, value in parts[name](trio):
                 figures[figure].append(value)
         for figure, values in figures.items():

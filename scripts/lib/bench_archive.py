@@ -8,16 +8,17 @@ import time
 from collections.abc import Iterator
 from pathlib import Path
 
-from postgres_server import PostgresServer
-from trio import BIN, Trio
-from watched import Watched
+from tests.harness.cluster import Cluster
+from tests.harness.paths import BIN
+from tests.harness.watched import Watched
+from tests.integration.postgres.postgres_server import PostgresServer
 
 
 @contextlib.contextmanager
-def cluster(programs: Path, server: PostgresServer) -> Iterator[Trio]:
+def cluster(programs: Path, server: PostgresServer) -> Iterator[Cluster]:
     server.run("SET client_min_messages = error; DROP SCHEMA IF EXISTS baton CASCADE")
     server.run("CHECKPOINT")
-    with Trio(managers=0, start=False) as trio:
+    with Cluster(managers=0, start=False) as trio:
         trio.center.program = str(programs / "baton-center")
         trio.center.start()
         manager = trio.add_manager("m1")
@@ -27,7 +28,7 @@ def cluster(programs: Path, server: PostgresServer) -> Iterator[Trio]:
         yield trio
 
 
-def start_archiver(trio: Trio, programs: Path, server: PostgresServer, *flags: str) -> Watched:
+def start_archiver(trio: Cluster, programs: Path, server: PostgresServer, *flags: str) -> Watched:
     archiver = Watched("baton archive", trio.folder / "notes")
     archiver.spawn([programs / "baton", *trio.command("archive", "--postgres", server.url(), *flags)[1:]])
     return archiver
@@ -37,7 +38,7 @@ def written(server: PostgresServer) -> int:
     return int(server.run("SELECT count(*) FROM baton.tasks WHERE state = 'done'"))
 
 
-def load(trio: Trio, seconds: int, rate: int, flags: list[str]) -> dict[str, float]:
+def load(trio: Cluster, seconds: int, rate: int, flags: list[str]) -> dict[str, float]:
     report, = trio.rows("bench", "paced", "-q", "q", "--rate", rate, "--duration", f"{seconds}s", *flags, timeout=3600)
     return dict(report)
 

@@ -5,7 +5,8 @@ import subprocess
 import sys
 import time
 
-from trio import BIN, Trio
+from tests.harness.cluster import Cluster
+from tests.harness.paths import BIN
 
 QUEUE = "audit"
 
@@ -18,7 +19,7 @@ def timed(trio, *arguments):
 
 def main():
     seconds = int(sys.argv[1])
-    with Trio() as trio:
+    with Cluster() as trio:
         task, = trio.produce("first", ["x"])
         trio.consume("first", 1)
         worked = trio.rows("bench", "cycle", "--duration", f"{seconds}s", "-q", QUEUE, timeout=3600)[0]

@@ -12,8 +12,9 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from typing import Any
 
-from copies import Copies
-from trio import BIN, Daemon
+from tests.harness.cluster import Cluster
+from tests.harness.daemon import Daemon
+from tests.harness.paths import BIN
 
 LINES_AT_ONCE = 1000
 
@@ -24,7 +25,7 @@ def positive(text: str) -> int:
     return int(text)
 
 
-def fill(cluster: Copies, manager: Daemon, tasks: int, size: int) -> None:
+def fill(cluster: Cluster, manager: Daemon, tasks: int, size: int) -> None:
     """Sends tasks that do not compress to the queue `backlog`."""
     lines = [base64.b64encode(random.randbytes(size))[:size] + b"\n" for _ in range(LINES_AT_ONCE)]
     with subprocess.Popen(cluster.command("produce", "-q", "backlog", managers=manager.address),
@@ -35,7 +36,7 @@ def fill(cluster: Copies, manager: Daemon, tasks: int, size: int) -> None:
     assert producer.returncode == 0, "baton produce has failed"
 
 
-def peaks_mb(cluster: Copies) -> dict[str, int]:
+def peaks_mb(cluster: Cluster) -> dict[str, int]:
     """Returns each daemon's peak memory since the last call."""
     peaks = {}
     for daemon in cluster.daemons():
@@ -53,7 +54,7 @@ def timed(*words: object) -> dict[str, float]:
     return {"seconds": round(time.monotonic() - began, 3), "peak_mb": int(done.stderr.split()[-1]) * 1024 // 10**6}
 
 
-def measure_verbs(cluster: Copies, scratch: Path) -> dict[str, Any]:
+def measure_verbs(cluster: Cluster, scratch: Path) -> dict[str, Any]:
     backup, managers = scratch / "full", f"--manager={cluster.addresses()}"
     peaks_mb(cluster)
     before = peaks_mb(cluster)
@@ -68,7 +69,7 @@ def measure_verbs(cluster: Copies, scratch: Path) -> dict[str, Any]:
     return {"backup_mb": round(megabytes, 1), **verbs, "daemons_before_mb": before, "daemons_peak_mb": during}
 
 
-def measure_cycle(cluster: Copies, scratch: Path, flags: argparse.Namespace) -> dict[str, Any]:
+def measure_cycle(cluster: Cluster, scratch: Path, flags: argparse.Namespace) -> dict[str, Any]:
     def cycle() -> int:
         return round(cluster.rows("bench", "cycle", "--duration", f"{flags.seconds}s", timeout=None)[0]["tasks_per_second"])
 
@@ -90,7 +91,7 @@ def main() -> None:
     parser.add_argument("--seconds", type=positive, default=5)
     parser.add_argument("--rate")
     flags = parser.parse_args()
-    with Copies(replicas=flags.replicas) as cluster:
+    with Cluster(copies=flags.replicas) as cluster:
         waiting = 0
         for tasks in sorted(flags.tasks):
             for number, manager in enumerate(cluster.managers):

@@ -6,9 +6,9 @@ import time
 from contextlib import ExitStack
 
 from bench_backup import fill, positive
-from copies import Copies
+from tests.harness.cluster import Cluster
+from tests.harness.paths import BIN
 from failover_copies import FILL_BYTES, Producer, p99_ms
-from trio import BIN
 
 
 def main() -> None:
@@ -20,11 +20,11 @@ def main() -> None:
     parser.add_argument("--move-rate")
     flags = parser.parse_args()
     arguments = ["--move-rate", flags.move_rate] if flags.move_rate else []
-    with Copies(managers=4, replicas=flags.replicas, manager_arguments=arguments) as cluster, ExitStack() as cleanup:
+    with Cluster(managers=4, copies=flags.replicas, manager_arguments=arguments) as cluster, ExitStack() as cleanup:
         leaving, tasks = cluster.managers[0], flags.megabytes * 10**6 // FILL_BYTES
         fill(cluster, leaving, tasks, FILL_BYTES)
         cluster.await_known("backlog", tasks)
-        cluster.await_ok()
+        cluster.shards.await_ok()
         producers = {name: Producer(BIN, cluster.addresses(first), name, max(1, flags.rate // 2))
                      for first, name in enumerate(("at_drained", "at_other"))}
         for producer in producers.values():

@@ -13,9 +13,11 @@ from pathlib import Path
 from typing import Any
 
 from bench_stalls import stalls
-from operator_tools import ask, await_ready, connect, program, running
-from proxy import proxy_for
-from trio import Trio, await_condition
+from tests.harness.cluster import Cluster
+from tests.harness.rest import ask, await_ready, connect
+from tests.harness.waiting import await_condition
+from tests.integration.operations.operator_tools import program, running
+from tests.integration.operations.proxy import proxy_for
 
 Figure = tuple[str, float]
 NGINX = """daemon off; master_process off; pid nginx.pid; events {}
@@ -51,15 +53,15 @@ def queue_at(address: str) -> Any:
     return json.loads(ask(address, "/api/v1/queues/q")[1])
 
 
-def native(trio: Trio, flags: str) -> Any:
+def native(trio: Cluster, flags: str) -> Any:
     return trio.rows("bench", *flags.split())[0]
 
 
 def direct(seconds: int) -> Iterator[Figure]:
-    with Trio(managers=1, http=True) as trio:
+    with Cluster(managers=1, http=True) as trio:
         await_ready(*trio.daemons())
         http = dict(over_http("HTTP", trio.managers[0].http, seconds))
-    with Trio(managers=1) as trio:
+    with Cluster(managers=1) as trio:
         few = native(trio, f"backlog --producers 1 --consumers 1 --window 64 --tasks {seconds * 50_000}")
         many = native(trio, f"backlog --no-drain --producers 8 --window 800 --tasks {seconds * 250_000}")
     yield from http.items()
@@ -72,12 +74,12 @@ def direct(seconds: int) -> Iterator[Figure]:
 
 def proxy(seconds: int) -> Iterator[Figure]:
     for managers in (1, 2, 3):
-        with Trio(managers=managers, http=True) as trio, proxy_for(trio) as front:
+        with Cluster(managers=managers, http=True) as trio, proxy_for(trio) as front:
             yield from over_http(f"HAProxy with {managers},", front.http, seconds)
 
 
 def reads(seconds: int) -> Iterator[Figure]:
-    with Trio(managers=1, http=True) as trio:
+    with Cluster(managers=1, http=True) as trio:
         with socket.create_server(("127.0.0.1", 0)) as probe:
             address = f"127.0.0.1:{probe.getsockname()[1]}"
         (trio.folder / "nginx.conf").write_text(NGINX % (address, ask(trio.managers[0].http, "/api/v1/info")[1]))
@@ -121,7 +123,7 @@ def watched(seconds: int) -> Iterator[Figure]:
     """Three clusters take turns of a second, because the disk's speed drifts by more than what is measured."""
     rates: dict[str, list[float]] = {"alone": [], "with a page": [], "watched": []}
     with contextlib.ExitStack() as stack:
-        trios = {name: stack.enter_context(Trio(http=True)) for name in rates}
+        trios = {name: stack.enter_context(Cluster(http=True)) for name in rates}
         for name, trio in trios.items():
             tasks = trio.produce("followed", range(100))
             if name != "alone":

@@ -4,7 +4,7 @@ import json
 import statistics
 import sys
 
-from trio import Trio
+from tests.harness.cluster import Cluster
 
 ROUNDS = 3
 CYCLES = {
@@ -31,7 +31,7 @@ def median_rates(trio, seconds, cycles):
 
 def main():
     seconds, delayed = int(sys.argv[1]), sys.argv[2]
-    with Trio() as trio:
+    with Cluster() as trio:
         rates = median_rates(trio, seconds, CYCLES)
         before = trio.rows("center", "status")[0]["memory_bytes"]
         filled, = trio.rows("bench", "backlog", "--tasks", delayed, "--delay", "10h", "--no-drain", timeout=3600)

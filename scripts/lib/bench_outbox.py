@@ -6,16 +6,16 @@ import subprocess
 import sys
 import time
 
-from outbox_relay import database, relay
-from postgres_server import PROGRAMS, PostgresServer
-from trio import Trio
+from tests.harness.cluster import Cluster
+from tests.integration.postgres.outbox_relay import database, relay
+from tests.integration.postgres.postgres_server import PROGRAMS, PostgresServer
 
 KEY_COUNT = 1_000_000
 ROWS_PER_COMMIT = 50_000
 SECONDS_MAX = 1800
 
 
-def latency(trio: Trio, server: PostgresServer, commits: int) -> dict[str, float]:
+def latency(trio: Cluster, server: PostgresServer, commits: int) -> dict[str, float]:
     chance, times = random.Random(1), []
     consume = trio.command("consume", "-q", "single", "-n", commits, "--wait", "30s")
     with (relay(server.url(), trio.addresses()),
@@ -30,7 +30,7 @@ def latency(trio: Trio, server: PostgresServer, commits: int) -> dict[str, float
     return {f"p{percent}_ms": round(1000 * sorted(times)[commits * percent // 100], 1) for percent in (50, 99)}
 
 
-def backlog(trio: Trio, server: PostgresServer, rows: int) -> dict[str, float]:
+def backlog(trio: Cluster, server: PostgresServer, rows: int) -> dict[str, float]:
     began = time.monotonic()
     for first in range(0, rows, ROWS_PER_COMMIT):
         server.run("SELECT count(baton.enqueue('many', repeat('x', 100), type => 'mail')) "
@@ -51,7 +51,7 @@ def backlog(trio: Trio, server: PostgresServer, rows: int) -> dict[str, float]:
 
 def main() -> None:
     rows, commits = map(int, sys.argv[1:])
-    with database("--fsync=on", "--shared_buffers=128MB") as server, Trio(managers=1) as trio:  # PostgreSQL's defaults
+    with database("--fsync=on", "--shared_buffers=128MB") as server, Cluster(managers=1) as trio:  # PostgreSQL's defaults
         for workload, size in ((latency, commits), (backlog, rows)):
             print(json.dumps({"workload": workload.__name__, "rows": size, **workload(trio, server, size)}), flush=True)
 

@@ -15,13 +15,14 @@ from typing import Any
 
 import redis  # type: ignore[import]
 
-from doors import channel_at
-from operator_tools import PATIENCE, ask, await_ready
+from tests.harness.cluster import Cluster
+from tests.harness.rest import ask, await_ready
+from tests.harness.waiting import PATIENCE, await_condition
+from tests.integration.amqp.doors import channel_at
+from tests.integration.amqp.rabbitmq import rabbitmq, url_of
+from tests.integration.packages.user_project import ROOT, run_in, user_project
 from peers.server import HOST, Server
 from peers.systems import RabbitMq, Redis
-from rabbitmq import rabbitmq, url_of
-from trio import Trio, await_condition
-from user_project import ROOT, run_in, user_project
 
 PROGRAMS = ROOT / "tests/integration/packages/bench"
 Figures = dict[str, float]
@@ -82,13 +83,13 @@ class System:
 
 
 @contextlib.contextmanager
-def baton() -> Iterator[Trio]:
-    with Trio(managers=1, http=True) as trio:
+def baton() -> Iterator[Cluster]:
+    with Cluster(managers=1, http=True) as trio:
         await_ready(*trio.daemons())
         yield trio
 
 
-def count_at(trio: Trio, queue: str, field: str) -> int:
+def count_at(trio: Cluster, queue: str, field: str) -> int:
     return json.loads(ask(trio.managers[0].http, f"/api/v1/queues/{queue}")[1]).get(field, 0)
 
 

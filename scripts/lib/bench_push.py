@@ -8,8 +8,10 @@ import subprocess
 import sys
 import time
 
-from operator_tools import program, running
-from trio import BIN, Trio, await_condition
+from tests.harness.cluster import Cluster
+from tests.harness.paths import BIN
+from tests.harness.waiting import await_condition
+from tests.integration.operations.operator_tools import program, running
 
 NGINX = """daemon off; master_process off; pid nginx.pid; events { worker_connections 1000; }
 http { access_log off; keepalive_requests 100000000;
@@ -20,7 +22,7 @@ PAYLOAD = json.dumps({"text": "x" * 244})
 RUNS = [("http", 1, 0), ("http", 16, 0), ("http", 64, 0), ("http", 256, 0), ("http", 64, 256), ("https", 64, 0)]
 
 
-def post_all(trio: Trio, url: str, at_once: int, tasks: int) -> dict[str, int]:
+def post_all(trio: Cluster, url: str, at_once: int, tasks: int) -> dict[str, int]:
     (trio.folder / "key").write_bytes(b"whsec_" + base64.b64encode(os.urandom(32)))
     trio.produce("hooks", [PAYLOAD] * tasks)
     await_condition(lambda: (trio.queue("hooks") or {}).get("ready") == tasks, 60, "the queue is full")
@@ -34,7 +36,7 @@ def post_all(trio: Trio, url: str, at_once: int, tasks: int) -> dict[str, int]:
 
 
 def measure(scheme: str, at_once: int, result_bytes: int, tasks: int) -> dict[str, int]:
-    with Trio(managers=1) as trio:
+    with Cluster(managers=1) as trio:
         subprocess.run([BIN / "baton", "cert", "init", "--center", "127.0.0.1", "--manager", "127.0.0.1", "--out", trio.folder / "certs"],
                        capture_output=True, check=True)
         with socket.create_server(("127.0.0.1", 0)) as probe:

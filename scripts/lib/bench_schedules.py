@@ -16,10 +16,10 @@ from contextlib import ExitStack, closing, suppress
 from datetime import datetime
 from pathlib import Path
 
-from centers import Centers
-from copies import Copies
-from operator_tools import PATIENCE, connect, failed_checks
-from watched import Watched
+from tests.harness.cluster import Cluster
+from tests.harness.rest import connect, failed_checks
+from tests.harness.waiting import PATIENCE
+from tests.harness.watched import Watched
 
 Figures = dict[str, object]
 Intervals = dict[str, int]  # by the schedule's name
@@ -35,7 +35,7 @@ def now() -> float:
     return time.time() * 1000
 
 
-def set_schedules(cluster: Centers, schedules: dict[str, Figures]) -> None:
+def set_schedules(cluster: Cluster, schedules: dict[str, Figures]) -> None:
     names = list(schedules)
     with ExitStack() as stack:
         connections = [stack.enter_context(closing(connect(cluster.door().http))) for _ in names[:CONNECTIONS]]
@@ -50,7 +50,7 @@ def set_schedules(cluster: Centers, schedules: dict[str, Figures]) -> None:
                 assert answer.status == 201, f"{name}: {answer.status} {text!r}"
 
 
-def set_intervals(cluster: Centers, intervals: Intervals) -> None:
+def set_intervals(cluster: Cluster, intervals: Intervals) -> None:
     """With these policies every time must get a run."""
     set_schedules(cluster, {name: {"every": f"{every}ms", "missed": "all", "overlap": "queue"} for name, every in intervals.items()})
 
@@ -62,7 +62,7 @@ def due_between(intervals: Intervals, start: float, end: float) -> set[Run]:
 class Consumer(Watched):
     """A `baton consume` that notes when each run arrives. It ends with its cluster."""
 
-    def __init__(self, cluster: Centers) -> None:
+    def __init__(self, cluster: Cluster) -> None:
         super().__init__("consume", cluster.folder / "consume.log")
         self.lines: queue.SimpleQueue[tuple[float, bytes]] = queue.SimpleQueue()
         self.arrivals: dict[Run, float] = {}
@@ -103,7 +103,7 @@ class Consumer(Watched):
 
 def lateness(flags: argparse.Namespace) -> Iterator[Figures]:
     for count, every in ((1, 1000), (flags.due, 3000)):
-        with Centers(centers=1) as cluster:
+        with Cluster(centers=1, managers=1) as cluster:
             consumer = Consumer(cluster)
             intervals = {f"s{number}": every for number in range(count)}
             set_intervals(cluster, intervals)
@@ -114,14 +114,14 @@ def lateness(flags: argparse.Namespace) -> Iterator[Figures]:
 
 
 def failover(flags: argparse.Namespace) -> Iterator[Figures]:
-    with Copies(centers=3) as cluster:
+    with Cluster(centers=3, copies=3) as cluster:
         consumer = Consumer(cluster)
         set_intervals(cluster, SPREAD)
         for kind in ("leading center", "manager"):
             runs: set[Run] = set()
             for turn in range(flags.rounds):
                 consumer.await_runs(due_between(SPREAD, now(), now() + 500))
-                (cluster.managers[turn % 3] if kind == "manager" else cluster.leader()).kill()
+                (cluster.managers[turn % 3] if kind == "manager" else cluster.group.leader()).kill()
                 runs |= due_between(SPREAD, now(), now() + 2000)
                 consumer.await_runs(runs)
                 cluster.start()
@@ -130,26 +130,26 @@ def failover(flags: argparse.Namespace) -> Iterator[Figures]:
 
 def kills(flags: argparse.Namespace) -> Iterator[Figures]:
     dice = random.Random(flags.seed)
-    with Copies(centers=3) as cluster:
+    with Cluster(centers=3, copies=3) as cluster:
         consumer = Consumer(cluster)
         set_intervals(cluster, SPREAD)
         start = now()
         for _ in range(flags.kills):
             # The kill comes up to 5 ms after a time, when its run is on the way.
-            victims = dice.sample([cluster.leader(), dice.choice(cluster.managers)], dice.choice((1, 1, 2)))
+            victims = dice.sample([cluster.group.leader(), dice.choice(cluster.managers)], dice.choice((1, 1, 2)))
             _, due = min(due_between(SPREAD, now() + 200, now() + 2000), key=lambda run: run[1])
             time.sleep(max(0, due + dice.uniform(0, 5) - now()) / 1000)
             for victim in victims:
                 victim.kill()
             time.sleep(dice.uniform(0, 1))
-            Centers.start(cluster)  # The next kill does not wait until each shard is back with its owner.
+            Cluster.start(cluster)  # The next kill does not wait until each shard is back with its owner.
         # The runs of a schedule arrive in order, so a doubled run arrives before these last ones.
         yield {"kills": flags.kills, "seed": flags.seed, **consumer.figures(due_between(SPREAD, start, now() + 3000))}
 
 
 def restart(flags: argparse.Namespace) -> Iterator[Figures]:
     probe = {"watched": 1000}  # A center reads the schedules by name, so it finds this one last.
-    with Centers(centers=1) as cluster:
+    with Cluster(centers=1, managers=1) as cluster:
         set_intervals(cluster, probe)
         for count in (0, flags.schedules):
             set_schedules(cluster, {f"s{number}": {"cron": f"{number % 60} 2 1 1 *", "zone": "Europe/Berlin"} for number in range(count)})

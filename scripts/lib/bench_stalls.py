@@ -10,8 +10,8 @@ import time
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 
-from operator_tools import await_ready, post
-from trio import Trio
+from tests.harness.cluster import Cluster
+from tests.harness.rest import await_ready, post
 
 BODY = (8 << 20) - 100
 
@@ -81,7 +81,7 @@ def longest_stall(address: str, over: threading.Event) -> float:
 
 
 def stalls(_seconds: int) -> Iterator[tuple[str, float]]:
-    with Trio(managers=1, http=True) as trio, ThreadPoolExecutor(25) as pool:
+    with Cluster(managers=1, http=True) as trio, ThreadPoolExecutor(25) as pool:
         await_ready(*trio.daemons())
         manager = trio.managers[0]
         since = trio.rows("manager", "ls")[0]["since"]

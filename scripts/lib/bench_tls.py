@@ -16,19 +16,20 @@ import time
 from pathlib import Path
 from unittest import mock
 
-from secured import AUTH, Secured, context_of
-from crowd_test import CLIENTS, crowd
-from trio import BIN
+from tests.harness.cluster import Cluster
+from tests.harness.paths import BIN
+from tests.harness.security import AUTH, context_of
+from tests.integration.security.crowd_test import CLIENTS, crowd
 
 
 def measure(secure: bool, programs: Path) -> tuple[float, float]:
     """Returns the tasks per second of a cycle, and the milliseconds of a lone task from produce to delivery."""
-    with mock.patch("trio.BIN", programs), Secured(managers=3, flags=AUTH if secure else None, replicas=1) as cluster:
+    with mock.patch("trio.BIN", programs), Cluster(copies=1, tls=True, tls_flags=AUTH if secure else None) as cluster:
         if secure:
-            cluster.add_user("bench", "produce,consume,look,operate:bench*")
+            cluster.security.add_user("bench", "produce,consume,look,operate:bench*")
 
         def bench(*words: str) -> dict:
-            command = cluster.command_of("bench", "bench") if secure else cluster.command("bench")
+            command = cluster.security.command_of("bench", "bench") if secure else cluster.command("bench")
             return json.loads(subprocess.check_output([*command, *words, "-o", "json"], stderr=subprocess.DEVNULL))
         return (bench("cycle", "-q", "bench", "--duration", "3s")["tasks_per_second"],
                 bench("single", "-q", "bench-lone", "--tasks", "1000")["end_to_end_ms"]["p50"])
@@ -51,11 +52,11 @@ def processor_seconds(pid: int) -> float:
 
 def measure_crowd(group: str) -> None:
     resource.setrlimit(resource.RLIMIT_NOFILE, (resource.getrlimit(resource.RLIMIT_NOFILE)[1],) * 2)
-    with Secured() as cluster:
+    with Cluster(managers=1, tls=True) as cluster:
         manager, stop = cluster.door(), multiprocessing.Event()
         longest: multiprocessing.queues.Queue = multiprocessing.Queue()
         multiprocessing.Process(target=probe, args=(manager.http, stop, longest), daemon=True).start()
-        context = context_of(cluster.admin)
+        context = context_of(cluster.security.admin)
         context.set_ecdh_curve(group)
         began, used = time.monotonic(), processor_seconds(manager.process.pid)
         asyncio.run(crowd(context, manager.address))

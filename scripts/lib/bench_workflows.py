@@ -17,10 +17,11 @@ from pathlib import Path
 from typing import Any
 
 from bench_packages import Figures, Worker, baton, count_at, in_turns, print_medians
-from operator_tools import PATIENCE, ask_on, connect, post
+from tests.harness.daemon import Daemon
+from tests.harness.rest import ask_on, connect, post
+from tests.harness.waiting import PATIENCE, await_condition
+from tests.integration.packages.user_project import ROOT, run_in, user_project
 from peers.temporal import Temporal
-from trio import Daemon, await_condition
-from user_project import ROOT, run_in, user_project
 
 PROGRAMS = ROOT / "tests/integration/packages/bench_workflows"
 LIST = 512  # tasks in one request; a worker may hold two such lists

@@ -7,7 +7,8 @@ import sys
 from statistics import mean
 from typing import Any, Callable
 
-from trio import BIN, Trio
+from tests.harness.cluster import Cluster
+from tests.harness.paths import BIN
 
 AWAY_SECONDS_MAX = 10     # of 99 in 100 consumers
 RECOVERY_SECONDS_MAX = 10
@@ -23,7 +24,7 @@ Figures = dict[str, Any]
 
 def herd(options: argparse.Namespace) -> Figures:
     """Measures how long consumers take to reconnect after their manager is killed."""
-    with Trio(managers=1) as trio:
+    with Cluster(managers=1) as trio:
         command = [str(BIN / "herd"), trio.addresses(), str(options.consumers), "120"]
         with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True) as program:
             assert program.stdin and program.stdout
@@ -39,7 +40,7 @@ def herd(options: argparse.Namespace) -> Figures:
     return figures
 
 
-def offer(trio: Trio, queue: str, in_flight: int, *phases: int) -> list[Figures]:
+def offer(trio: Cluster, queue: str, in_flight: int, *phases: int) -> list[Figures]:
     """Offers tasks at a rate for some seconds, then at the next. Returns the counts of each second."""
     command = [str(BIN / "surge"), trio.addresses(), queue, str(in_flight), *map(str, phases)]
     return [json.loads(line) for line in subprocess.check_output(command, text=True).splitlines()]
@@ -60,7 +61,7 @@ def back_after(seconds: list[Figures], usual: int) -> int | None:
 
 def surge(options: argparse.Namespace, in_flight: int = PATIENT, limited: bool = False) -> Figures:
     """Measures goodput and refusals during an overload, and the recovery after it."""
-    with Trio(managers=1) as trio:
+    with Cluster(managers=1) as trio:
         trio.produce("ready", ["the manager is registered"])
         sustainable = rate(offer(trio, "steady", PATIENT, 0, 1 + min(options.seconds, 20))[1:], "completed")
         usual = round(0.8 * sustainable)

@@ -1,11 +1,13 @@
 """Runs the cases of a test script, and names those that cannot run."""
+import functools
+import os
 import sys
 import time
 import traceback
 from collections.abc import Callable, Sequence
 from typing import NoReturn
 
-from watched import problems_in
+from tests.harness.watched import problems_in
 
 SKIPPED = 77  # the exit code that ctest lists as "Skipped"
 
@@ -55,3 +57,15 @@ def run_cases(cases: Sequence[Callable[[], object]]) -> NoReturn:
             failed |= verdict.startswith("FAILED")
             print(f"{_case}: {verdict} ({time.monotonic() - began:.1f} s)", flush=True)
     sys.exit(1 if failed else SKIPPED if _skipped else 0)
+
+
+def run(quick: Sequence[Callable[[], object]], slow: Sequence[Callable[[], object]] = ()) -> NoReturn:
+    """Runs a script's cases. A slow one runs only if it is named, if none is quick, or with BATON_SLOW=1 as in the campaign."""
+    run_cases([*quick, *slow] if os.environ.get("BATON_SLOW") or sys.argv[1:] or not quick else quick)
+
+
+def run_on(cluster, quick, slow) -> NoReturn:
+    """Runs a script's cases on this cluster. A daemon that crashes in one is back for the next."""
+    def on_whole_cluster(case):
+        return functools.wraps(case)(lambda: (cluster.start(), case()))
+    run(list(map(on_whole_cluster, quick)), list(map(on_whole_cluster, slow)))

@@ -1,9 +1,10 @@
 """The daemons of a rig, and the queries that judge them."""
 import time
 
-from baton_client import BatonError, Connection, ConnectionLost, Consumer
+from tests.harness.daemon import Daemon
+from tests.harness.paths import BIN
+from tests.integration.python_client.baton_client import BatonError, Connection, ConnectionLost, Consumer
 from proto import broker_pb2 as broker
-from trio import BIN, Daemon
 
 # Lower the free-space reserve, because a rig's disks are small.
 DISK_FREE_MIN = "16MiB"

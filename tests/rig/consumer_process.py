@@ -5,8 +5,8 @@ import random
 import signal
 import threading
 
-from rig.record import Recorder
-from rig.sessions import Session
+from tests.rig.record import Recorder
+from tests.rig.sessions import Session
 
 
 def main():

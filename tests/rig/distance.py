@@ -10,8 +10,8 @@ import time
 from collections import deque
 from collections.abc import Sequence
 
-from rig.disk import run
-from rig.netns import Machine
+from tests.rig.disk import run
+from tests.rig.netns import Machine
 
 TUNSETIFF, IFF_TUN, IFF_NO_PI = 0x400454ca, 0x1, 0x1000
 MTU = 65_000

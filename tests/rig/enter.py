@@ -48,7 +48,7 @@ def why_not():
 def environment(folder):
     """Returns the program's environment, with its scratch folder and module path."""
     generated = folder / "generated"
-    modules = [TREE / "tests", TREE / "tests/integration", TREE / "tests/integration/python_client", generated]
+    modules = [TREE, generated]
     return {**os.environ, "RIG_FOLDER": str(folder), "PYTHONPATH": ":".join(map(str, modules)),
             "PYTHONDONTWRITEBYTECODE": "1", "BATON_BIN": os.environ.get("BATON_BIN", str(TREE / "build/release/bin"))}
 

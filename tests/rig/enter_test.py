@@ -5,10 +5,9 @@ import subprocess
 import sys
 from pathlib import Path
 
-from cases import run_cases
+from tests.integration.cases import run_cases
+from tests.rig.enter import NETNS, SKIPPED, why_not
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
-from rig.enter import NETNS, SKIPPED, why_not  # noqa: E402  (the path must be set first)
 
 ENTER = Path(__file__).with_name("enter.py")
 FRESH = ["unshare", "--mount", "--propagation", "private", "sh", "-c", f'mount -t tmpfs fresh {NETNS.parent} && exec "$@"', "-"]

@@ -10,17 +10,18 @@ import time
 from collections import Counter
 from pathlib import Path
 
-from rig import faults
-from rig.cluster import Asker, NoAnswer, RigDaemon
-from rig.disk import Disk
-from rig.keeper import Keeper
-from rig.netns import Network
-from rig.plan import KINDS, make_plan, pairs
-from rig.record import Recorder
-from rig.tally import operations_during, pairs_at_once
-from rig.verdict import await_finished, judge, keep_evidence
-from rig.workload import LEASE_MS, Workload
-from trio import BIN, StartError
+from tests.harness.daemon import StartError
+from tests.harness.paths import BIN
+from tests.rig import faults
+from tests.rig.cluster import Asker, NoAnswer, RigDaemon
+from tests.rig.disk import Disk
+from tests.rig.keeper import Keeper
+from tests.rig.netns import Network
+from tests.rig.plan import KINDS, make_plan, pairs
+from tests.rig.record import Recorder
+from tests.rig.tally import operations_during, pairs_at_once
+from tests.rig.verdict import await_finished, judge, keep_evidence
+from tests.rig.workload import LEASE_MS, Workload
 
 QUEUE = "faults"
 SKIPPED = 77

@@ -15,7 +15,7 @@ import subprocess
 import time
 from pathlib import Path
 
-from rig.disk import run
+from tests.rig.disk import run
 
 TRACE_END_SECONDS = 12     # by then a daemon has met its error, and must have ended
 SYNCS = "fdatasync,fsync"

@@ -3,12 +3,10 @@
 import subprocess
 import sys
 import unittest
-from pathlib import Path
 
 sys.dont_write_bytecode = True
-sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
-from rig.keeper import Keeper  # noqa: E402  (the path must be set first)
-from rig.tally import operations_during, pairs_at_once  # noqa: E402
+from tests.rig.keeper import Keeper
+from tests.rig.tally import operations_during, pairs_at_once
 
 
 class FakeDaemon:

@@ -11,10 +11,13 @@ import time
 from contextlib import ExitStack, contextmanager
 from pathlib import Path
 
-from rig.disk import run
-from rig.netns import Network
-from trio import BIN, Daemon, StartError, await_condition, run_cases
-from watched import fail_with, problems_in
+from tests.harness.daemon import Daemon, StartError
+from tests.harness.paths import BIN
+from tests.harness.waiting import await_condition
+from tests.harness.watched import fail_with, problems_in
+from tests.integration.cases import run_cases
+from tests.rig.disk import run
+from tests.rig.netns import Network
 
 FOLDER = Path(os.environ["RIG_FOLDER"])
 CENTER_PORT, PORT = 10000, 7101

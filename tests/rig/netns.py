@@ -8,7 +8,7 @@ one; what is cut is cut at one machine, by the address of the other.
 import subprocess
 from itertools import count
 
-from rig.disk import run
+from tests.rig.disk import run
 
 NET = "10.77.0"
 BRIDGE = "hub"

@@ -2,11 +2,9 @@
 """Tests that a seed determines its plan and that long plans cover every kind and pair of faults."""
 import sys
 import unittest
-from pathlib import Path
 
 sys.dont_write_bytecode = True
-sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
-from rig.plan import AT_ONCE_MAX, KINDS, make_plan, pairs  # noqa: E402  (the path must be set first)
+from tests.rig.plan import AT_ONCE_MAX, KINDS, make_plan, pairs
 
 DAEMONS, CONSUMERS, PRODUCERS = ["center", "m1", "m2", "m3"], ["c0", "x0"], ["p0"]
 

@@ -11,15 +11,15 @@ from collections import Counter
 from contextlib import contextmanager
 from pathlib import Path
 
-from baton_client import BatonError, ConnectionLost
+from tests.harness.daemon import StartError
+from tests.harness.paths import BIN
+from tests.integration.python_client.baton_client import BatonError, ConnectionLost
+from tests.rig.cluster import Asker, Cluster, NoAnswer, all_reported, drain
+from tests.rig.disk import CannotCut, Pool, run as run_command
+from tests.rig.told import Found, Told, taken_back
+from tests.rig.verdict import await_finished, judge, keep_evidence
+from tests.rig.workload import Workload
 from proto import broker_pb2 as broker
-from rig.cluster import Asker, Cluster, NoAnswer, all_reported, drain
-from rig.disk import CannotCut, Pool
-from rig.disk import run as run_command
-from rig.told import Found, Told, taken_back
-from rig.verdict import await_finished, judge, keep_evidence
-from rig.workload import Workload
-from trio import BIN, StartError
 
 QUEUE = "cuts"
 SKIPPED = 77

@@ -7,10 +7,9 @@ import unittest
 from pathlib import Path
 
 sys.dont_write_bytecode = True
-sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
-from rig import histories  # noqa: E402  (the path must be set first)
-from rig.record import Recorder, Tail, content  # noqa: E402
-from rig.told import Found, Told, taken_back  # noqa: E402
+from tests.rig import histories
+from tests.rig.record import Recorder, Tail, content
+from tests.rig.told import Found, Told, taken_back
 
 ALWAYS = 1 << 62
 

@@ -1,7 +1,7 @@
 """Tracks the answers that clients had received at an instant, which a power cut must not undo."""
 from dataclasses import dataclass, field
 
-from rig.record import Tail, content
+from tests.rig.record import Tail, content
 
 
 class Told:

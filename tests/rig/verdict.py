@@ -8,13 +8,13 @@ from collections import Counter
 from dataclasses import dataclass, field
 from pathlib import Path
 
-from baton_judge import run_baton_judge
+from tests.harness.baton_judge import run_baton_judge
+from tests.harness.watched import reports_in
+from tests.rig import histories
+from tests.rig.cluster import NoAnswer, all_reported
+from tests.rig.record import Recorder, Tail
+from tests.rig.told import Told
 from proto import broker_pb2 as broker
-from rig import histories
-from rig.cluster import NoAnswer, all_reported
-from rig.record import Recorder, Tail
-from rig.told import Told
-from watched import reports_in
 
 FINDINGS_MAX = 100       # of the judge
 EVIDENCE_MAX = 64 << 20  # larger files are not kept

@@ -18,8 +18,8 @@ import time
 from collections import deque
 from pathlib import Path
 
-from rig.record import Recorder, content
-from trio import BIN
+from tests.harness.paths import BIN
+from tests.rig.record import Recorder, content
 
 HERE = Path(__file__).resolve().parent
 LEASE_MS = 3000

@@ -11,7 +11,7 @@ import unittest
 from collections.abc import Callable
 from typing import Any
 
-from trio import BIN
+from tests.harness.paths import BIN
 
 Fault = Callable[[bytes], list[bytes]]
 

@@ -12,7 +12,6 @@ from pathlib import Path
 from xml.etree import ElementTree
 
 SCRIPTS = Path(__file__).resolve().parents[3] / "scripts"
-sys.path.insert(0, str(SCRIPTS / "lib"))
 
 from demo_cluster import birth_of
 from peers.chart import chart

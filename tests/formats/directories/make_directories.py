@@ -23,7 +23,6 @@ import re
 import shutil
 import signal
 import subprocess
-import sys
 import tarfile
 from collections.abc import Sequence
 from contextlib import closing
@@ -31,14 +30,16 @@ from pathlib import Path
 from typing import Any
 
 HERE = Path(__file__).resolve().parent
-sys.path[:0] = [str(HERE.parents[1] / "integration" / folder) for folder in ("", "operations", "postgres", "releases")]
-from agent_process import AgentProcess  # noqa: E402  (the paths must be set first)
-from directories import identity_version, opened  # noqa: E402
-from operator_tools import post  # noqa: E402
-from postgres_server import PROGRAMS, PostgresServer  # noqa: E402
-from three_machines import add_exchanges, add_topics, add_users, answers, await_sent, send, three_machines
-from trio import BIN, Daemon, Trio, await_condition  # noqa: E402
-from worker import Worker  # noqa: E402
+from tests.harness.agent_process import AgentProcess
+from tests.harness.cluster import Cluster
+from tests.harness.daemon import Daemon
+from tests.harness.paths import BIN
+from tests.harness.rest import post
+from tests.harness.waiting import await_condition
+from tests.harness.worker import Worker
+from tests.integration.postgres.postgres_server import PROGRAMS, PostgresServer
+from tests.integration.releases.directories import identity_version, opened
+from tests.integration.releases.three_machines import add_exchanges, add_topics, add_users, answers, await_sent, send, three_machines
 
 # Nothing that is to be found again may be over by then.
 FOREVER = "3600d"
@@ -58,7 +59,7 @@ TIMES = re.compile(r"_ms$|_seconds$|^(created|time|since|not_before)$")
 Row = dict[str, Any]
 
 
-def set_queues(trio: Trio) -> None:
+def set_queues(trio: Cluster) -> None:
     trio.baton("queue", "set", "mail", *KEPT, "--weight", "3", "--ageing", "7")
     trio.baton("queue", "set", "careful", *KEPT, "--on-uncertain", "hold", "--lease", "3s")
     trio.baton("queue", "set", "stubborn", *KEPT, "--max-attempts", "2", "--backoff", "1ms..2ms", "--on-dead", "hold")
@@ -69,7 +70,7 @@ def set_queues(trio: Trio) -> None:
     trio.baton("queue", "pause", "asleep")
 
 
-def produce(trio: Trio, queue: str, *lines: Any, manager: int = 0, flags: Sequence[str] = ()) -> list[str]:
+def produce(trio: Cluster, queue: str, *lines: Any, manager: int = 0, flags: Sequence[str] = ()) -> list[str]:
     """One task a line of JSON, or of text; their ids."""
     as_json = bool(lines) and isinstance(lines[0], dict)
     text = "".join((json.dumps(line) if as_json else line) + "\n" for line in lines)
@@ -77,12 +78,12 @@ def produce(trio: Trio, queue: str, *lines: Any, manager: int = 0, flags: Sequen
                       managers=trio.managers[manager].address).split()
 
 
-def run(trio: Trio, queue: str, command: str, count: int, *flags: str, manager: int = 1) -> None:
+def run(trio: Cluster, queue: str, command: str, count: int, *flags: str, manager: int = 1) -> None:
     trio.baton("consume", "-q", queue, "-n", count, "--wait", "20s", "--exec", command, *flags,
                managers=trio.managers[manager].address)
 
 
-def finish_some(trio: Trio) -> None:
+def finish_some(trio: Cluster) -> None:
     """Done with results of two kinds, and without; each through another manager than the one it lies on."""
     produce(trio, "mail", "an old letter", "", "a letter\twith a tab", manager=0)
     run(trio, "mail", "tr a-z A-Z", 3, manager=2)
@@ -90,7 +91,7 @@ def finish_some(trio: Trio) -> None:
     run(trio, "mail", "echo '{\"width\": 3}'", 1, "--result-type", "application/json", manager=0)
 
 
-def fail_some(trio: Trio) -> None:
+def fail_some(trio: Cluster) -> None:
     """Dead at once, dead after two attempts, cancelled, purged, and one whose next attempt finds a checkpoint."""
     produce(trio, "stubborn", "refused", "tried twice", manager=0)
     run(trio, "stubborn", 'read word; test "$word" = refused && { echo reason no such person > "$BATON_NACK_FILE"; '
@@ -105,7 +106,7 @@ def fail_some(trio: Trio) -> None:
         'printf "reason tired\\ndelay 1ms\\n" > "$BATON_NACK_FILE"; exit 1', 1)
 
 
-def relate_some(trio: Trio) -> None:
+def relate_some(trio: Cluster) -> None:
     """Keys, lines, shares, tasks after others, a parent that waits for its child."""
     produce(trio, "mail", {"payload": "42 EUR", "key": "order-4711"}, {"payload": "43 EUR", "key": "order-4712"})
     run(trio, "mail", "cat", 1)
@@ -120,7 +121,7 @@ def relate_some(trio: Trio) -> None:
     produce(trio, "asleep", "sleeps", manager=0, flags=("--ttl", FOREVER, "--max-attempts", "9"))
 
 
-def fill_a_stretch(trio: Trio) -> None:
+def fill_a_stretch(trio: Cluster) -> None:
     """Large payloads that are done with: their stretch of m2's log is collected, but for the one that lives on."""
     trio.baton("queue", "set", "bulk", "--keep", "none")
     produce(trio, "mail", "one that survives its stretch", manager=1, flags=("--delay", FOREVER))
@@ -131,7 +132,7 @@ def fill_a_stretch(trio: Trio) -> None:
     file.unlink()
 
 
-def hold_one(trio: Trio) -> None:
+def hold_one(trio: Cluster) -> None:
     """An attempt that was cut off in a queue that wants a person to look."""
     produce(trio, "careful", "had it been done?", manager=0)
     worker = Worker(trio, "careful", command="exec sleep 600").await_begun()
@@ -139,9 +140,9 @@ def hold_one(trio: Trio) -> None:
     await_condition(lambda: trio.queue("careful")["held"] == 1, 60, "the task is held")
 
 
-def lose_a_manager(trio: Trio) -> None:
+def lose_a_manager(trio: Cluster) -> None:
     """A manager is removed with two tasks on it, which are quarantined. One of them is discarded."""
-    lost = trio.add_manager("m4")
+    lost = trio.add_manager("m4").start()
     tasks = produce(trio, "mail", "its disk is gone", "and given up", manager=3, flags=("--delay", "1h"))
     await_condition(lambda: manager_row(trio, "m4")["lag"] == 0, 30, "the task is in the ledger")
     lost.kill()
@@ -152,7 +153,7 @@ def lose_a_manager(trio: Trio) -> None:
     trio.baton("task", "discard", tasks[1])
 
 
-def name_some(trio: Trio) -> None:
+def name_some(trio: Cluster) -> None:
     """Names, bounds of attempts, a key that its dead task has freed, a timed pause, and a queue that is removed."""
     trio.baton("queue", "set", "printer", *KEPT, "--cut-off", "finish", "--failed-keys", "free", "--output-bytes", "1KiB",
                "--strategy", "random")
@@ -168,22 +169,22 @@ def name_some(trio: Trio) -> None:
     trio.baton("queue", "remove", "gone", "--yes")
 
 
-def shown(trio: Trio, task: str) -> Row:
+def shown(trio: Cluster, task: str) -> Row:
     return json.loads(trio.baton("task", "show", task, "-o", "json"))
 
 
-def agent(trio: Trio, name: str, label: str, manager: int) -> AgentProcess:
+def agent(trio: Cluster, name: str, label: str, manager: int) -> AgentProcess:
     return AgentProcess(trio, name, "-q", "scripts", "--slots", 2, "--label", label, "--allow", "shell",
                         managers=trio.managers[manager].address)
 
 
-def begin_script(trio: Trio, name: str, label: str) -> str:
+def begin_script(trio: Cluster, name: str, label: str) -> str:
     [task] = produce(trio, "scripts", {"payload": ENDS_NEXT_TIME, "type": "SHELL", "name": name, "labels": [label]})
     await_condition(lambda: shown(trio, task).get("checkpoint_bytes") and trio.rows("task", "logs", task), 60, name)
     return task
 
 
-def employ_agents(trio: Trio) -> None:
+def employ_agents(trio: Cluster) -> None:
     """A log without its middle, a task that has migrated, an agent that has left, and one that was lost with its task."""
     trio.baton("queue", "set", "scripts", *KEPT, "--strategy", "least-load", "--log-bytes", "64")
     with agent(trio, "ada", "gpu", 0):
@@ -200,7 +201,7 @@ def employ_agents(trio: Trio) -> None:
     await_condition(lambda: shown(trio, lost)["state"] == "ready", 60, "the task is back")
 
 
-def claim_over_http(trio: Trio) -> list[str]:
+def claim_over_http(trio: Cluster) -> list[str]:
     """A claim that anybody with its URL can complete."""
     trio.baton("queue", "set", "web", *KEPT, "--attempt-timeout", "12h")
     door = trio.managers[0].http
@@ -211,7 +212,7 @@ def claim_over_http(trio: Trio) -> list[str]:
     return [path]
 
 
-def dump_tables(trio: Trio) -> str:
+def dump_tables(trio: Cluster) -> str:
     """The schema that `baton archive` makes, with an index and a view of its user."""
     with closing(PostgresServer()) as server:
         server.create()
@@ -225,11 +226,11 @@ def dump_tables(trio: Trio) -> str:
     return re.sub(r";\n{3,}", ";\n\n", statements).strip() + "\n"
 
 
-def manager_row(trio: Trio, name: str) -> Row:
+def manager_row(trio: Cluster, name: str) -> Row:
     return next(row for row in trio.rows("manager", "ls") if row["name"] == name)
 
 
-def await_snapshot(trio: Trio) -> None:
+def await_snapshot(trio: Cluster) -> None:
     """Until all that was done so far is in a snapshot, and the center's archive keeps one that was replaced."""
     [before] = trio.rows("center", "status")
 
@@ -241,7 +242,7 @@ def await_snapshot(trio: Trio) -> None:
     await_condition(is_saved, 300, "a snapshot in the archive")
 
 
-def has_collected(trio: Trio, manager: Daemon) -> bool:
+def has_collected(trio: Cluster, manager: Daemon) -> bool:
     """As `baton fsck` finds it, which wants a directory that nobody uses: a copy, as a crash would leave it."""
     copy = trio.folder / "copy"
     shutil.copytree(manager.data, copy)
@@ -256,7 +257,7 @@ def untimed(row: Row) -> Row:
     return {key: value for key, value in row.items() if not TIMES.search(key)}
 
 
-def what_is_told(trio: Trio) -> Row:
+def what_is_told(trio: Cluster) -> Row:
     queues = [row["name"] for row in trio.rows("queue", "ls", "--all")]
     tasks = [row for queue in queues for row in trio.rows("task", "ls", "-q", queue, "--all")]
     settings = [json.loads(trio.baton("queue", "show", queue, "-o", "json")) for queue in queues]
@@ -281,7 +282,7 @@ def what_is_told(trio: Trio) -> Row:
     return told
 
 
-def claim_some(trio: Trio) -> Worker:
+def claim_some(trio: Cluster) -> Worker:
     """A consumer with two tasks, one of which has a child that nobody sees until it is done; it never ends by itself."""
     produce(trio, "families", "claimed, with a child to come", "claimed", manager=2)
     return Worker(trio, "families", "-j", "2", managers=trio.managers[2].address,
@@ -297,7 +298,7 @@ def leave(worker: Worker) -> None:
     worker.process.communicate()
 
 
-def pack(trio: Trio, file: Path) -> None:
+def pack(trio: Cluster, file: Path) -> None:
     """All directories, the same bytes for the same files."""
     with lzma.open(file, "wb", preset=9 | lzma.PRESET_EXTREME) as xz, tarfile.open(fileobj=xz, mode="w") as tar:
         for daemon in trio.daemons():
@@ -315,14 +316,14 @@ def in_lines(told: Row) -> str:
     return "{\n" + ",\n".join(lists) + "\n}\n"
 
 
-def save(trio: Trio, told: Row, name: str) -> None:
+def save(trio: Cluster, told: Row, name: str) -> None:
     (HERE / name).mkdir()
     pack(trio, HERE / name / "directories.tar.xz")
     (HERE / name / "told.json").write_text(in_lines(told))
 
 
 def record_new(release: str) -> None:
-    with Trio(center_arguments=CENTER, http=True) as trio:
+    with Cluster(center_arguments=CENTER, http=True) as trio:
         stopped, killed, alone = trio.managers
         set_queues(trio)
         fill_a_stretch(trio)
@@ -351,7 +352,7 @@ def record_new(release: str) -> None:
         (HERE / release / "tables.sql").write_text(tables, encoding="utf-8")
 
 
-def work_after_upgrade(trio: Trio, queue: str) -> None:
+def work_after_upgrade(trio: Cluster, queue: str) -> None:
     """On each manager a task that is done, one that is ready, and one that is delayed."""
     trio.baton("queue", "set", queue, *KEPT)
     for manager in range(3):
@@ -399,7 +400,7 @@ def record_three_machines(release: str) -> None:
         stopped, killed, behind = zip(cluster.managers, cluster.centers)
         for daemon in behind:
             daemon.kill()
-        cluster.await_shards(lambda shards: all(row["leader"] in ("m1", "m2") for row in shards.values()), "the others lead")
+        cluster.shards.await_rows(lambda shards: all(row["leader"] in ("m1", "m2") for row in shards.values()), "the others lead")
         send(cluster, sent[1])
         await_sent(cluster, len(sent))
         told = what_is_told(cluster) | answers(cluster) | {"secrets": secrets, "sent": sent}

@@ -9,9 +9,11 @@ import signal
 import subprocess
 from pathlib import Path
 
-from agent_process import AgentProcess
-from trio import Trio, await_condition, run_cases
-from worker import alive
+from tests.harness.agent_process import AgentProcess
+from tests.harness.cluster import Cluster
+from tests.harness.waiting import await_condition
+from tests.harness.worker import alive
+from tests.integration.cases import run_cases
 
 MANUAL = Path(__file__).resolve().parents[3] / "docs/guides/agents.md"
 # Writes its pid to $SHARED/TASK, and runs until $SHARED/TASK.end exists.
@@ -434,7 +436,7 @@ def a_task_runs_once_although_manager_and_center_die() -> None:
         assert (ended(task)["result"], len(pids(task))) == ("finished\n", 1)
 
 
-with Trio(managers=2) as TRIO:
+with Cluster(managers=2) as TRIO:
     run_cases([every_executor_runs_its_tasks, each_failure_has_its_reason, a_time_limit_is_kept_and_named,
                nothing_outlives_its_task_its_claim_or_its_agent,
                a_restarted_agent_kills_its_leftovers_and_no_stranger, a_task_moves_with_the_checkpoint_that_it_was_asked_for,

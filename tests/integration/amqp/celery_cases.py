@@ -9,10 +9,8 @@ from typing import Any
 from celery import chain, group
 from celery.exceptions import TaskRevokedError
 
-import doors  # noqa: F401  (it sets the path)
-from operator_tools import PATIENCE, expect
-from trio import await_condition
-from watched import Watched
+from tests.harness.waiting import PATIENCE, await_condition
+from tests.harness.watched import Watched
 
 NAME = "w1@host"
 project: Any = None
@@ -44,24 +42,24 @@ class Worker(Watched):
 
 
 def tasks_run_from_each_queue_and_answer() -> None:
-    expect((project.add.delay(2, 3).get(PATIENCE), project.elsewhere.delay().get(PATIENCE)), (5, "other"))
+    assert (project.add.delay(2, 3).get(PATIENCE), project.elsewhere.delay().get(PATIENCE)) == (5, "other")
 
 
 def groups_and_chains_give_their_results() -> None:
-    expect(group(project.add.s(n, n) for n in range(20))().get(PATIENCE), list(range(0, 40, 2)))
-    expect(chain(project.add.s(1, 1), project.add.s(10), project.add.s(100))().get(PATIENCE), 112)
+    assert group(project.add.s(n, n) for n in range(20))().get(PATIENCE) == list(range(0, 40, 2))
+    assert chain(project.add.s(1, 1), project.add.s(10), project.add.s(100))().get(PATIENCE) == 112
 
 
 def a_task_is_retried_or_rejected_and_runs_again() -> None:
-    expect((project.third_time_lucky.delay().get(PATIENCE), project.rejects_once.delay().get(PATIENCE)), (2, True))
+    assert (project.third_time_lucky.delay().get(PATIENCE), project.rejects_once.delay().get(PATIENCE)) == (2, True)
 
 
 def countdowns_do_not_stop_the_worker_and_can_be_inspected() -> None:
     """The worker holds each unacknowledged, and raises its prefetch by one."""
     for number in range(30):
         project.add.apply_async((number, 0), countdown=3600)
-    expect(project.add.delay(1, 1).get(PATIENCE), 2)
-    expect(len(project.app.control.inspect([NAME], timeout=PATIENCE).scheduled()[NAME]), 30)
+    assert project.add.delay(1, 1).get(PATIENCE) == 2
+    assert len(project.app.control.inspect([NAME], timeout=PATIENCE).scheduled()[NAME]) == 30
 
 
 def a_revoked_task_does_not_run() -> None:
@@ -86,7 +84,7 @@ def a_monitor_gets_the_events_of_a_task() -> None:
 
 
 def the_second_retry_comes_through_the_delay_queues() -> None:
-    expect(project.third_time_lucky.delay(countdown=3).get(PATIENCE), 2)
+    assert project.third_time_lucky.delay(countdown=3).get(PATIENCE) == 2
 
 
 QUORUM_CASES = [groups_and_chains_give_their_results, the_second_retry_comes_through_the_delay_queues, a_revoked_task_does_not_run,

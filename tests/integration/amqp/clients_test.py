@@ -10,12 +10,12 @@ import sys
 from collections.abc import Callable
 from pathlib import Path
 
-sys.path.append(str(Path(__file__).resolve().parents[1] / "security"))
-from doors import WITH_AMQP, Doors, await_count, channel_at, door_of, fresh
-from cases import run_cases
-from operator_tools import PATIENCE, expect
-from rabbitmq import rabbitmq, url_of
-from secured import Secured
+from tests.harness.cluster import Cluster
+from tests.harness.daemon import door_of
+from tests.harness.waiting import PATIENCE
+from tests.integration.amqp.doors import await_count, channel_at, fresh
+from tests.integration.amqp.rabbitmq import rabbitmq, url_of
+from tests.integration.cases import run_cases
 
 JARS = [f"/usr/share/java/{name}.jar" for name in ("amqp-client", "slf4j-api", "slf4j-nop")]
 CLIENTS = {"aio_pika": [sys.executable, "aio_client.py"], "bunny": ["ruby", "bunny_client.rb"],
@@ -39,14 +39,14 @@ def case_of(client: str) -> Callable[[], None]:
     def run() -> None:
         wanted = story(CLIENTS[client], rabbit, rabbit)
         assert len(wanted) > 5, wanted
-        expect(story(CLIENTS[client], cluster.url(0), cluster.url(0)), wanted)
-        expect(story(CLIENTS[client], cluster.url(0), cluster.url(1), lose_first_manager), wanted)
+        assert story(CLIENTS[client], cluster.amqp_url(0), cluster.amqp_url(0)) == wanted
+        assert story(CLIENTS[client], cluster.amqp_url(0), cluster.amqp_url(1), lose_first_manager) == wanted
         cluster.start()
         if client in ("java", "go", "php"):
-            with Secured(flags=[], manager_arguments=WITH_AMQP) as secured:
-                os.environ["SSL_CERT_FILE"] = str(secured.trust_only() / "ca.crt")
+            with Cluster(managers=1, tls=True, tls_flags=[], amqp=True) as secured:
+                os.environ["SSL_CERT_FILE"] = str(secured.security.trust_only() / "ca.crt")
                 url = f"amqps://guest:guest@{door_of(secured.managers[0]).replace('127.0.0.1', 'localhost')}/%2F"
-                expect(story(CLIENTS[client], url, url), wanted)
+                assert story(CLIENTS[client], url, url) == wanted
     run.__name__ = f"{client}_gets_the_answers_of_rabbitmq"
     return run
 
@@ -55,7 +55,7 @@ def lose_first_manager() -> None:
     cluster.managers[0].kill()
 
 
-with rabbitmq() as server, Doors() as cluster:
+with rabbitmq() as server, Cluster(copies=3, amqp=True) as cluster:
     rabbit = url_of(server)
     scripts = shutil.copytree(Path(__file__).with_name("clients"), server.folder / "clients")
     subprocess.run(["npm", "ci", "--silent", "--ignore-scripts"], cwd=scripts, check=True)

@@ -8,12 +8,17 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pika
 
-from doors import (Doors, Inbox, await_count, await_events, await_gone, channel_at, count, declare, door_of, drain, fresh, publish,
-                   refused)
-from centers import run
-from copies import NO_ROOM
-from operator_tools import PATIENCE, ask, expect, metrics, post
-from trio import await_condition
+from tests.harness.cluster import Cluster
+from tests.harness.daemon import door_of
+from tests.harness.rest import ask, metrics, post
+from tests.harness.waiting import PATIENCE, await_condition
+from tests.integration.amqp.doors import Inbox, await_count, await_events, await_gone, channel_at, count, declare, drain, fresh, publish, refused
+from tests.integration.cases import run
+from tests.integration.copies.copies import NO_ROOM
+
+
+def check_empty(channel, queue):
+    assert drain(channel, queue) == []
 
 
 def state_of(task: str) -> dict:
@@ -24,28 +29,28 @@ def one_queue_serves_frames_http_and_amqp() -> None:
     queue = fresh()
     task, = cluster.produce(queue, ["by frames"])
     post(cluster.managers[1].http, "/tasks", {"queue": queue, "payload": "by http"})
-    with channel_at(cluster.url()) as channel:
+    with channel_at(cluster.amqp_url()) as channel:
         method, properties, body = channel.basic_get(queue)
-        expect((body, method.routing_key, properties.headers["x-baton-task"]), (b"by frames", queue, task))
-        expect((state_of(task)["state"], str(state_of(task)["token"])), ("claimed", str(properties.headers["x-baton-token"])))
+        assert (body, method.routing_key, properties.headers["x-baton-task"]) == (b"by frames", queue, task)
+        assert (state_of(task)["state"], str(state_of(task)["token"])) == ("claimed", str(properties.headers["x-baton-token"]))
         channel.basic_reject(method.delivery_tag, requeue=False)
-        expect(drain(channel, queue), ["by http"])
-        expect(state_of(task)["state"], "dead")  # The queue was adopted, so it stays.
+        assert drain(channel, queue) == ["by http"]
+        assert state_of(task)["state"] == "dead"  # The queue was adopted, so it stays.
         publish(channel, queue, "by amqp", "twice")
         publish(channel, queue, "keyed", "keyed", headers={"x-baton-key": "k"})
-        expect(count(channel, queue), 3)
-    expect([row["payload"] for row in cluster.consume(queue, 3)], ["by amqp", "twice", "keyed"])
+        assert count(channel, queue) == 3
+    assert [row["payload"] for row in cluster.consume(queue, 3)] == ["by amqp", "twice", "keyed"]
 
 
 def a_queue_with_a_delayed_task_is_not_empty() -> None:
     cluster.baton("produce", "-q", queue := fresh(), "--delay", "1h", stdin="m")
-    with channel_at(cluster.url()) as channel, refused(406, "not empty"):
+    with channel_at(cluster.amqp_url()) as channel, refused(406, "not empty"):
         channel.queue_delete(queue, if_empty=True)
 
 
 def dead_letters_wait_for_a_full_queue() -> None:
     cluster.baton("queue", "set", grave := fresh(), "--max-tasks", "1")
-    with channel_at(cluster.url()) as channel:
+    with channel_at(cluster.amqp_url()) as channel:
         channel.queue_declare(grave, durable=True)
         publish(channel, grave, "first")
         await_count(channel, grave, 1)
@@ -53,12 +58,12 @@ def dead_letters_wait_for_a_full_queue() -> None:
         for _ in range(5):
             channel.basic_reject(channel.basic_get(queue)[0].delivery_tag, requeue=False)
         cluster.managers[0].await_said("dead letters wait")
-        expect(sorted(Inbox(channel, grave, auto_ack=True).await_size(6)), [*"01234", "first"])
+        assert sorted(Inbox(channel, grave, auto_ack=True).await_size(6)) == [*"01234", "first"]
 
 
 def dead_letters_that_wait_hold_up_none_of_other_queues() -> None:
     cluster.baton("queue", "set", full := fresh(), "--max-tasks", "1")
-    with channel_at(cluster.url()) as channel:
+    with channel_at(cluster.amqp_url()) as channel:
         channel.queue_declare(full, durable=True)
         publish(channel, full, "first")
         await_count(channel, full, 1)
@@ -66,23 +71,23 @@ def dead_letters_that_wait_hold_up_none_of_other_queues() -> None:
             publish(channel, queue := declare(channel, dead_letter_exchange="", dead_letter_routing_key=target), *bodies)
             tags = [channel.basic_get(queue)[0].delivery_tag for _ in bodies]
             channel.basic_nack(tags[-1], multiple=True, requeue=False)
-            expect(count(channel, queue), 0)  # It waits for the dead letters, unless they are stuck.
+            assert count(channel, queue) == 0  # It waits for the dead letters, unless they are stuck.
         await_condition(lambda: count(channel, grave) == 1, PATIENCE / 3, "it arrives before the others' produces time out")
         Inbox(channel, full, auto_ack=True).await_size(9)
 
 
 def a_manager_that_stood_still_routes_by_what_was_bound_meanwhile() -> None:
-    with channel_at(cluster.url(0)) as here, channel_at(cluster.url(1), confirms=False) as there:
+    with channel_at(cluster.amqp_url(0)) as here, channel_at(cluster.amqp_url(1), confirms=False) as there:
         cluster.managers[1].pause()
         here.queue_bind(queue := declare(here), "amq.direct")
         publish(there, queue, "m", exchange="amq.direct")
         cluster.managers[1].resume()
         await_count(here, queue, 1)
-    cluster.await_ok()
+    cluster.shards.await_ok()
 
 
 def dead_letters_go_on_at_once_after_the_center_stood_still() -> None:
-    with channel_at(cluster.url()) as channel:
+    with channel_at(cluster.amqp_url()) as channel:
         grave = declare(channel)
         publish(channel, declare(channel, message_ttl=2000, dead_letter_exchange="", dead_letter_routing_key=grave), *range(30))
         cluster.center.pause()
@@ -90,29 +95,29 @@ def dead_letters_go_on_at_once_after_the_center_stood_still() -> None:
                         "the center has been away for a while")
         cluster.center.resume()
         await_condition(lambda: count(channel, grave) == 30, 15, "they arrive before four times that is over")
-    cluster.await_ok()
+    cluster.shards.await_ok()
 
 
 def a_subscription_of_a_topic_can_be_consumed() -> None:
     cluster.baton("topic", "create", "orders")
     cluster.baton("topic", "subscribe", "orders", "-q", "billing")
     cluster.baton("topic", "publish", "orders", "--subject", "orders.paid", stdin="42")
-    with channel_at(cluster.url()) as channel:
+    with channel_at(cluster.amqp_url()) as channel:
         inbox = Inbox(channel, "billing")
-        expect((inbox.await_size(1), inbox[0][1].type, inbox[0][1].message_id), (["42"], "orders.paid", "orders@1"))
+        assert (inbox.await_size(1), inbox[0][1].type, inbox[0][1].message_id) == (["42"], "orders.paid", "orders@1")
 
 
 def names_of_any_bytes_become_names_of_baton() -> None:
     names = {"w1@host": "w1+40host", "a+40": "a+2B40", "a+b c": "a+b+20c", "..": "+2E+2E", "ä": "+C3+A4"}
-    with channel_at(cluster.url()) as channel, channel_at(cluster.url(1, "shop")) as shop:
+    with channel_at(cluster.amqp_url()) as channel, channel_at(cluster.amqp_url(1, "shop")) as shop:
         for name in [*names, "@" * 250 + "1", "@" * 250 + "2"]:
             channel.queue_declare(name)
             publish(channel, name, name)
         shop.queue_declare("w1@host")
         publish(shop, "w1@host", "of the shop")
-        expect((drain(channel, "@" * 250 + "2"), drain(shop, "w1@host")), (["@" * 250 + "2"], ["of the shop"]))
+        assert (drain(channel, "@" * 250 + "2"), drain(shop, "w1@host")) == (["@" * 250 + "2"], ["of the shop"])
     ready = {row["name"]: row["ready"] for row in cluster.rows("queue", "ls", "--all")}
-    expect([ready[name] for name in [*names.values(), "shop/w1+40host"]], [1] * len(names) + [0])
+    assert [ready[name] for name in [*names.values(), "shop/w1+40host"]] == [1] * len(names) + [0]
 
 
 def what_baton_lacks_is_refused_by_name() -> None:
@@ -123,9 +128,9 @@ def what_baton_lacks_is_refused_by_name() -> None:
             (406, "3 KiB", lambda c: c.queue_bind(declare(c), "amq.headers", "", {"a": "x" * 5000})),
             (404, "amq+adhoc.1", lambda c: c.basic_get("amq+adhoc.1")),
             (501, "headers", lambda c: publish(c, "q", "", headers=functools.reduce(lambda inner, _: {"a": inner}, range(40), {})))):
-        with channel_at(cluster.url()) as channel, refused(code, words):
+        with channel_at(cluster.amqp_url()) as channel, refused(code, words):
             mistake(channel)
-    for url, words in ((cluster.url(0, "nowhere"), "--amqp-vhost"), (cluster.url().replace("guest:guest", "a:b"), "guest")):
+    for url, words in ((cluster.amqp_url(0, "nowhere"), "--amqp-vhost"), (cluster.amqp_url().replace("guest:guest", "a:b"), "guest")):
         try:
             pika.BlockingConnection(pika.URLParameters(url))
             raise AssertionError(f"{url} was let in")
@@ -140,17 +145,17 @@ def strangers_get_an_answer_and_are_sent_away() -> None:
             stranger.sendall(sent)
             return b"".join(iter(lambda: stranger.recv(4096), b""))
 
-    expect(answer_to(b"GET / HTTP/1.1\r\n\r\n"), b"AMQP\0\0\x09\x01")
+    assert answer_to(b"GET / HTTP/1.1\r\n\r\n") == b"AMQP\0\0\x09\x01"
     for header in (b"AMQP\0\0\x09\x01", b"AMQP\x01\x01\0\x09"):
         assert b"FRAME_ERROR" in answer_to(header + struct.pack(">BHI", 1, 0, 2**31))
 
 
 def temporary_queues_reuse_a_pool_and_keep_nothing_for_the_next_user() -> None:
-    with channel_at(cluster.url(0)) as here, channel_at(cluster.url(1), confirms=False) as there:
+    with channel_at(cluster.amqp_url(0)) as here, channel_at(cluster.amqp_url(1), confirms=False) as there:
         for number in range(60):
             queue = here.queue_declare("", exclusive=True).method.queue
             publish(here, queue, number, "left over")
-            expect(here.basic_get(queue)[2], str(number).encode())
+            assert here.basic_get(queue)[2] == str(number).encode()
             publish(there, queue, "late")  # It races with the deletion.
             here.queue_delete(queue)
     assert len([row for row in cluster.rows("queue", "ls", "--all") if row["name"].startswith("amq+adhoc.")]) <= 3
@@ -159,14 +164,14 @@ def temporary_queues_reuse_a_pool_and_keep_nothing_for_the_next_user() -> None:
 def a_closed_channel_cuts_its_deliveries_off() -> None:
     cluster.baton("queue", "set", queue := fresh(), "--on-uncertain", "hold")
     task, = cluster.produce(queue, ["m"])
-    with channel_at(cluster.url()) as channel:
+    with channel_at(cluster.amqp_url()) as channel:
         channel.basic_nack(channel.basic_get(queue)[0].delivery_tag)
         assert channel.basic_get(queue)[0].redelivered
-    expect((state_of(task)["state"], state_of(task)["expiries"]), ("held", 0))
+    assert (state_of(task)["state"], state_of(task)["expiries"]) == ("held", 0)
 
 
 def declaring_what_exists_and_publishing_to_nobody_write_nothing() -> None:
-    with Doors(managers=1) as alone, channel_at(alone.url()) as channel:
+    with Cluster(managers=1, amqp=True) as alone, channel_at(alone.url()) as channel:
         def declare_all() -> None:
             channel.exchange_declare("x", "topic")
             channel.queue_declare("q")
@@ -183,11 +188,11 @@ def declaring_what_exists_and_publishing_to_nobody_write_nothing() -> None:
 
 
 def a_manager_that_stops_confirms_and_gives_back() -> None:
-    with channel_at(cluster.url(0)) as here, channel_at(cluster.url(1)) as there:
+    with channel_at(cluster.amqp_url(0)) as here, channel_at(cluster.amqp_url(1)) as there:
         publish(here, queue := declare(here), "m")
         mine = here.queue_declare("", exclusive=True).method.queue
         here.basic_get(queue)
-        expect(cluster.managers[0].terminate(), 0)
+        assert cluster.managers[0].terminate() == 0
         with refused(320, "stopping"):
             await_events(here, lambda: False, "the connection is closed")
         await_gone(there, mine)
@@ -196,7 +201,7 @@ def a_manager_that_stops_confirms_and_gives_back() -> None:
 
 
 def a_dead_managers_messages_and_temporary_queues_are_taken_over() -> None:
-    with channel_at(cluster.url(0)) as here, channel_at(cluster.url(1)) as there:
+    with channel_at(cluster.amqp_url(0)) as here, channel_at(cluster.amqp_url(1)) as there:
         grave = declare(here)
         queue, mortal = declare(here), declare(here, message_ttl=2000, dead_letter_exchange="", dead_letter_routing_key=grave)
         publish(here, queue, *range(100))
@@ -215,8 +220,8 @@ def a_dead_managers_messages_and_temporary_queues_are_taken_over() -> None:
         await_gone(there, shared)
         for name in (queue, grave):
             await_condition(lambda: there.queue_declare(name, passive=True).method.consumer_count == 0, PATIENCE, "no consumer is left")
-            expect(sorted(map(int, Inbox(there, name).await_size(100))), list(range(100)))
-        await_condition(lambda: expect(drain(there, renewed), []) or state_of(task)["state"] not in ("claimed", "ready"), PATIENCE,
+            assert sorted(map(int, Inbox(there, name).await_size(100))) == list(range(100))
+        await_condition(lambda: check_empty(there, renewed) or state_of(task)["state"] not in ("claimed", "ready"), PATIENCE,
                         "the deleted queue's message is dropped")
     cluster.start()
 
@@ -224,27 +229,27 @@ def a_dead_managers_messages_and_temporary_queues_are_taken_over() -> None:
 def a_delivery_is_kept_past_the_attempt_timeout() -> None:
     cluster.baton("queue", "set", queue := fresh(), "--attempt-timeout", "3s")
     task, = cluster.produce(queue, ["m"])
-    with channel_at(cluster.url()) as channel:
+    with channel_at(cluster.amqp_url()) as channel:
         method, _, _ = channel.basic_get(queue)
         await_events(channel, lambda: len([row for row in cluster.rows("task", "history", task) if row["cause"] == "extended"]) > 4,
                      "the claim outlives its first lease")
-        expect((state_of(task)["state"], state_of(task)["attempt"]), ("claimed", 1))
+        assert (state_of(task)["state"], state_of(task)["attempt"]) == ("claimed", 1)
         channel.basic_ack(method.delivery_tag)
-    expect(state_of(task)["state"], "done")
+    assert state_of(task)["state"] == "done"
 
 
 def a_consumer_holds_65535_deliveries() -> None:
     cluster.produce(queue := fresh(), range(66_000))
-    with channel_at(cluster.url()) as channel:
+    with channel_at(cluster.amqp_url()) as channel:
         inbox = Inbox(channel, queue)
-        expect(inbox.await_size(65_535), list(map(str, range(65_535))))
+        assert inbox.await_size(65_535) == list(map(str, range(65_535)))
         await_count(channel, queue, 465)
         channel.basic_ack(0, multiple=True)
         inbox.await_size(66_000)
 
 
 def a_silent_client_is_dropped_and_one_too_many_is_refused() -> None:
-    with Doors(managers=1, manager_arguments=["--amqp-connections-max", "1"]) as alone, channel_at(alone.url() + "?heartbeat=2"):
+    with Cluster(managers=1, amqp=True, manager_arguments=["--amqp-connections-max", "1"]) as alone, channel_at(alone.url() + "?heartbeat=2"):
         try:
             pika.BlockingConnection(pika.URLParameters(alone.url()))
             raise AssertionError("a second connection was let in")
@@ -254,7 +259,7 @@ def a_silent_client_is_dropped_and_one_too_many_is_refused() -> None:
 
 
 def a_machine_with_the_leading_center_and_a_manager_dies() -> None:
-    with Doors(centers=3) as nine, channel_at(nine.url(0)) as here, channel_at(nine.url(1)) as there:
+    with Cluster(centers=3, copies=3, amqp=True) as nine, channel_at(nine.url(0)) as here, channel_at(nine.url(1)) as there:
         here.queue_bind(queue := declare(here), "amq.fanout")
         publish(here, "", *range(50), exchange="amq.fanout")
         inbox = Inbox(there, queue)
@@ -266,7 +271,7 @@ def a_machine_with_the_leading_center_and_a_manager_dies() -> None:
 
 
 def a_log_in_waits_a_moment_for_a_manager_that_has_just_started() -> None:
-    with Doors(managers=1) as alone, ThreadPoolExecutor() as pool:
+    with Cluster(managers=1, amqp=True) as alone, ThreadPoolExecutor() as pool:
         url = alone.url()
         alone.center.pause()
         manager = alone.managers[0].restart()
@@ -277,7 +282,7 @@ def a_log_in_waits_a_moment_for_a_manager_that_has_just_started() -> None:
 
 
 def a_full_disk_blocks_publishers() -> None:
-    with Doors(managers=1) as alone:
+    with Cluster(managers=1, amqp=True) as alone:
         manager, = alone.managers
         manager.arguments[manager.arguments.index("--disk-free-min") + 1] = NO_ROOM
         manager.restart()
@@ -292,7 +297,7 @@ def a_full_disk_blocks_publishers() -> None:
                 pass
 
 
-with Doors() as cluster:
+with Cluster(copies=3, amqp=True) as cluster:
     run([one_queue_serves_frames_http_and_amqp, names_of_any_bytes_become_names_of_baton, what_baton_lacks_is_refused_by_name,
          strangers_get_an_answer_and_are_sent_away, temporary_queues_reuse_a_pool_and_keep_nothing_for_the_next_user,
          a_queue_with_a_delayed_task_is_not_empty,

@@ -7,14 +7,16 @@ from concurrent.futures import ThreadPoolExecutor
 
 import amqp
 
-from doors import Doors, await_count, channel_at, declare, door_of, fresh, publish
-from centers import run
-from operator_tools import PATIENCE, expect, metrics
-from trio import await_condition
+from tests.harness.cluster import Cluster
+from tests.harness.daemon import door_of
+from tests.harness.rest import metrics
+from tests.harness.waiting import PATIENCE, await_condition
+from tests.integration.amqp.doors import await_count, channel_at, declare, fresh, publish
+from tests.integration.cases import run
 
 
 def a_hundred_thousand_bindings_route_and_go_with_their_queue() -> None:
-    with channel_at(cluster.url(), confirms=False) as channel:
+    with channel_at(cluster.amqp_url(), confirms=False) as channel:
         queue = declare(channel)
         bindings = [{"source": "amq.topic", "destination": queue, "destination_type": "queue", "routing_key": f"device.{number}.#"}
                     for number in range(100_000)]
@@ -27,7 +29,7 @@ def a_hundred_thousand_bindings_route_and_go_with_their_queue() -> None:
 
 
 def tables_of_empty_fields_take_no_more_than_their_bytes() -> None:
-    with channel_at(cluster.url()) as own, amqp.Connection(door_of(cluster.managers[0])) as connection:
+    with channel_at(cluster.amqp_url()) as own, amqp.Connection(door_of(cluster.managers[0])) as connection:
         queue, table = declare(own).encode(), b"\0V" * 65_000
         consume = struct.pack(">HHHB", 60, 20, 0, len(queue)) + queue + struct.pack(">BBI", 0, 8, len(table)) + table  # with no-wait
         for channel in [connection.channel() for _ in range(300)]:
@@ -47,12 +49,12 @@ def a_thousand_clients_bind_to_one_auto_delete_exchange() -> None:
     resource.setrlimit(resource.RLIMIT_NOFILE, (resource.getrlimit(resource.RLIMIT_NOFILE)[1],) * 2)
     with ThreadPoolExecutor(1000) as pool:
         connections = list(pool.map(subscribe, range(1000)))
-        expect(len(cluster.rows("exchange", "show", exchange)[0]["bindings"]), 1000)
+        assert len(cluster.rows("exchange", "show", exchange)[0]["bindings"]) == 1000
         list(pool.map(amqp.Connection.close, connections))
     await_condition(lambda: exchange not in cluster.baton("exchange", "ls"), PATIENCE, "the exchange goes with its last binding")
 
 
-with Doors() as cluster:
+with Cluster(copies=3, amqp=True) as cluster:
     for daemon in cluster.managers:
         resource.prlimit(daemon.process.pid, resource.RLIMIT_DATA, (2**30, 2**30))
     run([], slow=[a_hundred_thousand_bindings_route_and_go_with_their_queue, tables_of_empty_fields_take_no_more_than_their_bytes,

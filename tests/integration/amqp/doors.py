@@ -1,40 +1,15 @@
-"""A real cluster whose managers serve AMQP, and what the tests do with `pika`."""
+"""What the AMQP tests do with `pika`."""
 import contextlib
 import itertools
-import re
-import sys
 from collections.abc import Iterator
-from pathlib import Path
 from typing import Any
 
 import pika
 from pika.adapters.blocking_connection import BlockingChannel
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "copies"))
-from copies import Copies
-from operator_tools import PATIENCE, expect
-from trio import Daemon, await_condition
+from tests.harness.waiting import PATIENCE, await_condition
 
-WITH_AMQP = ["--amqp", "127.0.0.1:0", "--amqp-vhost", "shop"]
 _numbers = itertools.count(1)
-
-
-def door_of(manager: Daemon) -> str:
-    """Returns the manager's AMQP address, which it keeps from then on."""
-    address = re.search(r"\bamqp address=\"?([^\s\"]+)", manager.said()).group(1)
-    manager.arguments[manager.arguments.index("--amqp") + 1] = address
-    return address
-
-
-class Doors(Copies):
-    """with Doors() as cluster: as Copies, with AMQP at every manager."""
-
-    def __init__(self, managers: int = 3, **options: Any) -> None:
-        super().__init__(managers=managers, replicas=3 if managers >= 3 else 1,
-                         manager_arguments=[*WITH_AMQP, *options.pop("manager_arguments", ())], **options)
-
-    def url(self, number: int = 0, vhost: str = "%2F") -> str:
-        return f"amqp://guest:guest@{door_of(self.managers[number])}/{vhost}"
 
 
 def fresh(stem: str = "q") -> str:
@@ -117,7 +92,7 @@ class Inbox(list):
 
     def await_size(self, size: int) -> list[str]:
         await_events(self.channel, lambda: len(self) >= size, f"{size} messages arrive")
-        expect(len(self), size)
+        assert len(self) == size
         return [body.decode() for _, _, body in self]
 
 

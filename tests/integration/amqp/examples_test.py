@@ -6,27 +6,26 @@ import sys
 import tempfile
 from pathlib import Path
 
-import doors  # noqa: F401  (it sets the path)
-from cases import run_cases
-from operator_tools import PATIENCE, expect
-from trio import BIN, await_condition
-from watched import Watched, problems_in
+from tests.harness.paths import BIN
+from tests.harness.waiting import PATIENCE, await_condition
+from tests.harness.watched import Watched, problems_in
+from tests.integration.cases import run_cases
 
 EXAMPLES = Path(__file__).resolve().parents[3] / "docs/examples/amqp"
 
 
 def each_example_prints_what_the_page_says() -> None:
     promised = dict(re.findall(r"^\| \[(\w+\.py)\].* \| `(.*)` \|$", (EXAMPLES / "README.md").read_text(), re.M))
-    expect(sorted(promised), sorted(script.name for script in EXAMPLES.glob("*.py")))
+    assert sorted(promised) == sorted(script.name for script in EXAMPLES.glob("*.py"))
     with tempfile.TemporaryDirectory() as folder:
         dev = Watched("dev", Path(folder) / "dev.log")
         dev.spawn([BIN / "baton", "dev", "--port-base", "0", "--http", "off", "--amqp", "127.0.0.1:0"], stdout=subprocess.DEVNULL)
         try:
             url = await_condition(lambda: re.search(r"amqp://\S+", dev.said()), PATIENCE, "baton dev names its address").group()
             for script, line in promised.items():
-                expect(subprocess.check_output([sys.executable, EXAMPLES / script, url], text=True, timeout=PATIENCE), line + "\n")
+                assert subprocess.check_output([sys.executable, EXAMPLES / script, url], text=True, timeout=PATIENCE) == line + "\n"
         finally:
-            expect((dev.terminate(), problems_in(Path(folder))), (0, []))
+            assert (dev.terminate(), problems_in(Path(folder))) == (0, [])
 
 
 run_cases([each_example_prints_what_the_page_says])

@@ -2,14 +2,13 @@
 """`baton exchange` shows what AMQP clients have bound. tests/integration/http/exchange_cases.py has the same for REST."""
 import json
 import re
-import sys
-from pathlib import Path
 
 import pika
 
-sys.path.append(str(Path(__file__).resolve().parents[1] / "security"))
-from secured import Secured, context_of
-from trio import await_condition, run_cases
+from tests.harness.cluster import Cluster
+from tests.harness.security import context_of
+from tests.harness.waiting import await_condition
+from tests.integration.cases import run_cases
 
 HOSTILE = "\x1b[2J\r\n\u202e\x9b"
 
@@ -52,8 +51,8 @@ def an_operator_removes_bindings_and_exchanges() -> None:
     for key in ("gone", "kept"):
         bind("junk", "few", key)
     CLUSTER.baton("exchange", "remove", "junk", code=2)
-    CLUSTER.add_user("tenant", "operate:junk")
-    CLUSTER.run_as("tenant", "exchange", "unbind", "junk", "--yes", code=3)
+    CLUSTER.security.add_user("tenant", "operate:junk")
+    CLUSTER.security.run_as("tenant", "exchange", "unbind", "junk", "--yes", code=3)
     assert CLUSTER.rows("exchange", "unbind", "junk", "few", "--key", "gone", "--yes") == [{"exchange": "junk", "bindings_removed": 1}]
     assert CLUSTER.rows("exchange", "unbind", "junk", "many", "--yes")[0]["bindings_removed"] == 70
     CLUSTER.baton("exchange", "unbind", "junk", "many", "--yes", code=3)
@@ -118,20 +117,20 @@ def keys_and_arguments_stay_text() -> None:
 
 
 def a_user_sees_only_the_ends_that_it_may_look_at() -> None:
-    CLUSTER.add_user("eye", "look:own.*")
+    CLUSTER.security.add_user("eye", "look:own.*")
     for exchange in ("own.x", "other.x"):
         CHANNEL.exchange_declare(exchange, arguments={"alternate-exchange": "other.rest"})
         for queue in ("own.q", "other.q"):
             bind(exchange, queue, "k")
-    seen, = json.loads(CLUSTER.run_as("eye", "exchange", "ls", "-o", "json"))
+    seen, = json.loads(CLUSTER.security.run_as("eye", "exchange", "ls", "-o", "json"))
     assert (seen["name"], seen["alternate"], ways(seen)) == ("own.x", None, [("queue", "own.q", "k", 0)])
-    CLUSTER.run_as("eye", "exchange", "show", "other.x", code=3)
+    CLUSTER.security.run_as("eye", "exchange", "show", "other.x", code=3)
 
 
-with Secured(manager_arguments=["--amqp", "127.0.0.1:0"]) as CLUSTER:
-    LOG_IN = pika.PlainCredentials("root", CLUSTER.add_user("root", "admin"))
+with Cluster(managers=1, tls=True, manager_arguments=["--amqp", "127.0.0.1:0"]) as CLUSTER:
+    LOG_IN = pika.PlainCredentials("root", CLUSTER.security.add_user("root", "admin"))
     HOST, PORT = re.findall(r'\bamqp address="?([\d.]+):(\d+)', CLUSTER.managers[0].said())[-1]
-    TLS = pika.SSLOptions(context_of(CLUSTER.trust_only()), HOST)
+    TLS = pika.SSLOptions(context_of(CLUSTER.security.trust_only()), HOST)
     WHERE = pika.ConnectionParameters(HOST, int(PORT), credentials=LOG_IN, ssl_options=TLS, heartbeat=0)
     with pika.BlockingConnection(WHERE) as connection:
         CHANNEL = connection.channel()

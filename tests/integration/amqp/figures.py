@@ -15,9 +15,10 @@ import time
 from collections.abc import Callable
 from pathlib import Path
 
-from rabbitmq import rabbitmq, url_of, use_current_celery
-import celery_cases
-from doors import Doors, Inbox, await_count, await_events, channel_at, declare, publish
+from tests.harness.cluster import Cluster
+from tests.integration.amqp import celery_cases
+from tests.integration.amqp.doors import Inbox, await_count, await_events, channel_at, declare, publish
+from tests.integration.amqp.rabbitmq import rabbitmq, url_of, use_current_celery
 
 RUNS = int(os.environ.get("BATON_RUNS", 3))
 PAUSE_MAX = 10
@@ -56,7 +57,7 @@ def tasks_per_second(system: str, queue_type: str, slots: int, size: int = 1000)
 def celery() -> None:
     compare("Celery tasks/s, one slot, a prefetch of one, quorum queue", lambda system: tasks_per_second(system, "quorum", 1))
     os.environ["CELERY_DEFAULTS"] = "1"
-    with Doors(managers=1) as alone:  # A classic queue has one copy.
+    with Cluster(managers=1, amqp=True) as alone:  # A classic queue has one copy.
         urls["Baton with one copy"] = [alone.url()]
         compare("Celery tasks/s, four slots, its defaults, classic queue", lambda system: tasks_per_second(system, "classic", 4))
         del urls["Baton with one copy"]
@@ -134,7 +135,7 @@ PARTS = {"get": lambda: compare("basic.get and ack a second, quorum queue", gets
          "pause": pauses, "routing": routing}
 
 use_current_celery()
-with rabbitmq(nodes=3) as rabbit, Doors(centers=3) as baton:
+with rabbitmq(nodes=3) as rabbit, Cluster(centers=3, copies=3, amqp=True) as baton:
     urls = {"Baton": [baton.url(door) for door in range(3)], "RabbitMQ": [url_of(rabbit, node) for node in range(3)]}
     for part in sys.argv[1:] or PARTS:
         PARTS[part]()

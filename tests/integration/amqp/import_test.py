@@ -3,10 +3,11 @@
 import json
 import subprocess
 
-from doors import Doors, Inbox, await_count, channel_at, declare, door_of, drain, exists, publish, refused
-from centers import run
-from operator_tools import expect
-from rabbitmq import rabbitmq, url_of
+from tests.harness.cluster import Cluster
+from tests.harness.daemon import door_of
+from tests.integration.amqp.doors import Inbox, await_count, channel_at, declare, drain, exists, publish, refused
+from tests.integration.amqp.rabbitmq import rabbitmq, url_of
+from tests.integration.cases import run
 
 
 def binding(source: str, destination: str, key: str = "", **more: object) -> dict:
@@ -34,7 +35,7 @@ def load(content: object, *flags: str, code: int = 0):
 
 
 def a_wrong_file_and_a_dry_run_change_nothing() -> None:
-    with channel_at(cluster.url()) as channel:
+    with channel_at(cluster.amqp_url()) as channel:
         channel.queue_declare("taken")
         for code, words, part, entry in (
                 (2, '"name" is missing', "queues", {}), (2, "defined twice", "queues", {"name": "rest"}),
@@ -47,28 +48,28 @@ def a_wrong_file_and_a_dry_run_change_nothing() -> None:
         for words, content in (("too early", b'{"queues": ['), ("line 2", b"{\n'"), ("export_definitions", b"[]"),
                                ("too deeply", b"[" * 100_000 + b"]" * 100_000)):
             assert words in (said := load(content, code=2)), said
-        expect(load(json.dumps(definitions()).encode("utf-16"), "--dry-run")["changed"], 7)
-        expect((cluster.rows("exchange", "ls"), exists(channel, "rest")), ([], False))
+        assert load(json.dumps(definitions()).encode("utf-16"), "--dry-run")["changed"] == 7
+        assert (cluster.rows("exchange", "ls"), exists(channel, "rest")) == ([], False)
 
 
 def policies_become_arguments_that_clients_need_not_declare() -> None:
     told = load(definitions())
-    expect([told[name] for name in ("exchanges", "queues", "bindings", "changed")], [1, 3, 3, 7])
+    assert [told[name] for name in ("exchanges", "queues", "bindings", "changed")] == [1, 3, 3, 7]
     named = ("'dice'", "'high' for queues", "'low' for queues", "'log'", "'ha-mode'", "users")
     assert all(words in line for words, line in zip(named, told["left_out"], strict=True)), told
-    expect(load(definitions())["changed"], 0)
-    with channel_at(cluster.url()) as channel, channel_at(cluster.url(0, "shop")) as shop:
+    assert load(definitions())["changed"] == 0
+    with channel_at(cluster.amqp_url()) as channel, channel_at(cluster.amqp_url(0, "shop")) as shop:
         channel.exchange_declare("orders", "topic", durable=True)
         channel.queue_declare("grüße", durable=True, arguments={"x-max-length": 9})
         publish(channel, "us", "elsewhere", exchange="orders")
         publish(channel, "eu.west", 1, 2, 3, exchange="orders")
         await_count(channel, "rest", 2)
-        expect(load(definitions(max_length=1))["changed"], 1)
-        expect((Inbox(channel, "rest").await_size(3), drain(channel, "grüße")), (["elsewhere", "1", "2"], ["3"]))
+        assert load(definitions(max_length=1))["changed"] == 1
+        assert (Inbox(channel, "rest").await_size(3), drain(channel, "grüße")) == (["elsewhere", "1", "2"], ["3"])
         publish(shop, "", 1, 2, exchange="amq.match", headers={"size": 3})
         shop.queue_unbind("grüße", "amq.match", "", {"size": 3})
         publish(shop, "", 3, exchange="amq.match", headers={"size": 3})
-        expect(drain(shop, "grüße"), ["1", "2"])
+        assert drain(shop, "grüße") == ["1", "2"]
         with refused(406):
             channel.queue_declare("grüße", durable=True)
 
@@ -76,7 +77,7 @@ def policies_become_arguments_that_clients_need_not_declare() -> None:
 def a_quorum_queue_takes_the_safer_rules_of_its_policy() -> None:
     load({"queues": [{"name": "safe", "type": "quorum", "arguments": {"x-overflow": "drop-head", "x-dead-letter-exchange": "amq.direct"}}],
           "policies": [{"pattern": "", "definition": {"overflow": "reject-publish", "dead-letter-strategy": "at-least-once"}}]})
-    with channel_at(cluster.url()) as channel:
+    with channel_at(cluster.amqp_url()) as channel:
         publish(channel, "safe", "m", expiration="1")
         cluster.managers[0].await_said("they reach no queue")
         channel.queue_bind(grave := declare(channel), "amq.direct", "safe")
@@ -84,7 +85,7 @@ def a_quorum_queue_takes_the_safer_rules_of_its_policy() -> None:
 
 
 def a_real_export_is_imported_and_a_shovel_brings_the_messages() -> None:
-    with rabbitmq() as rabbit, channel_at(url_of(rabbit)) as old, channel_at(cluster.url()) as new:
+    with rabbitmq() as rabbit, channel_at(url_of(rabbit)) as old, channel_at(cluster.amqp_url()) as new:
         old.queue_declare("moved", durable=True, arguments={"x-queue-type": "quorum"})
         old.queue_bind("moved", "amq.topic", "a.#")
         publish(old, "moved", *range(4))
@@ -96,10 +97,10 @@ def a_real_export_is_imported_and_a_shovel_brings_the_messages() -> None:
             "dest-queue": "moved", "dest-predeclared": True}))
         await_count(new, "moved", 4)
         publish(new, "a.b", 4, exchange="amq.topic")
-        expect(drain(new, "moved"), list("1234"))
+        assert drain(new, "moved") == list("1234")
 
 
-with Doors(managers=1) as cluster:
+with Cluster(managers=1, amqp=True) as cluster:
     run([a_wrong_file_and_a_dry_run_change_nothing, policies_become_arguments_that_clients_need_not_declare,
          a_quorum_queue_takes_the_safer_rules_of_its_policy],
         slow=[a_real_export_is_imported_and_a_shovel_brings_the_messages])

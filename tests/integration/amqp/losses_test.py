@@ -9,10 +9,12 @@ from concurrent.futures import ThreadPoolExecutor
 import amqp
 import pika
 
-from doors import Doors, Inbox, await_count, await_events, await_gone, channel_at, count, declare, door_of, drain, fresh, publish, refused
-from centers import run
-from operator_tools import PATIENCE, ask, expect, metrics
-from trio import await_condition
+from tests.harness.cluster import Cluster
+from tests.harness.daemon import door_of
+from tests.harness.rest import ask, metrics
+from tests.harness.waiting import PATIENCE, await_condition
+from tests.integration.amqp.doors import Inbox, await_count, await_events, await_gone, channel_at, count, declare, drain, fresh, publish, refused
+from tests.integration.cases import run
 
 
 def dropped() -> dict[str, float]:
@@ -25,7 +27,7 @@ def dropped() -> dict[str, float]:
 
 
 def every_drop_is_counted_by_its_reason() -> None:
-    with channel_at(cluster.url(1)) as channel:
+    with channel_at(cluster.amqp_url(1)) as channel:
         publish(channel, "nowhere", 1, 2)
         for arguments in ({"message_ttl": 1}, {"max_length": 0}, {"message_ttl": 1, "dead_letter_exchange": "missing"},
                           {"message_ttl": 1, "dead_letter_exchange": ""}):
@@ -37,23 +39,23 @@ def every_drop_is_counted_by_its_reason() -> None:
                 channel.queue_delete(queue)
             channel.basic_reject(tag, requeue)
     await_condition(lambda: len(dropped()) == 8, PATIENCE, "all are counted")
-    expect(dropped(), {"unroutable": 2, "expired": 1, "maxlen": 1, "dead_letter_unroutable": 1, "dead_letter_cycle": 1, "rejected": 1,
-                       "delivery_limit": 1, "queue_deleted": 1})
-    expect(cluster.managers[1].said().count("amqp message dropped reason=unroutable"), 1)
+    assert dropped() == {"unroutable": 2, "expired": 1, "maxlen": 1, "dead_letter_unroutable": 1, "dead_letter_cycle": 1, "rejected": 1,
+                       "delivery_limit": 1, "queue_deleted": 1}
+    assert cluster.managers[1].said().count("amqp message dropped reason=unroutable") == 1
 
 
 def a_delayed_exchange_delays_only_its_own_queues() -> None:
-    with channel_at(cluster.url()) as channel:
+    with channel_at(cluster.amqp_url()) as channel:
         channel.exchange_declare(later := fresh("x"), "x-delayed-message", arguments={"x-delayed-type": "topic"})
         channel.exchange_bind(later, "amq.direct", "a.b")
         channel.queue_bind(prompt := declare(channel), "amq.direct", "a.b")
         channel.queue_bind(queue := declare(channel), later, "a.*")
         publish(channel, "a.b", "in an hour", exchange="amq.direct", headers={"x-delay": "3600000"})
         publish(channel, "a.b", "now", exchange=later)
-        expect((drain(channel, prompt), drain(channel, queue)), (["in an hour"], ["now"]))
+        assert (drain(channel, prompt), drain(channel, queue)) == (["in an hour"], ["now"])
         inbox, began = Inbox(channel, queue), time.monotonic()
         publish(channel, "a.b", "soon", exchange=later, headers={"x-delay": 300}, expiration="200")
-        expect((inbox.await_size(1), inbox[0][1].headers["x-delay"], time.monotonic() - began > 0.299), (["soon"], -300, True))
+        assert (inbox.await_size(1), inbox[0][1].headers["x-delay"], time.monotonic() - began > 0.299) == (["soon"], -300, True)
         with refused(406, "x-delayed-type"):
             channel.exchange_declare(fresh("x"), "x-delayed-message")
 
@@ -62,7 +64,7 @@ def native_tasks_keep_their_order_across_managers() -> None:
     queue = fresh()
     for number in range(9):
         cluster.baton("produce", "-q", queue, "--key", number, stdin=str(number), managers=cluster.managers[number % 3].address)
-    expect([row["payload"] for row in cluster.consume(queue, 9)], list("012345678"))
+    assert [row["payload"] for row in cluster.consume(queue, 9)] == list("012345678")
 
 
 def the_client_hangs_up_first() -> None:
@@ -76,11 +78,11 @@ def the_client_hangs_up_first() -> None:
             raise AssertionError(f"the door has hung up or said more: {kept.recv(1, socket.MSG_PEEK)!r}")
         except BlockingIOError:
             kept.settimeout(PATIENCE)
-            expect(kept.recv(1), b"")
+            assert kept.recv(1) == b""
 
 
 def a_client_gets_back_what_it_held_at_a_dead_manager() -> None:
-    with (channel_at(cluster.url(0)) as dying, channel_at(cluster.url(1)) as b, channel_at(cluster.url(2)) as c,
+    with (channel_at(cluster.amqp_url(0)) as dying, channel_at(cluster.amqp_url(1)) as b, channel_at(cluster.amqp_url(2)) as c,
           ThreadPoolExecutor() as pool):
         dying.queue_declare(mine := fresh(), exclusive=True)
         Inbox(dying, alone := declare(dying), exclusive=True)
@@ -91,12 +93,12 @@ def a_client_gets_back_what_it_held_at_a_dead_manager() -> None:
         b.queue_declare(mine, exclusive=True)
         for queue in (alone, single):
             publish(b, queue, "m")
-        expect((consumed.result().await_size(1), standby.await_size(1)), (["m"], ["m"]))
+        assert (consumed.result().await_size(1), standby.await_size(1)) == (["m"], ["m"])
     cluster.start()
 
 
 def a_binding_after_a_restart_of_the_center_holds_at_all_managers() -> None:
-    with channel_at(cluster.url(0)) as a, channel_at(cluster.url(1)) as b, channel_at(cluster.url(2)) as c:
+    with channel_at(cluster.amqp_url(0)) as a, channel_at(cluster.amqp_url(1)) as b, channel_at(cluster.amqp_url(2)) as c:
         queue = declare(a)
         for _ in range(4):
             cluster.center.kill()
@@ -108,11 +110,11 @@ def a_binding_after_a_restart_of_the_center_holds_at_all_managers() -> None:
             for channel in (a, b, c):
                 channel.basic_publish("amq.direct", key, b"m", mandatory=True)
         await_count(a, queue, 12)
-    expect(dropped()["stale_routes"], 4)
+    assert dropped()["stale_routes"] == 4
 
 
 def the_owner_of_a_queue_hears_that_it_was_cleared() -> None:
-    with channel_at(cluster.url(2)) as owner, channel_at(cluster.url(1)) as other:
+    with channel_at(cluster.amqp_url(2)) as owner, channel_at(cluster.amqp_url(1)) as other:
         publish(other, mine := owner.queue_declare("", exclusive=True).method.queue, 1, 2, 3)
         before = dropped().get("queue_deleted", 0)
         cluster.managers[2].pause()
@@ -125,43 +127,43 @@ def the_owner_of_a_queue_hears_that_it_was_cleared() -> None:
 
 def a_manager_that_stops_finishes_its_commits() -> None:
     def move() -> None:
-        with channel_at(cluster.url(2), confirms=False) as mover, contextlib.suppress(pika.exceptions.AMQPConnectionError):
+        with channel_at(cluster.amqp_url(2), confirms=False) as mover, contextlib.suppress(pika.exceptions.AMQPConnectionError):
             mover.tx_select()
             for method, _, body in mover.consume(source):
                 mover.basic_publish("", target, body)
                 mover.basic_ack(method.delivery_tag)
                 mover.tx_commit()
 
-    with channel_at(cluster.url()) as channel, ThreadPoolExecutor() as pool:
+    with channel_at(cluster.amqp_url()) as channel, ThreadPoolExecutor() as pool:
         source, target = declare(channel), declare(channel)
         cluster.produce(source, range(2000))
         movers = [pool.submit(move) for _ in range(3)]
         await_condition(lambda: count(channel, target) > 50, PATIENCE, "they are at work")
         cluster.managers[2].terminate()
-        expect([mover.result() for mover in movers], [None] * 3)
-        expect(count(channel, source) + count(channel, target), 2000)
+        assert [mover.result() for mover in movers] == [None] * 3
+        assert count(channel, source) + count(channel, target) == 2000
     cluster.start()
 
 
 def the_count_of_a_declaration_in_a_loop_catches_up() -> None:
-    with channel_at(cluster.url()) as channel:
+    with channel_at(cluster.amqp_url()) as channel:
         def declared() -> int:
             return channel.queue_declare("again", auto_delete=True).method.message_count
-        expect({declared() for _ in range(20)}, {0})
+        assert {declared() for _ in range(20)} == {0}
         publish(channel, "again", "m")
         await_condition(declared, PATIENCE, "it counts again")
 
 
 def a_long_queue_drops_its_oldest_too() -> None:
-    with channel_at(cluster.url()) as channel:
+    with channel_at(cluster.amqp_url()) as channel:
         queue = declare(channel, max_length=12_000)
         for part in range(26):
             cluster.baton("produce", "-q", queue, stdin=f"{part}\n" * 500, managers=cluster.managers[part % 3].address)
             count(channel, queue)
-        expect(set(Inbox(channel, queue, auto_ack=True).await_size(12_000)), set(map(str, range(2, 26))))
+        assert set(Inbox(channel, queue, auto_ack=True).await_size(12_000)) == set(map(str, range(2, 26)))
 
 
-with Doors() as cluster:
+with Cluster(copies=3, amqp=True) as cluster:
     run([every_drop_is_counted_by_its_reason, a_delayed_exchange_delays_only_its_own_queues, native_tasks_keep_their_order_across_managers,
          a_client_gets_back_what_it_held_at_a_dead_manager],
         slow=[the_client_hangs_up_first, a_binding_after_a_restart_of_the_center_holds_at_all_managers, a_long_queue_drops_its_oldest_too,

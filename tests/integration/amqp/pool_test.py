@@ -6,9 +6,11 @@ from concurrent.futures import ThreadPoolExecutor
 
 from pika import frame, spec
 
-from doors import Doors, door_of
-from cases import run_cases
-from operator_tools import PATIENCE, metrics
+from tests.harness.cluster import Cluster
+from tests.harness.daemon import door_of
+from tests.harness.rest import metrics
+from tests.harness.waiting import PATIENCE
+from tests.integration.cases import run_cases
 
 QUEUES = int(os.environ.get("BATON_QUEUES", 20_000))
 CONNECTIONS, ROUNDS = 40, 5
@@ -38,7 +40,7 @@ def use_queues(address: str, names: range) -> None:
 
 
 def temporary_queues_leave_nothing_behind() -> None:
-    with Doors(managers=1) as alone, ThreadPoolExecutor(CONNECTIONS) as pool:
+    with Cluster(managers=1, amqp=True) as alone, ThreadPoolExecutor(CONNECTIONS) as pool:
         center, manager = alone.leader(), alone.managers[0]
         sizes = []
         for end in range(step := QUEUES // ROUNDS, QUEUES + 1, step):

@@ -9,9 +9,8 @@ from collections.abc import Callable
 import amqp
 import pika
 
-from doors import Inbox, await_count, await_events, await_gone, channel_at, count, declare, drain, exists, fresh, publish, refused
-from operator_tools import PATIENCE, expect
-from trio import await_condition
+from tests.harness.waiting import PATIENCE, await_condition
+from tests.integration.amqp.doors import Inbox, await_count, await_events, await_gone, channel_at, count, declare, drain, exists, fresh, publish, refused
 
 CASES: list[Callable[[], None]] = []
 URLS: list[str] = []  # of three doors of one cluster, which may be the same
@@ -40,8 +39,8 @@ def a_message_comes_back_as_it_was_sent(here, there) -> None:
     for body in (b"", bytes(range(256)) * 2000):
         here.basic_publish("", queue, body, pika.BasicProperties(headers=headers, **sent))
         method, properties, got = there.basic_get(queue, auto_ack=True)
-        expect((got, method.exchange, method.routing_key, method.redelivered, method.message_count), (body, "", queue, False, 0))
-        expect(({name: getattr(properties, name) for name in sent}, own_headers(properties)), (sent, headers))
+        assert (got, method.exchange, method.routing_key, method.redelivered, method.message_count) == (body, "", queue, False, 0)
+        assert ({name: getattr(properties, name) for name in sent}, own_headers(properties)) == (sent, headers)
 
 
 @case
@@ -49,16 +48,16 @@ def a_count_sees_what_the_connection_has_sent(here, there) -> None:
     queue = declare(here)
     plain = here.connection.channel()
     publish(plain, queue, *range(50))
-    expect(count(plain, queue), 50)
+    assert count(plain, queue) == 50
     method, _, _ = plain.basic_get(queue)
-    expect((method.message_count, count(plain, queue)), (49, 49))
+    assert (method.message_count, count(plain, queue)) == (49, 49)
     plain.basic_nack(method.delivery_tag)
-    expect(count(plain, queue), 50)
+    assert count(plain, queue) == 50
     method, _, body = plain.basic_get(queue)
-    expect((body, method.redelivered), (b"0", True))
-    expect(plain.queue_purge(queue).method.message_count, 49)
+    assert (body, method.redelivered) == (b"0", True)
+    assert plain.queue_purge(queue).method.message_count == 49
     plain.close()
-    expect(drain(there, queue), ["0"])
+    assert drain(there, queue) == ["0"]
 
 
 @case
@@ -66,10 +65,10 @@ def one_publishers_messages_reach_one_consumer_in_order(here, there) -> None:
     queue = declare(here)
     inbox = Inbox(there, queue)
     publish(here.connection.channel(), queue, *range(2500))
-    expect(inbox.await_size(2500), list(map(str, range(2500))))
+    assert inbox.await_size(2500) == list(map(str, range(2500)))
     there.basic_ack(0, multiple=True)
     there.close()
-    expect(count(here, queue), 0)
+    assert count(here, queue) == 0
 
 
 @case
@@ -84,7 +83,7 @@ def prefetch_limits_each_consumer_or_the_channel(here, there) -> None:
         await_events(channel, lambda: sum(map(len, inboxes)) >= wanted, "the prefetch is used")
         channel.basic_ack(1)
         await_events(channel, lambda: sum(map(len, inboxes)) > wanted, "an ack makes room")
-        expect((count(channel, first) + count(channel, second), sum(map(len, inboxes))), (10 - wanted - 1, wanted + 1))
+        assert (count(channel, first) + count(channel, second), sum(map(len, inboxes))) == (10 - wanted - 1, wanted + 1)
         channel.close()
         await_condition(lambda: count(here, first) + count(here, second) == 9, PATIENCE, "the others come back")
 
@@ -97,8 +96,8 @@ def what_is_not_acked_comes_again(here, there) -> None:
     inbox.await_size(3)
     there.basic_ack(1)
     there.basic_recover(requeue=True)
-    expect(sorted(inbox.await_size(5)[3:]), ["b", "c"])
-    expect([method.redelivered for method, _, _ in inbox], [False] * 3 + [True] * 2)
+    assert sorted(inbox.await_size(5)[3:]) == ["b", "c"]
+    assert [method.redelivered for method, _, _ in inbox] == [False] * 3 + [True] * 2
     there.basic_cancel(inbox.tag)
     there.basic_reject(4, requeue=False)
     there.connection.close()
@@ -115,14 +114,14 @@ def exchanges_route_by_their_type(here, there) -> None:
         publish(there, key, "m", exchange=exchange, **properties)
         return [place for place, queue in enumerate(queues) if count(there, queue) == 1]
 
-    expect(reached("direct", ["a", "b", "a", "#"], "a"), [0, 2])
-    expect(reached("direct", ["a", "b", "c"], "a", headers={"CC": ["b", "a"]}), [0, 1])
-    expect(reached("direct", ["a", "b", "c"], "a", headers={"BCC": ["c"]}), [0, 2])
-    expect(reached("fanout", ["a", "b"], "c"), [0, 1])
-    expect(reached("topic", ["a.*.c", "#", "a.#.c.#", "*.c", "a..c", "a*"], "a..c"), [0, 1, 2, 4])
-    expect(reached("topic", ["*", "#", ""], ""), [1, 2])
-    expect(reached("headers", [{"a": 1, "b": "x"}, {"a": 1, "c": 2}, {"x-match": "any", "a": 2, "b": "x"}, {"x-match": "any"}], "",
-                   headers={"a": 1, "b": "x"}), [0, 2])
+    assert reached("direct", ["a", "b", "a", "#"], "a") == [0, 2]
+    assert reached("direct", ["a", "b", "c"], "a", headers={"CC": ["b", "a"]}) == [0, 1]
+    assert reached("direct", ["a", "b", "c"], "a", headers={"BCC": ["c"]}) == [0, 2]
+    assert reached("fanout", ["a", "b"], "c") == [0, 1]
+    assert reached("topic", ["a.*.c", "#", "a.#.c.#", "*.c", "a..c", "a*"], "a..c") == [0, 1, 2, 4]
+    assert reached("topic", ["*", "#", ""], "") == [1, 2]
+    assert reached("headers", [{"a": 1, "b": "x"}, {"a": 1, "c": 2}, {"x-match": "any", "a": 2, "b": "x"}, {"x-match": "any"}], "",
+                   headers={"a": 1, "b": "x"}) == [0, 2]
 
 
 @case
@@ -140,7 +139,7 @@ def exchanges_pass_messages_on(here, there) -> None:
     here.exchange_unbind(second, first, "k")
     here.queue_unbind(queue, first, "k")
     publish(there, "k", "unbound", exchange=first)
-    expect((drain(there, queue), drain(there, rest)), (["once"], ["spare", "unbound"]))
+    assert (drain(there, queue), drain(there, rest)) == (["once"], ["spare", "unbound"])
     with refused(403):
         publish(there, "k", "m", exchange=second)
 
@@ -154,13 +153,13 @@ def a_deletion_takes_its_bindings_along(here, there) -> None:
     here.queue_bind(queue, exchange)
     publish(here, queue, "held", "ready")
     held, _, _ = here.basic_get(queue)
-    expect(here.queue_delete(queue).method.message_count, 1)
+    assert here.queue_delete(queue).method.message_count == 1
     assert not exists(there, queue)
     there.queue_declare(queue)
     here.basic_nack(held.delivery_tag)
     for key in range(70):
         publish(here, f"{queue}.{key}", "unbound", exchange="amq.direct")
-    expect(drain(here, queue), [])
+    assert drain(here, queue) == []
     gone = there.connection.channel()
     there.queue_delete("never-declared")
     there.exchange_delete("never-declared")
@@ -182,7 +181,7 @@ def a_mandatory_message_without_a_queue_is_returned(here, _) -> None:
         here.basic_publish("amq.direct", "nowhere", b"back", mandatory=True)
     except pika.exceptions.UnroutableError as error:
         returned, = error.messages
-    expect((returned.method.reply_code, returned.method.reply_text, returned.body), (312, "NO_ROUTE", b"back"))
+    assert (returned.method.reply_code, returned.method.reply_text, returned.body) == (312, "NO_ROUTE", b"back")
 
 
 @case
@@ -228,7 +227,7 @@ def mistakes_get_their_codes(here, there) -> None:
             (540, lambda c: c.basic_recover(requeue=False))):
         with channel_at(URLS[0]) as channel, refused(code):
             mistake(channel)
-    expect(drain(here, queue), ["m"])
+    assert drain(here, queue) == ["m"]
 
 
 @case
@@ -236,12 +235,12 @@ def temporary_queues_end_with_their_users(here, there) -> None:
     with channel_at(URLS[0]) as owner:
         exclusive = owner.queue_declare("", exclusive=True).method.queue
         publish(there, exclusive, "from elsewhere")
-        expect(drain(owner, exclusive), ["from elsewhere"])
+        assert drain(owner, exclusive) == ["from elsewhere"]
     await_gone(there, exclusive)
 
     here.queue_declare(shared := fresh(), auto_delete=True)
     first, second = Inbox(here, shared), Inbox(there, shared)
-    expect(here.queue_declare(shared, passive=True).method.consumer_count, 2)
+    assert here.queue_declare(shared, passive=True).method.consumer_count == 2
     here.basic_cancel(first.tag)
     assert exists(here, shared)
     there.basic_cancel(second.tag)
@@ -265,7 +264,7 @@ def consumers_are_told_when_their_queue_is_deleted(here, there) -> None:
     inbox = Inbox(there, queue := declare(here))
     here.queue_delete(queue)
     await_events(there, lambda: cancelled, "the consumer is cancelled")
-    expect([frame.method.consumer_tag for frame in cancelled], [inbox.tag])
+    assert [frame.method.consumer_tag for frame in cancelled] == [inbox.tag]
 
 
 @case
@@ -274,7 +273,7 @@ def a_reply_reaches_its_caller_directly(here, there) -> None:
     publish(here, queue := declare(there), "question", reply_to="amq.rabbitmq.reply-to")
     _, properties, _ = there.basic_get(queue, auto_ack=True)
     publish(there, properties.reply_to, "answer")
-    expect(replies.await_size(1), ["answer"])
+    assert replies.await_size(1) == ["answer"]
 
 
 @case
@@ -283,7 +282,7 @@ def higher_priorities_go_first(here, _) -> None:
         queue = declare(here, max_priority=most)
         for place, priority in enumerate(priorities):
             publish(here, queue, place, priority=priority)
-        expect(drain(here, queue), list(map(str, order)))
+        assert drain(here, queue) == list(map(str, order))
 
 
 @case
@@ -303,10 +302,10 @@ def dead_letters_say_why_they_died(here, there) -> None:
                                 ("maxlen", short, "maxlen")):
         headers = deaths[body].headers
         death, = headers["x-death"]
-        expect([death[name] for name in ("queue", "reason", "count", "exchange", "routing-keys")], [queue, reason, 1, "", [queue]])
-        expect((headers["x-first-death-queue"], headers["x-first-death-reason"], deaths[body].expiration), (queue, reason, None))
-    expect((deaths["rejected"].headers["own"], deaths["own time"].headers["x-death"][0]["original-expiration"]), (1, "50"))
-    expect(drain(here, short), ["second", "third"])
+        assert [death[name] for name in ("queue", "reason", "count", "exchange", "routing-keys")] == [queue, reason, 1, "", [queue]]
+        assert (headers["x-first-death-queue"], headers["x-first-death-reason"], deaths[body].expiration) == (queue, reason, None)
+    assert (deaths["rejected"].headers["own"], deaths["own time"].headers["x-death"][0]["original-expiration"]) == (1, "50")
+    assert drain(here, short) == ["second", "third"]
 
 
 @case
@@ -320,7 +319,7 @@ def a_message_can_wait_in_one_queue_for_its_retry_in_another(here, there) -> Non
         inbox.await_size(size)
         there.basic_nack(size, requeue=False)
     inbox.await_size(3)
-    expect([(death["queue"], death["count"]) for death in inbox[2][1].headers["x-death"]], [(wait, 2), (work, 2)])
+    assert [(death["queue"], death["count"]) for death in inbox[2][1].headers["x-death"]] == [(wait, 2), (work, 2)]
 
 
 @case
@@ -330,7 +329,7 @@ def a_full_queue_can_pass_what_it_rejects_to_its_dead_letter_exchange(here, ther
     publish(here, full, "kept")
     with contextlib.suppress(pika.exceptions.NackError):
         publish(here, full, "rejected")
-    expect((inbox.await_size(1), inbox[0][1].headers["x-first-death-reason"], drain(here, full)), (["rejected"], "maxlen", ["kept"]))
+    assert (inbox.await_size(1), inbox[0][1].headers["x-first-death-reason"], drain(here, full)) == (["rejected"], "maxlen", ["kept"])
 
 
 @case
@@ -342,8 +341,8 @@ def a_message_that_is_returned_too_often_dies(here, there) -> None:
     for size in (1, 2):
         inbox.await_size(size)
         there.basic_nack(size)
-    expect((graves.await_size(1), graves[0][1].headers["x-first-death-reason"], len(inbox)), (["m"], "delivery_limit", 2))
-    expect(inbox[1][1].headers["x-delivery-count"], 1)
+    assert (graves.await_size(1), graves[0][1].headers["x-first-death-reason"], len(inbox)) == (["m"], "delivery_limit", 2)
+    assert inbox[1][1].headers["x-delivery-count"] == 1
 
 
 @case
@@ -361,7 +360,7 @@ def no_message_expires_early(here, there) -> None:
 def a_delay_queue_hands_its_message_on_before_it_expires(here, there) -> None:
     inbox = Inbox(there, target := declare(here))
     publish(here, declare(here, message_ttl=600, expires=900, dead_letter_exchange="", dead_letter_routing_key=target), "m")
-    expect(inbox.await_size(1), ["m"])
+    assert inbox.await_size(1) == ["m"]
 
 
 @case
@@ -373,7 +372,7 @@ def limits_of_time_and_length_drop_messages(here, there) -> None:
         publish(here, full, 3)
         raise AssertionError("a full queue has taken a message")
     except pika.exceptions.NackError:
-        expect(drain(here, full), ["1", "2"])
+        assert drain(here, full) == ["1", "2"]
     publish(here, full, 4)
     await_count(here, mortal, 0)
 

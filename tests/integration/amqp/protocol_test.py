@@ -1,10 +1,10 @@
 #!/usr/bin/python3
 """The cases that RabbitMQ passes too, with three managers."""
-from doors import Doors
-import queue_cases
-from cases import run_cases
-from protocol_cases import CASES, URLS
+from tests.harness.cluster import Cluster
+from tests.integration.amqp import queue_cases
+from tests.integration.amqp.protocol_cases import CASES, URLS
+from tests.integration.cases import run_cases
 
-with Doors() as cluster:
-    URLS += [cluster.url(door) for door in range(3)]
+with Cluster(copies=3, amqp=True) as cluster:
+    URLS += [cluster.amqp_url(door) for door in range(3)]
     run_cases([*CASES, *queue_cases.CASES])

@@ -7,9 +7,8 @@ from collections.abc import Callable
 
 import pika
 
-from doors import Inbox, await_count, await_events, count, declare, drain, fresh, publish, refused
-from operator_tools import expect
-from protocol_cases import case, own_headers
+from tests.integration.amqp.doors import Inbox, await_count, await_events, count, declare, drain, fresh, publish, refused
+from tests.integration.amqp.protocol_cases import case, own_headers
 
 CASES: list[Callable[[], None]] = []
 
@@ -26,11 +25,11 @@ def only_deaths_since_the_last_publish_form_a_cycle(here, there) -> None:
         publish(here, first, "m", headers=inbox[-1][1].headers if inbox else None)
         inbox.await_size(size)
         headers = inbox[-1][1].headers
-        expect([(death["queue"], death["count"]) for death in headers["x-death"]], [(second, 1), (first, 1)])
-        expect([headers[f"x-last-death-{name}"] for name in ("queue", "reason", "exchange")], [second, "expired", ""])
+        assert [(death["queue"], death["count"]) for death in headers["x-death"]] == [(second, 1), (first, 1)]
+        assert [headers[f"x-last-death-{name}"] for name in ("queue", "reason", "exchange")] == [second, "expired", ""]
     publish(here, work, "m", headers=headers)
     inbox.await_size(4)
-    expect(set(inbox[-1][1].headers), set(headers))
+    assert set(inbox[-1][1].headers) == set(headers)
 
 
 @case
@@ -41,7 +40,7 @@ def properties_may_fill_a_frame_and_still_become_a_dead_letter(here, there) -> N
     assert own_headers(properties) == sent
     there.basic_reject(method.delivery_tag, requeue=False)
     inbox.await_size(1)
-    expect((len(inbox[0][1].headers["trace"]), inbox[0][1].headers["x-death"][0]["queue"]), (131_000, queue))
+    assert (len(inbox[0][1].headers["trace"]), inbox[0][1].headers["x-death"][0]["queue"]) == (131_000, queue)
 
 
 @case
@@ -50,7 +49,7 @@ def messages_keep_their_order_across_doors(a, b, c) -> None:
     for number, channel in enumerate([a, b, c] * 3):
         publish(channel, queue, number)
         await_count(channel, queue, number + 1)
-    expect(Inbox(b, queue).await_size(9), list("012345678"))
+    assert Inbox(b, queue).await_size(9) == list("012345678")
 
 
 @case
@@ -60,7 +59,7 @@ def a_length_limit_drops_the_oldest_of_all_doors(a, b, c) -> None:
         for number, channel in enumerate([a, b, c] * 7):
             publish(channel, queue, number)
             count(channel, queue)
-        expect(drain(c, queue), ["16", "17", "18", "19", "20"])
+        assert drain(c, queue) == ["16", "17", "18", "19", "20"]
 
 
 @case
@@ -70,7 +69,7 @@ def a_limit_of_bytes_counts_only_ready_bodies(here) -> None:
     for body in ("too long", "aa", "bb", "cc", "d", "e"):
         with contextlib.suppress(pika.exceptions.NackError):
             publish(here, queue, body)
-    expect(drain(here, queue), ["aa", "bb", "d"])
+    assert drain(here, queue) == ["aa", "bb", "d"]
 
 
 @case
@@ -106,7 +105,7 @@ def a_quorum_queue_counts_deliveries_without_a_limit(here) -> None:
             inbox.await_size(size)
             here.basic_nack(inbox[-1][0].delivery_tag)
         inbox.await_size(returns + 1)
-        expect([(properties.headers or {}).get("x-delivery-count", 0) for _, properties, _ in inbox], list(range(returns + 1)))
+        assert [(properties.headers or {}).get("x-delivery-count", 0) for _, properties, _ in inbox] == list(range(returns + 1))
 
 
 @case
@@ -119,10 +118,10 @@ def a_time_to_live_goes_on_across_requeues_and_ends_no_delivery(here, there) -> 
     there.basic_consume(queue, lambda channel, method, *_: channel.basic_nack(method.delivery_tag))
     began = time.monotonic()
     publish(here, queue, "returned")
-    expect((inbox.await_size(1), inbox[0][1].headers["x-first-death-reason"]), (["returned"], "expired"))
+    assert (inbox.await_size(1), inbox[0][1].headers["x-first-death-reason"]) == (["returned"], "expired")
     assert time.monotonic() - began >= 0.5
     here.basic_reject(1, requeue=False)
-    expect((inbox.await_size(2)[1], inbox[1][1].headers["x-first-death-reason"]), ("held", "rejected"))
+    assert (inbox.await_size(2)[1], inbox[1][1].headers["x-first-death-reason"]) == ("held", "rejected")
 
 
 @case
@@ -131,7 +130,7 @@ def a_single_active_consumer_hands_over_in_order(a, b, c) -> None:
     inboxes = [Inbox(channel, queue) for channel in (a.connection.channel(), a.connection.channel(), b)]
     for number, inbox in enumerate(inboxes, 1):
         publish(c, queue, *range(3 * number - 3, 3 * number))
-        expect(inbox.await_size(3 * number), list(map(str, range(3 * number))))
+        assert inbox.await_size(3 * number) == list(map(str, range(3 * number)))
         inbox.channel.close()
 
 
@@ -145,7 +144,7 @@ def a_hash_exchange_keeps_each_key_at_one_queue(here, there) -> None:
             publish(channel, "same" if arguments else key, key, exchange=exchange, headers={"h": key}, message_id=key)
         sizes = [count(here, queue) for queue in queues]
         assert 0 < sizes[0] < sizes[1] and sum(sizes) == 80, sizes
-        expect(set(Counter(drain(here, queues[0])).values()), {2})
+        assert set(Counter(drain(here, queues[0])).values()) == {2}
     with refused(406, "integer"):
         here.queue_bind(queue, exchange, "heavy")
 
@@ -159,13 +158,13 @@ def publishes_and_acks_wait_for_the_commit(here, there) -> None:
     for body, end in (("undone", channel.tx_rollback), ("done", channel.tx_commit)):
         publish(channel, target, body)
         channel.basic_ack(1)
-        expect(count(channel, target), 0)
+        assert count(channel, target) == 0
         end()
     publish(channel, target, "never committed")
     channel.basic_ack(2)
     channel.close()
     await_count(there, source, 1)
-    expect((drain(there, source), drain(there, target)), (["b"], ["done"]))
+    assert (drain(there, source), drain(there, target)) == (["b"], ["done"])
 
 
 @case
@@ -179,9 +178,9 @@ def a_commit_fails_if_a_queue_rejects_a_message(here) -> None:
 @case
 def gets_in_a_loop_count_down(here) -> None:
     publish(here, queue := declare(here), *range(30))
-    expect([here.basic_get(queue, auto_ack=True)[0].message_count for _ in range(5)], [29, 28, 27, 26, 25])
+    assert [here.basic_get(queue, auto_ack=True)[0].message_count for _ in range(5)] == [29, 28, 27, 26, 25]
     publish(here, queue, 30)
-    expect((here.basic_get(queue, auto_ack=True)[0].message_count, drain(here, queue)), (25, list(map(str, range(6, 31)))))
+    assert (here.basic_get(queue, auto_ack=True)[0].message_count, drain(here, queue)) == (25, list(map(str, range(6, 31))))
 
 
 @case
@@ -189,7 +188,7 @@ def a_name_that_only_ends_like_a_built_in_exchange_is_free(here, there) -> None:
     here.exchange_declare("logs/amq.topic", "fanout")
     here.queue_bind(queue := declare(here), "logs/amq.topic", "other")
     publish(there, "key", "m", exchange="logs/amq.topic")
-    expect(drain(there, queue), ["m"])
+    assert drain(there, queue) == ["m"]
     here.exchange_delete("logs/amq.topic")
 
 

@@ -7,9 +7,9 @@ from pathlib import Path
 
 import pika
 
-from doors import channel_at
-from cases import skip
-from trio import await_condition
+from tests.harness.waiting import await_condition
+from tests.integration.amqp.doors import channel_at
+from tests.integration.cases import skip
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[3] / "scripts/lib"))
 from peers.systems import RabbitMq

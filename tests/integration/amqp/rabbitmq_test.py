@@ -6,12 +6,10 @@ import tempfile
 from collections.abc import Callable
 from pathlib import Path
 
-from rabbitmq import rabbitmq, url_of, use_current_celery
-import celery_cases
-import protocol_cases
-import queue_cases
-from cases import run_cases
-from doors import Doors
+from tests.harness.cluster import Cluster
+from tests.integration.amqp import celery_cases, protocol_cases, queue_cases
+from tests.integration.amqp.rabbitmq import rabbitmq, url_of, use_current_celery
+from tests.integration.cases import run_cases
 
 # RabbitMQ's count may overtake a publish, and a declaration the end of a socket.
 STRICTER = ("a_count_sees_what_the_connection_has_sent", "a_client_that_lost_its_socket_can_declare_its_exclusive_queue_again")
@@ -38,6 +36,6 @@ def cases_at(name: str, urls: list[str]) -> list[Callable[[], None]]:
 
 use_current_celery()
 with contextlib.ExitStack() as stack:
-    rabbit, one, three = map(stack.enter_context, (rabbitmq(), Doors(managers=1), Doors()))
+    rabbit, one, three = map(stack.enter_context, (rabbitmq(), Cluster(managers=1, amqp=True), Cluster(copies=3, amqp=True)))
     run_cases([*cases_at("rabbitmq", [url_of(rabbit)] * 3), *cases_at("one_manager", [one.url()] * 3),
                *cases_at("three_managers", [three.url(door) for door in range(3)])])

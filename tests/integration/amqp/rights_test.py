@@ -1,32 +1,30 @@
 #!/usr/bin/python3
 """TLS, log-ins and rights at the AMQP door."""
 import os
-import sys
 from pathlib import Path
 
 import pika
 
-from doors import WITH_AMQP, Inbox, await_events, channel_at, door_of, drain, publish, refused
-
-sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "security"))
-from secured import Secured, context_of
-import celery_cases
-from centers import run
-from operator_tools import expect
+from tests.harness.cluster import Cluster
+from tests.harness.daemon import door_of
+from tests.harness.security import context_of
+from tests.integration.amqp import celery_cases
+from tests.integration.amqp.doors import Inbox, await_events, channel_at, drain, publish, refused
+from tests.integration.cases import run
 
 
 def log_in(credentials: object, folder: Path | None = None) -> pika.ConnectionParameters:
     host, port = door_of(cluster.managers[0]).split(":")
     return pika.ConnectionParameters(host, int(port), credentials=credentials,
-                                     ssl_options=pika.SSLOptions(context_of(folder or cluster.trust_only()), host))
+                                     ssl_options=pika.SSLOptions(context_of(folder or cluster.security.trust_only()), host))
 
 
 def as_new_user(name: str, *allow: str) -> pika.ConnectionParameters:
-    return log_in(pika.PlainCredentials(name, cluster.add_user(name, *allow)))
+    return log_in(pika.PlainCredentials(name, cluster.security.add_user(name, *allow)))
 
 
 def only_a_user_with_its_own_secret_is_let_in() -> None:
-    secret = cluster.add_user("ann", "look:*")
+    secret = cluster.security.add_user("ann", "look:*")
     for user, password in (("guest", "guest"), ("ann", "wrong"), ("admin", secret)):
         try:
             pika.BlockingConnection(log_in(pika.PlainCredentials(user, password)))
@@ -85,7 +83,7 @@ def only_producers_and_consumers_may_use_reply_queues() -> None:
                 with channel_at(user) as channel, refused(403, "may not"):
                     mistake(channel)
         publish(server, address, "answer")
-        expect(answers.await_size(1), ["answer"])
+        assert answers.await_size(1) == ["answer"]
 
 
 def adopting_a_queue_neither_locks_its_owner_out_nor_shows_its_tasks() -> None:
@@ -106,9 +104,9 @@ def the_right_on_an_exchange_reaches_its_queues_and_the_history_names_the_user()
     with channel_at(as_new_user("cleo", "produce,consume:news", "consume,operate:amq.gen-*")) as channel:
         channel.queue_bind(mine := channel.queue_declare("", exclusive=True).method.queue, "news")
         publish(channel, "", "m", exchange="news", user_id="cleo")
-        expect(drain(channel, mine), ["m"])
+        assert drain(channel, mine) == ["m"]
     task = admin.basic_get("hidden")[1].headers["x-baton-task"]
-    expect(cluster.rows("task", "history", task)[0]["user"], "cleo")
+    assert cluster.rows("task", "history", task)[0]["user"] == "cleo"
 
 
 def a_connection_ends_with_its_users_right() -> None:
@@ -123,14 +121,14 @@ def a_connection_ends_with_its_users_right() -> None:
 
 
 def celery_works_with_tls_and_the_rights_on_its_own_host() -> None:
-    secret = cluster.add_user("shop", "produce,consume,operate:shop/*")
-    os.environ["BROKER_CA"] = str(cluster.trust_only() / "ca.crt")
+    secret = cluster.security.add_user("shop", "produce,consume,operate:shop/*")
+    os.environ["BROKER_CA"] = str(cluster.security.trust_only() / "ca.crt")
     with celery_cases.Worker(cluster.folder, f"amqps://shop:{secret}@{door_of(cluster.managers[0])}/shop"):
         for case in celery_cases.CASES:
             case()
 
 
-with Secured(manager_arguments=WITH_AMQP) as cluster, channel_at(log_in(pika.credentials.ExternalCredentials(), cluster.admin)) as admin:
+with Cluster(managers=1, tls=True, amqp=True) as cluster, channel_at(log_in(pika.credentials.ExternalCredentials(), cluster.security.admin)) as admin:
     run([only_a_user_with_its_own_secret_is_let_in, each_method_needs_its_right, only_producers_and_consumers_may_use_reply_queues,
          adopting_a_queue_neither_locks_its_owner_out_nor_shows_its_tasks,
          the_right_on_an_exchange_reaches_its_queues_and_the_history_names_the_user],

@@ -9,29 +9,27 @@ import shutil
 import signal
 import stat
 import subprocess
-import sys
 import tempfile
 from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
-sys.path[:0] = [str(Path(__file__).resolve().parents[1] / folder) for folder in ("topics", "security")]
-from topics import Topics
-from cases import skip
-from centers import Load, Row, run
-from copies import NO_ROOM, await_stored, files_with, set_flag, submit
-from machine import own_machine
-from operator_tools import PATIENCE, expect
-from secured import Secured, run_program
-from terminal import Terminal
-from tracing import injected, why_no_strace
-from trio import Daemon, await_condition
-from watched import Watched, check_log
+from tests.harness.cluster import Cluster
+from tests.harness.daemon import Daemon, run_program, set_flag
+from tests.harness.load import Load
+from tests.harness.rest import submit
+from tests.harness.terminal import Terminal
+from tests.harness.tracing import injected, why_no_strace
+from tests.harness.waiting import PATIENCE, Row, await_condition
+from tests.harness.watched import Watched, check_log
+from tests.integration.cases import run, skip
+from tests.integration.centers.machine import own_machine
+from tests.integration.copies.copies import NO_ROOM, await_stored, files_with
 
 MIB = 1 << 20
 
 
-def create(cluster: Topics, name: str | Path, *flags: object, code: int = 0, says: str = "", **options: Any) -> Row:
+def create(cluster: Cluster, name: str | Path, *flags: object, code: int = 0, says: str = "", **options: Any) -> Row:
     """Returns the summary. A backup that succeeds must also pass `verify`."""
     done = subprocess.run(cluster.command("backup", "create", name, *flags, "-o", "json"), cwd=cluster.folder, capture_output=True,
                           text=True, timeout=2 * PATIENCE, check=False, **options)
@@ -62,7 +60,7 @@ def flip(path: Path, at: int) -> None:
         file.write(bytes([changed]))
 
 
-def status(cluster: Topics) -> Row:
+def status(cluster: Cluster) -> Row:
     return cluster.rows("center", "status")[0]
 
 
@@ -77,7 +75,7 @@ def run_and_expect(command: list[str], code: int, says: str) -> None:
     assert done.returncode == code and says in done.stderr, f"exit {done.returncode}: {done.stderr}"
 
 
-def kill_and_await_down(cluster: Topics, manager: Daemon) -> None:
+def kill_and_await_down(cluster: Cluster, manager: Daemon) -> None:
     manager.kill()
     await_condition(lambda: any(row["name"] == manager.name and row["state"] == "down" for row in cluster.rows("manager", "ls")),
                     PATIENCE, f"{manager.name} is down")
@@ -86,7 +84,7 @@ def kill_and_await_down(cluster: Topics, manager: Daemon) -> None:
 class Slow(Watched):
     """A backup in the background. At the default rate it does not finish."""
 
-    def __init__(self, cluster: Topics, name: str, *flags: str, rate: str = "1", lease: str = "10m") -> None:
+    def __init__(self, cluster: Cluster, name: str, *flags: str, rate: str = "1", lease: str = "10m") -> None:
         super().__init__(name, cluster.folder / f"{name}.log")
         self.folder = cluster.folder / name
         self.spawn(cluster.command("backup", "create", self.folder, "--rate", rate, "--lease", lease, *flags))
@@ -105,7 +103,7 @@ class Slow(Watched):
     def check_fails(self, code: int, reason: str) -> None:
         self.await_exit(code)
         assert reason in self.said(), self.said()
-        expect(list(self.folder.iterdir()), [])
+        assert list(self.folder.iterdir()) == []
 
     def check_succeeds(self) -> None:
         self.await_exit(0)
@@ -113,17 +111,17 @@ class Slow(Watched):
 
 
 def a_backup_is_private_is_recorded_and_is_refused_by_the_name_of_a_damaged_file() -> None:
-    with Topics(managers=2, replicas=1) as cluster:
+    with Cluster(managers=2, copies=1) as cluster:
         for manager in cluster.managers:
             submit(manager, "q", "a task")
-        cluster.topic("create t")
-        cluster.publish("t", ["an event"])
+        cluster.topics.run("create t")
+        cluster.topics.publish("t", ["an event"])
         (backup := cluster.folder / "backup").mkdir(0o755)
         summary = create(cluster, "backup", umask=0)
-        expect((summary["format"], summary["shards"], summary["topics"]), (1, 2, 1))
-        expect((count(backup, "a task"), count(backup, "an event")), (2, 1))
-        expect((stat.S_IMODE(backup.stat().st_mode), {stat.S_IMODE(path.stat().st_mode) for path in backup.iterdir()}), (0o700, {0o600}))
-        expect(status(cluster)["last_backup"], summary["began"])
+        assert (summary["format"], summary["shards"], summary["topics"]) == (1, 2, 1)
+        assert (count(backup, "a task"), count(backup, "an event")) == (2, 1)
+        assert (stat.S_IMODE(backup.stat().st_mode), {stat.S_IMODE(path.stat().st_mode) for path in backup.iterdir()}) == (0o700, {0o600})
+        assert status(cluster)["last_backup"] == summary["began"]
         await_released(*cluster.managers)
         create(cluster, "backup", code=4, says="is not an empty directory")
 
@@ -142,8 +140,8 @@ def a_backup_is_private_is_recorded_and_is_refused_by_the_name_of_a_damaged_file
 
 
 def since_links_what_is_intact_and_fetches_the_rest() -> None:
-    with Topics(managers=1, replicas=1) as cluster:
-        cluster.fill(cluster.door(), "q", 7)
+    with Cluster(managers=1, copies=1) as cluster:
+        cluster.shards.fill(cluster.door(), "q", 7)
         create(cluster, "first")
         submit(cluster.door(), "q", "a later task")
         summary = create(cluster, "second", "--since", "first")
@@ -151,14 +149,14 @@ def since_links_what_is_intact_and_fetches_the_rest() -> None:
         assert summary["reused_bytes"] >= 4 * MIB > summary["fetched_bytes"] and first.samefile(second), summary
         verify(first.parent)
         shutil.rmtree(first.parent)
-        expect(count(second.parent, "a later task"), 1)
+        assert count(second.parent, "a later task") == 1
         flip(second, 1000)
         create(cluster, "third", "--since", "second", says="warning: second/shard-1-1 is damaged")
         verify(second.parent, 1, "shard-1-1 is damaged")  # It was not written through the link.
 
 
 def a_backup_that_is_interrupted_or_loses_its_hold_says_why_and_leaves_nothing() -> None:
-    with Topics(managers=2, replicas=1) as cluster:
+    with Cluster(managers=2, copies=1) as cluster:
         submit(cluster.managers[1], "q")
         interrupted, disturbed = (Slow(cluster, name).await_file() for name in ("interrupted", "disturbed"))
         await_condition(lambda: status(cluster)["backup_running"], PATIENCE, "the status shows the backup")
@@ -170,11 +168,11 @@ def a_backup_that_is_interrupted_or_loses_its_hold_says_why_and_leaves_nothing()
         disturbed.check_fails(4, "manager m2: it has restarted")
         create(cluster, "low", code=4, says="manager m2: its disk has reached the reserve")
         await_released(cluster.door())
-        expect(status(cluster)["last_backup"], None)
+        assert status(cluster)["last_backup"] is None
 
 
 def keep_removes_old_and_unfinished_backups_and_nothing_else() -> None:
-    with Topics(managers=1, replicas=1) as cluster:
+    with Cluster(managers=1, copies=1) as cluster:
         parent = cluster.folder / "all"
         by_hand = create(cluster, parent / "by-hand")["directory"]
         running = Slow(cluster, "all", "--keep", "2").await_file("2*/snapshot-*")
@@ -185,11 +183,11 @@ def keep_removes_old_and_unfinished_backups_and_nothing_else() -> None:
         running.kill()
         verify(unfinished, 1, f"{unfinished}/manifest is missing: the backup is unfinished")
         third = create(cluster, parent, "--keep", 2)
-        expect(set(map(str, parent.iterdir())), {by_hand, second["directory"], third["directory"]})
+        assert set(map(str, parent.iterdir())) == {by_hand, second["directory"], third["directory"]}
 
 
 def a_lease_that_lapses_ends_the_hold_and_the_backup() -> None:
-    with Topics(managers=1, replicas=1) as cluster:
+    with Cluster(managers=1, copies=1) as cluster:
         backup = Slow(cluster, "backup", lease="3s")
         with backup.paused_at("snapshot-*"):
             await_released(cluster.door())
@@ -197,123 +195,123 @@ def a_lease_that_lapses_ends_the_hold_and_the_backup() -> None:
 
 
 def nothing_is_deleted_during_a_backup_and_all_of_it_afterwards() -> None:
-    with Topics(managers=2, replicas=1) as cluster:
-        first, second = sorted(cluster.managers, key=cluster.shard_of)
-        cluster.fill(first, "backlog", 8)
+    with Cluster(managers=2, copies=1) as cluster:
+        first, second = sorted(cluster.managers, key=cluster.shards.owned_by)
+        cluster.shards.fill(first, "backlog", 8)
         submit(second, "kept", "a survivor")
         tasks = cluster.produce("q", ["finished meanwhile" + "x" * 200_000] * 35, managers=second.address)
         for topic in ("removed", "limited"):
-            cluster.topic(f"create {topic}")
-            cluster.publish(topic, [f"event of {topic}"])
+            cluster.topics.run(f"create {topic}")
+            cluster.topics.publish(topic, [f"event of {topic}"])
         backup = Slow(cluster, "backup", rate="4MiB")
         with backup.paused_at("snapshot-*"):
             cluster.consume("q", len(tasks))
-            cluster.topic("remove removed --yes")
-            cluster.topic("set limited --keep-age 1s --yes")
+            cluster.topics.run("remove removed --yes")
+            cluster.topics.run("set limited --keep-age 1s --yes")
             # A manager that has joined since has no hold, and shows that there was time to collect.
             control = cluster.add_manager("m3")
             cluster.start()
             submit(control, "kept", "a survivor")
-            cluster.churn(control, 10)
+            cluster.shards.churn(control, 10)
             await_stored("a survivor", control, folder="store")
-            expect((files_with(second, "a survivor", "store"), cluster.show("limited")["first"]), ([], 1))
+            assert (files_with(second, "a survivor", "store"), cluster.topics.show("limited")["first"]) == ([], 1)
         backup.check_succeeds()
-        expect([count(backup.folder, text) for text in ("finished meanwhile", "event of removed", "event of limited")], [len(tasks), 1, 1])
+        assert [count(backup.folder, text) for text in ("finished meanwhile", "event of removed", "event of limited")] == [len(tasks), 1, 1]
         await_stored("a survivor", second, folder="store")
-        cluster.await_topic("limited", first=2)
+        cluster.topics.await_topic("limited", first=2)
         await_condition(lambda: "copy deleted" in first.said() + second.said(), PATIENCE, "the removed topic is deleted")
         create(cluster, "later", "--since", "backup")
-        expect(count(cluster.folder / "later", "a survivor"), 2)
+        assert count(cluster.folder / "later", "a survivor") == 2
 
 
 def a_value_that_is_replaced_during_a_backup_is_swept_only_afterwards() -> None:
     def replace_value(topic: str) -> None:
         draw = random.Random(1)
-        cluster.publish(topic, ({"entity": "e", "payload": draw.randbytes(50_000).hex()} for _ in range(200)))
+        cluster.topics.publish(topic, ({"entity": "e", "payload": draw.randbytes(50_000).hex()} for _ in range(200)))
 
     def is_swept(topic: str) -> bool:
-        return cluster.show(topic)["bytes"] < 15 * MIB
+        return cluster.topics.show(topic)["bytes"] < 15 * MIB
 
-    with Topics(managers=1, replicas=1) as cluster:
-        cluster.fill(cluster.door(), "backlog", 3)
-        cluster.topic("create t --compact")
-        cluster.publish("t", [{"entity": "e", "payload": "the old value"}])
+    with Cluster(managers=1, copies=1) as cluster:
+        cluster.shards.fill(cluster.door(), "backlog", 3)
+        cluster.topics.run("create t --compact")
+        cluster.topics.publish("t", [{"entity": "e", "payload": "the old value"}])
         backup = Slow(cluster, "backup", rate="1MiB")
         with backup.paused_at("snapshot-*"):
             replace_value("t")
             # A manager that has joined since has no hold, and shows that there was time to sweep.
             cluster.add_manager("m2")
             cluster.start()
-            cluster.topic("create control --compact")
+            cluster.topics.run("create control --compact")
             replace_value("control")
             await_condition(lambda: is_swept("control"), PATIENCE, "the other manager sweeps")
             assert not is_swept("t")
         backup.check_succeeds()
-        expect(count(backup.folder, "the old value"), 1)
+        assert count(backup.folder, "the old value") == 1
         await_condition(lambda: is_swept("t"), PATIENCE, "the sweep follows the backup")
 
 
 def a_backup_shows_its_progress_and_fails_when_a_manager_reaches_its_reserve() -> None:
-    with Topics(managers=1, replicas=1, variables_of=own_machine) as cluster:
-        cluster.fill(cluster.door(), "q", 8)
+    with Cluster(managers=1, copies=1, variables_of=own_machine) as cluster:
+        cluster.shards.fill(cluster.door(), "q", 8)
         with Terminal(cluster.command("backup", "create", cluster.folder / "backup", "--rate", 1)) as terminal:
             terminal.await_text("backing up: 0 MiB of about ")
             (cluster.folder / "m1.free").write_bytes(bytes(MIB))
             terminal.await_text("manager m1: its disk has reached the reserve")
-            expect(terminal.process.wait(PATIENCE), 4)
+            assert terminal.process.wait(PATIENCE) == 4
         await_released(cluster.door())
-        expect(list((cluster.folder / "backup").iterdir()), [])
+        assert list((cluster.folder / "backup").iterdir()) == []
 
 
 def the_death_of_the_manager_that_leads_and_forwards_does_not_fail_a_backup() -> None:
-    with Topics() as cluster:
-        shard = cluster.shard_of(cluster.door())
+    with Cluster(copies=3) as cluster:
+        shard = cluster.shards.owned_by(cluster.door())
         tasks = cluster.produce("q", ["marked" + "x" * 200_000] * 50)
         backup = Slow(cluster, "backup", rate="3MiB")
         with backup.paused_at(f"shard-{shard}-*"):
             cluster.door().kill()
         backup.check_succeeds()
         assert create(cluster, "later", "--since", "backup")["reused_bytes"] >= 4 * MIB
-        expect([count(cluster.folder / name, "marked") for name in ("backup", "later")], [len(tasks)] * 2)
+        assert [count(cluster.folder / name, "marked") for name in ("backup", "later")] == [len(tasks)] * 2
 
 
 def a_new_leader_of_the_centers_does_not_fail_a_backup() -> None:
-    with Topics(centers=3) as cluster:
+    with Cluster(centers=3, copies=3) as cluster:
         with Load(cluster):
             create(cluster, "first")
         create(cluster, "idle")
         snapshot_bytes = max((cluster.folder / "idle").glob("snapshot-*")).stat().st_size
         backup = Slow(cluster, "backup", "--since", str(cluster.folder / "idle"), rate=str(snapshot_bytes // 2))
         with backup.paused_at("snapshot-*"):
-            cluster.leader().kill()
+            cluster.group.leader().kill()
         backup.check_succeeds()
         cluster.start()
         cluster.stop_and_verify()
 
 
 def a_damaged_batch_is_read_from_another_copy_and_otherwise_fails_the_backup() -> None:
-    with Topics() as cluster:
+    with Cluster(copies=3) as cluster:
         submit(cluster.door(), "q", "marked")
         await_stored("marked", *cluster.managers)
         for manager in cluster.managers:
             create(cluster, f"before-{manager.name}")
-            expect(count(cluster.folder / f"before-{manager.name}", "marked"), 1)
+            assert count(cluster.folder / f"before-{manager.name}", "marked") == 1
             path, = files_with(manager, "marked")
             flip(path, path.read_bytes().index(b"marked"))
-        create(cluster, "last", code=1, says=f"shard {cluster.shard_of(cluster.door())} cannot be read")
+        create(cluster, "last", code=1, says=f"shard {cluster.shards.owned_by(cluster.door())} cannot be read")
 
 
 def a_shard_whose_only_manager_is_down_fails_the_backup() -> None:
-    with Topics(managers=2, replicas=1) as cluster:
-        shard = cluster.shard_of(cluster.managers[1])
+    with Cluster(managers=2, copies=1) as cluster:
+        shard = cluster.shards.owned_by(cluster.managers[1])
         cluster.managers[1].kill()
         create(cluster, "all", "--keep", 1, "--timeout", "3s", code=5, says=f"shard {shard} cannot be read: its manager is down")
-        expect(list((cluster.folder / "all").iterdir()), [])
+        assert list((cluster.folder / "all").iterdir()) == []
         await_released(cluster.door())
 
 
 def a_damaged_archive_costs_only_history() -> None:
-    with Topics(managers=1, replicas=1) as cluster:
+    with Cluster(managers=1, copies=1) as cluster:
         create(cluster, "first")
         segment = min((cluster.center.data / "archive").glob("segment-*"))
         flip(segment, segment.stat().st_size // 2)
@@ -322,47 +320,47 @@ def a_damaged_archive_costs_only_history() -> None:
 
 
 def a_payload_of_the_largest_size_is_backed_up_unless_the_disk_has_no_room() -> None:
-    with Topics(managers=1, replicas=1, manager_arguments=["--payload-max", "16MiB"]) as cluster:
+    with Cluster(managers=1, copies=1, manager_arguments=["--payload-max", "16MiB"]) as cluster:
         payload = "".join(f"{number:016}" for number in range(MIB))
         cluster.baton("produce", "-q", "q", "--file-per-task", stdin=payload)
         create(cluster, "backup", code=5, says="backup/shard-1-1", preexec_fn=lambda: resource.setrlimit(resource.RLIMIT_FSIZE, (MIB, MIB)))
         await_released(cluster.door())
         create(cluster, "backup")
-        expect(count(cluster.folder / "backup", payload), 1)
+        assert count(cluster.folder / "backup", payload) == 1
 
 
 def since_takes_nothing_from_another_cluster_or_generation() -> None:
-    with Topics(managers=1, replicas=1) as cluster, Topics(managers=1, replicas=1) as other:
+    with Cluster(managers=1, copies=1) as cluster, Cluster(managers=1, copies=1) as other:
         submit(cluster.door(), "q")
         create(cluster, "first", "--since", "none", code=3, says="none does not exist")
         create(cluster, "first")
-        expect(create(other, "second", "--since", cluster.folder / "first", says="of another cluster")["reused_bytes"], 0)
+        assert create(other, "second", "--since", cluster.folder / "first", says="of another cluster")["reused_bytes"] == 0
         cluster.center.terminate()
         cluster.center.arguments += ["--restored", "2"]
         cluster.start()
-        expect(create(cluster, "second", "--since", "first", says="of another generation")["reused_bytes"], 0)
+        assert create(cluster, "second", "--since", "first", says="of another generation")["reused_bytes"] == 0
 
 
 def since_copies_from_another_file_system() -> None:
-    with Topics(managers=1, replicas=1) as cluster, tempfile.TemporaryDirectory(dir="/dev/shm") as older:
+    with Cluster(managers=1, copies=1) as cluster, tempfile.TemporaryDirectory(dir="/dev/shm") as older:
         if Path(older).stat().st_dev == cluster.folder.stat().st_dev:
             skip("needs two file systems")
-        cluster.fill(cluster.door(), "q", 3)
+        cluster.shards.fill(cluster.door(), "q", 3)
         create(cluster, older)
         assert create(cluster, "second", "--since", older)["reused_bytes"] > 2 * MIB
 
 
 def only_an_admin_can_take_a_backup_by_certificate_or_by_secret() -> None:
-    with Secured(managers=2) as cluster:
-        cluster.add_user("operator", "operate:*", "look:*")
-        cluster.add_user("nightly", "admin")
-        assert "take a backup" in cluster.run_as("operator", "backup", "create", cluster.folder / "first", code=7)
-        cluster.run_as("nightly", "backup", "create", cluster.folder / "first")
+    with Cluster(managers=2, tls=True) as cluster:
+        cluster.security.add_user("operator", "operate:*", "look:*")
+        cluster.security.add_user("nightly", "admin")
+        assert "take a backup" in cluster.security.run_as("operator", "backup", "create", cluster.folder / "first", code=7)
+        cluster.security.run_as("nightly", "backup", "create", cluster.folder / "first")
         cluster.baton("backup", "create", cluster.folder / "second")
 
 
 def keep_spares_other_clusters_and_succeeds_if_it_cannot_remove_a_backup() -> None:
-    with Topics(managers=1, replicas=1) as cluster, Topics(managers=1, replicas=1) as other:
+    with Cluster(managers=1, copies=1) as cluster, Cluster(managers=1, copies=1) as other:
         parent = cluster.folder / "all"
         foreign = create(other, parent, "--keep", 1)["directory"]
         own = create(cluster, parent, "--keep", 1, says=f"until you remove them: {foreign}")["directory"]
@@ -374,27 +372,27 @@ def keep_spares_other_clusters_and_succeeds_if_it_cannot_remove_a_backup() -> No
 
 
 def keep_removes_what_a_killed_run_left_before_it_fetches() -> None:
-    with Topics(managers=1, replicas=1) as cluster:
+    with Cluster(managers=1, copies=1) as cluster:
         Slow(cluster, "all", "--keep", "2").await_file("2*/snapshot-*").kill()
         cluster.door().kill()
         create(cluster, "all", "--keep", 2, "--timeout", "1s", code=5, says="removed: ")
-        expect(list((cluster.folder / "all").iterdir()), [])
+        assert list((cluster.folder / "all").iterdir()) == []
 
 
 def a_manager_that_was_full_before_is_left_out() -> None:
-    with Topics() as cluster:
+    with Cluster(copies=3) as cluster:
         submit(full := cluster.managers[2], "q", "marked")
         set_flag(full, "--disk-free-min", NO_ROOM)
         full.restart()
         create(cluster, "backup")
-        expect(count(cluster.folder / "backup", "marked"), 1)
+        assert count(cluster.folder / "backup", "marked") == 1
 
 
 def a_topic_that_was_lost_with_its_manager_fails_no_backup() -> None:
-    with Topics(managers=2, replicas=1) as cluster:
-        cluster.topic("create t")
-        cluster.publish("t", ["an event"])
-        kill_and_await_down(cluster, lost := cluster.leader_of("t"))
+    with Cluster(managers=2, copies=1) as cluster:
+        cluster.topics.run("create t")
+        cluster.topics.publish("t", ["an event"])
+        kill_and_await_down(cluster, lost := cluster.topics.leader_of("t"))
         cluster.baton("manager", "remove", lost.name)
         create(cluster, "backup")
 
@@ -402,8 +400,8 @@ def a_topic_that_was_lost_with_its_manager_fails_no_backup() -> None:
 def a_disk_that_hangs_ends_the_hold() -> None:
     if why_no_strace():
         skip(why_no_strace())
-    with Topics(managers=1, replicas=1) as cluster:
-        cluster.fill(cluster.door(), "q", 8)
+    with Cluster(managers=1, copies=1) as cluster:
+        cluster.shards.fill(cluster.door(), "q", 8)
         backup = Slow(cluster, "backup", rate="1MiB", lease="2s").await_file()
         with injected(backup, "fdatasync", "delay_enter=50s:when=1"):
             await_condition(lambda: "ends its hold" in backup.said(), 40 + PATIENCE, "the backup gives up")
@@ -414,7 +412,7 @@ def a_disk_that_hangs_ends_the_hold() -> None:
 def a_share_needs_locks_but_neither_chmod_nor_synced_directories() -> None:
     if why_no_strace():
         skip(why_no_strace())
-    with Topics(managers=1, replicas=1) as cluster:
+    with Cluster(managers=1, copies=1) as cluster:
         backup = cluster.folder / "backup"
         strace = ["strace", "-f", "-o", "/dev/null", "-E", "LSAN_OPTIONS=detect_leaks=0"]
         command = cluster.command("backup", "create", backup)
@@ -424,7 +422,7 @@ def a_share_needs_locks_but_neither_chmod_nor_synced_directories() -> None:
 
 
 def create_and_restore_leave_a_reserve_on_their_disk() -> None:
-    with Topics(managers=1, replicas=1) as cluster:
+    with Cluster(managers=1, copies=1) as cluster:
         (disk := cluster.folder / "disk").mkdir()
         script = 'mount -t tmpfs -o size=64M none "$0"; fallocate -l 55M "$0/filler"; exec "$@"'
         on_full_disk = ["unshare", "--map-root-user", "--mount", "sh", "-ec", script, str(disk)]
@@ -437,7 +435,7 @@ def create_and_restore_leave_a_reserve_on_their_disk() -> None:
 
 
 def a_drain_needs_others_that_are_up() -> None:
-    with Topics(managers=2, replicas=1) as cluster:
+    with Cluster(managers=2, copies=1) as cluster:
         set_flag(cluster.managers[1], "--disk-free-min", NO_ROOM)
         cluster.managers[1].restart()
         await_condition(lambda: cluster.rows("manager", "ls")[1]["problems"], PATIENCE, "the center knows of the full disk")
@@ -449,7 +447,7 @@ def a_drain_needs_others_that_are_up() -> None:
 
 
 def a_drain_warns_of_the_last_manager_of_a_zone() -> None:
-    with Topics(managers=4) as cluster:
+    with Cluster(managers=4, copies=3) as cluster:
         for manager, zone in zip(cluster.managers, "abca"):
             manager.arguments += ["--zone", zone]
             manager.restart()

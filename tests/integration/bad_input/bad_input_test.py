@@ -11,8 +11,9 @@ import socket
 import struct
 import time
 
-from cases import skip
-from trio import Trio, await_condition, run_cases
+from tests.harness.cluster import Cluster
+from tests.harness.waiting import await_condition
+from tests.integration.cases import run_cases, skip
 
 # A sanitizer keeps freed memory for a while, so the bounds are generous; a leak per connection or per byte
 # sent would still exceed them by far.
@@ -51,18 +52,18 @@ def closed(connection, seconds=20):
         said += got
 
 
-def still_work(trio):
+def still_work(cluster):
     """Checks that the daemons are alive and can process a task."""
-    for daemon in trio.daemons():
+    for daemon in cluster.daemons():
         assert daemon.alive(), f"{daemon.name} died:\n{daemon.said()[-2000:]}"
     queue = f"check-{random.getrandbits(32)}"
-    ids = trio.produce(queue, ["payload"])
-    assert [row["id"] for row in trio.consume(queue, 1)] == ids
+    ids = cluster.produce(queue, ["payload"])
+    assert [row["id"] for row in cluster.consume(queue, 1)] == ids
 
 
 def bytes_that_are_no_frames_are_closed_and_named():
-    with Trio(managers=1) as trio:
-        for daemon in trio.daemons():
+    with Cluster(managers=1) as cluster:
+        for daemon in cluster.daemons():
             for bytes_sent, reason in ((b"GET / HTTP/1.1\r\nHost: x\r\n\r\n", "HTTP on a Baton port"),
                                        (b"\x16\x03\x01\x02\x00\x01\x00\x01\xfc\x03\x03", "TLS on a plain port"),
                                        (b"\0" * 28, "bad magic")):
@@ -70,15 +71,15 @@ def bytes_that_are_no_frames_are_closed_and_named():
                     connection.sendall(bytes_sent)
                     assert closed(connection) == b""
                 await_condition(lambda: reason in daemon.said(), 20, f"{daemon.name} says {reason!r}")
-        still_work(trio)
+        still_work(cluster)
 
 
 def random_bytes_do_no_harm():
     seed = int(os.environ.get("BATON_SEED", random.getrandbits(32)))
     print(f"seed {seed}", flush=True)
     numbers = random.Random(seed)
-    with Trio(managers=1) as trio:
-        for daemon in trio.daemons():
+    with Cluster(managers=1) as cluster:
+        for daemon in cluster.daemons():
             before = resident_kib(daemon)
             for _ in range(300):
                 with connect(daemon) as connection:
@@ -95,12 +96,12 @@ def random_bytes_do_no_harm():
                         continue  # closed by the daemon, as expected
                     closed(connection)
             assert resident_kib(daemon) - before < GROWTH_KIB_MAX
-        still_work(trio)
+        still_work(cluster)
 
 
 def a_frame_too_large_is_refused_while_it_is_being_sent():
-    with Trio(managers=1) as trio:
-        for daemon in trio.daemons():
+    with Cluster(managers=1) as cluster:
+        for daemon in cluster.daemons():
             before = resident_kib(daemon)
             with connect(daemon) as connection:
                 header = b"BTN\x01" + struct.pack("<HHQIII", 1, 0, 1, 100, 0xFFFFFFFF, 0)
@@ -115,7 +116,7 @@ def a_frame_too_large_is_refused_while_it_is_being_sent():
                 except ConnectionError:
                     pass
             assert resident_kib(daemon) - before < 64 * 1024
-        still_work(trio)
+        still_work(cluster)
 
 
 class ManyFiles:
@@ -140,25 +141,25 @@ class ManyFiles:
 
 
 def five_thousand_unfinished_handshakes():
-    with ManyFiles(), Trio(managers=1) as trio:
+    with ManyFiles(), Cluster(managers=1) as cluster:
         ManyFiles.raise_own()
-        for daemon in trio.daemons():
+        for daemon in cluster.daemons():
             before = resident_kib(daemon)
             # 1,024 may wait at a time, each for 5 s; the oldest go first.
             silent = [connect(daemon) for _ in range(IDLE_CONNECTIONS)]
-            still_work(trio)
+            still_work(cluster)
             assert resident_kib(daemon) - before < GROWTH_KIB_MAX
             for connection in (silent[0], silent[IDLE_CONNECTIONS // 2], silent[-1]):
                 assert closed(connection)[:3] == b"BTN", "it is told why"
             for connection in silent:
                 connection.close()
-        still_work(trio)
+        still_work(cluster)
 
 
 def five_thousand_idle_clients():
-    with ManyFiles(), Trio(managers=1) as trio:
+    with ManyFiles(), Cluster(managers=1) as cluster:
         ManyFiles.raise_own()
-        manager = trio.managers[0]
+        manager = cluster.managers[0]
         before = resident_kib(manager)
         clients = []
         for _ in range(IDLE_CONNECTIONS):
@@ -166,11 +167,11 @@ def five_thousand_idle_clients():
             clients[-1].sendall(HELLO)
         for client in clients:
             assert client.recv(28, socket.MSG_WAITALL)[4] == HELLO_OK
-        still_work(trio)
+        still_work(cluster)
         assert resident_kib(manager) - before < GROWTH_KIB_MAX
         for client in clients:
             client.close()
-        still_work(trio)
+        still_work(cluster)
 
 
 if __name__ == "__main__":

@@ -5,17 +5,20 @@ import time
 from datetime import datetime, timedelta, timezone
 from pathlib import Path
 
-from centers import Center, Centers, Load, run
-from directories import answer
-from machine import own_machine
-from operator_tools import PATIENCE, ask, expect, failed_checks, metrics, post
-from restore_test import claim, complete
-from trio import await_condition
-from worker import Worker
+from tests.harness.cluster import Cluster
+from tests.harness.daemon import Center
+from tests.harness.load import Load
+from tests.harness.rest import ask, failed_checks, metrics, post
+from tests.harness.waiting import PATIENCE, await_condition
+from tests.harness.worker import Worker
+from tests.integration.cases import run
+from tests.integration.centers.machine import own_machine
+from tests.integration.releases.directories import answer
+from tests.integration.restart.restore_test import claim, complete
 
 
 def claims_keys_and_cursors_outlive_a_leader_that_is_killed_paused_or_stopped() -> None:
-    with Centers() as cluster:
+    with Cluster(centers=3, managers=1) as cluster:
         door, tokens = cluster.managers[0].http, []
         cluster.produce("session", ["x"])
         worker = Worker(cluster, "session", "-n", 1, command="until [ -e {ended} ]; do sleep 0.1; done").await_begun()
@@ -26,29 +29,29 @@ def claims_keys_and_cursors_outlive_a_leader_that_is_killed_paused_or_stopped() 
                 task, token = claim(cluster, "q")
                 tokens.append(token)
                 before = cluster.rows("events", "--task", task)
-                leader, term = cluster.leader(), cluster.term()
+                leader, term = cluster.group.leader(), cluster.group.term()
 
                 end(leader)
 
                 # The first request meets the election, and is not repeated.
                 again = post(door, "/tasks", request)
-                expect((again["taskId"], again["duplicate"]), (str(task), True))
-                expect(complete(cluster, task, token), 200)
+                assert (again["taskId"], again["duplicate"]) == (str(task), True)
+                assert complete(cluster, task, token) == 200
                 after = cluster.rows("events", "--task", task, "--from", before[0]["cursor"])
-                expect((after[:-1], after[-1]["to"]), (before[1:], "done"))
-                assert cluster.term() > term
+                assert (after[:-1], after[-1]["to"]) == (before[1:], "done")
+                assert cluster.group.term() > term
                 assert end is not Center.terminate or "handing over" in leader.said(), leader.said()
                 load.await_progress()
                 if leader.paused:
                     leader.resume()
                 cluster.start()
-        expect(tokens, sorted(set(tokens)))
+        assert tokens == sorted(set(tokens))
         worker.ended.touch()
-        expect([(row["attempt"], row["outcome"]) for row in worker.finish(0)[0]], [(1, "done")])
+        assert [(row["attempt"], row["outcome"]) for row in worker.finish(0)[0]] == [(1, "done")]
 
 
 def a_manager_remembers_the_centers_and_takes_plain_tasks_without_a_majority() -> None:
-    with Centers() as cluster:
+    with Cluster(centers=3, managers=1) as cluster:
         manager, first = cluster.managers[0], cluster.center
         tasks = cluster.produce("q", ["before"])
         manager.kill()
@@ -56,27 +59,27 @@ def a_manager_remembers_the_centers_and_takes_plain_tasks_without_a_majority() -
         manager.start()
         cluster.await_up()
 
-        leader = cluster.leader()
-        cluster.followers()[0].kill()
+        leader = cluster.group.leader()
+        cluster.group.followers()[0].kill()
         await_condition(lambda: "quorum" in failed_checks(leader) and "center" in failed_checks(manager), PATIENCE, "none is ready")
         found = metrics(leader.http)
-        expect((found["baton_center_leader"], "baton_tasks_created_total" in found), (0, False))
+        assert (found["baton_center_leader"], "baton_tasks_created_total" in found) == (0, False)
         tasks += cluster.produce("q", ["meanwhile"])
         for words in ("ls", "status", f"add c1 {first.address}", "remove c4", "transfer", "can-stop c1"):
             cluster.baton("center", *words.split(), "--timeout", "100ms", code=5)
 
         first.start()
-        expect([row["id"] for row in cluster.consume("q", 2)], tasks)
+        assert [row["id"] for row in cluster.consume("q", 2)] == tasks
 
 
 def without_a_majority_requests_that_need_the_ledger_end_as_unavailable() -> None:
-    with Centers() as cluster:
+    with Cluster(centers=3, managers=1) as cluster:
         cluster.produce("q", ["x"])
-        for center in cluster.followers():
+        for center in cluster.group.followers():
             center.pause()
         for path, body in (("/queues/q/claims", {}), ("/centers", None)):
             status, text = ask(cluster.managers[0].http, "/api/v1" + path, body)
-            expect((status, json.loads(text)["code"]), (503, "unavailable"))
+            assert (status, json.loads(text)["code"]) == (503, "unavailable")
         cluster.baton("produce", "-q", "q", "--key", "k", "--timeout", "1s", stdin="x", code=5)
         for center in cluster.centers:
             center.resume()
@@ -88,7 +91,7 @@ def clocks_that_are_an_hour_apart_end_no_delay_early_and_stretch_none() -> None:
         return own_machine(folder, name, {"c2": 3600, "c3": -3600}.get(name, 0))
 
     # Absolute times follow the median clock, so two managers outvote the leader.
-    with Centers(managers=2, variables_of=variables_of) as cluster:
+    with Cluster(centers=3, managers=2, variables_of=variables_of) as cluster:
         began, due = time.monotonic(), datetime.now(timezone.utc) + timedelta(minutes=30)
         tasks = [post(cluster.managers[0].http, "/tasks", {"queue": "later", **when})["taskId"]
                  for when in ({"delay": "30m"}, {"runAt": due.isoformat()})]
@@ -96,7 +99,7 @@ def clocks_that_are_an_hour_apart_end_no_delay_early_and_stretch_none() -> None:
         def check_waiting() -> None:
             cluster.await_up()
             rows = cluster.rows("task", "ls", "-q", "later")
-            expect(sorted((row["id"], row["state"]) for row in rows), [(task, "delayed") for task in sorted(tasks)])
+            assert sorted((row["id"], row["state"]) for row in rows) == [(task, "delayed") for task in sorted(tasks)]
             for row in rows:
                 assert 1800 - (time.monotonic() - began) - 1 <= row["ready_in_ms"] / 1000 <= 1801, row
 
@@ -105,7 +108,7 @@ def clocks_that_are_an_hour_apart_end_no_delay_early_and_stretch_none() -> None:
             check_waiting()
         short = time.monotonic()
         cluster.baton("produce", "-q", "soon", "--delay", "1s", stdin="x\n")
-        cluster.leader().kill()
+        cluster.group.leader().kill()
         cluster.consume("soon", 1)
         assert time.monotonic() - short >= 1
         check_waiting()
@@ -119,44 +122,44 @@ def clocks_that_are_an_hour_apart_end_no_delay_early_and_stretch_none() -> None:
             center.arguments.append("--trust-tail")  # A kill may have torn a write.
             center.start()
         check_waiting()
-        expect(answer(cluster, "center", "status")["audit_violations"], 0)
+        assert answer(cluster, "center", "status")["audit_violations"] == 0
 
 
 def a_machine_whose_clock_is_wrong_does_not_set_the_calendar_when_it_takes_the_lead() -> None:
-    with Centers(managers=3, variables_of=lambda folder, name: own_machine(folder, name, 3600 * (name in ("c2", "m2")))) as cluster:
+    with Cluster(centers=3, variables_of=lambda folder, name: own_machine(folder, name, 3600 * (name in ("c2", "m2")))) as cluster:
         due = datetime.now(timezone.utc) + timedelta(minutes=30)
         post(cluster.managers[0].http, "/tasks", {"queue": "later", "runAt": due.isoformat()})
         with Load(cluster) as load:
             for name in ("c2", "c1") * 8:
                 cluster.baton("center", "transfer", name)
                 load.await_progress(100)
-        expect([row["state"] for row in cluster.rows("task", "ls", "-q", "later")], ["delayed"])
+        assert [row["state"] for row in cluster.rows("task", "ls", "-q", "later")] == ["delayed"]
 
 
 def failures_of_an_earlier_lead_do_not_return() -> None:
-    with Centers() as cluster:
-        first = cluster.leader()
+    with Cluster(centers=3, managers=1) as cluster:
+        first = cluster.group.leader()
         cluster.produce("q", ["x"])
         task, token = claim(cluster, "q")
         post(cluster.managers[0].http, f"/tasks/{task}/claims/{token}/fail", {})
-        expect(cluster.queue("q")["failures_in_a_row"], 1)
+        assert cluster.queue("q")["failures_in_a_row"] == 1
         cluster.baton("center", "transfer")
         cluster.consume("q", 1)
         cluster.baton("center", "transfer", first.name)
-        expect(cluster.queue("q")["failures_in_a_row"], 0)
+        assert cluster.queue("q")["failures_in_a_row"] == 0
 
 
 def the_charts_outlast_an_election() -> None:
-    with Centers() as cluster:
+    with Cluster(centers=3, managers=1) as cluster:
         cluster.produce("q", ["x"] * 3)
         cluster.consume("q", 2)
         cluster.baton("center", "transfer")
         past = json.loads(ask(cluster.managers[0].http, "/api/v1/past")[1])
-        expect((sum(past["created"]), sum(past["done"])), (3, 2))
+        assert (sum(past["created"]), sum(past["done"])) == (3, 2)
 
 
 def after_a_minute_every_door_of_the_next_leader_shows_which_queues_have_stopped() -> None:
-    with Centers() as cluster:
+    with Cluster(centers=3, managers=1) as cluster:
         door = cluster.managers[0].http
         for queue in ("long", "forgotten", "polled", "given-back"):
             cluster.produce(queue, ["x"])
@@ -176,22 +179,22 @@ def after_a_minute_every_door_of_the_next_leader_shows_which_queues_have_stopped
 
         await_condition(has_stalled, 60 + PATIENCE, "a minute has passed")
         flows = {"long": "busy", "second": "busy", "polled": "flowing"} | dict.fromkeys(("forgotten", "given-back", "held-up"), "stopped")
-        expect({row["name"]: row.get("flow", "flowing") for row in cluster.rows("queue", "ls")}, flows)
+        assert {row["name"]: row.get("flow", "flowing") for row in cluster.rows("queue", "ls")} == flows
         queues = {queue["name"]: queue for queue in json.loads(ask(door, "/api/v1/queues")[1])["queues"]}
-        expect({name: queue["flow"] for name, queue in queues.items()}, flows)
+        assert {name: queue["flow"] for name, queue in queues.items()} == flows
         assert f"task {holder}, which is dead" in queues["held-up"]["stalled"]["reason"] and queues["given-back"]["failuresInARow"] > 0
-        scraped = metrics(cluster.leader().http)
+        scraped = metrics(cluster.group.leader().http)
         for name, flow in flows.items():
-            expect(scraped[f'baton_queue_stalled_seconds{{queue="{name}"}}'] >= 60, flow == "stopped")
+            assert (scraped[f'baton_queue_stalled_seconds{{queue="{name}"}}'] >= 60) == (flow == "stopped")
 
 
 def a_manager_knows_an_added_center_before_that_can_lead() -> None:
-    with Centers(centers=1) as cluster:
+    with Cluster(centers=1, managers=1) as cluster:
         for center in [cluster.new_center(name).start() for name in ("c2", "c3")]:
             cluster.baton("center", "add", center.name, center.address)
         center.await_said("voters=c1,c2,c3")
         cluster.center.kill()
-        cluster.leader()
+        cluster.group.leader()
 
 
 run([a_manager_knows_an_added_center_before_that_can_lead, the_charts_outlast_an_election,

@@ -4,14 +4,18 @@ import shutil
 import subprocess
 import time
 
-from centers import Center, Centers, Load, check_no_leader, peers_of, run, start
-from backups import backup_of
-from directories import SNAPSHOTS, answer
-from mishaps import back_up, go_back, stalled, tear
-from operator_tools import PATIENCE, await_ready, expect, failed_checks, metrics
-from relay import Network
-from trio import await_condition
-from worker import Worker
+from tests.harness.backups import backup_of
+from tests.harness.cluster import Cluster
+from tests.harness.daemon import Center, peers_of, start
+from tests.harness.load import Load
+from tests.harness.rest import await_ready, failed_checks, metrics
+from tests.harness.waiting import PATIENCE, await_condition
+from tests.harness.worker import Worker
+from tests.integration.cases import run
+from tests.integration.centers.centers import check_no_leader
+from tests.integration.centers.mishaps import back_up, go_back, stalled, tear
+from tests.integration.centers.relay import Network
+from tests.integration.releases.directories import SNAPSHOTS, answer
 
 
 def await_snapshots(center: Center, count: int) -> None:
@@ -20,28 +24,28 @@ def await_snapshots(center: Center, count: int) -> None:
 
 
 def a_member_that_returns_with_an_old_copy_catches_up_by_transfer() -> None:
-    with Centers(center_arguments=SNAPSHOTS) as cluster:
+    with Cluster(centers=3, managers=1, center_arguments=SNAPSHOTS) as cluster:
         with Load(cluster, rate=1000):
-            member = cluster.followers()[0]
+            member = cluster.group.followers()[0]
             back_up(cluster, member)
             missed, = cluster.produce("q", ["x"])
             cluster.baton("task", "cancel", missed)
             history = cluster.rows("task", "history", missed)
-            await_snapshots(cluster.leader(), 3)
+            await_snapshots(cluster.group.leader(), 3)
             go_back(member)
             cluster.start()
             for words in ("tail in doubt", "caught up by transfer", "doubt ended"):
                 member.await_said(words)
             cluster.await_up()
             cluster.baton("center", "transfer", member.name)
-            expect(cluster.rows("task", "history", missed), history)
+            assert cluster.rows("task", "history", missed) == history
         cluster.stop_and_verify()
 
 
 def a_snapshot_that_was_cut_short_leaves_a_newcomer_the_same_archive() -> None:
     def segments(center: Center) -> list[str]:
         return sorted(path.name for path in (center.data / "archive").glob("segment-*"))
-    with Centers(1, center_arguments=["--snapshot-log-bytes", "1KiB"]) as cluster:
+    with Cluster(centers=1, managers=1, center_arguments=["--snapshot-log-bytes", "1KiB"]) as cluster:
         first, folder = cluster.center, cluster.center.data / "snapshots"
         folder.rmdir()
         folder.touch()
@@ -59,7 +63,7 @@ def a_snapshot_that_was_cut_short_leaves_a_newcomer_the_same_archive() -> None:
         assert len(segments(first)) > 1 and segments(newcomer) == segments(first), (segments(first), segments(newcomer))
 
 
-def grow_and_go_back(cluster: Centers) -> None:
+def grow_and_go_back(cluster: Cluster) -> None:
     """Leaves three voters stopped, the first with its directory from before the cluster grew, and without --peers."""
     first, *others = cluster.centers
     first.peers = {}
@@ -71,7 +75,7 @@ def grow_and_go_back(cluster: Centers) -> None:
     for center in others:
         cluster.baton("center", "add", center.name, center.address)
     cluster.start()
-    cluster.await_voters(3)
+    cluster.group.await_voters(3)
     cluster.baton("center", "transfer", others[0].name)  # The manager knows all centers when this returns.
     for center in cluster.centers:
         center.terminate()
@@ -79,7 +83,7 @@ def grow_and_go_back(cluster: Centers) -> None:
 
 
 def a_copy_that_has_led_alone_exits_because_its_history_differs() -> None:
-    with Centers(start=False) as cluster:
+    with Cluster(centers=3, managers=1, start=False) as cluster:
         first, *others = cluster.centers
         grow_and_go_back(cluster)
         first.start().await_said("serving")
@@ -92,7 +96,7 @@ def a_copy_that_has_led_alone_exits_because_its_history_differs() -> None:
 
 
 def a_restored_backup_of_a_sole_center_does_not_follow_those_left_out() -> None:
-    with Centers(start=False) as cluster:
+    with Cluster(centers=3, managers=1, start=False) as cluster:
         first, *others = cluster.centers
         grow_and_go_back(cluster)
         first.arguments.append("--restored=2")
@@ -107,12 +111,12 @@ def a_restored_backup_of_a_sole_center_does_not_follow_those_left_out() -> None:
         first.start()
         for center in others:
             center.await_exit(1)
-        expect(answer(cluster, "center", "status")["generation"], 2)
+        assert answer(cluster, "center", "status")["generation"] == 2
         assert cluster.queue("q")["paused"], cluster.queue("q")
 
 
 def a_manager_exits_if_a_majority_has_lost_what_it_has_seen() -> None:
-    with Centers() as cluster:
+    with Cluster(centers=3, managers=1) as cluster:
         for center in cluster.centers:
             center.terminate()
             shutil.copytree(center.data, backup_of(center))
@@ -129,7 +133,7 @@ def a_manager_exits_if_a_majority_has_lost_what_it_has_seen() -> None:
 
 
 def a_manager_exits_if_a_sole_voter_with_standbys_went_back() -> None:
-    with Centers(centers=1) as cluster:
+    with Cluster(centers=1, managers=1) as cluster:
         voter, manager = cluster.center, cluster.managers[0]
         for name in "c2", "c3":
             cluster.baton("center", "add", name, cluster.free_address())
@@ -144,12 +148,12 @@ def a_manager_exits_if_a_sole_voter_with_standbys_went_back() -> None:
 
 
 def an_early_copy_of_a_removed_center_ends_no_manager() -> None:
-    with Centers(centers=1) as cluster:
+    with Cluster(centers=1, managers=1) as cluster:
         founder, manager = cluster.center, cluster.managers[0]
         back_up(cluster, founder)
         for name in "c2", "c3":
             cluster.baton("center", "add", name, cluster.new_center(name).start().address)
-        cluster.await_voters(3)
+        cluster.group.await_voters(3)
         founder.expect_exit(1)
         cluster.baton("center", "remove", "c1")
         founder.await_exit(1)
@@ -159,12 +163,12 @@ def an_early_copy_of_a_removed_center_ends_no_manager() -> None:
             center.kill()
         await_condition(lambda: "a center refuses" in manager.said(), PATIENCE, "the copy has refused")
         start(*cluster.centers[1:])
-        await_condition(cluster.members, PATIENCE, "the manager has a leader")
+        await_condition(cluster.group.members, PATIENCE, "the manager has a leader")
 
 
 def a_leader_that_nobody_can_dial_hands_over() -> None:
-    with Centers() as cluster:
-        deaf, (stale, away) = cluster.leader(), cluster.followers()
+    with Cluster(centers=3, managers=1) as cluster:
+        deaf, (stale, away) = cluster.group.leader(), cluster.group.followers()
         stale.terminate()
         cluster.baton("queue", "pause", "q", "--create")  # So the stale one cannot win.
         away.terminate()
@@ -173,13 +177,13 @@ def a_leader_that_nobody_can_dial_hands_over() -> None:
         start(deaf, stale)
         deaf.await_said("no other center reaches this one")
         away.start()
-        await_condition(cluster.members, PATIENCE, "the manager has a leader")
+        await_condition(cluster.group.members, PATIENCE, "the manager has a leader")
         assert cluster.queue("q")["paused"]
 
 
 def new_tasks_wait_while_a_majority_needs_a_full_disk() -> None:
-    with Centers() as cluster:
-        full, other = cluster.followers()
+    with Cluster(centers=3, managers=1) as cluster:
+        full, other = cluster.group.followers()
         full.terminate()
         full.arguments = ["--disk-free-min", "1000000GiB"]
         full.start()
@@ -192,8 +196,8 @@ def new_tasks_wait_while_a_majority_needs_a_full_disk() -> None:
 
 
 def a_center_with_a_damaged_tail_elects_no_leader_that_lacks_it() -> None:
-    with Centers() as cluster:
-        leader, (damaged, lagging) = cluster.leader(), cluster.followers()
+    with Cluster(centers=3, managers=1) as cluster:
+        leader, (damaged, lagging) = cluster.group.leader(), cluster.group.followers()
         back_up(cluster, damaged)
         lagging.terminate()
         cluster.baton("queue", "set", "kept", "--max-attempts", 7)
@@ -204,11 +208,11 @@ def a_center_with_a_damaged_tail_elects_no_leader_that_lacks_it() -> None:
         damaged.await_said("tail in doubt")
         check_no_leader(cluster, "1500ms")
         cluster.start()
-        expect(answer(cluster, "queue", "show", "kept")["settings"]["max_attempts"], 7)
+        assert answer(cluster, "queue", "show", "kept")["settings"]["max_attempts"] == 7
 
 
 def after_a_power_cut_it_takes_all_voters_or_trust_in_the_tail() -> None:
-    with Centers() as cluster, Load(cluster) as load:
+    with Cluster(centers=3, managers=1) as cluster, Load(cluster) as load:
         for center in cluster.centers:
             tear(center)
         cluster.start()
@@ -228,21 +232,21 @@ def after_a_power_cut_it_takes_all_voters_or_trust_in_the_tail() -> None:
 
 
 def a_leader_that_is_cut_off_is_replaced_and_removed_amid_kills() -> None:
-    with Centers(start=False, center_arguments=SNAPSHOTS) as cluster, Network(cluster) as network:
+    with Cluster(centers=3, managers=1, start=False, center_arguments=SNAPSHOTS) as cluster, Network(cluster) as network:
         cluster.start()
         with Load(cluster) as load:
-            old, others = cluster.leader(), cluster.followers()
+            old, others = cluster.group.leader(), cluster.group.followers()
             with network.cut(old):
                 await_condition(lambda: "quorum" in failed_checks(old), PATIENCE, "it knows that it leads no more")
                 load.await_progress()
                 cluster.baton("center", "remove", old.name, "--timeout", "60s")
-                cluster.leader().restart()
+                cluster.group.leader().restart()
                 new = cluster.new_center("c4")
                 new.peers = peers_of(*others, new)
                 cluster.baton("center", "add", "c4", new.start().address, "--timeout", "60s")
-                cluster.await_voters(3)
+                cluster.group.await_voters(3)
                 cluster.await_up(*others, new)
-                cluster.leader().kill()
+                cluster.group.leader().kill()
                 load.await_progress()
             old.await_exit(1)
             assert "removed from the cluster" in old.said(), old.said()
@@ -250,66 +254,66 @@ def a_leader_that_is_cut_off_is_replaced_and_removed_amid_kills() -> None:
 
 
 def a_follower_that_cannot_reach_the_leader_causes_no_election() -> None:
-    with Centers(start=False) as cluster, Network(cluster) as network:
+    with Cluster(centers=3, managers=1, start=False) as cluster, Network(cluster) as network:
         cluster.start()
         with Load(cluster) as load:
-            leader, follower, term = cluster.leader(), cluster.followers()[0], cluster.term()
+            leader, follower, term = cluster.group.leader(), cluster.group.followers()[0], cluster.group.term()
             for ends, state in (((follower,), "down"), ((follower, leader), "behind")):
                 with network.cut(*ends):
-                    cluster.await_rows("state", **{follower.name: state})
+                    cluster.group.await_rows("state", **{follower.name: state})
                     load.await_progress(600)
                 cluster.await_up()
-            expect(cluster.term(), term)
+            assert cluster.group.term() == term
 
 
 def a_follower_whose_disk_stalls_is_behind_and_its_row_says_how_far() -> None:
-    with Centers() as cluster, Load(cluster):
-        slow, other = cluster.followers()
+    with Cluster(centers=3, managers=1) as cluster, Load(cluster):
+        slow, other = cluster.group.followers()
         with stalled(slow):
-            cluster.await_rows("state", **{slow.name: "behind"})
+            cluster.group.await_rows("state", **{slow.name: "behind"})
             rows = {row["name"]: row for row in cluster.rows("center", "ls")}
             assert int(rows[slow.name]["lag"]) > 0, rows
-            expect(len({int(row["index"]) + int(row["lag"]) for row in rows.values()}), 1)
-            expect({(row["version"], row["feature_level_max"]) for row in rows.values()},
-                   {(cluster.baton("--version").split()[1], answer(cluster, "center", "status")["feature_level"])})
+            assert len({int(row["index"]) + int(row["lag"]) for row in rows.values()}) == 1
+            assert {(row["version"], row["feature_level_max"]) for row in rows.values()} == {
+                (cluster.baton("--version").split()[1], answer(cluster, "center", "status")["feature_level"])}
             cluster.baton("center", "can-stop", other.name, code=4)
         cluster.await_up()
 
 
 def a_leader_whose_disk_stalls_hands_over() -> None:
-    with Centers() as cluster, Load(cluster) as load:
-        leader = cluster.leader()
+    with Cluster(centers=3, managers=1) as cluster, Load(cluster) as load:
+        leader = cluster.group.leader()
         with stalled(leader):
-            await_condition(lambda: cluster.leader() is not leader, PATIENCE, "another leads")
+            await_condition(lambda: cluster.group.leader() is not leader, PATIENCE, "another leads")
             load.await_progress()
         cluster.await_up()
 
 
 def a_disk_that_stalls_for_5_s_ends_no_claim_and_causes_one_election_at_most() -> None:
-    with Centers() as cluster, Load(cluster) as load:
+    with Cluster(centers=3, managers=1) as cluster, Load(cluster) as load:
         cluster.produce("held", ["x"])
         worker = Worker(cluster, "held", "-n", 1, "--lease", "3s", command="until [ -e {ended} ]; do sleep 0.1; done").await_begun()
         load.await_progress(2200)  # No lease expires in the first 10 s of a term.
-        for center in [*cluster.followers(), cluster.leader()]:
-            term, leads = cluster.term(), center is cluster.leader()
+        for center in [*cluster.group.followers(), cluster.group.leader()]:
+            term, leads = cluster.group.term(), center is cluster.group.leader()
             with stalled(center):
                 began = time.monotonic()
                 while time.monotonic() < began + 5:
                     load.await_progress()
             cluster.await_up()
-            assert cluster.term() <= term + leads, f"term {cluster.term()} after {term}"
+            assert cluster.group.term() <= term + leads, f"term {cluster.group.term()} after {term}"
         worker.ended.touch()
-        expect([(row["attempt"], row["outcome"]) for row in worker.finish(0)[0]], [(1, "done")])
+        assert [(row["attempt"], row["outcome"]) for row in worker.finish(0)[0]] == [(1, "done")]
 
 
 def centers_that_are_added_under_full_load_become_voters() -> None:
-    with Centers(centers=1, center_arguments=["--snapshot-log-bytes", "256KiB"]) as cluster:
+    with Cluster(centers=1, managers=1, center_arguments=["--snapshot-log-bytes", "256KiB"]) as cluster:
         with subprocess.Popen(cluster.command("bench", "cycle", "--duration", "15s"), stdout=subprocess.PIPE, text=True) as bench:
             await_snapshots(cluster.center, 3)
             added = [cluster.new_center(name) for name in ("c2", "c3")]
             for center in added:
                 cluster.baton("center", "add", center.name, center.start().address)
-            cluster.await_voters(3)
+            cluster.group.await_voters(3)
             assert bench.poll() is None, "they voted only after the load"
             assert all("caught up by transfer" in center.said() for center in added)
             cluster.center.kill()

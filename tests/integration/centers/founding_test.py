@@ -3,20 +3,24 @@
 import itertools
 import shutil
 
-from centers import Center, Centers, Load, check_no_leader, peers_of, run, start
-from machine import own_machine
-from operator_tools import PATIENCE, expect, failed_checks
-from trio import await_condition
+from tests.harness.cluster import Cluster
+from tests.harness.daemon import Center, peers_of, start
+from tests.harness.load import Load
+from tests.harness.rest import failed_checks
+from tests.harness.waiting import PATIENCE, await_condition
+from tests.integration.cases import run
+from tests.integration.centers.centers import check_no_leader
+from tests.integration.centers.machine import own_machine
 
 
-def check_one_cluster(cluster: Centers) -> None:
+def check_one_cluster(cluster: Cluster) -> None:
     cluster.start()
-    expect([center.log.read_text().count("new cluster") for center in cluster.centers], [1, 0, 0])
-    expect(sorted(row["role"] for row in cluster.members().values()), ["leader", "voter", "voter"])
+    assert [center.log.read_text().count("new cluster") for center in cluster.centers] == [1, 0, 0]
+    assert sorted(row["role"] for row in cluster.group.members().values()) == ["leader", "voter", "voter"]
 
 
 def centers_found_nothing_until_all_run_with_the_same_list() -> None:
-    with Centers(start=False) as cluster:
+    with Cluster(centers=3, managers=1, start=False) as cluster:
         first, second, third = cluster.centers
         second.peers = peers_of(second, third)  # It is the first of this list.
         start(*cluster.daemons())
@@ -29,7 +33,7 @@ def centers_found_nothing_until_all_run_with_the_same_list() -> None:
 
 def centers_that_start_in_any_order_found_one_cluster() -> None:
     for early in itertools.permutations(range(3), 2):
-        with Centers(start=False) as cluster:
+        with Cluster(centers=3, managers=1, start=False) as cluster:
             cluster.managers[0].start()
             for number in early:
                 cluster.centers[number].start().await_said("waiting for the other centers")
@@ -39,7 +43,7 @@ def centers_that_start_in_any_order_found_one_cluster() -> None:
 
 def a_founder_that_is_killed_at_once_goes_on() -> None:
     for words in ("listening", "new cluster", "members changed"):
-        with Centers(start=False) as cluster:
+        with Cluster(centers=3, managers=1, start=False) as cluster:
             start(*cluster.centers)
             cluster.center.await_said(words)
             cluster.center.kill()
@@ -47,7 +51,7 @@ def a_founder_that_is_killed_at_once_goes_on() -> None:
 
 
 def two_that_return_empty_do_not_blame_the_third() -> None:
-    with Centers() as cluster:
+    with Cluster(centers=3, managers=1) as cluster:
         *emptied, third = cluster.centers
         for center in cluster.centers:
             center.kill()
@@ -61,11 +65,12 @@ def two_that_return_empty_do_not_blame_the_third() -> None:
 
 
 def a_stranger_and_a_copy_of_a_member_disturb_nobody() -> None:
-    with Centers() as cluster, Load(cluster) as load:
-        member, term = cluster.followers()[0], cluster.term()
+    with Cluster(centers=3, managers=1) as cluster, Load(cluster) as load:
+        member, term = cluster.group.followers()[0], cluster.group.term()
 
         def double(name: str) -> Center:
-            center = Center(cluster.folder, name, cluster.free_address(), member.arguments, {})
+            center = Center(cluster.folder, name, cluster.free_address(), member.arguments, {}, http=True)
+            center.called = name
             center.called = member.name
             return center
 
@@ -76,8 +81,8 @@ def a_stranger_and_a_copy_of_a_member_disturb_nobody() -> None:
         shutil.copytree(member.data, copy.data)
         stranger.address, stranger.peers = member.address, member.peers
         stranger.start()
-        await_condition(lambda: "center refused" in stranger.said() + cluster.leader().said(), PATIENCE, "it is refused")
-        cluster.await_rows("state", **{member.name: "down"})
+        await_condition(lambda: "center refused" in stranger.said() + cluster.group.leader().said(), PATIENCE, "it is refused")
+        cluster.group.await_rows("state", **{member.name: "down"})
         load.await_progress()
         stranger.kill()
 
@@ -87,10 +92,10 @@ def a_stranger_and_a_copy_of_a_member_disturb_nobody() -> None:
         copy.await_exit(1)
         assert "another process" in copy.said(), copy.said()
         cluster.await_up()
-        expect((cluster.term(), cluster.members()[member.name]["address"]), (term, member.address))
+        assert (cluster.group.term(), cluster.group.members()[member.name]["address"]) == (term, member.address)
 
 
-def move(cluster: Centers, addresses: list[str], host: str = "127.0.0.1") -> None:
+def move(cluster: Cluster, addresses: list[str], host: str = "127.0.0.1") -> None:
     """Restarts the centers at these addresses. Their --peers have this name for the host."""
     for center, address in zip(cluster.centers, addresses):
         center.kill()
@@ -101,12 +106,12 @@ def move(cluster: Centers, addresses: list[str], host: str = "127.0.0.1") -> Non
 
 
 def centers_may_swap_their_addresses_and_get_names_that_resolve_late() -> None:
-    with Centers(variables_of=own_machine) as cluster:
+    with Cluster(centers=3, managers=1, variables_of=own_machine) as cluster:
         manager = cluster.managers[0]
         with Load(cluster) as load:
             move(cluster, [center.address for center in cluster.centers[1:] + cluster.centers[:1]])
             cluster.await_up()
-            cluster.await_rows("address", **cluster.center.peers)
+            cluster.group.await_rows("address", **cluster.center.peers)
             load.await_progress()
         manager.terminate()
         move(cluster, [cluster.free_address() for _ in cluster.centers], "center.test")
@@ -116,7 +121,7 @@ def centers_may_swap_their_addresses_and_get_names_that_resolve_late() -> None:
         assert all("quorum" in failed_checks(center) for center in cluster.centers)
         (cluster.folder / "names").touch()
         cluster.await_up()
-        cluster.await_rows("address", **cluster.center.peers)
+        cluster.group.await_rows("address", **cluster.center.peers)
 
 
 run([centers_found_nothing_until_all_run_with_the_same_list],

@@ -3,11 +3,13 @@
 import struct
 from pathlib import Path
 
-from centers import Centers, Load, run
-from crc32c import crc32c
-from directories import SNAPSHOTS
-from operator_tools import PATIENCE, metrics
-from trio import await_condition
+from tests.harness.cluster import Cluster
+from tests.harness.crc32c import crc32c
+from tests.harness.load import Load
+from tests.harness.rest import metrics
+from tests.harness.waiting import PATIENCE, await_condition
+from tests.integration.cases import run
+from tests.integration.releases.directories import SNAPSHOTS
 
 FILE_HEADER, FOOTER = 24, 0xffffffff  # common/log/snapshot_file.h
 PAGE_MAGIC, PAGE_HEADER = b"BLSN", 20  # center/core/snapshot/snapshot.h
@@ -38,8 +40,8 @@ def forge_state_hash(snapshot: Path) -> None:
 
 
 def a_center_with_another_state_hash_exits_for_good_and_the_others_go_on() -> None:
-    with Centers(center_arguments=SNAPSHOTS) as cluster:
-        forged = cluster.followers()[0]
+    with Cluster(centers=3, managers=1, center_arguments=SNAPSHOTS) as cluster:
+        forged = cluster.group.followers()[0]
         with Load(cluster, "before", rate=1000):
             await_condition(lambda: metrics(forged.http)["baton_ledger_snapshots_total"], PATIENCE, "it has a snapshot")
         # Without load, or the leader might replace the forged snapshot with a newer one.
@@ -54,7 +56,7 @@ def a_center_with_another_state_hash_exits_for_good_and_the_others_go_on() -> No
         forged.await_exit(1)
         assert "history-differs" in forged.said() and "listening" not in forged.said(), forged.said()
         with Load(cluster, "after"):
-            cluster.await_rows("state", **{forged.name: "down"})
+            cluster.group.await_rows("state", **{forged.name: "down"})
         assert sum(center.alive() for center in cluster.centers) == 2
 
 

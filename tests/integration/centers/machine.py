@@ -3,8 +3,8 @@ import subprocess
 import uuid
 from pathlib import Path
 
-from cases import skip
-from rig.faults import COMPILER, Clock
+from tests.integration.cases import skip
+from tests.rig.faults import COMPILER, Clock
 
 
 def own_machine(folder: Path, name: str, clock_off_seconds: int = 0) -> dict[str, str]:

@@ -4,9 +4,9 @@ import re
 import shlex
 import subprocess
 
-from centers import Centers
-from operator_tools import PATIENCE
-from trio import BIN
+from tests.harness.cluster import Cluster
+from tests.harness.paths import BIN
+from tests.harness.waiting import PATIENCE
 
 PEERS = "c1=10.0.0.1:10000,c2=10.0.0.2:10000,c3=10.0.0.3:10000"
 PROCEDURES = {
@@ -45,12 +45,12 @@ def commands(procedure: str, machine: int = 1) -> str:
     return "\n".join(PROCEDURES[procedure]).replace("$PEERS", PEERS).replace("$N", str(machine))
 
 
-def follow(cluster: Centers, procedure: str, **names: str) -> None:
+def follow(cluster: Cluster, procedure: str, **names: str) -> None:
     """Types a procedure, with other `names` for its own."""
     type_in(cluster, re.sub(r"\w+", lambda found: names.get(found[0], found[0]), commands(procedure)))
 
 
-def type_in(cluster: Centers, block: str) -> None:
+def type_in(cluster: Cluster, block: str) -> None:
     """Types the lines with the cluster's addresses and directories. A manager is a daemon with port 7101."""
     def ours(found: re.Match[str]) -> str:
         daemon = (cluster.managers if found[2] == "7101" else cluster.centers)[int(found[1]) - 1]

@@ -4,12 +4,17 @@ import re
 import shlex
 import subprocess
 
-from centers import Centers, Load, check_no_leader, run, start
-from directories import SNAPSHOTS, answer
-from manual import PROCEDURES, commands, follow
-from operator_tools import PATIENCE, await_ready, expect, metrics, post
-from restore_test import claim, complete
-from trio import BIN
+from tests.harness.cluster import Cluster
+from tests.harness.daemon import start
+from tests.harness.load import Load
+from tests.harness.paths import BIN
+from tests.harness.rest import await_ready, metrics, post
+from tests.harness.waiting import PATIENCE
+from tests.integration.cases import run
+from tests.integration.centers.centers import check_no_leader, start_on_data_of
+from tests.integration.centers.manual import PROCEDURES, commands, follow
+from tests.integration.releases.directories import SNAPSHOTS, answer
+from tests.integration.restart.restore_test import claim, complete
 
 
 def the_flags_of_each_center_are_accepted_with_addresses_beyond_loopback() -> None:
@@ -24,7 +29,7 @@ def the_flags_of_each_center_are_accepted_with_addresses_beyond_loopback() -> No
 
 
 def centers_are_founded_restarted_and_replaced_under_load() -> None:
-    with Centers(start=False) as cluster:
+    with Cluster(centers=3, managers=1, start=False) as cluster:
         follow(cluster, "Three centers")
         cluster.start()
         with Load(cluster):
@@ -35,32 +40,32 @@ def centers_are_founded_restarted_and_replaced_under_load() -> None:
             cluster.await_up()
 
             # The founder is the one that could found again.
-            founder, ids = cluster.center, [row["id"] for row in cluster.members().values()]
+            founder, ids = cluster.center, [row["id"] for row in cluster.group.members().values()]
             founder.wipe()
             founder.start().await_said("waiting to be added")
             assert "center remove c1" in founder.said(), founder.said()
-            cluster.await_rows("state", c1="down")
+            cluster.group.await_rows("state", c1="down")
             follow(cluster, "Replacing a disk")
             cluster.await_up()
-            cluster.await_voters(3)
-            assert cluster.members()["c1"]["id"] not in ids
+            cluster.group.await_voters(3)
+            assert cluster.group.members()["c1"]["id"] not in ids
         cluster.stop_and_verify()
 
 
 def grows(release: str) -> None:
-    with Centers(managers=3, start=False, center_arguments=SNAPSHOTS) as cluster:
+    with Cluster(centers=3, start=False, center_arguments=SNAPSHOTS) as cluster:
         first = cluster.center
-        cluster.start_on_data_of(release)
+        start_on_data_of(cluster, release)
         cluster.baton("center", "add", "c2", cluster.centers[1].address, code=1)
         dead = cluster.rows("task", "ls", "--state", "dead")
         history = cluster.rows("task", "history", dead[-1]["id"])
         with Load(cluster) as load:
             follow(cluster, "Growing to three")
-            cluster.await_voters(3)
+            cluster.group.await_voters(3)
             cluster.await_up()
             first.kill()
             load.await_progress()
-            expect(cluster.rows("task", "history", dead[-1]["id"]), history)
+            assert cluster.rows("task", "history", dead[-1]["id"]) == history
             cluster.start()
         cluster.stop_and_verify()
 
@@ -74,7 +79,7 @@ def data_of_level_5_grows_to_three_centers_under_load() -> None:
 
 
 def a_survivor_gets_the_tasks_that_it_missed_and_those_left_out_win_nothing_back() -> None:
-    with Centers() as cluster:
+    with Cluster(centers=3, managers=1) as cluster:
         manager, (*others, survivor) = cluster.managers[0], cluster.centers
         survivor.terminate()
         keyed = {"queue": "q", "requestId": "k"}
@@ -89,12 +94,12 @@ def a_survivor_gets_the_tasks_that_it_missed_and_those_left_out_win_nothing_back
         survivor.arguments.pop()
         follow(cluster, "A lost majority")
         cluster.await_up()
-        expect((list(cluster.members()), answer(cluster, "center", "status")["generation"]), (["c3"], 2))
-        expect(post(manager.http, "/tasks", keyed)["taskId"], tasks[0])
-        expect(sorted(row["id"] for row in cluster.consume("q", 4)), sorted(tasks))
+        assert (list(cluster.group.members()), answer(cluster, "center", "status")["generation"]) == (["c3"], 2)
+        assert post(manager.http, "/tasks", keyed)["taskId"] == tasks[0]
+        assert sorted(row["id"] for row in cluster.consume("q", 4)) == sorted(tasks)
         again, higher = claim(cluster, "claimed")
         assert again == task and higher > token, (again, higher, old)
-        expect(complete(cluster, *old), 409)
+        assert complete(cluster, *old) == 409
 
         # Among themselves the others are a majority, and the manager's --center names their leader.
         survivor.terminate()
@@ -109,12 +114,12 @@ def a_survivor_gets_the_tasks_that_it_missed_and_those_left_out_win_nothing_back
         for center in others:
             center.await_exit(1)
             assert "removed from the cluster" in center.said(), center.said()
-        expect(complete(cluster, again, higher), 200)
+        assert complete(cluster, again, higher) == 200
         cluster.stop_and_verify()
 
 
 def a_backup_that_is_restored_on_another_machine_frees_its_old_address() -> None:
-    with Centers() as cluster:
+    with Cluster(centers=3, managers=1) as cluster:
         first, second, _ = cluster.centers
         for center in cluster.centers:
             center.terminate()
@@ -127,7 +132,7 @@ def a_backup_that_is_restored_on_another_machine_frees_its_old_address() -> None
 
 
 def two_empty_centers_do_not_hide_the_data_of_the_third() -> None:
-    with Centers() as cluster:
+    with Cluster(centers=3, managers=1) as cluster:
         *wiped, survivor = cluster.centers
         tasks = cluster.produce("q", ["x"])
         for center in wiped:
@@ -141,9 +146,9 @@ def two_empty_centers_do_not_hide_the_data_of_the_third() -> None:
         cluster.await_up(survivor)
         for center in wiped:
             cluster.baton("center", "add", center.name, center.address)
-        cluster.await_voters(3)
+        cluster.group.await_voters(3)
         survivor.kill()
-        expect([row["id"] for row in cluster.consume("q", 1)], tasks)
+        assert [row["id"] for row in cluster.consume("q", 1)] == tasks
 
 
 run([the_flags_of_each_center_are_accepted_with_addresses_beyond_loopback, data_of_0_1_0_grows_to_three_centers_under_load,

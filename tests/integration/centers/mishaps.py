@@ -3,15 +3,15 @@ import contextlib
 import shutil
 from collections.abc import Iterator
 
-from centers import Centers
-from backups import backup_of
-from cases import skip
-from dropped_test import SECTOR, end_of_log, overwrite
-from tracing import injected, why_no_strace
-from trio import Daemon
+from tests.harness.backups import backup_of
+from tests.harness.cluster import Cluster
+from tests.harness.daemon import Daemon
+from tests.harness.tracing import injected, why_no_strace
+from tests.integration.cases import skip
+from tests.integration.operations.dropped_test import SECTOR, end_of_log, overwrite
 
 
-def back_up(cluster: Centers, daemon: Daemon) -> None:
+def back_up(cluster: Cluster, daemon: Daemon) -> None:
     daemon.kill()  # A clean stop would close the segment, which then cannot be torn.
     shutil.copytree(daemon.data, backup_of(daemon))
     cluster.start()

@@ -5,7 +5,8 @@ import socket
 import threading
 from collections.abc import Iterator
 
-from centers import Center, Centers
+from tests.harness.cluster import Cluster
+from tests.harness.daemon import Center
 
 
 class Relay:
@@ -48,7 +49,7 @@ class Network:
     Managers get the real addresses of all, so they still reach a center that is cut off.
     """
 
-    def __init__(self, cluster: Centers) -> None:
+    def __init__(self, cluster: Cluster) -> None:
         self._relays = {(near, far): Relay(far) for near, far in itertools.permutations(cluster.centers, 2)}
         for (near, far), relay in self._relays.items():
             near.peers[far.name] = relay.address

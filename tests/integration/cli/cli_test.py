@@ -7,14 +7,15 @@ import pty
 import signal
 import socket
 import subprocess
-import sys
 import tempfile
 import time
 from datetime import datetime, timezone
 from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
-from trio import BIN, Trio, await_condition, run_cases  # noqa: E402  (the path must be set first)
+from tests.harness.cluster import Cluster
+from tests.harness.paths import BIN
+from tests.harness.waiting import await_condition
+from tests.integration.cases import run_cases
 
 NOBODY = "127.0.0.1:1"  # no manager listens there
 
@@ -26,24 +27,20 @@ def run(*arguments, stdin="", environment=None):
     return done.returncode, done.stdout, done.stderr
 
 
-def expect(actual, wanted):
-    assert actual == wanted, f"{actual!r} instead of {wanted!r}"
-
-
 def ids_come_in_input_order_and_payloads_come_back():
     payloads = [f"task {n}" for n in range(50)]
     ids = TRIO.produce("order", payloads)
-    expect(len(set(ids)), 50)
+    assert len(set(ids)) == 50
     rows = TRIO.consume("order", 50)
-    expect({row["id"]: row["payload"] for row in rows}, dict(zip(ids, payloads)))
-    expect([row["payload"] for row in rows], payloads)
+    assert {row["id"]: row["payload"] for row in rows} == dict(zip(ids, payloads))
+    assert [row["payload"] for row in rows] == payloads
     for row in rows:
-        expect((row["queue"], row["attempt"], type(row["token"])), ("order", 1, str))
+        assert (row["queue"], row["attempt"], type(row["token"])) == ("order", 1, str)
 
 
 def plain_output_is_the_payload_and_a_newline():
     TRIO.produce("plain", ["one", "", "three"])
-    expect(TRIO.baton("consume", "-q", "plain", "-n", 3, "--wait", "30s"), "one\n\nthree\n")
+    assert TRIO.baton("consume", "-q", "plain", "-n", 3, "--wait", "30s") == "one\n\nthree\n"
 
 
 def any_bytes_travel_through_json_lines_and_files():
@@ -55,7 +52,7 @@ def any_bytes_travel_through_json_lines_and_files():
         TRIO.baton("produce", "-q", "bytes", "--json-lines", stdin=lines)
     rows = TRIO.consume("bytes", 3)
     got = [base64.b64decode(row["payload_base64"]) if "payload_base64" in row else row["payload"].encode() for row in rows]
-    expect(sorted(got), sorted([b"\x00\xff\nline\n", "a\nb \u00fc".encode(), b"\x00\xff"]))
+    assert sorted(got) == sorted([b"\x00\xff\nline\n", "a\nb \u00fc".encode(), b"\x00\xff"])
 
 
 def every_listing_speaks_json_and_has_a_table():
@@ -65,16 +62,16 @@ def every_listing_speaks_json_and_has_a_table():
         document = json.loads(TRIO.baton(*command, "-o", "json"))
         lines = [json.loads(line) for line in TRIO.baton(*command, "-o", "jsonl").splitlines()]
         first = document[0] if isinstance(document, list) else document
-        expect(set(lines[0]), set(first))
+        assert set(lines[0]) == set(first)
         table = TRIO.baton(*command)
         assert table and "{" not in table, table
-    expect(TRIO.rows("task", "ls", "-q", "listed")[0]["id"], task)
+    assert TRIO.rows("task", "ls", "-q", "listed")[0]["id"] == task
     shown = TRIO.rows("task", "show", task)[0]
-    expect((shown["state"], shown["queue"], shown["attempt"]), ("ready", "listed", 0))
+    assert (shown["state"], shown["queue"], shown["attempt"]) == ("ready", "listed", 0)
     managers = TRIO.rows("manager", "ls")
-    expect([row["state"] for row in managers], ["up"] * 3)
+    assert [row["state"] for row in managers] == ["up"] * 3
     queue = TRIO.queue("listed")
-    expect((queue["ready"], queue["claimed"]), (1, 0))
+    assert (queue["ready"], queue["claimed"]) == (1, 0)
     TRIO.consume("listed", 1)
 
 
@@ -87,7 +84,7 @@ def manager_ls_tells_since_when_how_many_tasks_and_the_lag():
         return found if int(found["m2"]["tasks"]) - before["m2"] == 7 else None
 
     found = await_condition(rows, 30, "the tasks are counted where they are")
-    expect({name: int(row["tasks"]) - before[name] for name, row in found.items()}, {"m1": 0, "m2": 7, "m3": 0})
+    assert {name: int(row["tasks"]) - before[name] for name, row in found.items()} == {"m1": 0, "m2": 7, "m3": 0}
     now = datetime.now(timezone.utc)
     for row in found.values():
         age = (now - datetime.fromisoformat(row["since"].replace("Z", "+00:00"))).total_seconds()
@@ -111,31 +108,31 @@ def what_happens_to_a_task_is_no_line_of_a_log():
 def a_finished_task_still_says_done():
     task = TRIO.produce("finished", ["x"])[0]
     TRIO.consume("finished", 1)
-    expect(TRIO.rows("task", "show", task)[0]["state"], "done")
-    expect(TRIO.rows("task", "ls", "-q", "finished"), [])
+    assert TRIO.rows("task", "show", task)[0]["state"] == "done"
+    assert TRIO.rows("task", "ls", "-q", "finished") == []
 
 
 def a_result_is_kept_and_shown():
     task = TRIO.produce("results", ["7"])[0]
     row = TRIO.consume("results", 1, "--exec", 'read n; echo "$BATON_TASK_ID $BATON_ATTEMPT $((n * n))"')[0]
-    expect((row["outcome"], row["result"]), ("done", f"{task} 1 49\n"))
-    expect(TRIO.baton("task", "result", task), f"{task} 1 49\n")
+    assert (row["outcome"], row["result"]) == ("done", f"{task} 1 49\n")
+    assert TRIO.baton("task", "result", task) == f"{task} 1 49\n"
     shown = TRIO.rows("task", "show", task)[0]
-    expect((shown["state"], shown["result"], shown["token"]), ("done", f"{task} 1 49\n", row["token"]))
+    assert (shown["state"], shown["result"], shown["token"]) == ("done", f"{task} 1 49\n", row["token"])
 
 
 def a_command_that_fails_nacks_and_says_why():
     TRIO.baton("queue", "set", "failing", "--backoff", "1h..1h")  # even on a slow machine
     task = TRIO.produce("failing", ["x"])[0]
     line = TRIO.baton("consume", "-q", "failing", "-n", 1, "--wait", "30s", "--exec", "exit 3")
-    expect(line, f"{task}\tnacked\t\n")
+    assert line == f"{task}\tnacked\t\n"
     shown = TRIO.rows("task", "show", task)[0]
-    expect((shown["state"], shown["failures"], shown["reason"]), ("delayed", 1, "exit code 3"))
+    assert (shown["state"], shown["failures"], shown["reason"]) == ("delayed", 1, "exit code 3")
 
 
 def what_is_not_there_is_exit_code_3():
     code, out, err = run("task", "show", "17592186099999", "--manager", TRIO.addresses())
-    expect((code, out), (3, ""))
+    assert (code, out) == (3, "")
     assert err.startswith("error: not_found: "), err
     TRIO.baton("task", "result", TRIO.produce("noresult", ["x"])[0], code=3)
     TRIO.baton("manager", "remove", "nobody", code=3)
@@ -151,7 +148,7 @@ def a_format_or_flag_that_a_verb_does_not_have_is_refused_in_both_places():
                   ["produce", "-q", "x", "-o", "json"], ["-o", "json", "produce", "-q", "x"],
                   ["consume", "-q", "x", "--timeout", "1s"], ["--timeout", "1s", "consume", "-q", "x"]):
         code, out, err = run(*words)
-        expect((words, code, out), (words, 2, ""))
+        assert (words, code, out) == (words, 2, "")
         assert err.startswith("error: "), err
         assert "json" not in words or "this command prints table, jsonl, not 'json'" in err, err
 
@@ -162,10 +159,10 @@ def wrong_usage_is_exit_code_2_with_a_hint():
                   ["task", "show", "first"], ["task", "ls", "-q", "x", "--state", "lost"], ["queue", "ls", "-o", "xml"],
                   ["produce", "-q", "x", "--file-per-task", "--json-lines"], ["bench", "sideways"], []):
         code, out, err = run(*words)
-        expect((code, out), (2, ""))
+        assert (code, out) == (2, "")
         assert err.startswith("error: ") and "--help" in err, err
-    expect("did you mean 'produce'" in run("prodcue")[2], True)
-    expect(run()[2], "error: a verb is required\n\n" + run("--help")[1])
+    assert ("did you mean 'produce'" in run("prodcue")[2]) is True
+    assert run()[2] == "error: a verb is required\n\n" + run("--help")[1]
 
 
 def help_and_version_need_no_cluster():
@@ -182,13 +179,13 @@ def nobody_there_is_exit_code_5_with_the_next_step():
     for words in (["queue", "ls"], ["center", "status"]):
         began = time.monotonic()
         code, out, err = run(*words, "--manager", NOBODY, "--timeout", "500ms")
-        expect((code, out), (5, ""))
+        assert (code, out) == (5, "")
         assert "baton dev" in err, err
         assert time.monotonic() - began < 10
     code, out, _ = run("produce", "-q", "x", "--manager", NOBODY, "--timeout", "500ms", stdin="a\nb\n")
-    expect((code, out), (5, ""))
-    expect(run("consume", "-q", "x", "--manager", NOBODY, "--wait", "500ms")[0], 5)
-    expect(run("queue", "ls", "--timeout", "500ms", environment={"BATON_MANAGER": NOBODY})[0], 5)
+    assert (code, out) == (5, "")
+    assert run("consume", "-q", "x", "--manager", NOBODY, "--wait", "500ms")[0] == 5
+    assert run("queue", "ls", "--timeout", "500ms", environment={"BATON_MANAGER": NOBODY})[0] == 5
 
 
 def a_manager_that_hangs_is_named_and_stops_no_command():
@@ -207,8 +204,8 @@ def a_consumer_that_waits_for_ever_says_that_nobody_is_there():
         assert NOBODY in line and "unavailable" in line and "still trying" in line, line
     finally:
         process.send_signal(signal.SIGINT)
-    expect(process.wait(60), 130)
-    expect((process.stdout.read(), process.stderr.read()), ("", ""))
+    assert process.wait(60) == 130
+    assert (process.stdout.read(), process.stderr.read()) == ("", "")
 
 
 def the_next_manager_of_the_list_answers():
@@ -220,15 +217,15 @@ def the_next_manager_of_the_list_answers():
 def an_empty_queue_is_exit_code_6():
     TRIO.baton("consume", "-q", "never-made", "--wait", "300ms", code=6)
     TRIO.produce("short", ["x"])
-    expect(TRIO.baton("consume", "-q", "short", "-n", 2, "--wait", "1s", code=6), "x\n")
+    assert TRIO.baton("consume", "-q", "short", "-n", 2, "--wait", "1s", code=6) == "x\n"
     TRIO.produce("short", ["y"])
-    expect(TRIO.baton("consume", "-q", "short", "--wait", "1s", code=0), "y\n")
+    assert TRIO.baton("consume", "-q", "short", "--wait", "1s", code=0) == "y\n"
 
 
 def a_wait_of_zero_takes_what_is_there_and_ends():
     TRIO.produce("there", ["x", "y"])
     await_condition(lambda: (TRIO.queue("there") or {"ready": 0})["ready"] == 2, 30, "the ledger knows them")
-    expect(TRIO.baton("consume", "-q", "there", "--wait", "0s", code=0), "x\ny\n")
+    assert TRIO.baton("consume", "-q", "there", "--wait", "0s", code=0) == "x\ny\n"
     began = time.monotonic()
     TRIO.baton("consume", "-q", "there", "--wait", "0s", code=6)
     assert time.monotonic() - began < 30, "it did not end by itself"
@@ -238,15 +235,15 @@ def some_confirmed_and_some_not_is_exit_code_8():
     too_large = "x" * (2 << 20)
     done = subprocess.run(TRIO.command("produce", "-q", "partly"), input=f"one\n{too_large}\nthree\n", text=True,
                           capture_output=True, check=False, timeout=60)
-    expect((done.returncode, len(done.stdout.split())), (8, 2))
+    assert (done.returncode, len(done.stdout.split())) == (8, 2)
     assert "task 2: too_large" in done.stderr, done.stderr
-    expect([row["payload"] for row in TRIO.consume("partly", 2)], ["one", "three"])
+    assert [row["payload"] for row in TRIO.consume("partly", 2)] == ["one", "three"]
 
 
 def one_task_can_be_asked_for():
     ids = TRIO.produce("one-of", ["a", "b", "c"])
-    expect([row["payload"] for row in TRIO.rows("consume", "-q", "one-of", "--task", ids[1], "--wait", "30s")], ["b"])
-    expect(sorted(row["payload"] for row in TRIO.consume("one-of", 2)), ["a", "c"])
+    assert [row["payload"] for row in TRIO.rows("consume", "-q", "one-of", "--task", ids[1], "--wait", "30s")] == ["b"]
+    assert sorted(row["payload"] for row in TRIO.consume("one-of", 2)) == ["a", "c"]
 
 
 def a_progress_line_is_for_terminals_only():
@@ -261,14 +258,14 @@ def a_progress_line_is_for_terminals_only():
         if terminal:  # it is drawn a few times a second while the input stays open
             text = os.read(reader, 4096)
         process.stdin.close()
-        expect(process.wait(60), 0)
+        assert process.wait(60) == 0
         if not terminal:
             text = os.read(reader, 4096)
         os.close(reader)
         return text
 
     assert b"produced" in stderr_of(terminal=True)
-    expect(stderr_of(terminal=False), b"")
+    assert stderr_of(terminal=False) == b""
 
 
 def ids_of_a_slow_input_are_printed_while_it_is_still_open():
@@ -279,7 +276,7 @@ def ids_of_a_slow_input_are_printed_while_it_is_still_open():
         process.stdin.flush()
         assert process.stdout.readline().strip().isdigit()
     process.stdin.close()
-    expect(process.wait(60), 0)
+    assert process.wait(60) == 0
     TRIO.consume("slow-input", 2)
 
 
@@ -287,13 +284,13 @@ def a_bench_run_finds_nothing_lost_twice_or_damaged():
     for mode, size in (("cycle", ["--duration", "1s"]), ("single", ["--tasks", "50"]), ("backlog", ["--tasks", "2000"]),
                        ("paced", ["--rate", "200", "--duration", "1s"])):
         report = json.loads(TRIO.baton("bench", mode, *size, "-o", "json"))
-        expect((report["lost"], report["duplicates"], report["damaged"]), (0, 0, 0))
-        expect(report["completed"], report["confirmed"])
+        assert (report["lost"], report["duplicates"], report["damaged"]) == (0, 0, 0)
+        assert report["completed"] == report["confirmed"]
         assert report["confirmed"] >= 50 and report["confirm_ms"]["p50"] > 0, report
 
 
 if __name__ == "__main__":
-    with Trio() as TRIO:
+    with Cluster() as TRIO:
         run_cases([
             ids_come_in_input_order_and_payloads_come_back, plain_output_is_the_payload_and_a_newline,
             any_bytes_travel_through_json_lines_and_files, every_listing_speaks_json_and_has_a_table,

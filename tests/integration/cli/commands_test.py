@@ -6,23 +6,19 @@ import shutil
 import resource
 import signal
 import subprocess
-import sys
 import tempfile
 import time
 from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
-from terminal import Terminal  # noqa: E402  (the path must be set first)
-from cases import skip
-from trio import BIN, Trio, await_condition, run_cases  # noqa: E402
-from watched import check_log
-from worker import Worker, alive  # noqa: E402
+from tests.harness.cluster import Cluster
+from tests.harness.paths import BIN
+from tests.harness.terminal import Terminal
+from tests.harness.waiting import await_condition
+from tests.harness.watched import check_log
+from tests.harness.worker import Worker, alive
+from tests.integration.cases import run_cases, skip
 
 UNTIL_ENDED = "while ! test -e {ended}; do sleep 0.05; done; echo finished"
-
-
-def expect(actual: object, wanted: object) -> None:
-    assert actual == wanted, f"{actual!r} instead of {wanted!r}"
 
 
 def state(task: str) -> str:
@@ -46,11 +42,11 @@ def a_queue_says_how_much_of_an_output_is_kept() -> None:
     TRIO.produce("brief", ["9", "1000"])
     TRIO.produce("silent", ["x"])
     short, long = TRIO.consume("brief", 2, "--exec", "read n; seq $n")
-    expect((short["result"], "result_left_out" in short), ("1\n2\n3\n4\n5\n6\n7\n8\n9\n", False))
+    assert (short["result"], "result_left_out" in short) == ("1\n2\n3\n4\n5\n6\n7\n8\n9\n", False)
     begin, end = long["result"].split(f"\n[baton: {long['result_left_out']} bytes left out]\n")
     assert begin.startswith("1\n2\n3\n") and end.endswith("\n999\n1000\n") and len(long["result"]) <= 100, long
     row, = TRIO.consume("silent", 1, "--exec", "echo nothing")
-    expect((row["outcome"], row["result"], row["result_left_out"]), ("done", "", 8))
+    assert (row["outcome"], row["result"], row["result_left_out"]) == ("done", "", 8)
 
 
 def killing_a_consumer_ends_its_commands_before_the_next_attempt() -> None:
@@ -62,8 +58,8 @@ def killing_a_consumer_ends_its_commands_before_the_next_attempt() -> None:
     pids = consumer.pids()
     consumer.signal(signal.SIGKILL)
     again = TRIO.consume("killed", 1)[0]
-    expect((again["id"], again["attempt"]), (task, 2))
-    expect([pid for pid in pids if alive(pid)], [])
+    assert (again["id"], again["attempt"]) == (task, 2)
+    assert [pid for pid in pids if alive(pid)] == []
     await_condition(lambda: not list(consumer.folder.glob("baton-consume-*")), 10, "its files are gone")
     consumer.finish(-signal.SIGKILL)
 
@@ -76,7 +72,7 @@ def the_command_of_a_killed_consumer_never_takes_a_part_of_its_payload_for_the_w
     consumer.process.wait(10)
     consumer.ended.touch()
     await_condition(lambda: not alive(consumer.pids()[0]), 10, "the command has ended")
-    expect("".join(file.read_text() for file in consumer.folder.glob("read")), "")
+    assert "".join(file.read_text() for file in consumer.folder.glob("read")) == ""
     consumer.finish(-signal.SIGKILL)
 
 
@@ -87,7 +83,7 @@ def a_second_signal_ends_consumer_and_commands_at_once() -> None:
     consumer.await_said("1 running may take up to 1h")
     consumer.signal(signal.SIGTERM)
     pid, = consumer.pids()
-    expect(consumer.process.wait(10), 143)
+    assert consumer.process.wait(10) == 143
     await_condition(lambda: not alive(pid), 10, "the command has ended")
     consumer.finish(143)
 
@@ -99,8 +95,8 @@ def a_drained_consumer_finishes_what_runs_and_claims_nothing_new() -> None:
     consumer.await_said("running may take")
     consumer.ended.touch()
     rows, _ = consumer.finish(143)
-    expect([(row["id"], row["outcome"], row["result"]) for row in rows], [(first, "done", "finished\n")])
-    expect(state(second), "ready")
+    assert [(row["id"], row["outcome"], row["result"]) for row in rows] == [(first, "done", "finished\n")]
+    assert state(second) == "ready"
 
 
 def what_runs_longer_than_a_consumer_drains_is_released() -> None:
@@ -110,8 +106,8 @@ def what_runs_longer_than_a_consumer_drains_is_released() -> None:
     consumer.signal(signal.SIGTERM)
     rows, _ = consumer.finish(143)
     assert time.monotonic() - began >= 0.3, "not before the time is over"
-    expect([(row["id"], row["outcome"]) for row in rows], [(task, "released")])
-    expect(state(task), "ready")
+    assert [(row["id"], row["outcome"]) for row in rows] == [(task, "released")]
+    assert state(task) == "ready"
 
 
 def closing_the_terminal_ends_commands_and_gives_their_tasks_back() -> None:
@@ -120,10 +116,10 @@ def closing_the_terminal_ends_commands_and_gives_their_tasks_back() -> None:
         terminal.await_text("pid=")
         pid = int(terminal.await_text("."))
         terminal.close()
-        expect(terminal.process.wait(30), 129)
+        assert terminal.process.wait(30) == 129
     assert not alive(pid), "the command outlived its terminal"
     again = TRIO.consume("hangup", 1)[0]  # long before the lease of 30 s is over
-    expect((again["id"], again["attempt"]), (task, 2))
+    assert (again["id"], again["attempt"]) == (task, 2)
 
 
 def under_nohup_commands_go_on_when_the_terminal_is_closed() -> None:
@@ -135,10 +131,10 @@ def under_nohup_commands_go_on_when_the_terminal_is_closed() -> None:
         await_condition(lambda: said.exists() and "begun" in said.read_text(), 30, "the command has begun")
         terminal.close()
         time.sleep(0.3)  # check that nothing happens
-        expect((terminal.process.poll(), state(task)), (None, "claimed"))
+        assert (terminal.process.poll(), state(task)) == (None, "claimed")
         ended.touch()
-        expect(terminal.process.wait(30), 0)
-    expect(TRIO.baton("task", "result", task), "finished\n")
+        assert terminal.process.wait(30) == 0
+    assert TRIO.baton("task", "result", task) == "finished\n"
 
 
 def a_command_in_the_background_of_a_terminal_is_not_stopped_by_reading_from_it() -> None:
@@ -147,7 +143,7 @@ def a_command_in_the_background_of_a_terminal_is_not_stopped_by_reading_from_it(
         words = " ".join(TRIO.command("consume", "-q", "tty", "-n", 1, "--exec", "'read x </dev/tty || echo no terminal'"))
         terminal.type(f"{words} & wait; echo all $((1 + 1))")
         terminal.await_text("all 2")
-    expect(TRIO.baton("task", "result", task), "no terminal\n")
+    assert TRIO.baton("task", "result", task) == "no terminal\n"
 
 
 def contained(command: list[str]) -> list[str]:
@@ -165,7 +161,7 @@ def as_process_1_a_consumer_leaves_no_zombies() -> None:
                                      "ps -eo stat= | grep -c ^Z; ps -o args= 1 | cut -d' ' -f2"))
     TRIO.produce("first", ["1", "2", "3"])
     done = subprocess.run(command, capture_output=True, text=True, timeout=60, check=True)
-    expect(done.stdout.splitlines()[-1].split("\t")[1:], ["done", "0\\nconsume"])
+    assert done.stdout.splitlines()[-1].split("\t")[1:] == ["done", "0\\nconsume"]
 
 
 def as_process_1_nobody_keeps_the_zombies_of_those_who_come_in() -> None:
@@ -183,7 +179,7 @@ def as_process_1_nobody_keeps_the_zombies_of_those_who_come_in() -> None:
             subprocess.run(["nsenter", f"--pid=/proc/{first}/ns/pid", "sh", "-c", "(sleep 0.1 &)"], check=True, timeout=30)
             time.sleep(0.3)  # outlast that process
             left = [pid for pid in Path(f"/proc/{first}/task/{first}/children").read_text().split() if not alive(int(pid))]
-            expect((ignored, words[1], left), (True, words[1], []))
+            assert (ignored, words[1], left) == (True, words[1], [])
             assert process.poll() is None, f"{words[:2]} has ended unasked"
         finally:
             process.kill()  # and its container with it
@@ -200,7 +196,7 @@ def commands_run_without_standard_input_and_in_a_session_of_their_consumers_own(
     for prefix in (["setsid", "--wait"], ["env"]):
         done = subprocess.run([*prefix, *TRIO.command("consume", "-q", "plain", "-n", 1, "--exec", "cat")],
                               stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=60, check=True)
-        expect(done.stdout.split("\t")[1], "done")
+        assert done.stdout.split("\t")[1] == "done"
 
 
 def a_command_that_cannot_start_does_not_blame_the_cluster() -> None:
@@ -222,11 +218,11 @@ def a_consumer_that_is_ended_while_it_starts_leaves_no_folder() -> None:
         at_mkdir = ["strace", "-f", "-o", os.devnull, "-e", "inject=/^mkdir:signal=TERM"]  # -f waits for the guardian
         done = subprocess.run([*at_mkdir, *TRIO.command("consume", "-q", "never", "--exec", "cat")],
                               env={**os.environ, "TMPDIR": folder}, timeout=60, check=False)
-        expect((done.returncode, os.listdir(folder)), (-signal.SIGTERM, []))
+        assert (done.returncode, os.listdir(folder)) == (-signal.SIGTERM, [])
 
 
 if __name__ == "__main__":
-    with Trio(managers=1) as TRIO:
+    with Cluster(managers=1) as TRIO:
         run_cases([
             a_command_that_cannot_start_does_not_blame_the_cluster,
             a_consumer_that_is_ended_while_it_starts_leaves_no_folder,

@@ -1,17 +1,12 @@
 #!/usr/bin/python3
 """Tests `baton consume`: the shares of several queues, and how command failures are reported."""
 import subprocess
-import sys
 import time
-from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
-from trio import Trio, await_condition, run_cases  # noqa: E402  (the path must be set first)
-from worker import Worker  # noqa: E402
-
-
-def expect(actual, wanted):
-    assert actual == wanted, f"{actual!r} instead of {wanted!r}"
+from tests.harness.cluster import Cluster
+from tests.harness.waiting import await_condition
+from tests.harness.worker import Worker
+from tests.integration.cases import run_cases
 
 
 def show(task):
@@ -36,16 +31,16 @@ def two_full_queues_are_served_as_their_weights_say():
     TRIO.baton("queue", "set", "heavy", "--weight", 3)
     light, heavy = fill("light", 60), fill("heavy", 60)
     rows = TRIO.consume("light", 48, "-q", "heavy", "--exec", "echo $BATON_QUEUE")
-    expect([row["queue"] for row in rows], ["light", "heavy", "heavy", "heavy"] * 12)
+    assert [row["queue"] for row in rows] == ["light", "heavy", "heavy", "heavy"] * 12
     assert all(row["result"] == row["queue"] + "\n" for row in rows), "a command knows its task's queue"
-    expect([row["id"] for row in rows if row["queue"] == "light"], light[:12])
-    expect([row["id"] for row in rows if row["queue"] == "heavy"], heavy[:36])
+    assert [row["id"] for row in rows if row["queue"] == "light"] == light[:12]
+    assert [row["id"] for row in rows if row["queue"] == "heavy"] == heavy[:36]
     # New weights apply at once, and one queue's unused share goes to the other.
     TRIO.baton("queue", "set", "light", "--weight", 2)
     TRIO.baton("queue", "set", "heavy", "--weight", 2)
     rows = TRIO.consume("light", 72, "-q", "heavy", "--exec", "true")
-    expect([row["queue"] for row in rows[:48]], ["light", "light", "heavy", "heavy"] * 12)
-    expect([row["queue"] for row in rows[48:]], ["light"] * 24)
+    assert [row["queue"] for row in rows[:48]] == ["light", "light", "heavy", "heavy"] * 12
+    assert [row["queue"] for row in rows[48:]] == ["light"] * 24
 
 
 def many_at_once_come_in_the_same_shares():
@@ -60,19 +55,19 @@ def many_at_once_come_in_the_same_shares():
 
 def a_queue_that_is_made_later_is_waited_on_beside_one_that_is_there():
     fill("there", 2)
-    expect([row["queue"] for row in TRIO.rows("consume", "-q", "later", "-q", "there", "--wait", "1s")], ["there"] * 2)
+    assert [row["queue"] for row in TRIO.rows("consume", "-q", "later", "-q", "there", "--wait", "1s")] == ["there"] * 2
     fill("later", 2), fill("there", 1)
     rows = TRIO.rows("consume", "-q", "later", "-q", "there", "--wait", "1s", "--pick", "round-robin")
-    expect(sorted(row["queue"] for row in rows), ["later", "later", "there"])
+    assert sorted(row["queue"] for row in rows) == ["later", "later", "there"]
     TRIO.baton("consume", "-q", "later", "-q", "there", "--wait", "300ms", code=6)
 
 
 def a_consumer_of_several_queues_goes_on_when_its_manager_dies():
     fill("a", 30), fill("b", 30)
-    expect(len({row["id"] for row in TRIO.consume("a", 20, "-q", "b", "-j", 2, managers=TRIO.addresses(1))}), 20)
+    assert len({row["id"] for row in TRIO.consume("a", 20, "-q", "b", "-j", 2, managers=TRIO.addresses(1))}) == 20
     TRIO.managers[1].kill()
     rows = TRIO.consume("a", 10, "-q", "b", "-j", 2, "--exec", "true", managers=TRIO.addresses(1))
-    expect({row["queue"] for row in rows}, {"a", "b"})
+    assert {row["queue"] for row in rows} == {"a", "b"}
     TRIO.managers[1].start()
 
 
@@ -82,16 +77,16 @@ def a_failed_command_says_why_and_when_its_task_runs_again():
     def failed(delay):
         task, = TRIO.produce("why", [delay])
         row, = TRIO.consume("why", 1, "--exec", "printf 'reason the server is away\ndelay %s\n' $(cat) > $BATON_NACK_FILE; exit 3")
-        expect((row["id"], row["outcome"]), (task, "nacked"))
+        assert (row["id"], row["outcome"]) == (task, "nacked")
         return task
 
     page = show(failed("30m"))  # outlasts the slowest machine
-    expect((page["state"], page["reason"], page["failures"]), ("delayed", "the server is away", 1))
+    assert (page["state"], page["reason"], page["failures"]) == ("delayed", "the server is away", 1)
     assert 20 * 60_000 < page["ready_in_ms"] <= 30 * 60_000, page
     began = time.monotonic()
     task = failed("2s")
     again, = TRIO.consume("why", 1)
-    expect((again["id"], again["attempt"]), (task, 2))
+    assert (again["id"], again["attempt"]) == (task, 2)
     assert 2 <= time.monotonic() - began < 60, "neither before its delay nor after the queue's backoff"
 
 
@@ -100,19 +95,18 @@ def a_failed_command_says_that_its_task_is_dead():
     task, other, usual = TRIO.produce("dies", ["dead", "65", "1"])
     command = "read what; if [ $what = dead ]; then echo dead > $BATON_NACK_FILE; exit 1; fi; exit $what"
     _, _, errors = run("consume", "-q", "dies", "-n", 3, "--dead-on", "64,65", "--exec", command)
-    expect([(show(one)["state"], show(one)["reason"]) for one in (task, other)],
-           [("dead", "exit code 1"), ("dead", "exit code 65")])
-    expect(show(usual)["state"], "delayed")
-    expect(errors.count("it is dead"), 2)
+    assert [(show(one)["state"], show(one)["reason"]) for one in (task, other)] == [("dead", "exit code 1"), ("dead", "exit code 65")]
+    assert show(usual)["state"] == "delayed"
+    assert errors.count("it is dead") == 2
 
 
 def nonsense_in_the_nack_file_is_told_and_the_task_nacked_all_the_same():
     task, = TRIO.produce("nonsense", ["x"])
     code, out, errors = run("consume", "-q", "nonsense", "-n", 1, "--exec",
                             "printf 'reason still useful\ndelay soon\nretry\n' > $BATON_NACK_FILE; exit 3")
-    expect((code, out), (0, f"{task}\tnacked\t\n"))
+    assert (code, out) == (0, f"{task}\tnacked\t\n")
     assert "'delay soon'" in errors and "'retry' is not one of: reason TEXT, delay DURATION, dead" in errors, errors
-    expect(show(task)["reason"], "still useful")
+    assert show(task)["reason"] == "still useful"
 
 
 def the_next_attempt_finds_the_progress_of_the_one_before():
@@ -122,8 +116,8 @@ def the_next_attempt_finds_the_progress_of_the_one_before():
                "echo $BATON_ATTEMPT > $BATON_CHECKPOINT_FILE; "
                "test $BATON_ATTEMPT = 1 && echo 40 page 4 > $BATON_PROGRESS_FILE; exit 1")
     rows = TRIO.consume("book", 3, "--exec", command)
-    expect([(row["id"], row["outcome"]) for row in rows], [(task, "nacked"), (task, "nacked"), (task, "done")])
-    expect(rows[2]["result"], "40 page 4\n2\n")  # the second attempt left it unchanged
+    assert [(row["id"], row["outcome"]) for row in rows] == [(task, "nacked"), (task, "nacked"), (task, "done")]
+    assert rows[2]["result"] == "40 page 4\n2\n"  # the second attempt left it unchanged
 
 
 def a_consumer_whose_task_an_operator_cancels_says_so():
@@ -131,12 +125,12 @@ def a_consumer_whose_task_an_operator_cancels_says_so():
     worker = Worker(TRIO, "cancelled", "-n", "1", command="sleep 1000").await_begun()
     TRIO.baton("task", "cancel", task, "--reason", "not needed")
     rows, errors = worker.finish(0)
-    expect([row["outcome"] for row in rows], ["cancelled"])
-    expect(errors, f"task {task}: cancelled: an operator cancelled the task\n")
+    assert [row["outcome"] for row in rows] == ["cancelled"]
+    assert errors == f"task {task}: cancelled: an operator cancelled the task\n"
 
 
 if __name__ == "__main__":
-    with Trio(managers=2) as TRIO:
+    with Cluster(managers=2) as TRIO:
         run_cases([
             two_full_queues_are_served_as_their_weights_say, many_at_once_come_in_the_same_shares,
             a_queue_that_is_made_later_is_waited_on_beside_one_that_is_there,

@@ -3,19 +3,14 @@
 import re
 import signal
 import subprocess
-import sys
 import time
-from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
-from trio import Trio, await_condition, run_cases  # noqa: E402  (the path must be set first)
-from worker import Worker, alive  # noqa: E402
+from tests.harness.cluster import Cluster
+from tests.harness.waiting import await_condition
+from tests.harness.worker import Worker, alive
+from tests.integration.cases import run_cases
 
 LEASE = "3s"
-
-
-def expect(actual, wanted):
-    assert actual == wanted, f"{actual!r} instead of {wanted!r}"
 
 
 def show(task):
@@ -43,29 +38,29 @@ def make_dead(queue, payloads):
 def dead_tasks_are_listed_by_filters_and_brought_back_or_dropped():
     three, four, other = make_dead("dead", ["3", "4", "5"])
     listed = lambda *flags: [row["id"] for row in TRIO.rows("dead", "ls", "-q", "dead", *flags)]  # noqa: E731
-    expect(sorted(listed()), sorted([three, four, other]))
-    expect((listed("--reason", "code 3"), listed("--min-attempts", 2), listed("--older-than", "1h")), ([three], [], []))
+    assert sorted(listed()) == sorted([three, four, other])
+    assert (listed("--reason", "code 3"), listed("--min-attempts", 2), listed("--older-than", "1h")) == ([three], [], [])
     page, = TRIO.rows("dead", "show", three)
-    expect((page["state"], page["failures"], page["reason"]), ("dead", 1, "exit code 3"))
+    assert (page["state"], page["failures"], page["reason"]) == ("dead", 1, "exit code 3")
     TRIO.center.restart()
 
     would = TRIO.rows("dead", "redrive", "-q", "dead", "--reason", "code 3", "--dry-run")
-    expect(outcomes(would), [(three, "would be redriven", "dead")])
+    assert outcomes(would) == [(three, "would be redriven", "dead")]
     code, _, err = run("dead", "redrive", "-q", "dead")
     assert code == 2 and "--yes" in err and "--dry-run" in err, err
-    expect(outcomes(TRIO.rows("dead", "redrive", "-q", "dead", "--reason", "code 3", "--yes")), [(three, "redriven", "ready")])
+    assert outcomes(TRIO.rows("dead", "redrive", "-q", "dead", "--reason", "code 3", "--yes")) == [(three, "redriven", "ready")]
     again, = TRIO.consume("dead", 1)
-    expect((again["id"], again["attempt"]), (three, 1))
+    assert (again["id"], again["attempt"]) == (three, 1)
 
     began = time.monotonic()
     dropped = TRIO.rows("dead", "purge", "-q", "dead", "--rate", 2, "--limit", 2, "--yes")
     assert time.monotonic() - began >= 0.5, "two at two a second were done at once"
-    expect(outcomes(dropped), [(four, "dropped", "cancelled"), (other, "dropped", "cancelled")])  # nothing is kept of them
-    expect(listed(), [])
+    assert outcomes(dropped) == [(four, "dropped", "cancelled"), (other, "dropped", "cancelled")]  # nothing is kept of them
+    assert listed() == []
     code, out, _ = run("dead", "redrive", four, three)
-    expect((code, out), (2, ""))  # several ids need --yes
+    assert (code, out) == (2, "")  # several ids need --yes
     rows = TRIO.rows("dead", "redrive", four, three, "--yes", code=4)
-    expect({row["outcome"] for row in rows}, {"conflict"})
+    assert {row["outcome"] for row in rows} == {"conflict"}
 
 
 def cancelling_ends_what_waits_and_stops_what_runs():
@@ -74,16 +69,16 @@ def cancelling_ends_what_waits_and_stops_what_runs():
     command = worker.pids()[0]
     waiting, = TRIO.produce("cancelled", ["y"])
     rows = TRIO.rows("task", "cancel", running, waiting, "--yes", "--reason", "wrong address", managers=TRIO.managers[0].address)
-    expect(outcomes(rows), [(running, "cancelled", "cancelled"), (waiting, "cancelled", "cancelled")])
+    assert outcomes(rows) == [(running, "cancelled", "cancelled"), (waiting, "cancelled", "cancelled")]
     told, errors = worker.finish(0)
-    expect([row["outcome"] for row in told], ["cancelled"])
+    assert [row["outcome"] for row in told] == ["cancelled"]
     assert "an operator cancelled the task" in errors, errors
     assert not alive(command), "its command runs on"
     page = show(waiting)
-    expect((page["state"], page["reason"]), ("cancelled", "wrong address"))
+    assert (page["state"], page["reason"]) == ("cancelled", "wrong address")
     TRIO.baton("consume", "-q", "cancelled", "--wait", "300ms", code=6)
     TRIO.baton("task", "cancel", running)  # repeating it succeeds
-    expect(run("task", "cancel", str((1 << 44) + 999_999))[0], 3)  # there is no such task
+    assert run("task", "cancel", str((1 << 44) + 999_999))[0] == 3  # there is no such task
 
 
 def held_and_cut_off_tasks_are_decided_and_a_checkpoint_goes_to_the_next_attempt():
@@ -95,7 +90,7 @@ def held_and_cut_off_tasks_are_decided_and_a_checkpoint_goes_to_the_next_attempt
     reader = Worker(TRIO, "book", "--lease", LEASE,
                     command="echo page 7 > $BATON_CHECKPOINT_FILE; echo 40 page 7 > $BATON_PROGRESS_FILE; exec sleep 1000")
     page = await_condition(lambda: (found := show(book)).get("checkpoint_bytes") and found, 30, "the checkpoint is saved")
-    expect((page["percent"], page["progress"], page["checkpoint_bytes"]), (40, "page 7", 7))
+    assert (page["percent"], page["progress"], page["checkpoint_bytes"]) == (40, "page 7", 7)
     commands = payer.pids() + reader.pids()
     for worker in (payer, reader):
         worker.signal(signal.SIGKILL)
@@ -104,19 +99,19 @@ def held_and_cut_off_tasks_are_decided_and_a_checkpoint_goes_to_the_next_attempt
         worker.finish(-signal.SIGKILL)
     TRIO.managers[0].restart()
     row, = TRIO.consume("book", 1, "--exec", "echo $BATON_ATTEMPT; cat $BATON_CHECKPOINT_FILE")
-    expect((row["id"], row["outcome"], row["result"], row["expiries"]), (book, "done", "2\npage 7\n", 1))
+    assert (row["id"], row["outcome"], row["result"], row["expiries"]) == (book, "done", "2\npage 7\n", 1)
     held = await_condition(lambda: (rows := TRIO.rows("task", "ls", "-q", "pay", "--state", "held")) and len(rows) == 4 and rows,
                            30, "all are held")
-    expect([row["uncertain"] for row in held], [1] * 4)
+    assert [row["uncertain"] for row in held] == [1] * 4
     TRIO.center.restart()
-    expect(TRIO.rows("task", "explain", pays[0])[0]["because"], "decision")
+    assert TRIO.rows("task", "explain", pays[0])[0]["because"] == "decision"
     TRIO.baton("consume", "-q", "pay", "--wait", "300ms", code=6)
-    expect(outcomes(TRIO.rows("task", "resume", pays[0])), [(pays[0], "resumed", "ready")])
-    expect(outcomes(TRIO.rows("task", "complete", pays[1], "--reason", "seen")), [(pays[1], "completed", "done")])
-    expect(show(pays[1]).get("reason"), "seen")
-    expect(outcomes(TRIO.rows("task", "kill", pays[2])), [(pays[2], "killed", "dead")])
-    expect(outcomes(TRIO.rows("task", "cancel", pays[3])), [(pays[3], "cancelled", "cancelled")])
-    expect([row["id"] for row in TRIO.rows("consume", "-q", "pay", "--wait", "300ms")], [pays[0]])
+    assert outcomes(TRIO.rows("task", "resume", pays[0])) == [(pays[0], "resumed", "ready")]
+    assert outcomes(TRIO.rows("task", "complete", pays[1], "--reason", "seen")) == [(pays[1], "completed", "done")]
+    assert show(pays[1]).get("reason") == "seen"
+    assert outcomes(TRIO.rows("task", "kill", pays[2])) == [(pays[2], "killed", "dead")]
+    assert outcomes(TRIO.rows("task", "cancel", pays[3])) == [(pays[3], "cancelled", "cancelled")]
+    assert [row["id"] for row in TRIO.rows("consume", "-q", "pay", "--wait", "300ms")] == [pays[0]]
 
 
 def a_finished_or_dead_task_is_tried_again_as_a_copy():
@@ -125,13 +120,13 @@ def a_finished_or_dead_task_is_tried_again_as_a_copy():
     TRIO.consume("kept", 1)
     dead, = make_dead("broken", ["1"])
     rows = TRIO.rows("task", "retry", done, dead, "-q", "again", "--priority", 9, "--yes", managers=TRIO.addresses(1))
-    expect([row["retry_of"] for row in rows], [done, dead])
+    assert [row["retry_of"] for row in rows] == [done, dead]
     copies = {row["payload"]: row for row in TRIO.consume("again", 2)}
-    expect((copies["precious"]["retry_of"], copies["precious"]["type"], copies["precious"]["priority"]), (done, "letter", 9))
-    expect(copies["1"]["retry_of"], dead)
+    assert (copies["precious"]["retry_of"], copies["precious"]["type"], copies["precious"]["priority"]) == (done, "letter", 9)
+    assert copies["1"]["retry_of"] == dead
     gone, waits = TRIO.produce("gone", ["x"]) + TRIO.produce("waits", ["x"])
     TRIO.consume("gone", 1)
-    expect((run("task", "retry", gone)[0], run("task", "retry", waits)[0]), (3, 4))
+    assert (run("task", "retry", gone)[0], run("task", "retry", waits)[0]) == (3, 4)
 
 
 def a_cancelled_task_is_retried_and_no_hint_names_a_refused_command():
@@ -143,10 +138,10 @@ def a_cancelled_task_is_retried_and_no_hint_names_a_refused_command():
         TRIO.baton(*(["queue", "purge", queue, "--yes"] if end == "purge" else ["task", end, task]))
         warning = run(*produce, stdin="again\n")[2]
         assert "nothing will run" in warning, warning
-        expect(re.findall(r"`baton (.*?)`", warning), [f"{hinted} {task}"] if hinted else [])
+        assert re.findall(r"`baton (.*?)`", warning) == ([f"{hinted} {task}"] if hinted else [])
         if hinted:
             TRIO.baton(*hinted.split(), task)
-            expect(TRIO.consume(queue, 1)[0]["payload"], "again")
+            assert TRIO.consume(queue, 1)[0]["payload"] == "again"
         else:
             TRIO.baton("task", "retry", task, code=3)
 
@@ -157,26 +152,26 @@ def the_same_error_with_other_numbers_is_one_group():
     for task, reason in zip(tasks, reasons):
         TRIO.baton("task", "kill", task, "--reason", reason)
     groups = [(row["count"], row["reason"], row["varies"]) for row in TRIO.rows("dead", "reasons") if row["queue"] == "groups"]
-    expect(groups, [(2, reasons[1], True), (1, reasons[2], False)])
+    assert groups == [(2, reasons[1], True), (1, reasons[2], False)]
     redriven = TRIO.rows("dead", "redrive", "-q", "groups", "--reason-like", reasons[1], "--yes")
-    expect([row["id"] for row in redriven], tasks[:2])
+    assert [row["id"] for row in redriven] == tasks[:2]
 
 
 def a_discard_by_id_stores_its_reason():
     task, = TRIO.produce("reasoned", ["x"])
     TRIO.baton("task", "kill", task)
     TRIO.baton("task", "discard", task, "--reason", "a duplicate")
-    expect((show(task)["state"], show(task)["reason"]), ("cancelled", "a duplicate"))
+    assert (show(task)["state"], show(task)["reason"]) == ("cancelled", "a duplicate")
 
 
 def tasks_of_all_queues_are_listed_newest_first():
     tasks = [TRIO.baton("produce", "-q", queue, "--type", "Letter2", "--name", f"to {queue}", stdin="x\n").strip()
              for queue in ("north", "south")]
-    expect([row["id"] for row in TRIO.rows("task", "ls", "--type", "letter2")], tasks[::-1])
+    assert [row["id"] for row in TRIO.rows("task", "ls", "--type", "letter2")] == tasks[::-1]
     head, row = TRIO.baton("task", "ls", "--name", "to nor").splitlines()
-    expect([head.split()[:2], row.split()[:2]], [["ID", "QUEUE"], [tasks[0], "north"]])
-    expect(TRIO.rows("dead", "ls", "--name", "to nor"), [])
-    expect([event["task"] for event in TRIO.rows("events", "--type", "LETTER2")], tasks)
+    assert [head.split()[:2], row.split()[:2]] == [["ID", "QUEUE"], [tasks[0], "north"]]
+    assert TRIO.rows("dead", "ls", "--name", "to nor") == []
+    assert [event["task"] for event in TRIO.rows("events", "--type", "LETTER2")] == tasks
 
 
 def failing_tasks_are_seen_before_they_die_and_can_be_run_now():
@@ -186,19 +181,19 @@ def failing_tasks_are_seen_before_they_die_and_can_be_run_now():
     assert "LAST_FAILURE" not in TRIO.baton("queue", "ls", "failing")
     TRIO.consume("failing", 2, "--exec", "exit 3")
     head, row = (re.split(r"  +", line) for line in TRIO.baton("queue", "ls", "failing").splitlines())
-    expect([dict(zip(head, row))[column] for column in ("DELAYED", "RETRYING", "FAILED", "TIMED_OUT", "LAST_FAILURE")],
-           ["3", "2", "2", "0", "exit code 3"])
-    expect(TRIO.rows("queue", "show", "failing")[0]["failures_in_a_row"], 2)
+    assert [dict(zip(head, row))[column] for column in ("DELAYED", "RETRYING", "FAILED", "TIMED_OUT", "LAST_FAILURE")] == [
+        "3", "2", "2", "0", "exit code 3"]
+    assert TRIO.rows("queue", "show", "failing")[0]["failures_in_a_row"] == 2
     TRIO.center.restart()
-    expect([TRIO.queue("failing").get(key) for key in ("retrying", "failed_attempts", "last_failure")], [2, 0, None])
-    expect(outcomes(TRIO.rows("task", "run-now", task)), [(task, "made ready", "ready")])
+    assert [TRIO.queue("failing").get(key) for key in ("retrying", "failed_attempts", "last_failure")] == [2, 0, None]
+    assert outcomes(TRIO.rows("task", "run-now", task)) == [(task, "made ready", "ready")]
     TRIO.center.restart()
     again, = TRIO.consume("failing", 1)
-    expect((again["id"], again["attempt"], TRIO.queue("failing")["retrying"]), (task, 2, 1))
+    assert (again["id"], again["attempt"], TRIO.queue("failing")["retrying"]) == (task, 2, 1)
 
 
 if __name__ == "__main__":
-    with Trio(managers=2) as TRIO:
+    with Cluster(managers=2) as TRIO:
         run_cases([
             dead_tasks_are_listed_by_filters_and_brought_back_or_dropped, cancelling_ends_what_waits_and_stops_what_runs,
             held_and_cut_off_tasks_are_decided_and_a_checkpoint_goes_to_the_next_attempt,

@@ -5,15 +5,16 @@ import os
 import re
 import signal
 import subprocess
-import sys
 import tempfile
 from contextlib import suppress
 from http.client import HTTPConnection
 from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
-from trio import BIN, Trio, await_condition, run_cases  # noqa: E402  (the path must be set first)
-from watched import check_log
+from tests.harness.cluster import Cluster
+from tests.harness.paths import BIN
+from tests.harness.waiting import await_condition
+from tests.harness.watched import check_log
+from tests.integration.cases import run_cases
 
 
 class Dev:
@@ -51,27 +52,23 @@ class Dev:
         return os.listdir(self.scratch.name)
 
 
-def expect(actual, wanted):
-    assert actual == wanted, f"{actual!r} instead of {wanted!r}"
-
-
 def a_cluster_in_one_process_works_and_leaves_nothing():
     dev = Dev()
-    expect(len(dev.environment["BATON_MANAGER"].split(",")), 3)
-    expect(len(dev.left_over()), 1)
-    expect(dev.names("manager", 3), ["A", "B", "C"])
+    assert len(dev.environment["BATON_MANAGER"].split(",")) == 3
+    assert len(dev.left_over()) == 1
+    assert dev.names("manager", 3) == ["A", "B", "C"]
     dev.baton("produce", "-q", "demo", stdin="a\nb\n")
-    expect(dev.baton("consume", "-q", "demo", "-n", "2", "--wait", "30s"), "a\nb\n")
+    assert dev.baton("consume", "-q", "demo", "-n", "2", "--wait", "30s") == "a\nb\n"
     said = dev.stop()
     assert "center lost" not in said, said
     assert [int(port) > 9000 for port in re.findall(r"http://127.0.0.1:(\d+)/", said)] == [True, True], said
-    expect(dev.left_over(), [])
+    assert dev.left_over() == []
 
 
 def with_three_copies_it_tells_its_managers_once_their_shards_have_them():
     dev = Dev("--replicas", "3")
     shards = json.loads(dev.baton("shard", "ls", "-o", "json"))
-    expect([len(shard["copies"]) for shard in shards], [3, 3, 3])
+    assert [len(shard["copies"]) for shard in shards] == [3, 3, 3]
     dev.baton("produce", "-q", "demo", stdin="a\n")
     dev.stop()
 
@@ -82,19 +79,19 @@ def its_data_is_kept_when_a_folder_is_given():
         first.baton("produce", "-q", "kept", stdin="a\n")
         first.stop(signal.SIGTERM)
         second = Dev("--managers", "1", "--data", data)
-        expect(second.baton("consume", "-q", "kept", "-n", "1", "--wait", "30s"), "a\n")
+        assert second.baton("consume", "-q", "kept", "-n", "1", "--wait", "30s") == "a\n"
         second.stop()
 
 
 def a_manager_keeps_the_name_that_its_folder_has():
-    with Trio(managers=1) as trio:
-        trio.produce("kept", ["a"])
-        trio.managers[0].kill()
-        trio.center.kill()
-        trio.managers[0].data.rename(trio.folder / "manager-1")
-        dev = Dev("--managers", "2", "--data", trio.folder)
-        expect(dev.names("manager", 2), ["B", "m1"])
-        expect(dev.baton("consume", "-q", "kept", "-n", "1", "--wait", "30s"), "a\n")
+    with Cluster(managers=1) as cluster:
+        cluster.produce("kept", ["a"])
+        cluster.managers[0].kill()
+        cluster.center.kill()
+        cluster.managers[0].data.rename(cluster.folder / "manager-1")
+        dev = Dev("--managers", "2", "--data", cluster.folder)
+        assert dev.names("manager", 2) == ["B", "m1"]
+        assert dev.baton("consume", "-q", "kept", "-n", "1", "--wait", "30s") == "a\n"
         dev.stop()
 
 
@@ -117,15 +114,15 @@ def start_endless_task(dev):
 def its_agents_work_and_give_their_tasks_back_at_the_end():
     with tempfile.TemporaryDirectory(prefix="baton-test-") as data:
         dev = Dev("--managers", "2", "--agents", "2", "--data", data)
-        expect(dev.names("agent", 2), ["worker-1", "worker-2"])
-        expect({json.loads(line)["manager"] for line in dev.baton("agent", "ls", "-o", "jsonl").splitlines()}, {"A", "B"})
+        assert dev.names("agent", 2) == ["worker-1", "worker-2"]
+        assert {json.loads(line)["manager"] for line in dev.baton("agent", "ls", "-o", "jsonl").splitlines()} == {"A", "B"}
         task = start_endless_task(dev)
         assert "without a type" in dev.baton("produce", "-q", "default", "--wait", "60s", stdin="without a type\n")
         said = dev.stop()
         assert "has ended" not in said and "WARN" not in said, said
-        expect(processes_with(data), [])
+        assert processes_with(data) == []
         again = Dev("--managers", "2", "--data", data)
-        expect(json.loads(again.baton("task", "show", task, "-o", "jsonl"))["state"], "ready")
+        assert json.loads(again.baton("task", "show", task, "-o", "jsonl"))["state"] == "ready"
         again.stop()
 
 
@@ -148,7 +145,7 @@ def a_folder_in_use_is_refused_with_one_sentence():
         first = Dev("--managers", "1", "--data", data)
         second = subprocess.run([str(BIN / "baton"), "dev", "--port-base", "0", "--data", data], capture_output=True,
                                 text=True, timeout=60, check=False)
-        expect((second.returncode, second.stdout), (1, ""))
+        assert (second.returncode, second.stdout) == (1, "")
         assert second.stderr.startswith("error: center: "), second.stderr
         first.stop()
 
@@ -157,10 +154,10 @@ def a_bench_of_its_own_leaves_nothing():
     with tempfile.TemporaryDirectory(prefix="baton-test-") as scratch:
         done = subprocess.run([str(BIN / "baton"), "bench", "backlog", "--self", "--tasks", "2000", "-o", "json"], text=True,
                               capture_output=True, timeout=120, check=False, env={**os.environ, "TMPDIR": scratch})
-        expect((done.returncode, os.listdir(scratch)), (0, []))
+        assert (done.returncode, os.listdir(scratch)) == (0, [])
         check_log("baton bench", done.stderr)
         report = json.loads(done.stdout)
-        expect((report["confirmed"], report["completed"], report["lost"], report["managers"]), (2000, 2000, 0, 3))
+        assert (report["confirmed"], report["completed"], report["lost"], report["managers"]) == (2000, 2000, 0, 3)
         assert report["ledger_bytes"] > 0 and report["resident_bytes"] > 0 and report["disk_bytes"] > 0, report
 
 

@@ -4,18 +4,14 @@ import re
 import json
 import signal
 import subprocess
-import sys
-from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
-from trio import BIN, Trio, await_condition, run_cases  # noqa: E402  (the path must be set first)
-from worker import Worker  # noqa: E402
+from tests.harness.cluster import Cluster
+from tests.harness.paths import BIN
+from tests.harness.waiting import await_condition
+from tests.harness.worker import Worker
+from tests.integration.cases import run_cases
 
 HOLDS = "while ! test -e {ended}; do sleep 0.05; done"
-
-
-def expect(actual, wanted):
-    assert actual == wanted, f"{actual!r} instead of {wanted!r}"
 
 
 def explain(task):
@@ -25,7 +21,7 @@ def explain(task):
 def expect_because(task, state, because, words):
     """Checks both the machine-readable reason and the message."""
     row = explain(task)
-    expect((row["state"], row["because"]), (state, because))
+    assert (row["state"], row["because"]) == (state, because)
     assert words in row["sentence"], row
     return row
 
@@ -87,7 +83,7 @@ def a_child_waits_for_its_parents_completion():
                     "> {folder}/child; touch {folder}/made; " + HOLDS)
     await_condition((worker.folder / "made").exists, 30, "the child is made")
     child = (worker.folder / "child").read_text().strip()
-    expect(expect_because(child, "pending", "pending", "is acked")["other"], parent)
+    assert expect_because(child, "pending", "pending", "is acked")["other"] == parent
     TRIO.baton("consume", "-q", "children", "--wait", "0s", code=6)
     worker.ended.touch()
     worker.finish(0)
@@ -106,12 +102,12 @@ def a_task_whose_manager_is_away_and_then_gone():
     expect_because(away, "quarantined", "quarantined", "cannot be served")
     # A waiting client is answered, because the task cannot progress by itself.
     end = json.loads(waiter.communicate(timeout=60)[0])
-    expect((waiter.returncode, end["outcome"]), (1, "quarantined"))
-    expect(json.loads(TRIO.baton("task", "wait", away, "-o", "jsonl", code=1))["outcome"], "quarantined")
+    assert (waiter.returncode, end["outcome"]) == (1, "quarantined")
+    assert json.loads(TRIO.baton("task", "wait", away, "-o", "jsonl", code=1))["outcome"] == "quarantined"
 
 
 if __name__ == "__main__":
-    with Trio(managers=2) as TRIO:
+    with Cluster(managers=2) as TRIO:
         run_cases([
             a_task_that_waits_for_a_consumer_its_time_its_queue_or_a_limit, a_task_that_others_are_before,
             a_task_that_runs_failed_or_is_over,

@@ -5,12 +5,11 @@ import os
 import shutil
 import struct
 import subprocess
-import sys
-from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
-from cases import skip
-from trio import BIN, Trio, await_condition, run_cases  # noqa: E402  (the path must be set first)
+from tests.harness.cluster import Cluster
+from tests.harness.paths import BIN
+from tests.harness.waiting import await_condition
+from tests.integration.cases import run_cases, skip
 
 FIRST_SEGMENT = "log-*-*001"
 
@@ -60,24 +59,24 @@ class Fixture:
     """Provides copies of a stopped cluster's directories. Its one manager has tasks in a closed and an open segment."""
 
     def __enter__(self):
-        self.trio = Trio(managers=1).__enter__()
-        manager = self.trio.managers[0]
-        self.trio.produce("q", [f"task {n} " + "x" * 300 for n in range(200)])
-        self.trio.consume("q", 20)
+        self.cluster = Cluster(managers=1).__enter__()
+        manager = self.cluster.managers[0]
+        self.cluster.produce("q", [f"task {n} " + "x" * 300 for n in range(200)])
+        self.cluster.consume("q", 20)
         manager.restart()
-        self.trio.center.restart()
-        self.trio.produce("q", [f"more {n}" for n in range(50)])
-        await_condition(lambda: (self.trio.queue("q") or {}).get("ready") == 230, 30, "the ledger knows all tasks")
-        for daemon in self.trio.daemons():
+        self.cluster.center.restart()
+        self.cluster.produce("q", [f"more {n}" for n in range(50)])
+        await_condition(lambda: (self.cluster.queue("q") or {}).get("ready") == 230, 30, "the ledger knows all tasks")
+        for daemon in self.cluster.daemons():
             daemon.kill()
-        self.manager, self.center = manager.data, self.trio.center.data
+        self.manager, self.center = manager.data, self.cluster.center.data
         return self
 
     def __exit__(self, *error):
-        return self.trio.__exit__(*error)
+        return self.cluster.__exit__(*error)
 
     def copy(self, folder):
-        target = self.trio.folder / "damaged"
+        target = self.cluster.folder / "damaged"
         shutil.rmtree(target, ignore_errors=True)
         shutil.copytree(folder, target)
         return target
@@ -160,20 +159,20 @@ def a_missing_file_is_named():
 
 
 def a_running_daemon_makes_it_refuse():
-    with Trio(managers=1) as trio:
-        for daemon in trio.daemons():
+    with Cluster(managers=1) as cluster:
+        for daemon in cluster.daemons():
             code, out, err = run("--data", daemon.data)
             assert code == 5 and not out and "a daemon is using it" in err.replace(str(daemon.data), "it"), (code, out, err)
             assert len(err.splitlines()) == 1, err
 
 
 def wrong_directories_are_one_clear_error():
-    code, out, err = fsck(FIXTURE.trio.folder / "nowhere")
+    code, out, err = fsck(FIXTURE.cluster.folder / "nowhere")
     assert code == 3 and not out and err.startswith("error: not_found: there is no directory"), (code, out, err)
-    assert not (FIXTURE.trio.folder / "nowhere").exists()
-    file = FIXTURE.trio.folder / "a-file"
+    assert not (FIXTURE.cluster.folder / "nowhere").exists()
+    file = FIXTURE.cluster.folder / "a-file"
     file.write_text("x")
-    empty = FIXTURE.trio.folder / "empty"
+    empty = FIXTURE.cluster.folder / "empty"
     empty.mkdir()
     for wrong, text in ((file, "not a directory"), (empty, "is not a Baton data directory")):
         code, out, err = fsck(wrong)
@@ -205,10 +204,10 @@ def a_newer_format_is_not_judged():
 
 
 def an_older_identity_is_named():
-    with Trio(managers=1) as trio:
-        manager = trio.managers[0]
+    with Cluster(managers=1) as cluster:
+        manager = cluster.managers[0]
         await_condition(lambda: b"m1" in (manager.data / "identity").read_bytes(), 10, "it has its name")
-        trio.produce("q", ["x"])
+        cluster.produce("q", ["x"])
         manager.kill()
         now = (manager.data / "identity").read_bytes()
         # As the first start made it: no name, no shard.

@@ -5,22 +5,22 @@ import shutil
 import signal
 import struct
 import subprocess
-import sys
 import time
 from hashlib import sha256
-from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
-from crc32c import crc32c  # noqa: E402
-from trio import BIN, Trio, await_condition, run_cases  # noqa: E402  (the path must be set first)
+from tests.harness.cluster import Cluster
+from tests.harness.crc32c import crc32c
+from tests.harness.paths import BIN
+from tests.harness.waiting import await_condition
+from tests.integration.cases import run_cases
 
 HEADER_BYTES = 52  # center/storage/archive/archive_segment.h
 FOOTER_BYTES = 48
 GRANTED, ACK = 2, 3  # causes
 
 
-def history(trio, task):
-    return trio.rows("task", "history", task)
+def history(cluster, task):
+    return cluster.rows("task", "history", task)
 
 
 def told(rows):
@@ -36,23 +36,23 @@ def audit(folder, code=0):
 
 
 def a_task_tells_its_whole_life():
-    with Trio(managers=2) as trio:
-        task, = trio.produce("q", ["x"])
-        nacked, = trio.consume("q", 1, "--exec", "exit 7", managers=trio.addresses(1))
+    with Cluster(managers=2) as cluster:
+        task, = cluster.produce("q", ["x"])
+        nacked, = cluster.consume("q", 1, "--exec", "exit 7", managers=cluster.addresses(1))
         # Cut off the second attempt by pausing its consumer for longer than the lease.
-        begun = trio.folder / "begun"
+        begun = cluster.folder / "begun"
         slow = subprocess.Popen(
-            trio.command("consume", "-q", "q", "-n", "1", "--lease", "3s", "--exec", f"touch {begun}; sleep 1000"),
+            cluster.command("consume", "-q", "q", "-n", "1", "--lease", "3s", "--exec", f"touch {begun}; sleep 1000"),
             stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
         try:
             await_condition(begun.exists, 30, "the second attempt begins")
             slow.send_signal(signal.SIGSTOP)
-            done, = trio.consume("q", 1, "--exec", "echo done")
+            done, = cluster.consume("q", 1, "--exec", "echo done")
         finally:
             slow.send_signal(signal.SIGCONT)
         slow.wait(60)
 
-        rows = history(trio, task)
+        rows = history(cluster, task)
         changes = [row for row in rows if row["from"] is not None]
         assert told(changes) == [
             ("created", None, False), ("granted", 1, False), ("nack", 1, False), ("backoff_over", None, False),
@@ -76,18 +76,18 @@ def a_task_tells_its_whole_life():
         # A late operation of the second attempt is recorded but changes nothing.
         assert all(row["cause"] == "superseded" for row in rows if row["from"] is None), rows
 
-        table = trio.baton("task", "history", task)
+        table = cluster.baton("task", "history", task)
         assert table.splitlines()[0].split()[:3] == ["INDEX", "TIME", "CAUSE"], table
-        trio.baton("task", "history", str(int(task) + 100), code=3)
-        status, = trio.rows("audit", "status")
+        cluster.baton("task", "history", str(int(task) + 100), code=3)
+        status, = cluster.rows("audit", "status")
         assert (status["violations"], status["archive_first"], status["replayable"]) == (0, 1, True), status
-        assert trio.rows("center", "status")[0]["audit_violations"] == 0
+        assert cluster.rows("center", "status")[0]["audit_violations"] == 0
 
         # It is the same after a restart of the center, which replays its log.
-        trio.center.restart()
-        await_condition(lambda: trio.baton("center", "status", code=None), 60, "the center serves again")
-        assert [row["index"] for row in history(trio, task)] == indexes
-        report = audit(trio.center.data)
+        cluster.center.restart()
+        await_condition(lambda: cluster.baton("center", "status", code=None), 60, "the center serves again")
+        assert [row["index"] for row in history(cluster, task)] == indexes
+        report = audit(cluster.center.data)
         assert report["ok"] and report["problem"] is None, report
 
 
@@ -137,22 +137,22 @@ def find(path, cause):
 
 
 def a_real_history_is_proved_and_every_change_of_it_is_found():
-    with Trio(managers=2, center_arguments=["--snapshot-log-bytes", "32KiB"]) as trio:
+    with Cluster(managers=2, center_arguments=["--snapshot-log-bytes", "32KiB"]) as cluster:
         for _ in range(12):
-            trio.produce("q", [f"task {n}" for n in range(100)])
-            trio.consume("q", 100)
-        running = audit(trio.center.data)
+            cluster.produce("q", [f"task {n}" for n in range(100)])
+            cluster.consume("q", 100)
+        running = audit(cluster.center.data)
         assert running["ok"] and running["completions"] > 0, running
-        trio.center.kill()
-        whole = audit(trio.center.data)
+        cluster.center.kill()
+        whole = audit(cluster.center.data)
         assert whole["ok"] and whole["entries"] >= running["entries"], whole
         assert (whole["replayed"], whole["replayed_from"]) == (whole["entries"], 0), whole
         assert whole["segments"] > 1 and whole["uncertain"] == 0, whole
 
         def copy():
-            shutil.rmtree(trio.folder / "copy", ignore_errors=True)
-            shutil.copytree(trio.center.data, trio.folder / "copy")
-            return trio.folder / "copy"
+            shutil.rmtree(cluster.folder / "copy", ignore_errors=True)
+            shutil.copytree(cluster.center.data, cluster.folder / "copy")
+            return cluster.folder / "copy"
 
         # A flipped byte.
         folder = copy()
@@ -184,7 +184,7 @@ def a_real_history_is_proved_and_every_change_of_it_is_found():
 
         # Forge a broken invariant: turning an ack into a release would let the task complete twice.
         folder = copy()
-        path = folder / path.relative_to(trio.folder / "copy")
+        path = folder / path.relative_to(cluster.folder / "copy")
         if segments(folder)[-1] != path:
             segments(folder)[-1].unlink()
         at = find(path, ACK)[0]
@@ -202,7 +202,7 @@ def a_real_history_is_proved_and_every_change_of_it_is_found():
         done = subprocess.run([str(BIN / "baton"), "audit", "verify", "--data", str(folder)], capture_output=True,
                               text=True, timeout=120, check=False)
         assert done.returncode == 1 and f"entry {at}" in done.stdout, done.stdout
-        assert subprocess.run([str(BIN / "baton"), "audit", "verify", "--data", str(trio.folder / "none")],
+        assert subprocess.run([str(BIN / "baton"), "audit", "verify", "--data", str(cluster.folder / "none")],
                               capture_output=True, timeout=60, check=False).returncode == 3
 
 

@@ -4,15 +4,16 @@ import json
 import os
 import re
 import subprocess
-import sys
 import urllib.request
-from pathlib import Path
 
-sys.path[:0] = [str(Path(__file__).resolve().parents[1] / folder) for folder in ("", "shell")]
-from agent_process import AgentProcess  # noqa: E402  (the paths must be set first)
-from command_tree import Command  # noqa: E402
-from trio import BIN, Daemon, Trio, await_condition, run_cases  # noqa: E402
-from watched import Watched, check_log  # noqa: E402
+from tests.harness.agent_process import AgentProcess
+from tests.harness.cluster import Cluster
+from tests.harness.daemon import Daemon
+from tests.harness.paths import BIN
+from tests.harness.waiting import await_condition
+from tests.harness.watched import Watched, check_log
+from tests.integration.cases import run_cases
+from tests.integration.shell.command_tree import Command
 
 TEXT = "é\x1b[31m\nFORGED\r\a\x7f\x9b\u202e\u2067\u2028end"
 LINE = re.sub("[\r\n]", "", TEXT)
@@ -143,9 +144,9 @@ def refusals_and_banners_print_text() -> None:
 
 
 def a_folder_that_is_not_utf8_can_be_named_in_an_answer() -> None:
-    with Trio(managers=0) as trio:
-        manager = Daemon(trio.folder, "baton-manager", "full", ["--center", trio.center.address, "--disk-free-min", "1000000GiB"])
-        manager.data = trio.folder / BYTES
+    with Cluster(managers=0) as cluster:
+        manager = Daemon(cluster.folder, "baton-manager", "full", ["--center", cluster.center.address, "--disk-free-min", "1000000GiB"])
+        manager.data = cluster.folder / BYTES
         manager.start()
         run("produce", "-q", "q", "--manager", manager.address, "--timeout", "3s", stdin="x\n")
     nothing_was_harmed()
@@ -171,6 +172,6 @@ def payloads_and_results_are_printed_as_they_are() -> None:
 
 
 if __name__ == "__main__":
-    with Trio(managers=1, http=True) as TRIO:
+    with Cluster(managers=1, http=True) as TRIO:
         run_cases([every_verb_prints_text, refusals_and_banners_print_text, the_advised_command_is_text_and_names_the_same_file,
                    a_folder_that_is_not_utf8_can_be_named_in_an_answer, payloads_and_results_are_printed_as_they_are])

@@ -7,19 +7,16 @@ import shlex
 import signal
 import socket
 import subprocess
-import sys
 from pathlib import Path
 
-sys.path[:0] = [str(Path(__file__).resolve().parents[1] / folder) for folder in ("", "shell")]
-from command_tree import Command  # noqa: E402  (the paths must be set first)
-from trio import BIN, Trio, await_condition, run_cases  # noqa: E402  (the path must be set first)
+from tests.harness.cluster import Cluster
+from tests.harness.paths import BIN
+from tests.harness.waiting import await_condition
+from tests.integration.cases import run_cases
+from tests.integration.shell.command_tree import Command
 
 LINES = 20_000
 NUMBERS = "".join(f"{number}\n" for number in range(1, LINES + 1))
-
-
-def expect(actual, wanted):
-    assert actual == wanted, f"{actual!r} instead of {wanted!r}"
 
 
 def await_ready(queue, count):
@@ -37,7 +34,7 @@ def an_empty_value_is_refused_by_every_flag_but_a_reason():
                 words = [str(BIN / program), *command.words[1:], f"{flag}="]
                 done = subprocess.run(words, stdin=subprocess.DEVNULL, capture_output=True, text=True, check=False,
                                       timeout=60)
-                expect((str(command), flag, done.returncode), (str(command), flag, 2))
+                assert (str(command), flag, done.returncode) == (str(command), flag, 2)
                 assert flag == "--reason" or "the value must not be empty" in done.stderr, f"{command} {flag}=: {done.stderr}"
 
 
@@ -47,13 +44,13 @@ def said(*words, stdin="", managers=None):
 
 
 def an_error_is_printed_once():
-    expect(said("produce", "-q", "large", stdin="x" * (2 << 20)).count("too_large"), 1)
+    assert said("produce", "-q", "large", stdin="x" * (2 << 20)).count("too_large") == 1
     with socket.socket() as closed:
         closed.bind(("127.0.0.1", 0))
         nobody = f"127.0.0.1:{closed.getsockname()[1]}"
         for words in (["produce", "-q", "q"], ["task", "cancel", 1 << 44 | 1], ["events"], ["bench", "single"]):
             text = said(*words, "--timeout", "100ms", stdin="x\n", managers=nobody)
-            expect((text.count("unavailable"), text.count("is the cluster running?"), text), (1, 1, text))
+            assert (text.count("unavailable"), text.count("is the cluster running?"), text) == (1, 1, text)
 
 
 def only_what_may_pass_is_advised_again():
@@ -70,7 +67,7 @@ def a_named_run_that_is_killed_goes_on_and_makes_no_line_twice():
         begun = [run.stdout.readline().strip() for _ in range(100)]
         run.kill()
     ids = TRIO.baton("produce", "-q", "killed", "--resume", "first", path).split()
-    expect((ids[:100], len(set(ids))), (begun, LINES))
+    assert (ids[:100], len(set(ids))) == (begun, LINES)
     await_ready("killed", LINES)
 
 
@@ -81,11 +78,11 @@ def after_ctrl_c_the_printed_command_makes_the_rest():
         run.stdin.flush()  # and more may come
         run.stdout.readline()
         run.send_signal(signal.SIGINT)
-        expect(run.wait(60), 130)
+        assert run.wait(60) == 130
         said = run.stderr.read()
     assert " 0 without an answer" in said, said
     words = shlex.split(re.search(r"To continue: \(with the same input\)\n +(.*)\n", said).group(1))
-    expect(words[:2], ["baton", "produce"])
+    assert words[:2] == ["baton", "produce"]
     subprocess.run([str(BIN / "baton"), *words[1:]], check=True, input=NUMBERS, text=True, stdout=subprocess.DEVNULL,
                    timeout=60)
     await_ready("stopped", LINES)
@@ -104,7 +101,7 @@ def standard_input_that_is_closed_is_an_error_and_hangs_nothing():
     for words in (["produce", "-q", "closed"], ["task", "cancel", "-", "--yes"]):
         done = subprocess.run(["/bin/sh", "-c", 'exec "$0" "$@" <&-', *TRIO.command(*words)], capture_output=True,
                               text=True, timeout=60, check=False)
-        expect((done.returncode, done.stdout), (2, ""))
+        assert (done.returncode, done.stdout) == (2, "")
         assert "standard input is closed" in done.stderr, done.stderr
 
 
@@ -114,15 +111,15 @@ def a_daemon_without_standard_files_keeps_its_log_out_of_its_store():
                                "127.0.0.1:0", "--disk-free-min", "16MiB", "--data", str(data)])
     try:
         await_condition(lambda: any(str(data) in link for link in opened_by(silent).values()), 60, "an open store")
-        expect([opened_by(silent)[number] for number in range(3)], ["/dev/null"] * 3)
+        assert [opened_by(silent)[number] for number in range(3)] == ["/dev/null"] * 3
     finally:
         silent.terminate()
-    expect(silent.wait(60), 0)
+    assert silent.wait(60) == 0
     subprocess.run([str(BIN / "baton"), "fsck", "--data", str(data)], check=True, capture_output=True, timeout=60)
 
 
 if __name__ == "__main__":
-    with Trio(managers=2) as TRIO:
+    with Cluster(managers=2) as TRIO:
         run_cases([an_empty_value_is_refused_by_every_flag_but_a_reason, an_error_is_printed_once,
                    only_what_may_pass_is_advised_again,
                    a_named_run_that_is_killed_goes_on_and_makes_no_line_twice,

@@ -6,9 +6,11 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 from typing import Any
 
-from scripted_agents import SAVES_WHEN_ALLOWED, running_agent
-from terminal import Terminal
-from trio import Trio, await_condition, run_cases
+from tests.harness.cluster import Cluster
+from tests.harness.scripted_agents import SAVES_WHEN_ALLOWED, running_agent
+from tests.harness.terminal import Terminal
+from tests.harness.waiting import await_condition
+from tests.integration.cases import run_cases
 
 
 def refusal(code: int, *arguments: str) -> str:
@@ -105,7 +107,7 @@ def the_task_of_a_lost_agent_is_recovering() -> None:
     await_condition(lambda: TRIO.rows("agent", "ls")[0]["state"] == "offline", 60, "the agent is offline")
 
 
-with Trio(managers=2) as TRIO, running_agent(TRIO, "worker-1", "jobs"), running_agent(TRIO, "worker-2", "jobs"):
+with Cluster(managers=2) as TRIO, running_agent(TRIO, "worker-1", "jobs"), running_agent(TRIO, "worker-2", "jobs"):
     run_cases([
         agents_are_listed_drained_overloaded_and_recovered,
         a_task_migrates_with_its_checkpoint,

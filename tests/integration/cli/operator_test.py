@@ -3,16 +3,12 @@
 import json
 import signal
 import subprocess
-import sys
-from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
-from trio import BIN, Trio, await_condition, run_cases  # noqa: E402  (the path must be set first)
-from worker import Worker  # noqa: E402
-
-
-def expect(actual, wanted):
-    assert actual == wanted, f"{actual!r} instead of {wanted!r}"
+from tests.harness.cluster import Cluster
+from tests.harness.paths import BIN
+from tests.harness.waiting import await_condition
+from tests.harness.worker import Worker
+from tests.integration.cases import run_cases
 
 
 def run(*arguments, stdin="", managers=None):
@@ -40,7 +36,7 @@ def expect_word_kept(verb, task, code):
     """Checks that a dry run predicts the outcome of the real command."""
     row, foreseen = dry_run(verb, task)
     assert row["outcome"] == "would be refused" if code else row["outcome"].startswith("would be "), row
-    expect((verb, foreseen, run(*verb, task)[0]), (verb, code, code))
+    assert (verb, foreseen, run(*verb, task)[0]) == (verb, code, code)
     return row
 
 
@@ -53,9 +49,9 @@ def a_dead_task_tells_each_attempt_and_its_last_error():
     worker.finish(-signal.SIGKILL)
     await_state(task, "dead")
     page = json.loads(TRIO.baton("dead", "show", task, "-o", "json"))
-    expect([(row["attempt"], row["outcome"], row["reason"]) for row in page["attempts"]],
-           [(1, "failed", "exit code 7"), (2, "expired", None)])
-    expect(page["last_error"], "exit code 7")
+    assert [(row["attempt"], row["outcome"], row["reason"]) for row in page["attempts"]] == [
+        (1, "failed", "exit code 7"), (2, "expired", None)]
+    assert page["last_error"] == "exit code 7"
     assert page["cause"] == "expiries_spent" and page["died"], page
     for row in page["attempts"]:
         assert row["consumer"] and row["began"] <= row["ended"], row
@@ -90,11 +86,11 @@ def parents_that_wait_are_not_purged_and_not_counted():
     parent = parents("books")
     waiting, = TRIO.produce("books", ["waits"])
     await_state(waiting, "ready")
-    expect(json.loads(TRIO.baton("queue", "purge", "books", "--dry-run", "-o", "json"))["would_be_cancelled"], 1)
-    expect(json.loads(TRIO.baton("queue", "purge", "books", "--yes", "-o", "json"))["cancelled"], 1)
-    expect(show(parent)["state"], "blocked")
+    assert json.loads(TRIO.baton("queue", "purge", "books", "--dry-run", "-o", "json"))["would_be_cancelled"] == 1
+    assert json.loads(TRIO.baton("queue", "purge", "books", "--yes", "-o", "json"))["cancelled"] == 1
+    assert show(parent)["state"] == "blocked"
     row, code = dry_run(["task", "resume"], parent)
-    expect((code, row["state"]), (4, "blocked"))
+    assert (code, row["state"]) == (4, "blocked")
     expect_word_kept(["task", "complete"], parent, 0)
 
 
@@ -119,7 +115,7 @@ def a_dry_run_of_retry_keeps_its_word():
     for task, code in ((kept, 0), (gone, 3), (waits, 4)):
         expect_word_kept(["task", "retry"], task, code)
     row, _ = dry_run(["task", "retry"], kept, "-q", "elsewhere")
-    expect((row["queue"], row["id"]), ("elsewhere", None))
+    assert (row["queue"], row["id"]) == ("elsewhere", None)
 
 
 def what_is_forgotten_is_refused_as_a_dry_run_says():
@@ -127,7 +123,7 @@ def what_is_forgotten_is_refused_as_a_dry_run_says():
     task, = TRIO.produce("forgets", ["x"])
     await_state(task, "ready")
     TRIO.baton("task", "cancel", task)
-    expect(show(task)["state"], "cancelled")  # the center remembers how it ended, and nothing else
+    assert show(task)["state"] == "cancelled"  # the center remembers how it ended, and nothing else
     for verb in ("cancel", "kill", "resume", "complete"):
         row = expect_word_kept(["task", verb], task, 4)
         assert "nothing of it is kept" in row["message"], row
@@ -140,7 +136,7 @@ def a_decision_that_lets_a_parent_wait_on_is_in_its_history():
     await_condition(lambda: TRIO.rows("task", "explain", parent)[0]["because"] == "decision", 30, "it waits for a person")
     TRIO.baton("task", "resume", parent, "--reason", "BOB")
     events = [(row["cause"], row["reason"]) for row in TRIO.rows("task", "history", parent)]
-    expect(events[-2:], [("resumed", "BOB"), ("children_done", None)])
+    assert events[-2:] == [("resumed", "BOB"), ("children_done", None)]
 
 
 def a_task_that_does_not_exist_is_not_found_at_any_manager():
@@ -155,13 +151,13 @@ def a_name_that_nobody_used_is_said_to_be_none_and_makes_no_queue():
     for words in (["queue", "pause"], ["queue", "resume"], ["dead", "ls", "-q"], ["dead", "redrive", "--yes", "-q"],
                   ["dead", "purge", "--yes", "-q"], ["task", "ls", "-q"]):
         code, out, err = run(*words, "typo")
-        expect((words, code, out), (words, 3, ""))
+        assert (words, code, out) == (words, 3, "")
         assert "no queue 'typo'" in err, err
-    expect(TRIO.queue("typo"), None)
+    assert TRIO.queue("typo") is None
     TRIO.baton("queue", "pause", "early", "--create")
-    expect(TRIO.queue("early")["paused"], True)
+    assert TRIO.queue("early")["paused"] is True
     TRIO.baton("queue", "resume", "early")
-    expect(TRIO.rows("task", "ls", "-q", "early"), [])
+    assert TRIO.rows("task", "ls", "-q", "early") == []
 
 
 def settings_are_judged_by_what_holds_and_a_time_pauses():
@@ -170,7 +166,7 @@ def settings_are_judged_by_what_holds_and_a_time_pauses():
     code, _, err = run("queue", "set", "settings", "--backoff-max", "1m")
     assert code == 2 and "backoff" in err, err
     TRIO.baton("queue", "set", "settings", "--paused-until", "+2s")
-    expect(TRIO.queue("settings")["paused"], True)
+    assert TRIO.queue("settings")["paused"] is True
     await_condition(lambda: not TRIO.queue("settings")["paused"], 30, "the pause ends by itself")
 
 
@@ -184,7 +180,7 @@ def an_interrupted_bulk_command_tells_what_it_did():
         for task in piece:
             await_state(task, "dead")
     killing.send_signal(signal.SIGINT)
-    expect(killing.wait(30), 130)  # its input has not ended
+    assert killing.wait(30) == 130  # its input has not ended
     out, err = killing.communicate()
     # The second batch was sent after the first was answered, and may still be unanswered.
     rows = out.splitlines()[1:]
@@ -200,10 +196,10 @@ def tasks_of_all_states_are_listed():
     ready, = TRIO.produce("mixed", ["x"])
     await_state(ready, "ready")
     wanted = {done: "done", dead: "dead", later: "delayed", ready: "ready"}
-    expect({row["id"]: row["state"] for row in TRIO.rows("task", "ls", "-q", "mixed")}, wanted)
-    expect([row["id"] for row in TRIO.rows("task", "ls", "-q", "mixed", "--state", "done")], [done])
+    assert {row["id"]: row["state"] for row in TRIO.rows("task", "ls", "-q", "mixed")} == wanted
+    assert [row["id"] for row in TRIO.rows("task", "ls", "-q", "mixed", "--state", "done")] == [done]
     code, out, err = run("task", "history", done, "--limit", 2, "-o", "jsonl")
-    expect((code, len(out.splitlines())), (0, 2))
+    assert (code, len(out.splitlines())) == (0, 2)
     assert "there is more" in err, err
 
 
@@ -217,7 +213,7 @@ def with_one_manager_away_nobody_is_told_to_start_a_cluster():
 
 
 if __name__ == "__main__":
-    with Trio(managers=2) as TRIO:
+    with Cluster(managers=2) as TRIO:
         run_cases([
             a_dead_task_tells_each_attempt_and_its_last_error, a_dry_run_of_complete_and_resume_keeps_its_word,
             parents_that_wait_are_not_purged_and_not_counted, a_dry_run_of_redrive_knows_why_the_task_is_dead,

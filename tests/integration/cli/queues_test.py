@@ -2,17 +2,12 @@
 """Queues with settings: `baton queue set | show | pause | resume | purge`, and their limits, over kill -9."""
 import json
 import subprocess
-import sys
 import time
-from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
-from trio import Trio, await_condition, run_cases  # noqa: E402  (the path must be set first)
-from worker import Worker  # noqa: E402
-
-
-def expect(actual, wanted):
-    assert actual == wanted, f"{actual!r} instead of {wanted!r}"
+from tests.harness.cluster import Cluster
+from tests.harness.waiting import await_condition
+from tests.harness.worker import Worker
+from tests.integration.cases import run_cases
 
 
 def show(queue, **options):
@@ -43,41 +38,41 @@ def settings_hold_at_every_manager_and_over_a_killed_center():
     wanted = {**usual, "max_attempts": 3, "backoff_min_ms": 10, "backoff_max_ms": 3600000, "keep": "all", "max_rate": 50,
               "max_rate_count": 50,
               "on_uncertain": "hold", "on_dead": "hold", "time_to_live_ms": 86400000, "keep_bytes": 64 << 20, "ageing": 0}
-    expect(show("set", managers=TRIO.managers[1].address)["settings"], wanted)
+    assert show("set", managers=TRIO.managers[1].address)["settings"] == wanted
     TRIO.center.restart()
     code, _, err = run("queue", "set", "set", "--backoff-min", "2h", "--weight", 7)  # above the current maximum
-    expect((code, "backoff" in err), (2, True))
-    expect(show("set")["settings"], wanted)
+    assert (code, "backoff" in err) == (2, True)
+    assert show("set")["settings"] == wanted
     set_queue("set", "--max-rate", "default", "--keep", "default")
-    expect(show("set")["settings"], {**wanted, "max_rate": 0, "max_rate_count": 0, "keep": "results"})
-    expect(run("queue", "show", "nobody")[0], 3)
+    assert show("set")["settings"] == {**wanted, "max_rate": 0, "max_rate_count": 0, "keep": "results"}
+    assert run("queue", "show", "nobody")[0] == 3
 
 
 def a_list_says_how_far_back_the_keys_of_a_queue_reach():
     set_queue("reach", "--key-count", 2, "--key-window", "1h")
-    expect(TRIO.queue("reach")["keys_reach_back_ms"], 3600000)
+    assert TRIO.queue("reach")["keys_reach_back_ms"] == 3600000
     for key in "abc":
         TRIO.baton("produce", "-q", "reach", "--key", key, stdin="x\n")
     listed = TRIO.queue("reach")["keys_reach_back_ms"]
     assert listed < 600000, listed
-    expect(show("reach")["keys"], 2)
+    assert show("reach")["keys"] == 2
 
 
 def a_paused_queue_hands_out_nothing_until_it_is_resumed_or_the_pause_is_over():
     TRIO.baton("queue", "pause", "paused", "--create")
     task, = TRIO.produce("paused", ["x"])
     TRIO.center.restart()
-    expect((explain(task), show("paused")["paused"]), ("paused", True))
+    assert (explain(task), show("paused")["paused"]) == ("paused", True)
     TRIO.baton("consume", "-q", "paused", "--wait", "300ms", code=6)
     TRIO.baton("queue", "resume", "paused")
-    expect([row["id"] for row in TRIO.consume("paused", 1)], [task])
+    assert [row["id"] for row in TRIO.consume("paused", 1)] == [task]
 
     began = time.monotonic()
     TRIO.baton("queue", "pause", "paused", "--until", "+2s")
     TRIO.produce("paused", ["y"])
     TRIO.consume("paused", 1)
     assert time.monotonic() - began >= 1.9, "the pause ended before its time"
-    expect(show("paused")["paused"], False)
+    assert show("paused")["paused"] is False
 
 
 def a_purge_cancels_what_waits_and_nothing_else():
@@ -87,40 +82,40 @@ def a_purge_cancels_what_waits_and_nothing_else():
     delayed, = TRIO.baton("produce", "-q", "purged", "--delay", "1h", stdin="c\n").split()
     code, _, err = run("queue", "purge", "purged")
     assert code == 2 and "--yes" in err, err
-    expect(json.loads(TRIO.baton("queue", "purge", "purged", "--dry-run", "-o", "json"))["would_be_cancelled"], 3)
-    expect(json.loads(TRIO.baton("queue", "purge", "purged", "--yes", "-o", "json"))["cancelled"], 3)
+    assert json.loads(TRIO.baton("queue", "purge", "purged", "--dry-run", "-o", "json"))["would_be_cancelled"] == 3
+    assert json.loads(TRIO.baton("queue", "purge", "purged", "--yes", "-o", "json"))["cancelled"] == 3
     row = await_condition(lambda: (queue := show("purged"))["cancelled"] == 3 and queue, 30, "the purge is through")
-    expect([row[state] for state in ("ready", "delayed", "claimed", "cancelled")], [0, 0, 1, 3])
+    assert [row[state] for state in ("ready", "delayed", "claimed", "cancelled")] == [0, 0, 1, 3]
     worker.ended.touch()
-    expect([(row["id"], row["outcome"]) for row in worker.finish(0)[0]], [(held, "done")])
+    assert [(row["id"], row["outcome"]) for row in worker.finish(0)[0]] == [(held, "done")]
     later, = TRIO.produce("purged", ["after it"])
-    expect([row["id"] for row in TRIO.rows("consume", "-q", "purged", "--wait", "300ms")], [later])
+    assert [row["id"] for row in TRIO.rows("consume", "-q", "purged", "--wait", "300ms")] == [later]
     assert later not in (*waiting, delayed)
 
 
 def what_a_limited_queue_cannot_take_waits_for_room_and_is_said():
     set_queue("limited", "--max-tasks", 2)
     code, out, err = run("produce", "-q", "limited", "--timeout", "1s", stdin="1\n2\n3\n")
-    expect((code, len(out.split())), (8, 2))
+    assert (code, len(out.split())) == (8, 2)
     assert "limited" in err and "max_tasks" in err, err
     # The limit applies to the whole cluster, not to each manager.
-    expect(run("produce", "-q", "limited", "--timeout", "500ms", stdin="x\n", managers=TRIO.managers[1].address)[0], 5)
+    assert run("produce", "-q", "limited", "--timeout", "500ms", stdin="x\n", managers=TRIO.managers[1].address)[0] == 5
     producer = subprocess.Popen(TRIO.command("produce", "-q", "limited"), stdin=subprocess.PIPE, stdout=subprocess.PIPE,
                                 text=True)
     producer.stdin.write("waits\n")
     producer.stdin.close()
-    expect([row["payload"] for row in TRIO.consume("limited", 3)], ["1", "2", "waits"])
-    expect((producer.wait(30), len(producer.stdout.read().split())), (0, 1))
+    assert [row["payload"] for row in TRIO.consume("limited", 3)] == ["1", "2", "waits"]
+    assert (producer.wait(30), len(producer.stdout.read().split())) == (0, 1)
 
 
 def a_payload_that_no_limit_of_the_queue_will_ever_take_is_refused_for_good():
     set_queue("narrow", "--max-bytes", "10B")
     began = time.monotonic()
     code, _, err = run("produce", "-q", "narrow", stdin="much longer than ten bytes\n")
-    expect(code, 1)
+    assert code == 1
     assert "max_bytes" in err and "10" in err, err
     assert time.monotonic() - began < 20, "it was repeated until the time was over"
-    expect(len(TRIO.produce("narrow", ["short"])), 1)
+    assert len(TRIO.produce("narrow", ["short"])) == 1
 
 
 def claims_stay_within_the_limits_of_their_queue():
@@ -130,9 +125,9 @@ def claims_stay_within_the_limits_of_their_queue():
         ids = TRIO.baton("produce", "-q", queue, "--json-lines", stdin=lines).split()
         worker = Worker(TRIO, queue, "-n", "3", "-j", "3", command="while ! test -e {ended}; do sleep 0.05; done")
         worker.await_begun()
-        expect((explain(ids[2]), show(queue)["claimed"]), (why, 1))
+        assert (explain(ids[2]), show(queue)["claimed"]) == (why, 1)
         worker.ended.touch()
-        expect([row["id"] for row in worker.finish(0)[0]], ids)
+        assert [row["id"] for row in worker.finish(0)[0]] == ids
 
 
 def a_rate_is_kept_over_all_consumers():
@@ -141,7 +136,7 @@ def a_rate_is_kept_over_all_consumers():
     began = time.monotonic()
     one = Worker(TRIO, "rated", "-n", "3", managers=TRIO.managers[0].address)
     two = Worker(TRIO, "rated", "-n", "3", managers=TRIO.managers[1].address)
-    expect(sorted(row["id"] for worker in (one, two) for row in worker.finish(0)[0]), sorted(ids))
+    assert sorted(row["id"] for worker in (one, two) for row in worker.finish(0)[0]) == sorted(ids)
     assert time.monotonic() - began > 1, "six claims of four a second take longer than that"
 
 
@@ -149,13 +144,13 @@ def an_ordered_queue_works_on_one_task_at_a_time():
     set_queue("ordered", "--ordered", "true")
     ids = TRIO.produce("ordered", ["1", "2", "3"], managers=TRIO.addresses(1))
     rows = TRIO.consume("ordered", 3, "-j", 3, "--exec", "sleep 0.1; date +%s%N")
-    expect([row["id"] for row in rows], ids)
+    assert [row["id"] for row in rows] == ids
     ends = [int(row["result"]) for row in rows]
     assert all(later - earlier > 90_000_000 for earlier, later in zip(ends, ends[1:])), ends
 
 
 if __name__ == "__main__":
-    with Trio(managers=2) as TRIO:
+    with Cluster(managers=2) as TRIO:
         run_cases([
             a_list_says_how_far_back_the_keys_of_a_queue_reach,
             settings_hold_at_every_manager_and_over_a_killed_center,

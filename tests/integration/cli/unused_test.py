@@ -3,17 +3,12 @@
 removed."""
 import json
 import subprocess
-import sys
-from pathlib import Path
 from typing import Any
 
-sys.path[:0] = [str(Path(__file__).resolve().parents[1] / folder) for folder in ("", "releases")]
-from directories import DIRECTORIES, opened  # noqa: E402  (the paths must be set first)
-from trio import Trio, await_condition, run_cases  # noqa: E402
-
-
-def expect(actual: Any, wanted: Any) -> None:
-    assert actual == wanted, f"{actual!r} instead of {wanted!r}"
+from tests.harness.cluster import Cluster
+from tests.harness.waiting import await_condition
+from tests.integration.cases import run_cases
+from tests.integration.releases.directories import DIRECTORIES, opened
 
 
 def run(*arguments: Any, stdin: str = "") -> tuple[int, str, str]:
@@ -33,19 +28,19 @@ def what_was_confirmed_at_one_manager_is_known_at_another_at_once() -> None:
         other = TRIO.addresses(1)
         if number % 2:
             listed = TRIO.baton("task", "ls", "-q", queue, "-o", "jsonl", managers=other).splitlines()
-            expect(len(listed), 3)
+            assert len(listed) == 3
         purged = json.loads(TRIO.baton("queue", "purge", queue, "--yes", "-o", "json", managers=other))
-        expect(purged["cancelled"], 3)
+        assert purged["cancelled"] == 3
 
 
 def the_key_of_a_failed_task_is_free_where_the_queue_says_so() -> None:
     first = produce("keys", "k")
     TRIO.baton("task", "cancel", first)
-    expect(produce("keys", "k"), first)
+    assert produce("keys", "k") == first
     TRIO.baton("queue", "set", "keys", "--failed-keys", "free")
     second = produce("keys", "k", "other")
     assert second != first, "the key still names the cancelled task"
-    expect(produce("keys", "k", "other"), second)
+    assert produce("keys", "k", "other") == second
 
 
 def a_redriven_task_counts_its_attempts_anew_for_everybody() -> None:
@@ -54,16 +49,15 @@ def a_redriven_task_counts_its_attempts_anew_for_everybody() -> None:
     TRIO.consume("again", 2, "--exec", "exit 7")
     TRIO.baton("dead", "redrive", task)
     row, = TRIO.consume("again", 1, "--exec", "echo $BATON_ATTEMPT; exit 7")
-    expect(row["attempt"], 1)
-    expect(TRIO.rows("task", "show", task)[0]["attempt"], 1)
+    assert row["attempt"] == 1
+    assert TRIO.rows("task", "show", task)[0]["attempt"] == 1
     attempts = [event["attempt"] for event in TRIO.rows("task", "history", task) if event["cause"] == "granted"]
-    expect(attempts, [1, 2, 1])
+    assert attempts == [1, 2, 1]
 
 
 def a_queue_is_removed_when_nothing_is_in_it() -> None:
-    expect(run("queue", "remove", "gone", "--yes")[0], 3)
-    expect(json.loads(run("queue", "remove", "gone", "--yes", "--if-exists", "-o", "json")[1]),
-           {"name": "gone", "removed": False})
+    assert run("queue", "remove", "gone", "--yes")[0] == 3
+    assert json.loads(run("queue", "remove", "gone", "--yes", "--if-exists", "-o", "json")[1]) == {"name": "gone", "removed": False}
     TRIO.baton("queue", "set", "gone", "--max-attempts", 1, "--backoff", "0ms..0ms")
     task, = TRIO.produce("gone", ["x"])
     code, _, err = run("queue", "remove", "gone", "--yes")
@@ -77,38 +71,38 @@ def a_queue_is_removed_when_nothing_is_in_it() -> None:
     assert "--dry-run" in run("queue", "purge", "gone")[2]
     await_condition(lambda: run("queue", "remove", "gone", "--yes")[0] == 0, 30, "the consumer's wait is over")
     TRIO.center.restart()
-    expect(run("queue", "show", "gone")[0], 3)
+    assert run("queue", "show", "gone")[0] == 3
     TRIO.produce("gone", ["y"])
     queue = json.loads(TRIO.baton("queue", "show", "gone", "-o", "json"))
-    expect((queue["ready"], queue["created"], queue["settings"]["max_attempts"]), (1, 1, 5))
+    assert (queue["ready"], queue["created"], queue["settings"]["max_attempts"]) == (1, 1, 5)
 
 
 def tasks_of_a_removed_manager_are_discarded() -> None:
-    with Trio(managers=2) as trio:
-        lost = trio.produce("lost", ["a", "b", "c"], managers=trio.addresses(0))
-        dead, = trio.produce("grave", ["x"], managers=trio.addresses(0))
-        trio.baton("task", "kill", dead)
-        kept = trio.produce("lost", ["d"], managers=trio.addresses(1))
-        trio.managers[0].kill()
-        other = trio.addresses(1)
+    with Cluster(managers=2) as cluster:
+        lost = cluster.produce("lost", ["a", "b", "c"], managers=cluster.addresses(0))
+        dead, = cluster.produce("grave", ["x"], managers=cluster.addresses(0))
+        cluster.baton("task", "kill", dead)
+        kept = cluster.produce("lost", ["d"], managers=cluster.addresses(1))
+        cluster.managers[0].kill()
+        other = cluster.addresses(1)
 
         def remove() -> bool:
-            command = trio.command("manager", "remove", trio.managers[0].name, managers=other)
+            command = cluster.command("manager", "remove", cluster.managers[0].name, managers=other)
             return subprocess.run(command, capture_output=True, timeout=60, check=False).returncode == 0
 
         await_condition(remove, 30, "the manager is down")
         for task, of_copy in ((lost[0], ("conflict", 4)), (dead, ("not_found", 3))):
             for verb, (code, status) in ((["payload"], ("data_loss", 1)), (["retry"], of_copy), (["retry", "--dry-run"], of_copy)):
-                told = subprocess.run(trio.command("task", *verb, task, "--timeout", "1h", managers=other),
+                told = subprocess.run(cluster.command("task", *verb, task, "--timeout", "1h", managers=other),
                                       capture_output=True, text=True, timeout=60, check=False)  # None may wait.
                 assert code in told.stdout + told.stderr and told.returncode == status, told
-        assert "redriven" not in trio.baton("task", "explain", dead, managers=other)
-        foreseen = trio.baton("task", "discard", "-q", "lost", "--dry-run", "-o", "jsonl", managers=other).splitlines()
-        expect([json.loads(row)["outcome"] for row in foreseen], ["would be dropped"] * 3)
-        trio.baton("task", "discard", lost[0], managers=other)
-        trio.baton("task", "discard", "-q", "lost", "--yes", managers=other)
-        queue = json.loads(trio.baton("queue", "show", "lost", "-o", "json", managers=other))
-        expect((queue["quarantined"], queue["ready"], queue["cancelled"]), (0, len(kept), 3))
+        assert "redriven" not in cluster.baton("task", "explain", dead, managers=other)
+        foreseen = cluster.baton("task", "discard", "-q", "lost", "--dry-run", "-o", "jsonl", managers=other).splitlines()
+        assert [json.loads(row)["outcome"] for row in foreseen] == ["would be dropped"] * 3
+        cluster.baton("task", "discard", lost[0], managers=other)
+        cluster.baton("task", "discard", "-q", "lost", "--yes", managers=other)
+        queue = json.loads(cluster.baton("queue", "show", "lost", "-o", "json", managers=other))
+        assert (queue["quarantined"], queue["ready"], queue["cancelled"]) == (0, len(kept), 3)
 
 
 def no_new_queue_gets_a_name_that_urls_lack() -> None:
@@ -116,17 +110,17 @@ def no_new_queue_gets_a_name_that_urls_lack() -> None:
         for verb in (["produce", "-q", name], ["queue", "set", name, "--weight", 2], ["consume", "-q", name, "--wait", "5s"]):
             code, _, err = run(*verb, stdin="x\n")
             assert code == 2 and "no URL" in err, (verb, code, err)
-        expect(TRIO.queue(name), None)
+        assert TRIO.queue(name) is None
     TRIO.produce("...", ["x"])
-    with opened(DIRECTORIES / "0.2.0") as (trio, _):
-        trio.baton("queue", "set", ".", "--weight", 2)  # Feature level 5 still allows it.
-        trio.baton("center", "finalize", "--yes")
-        task, = trio.produce(".", ["x"])
-        expect(trio.consume(".", 1)[0]["id"], task)
+    with opened(DIRECTORIES / "0.2.0") as (cluster, _):
+        cluster.baton("queue", "set", ".", "--weight", 2)  # Feature level 5 still allows it.
+        cluster.baton("center", "finalize", "--yes")
+        task, = cluster.produce(".", ["x"])
+        assert cluster.consume(".", 1)[0]["id"] == task
 
 
 if __name__ == "__main__":
-    with Trio() as TRIO:
+    with Cluster() as TRIO:
         run_cases([
             what_was_confirmed_at_one_manager_is_known_at_another_at_once,
             the_key_of_a_failed_task_is_free_where_the_queue_says_so,

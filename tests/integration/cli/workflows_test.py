@@ -5,8 +5,11 @@ import os
 import re
 import subprocess
 
-from agent_process import AgentProcess
-from trio import BIN, Trio, await_condition, run_cases
+from tests.harness.agent_process import AgentProcess
+from tests.harness.cluster import Cluster
+from tests.harness.paths import BIN
+from tests.harness.waiting import await_condition
+from tests.integration.cases import run_cases
 
 ORDER = f"""
 case $(cat "$BATON_CHECKPOINT_FILE" 2>/dev/null) in
@@ -18,13 +21,9 @@ case $(cat "$BATON_CHECKPOINT_FILE" 2>/dev/null) in
 esac"""
 
 
-def expect(found, wanted):
-    assert found == wanted, f"{found!r} instead of {wanted!r}"
-
-
 def said(*words, code=0):
     done = subprocess.run(TRIO.command(*words), input="x\n", capture_output=True, text=True, timeout=60, check=False)
-    expect((words, done.returncode), (words, code))
+    assert (words, done.returncode) == (words, code)
     return done.stderr
 
 
@@ -47,20 +46,20 @@ def outcomes(queue, count, command):
 def a_command_saves_steps_and_waits_for_a_signal_and_its_children():
     TRIO.baton("queue", "set", "labels", "--keep", "none")
     task = produce("orders", "x")
-    expect(outcomes("orders", 2, ORDER), ["suspended"] * 2)
+    assert outcomes("orders", 2, ORDER) == ["suspended"] * 2
     shown = show(task)
-    expect([shown[key] for key in ("state", "attempt", "has_steps", "waits_for_signal")], ["delayed", 0, True, 'a "b"'])
+    assert [shown[key] for key in ("state", "attempt", "has_steps", "waits_for_signal")] == ["delayed", 0, True, 'a "b"']
     assert re.search(r"WAITS_FOR\n.* signal\n", TRIO.baton("task", "ls", "-q", "orders"))
-    expect(TRIO.baton("task", "checkpoint", task), "asked\n")
+    assert TRIO.baton("task", "checkpoint", task) == "asked\n"
     for value, words in (("yes", "double quotes"), ("null", "null"), ("", "empty"), ("1" * 1025, "1,024")):
         assert words in refusal("task", "signal", task, "x", value), value
     TRIO.baton("task", "signal", task, "debt", -5)
-    expect(TRIO.rows("task", "signal", task, 'a "b"', "\ufeff[1]")[0]["state"], "ready")
-    expect(show(task)["signals"], {'a "b"': [1], "debt": -5})
-    expect(outcomes("orders", 1, ORDER) + outcomes("labels", 1, "cat") + outcomes("orders", 1, ORDER), ["suspended", "done", "done"])
-    expect(TRIO.baton("task", "result", task), 'label{"a \\"b\\"":[1],"debt":-5}\n')
+    assert TRIO.rows("task", "signal", task, 'a "b"', "\ufeff[1]")[0]["state"] == "ready"
+    assert show(task)["signals"] == {'a "b"': [1], "debt": -5}
+    assert outcomes("orders", 1, ORDER) + outcomes("labels", 1, "cat") + outcomes("orders", 1, ORDER) == ["suspended", "done", "done"]
+    assert TRIO.baton("task", "result", task) == 'label{"a \\"b\\"":[1],"debt":-5}\n'
     TRIO.baton("task", "signal", task, "late", code=4)
-    expect([row["reason"] for row in TRIO.rows("task", "history", task) if row["cause"] == "signal"], ["debt", 'a "b"'])
+    assert [row["reason"] for row in TRIO.rows("task", "history", task) if row["cause"] == "signal"] == ["debt", 'a "b"']
     assert "signalled delayed->ready" in TRIO.baton("events", "--task", task)
 
 
@@ -68,8 +67,8 @@ def so_does_the_program_of_an_agent():
     with AgentProcess(TRIO, "w", "--allow", "shell") as agent:
         task = produce("default", ORDER, "--type", "SHELL", "--file-per-task")
         TRIO.baton("task", "signal", task, 'a "b"')
-        expect(outcomes("labels", 1, "cat"), ["done"])
-        expect(TRIO.rows("task", "wait", task)[0]["result"], 'label{"a \\"b\\"":true}\n')
+        assert outcomes("labels", 1, "cat") == ["done"]
+        assert TRIO.rows("task", "wait", task)[0]["result"] == 'label{"a \\"b\\"":true}\n'
         agent.await_said("outcome=suspended")
         wrong = produce("default", 'echo sleep 5s > "$BATON_SUSPEND_FILE"', "--type", "SHELL", "--max-attempts", 1)
         assert "BATON_SUSPEND_FILE: 'sleep 5s'" in TRIO.baton("task", "wait", wrong, code=1)
@@ -80,7 +79,7 @@ def a_command_that_cannot_be_suspended_is_not_done():
                "echo children; echo delay 1s": "excludes", 'echo children; echo x > "$BATON_CHECKPOINT_FILE"; exit 3': "exit code 3",
                'echo children; head -c 1048577 /dev/zero > "$BATON_CHECKPOINT_FILE"': "larger than 1 MiB"}
     tasks = produce("wrong", "\n".join(scripts), "--max-attempts", 1).split()
-    expect(outcomes("wrong", len(tasks), 'sh > "$BATON_SUSPEND_FILE"'), ["nacked"] * len(tasks))
+    assert outcomes("wrong", len(tasks), 'sh > "$BATON_SUSPEND_FILE"') == ["nacked"] * len(tasks)
     for row, words in zip(TRIO.rows("task", "wait", *tasks, code=1), scripts.values(), strict=True):
         assert words in row["reason"], row
         TRIO.baton("task", "checkpoint", row["id"], code=3)  # It would let the next attempt skip the wait.
@@ -88,7 +87,7 @@ def a_command_that_cannot_be_suspended_is_not_done():
 
 def sleeping(queue, delay):
     task = produce(queue, "x")
-    expect(outcomes(queue, 1, f'echo paid > "$BATON_CHECKPOINT_FILE"; echo delay {delay} > "$BATON_SUSPEND_FILE"'), ["suspended"])
+    assert outcomes(queue, 1, f'echo paid > "$BATON_CHECKPOINT_FILE"; echo delay {delay} > "$BATON_SUSPEND_FILE"') == ["suspended"]
     return task
 
 
@@ -96,14 +95,14 @@ def a_workflow_is_not_woken_or_copied_by_accident():
     task, plain = sleeping("naps", "1h"), produce("naps", "x", "--delay", "1h")
     for words in ((task, "--dry-run"), (plain, "--yes")):
         assert f"skipped task {task}" in said("task", "run-now", task, *words)
-    expect([show(task)["state"], show(plain)["state"]], ["delayed", "ready"])
-    expect(TRIO.rows("task", "run-now", task)[0]["state"], "ready")
+    assert [show(task)["state"], show(plain)["state"]] == ["delayed", "ready"]
+    assert TRIO.rows("task", "run-now", task)[0]["state"] == "ready"
     TRIO.baton("task", "kill", task, plain, "--yes")
     for flags in ((), ("-q", "naps")):
         assert "baton dead redrive" in refusal("task", "retry", task, *flags)
-    expect(TRIO.rows("task", "ls", "-q", "naps", "--state", "ready"), [])
+    assert TRIO.rows("task", "ls", "-q", "naps", "--state", "ready") == []
     for words in ((task, "--yes"), (plain, "-q", "naps")):
-        expect(TRIO.rows("task", "retry", *words)[0]["outcome"], "copied")
+        assert TRIO.rows("task", "retry", *words)[0]["outcome"] == "copied"
 
 
 def a_command_does_not_run_without_its_checkpoint():
@@ -113,8 +112,8 @@ def a_command_does_not_run_without_its_checkpoint():
         assert any("cannot write BATON_CHECKPOINT_FILE" in line for line in consumer.stderr)
         consumer.terminate()
         consumer.communicate(timeout=60)
-    expect(outcomes("diskless", 1, 'cat "$BATON_CHECKPOINT_FILE"'), ["done"])
-    expect(TRIO.baton("task", "result", task), "paid\n")
+    assert outcomes("diskless", 1, 'cat "$BATON_CHECKPOINT_FILE"') == ["done"]
+    assert TRIO.baton("task", "result", task) == "paid\n"
 
 
 def waiting_for_a_replaced_task_gives_the_result_of_the_last():
@@ -124,10 +123,10 @@ def waiting_for_a_replaced_task_gives_the_result_of_the_last():
         first, = await_condition(lambda: TRIO.rows("task", "ls", "-q", "index", code=None), 60, "the first is stored")
         lines = "\n".join(json.dumps({"payload": payload, "latest": "doc"}) for payload in ("second", "last"))
         second, last = produce("index", lines, "--json-lines", "--delay", "1h", "--max-delay", "10ms").split()
-        expect(outcomes("index", 1, "cat"), ["done"])
-        expect((waiter.communicate(timeout=60)[0], waiter.returncode), (f"{first['id']}\tdone\tlast\n", 0))
-    expect(TRIO.rows("task", "wait", second), [{"id": second, "outcome": "done", "replaced_by": last, "result": "last"}])
-    expect(show(second)["replaced_by"], last)
+        assert outcomes("index", 1, "cat") == ["done"]
+        assert (waiter.communicate(timeout=60)[0], waiter.returncode) == (f"{first['id']}\tdone\tlast\n", 0)
+    assert TRIO.rows("task", "wait", second) == [{"id": second, "outcome": "done", "replaced_by": last, "result": "last"}]
+    assert show(second)["replaced_by"] == last
     assert f"replaced by {last}" in said("task", "result", second, code=3)
     assert "ordering key" in refusal("produce", "-q", "index", "--latest", "a", "--order-key", "b")
     assert "latest" in refusal("produce", "-q", "index", "--max-delay", "1s")
@@ -137,15 +136,15 @@ def rates_are_shown_as_they_were_set():
     for given, shown in ((("100 / min", "5/15 minutes"), ["100/min", "5/15m"]), ((2, 5), ["100/min", "5/s"]),
                          (("2/s", "5000/hour"), ["2", "5000/h"]), (("default", "0/min"), ["0", "0"])):
         TRIO.baton("queue", "set", "rated", "--max-rate", given[0], "--max-rate-per-fair-key", given[1])
-        expect(re.findall(r"^max_rate\w* +(.*)", TRIO.baton("queue", "show", "rated"), re.M), shown)
-    expect(TRIO.rows("queue", "set", "rated", "--max-rate", "100/min")[0]["settings"],
-           {"max_rate": 2, "max_rate_count": 100, "max_rate_period_ms": 60_000})
+        assert re.findall(r"^max_rate\w* +(.*)", TRIO.baton("queue", "show", "rated"), re.M) == shown
+    assert TRIO.rows("queue", "set", "rated", "--max-rate", "100/min")[0]["settings"] == {
+        "max_rate": 2, "max_rate_count": 100, "max_rate_period_ms": 60_000}
     assert "max_rate stays 100/min; write 2/s to change it" in said("queue", "set", "rated", "--max-rate", 2)
     assert "max_rate is 3" in said("queue", "set", "rated", "--max-rate", 3)
     assert "100/min" in refusal("queue", "set", "rated", "--max-rate", "0.5")
 
 
-with Trio(managers=1) as TRIO:
+with Cluster(managers=1) as TRIO:
     run_cases([a_command_saves_steps_and_waits_for_a_signal_and_its_children, so_does_the_program_of_an_agent,
                a_command_that_cannot_be_suspended_is_not_done, waiting_for_a_replaced_task_gives_the_result_of_the_last,
                rates_are_shown_as_they_were_set, a_workflow_is_not_woken_or_copied_by_accident,

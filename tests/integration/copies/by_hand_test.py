@@ -9,15 +9,13 @@ import re
 import subprocess
 from pathlib import Path
 
-import copies  # noqa: F401  (sets the path)
-from cases import run_cases, skip
-from centers import INTEGRATION
-from namespaces import enter_rig
-from operator_tools import PATIENCE, expect
-from rig.disk import CannotCut, Pool, run
-from rig.netns import BRIDGE, Network
-from trio import BIN, await_condition
-from watched import Watched, check_log
+from tests.harness.network import enter_rig
+from tests.harness.paths import BIN, INTEGRATION
+from tests.harness.waiting import PATIENCE, await_condition
+from tests.harness.watched import Watched, check_log
+from tests.integration.cases import run_cases, skip
+from tests.rig.disk import CannotCut, Pool, run
+from tests.rig.netns import BRIDGE, Network
 
 SECTION = (INTEGRATION.parents[1] / "docs/guides/by-hand.md").read_text().partition("# On several machines\n")[2]
 FOR_MACHINES, FOR_USER = re.findall(r"```sh\n(.*?)```", SECTION, re.S)[:2]
@@ -71,7 +69,7 @@ def produce(queue: str, at: list[Machine]) -> dict[str, str]:
 
 def check_delivers(queue: str, tasks: dict[str, str]) -> None:
     rows = shell(f"baton consume -q {queue} -n {len(tasks)} --wait {PATIENCE}s -o jsonl").splitlines()
-    expect({row["id"]: row["payload"] for row in map(json.loads, rows)}, tasks)
+    assert {row["id"]: row["payload"] for row in map(json.loads, rows)} == tasks
 
 
 def the_blocks_make_a_cluster_with_three_copies() -> None:

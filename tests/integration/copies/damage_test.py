@@ -2,22 +2,25 @@
 """Damage is repaired from another copy, and an older directory catches up."""
 import shutil
 
-from copies import Copies, await_stored, claims, files_with, open_stretch, submit
-from centers import Load, examine, run, start
-from directories import answer
-from dropped_test import overwrite
-from mishaps import back_up, go_back, tear
-from operator_tools import PATIENCE, expect, metrics
-from trio import Daemon, await_condition
+from tests.harness.cluster import Cluster
+from tests.harness.daemon import Daemon, examine, start
+from tests.harness.load import Load
+from tests.harness.rest import claims, metrics, submit
+from tests.harness.waiting import PATIENCE, await_condition
+from tests.integration.cases import run
+from tests.integration.centers.mishaps import back_up, go_back, tear
+from tests.integration.copies.copies import await_stored, files_with, open_stretch
+from tests.integration.operations.dropped_test import overwrite
+from tests.integration.releases.directories import answer
 
 MARKED = "the marked payload"
 
 
-def store_marked(cluster: Copies, closed: bool) -> dict[str, str]:
+def store_marked(cluster: Cluster, closed: bool) -> dict[str, str]:
     """Gives every copy of the first manager's shard a task, in a closed stretch or in the open one."""
     tasks = submit(cluster.managers[0], "q", MARKED)
     if closed:
-        cluster.fill(cluster.managers[0], "backlog", 6)
+        cluster.shards.fill(cluster.managers[0], "backlog", 6)
     submit(cluster.managers[0], "backlog", "the last payload")
     await_stored("the last payload", *cluster.managers)
     return tasks
@@ -32,20 +35,20 @@ def flip(*managers: Daemon) -> None:
         assert "damage: " in examine(manager, "fsck", 1)
 
 
-def check_nothing_is_sealed_or_deleted(cluster: Copies) -> None:
-    expect([row["sealed"] for row in cluster.await_ok().values()], [False] * 3)
-    expect([manager.name for manager in cluster.managers if "copy deleted" in manager.log.read_text()], [])
+def check_nothing_is_sealed_or_deleted(cluster: Cluster) -> None:
+    assert [row["sealed"] for row in cluster.shards.await_ok().values()] == [False] * 3
+    assert [manager.name for manager in cluster.managers if "copy deleted" in manager.log.read_text()] == []
 
 
-def check_is_not_handed_out(cluster: Copies, shard: int) -> None:
+def check_is_not_handed_out(cluster: Cluster, shard: int) -> None:
     """The wait is enough for two elections."""
-    expect(claims(cluster.door(), "q", wait=3), [])
-    row = cluster.shards()[shard]
-    expect((row["state"], row["leader"]), ("unavailable", None))
+    assert claims(cluster.door(), "q", wait=3) == []
+    row = cluster.shards.rows()[shard]
+    assert (row["state"], row["leader"]) == ("unavailable", None)
 
 
 def a_damaged_record_is_fetched_from_another_copy() -> None:
-    with Copies() as cluster:
+    with Cluster(copies=3) as cluster:
         tasks = store_marked(cluster, closed=True)
         flip(cluster.managers[0])
         cluster.start()
@@ -55,7 +58,7 @@ def a_damaged_record_is_fetched_from_another_copy() -> None:
 
 
 def a_log_that_is_damaged_in_its_open_stretch_is_cut_and_filled_again() -> None:
-    with Copies() as cluster:
+    with Cluster(copies=3) as cluster:
         owner = cluster.managers[0]
         tasks = store_marked(cluster, closed=False)
         flip(owner)
@@ -68,7 +71,7 @@ def a_log_that_is_damaged_in_its_open_stretch_is_cut_and_filled_again() -> None:
 
 
 def a_follower_repairs_its_copy_without_a_read() -> None:
-    with Copies() as cluster:
+    with Cluster(copies=3) as cluster:
         follower = cluster.managers[2]
         store_marked(cluster, closed=True)
         flip(follower)
@@ -79,7 +82,7 @@ def a_follower_repairs_its_copy_without_a_read() -> None:
 
 
 def a_running_follower_finds_flipped_bits_in_a_closed_and_an_open_stretch() -> None:
-    with Copies() as cluster:
+    with Cluster(copies=3) as cluster:
         follower = cluster.managers[2]
         store_marked(cluster, closed=True)
         for text in MARKED, "the last payload":
@@ -92,33 +95,33 @@ def a_running_follower_finds_flipped_bits_in_a_closed_and_an_open_stretch() -> N
 
 
 def a_task_waits_for_the_only_copy_that_is_whole() -> None:
-    with Copies() as cluster:
+    with Cluster(copies=3) as cluster:
         *damaged, whole = cluster.managers
         tasks = store_marked(cluster, closed=True)
         whole.terminate()
         flip(*damaged)
         start(*damaged)
         cluster.await_up()
-        expect(claims(cluster.door(), "q", wait=3), [])
-        expect(cluster.queue("q")["quarantined"], 0)
+        assert claims(cluster.door(), "q", wait=3) == []
+        assert cluster.queue("q")["quarantined"] == 0
         cluster.start()
         cluster.check_delivers("q", tasks)
 
 
 def a_task_is_quarantined_if_all_three_copies_are_damaged() -> None:
-    with Copies() as cluster:
+    with Cluster(copies=3) as cluster:
         task, = store_marked(cluster, closed=True)
         flip(*cluster.managers)
         cluster.start()
         await_condition(lambda: claims(cluster.door(), "q", wait=1) or cluster.queue("q")["quarantined"], PATIENCE, "it is read")
-        expect(answer(cluster, "task", "show", task)["state"], "quarantined")
+        assert answer(cluster, "task", "show", task)["state"] == "quarantined"
         cluster.baton("consume", "-q", "backlog", "-n", cluster.queue("backlog")["ready"])
-        expect(cluster.queue("backlog")["quarantined"], 0)
+        assert cluster.queue("backlog")["quarantined"] == 0
         check_nothing_is_sealed_or_deleted(cluster)
 
 
 def a_manager_that_has_lost_a_file_refuses_to_start_and_costs_no_copy() -> None:
-    with Copies() as cluster:
+    with Cluster(copies=3) as cluster:
         owner = cluster.managers[0]
         tasks = store_marked(cluster, closed=True)
         owner.terminate()
@@ -134,7 +137,7 @@ def a_manager_that_has_lost_a_file_refuses_to_start_and_costs_no_copy() -> None:
 
 
 def goes_back(replicas: int) -> None:
-    with Copies(replicas=replicas) as cluster:
+    with Cluster(copies=replicas) as cluster:
         owner, other, _ = cluster.managers
         tasks = submit(owner, "q", "before")
         back_up(cluster, owner)
@@ -146,7 +149,7 @@ def goes_back(replicas: int) -> None:
             go_back(owner)
             cluster.start()
             tasks |= submit(owner, "q", "with a new id")
-        expect(len(tasks), 4)
+        assert len(tasks) == 4
         await_stored("in a shard that stays in its term", owner)
         cluster.check_delivers("q", tasks)
         check_nothing_is_sealed_or_deleted(cluster)
@@ -162,9 +165,9 @@ def a_directory_from_before_the_growth_catches_up_and_is_not_sealed() -> None:
 
 
 def what_an_older_majority_cuts_from_the_intact_copy_is_kept() -> None:
-    with Copies() as cluster:
+    with Cluster(copies=3) as cluster:
         intact, older, away = cluster.managers
-        shard = cluster.shard_of(intact)
+        shard = cluster.shards.owned_by(intact)
         back_up(cluster, older)
         away.terminate()
         submit(intact, "q", MARKED)
@@ -183,7 +186,7 @@ def what_an_older_majority_cuts_from_the_intact_copy_is_kept() -> None:
 
 
 def a_copy_of_a_directory_is_refused_beside_its_original() -> None:
-    with Copies() as cluster:
+    with Cluster(copies=3) as cluster:
         original = cluster.managers[1]
         original.kill()
         twin = Daemon(cluster.folder, original.program, "twin", original.arguments)
@@ -198,9 +201,9 @@ def a_copy_of_a_directory_is_refused_beside_its_original() -> None:
 
 
 def a_copy_with_a_damaged_tail_elects_no_leader_that_lacks_it() -> None:
-    with Copies() as cluster:
+    with Cluster(copies=3) as cluster:
         owner, damaged, lagging = cluster.managers
-        shard = cluster.shard_of(owner)
+        shard = cluster.shards.owned_by(owner)
         text = open_stretch(cluster)
         back_up(cluster, damaged)
         lagging.terminate()
@@ -216,7 +219,7 @@ def a_copy_with_a_damaged_tail_elects_no_leader_that_lacks_it() -> None:
 
 
 def after_a_power_cut_all_three_copies_go_on() -> None:
-    with Copies() as cluster:
+    with Cluster(copies=3) as cluster:
         text = open_stretch(cluster)
         with Load(cluster) as load:
             for manager in cluster.managers:
@@ -228,9 +231,9 @@ def after_a_power_cut_all_three_copies_go_on() -> None:
 
 
 def after_a_power_cut_two_copies_need_trust_in_the_tail() -> None:
-    with Copies() as cluster:
+    with Cluster(copies=3) as cluster:
         lost, *others = cluster.managers
-        shard = cluster.shard_of(lost)
+        shard = cluster.shards.owned_by(lost)
         text = open_stretch(cluster)
         tasks = submit(lost, "q")
         lost.wipe()

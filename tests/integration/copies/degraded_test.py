@@ -3,18 +3,22 @@
 import contextlib
 from collections.abc import Iterator
 
-from copies import Copies, check_refuses, claims, copies_of, new_claim, operate, submit
-from centers import Load, Row, run
-from namespaces import cut, enter_rig, spread
-from operator_tools import PATIENCE, ask, expect, failed_checks
-from trio import Daemon, await_condition
+from tests.harness.cluster import Cluster
+from tests.harness.daemon import Daemon
+from tests.harness.load import Load
+from tests.harness.network import cut, enter_rig
+from tests.harness.rest import ask, claims, failed_checks, new_claim, operate, submit
+from tests.harness.shards import copies_of
+from tests.harness.waiting import PATIENCE, Row, await_condition
+from tests.integration.cases import run
+from tests.integration.copies.copies import check_refuses
 
 
 class Scene:
     """A manager with a task that waits in its shard, and two claims. In the end all must go on by itself."""
 
-    def __init__(self, cluster: Copies, manager: Daemon) -> None:
-        self.cluster, self.manager, self.shard = cluster, manager, cluster.shard_of(manager)
+    def __init__(self, cluster: Cluster, manager: Daemon) -> None:
+        self.cluster, self.manager, self.shard = cluster, manager, cluster.shards.owned_by(manager)
         self.plain: Row = new_claim(manager, "claimed")
         self.with_result: Row = new_claim(manager, "claimed")
         self.tasks = submit(manager, "q", "waits")
@@ -25,29 +29,28 @@ class Scene:
 
     def check(self, ledger: bool) -> None:
         """An ack without a result and a query need only the ledger. No scene takes an ack with one."""
-        expect(operate(self.manager, self.plain, "complete"), 200 if ledger else 503)
-        expect(ask(self.manager.http, "/api/v1/queues/q")[0], 200 if ledger else 503)
+        assert operate(self.manager, self.plain, "complete") == (200 if ledger else 503)
+        assert ask(self.manager.http, "/api/v1/queues/q")[0] == (200 if ledger else 503)
         assert operate(self.manager, self.with_result, "complete", result="the result") in (429, 503)
 
     def check_runs_elsewhere(self) -> None:
-        self.cluster.await_keeper(self.shard, self.manager)
+        self.cluster.shards.await_keeper(self.shard, self.manager)
         self.cluster.check_delivers("q", self.tasks)
         first = self.cluster.addresses(self.cluster.managers.index(self.manager))
         self.tasks = dict.fromkeys(self.cluster.produce("q", ["moved"], managers=first), "moved")
 
     def heal(self) -> None:
         self.cluster.start()
-        expect([operate(self.manager, self.plain, "complete"), operate(self.manager, self.with_result, "complete", result="the result")],
-               [200] * 2)
+        assert [operate(self.manager, self.plain, "complete"), operate(self.manager, self.with_result, "complete", result="the result")] == (
+            [200] * 2)
         self.cluster.check_delivers("q", self.tasks)
         self.cluster.stop_and_verify()
 
 
 @contextlib.contextmanager
-def scene_of(managers: int = 3) -> Iterator[tuple[Copies, Scene]]:
-    with Copies(centers=3, managers=managers, start=False) as cluster:
-        spread(cluster)
-        cluster.await_even()
+def scene_of(managers: int = 3) -> Iterator[tuple[Cluster, Scene]]:
+    with Cluster(centers=3, managers=managers, copies=3, namespaces=True) as cluster:
+        cluster.shards.await_even()
         scene = Scene(cluster, cluster.managers[-1])
         yield cluster, scene
         scene.heal()
@@ -65,26 +68,26 @@ def without_a_majority_of_the_centers_plain_tasks_are_confirmed_also_if_a_manage
         scene.tasks |= submit(scene.manager, "q", "meanwhile")
         kill(cluster.managers[0])
         scene.tasks |= submit(scene.manager, "q", "on two disks")
-        expect(ask(scene.manager.http, "/api/v1/queues/q/claims", {})[0], 503)
+        assert ask(scene.manager.http, "/api/v1/queues/q/claims", {})[0] == 503
         scene.check(ledger=False)
 
 
 def without_a_majority_of_a_shard_its_owner_refuses_and_the_other_shards_go_on() -> None:
     with scene_of(managers=5) as (cluster, scene):
-        shards = cluster.shards()
+        shards = cluster.shards.rows()
         gone = [cluster.named(name) for name in copies_of(shards[scene.shard]) if name != scene.manager.name]
         whole = next(cluster.named(row["owner"]) for row in shards.values()
                      if cluster.named(row["owner"]) not in gone and not {one.name for one in gone} <= set(copies_of(row)))
         kill(*gone)
-        cluster.await_state(scene.shard, "unavailable")
+        cluster.shards.await_state(scene.shard, "unavailable")
         scene.await_failing("shard")
         check_refuses(scene.manager)
         scene.check(ledger=True)
         waited, = claims(whole, "q")
-        expect({waited["taskId"]: waited["payload"]}, scene.tasks)
-        expect(operate(whole, waited, "complete"), 200)
+        assert {waited["taskId"]: waited["payload"]} == scene.tasks
+        assert operate(whole, waited, "complete") == 200
         task, = cluster.produce("other", ["moved"], managers=f"{scene.manager.address},{whole.address}")
-        expect([claim["taskId"] for claim in claims(scene.manager, "other")], [task])
+        assert [claim["taskId"] for claim in claims(scene.manager, "other")] == [task]
         scene.tasks = submit(whole, "q")
 
 
@@ -92,8 +95,8 @@ def without_a_majority_of_a_shard_its_tasks_wait_once_its_leader_has_restarted()
     with scene_of() as (cluster, scene):
         kill(*cluster.managers[:2])
         scene.manager.restart()
-        cluster.await_state(scene.shard, "unavailable")
-        expect(claims(scene.manager, "q", wait=2), [])
+        cluster.shards.await_state(scene.shard, "unavailable")
+        assert claims(scene.manager, "q", wait=2) == []
 
 
 def without_both_majorities_nothing_is_confirmed_and_no_daemon_exits() -> None:
@@ -102,7 +105,7 @@ def without_both_majorities_nothing_is_confirmed_and_no_daemon_exits() -> None:
         scene.await_failing("center")
         scene.await_failing("shard")
         check_refuses(scene.manager)
-        expect(ask(scene.manager.http, "/api/v1/queues/q/claims", {})[0], 503)
+        assert ask(scene.manager.http, "/api/v1/queues/q/claims", {})[0] == 503
         scene.check(ledger=False)
 
 
@@ -126,22 +129,21 @@ def a_manager_that_reaches_only_its_peers_hands_over_and_still_votes() -> None:
 
 
 def a_manager_that_is_cut_off_is_removed_amid_kills() -> None:
-    with Copies(centers=3, managers=4, start=False) as cluster:
-        spread(cluster)
-        cluster.await_even()
+    with Cluster(centers=3, managers=4, copies=3, namespaces=True) as cluster:
+        cluster.shards.await_even()
         *others, old = cluster.managers
-        shard, tasks = cluster.shard_of(old), submit(old, "q")
+        shard, tasks = cluster.shards.owned_by(old), submit(old, "q")
         with Load(cluster) as load, cut([old], [*cluster.centers, *others]):
             cluster.await_down(old)
-            cluster.await_keeper(shard, old)
+            cluster.shards.await_keeper(shard, old)
             cluster.baton("manager", "remove", old.name)
             for manager in others:
                 manager.restart()
-                cluster.leader().restart()
+                cluster.group.leader().restart()
                 load.await_progress()
             old.kill()
         cluster.await_up()
-        cluster.await_ok()
+        cluster.shards.await_ok()
         cluster.check_delivers("q", tasks)
         cluster.stop_and_verify()
 

@@ -3,20 +3,23 @@
 import time
 from concurrent.futures import ThreadPoolExecutor, wait
 
-from copies import (NO_ROOM, Copies, await_stored, check_refuses, checked, copies_of, files_with, new_claim, operate, set_flag,
-                    submit)
-from centers import Load, run
-from disk_room_test import MIB, ROOM, room_of
-from mishaps import stalled
-from operator_tools import PATIENCE, ask, await_metrics, expect, failed_checks
-from trio import Daemon, await_condition
-from worker import Worker
+from tests.harness.cluster import Cluster
+from tests.harness.daemon import Daemon, set_flag
+from tests.harness.load import Load
+from tests.harness.rest import ask, await_metrics, failed_checks, new_claim, operate, submit
+from tests.harness.shards import checked, copies_of
+from tests.harness.waiting import PATIENCE, await_condition
+from tests.harness.worker import Worker
+from tests.integration.cases import run
+from tests.integration.centers.mishaps import stalled
+from tests.integration.copies.copies import NO_ROOM, await_stored, check_refuses, files_with
+from tests.integration.disk_room.disk_room_test import MIB, ROOM, room_of
 
 
-def check_no_disk_grows(cluster: Copies, *managers: Daemon) -> None:
+def check_no_disk_grows(cluster: Cluster, *managers: Daemon) -> None:
     """Sends 1.2 GB through them, of which each may hold a quarter at most."""
     for turn in range(60):
-        cluster.churn(managers[turn % len(managers)])
+        cluster.shards.churn(managers[turn % len(managers)])
         rooms = {manager.name: room_of(manager) // MIB for manager in managers}
         assert max(rooms.values()) < 300, f"MiB after {turn + 1} turns: {rooms}"
     await_room(*managers)
@@ -27,15 +30,15 @@ def await_room(*managers: Daemon) -> None:
 
 
 def no_disk_grows_under_steady_load() -> None:
-    with Copies() as cluster:
+    with Cluster(copies=3) as cluster:
         check_no_disk_grows(cluster, *cluster.managers)
         cluster.stop_and_verify()
 
 
 def no_disk_grows_while_a_manager_is_away_and_it_catches_up_by_transfer() -> None:
-    with Copies() as cluster:
+    with Cluster(copies=3) as cluster:
         owner, other, away = cluster.managers
-        kept = cluster.fill(away, "kept", 100)
+        kept = cluster.shards.fill(away, "kept", 100)
         away.kill()
         tasks = submit(owner, "q", "a survivor")
         cluster.baton("consume", "-q", "kept", "-n", len(kept))  # Its keeper has to collect these.
@@ -52,23 +55,23 @@ def an_interrupted_transfer_goes_on_at_another_leader_and_sends_nothing_twice() 
     def written(text: str) -> dict[str, int]:
         return {path.name: path.stat().st_mtime_ns for path in files_with(away, text)}
 
-    with Copies() as cluster:
+    with Cluster(copies=3) as cluster:
         owner, other, away = cluster.managers
-        shard = cluster.shard_of(owner)
+        shard = cluster.shards.owned_by(owner)
         tasks = submit(owner, "q", "had before")
-        cluster.fill(owner, "backlog", 10)
+        cluster.shards.fill(owner, "backlog", 10)
         tasks |= submit(owner, "q", "had last")
         await_stored("had last", away)
         away.terminate()
         before, room = written("had before"), room_of(away)
-        cluster.fill(owner, "backlog", 10)
+        cluster.shards.fill(owner, "backlog", 10)
         tasks |= submit(owner, "q", "sent first")
         for _ in range(4):
-            cluster.fill(owner, "backlog", 100)
+            cluster.shards.fill(owner, "backlog", 100)
         # Raft itself would send what follows the newest collected stretch.
-        cluster.churn(owner)
+        cluster.shards.churn(owner)
         tasks |= submit(owner, "q", "a survivor")
-        cluster.churn(owner)
+        cluster.shards.churn(owner)
         await_stored("a survivor", owner, other, folder="store")
 
         away.launch()
@@ -81,13 +84,13 @@ def an_interrupted_transfer_goes_on_at_another_leader_and_sends_nothing_twice() 
         away.start().await_said("caught up by transfer")
 
         cluster.check_delivers("q", tasks)
-        expect((written("had before"), written("sent first")), (before, first))
+        assert (written("had before"), written("sent first")) == (before, first)
         cluster.start()
         cluster.stop_and_verify()
 
 
 def nothing_is_confirmed_while_only_one_disk_has_it() -> None:
-    with Copies() as cluster, ThreadPoolExecutor(4) as pool:
+    with Cluster(copies=3) as cluster, ThreadPoolExecutor(4) as pool:
         owner, second, third = cluster.managers
         done, saved, plain = (new_claim(owner, "claimed") for _ in range(3))
         with stalled(second), stalled(third):
@@ -97,61 +100,61 @@ def nothing_is_confirmed_while_only_one_disk_has_it() -> None:
             statuses = [one.result() for one in wait(asked, timeout=3).done]
             assert set(statuses) <= {429, 503}, statuses
             check_refuses(owner)
-            expect(operate(owner, plain, "complete"), 200)
+            assert operate(owner, plain, "complete") == 200
         cluster.start()
-        expect(operate(owner, done, "complete", result="the result"), 200)
+        assert operate(owner, done, "complete", result="the result") == 200
 
 
 def a_disk_that_stalls_for_5_s_ends_no_claim_and_moves_only_its_own_shard() -> None:
-    with Copies() as cluster, Load(cluster) as load:
+    with Cluster(copies=3) as cluster, Load(cluster) as load:
         cluster.produce("held", ["x"])
         worker = Worker(cluster, "held", "-n", 1, "--lease", "3s", command="until [ -e {ended} ]; do sleep 0.1; done").await_begun()
         load.await_progress(2200)  # No lease expires in the first 10 s of a term.
         for slow in cluster.managers:
-            before = cluster.shards()
+            before = cluster.shards.rows()
             other = next(manager for manager in cluster.managers if manager is not slow)
             with stalled(slow):
                 began = time.monotonic()
                 while time.monotonic() < began + 5:
                     cluster.check_delivers("q", submit(other, "q"))
                     load.await_progress()
-            for shard, row in cluster.await_ok(60 + PATIENCE).items():  # The stall may count as a slow disk.
+            for shard, row in cluster.shards.await_ok(60 + PATIENCE).items():  # The stall may count as a slow disk.
                 # One term for a keeper, and one for the way back.
                 assert int(row["term"]) <= int(before[shard]["term"]) + 2 * (row["owner"] == slow.name), (before, row)
         worker.ended.touch()
-        expect([(row["attempt"], row["outcome"]) for row in worker.finish(0)[0]], [(1, "done")])
+        assert [(row["attempt"], row["outcome"]) for row in worker.finish(0)[0]] == [(1, "done")]
 
 
 def a_copy_that_is_behind_raises_the_alarm_and_lets_no_other_stop() -> None:
-    with Copies() as cluster, Load(cluster):
+    with Cluster(copies=3) as cluster, Load(cluster):
         owner, _, slow = cluster.managers
-        shard = cluster.shard_of(owner)
+        shard = cluster.shards.owned_by(owner)
         with stalled(slow):
-            row = cluster.await_state(shard, "degraded")
-            expect(copies_of(row)[slow.name], "behind")
+            row = cluster.shards.await_state(shard, "degraded")
+            assert copies_of(row)[slow.name] == "behind"
             cluster.baton("manager", "can-stop", "m2", code=4)
         await_metrics(cluster.center, {'baton_shards{state="degraded"}': 0})
         cluster.baton("manager", "can-stop", "m2")
 
 
 def a_full_disk_holds_up_no_other_manager_until_a_majority_needs_it() -> None:
-    with Copies() as cluster:
+    with Cluster(copies=3) as cluster:
         owner, other, full = cluster.managers
-        shard = cluster.shard_of(owner)
+        shard = cluster.shards.owned_by(owner)
         full.terminate()
         set_flag(full, "--disk-free-min", NO_ROOM)
         full.start()
         await_condition(lambda: "disk" in failed_checks(full), PATIENCE, "it knows")
         with Load(cluster):
             tasks = submit(owner, "q", "finds no room")
-            cluster.await_state(shard, "degraded")
-            expect(files_with(full, "finds no room"), [])
+            cluster.shards.await_state(shard, "degraded")
+            assert files_with(full, "finds no room") == []
         claim = new_claim(owner, "claimed")
 
         other.kill()
         cluster.await_down(other)
         check_refuses(owner)
-        expect(operate(owner, claim, "complete"), 200)
+        assert operate(owner, claim, "complete") == 200
 
         full.kill()
         set_flag(full, "--disk-free-min", "16MiB")

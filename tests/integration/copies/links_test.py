@@ -7,20 +7,19 @@ from collections.abc import Iterator
 
 import pika
 
-from sickness import Machine, Machines, addresses_of
-from centers import Load, run
-from copies import claims, new_claim, operate, submit
-from namespaces import cut, enter_rig, narrow, spread
-from operator_tools import PATIENCE, expect
-from topics import check_numbers, column, span
-from trio import await_condition
+from tests.harness.load import Load
+from tests.harness.network import cut, enter_rig, narrow
+from tests.harness.rest import claims, new_claim, operate, submit
+from tests.harness.topics import check_numbers, column, span
+from tests.harness.waiting import PATIENCE, await_condition
+from tests.integration.cases import run
+from tests.integration.copies.sickness import Machine, Machines, addresses_of
 
 
 @contextlib.contextmanager
 def two_followers(*flags: str) -> Iterator[tuple[Machines, Machine, Machine]]:
     """Yields the machines whose centers do not lead. The leader reaches both, so it sees nothing wrong if they are cut apart."""
-    with Machines(start=False, manager_arguments=list(flags)) as cluster:
-        spread(cluster)
+    with Machines(namespaces=True, manager_arguments=list(flags)) as cluster:
         cluster.baton("center", "transfer", "c3")
         yield cluster, cluster.machines[0], cluster.machines[1]
         cluster.start()
@@ -33,17 +32,17 @@ def a_consumer_gets_the_tasks_of_a_manager_that_its_own_cannot_reach() -> None:
         with cut(near.daemons, far.daemons):
             tasks |= submit(far.manager, "q", "not in the near copy")
             rows = cluster.rows("consume", "-q", "q", "-n", 2, "--wait", "25s")
-            expect({row["id"]: row["payload"] for row in rows}, tasks)
-            expect(column(rows, "attempt"), [1, 1])
+            assert {row["id"]: row["payload"] for row in rows} == tasks
+            assert column(rows, "attempt") == [1, 1]
 
 
 def a_payload_and_a_result_are_read_across_a_broken_link() -> None:
     with two_followers() as (cluster, near, far), cut(near.daemons, far.daemons):
         waiting, = submit(far.manager, "waiting", "the payload")
         done = new_claim(far.manager, "q")
-        expect(operate(far.manager, done, "complete", result="the result"), 200)
+        assert operate(far.manager, done, "complete", result="the result") == 200
         for verb, task in (("payload", waiting), ("result", done["taskId"])):
-            expect(cluster.baton("task", verb, task, "--timeout", "25s", managers=near.manager.address), f"the {verb}")
+            assert cluster.baton("task", verb, task, "--timeout", "25s", managers=near.manager.address) == f"the {verb}"
 
 
 def a_task_resumes_from_a_checkpoint_across_a_broken_link() -> None:
@@ -51,20 +50,20 @@ def a_task_resumes_from_a_checkpoint_across_a_broken_link() -> None:
         submit(near.manager, "q", "the payload")
         claim, = claims(far.manager, "q")
         with cut(near.daemons, far.daemons):
-            expect(operate(far.manager, claim, "checkpoint", checkpoint="half"), 200)
-            expect(operate(far.manager, claim, "release"), 200)
-            expect(column(claims(near.manager, "q"), "payload", "checkpoint"), [("the payload", "half")])
+            assert operate(far.manager, claim, "checkpoint", checkpoint="half") == 200
+            assert operate(far.manager, claim, "release") == 200
+            assert column(claims(near.manager, "q"), "payload", "checkpoint") == [("the payload", "half")]
 
 
 def a_topic_works_through_every_manager_while_a_link_is_broken() -> None:
     with two_followers() as (cluster, near, far):
         topic, = cluster.create_topics_led_by(far.manager, 1)
-        cluster.topic(f"subscribe {topic} -q q")
+        cluster.topics.run(f"subscribe {topic} -q q")
         with cut(near.daemons, far.daemons):
             for offset, manager in enumerate(reversed(cluster.managers), 1):
-                expect(cluster.publish(f"{topic} --timeout 25s", [offset], managers=manager.address), [offset])
-                check_numbers(cluster.read(f"{topic} --timeout 25s", managers=manager.address), 1, offset)
-                expect(column(cluster.consume("q", 1, managers=manager.address), "payload"), [str(offset)])
+                assert cluster.topics.publish(f"{topic} --timeout 25s", [offset], managers=manager.address) == [offset]
+                check_numbers(cluster.topics.read(f"{topic} --timeout 25s", managers=manager.address), 1, offset)
+                assert column(cluster.consume("q", 1, managers=manager.address), "payload") == [str(offset)]
 
 
 def work_goes_on_while_the_leading_machine_cannot_reach_another() -> None:
@@ -74,7 +73,7 @@ def work_goes_on_while_the_leading_machine_cannot_reach_another() -> None:
             load.await_progress(200)
             for first, second in ((near, leading), (leading, near)):
                 tasks = cluster.produce("q", ["x"], managers=addresses_of(first, second, other))
-                expect(column(cluster.consume("q", 1, managers=addresses_of(second, first, other)), "id"), tasks)
+                assert column(cluster.consume("q", 1, managers=addresses_of(second, first, other)), "id") == tasks
 
 
 def an_amqp_consumer_is_sent_away_by_a_manager_that_cannot_reach_the_leading_center() -> None:
@@ -87,7 +86,7 @@ def an_amqp_consumer_is_sent_away_by_a_manager_that_cannot_reach_the_leading_cen
             try:
                 connection.sleep(PATIENCE)
             except pika.exceptions.ConnectionClosedByBroker as closed:
-                expect(closed.reply_code, 320)
+                assert closed.reply_code == 320
         assert not connection.is_open
 
 
@@ -107,23 +106,22 @@ def the_lists_agree_about_a_machine_that_cannot_reach_the_leading_one() -> None:
             rows = listed("shard") + listed("topic")
             return len(rows) == 5 and all(row["state"] == "degraded" and "m1: cannot reach c3" in row["problems"] for row in rows)
 
-        cluster.topic("create t")
-        cluster.await_ok()
+        cluster.topics.run("create t")
+        cluster.shards.await_ok()
         with cut(near.daemons, cluster.machines[2].daemons):
             await_condition(lambda: ("m1", "down", ["cannot reach c3"]) in column(listed("manager"), "name", "state", "problems"),
                             PATIENCE, "m1 is listed as cut off")
             await_condition(all_are_degraded, PATIENCE, "four shards and the topic name m1's problem")
             await_condition(names_the_leader, PATIENCE, "m1 says that c3 leads")
-        cluster.await_ok()
-        expect(column(listed("manager"), "problems"), [[]] * 3)
+        cluster.shards.await_ok()
+        assert column(listed("manager"), "problems") == [[]] * 3
 
 
 def busy_topics_on_a_narrow_link_depose_no_leader() -> None:
     def leads_lost() -> int:
         return sum(manager.said().count("lead lost") for manager in cluster.managers)
 
-    with Machines(start=False, manager_arguments=["--election-timeout", "4s"]) as cluster:
-        spread(cluster)
+    with Machines(namespaces=True, manager_arguments=["--election-timeout", "4s"]) as cluster:
         busy, *others = cluster.managers
         topics = cluster.create_topics_led_by(busy, 24)
         lost_before = leads_lost()
@@ -133,7 +131,7 @@ def busy_topics_on_a_narrow_link_depose_no_leader() -> None:
                             "all is published")
             assert leads_lost() == lost_before, f"{leads_lost() - lost_before} leads were lost"
         for publisher in publishers:
-            expect(list(map(int, publisher.finish())), span(1, 2))
+            assert list(map(int, publisher.finish())) == span(1, 2)
         cluster.stop_and_verify()
 
 

@@ -3,15 +3,18 @@
 import json
 import subprocess
 
-from copies import NO_ROOM, Copies, copies_of, open_stretch, set_flag, submit
-from centers import Centers, run
-from mishaps import tear
-from namespaces import cut, enter_rig, spread
-from operator_tools import PATIENCE, ask, expect
-from trio import await_condition
+from tests.harness.cluster import Cluster
+from tests.harness.daemon import set_flag
+from tests.harness.network import cut, enter_rig
+from tests.harness.rest import ask, submit
+from tests.harness.shards import copies_of
+from tests.harness.waiting import PATIENCE, await_condition
+from tests.integration.cases import run
+from tests.integration.centers.mishaps import tear
+from tests.integration.copies.copies import NO_ROOM, open_stretch
 
 
-def await_problems(cluster: Centers, noun: str, **wanted: tuple[str, list[str]]) -> None:
+def await_problems(cluster: Cluster, noun: str, **wanted: tuple[str, list[str]]) -> None:
     """Waits until `baton NOUN ls` has these states and problems, and all other rows are well."""
     seen = {}
 
@@ -23,52 +26,52 @@ def await_problems(cluster: Centers, noun: str, **wanted: tuple[str, list[str]])
     await_condition(holds, PATIENCE, (noun, wanted, "but", seen))
 
 
-def said_by(cluster: Centers, words: str, code: int) -> str:
+def said_by(cluster: Cluster, words: str, code: int) -> str:
     done = subprocess.run(cluster.command(*words.split()), capture_output=True, text=True, check=False)
     assert done.returncode == code, done
     return done.stderr
 
 
-def rest_rows(cluster: Centers, what: str, query: str = "") -> list[dict]:
+def rest_rows(cluster: Cluster, what: str, query: str = "") -> list[dict]:
     return json.loads(ask(cluster.door().http, f"/api/v1/{what}{query}")[1])[what]
 
 
 def a_full_manager_is_named_everywhere_and_is_not_counted_on() -> None:
-    with Copies() as cluster:
+    with Cluster(copies=3) as cluster:
         cluster.baton("topic", "create", "t")
-        cluster.await_ok()
+        cluster.shards.await_ok()
         full = cluster.named("m3")
         full.terminate()
         set_flag(full, "--disk-free-min", NO_ROOM)
         full.start()
 
         await_problems(cluster, "manager", m3=("up", ["disk full"]))
-        cluster.await_shards(lambda shards: all(row["state"] == "degraded" and "m3: disk full" in row["problems"]
+        cluster.shards.await_rows(lambda shards: all(row["state"] == "degraded" and "m3: disk full" in row["problems"]
                                                 for row in shards.values()), "all name m3")
         for noun in ("manager", "shard", "topic"):
             assert "disk full" in cluster.baton(noun, "ls"), noun
-        expect([row["problems"] for row in rest_rows(cluster, "managers") if row["name"] == "m3"], [["disk full"]])
+        assert [row["problems"] for row in rest_rows(cluster, "managers") if row["name"] == "m3"] == [["disk full"]]
         await_condition(lambda: rest_rows(cluster, "topics")[0]["degraded"], PATIENCE, "the topic is degraded")
         assert "m3: disk full" in said_by(cluster, "manager can-stop m1", 4)
 
 
 def a_full_center_is_named_and_is_not_counted_on() -> None:
-    with Centers() as cluster:
-        full, other = cluster.followers()
+    with Cluster(centers=3, managers=1) as cluster:
+        full, other = cluster.group.followers()
         full.terminate()
         set_flag(full, "--disk-free-min", NO_ROOM)
         full.start()
 
-        await_condition(lambda: cluster.members().get(full.name, {}).get("problems") == ["disk full"], PATIENCE, "it is named")
+        await_condition(lambda: cluster.group.members().get(full.name, {}).get("problems") == ["disk full"], PATIENCE, "it is named")
         assert "disk full" in cluster.baton("center", "ls")
         assert f"{full.name}: disk full" in said_by(cluster, f"center can-stop {other.name}", 4)
-        expect(cluster.rows("center", "status")[0]["tolerates"], 0)
+        assert cluster.rows("center", "status")[0]["tolerates"] == 0
 
 
 def a_daemon_that_is_down_is_no_problem_of_the_others() -> None:
-    with Copies(centers=3) as cluster:
+    with Cluster(centers=3, copies=3) as cluster:
         cluster.baton("topic", "create", "t")
-        cluster.await_ok()
+        cluster.shards.await_ok()
         cluster.named("m3").kill()
         cluster.centers[2].kill()
 
@@ -78,13 +81,12 @@ def a_daemon_that_is_down_is_no_problem_of_the_others() -> None:
 
 
 def a_broken_link_is_named_and_nobody_is_listed_as_down() -> None:
-    with Copies(centers=3, start=False) as cluster:
-        spread(cluster)
-        leader, (far, other) = cluster.leader(), cluster.followers()
+    with Cluster(centers=3, copies=3, namespaces=True) as cluster:
+        leader, (far, other) = cluster.group.leader(), cluster.group.followers()
         with cut([cluster.named("m1")], [cluster.named("m2")]), cut([leader], [far]):
             await_problems(cluster, "manager", m1=("up", ["cannot reach m2"]), m2=("up", ["cannot reach m1"]))
             await_problems(cluster, "center", **{leader.name: ("up", [f"cannot reach {far.name}"]), far.name: ("behind", [])})
-            for row in cluster.shards().values():
+            for row in cluster.shards.rows().values():
                 assert row["state"] == "degraded" and "down" not in copies_of(row).values(), row
             assert "m1: cannot reach m2" in said_by(cluster, "manager can-stop m3", 4)
             assert f"cannot reach {far.name}" in said_by(cluster, f"center can-stop {other.name}", 4)
@@ -93,26 +95,25 @@ def a_broken_link_is_named_and_nobody_is_listed_as_down() -> None:
 
 
 def a_shard_that_stays_without_a_leader_is_unavailable_but_needs_no_recovery() -> None:
-    with Copies(start=False) as cluster:
-        spread(cluster)
+    with Cluster(copies=3, namespaces=True) as cluster:
         first, second, third = cluster.managers
         with cut([first], [second, third]), cut([second], [third]):
-            cluster.await_shards(lambda shards: all(row["state"] == "unavailable" and not row["leader"] for row in shards.values()),
+            cluster.shards.await_rows(lambda shards: all(row["state"] == "unavailable" and not row["leader"] for row in shards.values()),
                                  "all are unavailable")
-            expect(cluster.rows("center", "status")[0]["shards_unavailable"], 3)
+            assert cluster.rows("center", "status")[0]["shards_unavailable"] == 3
             assert "needs no recovery" in said_by(cluster, "shard recover 1 --dry-run", 4)
-        cluster.await_ok()
+        cluster.shards.await_ok()
 
 
 def without_a_majority_center_ls_shows_what_the_rest_knows_and_fails() -> None:
-    with Centers() as cluster:
+    with Cluster(centers=3, managers=1) as cluster:
         for center in cluster.centers[:2]:
             center.kill()
 
         await_problems(cluster, "center", c1=("down", []), c2=("down", []))
         rows = json.loads(cluster.baton("center", "ls", "-o", "json", "--timeout", "1s", code=5))
-        expect([(row["role"], row["index"] > 0) for row in rows], [("voter", False), ("voter", False), ("voter", True)])
-        expect([row["state"] for row in rest_rows(cluster, "centers", "?evenWithoutLeader=true")], ["down", "down", "up"])
+        assert [(row["role"], row["index"] > 0) for row in rows] == [("voter", False), ("voter", False), ("voter", True)]
+        assert [row["state"] for row in rest_rows(cluster, "centers", "?evenWithoutLeader=true")] == ["down", "down", "up"]
         cluster.baton("center", "can-stop", "c1", "--timeout", "1s", code=5)
 
         cluster.centers[2].kill()
@@ -120,9 +121,9 @@ def without_a_majority_center_ls_shows_what_the_rest_knows_and_fails() -> None:
 
 
 def trust_in_the_tail_is_named_before_a_recovery() -> None:
-    with Copies() as cluster:
+    with Cluster(copies=3) as cluster:
         _, torn, lost = cluster.managers
-        shard = cluster.shard_of(lost)
+        shard = cluster.shards.owned_by(lost)
         text = open_stretch(cluster)
         tasks = submit(lost, "q")
         torn.kill()
@@ -130,7 +131,7 @@ def trust_in_the_tail_is_named_before_a_recovery() -> None:
         tear(torn, text)
         torn.start().await_said("--trust-tail")
         cluster.await_down(lost)
-        cluster.await_shards(lambda shards: copies_of(shards[shard]) == {"m1": "up", "m2": "doubtful", "m3": "down"}, "m2 is in doubt")
+        cluster.shards.await_rows(lambda shards: copies_of(shards[shard]) == {"m1": "up", "m2": "doubtful", "m3": "down"}, "m2 is in doubt")
 
         advice = said_by(cluster, f"shard recover {shard} --dry-run", 0)
         assert "m2 with --trust-tail" in advice.splitlines()[0] and "only the lost machine had is lost" in advice, advice

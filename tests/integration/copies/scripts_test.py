@@ -5,10 +5,8 @@ import subprocess
 import tempfile
 from pathlib import Path
 
-import copies  # noqa: F401  (sets the path)
-from centers import INTEGRATION, run
-from cases import SKIPPED, skip
-from operator_tools import expect
+from tests.harness.paths import INTEGRATION
+from tests.integration.cases import SKIPPED, run, skip
 
 
 def script(line: str) -> str:
@@ -32,7 +30,7 @@ def nor_with_40_ms_between_the_machines() -> None:
 
 def each_figure_of_a_fail_over_is_measured() -> None:
     figures = json.loads(script("failover.sh manager machine catch-up restart --count 2 --megabytes 20 --backlog 1000"))
-    expect([len(figures[f"{kind}, {whose}"]["gaps"]) for kind in ("manager", "machine") for whose in ("producers", "tasks")], [2] * 4)
+    assert [len(figures[f"{kind}, {whose}"]["gaps"]) for kind in ("manager", "machine") for whose in ("producers", "tasks")] == [2] * 4
     assert figures["catch-up"]["mb_per_second"] > 0 and figures["restart"]["all_seconds"] > 0, figures
 
 

@@ -1,18 +1,17 @@
 """Three machines with a center and a manager each, whose disks and clocks a test can make sick while they run."""
 import contextlib
 import shlex
-import sys
 from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "topics"))
-from topics import Background, Topics
-from centers import Center
-from machine import own_machine
-from operator_tools import PATIENCE, failed_checks
-from rig.faults import Clock
-from trio import Daemon, await_condition
+from tests.harness.background import Background
+from tests.harness.cluster import Cluster
+from tests.harness.daemon import Center, Daemon
+from tests.harness.rest import failed_checks
+from tests.harness.waiting import PATIENCE, await_condition
+from tests.integration.centers.machine import own_machine
+from tests.rig.faults import Clock
 
 NEARLY_FULL = 12 << 20  # Below the --disk-free-min of the tests.
 FULL = 4 << 20  # Below half of it, where a manager takes no entries of other managers' shards.
@@ -52,11 +51,11 @@ class Machine:
         path.unlink()
 
 
-class Machines(Topics):
+class Machines(Cluster):
     """with Machines() as cluster: c1 and m1 share a machine, and so on. Options are those of Copies."""
 
     def __init__(self, **options: Any) -> None:
-        super().__init__(centers=3, **options)
+        super().__init__(centers=3, copies=3, **options)
         self.machines: list[Machine] = []
 
     def add_manager(self, name: str) -> Daemon:
@@ -66,18 +65,18 @@ class Machines(Topics):
 
     def leader_first(self) -> list[Machine]:
         """The machine whose center leads, and then the others."""
-        leader = self.leader()
+        leader = self.group.leader()
         return sorted(self.machines, key=lambda machine: machine.center is not leader)
 
     def create_topics_led_by(self, manager: Daemon, count: int) -> list[str]:
         """The center chooses each topic's first leader, so this creates some more at the other managers."""
         found = []
         for number in range(6 * count):
-            self.topic(f"create t{number}", managers=manager.address)
-            if self.leader_of(f"t{number}") is manager:
+            self.topics.run(f"create t{number}", managers=manager.address)
+            if self.topics.leader_of(f"t{number}") is manager:
                 found.append(f"t{number}")
             if len(found) == count:
-                self.await_ok()
+                self.shards.await_ok()
                 return found
         raise AssertionError(f"{manager.name} leads only {found}")
 
@@ -85,7 +84,7 @@ class Machines(Topics):
         """Starts to publish so many events of 1 MB to each topic, all at once."""
         file = self.folder / "events"
         file.write_text(("x" * 1_000_000 + "\n") * events)
-        return [self.in_background(topic, f"publish {topic} {file} --timeout 3m", managers=manager.address) for topic in topics]
+        return [self.topics.in_background(topic, f"publish {topic} {file} --timeout 3m", managers=manager.address) for topic in topics]
 
 
 def addresses_of(*machines: Machine) -> str:

@@ -11,12 +11,11 @@ import threading
 import time
 from collections.abc import Iterator
 
-from sickness import Machines, addresses_of
-from centers import Row
-from namespaces import cut, enter_rig, narrow, spread
-from topics import Background
-from trio import await_condition
-from watched import Watched
+from tests.harness.background import Background
+from tests.harness.network import cut, enter_rig, narrow
+from tests.harness.waiting import Row, await_condition
+from tests.harness.watched import Watched
+from tests.integration.copies.sickness import Machines, addresses_of
 
 RATE = 50
 SICK_SECONDS = 15
@@ -86,8 +85,7 @@ def busy_narrow_link(cluster: Machines, topics: list[str]) -> Iterator[None]:
 
 
 def measure(kind: str) -> Row:
-    with Machines(start=False) as cluster:
-        spread(cluster)
+    with Machines(namespaces=True) as cluster:
         sick, other, _ = cluster.machines
         topics = cluster.create_topics_led_by(sick.manager, 12) if kind == "narrow-link" else []
         faults = {"full-disk": sick.full_disk, "slow-disk": sick.slow_disk, "wrong-clock": sick.wrong_clock,

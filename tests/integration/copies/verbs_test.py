@@ -5,21 +5,17 @@ import json
 import re
 import shlex
 import subprocess
-import sys
-from pathlib import Path
 
-sys.path[:0] = [str(Path(__file__).resolve().parents[1] / folder) for folder in ("shell", "postgres")]
-from sickness import Machines
-from agent_process import AgentProcess
-from cases import skip_part
-from centers import run
-from command_tree import Command
-from copies import claims, new_claim, operate, submit
-from operator_tools import PATIENCE, expect, post
-from outbox_relay import running
-from postgres_server import PROGRAMS, PostgresServer
-from trio import BIN, await_condition
-from watched import check_log
+from tests.harness.agent_process import AgentProcess
+from tests.harness.paths import BIN
+from tests.harness.rest import claims, new_claim, operate, post, submit
+from tests.harness.waiting import PATIENCE, await_condition
+from tests.harness.watched import check_log
+from tests.integration.cases import run, skip_part
+from tests.integration.copies.sickness import Machines
+from tests.integration.postgres.outbox_relay import running
+from tests.integration.postgres.postgres_server import PROGRAMS, PostgresServer
+from tests.integration.shell.command_tree import Command
 
 NEED_NO_CLUSTER = {"audit verify", "cert add", "cert init", "cert renew", "cert show", "completion", "dev", "fence", "fsck",
                    "schedule next", "backup verify", "backup restore"}
@@ -65,8 +61,8 @@ def store_at_the_first_manager(cluster: Machines) -> dict[str, str]:
     tasks["delayed"], = submit(first, "delayed", delay="1h")
     tasks["script"], = submit(first, "scripts", "echo begun; exec sleep 100", taskType="SHELL")
     done = new_claim(first, "done")
-    expect(operate(first, done, "checkpoint", checkpoint="the steps", step=True), 200)
-    expect(operate(first, done, "complete", result="the result"), 200)
+    assert operate(first, done, "checkpoint", checkpoint="the steps", step=True) == 200
+    assert operate(first, done, "complete", result="the result") == 200
     return {**tasks, "done": done["taskId"]}
 
 
@@ -85,7 +81,7 @@ def try_tasks(operator: Operator, tasks: dict[str, str]) -> None:
     baton("events -q done --from 1h", tasks["done"])
     baton(f"task cancel {tasks['cancelled']}")
     baton(f"task run-now {tasks['delayed']}")
-    expect(len(claims(operator.cluster.door(), "delayed")), 1)
+    assert len(claims(operator.cluster.door(), "delayed")) == 1
     baton(f"task kill {tasks['redriven']} {tasks['purged']} {tasks['discarded']} --reason obsolete --yes")
     baton("dead ls -q redriven", tasks["redriven"])
     baton("dead reasons", "obsolete")
@@ -227,10 +223,10 @@ def try_daemons(operator: Operator, shard: int) -> None:
 def every_verb_works_while_one_machine_of_three_is_down() -> None:
     with Machines() as cluster:
         operator, dead = Operator(cluster), cluster.machines[0]
-        shard = cluster.shard_of(dead.manager)
+        shard = cluster.shards.owned_by(dead.manager)
         tasks = store_at_the_first_manager(cluster)
-        cluster.topic("create old --compact")
-        cluster.await_ok()
+        cluster.topics.run("create old --compact")
+        cluster.shards.await_ok()
         cluster.baton("center", "transfer", dead.center.name)
         dead.kill()
         cluster.await_down(dead.manager)
@@ -245,7 +241,7 @@ def every_verb_works_while_one_machine_of_three_is_down() -> None:
         try_exchanges_and_users(operator)
         try_archive(operator)
         try_daemons(operator, shard)
-        expect(operator.verbs - operator.tried, NEED_NO_CLUSTER)
+        assert operator.verbs - operator.tried == NEED_NO_CLUSTER
         assert not operator.failures, "\n".join(["", *operator.failures])
 
 

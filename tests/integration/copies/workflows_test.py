@@ -5,9 +5,10 @@ import time
 from concurrent.futures import ThreadPoolExecutor
 from urllib.request import ProxyHandler, Request, build_opener
 
-from copies import Copies, claims, new_claim, operate, submit
-from centers import Centers, run
-from operator_tools import ask, expect, metrics, post
+from tests.harness.cluster import Cluster
+from tests.harness.rest import ask, claims, metrics, new_claim, operate, post, submit
+from tests.integration.cases import run
+from tests.integration.centers.centers import start_on_data_of
 
 
 def patch(address: str, queue: str, settings: object) -> object:
@@ -17,11 +18,11 @@ def patch(address: str, queue: str, settings: object) -> object:
 
 
 def what_is_new_is_refused_until_the_upgrade_is_finalized() -> None:
-    with Centers(centers=1, managers=3, start=False) as cluster:
-        cluster.start_on_data_of("0.3.0")
+    with Cluster(centers=1, start=False) as cluster:
+        start_on_data_of(cluster, "0.3.0")
         door = cluster.door()
         settings = patch(door.http, "q", {"maxRate": "50/s"})
-        expect(patch(door.http, "q", settings), settings)
+        assert patch(door.http, "q", settings) == settings
         claim = new_claim(door, "q")
         requests = ((f"/api/v1/tasks/{claim['taskId']}/signals/go", {}), ("/api/v1/tasks", {"latest": "k"}),
                     ("/api/v1/tasks", {"awaited": True, "parent": claim["taskId"], "parentToken": claim["token"]}),
@@ -36,61 +37,61 @@ def what_is_new_is_refused_until_the_upgrade_is_finalized() -> None:
         assert cluster.rows("task", "show", task)[0]["state"] != "done"
 
         cluster.baton("center", "finalize", "--yes")
-        expect([ask(door.http, path, body)[0] for path, body in requests], [200, 201, 201, 200, 200])
-        expect(patch(door.http, "q", settings), settings)
+        assert [ask(door.http, path, body)[0] for path, body in requests] == [200, 201, 201, 200, 200]
+        assert patch(door.http, "q", settings) == settings
 
 
 def rates_hold_over_a_fail_over_of_the_centers() -> None:
-    with Centers() as cluster:
+    with Cluster(centers=3, managers=1) as cluster:
         door = cluster.door()
         rates = {"slow": {"maxRate": "1/h"}, "by-key": {"maxRatePerFairKey": "1/h"}, "fast": {"maxRate": "1200/min"}}
         for queue, settings in rates.items():
             patch(door.http, queue, settings)
             post(door.http, f"/tasks?queue={queue}", [{"fairKey": "acme"}] * 200)
-        expect([len(claims(door, queue)) for queue in ("slow", "by-key")], [1, 1])
+        assert [len(claims(door, queue)) for queue in ("slow", "by-key")] == [1, 1]
         began, taken = time.monotonic(), 0
         for goal in (20, 40, 60):
             while taken < goal:
                 taken += len(post(door.http, "/queues/fast/claims?wait=30&max=200&lease=10m", {})["claims"])
                 assert taken <= 20 * (time.monotonic() - began) + 3, taken  # A slow machine only loosens this.
-            cluster.leader().kill()
-            cluster.leader()
+            cluster.group.leader().kill()
+            cluster.group.leader()
             cluster.start()
-            expect(claims(door, "slow", wait=1) + claims(door, "by-key", wait=1), [])
+            assert claims(door, "slow", wait=1) + claims(door, "by-key", wait=1) == []
         cluster.stop_and_verify()
 
 
 def a_suspended_task_outlives_the_machine_of_its_checkpoint() -> None:
-    with Copies(centers=3) as cluster:
+    with Cluster(centers=3, copies=3) as cluster:
         owner, other, _ = cluster.managers
-        shard, claim = cluster.shard_of(owner), new_claim(owner, "q")
-        expect(operate(owner, claim, "release", signal="approved", checkpoint="charged", step=True), 200)
+        shard, claim = cluster.shards.owned_by(owner), new_claim(owner, "q")
+        assert operate(owner, claim, "release", signal="approved", checkpoint="charged", step=True) == 200
         cluster.baton("task", "signal", claim["taskId"], "early", 1)
-        for daemon in (cluster.leader(), owner):
+        for daemon in (cluster.group.leader(), owner):
             daemon.kill()
-        cluster.await_keeper(shard, owner)
-        figures = metrics(cluster.leader().http)
-        expect((figures['baton_queue_suspended_tasks{queue="q"}'], figures["baton_signal_bytes"] > 0), (1, True))
-        expect(cluster.baton("task", "checkpoint", claim["taskId"]), "charged")
+        cluster.shards.await_keeper(shard, owner)
+        figures = metrics(cluster.group.leader().http)
+        assert (figures['baton_queue_suspended_tasks{queue="q"}'], figures["baton_signal_bytes"] > 0) == (1, True)
+        assert cluster.baton("task", "checkpoint", claim["taskId"]) == "charged"
         cluster.baton("task", "signal", claim["taskId"], "approved")
         woken, = claims(other, "q")
-        expect((woken["attempt"], woken["checkpoint"], woken["signals"]), (1, "charged", {"early": 1, "approved": True}))
-        expect(operate(other, woken, "complete"), 200)
-        expect(metrics(cluster.leader().http)["baton_signal_bytes"], 0)
+        assert (woken["attempt"], woken["checkpoint"], woken["signals"]) == (1, "charged", {"early": 1, "approved": True})
+        assert operate(other, woken, "complete") == 200
+        assert metrics(cluster.group.leader().http)["baton_signal_bytes"] == 0
         cluster.start()
         cluster.stop_and_verify()
 
 
 def the_highest_of_concurrent_saves_is_kept() -> None:
-    with Copies() as cluster, ThreadPoolExecutor(16) as pool:
+    with Cluster(copies=3) as cluster, ThreadPoolExecutor(16) as pool:
         door = cluster.door()
         claim = new_claim(door, "q")
         for highest in range(16, 161, 16):
             saves = [pool.submit(operate, door, claim, "checkpoint", checkpoint=str(number), sequence=number, step=True)
                      for number in range(highest, highest - 16, -1)]
-            expect({save.result() for save in saves}, {200})
-            expect(cluster.baton("task", "checkpoint", claim["taskId"]), str(highest))
-        expect(metrics(cluster.leader().http)['baton_queue_steps_total{queue="q"}'] >= 10, True)
+            assert {save.result() for save in saves} == {200}
+            assert cluster.baton("task", "checkpoint", claim["taskId"]) == str(highest)
+        assert (metrics(cluster.group.leader().http)['baton_queue_steps_total{queue="q"}'] >= 10) is True
         cluster.stop_and_verify()
 
 

@@ -9,8 +9,10 @@ import subprocess
 import urllib.request
 from typing import Any
 
-from own_demo import ALL, DEMO, Cluster, demo, own_demo, processes_in, step
-from trio import BIN, await_condition, run_cases
+from tests.harness.paths import BIN
+from tests.harness.waiting import await_condition
+from tests.integration.cases import run_cases
+from tests.integration.demo.own_demo import ALL, DEMO, Cluster, demo, own_demo, processes_in, step
 
 
 def rows(*arguments: str) -> list[dict[str, Any]]:

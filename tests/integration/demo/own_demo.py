@@ -7,8 +7,8 @@ from collections.abc import Iterator
 from contextlib import ExitStack, contextmanager, suppress
 from pathlib import Path
 
-from trio import await_condition
-from watched import check_log
+from tests.harness.waiting import await_condition
+from tests.harness.watched import check_log
 
 ROOT = Path(__file__).resolve().parents[3]
 DEMO = ROOT / "scripts/demo.sh"

@@ -4,8 +4,8 @@ import re
 import subprocess
 import time
 
-from own_demo import ALL, ROOT, own_demo, step
-from trio import run_cases
+from tests.integration.cases import run_cases
+from tests.integration.demo.own_demo import ALL, ROOT, own_demo, step
 
 # The tutorial tells its reader to repeat these until the output appears.
 ONLY_LOOKS = re.compile(r"scripts/demo.sh status|baton (task (history|logs|ls|explain)|events|center (ls|status)|shard ls)|curl")

@@ -4,12 +4,12 @@ import threading
 from collections.abc import Callable, Iterator
 from concurrent.futures import ThreadPoolExecutor
 
-from centers import Load
-from operator_tools import PATIENCE, expect
-from trio import Trio, await_condition
+from tests.harness.cluster import Cluster
+from tests.harness.load import Load
+from tests.harness.waiting import PATIENCE, await_condition
 
 
-class Clients(Trio):
+class Clients(Cluster):
     """Starts no daemon. Its commands go to `managers`."""
 
     def __init__(self, managers: str) -> None:
@@ -36,4 +36,4 @@ class Clients(Trio):
         failures = list(filter(None, answers.result()))
         print(f"{len(failures)} of {len(answers.result()):,} single requests failed, and 0 of {len(load.confirmed()):,} streamed tasks",
               flush=True)
-        expect(failures, [])
+        assert failures == []

@@ -5,7 +5,6 @@ import json
 import os
 import shutil
 import subprocess
-import sys
 import threading
 import time
 from pathlib import Path
@@ -13,15 +12,12 @@ from pathlib import Path
 import pika
 import yaml
 
-sys.path[:0] = [str(Path(__file__).resolve().parents[1] / folder) for folder in ("centers", "copies")]
-from namespaces import enter_rig
-import control_plane  # noqa: F401  (puts docker-compose on the PATH)
-from centers import run
-from engine import (Container, await_all_well, buildah, check_moves, engine, folder, images, request, stop_at_once, tls_of, unpacked,
-                    volume)
-from operator_tools import DEPLOY, PATIENCE, expect, program
-from rig_reader import ALL_SHARDS_OK, RigReader, Workstation, forwarded
-from trio import await_condition
+from tests.harness.network import enter_rig
+from tests.harness.waiting import PATIENCE, await_condition
+from tests.integration.cases import run
+from tests.integration.deployment.engine import Container, await_all_well, buildah, check_moves, engine, folder, images, request, stop_at_once, tls_of, unpacked, volume
+from tests.integration.deployment.rig_reader import ALL_SHARDS_OK, RigReader, Workstation, forwarded
+from tests.integration.operations.operator_tools import DEPLOY, program
 
 SERVICES = yaml.safe_load((DEPLOY / "compose.yaml").read_text())["services"]
 CENTERS, MANAGERS = ("c1", "c2", "c3"), ("m1", "m2", "m3")
@@ -48,7 +44,7 @@ def container(name: str) -> Container:
 
 def await_healthy(name: str) -> None:
     kind, *command = SERVICES[name]["healthcheck"]["test"]
-    expect(kind, "CMD")
+    assert kind == "CMD"
     command = ["curl", "-sf", command[-1]] if command[0] == "wget" else command
     await_condition(lambda: container(name).run(*command, code=None).returncode == 0, PATIENCE, f"{name} is healthy")
 
@@ -81,7 +77,7 @@ def as_admin(path: str, body: object = None, **headers: str) -> tuple[int, str]:
 
 def the_image_runs_as_its_user_and_has_what_ldd_does_not_show() -> None:
     root, config = unpacked("baton")
-    expect((config["User"], list(config["Volumes"]), os.stat(f"{root}/data").st_uid), ("10001:10001", ["/data"], 10001))
+    assert (config["User"], list(config["Volumes"]), os.stat(f"{root}/data").st_uid) == ("10001:10001", ["/data"], 10001)
     for file in ("usr/share/zoneinfo/Europe/Berlin", "opt/baton/lib/libpq.so.5", "opt/baton/lib/libcurl.so.4",
                  "etc/ssl/certs/ca-certificates.crt"):
         assert Path(root, file).stat().st_size, file
@@ -97,13 +93,13 @@ def baton_dev_runs_in_the_image_with_a_larger_payload_limit() -> None:
     dev.run("baton", "produce", "-q", "large", stdin="x" * (3 << 20))
     assert "16MiB" in dev.run("baton", "dev", "--payload-max", "17MiB", code=2).stderr
     stop_at_once({dev: PATIENCE})
-    expect(os.listdir(volume("dev")), ["lost+found"])
+    assert os.listdir(volume("dev")) == ["lost+found"]
 
 
 def every_service_is_confined_and_publishes_on_loopback() -> None:
     for name, service in SERVICES.items():
         assert service["read_only"] and all(entry.startswith("127.0.0.1:") for entry in service.get("ports", ())), name
-        expect((name, "healthcheck" in service), (name, service["restart"] == "unless-stopped"))
+        assert (name, "healthcheck" in service) == (name, service["restart"] == "unless-stopped")
 
 
 def up_gives_a_cluster_behind_the_proxy() -> None:
@@ -116,14 +112,14 @@ def up_gives_a_cluster_behind_the_proxy() -> None:
     up(*SERVICES)
     for name in SERVICES.keys() - {"certs", "admin"}:
         await_healthy(name)
-    expect(json.loads(as_admin("/tasks", {"taskType": "SHELL", "payload": "echo hi | tr a-z A-Z"}, Prefer="wait=50")[1])["result"], "HI\n")
+    assert json.loads(as_admin("/tasks", {"taskType": "SHELL", "payload": "echo hi | tr a-z A-Z"}, Prefer="wait=50")[1])["result"] == "HI\n"
     admin = container("admin")
     admin.run("baton", "produce", "-q", "doors", "--manager", f"proxy:{published(7100)[1]}", stdin="by frames")
     host, port = published(5671)
     with pika.BlockingConnection(pika.ConnectionParameters(host, port, credentials=pika.credentials.ExternalCredentials(), ssl_options=(
             pika.SSLOptions(tls_of(volume("certs") / "certs/admin"), "localhost")))) as connection:
-        expect(connection.channel().basic_get("doors", auto_ack=True)[2], b"by frames")
-    expect(request(*published(8000), "/api/v1/queues")[0], 401)
+        assert connection.channel().basic_get("doors", auto_ack=True)[2] == b"by frames"
+    assert request(*published(8000), "/api/v1/queues")[0] == 401
     archiver = Container("archiver", "baton", [], admin.mounts, admin.variables)
     assert "port 2 failed" in (said := archiver.run("baton", "archive", "--postgres", "host=127.0.0.1 port=2", "--once", "--timeout", "1s",
                                                     code=None).stderr), said  # That is libpq speaking.
@@ -157,7 +153,7 @@ def no_request_fails_during_a_rolling_restart() -> None:
     finally:
         over.set()
         producer.join()
-    expect([answer for answer in answers if answer[0] != 201], [])
+    assert [answer for answer in answers if answer[0] != 201] == []
     await_condition(lambda: json.loads(as_admin("/queues/rolling")[1])["created"] == len(answers), PATIENCE, "each is there once")
     print(f"rolling restart: 0 of {len(answers):,} requests failed")
 
@@ -168,12 +164,12 @@ def all_can_stop_at_once_and_come_back_in_any_order() -> None:
     stop_at_once({container(name): grace_of(name) for name in ours})
     for name in reversed(ours):
         container(name).start()
-    expect(json.loads(container("admin").run("baton", "consume", "-q", "kept", "-n", 1, "--wait", "1m", "-o", "jsonl").stdout)["id"], task)
+    assert json.loads(container("admin").run("baton", "consume", "-q", "kept", "-n", 1, "--wait", "1m", "-o", "jsonl").stdout)["id"] == task
     for name in ("certs", "admin"):  # A second `up` runs them again.
         container(name).start()
         container(name).await_exit(0)
     await_healthy("proxy")
-    expect(json.loads(as_admin("/tasks", {"taskType": "SHELL", "payload": "echo again"}, Prefer="wait=50")[1])["result"], "again\n")
+    assert json.loads(as_admin("/tasks", {"taskType": "SHELL", "payload": "echo again"}, Prefer="wait=50")[1])["result"] == "again\n"
 
 
 def stop(*names: str) -> None:

@@ -5,14 +5,13 @@ import os
 import re
 import socket
 import subprocess
-import sys
-from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "centers"))
-from centers import Centers, run
-from operator_tools import PATIENCE, ask, expect, post
-from trio import BIN, await_condition
-from watched import check_log
+from tests.harness.cluster import Cluster
+from tests.harness.paths import BIN
+from tests.harness.rest import ask, post
+from tests.harness.waiting import PATIENCE, await_condition
+from tests.harness.watched import check_log
+from tests.integration.cases import run
 
 
 def program(*words: object, code: int = 0) -> subprocess.CompletedProcess:
@@ -34,9 +33,9 @@ def a_check_prints_each_value_with_its_source_and_opens_nothing() -> None:
         done = program(f"baton-{role}", "--check-config", "--config", file, "--data", "unmade", "--listen", manager.address)
         values = values_of(done)
         line = (cluster.folder / file).read_text().split("\n").index("auth = true") + 1
-        expect([values[name] for name in ("auth", "data", "log-level", "insecure")],
-               [("true", f"{file}:{line}"), ("unmade", "command line"), ("info", "default"), ("false", "default")])
-        expect(set(values), set(re.findall(r"^  --([\w-]+)", program(f"baton-{role}", "--help").stdout, re.MULTILINE))
+        assert [values[name] for name in ("auth", "data", "log-level", "insecure")] == [
+            ("true", f"{file}:{line}"), ("unmade", "command line"), ("info", "default"), ("false", "default")]
+        assert set(values) == (set(re.findall(r"^  --([\w-]+)", program(f"baton-{role}", "--help").stdout, re.MULTILINE))
                - {"version", "config", "check-config"})
         assert f"is for baton://baton/{role}/" in done.stdout and not (cluster.folder / "unmade").exists()
 
@@ -73,20 +72,20 @@ def demand_counts_claimed_tasks_and_ready_ones_unless_the_queue_is_paused() -> N
     post(manager.http, "/queues/q/claims?wait=30&lease=1h", {})
     await_condition(lambda: demand() == 5, PATIENCE, "one is claimed and four are ready")
     cluster.baton("queue", "pause", "q")
-    expect(demand(), 1)
+    assert demand() == 1
 
 
 def a_manager_without_a_center_is_live_and_ready_for_producers() -> None:
     for daemon in cluster.daemons():
-        expect(program("baton", "check", "ready", "--http", daemon.http).stderr, "")
+        assert program("baton", "check", "ready", "--http", daemon.http).stderr == ""
     cluster.center.kill()
     await_condition(lambda: ask(manager.http, "/readyz")[0] == 503, PATIENCE, "it misses the center")
     assert "[-]center failed" in program("baton", "check", "ready", "--http", manager.http, code=1).stderr
     program("baton", "check", "live", "--http", manager.http)
     program("baton", "check", "ready", "--http", manager.http, "--exclude", "center, registered")
-    expect([ask(manager.http, f"/readyz?{query}")[0] for query in (
-        "exclude=center,registered", "exclude=center%2C+registered&verbose", "exclude=center&exclude=registered", "exclude=center,x")],
-        [200, 200, 200, 503])
+    assert [ask(manager.http, f"/readyz?{query}")[0] for query in (
+        "exclude=center,registered", "exclude=center%2C+registered&verbose", "exclude=center&exclude=registered", "exclude=center,x")] == [
+        200, 200, 200, 503]
     cluster.produce("q", ["without a center"])
     assert "refused" in program("baton", "check", "live", "--http", cluster.center.http, code=1).stderr
     assert "not an HTTP port" in program("baton", "check", "live", "--http", manager.address, code=1).stderr
@@ -94,7 +93,7 @@ def a_manager_without_a_center_is_live_and_ready_for_producers() -> None:
     assert "no answer within" in program("baton", "check", "live", "--http", manager.http, "--timeout", "100ms", code=1).stderr
 
 
-with Centers(1, 1) as cluster:
+with Cluster(centers=1, managers=1) as cluster:
     manager, = cluster.managers
     run([a_check_prints_each_value_with_its_source_and_opens_nothing, a_check_names_each_mistake,
          demand_counts_claimed_tasks_and_ready_ones_unless_the_queue_is_paused, a_manager_without_a_center_is_live_and_ready_for_producers])

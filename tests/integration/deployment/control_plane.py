@@ -8,8 +8,8 @@ from pathlib import Path
 
 import yaml
 
-from operator_tools import PATIENCE, program, running
-from trio import await_condition
+from tests.harness.waiting import PATIENCE, await_condition
+from tests.integration.operations.operator_tools import program, running
 
 os.environ["PATH"] += f":{os.environ.get('XDG_CACHE_HOME') or Path.home() / '.cache'}/baton/container-tools/bin"
 os.environ["KUBECONFIG"] = os.devnull  # Never the user's own cluster.

@@ -21,12 +21,11 @@ import threading
 from collections.abc import Iterator
 from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "centers"))
-from centers import INTEGRATION
-from operator_tools import PATIENCE, program
-from rig.netns import NET, Machine, Network
-from trio import BIN, await_condition
-from watched import Watched, fail_with, problems_in
+from tests.harness.paths import BIN, INTEGRATION
+from tests.harness.waiting import PATIENCE, await_condition
+from tests.harness.watched import Watched, fail_with, problems_in
+from tests.integration.operations.operator_tools import program
+from tests.rig.netns import NET, Machine, Network
 
 USER = 10001
 _numbers = itertools.count(10)

@@ -3,19 +3,15 @@
 import contextlib
 import json
 import shutil
-import sys
-from pathlib import Path
 
-sys.path[:0] = [str(Path(__file__).resolve().parents[1] / folder) for folder in ("centers", "copies")]
-from namespaces import enter_rig
-from cases import run_cases
-from control_plane import api_server, controllers, kube
-from engine import engine, folder, images, volume
-from kubelet import Kubelet, secrets_in
-from operator_tools import PATIENCE, expect
-from pods import SEARCH, Pod
-from rig_reader import ALL_SHARDS_OK, RigReader, Workstation, forwarded
-from trio import await_condition
+from tests.harness.network import enter_rig
+from tests.harness.waiting import PATIENCE, await_condition
+from tests.integration.cases import run_cases
+from tests.integration.deployment.control_plane import api_server, controllers, kube
+from tests.integration.deployment.engine import engine, folder, images, volume
+from tests.integration.deployment.kubelet import Kubelet, secrets_in
+from tests.integration.deployment.pods import SEARCH, Pod
+from tests.integration.deployment.rig_reader import ALL_SHARDS_OK, RigReader, Workstation, forwarded
 
 
 def define(group: str, version: str, kind: str) -> None:
@@ -67,7 +63,7 @@ def the_guide_installs_and_upgrades_a_cluster() -> None:
         start("job", "first-backup").await_exit(0)
         workstation.attempt("sed -i s/build-1/build-2/ deploy/kubernetes/kustomization.yaml")
         reader.follow("Upgrade")
-    expect([pod.image for pod in kubelet.ready.values()], ["baton:build-2"] * 6)
+    assert [pod.image for pod in kubelet.ready.values()] == ["baton:build-2"] * 6
 
 
 def one_manager_is_stopped_checked_and_emptied() -> None:
@@ -83,7 +79,7 @@ def one_manager_is_stopped_checked_and_emptied() -> None:
         reader.type(restart)
     await_condition(lambda: len(kubelet.ready) == 6, PATIENCE, "all pods are ready")
     await_condition(lambda: workstation.attempt(ALL_SHARDS_OK)[0] == 0, PATIENCE, "the new manager has its copies")
-    expect(kubelet.stops, [("baton-manager-1", 2)])
+    assert kubelet.stops == [("baton-manager-1", 2)]
 
 
 enter_rig()

@@ -10,10 +10,10 @@ import time
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 
-from control_plane import TOKEN
-from engine import addresses
-from operator_tools import PATIENCE
-from pods import DOMAIN, SPACE, Pod, Secrets
+from tests.harness.waiting import PATIENCE
+from tests.integration.deployment.control_plane import TOKEN
+from tests.integration.deployment.engine import addresses
+from tests.integration.deployment.pods import DOMAIN, SPACE, Pod, Secrets
 
 LOOKS_EVERY = 0.3  # seconds
 

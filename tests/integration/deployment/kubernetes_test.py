@@ -7,20 +7,19 @@ import re
 import shutil
 import signal
 import subprocess
-import sys
 import tempfile
 from pathlib import Path
 from urllib.parse import urlsplit
 
 import yaml
 
-sys.path[:0] = [str(Path(__file__).resolve().parents[1] / folder) for folder in ("centers", "copies")]
-from namespaces import enter_rig
-from centers import run
-from engine import addresses, await_all_well, check_moves, engine, folder, request, stop_at_once, tls_of, volume
-from operator_tools import DEPLOY, PATIENCE, expect
-from pods import DOMAIN, SEARCH, SPACE, Pod, files_of
-from trio import BIN, await_condition
+from tests.harness.network import enter_rig
+from tests.harness.paths import BIN
+from tests.harness.waiting import PATIENCE, await_condition
+from tests.integration.cases import run
+from tests.integration.deployment.engine import addresses, await_all_well, check_moves, engine, folder, request, stop_at_once, tls_of, volume
+from tests.integration.deployment.pods import DOMAIN, SEARCH, SPACE, Pod, files_of
+from tests.integration.operations.operator_tools import DEPLOY
 
 OBJECTS = {(one["kind"], one["metadata"]["name"]): one for file in (DEPLOY / "kubernetes").glob("*/*.yaml")
            for one in yaml.safe_load_all(file.read_text()) if "metadata" in one}
@@ -30,7 +29,7 @@ def cert(*words: str) -> dict[str, dict[str, bytes]]:
     """Returns the Secrets."""
     subprocess.run([BIN / "baton", "cert", *words, "--out", folder("certs")], check=True, capture_output=True)
     file = folder("certs") / "secrets.yaml"
-    expect(file.stat().st_mode & 0o777, 0o600)
+    assert file.stat().st_mode & 0o777 == 0o600
     return {one["metadata"]["name"]: {key: base64.b64decode(value) for key, value in one["data"].items()}
             for one in yaml.safe_load_all(file.read_text()) if one["metadata"]["namespace"] == SPACE}
 
@@ -69,17 +68,17 @@ def demand() -> int:
         (files / {"ca": "ca.crt", "cert": "tls.crt", "key": "tls.key"}[one["parameter"]]).write_bytes(secrets()[one["name"]][one["key"]])
     url = urlsplit(rule["metadata"]["url"])
     status, text = request(addresses[f"{url.hostname}.cluster.local"][0], url.port, url.path, tls=tls_of(files), name=url.hostname)
-    expect(status, 200)
+    assert status == 200
     return json.loads(text)[rule["metadata"]["valueLocation"]]
 
 
 def each_role_has_a_secret_and_none_has_the_authority() -> None:
-    expect(set(secrets()), {"baton-center", "baton-manager", "baton-user-admin", "baton-user-worker", "baton-user-keda"})
+    assert set(secrets()) == {"baton-center", "baton-manager", "baton-user-admin", "baton-user-worker", "baton-user-keda"}
     keys = [value for data in secrets().values() for key, value in data.items() if key.endswith(".key")]
     assert len(set(keys)) == 9 and (folder("certs") / "authority/ca.key").read_bytes() not in keys
     for role in ("baton-center", "baton-manager"):
         assert all(key.startswith(role) for key in secrets()[role])
-        expect([one["secret"]["secretName"] for one in OBJECTS["StatefulSet", role]["spec"]["template"]["spec"]["volumes"]], [role])
+        assert [one["secret"]["secretName"] for one in OBJECTS["StatefulSet", role]["spec"]["template"]["spec"]["volumes"]] == [role]
     assert "baton-user-shop" in cert("add", "--user", "shop")
     assert cert("renew")["baton-center"].items() != secrets()["baton-center"].items()
 
@@ -120,7 +119,7 @@ def each_pod_can_be_scraped_as_its_monitor_says() -> None:
     for role in ("baton-center", "baton-manager"):
         monitor, labels = OBJECTS["PodMonitor", role]["spec"], OBJECTS["StatefulSet", role]["spec"]["template"]["metadata"]["labels"]
         endpoint, = monitor["podMetricsEndpoints"]
-        expect((monitor["selector"]["matchLabels"], labels[monitor["jobLabel"]], endpoint["scheme"]), (labels, role, "https"))
+        assert (monitor["selector"]["matchLabels"], labels[monitor["jobLabel"]], endpoint["scheme"]) == (labels, role, "https")
         tls = endpoint["tlsConfig"]
         for name, source in (("ca.crt", tls["ca"]["secret"]), ("tls.crt", tls["cert"]["secret"]), ("tls.key", tls["keySecret"])):
             (files / name).write_bytes(known[source["name"]][source["key"]])
@@ -131,19 +130,19 @@ def each_pod_can_be_scraped_as_its_monitor_says() -> None:
 
 
 def a_busy_consumer_counts_and_drains_when_it_is_removed() -> None:
-    expect(demand(), 0)
+    assert demand() == 0
     script = "echo begun; until [ -e /data/go ]; do sleep 0.1; done"
     task = job().run("baton", "produce", "-q", "default", "--type", "SHELL", stdin=script).stdout.strip()
     await_condition(lambda: demand() == 1, PATIENCE, "the task is counted")
     (worker := pod_of("Deployment", "baton-worker", "baton-worker-x")).start()
     await_condition(lambda: "begun" in job().run("baton", "task", "logs", task, code=None).stdout, PATIENCE, "it runs")
-    expect(demand(), 1)
+    assert demand() == 1
     worker.send(signal.SIGTERM)
     await_condition(lambda: "draining" in job().run("baton", "agent", "ls").stdout, PATIENCE, "it drains")
     (volume("baton-worker-x-data") / "go").touch()
     worker.await_exit(0, worker.grace)
     shown = json.loads(job().run("baton", "task", "show", task, "-o", "json").stdout)
-    expect((shown["state"], shown["attempt"], demand()), ("done", 1, 0))
+    assert (shown["state"], shown["attempt"], demand()) == ("done", 1, 0)
 
 
 def the_cron_job_keeps_the_last_seven_backups() -> None:
@@ -156,7 +155,7 @@ def the_cron_job_keeps_the_last_seven_backups() -> None:
         pod.start()
         pod.await_exit(0)
         made.update(backups.glob("2*"))
-    expect((len(made), sorted(backups.glob("[!.]*"))), (8, [*sorted(made)[1:], backups / "lost+found"]))
+    assert (len(made), sorted(backups.glob("[!.]*"))) == (8, [*sorted(made)[1:], backups / "lost+found"])
     pod.run("baton", "backup", "verify", max(made).name)
 
 
@@ -172,7 +171,7 @@ def managers_stay_in_the_service_without_centers_and_all_can_stop_at_once() -> N
     await_condition(lambda: all(request(pod.machine.address, 8080, "/readyz")[0] == 503 for pod in pods("baton-manager")), PATIENCE,
                     "they miss the centers")
     fill_service()
-    expect(len(addresses[f"baton.{DOMAIN}"]), 3)
+    assert len(addresses[f"baton.{DOMAIN}"]) == 3
     task = job().run("baton", "produce", "-q", "kept", stdin="kept").stdout.strip()
     for pod in pods("baton-center"):
         pod.start()
@@ -180,7 +179,7 @@ def managers_stay_in_the_service_without_centers_and_all_can_stop_at_once() -> N
     stop_at_once({pod: pod.grace for pod in pods("baton-center") + pods("baton-manager")})
     for pod in pods("baton-manager") + pods("baton-center"):
         pod.start()
-    expect(json.loads(job().run("baton", "consume", "-q", "kept", "-n", 1, "--wait", "1m", "-o", "jsonl").stdout)["id"], task)
+    assert json.loads(job().run("baton", "consume", "-q", "kept", "-n", 1, "--wait", "1m", "-o", "jsonl").stdout)["id"] == task
 
 
 enter_rig()

@@ -4,9 +4,8 @@ import re
 import tempfile
 from pathlib import Path
 
-from engine import Container, folder, request, volume
-from operator_tools import PATIENCE
-from trio import await_condition
+from tests.harness.waiting import PATIENCE, await_condition
+from tests.integration.deployment.engine import Container, folder, request, volume
 
 SPACE = "baton"
 DOMAIN = f"{SPACE}.svc.cluster.local"

@@ -1,20 +1,17 @@
 """Types pages of the manual in the rig, where the containers of engine.py can be reached."""
 import contextlib
 import shutil
-import sys
 from collections.abc import Callable
-from pathlib import Path
 
-sys.path.append(str(Path(__file__).resolve().parents[1] / "manual"))
-from blocks import ROOT, blocks_in
-from builds import leave_builds
-from engine import folder
-from machines import PATIENCE
-from operator_tools import program, running
-from reader import Reader
-from terminal import PROMPT, Terminal
-from trio import BIN
-from watched import check_log
+from tests.harness.paths import BIN
+from tests.harness.terminal import PROMPT, Terminal
+from tests.harness.watched import check_log
+from tests.integration.deployment.engine import folder
+from tests.integration.manual.blocks import ROOT, blocks_in
+from tests.integration.manual.builds import leave_builds
+from tests.integration.manual.machines import PATIENCE
+from tests.integration.manual.reader import Reader
+from tests.integration.operations.operator_tools import program, running
 
 ALL_SHARDS_OK = "baton shard ls -o jsonl | jq -se 'length >= 3 and all(.state == \"ok\")'"
 

@@ -8,19 +8,18 @@ import os
 import random
 import shutil
 import subprocess
-import sys
 from pathlib import Path
 
-sys.path[:0] = [str(Path(__file__).resolve().parents[1] / folder) for folder in ("centers", "copies")]
-from namespaces import enter_rig
-from cases import run_cases, skip
-from clients import Clients
-from control_plane import api_server, controllers, kube
-from engine import addresses, build_images, engine, folder, images, request, tls_of
-from kubelet import Kubelet
-from operator_tools import DEPLOY, PATIENCE, expect, running
-from pods import DOMAIN, SEARCH, SPACE
-from trio import BIN, await_condition
+from tests.harness.network import enter_rig
+from tests.harness.paths import BIN
+from tests.harness.waiting import PATIENCE, await_condition
+from tests.integration.cases import run_cases, skip
+from tests.integration.deployment.clients import Clients
+from tests.integration.deployment.control_plane import api_server, controllers, kube
+from tests.integration.deployment.engine import addresses, build_images, engine, folder, images, request, tls_of
+from tests.integration.deployment.kubelet import Kubelet
+from tests.integration.deployment.pods import DOMAIN, SEARCH, SPACE
+from tests.integration.operations.operator_tools import DEPLOY, running
 
 OLD = Path(os.environ["BATON_OLD_BIN"])
 FIRST_PODS = ("baton-center-0", "baton-manager-0")
@@ -65,13 +64,13 @@ def an_upgrade_stops_no_second_pod_and_fails_no_request() -> None:
                 kind = name.removesuffix("-0")
                 await_condition(lambda: f"waiting for {name}" in script.said(), 2 * PATIENCE, f"it waits for {name}")
                 # The others serve. Meanwhile a script or controller that did not wait would stop one of them.
-                expect([post_a_task() for _ in range(50)], [""] * 50)
-                expect([stop for stop in kubelet.stops if stop[0].startswith(kind)], [])
+                assert [post_a_task() for _ in range(50)] == [""] * 50
+                assert [stop for stop in kubelet.stops if stop[0].startswith(kind)] == []
                 kubelet.broken.remove(name)
             script.await_exit(0, 2 * PATIENCE)
             print(script.said(), end="")
-        expect([others for _, others in kubelet.stops], [2] * 4)
-        expect([pod.image for pod in kubelet.ready.values()], ["baton"] * 6)
+        assert [others for _, others in kubelet.stops] == [2] * 4
+        assert [pod.image for pod in kubelet.ready.values()] == ["baton"] * 6
         clients.baton("center", "finalize", "--yes")
 
 
@@ -84,17 +83,17 @@ def the_cluster_comes_back_after_all_pods_have_stopped() -> None:
     kube("delete", "pods", "--all", "--wait=false")  # kubectl's own wait can hang when new pods get the same names.
     await_condition(lambda: not old & uids(), PATIENCE, "all old pods have ended")
     await_ready(6)
-    expect([row["id"] for row in clients.consume("kept", 1)], tasks)
+    assert [row["id"] for row in clients.consume("kept", 1)] == tasks
 
 
 def todays_manifests_found_a_cluster() -> None:
     kube("delete", "statefulsets", "--all")
     kube("delete", "pods", "--all")
-    expect(json.loads(kube("get", "pods", "-o", "json"))["items"], [])
+    assert json.loads(kube("get", "pods", "-o", "json"))["items"] == []
     shutil.rmtree(folder("volumes"))
     kube("apply", "-k", DEPLOY / "kubernetes/cluster")
     await_ready(6)
-    expect((post_a_task(), clients.queue("kept")), ("", None))
+    assert (post_a_task(), clients.queue("kept")) == ("", None)
 
 
 if not shutil.which("kube-controller-manager"):

@@ -9,12 +9,10 @@ import subprocess
 import sys
 from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "centers"))
-from clients import Clients
-from cases import run_cases
-from operator_tools import PATIENCE, expect
-from trio import await_condition
-from watched import check_log
+from tests.harness.waiting import PATIENCE, await_condition
+from tests.harness.watched import check_log
+from tests.integration.cases import run_cases
+from tests.integration.deployment.clients import Clients
 
 MANAGERS = "h1:7101,h1:7102,h1:7103"
 AGENTS = ("baton-agent@a1", "baton-agent@a2.example")  # No Unix user can be named after the second.
@@ -50,7 +48,7 @@ def run_a_task() -> str:
 
 
 def the_release_is_installed_and_runs() -> None:
-    expect(Path("/proc/1/comm").read_text(), "systemd\n")
+    assert Path("/proc/1/comm").read_text() == "systemd\n"
     sh(f"""dpkg --install old.deb
         baton cert init --center h1 --manager h1,h1,h1 --out certs
         cp -r certs/h1 /etc/baton; chown -R baton: /etc/baton
@@ -77,7 +75,7 @@ def the_package_is_upgraded_under_load() -> None:
         clients.await_copies()
         clients.baton("center", "finalize", "--yes")
     assert not any("deleted" in os.readlink(f"/proc/{pid}/exe") for pid in shown("MainPID", *UNITS)), "an old program still runs"
-    expect(set(shown("NRestarts", *UNITS)), {"0"})
+    assert set(shown("NRestarts", *UNITS)) == {"0"}
     await_logged("baton-manager@m1", "'/var/lib/baton/manager' is not used")
     await_logged(AGENTS[0], "LoadCredential")
 
@@ -87,11 +85,11 @@ def a_task_cannot_read_the_secret_of_another_agent() -> None:
     sh("cp certs/admin/ca.crt .")
     sh(from_the_docs(r"^install -d [^`]*"))
     await_ready(AGENTS[0])
-    expect(len(set(shown("UID", *AGENTS))), 2)
+    assert len(set(shown("UID", *AGENTS))) == 2
     files = f"/proc/{shown('MainPID', AGENTS[0])[0]}/root/run/baton-login/secret /run/baton-login/secret /etc/baton-agents/a1/secret"
     secret = Path("agents.secret").read_text().strip()
-    expect([secret in clients.baton("produce", "-q", queue, "--type", "SHELL", "--wait", "1m", stdin=f"cat {files} || true")
-            for queue in ("first", "second")], [True, False])
+    assert [secret in clients.baton("produce", "-q", queue, "--type", "SHELL", "--wait", "1m", stdin=f"cat {files} || true")
+            for queue in ("first", "second")] == [True, False]
 
 
 def the_secret_of_an_agent_changes_while_its_task_runs() -> None:
@@ -109,7 +107,7 @@ def the_secret_of_an_agent_changes_while_its_task_runs() -> None:
     await_condition(lambda: set(sh(links).split()) - first, PATIENCE, "the agent has connected anew")
     sh(f"echo go | timeout {PATIENCE} tee {pipe}")
     await_condition(lambda: clients.rows("task", "show", task)[0]["state"] == "done", PATIENCE, "the task is done")
-    expect((clients.rows("task", "show", task)[0]["attempt"], run_a_task(), shown("MainPID", AGENTS[0])), (1, "", before))
+    assert (clients.rows("task", "show", task)[0]["attempt"], run_a_task(), shown("MainPID", AGENTS[0])) == (1, "", before)
 
 
 def a_task_may_use_most_of_the_memory_of_its_unit() -> None:
@@ -127,7 +125,7 @@ def a_daemon_listens_on_every_address_of_a_kernel_without_ipv6() -> None:
 
 def a_purge_stops_all_and_leaves_no_link() -> None:
     sh("dpkg --purge baton")
-    expect((set(shown("MainPID", *UNITS)), sh("find /etc/systemd -name 'baton*' -type l")), ({"0"}, ""))
+    assert (set(shown("MainPID", *UNITS)), sh("find /etc/systemd -name 'baton*' -type l")) == ({"0"}, "")
     check_log("the journal", sh("journalctl -u 'baton-*'"))
 
 

@@ -11,11 +11,10 @@ import subprocess
 import sys
 from pathlib import Path
 
-sys.path[:0] = [str(Path(__file__).resolve().parents[1] / folder) for folder in ("centers", "copies")]
-from namespaces import enter_rig
-from engine import folder
-from operator_tools import DEPLOY, program
-from trio import BIN
+from tests.harness.network import enter_rig
+from tests.harness.paths import BIN
+from tests.integration.deployment.engine import folder
+from tests.integration.operations.operator_tools import DEPLOY, program
 
 SECONDS_MAX = 900
 COPIED = ("/bin", "/sbin", "/lib", "/lib64", "/etc/alternatives", "/etc/ld.so.cache", "/etc/login.defs", "/etc/os-release", "/etc/pam.d",

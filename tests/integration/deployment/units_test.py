@@ -6,17 +6,16 @@ import re
 import signal
 import socket
 import subprocess
-import sys
 import threading
 from pathlib import Path
 
-sys.path[:0] = [str(Path(__file__).resolve().parents[1] / folder) for folder in ("centers", "copies")]
-from namespaces import enter_rig
-from cases import skip
-from centers import Centers, run
-from operator_tools import DEPLOY, PATIENCE, expect, program
-from trio import BIN, await_condition
-from watched import Watched
+from tests.harness.cluster import Cluster
+from tests.harness.network import enter_rig
+from tests.harness.paths import BIN
+from tests.harness.waiting import PATIENCE, await_condition
+from tests.harness.watched import Watched
+from tests.integration.cases import run, skip
+from tests.integration.operations.operator_tools import DEPLOY, program
 
 UNITS = {"center": "baton-center.service", "manager": "baton-manager@.service", "agent": "baton-agent@.service"}
 WATCHDOG_SECONDS = 0.4
@@ -34,7 +33,7 @@ def setting(kind: str, key: str) -> str | None:
 class Unit(Watched):
     """`told` has the lines that it has sent to the socket. Its log stands for the journal."""
 
-    def __init__(self, cluster: Centers, kind: str, flags: str, path: str = "", sends_to: str = "") -> None:
+    def __init__(self, cluster: Cluster, kind: str, flags: str, path: str = "", sends_to: str = "") -> None:
         super().__init__(kind, cluster.folder / f"{kind}.log")
         self.told: list[str] = []
         self.socket = socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM)
@@ -55,8 +54,8 @@ class Unit(Watched):
         await_condition(lambda: any(re.fullmatch(pattern, line) for line in self.told[since:]), PATIENCE, (pattern, "in", self.told))
 
 
-def nothing_running() -> Centers:
-    return Centers(1, 0, start=False)
+def nothing_running() -> Cluster:
+    return Cluster(centers=1, managers=0, start=False)
 
 
 def the_units_start_in_any_order() -> None:
@@ -83,7 +82,7 @@ def a_center_is_started_without_its_quorum_and_extends_the_start_only_before() -
         center = Unit(cluster, "center", f"--name c1 --listen {own} --peers c1={own},c2={others[0]},c3={others[1]}", f"@{cluster.folder}")
         center.await_told("STATUS=not ready: (ledger|quorum): .*")
         center.await_told("WATCHDOG=1")
-        expect([line.split("=")[0] for line in center.told if line.startswith(("EXTEND", "READY"))][-2:], ["EXTEND_TIMEOUT_USEC", "READY"])
+        assert [line.split("=")[0] for line in center.told if line.startswith(("EXTEND", "READY"))][-2:] == ["EXTEND_TIMEOUT_USEC", "READY"]
 
 
 def the_start_is_told_again_if_the_socket_did_not_take_it() -> None:
@@ -109,7 +108,7 @@ def a_stopped_process_misses_the_watchdog_and_sighup_still_stops_it() -> None:
             clock.await_told("WATCHDOG=1")
             before = len(unit.told)
             await_condition(lambda: clock.told.count("WATCHDOG=1") > 5, PATIENCE, "the watchdog's time is over")
-            expect(unit.told[before:], [])
+            assert unit.told[before:] == []
             unit.process.send_signal(signal.SIGCONT)
             unit.await_told("WATCHDOG=1", before)
             unit.process.send_signal(signal.SIGHUP)
@@ -134,7 +133,7 @@ def a_daemon_waits_for_its_address_and_its_name() -> None:
         hosts.write_text("10.77.1.1 center.test\n")
         manager.await_told("STATUS=ready: .*")
         await_condition(lambda: "waiting for its address" in never.said(), PATIENCE, "it waits")
-        expect((never.terminate(), (cluster.folder / "never").exists(), never.said()[0]), (0, False, "2"))  # No journal, no priority.
+        assert (never.terminate(), (cluster.folder / "never").exists(), never.said()[0]) == (0, False, "2")  # No journal, no priority.
 
 
 def the_status_names_an_expired_certificate() -> None:
@@ -160,7 +159,7 @@ def the_config_for_a_host_name_listens_on_both_kinds_of_address() -> None:
             socket.create_connection(address).close()
         subprocess.check_output(["curl", "-s", "--noproxy", "*", "--cacert", cluster.folder / "certs/admin/ca.crt",
                                  "-H", "Authorization: Bearer wrong", "https://127.0.0.1:8180/metrics"])
-        expect(await_condition(lambda: re.findall(r"from=(\S+) ", center.said()), PATIENCE, "it logs the caller"), ["127.0.0.1"])
+        assert await_condition(lambda: re.findall(r"from=(\S+) ", center.said()), PATIENCE, "it logs the caller") == ["127.0.0.1"]
 
 
 def a_line_of_the_config_file_that_the_unit_overrides_is_named() -> None:
@@ -169,7 +168,7 @@ def a_line_of_the_config_file_that_the_unit_overrides_is_named() -> None:
         (manager := Unit(cluster, "manager", f"--listen 127.0.0.1:0 --config {file}")).await_told("READY=1")
         sentence = f"{file}:2: 'elsewhere' is not used, because the command line has --data {cluster.folder}/manager"
         await_condition(lambda: "listening" in manager.said(), PATIENCE, "it has logged its start")
-        expect(re.findall(r'^<4>.*config file overridden.*"(.*)"', manager.said(), re.MULTILINE), [sentence])
+        assert re.findall(r'^<4>.*config file overridden.*"(.*)"', manager.said(), re.MULTILINE) == [sentence]
         assert sentence in subprocess.check_output([*manager.process.args, "--check-config"], text=True)
 
 
@@ -177,13 +176,13 @@ def lines_carry_their_priority() -> None:
     with nothing_running() as cluster:
         manager = Unit(cluster, "manager", f"--listen 127.0.0.1:0 --center {cluster.free_address()} --log-format json")
         await_condition(lambda: "<4>" in manager.said(), PATIENCE, "it warns")
-        expect(set(re.findall(r'^(.*)\{"time":"[^"]*","level":"(\w+)"', manager.said(), re.MULTILINE)), {("<6>", "info"), ("<4>", "warn")})
+        assert set(re.findall(r'^(.*)\{"time":"[^"]*","level":"(\w+)"', manager.said(), re.MULTILINE)) == {("<6>", "info"), ("<4>", "warn")}
         (center := Unit(cluster, "center", "--replicas 2")).await_exit(2)
         assert center.said().startswith("<3>baton-center: --replicas"), center.said()
 
 
 def check_valid_and_confined(exposure_max: float, service: Path, *others: Path) -> None:
-    expect(subprocess.run([program("systemd-analyze"), "verify", "--man=no", service, *others], capture_output=True).stderr, b"")
+    assert subprocess.run([program("systemd-analyze"), "verify", "--man=no", service, *others], capture_output=True).stderr == b""
     said = subprocess.check_output([program("systemd-analyze"), "security", "--offline=true", service], text=True)
     exposure = float(re.search(r"Overall exposure level for .*: ([\d.]+)", said)[1])
     print(f"exposure of {service.name}: {exposure}")
@@ -193,8 +192,8 @@ def check_valid_and_confined(exposure_max: float, service: Path, *others: Path) 
 def the_units_are_valid_confined_and_never_give_up() -> None:
     with nothing_running() as cluster:
         for kind, exposure_max in (("center", 1.6), ("manager", 1.6), ("agent", 5.3)):
-            expect([setting(kind, key) for key in ("Type", "StartLimitIntervalSec", "Restart", "RestartPreventExitStatus")],
-                   ["notify", "0", "on-failure", None])
+            assert [setting(kind, key) for key in ("Type", "StartLimitIntervalSec", "Restart", "RestartPreventExitStatus")] == [
+                "notify", "0", "on-failure", None]
             (file := cluster.folder / UNITS[kind].replace("@", "@one")).write_text(installed(UNITS[kind]))
             check_valid_and_confined(exposure_max, file)
 

@@ -3,42 +3,41 @@
 import os
 import re
 import subprocess
-import sys
 from pathlib import Path
 
 import yaml
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "centers"))
-from centers import Centers, run
-from control_plane import api_server, kubectl
-from operator_tools import DEPLOY, expect, program
-from trio import BIN
+from tests.harness.cluster import Cluster
+from tests.harness.paths import BIN
+from tests.integration.cases import run
+from tests.integration.deployment.control_plane import api_server, kubectl
+from tests.integration.operations.operator_tools import DEPLOY, program
 
 
 def compose_takes_its_file() -> None:
     done = subprocess.run([program("docker-compose"), "-f", DEPLOY / "compose.yaml", "config"], capture_output=True, text=True)
-    expect((done.returncode, done.stderr), (0, ""))
+    assert (done.returncode, done.stderr) == (0, "")
     for service in yaml.safe_load(done.stdout)["services"].values():
         assert all(Path(one["source"]).exists() for one in service["volumes"] if one["type"] == "bind")
         assert "build" not in service or Path(os.path.normpath(Path(service["build"]["context"], service["build"]["dockerfile"]))).exists()
 
 
 def an_api_server_takes_the_manifests_and_the_secrets() -> None:
-    with Centers(1, 0, start=False) as scratch:
+    with Cluster(centers=1, managers=0, start=False) as scratch:
         folder = scratch.folder
 
         def complaints(objects: list[dict]) -> str:
             done = kubectl("apply", "--dry-run=server", "--validate=strict", "--warnings-as-errors", "-f", "-",
                            stdin=yaml.safe_dump_all(objects))
-            expect(bool(done.returncode), bool(done.stderr))
+            assert bool(done.returncode) == bool(done.stderr)
             return done.stderr
         with api_server(folder):
-            expect(kubectl("apply", "-f", DEPLOY / "kubernetes/cluster/namespace.yaml").stderr, "")
+            assert kubectl("apply", "-f", DEPLOY / "kubernetes/cluster/namespace.yaml").stderr == ""
             subprocess.run([BIN / "baton", "cert", "init", "--kubernetes", "baton", "--out", folder / "certs"],
                            check=True, capture_output=True)
             text = kubectl("kustomize", DEPLOY / "kubernetes").stdout + (folder / "certs/secrets.yaml").read_text()
             objects = [one for one in yaml.safe_load_all(text) if "keda" not in one["apiVersion"]]  # kubernetes_test.py reads those.
-            expect(complaints(objects), "")
+            assert complaints(objects) == ""
             check_selectors(objects)
 
             # The server does find mistakes.
@@ -48,14 +47,14 @@ def an_api_server_takes_the_manifests_and_the_secrets() -> None:
 
 
 def a_server_side_apply_leaves_rolling_updates_after_the_patch_of_the_docs() -> None:
-    with Centers(1, 0, start=False) as scratch, api_server(scratch.folder):
+    with Cluster(centers=1, managers=0, start=False) as scratch, api_server(scratch.folder):
         text = kubectl("kustomize", DEPLOY / "kubernetes/cluster").stdout
         earlier = list(yaml.safe_load_all(text))
-        expect([one["spec"].pop("updateStrategy")["type"] for one in earlier if one["kind"] == "StatefulSet"], ["OnDelete"] * 2)
-        expect(kubectl("apply", "--server-side", "-f", "-", stdin=yaml.safe_dump_all(earlier)).stderr, "")
+        assert [one["spec"].pop("updateStrategy")["type"] for one in earlier if one["kind"] == "StatefulSet"] == ["OnDelete"] * 2
+        assert kubectl("apply", "--server-side", "-f", "-", stdin=yaml.safe_dump_all(earlier)).stderr == ""
         page = (DEPLOY.parent / "docs/guides/upgrading.md").read_text()
         subprocess.check_output(re.search("kubectl -n baton patch [^']*'.*'", page)[0], shell=True)
-        expect(kubectl("apply", "--server-side", "-f", "-", stdin=text).stderr, "")
+        assert kubectl("apply", "--server-side", "-f", "-", stdin=text).stderr == ""
 
 
 def check_selectors(objects: list[dict]) -> None:

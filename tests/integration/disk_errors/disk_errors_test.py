@@ -6,15 +6,13 @@ import re
 import resource
 import shutil
 import subprocess
-import sys
 import tempfile
 from contextlib import contextmanager
-from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
-from cases import skip
-from tracing import injected, why_no_strace
-from trio import BIN, Trio, run_cases  # noqa: E402  (the path must be set first)
+from tests.harness.cluster import Cluster
+from tests.harness.paths import BIN
+from tests.harness.tracing import injected, why_no_strace
+from tests.integration.cases import run_cases, skip
 
 # A sanitizer's search for leaks does not work under a tracer.
 os.environ["ASAN_OPTIONS"] = ":".join(filter(None, [os.environ.get("ASAN_OPTIONS"), "detect_leaks=0"]))
@@ -45,28 +43,28 @@ def check_ended(daemon, error):
     assert error in reasons[0] and re.search(file, reasons[0]), reasons[0]
 
 
-def prepare(trio):
+def prepare(cluster):
     """Returns confirmed tasks by payload, and the done ones. The store's logs must outgrow the text
     output, but not their first segment."""
     payloads = [f"{number:04}-{'x' * 300}" for number in range(150)]
-    ids = dict(zip(payloads, trio.produce("q", payloads, managers=trio.managers[0].address)))
-    done = {row["id"] for row in trio.consume("q", 40)}
+    ids = dict(zip(payloads, cluster.produce("q", payloads, managers=cluster.managers[0].address)))
+    done = {row["id"] for row in cluster.consume("q", 40)}
     return ids, done
 
 
-def check_nothing_lost(trio, ids, done, tried, confirmed):
+def check_nothing_lost(cluster, ids, done, tried, confirmed):
     """Checks that each confirmed task is delivered once with its payload, unless already done."""
     # A task whose confirmation failed may exist: it is one of those that were tried.
     rest = {task: payload for payload, task in ids.items() if task not in done}
     must = set(rest) | set(confirmed)
     came = {}
     while must - set(came):
-        for row in trio.consume("q", 1, managers=trio.addresses()):
+        for row in cluster.consume("q", 1, managers=cluster.addresses()):
             assert row["id"] not in came and row["id"] not in done, f"twice: {row['id']}"
             came[row["id"]] = row["payload"]
         if len(must - set(came)) > 1:
             more = len(must - set(came)) - 1
-            for row in trio.consume("q", more, managers=trio.addresses()):
+            for row in cluster.consume("q", more, managers=cluster.addresses()):
                 assert row["id"] not in came and row["id"] not in done, f"twice: {row['id']}"
                 came[row["id"]] = row["payload"]
     for task, payload in came.items():
@@ -74,15 +72,15 @@ def check_nothing_lost(trio, ids, done, tried, confirmed):
 
 
 def survives(which, broken, error):
-    with Trio(managers=2) as trio:
-        victim = trio.center if which == "center" else trio.managers[0]
-        ids, done = prepare(trio)
+    with Cluster(managers=2) as cluster:
+        victim = cluster.center if which == "center" else cluster.managers[0]
+        ids, done = prepare(cluster)
         tried = [f"late-{number}-{'y' * 3000}" for number in range(8)]
         with broken(victim):
             # Produce at the victim or, if the victim is the center, at a manager that reports to
             # it.
-            producer = subprocess.Popen(trio.command("produce", "-q", "q", "--timeout", "60s",
-                                                     managers=trio.managers[0].address),
+            producer = subprocess.Popen(cluster.command("produce", "-q", "q", "--timeout", "60s",
+                                                     managers=cluster.managers[0].address),
                                         stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
             try:
                 producer.stdin.write("".join(f"{payload}\n" for payload in tried))
@@ -97,7 +95,7 @@ def survives(which, broken, error):
         assert producer.wait(90) == 0 and len(confirmed) == len(tried), f"the producer: {said}"
         producer.stdout.close()
         producer.stderr.close()
-        check_nothing_lost(trio, ids, done, tried, confirmed)
+        check_nothing_lost(cluster, ids, done, tried, confirmed)
 
 
 def survives_failing(which, call, error, text):
@@ -138,14 +136,14 @@ def run_failing(calls, when, paths, command):
 def a_look_into_the_directory_that_fails_at_a_start_loses_nothing():
     if why_no_strace():
         skip(why_no_strace())
-    with Trio(managers=1) as trio:
-        ids, done = prepare(trio)
-        center = trio.center
+    with Cluster(managers=1) as cluster:
+        ids, done = prepare(cluster)
+        center = cluster.center
         center.kill()
         intact = center.folder / "intact"
         shutil.copytree(center.data, intact)
         # The manager has that port, so a start that comes through ends all the same.
-        start = [center.command()[0], "--data", center.data, "--listen", trio.managers[0].address]
+        start = [center.command()[0], "--data", center.data, "--listen", cluster.managers[0].address]
         fsck = [BIN / "baton", "fsck", "--data", center.data]
         for calls, onwards, names in (("getdents64", "", ["store"]),
                                       ("?access,faccessat", "+", ["identity", "store/CURRENT"])):
@@ -158,32 +156,32 @@ def a_look_into_the_directory_that_fails_at_a_start_loses_nothing():
                 assert found.returncode == 0, f"after {calls} failed at call {call}: {found.stdout}"
             assert call > 2
         center.start()
-        check_nothing_lost(trio, ids, done, [], [])
+        check_nothing_lost(cluster, ids, done, [], [])
 
 
 def an_archive_that_cannot_be_listed_is_not_clean():
     if why_no_strace():
         skip(why_no_strace())
-    with Trio(managers=1) as trio:
-        trio.center.kill()
-        data = trio.center.data
+    with Cluster(managers=1) as cluster:
+        cluster.center.kill()
+        data = cluster.center.data
         found = run_failing("getdents64", "1+", [data / "archive"], [BIN / "baton", "fsck", "--data", data])
         assert found.returncode == 1 and "a read has failed" in found.stdout, found.stdout
-        trio.center.start()
+        cluster.center.start()
 
 
 def a_torn_write_is_not_cut_unless_its_copy_is_there():
     if why_no_strace():
         skip(why_no_strace())
-    with Trio(managers=1) as trio:
-        center = trio.center
+    with Cluster(managers=1) as cluster:
+        center = cluster.center
         center.kill()
         log = max((center.data / "store").glob("*.log"))
         copy = center.data / "dropped" / f"{log.name}.from-{log.stat().st_size}"
         with log.open("ab") as file:
             file.write(b"a write that tore")
         assert run_failing("?access,faccessat", "1+", [copy],
-                           [center.command()[0], "--data", center.data, "--listen", trio.managers[0].address])
+                           [center.command()[0], "--data", center.data, "--listen", cluster.managers[0].address])
         center.start()
         assert copy.read_bytes() == b"a write that tore"
 

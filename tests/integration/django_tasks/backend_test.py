@@ -14,7 +14,14 @@ from datetime import datetime, timedelta
 from unittest import mock
 from zoneinfo import ZoneInfo
 
-from with_django import HERE, restart_with_django
+from tests.harness.cluster import Cluster
+from tests.harness.paths import BIN
+from tests.harness.waiting import await_condition
+from tests.harness.watched import Watched
+from tests.integration.cases import run_cases
+from tests.integration.django_tasks.with_django import HERE, restart_with_django
+from tests.integration.packages.user_project import ROOT, copy_sources, pip_install
+from tests.integration.postgres.postgres_server import PostgresServer
 
 restart_with_django()
 import django
@@ -26,10 +33,6 @@ from django.tasks.exceptions import InvalidTask, TaskResultDoesNotExist, TaskRes
 from django.test import Client, override_settings
 from django.utils import timezone
 
-from postgres_server import PostgresServer
-from trio import BIN, Trio, await_condition, run_cases
-from user_project import ROOT, copy_sources, pip_install
-from watched import Watched
 
 CASES: list = []
 TEXT = "O'Neil %s \\ \"ü\" 🎉\r\n"
@@ -44,8 +47,8 @@ def case(function):
 
 @contextlib.contextmanager
 def running(name, command):
-    process = Watched(name, trio.folder / f"{name}.log")
-    process.spawn(command, cwd=trio.folder)
+    process = Watched(name, cluster.folder / f"{name}.log")
+    process.spawn(command, cwd=cluster.folder)
     try:
         yield process
     except Exception:
@@ -60,7 +63,7 @@ def worker(name, *flags):
 
 
 def relay():
-    return running("relay", trio.command("outbox", "run", "--postgres", postgres.url()))
+    return running("relay", cluster.command("outbox", "run", "--postgres", postgres.url()))
 
 
 def reaches(status, result):
@@ -78,7 +81,7 @@ def heard(result):
 
 
 def kept(queue, task):
-    trio.baton("queue", "set", queue, "--keep", "all")
+    cluster.baton("queue", "set", queue, "--keep", "all")
     return task.using(backend="anywhere", queue_name=queue)
 
 
@@ -106,7 +109,7 @@ def an_exception_fails_a_task_at_once_and_keeps_its_class_and_whole_traceback():
     equal((error.exception_class, result.attempts), (tasks.OutOfStock, 1))
     assert error.traceback.startswith("Traceback") and error.traceback.endswith(f"OutOfStock: 1: {message}\n") and result.finished_at
     assert f"Backend finished FAILED 1: {message}" in heard(result)
-    trio.baton("dead", "redrive", result.id)
+    cluster.baton("dead", "redrive", result.id)
     died_at = result.finished_at
     assert reaches("FAILED", result).started_at > died_at and (result.errors, result.attempts) == ([error], 1)
 
@@ -196,7 +199,7 @@ def a_database_connection_is_reused_until_the_server_closes_it():
 @case
 def only_the_tasks_of_the_project_are_imported_and_run():
     def produce(path, payload):
-        return trio.baton("produce", "-q", "default", "--type", path, stdin=payload).strip()
+        return cluster.baton("produce", "-q", "default", "--type", path, stdin=payload).strip()
 
     equal(value_of(reports.report.using(backend="default").enqueue()), "reported")
     equal(value_of(tasks.echo.get_result(produce("shop.tasks.echo", '{"args": [7]}'))), [[7], {}])
@@ -217,16 +220,16 @@ def only_the_tasks_of_the_project_are_imported_and_run():
 @case
 def the_run_of_a_schedule_gets_the_options_that_it_lacks():
     def run_of(queue: str, name: str, args: list[object], *flags: object) -> TaskResult:
-        trio.baton("schedule", "set", name, "-q", queue, "--cron", "0 0 29 2 *", "--overlap", "allow", "--type", f"shop.tasks.{name}",
+        cluster.baton("schedule", "set", name, "-q", queue, "--cron", "0 0 29 2 *", "--overlap", "allow", "--type", f"shop.tasks.{name}",
                    "--payload", json.dumps({"args": args}), *flags)
-        return task_backends["anywhere"].get_result(trio.baton("schedule", "run", name).strip())
+        return task_backends["anywhere"].get_result(cluster.baton("schedule", "run", name).strip())
 
     error, = reaches("FAILED", run_of("default", "flaky", [1])).errors
     equal(error.exception_class, tasks.OutOfStock)
     equal(reaches("SUCCESSFUL", run_of("default", "flaky", [1], "--max-attempts", 2, "--backoff-min", "1ms")).attempts, 2)
-    trio.baton("queue", "set", "nightly", "--backoff", "1h..1h")
+    cluster.baton("queue", "set", "nightly", "--backoff", "1h..1h")
     interrupted = run_of("nightly", "echo", [])
-    with urllib.request.urlopen(f"http://{trio.managers[0].http}/api/v1/queues/nightly/claims?lease=3&wait=30", b"") as answer:
+    with urllib.request.urlopen(f"http://{cluster.managers[0].http}/api/v1/queues/nightly/claims?lease=3&wait=30", b"") as answer:
         equal(len(json.load(answer)["claims"]), 1)
     with worker("nightly", "--backend", "nightly"):
         equal(["timeout after 0.5 s" in error.traceback for error in reaches("FAILED", run_of("nightly", "misbehave", ["hang"])).errors],
@@ -300,13 +303,13 @@ def a_view_makes_a_task_exactly_if_its_transaction_commits():
         equal(value_of(result), [TEXT, result.id])
     with raises(TaskResultDoesNotExist, "there is no task"):
         urls.welcome.get_result(regretted)
-    equal([row["priority"] for row in trio.rows("task", "ls", "-q", "default", "--type", "shop.urls.welcome")], [7])
+    equal([row["priority"] for row in cluster.rows("task", "ls", "-q", "default", "--type", "shop.urls.welcome")], [7])
 
 
 @case
 def the_outbox_heeds_savepoints_and_run_after_and_shows_a_refusal():
     task, time = tasks.echo.using(backend="outbox"), timezone.now() + timedelta(seconds=2)
-    trio.baton("queue", "set", "tiny", "--max-bytes", "1KiB")
+    cluster.baton("queue", "set", "tiny", "--max-bytes", "1KiB")
     equal(reaches("READY", task.using(queue_name="new").enqueue()).attempts, 0)
     with relay():
         with transaction.atomic():
@@ -325,42 +328,42 @@ def the_outbox_heeds_savepoints_and_run_after_and_shows_a_refusal():
 
 @case
 def a_result_of_the_outbox_outlives_its_key():
-    trio.baton("queue", "set", "brief", "--keep", "all", "--key-count", 1)
+    cluster.baton("queue", "set", "brief", "--keep", "all", "--key-count", 1)
     app, result = default_task_backend.app, tasks.echo.using(backend="outbox", queue_name="brief").enqueue(7)
     with relay():
-        row, = await_condition(lambda: trio.rows("task", "ls", "-q", "brief"), 120, "the row is relayed")
-    trio.baton("produce", "-q", "brief", "--key", "newer", stdin="x")
+        row, = await_condition(lambda: cluster.rows("task", "ls", "-q", "brief"), 120, "the row is relayed")
+    cluster.baton("produce", "-q", "brief", "--key", "newer", stdin="x")
     equal(app.find("brief", result.id.partition("@")[0]), None)
     equal(reaches("READY", result).args, [7])
     app.run(row["id"]).cancel()
-    trio.baton("task", "retry", row["id"])
+    cluster.baton("task", "retry", row["id"])
     equal([error.exception_class for error in reaches("FAILED", result).errors], [baton_client.TaskCancelled])
 
 
 @case
 def only_the_outbox_takes_a_task_while_the_cluster_is_down():
-    trio.managers[0].kill()
+    cluster.managers[0].kill()
     try:
         result = tasks.echo.using(backend="outbox").enqueue(1)
         for call in (tasks.echo.enqueue, result.refresh):
             with raises(baton_client.BatonError, "no manager can be reached"):
                 call()
     finally:
-        trio.managers[0].start()
+        cluster.managers[0].start()
     with relay():
         equal(value_of(result), [[1], {}])
 
 
-with Trio(managers=1, http=True) as trio, contextlib.closing(PostgresServer()) as postgres:
+with Cluster(managers=1, http=True) as cluster, contextlib.closing(PostgresServer()) as postgres:
     postgres.create()
     postgres.start()
     postgres.run("CREATE ROLE web LOGIN PASSWORD 'web'; GRANT CREATE ON SCHEMA public TO web")
     subprocess.run([BIN / "baton", "outbox", "init", "--postgres", postgres.url()], check=True, timeout=120)
     postgres.run("".join(re.findall("^GRANT .*", (ROOT / "docs/reference/django.md").read_text(), re.M)))
-    project = copy_sources(HERE / "project", trio.folder / "project")
-    pip_install(project, copy_sources(ROOT / "packages/python", trio.folder / "package"))
+    project = copy_sources(HERE / "project", cluster.folder / "project")
+    pip_install(project, copy_sources(ROOT / "packages/python", cluster.folder / "package"))
     sys.path.insert(0, str(project))
-    os.environ.update(DJANGO_SETTINGS_MODULE="shop.settings", BATON_URL=trio.managers[0].http, SHOP_DATABASE_HOST=str(postgres.folder))
+    os.environ.update(DJANGO_SETTINGS_MODULE="shop.settings", BATON_URL=cluster.managers[0].http, SHOP_DATABASE_HOST=str(postgres.folder))
     django.setup()
     call_command("migrate", run_syncdb=True, verbosity=0)
     import baton_client

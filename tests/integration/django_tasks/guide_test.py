@@ -1,9 +1,8 @@
 #!/usr/bin/python3
 """Follows the guide for Django."""
-from with_django import PYTHON
-
-from postgres_server import PROGRAMS
-from reader import Reader, run
+from tests.integration.django_tasks.with_django import PYTHON
+from tests.integration.manual.reader import Reader, run
+from tests.integration.postgres.postgres_server import PROGRAMS
 
 
 def a_django_project_enqueues_directly_and_in_a_transaction():

@@ -4,8 +4,7 @@ import sys
 from pathlib import Path
 
 HERE = Path(__file__).resolve().parent
-sys.path += [str(HERE.parent / folder) for folder in ("", "manual", "packages", "postgres")]
-from cases import skip
+from tests.integration.cases import skip
 
 PYTHON = Path(os.environ.get("XDG_CACHE_HOME", Path.home() / ".cache")) / "baton/django/bin/python3"
 if not PYTHON.exists():

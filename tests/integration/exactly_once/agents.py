@@ -3,7 +3,7 @@ import itertools
 import signal
 import threading
 
-from consumers import QUEUE, Consumers
+from tests.integration.exactly_once.consumers import QUEUE, Consumers
 
 AGENT_LEASE_SECONDS = 6
 
@@ -14,7 +14,7 @@ class Agents(Consumers):
              'echo $n > "$TMPDIR/n"; mv "$TMPDIR/n" "$BATON_CHECKPOINT_FILE"; sleep 0.2; done;; esac')
 
     def arguments(self, number: int) -> list[object]:
-        return ["agent", "--name", f"agent-{number}", "-q", QUEUE, "--work-dir", self.trio.folder / f"agent-{number}",
+        return ["agent", "--name", f"agent-{number}", "-q", QUEUE, "--work-dir", self.cluster.folder / f"agent-{number}",
                 "--env", "LIFE", "--env", "DELIVERIES", "--slots", 12, "--drain", "5s"]
 
     def disturb(self, stop: threading.Event) -> None:
@@ -28,9 +28,9 @@ class Agents(Consumers):
 
     def _drain_by_hand(self, stop: threading.Event) -> None:
         name = f"agent-{self.rng.randrange(len(self._threads))}"
-        self.drains += "draining" in self.trio.baton("agent", "drain", name, code=None)
+        self.drains += "draining" in self.cluster.baton("agent", "drain", name, code=None)
         stop.wait(1)
-        self.trio.baton("agent", "recover", name, "--timeout", "60s", code=None)
+        self.cluster.baton("agent", "recover", name, "--timeout", "60s", code=None)
 
     def _drain_by_signal(self, _: threading.Event) -> None:
         if process := self._choose():

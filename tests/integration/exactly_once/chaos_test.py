@@ -6,20 +6,20 @@ import os
 import re
 import signal
 import subprocess
-import sys
 import tempfile
 from collections import Counter
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 HERE = Path(__file__).resolve().parent
-sys.path[:0] = [str(HERE.parent), str(HERE.parent / "amqp")]
-from doors import await_events, channel_at, publish
-from baton_judge import run_baton_judge
-from history import History
-from operator_tools import PATIENCE, ask, expect, post
-from trio import BIN, await_condition, run_cases
-from watched import Watched, problems_in
+from tests.harness.baton_judge import run_baton_judge
+from tests.harness.paths import BIN
+from tests.harness.rest import ask, post
+from tests.harness.waiting import PATIENCE, await_condition
+from tests.harness.watched import Watched, problems_in
+from tests.integration.amqp.doors import await_events, channel_at, publish
+from tests.integration.cases import run_cases
+from tests.integration.exactly_once.history import History
 
 PAGE = (HERE.parents[2] / "docs/guides/running-once.md").read_text()
 PAYLOADS = [f"p0-{number}" for number in range(60)]
@@ -57,7 +57,7 @@ def dev_with(*flags: str):
             yield dev
         finally:
             dev.kill()
-            expect(problems_in(Path(folder)), [])
+            assert problems_in(Path(folder)) == []
 
 
 # Each door's run returns the confirmed ids by payload, and a row as of `baton consume` for each delivery.
@@ -105,7 +105,7 @@ def through_amqp(dev: Dev, queue: str) -> tuple[dict[str, str], list[dict]]:
         publish(channel, queue, *PAYLOADS)
         channel.basic_consume(queue, work)
         await_events(channel, lambda: dev.is_done(queue), "all are done by AMQP")
-    expect([row["payload"] for row in rows if row["attempt"] == 1], PAYLOADS)
+    assert [row["payload"] for row in rows if row["attempt"] == 1] == PAYLOADS
     for row in rows:  # An ack has no answer, so the ledger says which has counted.
         row["outcome"] = "done" if dev.get(f"/tasks/{row['id']}")["token"] == row["token"] else "superseded"
     return {row["payload"]: row["id"] for row in rows}, rows
@@ -122,14 +122,14 @@ def each_door_completes_each_task_once() -> None:
             for row in sorted(rows, key=lambda row: int(row["token"])):
                 history.outcome(1, row)
             history.close()
-            expect(run_baton_judge(history.path, "--healed", "--max-attempts", "0").found, [])
-            expect(Counter(row["payload"] for row in rows if row["outcome"] == "done"), Counter(PAYLOADS))
-            expect(dev.get(f"/queues/{door.__name__}")["created"], len(PAYLOADS))
+            assert run_baton_judge(history.path, "--healed", "--max-attempts", "0").found == []
+            assert Counter(row["payload"] for row in rows if row["outcome"] == "done") == Counter(PAYLOADS)
+            assert dev.get(f"/queues/{door.__name__}")["created"] == len(PAYLOADS)
             refused = [row["id"] for row in rows if row["outcome"] == "superseded"]
             assert refused and len(refused) == len(set(refused)), (door, refused)
             late |= set(refused)
         fates = dev.stop()
-        expect({task for task, fate in fates.items() if re.fullmatch(r"in \w+: done, deliveries: \d, late ack refused", fate)}, late)
+        assert {task for task, fate in fates.items() if re.fullmatch(r"in \w+: done, deliveries: \d, late ack refused", fate)} == late
         assert re.search(r"deliveries delayed: [1-9]\d*, connections cut: [1-9]", dev.said()), dev.said()
 
 
@@ -149,7 +149,7 @@ def one_handler_books_twice_and_the_other_once_and_a_seed_hits_the_same_tasks() 
     with ThreadPoolExecutor() as pool:
         (too_many, hit), right = pool.map(book_with, ("twice", "once"))
     assert hit
-    expect((too_many, right), (20 + len(hit), (20, hit)))
+    assert (too_many, right) == (20 + len(hit), (20, hit))
 
 
 def a_delay_reorders_deliveries() -> None:
@@ -157,13 +157,13 @@ def a_delay_reorders_deliveries() -> None:
         subprocess.run(dev.command("produce", "-q", "q"), input="\n".join(PAYLOADS), text=True, check=True, capture_output=True)
         got = subprocess.check_output(dev.command("consume", "-q", "q", "-j", "60", "-n", "60"), text=True).split()
         assert got != PAYLOADS and sorted(got) == sorted(PAYLOADS), got
-        expect(dev.stop(), {})
+        assert dev.stop() == {}
 
 
 def a_busy_door_answers_each_request_although_its_connection_is_cut() -> None:
     with dev_with("--chaos", "cut=20%", "--managers", "1") as dev:
         for _ in range(300):
-            expect(ask(dev.http, "/api/v1/queues")[0], 200)
+            assert ask(dev.http, "/api/v1/queues")[0] == 200
         dev.stop()
         assert re.search(r"connections cut: [1-9]", dev.said()), dev.said()
 

@@ -8,7 +8,7 @@ import subprocess
 import threading
 from pathlib import Path
 
-from watched import reports_in
+from tests.harness.watched import reports_in
 
 QUEUE = "exactly-once"
 LEASE_SECONDS = 3
@@ -24,8 +24,8 @@ class Consumers:
             '{delay}; echo "done $task $BATON_TOKEN"')
     DELAY = 'case "$BATON_TOKEN" in *7) sleep 0.3;; esac'
 
-    def __init__(self, trio, history, count, seed):
-        self.trio = trio
+    def __init__(self, cluster, history, count, seed):
+        self.cluster = cluster
         self.history = history
         self.rng = random.Random(f"{seed}-consumers")
         self.stop = threading.Event()
@@ -36,7 +36,7 @@ class Consumers:
         self.migrations = 0
         self.problems = []
         self._signalled = {}  # process: the signals that may end it
-        self.deliveries = Path(trio.folder) / "deliveries"
+        self.deliveries = Path(cluster.folder) / "deliveries"
         self._lives = itertools.count(CONSUMERS_FROM)
         self._lock = threading.Lock()
         self._processes = {}
@@ -90,9 +90,9 @@ class Consumers:
 
     def _run(self, number):
         while not self.stop.is_set():
-            command = self.trio.command(
+            command = self.cluster.command(
                 *self.arguments(number), "--exec", self.WORK.format(delay=self.DELAY), "-o", "jsonl",
-                managers=self.trio.addresses(number % len(self.trio.managers)))
+                managers=self.cluster.addresses(number % len(self.cluster.managers)))
             with self._lock:
                 life = next(self._lives)
             process = subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True,

@@ -25,16 +25,15 @@ import time
 from pathlib import Path
 
 HERE = Path(__file__).resolve().parent
-sys.path[:0] = [str(HERE.parent), str(HERE), str(HERE.parent / "centers"), str(HERE.parent / "copies")]
-from agents import Agents  # noqa: E402  (the path must be set first)
-from centers import Centers  # noqa: E402
-from consumers import LEASE_SECONDS, QUEUE, Consumers  # noqa: E402
-from history import History  # noqa: E402
-from judgement import judge  # noqa: E402
-from machines import Machines
-from namespaces import enter_rig
-from trio import Trio, await_condition  # noqa: E402
-from watched import fail_with, reports_in
+from tests.harness.cluster import Cluster
+from tests.harness.network import enter_rig
+from tests.harness.waiting import await_condition
+from tests.harness.watched import fail_with, reports_in
+from tests.integration.exactly_once.agents import Agents
+from tests.integration.exactly_once.consumers import LEASE_SECONDS, QUEUE, Consumers
+from tests.integration.exactly_once.history import History
+from tests.integration.exactly_once.judgement import judge
+from tests.integration.exactly_once.machines import Machines
 
 # The judge asks for results, and the ledger keeps those of the last 100,000 tasks of a queue.
 TASKS_MAX = 90_000
@@ -49,8 +48,8 @@ DAEMONS_FROM = 1  # process numbers in the history; a consumer's lives have numb
 class Producers:
     """Threads that run `baton produce` again and again, each time at another manager first."""
 
-    def __init__(self, trio, history, count, rate, seed):
-        self.trio = trio
+    def __init__(self, cluster, history, count, rate, seed):
+        self.cluster = cluster
         self.history = history
         self.batch = max(1, int(rate / (2 * count)))
         self.pause = self.batch * count / rate
@@ -74,12 +73,12 @@ class Producers:
         while not self.stop.is_set():
             payloads = [f"p{number}-{serial + i}" for i in range(self.batch)]
             serial += self.batch
-            self._produce(payloads, rng.randrange(len(self.trio.managers)))
+            self._produce(payloads, rng.randrange(len(self.cluster.managers)))
             self.stop.wait(self.pause)
 
     def _produce(self, payloads, first):
-        command = self.trio.command("produce", "-q", QUEUE, "-o", "jsonl", "--timeout", "60s",
-                                    managers=self.trio.addresses(first))
+        command = self.cluster.command("produce", "-q", QUEUE, "-o", "jsonl", "--timeout", "60s",
+                                    managers=self.cluster.addresses(first))
         operations = self.history.produce(payloads)
         done = subprocess.run(command, input="\n".join(payloads) + "\n", capture_output=True, text=True, check=False)
         self.problems += reports_in("baton produce", done.stderr)
@@ -100,15 +99,15 @@ class Producers:
 class Sampler(threading.Thread):
     """Samples each running daemon's resource use once a second."""
 
-    def __init__(self, trio, history):
+    def __init__(self, cluster, history):
         super().__init__()
-        self.trio = trio
+        self.cluster = cluster
         self.history = history
         self.stop = threading.Event()
 
     def run(self):
         while not self.stop.wait(1):
-            for number, daemon in enumerate(self.trio.daemons(), DAEMONS_FROM):
+            for number, daemon in enumerate(self.cluster.daemons(), DAEMONS_FROM):
                 try:
                     self._sample(number, daemon)
                 except (OSError, IndexError, ValueError):
@@ -126,9 +125,9 @@ class Sampler(threading.Thread):
 class Chaos(threading.Thread):
     """Every few seconds a daemon gets kill -9 or a pause longer than the lease, and comes back."""
 
-    def __init__(self, trio, consumers, seed, period):
+    def __init__(self, cluster, consumers, seed, period):
         super().__init__()
-        self.trio = trio
+        self.cluster = cluster
         self.consumers = consumers
         self.rng = random.Random(f"{seed}-chaos")
         self.period = period
@@ -142,7 +141,7 @@ class Chaos(threading.Thread):
 
     def run(self):
         # In turns, so that even a short run has every kind.
-        faults = itertools.cycle([self._strike, self._partition, self._wipe, self._strike] if isinstance(self.trio, Machines)
+        faults = itertools.cycle([self._strike, self._partition, self._wipe, self._strike] if isinstance(self.cluster, Machines)
                                  else [self._strike])
         try:
             while not self.stop.wait(self.rng.uniform(0.5, 1.5) * self.period):
@@ -173,47 +172,47 @@ class Chaos(threading.Thread):
             daemon.start()
 
     def _partition(self):
-        with self.trio.partition(self.rng):
+        with self.cluster.partition(self.rng):
             self.partitions += 1
             self.stop.wait(LEASE_SECONDS * self.rng.uniform(0.3, 1.8))
 
     def _wipe(self):
         if self.wipes < WIPES_MAX:
-            self.trio.replace_disk(self.rng)
+            self.cluster.replace_disk(self.rng)
             self.wipes += 1
 
     def _victims(self):
-        if not isinstance(self.trio, Centers) or len(self.trio.centers) == 1:
-            return [self.rng.choice(self.trio.daemons())]
-        leader = self.trio.leader()
-        count = self.rng.randint(1, len(self.trio.centers) // 2)
-        centers = self.rng.sample([center for center in self.trio.centers if center is not leader], count)
+        if not isinstance(self.cluster, Cluster) or len(self.cluster.centers) == 1:
+            return [self.rng.choice(self.cluster.daemons())]
+        leader = self.cluster.group.leader()
+        count = self.rng.randint(1, len(self.cluster.centers) // 2)
+        centers = self.rng.sample([center for center in self.cluster.centers if center is not leader], count)
         if self.rng.random() < 0.6:
             centers[0] = leader
             self.leaders += 1
-        return centers + self.rng.sample(self.trio.managers, self.rng.randint(0, 1))
+        return centers + self.rng.sample(self.cluster.managers, self.rng.randint(0, 1))
 
 
-def queue_row(trio):
+def queue_row(cluster):
     """The row of `queue ls`, or None while nobody can answer."""
-    rows = [json.loads(line) for line in trio.baton("queue", "ls", "-o", "jsonl", code=None).splitlines()]
+    rows = [json.loads(line) for line in cluster.baton("queue", "ls", "-o", "jsonl", code=None).splitlines()]
     return next((row for row in rows if row["name"] == QUEUE), None)
 
 
-def all_reported(trio):
+def all_reported(cluster):
     """Whether the ledger knows of everything that the managers have."""
-    rows = [json.loads(line) for line in trio.baton("manager", "ls", "-o", "jsonl", code=None).splitlines()]
-    return len(rows) == len(trio.managers) and all(row["state"] == "up" and int(row["lag"]) == 0 for row in rows)
+    rows = [json.loads(line) for line in cluster.baton("manager", "ls", "-o", "jsonl", code=None).splitlines()]
+    return len(rows) == len(cluster.managers) and all(row["state"] == "up" and int(row["lag"]) == 0 for row in rows)
 
 
-def await_drained(trio, seconds):
+def await_drained(cluster, seconds):
     """Waits until no task of the queue waits or is claimed."""
     last = {}
 
     def drained():
-        if not all_reported(trio):
+        if not all_reported(cluster):
             return False
-        last["row"] = row = queue_row(trio)
+        last["row"] = row = queue_row(cluster)
         return row is not None and not any(int(row[state]) for state in ("ready", "delayed", "claimed"))
 
     try:
@@ -224,11 +223,11 @@ def await_drained(trio, seconds):
         return False
 
 
-def judge_run(trio, history):
+def judge_run(cluster, history):
     def show(task):
-        return next(iter(trio.rows("task", "show", task, code=None)), None)
+        return next(iter(cluster.rows("task", "show", task, code=None)), None)
 
-    counts = {"center status": int(trio.rows("center", "status")[0]["completions"]), "queue ls": int(queue_row(trio)["done"])}
+    counts = {"center status": int(cluster.rows("center", "status")[0]["completions"]), "queue ls": int(queue_row(cluster)["done"])}
     verdict = judge(history, show, counts)
     for text in verdict.broken[:20]:
         print(text, file=sys.stderr)
@@ -266,14 +265,14 @@ def main():
     began = time.monotonic()
     several = options.centers > 1
     with (Machines(options.centers, options.round_trip, options.keep) if copies else
-          Centers(options.centers, managers=3, keep=options.keep) if several else Trio(keep=options.keep)) as trio:
-        lone = trio.time_lone_tasks() if copies else {}
+          Cluster(centers=options.centers, keep=options.keep) if several else Cluster(keep=options.keep)) as cluster:
+        lone = cluster.time_lone_tasks() if copies else {}
         began = time.monotonic() if copies else began
-        history = History(Path(trio.folder) / "history.jsonl")
-        producers = Producers(trio, history, options.producers, rate, seed)
-        consumers = (Agents if options.agents else Consumers)(trio, history, options.consumers, seed)
-        chaos = Chaos(trio, consumers, seed, options.period)
-        sampler = Sampler(trio, history)
+        history = History(Path(cluster.folder) / "history.jsonl")
+        producers = Producers(cluster, history, options.producers, rate, seed)
+        consumers = (Agents if options.agents else Consumers)(cluster, history, options.consumers, seed)
+        chaos = Chaos(cluster, consumers, seed, options.period)
+        sampler = Sampler(cluster, history)
         producers.start()
         consumers.start()
         chaos.start()
@@ -286,17 +285,17 @@ def main():
         chaos.join()
         disturber.join()
         producers.finish()
-        drained = chaos.failure is None and await_drained(trio, options.heal_seconds)
+        drained = chaos.failure is None and await_drained(cluster, options.heal_seconds)
         consumers.finish()
         sampler.stop.set()
         sampler.join()
         if chaos.failure is not None:
             raise chaos.failure
-        verdict = judge_run(trio, history)
+        verdict = judge_run(cluster, history)
         fail_with(producers.problems + consumers.problems)
         if (several or copies) and drained and verdict.good():
-            trio.await_up(*trio.centers)
-            trio.stop_and_verify()
+            cluster.await_up(*cluster.centers)
+            cluster.stop_and_verify()
 
     result = {
         "produced": len(history.confirmed), "completed": verdict.completed, "lost": verdict.count("C1", "C8"),

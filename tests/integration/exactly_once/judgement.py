@@ -9,7 +9,7 @@ import random
 from collections import Counter
 from dataclasses import dataclass, field
 
-from baton_judge import run_baton_judge
+from tests.harness.baton_judge import run_baton_judge
 
 SAMPLE = 25
 

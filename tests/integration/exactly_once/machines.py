@@ -4,18 +4,20 @@ import statistics
 import time
 from contextlib import AbstractContextManager
 
-from copies import Copies, claims, submit
-from namespaces import cut, network, spread
-from rig.distance import separate
-from trio import Daemon
+from tests.harness.cluster import Cluster
+from tests.harness.daemon import Daemon
+from tests.harness.network import cut, network
+from tests.harness.rest import claims, submit
+from tests.rig.distance import separate
 
 ROUND_TRIPS_TO_TIME_OUT = 15  # for a center; a manager takes twice as long, as by default
 
 
-class Machines(Copies):
+class Machines(Cluster):
     def __init__(self, centers: int, round_trip_ms: int, keep: bool) -> None:
         timeout = max(300, ROUND_TRIPS_TO_TIME_OUT * round_trip_ms)
-        super().__init__(centers, start=False, keep=keep, center_arguments=["--election-timeout", f"{timeout}ms"],
+        super().__init__(centers=centers, copies=3, namespaces=True, start=False, keep=keep,
+                         center_arguments=["--election-timeout", f"{timeout}ms"],
                          manager_arguments=["--election-timeout", f"{2 * timeout}ms"])
         self._round_trip_ms = round_trip_ms
 
@@ -23,7 +25,7 @@ class Machines(Copies):
         super().__enter__()  # If a start fails, the rig ends what runs.
         if self._round_trip_ms:
             separate([[network()[daemon.name] for daemon in self.machine(number)] for number in range(5)], self._round_trip_ms / 1000)
-        spread(self)
+        self.start()
         return self
 
     def machine(self, number: int) -> list[Daemon]:
@@ -48,7 +50,7 @@ class Machines(Copies):
             self.baton("center", "remove", center.name, "--timeout", "60s")
             self.baton("center", "add", center.name, center.address, "--timeout", "60s")
         self.start()
-        self.await_voters(len(self.centers))
+        self.group.await_voters(len(self.centers))
 
     def time_lone_tasks(self) -> dict[str, float]:
         """Medians over HTTP, at each manager in turn. The tasks are never completed."""

@@ -8,23 +8,18 @@ import shlex
 import shutil
 import signal
 import subprocess
-import sys
 import tempfile
 import time
 from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
-from terminal import PROMPT, Terminal  # noqa: E402  (the path must be set first)
-from cases import skip
-from trio import BIN, await_condition, run_cases  # noqa: E402
+from tests.harness.paths import BIN
+from tests.harness.terminal import PROMPT, Terminal
+from tests.harness.waiting import await_condition
+from tests.integration.cases import run_cases, skip
 
 # A sanitizer's search for leaks does not work under a tracer.
 os.environ["ASAN_OPTIONS"] = ":".join(filter(None, [os.environ.get("ASAN_OPTIONS"), "detect_leaks=0"]))
 os.environ.pop("BATON_TOKEN", None)
-
-
-def expect(actual, wanted):
-    assert actual == wanted, f"{actual!r} instead of {wanted!r}"
 
 
 class Fence:
@@ -51,11 +46,11 @@ class Fence:
         """Expects exit `code` and one line containing `words`. The command must not run, and the file must not change."""
         before = self.file.read_bytes() if self.file.is_file() else None
         done = self.run(*arguments, "--", "touch", "ran", **options)
-        expect((done.returncode, done.stdout), (code, ""))
+        assert (done.returncode, done.stdout) == (code, "")
         for word in words:
             assert word in done.stderr.splitlines()[0], done.stderr
         assert not (self.folder / "ran").exists(), "the command ran"
-        expect(self.file.read_bytes() if self.file.is_file() else None, before)
+        assert (self.file.read_bytes() if self.file.is_file() else None) == before
 
     def passes(self, token):
         return self.run(token).returncode == 0
@@ -69,16 +64,16 @@ def a_token_that_grows_or_stays_passes_and_a_smaller_one_is_refused():
     with Fence() as fence:
         for token in (5, 5, 9, 18446744073709551615):
             done = fence.run(token, "--", "sh", "-c", 'echo "$BATON_TOKEN $*"', "-", "--a", "b c")
-            expect((done.returncode, done.stdout, done.stderr), (0, f"{token} --a b c\n", ""))
+            assert (done.returncode, done.stdout, done.stderr) == (0, f"{token} --a b c\n", "")
         fence.refused(4, ["claim_superseded", "token 9 ", "18446744073709551615"], 9)
 
 
 def the_token_comes_from_the_environment_when_none_is_given():
     with Fence() as fence:
-        expect(fence.run("--", "sh", "-c", "exit 0", token="7").returncode, 0)
-        expect(fence.highest(), 7)
+        assert fence.run("--", "sh", "-c", "exit 0", token="7").returncode == 0
+        assert fence.highest() == 7
         fence.refused(4, ["token 6", "7"], token="6")
-        expect(fence.run("8", "--", "true", token="6").returncode, 0)  # the argument takes precedence
+        assert fence.run("8", "--", "true", token="6").returncode == 0  # the argument takes precedence
         fence.refused(2, ["no token"])
         fence.refused(2, ["the token is empty"], token="")
 
@@ -90,13 +85,13 @@ def what_is_no_token_is_refused():
                                  ("7x", ["'7x'"]), (" 7", ["' 7'"]), ("7.0", ["'7.0'"]), ("0x7", ["'0x7'"]),
                                  ("18446744073709551616", ["64 bits"]), ("9" * 200, ["64 bits"])):
                 fence.refused(2, words, token)
-            expect(fence.file.exists(), made)
+            assert fence.file.exists() == made
             assert fence.passes(3)
-        expect(fence.run("-7", "--", "true").returncode, 2)
-        expect(fence.run("7", "true").returncode, 2)  # without --
-        expect(fence.run("7", "--").returncode, 2)  # with nothing behind it
-        expect(fence.highest(), 3)
-        expect(subprocess.run(fence.command(), capture_output=True, check=False).returncode, 2)
+        assert fence.run("-7", "--", "true").returncode == 2
+        assert fence.run("7", "true").returncode == 2  # without --
+        assert fence.run("7", "--").returncode == 2  # with nothing behind it
+        assert fence.highest() == 3
+        assert subprocess.run(fence.command(), capture_output=True, check=False).returncode == 2
 
 
 def a_damaged_file_is_refused_and_stays_as_it_is():
@@ -160,8 +155,8 @@ def a_full_disk_keeps_the_old_token():
         assert not fence.file.exists()
         assert fence.passes(5)
         fence.refused(5, ["unavailable", "cannot write"], 6, preexec_fn=full)
-        expect(sorted(path.name for path in fence.folder.iterdir()), ["fence"])
-        expect(fence.run("5", "--", "true", preexec_fn=full).returncode, 0)  # nothing to write
+        assert sorted(path.name for path in fence.folder.iterdir()) == ["fence"]
+        assert fence.run("5", "--", "true", preexec_fn=full).returncode == 0  # nothing to write
 
 
 def strace(*words):
@@ -194,7 +189,7 @@ def a_crash_at_any_call_keeps_the_larger_token():
                 assert not made or fence.highest() in (5, 6), fence.file.read_text()
                 assert not made or not fence.passes(4), f"{call} {number}: a smaller token passes"
                 assert fence.passes(7), f"{call} {number}: the crash left something in the way"
-                expect(sorted(path.name for path in fence.folder.iterdir()), ["fence"])
+                assert sorted(path.name for path in fence.folder.iterdir()) == ["fence"]
     assert died >= 12, f"only {died} crashes"
 
 
@@ -210,7 +205,7 @@ def an_error_of_any_call_keeps_the_command_from_running():
                 done = fence.run(6, "--", "touch", "ran", before=tracer)
                 if number == 2 and done.returncode == 0:
                     continue  # there is no second one
-                expect((call, done.returncode, (fence.folder / "ran").exists()), (call, 5, False))
+                assert (call, done.returncode, (fence.folder / "ran").exists()) == (call, 5, False)
                 assert not fence.passes(4) and fence.passes(6)
 
 
@@ -220,23 +215,23 @@ def a_fence_that_another_caller_creates_meanwhile_is_used():
     with Fence() as fence:
         assert fence.passes(5)
         tracer = strace("-P", fence.file, "-e", "inject=readlink,readlinkat:error=ENOENT:when=1")  # The first look misses it.
-        expect([fence.run(token, before=tracer).returncode for token in (4, 6)], [4, 0])
+        assert [fence.run(token, before=tracer).returncode for token in (4, 6)] == [4, 0]
 
 
 def the_command_is_what_ends_and_what_gets_signals():
     with Fence() as fence:
-        expect(fence.run(1, "--", "sh", "-c", "exit 17").returncode, 17)
-        expect(fence.run(1, "--", "sh", "-c", "kill -TERM $$").returncode, -signal.SIGTERM)
-        expect(fence.run(1, "--", "no-such-program").returncode, 127)
-        expect(fence.run(1, "--", "/").returncode, 126)
-        expect(fence.run(1, "--", "cat", input="through").stdout, "through")
+        assert fence.run(1, "--", "sh", "-c", "exit 17").returncode == 17
+        assert fence.run(1, "--", "sh", "-c", "kill -TERM $$").returncode == -signal.SIGTERM
+        assert fence.run(1, "--", "no-such-program").returncode == 127
+        assert fence.run(1, "--", "/").returncode == 126
+        assert fence.run(1, "--", "cat", input="through").stdout == "through"
         process = subprocess.Popen(fence.command(fence.file, 2, "--", "sh", "-c", "trap 'exit 9' TERM; echo up; "
                                                  "while :; do read line || exit 8; done"),
                                    stdin=subprocess.PIPE, stdout=subprocess.PIPE)
-        expect(process.stdout.readline(), b"up\n")
+        assert process.stdout.readline() == b"up\n"
         process.terminate()
         process.stdin.close()
-        expect(process.wait(60), 9)
+        assert process.wait(60) == 9
         process.stdout.close()
 
 
@@ -244,15 +239,15 @@ def others_wait_until_the_command_and_its_children_have_ended():
     with Fence() as fence:
         holder = subprocess.Popen(fence.command(fence.file, 6, "--", "sh", "-c", "exec 3<&0; (read line <&3) & echo up"),
                                   stdin=subprocess.PIPE, stdout=subprocess.PIPE)
-        expect(holder.stdout.readline(), b"up\n")
-        expect(holder.wait(60), 0)  # its child has inherited the lock
+        assert holder.stdout.readline() == b"up\n"
+        assert holder.wait(60) == 0  # its child has inherited the lock
         fence.refused(6, ["deadline_exceeded", "holds"], 7, "--wait", "0s")
         fence.refused(6, ["deadline_exceeded", "holds"], 7, "--wait", "100ms")
         waiting = subprocess.Popen(fence.command(fence.file, 7, "--", "sh", "-c", "echo through"), stdout=subprocess.PIPE)
         time.sleep(0.2)  # check that it keeps waiting
-        expect(waiting.poll(), None)
+        assert waiting.poll() is None
         holder.stdin.close()
-        expect(waiting.wait(60), 0)
+        assert waiting.wait(60) == 0
         holder.stdout.close()
         waiting.stdout.close()
 
@@ -265,7 +260,7 @@ def a_command_that_closes_what_it_inherits_holds_the_fence_until_it_ends():
         for token, end in ((6, "exits"), (7, "is killed")):
             holder = subprocess.Popen(fence.command(fence.file, token, "--", "/usr/bin/python3", "-c", CLOSES_ALL),
                                       stdin=subprocess.PIPE, stdout=subprocess.PIPE)
-            expect(holder.stdout.readline(), b"up\n")
+            assert holder.stdout.readline() == b"up\n"
             fence.refused(6, ["deadline_exceeded", "holds"], 8, "--wait", "0s")
             fence.refused(6, ["deadline_exceeded", "holds"], 8, "--wait", "100ms")
             if end == "exits":
@@ -274,7 +269,7 @@ def a_command_that_closes_what_it_inherits_holds_the_fence_until_it_ends():
                 holder.kill()
             holder.wait(60)
             # The fence must be free as soon as the command's exit is observable.
-            expect((end, fence.run(token, "--wait", "0s").returncode), (end, 0))
+            assert (end, fence.run(token, "--wait", "0s").returncode) == (end, 0)
             holder.stdout.close()
 
 
@@ -285,7 +280,7 @@ def what_waits_in_another_container_waits_no_longer_than_it_may():
     with Fence() as fence:
         holder = subprocess.Popen(fence.command(fence.file, 6, "--", "sh", "-c", "echo up; read line"),
                                   stdin=subprocess.PIPE, stdout=subprocess.PIPE)
-        expect(holder.stdout.readline(), b"up\n")
+        assert holder.stdout.readline() == b"up\n"
         # The holder's pid does not exist there. A caller that assumes it has exited waits for the
         # lock.
         times = []
@@ -295,7 +290,7 @@ def what_waits_in_another_container_waits_no_longer_than_it_may():
             times.append(time.monotonic() - begun)
         assert min(times) < 1.5, times
         holder.communicate(b"\n", timeout=60)
-        expect(fence.run(7, "--wait", "30s", before=other).returncode, 0)
+        assert fence.run(7, "--wait", "30s", before=other).returncode == 0
 
 
 def keeper_of(pid):
@@ -313,7 +308,7 @@ def a_keeper_that_stands_still_is_waited_for_only_a_moment_longer():
     with Fence() as fence:
         holder = subprocess.Popen(fence.command(fence.file, 6, "--", "/usr/bin/python3", "-c", CLOSES_ALL),
                                   stdin=subprocess.PIPE, stdout=subprocess.PIPE)
-        expect(holder.stdout.readline(), b"up\n")
+        assert holder.stdout.readline() == b"up\n"
         keeper = keeper_of(holder.pid)
         os.kill(keeper, signal.SIGSTOP)
         try:
@@ -323,23 +318,23 @@ def a_keeper_that_stands_still_is_waited_for_only_a_moment_longer():
             assert time.monotonic() - begun < 20
         finally:
             os.kill(keeper, signal.SIGCONT)
-        expect(fence.run(7, "--wait", "30s").returncode, 0)
+        assert fence.run(7, "--wait", "30s").returncode == 0
 
 
 def a_fence_is_free_at_once_when_its_command_has_ended():
     with Fence() as fence:
         for token in range(1, 60):
-            expect((token, fence.run(token, "--wait", "0s", "--", "true").returncode), (token, 0))
+            assert (token, fence.run(token, "--wait", "0s", "--", "true").returncode) == (token, 0)
 
 
 def a_command_finds_no_child_and_no_stream_that_it_did_not_start_with():
     with Fence() as fence:
         script = "import os\ntry:\n os.wait()\nexcept ChildProcessError:\n print('none')"
-        expect(fence.run(5, "--", "/usr/bin/python3", "-c", script).stdout, "none\n")
+        assert fence.run(5, "--", "/usr/bin/python3", "-c", script).stdout == "none\n"
         # The fence's keeper must not hold open a pipe that the command has closed.
         holder = subprocess.Popen(fence.command(fence.file, 5, "--", "sh", "-c", "exec >&-; read line"),
                                   stdin=subprocess.PIPE, stdout=subprocess.PIPE)
-        expect((holder.stdout.read(), holder.poll()), (b"", None))
+        assert (holder.stdout.read(), holder.poll()) == (b"", None)
         holder.communicate(b"\n", timeout=60)
 
 
@@ -350,7 +345,7 @@ def in_a_terminal_a_command_reads_from_it_and_stops_and_goes_on():
         terminal.await_text("got-this")
         terminal.type("\x1a", end="")  # Ctrl-Z
         terminal.await_text("Stopped")
-        expect(fence.run(6, "--wait", "0s").returncode, 6)
+        assert fence.run(6, "--wait", "0s").returncode == 6
         terminal.type("fg")
         terminal.type("that")
         terminal.await_text("got-that")
@@ -358,7 +353,7 @@ def in_a_terminal_a_command_reads_from_it_and_stops_and_goes_on():
         terminal.await_text(PROMPT)
         terminal.type("echo code $?")
         terminal.await_text("code 130")
-        expect(fence.run(6, "--wait", "0s").returncode, 0)
+        assert fence.run(6, "--wait", "0s").returncode == 0
 
 
 def a_holder_that_is_killed_holds_no_more():
@@ -367,14 +362,14 @@ def a_holder_that_is_killed_holds_no_more():
         await_condition(lambda: fence.run(5, "--wait", "0s").returncode == 6, 30, "the fence is held")
         holder.kill()
         holder.wait()
-        expect(fence.run(6, "--wait", "30s").returncode, 0)
+        assert fence.run(6, "--wait", "30s").returncode == 0
 
 
 def what_a_waiting_limit_needs_does_not_reach_the_command():
     with Fence() as fence:
         script = "import signal, time; print(signal.getitimer(signal.ITIMER_REAL), signal.getsignal(signal.SIGALRM))"
         done = fence.run(5, "--wait", "30s", "--", "/usr/bin/python3", "-c", script)
-        expect(done.stdout, "(0.0, 0.0) 0\n")
+        assert done.stdout == "(0.0, 0.0) 0\n"
 
 
 def effects_of_many_at_once_come_in_growing_order():
@@ -396,12 +391,12 @@ def effects_of_many_at_once_come_in_growing_order():
         codes += [(token, process.wait(120)) for token, process in running]
         lines = log.read_text().splitlines()
         passed = [int(line.split()[1]) for line in lines[::2]]
-        expect(lines, [f"{what} {token}" for token in passed for what in ("begin", "end")])
-        expect(passed, sorted(passed))
-        expect(sorted(passed), sorted(token for token, code in codes if code == 0))
-        expect({code for _, code in codes} <= {0, 4}, True)
-        expect(passed[-1], max(tokens))
-        expect(fence.highest(), max(tokens))
+        assert lines == [f"{what} {token}" for token in passed for what in ("begin", "end")]
+        assert passed == sorted(passed)
+        assert sorted(passed) == sorted(token for token, code in codes if code == 0)
+        assert ({code for _, code in codes} <= {0, 4}) is True
+        assert passed[-1] == max(tokens)
+        assert fence.highest() == max(tokens)
 
 
 if __name__ == "__main__":

@@ -16,22 +16,20 @@ import threading
 from http.server import ThreadingHTTPServer
 from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
-from trio import BIN, Trio, await_condition, run_cases  # noqa: E402  (the path must be set first)
+from tests.harness.cluster import Cluster
+from tests.harness.paths import BIN
+from tests.harness.waiting import await_condition
+from tests.integration.cases import run_cases
 
 PAGE = Path(sys.argv.pop(1)).read_text()
 BLOCKS = {name: (language, code) for name, language, code in
           re.findall(r"<!-- run: (\w+) -->\n```(\w+)\n(.*?)```", PAGE, re.DOTALL)}
 
 
-def expect(actual, wanted):
-    assert actual == wanted, f"{actual!r} instead of {wanted!r}"
-
-
 def recipe(name):
     """Returns the definitions of a Python block on the page."""
     language, code = BLOCKS[name]
-    expect(language, "python")
+    assert language == "python"
     names = {}
     exec(compile(code, f"fencing.md: {name}", "exec"), names)  # the page is ours
     return names
@@ -46,9 +44,9 @@ def raises(kind, call, *arguments):
 
 
 def every_block_of_code_is_run():
-    expect(set(BLOCKS), {"row", "table", "file", "http"})
+    assert set(BLOCKS) == {"row", "table", "file", "http"}
     languages = re.findall(r"^```(?!text$)(\w+)$", PAGE, re.MULTILINE)
-    expect(sorted(languages), sorted(language for language, _ in BLOCKS.values()))
+    assert sorted(languages) == sorted(language for language, _ in BLOCKS.values())
 
 
 def a_row_keeps_its_largest_token():
@@ -63,8 +61,7 @@ def a_row_keeps_its_largest_token():
         wide = str(2**62 + 1)  # more than 53 bits
         row["ship"](store, "o2", "wide", wide)
         assert raises(row["Fenced"], row["ship"], store, "o2", "late", str(2**62))
-        expect(store.execute("SELECT * FROM shipments ORDER BY order_id").fetchall(),
-               [("o1", "second", 35), ("o2", "wide", 2**62 + 1)])
+        assert store.execute("SELECT * FROM shipments ORDER BY order_id").fetchall() == [("o1", "second", 35), ("o2", "wide", 2**62 + 1)]
         store.close()
 
 
@@ -80,9 +77,9 @@ def a_fence_and_its_effects_are_one_transaction():
         # A failed effect also rolls back its token.
         assert raises(sqlite3.Error, transfer, store, "order 1", "40", "ann", {}, 100)
         transfer(store, "order 1", "35", "ann", "bob", 4)
-        expect(store.execute("SELECT account, sum(cents) FROM bookings GROUP BY account ORDER BY account").fetchall(),
-               [("ann", -12), ("bob", 12)])
-        expect(store.execute("SELECT * FROM fences").fetchall(), [("order 1", 35)])
+        assert store.execute("SELECT account, sum(cents) FROM bookings GROUP BY account ORDER BY account").fetchall() == [
+            ("ann", -12), ("bob", 12)]
+        assert store.execute("SELECT * FROM fences").fetchall() == [("order 1", 35)]
         store.close()
 
 
@@ -105,8 +102,8 @@ def many_connections_write_in_growing_order():
         passed = [int(row[0]) for row in
                   store.execute("SELECT account FROM bookings WHERE cents > 0 ORDER BY rowid")]
         store.close()
-        expect(passed, sorted(passed))
-        expect(passed[-1], 30)
+        assert passed == sorted(passed)
+        assert passed[-1] == 30
 
 
 def a_server_answers_409_to_a_smaller_token():
@@ -122,15 +119,15 @@ def a_server_answers_409_to_a_smaller_token():
             connection.close()
             return answer.status, text.strip()
 
-        expect(put("/orders/1", "33", "first"), (200, "stored"))
-        expect(put("/orders/1", "35", "second"), (200, "stored"))
-        expect(put("/orders/1", "34", "late"), (409, "token 34 is smaller than 35"))
-        expect(server.RequestHandlerClass.orders["/orders/1"], (35, b"second"))
-        expect(put("/orders/1", "35", "again"), (200, "stored"))
-        expect(put("/orders/2", "34")[0], 200)
+        assert put("/orders/1", "33", "first") == (200, "stored")
+        assert put("/orders/1", "35", "second") == (200, "stored")
+        assert put("/orders/1", "34", "late") == (409, "token 34 is smaller than 35")
+        assert server.RequestHandlerClass.orders["/orders/1"] == (35, b"second")
+        assert put("/orders/1", "35", "again") == (200, "stored")
+        assert put("/orders/2", "34")[0] == 200
         for wrong in (None, "", "-1", "x", "3.5", "\u00b2".encode("latin-1")):
-            expect(put("/orders/1", wrong)[0], 400)
-        expect(server.RequestHandlerClass.orders["/orders/1"], (35, b"again"))
+            assert put("/orders/1", wrong)[0] == 400
+        assert server.RequestHandlerClass.orders["/orders/1"] == (35, b"again")
     finally:
         server.shutdown()
         thread.join()
@@ -139,17 +136,17 @@ def a_server_answers_409_to_a_smaller_token():
 
 def the_shell_recipe_writes_behind_its_fence():
     language, code = BLOCKS["file"]
-    expect(language, "sh")
-    with Trio(managers=1) as trio, tempfile.TemporaryDirectory() as folder:
+    assert language == "sh"
+    with Cluster(managers=1) as cluster, tempfile.TemporaryDirectory() as folder:
         (Path(folder) / "state").mkdir()
-        trio.produce("reports", ["the report"])
-        environment = {**os.environ, "BATON_MANAGER": trio.addresses(), "PATH": f"{BIN}:{os.environ['PATH']}"}
+        cluster.produce("reports", ["the report"])
+        environment = {**os.environ, "BATON_MANAGER": cluster.addresses(), "PATH": f"{BIN}:{os.environ['PATH']}"}
         done = subprocess.run(["sh", "-ec", code], cwd=folder, env=environment, capture_output=True, text=True, timeout=120,
                               check=False)
-        expect((done.returncode, done.stderr), (0, ""))
+        assert (done.returncode, done.stderr) == (0, "")
         assert "\tdone\t" in done.stdout, done.stdout
-        expect((Path(folder) / "state/report").read_text(), "the report")
-        expect((Path(folder) / "state/report.fence").read_text().split()[:2], ["baton-fence", "1"])
+        assert (Path(folder) / "state/report").read_text() == "the report"
+        assert (Path(folder) / "state/report.fence").read_text().split()[:2] == ["baton-fence", "1"]
 
 
 # The command of both consumers. It records its token, waits for the test, and tries both effects.
@@ -181,7 +178,7 @@ sys.exit(0 if sql == "written" and fence.returncode == 0 else 1)
 
 
 def a_consumer_that_stood_still_beyond_its_lease_changes_nothing():
-    with Trio(managers=2) as trio, tempfile.TemporaryDirectory() as temporary:
+    with Cluster(managers=2) as cluster, tempfile.TemporaryDirectory() as temporary:
         folder = Path(temporary)
         (folder / "row.py").write_text(BLOCKS["row"][1])
         (folder / "effect.py").write_text(EFFECT)
@@ -190,7 +187,7 @@ def a_consumer_that_stood_still_beyond_its_lease_changes_nothing():
 
         def consumer(who):
             command = f"exec /usr/bin/python3 {folder}/effect.py {folder} {BIN}/baton {who}"
-            process = subprocess.Popen(trio.command("consume", "-q", "orders", "-n", 1, "--wait", "90s", "--lease", "3s",
+            process = subprocess.Popen(cluster.command("consume", "-q", "orders", "-n", 1, "--wait", "90s", "--lease", "3s",
                                                  "--exec", command),
                                     stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
             consumers.append(process)
@@ -202,10 +199,10 @@ def a_consumer_that_stood_still_beyond_its_lease_changes_nothing():
             return file.read_text().split()
 
         try:
-            [task] = trio.produce("orders", ["an order"])
+            [task] = cluster.produce("orders", ["an order"])
             first = consumer("first")
             group, old_token, old_task, old_attempt = started("first")
-            expect((old_task, old_attempt), (task, "1"))
+            assert (old_task, old_attempt) == (task, "1")
             stopped = [first.pid, int(group)]
             os.kill(first.pid, signal.SIGSTOP)
             os.killpg(int(group), signal.SIGSTOP)
@@ -214,28 +211,28 @@ def a_consumer_that_stood_still_beyond_its_lease_changes_nothing():
                 (folder / "second.go").touch()
                 second = consumer("second")
                 out, error = second.communicate(timeout=120)
-                expect((second.returncode, out.split("\t")[:2]), (0, [task, "done"]))
+                assert (second.returncode, out.split("\t")[:2]) == (0, [task, "done"])
                 _, new_token, new_task, new_attempt = started("second")
-                expect((new_task, int(new_attempt) > 1, int(new_token) > int(old_token)), (task, True, True))
-                expect((folder / "second.said").read_text(), "written\n0\n")
+                assert (new_task, int(new_attempt) > 1, int(new_token) > int(old_token)) == (task, True, True)
+                assert (folder / "second.said").read_text() == "written\n0\n"
                 assert not (folder / "first.said").exists(), "the first one did not stand still"
             finally:
                 os.killpg(stopped[1], signal.SIGCONT)
                 os.kill(stopped[0], signal.SIGCONT)
             out, error = first.communicate(timeout=120)
-            expect(first.returncode, 4)
+            assert first.returncode == 4
             assert "superseded" in error, error
             await_condition((folder / "first.said").exists, 60, "the first one has tried")
             sql, code, *said = (folder / "first.said").read_text().splitlines()
-            expect((sql, code), ("fenced", "4"))
+            assert (sql, code) == ("fenced", "4")
             assert f"token {old_token} is smaller than {new_token}" in said[0], said
             with sqlite3.connect(folder / "store") as store:
-                expect(store.execute("SELECT * FROM shipments").fetchall(), [("order", "second", int(new_token))])
+                assert store.execute("SELECT * FROM shipments").fetchall() == [("order", "second", int(new_token))]
             store.close()
-            expect((folder / "effects").read_text(), f"second {new_token}\n")
+            assert (folder / "effects").read_text() == f"second {new_token}\n"
             # Without a fence, the late attempt wrote last.
-            expect((folder / "unfenced").read_text(), "second\nfirst\n")
-            expect(trio.rows("task", "show", task)[0]["state"], "done")
+            assert (folder / "unfenced").read_text() == "second\nfirst\n"
+            assert cluster.rows("task", "show", task)[0]["state"] == "done"
         finally:
             for process in consumers:
                 process.kill()

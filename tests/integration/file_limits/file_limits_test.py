@@ -10,20 +10,22 @@ import signal
 import subprocess
 import sys
 import tempfile
-from pathlib import Path
 
 sys.path.insert(0, sys.argv.pop(1))
-sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "python_client"))
 try:
     import google.protobuf  # noqa: F401
 except ImportError:
     print("skipped: python3-protobuf is not installed")
     sys.exit(77)
 
-from baton_client import BatonError, Connection, ConnectionLost
+from tests.integration.python_client.baton_client import BatonError, Connection, ConnectionLost
 from proto import error_pb2 as error
-from trio import BIN, Daemon, Trio, await_condition, run_cases
-from watched import check_log
+from tests.harness.paths import BIN
+from tests.harness.daemon import Daemon
+from tests.harness.cluster import Cluster
+from tests.harness.waiting import await_condition
+from tests.integration.cases import run_cases
+from tests.harness.watched import check_log
 
 FILES = 256
 CLIENTS = 400  # more than that
@@ -36,7 +38,7 @@ class Frugal(Daemon):
         return ["prlimit", f"--nofile={FILES}:{FILES}", *super().command()]
 
 
-class FrugalTrio(Trio):
+class FrugalTrio(Cluster):
     """Every daemon is frugal."""
 
     def __init__(self, **options):
@@ -44,11 +46,9 @@ class FrugalTrio(Trio):
         self.center.__class__ = Frugal
 
     def add_manager(self, name):
-        start, self._start = self._start, False
         manager = super().add_manager(name)
-        self._start = start
         manager.__class__ = Frugal
-        return manager.start()
+        return manager
 
 
 def crowd(address, clients=CLIENTS):
@@ -79,13 +79,13 @@ def open_files(daemon):
 
 
 def a_manager_with_more_clients_than_files_refuses_them_and_keeps_storing():
-    with FrugalTrio(managers=2) as trio:
-        manager = trio.managers[0]
+    with FrugalTrio(managers=2) as cluster:
+        manager = cluster.managers[0]
         lowered = re.search(r"the file limit is below the connection limit .*lowered_to=(\d+)", manager.said())
         assert lowered and 10 <= int(lowered.group(1)) < FILES, manager.said()
-        trio.produce("before", ["a", "b"], managers=manager.address)
+        cluster.produce("before", ["a", "b"], managers=manager.address)
         # The other manager must connect first. Later it would be let in above the limit, and use up the room that is freed below.
-        trio.consume("before", 1, managers=trio.managers[1].address)
+        cluster.consume("before", 1, managers=cluster.managers[1].address)
         inside, codes = crowd(manager.address)
         try:
             assert set(codes) == {error.RETRY_LATER}, set(codes)
@@ -95,31 +95,31 @@ def a_manager_with_more_clients_than_files_refuses_them_and_keeps_storing():
             inside.pop().close()
             connection = await_condition(lambda: crowd(manager.address, 1)[0], 10, "there is room for one again")[0]
             connection.close()
-            trio.produce("large", ["x" * 900_000] * 60, managers=manager.address)
+            cluster.produce("large", ["x" * 900_000] * 60, managers=manager.address)
             assert "Too many open files" not in manager.said(), manager.said()[-2000:]
         finally:
             for connection in inside:
                 connection.close()
-        assert len(trio.consume("large", 60)) == 60
-        assert all(daemon.alive() for daemon in trio.daemons())
+        assert len(cluster.consume("large", 60)) == 60
+        assert all(daemon.alive() for daemon in cluster.daemons())
 
 
 def connections_that_never_say_hello_do_not_keep_others_out():
-    with FrugalTrio(managers=1) as trio:
-        host, port = trio.managers[0].address.rsplit(":", 1)
+    with FrugalTrio(managers=1) as cluster:
+        host, port = cluster.managers[0].address.rsplit(":", 1)
         silent = subprocess.Popen(
             [sys.executable, "-c", "import socket,sys,time\n"
              f"kept=[socket.create_connection(({host!r}, {port})) for _ in range({CLIENTS})]\n"
              "print('there', flush=True); sys.stdin.read()"], stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
         try:
             assert silent.stdout.readline() == "there\n"
-            trio.produce("q", ["a"])
-            assert [row["payload"] for row in trio.consume("q", 1)] == ["a"]
+            cluster.produce("q", ["a"])
+            assert [row["payload"] for row in cluster.consume("q", 1)] == ["a"]
         finally:
             silent.stdin.close()
             silent.wait()
             silent.stdout.close()
-        assert all(daemon.alive() for daemon in trio.daemons())
+        assert all(daemon.alive() for daemon in cluster.daemons())
 
 
 def a_cluster_in_one_process_shares_its_files():

@@ -10,7 +10,7 @@ import tempfile
 import textwrap
 from pathlib import Path
 
-from cases import run_cases
+from tests.integration.cases import run_cases
 
 PRELUDE = """
 import os, signal, sys

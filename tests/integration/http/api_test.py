@@ -4,24 +4,23 @@ import gzip
 import json
 import re
 import subprocess
-import sys
 import unittest
-from pathlib import Path
 from typing import Any
 
-from agent_process import AgentProcess
-from checked_api import DOCUMENT, OPERATIONS, SEEN, Api, Events, check, expect, fields_of
-from exchange_cases import exchanges_and_the_headers_of_messages_are_shown
-from scripted_agents import SAVES_WHEN_ALLOWED, running_agent
-from topic_cases import topic_cases
-from stall_cases import a_queue_behind_a_dead_tombstone_has_stopped_and_says_why
-from trio import BIN, Trio, await_condition, run_cases
-from worker_cases import worker_cases
-from workflow_cases import workflow_cases
+from tests.harness.agent_process import AgentProcess
+from tests.harness.cluster import Cluster
+from tests.harness.paths import BIN
+from tests.harness.scripted_agents import SAVES_WHEN_ALLOWED, running_agent
+from tests.harness.waiting import await_condition
+from tests.integration.cases import run_cases
+from tests.integration.http.checked_api import DOCUMENT, OPERATIONS, SEEN, Api, Events, check, expect, fields_of
+from tests.integration.http.exchange_cases import exchanges_and_the_headers_of_messages_are_shown
+from tests.integration.http.schedule_cases import schedules_are_set_listed_run_and_removed
+from tests.integration.http.stall_cases import a_queue_behind_a_dead_tombstone_has_stopped_and_says_why
+from tests.integration.http.topic_cases import topic_cases
+from tests.integration.http.worker_cases import worker_cases
+from tests.integration.http.workflow_cases import workflow_cases
 
-sys.path.append(str(Path(__file__).resolve().parents[1] / "security"))
-from schedule_cases import schedules_are_set_listed_run_and_removed  # noqa: E402
-from secured import Secured  # noqa: E402  (the path must be set first)
 
 NOBODY = str((1 << 44) + 10**9)
 
@@ -472,7 +471,7 @@ def a_worker_that_ended_has_left_and_a_killed_one_has_not() -> None:
 
 def the_cluster_is_shown_and_a_lost_manager_removed() -> None:
     events = Events(A)
-    third = TRIO.add_manager("m3")
+    third = TRIO.add_manager("m3").start()
     events.until(event="manager", manager="m3", change="up")
     task = A.make("far")
     Api(third.http)(f"POST {A.claim('far')['url']}/complete", {"result": "kept at m3"})
@@ -503,7 +502,7 @@ def the_cluster_is_shown_and_a_lost_manager_removed() -> None:
 
 
 def a_log_is_read_in_pages_and_as_events() -> None:
-    with Trio(managers=2, http=True) as trio, AgentProcess(trio, "writer"):
+    with Cluster(managers=2, http=True) as trio, AgentProcess(trio, "writer"):
         api = Api(trio.managers[1].http)
         api("PATCH /queues/default", {"logBytes": 10})
         events, alone = Events(api, "logs=true"), Events(api, "stream=log")
@@ -543,7 +542,7 @@ def a_log_is_read_in_pages_and_as_events() -> None:
 
 
 def a_manager_whose_shard_lacks_its_copies_says_so() -> None:
-    with Trio(managers=1, http=True, center_arguments=["--replicas", "3"], start=False) as trio:
+    with Cluster(managers=1, http=True, center_arguments=["--replicas", "3"], start=False) as trio:
         trio.center.start()
         manager, = trio.managers
         manager.arguments[manager.arguments.index("--center") + 1] = trio.center.address
@@ -554,12 +553,12 @@ def a_manager_whose_shard_lacks_its_copies_says_so() -> None:
 
 
 def so_does_one_that_has_never_reached_the_center() -> None:
-    with Trio(managers=1, http=True, start=False) as trio:
+    with Cluster(managers=1, http=True, start=False) as trio:
         expect(Api(trio.managers[0].start().http)("GET /info"), {"refusesTasks": True})
 
 
 def zones_backups_and_moves_are_shown() -> None:
-    with Trio(managers=2, http=True, manager_arguments=["--zone", "east", "--move-rate", "1KiB"]) as trio:
+    with Cluster(managers=2, http=True, manager_arguments=["--zone", "east", "--move-rate", "1KiB"]) as trio:
         api = Api(trio.managers[0].http)
         for _ in range(8):  # so much that the move does not end
             api.make("large", payload="x" * 400_000)
@@ -606,11 +605,11 @@ def integers_and_lengths_are_described_as_they_are() -> None:
 def a_caller_learns_who_it_is_and_history_names_it() -> None:
     expect(A("GET /whoami"), {"user": None, "shown": "nothing", "allow": ["admin"]})
     A("POST /login", status=400)
-    with Secured() as cluster:
+    with Cluster(managers=1, tls=True) as cluster:
         cluster.baton("user", "add", "ann", "--allow", "look,produce:q")
         secret = cluster.rows("secret", "add", "ann", "--expires", "1d")[0]
         api = Api(cluster.door().http)
-        api.connect = lambda: cluster.https(cluster.door())
+        api.connect = lambda: cluster.security.https(cluster.door())
         api("GET /whoami", status=401)
         expect(api.headers["WWW-Authenticate"], 'Bearer realm="baton"')
         api.always = {"Authorization": f"bearer  {secret['secret']} "}
@@ -624,7 +623,7 @@ def a_caller_learns_who_it_is_and_history_names_it() -> None:
         expect(events.next(), {"taskId": task, "user": "ann"})
         for request in (f"GET /tasks/{task}/history", "GET /events/past"):
             expect(api(request)["events"][0], {"cause": "created", "user": "ann"})
-        api.always = {"Authorization": "Bearer " + cluster.add_user("eye", "look:*")}
+        api.always = {"Authorization": "Bearer " + cluster.security.add_user("eye", "look:*")}
         expect(api("GET /managers")["managers"][0], {"tls": "required", "auth": True})
 
 
@@ -688,7 +687,7 @@ def the_check_notices_an_answer_that_fits_two_choices() -> None:
         check({"oneOf": choices}, "", {"a": 1, "b": 2})
 
 
-with Trio(managers=2, http=True) as TRIO, Trio(managers=2, http=True) as SECOND:
+with Cluster(managers=2, http=True) as TRIO, Cluster(managers=2, http=True) as SECOND:
     A, B = (Api(manager.http) for manager in TRIO.managers)
     run_cases([
         a_task_goes_through_its_statuses_at_any_manager,

@@ -8,8 +8,10 @@ from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
-from checked_api import Api, expect
-from trio import Trio, await_condition, run_cases
+from tests.harness.cluster import Cluster
+from tests.harness.waiting import await_condition
+from tests.integration.cases import run_cases
+from tests.integration.http.checked_api import Api, expect
 
 
 def head(request: str, length: int, *headers: str) -> bytes:
@@ -138,7 +140,7 @@ def the_kernel_hides_little_of_what_a_slow_reader_has_not_read() -> None:
         assert unsent < 256 << 10, unsent
 
 
-with Trio(managers=1, http=True) as TRIO:
+with Cluster(managers=1, http=True) as TRIO:
     API = Api(TRIO.managers[0].http)
     run_cases([
         text_that_was_cut_inside_an_emoji_and_huge_numbers_are_taken,

@@ -5,16 +5,17 @@ from decimal import Decimal
 
 import pika
 
-from checked_api import Api, expect
-from trio import Trio, await_condition
+from tests.harness.cluster import Cluster
+from tests.harness.waiting import await_condition
+from tests.integration.http.checked_api import Api, expect
 
 
 def exchanges_and_the_headers_of_messages_are_shown() -> None:
-    with Trio(managers=1, http=True, manager_arguments=["--amqp", "127.0.0.1:0"]) as trio:
-        manager, = trio.managers
+    with Cluster(managers=1, http=True, manager_arguments=["--amqp", "127.0.0.1:0"]) as cluster:
+        manager, = cluster.managers
         api = Api(manager.http)
-        expect(api(f"GET /tasks/{trio.produce('plain', ['x'])[0]}/headers"), {"headersBase64": "", "amqp": None})
-        expect(trio.rows("exchange", "ls"), [])
+        expect(api(f"GET /tasks/{cluster.produce('plain', ['x'])[0]}/headers"), {"headersBase64": "", "amqp": None})
+        expect(cluster.rows("exchange", "ls"), [])
         address = await_condition(lambda: re.search(r'\bamqp address="?([^\s"]+)', manager.said()), 60, "the door is open")[1]
         with pika.BlockingConnection(pika.URLParameters(f"amqp://{address}")) as connection:
             channel = connection.channel()

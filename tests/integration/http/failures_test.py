@@ -7,8 +7,10 @@ from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack, closing
 from http.client import HTTPConnection
 
-from checked_api import ROOT, Api, Events, expect
-from trio import Trio, await_condition, run_cases
+from tests.harness.cluster import Cluster
+from tests.harness.waiting import await_condition
+from tests.integration.cases import run_cases
+from tests.integration.http.checked_api import ROOT, Api, Events, expect
 
 
 def await_waiting(api: Api, queue: str, workers: int) -> None:
@@ -16,12 +18,12 @@ def await_waiting(api: Api, queue: str, workers: int) -> None:
 
 
 def a_claim_outlives_the_manager_that_handed_it_out() -> None:
-    with Trio(managers=2, http=True) as trio:
-        dying, other = (Api(manager.http) for manager in trio.managers)
+    with Cluster(managers=2, http=True) as cluster:
+        dying, other = (Api(manager.http) for manager in cluster.managers)
         tasks = [other.make("q") for _ in range(3)]
         claims = [dying.claim("q", lease="5m") for _ in tasks]
         events = Events(other)
-        trio.managers[0].kill()
+        cluster.managers[0].kill()
         events.until(event="manager", change="down")
         for claim, end in zip(claims, ("complete", "fail?dead", "release")):
             for step in ("heartbeat", "checkpoint?checkpoint=7", end):
@@ -31,21 +33,21 @@ def a_claim_outlives_the_manager_that_handed_it_out() -> None:
 
 def the_urllib_example_survives_kill_9() -> None:
     count = 200
-    with Trio(managers=2, http=True) as trio:
-        other = Api(trio.managers[1].http)
+    with Cluster(managers=2, http=True) as cluster:
+        other = Api(cluster.managers[1].http)
         other("PATCH /queues/squares", {"lease": 3})
         events = Events(other, "queue=squares")
-        example = [sys.executable, str(ROOT / "docs/examples/squares.py"), ",".join(one.http for one in trio.managers)]
+        example = [sys.executable, str(ROOT / "docs/examples/squares.py"), ",".join(one.http for one in cluster.managers)]
         with subprocess.Popen([*example, "work"]) as worker:
             try:
                 with subprocess.Popen([*example, "produce"], stdin=subprocess.PIPE, stdout=subprocess.PIPE,
                                       text=True, bufsize=1) as producer:
                     print(*range(count - 10), sep="\n", file=producer.stdin)
                     events.until(state="done")
-                    trio.managers[0].kill()
+                    cluster.managers[0].kill()
                     tasks = producer.communicate("\n".join(map(str, range(count - 10, count))), 120)[0].split()
                 events.until(state="done", taskId=tasks[-1])
-                trio.managers[0].start()  # it has payloads and results
+                cluster.managers[0].start()  # it has payloads and results
                 await_condition(lambda: other("GET /queues/squares")["done"] == count, 90, "all are done")
             finally:
                 worker.kill()
@@ -54,11 +56,11 @@ def the_urllib_example_survives_kill_9() -> None:
 
 
 def without_a_center_plain_tasks_are_confirmed_and_streams_go_on_afterwards() -> None:
-    with Trio(managers=1, http=True) as trio:
-        api = Api(trio.managers[0].http)
-        trio.produce("q", ["before"])  # The manager knows the queues, and its door has made no task yet.
+    with Cluster(managers=1, http=True) as cluster:
+        api = Api(cluster.managers[0].http)
+        cluster.produce("q", ["before"])  # The manager knows the queues, and its door has made no task yet.
         events = Events(api)
-        trio.center.kill()
+        cluster.center.kill()
         events.until(event="center", change="down")
         asked = {request: api.send(request) for request in
                  ("GET /tasks", "GET /events/past", "POST /queues/q/claims", "POST /tasks?payload=x&queue=q&requestId=k")}
@@ -69,7 +71,7 @@ def without_a_center_plain_tasks_are_confirmed_and_streams_go_on_afterwards() ->
         for request in ("GET /queues", "GET /events/past", "POST /tasks?payload=x&queue=q&requestId=refused"):
             assert "has been away for" in api(request, status=503)["detail"]
         api.make("q")
-        trio.center.start()
+        cluster.center.start()
         assert any(event.get("change") == "up" for event in events.until(taskId=task))
         assert "centerAwayFor" not in api("GET /info")
         api.make("q", requestId="refused", payload="another")
@@ -77,8 +79,8 @@ def without_a_center_plain_tasks_are_confirmed_and_streams_go_on_afterwards() ->
 
 
 def a_caller_who_hangs_up_holds_nothing_and_sigterm_answers_who_waits() -> None:
-    with Trio(managers=1, http=True) as trio:
-        api = Api(trio.managers[0].http)
+    with Cluster(managers=1, http=True) as cluster:
+        api = Api(cluster.managers[0].http)
         poll = api.send("POST /queues/q/claims?wait=5m&lease=1h")
         await_waiting(api, "q", 1)
         poll.close()
@@ -88,14 +90,14 @@ def a_caller_who_hangs_up_holds_nothing_and_sigterm_answers_who_waits() -> None:
         waited = api.send("POST /tasks?payload=x&queue=q", Prefer="wait=300")
         await_waiting(api, "empty", 1)
         Events(api, "from=1").until(taskId=str(int(task) + 1))
-        expect(trio.managers[0].terminate(), 0)
+        expect(cluster.managers[0].terminate(), 0)
         expect(api.answer("POST /queues/empty/claims", poll), {"claims": []})
         api.answer("POST /tasks", waited, 202)
 
 
 def a_full_queue_holds_up_no_other() -> None:
-    with Trio(managers=1, http=True) as trio:
-        api = Api(trio.managers[0].http)
+    with Cluster(managers=1, http=True) as cluster:
+        api = Api(cluster.managers[0].http)
         api("PATCH /queues/full", {"maxTasks": 1})
         api.make("full")
         refused = api.send("POST /tasks", {"queue": "full"})
@@ -104,8 +106,8 @@ def a_full_queue_holds_up_no_other() -> None:
 
 
 def large_results_reach_many_callers_at_once() -> None:
-    with Trio(managers=1, http=True) as trio:
-        api = Api(trio.managers[0].http)
+    with Cluster(managers=1, http=True) as cluster:
+        api = Api(cluster.managers[0].http)
         task = api.make("q")
         api(f"POST {api.claim('q')['url']}/complete", {"result": "x" * 2**20})
         with ThreadPoolExecutor(24) as pool:
@@ -113,18 +115,18 @@ def large_results_reach_many_callers_at_once() -> None:
 
 
 def one_connection_too_many_is_told_so() -> None:
-    with Trio(managers=1, http=True, manager_arguments=["--http-connections-max", "2"]) as trio:
-        host, port = trio.managers[0].http.split(":")
+    with Cluster(managers=1, http=True, manager_arguments=["--http-connections-max", "2"]) as cluster:
+        host, port = cluster.managers[0].http.split(":")
         with socket.create_connection((host, int(port))), socket.create_connection((host, int(port))):
-            expect(Api(trio.managers[0].http)("GET /info", status=503), {"code": "retry_later"})
+            expect(Api(cluster.managers[0].http)("GET /info", status=503), {"code": "retry_later"})
 
 
 def probes_and_scrapes_are_answered_however_many_connections_are_idle() -> None:
     limit = ["--http-connections-max", "2"]
     with_amqp = [*limit, "--amqp", "127.0.0.1:0"]
-    with Trio(managers=1, http=True, center_arguments=limit, manager_arguments=with_amqp) as trio, ExitStack() as idle:
-        trio.produce("q", ["x"])
-        for daemon in trio.daemons():
+    with Cluster(managers=1, http=True, center_arguments=limit, manager_arguments=with_amqp) as cluster, ExitStack() as idle:
+        cluster.produce("q", ["x"])
+        for daemon in cluster.daemons():
             host, port = daemon.http.split(":")
             for _ in range(200):
                 idle.enter_context(socket.create_connection((host, int(port))))

@@ -1,6 +1,6 @@
 """The case of api_test.py for schedules. It runs it, because it checks that all of openapi.json is exercised."""
-from checked_api import Api, expect
-from secured import Secured
+from tests.harness.cluster import Cluster
+from tests.integration.http.checked_api import Api, expect
 
 NEVER_SOON = {"queue": "mail", "cron": "30 2 29 feb *", "zone": "Europe/Berlin"}
 OPTIONS = {"taskType": "digest", "priority": 9, "executionTimeout": 60, "maxAttempts": 2, "maxExpiries": 3, "maxTotalAttempts": 4,
@@ -44,14 +44,14 @@ def check_lists(api: Api) -> None:
 
 
 def schedules_are_set_listed_run_and_removed() -> None:
-    with Secured() as cluster:
+    with Cluster(managers=1, tls=True) as cluster:
         api = Api(cluster.door().http)
-        api.connect = lambda: cluster.https(cluster.door())
-        secret = cluster.add_user("shop", "produce,consume,look,operate:*")
+        api.connect = lambda: cluster.security.https(cluster.door())
+        secret = cluster.security.add_user("shop", "produce,consume,look,operate:*")
         api.always = {"Authorization": f"Bearer {secret}"}
         check_definitions(api)
         check_lists(api)
-        api.always = {"Authorization": f"Bearer {cluster.add_user('eye', 'look:*')}"}
+        api.always = {"Authorization": f"Bearer {cluster.security.add_user('eye', 'look:*')}"}
         cluster.baton("user", "remove", "shop")
         shown, = api("GET /schedules")["schedules"]
         assert shown["user"] == "shop" and "may no longer produce" in shown["problem"], shown

@@ -3,8 +3,9 @@ import base64
 import functools
 from collections.abc import Callable
 
-from checked_api import Api, Events, expect
-from trio import Trio, await_condition
+from tests.harness.cluster import Cluster
+from tests.harness.waiting import await_condition
+from tests.integration.http.checked_api import Api, Events, expect
 
 
 def publish(api, topic, *subjects):
@@ -183,13 +184,13 @@ def a_stream_waits_for_a_slow_reader_and_keeps_nothing_for_it(a, b):
 
 
 def a_stream_outlasts_its_topics_leader_and_needs_no_center(*_):
-    with Trio(managers=2, http=True) as trio:
-        api = Api(trio.managers[0].http)
+    with Cluster(managers=2, http=True) as cluster:
+        api = Api(cluster.managers[0].http)
         api("POST /topics", {"name": "t"})
         publish(api, "t", "one")
         api("PUT /topics/t/subscriptions/q")
         name = api("GET /topics/t")["leader"]
-        leader, other = sorted(trio.managers, key=lambda manager: manager.name != name)
+        leader, other = sorted(cluster.managers, key=lambda manager: manager.name != name)
         api = Api(other.http)
         stream = Events(api, topic="t")
         stream.until(event="caughtUp")
@@ -200,7 +201,7 @@ def a_stream_outlasts_its_topics_leader_and_needs_no_center(*_):
         expect(stream.next(), {"event": "link", "change": "down"})
         leader.start()
         expect(stream.next(), {"event": "link", "change": "up"})
-        trio.center.kill()
+        cluster.center.kill()
         publish(api, "t", "two")
         expect(stream.next(), {"offset": 2, "subject": "two"})
         expect(api("GET /topics/t")["subscriptions"], [{"queue": "q", "match": [], "ahead": 10000}])

@@ -1,14 +1,10 @@
 """The cases of api_test.py for what a client library needs: numbered tasks, several queues and lists of operations."""
 import functools
-import sys
 from collections import Counter
-from pathlib import Path
 
-from checked_api import Api, expect
-from trio import Trio, await_condition
-
-sys.path.append(str(Path(__file__).resolve().parents[1] / "security"))
-from secured import Secured
+from tests.harness.cluster import Cluster
+from tests.harness.waiting import await_condition
+from tests.integration.http.checked_api import Api, expect
 
 
 def on(claim, op, **fields):
@@ -184,7 +180,7 @@ def a_numbered_list_is_refused_item_by_item_without_a_wait(a, b):
 
 
 def a_first_try_needs_no_center_and_a_repeat_says_when_its_outcome_is_unknown(*_):
-    with Trio(managers=1, http=True) as trio:
+    with Cluster(managers=1, http=True) as trio:
         manager, = trio.managers
         api = Api(manager.http)
         api.make("q")
@@ -201,11 +197,11 @@ def a_first_try_needs_no_center_and_a_repeat_says_when_its_outcome_is_unknown(*_
 
 
 def users_have_their_own_numbers_and_learn_nothing_of_other_queues(*_):
-    with Secured() as cluster:
+    with Cluster(managers=1, tls=True) as cluster:
         ann, bob = Api(cluster.door().http), Api(cluster.door().http)
         for api, name in ((ann, "ann"), (bob, "bob")):
-            api.connect = lambda: cluster.https(cluster.door())
-            api.always = {"Authorization": "Bearer " + cluster.add_user(name, "produce:both", f"produce,consume:{name}")}
+            api.connect = lambda: cluster.security.https(cluster.door())
+            api.always = {"Authorization": "Bearer " + cluster.security.add_user(name, "produce:both", f"produce,consume:{name}")}
         assert ann(numbered(1, 1), {"queue": "both"}, 201) != bob(numbered(1, 1), {"queue": "both"}, 201)
         expect(codes(bob(numbered(1, 2), [{"queue": "ann"}, {"queue": "bob"}])["tasks"]), ["denied", "ok"])
         task = ann.make("ann", requestId="k")

@@ -3,9 +3,10 @@ import functools
 import json
 from datetime import datetime
 
-from checked_api import Api, expect
-from trio import Trio, await_condition
-from worker_cases import on, operate
+from tests.harness.cluster import Cluster
+from tests.harness.waiting import await_condition
+from tests.integration.http.checked_api import Api, expect
+from tests.integration.http.worker_cases import on, operate
 
 
 def post_bytes(api, path, body):
@@ -133,11 +134,11 @@ def awaited_children_are_kept_until_their_parent_saves_a_step(a, b):
 
 
 def a_task_whose_steps_are_lost_is_dead(*_):
-    with Trio(managers=2, http=True) as trio:
-        a, b = (Api(manager.http) for manager in trio.managers)
+    with Cluster(managers=2, http=True) as cluster:
+        a, b = (Api(manager.http) for manager in cluster.managers)
         task = a.make("q")
         b(f"POST {a.claim('q')['url']}/release", {"signal": "go", "checkpoint": "charged"})
-        trio.managers[1].terminate()
+        cluster.managers[1].terminate()
         await_condition(lambda: a.send("DELETE /managers/m2").getresponse().status == 204, 60, "m2 is removed")
         expect(a(f"GET /tasks/{task}/checkpoint", status=500), {"code": "data_loss"})
         a(f"POST /tasks/{task}/signals/go")
@@ -146,7 +147,7 @@ def a_task_whose_steps_are_lost_is_dead(*_):
             expect(a("POST /queues/q/claims?wait=0.1"), {"claims": []})
             return a(f"GET /tasks/{task}")["state"] == "dead"
         await_condition(dead_and_never_delivered, 60, "it is dead")
-        shown, = trio.rows("dead", "show", task)
+        shown, = cluster.rows("dead", "show", task)
         assert shown["cause"] == "steps_lost" and "checkpoint is lost" in shown["reason"], shown
         a(f"POST /tasks/{task}/redrive")
         expect(a.claim("q"), {"checkpoint": None})

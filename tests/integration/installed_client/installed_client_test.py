@@ -10,9 +10,8 @@ import sys
 import tempfile
 from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
-from installed import build_program, compilers, install, run  # noqa: E402  (the path must be set first)
-from trio import Trio  # noqa: E402
+from tests.harness.cluster import Cluster
+from tests.harness.installed import build_program, compilers, install, run
 
 BUILD, EXAMPLE, COMPILER, SANITIZERS = sys.argv[1:5]
 WORDS = ["", "a", "baton", "broker", "Donaudampfschifffahrt"]
@@ -34,9 +33,9 @@ def main():
             "-lbaton", "-lprotobuf", "-pthread", "-o", programs[-1], *([f"-fsanitize={SANITIZERS}"] if SANITIZERS else []))
         # Nothing that the program runs with may come from the installed folder.
         shutil.rmtree(prefix)
-        with Trio(managers=2) as trio:
+        with Cluster(managers=2) as cluster:
             for program in programs:
-                printed = run(program, trio.addresses(), *WORDS, timeout=120)
+                printed = run(program, cluster.addresses(), *WORDS, timeout=120)
                 wanted = "".join(f"{word} {len(word)}\n" for word in WORDS)
                 assert printed == wanted, f"{printed!r} instead of {wanted!r}"
     print(f"built with {' and '.join(built_with)}: all words counted")

@@ -8,8 +8,7 @@ import sys
 import tempfile
 from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
-from installed import install, run  # noqa: E402  (the path must be set first)
+from tests.harness.installed import install, run
 
 BUILD, COMPILER = sys.argv[1:3]
 HERE = Path(__file__).resolve().parent

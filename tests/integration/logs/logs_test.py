@@ -6,8 +6,11 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
 
-from agent_process import AgentProcess
-from trio import BIN, Trio, await_condition, run_cases
+from tests.harness.agent_process import AgentProcess
+from tests.harness.cluster import Cluster
+from tests.harness.paths import BIN
+from tests.harness.waiting import await_condition
+from tests.integration.cases import run_cases
 
 
 def script(text: str, queue: str = "default") -> str:
@@ -71,18 +74,18 @@ def a_follower_sees_everything_and_head_and_tail_are_kept() -> None:
 
 
 def dropped_output_frees_the_disk_although_small_tasks_around_it_live() -> None:
-    with Trio(managers=1) as trio, AgentProcess(trio, "loud", "-q", "loud"):
-        trio.baton("queue", "set", "loud", "--log-bytes", "1KiB")
+    with Cluster(managers=1) as cluster, AgentProcess(cluster, "loud", "-q", "loud"):
+        cluster.baton("queue", "set", "loud", "--log-bytes", "1KiB")
         for _ in range(12):
-            trio.produce("waiting", range(100))
-            trio.baton("produce", "-q", "loud", "--type", "SHELL", "--wait", "60s", stdin="head -c 3000000 /dev/urandom >&2")
-        store = trio.managers[0].data
+            cluster.produce("waiting", range(100))
+            cluster.baton("produce", "-q", "loud", "--type", "SHELL", "--wait", "60s", stdin="head -c 3000000 /dev/urandom >&2")
+        store = cluster.managers[0].data
 
         def mebibytes() -> int:
             return int(subprocess.run(["du", "-sm", "--exclude=ballast", store], capture_output=True, check=False).stdout.split()[0])
 
         await_condition(lambda: time.sleep(0.5) or mebibytes() < 22, 90, "most of the 36 MB are freed")
-        assert len(trio.consume("waiting", 1200)) == 1200
+        assert len(cluster.consume("waiting", 1200)) == 1200
 
 
 def no_line_is_lost_or_doubled_when_the_agents_manager_and_the_center_die() -> None:
@@ -108,7 +111,7 @@ def no_line_is_lost_or_doubled_when_the_agents_manager_and_the_center_die() -> N
     subprocess.run([BIN / "baton", "audit", "verify", "--data", TRIO.center.data], check=True, capture_output=True)
 
 
-with Trio() as TRIO, AgentProcess(TRIO, "worker", "-q", "default", "-q", "small"):
+with Cluster() as TRIO, AgentProcess(TRIO, "worker", "-q", "default", "-q", "small"):
     TRIO.baton("queue", "set", "small", "--log-bytes", "28")
     run_cases([
         colours_are_kept_on_request_and_other_controls_are_harmless,

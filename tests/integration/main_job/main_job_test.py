@@ -11,9 +11,10 @@ import tempfile
 import urllib.request
 from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
-from trio import BIN, await_condition, run_cases  # noqa: E402  (the path must be set first)
-from watched import fail_with, reports_in
+from tests.harness.paths import BIN
+from tests.harness.waiting import await_condition
+from tests.harness.watched import fail_with, reports_in
+from tests.integration.cases import run_cases
 
 SCRIPTS = Path(__file__).resolve().parents[3] / "scripts"
 # With --keep, but on free ports, since the default ones may be somebody else's.
@@ -95,10 +96,6 @@ def parent(pid):
         return 0
 
 
-def expect(actual, wanted):
-    assert actual == wanted, f"{actual!r} instead of {wanted!r}"
-
-
 def forty_headers_are_all_there_and_none_twice():
     with Job(SCRIPTS / "lib/main_job.py", "--limit", 40) as job:
         out, _ = job.start().finish(0)
@@ -106,7 +103,7 @@ def forty_headers_are_all_there_and_none_twice():
         for what in ("missing", "done twice", "wrong results"):
             assert re.search(rf"^{what} +0\b", out, re.M), out
         assert out.endswith("All there, none twice.\n"), out
-        expect((job.daemons(), job.left_over()), ([], []))
+        assert (job.daemons(), job.left_over()) == ([], [])
 
 
 def broken_off_at_work_it_leaves_nothing():
@@ -158,7 +155,7 @@ def what_a_broken_off_kept_run_left_does_not_disturb_the_next():
         assert b"<html" in direct.open(page, timeout=30).read()
         assert b"baton_tasks_created_total" in direct.open(metrics, timeout=30).read()
         stop = re.search(r"^  (kill .*)$", out, re.M).group(1)
-        expect(len(job.daemons()), 4)
+        assert len(job.daemons()) == 4
         subprocess.run(["sh", "-c", stop], check=True)
         await_condition(lambda: not job.daemons(), 30, "that stops it")
 
@@ -168,7 +165,7 @@ def taken_ports_are_named_in_one_sentence():
         port = other.getsockname()[1]
         with Job(sys.executable, "-c", KEPT.format(port, 0), "--keep", "--limit", 1) as job:
             out, err = job.start().finish(1)
-            expect((out, len(err.splitlines())), ("", 1))
+            assert (out, len(err.splitlines())) == ("", 1)
             assert f"listens on {port}" in err, err
 
 

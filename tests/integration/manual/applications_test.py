@@ -3,7 +3,7 @@
 import shlex
 import subprocess
 
-from reader import Reader, run
+from tests.integration.manual.reader import Reader, run
 
 
 def a_python_application_is_installed_run_and_tested():

@@ -1,13 +1,11 @@
 """Finds the blocks of commands and code in a page of the manual."""
 import re
 import subprocess
-import sys
 import textwrap
 from dataclasses import dataclass
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[3]
-sys.path.append(str(ROOT / "tests/integration"))  # for scripts that are started by hand or by the campaign
 HEADING_OR_BLOCK = re.compile(r"^(#+) ([^\n]*)|^( *)```(\w*)\n(.*?)^\3```$", re.M | re.S)
 
 

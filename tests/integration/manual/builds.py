@@ -1,5 +1,5 @@
 """The manual's commands that build or install. A reader's machines cannot run them, so other tests run their equivalents."""
-from reader import Reader
+from tests.integration.manual.reader import Reader
 
 BUILDS = {
     "scripts/run.sh",  # the campaign's part `fresh`

@@ -5,8 +5,8 @@ from collections.abc import Sequence
 from dataclasses import replace
 from pathlib import Path
 
-from blocks import ROOT, Block, blocks_in
-from reader import SET_UP_HOST, Reader, run
+from tests.integration.manual.blocks import ROOT, Block, blocks_in
+from tests.integration.manual.reader import SET_UP_HOST, Reader, run
 
 HOSTS = ("h1", "h2", "h3")
 SEE, CHECK = "What you see", "Check that it worked"

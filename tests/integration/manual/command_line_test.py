@@ -1,6 +1,6 @@
 #!/usr/bin/python3
 """The guide to the command line works as it is written."""
-from reader import Reader, run
+from tests.integration.manual.reader import Reader, run
 
 
 def tasks_are_sent_run_and_redriven_from_the_shell():

@@ -5,10 +5,10 @@ import shutil
 import subprocess
 from dataclasses import replace
 
-from blocks import ROOT
-from builds import leave_builds
-from reader import SET_UP_HOST, Reader, run
-from trio import BIN
+from tests.harness.paths import BIN
+from tests.integration.manual.blocks import ROOT
+from tests.integration.manual.builds import leave_builds
+from tests.integration.manual.reader import SET_UP_HOST, Reader, run
 
 HOSTS = ("h1", "h2", "h3")
 

@@ -4,13 +4,13 @@ import shlex
 import sys
 from dataclasses import replace
 
-from blocks import ROOT
-from cases import skip
-from reader import Reader, run
+from tests.integration.cases import skip
+from tests.integration.manual.blocks import ROOT
+from tests.integration.manual.reader import Reader, run
+from tests.integration.postgres.postgres_server import PROGRAMS
 
 sys.path += [str(ROOT / "scripts/lib"), str(ROOT / "tests/integration/postgres")]
 from peers.systems import RabbitMq  # noqa: E402  (the path must be set first)
-from postgres_server import PROGRAMS  # noqa: E402
 
 DECLARE_SHOP = "channel.exchange_declare('shop', durable=True)"
 PUBLISH_ORDER = "channel.basic_publish('shop', 'order', b'17 EUR')"

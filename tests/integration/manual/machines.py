@@ -7,11 +7,12 @@ import tempfile
 from itertools import count
 from pathlib import Path
 
-from blocks import ROOT
-from cases import skip
-from terminal import PROMPT, Terminal
-from trio import BIN, await_condition
-from watched import check_log
+from tests.harness.paths import BIN
+from tests.harness.terminal import PROMPT, Terminal
+from tests.harness.waiting import await_condition
+from tests.harness.watched import check_log
+from tests.integration.cases import skip
+from tests.integration.manual.blocks import ROOT
 
 PATIENCE = int(os.environ.get("BATON_PATIENCE", 180))
 WITHOUT_ROOT = os.geteuid() != 0

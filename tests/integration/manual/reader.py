@@ -11,9 +11,9 @@ import time
 from collections.abc import Callable, Sequence
 from typing import NoReturn
 
-from blocks import ROOT, Block, agrees, blocks_in
-from cases import run_cases
-from machines import PATIENCE, Machines
+from tests.integration.cases import run_cases
+from tests.integration.manual.blocks import ROOT, Block, agrees, blocks_in
+from tests.integration.manual.machines import PATIENCE, Machines
 
 # A reader would repeat these until they show what the page shows.
 ONLY_LOOKS = re.compile(r"(?!.*(xargs|\| baton ))"

@@ -1,6 +1,6 @@
 #!/usr/bin/python3
 """The README's example works when it is typed into one terminal."""
-from reader import Reader, run
+from tests.integration.manual.reader import Reader, run
 
 
 def the_readme_works_as_typed():

@@ -7,9 +7,8 @@ import shutil
 from dataclasses import replace
 from pathlib import Path
 
-import blocks  # noqa: F401  (sets the path)
-from cases import skip
-from reader import Reader, run
+from tests.integration.cases import skip
+from tests.integration.manual.reader import Reader, run
 
 OLD = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache", "baton/releases/0.3.0/bin")
 APT_GET = """new=$BATON_BIN; BATON_BIN=/tmp/old

@@ -2,7 +2,7 @@
 """The guides to REST, proxies and monitoring, and the runbooks for queues, disks and load."""
 import json
 
-from reader import Reader, run
+from tests.integration.manual.reader import Reader, run
 
 API = "http://127.0.0.1:8080/api/v1"
 HOSTS = "h1", "h2", "h3"

@@ -17,29 +17,33 @@ import pika
 
 INTEGRATION = Path(__file__).resolve().parents[1]
 sys.path[:0] = [str(INTEGRATION / folder) for folder in ("amqp", "security", "topics", "../../packages/python")]
-from doors import WITH_AMQP, channel_at, door_of, drain, publish
+from tests.harness.cluster import Cluster
+from tests.harness.crc32c import crc32c
+from tests.harness.daemon import Daemon, door_of, set_flag
+from tests.harness.load import Load
+from tests.harness.old_programs import programs_of
+from tests.harness.rest import await_ready, claims, failed_checks, metrics, operate, post, submit
+from tests.harness.security import context_of
+from tests.harness.shards import copies_of
+from tests.harness.waiting import PATIENCE, await_condition
+from tests.harness.watched import Watched
+from tests.harness.worker import Worker
+from tests.integration.amqp.doors import channel_at, drain, publish
+from tests.integration.cases import run
+from tests.integration.copies.copies import NO_ROOM, check_refuses
 from baton_client import App
-from centers import Load, run
-from copies import NO_ROOM, Copies, check_refuses, claims, copies_of, operate, set_flag, submit
-from crc32c import crc32c
-from operator_tools import PATIENCE, await_ready, expect, failed_checks, metrics, post
-from secured import Secured, context_of
-from topics import programs_of
-from trio import Daemon, await_condition
-from watched import Watched
-from worker import Worker
 
 CONFIRMED = "baton_produce_confirmed_total"
 
 
-def storing(cluster: Copies, send: Callable[[], object]) -> set[str]:
+def storing(cluster: Cluster, send: Callable[[], object]) -> set[str]:
     """The managers that confirm tasks during the call."""
     before = [metrics(manager.http)[CONFIRMED] for manager in cluster.managers]
     send()
     return {manager.name for manager, count in zip(cluster.managers, before) if metrics(manager.http)[CONFIRMED] > count}
 
 
-def only(cluster: Copies, manager: Daemon) -> contextlib.AbstractContextManager[object]:
+def only(cluster: Cluster, manager: Daemon) -> contextlib.AbstractContextManager[object]:
     """Programs that start in the block are given no other address."""
     return mock.patch.object(cluster, "addresses", lambda: manager.address)
 
@@ -57,7 +61,7 @@ def busy_doors(manager: Daemon) -> Iterator[Callable[[], None]]:
         for number in numbers(queue):
             task = post(manager.http, "/tasks" + query.format(number), {"queue": queue})["taskId"]
             claim, = claims(manager, queue)
-            expect((claim["taskId"], operate(manager, claim, "complete", result="stored")), (task, 200))
+            assert (claim["taskId"], operate(manager, claim, "complete", result="stored")) == (task, 200)
 
     def by_amqp() -> None:
         with channel_at(f"amqp://guest:guest@{door_of(manager)}") as channel:
@@ -66,7 +70,7 @@ def busy_doors(manager: Daemon) -> Iterator[Callable[[], None]]:
             for number in numbers("amqp"):
                 publish(channel, "amqp", number)
                 method, _, body = next(deliveries)
-                expect(body, b"%d" % number)
+                assert body == b"%d" % number
                 channel.basic_ack(method.delivery_tag)
 
     def await_progress() -> None:
@@ -87,7 +91,7 @@ def busy_doors(manager: Daemon) -> Iterator[Callable[[], None]]:
         caller.result()
 
 
-def remove_through_itself(cluster: Copies, manager: Daemon) -> None:
+def remove_through_itself(cluster: Cluster, manager: Daemon) -> None:
     manager.expect_exit(0)
     cluster.baton("manager", "remove", manager.name, managers=manager.address)
     manager.await_exit(0)
@@ -112,19 +116,19 @@ def one_address_is_enough_to_spread() -> None:
         for name in ("m2", "m1"):
             await_condition(lambda: storing(cluster, send) == {name}, PATIENCE, f"{name} gets a task")
 
-    with Copies(managers=2, replicas=1) as cluster:
+    with Cluster(managers=2, copies=1) as cluster:
         first = cluster.managers[0]
         await_both(lambda: by_program("--spread"))
         await_both(lambda: by_python(True))
         for send in (by_program, by_python):
             with mock.patch.dict(os.environ, BATON_SPREAD="1"):
                 await_both(send)
-            expect(storing(cluster, send), {"m1"})
+            assert storing(cluster, send) == {"m1"}
         with mock.patch.dict(os.environ, BATON_SPREAD="yes"):
             cluster.baton("queue", "ls", code=2)
 
 
-def check_clients_outlive_their_only_manager(cluster: Copies) -> None:
+def check_clients_outlive_their_only_manager(cluster: Cluster) -> None:
     leaving = cluster.managers[0]
     cluster.produce("held", ["x"])
     worker = Worker(cluster, "held", "-n", 1, command="until [ -e {ended} ]; do sleep 0.1; done; echo result", managers=leaving.address)
@@ -134,21 +138,21 @@ def check_clients_outlive_their_only_manager(cluster: Copies) -> None:
         worker.await_begun()
         with busy_doors(leaving):
             cluster.baton("manager", "drain", leaving.name, "--wait", managers=leaving.address)
-            expect(failed_checks(leaving), {"draining"})
-            expect(metrics(leaving.http)['baton_ready{check="draining"}'], 0)
+            assert failed_checks(leaving) == {"draining"}
+            assert metrics(leaving.http)['baton_ready{check="draining"}'] == 0
         remove_through_itself(cluster, leaving)
         load.await_progress()
     worker.ended.touch()
-    expect([(row["attempt"], row["outcome"]) for row in worker.finish(0)[0]], [(1, "done")])
+    assert [(row["attempt"], row["outcome"]) for row in worker.finish(0)[0]] == [(1, "done")]
 
 
 def clients_outlive_their_only_manager() -> None:
-    with Copies(managers=2, replicas=1, manager_arguments=WITH_AMQP) as cluster:
+    with Cluster(managers=2, copies=1, amqp=True) as cluster:
         check_clients_outlive_their_only_manager(cluster)
 
 
 def clients_outlive_their_only_manager_with_three_copies() -> None:
-    with Copies(managers=4, manager_arguments=WITH_AMQP) as cluster:
+    with Cluster(managers=4, copies=3, amqp=True) as cluster:
         check_clients_outlive_their_only_manager(cluster)
 
 
@@ -167,7 +171,7 @@ def agents_publishers_and_readers_outlive_their_only_manager() -> None:
         for program, text in ((reader, word), (events, task)):
             await_condition(lambda: text in program.log.with_suffix(".out").read_text(), PATIENCE, f"{program.name} prints {text}")
 
-    with Copies(managers=2, replicas=1) as cluster:
+    with Cluster(managers=2, copies=1) as cluster:
         leaving = cluster.managers[0]
         cluster.baton("topic", "create", "t")
         spawn("agent", "agent", "--name", "a", "-q", "jobs", "--allow", "shell", "--work-dir", cluster.folder / "work")
@@ -180,7 +184,7 @@ def agents_publishers_and_readers_outlive_their_only_manager() -> None:
 
 
 def no_caller_notices_a_new_shard() -> None:
-    with Copies(managers=4, manager_arguments=WITH_AMQP) as cluster:
+    with Cluster(managers=4, copies=3, amqp=True) as cluster:
         owner = cluster.managers[0]
         with only(cluster, owner), Load(cluster, rate=100), busy_doors(owner) as await_progress:
             for _ in range(10):
@@ -192,7 +196,7 @@ def no_caller_notices_a_new_shard() -> None:
 
 def clients_of_earlier_releases_work_through_a_drained_manager() -> None:
     releases = {release: programs_of(release) for release in ("0.1.0", "0.2.0", "0.3.0")}
-    with Copies(managers=4) as cluster, only(cluster, leaving := cluster.managers[0]), contextlib.ExitStack() as stack:
+    with Cluster(managers=4, copies=3) as cluster, only(cluster, leaving := cluster.managers[0]), contextlib.ExitStack() as stack:
         before = stack.enter_context(Load(cluster, rate=100, programs=releases["0.3.0"]))
         cluster.baton("manager", "drain", leaving.name, "--wait")
         before.await_progress()
@@ -201,25 +205,25 @@ def clients_of_earlier_releases_work_through_a_drained_manager() -> None:
 
 
 def a_full_manager_has_another_serve_its_clients() -> None:
-    with Copies(managers=2, replicas=1, manager_arguments=WITH_AMQP) as cluster:
+    with Cluster(managers=2, copies=1, amqp=True) as cluster:
         full, other = cluster.managers
         fill_disk(full)
         with busy_doors(full):
-            expect(storing(cluster, lambda: cluster.fill(full, "large", 10)), {other.name})
-            expect(len(cluster.consume("large", 50, "-j", 50, managers=full.address)), 50)
+            assert storing(cluster, lambda: cluster.shards.fill(full, "large", 10)) == {other.name}
+            assert len(cluster.consume("large", 50, "-j", 50, managers=full.address)) == 50
         other.kill()
         full.await_said("clients are no longer forwarded")
         check_refuses(full)
 
 
 def a_shard_whose_copies_all_have_room_is_preferred() -> None:
-    with Copies(managers=5) as cluster:
-        cluster.await_even()
+    with Cluster(managers=5, copies=3) as cluster:
+        cluster.shards.await_even()
         full = cluster.managers[-1]
         fill_disk(full)
 
         def is_stored_well(manager: Daemon) -> bool:
-            roomy = {row["owner"] for row in cluster.shards().values() if full.name not in copies_of(row) and not row["sealed"]}
+            roomy = {row["owner"] for row in cluster.shards.rows().values() if full.name not in copies_of(row) and not row["sealed"]}
             return storing(cluster, lambda: submit(manager, "q")) <= roomy
         await_condition(lambda: all(map(is_stored_well, cluster.managers)), PATIENCE, "no task goes to a shard with a full copy")
 
@@ -235,21 +239,21 @@ def answer_to_forwarded_hello(manager: Daemon, tls_dir: Path) -> bytes:
 
 
 def a_forwarded_client_keeps_its_user_and_rights() -> None:
-    with Secured(managers=2, manager_arguments=WITH_AMQP) as cluster:
+    with Cluster(managers=2, tls=True, amqp=True) as cluster:
         full, other = cluster.managers
-        secret = cluster.add_user("ann", "produce,consume,operate:own*")
+        secret = cluster.security.add_user("ann", "produce,consume,operate:own*")
         fill_disk(full)
-        task = cluster.run_as("ann", "produce", "-q", "own", stdin="x\n", managers=full.address).split()[0]
+        task = cluster.security.run_as("ann", "produce", "-q", "own", stdin="x\n", managers=full.address).split()[0]
         assert "ann" in cluster.baton("task", "history", task)
-        assert "user 'ann' may not" in cluster.run_as("ann", "produce", "-q", "other", stdin="x\n", managers=full.address, code=7)
-        expect(storing(cluster, lambda: submit(full, "other")), {other.name})
+        assert "user 'ann' may not" in cluster.security.run_as("ann", "produce", "-q", "other", stdin="x\n", managers=full.address, code=7)
+        assert storing(cluster, lambda: submit(full, "other")) == {other.name}
         host, port = door_of(full).split(":")
         with channel_at(pika.ConnectionParameters(host, int(port), credentials=pika.PlainCredentials("ann", secret),
-                                                  ssl_options=pika.SSLOptions(context_of(cluster.trust_only()), host))) as channel:
+                                                  ssl_options=pika.SSLOptions(context_of(cluster.security.trust_only()), host))) as channel:
             channel.queue_declare("own.amqp")
             publish(channel, "own.amqp", "m")
-            expect(await_condition(lambda: drain(channel, "own.amqp"), PATIENCE, "it is delivered"), ["m"])
-        for tls_dir in (cluster.trust_only(), cluster.admin):
+            assert await_condition(lambda: drain(channel, "own.amqp"), PATIENCE, "it is delivered") == ["m"]
+        for tls_dir in (cluster.security.trust_only(), cluster.security.admin):
             assert b"needs the certificate of baton://baton/manager/m1" in answer_to_forwarded_hello(other, tls_dir)
 
 

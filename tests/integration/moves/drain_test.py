@@ -2,25 +2,29 @@
 """A drained manager's tasks, results, logs and topics live on at the others."""
 import shutil
 
-from moves import Moves, held_by
-from copies import Shards, await_stored, copies_of, new_claim, operate, submit
-from agent_process import AgentProcess
-from centers import Load, run, start
-from operator_tools import PATIENCE, ask, await_ready, expect
-from trio import Daemon, await_condition
+from tests.harness.agent_process import AgentProcess
+from tests.harness.cluster import Cluster
+from tests.harness.daemon import Daemon, start
+from tests.harness.load import Load
+from tests.harness.rest import ask, await_ready, new_claim, operate, submit
+from tests.harness.shards import ShardRows, copies_of, held_by
+from tests.harness.waiting import PATIENCE, await_condition
+from tests.integration.cases import run
+from tests.integration.copies.copies import await_stored
+from tests.integration.moves.moves import check_no_error_logged, drain, listed
 
 
-def remove_drained(cluster: Moves, manager: Daemon) -> None:
+def remove_drained(cluster: Cluster, manager: Daemon) -> None:
     cluster.baton("manager", "remove", manager.name)
     manager.await_exit(0)
 
 
 def leaves_nothing_behind(replicas: int) -> None:
-    with Moves(managers=replicas, replicas=replicas) as cluster:
+    with Cluster(managers=replicas, copies=replicas) as cluster:
         leaving = cluster.managers[0]
         tasks = submit(leaving, "q", "it waits")
         done = new_claim(leaving, "done")
-        expect(operate(leaving, done, "complete", result="a result"), 200)
+        assert operate(leaving, done, "complete", result="a result") == 200
         script, = submit(leaving, "scripts", "echo a line", taskType="SHELL")
         with AgentProcess(cluster, "agent", "-q", "scripts", "--allow", "shell", managers=leaving.address):
             cluster.baton("task", "wait", script, "--timeout", "100s")
@@ -29,30 +33,30 @@ def leaves_nothing_behind(replicas: int) -> None:
         cluster.baton("manager", "drain", leaving.name, code=4)
         new = cluster.add_manager("new").start()
         await_ready(new)
-        cluster.await_rest(bool, "all have their copies")
-        expect(cluster.listed(leaving)["drain"], None)
+        cluster.shards.await_rest(bool, "all have their copies")
+        assert listed(cluster, leaving)["drain"] is None
         cluster.baton("manager", "remove", leaving.name, code=4)
 
-        def is_empty(shards: Shards) -> bool:
+        def is_empty(shards: ShardRows) -> bool:
             for row in shards.values():
                 assert sum(role != "standby" for role in copies_of(row, "role").values()) >= replicas, row
             return not held_by(leaving, shards)
         with Load(cluster) as load:
             cluster.baton("manager", "drain", leaving.name)
-            cluster.await_shards(is_empty, "it holds nothing")
-            expect(cluster.listed(leaving)["drain"], "drained")
+            cluster.shards.await_rows(is_empty, "it holds nothing")
+            assert listed(cluster, leaving)["drain"] == "drained"
             remove_drained(cluster, leaving)
             load.await_progress()
 
         assert cluster.rows("task", "show", *tasks)[0]["manager"] in {manager.name for manager in cluster.managers[1:]}
-        expect(sum(row["tasks"] for row in cluster.rows("manager", "ls")), 1)
+        assert sum(row["tasks"] for row in cluster.rows("manager", "ls")) == 1
         cluster.check_delivers("q", tasks)
-        expect(ask(new.http, f"/api/v1/tasks/{done['taskId']}/result"), (200, "a result"))
+        assert ask(new.http, f"/api/v1/tasks/{done['taskId']}/result") == (200, "a result")
         assert "a line" in cluster.baton("task", "logs", script)
         cluster.baton("topic", "publish", "t", stdin="after")
-        expect([row["payload"] for row in cluster.rows("topic", "read", "t")], ["before", "after"])
+        assert [row["payload"] for row in cluster.rows("topic", "read", "t")] == ["before", "after"]
         assert "reason=drain" in cluster.center.said()
-        cluster.check_no_error_logged()
+        check_no_error_logged(cluster)
         cluster.stop_and_verify()
 
 
@@ -66,70 +70,70 @@ def a_drain_of_one_of_three_copies_leaves_nothing_behind() -> None:
 
 def after_a_cancel_the_manager_has_a_new_shard_and_can_get_its_old_one_back() -> None:
     for replicas in (1, 3):
-        with Moves(managers=replicas + 1, replicas=replicas) as cluster:
+        with Cluster(managers=replicas + 1, copies=replicas) as cluster:
             first, second = cluster.managers[:2]
-            old = cluster.shard_of(first)
+            old = cluster.shards.owned_by(first)
             tasks = submit(first, "q", "before")
-            cluster.drain(first)
+            drain(cluster, first)
             cluster.baton("manager", "drain", first.name, "--cancel")
             await_ready(first)
-            assert cluster.shard_of(first) != old
+            assert cluster.shards.owned_by(first) != old
             tasks |= submit(first, "q", "after")
-            cluster.drain(second)
+            drain(cluster, second)
             remove_drained(cluster, second)
             first.restart()
-            assert old in held_by(first, cluster.await_ok())
+            assert old in held_by(first, cluster.shards.await_ok())
             cluster.check_delivers("q", tasks)
-            cluster.check_no_error_logged()
+            check_no_error_logged(cluster)
 
 
 def a_manager_that_is_down_is_drained_when_it_returns() -> None:
-    with Moves(managers=2, replicas=1) as cluster:
+    with Cluster(managers=2, copies=1) as cluster:
         leaving = cluster.managers[0]
         tasks = submit(leaving, "q", "a survivor")
-        cluster.churn(leaving, 10)
+        cluster.shards.churn(leaving, 10)
         await_stored("a survivor", leaving, folder="store")
         leaving.kill()
         cluster.await_down(leaving)
         cluster.baton("manager", "drain", leaving.name)
-        expect(cluster.listed(leaving)["drain"], "draining")
+        assert listed(cluster, leaving)["drain"] == "draining"
         leaving.start()
-        cluster.drain(leaving)
+        drain(cluster, leaving)
         remove_drained(cluster, leaving)
         cluster.check_delivers("q", tasks)
-        cluster.check_no_error_logged()
+        check_no_error_logged(cluster)
 
 
 def the_rate_holds_back_a_move_both_by_raft_and_by_transfer() -> None:
     for megabytes in (3, 6):  # The second has a closed stretch.
-        with Moves(managers=2, replicas=1, manager_arguments=["--move-rate", "1KiB"]) as cluster:
+        with Cluster(managers=2, copies=1, manager_arguments=["--move-rate", "1KiB"]) as cluster:
             source, target = cluster.managers
-            shard = cluster.shard_of(source)
+            shard = cluster.shards.owned_by(source)
             for _ in range(megabytes):
-                cluster.fill(source, "q", 1)
+                cluster.shards.fill(source, "q", 1)
             cluster.baton("manager", "drain", source.name)
-            cluster.await_shards(lambda shards: int(copies_of(shards[shard], "bytes").get(target.name, 0)), "the move has begun")
+            cluster.shards.await_rows(lambda shards: int(copies_of(shards[shard], "bytes").get(target.name, 0)), "the move has begun")
             with Load(cluster) as load:
                 load.await_progress(400)
-            assert int(copies_of(cluster.shards()[shard], "bytes")[target.name]) < 2_500_000
+            assert int(copies_of(cluster.shards.rows()[shard], "bytes")[target.name]) < 2_500_000
             source.arguments[-1] = "4MiB"
             source.restart()
-            cluster.drain(source)
-            expect(len(cluster.consume("q", 5 * megabytes)), 5 * megabytes)
+            drain(cluster, source)
+            assert len(cluster.consume("q", 5 * megabytes)) == 5 * megabytes
 
 
 def a_ledger_from_before_the_drain_finds_the_moved_shard() -> None:
-    with Moves(managers=2, replicas=1) as cluster:
+    with Cluster(managers=2, copies=1) as cluster:
         source, target = cluster.managers
         center, older = cluster.center, cluster.folder / "older"
-        shard = cluster.shard_of(source)
+        shard = cluster.shards.owned_by(source)
         tasks = submit(source, "q", "known")
         cluster.await_known("q", 1)
         center.terminate()
         shutil.copytree(center.data, older)
         cluster.start()
         tasks |= submit(source, "q", "unknown")
-        cluster.drain(source)
+        drain(cluster, source)
         await_condition(lambda: f"copy deleted shard={shard}" in source.said(), PATIENCE, "the source has deleted it")
         for daemon in (source, target, center):
             daemon.terminate()
@@ -139,12 +143,12 @@ def a_ledger_from_before_the_drain_finds_the_moved_shard() -> None:
 
         start(center, source)
         await_ready(source)
-        cluster.await_state(shard, "unavailable")
+        cluster.shards.await_state(shard, "unavailable")
         cluster.start()
 
-        expect(set(copies_of(cluster.shards()[shard])), {target.name})
+        assert set(copies_of(cluster.shards.rows()[shard])) == {target.name}
         cluster.check_delivers("q", tasks)
-        expect(cluster.rows("center", "status")[0]["replicas"], 1)
+        assert cluster.rows("center", "status")[0]["replicas"] == 1
 
 
 run([a_drain_of_single_copies_leaves_nothing_behind],

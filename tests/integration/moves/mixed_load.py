@@ -8,11 +8,11 @@ from collections.abc import Iterable, Iterator
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass
 
-from copies import Copies
-from centers import Load, Row
-from operator_tools import PATIENCE, ask, expect
-from trio import await_condition
-from watched import Watched
+from tests.harness.cluster import Cluster
+from tests.harness.load import Load
+from tests.harness.rest import ask
+from tests.harness.waiting import PATIENCE, Row, await_condition
+from tests.harness.watched import Watched
 
 TICK_SECONDS = 0.1
 TICKS_PER_JOB = 10
@@ -30,7 +30,7 @@ def check_once_each(what: str, wanted: Iterable[object], got: Iterable[object]) 
     assert not lost and not twice, f"{what}: {len(lost)} lost, {len(twice)} twice: {[str(item)[:40] for item in [*lost, *twice][:10]]}"
 
 
-def take_all(cluster: Copies, queue: str) -> list[Row]:
+def take_all(cluster: Cluster, queue: str) -> list[Row]:
     rows = []
     while (left := cluster.queue(queue)) and left["ready"] + left["claimed"] + left["delayed"]:
         rows += cluster.consume(queue, max(1, left["ready"]), "-j", 64, timeout=10 * PATIENCE)
@@ -40,7 +40,7 @@ def take_all(cluster: Copies, queue: str) -> list[Row]:
 class Client(Watched):
     """A command that runs for the whole soak, so it must find the later managers by itself (BATON_SPREAD=1)."""
 
-    def __init__(self, cluster: Copies, name: str, *words: str) -> None:
+    def __init__(self, cluster: Cluster, name: str, *words: str) -> None:
         super().__init__(name, cluster.folder / f"{name}.log")
         self.sent = 0
         with open(self.log.with_suffix(".out"), "wb") as out:
@@ -56,7 +56,7 @@ class Client(Watched):
     def finish(self) -> None:
         self.process.stdin.close()
         self.await_exit(0)
-        expect(len(self.rows()), self.sent)
+        assert len(self.rows()) == self.sent
 
 
 @dataclass
@@ -68,7 +68,7 @@ class Confirmed:
     jobs: list[str]  # that are done
     names: list[str]  # each of a user and of a schedule
 
-    def check_in(self, cluster: Copies, delivered: list[Row]) -> None:
+    def check_in(self, cluster: Cluster, delivered: list[Row]) -> None:
         """Empties the queues. The flowing tasks in `delivered` may have been completed, and so be gone."""
         await_condition(lambda: cluster.queue("waiting")["ready"] >= len(self.waiting) and
                         cluster.queue("subscribed")["ready"] >= len(self.offsets), PATIENCE, "all waiting tasks and events are ready")
@@ -87,7 +87,7 @@ class Confirmed:
                 assert status == 200 and f"{word} of {number}." in text, (job, path, status, text)
         for kind in ("user", "schedule"):
             check_once_each(f"{kind}s", self.names, (row["name"] for row in cluster.rows(kind, "ls")))
-        expect([row for row in cluster.rows("queue", "ls", "--all") if row["quarantined"] or row["dead"]], [])
+        assert [row for row in cluster.rows("queue", "ls", "--all") if row["quarantined"] or row["dead"]] == []
 
 
 class MixedLoad:
@@ -96,7 +96,7 @@ class MixedLoad:
     Beside them run tasks that wait until the end, events with a subscription, and jobs that store a result and a log.
     """
 
-    def __init__(self, cluster: Copies, rate: int) -> None:
+    def __init__(self, cluster: Cluster, rate: int) -> None:
         self._cluster, self._rate = cluster, rate
         self._over = threading.Event()
         self._names: list[str] = []

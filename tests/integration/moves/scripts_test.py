@@ -2,12 +2,10 @@
 """Short runs of the scripts that soak and measure moves and backups."""
 import json
 import subprocess
-import sys
-from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "centers"))
-from centers import INTEGRATION, Row, run
-from operator_tools import expect
+from tests.harness.paths import INTEGRATION
+from tests.harness.waiting import Row
+from tests.integration.cases import run
 
 
 def figures_of(line: str) -> Row:
@@ -17,7 +15,7 @@ def figures_of(line: str) -> Row:
 
 def nothing_is_lost_while_every_machine_is_replaced() -> None:
     figures = figures_of("soak_moves.sh --minutes 1")
-    expect([figures[count] for count in ("grows", "drains", "kills", "centers_replaced", "backups_restored")], [2, 3, 2, 3, 7])
+    assert [figures[count] for count in ("grows", "drains", "kills", "centers_replaced", "backups_restored")] == [2, 3, 2, 3, 7]
 
 
 def a_backup_and_a_drain_are_measured() -> None:

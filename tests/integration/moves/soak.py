@@ -9,14 +9,13 @@ import subprocess
 import sys
 import time
 from collections import Counter
-from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "copies"))
-from copies import Copies, copies_of
-from centers import Center
-from mixed_load import MixedLoad
-from operator_tools import PATIENCE, expect
-from trio import BIN, Daemon
+from tests.harness.cluster import Cluster
+from tests.harness.daemon import Center, Daemon
+from tests.harness.paths import BIN
+from tests.harness.shards import copies_of
+from tests.harness.waiting import PATIENCE
+from tests.integration.moves.mixed_load import MixedLoad
 
 MACHINES = 5
 MINUTES_PER_REPLACEMENT = 2
@@ -24,7 +23,7 @@ MOVES_END_WITHIN = 5 * PATIENCE
 
 
 class Soak:
-    def __init__(self, cluster: Copies, load: MixedLoad) -> None:
+    def __init__(self, cluster: Cluster, load: MixedLoad) -> None:
         self.cluster, self.load = cluster, load
         self.counts: Counter[str] = Counter()
         self._numbers = itertools.count(len(cluster.managers) + 1)
@@ -36,7 +35,7 @@ class Soak:
         for number, step in enumerate(steps, 1):
             self.load.add_to_catalog(f"step-{number}")
             step()
-            self.cluster.await_ok(MOVES_END_WITHIN)
+            self.cluster.shards.await_ok(MOVES_END_WITHIN)
             self.load.await_progress()
             self.counts[f"{step.__name__}s"] += 1
             time.sleep(max(0, self._began + 60 * minutes * number / len(steps) - time.monotonic()))
@@ -44,7 +43,7 @@ class Soak:
     def grow(self) -> None:
         new = self._add_manager()
         self._back_up_and_restore()
-        self.cluster.await_shards(lambda shards: any(new.name in copies_of(row) and row["owner"] != new.name for row in shards.values()),
+        self.cluster.shards.await_rows(lambda shards: any(new.name in copies_of(row) and row["owner"] != new.name for row in shards.values()),
                                   f"{new.name} has taken over a copy", MOVES_END_WITHIN)
 
     def drain(self) -> None:
@@ -67,9 +66,9 @@ class Soak:
         for daemon in filter(None, (old, center)):
             daemon.wipe()
         self.cluster.managers.remove(old)
-        self.cluster.await_shards(lambda shards: all(row["leader"] not in (None, old.name) for row in shards.values()), "others lead")
+        self.cluster.shards.await_rows(lambda shards: all(row["leader"] not in (None, old.name) for row in shards.values()), "others lead")
         self._back_up_and_restore()
-        self.cluster.await_shards(lambda shards: not any(old.name in copies_of(row) for row in shards.values()),
+        self.cluster.shards.await_rows(lambda shards: not any(old.name in copies_of(row) for row in shards.values()),
                                   f"the copies of {old.name} are repaired", MOVES_END_WITHIN)
         self._operate("manager", "remove", old.name)
         new = self._add_manager(old.address)  # As in the runbook, it takes the place of the lost machine.
@@ -89,11 +88,11 @@ class Soak:
         return manager, next((center for center in self.cluster.centers if center.name[1:] == manager.name[1:]), None)
 
     def _add_manager(self, address: str | None = None) -> Daemon:
-        self.cluster.center = self.cluster.leader()  # A new manager is told only of this center.
+        self.cluster.center = self.cluster.group.leader()  # A new manager is told only of this center.
         manager = self.cluster.add_manager(f"m{next(self._numbers)}")
         manager.address = address
         manager.start()
-        self.cluster.await_shards(lambda shards: any(row["owner"] == manager.name and row["state"] == "ok" for row in shards.values()),
+        self.cluster.shards.await_rows(lambda shards: any(row["owner"] == manager.name and row["state"] == "ok" for row in shards.values()),
                                   f"{manager.name} has a shard")
         self._say(f"{manager.name} has joined")
         return manager
@@ -111,7 +110,7 @@ class Soak:
             assert "removed from the cluster" in center.said(), center.said()
             center.wipe()
         self.cluster.centers.remove(center)
-        self.cluster.await_voters(3)
+        self.cluster.group.await_voters(3)
         self.counts["centers_replaced"] += 1
 
     def _back_up_and_restore(self) -> None:
@@ -120,7 +119,7 @@ class Soak:
         self.cluster.baton("backup", "create", "--keep", 1, self.cluster.folder / "backups", timeout=MOVES_END_WITHIN)
         delivered = self.load.flowing.delivered()
         backup, = self.cluster.folder.glob("backups/2*")
-        with Copies(managers=0, replicas=1, start=False, keep=self.cluster.keep) as trial:
+        with Cluster(managers=0, copies=1, start=False, keep=self.cluster.keep) as trial:
             out = trial.folder / "out"
             for words in (["verify", backup], ["restore", backup, "--to", out, "--generation", "2"]):
                 subprocess.check_output([BIN / "baton", "backup", *words], timeout=MOVES_END_WITHIN)
@@ -143,13 +142,13 @@ def main() -> None:
     flags = parser.parse_args()
     os.environ["BATON_SPREAD"] = "1"
     began = time.monotonic()
-    with Copies(centers=3, keep=flags.keep) as cluster:
+    with Cluster(centers=3, copies=3, keep=flags.keep) as cluster:
         cluster.baton("center", "set", "--repair-after", "5s")
         with MixedLoad(cluster, flags.rate).running() as load:
             soak = Soak(cluster, load)
             soak.run(flags.minutes)
         confirmed = load.confirmed()
-        expect(cluster.queue("waiting")["ready"], len(confirmed.waiting))
+        assert cluster.queue("waiting")["ready"] == len(confirmed.waiting)
         confirmed.check_in(cluster, load.flowing.delivered())
         for name in confirmed.names:  # A run during the stop would reach only some copies.
             cluster.baton("schedule", "pause", name)

@@ -4,8 +4,11 @@ import json
 import shutil
 import subprocess
 
-from operator_tools import PATIENCE, await_metrics, await_ready, expect, metrics
-from trio import BIN, Trio, run_cases
+from tests.harness.cluster import Cluster
+from tests.harness.paths import BIN
+from tests.harness.rest import await_metrics, await_ready, metrics
+from tests.harness.waiting import PATIENCE
+from tests.integration.cases import run_cases
 
 SECTOR = 512
 METRIC = "baton_dropped_writes"
@@ -33,39 +36,39 @@ def overwrite(path, position, data):
 
 
 def is_kept_and_told_until_removed(daemon, segment, text):
-    expect(notes(daemon), [str(segment)])
+    assert notes(daemon) == [str(segment)]
     daemon.start()
     kept, = (daemon.data / "dropped").iterdir()
     assert kept.name.startswith(segment.name + ".from-") and text in kept.read_bytes(), kept
     assert "unfinished write dropped" in daemon.said() and str(kept) in daemon.said(), daemon.said()
-    expect(metrics(daemon.http)[METRIC], 1)
-    expect(daemon.terminate(), 0)
-    expect(notes(daemon), [str(kept)])
+    assert metrics(daemon.http)[METRIC] == 1
+    assert daemon.terminate() == 0
+    assert notes(daemon) == [str(kept)]
     daemon.start()
-    expect(metrics(daemon.http)[METRIC], 1)
+    assert metrics(daemon.http)[METRIC] == 1
 
     kept.unlink()
 
     await_metrics(daemon, {METRIC: 0})
-    expect(daemon.terminate(), 0)
-    expect(notes(daemon), [])
+    assert daemon.terminate() == 0
+    assert notes(daemon) == []
 
 
 def a_confirmed_task_that_damage_takes_from_a_manager_is_kept():
-    with Trio(managers=1, http=True) as trio:
-        manager = trio.managers[0]
-        await_ready(*trio.daemons())
-        trio.produce("q", ["before"])
-        expect(metrics(manager.http)[METRIC], 0)
-        trio.center.kill()  # so that nobody else learns of the next task
+    with Cluster(managers=1, http=True) as cluster:
+        manager = cluster.managers[0]
+        await_ready(*cluster.daemons())
+        cluster.produce("q", ["before"])
+        assert metrics(manager.http)[METRIC] == 0
+        cluster.center.kill()  # so that nobody else learns of the next task
         manager.pause()
-        shutil.copytree(manager.data / "store", trio.folder / "store")
+        shutil.copytree(manager.data / "store", cluster.folder / "store")
         manager.resume()
-        trio.produce("q", ["x" * 4 * SECTOR + "the last task"])
+        cluster.produce("q", ["x" * 4 * SECTOR + "the last task"])
         manager.kill()
         # However slow the kill was, the store has not yet recorded that the commit is synced.
         shutil.rmtree(manager.data / "store")
-        shutil.move(trio.folder / "store", manager.data)
+        shutil.move(cluster.folder / "store", manager.data)
         segment, data = end_of_log(manager)
         overwrite(segment, (len(data) // SECTOR - 2) * SECTOR, bytes(SECTOR))
 
@@ -73,13 +76,13 @@ def a_confirmed_task_that_damage_takes_from_a_manager_is_kept():
 
 
 def a_write_that_a_center_left_unfinished_is_kept():
-    with Trio(managers=0, http=True) as trio:
-        await_ready(trio.center)
-        trio.center.kill()
-        segment, data = end_of_log(trio.center)
+    with Cluster(managers=0, http=True) as cluster:
+        await_ready(cluster.center)
+        cluster.center.kill()
+        segment, data = end_of_log(cluster.center)
         overwrite(segment, (len(data) // SECTOR + 2) * SECTOR, b"a later sector")
 
-        is_kept_and_told_until_removed(trio.center, segment, b"a later sector")
+        is_kept_and_told_until_removed(cluster.center, segment, b"a later sector")
 
 
 if __name__ == "__main__":

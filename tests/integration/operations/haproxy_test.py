@@ -8,9 +8,12 @@ from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
-from operator_tools import DEPLOY, PATIENCE, ask, ask_on, connect, expect, hang_up_while_waiting, metrics, post, running
-from proxy import HAPROXY, proxy_for
-from trio import Trio, await_condition, run_cases
+from tests.harness.cluster import Cluster
+from tests.harness.rest import ask, ask_on, connect, metrics, post
+from tests.harness.waiting import PATIENCE, await_condition
+from tests.integration.cases import run_cases
+from tests.integration.operations.operator_tools import DEPLOY, hang_up_while_waiting, running
+from tests.integration.operations.proxy import HAPROXY, proxy_for
 
 
 class Load:
@@ -60,44 +63,44 @@ def haproxy_accepts_the_file_without_a_warning() -> None:
 
 
 def a_manager_drains_and_comes_back_without_a_failed_request() -> None:
-    with Trio(http=True, manager_arguments=["--drain", "5s"]) as trio, proxy_for(trio) as proxy:
-        first = trio.managers[0]
-        command = trio.command("produce", "-q", "frames", managers=proxy.frames)
-        with running(command, trio.folder / "produce.log", stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True) as native:
+    with Cluster(http=True, manager_arguments=["--drain", "5s"]) as cluster, proxy_for(cluster) as proxy:
+        first = cluster.managers[0]
+        command = cluster.command("produce", "-q", "frames", managers=proxy.frames)
+        with running(command, cluster.folder / "produce.log", stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True) as native:
             print("before", file=native.process.stdin, flush=True)
             await_condition(lambda: metrics(first.http)["baton_produce_confirmed_total"] == 1, PATIENCE,
                             "the first connection for frames leads to the first manager")
             with load_on(proxy.http) as load:
-                await_condition(lambda: all(metrics(manager.http)["baton_deliveries_total"] for manager in trio.managers),
+                await_condition(lambda: all(metrics(manager.http)["baton_deliveries_total"] for manager in cluster.managers),
                                 PATIENCE, "all managers get work")
-                expect(first.terminate(), 0)
+                assert first.terminate() == 0
                 proxy.await_in_use("b", "c")
                 ids = native.process.communicate("after\n", PATIENCE)[0].split()
                 native.await_exit(0)
-                expect(len(ids), 2)
+                assert len(ids) == 2
                 load.await_more()
                 first.start()
                 proxy.await_in_use("a", "b", "c")
                 load.await_more()
                 load.making = False
                 await_condition(lambda: sorted(load.made) == sorted(load.done), PATIENCE, "each task is done, once")
-        expect(sorted(row["id"] for row in trio.consume("frames", 2, managers=proxy.frames)), sorted(ids))
+        assert sorted(row["id"] for row in cluster.consume("frames", 2, managers=proxy.frames)) == sorted(ids)
 
 
 def without_a_center_tasks_are_still_taken() -> None:
-    with Trio(http=True) as trio, proxy_for(trio) as proxy:
-        trio.center.kill()
+    with Cluster(http=True) as cluster, proxy_for(cluster) as proxy:
+        cluster.center.kill()
         proxy.await_in_use()
         ids = [post(proxy.http, "/tasks", {"queue": "q", "payload": "x"})["taskId"],
-               *trio.produce("q", ["y"], managers=proxy.frames)]
-        trio.center.start()
-        expect(sorted(row["id"] for row in trio.consume("q", 2, managers=proxy.frames)), sorted(ids))
+               *cluster.produce("q", ["y"], managers=proxy.frames)]
+        cluster.center.start()
+        assert sorted(row["id"] for row in cluster.consume("q", 2, managers=proxy.frames)) == sorted(ids)
 
 
 def hang_ups_and_large_headers_are_passed_on() -> None:
-    with Trio(managers=1, http=True) as trio, proxy_for(trio) as proxy:
+    with Cluster(managers=1, http=True) as cluster, proxy_for(cluster) as proxy:
         hang_up_while_waiting(proxy.http)
-        expect(ask(proxy.http, "/api/v1/info", **{f"X-{number}": "x" * 245 for number in range(126)})[0], 200)
+        assert ask(proxy.http, "/api/v1/info", **{f"X-{number}": "x" * 245 for number in range(126)})[0] == 200
 
 
 if __name__ == "__main__":

@@ -6,20 +6,20 @@ import math
 import re
 import shutil
 import subprocess
-import sys
 import urllib.parse
 from pathlib import Path
 
 import yaml
 
-from operator_tools import (DEPLOY, PATIENCE, ask, await_metrics, await_ready, expect, metrics, post, program, running,
-                            with_addresses)
-from agent_process import AgentProcess
-from trio import BIN, Trio, await_condition, run_cases
+from tests.harness.agent_process import AgentProcess
+from tests.harness.cluster import Cluster
+from tests.harness.paths import BIN
+from tests.harness.rest import ask, await_metrics, await_ready, metrics, post
+from tests.harness.waiting import PATIENCE, await_condition
+from tests.integration.cases import run_cases
+from tests.integration.operations.operator_tools import DEPLOY, program, running, with_addresses
+from tests.integration.postgres.outbox_relay import database, relay
 
-sys.path[:0] = [str(Path(__file__).resolve().parents[1] / folder) for folder in ("postgres", "security")]
-from outbox_relay import database, relay
-from secured import Secured
 
 PROMTOOL, PROMETHEUS = program("promtool"), program("prometheus")
 ALERTS = DEPLOY / "prometheus/alerts.yml"
@@ -39,17 +39,17 @@ def claimed(address: str, queue: str, **options: object) -> str:
     return f"/tasks/{claim['taskId']}/claims/{claim['token']}"
 
 
-def add_subscribed_topic(trio: Trio) -> None:
-    trio.baton("topic", "create", "t")
-    trio.baton("topic", "subscribe", "t", "-q", "group", "--ahead", 2)
-    await_condition(lambda: any("baton_subscription" in ask(manager.http, "/metrics")[1] for manager in trio.managers), PATIENCE,
+def add_subscribed_topic(cluster: Cluster) -> None:
+    cluster.baton("topic", "create", "t")
+    cluster.baton("topic", "subscribe", "t", "-q", "group", "--ahead", 2)
+    await_condition(lambda: any("baton_subscription" in ask(manager.http, "/metrics")[1] for manager in cluster.managers), PATIENCE,
                     "the leader knows the position")
 
 
 def the_center_counts_what_became_of_tasks() -> None:
-    with Trio(managers=2, http=True) as trio:
-        await_ready(*trio.daemons())
-        a, b = (manager.http for manager in trio.managers)
+    with Cluster(managers=2, http=True) as cluster:
+        await_ready(*cluster.daemons())
+        a, b = (manager.http for manager in cluster.managers)
         for _ in range(2):
             post(a, claimed(a, "mail") + "/complete", {})
         post(a, claimed(a, "mail") + "/fail", {"dead": True})
@@ -58,8 +58,8 @@ def the_center_counts_what_became_of_tasks() -> None:
         claimed(a, "mail")
         tasks = [post(b, "/tasks", {"queue": "mail", "payload": "x", **more}) for more in ({}, {}, {}, {"delay": "1h"})]
         post(b, f"/tasks/{tasks[0]['taskId']}/cancel", {})
-        await_metrics(trio.center, {"baton_claims_uncertain_total": 1})
-        expect(ask(a, f"/api/v1{late}/complete", {})[0], 409)
+        await_metrics(cluster.center, {"baton_claims_uncertain_total": 1})
+        assert ask(a, f"/api/v1{late}/complete", {})[0] == 409
         lasting = {
             "baton_tasks_created_total": 9, "baton_claims_granted_total": 5, "baton_claims_superseded_total": 1,
             "baton_audit_violations_total": 0, 'baton_queue_created_total{queue="mail"}': 8,
@@ -68,78 +68,78 @@ def the_center_counts_what_became_of_tasks() -> None:
                for outcome, count in (("done", 2), ("dead", 1), ("cancelled", 2))},
             **{f'baton_tasks{{queue="mail",state="{state}"}}': count
                for state, count in (("ready", 2), ("claimed", 1), ("delayed", 1), ("dead", 1))}}
-        await_metrics(trio.center, {**lasting, "baton_task_wait_seconds_count": 5, "baton_task_run_seconds_count": 4,
+        await_metrics(cluster.center, {**lasting, "baton_task_wait_seconds_count": 5, "baton_task_run_seconds_count": 4,
                                     'baton_workers{state="busy"}': 1})
         age = 'baton_queue_oldest_ready_age_seconds{queue="mail"}'
-        await_condition(lambda: 0.5 < metrics(trio.center.http)[age] < 300, PATIENCE, "ready tasks age, in seconds")
-        for manager, count in zip(trio.managers, (5, 4)):
+        await_condition(lambda: 0.5 < metrics(cluster.center.http)[age] < 300, PATIENCE, "ready tasks age, in seconds")
+        for manager, count in zip(cluster.managers, (5, 4)):
             await_metrics(manager, {"baton_produce_confirmed_total": count, "baton_produce_confirm_seconds_count": count})
-            expect([name for name in metrics(manager.http) if re.match("baton_(task|queue|claims|workers|audit)", name)], [])
-        for daemon in trio.daemons():
+            assert [name for name in metrics(manager.http) if re.match("baton_(task|queue|claims|workers|audit)", name)] == []
+        for daemon in cluster.daemons():
             found = metrics(daemon.http)
             for name in ("baton_store_bytes", "baton_sync_seconds_sum", "process_resident_memory_bytes", "process_open_fds"):
                 assert found[name] > 0, f"{name} of {daemon.name}"
-        trio.managers[1].kill()
-        await_metrics(trio.center.restart(), {**lasting, "baton_task_wait_seconds_count": 0,
+        cluster.managers[1].kill()
+        await_metrics(cluster.center.restart(), {**lasting, "baton_task_wait_seconds_count": 0,
                                               'baton_manager_up{manager="m1"}': 1, 'baton_manager_up{manager="m2"}': 0,
                                               'baton_shards{state="ok"}': 1, 'baton_shards{state="degraded"}': 0,
                                               'baton_shards{state="unavailable"}': 1})
 
 
 def failing_work_is_counted_before_it_is_dead() -> None:
-    with Trio(managers=1, http=True) as trio:
-        await_ready(*trio.daemons())
-        door = trio.managers[0].http
+    with Cluster(managers=1, http=True) as cluster:
+        await_ready(*cluster.daemons())
+        door = cluster.managers[0].http
         for _ in range(2):
             post(door, claimed(door, "mail") + "/fail", {"delay": "1h"})
         counts = {'baton_queue_retrying_tasks{queue="mail"}': 2, 'baton_tasks{queue="mail",state="delayed"}': 2,
                   **{f'baton_queue_failures_total{{queue="mail",kind="{kind}"}}': count
                      for kind, count in (("failed", 2), ("timed_out", 0))}}
-        await_metrics(trio.center, {**counts, 'baton_queue_failures_in_a_row{queue="mail"}': 2})
+        await_metrics(cluster.center, {**counts, 'baton_queue_failures_in_a_row{queue="mail"}': 2})
         post(door, claimed(door, "mail") + "/complete", {})
-        await_metrics(trio.center, {**counts, 'baton_queue_failures_in_a_row{queue="mail"}': 0})
+        await_metrics(cluster.center, {**counts, 'baton_queue_failures_in_a_row{queue="mail"}': 0})
 
 
 def a_delay_does_not_count_as_waiting() -> None:
-    with Trio(managers=1, http=True) as trio:
-        await_ready(*trio.daemons())
-        post(trio.managers[0].http, "/tasks", [{"queue": "late", "payload": "x", "delay": "1s"}, {"queue": "now", "payload": "x"}])
-        await_metrics(trio.center, {'baton_tasks{queue="late",state="ready"}': 1})
-        await_condition(lambda: metrics(trio.center.http)['baton_queue_ready_wait_seconds{queue="late"}'], PATIENCE, "it waits")
-        found = metrics(trio.center.http)
+    with Cluster(managers=1, http=True) as cluster:
+        await_ready(*cluster.daemons())
+        post(cluster.managers[0].http, "/tasks", [{"queue": "late", "payload": "x", "delay": "1s"}, {"queue": "now", "payload": "x"}])
+        await_metrics(cluster.center, {'baton_tasks{queue="late",state="ready"}': 1})
+        await_condition(lambda: metrics(cluster.center.http)['baton_queue_ready_wait_seconds{queue="late"}'], PATIENCE, "it waits")
+        found = metrics(cluster.center.http)
         for queue, has_delay in (("late", True), ("now", False)):
             age, wait = (found[f'baton_queue_{name}_seconds{{queue="{queue}"}}'] for name in ("oldest_ready_age", "ready_wait"))
             assert (age - wait > 0.5) == has_delay, (queue, age, wait)
-        trio.consume("late", 1)
-        await_metrics(trio.center, {'baton_queue_ready_wait_seconds{queue="late"}': 0})
+        cluster.consume("late", 1)
+        await_metrics(cluster.center, {'baton_queue_ready_wait_seconds{queue="late"}': 0})
 
 
 def agents_are_counted_by_state_and_their_history_replays() -> None:
-    with Trio(managers=1, http=True) as trio, AgentProcess(trio, "w1") as agent:
-        post(trio.managers[0].http, "/workers/w1/drain", {})
-        await_metrics(trio.center, {'baton_agents{state="draining"}': 1, 'baton_agents{state="offline"}': 0})
+    with Cluster(managers=1, http=True) as cluster, AgentProcess(cluster, "w1") as agent:
+        post(cluster.managers[0].http, "/workers/w1/drain", {})
+        await_metrics(cluster.center, {'baton_agents{state="draining"}': 1, 'baton_agents{state="offline"}': 0})
         agent.terminate()
-        await_metrics(trio.center, {'baton_agents{state="draining"}': 0, 'baton_agents{state="offline"}': 1})
-        assert "agent down" in trio.baton("events")  # Reading the archive also writes out its buffer.
-        subprocess.run([BIN / "baton", "audit", "verify", "--data", trio.center.data], timeout=PATIENCE, check=True)
+        await_metrics(cluster.center, {'baton_agents{state="draining"}': 0, 'baton_agents{state="offline"}': 1})
+        assert "agent down" in cluster.baton("events")  # Reading the archive also writes out its buffer.
+        subprocess.run([BIN / "baton", "audit", "verify", "--data", cluster.center.data], timeout=PATIENCE, check=True)
 
 
 def of_many_queues_the_busiest_are_named_and_the_rest_summed() -> None:
-    with Trio(managers=1, http=True) as trio:
-        await_ready(*trio.daemons())
+    with Cluster(managers=1, http=True) as cluster:
+        await_ready(*cluster.daemons())
         queues = [f"q{number}" for number in range(109)] + ["z:busy/+"] * 20
-        post(trio.managers[0].http, "/tasks", [{"queue": queue, "payload": "x"} for queue in queues])
-        await_metrics(trio.center, {"baton_queues": 110, 'baton_tasks{queue="z:busy/+",state="ready"}': 20,
+        post(cluster.managers[0].http, "/tasks", [{"queue": queue, "payload": "x"} for queue in queues])
+        await_metrics(cluster.center, {"baton_queues": 110, 'baton_tasks{queue="z:busy/+",state="ready"}': 20,
                                     'baton_tasks{queue="(other)",state="ready"}': 10})
-        ready = [value for name, value in metrics(trio.center.http).items() if 'state="ready"' in name]
-        expect((len(ready), sum(ready)), (101, len(queues)))
+        ready = [value for name, value in metrics(cluster.center.http).items() if 'state="ready"' in name]
+        assert (len(ready), sum(ready)) == (101, len(queues))
 
 
 def only_the_leader_tells_of_a_topic_and_without_one_its_shard_is_unavailable() -> None:
-    with Trio(managers=2, http=True) as trio:
-        await_ready(*trio.daemons())
-        add_subscribed_topic(trio)
-        leader, other = sorted(trio.managers, key=lambda manager: "baton_topic" not in ask(manager.http, "/metrics")[1])
+    with Cluster(managers=2, http=True) as cluster:
+        await_ready(*cluster.daemons())
+        add_subscribed_topic(cluster)
+        leader, other = sorted(cluster.managers, key=lambda manager: "baton_topic" not in ask(manager.http, "/metrics")[1])
 
         def told(first: int, end: int, position: int, lag: int, lost: int) -> dict[str, float]:
             topic = {"first_offset": first, "end_offset": end, "sealed": 0}
@@ -150,75 +150,75 @@ def only_the_leader_tells_of_a_topic_and_without_one_its_shard_is_unavailable() 
         post(other.http, "/topics/t/events", [{"payload": "x" * 100}] * 7)
         await_metrics(leader, {**told(1, 8, 3, 5, 0), "baton_events_published_total": 7})
         assert metrics(leader.http)['baton_topic_bytes{topic="t"}'] > 700
-        expect({name: value for name, value in metrics(other.http).items() if re.match("baton_(topic|subscription|events)", name)},
-               {"baton_events_published_total": 0})
-        await_metrics(trio.center, {'baton_shards{state="ok"}': 3, 'baton_shards{state="degraded"}': 0})
-        trio.baton("topic", "set", "t", "--keep-age", "1s")
+        assert {name: value for name, value in metrics(other.http).items() if re.match("baton_(topic|subscription|events)", name)} == {
+            "baton_events_published_total": 0}
+        await_metrics(cluster.center, {'baton_shards{state="ok"}': 3, 'baton_shards{state="degraded"}': 0})
+        cluster.baton("topic", "set", "t", "--keep-age", "1s")
         await_condition(lambda: metrics(leader.http)['baton_topic_first_offset{topic="t"}'] == 8, PATIENCE, "all is dropped")
         await_metrics(leader, {name: value for name, value in told(8, 8, 0, 0, 5).items() if "position" not in name})
         leader.kill()
-        await_metrics(trio.center, {'baton_shards{state="unavailable"}': 2})
+        await_metrics(cluster.center, {'baton_shards{state="unavailable"}': 2})
 
 
 def the_age_of_a_backup_appears_with_the_first_and_outlasts_a_restart() -> None:
-    with Trio(managers=1, http=True) as trio:
-        await_ready(*trio.daemons())
-        assert "baton_backup_age_seconds" not in metrics(trio.center.http)
-        trio.baton("backup", "create", trio.folder / "backup")
-        status = json.loads(ask(trio.managers[0].http, "/api/v1/center")[1])
+    with Cluster(managers=1, http=True) as cluster:
+        await_ready(*cluster.daemons())
+        assert "baton_backup_age_seconds" not in metrics(cluster.center.http)
+        cluster.baton("backup", "create", cluster.folder / "backup")
+        status = json.loads(ask(cluster.managers[0].http, "/api/v1/center")[1])
         assert status["lastBackup"] and status["lastBackupBytes"] > 0, status
-        await_ready(trio.center.restart())
-        await_condition(lambda: 0.5 < metrics(trio.center.http).get("baton_backup_age_seconds", 0) < 300, PATIENCE, "it ages, in seconds")
+        await_ready(cluster.center.restart())
+        await_condition(lambda: 0.5 < metrics(cluster.center.http).get("baton_backup_age_seconds", 0) < 300, PATIENCE, "it ages, in seconds")
 
 
 def a_drain_is_counted_and_its_move_degrades_no_shard() -> None:
-    with Trio(managers=2, http=True, manager_arguments=["--zone", "north", "--move-rate", "64KiB"]) as trio:
-        await_ready(*trio.daemons())
-        trio.baton("produce", "-q", "q", stdin=("x" * 200_000 + "\n") * 45)
-        trio.baton("manager", "drain", "m1")
-        await_metrics(trio.center, {'baton_manager_draining{manager="m1"}': 1, 'baton_manager_drained{manager="m1"}': 0,
+    with Cluster(managers=2, http=True, manager_arguments=["--zone", "north", "--move-rate", "64KiB"]) as cluster:
+        await_ready(*cluster.daemons())
+        cluster.baton("produce", "-q", "q", stdin=("x" * 200_000 + "\n") * 45)
+        cluster.baton("manager", "drain", "m1")
+        await_metrics(cluster.center, {'baton_manager_draining{manager="m1"}': 1, 'baton_manager_drained{manager="m1"}': 0,
                                     'baton_manager_draining{manager="m2"}': 0, "baton_shards_moving": 1,
                                     'baton_shards{state="ok"}': 2, "baton_shards_sharing_zone": 0})
-        door = trio.managers[1].http
+        door = cluster.managers[1].http
         moving, = (row for row in json.loads(ask(door, "/api/v1/shards")[1])["shards"] if "movingFrom" in row)
-        expect((moving["movingFrom"], moving["movingTo"], moving["copies"][0]["zone"]), ("m1", "m2", "north"))
-        expect({row["name"]: row.get("drain") for row in json.loads(ask(door, "/api/v1/managers")[1])["managers"]},
-               {"m1": "draining", "m2": None})
-        trio.managers[1].kill()
-        await_metrics(trio.center, {'baton_shards{state="ok"}': 0, 'baton_shards{state="degraded"}': 1})
+        assert (moving["movingFrom"], moving["movingTo"], moving["copies"][0]["zone"]) == ("m1", "m2", "north")
+        assert {row["name"]: row.get("drain") for row in json.loads(ask(door, "/api/v1/managers")[1])["managers"]} == {
+            "m1": "draining", "m2": None}
+        cluster.managers[1].kill()
+        await_metrics(cluster.center, {'baton_shards{state="ok"}': 0, 'baton_shards{state="degraded"}': 1})
 
 
 def promtool_accepts_metrics_and_rules_and_the_manual_names_each() -> None:
     promtool("check", "config", DEPLOY / "prometheus/prometheus.yml")
     promtool("test", "rules", Path(__file__).with_name("alerts_test.yml"))
     promtool("test", "rules", Path(__file__).with_name("alerts_hours_test.yml"))
-    with database() as server, Trio(managers=1) as trio, relay(server.url(), trio.addresses()) as outbox:
+    with database() as server, Cluster(managers=1) as cluster, relay(server.url(), cluster.addresses()) as outbox:
         server.run("SELECT baton.enqueue('q', '')")
-        trio.consume("q", 1)
+        cluster.consume("q", 1)
         of_relay = outbox.metrics()
     named: set[str] = set()
     page = (DEPLOY.parent / "docs/reference/metrics.md").read_text()
-    for part, make_cluster in zip(page.split("### TLS metrics"), (lambda: Trio(managers=1, http=True), Secured), strict=True):
+    for part, make_cluster in zip(page.split("### TLS metrics"), (lambda: Cluster(managers=1, http=True), Cluster), strict=True):
         named |= set(METRIC.findall(part))
-        with make_cluster() as trio:
-            await_ready(*trio.daemons())
-            trio.baton("schedule", "set", "s", "-q", "q", "--cron", "@yearly")
-            add_subscribed_topic(trio)
-            trio.baton("backup", "create", trio.folder / "backup")
-            texts = [ask(daemon.http, "/metrics")[1] for daemon in trio.daemons()] + [of_relay]
+        with make_cluster() as cluster:
+            await_ready(*cluster.daemons())
+            cluster.baton("schedule", "set", "s", "-q", "q", "--cron", "@yearly")
+            add_subscribed_topic(cluster)
+            cluster.baton("backup", "create", cluster.folder / "backup")
+            texts = [ask(daemon.http, "/metrics")[1] for daemon in cluster.daemons()] + [of_relay]
         for text in texts:
             promtool("check", "metrics", stdin=text)
             for name, kind, sample in re.findall(r"^# TYPE (\w+) (\w+)\n(.*)", text, re.M):
                 labels = ", ".join(f"`{label}`" for label in re.findall(r'(\w+)="', sample) if label != "le")
                 assert f"| `{name}` | {kind} | {labels} |" in page, sample
-        expect(set(re.findall(r"^# TYPE (\w+)", "".join(texts), re.M)) ^ named, set())
-    expect(set(METRIC.findall(ALERTS.read_text())) - set(METRIC.findall("".join(texts))), set())
+        assert set(re.findall(r"^# TYPE (\w+)", "".join(texts), re.M)) ^ named == set()
+    assert set(METRIC.findall(ALERTS.read_text())) - set(METRIC.findall("".join(texts))) == set()
 
 
 def every_alert_links_to_a_runbook_that_names_it() -> None:
     base = '{{ or $externalLabels.manual_url "http://127.0.0.1:8080/docs" }}'
     for rule in yaml.safe_load(ALERTS.read_text())["groups"][0]["rules"]:
-        expect(sorted(rule["annotations"]), ["description", "runbook_url", "summary"])
+        assert sorted(rule["annotations"]) == ["description", "runbook_url", "summary"]
         link = re.fullmatch(re.escape(base) + r"/(runbooks/[a-z-]+)\.html", rule["annotations"]["runbook_url"])
         assert link and re.search(rf"\b{rule['alert']}\b", (DEPLOY.parent / f"docs/{link[1]}.md").read_text()), rule["alert"]
 
@@ -258,7 +258,7 @@ def the_dashboard_counts_work_once_when_the_lead_goes_there_and_back() -> None:
               for name in names for center, values in ten_a_second.items()]
     checks = [{"expr": f"round({query.replace('[1m', '[2m')})", "eval_time": "6m", "exp_samples": [{"labels": "{}", "value": 10}]}
               for query in dashboard_queries() if "rate(" in query and any(name in query for name in names)]
-    expect(len(checks), len(names))
+    assert len(checks) == len(names)
     promtool("test", "rules", "/dev/stdin",
              stdin=json.dumps({"tests": [{"interval": "15s", "input_series": series, "promql_expr_test": checks}]}))
 
@@ -271,14 +271,14 @@ def numbers(prometheus: str, query: str) -> list[float]:
 
 
 def every_query_of_the_dashboard_has_data_in_prometheus() -> None:
-    with Trio(http=True) as trio:
-        await_ready(*trio.daemons())
-        add_subscribed_topic(trio)
-        ours = dict(zip((8180, 8080, 8081, 8082), (daemon.http for daemon in trio.daemons())))
-        config, log = trio.folder / "prometheus.yml", trio.folder / "prometheus.log"
+    with Cluster(http=True) as cluster:
+        await_ready(*cluster.daemons())
+        add_subscribed_topic(cluster)
+        ours = dict(zip((8180, 8080, 8081, 8082), (daemon.http for daemon in cluster.daemons())))
+        config, log = cluster.folder / "prometheus.yml", cluster.folder / "prometheus.log"
         config.write_text(with_addresses(DEPLOY / "prometheus/prometheus.yml", ours).replace("15s", "1s"))
-        shutil.copy(ALERTS, trio.folder)
-        with running([PROMETHEUS, f"--config.file={config}", f"--storage.tsdb.path={trio.folder}/series",
+        shutil.copy(ALERTS, cluster.folder)
+        with running([PROMETHEUS, f"--config.file={config}", f"--storage.tsdb.path={cluster.folder}/series",
                       "--web.listen-address=127.0.0.1:0"], log):
             address = await_condition(lambda: re.search(r'"Listening on" address=(\S+)\n', log.read_text()), PATIENCE,
                                       "Prometheus listens")[1]
@@ -287,13 +287,13 @@ def every_query_of_the_dashboard_has_data_in_prometheus() -> None:
             without_data = {query.replace("15s", "1s") for query in dashboard_queries()}
 
             def work_and_ask() -> bool:
-                manager = trio.managers[0].http
+                manager = cluster.managers[0].http
                 post(manager, claimed(manager, "mail") + "/complete", {})
                 without_data.difference_update([query for query in without_data if numbers(address, query)])
                 return not without_data
 
             await_condition(work_and_ask, PATIENCE, without_data)
-            trio.managers[2].kill()
+            cluster.managers[2].kill()
             await_condition(lambda: numbers(address, 'ALERTS{alertname="BatonManagerDown",manager="m3"}'), PATIENCE,
                             "an alert is on its way")
 

@@ -2,16 +2,13 @@
 """What commands and daemons say when a limit is reached, or a part of the cluster is missing."""
 import re
 import shutil
-import sys
-from pathlib import Path
 
-sys.path.append(str(Path(__file__).resolve().parents[1] / "security"))
-from secured import Secured, run_program
-from centers import run
-from copies import Copies
-from operator_tools import PATIENCE, ask, ask_on, expect, metrics
-from trio import Trio, await_condition
-from watched import Watched
+from tests.harness.cluster import Cluster
+from tests.harness.daemon import run_program
+from tests.harness.rest import ask, ask_on, metrics
+from tests.harness.waiting import PATIENCE, await_condition
+from tests.harness.watched import Watched
+from tests.integration.cases import run
 
 
 def said(cluster, *words, code=0, stdin="", managers=None):
@@ -19,11 +16,11 @@ def said(cluster, *words, code=0, stdin="", managers=None):
 
 
 def at_the_limit_of_queues_the_old_ones_work_and_no_door_adds_one():
-    with Trio(managers=2, http=True) as cluster:
+    with Cluster(managers=2, http=True) as cluster:
         first, second = cluster.managers
         for queue in ("a", "b", "c"):
             said(cluster, "produce", "-q", queue, stdin="x\n", managers=first.address)
-        expect(len(cluster.rows("queue", "ls")), 3)
+        assert len(cluster.rows("queue", "ls")) == 3
         cluster.baton("topic", "create", "news")
         cluster.baton("topic", "subscribe", "news", "-q", "fed")
         for daemon in (cluster.center, second):
@@ -36,7 +33,7 @@ def at_the_limit_of_queues_the_old_ones_work_and_no_door_adds_one():
         assert "limit of 2 queues" in said(cluster, "produce", "-q", "new", stdin="x\n", code=1, managers=second.address)
         assert "--queues-max" in said(cluster, "queue", "set", "new", "--max-attempts", 1, code=1)
         assert "--queues-max" in ask(second.http, "/api/v1/tasks", {"queue": "new"})[1]
-        expect(metrics(cluster.center.http)["baton_queues"], 3)
+        assert metrics(cluster.center.http)["baton_queues"] == 3
         consumer = Watched("consumer", cluster.folder / "consumer.log")
         consumer.spawn(cluster.command("consume", "-q", "new"))
         await_condition(lambda: "--queues-max" in consumer.said(), PATIENCE, "the consumer says why it waits")
@@ -52,14 +49,14 @@ def at_the_limit_of_queues_the_old_ones_work_and_no_door_adds_one():
 
 
 def a_whole_number_may_have_a_decimal_point():
-    with Trio(managers=1) as cluster:
+    with Cluster(managers=1) as cluster:
         task = cluster.baton("produce", "-q", "q", "--json-lines", stdin='{"payload": "x", "priority": 7.0, "ttl": "10y"}').strip()
-        expect(cluster.rows("task", "show", task)[0]["priority"], 7)
+        assert cluster.rows("task", "show", task)[0]["priority"] == 7
         said(cluster, "produce", "-q", "q", "--json-lines", stdin='{"payload": "x", "priority": 7.5}', code=2)
 
 
 def a_daemon_whose_directory_is_gone_says_so_and_exits():
-    with Trio(managers=1) as cluster:
+    with Cluster(managers=1) as cluster:
         cluster.produce("q", ["x"])
         for daemon in (cluster.managers[0], cluster.center):
             daemon.pause()
@@ -71,7 +68,7 @@ def a_daemon_whose_directory_is_gone_says_so_and_exits():
 
 
 def a_manager_that_has_just_fallen_silent_counts_for_no_majority():
-    with Copies() as cluster:
+    with Cluster(copies=3) as cluster:
         first, paused, dead = cluster.managers
         dead.kill()
         await_condition(lambda: metrics(cluster.center.http)['baton_manager_up{manager="m3"}'] == 0, PATIENCE, "m3 is down")
@@ -83,17 +80,17 @@ def a_manager_that_has_just_fallen_silent_counts_for_no_majority():
 
 
 def nobody_is_told_that_a_daemon_which_is_cut_off_knows_the_users():
-    with Secured(centers=3, managers=2) as cluster:
-        secret = cluster.add_user("prometheus", "metrics")
-        cluster.add_user("leaver", "look:*")
+    with Cluster(centers=3, managers=2, tls=True) as cluster:
+        secret = cluster.security.add_user("prometheus", "metrics")
+        cluster.security.add_user("leaver", "look:*")
         cluster.managers[1].pause()
-        await_condition(lambda: metrics(cluster.leader().http)['baton_manager_up{manager="m2"}'] == 0, PATIENCE, "m2 is down")
+        await_condition(lambda: metrics(cluster.group.leader().http)['baton_manager_up{manager="m2"}'] == 0, PATIENCE, "m2 is down")
         assert "manager m2 cannot be reached" in said(cluster, "user", "remove", "leaver", managers=cluster.managers[0].address)
         for center in cluster.centers:
             center.kill()
         cluster.center.start()
-        status, text = ask_on(cluster.https(cluster.center), "/metrics", Authorization=f"Bearer {secret}")
-        expect(status, 503)
+        status, text = ask_on(cluster.security.https(cluster.center), "/metrics", Authorization=f"Bearer {secret}")
+        assert status == 503
         assert "until it has caught up" in text
 
 

@@ -1,28 +1,30 @@
-"""The example of docs/guides/proxy.md in a real nginx, in front of a trio."""
+"""The example of docs/guides/proxy.md in a real nginx, in front of a cluster."""
 import contextlib
 import re
 import socket
 from collections.abc import Iterator
 
-from operator_tools import DEPLOY, PATIENCE, await_ready, program, running
-from trio import Trio, await_condition
+from tests.harness.cluster import Cluster
+from tests.harness.rest import await_ready
+from tests.harness.waiting import PATIENCE, await_condition
+from tests.integration.operations.operator_tools import DEPLOY, program, running
 
 EXAMPLE = re.findall(r"```nginx\n(.*?)```", (DEPLOY.parent / "docs/guides/proxy.md").read_text(), re.S)[0]
 FOLDERS = "".join(f"{kind}_temp_path .; " for kind in ("client_body", "proxy", "fastcgi", "uwsgi", "scgi"))
 
 
 @contextlib.contextmanager
-def nginx_for(trio: Trio, example: str = EXAMPLE) -> Iterator[str]:
+def nginx_for(cluster: Cluster, example: str = EXAMPLE) -> Iterator[str]:
     """Yields its address. A socket that is bound but does not listen keeps other processes from taking the port."""
-    await_ready(*trio.daemons())
+    await_ready(*cluster.daemons())
     with socket.socket() as front:
         front.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
         front.bind(("127.0.0.1", 0))
-        ours = {"8000": f"127.0.0.1:{front.getsockname()[1]}", "8080": trio.managers[0].http, "8081": trio.managers[-1].http}
+        ours = {"8000": f"127.0.0.1:{front.getsockname()[1]}", "8080": cluster.managers[0].http, "8081": cluster.managers[-1].http}
         block = re.sub(r"127\.0\.0\.1:(\d+)", lambda found: ours[found[1]], example)
-        (trio.folder / "nginx.pid").unlink(missing_ok=True)
-        (trio.folder / "nginx.conf").write_text(
+        (cluster.folder / "nginx.pid").unlink(missing_ok=True)
+        (cluster.folder / "nginx.conf").write_text(
             f"daemon off; master_process off; pid nginx.pid; events {{}} http {{ access_log off; {FOLDERS}\n{block} }}")
-        with running([program("nginx"), "-p", str(trio.folder), "-c", "nginx.conf", "-e", "stderr"], trio.folder / "nginx.log"):
-            await_condition((trio.folder / "nginx.pid").exists, PATIENCE, "nginx listens")
+        with running([program("nginx"), "-p", str(cluster.folder), "-c", "nginx.conf", "-e", "stderr"], cluster.folder / "nginx.log"):
+            await_condition((cluster.folder / "nginx.pid").exists, PATIENCE, "nginx listens")
             yield ours["8000"]

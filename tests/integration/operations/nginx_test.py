@@ -6,9 +6,11 @@ import re
 from typing import Any
 from urllib.parse import quote, urljoin
 
-from nginx import EXAMPLE, nginx_for
-from operator_tools import ask, connect, expect, hang_up_while_waiting, post
-from trio import Trio, run_cases
+from tests.harness.cluster import Cluster
+from tests.harness.rest import ask, connect, post
+from tests.integration.cases import run_cases
+from tests.integration.operations.nginx import EXAMPLE, nginx_for
+from tests.integration.operations.operator_tools import hang_up_while_waiting
 
 API = "/baton/api/v1"
 
@@ -31,14 +33,14 @@ def work_through(front: str, *queues: str) -> None:
         claim, = call(front, f"{path}/claims?wait=50", {})["claims"]
         following, = call(front, f"{claim['url']}/complete", {"next": queue, "wait": 50})["claims"]
         call(front, f"{following['url']}/complete", {})
-        expect([call(front, location)["status"], call(front, path)["name"], call(front, path)["done"]], ["SUCCESS", queue, 2])
+        assert [call(front, location)["status"], call(front, path)["name"], call(front, path)["done"]] == ["SUCCESS", queue, 2]
 
 
 def links_and_all_queue_names_work_with_the_example() -> None:
     with nginx_for(TRIO) as front:
         work_through(front, "mail", "team/mail", "a//b", "a/../b", "/a/", "lost+a")
         files = re.findall(r'(?:src|href)="([^"]+)"', ask(front, "/baton/")[1])
-        expect({ask(front, urljoin("/baton/", file))[0] for file in files if not file.startswith("data:")}, {200})
+        assert {ask(front, urljoin("/baton/", file))[0] for file in files if not file.startswith("data:")} == {200}
 
 
 def the_example_passes_on_hang_ups_events_and_large_requests() -> None:
@@ -55,11 +57,11 @@ def a_proxy_may_decode_the_slashes_of_a_name() -> None:
     with nginx_for(TRIO, EXAMPLE.replace("baton$below_prefix", "baton/")) as front:
         work_through(front, "team/post", "a/b/c", "insurance/claims")
     direct = TRIO.managers[0].http
-    expect(post(direct, "/queues/team/post/pause", {})["name"], "team/post")
-    expect(ask(direct, "/api/v1/queues/insurance/claims")[0], 405)
+    assert post(direct, "/queues/team/post/pause", {})["name"] == "team/post"
+    assert ask(direct, "/api/v1/queues/insurance/claims")[0] == 405
 
 
 if __name__ == "__main__":
-    with Trio(managers=2, http=True) as TRIO:
+    with Cluster(managers=2, http=True) as TRIO:
         run_cases([links_and_all_queue_names_work_with_the_example, the_example_passes_on_hang_ups_events_and_large_requests,
                    a_proxy_may_decode_the_slashes_of_a_name])

@@ -1,12 +1,14 @@
-"""deploy/haproxy.cfg in a real HAProxy, in front of a trio."""
+"""deploy/haproxy.cfg in a real HAProxy, in front of a cluster."""
 import contextlib
 import csv
 import socket
 from collections.abc import Iterator
 from dataclasses import dataclass
 
-from operator_tools import DEPLOY, PATIENCE, ask, await_ready, program, running, with_addresses
-from trio import Trio, await_condition
+from tests.harness.cluster import Cluster
+from tests.harness.rest import ask, await_ready
+from tests.harness.waiting import PATIENCE, await_condition
+from tests.integration.operations.operator_tools import DEPLOY, program, running, with_addresses
 
 HAPROXY = program("haproxy")
 
@@ -28,18 +30,18 @@ class Proxy:
 
 
 @contextlib.contextmanager
-def proxy_for(trio: Trio, file: str = "haproxy.cfg") -> Iterator[Proxy]:
+def proxy_for(cluster: Cluster, file: str = "haproxy.cfg") -> Iterator[Proxy]:
     """Runs HAProxy on inherited sockets, so that no other process can take the ports."""
-    await_ready(*trio.daemons())
+    await_ready(*cluster.daemons())
     with contextlib.ExitStack() as stack:
         fronts = {port: stack.enter_context(socket.create_server(("127.0.0.1", 0))) for port in (8000, 7100, 8404)}
         ours = {port: f"fd@{front.fileno()}" for port, front in fronts.items()}
         for number in range(3):  # with fewer managers, some are listed twice
-            manager = trio.managers[number % len(trio.managers)]
+            manager = cluster.managers[number % len(cluster.managers)]
             ours |= {7101 + number: manager.address, 8080 + number: manager.http}
-        config = trio.folder / "haproxy.cfg"
+        config = cluster.folder / "haproxy.cfg"
         config.write_text(with_addresses(DEPLOY / file, ours))
-        stack.enter_context(running([HAPROXY, "-db", "-n", "400", "-f", str(config)], trio.folder / "haproxy.log",
+        stack.enter_context(running([HAPROXY, "-db", "-n", "400", "-f", str(config)], cluster.folder / "haproxy.log",
                                     pass_fds=[front.fileno() for front in fronts.values()]))
         proxy = Proxy(*(f"127.0.0.1:{front.getsockname()[1]}" for front in fronts.values()))
         proxy.await_in_use("a", "b", "c")

@@ -1,12 +1,9 @@
 #!/usr/bin/python3
 """The guide and the runbook on the outbox do what they say."""
 import contextlib
-import sys
-from pathlib import Path
 
-sys.path[:0] = [str(Path(__file__).resolve().parents[1] / folder) for folder in (".", "manual", "postgres")]
-from postgres_server import PROGRAMS
-from reader import Reader, run
+from tests.integration.manual.reader import Reader, run
+from tests.integration.postgres.postgres_server import PROGRAMS
 
 
 @contextlib.contextmanager

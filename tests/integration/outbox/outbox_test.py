@@ -7,17 +7,14 @@ import os
 import random
 import signal
 import subprocess
-import sys
 import urllib.request
-from pathlib import Path
 
-sys.path[:0] = [str(Path(__file__).resolve().parents[1] / folder) for folder in (".", "centers", "operations", "postgres", "security")]
-from centers import run
-from operator_tools import expect
-from outbox_relay import database, init, running
-from postgres_server import PROGRAMS
-from secured import Secured
-from trio import BIN, Trio, await_condition
+from tests.harness.cluster import Cluster
+from tests.harness.paths import BIN
+from tests.harness.waiting import await_condition
+from tests.integration.cases import run
+from tests.integration.postgres.outbox_relay import database, init, running
+from tests.integration.postgres.postgres_server import PROGRAMS
 
 PATIENCE = 120
 RECORDING, DELETING = "INSERT ON baton.outbox_batches", "DELETE ON baton.outbox"
@@ -53,7 +50,7 @@ def consume(queue, count):
 
 def expect_tasks(queue, count):
     await_left()
-    expect(TRIO.queue(queue)["created"], count)
+    assert TRIO.queue(queue)["created"] == count
 
 
 def rest(path, body=None):
@@ -105,9 +102,9 @@ def a_commit_makes_one_task_with_the_same_bytes_and_a_rollback_none():
         SERVER.run("BEGIN; SELECT baton.enqueue('bytes', 'never'); ROLLBACK")
         keys = SERVER.run("".join(f"SELECT baton.enqueue('bytes', {payload});" for payload in payloads)).split()
         expect_tasks("bytes", len(set(keys)))
-    expect([base64.b64decode(task["payload_base64"]) if "payload_base64" in task else task["payload"].encode()
-            for task in TRIO.consume("bytes", len(payloads))], list(payloads.values()))
-    expect(SERVER.run("TABLE baton.outbox_batches; TABLE baton.outbox_lease"), "")
+    assert [base64.b64decode(task["payload_base64"]) if "payload_base64" in task else task["payload"].encode()
+            for task in TRIO.consume("bytes", len(payloads))] == list(payloads.values())
+    assert SERVER.run("TABLE baton.outbox_batches; TABLE baton.outbox_lease") == ""
 
 
 def every_named_argument_reaches_the_task():
@@ -127,13 +124,13 @@ def every_named_argument_reaches_the_task():
         {"latest": "l", "delay": 0.001, "maxDelay": 1, "priority": 2, "taskType": "t", "requestId": "order-2"}}
     with relay():
         for arguments, fields in cases.items():
-            expect(SERVER.run(f"SET timezone = 'Asia/Kabul'; SELECT baton.enqueue('named', '', {arguments})").strip(), fields["requestId"])
+            assert SERVER.run(f"SET timezone = 'Asia/Kabul'; SELECT baton.enqueue('named', '', {arguments})").strip() == fields["requestId"]
             await_left()
             [claim] = rest("/queues/named/claims", {"worker": "w", "wait": 30})["claims"]
-            expect({name: claim.get(name) for name in fields}, fields)
+            assert {name: claim.get(name) for name in fields} == fields
         SERVER.run("SELECT baton.enqueue('labelled', '', labels => ARRAY['gpu'])")
         await_left()
-        expect(TRIO.rows("task", "show", TRIO.rows("task", "ls", "-q", "labelled")[0]["id"])[0]["labels"], ["gpu"])
+        assert TRIO.rows("task", "show", TRIO.rows("task", "ls", "-q", "labelled")[0]["id"])[0]["labels"] == ["gpu"]
 
 
 def a_refused_row_is_set_aside_and_its_ordering_key_goes_on():
@@ -144,7 +141,7 @@ def a_refused_row_is_set_aside_and_its_ordering_key_goes_on():
     with relay() as one:
         SERVER.run("".join(f"SELECT baton.enqueue('refusing', {row}, order_key => 'o');" for row in rows))
         expect_tasks("refusing", 2)
-        expect(consume("refusing", 2), [1, 2])
+        assert consume("refusing", 2) == [1, 2]
         reasons = SERVER.rows("SELECT reason FROM baton.outbox_refused ORDER BY id")
         for (reason,), word in zip(reasons, filter(None, rows.values()), strict=True):
             assert word in reason, reason
@@ -158,7 +155,7 @@ def the_function_needs_a_grant_and_explains_mistakes():
                              "'q', repeat('x', 16777217)": "16 MiB"}.items():
         assert words in error_of(f"SELECT baton.enqueue({arguments})"), arguments
     SERVER.run("CREATE ROLE shop; GRANT USAGE ON SCHEMA baton TO shop")
-    expect(SERVER.rows("SELECT has_function_privilege('shop', oid, 'execute') FROM pg_proc WHERE proname = 'enqueue'"), [(False,)] * 4)
+    assert SERVER.rows("SELECT has_function_privilege('shop', oid, 'execute') FROM pg_proc WHERE proname = 'enqueue'") == [(False,)] * 4
     SERVER.run("GRANT EXECUTE ON ALL FUNCTIONS IN SCHEMA baton TO shop; SELECT baton.enqueue('granted', '1')")
     init(SERVER.url())
     SERVER.run("SET ROLE shop; SELECT baton.enqueue('granted', '2')")
@@ -176,8 +173,8 @@ def the_printed_schema_works_and_a_missing_one_is_explained():
     SERVER.run(subprocess.check_output([BIN / "baton", "outbox", "init", "--print-schema"], text=True), url)
     SERVER.run("SET client_min_messages = error; CREATE PUBLICATION everything FOR ALL TABLES;" + numbers("printed", 1, 1), url)
     with relay(url + "\r\n"):
-        expect(consume("printed", 1), [1])
-    expect(SERVER.run("TABLE baton.outbox", url), "")
+        assert consume("printed", 1) == [1]
+    assert SERVER.run("TABLE baton.outbox", url) == ""
 
 
 def unconfirmed_rows_go_before_lower_ids_that_commit_later():
@@ -188,12 +185,12 @@ def unconfirmed_rows_go_before_lower_ids_that_commit_later():
         SERVER.run(numbers("late", 41, 60))
         kill_at_gate()
         late.close()
-    expect(TRIO.queue("late")["created"], 5)
+    assert TRIO.queue("late")["created"] == 5
     end_lease()
     with relay() as second:
         expect_tasks("late", 60)
         second.await_said("queue late: its window for keys has shrunk from 86400 s")
-    expect(consume("late", 60), [*range(41, 46), *range(1, 41), *range(46, 61)])
+    assert consume("late", 60) == [*range(41, 46), *range(1, 41), *range(46, 61)]
 
 
 def a_repeat_beyond_the_window_is_warned_of():
@@ -215,7 +212,7 @@ def a_kill_at_any_statement_doubles_nothing(url="", queue="killed"):
         end_lease()
     with relay(url):
         expect_tasks(queue, 20)
-    expect(consume(queue, 20), list(range(20)))
+    assert consume(queue, 20) == list(range(20))
 
 
 def kills_behind_pgbouncer_double_nothing():
@@ -236,7 +233,7 @@ def a_kill_between_storing_and_confirming_doubles_nothing():
     end_lease()
     with relay():
         expect_tasks("stored", 20)
-    expect(consume("stored", 20), list(range(1, 21)))
+    assert consume("stored", 20) == list(range(1, 21))
 
 
 def two_relays_take_turns_behind_pgbouncer_and_leave_its_session_as_it_was():
@@ -244,10 +241,10 @@ def two_relays_take_turns_behind_pgbouncer_and_leave_its_session_as_it_was():
         init(url)
         SERVER.run(numbers("pooled", 1, 10), url)
         await_condition(lambda: first.metric("relayed_total") == 10, PATIENCE, "the first relay has sent all")
-        expect([first.metric("active"), second.metric("active"), first.terminate()], [1, 0, 0])
+        assert [first.metric("active"), second.metric("active"), first.terminate()] == [1, 0, 0]
         SERVER.run(numbers("pooled", 11, 20), url)
         expect_tasks("pooled", 20)
-        expect(SERVER.run("SHOW enable_seqscan; SHOW statement_timeout", url).split(), ["on", "0"])
+        assert SERVER.run("SHOW enable_seqscan; SHOW statement_timeout", url).split() == ["on", "0"]
 
 
 def a_paused_relay_is_replaced_and_does_not_send_its_old_rows():
@@ -291,7 +288,7 @@ def ordering_keys_keep_their_order_across_a_full_queue_and_kills():
         end_lease()
     with relay():
         expect_tasks("ordered", 36)
-    expect(sorted(seen, key=lambda n: n % 3), sorted(range(36), key=lambda n: n % 3))
+    assert sorted(seen, key=lambda n: n % 3) == sorted(range(36), key=lambda n: n % 3)
 
 
 def random_kills_of_every_process_lose_and_double_nothing():
@@ -316,7 +313,7 @@ def random_kills_of_every_process_lose_and_double_nothing():
         end_lease()
     with relay():
         expect_tasks("random", 4000)
-    expect(sorted(consume("random", 4000), key=lambda n: n % 50), sorted(range(4000), key=lambda n: n % 50))
+    assert sorted(consume("random", 4000), key=lambda n: n % 50) == sorted(range(4000), key=lambda n: n % 50)
 
 
 def a_batch_reads_only_its_own_rows_although_the_statistics_are_stale():
@@ -336,7 +333,7 @@ def a_large_batch_is_deleted_in_parts_and_a_kill_between_them_doubles_nothing() 
     with gate_after(DELETING):
         kill_at_gate(commits=True)
     await_true("count(*) BETWEEN 1 AND 2999 FROM baton.outbox")
-    expect(SERVER.rows("SELECT cardinality(ids), pg_column_size(ids) >= 8 * 3000 FROM baton.outbox_batches"), [(3000, True)])
+    assert SERVER.rows("SELECT cardinality(ids), pg_column_size(ids) >= 8 * 3000 FROM baton.outbox_batches") == [(3000, True)]
     end_lease()
     with relay():
         expect_tasks("parts", 3000)
@@ -346,39 +343,39 @@ def large_payloads_are_taken_a_few_at_a_time():
     SERVER.run("SELECT baton.enqueue('large', repeat('x', 900000)) FROM generate_series(1, 10)")
     with gate_after(DELETING):
         kill_at_gate()
-    expect(SERVER.rows("SELECT cardinality(ids) FROM baton.outbox_batches WHERE queue = 'large'"), [(3,)])
+    assert SERVER.rows("SELECT cardinality(ids) FROM baton.outbox_batches WHERE queue = 'large'") == [(3,)]
     end_lease()
     with relay():
         expect_tasks("large", 10)
 
 
 def rows_wait_for_a_right_that_the_relay_lacks():
-    with Secured() as cluster:
-        cluster.add_user("relay", "produce:allowed")
+    with Cluster(managers=1, tls=True) as cluster:
+        cluster.security.add_user("relay", "produce:allowed")
         SERVER.run(numbers("allowed", 1, 1) + numbers("denied", 1, 1))
         command = cluster.command("outbox", "run", "--postgres", SERVER.url())
-        with running([*command, "--secret-file", cluster.secret_file("relay")]) as one:
+        with running([*command, "--secret-file", cluster.security.secret_file("relay")]) as one:
             one.await_said("queue denied: its rows wait")
             one.await_said("queue allowed: cannot watch its window")
             await_left(1)
         with running(command):
             await_left()
-        expect([cluster.queue(queue)["created"] for queue in ("allowed", "denied")], [1, 1])
+        assert [cluster.queue(queue)["created"] for queue in ("allowed", "denied")] == [1, 1]
 
 
 def a_denied_link_is_set_aside_and_its_queue_goes_on():
-    with Secured() as cluster:
-        cluster.add_user("relay", "produce:*")
+    with Cluster(managers=1, tls=True) as cluster:
+        cluster.security.add_user("relay", "produce:*")
         [before] = cluster.produce("before", [1])
         SERVER.run(numbers("linked", 1, 1, f"order_key => 'o', after => '{{{before}}}'") + numbers("linked", 2, 2, "order_key => 'o'"))
-        with running(cluster.command_of("relay", "outbox", "run", "--postgres", SERVER.url())):
+        with running(cluster.security.command_of("relay", "outbox", "run", "--postgres", SERVER.url())):
             await_left()
         assert "the right look" in SERVER.run("DELETE FROM baton.outbox_refused WHERE queue = 'linked' RETURNING reason")
-        expect(cluster.queue("linked")["created"], 1)
+        assert cluster.queue("linked")["created"] == 1
 
 
 def rows_wait_at_the_limit_of_queues():
-    with Trio(managers=1, center_arguments=["--queues-max", "1"]) as cluster:
+    with Cluster(managers=1, center_arguments=["--queues-max", "1"]) as cluster:
         cluster.baton("queue", "set", "unused", "--max-attempts", 2)
         cluster.center.restart()
         cluster.managers[0].restart()  # It learns of the limit when it registers.
@@ -387,7 +384,7 @@ def rows_wait_at_the_limit_of_queues():
             one.await_said("--queues-max")
             cluster.baton("queue", "remove", "unused", "--yes")
             await_left()
-        expect(cluster.queue("extra")["created"], 3)
+        assert cluster.queue("extra")["created"] == 3
 
 
 def a_repeat_does_not_bring_back_a_task_whose_key_is_free():
@@ -397,18 +394,18 @@ def a_repeat_does_not_bring_back_a_task_whose_key_is_free():
         kill_at_gate()
     # This makes the fourth row one that was never sent.
     SERVER.run("UPDATE baton.outbox SET key = '5', payload = '5' WHERE key = '4'")
-    expect(consume("freeing", 1), [1])
+    assert consume("freeing", 1) == [1]
     TRIO.baton("task", "cancel", TRIO.baton("produce", "-q", "freeing", "--key", 2, stdin="2\n").split()[0])
     end_lease()
     with relay():
         expect_tasks("freeing", 5)
-        expect(SERVER.run("DELETE FROM baton.outbox_refused WHERE queue = 'freeing' RETURNING key").split(), ["1", "2", "3"])
+        assert SERVER.run("DELETE FROM baton.outbox_refused WHERE queue = 'freeing' RETURNING key").split() == ["1", "2", "3"]
         SERVER.run(numbers("freeing", 2, 2, "key => '2'"))
-        expect(consume("freeing", 4), [3, 4, 5, 2])
+        assert consume("freeing", 4) == [3, 4, 5, 2]
 
 
 def a_relay_that_is_cut_off_from_the_cluster_makes_way():
-    with Trio(managers=2) as cluster:
+    with Cluster(managers=2) as cluster:
         command = ("outbox", "run", "--postgres", SERVER.url(), "--timeout", "3s")
         first, second = (cluster.command(*command, managers=manager.address) for manager in cluster.managers)
         cluster.managers[0].kill()
@@ -421,7 +418,7 @@ def a_relay_that_is_cut_off_from_the_cluster_makes_way():
             await_condition(lambda: "offering the lease" in cut_off.said()[said:], PATIENCE, "it offers the lease to nobody")
             cluster.managers[0].start()
             await_left()
-        expect(cluster.queue("cut")["created"], 6)
+        assert cluster.queue("cut")["created"] == 6
 
 
 def the_relay_aborts_no_serializable_transaction():
@@ -443,10 +440,10 @@ def no_task_outlives_an_asynchronous_commit():
         with relay(server.url()):
             server.run("CHECKPOINT")
             server.run("INSERT INTO users VALUES (7);" + numbers("durable", 7, 7))
-            expect(consume("durable", 1), [7])
+            assert consume("durable", 1) == [7]
             server.crash()
         server.start()
-        expect(server.rows("TABLE users"), [(7,)])
+        assert server.rows("TABLE users") == [(7,)]
 
 
 def a_read_only_host_of_the_url_is_skipped():
@@ -464,19 +461,19 @@ def a_database_in_sql_ascii_takes_only_utf8():
         assert "invalid byte sequence" in error_of(rf"SELECT baton.enqueue('ascii', '', {argument} => E'M\xfcller') IS NULL", url)
     SERVER.run(numbers("ascii", 1, 1, "name => 'Müller'"), url)
     with relay(url):
-        expect(consume("ascii", 1), [1])
+        assert consume("ascii", 1) == [1]
 
 
 def a_negative_delay_means_now():
     SERVER.run(numbers("due", 1, 1, "delay => '-1 hour'"))
     with relay():
         expect_tasks("due", 1)
-    expect(consume("due", 1), [1])
+    assert consume("due", 1) == [1]
 
 
 for variable in [name for name in os.environ if name.startswith("PG")]:
     del os.environ[variable]
-with database("--log_min_messages=panic") as SERVER, Trio(managers=1, http=True) as TRIO:
+with database("--log_min_messages=panic") as SERVER, Cluster(managers=1, http=True) as TRIO:
     init(SERVER.url())
     SERVER.run(GATE)
     run([a_commit_makes_one_task_with_the_same_bytes_and_a_rollback_none, every_named_argument_reaches_the_task,

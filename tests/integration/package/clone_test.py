@@ -10,8 +10,7 @@ import sys
 import tempfile
 from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
-from trio import Trio  # noqa: E402  (the path must be set first)
+from tests.harness.cluster import Cluster
 
 HERE = Path(__file__).resolve().parent
 TREE = HERE.parents[2]
@@ -57,8 +56,8 @@ def a_project_takes_it_in(folder: Path, url: str, compiler: str) -> None:
     run("cmake", "-G", "Ninja", "-S", folder / "stranger", "-B", folder / "build", f"-DCMAKE_CXX_COMPILER={compiler}",
         "-DCMAKE_UNITY_BUILD=ON", "-DBATON_SHARED_HEADERS=ON")
     run("cmake", "--build", folder / "build", "--target", "count_letters", seconds=550)
-    with Trio(managers=1) as trio:
-        printed = run(folder / "build/count_letters", trio.addresses(), *WORDS)
+    with Cluster(managers=1) as cluster:
+        printed = run(folder / "build/count_letters", cluster.addresses(), *WORDS)
     wanted = "".join(f"{word} {len(word)}\n" for word in WORDS)
     assert printed == wanted, f"{printed!r} instead of {wanted!r}"
 

@@ -3,16 +3,9 @@
 import os
 import sys
 
-from shops import stage
-import failure_cases
-import outbox_cases
-import schedule_cases
-import setup_cases
-import task_cases
-import webhook_cases
-import worker_cases
-import workflow_cases
-from centers import run
+from tests.integration.cases import run
+from tests.integration.packages import failure_cases, outbox_cases, schedule_cases, setup_cases, task_cases, webhook_cases, worker_cases, workflow_cases
+from tests.integration.packages.shops import stage
 
 with stage(with_tools=bool(os.environ.get("BATON_SLOW") or sys.argv[1:])):
     run([

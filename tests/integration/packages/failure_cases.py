@@ -4,10 +4,10 @@ import random
 import re
 import time
 
-from shops import LEASE, Shop, expect_fields, for_each, kill_with_children, numbered, plain_get, raises, repair
-from holding_proxy import CLAIM, COMPLETION, PUBLISH, SEND, STEPS, Trap
-from operator_tools import PATIENCE, expect
-from trio import BIN, await_condition
+from tests.harness.paths import BIN
+from tests.harness.waiting import PATIENCE, await_condition
+from tests.integration.packages.holding_proxy import CLAIM, COMPLETION, PUBLISH, SEND, STEPS, Trap
+from tests.integration.packages.shops import LEASE, Shop, expect_fields, for_each, kill_with_children, numbered, plain_get, raises, repair
 
 
 def strike(shop: Shop, trap: Trap, victim: str) -> None:
@@ -31,8 +31,8 @@ def a_cut_at_each_step_of_a_send_and_a_completion_changes_nothing(shop: Shop) ->
         shop.sender.begin("send_many", "echo", numbered(3))
         strike(shop, trap, "connection")
         ids += shop.sender.answer()
-    expect([b"repeat=true" in request for request in proxy.seen(SEND)[:2]], [False, True])
-    expect(proxy.seen(rb"(?i)requestId|Idempotency-Key"), [])
+    assert [b"repeat=true" in request for request in proxy.seen(SEND)[:2]] == [False, True]
+    assert proxy.seen(rb"(?i)requestId|Idempotency-Key") == []
     first = proxy.hold(COMPLETION, "request")
     shop.await_queue(ready=len(ids))
     shop.worker(concurrency=len(ids), threads=True, lease=2 * LEASE)  # A claim in the lost answer has to wait for its lease.
@@ -40,7 +40,7 @@ def a_cut_at_each_step_of_a_send_and_a_completion_changes_nothing(shop: Shop) ->
     second = proxy.hold(COMPLETION, "answer")
     first.cut()
     strike(shop, second, "connection")
-    expect([shop.sender.result(task) for task in ids], [0, 1, 2] * 2)
+    assert [shop.sender.result(task) for task in ids] == [0, 1, 2] * 2
     shop.check_done(ids)
 
 
@@ -87,8 +87,8 @@ def a_daemon_is_killed_at_each_step_of_a_completion(shop: Shop, victim: str, ste
     shop.worker(lease=2 * LEASE, BATON_URL=proxy.url)  # The second task may go to the dead manager, and then waits for a lease.
     first = shop.sender.send("echo", {"value": 1})
     strike(shop, trap, victim)
-    expect(shop.sender.result(first), 1)
-    expect(shop.sender.result(second := shop.sender.send("echo", {"value": 2})), 2)
+    assert shop.sender.result(first) == 1
+    assert shop.sender.result(second := shop.sender.send("echo", {"value": 2})) == 2
     repair(shop.cluster)
     shop.check_done([first, second])
 
@@ -102,7 +102,7 @@ def a_worker_is_killed_at_each_step_of_a_completion(shop: Shop, step: str) -> No
     kill_with_children(doomed)
     trap.cut()
     shop.worker()
-    expect(shop.sender.result(task), 1)
+    assert shop.sender.result(task) == 1
     shop.check_done([task], starts=2 if step == "request" else 1)
 
 
@@ -153,13 +153,13 @@ def a_send_that_is_never_answered_has_an_unknown_outcome(shop: Shop) -> None:
 @for_each()
 def an_event_whose_answer_is_lost_is_not_published_again(shop: Shop) -> None:
     trap = (proxy := shop.proxy()).hold(PUBLISH, "answer")
-    sender = shop.driver(BATON_URL=proxy.url, SHOP_TOPIC=f"{shop.queue}.news", BATON_SECRET_FILE=shop.cluster.secret_file("owner"))
+    sender = shop.driver(BATON_URL=proxy.url, SHOP_TOPIC=f"{shop.queue}.news", BATON_SECRET_FILE=shop.cluster.security.secret_file("owner"))
     sender.call("create_topic", "none")
     sender.begin("publish", "paid", 1)
     strike(shop, trap, "connection")
     with raises(type="OutcomeUnknown"):
         sender.answer()
-    expect(sender.call("publish", "paid", 2), 2)
+    assert sender.call("publish", "paid", 2) == 2
 
 
 @for_each()
@@ -190,10 +190,10 @@ def a_worker_and_a_sender_leave_a_hanging_manager(shop: Shop) -> None:
     hanging.pause()
     paused = time.monotonic()
     trap.release()
-    expect(sender.result(sent := sender.answer()["id"]), 2)
+    assert sender.result(sent := sender.answer()["id"]) == 2
     await_condition(lambda: shop.notes("lost") or time.monotonic() > paused + 3 * LEASE, PATIENCE, "more than the lease has passed")
     shop.open_gate()
-    expect(sender.result(running), 1)
+    assert sender.result(running) == 1
     repair(shop.cluster)
     shop.check_done([running, sent])
 
@@ -210,7 +210,7 @@ def without_a_center_sends_succeed_and_completions_wait(shop: Shop) -> None:
     shop.open_gate()
     assert not keyed.has_answered(within=2 * LEASE), keyed.answer()
     repair(shop.cluster)
-    expect(shop.sender.answer(), 1)
+    assert shop.sender.answer() == 1
     shop.check_done([*ids, keyed.answer()["id"]])
 
 
@@ -230,8 +230,8 @@ def under_chaos_tasks_run_again_but_none_is_lost_or_made_twice(shop: Shop) -> No
     address = start_chaos(shop)
     shop.worker(concurrency=32, threads=True, lease=2 * LEASE)
     ids = shop.sender.call("send_each", 75) + shop.sender.send_many(75)
-    expect([shop.sender.result(task) for task in ids], [*range(75)] * 2)
+    assert [shop.sender.result(task) for task in ids] == [*range(75)] * 2
     queue = plain_get(address, f"/api/v1/queues/{shop.queue}")
     expect_fields(queue, done=len(ids), ready=0, claimed=0, delayed=0, dead=0)
-    expect({note["id"] for note in shop.notes()}, set(ids))
+    assert {note["id"] for note in shop.notes()} == set(ids)
     assert len(shop.notes()) > len(ids), "no task has run again"

@@ -8,9 +8,10 @@ from collections.abc import Callable
 from concurrent.futures import Future
 from functools import partial
 
-from operator_tools import PATIENCE
-from secured import Secured, context_of
-from trio import Daemon
+from tests.harness.cluster import Cluster
+from tests.harness.daemon import Daemon
+from tests.harness.security import context_of
+from tests.harness.waiting import PATIENCE
 
 STEPS = ("request", "answer")
 SEND, COMPLETION, CLAIM, PUBLISH = rb"^POST \S*/tasks\?", rb'"op": ?"complete"', rb'"max": ?[1-9]', rb"^POST \S*/events"
@@ -52,13 +53,13 @@ class Trap:
 class HoldingProxy:
     """`url` has an address for each manager. `requests` lists all that clients have sent, each with its manager."""
 
-    def __init__(self, cluster: Secured) -> None:
+    def __init__(self, cluster: Cluster) -> None:
         self.requests: list[tuple[Daemon, bytes]] = []
         self.swallows = False  # Whether every new request is dropped without an answer.
         self.edit_answer: Callable[[bytes], bytes] = bytes  # It must keep the length.
         self.edit_request: Callable[[bytes], bytes] = bytes  # Likewise.
         self._cluster = cluster
-        self._trust = context_of(cluster.trust_only())
+        self._trust = context_of(cluster.security.trust_only())
         self._trap: Trap | None = None
         self._closed: Future[None] = Future()
         url: Future[str] = Future()
@@ -80,7 +81,7 @@ class HoldingProxy:
     async def _serve(self, url: Future[str]) -> None:
         servers = []
         for manager in self._cluster.managers:
-            identity, folder = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER), self._cluster.tls_dir(manager)
+            identity, folder = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER), self._cluster.security.tls_dir(manager)
             identity.load_cert_chain(folder / "tls.crt", folder / "tls.key")
             servers.append(await asyncio.start_server(partial(self._relay, manager), "127.0.0.1", 0, ssl=identity))
         url.set_result(",".join(f"https://127.0.0.1:{server.sockets[0].getsockname()[1]}" for server in servers))

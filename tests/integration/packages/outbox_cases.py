@@ -3,11 +3,12 @@ import contextlib
 import os
 from pathlib import Path
 
-from shops import Shop, expect_fields, for_each
-from cases import skip
-from operator_tools import PATIENCE, expect, post
-from postgres_server import PostgresServer
-from trio import BIN, await_condition
+from tests.harness.paths import BIN
+from tests.harness.rest import post
+from tests.harness.waiting import PATIENCE, await_condition
+from tests.integration.cases import skip
+from tests.integration.packages.shops import Shop, expect_fields, for_each
+from tests.integration.postgres.postgres_server import PostgresServer
 
 NEWEST_DRIVERS = Path(os.environ.get("XDG_CACHE_HOME", Path.home() / ".cache")) / "baton/sqlalchemy/bin/python3"
 
@@ -18,13 +19,13 @@ def check_transactions(shop: Shop, command: list[object]) -> None:
     postgres.create()
     postgres.start()
     shop.spawn([BIN / "baton", "outbox", "init", "--postgres", postgres.url()]).await_exit(0)
-    shop.spawn(shop.cluster.command_of("shop", "outbox", "run", "--postgres", postgres.url()))
+    shop.spawn(shop.cluster.security.command_of("shop", "outbox", "run", "--postgres", postgres.url()))
     shop.worker(shop.other)
     (sender := shop.spawn(command, PGHOST=postgres.folder, PGUSER="admin", PGDATABASE="postgres")).await_exit(0)
     await_condition(lambda: not postgres.rows("TABLE baton.outbox"), PATIENCE, "the outbox is empty")
-    expect(postgres.rows("TABLE baton.outbox_refused"), [])
+    assert postgres.rows("TABLE baton.outbox_refused") == []
     shop.check_done(ids := [line for line in sender.said().splitlines() if line.isdigit()])
-    expect([note["id"] for note in shop.notes() if note["id"] in ids[:5]], ids[:5])
+    assert [note["id"] for note in shop.notes() if note["id"] in ids[:5]] == ids[:5]
     claim, = post(shop.cluster.door().http, "/claims", {"queues": [f"{shop.queue}.options"], "wait": 30})["claims"]
     expect_fields(claim, priority=9, maxAttempts=2, backoffMax=2, taskName="Grüße", headers={"text": claim["requestId"]})
 

@@ -6,10 +6,10 @@ import sys
 import tempfile
 from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
-from trio import BIN, run_cases
-from user_project import ROOT, copy_sources, run_in
-from watched import check_log
+from tests.harness.paths import BIN
+from tests.harness.watched import check_log
+from tests.integration.cases import run_cases
+from tests.integration.packages.user_project import ROOT, copy_sources, run_in
 
 
 def check_passes(said: str, count: str) -> None:

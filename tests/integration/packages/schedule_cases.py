@@ -4,10 +4,9 @@ import sys
 from datetime import datetime
 from urllib.parse import quote
 
-from shops import Row, Shop, expect_fields, for_each, repair
-from operator_tools import PATIENCE, expect
-from trio import await_condition
-from watched import Watched
+from tests.harness.waiting import PATIENCE, await_condition
+from tests.harness.watched import Watched
+from tests.integration.packages.shops import Row, Shop, expect_fields, for_each, repair
 
 RARELY = {"cron": "30 2 29 2 *"}
 COMMANDS = {("python", "work"): [sys.executable, "-m", "baton_client", "work", "timed:app"],
@@ -18,7 +17,7 @@ COMMANDS = {("python", "work"): [sys.executable, "-m", "baton_client", "work", "
 
 def start(shop: Shop, verb: str, tasks: Row, *flags: str, user: str = "owner", language: str = "", **variables: object) -> Watched:
     """By default, the application has the name of the shop's queue."""
-    usual = {"SHOP_APP": shop.queue, "SHOP_TASKS": json.dumps(tasks), "BATON_SECRET_FILE": shop.cluster.secret_file(user)}
+    usual = {"SHOP_APP": shop.queue, "SHOP_TASKS": json.dumps(tasks), "BATON_SECRET_FILE": shop.cluster.security.secret_file(user)}
     return shop.spawn([*COMMANDS[language or shop.language, verb], *flags], **usual | variables)
 
 
@@ -42,7 +41,7 @@ def a_worker_creates_only_missing_schedules_and_a_run_knows_its_time(shop: Shop)
     shop.await_fields(path_of(shop, "tick"), app=shop.queue, every=1)
     run = await_condition(lambda: shop.get(path_of(shop, "tick"))["runs"], PATIENCE, "there is a run")[0]
     shop.cluster.baton("schedule", "remove", f"{shop.queue}/tick")
-    expect(datetime.fromisoformat(shop.sender.result(run["taskId"])), datetime.fromisoformat(run["taskName"].partition("@")[2]))
+    assert datetime.fromisoformat(shop.sender.result(run["taskId"])) == datetime.fromisoformat(run["taskName"].partition("@")[2])
     for task in ("report", "newer"):
         expect_fields(shop.get(path_of(shop, task)), **RARELY)
 
@@ -51,16 +50,16 @@ def a_worker_creates_only_missing_schedules_and_a_run_knows_its_time(shop: Shop)
 def sync_changes_and_prunes_only_the_schedules_of_its_application(shop: Shop) -> None:
     shop.cluster.baton("schedule", "set", f"{shop.queue}/by-hand", "-q", shop.queue, "--cron", RARELY["cron"])
     sync(shop, {"report": RARELY, "old": RARELY}, SHOP_APP=f"{shop.queue}.blog")
-    expect(sync(shop, {"report": RARELY, "old": RARELY}), ["created report", "created old"])
+    assert sync(shop, {"report": RARELY, "old": RARELY}) == ["created report", "created old"]
     shop.cluster.baton("schedule", "pause", f"{shop.queue}/report")
     timing = {"cron": "0 3 * * *", "zone": "Europe/Berlin", "missed": "all", "overlap": "queue"}
     tasks = {"report": timing | {"attempts": 2, "headers": {"tenant": "Zoë"}}}
-    expect(sync(shop, tasks), ["changed report"])
+    assert sync(shop, tasks) == ["changed report"]
     expect_fields(report := shop.get(path_of(shop, "report")), paused=True, payload="{}", **timing)
     expect_fields(report["options"], taskType="report", maxAttempts=2, headers={"tenant": "Zoë"})
-    expect(sync(shop, tasks, "--prune", language=shop.other), ["unchanged report", "removed old"])
+    assert sync(shop, tasks, "--prune", language=shop.other) == ["unchanged report", "removed old"]
     left = {each["name"].removeprefix(shop.queue): each["cron"] for each in shop.get(f"/schedules?queue={shop.queue}")["schedules"]}
-    expect(left, dict.fromkeys(["/by-hand", ".blog/report", ".blog/old"], RARELY["cron"]) | {"/report": timing["cron"]})
+    assert left == dict.fromkeys(["/by-hand", ".blog/report", ".blog/old"], RARELY["cron"]) | {"/report": timing["cron"]}
 
 
 @for_each()
@@ -70,9 +69,9 @@ def pruning_reads_every_page_and_removes_nothing_after_an_error(shop: Shop) -> N
     error, = sync(shop, {"bad": {"cron": "0 0 30 2 *"}}, "--prune", code=1)
     assert error.startswith("error: invalid_argument: the schedule bad: "), error
     assert "needs a name" in sync(shop, {}, "--prune", code=1, SHOP_APP="")[0]
-    shop.cluster.add_user(blind := f"blind-{shop.language}", "produce:shop.*", "operate:shop.*")
+    shop.cluster.security.add_user(blind := f"blind-{shop.language}", "produce:shop.*", "operate:shop.*")
     assert "needs the right look" in sync(shop, {"task000": RARELY}, "--prune", code=1, user=blind)[-1]
-    expect(sync(shop, {}, "--prune"), [f"removed {name}" for name in tasks])
+    assert sync(shop, {}, "--prune") == [f"removed {name}" for name in tasks]
 
 
 @for_each()
@@ -81,7 +80,7 @@ def a_worker_that_may_not_create_a_schedule_warns_and_works(shop: Shop) -> None:
     worker = start(shop, "work", {"known": RARELY, "quiet": RARELY}, user="shop")
     await_warning(worker, f"the schedule {shop.queue}/quiet cannot be created: ")
     assert "operate" in worker.said() and "/known" not in worker.said(), worker.said()
-    expect(shop.sender.result(shop.sender.send("quiet")), None)
+    assert shop.sender.result(shop.sender.send("quiet")) is None
     expect_fields(shop.get(path_of(shop, "quiet")), code="not_found")
 
 

@@ -4,11 +4,11 @@ import re
 import shutil
 from concurrent.futures import ThreadPoolExecutor
 
-from shops import LEASE, Driver, Shop, expect_fields, for_each, plain_get
-from cases import skip
-from operator_tools import PATIENCE, expect, program
-from trio import await_condition
-from user_project import ROOT, copy_sources, pip_install, run_in
+from tests.harness.waiting import PATIENCE, await_condition
+from tests.integration.cases import skip
+from tests.integration.operations.operator_tools import program
+from tests.integration.packages.shops import LEASE, Driver, Shop, expect_fields, for_each, plain_get
+from tests.integration.packages.user_project import ROOT, copy_sources, pip_install, run_in
 
 
 @for_each(["python"])
@@ -20,7 +20,7 @@ def the_python_package_installs_from_a_git_url(shop: Shop) -> None:
     assert (shop.folder / "baton_client/py.typed").exists()
     shutil.copy(shop.project / "shop.py", shop.folder)
     shop.worker(cwd=shop.folder)
-    expect(shop.sender.result(shop.sender.send("echo", {"value": 7})), 7)
+    assert shop.sender.result(shop.sender.send("echo", {"value": 7})) == 7
 
 
 @for_each(["python"])
@@ -32,7 +32,7 @@ def an_app_that_was_used_before_gunicorn_forks_works_in_each_child(shop: Shop) -
         answers = list(pool.map(lambda _: plain_get(address, "/"), range(20)))
     assert len({answer["pid"] for answer in answers}) >= 2, answers
     ids = {answer["before_fork"] for answer in answers} | {answer["id"] for answer in answers}
-    expect(len(ids), 21)
+    assert len(ids) == 21
     shop.check_tasks(21)
 
 

@@ -16,13 +16,12 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from typing import Any
 
-sys.path[:0] = [str(Path(__file__).resolve().parents[1] / folder) for folder in (".", "security", "postgres")]
-from secured import Secured
-from holding_proxy import HoldingProxy
-from operator_tools import PATIENCE, ask, ask_on, expect, post
-from trio import await_condition
-from user_project import user_project
-from watched import Watched
+from tests.harness.cluster import Cluster
+from tests.harness.rest import ask, ask_on, post
+from tests.harness.waiting import PATIENCE, await_condition
+from tests.harness.watched import Watched
+from tests.integration.packages.holding_proxy import HoldingProxy
+from tests.integration.packages.user_project import user_project
 
 LANGUAGES = ("python", "js")
 LEASE = 3  # seconds, the shortest that there is
@@ -98,7 +97,7 @@ def raises(**wanted: object) -> Iterator[Row]:
 
 class Shop(contextlib.ExitStack):
     """The senders and workers of one case in one language, with a queue and a folder of their own."""
-    cluster: Secured
+    cluster: Cluster
     project: Path
 
     def __init__(self, language: str) -> None:
@@ -110,7 +109,7 @@ class Shop(contextlib.ExitStack):
         self.folder.mkdir()
         (self.folder / "journal").touch()
         self.variables = {"BATON_URL": ",".join(f"https://{manager.http}" for manager in self.cluster.managers),
-                          "BATON_TLS_DIR": self.cluster.trust_only(), "BATON_SECRET_FILE": self.cluster.secret_file("shop"),
+                          "BATON_TLS_DIR": self.cluster.security.trust_only(), "BATON_SECRET_FILE": self.cluster.security.secret_file("shop"),
                           "SHOP_QUEUE": self.queue, "SHOP_FOLDER": self.folder, "PATH": os.environ["PATH"]}
 
     def spawn(self, command: list[object], kind: type[Watched] = Watched, cwd: Path | None = None, **variables: object) -> Any:
@@ -182,11 +181,12 @@ class Shop(contextlib.ExitStack):
                 post(manager.http, "/tasks", {"queue": "barrier", "requestId": uuid.uuid4().hex})
         queue = self.get(f"/queues/{self.queue}")
         assert queue.get("code", "not_found") == "not_found", queue
-        expect(sum(queue.get(state, 0) for state in ("ready", "delayed", "blocked", "claimed", "held", "done", "dead", "cancelled")), count)
+        assert sum(queue.get(state, 0) for state in ("ready", "delayed", "blocked", "claimed", "held", "done", "dead", "cancelled")) == (
+            count)
 
     def check_done(self, ids: list[str], starts: int = 1) -> None:
         """These tasks and no others were made and completed, and each one's handler was started `starts` times."""
-        expect(len(set(ids)), len(ids))
+        assert len(set(ids)) == len(ids)
         self.check_tasks(len(ids))
         self.await_queue(done=len(ids))
         wanted, got = Counter(ids * starts), Counter(note["id"] for note in self.notes())
@@ -204,9 +204,9 @@ def kill_with_children(process: Watched) -> None:
 @contextlib.contextmanager
 def stage(with_tools: bool) -> Iterator[None]:
     """What all cases share: the installed packages, and three managers with three copies, TLS and users."""
-    with user_project(Path(__file__).with_name("project"), with_tools) as Shop.project, Secured(managers=3) as Shop.cluster:
-        Shop.cluster.add_user("shop", "produce:shop.*", "consume:shop.*")
-        Shop.cluster.add_user("owner", *(f"{right}:shop.*" for right in ("produce", "consume", "look", "operate")))
+    with user_project(Path(__file__).with_name("project"), with_tools) as Shop.project, Cluster(copies=3, tls=True) as Shop.cluster:
+        Shop.cluster.security.add_user("shop", "produce:shop.*", "consume:shop.*")
+        Shop.cluster.security.add_user("owner", *(f"{right}:shop.*" for right in ("produce", "consume", "look", "operate")))
         yield
 
 
@@ -238,7 +238,7 @@ def for_each(languages: Sequence[str] = LANGUAGES, harms_cluster: bool = False, 
     return decorate
 
 
-def repair(cluster: Secured) -> None:
+def repair(cluster: Cluster) -> None:
     for daemon in cluster.daemons():
         if daemon.paused:
             daemon.resume()

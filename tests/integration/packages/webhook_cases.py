@@ -2,9 +2,8 @@
 import base64
 import time
 
-from shops import Row, Shop, for_each, raises
-from operator_tools import expect
-from user_project import run_in
+from tests.integration.packages.shops import Row, Shop, for_each, raises
+from tests.integration.packages.user_project import run_in
 
 KEY, OTHER_KEY = ("whsec_" + base64.b64encode(bytes(range(first, first + 32))).decode() for first in (224, 0))
 BODY = '{"name": "Zoë 🎉"}\r\n'
@@ -27,9 +26,9 @@ def only_a_genuine_and_recent_webhook_is_accepted(shop: Shop) -> None:
         return shop.sender.call("verify_webhook", body, headers | (changed or {}), key, options)
 
     for key in (KEY, KEY.removeprefix("whsec_"), KEY.rstrip("="), f"\ufeff{OTHER_KEY}\r\n{KEY}\r\n"):
-        expect(verify(key=key), "msg_1")
-    expect(verify(changed={"Webhook-Signature": f"v1a,AAAA {old['Webhook-Signature']} {signature}"}), "msg_1")
-    expect(verify(changed=old, tolerance="1h"), "msg_1")
+        assert verify(key=key) == "msg_1"
+    assert verify(changed={"Webhook-Signature": f"v1a,AAAA {old['Webhook-Signature']} {signature}"}) == "msg_1"
+    assert verify(changed=old, tolerance="1h") == "msg_1"
     changes = [old, signed(shop, age=-3600), {"Webhook-Signature": signature.replace("v1,", "v2,")},
                {"Webhook-Timestamp": str(int(headers["Webhook-Timestamp"]) + 1)},
                *({name: value} for name in headers for value in ("", "v1,", "ü", "nan", "9" * 5000))]

@@ -6,10 +6,9 @@ import signal
 from datetime import datetime, timedelta, timezone
 from pathlib import Path
 
-from shops import LEASE, Shop, expect_fields, for_each, raises
-from holding_proxy import CLAIM
-from operator_tools import PATIENCE, expect
-from trio import await_condition
+from tests.harness.waiting import PATIENCE, await_condition
+from tests.integration.packages.holding_proxy import CLAIM
+from tests.integration.packages.shops import LEASE, Shop, expect_fields, for_each, raises
 
 
 @for_each()
@@ -36,7 +35,7 @@ def sigterm_finishes_what_runs_and_takes_nothing_new(shop: Shop) -> None:
     shop.open_gate()
     worker.await_exit(0)
     expect_fields(shop.get(f"/queues/{shop.queue}"), done=2, ready=3, claimed=0, failedAttempts=0)
-    expect(len(shop.notes()), 2)
+    assert len(shop.notes()) == 2
 
 
 @for_each(stop=(signal.SIGTERM, signal.SIGINT))
@@ -61,7 +60,7 @@ def workers_that_stop_under_load_leave_no_claim_behind(shop: Shop) -> None:
         started = len(shop.notes())
         shop.sender.begin("send_each", 150)
         shop.await_notes(started + 10)
-        expect(worker.terminate(), 0)
+        assert worker.terminate() == 0
         expect_fields(shop.get(f"/queues/{shop.queue}"), claimed=0)
         ids += shop.sender.answer()
     shop.worker()
@@ -86,9 +85,9 @@ def an_unknown_type_waits_for_a_newer_worker_but_only_for_a_day(shop: Shop) -> N
     # A task cannot have been due before it was made.
     shop.await_task(task := shop.sender.send("newer", attempts=1, at=f"{ago(hours=25)}Z"), state="delayed")
     await_condition(lambda: "newer" in old.said(), PATIENCE, "the worker warns")
-    expect(old.terminate(), 0)
+    assert old.terminate() == 0
     shop.worker(SHOP_NEWER=1)
-    expect(shop.sender.result(task), "served")
+    assert shop.sender.result(task) == "served"
 
 
 @for_each()
@@ -100,9 +99,9 @@ def a_passed_time_limit_costs_only_its_own_attempt(shop: Shop) -> None:
     with raises(type="TaskFailed") as error:
         shop.sender.result(shop.sender.send(*slow, timeout=1, attempts=1))
     assert "timeout" in error["reason"], error
-    expect(shop.sender.result(shop.sender.send("echo", {"value": "the slot is free"})), "the slot is free")
+    assert shop.sender.result(shop.sender.send("echo", {"value": "the slot is free"})) == "the slot is free"
     shop.open_gate()
-    expect(shop.sender.result(neighbour), 1)
+    assert shop.sender.result(neighbour) == 1
 
 
 @for_each()
@@ -133,7 +132,7 @@ def a_crash_costs_only_its_own_attempt(shop: Shop) -> None:
     for how in ("kill", "exit"):
         expect_fields(shop.sender.result(shop.sender.send("stumble", {"how": how, "times": 1}, backoff="10ms")), attempt=2)
     shop.open_gate()
-    expect(shop.sender.result(neighbour), 1)
+    assert shop.sender.result(neighbour) == 1
 
 
 @for_each()
@@ -164,4 +163,4 @@ def workers_have_names_of_their_own_and_start_at_random_managers(shop: Shop) -> 
         managers.add(trap.await_caught())
         trap.release()
         names += re.findall(rb'"worker": ?"(.+?)"', proxy.seen(CLAIM)[0])
-    expect(len(set(names)), len(names))
+    assert len(set(names)) == len(names)

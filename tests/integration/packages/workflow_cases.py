@@ -3,11 +3,11 @@ import itertools
 from collections import Counter
 from collections.abc import Callable
 
-from shops import LEASE, Shop, expect_fields, for_each, kill_with_children, plain_get, raises
-from failure_cases import start_chaos
-from holding_proxy import COMPLETION, SEND, STEPS
-from operator_tools import PATIENCE, expect, post
-from trio import await_condition
+from tests.harness.rest import post
+from tests.harness.waiting import PATIENCE, await_condition
+from tests.integration.packages.failure_cases import start_chaos
+from tests.integration.packages.holding_proxy import COMPLETION, SEND, STEPS
+from tests.integration.packages.shops import LEASE, Shop, expect_fields, for_each, kill_with_children, plain_get, raises
 
 SAVE, SUSPEND, READ, POLL = rb'"op": ?"checkpoint"', rb'"op": ?"release"', rb"^GET \S*/tasks/", rb"^POST \S*/claims"
 
@@ -38,13 +38,13 @@ def a_workflow_needs_one_slot_and_goes_on_in_the_other_language(shop: Shop) -> N
     first = shop.worker(concurrency=1)
     task = shop.sender.send("fulfil", {"order": 7})
     await_condition(lambda: awaits_signal(shop, task), PATIENCE, "it waits for the approval")
-    expect(first.terminate(), 0)
+    assert first.terminate() == 0
     shop.worker(shop.other, concurrency=1)
     shop.sender.call("signal", task, "approved", True)
-    expect(shop.sender.result(task), [7, [0, 1]])
-    expect(saved_steps(shop, task), ["charge", "cooling-off", "approved", "labels", "ship"])
-    expect(step_runs(shop), {"charge": 1, "ship": 1})
-    expect(len({note["key"] for note in shop.notes("step")}), 1)
+    assert shop.sender.result(task) == [7, [0, 1]]
+    assert saved_steps(shop, task) == ["charge", "cooling-off", "approved", "labels", "ship"]
+    assert step_runs(shop) == {"charge": 1, "ship": 1}
+    assert len({note["key"] for note in shop.notes("step")}) == 1
     shop.await_task(task, attempts=1, failures=0)
     shop.check_tasks(3)
     with raises(code="conflict"):
@@ -57,17 +57,17 @@ def an_early_signal_needs_no_suspend_and_a_wait_can_time_out(shop: Shop) -> None
     shop.await_task(task := shop.sender.send("listen", {"name": name, "timeout": "3d"}), state="ready")
     shop.sender.call("signal", task, name, value)
     shop.worker(BATON_URL=(proxy := shop.proxy()).url)
-    expect((shop.sender.result(task), proxy.seen(SUSPEND)), (value, []))
-    expect(shop.sender.result(shop.sender.send("listen", {"name": name, "timeout": 0})), None)
+    assert (shop.sender.result(task), proxy.seen(SUSPEND)) == (value, [])
+    assert shop.sender.result(shop.sender.send("listen", {"name": name, "timeout": 0})) is None
 
 
 @for_each()
 def a_replaced_task_has_the_result_of_the_latest(shop: Shop) -> None:
     ids = [shop.sender.send("echo", {"value": value}, latest="ada", delay="1h", max_delay="100ms") for value in range(3)]
     shop.worker()
-    expect([shop.sender.result(task) for task in ids], [2] * 3)
+    assert [shop.sender.result(task) for task in ids] == [2] * 3
     shop.sender.call("wait", ids[0], PATIENCE)
-    expect([note["id"] for note in shop.notes()], ids[2:])
+    assert [note["id"] for note in shop.notes()] == ids[2:]
 
 
 @for_each()
@@ -87,8 +87,8 @@ def a_failed_child_can_be_caught_and_one_in_its_parents_series_is_refused(shop: 
     with raises(type="TaskFailed") as error:
         shop.sender.result(shop.sender.send("tolerate", order_key="child"))
     assert "ordering key" in error["reason"], error
-    expect(shop.notes(), [])
-    expect(shop.sender.result(shop.sender.send("tolerate")), {"reason": "no such user", "results": [1, None, None]})
+    assert shop.notes() == []
+    assert shop.sender.result(shop.sender.send("tolerate")) == {"reason": "no such user", "results": [1, None, None]}
 
 
 @for_each()
@@ -99,8 +99,8 @@ def a_gather_waits_again_for_a_child_that_was_redriven(shop: Shop) -> None:
     trap.await_caught()
     expect_fields(post(shop.cluster.door().http, "/dead/redrive", {"queue": shop.queue}), changed=1)
     trap.release()
-    expect([result["failures"] for result in shop.sender.result(task)], [0])
-    expect(len(proxy.seen(rb'"children":true')), 2)
+    assert [result["failures"] for result in shop.sender.result(task)] == [0]
+    assert len(proxy.seen(rb'"children":true')) == 2
     shop.check_tasks(2)
 
 
@@ -111,7 +111,7 @@ def a_gather_makes_its_rounds_as_small_as_the_limits_need(shop: Shop) -> None:
     shop.open_gate()
     assert shop.sender.result(task) == list(range(1000))
     shop.cluster.baton("queue", "set", shop.queue, "--max-tasks", "10")
-    expect(shop.sender.result(shop.sender.send("crowd", {"spawned": 0, "count": 23}, attempts=1)), list(range(23)))
+    assert shop.sender.result(shop.sender.send("crowd", {"spawned": 0, "count": 23}, attempts=1)) == list(range(23))
     shop.check_tasks(1031 + 24)
 
 
@@ -122,7 +122,7 @@ def a_parent_that_died_of_its_child_is_repaired_by_two_redrives(shop: Shop) -> N
     for dead in (shop.get(f"/tasks/{task}/checkpoint")["steps"][0]["failed"][0]["id"], task):
         shop.cluster.baton("dead", "redrive", dead)
         shop.await_task(dead, state="done")
-    expect(shop.sender.result(task)[1]["failures"], 0)
+    assert shop.sender.result(task)[1]["failures"] == 0
     shop.check_tasks(3)
 
 
@@ -131,7 +131,7 @@ def a_signal_and_a_cancellation_reach_the_replacement(shop: Shop) -> None:
     first, last = [shop.sender.send("echo", {"value": value}, latest="ada", delay="1h") for value in range(2)]
     shop.sender.call("signal", first, "go", 7)
     shop.await_task(last, signals={"go": 7})
-    shop.driver(BATON_SECRET_FILE=shop.cluster.secret_file("owner")).call("cancel", first)
+    shop.driver(BATON_SECRET_FILE=shop.cluster.security.secret_file("owner")).call("cancel", first)
     shop.await_task(last, state="cancelled")
 
 
@@ -140,10 +140,10 @@ def a_step_that_outlasts_the_drain_is_the_only_one_to_run_again(shop: Shop) -> N
     worker = shop.worker(drain=0)
     task = shop.sender.send("linger", attempts=1)
     shop.await_notes(1)
-    expect(worker.terminate(), 0)
+    assert worker.terminate() == 0
     shop.open_gate()
     shop.worker()
-    expect((shop.sender.result(task), step_runs(shop), len(shop.notes())), (1, {"charge": 1}, 2))
+    assert (shop.sender.result(task), step_runs(shop), len(shop.notes())) == (1, {"charge": 1}, 2)
 
 
 @for_each(request=(SAVE, SUSPEND, SEND, READ), step=STEPS)
@@ -155,7 +155,7 @@ def a_cut_request_of_a_workflow_repeats_no_step(shop: Shop, request: bytes, step
     trap.await_caught()
     trap.cut()
     approve_and_finish(shop, task)
-    expect((shop.sender.result(task), step_runs(shop)), ([7, [0, 1]], {"charge": 1, "ship": 1}))
+    assert (shop.sender.result(task), step_runs(shop)) == ([7, [0, 1]], {"charge": 1, "ship": 1})
     shop.check_tasks(3)
 
 
@@ -178,11 +178,11 @@ def a_worker_is_killed_before_and_after_each_request_of_a_workflow(outer: Shop, 
     for shop, task, saved_runs in orphans:
         shop.worker(concurrency=1)
         approve_and_finish(shop, task)
-        expect(outer.sender.result(task), [7, [0, 1]])
-        expect({name: step_runs(shop)[name] for name in saved_runs}, saved_runs)
+        assert outer.sender.result(task) == [7, [0, 1]]
+        assert {name: step_runs(shop)[name] for name in saved_runs} == saved_runs
         assert step_runs(shop).total() <= 3, step_runs(shop)
-        expect(len({note["key"] for note in shop.notes("step")}), 1)
-        expect(len({note["id"] for note in shop.notes()}), 2)
+        assert len({note["key"] for note in shop.notes("step")}) == 1
+        assert len({note["id"] for note in shop.notes()}) == 2
         shop.check_tasks(3)
         shop.close()
 
@@ -199,9 +199,9 @@ def under_chaos_and_kills_every_workflow_ends_and_makes_each_child_once(shop: Sh
             await_condition(lambda: len({note["id"] for note in shop.notes()}) > 2 * number - 10, PATIENCE, "children run")
             kill_with_children(worker)
     shop.worker(concurrency=16, threads=True, lease=LEASE)
-    expect([shop.sender.result(task) for task in ids], [[order, [0, 1]] for order in range(40)])
+    assert [shop.sender.result(task) for task in ids] == [[order, [0, 1]] for order in range(40)]
     expect_fields(plain_get(address, f"/api/v1/queues/{shop.queue}"), done=120, ready=0, claimed=0, delayed=0, blocked=0, dead=0)
-    expect(len({note["key"] for note in shop.notes("step")}), 40)
+    assert len({note["key"] for note in shop.notes("step")}) == 40
     assert len(shop.notes()) > 80, "no child has run again"
 
 
@@ -214,5 +214,5 @@ def a_refused_save_or_wait_fails_the_attempt_and_starts_no_child(shop: Shop) -> 
         with raises(type="TaskFailed") as error:
             shop.sender.result(shop.sender.send(name, arguments, attempts=1))
         assert "seqwence" in error["reason"], error
-    expect(shop.notes(), [])
+    assert shop.notes() == []
     shop.check_tasks(3)

@@ -11,7 +11,7 @@ import tempfile
 import unittest
 from pathlib import Path
 
-from cases import skip_part
+from tests.integration.cases import skip_part
 
 ROOT = Path(__file__).resolve().parents[3]
 CMAKE, COMPILER = sys.argv[1:3]

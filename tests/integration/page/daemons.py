@@ -17,16 +17,18 @@ import subprocess
 import sys
 from pathlib import Path
 
-from trio import Daemon, Trio, await_condition
-from watched import Watched
+from tests.harness.cluster import Cluster
+from tests.harness.daemon import Daemon
+from tests.harness.security import openssl
+from tests.harness.waiting import await_condition
+from tests.harness.watched import Watched
+from tests.integration.operations.nginx import nginx_for
 
 sys.path += [str(Path(__file__).resolve().parents[1] / folder) for folder in ("centers", "operations", "security", "../../scripts/lib")]
 from demo_cluster import free_addresses  # noqa: E402  (the path must be set first)
-from nginx import nginx_for  # noqa: E402
-from secured import Secured, openssl  # noqa: E402
 
 
-def grow(trio: Trio) -> dict[str, Daemon]:
+def grow(trio: Cluster) -> dict[str, Daemon]:
     addresses = dict(zip(("c2", "c3"), free_addresses(0, 2)))
     peers = ",".join(map("=".join, [("center", trio.center.address), *addresses.items()]))
     centers = {name: Daemon(trio.folder, "baton-center", name, [*trio.center.arguments, "--name", name, "--peers", peers])
@@ -39,7 +41,7 @@ def grow(trio: Trio) -> dict[str, Daemon]:
     return centers
 
 
-def serve(trio: Trio, proxies: contextlib.ExitStack) -> None:
+def serve(trio: Cluster, proxies: contextlib.ExitStack) -> None:
     daemons = {daemon.name: daemon for daemon in trio.daemons()}
     programs: dict[str, Watched] = {}
 
@@ -79,10 +81,10 @@ def serve(trio: Trio, proxies: contextlib.ExitStack) -> None:
 
 def serve_secured() -> None:
     def key_of(manager: Daemon) -> str:
-        lines = openssl("x509", "-in", cluster.tls_dir(manager) / "tls.crt", "-pubkey", "-noout").splitlines()
+        lines = openssl("x509", "-in", cluster.security.tls_dir(manager) / "tls.crt", "-pubkey", "-noout").splitlines()
         return base64.b64encode(hashlib.sha256(base64.b64decode("".join(lines[1:-1]))).digest()).decode()
 
-    with Secured(managers=2) as cluster:
+    with Cluster(managers=2, tls=True) as cluster:
         print(json.dumps({"pages": [f"https://{manager.http}" for manager in cluster.managers],
                           "key": ",".join(map(key_of, cluster.managers))}), flush=True)
         for line in sys.stdin:
@@ -92,5 +94,5 @@ def serve_secured() -> None:
 if __name__ == "__main__" and sys.argv[1:] == ["secured"]:
     serve_secured()
 elif __name__ == "__main__":
-    with Trio(http=True) as TRIO, contextlib.ExitStack() as PROXIES:
+    with Cluster(http=True) as TRIO, contextlib.ExitStack() as PROXIES:
         serve(TRIO, PROXIES)

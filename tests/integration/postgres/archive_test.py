@@ -6,37 +6,37 @@ import os
 import re
 import signal
 import subprocess
-import sys
 import urllib.request
 from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
-from agent_process import AgentProcess
-from backups import back_up, restore
-from older_feed import older_feed
-from postgres_server import PostgresServer
-from trio import BIN, Trio, await_condition, run_cases
-from watched import Watched
+from tests.harness.agent_process import AgentProcess
+from tests.harness.backups import back_up, restore
+from tests.harness.cluster import Cluster
+from tests.harness.paths import BIN
+from tests.harness.waiting import await_condition
+from tests.harness.watched import Watched
+from tests.integration.cases import run_cases
+from tests.integration.postgres.older_feed import older_feed
+from tests.integration.postgres.postgres_server import PostgresServer
 
-sys.path.append(str(Path(__file__).resolve().parents[1] / "security"))
-from secured import Secured  # noqa: E402  (the path must be set first)
 
 MANUAL = "".join((Path(__file__).resolve().parents[3] / page).read_text(encoding="utf-8")
                  for page in ("docs/guides/postgres.md", "docs/reference/postgres.md"))
 SERVER = PostgresServer()
-NOTES_READ: dict[Trio, int] = {}
+NOTES_READ: dict[Cluster, int] = {}
 
 
 @contextlib.contextmanager
-def fresh(managers: int = 1, *center_arguments: str, http: bool = False) -> Iterator[Trio]:
+def fresh(managers: int = 1, *center_arguments: str, http: bool = False) -> Iterator[Cluster]:
     SERVER.run("SET client_min_messages = error; DROP SCHEMA IF EXISTS baton CASCADE")
-    with Trio(managers=managers, center_arguments=center_arguments, http=http) as trio:
+    with Cluster(managers=managers, center_arguments=center_arguments, http=http) as trio:
         yield trio
 
 
 @contextlib.contextmanager
-def running(trio: Trio, *words: object) -> Iterator[Watched]:
+def running(trio: Cluster, *words: object) -> Iterator[Watched]:
     archiver = Watched("baton archive", trio.folder / "notes")
     archiver.spawn(trio.command(*words), stdout=subprocess.DEVNULL)
     try:
@@ -45,14 +45,14 @@ def running(trio: Trio, *words: object) -> Iterator[Watched]:
         archiver.kill()
 
 
-def await_note(trio: Trio, words: str) -> None:
+def await_note(trio: Cluster, words: str) -> None:
     """Waits for a note that is newer than the last one that was waited for."""
     notes = trio.folder / "notes"
     await_condition(lambda: words.encode() in notes.read_bytes()[NOTES_READ.get(trio, 0):], 60, f"the note '{words}'")
     NOTES_READ[trio] = notes.stat().st_size
 
 
-def once(trio: Trio, *words: str, code: int = 0, **variables: str) -> str:
+def once(trio: Cluster, *words: str, code: int = 0, **variables: str) -> str:
     done = subprocess.run(trio.command("archive", "--once", *words), env={**os.environ, **variables},
                           capture_output=True, text=True, timeout=120)
     assert (done.returncode, done.stdout) == (code, ""), done
@@ -60,7 +60,7 @@ def once(trio: Trio, *words: str, code: int = 0, **variables: str) -> str:
     return done.stderr
 
 
-def post(trio: Trio, path: str, **fields: object) -> Any:
+def post(trio: Cluster, path: str, **fields: object) -> Any:
     with urllib.request.urlopen(f"http://{trio.managers[0].http}{path}", json.dumps(fields).encode(), 60) as answer:
         return json.load(answer)
 
@@ -74,7 +74,7 @@ def await_rows(query: str, *rows: tuple[object, ...]) -> None:
     await_condition(lambda: SERVER.rows(query) == list(rows), 60, f"{query} gives {rows}")
 
 
-def work(trio: Trio, queue: str, count: int, command: str = "cat", managers: str | None = None) -> list[str]:
+def work(trio: Cluster, queue: str, count: int, command: str = "cat", managers: str | None = None) -> list[str]:
     tasks: list[str] = trio.produce(queue, range(count))
     trio.consume(queue, count, "-j", 4, "--exec", command, managers=managers)
     return tasks
@@ -273,14 +273,14 @@ def timeouts_and_cut_results_are_recorded() -> None:
 
 def users_are_recorded_also_in_tables_of_0_2_0() -> None:
     SERVER.run("SET client_min_messages = error; DROP SCHEMA IF EXISTS baton CASCADE")
-    with Secured() as cluster:
+    with Cluster(managers=1, tls=True) as cluster:
         once(cluster)
         SERVER.run("ALTER TABLE baton.tasks DROP created_by, DROP changed_by; ALTER TABLE baton.attempts DROP claimed_by")
         for user, right in (("shop", "produce:q"), ("mill", "consume:q"), ("eye", "look:*")):
-            cluster.add_user(user, right)
-        _, second = cluster.run_as("shop", "produce", "-q", "q", stdin="1\n2\n").split()
-        cluster.run_as("mill", "consume", "-q", "q", "-n", 1)
-        once(cluster, "--secret-file", str(cluster.secret_file("eye")))
+            cluster.security.add_user(user, right)
+        _, second = cluster.security.run_as("shop", "produce", "-q", "q", stdin="1\n2\n").split()
+        cluster.security.run_as("mill", "consume", "-q", "q", "-n", 1)
+        once(cluster, "--secret-file", str(cluster.security.secret_file("eye")))
         cluster.baton("task", "cancel", second)
         once(cluster)
         expect("SELECT created_by, changed_by, claimed_by FROM baton.tasks LEFT JOIN baton.attempts USING (task) ORDER BY task",
@@ -448,7 +448,7 @@ def mistakes_are_explained_without_the_password() -> None:
         (trio.folder / "libpq.so.5").touch()
         assert "install the package libpq5" in once(trio, code=1, LD_LIBRARY_PATH=str(trio.folder))
         assert b"libpq" not in subprocess.check_output(["ldd", BIN / "baton"])
-    with Trio(managers=1) as other:
+    with Cluster(managers=1) as other:
         assert "belongs to cluster" in once(other, code=4)
         other.managers[0].kill()
         assert "is the cluster running?" in once(other, "--timeout", "200ms", code=5)

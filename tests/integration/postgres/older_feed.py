@@ -6,7 +6,7 @@ import struct
 import threading
 from collections.abc import Iterator
 
-from crc32c import crc32c
+from tests.harness.crc32c import crc32c
 
 FOLLOW = 42
 DETAILS = b"\x88\x01\x01"  # field 17 is true

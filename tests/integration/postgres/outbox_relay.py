@@ -8,9 +8,10 @@ import urllib.request
 from collections.abc import Iterator
 from pathlib import Path
 
-from postgres_server import PostgresServer
-from trio import BIN, await_condition
-from watched import START_SECONDS, Watched, fail_with, problems_in
+from tests.harness.paths import BIN
+from tests.harness.waiting import await_condition
+from tests.harness.watched import START_SECONDS, Watched, fail_with, problems_in
+from tests.integration.postgres.postgres_server import PostgresServer
 
 
 class Relay(Watched):

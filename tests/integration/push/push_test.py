@@ -9,7 +9,6 @@ import signal
 import socket
 import struct
 import subprocess
-import sys
 import time
 from email.utils import formatdate
 from pathlib import Path
@@ -17,20 +16,18 @@ from unittest import mock
 from urllib.parse import unquote
 
 HERE = Path(__file__).resolve().parent
-sys.path[:0] = [str(HERE.parent), str(HERE.parent / "centers"), str(HERE.parent / "security")]
-from centers import run  # noqa: E402  (the path must be set first)
-from receiver import Receiver  # noqa: E402
-from secured import Secured, cert, issue, run_program  # noqa: E402
-from trio import BIN, Trio, await_condition  # noqa: E402
-from worker import Worker  # noqa: E402
+from tests.harness.cluster import Cluster
+from tests.harness.daemon import run_program
+from tests.harness.paths import BIN
+from tests.harness.security import cert, issue
+from tests.harness.waiting import await_condition
+from tests.harness.worker import Worker
+from tests.integration.cases import run
+from tests.integration.push.receiver import Receiver
 
 SECRET = bytes(range(32))
 KEY, OLD_KEY, OTHER_KEY = ("whsec_" + base64.b64encode(key).decode() for key in (SECRET, b"o" * 24, b"x" * 64))
 HOUR = 3600
-
-
-def expect(actual, wanted):
-    assert actual == wanted, f"{actual!r:.1000} instead of {wanted!r:.1000}"
 
 
 def file_of(name, content):
@@ -67,14 +64,14 @@ def standardwebhooks_verifies_a_request_with_each_key_of_the_file():
     with Receiver() as receiver:
         worker = posting(receiver.url, "signed", "-n", 1, keys=file_of("two", f"\ufeff{KEY}\r\n\r\n {OLD_KEY[6:]}".encode()))
         request = receiver.take().answer(204)
-        expect(outcomes(worker), ["done"])
+        assert outcomes(worker) == ["done"]
     folder = shutil.copytree(HERE / "verifier", TRIO.folder / "verifier")
     subprocess.run(["npm", "ci", "--silent", "--ignore-scripts", "--prefer-offline", "--no-audit"], cwd=folder, check=True, timeout=240)
     body, headers = request.body.decode(), request.headers
     tries = [(KEY, body, headers), (OLD_KEY, body, headers),
              (OTHER_KEY, body, headers), (KEY, body + " ", headers), (KEY, body, headers | {"webhook-id": "1"})]
     verdicts = subprocess.check_output(["node", folder / "verify.mjs"], input=json.dumps(tries), text=True, timeout=60)
-    expect(verdicts.splitlines(), ["valid"] * 2 + ["No matching signature found"] * 3)
+    assert verdicts.splitlines() == ["valid"] * 2 + ["No matching signature found"] * 3
 
 
 def any_payload_is_sent_and_signed_unchanged():
@@ -86,9 +83,9 @@ def any_payload_is_sent_and_signed_unchanged():
         for payload, content_type in types.items():
             request = receiver.take().answer()
             signed = "{webhook-id}.{webhook-timestamp}.".format_map(request.headers).encode() + payload
-            expect((request.headers["content-type"], request.body), (content_type, payload))
-            expect(request.headers["webhook-signature"], "v1," + base64.b64encode(hmac.digest(SECRET, signed, "sha256")).decode())
-        expect(outcomes(worker), ["done"] * len(types))
+            assert (request.headers["content-type"], request.body) == (content_type, payload)
+            assert request.headers["webhook-signature"] == "v1," + base64.b64encode(hmac.digest(SECRET, signed, "sha256")).decode()
+        assert outcomes(worker) == ["done"] * len(types)
 
 
 def a_retry_has_the_same_id_and_a_larger_token_and_texts_stay_in_their_headers():
@@ -100,13 +97,13 @@ def a_retry_has_the_same_id_and_a_larger_token_and_texts_stay_in_their_headers()
         requests = receiver.take().answer(500), receiver.take().answer(201, b"[42]", content_type="application/json")
         rows, _ = worker.finish(0)
     for attempt, request, row in zip("12", requests, rows, strict=True):
-        expect((request.line, request.headers["webhook-id"]), ("POST /hook?code=hush HTTP/1.1", task))
-        expect({header: unquote(value) for header, value in request.headers.items() if header.startswith(("baton-", "x-"))},
-               {"baton-token": row["token"], "baton-attempt": attempt, "baton-queue": "retried", "baton-task-name": name,
-                "baton-task-type": "user.created", "baton-order-key": "alice"})
+        assert (request.line, request.headers["webhook-id"]) == ("POST /hook?code=hush HTTP/1.1", task)
+        assert {header: unquote(value) for header, value in request.headers.items() if header.startswith(("baton-", "x-"))} == {
+            "baton-token": row["token"], "baton-attempt": attempt, "baton-queue": "retried", "baton-task-name": name,
+            "baton-task-type": "user.created", "baton-order-key": "alice"}
     assert int(rows[0]["token"]) < int(rows[1]["token"])
     result, = TRIO.rows("task", "result", task)
-    expect((result["result"], result["content_type"]), ("[42]", "application/json"))
+    assert (result["result"], result["content_type"]) == ("[42]", "application/json")
 
 
 def gone_makes_a_task_dead_and_other_statuses_fail_without_a_redirect():
@@ -115,10 +112,10 @@ def gone_makes_a_task_dead_and_other_statuses_fail_without_a_redirect():
         worker = posting(receiver.url, "failing", "-n", 5)
         for status in (410, 404, 502, 302, 307):
             receiver.take().answer(status, b"no\x1bway\xff\r\n", location=receiver.url)
-        expect(outcomes(worker), ["nacked"] * 5)
-    expect([(row["state"], row["reason"]) for row in map(show, tasks)],
-           [("dead", "HTTP 410: no way�"), ("delayed", "HTTP 404: no way�"), ("delayed", "HTTP 502: no way�"),
-            ("delayed", "HTTP 302: redirects are not followed"), ("delayed", "HTTP 307: redirects are not followed")])
+        assert outcomes(worker) == ["nacked"] * 5
+    assert [(row["state"], row["reason"]) for row in map(show, tasks)] == [
+        ("dead", "HTTP 410: no way�"), ("delayed", "HTTP 404: no way�"), ("delayed", "HTTP 502: no way�"),
+        ("delayed", "HTTP 302: redirects are not followed"), ("delayed", "HTTP 307: redirects are not followed")]
 
 
 def a_busy_service_postpones_a_task_for_as_long_as_it_asks():
@@ -127,8 +124,8 @@ def a_busy_service_postpones_a_task_for_as_long_as_it_asks():
         worker = posting(receiver.url, "busy", "-n", 3)
         for status, until in ((429, HOUR), (503, formatdate(time.time() + 2 * HOUR, usegmt=True)), (429, 2**62)):
             receiver.take().answer(status, retry_after=until)
-        expect(outcomes(worker), ["postponed"] * 3)
-    expect([(row["failures"], round(row["ready_in_ms"] / 1000 / HOUR)) for row in map(show, tasks)], [(0, 1), (0, 2), (0, 24)])
+        assert outcomes(worker) == ["postponed"] * 3
+    assert [(row["failures"], round(row["ready_in_ms"] / 1000 / HOUR)) for row in map(show, tasks)] == [(0, 1), (0, 2), (0, 24)]
 
 
 def a_task_is_postponed_without_a_usable_time_too():
@@ -141,7 +138,7 @@ def a_task_is_postponed_without_a_usable_time_too():
         for _ in answers:
             receiver.take().answer()
         rows, said = worker.finish(0)
-    expect([row["outcome"] for row in rows], ["postponed"] * 5 + ["done"] * 5)
+    assert [row["outcome"] for row in rows] == ["postponed"] * 5 + ["done"] * 5
     assert "postponed for 0" not in said, said
 
 
@@ -157,7 +154,7 @@ def a_task_that_is_a_day_old_fails_instead():
         with Receiver() as receiver, clock_ahead(hours * HOUR):
             worker = posting(receiver.url, "old", "-n", 1)
             receiver.take().answer(429, retry_after=HOUR)
-            expect(outcomes(worker), [outcome])
+            assert outcomes(worker) == [outcome]
 
 
 def the_day_begins_when_a_task_becomes_due_or_is_redriven():
@@ -166,14 +163,14 @@ def the_day_begins_when_a_task_becomes_due_or_is_redriven():
     with Receiver() as receiver:
         worker = posting(receiver.url, "due", "--task", redriven)
         receiver.take().answer(410)
-        expect(outcomes(worker), ["nacked"])
+        assert outcomes(worker) == ["nacked"]
         await_condition(lambda: show(delayed)["state"] == "ready", 60, "the delay is over")
         TRIO.baton("dead", "redrive", redriven)
         with clock_ahead(24 * HOUR - 19):
             worker = posting(receiver.url, "due", "-n", 3)
         for _ in range(3):
             receiver.take().answer(429, retry_after=HOUR)
-        expect({row["id"]: row["outcome"] for row in worker.finish(0)[0]}, {plain: "nacked", redriven: "postponed", delayed: "postponed"})
+        assert {row["id"]: row["outcome"] for row in worker.finish(0)[0]} == {plain: "nacked", redriven: "postponed", delayed: "postponed"}
 
 
 def a_request_is_not_repeated_when_its_kept_connection_closes():
@@ -182,8 +179,8 @@ def a_request_is_not_repeated_when_its_kept_connection_closes():
         worker = posting(receiver.url, "once", "-n", 2)
         receiver.take().answer()
         receiver.take().hang_up()
-        expect(outcomes(worker), ["done", "nacked"])
-    expect(show(crashing)["state"], "held")
+        assert outcomes(worker) == ["done", "nacked"]
+    assert show(crashing)["state"] == "held"
 
 
 def idle_connections_that_the_service_closes_cost_no_attempt():
@@ -201,7 +198,7 @@ def idle_connections_that_the_service_closes_cost_no_attempt():
                 request.hang_up()
             TRIO.produce("idle", ["x"])
             receiver.take().answer()
-            expect(outcomes(worker), ["done"] * 9)
+            assert outcomes(worker) == ["done"] * 9
 
 
 def a_task_is_held_if_a_proxy_or_a_signal_ends_its_request():
@@ -212,8 +209,8 @@ def a_task_is_held_if_a_proxy_or_a_signal_ends_its_request():
             receiver.take().answer(status)
         receiver.take()
         worker.signal(signal.SIGTERM)
-        expect(outcomes(worker, 143), ["nacked"] * 3 + ["released"])
-    expect([show(task)["state"] for task in tasks], ["delayed", "held", "held", "held"])
+        assert outcomes(worker, 143) == ["nacked"] * 3 + ["released"]
+    assert [show(task)["state"] for task in tasks] == ["delayed", "held", "held", "held"]
 
 
 def a_refusal_counts_even_if_its_body_breaks_off():
@@ -222,8 +219,8 @@ def a_refusal_counts_even_if_its_body_breaks_off():
         worker = posting(receiver.url, "torn", "-n", 2)
         for status in (503, 410):
             receiver.take().answer(status, b"half", last=True, content_length=8, retry_after=HOUR).hang_up()
-        expect(outcomes(worker), ["postponed", "nacked"])
-    expect(show(gone)["state"], "dead")
+        assert outcomes(worker) == ["postponed", "nacked"]
+    assert show(gone)["state"] == "dead"
 
 
 def requests_run_at_once_on_connections_that_are_kept():
@@ -236,10 +233,10 @@ def requests_run_at_once_on_connections_that_are_kept():
             arrived.append(time.monotonic())
             for request in reversed(requests):
                 ports.add(request.answer(200, request.body, content_type="text/html").port)
-        expect({row["id"]: row["result"] for row in worker.finish(0)[0]}, dict(zip(tasks, map(str, range(200)))))
+        assert {row["id"]: row["result"] for row in worker.finish(0)[0]} == dict(zip(tasks, map(str, range(200))))
     # On a slow machine, some connections may be idle for too long to be reused.
     assert len(ports) == 100 or arrived[1] - arrived[0] > 1, len(ports)
-    expect(TRIO.rows("task", "result", tasks[0])[0]["content_type"], "text/csv")
+    assert TRIO.rows("task", "result", tasks[0])[0]["content_type"] == "text/csv"
 
 
 def a_response_is_cut_to_what_the_queue_keeps_and_not_read_to_its_end():
@@ -249,8 +246,8 @@ def a_response_is_cut_to_what_the_queue_keeps_and_not_read_to_its_end():
             worker = posting(receiver.url, queue, "-n", 2)
             receiver.take().answer(200, b"x" * limit, content_type="\xff")
             receiver.take().answer(200, b"x" * (2 << 20), content_length=1 << 40)
-            expect([len(row["result"]) for row in worker.finish(0)[0]], [limit, limit])
-        expect([show(task).get("result_cut", False) for task in tasks], [False, True])
+            assert [len(row["result"]) for row in worker.finish(0)[0]] == [limit, limit]
+        assert [show(task).get("result_cut", False) for task in tasks] == [False, True]
 
 
 def a_missing_response_fails_and_is_uncertain_only_if_the_request_was_sent():
@@ -258,13 +255,13 @@ def a_missing_response_fails_and_is_uncertain_only_if_the_request_was_sent():
     with Receiver() as receiver, socket.socket() as deaf:
         deaf.bind(("127.0.0.1", 0))
         url = f"http://me:hush@127.0.0.1:{deaf.getsockname()[1]}/hush"
-        expect(outcomes(posting(url, "missing", "--task", refused)), ["nacked"])
+        assert outcomes(posting(url, "missing", "--task", refused)) == ["nacked"]
         worker = posting(receiver.url, "missing", "--task", broken)
         receiver.take().answer(200, b"half", content_length=8).socket.shutdown(socket.SHUT_WR)
-        expect(outcomes(worker), ["nacked"])
+        assert outcomes(worker) == ["nacked"]
         deaf.listen()
-        expect(outcomes(posting(url, "missing", "--task", silent, "--post-timeout", "100ms")), ["nacked"])
-    expect((show(refused)["state"], show(broken)["state"]), ("delayed", "held"))
+        assert outcomes(posting(url, "missing", "--task", silent, "--post-timeout", "100ms")) == ["nacked"]
+    assert (show(refused)["state"], show(broken)["state"]) == ("delayed", "held")
     assert "time" in (reason := show(silent)["reason"]), reason
 
 
@@ -275,11 +272,11 @@ def a_certificate_needs_a_trusted_authority_and_the_name_of_the_host():
     trust = ("--post-ca-file", certs / "admin/ca.crt")
     untrusted, misnamed, _ = fill("tls", 3)
     with Receiver(certs / "127.0.0.1/manager") as receiver, Receiver(stranger) as other:
-        expect(outcomes(posting(receiver.url, "tls", "-n", 1)), ["nacked"])
-        expect(outcomes(posting(other.url, "tls", "-n", 1, *trust)), ["nacked"])
+        assert outcomes(posting(receiver.url, "tls", "-n", 1)) == ["nacked"]
+        assert outcomes(posting(other.url, "tls", "-n", 1, *trust)) == ["nacked"]
         worker = posting(receiver.url, "tls", "-n", 1, *trust)
         receiver.take().answer()
-        expect(outcomes(worker), ["done"])
+        assert outcomes(worker) == ["done"]
     assert "certificate problem" in show(untrusted)["reason"] and "subject name" in show(misnamed)["reason"]
 
 
@@ -294,7 +291,7 @@ def a_signal_releases_open_requests_unless_they_end_within_the_drain():
                 worker.await_said("claiming no more tasks; 1 running")
                 await_condition(lambda: show(task).get("started"), 60, "the task counts as started")
                 request.answer()
-            expect(outcomes(worker, 143), [outcome])
+            assert outcomes(worker, 143) == [outcome]
 
 
 def a_cancelled_task_loses_its_request_and_the_next_is_sent():
@@ -305,7 +302,7 @@ def a_cancelled_task_loses_its_request_and_the_next_is_sent():
         TRIO.baton("task", "cancel", first)
         request.await_abort()
         receiver.take().answer()
-        expect(outcomes(worker), ["cancelled", "done"])
+        assert outcomes(worker) == ["cancelled", "done"]
 
 
 def mistakes_are_refused_at_the_start_and_no_secret_is_quoted():
@@ -335,12 +332,12 @@ def a_request_is_aborted_at_the_time_limit_of_its_task():
     with Receiver() as receiver:
         worker = posting(receiver.url, "limited", "-n", 1, "--post-timeout", "1h")
         receiver.take().await_abort()
-        expect(outcomes(worker, 4), ["superseded"])
-    expect((show(task)["expiries"], show(task)["failures"]), (1, 0))
+        assert outcomes(worker, 4) == ["superseded"]
+    assert (show(task)["expiries"], show(task)["failures"]) == (1, 0)
 
 
 def without_a_center_a_request_is_aborted_unless_it_may_finish():
-    with Trio(managers=1) as trio, Receiver() as receiver:
+    with Cluster(managers=1) as trio, Receiver() as receiver:
         workers, requests = {}, {}
         for policy in ("stop", "finish"):
             trio.produce(policy, ["x"])
@@ -351,26 +348,26 @@ def without_a_center_a_request_is_aborted_unless_it_may_finish():
         workers["finish"].await_said("the request stays open")
         requests["finish"].answer()
         trio.center.start()
-        expect((outcomes(workers["stop"], 4), outcomes(workers["finish"])), (["superseded"], ["done"]))
+        assert (outcomes(workers["stop"], 4), outcomes(workers["finish"])) == (["superseded"], ["done"])
 
 
 def the_right_to_consume_is_enough_to_send_a_topic_with_its_tombstones():
-    with Secured() as cluster, Receiver() as receiver:
-        cluster.add_user("hook", "consume:crm")
+    with Cluster(managers=1, tls=True) as cluster, Receiver() as receiver:
+        cluster.security.add_user("hook", "consume:crm")
         cluster.baton("topic", "create", "users", "--compact")
         cluster.baton("topic", "subscribe", "users", "-q", "crm")
         cluster.baton("topic", "delete", "users", "alice")
-        worker = posting(receiver.url, "crm", "-n", 2, "--tls-dir", cluster.trust_only(), "--secret-file", cluster.secret_file("hook"),
+        worker = posting(receiver.url, "crm", "-n", 2, "--tls-dir", cluster.security.trust_only(), "--secret-file", cluster.security.secret_file("hook"),
                          cluster=cluster)
         receiver.take().answer(429, retry_after=1)
         request = receiver.take().answer()
-        expect(outcomes(worker), ["postponed", "done"])
-    expect((request.body, request.headers["baton-order-key"], request.headers["baton-tombstone"]), (b"", "alice", "1"))
+        assert outcomes(worker) == ["postponed", "done"]
+    assert (request.body, request.headers["baton-order-key"], request.headers["baton-tombstone"]) == (b"", "alice", "1")
 
 
 if __name__ == "__main__":
     os.environ["no_proxy"] = ",".join(filter(None, ["127.0.0.1", os.environ.get("no_proxy")]))
-    with Trio(managers=1) as TRIO:
+    with Cluster(managers=1) as TRIO:
         KEY_FILE = file_of("key", f"{KEY}\n".encode())
         run([standardwebhooks_verifies_a_request_with_each_key_of_the_file, any_payload_is_sent_and_signed_unchanged,
              a_retry_has_the_same_id_and_a_larger_token_and_texts_stay_in_their_headers,

@@ -7,8 +7,9 @@ from types import SimpleNamespace
 
 from proto import broker_pb2 as broker
 from proto import error_pb2 as error
-from baton_client import BatonError, Connection, ConnectionLost, Consumer, Producer
-from trio import Trio, await_condition
+from tests.harness.cluster import Cluster
+from tests.harness.waiting import await_condition
+from tests.integration.python_client.baton_client import BatonError, Connection, ConnectionLost, Consumer, Producer
 
 Options = broker.TaskOptions
 cluster = SimpleNamespace(trio=None, link=None)
@@ -16,7 +17,7 @@ cluster = SimpleNamespace(trio=None, link=None)
 
 @contextmanager
 def one_cluster(**options):
-    with Trio(managers=1, **options) as cluster.trio:
+    with Cluster(managers=1, **options) as cluster.trio:
         cluster.link = connect()
         yield cluster
 
@@ -29,10 +30,6 @@ def connect(manager=None):
         connection.close()
         return None
     return await_condition(try_once, 60, "the manager names the shard that it stores in")
-
-
-def expect(actual, wanted, what=""):
-    assert actual == wanted, f"{what}: {actual!r} instead of {wanted!r}"
 
 
 def name(code):
@@ -71,7 +68,7 @@ def item(payload=b"x", queue="bad", **options):
 
 def task(queue="bad", payload=b"x", **options):
     outcome, = items([Options(**options)], (payload,), queue)
-    expect((name(outcome.code), outcome.message), ("OK", ""))
+    assert (name(outcome.code), outcome.message) == ("OK", "")
     return outcome.first_task
 
 
@@ -91,9 +88,9 @@ def task_to_come():
 
 def task_of_a_removed_manager():
     """Returns a task of a removed manager. Later ids of its shard can never exist."""
-    manager = cluster.trio.add_manager(f"m{len(cluster.trio.managers) + 1}")
+    manager = cluster.trio.add_manager(f"m{len(cluster.trio.managers) + 1}").start()
     one, = Producer(connect(manager)).produce("removed", [b"x"])
-    expect(state_of(one), "READY")  # the ledger has heard of it
+    assert state_of(one) == "READY"  # the ledger has heard of it
     manager.kill()
     await_condition(lambda: query_said(manager_remove=broker.ManagerRemove(name=manager.name))[0] == "OK", 30,
                     "it is removed when it counts as down")

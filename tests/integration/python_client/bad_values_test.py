@@ -18,10 +18,10 @@ except ImportError:
 
 from proto import broker_pb2 as broker
 from proto import error_pb2 as error
-from answers import (Claimed, Options, await_state, cluster, connect, expect, expect_refused, items, item, name, one_cluster, operate,
-                     query_said, refusal, set_queue, state_of, task, task_of_a_removed_manager, task_to_come)
-from baton_client import HEADER, BatonError, ConnectionLost, Consumer, Producer, encode
-from trio import await_condition, run_cases
+from tests.integration.python_client.answers import Claimed, Options, await_state, cluster, connect, expect_refused, item, items, name, one_cluster, operate, query_said, refusal, set_queue, state_of, task, task_of_a_removed_manager, task_to_come
+from tests.integration.python_client.baton_client import BatonError, ConnectionLost, Consumer, HEADER, Producer, encode
+from tests.harness.waiting import await_condition
+from tests.integration.cases import run_cases
 
 YEARS_10_MS = 3653 * 24 * 3600 * 1000
 YEAR_2200_MS = 7258118400000
@@ -34,7 +34,7 @@ MIB = 1 << 20
 def expect_bounds(option, good, bad, words=None, **others):
     """Checks that good values are accepted, and that the refusal of a bad one contains the option's name or `words`."""
     for value in good:
-        expect(item(**{option: value}, **others), ("OK", ""), f"{option} {value}")
+        assert item(**{option: value}, **others) == ("OK", ""), f"{option} {value}"
     for value in bad:
         said = item(**{option: value}, **others)
         expect_refused(said, words or option.removesuffix("_ms").removesuffix("_wall"), what=f"{option} {value}")
@@ -58,12 +58,12 @@ def request_refusal(payload=b"x", **fields):
 def expect_settings(setting, good, bad, words=None, **others):
     """Checks that good values are accepted, and that a bad one changes nothing and is refused with the setting's name."""
     for value in good:
-        expect(set_queue(**{setting: value}, **others), ("OK", ""), f"{setting} {value}")
+        assert set_queue(**{setting: value}, **others) == ("OK", ""), f"{setting} {value}"
     before = cluster.link.query(queue_show=broker.QueueShow(queue="set"))[0].queue.settings
     for value in bad:
         said = set_queue(**{"weight": 77, **others, setting: value})
         expect_refused(said, words or setting.removesuffix("_ms").removesuffix("_wall") + " is outside", what=f"{setting} {value}")
-    expect(cluster.link.query(queue_show=broker.QueueShow(queue="set"))[0].queue.settings, before, "nothing is changed")
+    assert cluster.link.query(queue_show=broker.QueueShow(queue="set"))[0].queue.settings == before, "nothing is changed"
 
 
 # ---- frames and PRODUCE --------------------------------------------------------------------------------
@@ -84,7 +84,7 @@ def closed_after(data):
 
 
 def B1_what_is_no_frame_or_does_not_parse():
-    expect(closed_after(b"GET / HTTP/1.1\r\n\r\n"), None)
+    assert closed_after(b"GET / HTTP/1.1\r\n\r\n") is None
     ping = encode(broker.PING, 1, broker.Ping())
     expect_refused(closed_after(ping[:-1] + bytes([ping[-1] ^ 1])), "checksum", "BAD_FRAME")
     flags = bytearray(ping)
@@ -141,24 +141,24 @@ def B2_a_produce_that_is_wrong_as_a_whole():
         "64 shards": dict(producer=uuid(8), seq=1, moved=True, maybe_at=[1] * 63 + [(1 << 20) - 1]),
     }
     for what, fields in right.items():
-        expect(request_refusal(**fields), ("OK", ""), what)
-    expect(state_of(task("whole")), "READY")  # so the ledger knows of all that was stored before it
-    expect(cluster.link.query(queue_show=broker.QueueShow(queue="whole"))[0].queue.info.created, 1, "nothing else was stored")
+        assert request_refusal(**fields) == ("OK", ""), what
+    assert state_of(task("whole")) == "READY"  # so the ledger knows of all that was stored before it
+    assert cluster.link.query(queue_show=broker.QueueShow(queue="whole"))[0].queue.info.created == 1, "nothing else was stored"
 
 
 def B3_options_for_another_number_of_items():
     for count in (2, 4):
         expect_refused(refusal(items, [Options()] * count, [b"a", b"b", b"c"]), "for each item", what=f"{count} options")
     for count in (0, 1, 3):
-        expect([name(one.code) for one in items([Options()] * count, [b"a", b"b", b"c"])], ["OK"] * 3)
+        assert [name(one.code) for one in items([Options()] * count, [b"a", b"b", b"c"])] == ["OK"] * 3
 
 
 def B4_a_payload_over_the_limit():
     limit = cluster.link.hello.payload_bytes_max
     large, small = items([], [b"x" * (limit + 1), b"x"])
     expect_refused((name(large.code), large.message), "the payload is over the limit", "TOO_LARGE")
-    expect(name(small.code), "OK")
-    expect(item(payload=b"x" * limit), ("OK", ""))
+    assert name(small.code) == "OK"
+    assert item(payload=b"x" * limit) == ("OK", "")
 
 
 def B5_a_number_with_another_payload():
@@ -168,7 +168,7 @@ def B5_a_number_with_another_payload():
     other, = producer.outcomes(request, [b"y"])
     expect_refused((name(other.code), other.message), "another payload", "CONFLICT")
     again, = producer.outcomes(request, [b"x"])
-    expect((name(again.code), again.first_task), ("OK", first.first_task))
+    assert (name(again.code), again.first_task) == ("OK", first.first_task)
 
 
 # ---- options of a task ---------------------------------------------------------------------------------
@@ -212,16 +212,16 @@ def B11_after():
 def B12_after_what_is_not_there():
     # A task that does not exist yet may still be produced, unless its shard is unknown.
     far = (task() & ~((1 << 44) - 1)) | ((1 << 44) - 1)
-    expect(state_of(task(after=[far])), "BLOCKED")
+    assert state_of(task(after=[far])) == "BLOCKED"
     with Claimed("gone") as (consumer, claim):
         consumer.ack(claim)
-        expect(state_of(task(after=[claim.task])), "READY")
+        assert state_of(task(after=[claim.task])) == "READY"
     removed = task_of_a_removed_manager()
     own = task() + 1  # the id that the next one gets
     for what, wrong in {"itself": own, "no such shard": NO_TASK, "of a removed manager": removed + 1}.items():
         expect_refused(item(after=[wrong]), "the ledger refused the task", "NOT_FOUND", what)
-    expect(task(), own + 3, "the first of them had that id")
-    expect(state_of(task(after=[removed], on_failed=broker.WAIT)), "BLOCKED")  # it failed, and is one
+    assert task() == own + 3, "the first of them had that id"
+    assert state_of(task(after=[removed], on_failed=broker.WAIT)) == "BLOCKED"  # it failed, and is one
 
 
 def B13_on_failed():
@@ -237,7 +237,7 @@ def B14_parent():
                 ("a task that cannot be", "cannot exist", dict(parent=1 << 44, parent_token=claim.token)),
                 ("a completion of nothing", "needs a parent", dict(with_completion=True))):
             expect_refused(item(**options), words, what=what)
-        expect(item(parent=claim.task, parent_token=claim.token, with_completion=True), ("OK", ""))
+        assert item(parent=claim.task, parent_token=claim.token, with_completion=True) == ("OK", "")
 
 
 def B15_the_token_of_another_claim():
@@ -245,9 +245,9 @@ def B15_the_token_of_another_claim():
     with Claimed("parents") as (consumer, claim):
         for token in (1, claim.token - 1, claim.token + 1, U64):
             expect_refused(item(parent=claim.task, parent_token=token), words, "CLAIM_SUPERSEDED", str(token))
-        expect(item(parent=claim.task, parent_token=claim.token), ("OK", ""))
+        assert item(parent=claim.task, parent_token=claim.token) == ("OK", "")
         shown = cluster.link.query(task_show=broker.TaskShow(task=claim.task))[0].task
-        expect((shown.children_open, shown.children_failed), (1, 0))
+        assert (shown.children_open, shown.children_failed) == (1, 0)
         consumer.ack(claim)
         expect_refused(item(parent=claim.task, parent_token=claim.token), words, "CLAIM_SUPERSEDED", "after its ack")
     for nobody in (NO_TASK, task_to_come()):
@@ -257,7 +257,7 @@ def B15_the_token_of_another_claim():
 def B16_a_key_with_the_same_content():
     first = task(key=b"B16")
     again, = items([Options(key=b"B16")])
-    expect((name(again.code), again.duplicate, again.first_task), ("OK", True, first))
+    assert (name(again.code), again.duplicate, again.first_task) == ("OK", True, first)
 
 
 def B17_a_key_with_other_content():
@@ -278,7 +278,7 @@ def B18_a_copy_of_nothing_or_with_a_payload():
         expect_refused(item(payload=b"", retry_of=wrong), "cannot exist", what=f"{wrong}")
     kept = kept_task()
     expect_refused(item(payload=b"x", retry_of=kept), "no payload of its own")
-    expect(item(payload=b"", retry_of=kept), ("OK", ""))
+    assert item(payload=b"", retry_of=kept) == ("OK", "")
 
 
 def B19_a_copy_of_what_has_not_ended():
@@ -300,10 +300,10 @@ def B20_a_copy_of_what_is_not_there():
 
 
 def B21_a_queue_that_is_full():
-    expect(set_queue("full", max_tasks=1), ("OK", ""))
+    assert set_queue("full", max_tasks=1) == ("OK", "")
     taken, refused = await_condition(lambda: (ends := items([], [b"a", b"b"], "full"))[0].code == error.OK and ends, 20,
                                      "one is taken")
-    expect(name(taken.code), "OK")
+    assert name(taken.code) == "OK"
     expect_refused((name(refused.code), refused.message), "queue full has a limit (max_tasks)", "RETRY_LATER")
     assert refused.retry_after_ms > 0, refused
 
@@ -330,8 +330,8 @@ def B23_attach():
         finally:
             connection.close()
 
-    expect(said(), ("OK", ""))
-    expect(said(consumer=TEXT_MAX, held=[7] * 5120), ("OK", ""))
+    assert said() == ("OK", "")
+    assert said(consumer=TEXT_MAX, held=[7] * 5120) == ("OK", "")
     for words, fields in {"needs an id": dict(session=broker.Uuid()), "conn_epoch": dict(conn_epoch=0),
                           "name is over 200": dict(consumer=TEXT_MAX + "x"), "held has 5121": dict(held=[7] * 5121)}.items():
         expect_refused(said(**fields), words)
@@ -368,7 +368,7 @@ def B24_demand():
     expect_refused(said(consumer.connection, line=65), "64 lines")
     expect_refused(said(connect()), "has not attached")
     one = task("waited")
-    expect(consumer.claim().task, one)  # the lines that were right are open
+    assert consumer.claim().task == one  # the lines that were right are open
 
 
 def B25_an_operation():
@@ -392,17 +392,17 @@ def B25_an_operation():
         expect_refused(said(connection=connect()), "has not attached")
         expect_refused(said(count=1025), "operation has 1025 items")
         expect_refused(said(length=5), "shorter than its declared lengths")
-        expect(operate(consumer, claim, broker.SAVE, percent=1), ("OK", ""))  # nothing has touched the claim
-        expect(operate(consumer, claim, broker.ACK), ("OK", ""))
+        assert operate(consumer, claim, broker.SAVE, percent=1) == ("OK", "")  # nothing has touched the claim
+        assert operate(consumer, claim, broker.ACK) == ("OK", "")
     with Claimed("ops") as (consumer, claim):
         expect_refused(said(b"xy", connection=consumer.connection, length=1), "longer than its declared lengths")
-        expect(operate(consumer, claim, broker.ACK), ("OK", ""))
+        assert operate(consumer, claim, broker.ACK) == ("OK", "")
 
 
 def B26_a_result_over_the_limit():
     with Claimed("ops") as (consumer, claim):
         expect_refused(operate(consumer, claim, broker.ACK, b"x" * (MIB + 1)), "the result is over 1 MiB", "TOO_LARGE")
-        expect(operate(consumer, claim, broker.ACK, b"x" * MIB), ("OK", ""))
+        assert operate(consumer, claim, broker.ACK, b"x" * MIB) == ("OK", "")
 
 
 def B27_ack():
@@ -410,7 +410,7 @@ def B27_ack():
         expect_refused(operate(consumer, claim, broker.ACK, content_type=TEXT_MAX + "x"), "content type is over 200")
         for policy in (4, 99, -1):
             expect_refused(operate(consumer, claim, broker.ACK, on_failed_child=policy), "on_failed_child", what=f"{policy}")
-        expect(operate(consumer, claim, broker.ACK, content_type=TEXT_MAX, on_failed_child=3), ("OK", ""))
+        assert operate(consumer, claim, broker.ACK, content_type=TEXT_MAX, on_failed_child=3) == ("OK", "")
 
 
 def B28_nack():
@@ -418,7 +418,7 @@ def B28_nack():
         for words, payload, fields in (("the reason is over 1,024", b"x" * 1025, {}), ("delay", b"", {"delay_ms": YEARS_10_MS + 1}),
                                        ("delay", b"", {"delay_ms": U64}), ("not both", b"", {"delay_ms": 0, "dead": True})):
             expect_refused(operate(consumer, claim, broker.NACK, payload, **fields), words)
-        expect(operate(consumer, claim, broker.NACK, b"x" * 1024, delay_ms=YEARS_10_MS), ("OK", ""))
+        assert operate(consumer, claim, broker.NACK, b"x" * 1024, delay_ms=YEARS_10_MS) == ("OK", "")
 
 
 def B29_extend():
@@ -426,7 +426,7 @@ def B29_extend():
         for lease in (0, 2999, 12 * 3600 * 1000 + 1, U32):
             expect_refused(operate(consumer, claim, broker.EXTEND, lease_ms=lease), f"lease of {lease} ms is outside")
         for lease in (3000, 12 * 3600 * 1000):
-            expect(operate(consumer, claim, broker.EXTEND, lease_ms=lease), ("OK", ""), f"{lease}")
+            assert operate(consumer, claim, broker.EXTEND, lease_ms=lease) == ("OK", ""), f"{lease}"
         consumer.ack(claim)
 
 
@@ -438,7 +438,7 @@ def B30_save():
                                        ("only a checkpoint has bytes", b"x", {"percent": 1})):
             expect_refused(operate(consumer, claim, broker.SAVE, payload, **fields), words)
         for percent in (0, 100):
-            expect(operate(consumer, claim, broker.SAVE, percent=percent, progress=TEXT_MAX), ("OK", ""))
+            assert operate(consumer, claim, broker.SAVE, percent=percent, progress=TEXT_MAX) == ("OK", "")
         consumer.ack(claim)
 
 
@@ -446,7 +446,7 @@ def B31_a_checkpoint_over_the_limit():
     with Claimed("ops") as (consumer, claim):
         said = operate(consumer, claim, broker.SAVE, b"x" * (MIB + 1), checkpoint=True)
         expect_refused(said, "the checkpoint is over 1 MiB", "TOO_LARGE")
-        expect(operate(consumer, claim, broker.SAVE, b"x" * MIB, checkpoint=True), ("OK", ""))
+        assert operate(consumer, claim, broker.SAVE, b"x" * MIB, checkpoint=True) == ("OK", "")
         consumer.ack(claim)
 
 
@@ -471,12 +471,12 @@ def B33_fields_of_another_kind():
     of_nack = dict(delay_ms=U64, dead=True)
     of_save = dict(percent=999, progress=TEXT_MAX * 2, checkpoint=True)
     with Claimed("ops") as (consumer, claim):
-        expect(operate(consumer, claim, broker.EXTEND, lease_ms=3000, **of_ack, **of_nack, **of_save), ("OK", ""))
-        expect(operate(consumer, claim, broker.SAVE, percent=1, lease_ms=1, **of_ack, **of_nack), ("OK", ""))
-        expect(operate(consumer, claim, broker.ACK, lease_ms=1, **of_nack, **of_save), ("OK", ""))
+        assert operate(consumer, claim, broker.EXTEND, lease_ms=3000, **of_ack, **of_nack, **of_save) == ("OK", "")
+        assert operate(consumer, claim, broker.SAVE, percent=1, lease_ms=1, **of_ack, **of_nack) == ("OK", "")
+        assert operate(consumer, claim, broker.ACK, lease_ms=1, **of_nack, **of_save) == ("OK", "")
     for kind in (broker.NACK, broker.RELEASE):
         with Claimed("given-back") as (consumer, claim):
-            expect(operate(consumer, claim, kind, lease_ms=1, **of_ack, **of_save), ("OK", ""))
+            assert operate(consumer, claim, kind, lease_ms=1, **of_ack, **of_save) == ("OK", "")
             cluster.link.act(broker.CANCEL, [claim.task])
 
 
@@ -484,17 +484,17 @@ def B34_a_heartbeat_for_others():
     def lost(consumer, tokens):
         beat = broker.Heartbeat(token=tokens)
         answer = consumer.connection.ask(broker.HEARTBEAT, beat, broker.HEARTBEAT_DONE, broker.HeartbeatDone)
-        expect((name(answer.code), answer.message), ("OK", ""))
+        assert (name(answer.code), answer.message) == ("OK", "")
         return set(answer.lost)
 
     def said(connection, tokens):
         return refusal(connection.ask, broker.HEARTBEAT, broker.Heartbeat(token=tokens), broker.HEARTBEAT_DONE, broker.HeartbeatDone)
 
     with Claimed("ops") as (consumer, claim), Claimed("others") as (other, _):
-        expect(lost(consumer, [claim.token, 0, 1, U64]), {0, 1, U64})
-        expect(lost(consumer, []), set())
-        expect(lost(consumer, [claim.token] * 1024), set())
-        expect(lost(other, [claim.token]), {claim.token})
+        assert lost(consumer, [claim.token, 0, 1, U64]) == {0, 1, U64}
+        assert lost(consumer, []) == set()
+        assert lost(consumer, [claim.token] * 1024) == set()
+        assert lost(other, [claim.token]) == {claim.token}
         expect_refused(said(consumer.connection, [claim.token] * 1025), "token has 1025 items")
         expect_refused(said(connect(), [claim.token]), "has not attached")
         consumer.ack(claim)
@@ -510,8 +510,8 @@ def B35_an_act_that_is_wrong_as_a_whole():
                                          ("the reason is over 1,024", broker.CANCEL, one, b"x" * 1025)):
         expect_refused(refusal(cluster.link.act, action, tasks, reason), words)
     expect_refused(refusal(connect().act, broker.CANCEL, one * 1025), "task has 1025 items")
-    expect(state_of(one[0]), "READY")
-    expect([name(code) for code, _, _ in cluster.link.act(broker.CANCEL, one * 1024, b"x" * 1024)], ["OK"] * 1024)
+    assert state_of(one[0]) == "READY"
+    assert [name(code) for code, _, _ in cluster.link.act(broker.CANCEL, one * 1024, b"x" * 1024)] == ["OK"] * 1024
 
 
 def B36_acting_on_what_is_not_there():
@@ -544,7 +544,7 @@ def held_task():
     one = task("uncertain")
     consumer = Consumer("uncertain", lease_ms=0)
     consumer.attach(connect())
-    expect(consumer.claim().task, one)
+    assert consumer.claim().task == one
     return await_state(one, "HELD")
 
 
@@ -559,21 +559,21 @@ def B37_an_action_that_the_state_does_not_allow():
         tasks = {"CLAIMED": claim.task, "READY": task(), "DELAYED": task(delay_ms=YEARS_10_MS), "BLOCKED": task(after=[claim.task]),
                  "PENDING": task(**child, with_completion=True), "HELD": held_task(), "DEAD": task(), "CANCELLED": task(),
                  "QUARANTINED": task_of_a_removed_manager(), "DONE": kept_task()}
-        expect(act(broker.KILL, tasks["DEAD"]), ("OK", "", "DEAD"))
-        expect(act(broker.CANCEL, tasks["CANCELLED"]), ("OK", "", "CANCELLED"))
-        expect({state: state_of(one) for state, one in tasks.items()}, {state: state for state in tasks})
+        assert act(broker.KILL, tasks["DEAD"]) == ("OK", "", "DEAD")
+        assert act(broker.CANCEL, tasks["CANCELLED"]) == ("OK", "", "CANCELLED")
+        assert {state: state_of(one) for state, one in tasks.items()} == {state: state for state in tasks}
         for state, actions in REFUSED.items():
             for action in actions:
                 code, message, found = act(action, tasks[state])
-                expect((code, found), ("CONFLICT", state), f"action {action}")
+                assert (code, found) == ("CONFLICT", state), f"action {action}"
                 assert message, "no sentence"
-        expect({state: state_of(one) for state, one in tasks.items()}, {state: state for state in tasks}, "nothing has changed")
+        assert {state: state_of(one) for state, one in tasks.items()} == {state: state for state in tasks}, "nothing has changed"
 
         # A parent that waits for its children: there is nothing to resume before one has failed.
         consumer.ack(claim)
         for action in (broker.REDRIVE, broker.DISCARD, broker.RESUME):
-            expect(act(action, claim.task)[::2], ("CONFLICT", "BLOCKED"), f"action {action}")
-        expect(act(broker.COMPLETE, claim.task), ("OK", "", "DONE"))
+            assert act(action, claim.task)[::2] == ("CONFLICT", "BLOCKED"), f"action {action}"
+        assert act(broker.COMPLETE, claim.task) == ("OK", "", "DONE")
     with Claimed("acts") as (consumer, claim):
         unborn = task(parent=claim.task, parent_token=claim.token, with_completion=True)
         consumer.release(claim)
@@ -581,7 +581,7 @@ def B37_an_action_that_the_state_does_not_allow():
             for action in EVERY_ACTION:
                 code, message, found = act(action, one)
                 expect_refused((code, message), "nothing of it is kept", "CONFLICT", f"action {action}")
-                expect(found, "STATE_NONE")
+                assert found == "STATE_NONE"
         cluster.link.act(broker.CANCEL, [claim.task])
 
 
@@ -598,7 +598,7 @@ def B38_a_query_for_nothing():
     for what in (broker.Query(), from_a_newer_client, broker.Query(timeout_ms=1000)):
         answer = cluster.link.ask(broker.QUERY, what, broker.ANSWER, broker.Answer)
         expect_refused((name(answer.code), answer.message), "does not know this kind of query")
-    expect(len(from_a_newer_client.SerializeToString()), 5, "it was sent")
+    assert len(from_a_newer_client.SerializeToString()) == 5, "it was sent"
 
 
 def B39_a_task_that_cannot_be():
@@ -628,13 +628,13 @@ def B40_lists():
 
     for listing in (tasks, queues, history):
         for limit in (1, 1000):
-            expect(listing(limit=limit), ("OK", ""))
+            assert listing(limit=limit) == ("OK", "")
         for limit in (0, 1001, U32):
             expect_refused(listing(limit=limit), "limit must be 1 to 1,000", what=f"limit {limit}")
     right = dict(reason_has=b"x" * 1024, order_key=TEXT_MAX, fair_key=TEXT_MAX, queue="q" * 200, cursor=str(one))
-    expect(tasks(**right), ("OK", ""))
-    expect(tasks(consumer=TEXT_MAX, priority=10, retrying=True), ("OK", ""))
-    expect(tasks(state=0), ("OK", ""))  # whatever their state
+    assert tasks(**right) == ("OK", "")
+    assert tasks(consumer=TEXT_MAX, priority=10, retrying=True) == ("OK", "")
+    assert tasks(state=0) == ("OK", "")  # whatever their state
     for words, fields in (("known task state", dict(state=99)), ("known task state", dict(state=-1)),
                           ("reason_has is over", dict(reason_has=b"x" * 1025)),
                           ("consumer is over", dict(consumer=TEXT_MAX + "x")), ("priority must be", dict(priority=11)),
@@ -659,7 +659,7 @@ def B41_bad_queue_names():
         for field, question in questions(queue).items():
             expect_refused(query_said(**{field: question}), "queue name", what=f"{field} {queue!r}")
     for field, question in reversed(questions("r" * 200).items()):  # queue_set makes it
-        expect(query_said(**{field: question}), ("OK", ""), field)
+        assert query_said(**{field: question}) == ("OK", ""), field
 
 
 def B42_queues_that_are_not_there():
@@ -694,7 +694,7 @@ def B46_backoff():
     expect_settings("backoff_min_ms", (0, YEARS_10_MS), (YEARS_10_MS + 1, I64 + 1, U64), backoff_max_ms=YEARS_10_MS)
     expect_settings("backoff_max_ms", (1, YEARS_10_MS), (0, YEARS_10_MS + 1, U64), backoff_min_ms=1)
     # If only one of the two is set, it is checked against the other's current value.
-    expect(set_queue(backoff_min_ms=1000, backoff_max_ms=2000), ("OK", ""))
+    assert set_queue(backoff_min_ms=1000, backoff_max_ms=2000) == ("OK", "")
     expect_settings("backoff_min_ms", (2000,), (2001,), "backoff_max is outside backoff_min to 10 years")
     expect_settings("backoff_max_ms", (2000,), (1999,), "backoff_max is outside backoff_min to 10 years")
     expect_settings("backoff_factor_percent", (100, 1000), (0, 99, 1001, U32))
@@ -749,11 +749,11 @@ def B54_what_waits_for_the_ledger_is_of_a_producer():
     said = ends("plain54", [*waits, broker.TaskOptions()])
     for one in said[:3]:
         expect_refused(one, "must name its producer")
-    expect(said[3], ("OK", ""))
+    assert said[3] == ("OK", "")
     set_queue(queue="ordered54", ordered=True)
     await_condition(lambda: "must name its producer" in ends("ordered54", [broker.TaskOptions()])[0][1], 20, "the rule is known")
     # Tasks that the manager accepts still reach the ledger.
-    expect(item(b"after", "plain54", key=b"its own"), ("OK", ""))
+    assert item(b"after", "plain54", key=b"its own") == ("OK", "")
 
 
 if __name__ == "__main__":

@@ -17,10 +17,10 @@ except ImportError:
 
 from proto import broker_pb2 as broker
 from proto import error_pb2 as error
-from answers import (Claimed, Options, cluster, connect, expect, expect_refused, name, one_cluster, set_queue, state_of, task,
-                     task_to_come)
-from baton_client import Consumer, Producer
-from trio import await_condition, run_cases
+from tests.integration.python_client.answers import Claimed, Options, cluster, connect, expect_refused, name, one_cluster, set_queue, state_of, task, task_to_come
+from tests.integration.python_client.baton_client import Consumer, Producer
+from tests.harness.waiting import await_condition
+from tests.integration.cases import run_cases
 
 ITEMS = 1024
 HOUR_MS = 3600 * 1000
@@ -32,7 +32,7 @@ def produce(queue, payloads, options=()):
     """Produces valid items and returns their ids. `options` has no entry, one for all, or one per item."""
     producer = Producer(cluster.link)
     outcomes = producer.outcomes(producer.request(queue, payloads, 1, options=list(options)), payloads)
-    expect({name(outcome.code) for outcome in outcomes}, {"OK"})
+    assert {name(outcome.code) for outcome in outcomes} == {"OK"}
     return [outcome.first_task for outcome in outcomes]
 
 
@@ -58,7 +58,7 @@ def operate_on(consumer, operations, payloads=None):
     said = {}
     for outcome in done.outcome:
         verdict = name(outcome.code), outcome.message
-        expect(said.setdefault(outcome.seq, verdict), verdict, "one number has one outcome")
+        assert said.setdefault(outcome.seq, verdict) == verdict, "one number has one outcome"
     return [said[operation.seq] for operation in operations]
 
 
@@ -102,7 +102,7 @@ def every(step, first, count=ITEMS):
 
 
 def nothing_was_broken():
-    expect(cluster.link.query(audit_status=broker.AuditStatus())[0].audit.violations, 0, "what the auditor has seen")
+    assert cluster.link.query(audit_status=broker.AuditStatus())[0].audit.violations == 0, "what the auditor has seen"
 
 
 # ---- producing -----------------------------------------------------------------------------------------
@@ -139,33 +139,33 @@ def each_of_1024_items_of_a_produce_has_its_own_outcome():
         producer = Producer(cluster.link)
         request = producer.request("mixed", payloads, 1, options=[Options(**options) for options, *_ in wanted])
         outcomes = producer.outcomes(request, payloads)
-        expect(len(outcomes), ITEMS)
+        assert len(outcomes) == ITEMS
         for i, (outcome, (_, _, code, words, _)) in enumerate(zip(outcomes, wanted)):
             expect_refused((name(outcome.code), outcome.message), words, code, f"item {i}")
         ids = [outcome.first_task for outcome in outcomes]
 
         same = [ids[i] for i in every(len(kinds), 4)]
-        expect(set(same), {same[0]}, "one key names one task")
-        expect([outcomes[i].duplicate for i in every(len(kinds), 4)], [False] + [True] * (len(same) - 1))
+        assert set(same) == {same[0]}, "one key names one task"
+        assert [outcomes[i].duplicate for i in every(len(kinds), 4)] == [False] + [True] * (len(same) - 1)
         states = {ids[i]: state for i, (*_, state) in enumerate(wanted) if state}
         states[ids[6]] = "READY"  # the first of its ordering key
         for state, count in Counter(states.values()).items():
             found = listed("mixed", broker.TaskState.Value(state))
-            expect((len(found), set(found)), (count, {one for one in states if states[one] == state}), state)
-        expect(info_of("mixed").bytes, sum(len(b"precious") if options.get("retry_of") else len(payload) for options, payload, one
+            assert (len(found), set(found)) == (count, {one for one in states if states[one] == state}), state
+        assert info_of("mixed").bytes == (sum(len(b"precious") if options.get("retry_of") else len(payload) for options, payload, one
                                            in zip([options for options, *_ in wanted], payloads, ids) if one)
                - len(b"same") * (len(same) - 1))
         stored = [i for i in range(ITEMS) if ids[i] and i % len(kinds) in (0, 3, 6, 9)]
         found = answers_to([dict(task_payload=broker.TaskPayload(task=ids[i])) for i in stored])
-        expect([payload for _, payload in found], [payloads[i] for i in stored])
+        assert [payload for _, payload in found] == [payloads[i] for i in stored]
 
         again = producer.outcomes(request, payloads)
-        expect([(name(one.code), one.first_task) for one in again], [(name(one.code), one.first_task) for one in outcomes])
-        expect({state: len(listed("mixed", broker.TaskState.Value(state))) for state in set(states.values())},
-               Counter(states.values()), "a repetition makes none")
+        assert [(name(one.code), one.first_task) for one in again] == [(name(one.code), one.first_task) for one in outcomes]
+        assert {state: len(listed("mixed", broker.TaskState.Value(state))) for state in set(states.values())} == (
+            Counter(states.values())), "a repetition makes none"
         parent_of.ack(running)
         born = [ids[i] for i in every(len(kinds), 9)]
-        expect({broker.TaskState.Name(one.state) for one in shown(born)}, {"READY"})
+        assert {broker.TaskState.Name(one.state) for one in shown(born)} == {"READY"}
     nothing_was_broken()
 
 
@@ -175,20 +175,20 @@ def each_of_1024_items_of_a_produce_has_its_own_outcome():
 def one_demand_is_granted_1024_claims():
     ids = produce("wide", numbered()) + produce("wide", [b"one more"])
     consumer, claims = claims_of("wide", ITEMS)
-    expect([claim.number for claim in claims], list(range(1, ITEMS + 1)))
-    expect([claim.task for claim in claims], ids[:ITEMS], "first come, first served")
-    expect([claim.payload for claim in claims], numbered())
+    assert [claim.number for claim in claims] == list(range(1, ITEMS + 1))
+    assert [claim.task for claim in claims] == ids[:ITEMS], "first come, first served"
+    assert [claim.payload for claim in claims] == numbered()
     tokens = [claim.token for claim in claims]
-    expect(tokens, sorted(set(tokens)), "tokens rise with the grants")
-    expect(counts_of("wide", "claimed", "ready", "waiting"), {"claimed": ITEMS, "ready": 1, "waiting": 0}, "no credit is left")
-    expect(consumer.heartbeat(), [])
+    assert tokens == sorted(set(tokens)), "tokens rise with the grants"
+    assert counts_of("wide", "claimed", "ready", "waiting") == {"claimed": ITEMS, "ready": 1, "waiting": 0}, "no credit is left"
+    assert consumer.heartbeat() == []
     consumer.ack(claims[17])
     last = consumer.claim()
-    expect((last.task, last.number, last.payload), (ids[ITEMS], ITEMS + 1, b"one more"))
-    expect(counts_of("wide", "claimed", "ready", "done"), {"claimed": ITEMS, "ready": 0, "done": 1})
+    assert (last.task, last.number, last.payload) == (ids[ITEMS], ITEMS + 1, b"one more")
+    assert counts_of("wide", "claimed", "ready", "done") == {"claimed": ITEMS, "ready": 0, "done": 1}
     acks = [operation(consumer, broker.ACK, claim.task, claim.token) for claim in claims]
-    expect({code for code, _ in operate_on(consumer, acks)}, {"OK"}, "also of the one that has been acked")
-    expect(counts_of("wide", "claimed", "done"), {"claimed": 1, "done": ITEMS})
+    assert {code for code, _ in operate_on(consumer, acks)} == {"OK"}, "also of the one that has been acked"
+    assert counts_of("wide", "claimed", "done") == {"claimed": 1, "done": ITEMS}
     nothing_was_broken()
 
 
@@ -197,7 +197,7 @@ def each_of_1024_acks_has_its_own_outcome():
     foreign_ids = produce("foreign", numbered(ITEMS // 8))
     consumer, claims = claims_of("acks", ITEMS)
     foreign, others = claims_of("foreign", ITEMS // 8)
-    expect([claim.task for claim in others], foreign_ids)
+    assert [claim.task for claim in others] == foreign_ids
 
     def ack(i):
         mine, other = claims[i], others[i // 8]
@@ -221,18 +221,18 @@ def each_of_1024_acks_has_its_own_outcome():
     for attempt in ("first", "repeated"):
         for i, (said, (code, words)) in enumerate(zip(operate_on(consumer, acks, results), wanted)):
             expect_refused(said, words, code, f"{attempt} time, operation {i}")
-        expect(counts_of("acks", "done", "claimed", "ready"), {"done": len(finished), "claimed": len(left), "ready": 0}, attempt)
-        expect(counts_of("foreign", "done", "claimed"), {"done": 0, "claimed": len(others)}, attempt)
+        assert counts_of("acks", "done", "claimed", "ready") == {"done": len(finished), "claimed": len(left), "ready": 0}, attempt
+        assert counts_of("foreign", "done", "claimed") == {"done": 0, "claimed": len(others)}, attempt
     with_result = [i for i in finished if results[i]]
     found = answers_to([dict(task_result=broker.TaskResult(task=claims[i].task)) for i in with_result])
-    expect([(result, answer.result.content_type, answer.result.token) for answer, result in found],
-           [(results[i], "text/plain", claims[i].token) for i in with_result])
+    assert [(result, answer.result.content_type, answer.result.token) for answer, result in found] == [
+        (results[i], "text/plain", claims[i].token) for i in with_result]
 
     rest = [operation(consumer, broker.ACK, claims[i].task, claims[i].token) for i in left]
-    expect({code for code, _ in operate_on(consumer, rest)}, {"OK"}, "what was refused is held still")
+    assert {code for code, _ in operate_on(consumer, rest)} == {"OK"}, "what was refused is held still"
     theirs = [operation(foreign, broker.ACK, claim.task, claim.token) for claim in others]
-    expect({code for code, _ in operate_on(foreign, theirs)}, {"OK"})
-    expect(counts_of("acks", "done", "claimed"), {"done": ITEMS, "claimed": 0})
+    assert {code for code, _ in operate_on(foreign, theirs)} == {"OK"}
+    assert counts_of("acks", "done", "claimed") == {"done": ITEMS, "claimed": 0}
     nothing_was_broken()
 
 
@@ -252,16 +252,16 @@ def each_of_1024_nacks_has_its_own_outcome():
             expect_refused(said, words, code, f"{attempt} time, operation {i}")
         for i, (one, (_, code, _, state)) in enumerate(zip(shown([claim.task for claim in claims]), wanted)):
             failed = code == "OK"
-            expect((broker.TaskState.Name(one.state), one.failures, one.reason),
-                   (state, 1 if failed else 0, reasons[i] if failed else b""), f"{attempt} time, task {i}")
+            assert (broker.TaskState.Name(one.state), one.failures, one.reason) == (
+                state, 1 if failed else 0, reasons[i] if failed else b""), f"{attempt} time, task {i}"
     states = Counter(state for *_, state in wanted)
-    expect(counts_of("nacks", "ready", "delayed", "dead", "claimed"),
-           {what: states[what.upper()] for what in ("ready", "delayed", "dead", "claimed")})
+    assert counts_of("nacks", "ready", "delayed", "dead", "claimed") == {
+        what: states[what.upper()] for what in ("ready", "delayed", "dead", "claimed")}
 
     dead = [claim.task for claim, (*_, state) in zip(claims, wanted) if state == "DEAD"]
-    expect(set(cluster.link.act(broker.REDRIVE, dead)), {(error.OK, "", broker.READY)})
-    expect(counts_of("nacks", "ready", "dead"), {"ready": states["READY"] + len(dead), "dead": 0})
-    expect({(one.failures, one.attempt, one.reason) for one in shown(dead)}, {(0, 0, b"")}, "attempts are forgotten")
+    assert set(cluster.link.act(broker.REDRIVE, dead)) == {(error.OK, "", broker.READY)}
+    assert counts_of("nacks", "ready", "dead") == {"ready": states["READY"] + len(dead), "dead": 0}
+    assert {(one.failures, one.attempt, one.reason) for one in shown(dead)} == {(0, 0, b"")}, "attempts are forgotten"
     nothing_was_broken()
 
 
@@ -285,36 +285,36 @@ def each_of_1024_cancels_has_its_own_outcome():
         consumer, claims = claims_of("acted-claimed", share)
         finisher, done = claims_of("acted-done", share)
         operate_on(finisher, [operation(finisher, broker.ACK, claim.task, claim.token) for claim in done])
-        expect(set(cluster.link.act(broker.KILL, tasks["DEAD"])), {(error.OK, "", broker.DEAD)})
-        expect(set(cluster.link.act(broker.CANCEL, tasks["CANCELLED"])), {(error.OK, "", broker.CANCELLED)})
+        assert set(cluster.link.act(broker.KILL, tasks["DEAD"])) == {(error.OK, "", broker.DEAD)}
+        assert set(cluster.link.act(broker.CANCEL, tasks["CANCELLED"])) == {(error.OK, "", broker.CANCELLED)}
 
         wanted = dict.fromkeys(tasks, ("OK", "", "CANCELLED"))
         wanted.update({"DEAD": ("CONFLICT", "the task is dead", "DEAD"), "DONE": ("CONFLICT", "nothing of it is kept", "STATE_NONE"),
                        "NOT THERE": ("NOT_FOUND", "", "STATE_NONE")})
         # One of each kind in turn, as far as there are any.
         turns = [(kind, ids[i]) for i in range(max(map(len, tasks.values()))) for kind, ids in tasks.items() if i < len(ids)]
-        expect(len(turns), ITEMS)
+        assert len(turns) == ITEMS
         for attempt in ("first", "repeated"):
             acted = cluster.link.act(broker.CANCEL, [one for _, one in turns], b"not needed", timeout_ms=20000)
             for (kind, one), (code, message, state) in zip(turns, acted):
                 what = f"{attempt} time, {kind} {one}"
                 expect_refused((name(code), message), wanted[kind][1], wanted[kind][0], what)
-                expect(broker.TaskState.Name(state), wanted[kind][2], what)
+                assert broker.TaskState.Name(state) == wanted[kind][2], what
         cancelled = [one for kind, one in turns if wanted[kind][0] == "OK"]
         reasons = Counter(one.reason for one in shown(cancelled))
-        expect(reasons, Counter({b"not needed": len(cancelled) - share, b"": share}))
-        expect(counts_of("acted", "ready", "delayed", "blocked", "dead", "cancelled"),
-               {"ready": 2, "delayed": 0, "blocked": 0, "dead": share, "cancelled": 6 * share})
+        assert reasons == Counter({b"not needed": len(cancelled) - share, b"": share})
+        assert counts_of("acted", "ready", "delayed", "blocked", "dead", "cancelled") == {
+            "ready": 2, "delayed": 0, "blocked": 0, "dead": share, "cancelled": 6 * share}
 
         # The consumer is notified that it has lost all its claims.
         await_condition(lambda: len(consumer.connection.lost) == share or not consumer.connection.take(1), 20, "each loss is told")
-        expect(consumer.connection.lost, {claim.token: broker.LOST_CANCELLED for claim in claims})
-        expect(set(consumer.heartbeat()), {claim.token for claim in claims})
+        assert consumer.connection.lost == {claim.token: broker.LOST_CANCELLED for claim in claims}
+        assert set(consumer.heartbeat()) == {claim.token for claim in claims}
         late = [operation(consumer, broker.ACK, claim.task, claim.token) for claim in claims]
-        expect({code for code, _ in operate_on(consumer, late)}, {"CLAIM_SUPERSEDED"})
-        expect(counts_of("acted-claimed", "claimed", "cancelled", "done"), {"claimed": 0, "cancelled": share, "done": 0})
+        assert {code for code, _ in operate_on(consumer, late)} == {"CLAIM_SUPERSEDED"}
+        assert counts_of("acted-claimed", "claimed", "cancelled", "done") == {"claimed": 0, "cancelled": share, "done": 0}
         parent_of.ack(running, on_failed_child=broker.IGNORE)
-        expect(state_of(running.task), "DONE")  # its children were cancelled before they were born
+        assert state_of(running.task) == "DONE"  # its children were cancelled before they were born
     nothing_was_broken()
 
 
@@ -330,18 +330,18 @@ def a_purge_of_many_tasks_explains_itself_while_it_goes_on():
         producer = Producer(cluster.link)
         for _ in range(40):
             last = producer.produce("purged", [b""] * ITEMS)[-1]
-        expect(state_of(last), "READY")  # the ledger has heard of all
+        assert state_of(last) == "READY"  # the ledger has heard of all
         purge = cluster.link.send(broker.QUERY, broker.Query(timeout_ms=20000, queue_purge=broker.QueuePurge(queue="purged")))
         found = []
         while not found or found[-1].because != broker.EXPLAIN_FINISHED:
             found.append(cluster.link.query(task_explain=broker.TaskExplain(task=last))[0].explanation)
-        expect(cluster.link.answer(purge, broker.ANSWER, broker.Answer)[0].purge.tasks, 40 * ITEMS)
-        expect([one.because for one in found], sorted([one.because for one in found], key=codes.index), "one after the other")
-        expect(counts_of("purged", "ready"), {"ready": 0}, "the last one goes last")
+        assert cluster.link.answer(purge, broker.ANSWER, broker.Answer)[0].purge.tasks == 40 * ITEMS
+        assert [one.because for one in found] == sorted([one.because for one in found], key=codes.index), "one after the other"
+        assert counts_of("purged", "ready") == {"ready": 0}, "the last one goes last"
         return [one for one in found if one.because == broker.EXPLAIN_PURGING]
 
     why = await_condition(explained, 60, "it is explained")[0]
-    expect((why.sentence, why.task.state), ("queue 'purged' is being purged", broker.READY))
+    assert (why.sentence, why.task.state) == ("queue 'purged' is being purged", broker.READY)
     nothing_was_broken()
 
 

@@ -15,8 +15,10 @@ except ImportError:
 
 from proto import broker_pb2 as broker
 from proto import error_pb2 as error
-from baton_client import BatonError, Connection, ConnectionLost, Consumer, Producer, encode
-from trio import Trio, await_condition, run_cases
+from tests.integration.python_client.baton_client import BatonError, Connection, ConnectionLost, Consumer, Producer, encode
+from tests.harness.cluster import Cluster
+from tests.harness.waiting import await_condition
+from tests.integration.cases import run_cases
 
 
 def connect(manager):
@@ -45,8 +47,8 @@ def state_of(connection, task):
 
 
 def produced_at_one_manager_claimed_extended_and_acked_at_another():
-    with Trio(managers=2) as trio:
-        a, b = (connect(manager) for manager in trio.managers)
+    with Cluster(managers=2) as cluster:
+        a, b = (connect(manager) for manager in cluster.managers)
         assert a.hello.version == 1 and a.hello.frame_bytes_max >= a.hello.payload_bytes_max
         payloads = [b"first", b"", bytes(range(256)) * 100]
         ids = Producer(a).produce("mail", payloads)
@@ -78,8 +80,8 @@ def produced_at_one_manager_claimed_extended_and_acked_at_another():
 
 
 def an_old_token_is_refused_and_the_new_one_accepted():
-    with Trio(managers=1) as trio:
-        connection = connect(trio.managers[0])
+    with Cluster(managers=1) as cluster:
+        connection = connect(cluster.managers[0])
         [task] = Producer(connection).produce("q", [b"x"])
         first, second = Consumer("q"), Consumer("q")
         first.attach(connection)
@@ -89,7 +91,7 @@ def an_old_token_is_refused_and_the_new_one_accepted():
         for claim in list(first.held.values()):
             first.release(claim)
 
-        second.attach(connect(trio.managers[0]))
+        second.attach(connect(cluster.managers[0]))
         new = second.claim()
         assert new.task == task and new.token > old.token
         assert refusal(first.ack, old) == "CLAIM_SUPERSEDED"
@@ -100,8 +102,8 @@ def an_old_token_is_refused_and_the_new_one_accepted():
 
 
 def a_repeated_operation_gets_its_first_answer():
-    with Trio(managers=1) as trio:
-        connection = connect(trio.managers[0])
+    with Cluster(managers=1) as cluster:
+        connection = connect(cluster.managers[0])
         Producer(connection).produce("q", [b"x"])
         consumer = Consumer("q")
         consumer.attach(connection)
@@ -114,8 +116,8 @@ def a_repeated_operation_gets_its_first_answer():
 
 
 def a_repeated_produce_names_the_same_tasks_at_every_manager():
-    with Trio(managers=2) as trio:
-        a, b = (connect(manager) for manager in trio.managers)
+    with Cluster(managers=2) as cluster:
+        a, b = (connect(manager) for manager in cluster.managers)
         producer = Producer(a)
         payloads = [b"one", b"two"]
         ids = producer.send_request(producer.request("q", payloads, 1), payloads)
@@ -138,15 +140,15 @@ def a_repeated_produce_names_the_same_tasks_at_every_manager():
 
 
 def a_session_moves_to_another_manager_with_its_claims():
-    with Trio(managers=2) as trio:
-        Producer(connect(trio.managers[0])).produce("q", [b"kept", b"given back"])
+    with Cluster(managers=2) as cluster:
+        Producer(connect(cluster.managers[0])).produce("q", [b"kept", b"given back"])
         consumer = Consumer("q", window=2)
-        consumer.attach(connect(trio.managers[0]))
+        consumer.attach(connect(cluster.managers[0]))
         claims = {claim.payload: claim for claim in (consumer.claim(), consumer.claim())}
         consumer.connection.close()
 
         del consumer.held[claims[b"given back"].token]  # as if it had never arrived
-        lost = consumer.attach(connect(trio.managers[1]))
+        lost = consumer.attach(connect(cluster.managers[1]))
         assert lost == []
         back = consumer.claim()
         assert back.payload == b"given back" and back.token > claims[b"given back"].token
@@ -155,8 +157,8 @@ def a_session_moves_to_another_manager_with_its_claims():
 
 
 def a_nacked_task_comes_back_with_its_next_attempt():
-    with Trio(managers=1) as trio:
-        connection = connect(trio.managers[0])
+    with Cluster(managers=1) as cluster:
+        connection = connect(cluster.managers[0])
         [task] = Producer(connection).produce("q", [b"x"])
         consumer = Consumer("q")
         consumer.attach(connection)
@@ -169,12 +171,12 @@ def a_nacked_task_comes_back_with_its_next_attempt():
 
 
 def a_restarted_manager_keeps_shard_and_tasks():
-    with Trio(managers=1) as trio:
-        producer = Producer(connect(trio.managers[0]))
+    with Cluster(managers=1) as cluster:
+        producer = Producer(connect(cluster.managers[0]))
         ids = producer.send_request(producer.request("q", [b"x"], 1), [b"x"])
         shard = producer.connection.hello.shard
-        trio.managers[0].restart()
-        connection = connect(trio.managers[0])
+        cluster.managers[0].restart()
+        connection = connect(cluster.managers[0])
         assert connection.hello.shard == shard
         # The same request again, since the answer might have been lost: the same task.
         producer.connection = connection
@@ -182,8 +184,8 @@ def a_restarted_manager_keeps_shard_and_tasks():
 
 
 def wrong_requests_get_the_errors_of_the_document():
-    with Trio(managers=1) as trio:
-        connection = connect(trio.managers[0])
+    with Cluster(managers=1) as cluster:
+        connection = connect(cluster.managers[0])
         producer = Producer(connection)
         producer.produce("q", [b"x"])
         code = lambda request, *payload: refusal(producer.send_request, request, list(payload))  # noqa: E731
@@ -219,8 +221,8 @@ def error_code(said):
 
 
 def bytes_that_are_no_frames_close_the_connection():
-    with Trio(managers=1) as trio:
-        address = trio.managers[0].address
+    with Cluster(managers=1) as cluster:
+        address = cluster.managers[0].address
         hello = encode(broker.HELLO, 1, broker.Hello(version_min=1, version_max=1, role=broker.ROLE_CLIENT))
         assert reply_to(address, b"GET / HTTP/1.1\r\n\r\n") == b""
         assert reply_to(address, b"\x16\x03\x01\x02\x00\x01\x00\x01") == b""
@@ -234,13 +236,13 @@ def bytes_that_are_no_frames_close_the_connection():
 
 
 def a_stopping_manager_says_goodbye():
-    with Trio(managers=2) as trio:
-        connection = connect(trio.managers[0])
+    with Cluster(managers=2) as cluster:
+        connection = connect(cluster.managers[0])
         [task] = Producer(connection).produce("q", [b"x"])
         consumer = Consumer("q")
         consumer.attach(connection)
         claim = consumer.claim()
-        assert trio.managers[0].terminate() == 0
+        assert cluster.managers[0].terminate() == 0
         try:
             while not connection.leaving:
                 assert connection.take(20), "GOODBYE in time"
@@ -250,7 +252,7 @@ def a_stopping_manager_says_goodbye():
             pass
         assert connection.leaving
         # The claim is still ours, and the other manager takes the ack.
-        assert consumer.attach(connect(trio.managers[1])) == []
+        assert consumer.attach(connect(cluster.managers[1])) == []
         consumer.ack(claim)
         assert state_of(consumer.connection, task) == "DONE"
 

@@ -5,13 +5,11 @@ These are the files that have a release's number in their path, the recorded rep
 """
 import re
 import subprocess
-import sys
 from pathlib import Path
 
 HERE = Path(__file__).resolve().parent
-sys.path.insert(0, str(HERE.parent))
-from cases import run_cases  # noqa: E402  (the path must be set first)
-from levels import FORMATS, RELEASES, ROOT, golden_files
+from tests.integration.cases import run_cases
+from tests.integration.releases.levels import FORMATS, RELEASES, ROOT, golden_files
 
 CHECKSUMS = HERE / "recorded.sha256"
 RECORDED = re.compile(r"\d+([._])\d+\1\d+|^tests/formats/replay/.+/|\.hex$")

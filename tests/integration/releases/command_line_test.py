@@ -18,10 +18,11 @@ from pathlib import Path
 from typing import Any
 
 HERE = Path(__file__).resolve().parent
-sys.path[:0] = [str(HERE.parent), str(HERE.parent / "shell")]
-from command_tree import Command  # noqa: E402  (the paths must be set first)
-from trio import BIN, Trio, run_cases  # noqa: E402
-from watched import check_log  # noqa: E402
+from tests.harness.cluster import Cluster
+from tests.harness.paths import BIN
+from tests.harness.watched import check_log
+from tests.integration.cases import run_cases
+from tests.integration.shell.command_tree import Command
 
 RELEASE = HERE / f"command_line_{sys.argv.pop(1).replace('.', '_')}"
 PROGRAMS = ("baton", "baton-center", "baton-manager")
@@ -73,18 +74,18 @@ def end_group(leader: int) -> None:
 
 def run_session() -> Iterator[subprocess.CompletedProcess[str]]:
     """Runs the lines. What they leave in the background ends after the last one."""
-    with Trio(managers=2) as trio, socket.socket() as nobody, ExitStack() as background:
+    with Cluster(managers=2) as cluster, socket.socket() as nobody, ExitStack() as background:
         nobody.bind(("127.0.0.1", 0))  # and does not listen: refused
-        environment = {**os.environ, "PATH": f"{BIN}:{os.environ['PATH']}", "BATON_MANAGER": trio.addresses(),
-                       "CENTER": trio.center.address, "NOBODY": f"127.0.0.1:{nobody.getsockname()[1]}"}
+        environment = {**os.environ, "PATH": f"{BIN}:{os.environ['PATH']}", "BATON_MANAGER": cluster.addresses(),
+                       "CENTER": cluster.center.address, "NOBODY": f"127.0.0.1:{nobody.getsockname()[1]}"}
         for _, line, _ in session():
-            shell = subprocess.Popen(["bash", "-c", line], cwd=trio.folder, env=environment, text=True, process_group=0,
+            shell = subprocess.Popen(["bash", "-c", line], cwd=cluster.folder, env=environment, text=True, process_group=0,
                                      stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.PIPE)
             background.callback(end_group, shell.pid)
             out, err = shell.communicate(timeout=100)
             check_log(line, err)
             yield subprocess.CompletedProcess(line, shell.returncode, out, err)
-        for log in trio.folder.glob("*.err"):
+        for log in cluster.folder.glob("*.err"):
             check_log(log.name, log.read_text())
 
 
@@ -110,7 +111,7 @@ def the_lines_use_every_flag() -> None:
     lines = [line for release in HERE.glob("command_line_[0-9]*") if release <= RELEASE for _, line, _ in session(release)]
     for command, options in flags().items():
         if command in PROGRAMS:
-            continue  # the daemons' are those of tests/integration/trio.py, and of the configuration that it tries
+            continue  # the daemons' are those of tests/integration/cluster.py, and of the configuration that it tries
         words = {word for line in lines if f"{command} " in line for word in line.split()}
         missing = [names for names in options if not words & set(names)]
         assert not missing, f"{command}: no line has {missing}"

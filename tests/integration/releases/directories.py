@@ -10,7 +10,10 @@ from contextlib import contextmanager
 from pathlib import Path
 from typing import Any
 
-from trio import BIN, Daemon, Trio, await_condition
+from tests.harness.cluster import Cluster
+from tests.harness.daemon import Daemon
+from tests.harness.paths import BIN
+from tests.harness.waiting import await_condition
 
 DIRECTORIES = Path(__file__).resolve().parents[2] / "formats/directories"
 SNAPSHOTS = ["--snapshot-log-bytes", "8KiB"]
@@ -18,37 +21,37 @@ Told = dict[str, Any]
 
 
 @contextmanager
-def opened(recording: Path, center_arguments: Sequence[str] = (), http: bool = True) -> Iterator[tuple[Trio, Told]]:
+def opened(recording: Path, center_arguments: Sequence[str] = (), http: bool = True) -> Iterator[tuple[Cluster, Told]]:
     """Today's center and managers on a copy of the directories, and the state that their cluster last reported."""
-    with Trio(managers=0, start=False, center_arguments=center_arguments, http=http) as trio:
+    with Cluster(managers=0, start=False, center_arguments=center_arguments, http=http) as cluster:
         with tarfile.open(recording / "directories.tar.xz") as tar:
-            tar.extractall(trio.folder)
-        check_on_disk(trio.folder)
-        trio.center.start()
+            tar.extractall(cluster.folder)
+        check_on_disk(cluster.folder)
+        cluster.center.start()
         for name in ("m1", "m2", "m3"):
-            trio.add_manager(name).start()
-        await_condition(lambda: up(trio) == {"m1", "m2", "m3"}, 30, "all managers are up, and have told all they have")
-        yield trio, json.loads((recording / "told.json").read_text())
+            cluster.add_manager(name).start()
+        await_condition(lambda: up(cluster) == {"m1", "m2", "m3"}, 30, "all managers are up, and have told all they have")
+        yield cluster, json.loads((recording / "told.json").read_text())
 
 
-def up(trio: Trio) -> set[str]:
-    return {row["name"] for row in trio.rows("manager", "ls") if row["state"] == "up" and row["lag"] == 0}
+def up(cluster: Cluster) -> set[str]:
+    return {row["name"] for row in cluster.rows("manager", "ls") if row["state"] == "up" and row["lag"] == 0}
 
 
 def identity_version(daemon: Daemon) -> int:
     return (daemon.data / "identity").read_bytes()[8]
 
 
-def work(trio: Trio, queue: str, payload_bytes: int = 10) -> None:
+def work(cluster: Cluster, queue: str, payload_bytes: int = 10) -> None:
     """Does what the levels write in different ways: delays, types, keys, timed pauses, backoffs, results and runs."""
-    trio.baton("queue", "set", queue, "--backoff-min=100ms", "--backoff-max=100ms")
-    trio.baton("queue", "pause", queue, "--until", "200ms")
-    task = trio.baton("produce", "-q", queue, "--delay", "100ms", "--type", "mail", "--key", queue, stdin="x").strip()
-    trio.consume(queue, 2, "--exec", '[ "$BATON_ATTEMPT" = 2 ] && printf %s "$BATON_TASK_TYPE"', code=None)
-    assert trio.baton("task", "result", task).strip() == "mail"
-    sent = [task for manager in trio.managers
-            for task in trio.produce(queue, ["x" * payload_bytes] * 100, managers=manager.address)]
-    assert sorted(row["id"] for row in trio.consume(queue, len(sent))) == sorted(sent)
+    cluster.baton("queue", "set", queue, "--backoff-min=100ms", "--backoff-max=100ms")
+    cluster.baton("queue", "pause", queue, "--until", "200ms")
+    task = cluster.baton("produce", "-q", queue, "--delay", "100ms", "--type", "mail", "--key", queue, stdin="x").strip()
+    cluster.consume(queue, 2, "--exec", '[ "$BATON_ATTEMPT" = 2 ] && printf %s "$BATON_TASK_TYPE"', code=None)
+    assert cluster.baton("task", "result", task).strip() == "mail"
+    sent = [task for manager in cluster.managers
+            for task in cluster.produce(queue, ["x" * payload_bytes] * 100, managers=manager.address)]
+    assert sorted(row["id"] for row in cluster.consume(queue, len(sent))) == sorted(sent)
 
 
 def check_on_disk(folder: Path, programs: Path = BIN) -> None:
@@ -58,10 +61,10 @@ def check_on_disk(folder: Path, programs: Path = BIN) -> None:
         assert done.returncode == 0, f"{verb} of {name}: {done.stdout}{done.stderr}"
 
 
-def stop_and_check(trio: Trio, programs: Path = BIN) -> None:
-    for daemon in reversed(trio.daemons()):
+def stop_and_check(cluster: Cluster, programs: Path = BIN) -> None:
+    for daemon in reversed(cluster.daemons()):
         assert not daemon.alive() or daemon.terminate() == 0, daemon.said()
-    check_on_disk(trio.folder, programs)
+    check_on_disk(cluster.folder, programs)
 
 
 def check_same(was: Any, now: Any, what: str) -> None:
@@ -78,26 +81,26 @@ def check_same(was: Any, now: Any, what: str) -> None:
         assert was == now, f"{what}: {now!r} instead of {was!r}"
 
 
-def answer(trio: Trio, *arguments: str) -> Any:
-    return json.loads(trio.baton(*arguments, "-o", "json"))
+def answer(cluster: Cluster, *arguments: str) -> Any:
+    return json.loads(cluster.baton(*arguments, "-o", "json"))
 
 
-def check_queues_and_events(trio: Trio, told: Told) -> None:
+def check_queues_and_events(cluster: Cluster, told: Told) -> None:
     for queue in told["queues"]:
-        check_same(queue["settings"], answer(trio, "queue", "show", queue["name"])["settings"], queue["name"])
-    events = {event["cursor"]: event for event in trio.rows("events")}
+        check_same(queue["settings"], answer(cluster, "queue", "show", queue["name"])["settings"], queue["name"])
+    events = {event["cursor"]: event for event in cluster.rows("events")}
     check_same({event["cursor"]: event for event in told.get("events", [])}, events, "events")
 
 
-def check_tasks(trio: Trio, tasks: list[Told]) -> None:
+def check_tasks(cluster: Cluster, tasks: list[Told]) -> None:
     # Their leases go on.
     for task in sorted(tasks, key=lambda task: task["show"]["state"] not in ("claimed", "pending")):
         name = task["show"]["id"]
-        check_same(task["show"], answer(trio, "task", "show", name), f"task {name}")
+        check_same(task["show"], answer(cluster, "task", "show", name), f"task {name}")
     for task in tasks:
         name = task["show"]["id"]
-        check_same(task["history"], trio.rows("task", "history", name), f"history of {name}")
+        check_same(task["history"], cluster.rows("task", "history", name), f"history of {name}")
         if "payload" in task:
-            assert trio.baton("task", "payload", name, "-o", "json") == task["payload"], f"payload of {name}"
+            assert cluster.baton("task", "payload", name, "-o", "json") == task["payload"], f"payload of {name}"
         if "log" in task:
-            check_same(task["log"], trio.rows("task", "logs", name), f"log of {name}")
+            check_same(task["log"], cluster.rows("task", "logs", name), f"log of {name}")

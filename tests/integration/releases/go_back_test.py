@@ -6,20 +6,20 @@ BATON_OLD_BIN names their folder. scripts/go_back.sh builds them and runs this f
 import os
 import re
 import subprocess
-import sys
 from collections.abc import Sequence
 from contextlib import closing
 from pathlib import Path
 
 HERE = Path(__file__).resolve().parent
-sys.path[:0] = [str(HERE.parent), str(HERE.parent / "postgres")]
-from backups import back_up, restore  # noqa: E402  (the paths must be set first)
-from cases import skip  # noqa: E402
-from directories import (DIRECTORIES, SNAPSHOTS, answer, check_tasks, identity_version, opened,  # noqa: E402
-                         stop_and_check, up, work)
-from postgres_server import PostgresServer  # noqa: E402
-from three_machines import await_sent, check_recorded_state, opened_machines, send
-from trio import BIN, Daemon, StartError, Trio, await_condition, run_cases  # noqa: E402
+from tests.harness.backups import back_up, restore
+from tests.harness.cluster import Cluster
+from tests.harness.daemon import Daemon, StartError
+from tests.harness.paths import BIN
+from tests.harness.waiting import await_condition
+from tests.integration.cases import run_cases, skip
+from tests.integration.postgres.postgres_server import PostgresServer
+from tests.integration.releases.directories import DIRECTORIES, SNAPSHOTS, answer, check_tasks, identity_version, opened, stop_and_check, up, work
+from tests.integration.releases.three_machines import await_sent, check_recorded_state, opened_machines, send
 
 if not os.environ.get("BATON_OLD_BIN"):
     skip("needs the programs of a release, which scripts/go_back.sh builds")
@@ -42,7 +42,7 @@ def check_refusal(daemon: Daemon) -> None:
 
 
 def older_programs_take_the_data_back_until_finalize() -> None:
-    with Trio(managers=0, start=False, center_arguments=SNAPSHOTS) as trio:
+    with Cluster(managers=0, start=False, center_arguments=SNAPSHOTS) as trio:
         switch([trio.center], OLD)
         switch([trio.add_manager("m1"), trio.add_manager("m2")], OLD)
         work(trio, "old")
@@ -93,7 +93,7 @@ def older_programs_take_their_recorded_directories_back() -> None:
 
 
 def an_older_manager_and_archiver_go_on_after_a_restore() -> None:
-    with Trio(managers=0, start=False) as trio, closing(PostgresServer()) as server:
+    with Cluster(managers=0, start=False) as trio, closing(PostgresServer()) as server:
         server.create()
         server.start()
 

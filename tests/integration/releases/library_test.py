@@ -9,9 +9,8 @@ import tempfile
 from pathlib import Path
 
 HERE = Path(__file__).resolve().parent
-sys.path.insert(0, str(HERE.parent))
-from installed import build_program, install, run  # noqa: E402  (the path must be set first)
-from trio import Trio  # noqa: E402
+from tests.harness.cluster import Cluster
+from tests.harness.installed import build_program, install, run
 
 VERSION, BUILD, COMPILER, SANITIZERS = [*sys.argv, ""][1:5]  # CMake drops an empty argument.
 RELEASE = VERSION.replace(".", "_")
@@ -26,12 +25,12 @@ def call_it_later(prefix: Path) -> None:
 
 
 def main() -> None:
-    with tempfile.TemporaryDirectory(prefix="baton-releases-") as temporary, Trio(managers=2) as trio:
+    with tempfile.TemporaryDirectory(prefix="baton-releases-") as temporary, Cluster(managers=2) as cluster:
         prefix = Path(temporary) / "prefix"
         install(BUILD, prefix)
         call_it_later(prefix)
         build_program(HERE / f"library_{RELEASE}", Path(temporary) / "build", prefix, COMPILER, SANITIZERS)
-        run(Path(temporary) / f"build/user_of_{RELEASE}", trio.addresses(), timeout=120)
+        run(Path(temporary) / f"build/user_of_{RELEASE}", cluster.addresses(), timeout=120)
     print("it does what it did")
 
 

@@ -1,13 +1,10 @@
 #!/usr/bin/python3
 """The fixtures, the project's version, the feature levels and the changelog agree with scripts/releases.txt."""
 import re
-import sys
 from collections.abc import Iterator
-from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
-from cases import run_cases
-from levels import FORMATS, NEWEST_LEVEL, RELEASES, ROOT, Release
+from tests.integration.cases import run_cases
+from tests.integration.releases.levels import FORMATS, NEWEST_LEVEL, RELEASES, ROOT, Release
 
 
 def numbers(version: str) -> list[int]:

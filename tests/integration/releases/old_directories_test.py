@@ -9,11 +9,12 @@ from pathlib import Path
 from typing import Any
 
 HERE = Path(__file__).resolve().parent
-sys.path[:0] = [str(HERE.parent), str(HERE.parent / "operations")]
-from agent_process import AgentProcess  # noqa: E402  (the paths must be set first)
-from directories import DIRECTORIES, Told, answer, check_queues_and_events, check_same, check_tasks, opened, stop_and_check  # noqa: E402
-from operator_tools import post  # noqa: E402
-from trio import Trio, await_condition, run_cases  # noqa: E402
+from tests.harness.agent_process import AgentProcess
+from tests.harness.cluster import Cluster
+from tests.harness.rest import post
+from tests.harness.waiting import await_condition
+from tests.integration.cases import run_cases
+from tests.integration.releases.directories import DIRECTORIES, Told, answer, check_queues_and_events, check_same, check_tasks, opened, stop_and_check
 
 RECORDING = DIRECTORIES / sys.argv.pop(1)
 
@@ -27,82 +28,82 @@ def of_queue(told: Told, queue: str) -> list[str]:
 
 
 def all_is_as_it_was_told() -> None:
-    with opened(RECORDING) as (trio, told):
-        check_tasks(trio, told["tasks"])
+    with opened(RECORDING) as (cluster, told):
+        check_tasks(cluster, told["tasks"])
         for kind, verb in (("center", "center status"), ("agents", "agent ls")):
             if kind in told:
-                check_same(told[kind], trio.rows(*verb.split()), verb)
-        check_queues_and_events(trio, told)
+                check_same(told[kind], cluster.rows(*verb.split()), verb)
+        check_queues_and_events(cluster, told)
 
 
 def work_goes_on() -> None:
-    with opened(RECORDING) as (trio, told):
+    with opened(RECORDING) as (cluster, told):
         newest = max(int(event["token"] or 0) for task in told["tasks"] for event in task["history"])
-        check_keys(trio, told)
-        decide(trio, told)
-        elsewhere = complete_bearer_claims(trio, told) + finish_scripts(trio, told)
+        check_keys(cluster, told)
+        decide(cluster, told)
+        elsewhere = complete_bearer_claims(cluster, told) + finish_scripts(cluster, told)
         told["tasks"] = [task for task in told["tasks"] if task["show"]["id"] not in elsewhere]
-        done = work_off(trio)
+        done = work_off(cluster)
         assert all(int(row["token"]) > newest for row in done.values()), "tokens grow"
-        check_what_was_left(trio, told, done)
-        stop_and_check(trio)
+        check_what_was_left(cluster, told, done)
+        stop_and_check(cluster)
 
 
-def check_keys(trio: Trio, told: Told) -> None:
+def check_keys(cluster: Cluster, told: Told) -> None:
     """Checks that a used key still names its task and is refused with another payload."""
     line = {"payload": "42 EUR", "key": "order-4711"}
-    again = json.loads(trio.baton("produce", "-q", "mail", "--json-lines", "-o", "jsonl", stdin=json.dumps(line)))
+    again = json.loads(cluster.baton("produce", "-q", "mail", "--json-lines", "-o", "jsonl", stdin=json.dumps(line)))
     assert again["duplicate"] and again["id"] in of_queue(told, "mail"), again
-    trio.baton("produce", "-q", "mail", "--json-lines", stdin=json.dumps({**line, "payload": "42000 EUR"}), code=4)
+    cluster.baton("produce", "-q", "mail", "--json-lines", stdin=json.dumps({**line, "payload": "42000 EUR"}), code=4)
 
 
-def decide(trio: Trio, told: Told) -> None:
+def decide(cluster: Cluster, told: Told) -> None:
     """Frees the tasks that wait for an operator or for a distant time."""
-    trio.baton("dead", "redrive", *in_state(told, "dead"), "--yes")
-    trio.baton("task", "resume", *in_state(told, "held"))
-    trio.baton("task", "cancel", *in_state(told, "delayed"), "--yes")
-    trio.baton("queue", "resume", "asleep")
+    cluster.baton("dead", "redrive", *in_state(told, "dead"), "--yes")
+    cluster.baton("task", "resume", *in_state(told, "held"))
+    cluster.baton("task", "cancel", *in_state(told, "delayed"), "--yes")
+    cluster.baton("queue", "resume", "asleep")
 
 
-def complete_bearer_claims(trio: Trio, told: Told) -> list[str]:
-    return [post(trio.managers[1].http, path + "/complete", {})["taskId"] for path in told.get("bearer_claims", [])]
+def complete_bearer_claims(cluster: Cluster, told: Told) -> list[str]:
+    return [post(cluster.managers[1].http, path + "/complete", {})["taskId"] for path in told.get("bearer_claims", [])]
 
 
-def finish_scripts(trio: Trio, told: Told) -> list[str]:
+def finish_scripts(cluster: Cluster, told: Told) -> list[str]:
     """An agent continues the tasks of lost agents from their checkpoints, and their logs get a second attempt."""
     tasks = sorted(set(of_queue(told, "scripts")) & set(in_state(told, "ready"))) + told.get("running", [])
     if tasks:
-        with AgentProcess(trio, "ada", "-q", "scripts", "--label", "gpu", "--label", "arm", "--allow", "shell"):
-            ends = trio.rows("task", "wait", *tasks, "--timeout", "100s")
+        with AgentProcess(cluster, "ada", "-q", "scripts", "--label", "gpu", "--label", "arm", "--allow", "shell"):
+            ends = cluster.rows("task", "wait", *tasks, "--timeout", "100s")
         assert [end["result"] for end in ends] == ["half"] * len(tasks), ends
     for task in tasks:
-        log = [(piece["attempt"], piece["text"]) for piece in trio.rows("task", "logs", task)]
+        log = [(piece["attempt"], piece["text"]) for piece in cluster.rows("task", "logs", task)]
         assert log == [(1, "begun\n"), (2, "half")], log
     return tasks
 
 
-def work_off(trio: Trio) -> dict[str, dict[str, Any]]:
+def work_off(cluster: Cluster) -> dict[str, dict[str, Any]]:
     """Consumes all tasks, including those whose leases must first expire. Returns them by id."""
     done: dict[str, dict[str, Any]] = {}
-    queues = [flag for queue in trio.rows("queue", "ls", "--all") for flag in ("-q", queue["name"])]
+    queues = [flag for queue in cluster.rows("queue", "ls", "--all") for flag in ("-q", queue["name"])]
 
     def finished() -> bool:
         echo = 'cat; cat "$BATON_CHECKPOINT_FILE" 2> /dev/null || true'
-        rows = trio.rows("consume", *queues, "--wait", "1s", "--exec", echo, code=None)
+        rows = cluster.rows("consume", *queues, "--wait", "1s", "--exec", echo, code=None)
         done.update((row["id"], row) for row in rows)
-        return all(row["ready"] + row["claimed"] + row["blocked"] == 0 for row in trio.rows("queue", "ls", "--all"))
+        return all(row["ready"] + row["claimed"] + row["blocked"] == 0 for row in cluster.rows("queue", "ls", "--all"))
     await_condition(finished, 120, "all tasks are done")
     return done
 
 
-def check_what_was_left(trio: Trio, told: Told, done: dict[str, dict[str, Any]]) -> None:
+def check_what_was_left(cluster: Cluster, told: Told, done: dict[str, dict[str, Any]]) -> None:
     waited = in_state(told, "ready", "claimed", "dead", "held") + told.get("unreported", [])
     assert set(waited) <= set(done), f"never came: {set(waited) - set(done)}"
     assert not set(in_state(told, "done", "cancelled", "quarantined")) & set(done), "what had ended ran again"
     for task in in_state(told, "claimed"):
         assert done[task]["attempt"] == 2 and done[task]["expiries"] == 1, done[task]
     for task in in_state(told, "pending"):  # the claim that spawned it has ended
-        assert answer(trio, "task", "show", task)["state"] == "void", task
+        assert answer(cluster, "task", "show", task)["state"] == "void", task
     book, = of_queue(told, "books")
     assert done[book]["result"] == "a long bookpage 4", done[book]
     line = [int(done[task]["token"]) for task in of_queue(told, "line")]

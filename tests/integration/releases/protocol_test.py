@@ -31,7 +31,9 @@ import baton_client as client  # noqa: E402  (the paths must be set first)
 from baton_client import Claim, Connection, Consumer, Producer  # noqa: E402
 from proto import broker_pb2 as broker  # noqa: E402
 from proto import error_pb2 as error  # noqa: E402
-from trio import Trio, await_condition, run_cases  # noqa: E402
+from tests.harness.cluster import Cluster
+from tests.harness.waiting import await_condition
+from tests.integration.cases import run_cases  # noqa: E402
 
 REQUESTS = [broker.Hello, broker.Ping, broker.Produce, broker.ProducerResolved, broker.Attach, broker.Demand,
             broker.EndWait, broker.Operations, broker.Heartbeat, broker.Act, broker.Query]
@@ -204,15 +206,15 @@ def set_queue(connection: Connection) -> None:
 def everything_that_a_client_can_say_is_understood() -> None:
     used = Used()
     client.encode = used.encode
-    with Trio(managers=2) as trio:
-        a, b = (connect(manager.address) for manager in trio.managers)
+    with Cluster(managers=2) as cluster:
+        a, b = (connect(manager.address) for manager in cluster.managers)
         set_queue(a)
         tasks = produce(a, b)
         work(a, b, tasks)
         look(b, tasks)
         for additions in sorted(HERE.glob("protocol_*/additions.py")):
             if additions.parent.name <= RELEASE.name:
-                runpy.run_path(str(additions))["say_all"](*(manager.address for manager in trio.managers))
+                runpy.run_path(str(additions))["say_all"](*(manager.address for manager in cluster.managers))
     wanted = {field for request in REQUESTS for field in all_fields(request.DESCRIPTOR, request.DESCRIPTOR.name)}
     missing = wanted - NOT_A_CLIENTS - used.fields
     assert not missing, f"never sent: {sorted(missing)}"

@@ -7,10 +7,10 @@ Write the lines of its session.txt first. This adds what they print.
 """
 import re
 
-from command_line_test import PROGRAMS, RELEASE, printed, run_session, session
-from command_tree import FLAG_LINE, Command
-from rest_and_metrics_test import series_by_daemon
-from trio import BIN
+from tests.harness.paths import BIN
+from tests.integration.releases.command_line_test import PROGRAMS, RELEASE, printed, run_session, session
+from tests.integration.releases.rest_and_metrics_test import series_by_daemon
+from tests.integration.shell.command_tree import FLAG_LINE, Command
 
 
 def flags() -> str:

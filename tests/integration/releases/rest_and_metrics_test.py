@@ -6,18 +6,18 @@ rest_* has a release's openapi.json, and requests for the operations that it add
 import json
 import re
 import runpy
-import sys
 from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
 HERE = Path(__file__).resolve().parent
-sys.path[:0] = [str(HERE.parent / folder) for folder in ("", "http", "operations")]
-from agent_process import AgentProcess  # noqa: E402  (the paths must be set first)
-from checked_api import SEEN, Api, Events, operations_of  # noqa: E402
-from levels import RELEASES
-from operator_tools import ask, await_ready  # noqa: E402
-from trio import Trio, await_condition, run_cases  # noqa: E402
+from tests.harness.agent_process import AgentProcess
+from tests.harness.cluster import Cluster
+from tests.harness.rest import ask, await_ready
+from tests.harness.waiting import await_condition
+from tests.integration.cases import run_cases
+from tests.integration.http.checked_api import SEEN, Api, Events, operations_of
+from tests.integration.releases.levels import RELEASES
 
 # Labels whose values are the cluster's own.
 OWN_VALUES = re.compile(r'\b(queue|manager|version|commit)="[^"]*"')
@@ -55,8 +55,8 @@ def breaks(was: Any, now: Any, path: str, in_request: bool = False) -> Iterator[
 
 
 def all_that_was_described_still_is() -> None:
-    with Trio(managers=1, http=True) as trio:
-        today = operations_of(json.loads(ask(trio.managers[0].http, "/api/v1/openapi.json")[1]))
+    with Cluster(managers=1, http=True) as cluster:
+        today = operations_of(json.loads(ask(cluster.managers[0].http, "/api/v1/openapi.json")[1]))
     for release in recorded("rest"):
         found = list(breaks(operations_of(json.loads((release / "openapi.json").read_text())), today, release.name))
         assert not found, "\n".join(found)
@@ -70,9 +70,9 @@ def every_request_is_answered_as_it_was() -> None:
             choices["anyOf"] = choices.pop("oneOf")
         SEEN.clear()
         flags = ("--label", "gpu", "--allow", "shell")
-        with Trio(managers=2, http=True) as trio, AgentProcess(trio, "ada", *flags), AgentProcess(trio, "bob", *flags):
-            await_ready(*trio.daemons())
-            a, b = (Api(manager.http, operations) for manager in trio.managers)
+        with Cluster(managers=2, http=True) as cluster, AgentProcess(cluster, "ada", *flags), AgentProcess(cluster, "bob", *flags):
+            await_ready(*cluster.daemons())
+            a, b = (Api(manager.http, operations) for manager in cluster.managers)
             for folder in recorded("rest")[:number]:
                 use_all = runpy.run_path(str(folder / "usage.py"))["use_all"]
                 use_all(a, b, Events, lambda condition: await_condition(condition, 60, folder.name))
@@ -82,11 +82,11 @@ def every_request_is_answered_as_it_was() -> None:
 
 def series_by_daemon() -> dict[str, list[str]]:
     """The types and series, without values, of a cluster that has completed a task."""
-    with Trio(managers=1, http=True) as trio:
-        await_ready(*trio.daemons())
-        trio.consume("mail", len(trio.produce("mail", ["x"])))
-        assert [ask(daemon.http, "/livez")[0] for daemon in trio.daemons()] == [200, 200]
-        texts = {name: ask(daemon.http, "/metrics")[1] for name, daemon in zip(("center", "manager"), trio.daemons())}
+    with Cluster(managers=1, http=True) as cluster:
+        await_ready(*cluster.daemons())
+        cluster.consume("mail", len(cluster.produce("mail", ["x"])))
+        assert [ask(daemon.http, "/livez")[0] for daemon in cluster.daemons()] == [200, 200]
+        texts = {name: ask(daemon.http, "/metrics")[1] for name, daemon in zip(("center", "manager"), cluster.daemons())}
     return {name: re.findall(r"^(# TYPE .*|\w+(?:{.*})?(?= ))", OWN_VALUES.sub(r"\1", text), re.MULTILINE)
             for name, text in texts.items()}
 

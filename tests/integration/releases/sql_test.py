@@ -5,16 +5,15 @@ tables.sql beside a release's data directories is what its `baton archive` had w
 """
 import os
 import re
-import sys
 from contextlib import closing
 from pathlib import Path
 
 HERE = Path(__file__).resolve().parent
-sys.path[:0] = [str(HERE.parent), str(HERE.parent / "postgres")]
-from directories import DIRECTORIES, opened  # noqa: E402  (the paths must be set first)
-from levels import RELEASES
-from postgres_server import PostgresServer  # noqa: E402
-from trio import Trio, run_cases  # noqa: E402
+from tests.harness.cluster import Cluster
+from tests.integration.cases import run_cases
+from tests.integration.postgres.postgres_server import PostgresServer
+from tests.integration.releases.directories import DIRECTORIES, opened
+from tests.integration.releases.levels import RELEASES
 
 SERVER = PostgresServer()
 COLUMNS = "SELECT table_name, column_name, udt_name FROM information_schema.columns WHERE table_schema = 'baton' " \
@@ -25,8 +24,8 @@ def start_over(tables: str = "") -> None:
     SERVER.run("SET client_min_messages = error; DROP SCHEMA IF EXISTS baton CASCADE;" + tables)
 
 
-def archive_and_ask(trio: Trio, queries: Path) -> None:
-    trio.baton("archive", "--once", "--timeout", "60s", "--postgres", SERVER.url())
+def archive_and_ask(cluster: Cluster, queries: Path) -> None:
+    cluster.baton("archive", "--once", "--timeout", "60s", "--postgres", SERVER.url())
     asked = re.findall(r"^(SELECT[^;]*);\n((?:-- .*\n)+)", queries.read_text(encoding="utf-8"), re.MULTILINE)
     assert asked, f"nothing in {queries}"
     for query, rows in asked:
@@ -40,12 +39,12 @@ def old_tables_are_continued_and_new_ones_are_like_them() -> None:
         start_over((recording / "tables.sql").read_text(encoding="utf-8"))
         columns = set(SERVER.rows(COLUMNS))
         answers = set(SERVER.rows("SELECT * FROM baton.answers"))  # The user's own view of finished tasks.
-        with opened(recording) as (trio, _):
-            archive_and_ask(trio, queries)
+        with opened(recording) as (cluster, _):
+            archive_and_ask(cluster, queries)
             assert answers and answers <= set(SERVER.rows("SELECT * FROM baton.answers"))
             assert columns <= set(SERVER.rows(COLUMNS))
             start_over()
-            archive_and_ask(trio, queries)
+            archive_and_ask(cluster, queries)
             missing = columns - set(SERVER.rows(COLUMNS))
             assert not missing, f"new tables have no {missing}"
 

@@ -5,33 +5,34 @@ Usage: three_machines_test.py VERSION.
 """
 import sys
 
-from three_machines import PROPERTIES, amqp_channel, check_recorded_state, opened_machines, send
-from directories import answer, check_same, identity_version
-from doors import Inbox
-from levels import FORMATS, NEWEST_LEVEL
-from operator_tools import PATIENCE, expect
-from secured import Secured, run_program
-from trio import await_condition, run_cases
+from tests.harness.cluster import Cluster
+from tests.harness.daemon import run_program
+from tests.harness.waiting import PATIENCE, await_condition
+from tests.integration.amqp.doors import Inbox
+from tests.integration.cases import run_cases
+from tests.integration.releases.directories import answer, check_same, identity_version
+from tests.integration.releases.levels import FORMATS, NEWEST_LEVEL
+from tests.integration.releases.three_machines import PROPERTIES, amqp_channel, check_recorded_state, opened_machines, send
 
 VERSION = sys.argv.pop(1)
 
 
-def check_level(cluster: Secured, level: int) -> None:
+def check_level(cluster: Cluster, level: int) -> None:
     status = answer(cluster, "center", "status")
-    expect((status["feature_level"], status["voters"], status["replicas"]), (level, 3, 3))
+    assert (status["feature_level"], status["voters"], status["replicas"]) == (level, 3, 3)
     await_condition(lambda: set(map(identity_version, cluster.daemons())) == {FORMATS[level]["identity"]}, PATIENCE,
                     f"all directories are at level {level}")
 
 
-def check_arrivals(cluster: Secured, texts: list[str]) -> None:
+def check_arrivals(cluster: Cluster, texts: list[str]) -> None:
     cluster.await_known("billing", len(texts))
-    expect(sorted(row["payload"] for row in cluster.consume("billing", len(texts))), sorted(texts))
+    assert sorted(row["payload"] for row in cluster.consume("billing", len(texts))) == sorted(texts)
     with amqp_channel(cluster) as channel:
         for queue in ("paid", "large"):
             inbox = Inbox(channel, queue, auto_ack=True)
-            expect(sorted(inbox.await_size(len(texts))), sorted(texts))
+            assert sorted(inbox.await_size(len(texts))) == sorted(texts)
             for method, properties, _ in inbox:
-                expect((method.exchange, method.routing_key), ("sales", "eu.paid"))
+                assert (method.exchange, method.routing_key) == ("sales", "eu.paid")
                 check_same(PROPERTIES, vars(properties), queue)  # A delivery adds headers of its own.
 
 
@@ -44,9 +45,9 @@ def all_is_served_before_and_after_finalize_and_without_one_machine() -> None:
         cluster.baton("center", "finalize", "--yes")
         check_level(cluster, NEWEST_LEVEL)
 
-        cluster.leader().kill()
+        cluster.group.leader().kill()
         cluster.managers[2].kill()
-        cluster.await_shards(lambda shards: all(row["leader"] in ("m1", "m2") for row in shards.values()), "the others lead")
+        cluster.shards.await_rows(lambda shards: all(row["leader"] in ("m1", "m2") for row in shards.values()), "the others lead")
         # 0.3.0 called a topic `ok` although a copy was missing.
         for question in told:
             if question.startswith(("topic ls", "topic show")):

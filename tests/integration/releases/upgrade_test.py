@@ -5,7 +5,6 @@ It starts from the directories of each release. go_back_test.py goes there and b
 """
 import json
 import subprocess
-import sys
 import tarfile
 import urllib.request
 from collections.abc import Iterator
@@ -13,10 +12,12 @@ from contextlib import contextmanager
 from pathlib import Path
 
 HERE = Path(__file__).resolve().parent
-sys.path.insert(0, str(HERE.parent))
-from directories import DIRECTORIES, SNAPSHOTS, answer, identity_version, opened, stop_and_check, work  # noqa: E402  (after the path)
-from levels import FORMATS, NEWEST_LEVEL, RELEASES, Release
-from trio import Daemon, Trio, await_condition, run_cases  # noqa: E402
+from tests.harness.cluster import Cluster
+from tests.harness.daemon import Daemon
+from tests.harness.waiting import await_condition
+from tests.integration.cases import run_cases
+from tests.integration.releases.directories import DIRECTORIES, SNAPSHOTS, answer, identity_version, opened, stop_and_check, work
+from tests.integration.releases.levels import FORMATS, NEWEST_LEVEL, RELEASES, Release
 
 IDENTITY = FORMATS[NEWEST_LEVEL]["identity"]
 NEWER = [
@@ -30,26 +31,26 @@ NEWER = [
 ]
 
 
-def await_up(trio: Trio) -> None:
-    for manager in trio.managers:
+def await_up(cluster: Cluster) -> None:
+    for manager in cluster.managers:
         await_condition(lambda: " registered " in manager.said(), 60, f"{manager.name} is registered")
 
 
 @contextmanager
-def upgraded() -> Iterator[Trio]:
-    with Trio(managers=0, start=False, center_arguments=SNAPSHOTS, http=True) as trio:
+def upgraded() -> Iterator[Cluster]:
+    with Cluster(managers=0, start=False, center_arguments=SNAPSHOTS, http=True) as cluster:
         with tarfile.open(HERE.parents[1] / "formats/directories/0.1.0/directories.tar.xz") as tar:
-            tar.extractall(trio.folder)
-        trio.center.start()
+            tar.extractall(cluster.folder)
+        cluster.center.start()
         for name in ("m1", "m2", "m3"):
-            trio.add_manager(name).start()
-        await_up(trio)
-        yield trio
+            cluster.add_manager(name).start()
+        await_up(cluster)
+        yield cluster
 
 
-def archive_formats(trio: Trio) -> set[bytes]:
+def archive_formats(cluster: Cluster) -> set[bytes]:
     """The magic and version of the archive's segments."""
-    return {path.read_bytes()[:5] for path in trio.center.data.glob("archive/segment-*")} - {b""}
+    return {path.read_bytes()[:5] for path in cluster.center.data.glob("archive/segment-*")} - {b""}
 
 
 def http(daemon: Daemon, path: str, body: bytes | None = None) -> str:
@@ -59,84 +60,84 @@ def http(daemon: Daemon, path: str, body: bytes | None = None) -> str:
 
 
 def nothing_newer_is_written_before_finalize() -> None:
-    with upgraded() as trio:
-        trio.add_manager("m4").start()
-        await_up(trio)
-        work(trio, "work")
+    with upgraded() as cluster:
+        cluster.add_manager("m4").start()
+        await_up(cluster)
+        work(cluster, "work")
         for line in [*NEWER, ["events", "-q", "work"]]:
-            done = subprocess.run(trio.command(*line), input="x", capture_output=True, text=True, timeout=60, check=False)
+            done = subprocess.run(cluster.command(*line), input="x", capture_output=True, text=True, timeout=60, check=False)
             assert done.returncode != 0 and "baton center finalize" in done.stderr, (line, done.stderr)
-        assert "done" in {event.get("to") for event in trio.rows("events", "--from", "10m")}
-        trio.baton("center", "finalize", code=2)  # Nobody has confirmed it.
-        status = json.loads(trio.baton("center", "status", "-o", "json"))
+        assert "done" in {event.get("to") for event in cluster.rows("events", "--from", "10m")}
+        cluster.baton("center", "finalize", code=2)  # Nobody has confirmed it.
+        status = json.loads(cluster.baton("center", "status", "-o", "json"))
         assert (status["feature_level"], status["final"]) == (1, False), status
-        door = trio.managers[0]
+        door = cluster.managers[0]
         assert json.loads(http(door, "/api/v1/center"))["featureLevel"] == 1
         http(door, "/api/v1/tasks", b'{"queue": "by-http", "payload": "x", "delay": 100}')
         assert "by-http" in http(door, "/api/v1/tasks?limit=1000")
         assert "workers" in json.loads(http(door, "/api/v1/workers"))
-        assert "\nbaton_feature_level 1\n" in http(trio.center, "/metrics")
-        stop_and_check(trio)
-        assert len(archive_formats(trio)) == 1
-        for daemon in trio.daemons():
+        assert "\nbaton_feature_level 1\n" in http(cluster.center, "/metrics")
+        stop_and_check(cluster)
+        assert len(archive_formats(cluster)) == 1
+        for daemon in cluster.daemons():
             assert identity_version(daemon) == 1 and not (daemon.data / "segments").exists(), daemon.name
             assert daemon.said().count("upgrade is not final") == 1, daemon.said()
 
 
 def finalize_under_load_reaches_a_manager_that_was_away() -> None:
-    with upgraded() as trio:
-        away = trio.managers[2]
+    with upgraded() as cluster:
+        away = cluster.managers[2]
         away.kill()
-        sent = trio.produce("load", range(100))
-        with subprocess.Popen(trio.command("bench", "paced", "--rate", 200, "--duration", "2s", "-q", "bench"),
+        sent = cluster.produce("load", range(100))
+        with subprocess.Popen(cluster.command("bench", "paced", "--rate", 200, "--duration", "2s", "-q", "bench"),
                               stdout=subprocess.DEVNULL) as load:
-            await_condition(lambda: trio.queue("bench") or load.poll() is not None, 60, "the load has begun")
+            await_condition(lambda: cluster.queue("bench") or load.poll() is not None, 60, "the load has begun")
             for _ in range(2):
-                assert json.loads(trio.baton("center", "finalize", "--yes", "-o", "json"))["final"]
+                assert json.loads(cluster.baton("center", "finalize", "--yes", "-o", "json"))["final"]
         assert load.returncode == 0
-        await_condition(lambda: [identity_version(daemon) for daemon in trio.daemons()] == [IDENTITY] * 3 + [1], 60, "identities")
+        await_condition(lambda: [identity_version(daemon) for daemon in cluster.daemons()] == [IDENTITY] * 3 + [1], 60, "identities")
         for line in NEWER:
-            trio.baton(*line, stdin="x")
+            cluster.baton(*line, stdin="x")
         away.start()
-        await_up(trio)
-        for manager in trio.managers:
-            sent += trio.produce("load", range(20), managers=manager.address)
-        for daemon in trio.daemons():
+        await_up(cluster)
+        for manager in cluster.managers:
+            sent += cluster.produce("load", range(20), managers=manager.address)
+        for daemon in cluster.daemons():
             assert identity_version(daemon) == IDENTITY and any(daemon.data.glob("segments/*")), daemon.name
             daemon.restart()
-        assert sorted(row["id"] for row in trio.consume("load", len(sent))) == sorted(sent)
-        stop_and_check(trio)
+        assert sorted(row["id"] for row in cluster.consume("load", len(sent))) == sorted(sent)
+        stop_and_check(cluster)
 
 
 def a_config_key_finalizes_at_start() -> None:
-    with upgraded() as trio:
-        (trio.folder / "center.toml").write_text("finalize = true\n")
-        trio.center.arguments += ["--config", str(trio.folder / "center.toml")]
-        trio.center.restart()
-        await_condition(lambda: {identity_version(daemon) for daemon in trio.daemons()} == {IDENTITY}, 60, "identities")
+    with upgraded() as cluster:
+        (cluster.folder / "center.toml").write_text("finalize = true\n")
+        cluster.center.arguments += ["--config", str(cluster.folder / "center.toml")]
+        cluster.center.restart()
+        await_condition(lambda: {identity_version(daemon) for daemon in cluster.daemons()} == {IDENTITY}, 60, "identities")
 
 
 def finalize_is_repeated_if_the_center_answers_late() -> None:
-    with upgraded() as trio:
-        trio.center.pause()
-        command = trio.command("center", "finalize", "--yes", "--timeout", "3s", "-o", "json")
+    with upgraded() as cluster:
+        cluster.center.pause()
+        command = cluster.command("center", "finalize", "--yes", "--timeout", "3s", "-o", "json")
         with subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True) as process:
             repeated = any("note: trying again" in line for line in process.stderr or ())
-            trio.center.resume()
+            cluster.center.resume()
             printed, said = process.communicate(timeout=60)
         assert repeated and process.returncode == 0 and json.loads(printed)["feature_level"] == NEWEST_LEVEL, said
 
 
 def check_keeps_formats(release: Release) -> None:
-    with opened(DIRECTORIES / release.version, SNAPSHOTS) as (trio, _):
+    with opened(DIRECTORIES / release.version, SNAPSHOTS) as (cluster, _):
         def formats() -> tuple[set[int], int]:
-            return {identity_version(daemon) for daemon in trio.daemons()}, answer(trio, "center", "status")["feature_level"]
-        work(trio, "before")
+            return {identity_version(daemon) for daemon in cluster.daemons()}, answer(cluster, "center", "status")["feature_level"]
+        work(cluster, "before")
         assert formats() == ({FORMATS[release.level]["identity"]}, release.level), formats()
-        trio.baton("center", "finalize", "--yes")
+        cluster.baton("center", "finalize", "--yes")
         await_condition(lambda: formats() == ({IDENTITY}, NEWEST_LEVEL), 60, "identities and level")
-        work(trio, "after")
-        stop_and_check(trio)
+        work(cluster, "after")
+        stop_and_check(cluster)
 
 
 def a_cluster_of_each_later_release_keeps_its_formats_until_finalize() -> None:

@@ -2,16 +2,16 @@
 """The run of scripts/upgrade.sh. BATON_OLD_BIN names the folder of the older programs."""
 import os
 import subprocess
-import sys
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
 from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "copies"))
-from copies import Copies
-from centers import Load, Row, examine
-from operator_tools import PATIENCE, expect
-from trio import BIN, Daemon, Trio, await_condition, run_cases
+from tests.harness.cluster import Cluster
+from tests.harness.daemon import Daemon, examine
+from tests.harness.load import Load
+from tests.harness.paths import BIN
+from tests.harness.waiting import PATIENCE, Row, await_condition
+from tests.integration.cases import run_cases
 
 OLD = Path(os.environ["BATON_OLD_BIN"])
 HAS_COPIES = "--replicas" in subprocess.check_output([OLD / "baton-center", "--help"], text=True)
@@ -22,40 +22,40 @@ def use(daemon: Daemon, programs: Path) -> Daemon:
     return daemon
 
 
-def await_up(cluster: Trio) -> None:
+def await_up(cluster: Cluster) -> None:
     await_condition(lambda: [row["state"] for row in cluster.rows("manager", "ls", code=None)] == ["up"] * 3, PATIENCE, "all are up")
-    if isinstance(cluster, Copies):
+    if isinstance(cluster, Cluster):
         cluster.await_up()
-        cluster.await_ok()
+        cluster.shards.await_ok()
 
 
-def status(cluster: Trio) -> Row:
+def status(cluster: Cluster) -> Row:
     return cluster.rows("center", "status")[0]
 
 
 @contextmanager
-def older_cluster() -> Iterator[Trio]:
+def older_cluster() -> Iterator[Cluster]:
     """Three managers, with three centers and three copies if the older programs support them. Checks the data at the end."""
-    with Copies(centers=3, managers=0, start=False) if HAS_COPIES else Trio(managers=0, start=False) as cluster:
+    with Cluster(centers=3, managers=0, copies=3, start=False) if HAS_COPIES else Cluster(managers=0, start=False) as cluster:
         for center in cluster.daemons():
             use(center, OLD).start()
         for name in ("m1", "m2", "m3"):
             use(cluster.add_manager(name), OLD).start()
         await_up(cluster)
         yield cluster
-        if isinstance(cluster, Copies):
+        if isinstance(cluster, Cluster):
             cluster.stop_and_verify()
         else:
             for daemon in reversed(cluster.daemons()):
-                expect(daemon.terminate(), 0)
+                assert daemon.terminate() == 0
                 examine(daemon, "fsck")
             examine(cluster.center, "audit verify")
 
 
-def roll(cluster: Trio, daemons: Sequence[Daemon], programs: Path, *loads: Load) -> None:
+def roll(cluster: Cluster, daemons: Sequence[Daemon], programs: Path, *loads: Load) -> None:
     """Restarts one daemon at a time. A restarted center gets the lead, so that each version leads the other."""
     for daemon in daemons:
-        expect(daemon.terminate(), 0)
+        assert daemon.terminate() == 0
         use(daemon, programs).start()
         await_up(cluster)
         if HAS_COPIES and daemon not in cluster.managers:
@@ -78,7 +78,7 @@ def an_upgrade_can_go_back_and_forth_under_load() -> None:
                 print(f"{step}: {len(old.confirmed()) + len(new.confirmed()):,} tasks so far", flush=True)
             before = status(cluster)["feature_level"]
             cluster.baton("center", "finalize", "--yes")
-            expect(status(cluster)["final"], True)
+            assert status(cluster)["final"] is True
             print(f"finalized: from level {before} to {status(cluster)['feature_level']}", flush=True)
             old.await_progress(20)
             new.await_progress(20)
@@ -92,13 +92,13 @@ def finalizing_waits_for_the_last_older_center() -> None:
         for center in cluster.centers:
             center.arguments.append("--finalize")
         roll(cluster, [*cluster.managers, first, third], BIN, load)
-        if int(cluster.members()["c1"]["featureLevelMax"]) > level:  # An older commit may have today's level.
+        if int(cluster.group.members()["c1"]["featureLevelMax"]) > level:  # An older commit may have today's level.
             refusal = subprocess.run(cluster.command("center", "finalize", "--yes"), capture_output=True, text=True, check=False)
             assert refusal.returncode == 4 and "upgrade these older centers first: c2" in refusal.stderr, refusal
-        expect(last.terminate(), 0)
-        cluster.await_rows("state", c2="down")
+        assert last.terminate() == 0
+        cluster.group.await_rows("state", c2="down")
         load.await_progress(400)
-        expect(status(cluster)["feature_level"], level)
+        assert status(cluster)["feature_level"] == level
         use(last, BIN).start()
         await_condition(lambda: status(cluster)["final"], PATIENCE, "the leader finalizes")
         await_up(cluster)
@@ -113,7 +113,7 @@ def a_newer_center_gives_copies_to_a_replaced_older_manager() -> None:
         cluster.await_down(replaced)
         cluster.baton("manager", "remove", replaced.name)
         replaced.start()
-        cluster.await_even()
+        cluster.shards.await_even()
         owner.kill()  # The task's shard now has a majority only with the new copy.
         cluster.check_delivers("kept", {task: "from before"})
         cluster.start()

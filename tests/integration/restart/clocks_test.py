@@ -4,14 +4,13 @@ clock."""
 import json
 import os
 import subprocess
-import sys
 import time
 from pathlib import Path
 
-sys.path[:0] = [str(Path(__file__).resolve().parents[1]), str(Path(__file__).resolve().parents[2])]
-from cases import skip
-from rig.faults import Clock, why_not  # noqa: E402  (the path must be set first)
-from trio import Trio, await_condition, run_cases  # noqa: E402
+from tests.harness.cluster import Cluster
+from tests.harness.waiting import await_condition
+from tests.integration.cases import run_cases, skip
+from tests.rig.faults import Clock, why_not
 
 CLOCKS: dict[str, Clock] = {}
 # A busy machine is late by seconds; clocks are wrong by minutes.
@@ -110,7 +109,7 @@ def a_clock_that_is_far_from_the_others_is_reported_by_name() -> None:
 
 if missing := why_not("clock_jump"):
     skip(missing)
-with Trio(variables_of=variables_of) as TRIO:
+with Cluster(variables_of=variables_of) as TRIO:
     run_cases([a_delay_lasts_as_long_through_a_manager_whose_clock_is_slow_or_fast,
                clocks_that_are_all_set_back_or_forth_end_no_delay_and_stretch_none,
                a_backoff_goes_on_while_the_center_is_away,

@@ -4,12 +4,13 @@ import re
 import shutil
 import struct
 import subprocess
-import sys
-from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
-from crc32c import crc32c  # noqa: E402
-from trio import BIN, Daemon, Trio, await_condition, run_cases  # noqa: E402  (the path must be set first)
+from tests.harness.cluster import Cluster
+from tests.harness.crc32c import crc32c
+from tests.harness.daemon import Daemon
+from tests.harness.paths import BIN
+from tests.harness.waiting import await_condition
+from tests.integration.cases import run_cases
 
 
 def check_refused(daemon, pattern, code=1):
@@ -24,44 +25,44 @@ def said(daemon, pattern):
 
 
 def a_directory_serves_one_process():
-    with Trio(managers=1) as trio:
-        for daemon in trio.daemons():
-            twin = Daemon(trio.folder, daemon.program, daemon.name, daemon.arguments)
-            twin.log = trio.folder / f"{daemon.name}-twin.log"
+    with Cluster(managers=1) as cluster:
+        for daemon in cluster.daemons():
+            twin = Daemon(cluster.folder, daemon.program, daemon.name, daemon.arguments)
+            twin.log = cluster.folder / f"{daemon.name}-twin.log"
             check_refused(twin, r"(?i)lock|in use")
-        check_works(trio)
+        check_works(cluster)
 
 
 def a_fresh_volume_is_empty_and_a_refusal_names_what_is_there():
-    with Trio(managers=0, start=False) as trio:
-        (trio.center.data / "lost+found").mkdir(parents=True, mode=0)
-        trio.center.start()
-        manager = trio.add_manager("m1")
+    with Cluster(managers=0, start=False) as cluster:
+        (cluster.center.data / "lost+found").mkdir(parents=True, mode=0)
+        cluster.center.start()
+        manager = cluster.add_manager("m1")
         (manager.data / "lost+found").mkdir(parents=True, mode=0)
         (manager.data / ".hidden").touch()
         check_refused(manager, r"it has '\.hidden';", code=2)
         (manager.data / ".hidden").unlink()
         manager.start()
-        check_works(trio)
-        for daemon in (manager, trio.center):
+        check_works(cluster)
+        for daemon in (manager, cluster.center):
             daemon.terminate()
             subprocess.run([BIN / "baton", "fsck", "--data", daemon.data], check=True, capture_output=True, timeout=60)
             (daemon.data / "lost+found").rmdir()
 
 
-def check_works(trio, queue="works", **options):
-    ids = trio.produce(queue, ["one", "two"], **options)
-    assert sorted(row["id"] for row in trio.consume(queue, 2)) == sorted(ids)
+def check_works(cluster, queue="works", **options):
+    ids = cluster.produce(queue, ["one", "two"], **options)
+    assert sorted(row["id"] for row in cluster.consume(queue, 2)) == sorted(ids)
 
 
 def a_center_does_not_start_on_a_managers_directory_nor_the_reverse():
-    with Trio(managers=1) as trio:
-        manager, center = trio.managers[0], trio.center
+    with Cluster(managers=1) as cluster:
+        manager, center = cluster.managers[0], cluster.center
         manager.kill()
         center.kill()
-        shutil.move(manager.data, trio.folder / "aside")
+        shutil.move(manager.data, cluster.folder / "aside")
         shutil.move(center.data, manager.data)
-        shutil.move(trio.folder / "aside", center.data)
+        shutil.move(cluster.folder / "aside", center.data)
         check_refused(center, r"(?i)manager")
         check_refused(manager, r"(?i)center")
 
@@ -77,9 +78,9 @@ def contents(folder):
 
 
 def a_newer_format_is_refused_and_left_alone():
-    with Trio(managers=1) as trio:
-        trio.produce("enrolled", ["the manager knows the feature level"])
-        for daemon in trio.daemons():
+    with Cluster(managers=1) as cluster:
+        cluster.produce("enrolled", ["the manager knows the feature level"])
+        for daemon in cluster.daemons():
             daemon.kill()
             file, now = identity_of(daemon)
             assert struct.unpack_from("<I", now, 8) == (4,) and struct.pack("<I", crc32c(now[:-4])) == now[-4:], now
@@ -90,221 +91,221 @@ def a_newer_format_is_refused_and_left_alone():
             assert contents(daemon.data) == before, "something was changed in a directory that was refused"
             file.write_bytes(now)
             daemon.start()
-        check_works(trio)
+        check_works(cluster)
 
 
 def a_damaged_identity_is_refused():
-    with Trio(managers=1) as trio:
-        for daemon in trio.daemons():
+    with Cluster(managers=1) as cluster:
+        for daemon in cluster.daemons():
             daemon.kill()
             file, now = identity_of(daemon)
             file.write_bytes(now[:-1] + bytes([now[-1] ^ 1]))
             check_refused(daemon, r"identity .*damaged")
             file.write_bytes(now)
             daemon.start()
-        check_works(trio)
+        check_works(cluster)
 
 
 def a_lost_store_is_not_taken_for_an_empty_one():
-    with Trio(managers=1) as trio:
-        manager = trio.managers[0]
-        trio.produce("q", ["x"])
+    with Cluster(managers=1) as cluster:
+        manager = cluster.managers[0]
+        cluster.produce("q", ["x"])
         manager.kill()
         for path in manager.data.iterdir():
             if path.is_dir():
-                shutil.move(path, trio.folder / "aside")
+                shutil.move(path, cluster.folder / "aside")
                 check_refused(manager, r"(?i)lost|missing")
                 if path.exists():
                     shutil.rmtree(path)
-                shutil.move(trio.folder / "aside", path)
+                shutil.move(cluster.folder / "aside", path)
         manager.start()
-        assert trio.consume("q", 1)[0]["payload"] == "x"
+        assert cluster.consume("q", 1)[0]["payload"] == "x"
 
 
 def a_removed_managers_directory_needs_manager_remove():
-    with Trio() as trio:
-        lost = trio.managers[0]
-        ids = trio.produce("q", ["gone-1", "gone-2"], managers=lost.address)
-        await_condition(lambda: trio.queue("q"), 10, "the ledger knows the queue")
+    with Cluster() as cluster:
+        lost = cluster.managers[0]
+        ids = cluster.produce("q", ["gone-1", "gone-2"], managers=lost.address)
+        await_condition(lambda: cluster.queue("q"), 10, "the ledger knows the queue")
         lost.kill()
         shutil.rmtree(lost.data)
-        others = trio.addresses(1)
+        others = cluster.addresses(1)
         check_refused(lost, r"(?i)name.*(belongs|another|bound)|manager remove")
-        await_condition(lambda: not next(row for row in trio.rows("manager", "ls", managers=others)
+        await_condition(lambda: not next(row for row in cluster.rows("manager", "ls", managers=others)
                                          if row["name"] == lost.name)["state"] == "up", 10, "m1 is seen down")
-        trio.baton("manager", "remove", lost.name, managers=others)
+        cluster.baton("manager", "remove", lost.name, managers=others)
         lost.start()
-        check_works(trio)
-        states = [trio.rows("task", "show", task)[0]["state"] for task in ids]
+        check_works(cluster)
+        states = [cluster.rows("task", "show", task)[0]["state"] for task in ids]
         assert states == ["quarantined", "quarantined"], states
 
 
 def swapped_manager_directories_are_refused_by_name():
-    with Trio() as trio:
-        one, two = trio.managers[:2]
+    with Cluster() as cluster:
+        one, two = cluster.managers[:2]
         one.kill()
         two.kill()
-        shutil.move(one.data, trio.folder / "aside")
+        shutil.move(one.data, cluster.folder / "aside")
         shutil.move(two.data, one.data)
-        shutil.move(trio.folder / "aside", two.data)
+        shutil.move(cluster.folder / "aside", two.data)
         check_refused(one, r"(?i)name|belongs")
         check_refused(two, r"(?i)name|belongs")
 
 
 def an_older_copy_of_a_manager_is_sealed_and_goes_on_with_a_new_shard():
-    with Trio() as trio:
-        manager = trio.managers[0]
-        early = trio.produce("q", ["early"], managers=manager.address)
-        await_condition(lambda: trio.queue("q"), 10, "the ledger knows the first task")
+    with Cluster() as cluster:
+        manager = cluster.managers[0]
+        early = cluster.produce("q", ["early"], managers=manager.address)
+        await_condition(lambda: cluster.queue("q"), 10, "the ledger knows the first task")
         manager.kill()
-        shutil.copytree(manager.data, trio.folder / "older")
+        shutil.copytree(manager.data, cluster.folder / "older")
         manager.start()
-        late = trio.produce("q", ["late-1", "late-2"], managers=manager.address)
-        await_condition(lambda: int(trio.queue("q")["ready"]) == 3, 10, "the ledger knows all three")
+        late = cluster.produce("q", ["late-1", "late-2"], managers=manager.address)
+        await_condition(lambda: int(cluster.queue("q")["ready"]) == 3, 10, "the ledger knows all three")
         manager.kill()
         shutil.rmtree(manager.data)
-        shutil.move(trio.folder / "older", manager.data)
+        shutil.move(cluster.folder / "older", manager.data)
         manager.start()
         await_condition(said(manager, r"shard sealed"), 20, "the manager says that its store is an older one")
-        await_condition(lambda: int(trio.queue("q")["quarantined"]) == 2, 20, "what is missing is quarantined")
-        assert [trio.rows("task", "show", task)[0]["state"] for task in late] == ["quarantined"] * 2
-        rows = trio.consume("q", 1)
+        await_condition(lambda: int(cluster.queue("q")["quarantined"]) == 2, 20, "what is missing is quarantined")
+        assert [cluster.rows("task", "show", task)[0]["state"] for task in late] == ["quarantined"] * 2
+        rows = cluster.consume("q", 1)
         assert [row["id"] for row in rows] == early and rows[0]["payload"] == "early", rows
-        check_works(trio, managers=manager.address)
+        check_works(cluster, managers=manager.address)
 
 
 def a_directory_whose_ids_went_to_other_tasks_serves_only_its_own():
-    with Trio(managers=1) as trio:
-        manager = trio.managers[0]
-        trio.produce("q", ["shared"])
-        await_condition(lambda: trio.queue("q"), 10, "the ledger knows the first task")
-        trio.center.kill()
+    with Cluster(managers=1) as cluster:
+        manager = cluster.managers[0]
+        cluster.produce("q", ["shared"])
+        await_condition(lambda: cluster.queue("q"), 10, "the ledger knows the first task")
+        cluster.center.kill()
         manager.pause()
-        shutil.copytree(manager.data, trio.folder / "older")
+        shutil.copytree(manager.data, cluster.folder / "older")
         manager.resume()
-        lost, _ = trio.produce("q", ["lost", "unreported"])
+        lost, _ = cluster.produce("q", ["lost", "unreported"])
         manager.kill()
-        shutil.move(manager.data, trio.folder / "newer")
-        shutil.move(trio.folder / "older", manager.data)
-        trio.center.start()
+        shutil.move(manager.data, cluster.folder / "newer")
+        shutil.move(cluster.folder / "older", manager.data)
+        cluster.center.start()
         manager.start()
-        assert trio.produce("q", ["other"]) == [lost]
-        await_condition(lambda: int(trio.queue("q")["ready"]) == 2, 10, "the ledger knows the other task")
+        assert cluster.produce("q", ["other"]) == [lost]
+        await_condition(lambda: int(cluster.queue("q")["ready"]) == 2, 10, "the ledger knows the other task")
         manager.kill()
         shutil.rmtree(manager.data)
-        shutil.move(trio.folder / "newer", manager.data)
+        shutil.move(cluster.folder / "newer", manager.data)
         manager.start()
-        assert sorted(row["payload"] for row in trio.consume("q", 2)) == ["shared", "unreported"]
-        assert trio.rows("task", "show", lost)[0]["state"] == "quarantined"
-        assert trio.baton("task", "payload", lost, code=3) == ""
+        assert sorted(row["payload"] for row in cluster.consume("q", 2)) == ["shared", "unreported"]
+        assert cluster.rows("task", "show", lost)[0]["state"] == "quarantined"
+        assert cluster.baton("task", "payload", lost, code=3) == ""
 
 
 def a_task_does_not_wait_for_a_shard_that_its_manager_has_lost_whole():
-    with Trio(managers=1) as trio:
-        manager = trio.managers[0]
+    with Cluster(managers=1) as cluster:
+        manager = cluster.managers[0]
 
         def go_back_to(copy):
             manager.kill()
             shutil.rmtree(manager.data)
-            shutil.copytree(trio.folder / copy, manager.data)
+            shutil.copytree(cluster.folder / copy, manager.data)
             manager.start()
 
         def seal_after_copy(copy):
             manager.kill()
-            shutil.copytree(manager.data, trio.folder / copy)
+            shutil.copytree(manager.data, cluster.folder / copy)
             manager.start()
-            trio.produce(copy, ["after the copy"])
-            await_condition(lambda: trio.queue(copy), 10, "the ledger knows the task")
+            cluster.produce(copy, ["after the copy"])
+            await_condition(lambda: cluster.queue(copy), 10, "the ledger knows the task")
             go_back_to(copy)
 
-        trio.produce("early", ["in the first shard"])
+        cluster.produce("early", ["in the first shard"])
         seal_after_copy("first")
-        [lost] = trio.produce("q", ["in the second shard"])
+        [lost] = cluster.produce("q", ["in the second shard"])
         seal_after_copy("second")
-        trio.produce("late", ["in the third shard"])
+        cluster.produce("late", ["in the third shard"])
         go_back_to("first")
-        trio.produce("q", ["in the fourth shard"])
+        cluster.produce("q", ["in the fourth shard"])
 
         def is_quarantined():
-            trio.baton("consume", "-q", "q", "-n", "2", "--wait", "200ms", code=6)
-            return trio.rows("task", "show", lost)[0]["state"] == "quarantined"
+            cluster.baton("consume", "-q", "q", "-n", "2", "--wait", "200ms", code=6)
+            return cluster.rows("task", "show", lost)[0]["state"] == "quarantined"
         await_condition(is_quarantined, 20, "the task of the second shard is quarantined")
 
 
 def a_running_copy_of_a_manager_is_refused_while_the_original_lives():
-    with Trio() as trio:
-        original = trio.managers[0]
-        trio.produce("q", ["x"], managers=original.address)
+    with Cluster() as cluster:
+        original = cluster.managers[0]
+        cluster.produce("q", ["x"], managers=original.address)
         original.kill()
-        copy = Daemon(trio.folder, original.program, "copy", original.arguments)
+        copy = Daemon(cluster.folder, original.program, "copy", original.arguments)
         shutil.copytree(original.data, copy.data)
         original.start()
         check_refused(copy, r"(?i)in use|copy|another (life|process)")
-        check_works(trio)
+        check_works(cluster)
 
 
-def check_managers_leave(trio, pattern):
+def check_managers_leave(cluster, pattern):
     """Checks that every manager exits with a matching error and that the center logs it too."""
-    for manager in trio.managers:
+    for manager in cluster.managers:
         manager.await_exit(1, 30)
         assert re.search(rf"the node cannot go on.*{pattern}", manager.said()), manager.said()[-1500:]
         refused = rf"manager refused manager={manager.name} .*{pattern}"
-        await_condition(said(trio.center, refused), 10, f"the center says that it refused {manager.name}")
+        await_condition(said(cluster.center, refused), 10, f"the center says that it refused {manager.name}")
 
 
 def a_removed_center_directory_is_refused_by_the_managers():
-    with Trio() as trio:
-        trio.produce("q", ["x"])
-        center = trio.center
+    with Cluster() as cluster:
+        cluster.produce("q", ["x"])
+        center = cluster.center
         center.kill()
-        shutil.move(center.data, trio.folder / "aside")
+        shutil.move(center.data, cluster.folder / "aside")
         center.start()
-        check_managers_leave(trio, r"foreign cluster: manager m\d belongs to cluster")
-        check_refused(trio.managers[0], r"foreign cluster: ")  # a restart does not help
+        check_managers_leave(cluster, r"foreign cluster: manager m\d belongs to cluster")
+        check_refused(cluster.managers[0], r"foreign cluster: ")  # a restart does not help
         center.kill()
         shutil.rmtree(center.data)
-        shutil.move(trio.folder / "aside", center.data)
+        shutil.move(cluster.folder / "aside", center.data)
         center.start()
-        for manager in trio.managers:
+        for manager in cluster.managers:
             manager.start()
-        assert trio.consume("q", 1)[0]["payload"] == "x"
-        check_works(trio)
+        assert cluster.consume("q", 1)[0]["payload"] == "x"
+        check_works(cluster)
 
 
 def an_older_copy_of_the_center_is_refused():
-    with Trio() as trio:
-        center = trio.center
-        trio.produce("q", ["one"])
-        await_condition(lambda: trio.queue("q"), 10, "the ledger knows the task")
+    with Cluster() as cluster:
+        center = cluster.center
+        cluster.produce("q", ["one"])
+        await_condition(lambda: cluster.queue("q"), 10, "the ledger knows the task")
         center.kill()
-        shutil.copytree(center.data, trio.folder / "older")
+        shutil.copytree(center.data, cluster.folder / "older")
         center.start()
-        trio.consume("q", 1)
-        for manager in trio.managers:
+        cluster.consume("q", 1)
+        for manager in cluster.managers:
             manager.restart()  # registering syncs the position they have seen
             await_condition(said(manager, r"\bregistered\b"), 30, f"{manager.name} is registered")
-        trio.produce("q", ["two"])
+        cluster.produce("q", ["two"])
         center.kill()
-        shutil.move(center.data, trio.folder / "newer")
-        shutil.move(trio.folder / "older", center.data)
+        shutil.move(center.data, cluster.folder / "newer")
+        shutil.move(cluster.folder / "older", center.data)
         center.start()
-        check_managers_leave(trio, r"ledger went back: manager m\d has seen index \d+, this center has \d+")
-        check_refused(trio.managers[0], r"ledger went back: ")
+        check_managers_leave(cluster, r"ledger went back: manager m\d has seen index \d+, this center has \d+")
+        check_refused(cluster.managers[0], r"ledger went back: ")
         center.kill()
         shutil.rmtree(center.data)
-        shutil.move(trio.folder / "newer", center.data)
+        shutil.move(cluster.folder / "newer", center.data)
         center.start()
-        for manager in trio.managers:
+        for manager in cluster.managers:
             manager.start()
         # "one" was completed before, and is not handed out again.
-        assert [row["payload"] for row in trio.consume("q", 1)] == ["two"]
-        check_works(trio)
+        assert [row["payload"] for row in cluster.consume("q", 1)] == ["two"]
+        check_works(cluster)
 
 
 def wrong_flags_and_taken_ports_are_one_clear_line():
-    with Trio(managers=1) as trio:
-        taken = trio.managers[0].address
-        other = Daemon(trio.folder, "baton-center", "other")
+    with Cluster(managers=1) as cluster:
+        taken = cluster.managers[0].address
+        other = Daemon(cluster.folder, "baton-center", "other")
         other.address = taken
         check_refused(other, r"(?i)taken|in use|already")
         other.address = "0.0.0.0:0"
@@ -312,7 +313,7 @@ def wrong_flags_and_taken_ports_are_one_clear_line():
         other.address = None
         other.arguments = ["--no-such-flag"]
         check_refused(other, r"no-such-flag", code=2)
-        blocked = trio.folder / "a-file"
+        blocked = cluster.folder / "a-file"
         blocked.write_text("not a directory")
         other.arguments = []
         other.data = blocked

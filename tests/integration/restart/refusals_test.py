@@ -7,8 +7,11 @@ import struct
 import subprocess
 from pathlib import Path
 
-from crc32c import crc32c
-from trio import BIN, Daemon, Trio, run_cases
+from tests.harness.cluster import Cluster
+from tests.harness.crc32c import crc32c
+from tests.harness.daemon import Daemon
+from tests.harness.paths import BIN
+from tests.integration.cases import run_cases
 
 ROOT = Path(__file__).resolve().parents[3]
 # Root may open any file unless it gives up these capabilities.
@@ -18,8 +21,8 @@ FSCK, OWNER, OWN_DATA = "baton fsck --data", "make the daemon's user the owner",
 
 def check_refusal(original: Daemon, mishap: str, flags: str, code: int, named: str, step: str) -> None:
     """Starts a daemon on a copy of the original's directory, called `copy`, in which the shell has run `mishap`."""
-    daemon = Daemon(trio.folder, original.program, "copy", flags.split() or original.arguments)
-    daemon.prefix = ["env", "-C", str(trio.folder), *WITHOUT_PRIVILEGE]
+    daemon = Daemon(cluster.folder, original.program, "copy", flags.split() or original.arguments)
+    daemon.prefix = ["env", "-C", str(cluster.folder), *WITHOUT_PRIVILEGE]
     shutil.copytree(original.data, daemon.data, ignore=shutil.ignore_patterns("ballast"))
     try:
         subprocess.run(mishap, shell=True, cwd=daemon.data, check=True)
@@ -38,7 +41,7 @@ def check_refusal(original: Daemon, mishap: str, flags: str, code: int, named: s
 def a_wrong_or_damaged_directory_is_named() -> None:
     identity = (center.data / "identity").read_bytes()
     newer = identity[:8] + struct.pack("<I", 99) + identity[12:-4]
-    (trio.folder / "newer").write_bytes(newer + struct.pack("<I", crc32c(newer)))
+    (cluster.folder / "newer").write_bytes(newer + struct.pack("<I", crc32c(newer)))
     for daemon, mishap, code, named, step in (
             (center, "chmod -R a-w .", 1, "cannot be written.*copy/LOCK", OWNER),
             (center, "chmod 0 identity", 2, "copy/identity", OWNER),
@@ -62,7 +65,7 @@ def a_wrong_or_damaged_directory_is_named() -> None:
 
 def a_wrong_setting_or_certificate_is_named() -> None:
     subprocess.run([BIN / "baton", *"cert init --center h1 --manager h1 --out certs".split()],
-                   cwd=trio.folder, check=True, capture_output=True)
+                   cwd=cluster.folder, check=True, capture_output=True)
     certs, tls, fix_tls = "cp -rL ../certs/h1/center tls; ", "--tls-dir copy/tls", "put this daemon's valid"
     for mishap, flags, code, named, step in (
             ("", "--config no.toml", 2, "no.toml", "correct --config"),
@@ -86,16 +89,16 @@ def a_manager_that_does_not_fit_the_cluster_names_its_directory() -> None:
         check_refusal(manager, mishap, flags, 1, named, step)
 
 
-with Trio(managers=2, center_arguments=["--snapshot-log-bytes", "1"]) as trio:
-    center, (manager, second) = trio.center, trio.managers
-    trio.produce("q", ["x"], managers=manager.address)
+with Cluster(managers=2, center_arguments=["--snapshot-log-bytes", "1"]) as cluster:
+    center, (manager, second) = cluster.center, cluster.managers
+    cluster.produce("q", ["x"], managers=manager.address)
     manager.terminate()
     # Only a center that has been one of several heeds the file history-differs.
-    trio.baton("center", "add", "c2", second.address, managers=second.address)
-    trio.baton("center", "remove", "c2", managers=second.address)
+    cluster.baton("center", "add", "c2", second.address, managers=second.address)
+    cluster.baton("center", "remove", "c2", managers=second.address)
     center.await_said("snapshot saved")
     center.terminate()
-    other = Daemon(trio.folder, "baton-center", "other").start()
+    other = Daemon(cluster.folder, "baton-center", "other").start()
     try:
         run_cases([a_wrong_or_damaged_directory_is_named, a_wrong_setting_or_certificate_is_named,
                    a_manager_that_does_not_fit_the_cluster_names_its_directory])

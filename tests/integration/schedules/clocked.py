@@ -1,17 +1,15 @@
 """Helpers for schedules at real daemons, whose clocks a test sets instead of waiting."""
 import json
 import math
-import sys
 import time
 from datetime import UTC, datetime
-from pathlib import Path
 
-sys.path[:0] = [str(Path(__file__).resolve().parents[1] / folder) for folder in ("security", "http")]
-from secured import Secured, run_program
-from cases import skip
-from operator_tools import PATIENCE, ask
-from rig.faults import Clock, why_not
-from trio import await_condition
+from tests.harness.cluster import Cluster
+from tests.harness.daemon import run_program
+from tests.harness.rest import ask
+from tests.harness.waiting import PATIENCE, await_condition
+from tests.integration.cases import skip
+from tests.rig.faults import Clock, why_not
 
 HOUR = 3600
 
@@ -35,7 +33,7 @@ def seconds_of(text):
     return datetime.fromisoformat(text.rpartition("@")[2]).timestamp()
 
 
-class Clocked(Secured):
+class Clocked(Cluster):
     """One center and one manager with one wall clock. It starts ten minutes after a full hour, and a test counts hours from there."""
 
     def __init__(self, flags=None):
@@ -43,7 +41,7 @@ class Clocked(Secured):
             skip(missing)
         self.clock = None
         self.now = time.time()
-        super().__init__(flags=flags, variables_of=self._shared_clock)
+        super().__init__(managers=1, tls=True, tls_flags=flags, variables_of=self._shared_clock)
         self.start_over()
 
     def _shared_clock(self, folder, _):

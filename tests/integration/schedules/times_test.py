@@ -2,15 +2,13 @@
 """Compares `baton schedule next` with an oracle over Python's zoneinfo. It needs no cluster."""
 import os
 import subprocess
-import sys
 import tempfile
 import zoneinfo
 from collections import defaultdict
-from pathlib import Path
 
-sys.path[:0] = [str(Path(__file__).resolve().parents[1] / "centers")]
-from centers import BIN, expect, run
-from times_oracle import Expression, days_of, offsets_of, times_of
+from tests.harness.paths import BIN
+from tests.integration.cases import run
+from tests.integration.schedules.times_oracle import Expression, days_of, offsets_of, times_of
 
 NIGHT = (0, 1, 2, 3, 4, 22, 23)
 FIXED = Expression("0,45 0-4,22,23 * * thu-sun", (0, 45), NIGHT, lambda day: day.isoweekday() >= 4)
@@ -66,7 +64,8 @@ def all_zones_agree_with_the_oracle_for_ten_years():
 
 
 def the_zone_of_the_machine_is_not_the_default():
-    expect(schedule_next("--cron", "@daily", "--from", "2027-01-01T12:00:00Z", "-n", "1", TZ="Asia/Tokyo").stdout, "2027-01-02T00:00:00Z\n")
+    assert schedule_next("--cron", "@daily", "--from", "2027-01-01T12:00:00Z", "-n", "1", TZ="Asia/Tokyo").stdout == (
+        "2027-01-02T00:00:00Z\n")
 
 
 def slim_tzdata_is_refused_and_works_when_compiled_as_advised():
@@ -76,7 +75,7 @@ def slim_tzdata_is_refused_and_works_when_compiled_as_advised():
             return schedule_next("--cron", "@daily", "--zone", "Europe/Lisbon", "--from", "2025-01-01T12:00:00Z", "-n", "1", TZDIR=folder)
         refused = with_format("slim")
         assert refused.returncode != 0 and "zic -b fat" in refused.stderr, refused
-        expect(with_format("fat").stdout, "2025-01-02T00:00:00+00:00\n")
+        assert with_format("fat").stdout == "2025-01-02T00:00:00+00:00\n"
 
 
 if __name__ == "__main__":

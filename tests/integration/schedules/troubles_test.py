@@ -1,33 +1,34 @@
 #!/usr/bin/python3
 """Schedules when daemons die, the calendar goes back, rights are taken away, or an upgrade is not final."""
-from clocked import HOUR, Clocked, seconds_of, tasks_of
-from centers import Centers, run
-from checked_api import Api
-from copies import Copies
-from operator_tools import PATIENCE, expect
-from secured import AUTH, run_program
-from trio import await_condition
+from tests.harness.cluster import Cluster
+from tests.harness.daemon import run_program
+from tests.harness.security import AUTH
+from tests.harness.waiting import PATIENCE, await_condition
+from tests.integration.cases import run
+from tests.integration.centers.centers import start_on_data_of
+from tests.integration.http.checked_api import Api
+from tests.integration.schedules.clocked import HOUR, Clocked, seconds_of, tasks_of
 
 
 def each_second_has_one_run_while_managers_and_leading_centers_are_killed():
-    with Copies(centers=3) as cluster:
+    with Cluster(centers=3, copies=3) as cluster:
         def await_more_runs():
-            cluster.leader()
+            cluster.group.leader()
             wanted = len(tasks_of(cluster, "q")) + 3
             await_condition(lambda: len(tasks_of(cluster, "q")) >= wanted, PATIENCE, "the schedule goes on")
 
         first = seconds_of(cluster.baton(*"schedule set tick -q q --every 1s --overlap allow --missed all".split()).split()[0])
         for manager in cluster.managers:
-            for victim in (manager, cluster.leader()):
+            for victim in (manager, cluster.group.leader()):
                 victim.kill()
                 await_more_runs()
             cluster.start()
         paused, = cluster.rows("schedule", "pause", "tick")
         runs = tasks_of(cluster, "q")
         times = [seconds_of(task["taskName"]) for task in runs]
-        expect([times, paused["skipped"]], [[times[0] + second for second in range(len(runs))], 0])
+        assert [times, paused["skipped"]] == [[times[0] + second for second in range(len(runs))], 0]
         assert times[0] <= first
-        expect([task for task in runs if seconds_of(task["createdAt"]) < seconds_of(task["taskName"])], [])
+        assert [task for task in runs if seconds_of(task["createdAt"]) < seconds_of(task["taskName"])] == []
         cluster.stop_and_verify()
 
 
@@ -35,22 +36,22 @@ def a_restart_of_all_daemons_runs_only_the_last_missed_time():
     with Clocked() as cluster:
         cluster.hourly("report", "--overlap", "allow")
         cluster.jump(1)
-        expect(cluster.settled("report"), ([1], 0))
+        assert cluster.settled("report") == ([1], 0)
         for daemon in cluster.daemons():
             daemon.kill()
         cluster.jump(9, minutes=10)
         cluster.start()
-        expect(cluster.settled("report"), ([1, 9], 7))
+        assert cluster.settled("report") == ([1, 9], 7)
 
 
 def a_schedule_names_the_run_for_which_it_skips_its_times():
     with Clocked() as cluster:
         cluster.hourly("report")
         cluster.jump(1)
-        expect(cluster.settled("report"), ([1], 0))
+        assert cluster.settled("report") == ([1], 0)
         cluster.jump(2)
         shown = cluster.await_shown("report", lambda shown: shown["skipped"] == 1)
-        expect(shown["problem"], f"it skips its times while run {shown['unfinishedRun']} is unfinished")
+        assert shown["problem"] == f"it skips its times while run {shown['unfinishedRun']} is unfinished"
         cluster.baton("task", "cancel", shown["unfinishedRun"])
         cluster.await_shown("report", lambda shown: "problem" not in shown)
 
@@ -59,41 +60,41 @@ def a_schedule_goes_back_with_the_calendar_and_says_so():
     with Clocked() as cluster:
         cluster.hourly("report", "--overlap", "allow")
         cluster.jump(2)
-        expect(cluster.settled("report"), ([1, 2], 0))
+        assert cluster.settled("report") == ([1, 2], 0)
         cluster.jump(0, minutes=20)
         cluster.await_shown("report", lambda shown: "the calendar has gone back" in shown.get("problem", ""))
         cluster.await_shown("report", lambda shown: "setBack" in shown)
         shown = Api(cluster.door().http)("GET /schedules/report")  # It checks the answer against openapi.json.
         hours = [(seconds_of(time) - cluster.origin) // HOUR for time in (*shown["setBack"].values(), shown["nextTimes"][0])]
-        expect(hours, [2, 0, 1])
+        assert hours == [2, 0, 1]
         assert "the times between them run again" in cluster.schedule("show", "report")
         cluster.center.await_said("schedule goes back with the calendar")
         cluster.jump(1)
-        expect(cluster.settled("report"), ([1, 1, 2], 0))
+        assert cluster.settled("report") == ([1, 1, 2], 0)
 
 
 def runs_name_their_user_and_stop_when_it_loses_the_right_to_produce():
     with Clocked(AUTH) as cluster:
-        cluster.add_user("shop", "produce,operate:report")
-        cluster.run_as("shop", *"schedule set report -q report --cron @hourly --overlap allow".split())
+        cluster.security.add_user("shop", "produce,operate:report")
+        cluster.security.run_as("shop", *"schedule set report -q report --cron @hourly --overlap allow".split())
         cluster.jump(1)
-        expect(cluster.settled("report"), ([1], 0))
+        assert cluster.settled("report") == ([1], 0)
         cluster.baton("user", "set", "shop", "--allow", "operate:report")
         cluster.jump(2, minutes=10)
         cluster.center.await_said("schedule cannot run")
         shown = cluster.await_shown("report", lambda shown: shown["overdue"])
         assert "'shop'" in shown["problem"] and len(shown["runs"]) == 1, shown
         assert "was changed" in cluster.hourly("report", "--overlap", "allow")
-        expect(cluster.settled("report"), ([1, 2], 0))
-        expect([cluster.rows("task", "history", task["taskId"])[0]["user"] for task in tasks_of(cluster, "report")], ["shop", "admin"])
+        assert cluster.settled("report") == ([1, 2], 0)
+        assert [cluster.rows("task", "history", task["taskId"])[0]["user"] for task in tasks_of(cluster, "report")] == ["shop", "admin"]
 
 
 def schedules_are_refused_until_an_upgrade_is_final():
-    with Centers(centers=1, managers=3, start=False) as cluster:
-        cluster.start_on_data_of("0.3.0")
+    with Cluster(centers=1, start=False) as cluster:
+        start_on_data_of(cluster, "0.3.0")
         words = "schedule set tick -q ticks --every 1s".split()
         assert "finalize" in run_program("baton", *cluster.command(*words)[1:], code=1)
-        expect(cluster.rows("schedule", "ls"), [])
+        assert cluster.rows("schedule", "ls") == []
         cluster.baton("center", "finalize", "--yes")
         cluster.baton(*words)
         assert cluster.consume("ticks", 1)[0]["name"].startswith("tick@")

@@ -6,13 +6,12 @@ import os
 import re
 from concurrent.futures import ThreadPoolExecutor
 
-from clocked import HOUR, Clocked, get, seconds_of, tasks_of
-from centers import run
-from checked_api import Api
-from copies import claims, operate, submit
-from operator_tools import PATIENCE, await_metrics, expect, metrics
-from secured import run_program
-from trio import await_condition
+from tests.harness.daemon import run_program
+from tests.harness.rest import await_metrics, claims, metrics, operate, submit
+from tests.harness.waiting import PATIENCE, await_condition
+from tests.integration.cases import run
+from tests.integration.http.checked_api import Api
+from tests.integration.schedules.clocked import HOUR, Clocked, get, seconds_of, tasks_of
 
 
 def alone(case):
@@ -36,10 +35,10 @@ def next_needs_no_cluster_and_ignores_the_zone_of_its_machine():
     def times(*arguments, code=0):
         return run_program("baton", "schedule", "next", "--from", "2027-03-27T00:00:00Z", *arguments, code=code,
                            env=os.environ | {"TZ": "Asia/Tokyo"})
-    expect(times("--cron", "30 2 * * *", "--zone", "Europe/Berlin"),
-           "2027-03-27T02:30:00+01:00\n2027-03-28T03:00:00+02:00\n2027-03-29T02:30:00+02:00\n")
-    expect(times("--cron", "@daily\r\n", "-n", 1), "2027-03-28T00:00:00Z\n")
-    expect(times("--every", "90m", "-n", 2), "2027-03-27T01:30:00Z\n2027-03-27T03:00:00Z\n")
+    assert times("--cron", "30 2 * * *", "--zone", "Europe/Berlin") == (
+        "2027-03-27T02:30:00+01:00\n2027-03-28T03:00:00+02:00\n2027-03-29T02:30:00+02:00\n")
+    assert times("--cron", "@daily\r\n", "-n", 1) == "2027-03-28T00:00:00Z\n"
+    assert times("--every", "90m", "-n", 2) == "2027-03-27T01:30:00Z\n2027-03-27T03:00:00Z\n"
     assert "at least 1s" in times("--every", "999ms", code=2)
 
 
@@ -62,8 +61,8 @@ def what_a_schedule_cannot_have_is_refused_with_the_reason():
 @alone
 def set_prints_three_local_times_and_json_has_them_in_utc():
     words = "schedule set local -q local --cron @daily --zone Asia/Kolkata".split()
-    expect([time[10:] for time in C.baton(*words).split()], ["T00:00:00+05:30"] * 3)
-    expect([time[10:] for time in C.rows(*words)[0]["next"]], ["T18:30:00.000Z"] * 3)
+    assert [time[10:] for time in C.baton(*words).split()] == ["T00:00:00+05:30"] * 3
+    assert [time[10:] for time in C.rows(*words)[0]["next"]] == ["T18:30:00.000Z"] * 3
 
 
 @alone
@@ -71,14 +70,14 @@ def the_same_set_from_many_processes_makes_one_schedule_and_one_run():
     flags = "--payload", "p", "--type", "report", "--priority", 9, "--overlap", "allow", "-o", "json"
     with ThreadPoolExecutor(6) as pool:
         answers = list(pool.map(lambda _: json.loads(C.baton("schedule", "set", "same", "-q", "same", "--every", "1h", *flags)), range(6)))
-    expect(sorted((answer["created"], answer["changed"]) for answer in answers), [(False, False)] * 5 + [(True, True)])
-    expect([seconds_of(time) - C.origin for time in answers[0]["next"]], [HOUR, 2 * HOUR, 3 * HOUR])
+    assert sorted((answer["created"], answer["changed"]) for answer in answers) == [(False, False)] * 5 + [(True, True)]
+    assert [seconds_of(time) - C.origin for time in answers[0]["next"]] == [HOUR, 2 * HOUR, 3 * HOUR]
     C.jump(1)
-    expect(C.settled("same"), ([1], 0))
+    assert C.settled("same") == ([1], 0)
     claim, = claims(C.door(), "same")
-    expect([claim[key] for key in ("taskName", "payload", "taskType", "priority")], [C.name_of("same", 1), "p", "report", 9])
+    assert [claim[key] for key in ("taskName", "payload", "taskType", "priority")] == [C.name_of("same", 1), "p", "report", 9]
     submit(C.door(), "same", taskName=C.name_of("not-the-same", 1), requestId="waits for the ledger")
-    expect([task["id"] for task in C.rows("schedule", "show", "same")[0]["runs"]], [claim["taskId"]])
+    assert [task["id"] for task in C.rows("schedule", "show", "same")[0]["runs"]] == [claim["taskId"]]
     labels = '{schedule="same",queue="same"}'
     await_metrics(C.center, {"baton_schedules": 1, f"baton_schedule_runs_total{labels}": 1, f"baton_schedule_runs_kept{labels}": 1,
                              f"baton_schedule_next_timestamp_seconds{labels}": C.origin + 2 * HOUR})
@@ -104,15 +103,15 @@ def a_pause_outlasts_a_set_and_its_times_are_neither_run_nor_counted():
     assert "was changed; it stays paused" in C.hourly("rests", "--missed", "all", "--payload", "new")
     C.hourly("witness")
     C.jump(3, minutes=10)
-    expect([C.settled("witness"), C.settled("rests")], [([3], 2), ([], 0)])
+    assert [C.settled("witness"), C.settled("rests")] == [([3], 2), ([], 0)]
     extra = C.baton("schedule", "run", "rests").strip()
     claim, = claims(C.door(), "rests")
-    expect([claim["taskId"], claim["payload"]], [extra, "new"])
+    assert [claim["taskId"], claim["payload"]] == [extra, "new"]
     assert re.fullmatch(r"rests@.*:1\d:\d\d\.\d{3}Z", claim["taskName"]), claim
-    expect(operate(C.door(), claim, "complete"), 200)
+    assert operate(C.door(), claim, "complete") == 200
     C.schedule("resume", "rests")
     C.jump(4)
-    expect(C.settled("rests"), ([4], 0))
+    assert C.settled("rests") == ([4], 0)
 
 
 @alone
@@ -120,7 +119,7 @@ def missed_times_get_the_last_run_all_runs_or_none():
     for policy in ("last", "all", "skip"):
         C.hourly(f"missed-{policy}", "--missed", policy)
     C.jump(4, minutes=10)
-    expect([C.settled(f"missed-{policy}") for policy in ("last", "all", "skip")], [([4], 3), ([1, 2, 3, 4], 0), ([], 4)])
+    assert [C.settled(f"missed-{policy}") for policy in ("last", "all", "skip")] == [([4], 3), ([1, 2, 3, 4], 0), ([], 4)]
     await_metrics(C.center, {'baton_schedule_skipped_total{schedule="missed-skip",queue="missed-skip"}': 4})
 
 
@@ -128,7 +127,7 @@ def missed_times_get_the_last_run_all_runs_or_none():
 def only_the_newest_thousand_missed_times_get_a_run():
     C.hourly("many", "--missed", "all")
     C.jump(1200, minutes=10)
-    expect(C.settled("many"), (list(range(201, 1201)), 200))
+    assert C.settled("many") == (list(range(201, 1201)), 200)
 
 
 @alone
@@ -139,11 +138,11 @@ def an_unfinished_run_skips_delays_or_allows_the_next():
     C.jump(1)
     first = {policy: claims(C.door(), policy)[0] for policy in policies}
     C.jump(2)
-    expect(list(map(C.settled, policies)), [([1], 1), ([1, 2], 0), ([1, 2], 0)])
-    expect([tasks_of(C, policy)[-1]["state"] for policy in policies], ["claimed", "blocked", "ready"])
-    expect([operate(C.door(), claim, "complete") for claim in first.values()], [200] * 3)
+    assert list(map(C.settled, policies)) == [([1], 1), ([1, 2], 0), ([1, 2], 0)]
+    assert [tasks_of(C, policy)[-1]["state"] for policy in policies] == ["claimed", "blocked", "ready"]
+    assert [operate(C.door(), claim, "complete") for claim in first.values()] == [200] * 3
     C.jump(3)
-    expect([claims(C.door(), policy)[0]["taskName"] for policy in policies[:2]], [C.name_of("skip", 3), C.name_of("queue", 2)])
+    assert [claims(C.door(), policy)[0]["taskName"] for policy in policies[:2]] == [C.name_of("skip", 3), C.name_of("queue", 2)]
 
 
 @alone
@@ -155,7 +154,7 @@ def a_dead_run_blocks_nothing_even_where_the_queue_holds_ordering_keys():
         C.jump(hour)
         for name in ("dead-skip", "dead-queue"):
             claim, = claims(C.door(), name)
-            expect([claim["taskName"], operate(C.door(), claim, "fail", dead=True)], [C.name_of(name, hour), 200])
+            assert [claim["taskName"], operate(C.door(), claim, "fail", dead=True)] == [C.name_of(name, hour), 200]
 
 
 @alone
@@ -166,14 +165,14 @@ def a_full_queue_makes_only_its_own_schedule_overdue():
     C.hourly("full")
     C.hourly("roomy")
     C.jump(1, minutes=10)
-    expect(C.settled("roomy"), ([1], 0))
+    assert C.settled("roomy") == ([1], 0)
     C.await_shown("full", lambda shown: "max_tasks" in shown.get("problem", ""))
-    expect([row["name"] for row in C.rows("schedule", "ls", "--overdue")], ["full"])
+    assert [row["name"] for row in C.rows("schedule", "ls", "--overdue")] == ["full"]
     await_metrics(C.center, {"baton_schedules_overdue": 1, 'baton_schedule_overdue{schedule="full",queue="full"}': 1})
     C.jump(2)  # A new time takes the place of the refused one, which must not end the alert.
     assert C.await_shown("full", lambda shown: shown["skipped"] == 1)["overdue"]
     operate(C.door(), filler, "complete")
-    expect(C.settled("full"), ([2], 1))
+    assert C.settled("full") == ([2], 1)
     await_metrics(C.center, {"baton_schedules_overdue": 0})
 
 
@@ -182,10 +181,10 @@ def a_removed_schedule_leaves_its_runs_and_makes_no_more():
     for name in ("gone", "stays"):
         C.hourly(name, "--overlap", "allow")
     C.jump(1)
-    expect([C.settled("gone"), C.settled("stays")], [([1], 0)] * 2)
+    assert [C.settled("gone"), C.settled("stays")] == [([1], 0)] * 2
     C.schedule("remove", "gone")
     C.jump(2)
-    expect([C.settled("stays"), len(tasks_of(C, "gone"))], [([1, 2], 0), 1])
+    assert [C.settled("stays"), len(tasks_of(C, "gone"))] == [([1, 2], 0), 1]
 
 
 @alone
@@ -195,17 +194,17 @@ def schedules_take_at_most_half_of_the_catalog():
         return connection.getresponse().status
     with ThreadPoolExecutor(16) as pool:
         statuses = list(pool.map(put, range(8400)))
-    expect(set(statuses), {201, 413})
+    assert set(statuses) == {201, 413}
     assert "half of the catalog" in C.schedule("set", "s9999", "-q", "q", "--every", "1h", "--payload", "x" * 4030, code=1)
     await_metrics(C.center, {"baton_schedules": statuses.count(201)})
     found = metrics(C.center.http)
     assert 0 <= 2**25 - found["baton_schedules_bytes"] < 4200
-    expect(sum(name.startswith("baton_schedule_paused") for name in found), 1000)
-    expect([len(C.rows("schedule", "ls", *flags)) for flags in ([], ["--all"])], [1000, statuses.count(201)])
+    assert sum(name.startswith("baton_schedule_paused") for name in found) == 1000
+    assert [len(C.rows("schedule", "ls", *flags)) for flags in ([], ["--all"])] == [1000, statuses.count(201)]
     C.baton("topic", "create", "fits")
     C.schedule("pause", "s0000")
     C.schedule("remove", "s0001")
-    expect(put(9999), 201)
+    assert put(9999) == 201
 
 
 with Clocked() as C:

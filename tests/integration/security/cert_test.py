@@ -7,10 +7,12 @@ import tempfile
 import time
 from pathlib import Path
 
-from secured import cert, issue, openssl, run_program
-from centers import run
-from operator_tools import PATIENCE, expect, running
-from trio import BIN
+from tests.harness.daemon import run_program
+from tests.harness.paths import BIN
+from tests.harness.security import cert, issue, openssl
+from tests.harness.waiting import PATIENCE
+from tests.integration.cases import run
+from tests.integration.operations.operator_tools import running
 
 FOLDER = Path(tempfile.mkdtemp(prefix="baton-test-")) / "a folder"
 FILES = (".toml", "/ca.crt", "/tls.crt", "/tls.key")  # of a daemon
@@ -27,9 +29,9 @@ def contents(folder: Path) -> dict[str, bytes]:
 
 def init_makes_a_folder_for_each_host_that_openssl_accepts() -> None:
     out = made("init")
-    expect(sorted(folder.name for folder in out.iterdir()), ["10.0.0.3", "admin", "authority", "h1", "h2"])
-    expect(set(contents(out / "h2")), {role + end for role in ("center", "manager") for end in FILES})
-    expect({key.stat().st_mode & 0o777 for key in out.rglob("*.key")}, {0o600})
+    assert sorted(folder.name for folder in out.iterdir()) == ["10.0.0.3", "admin", "authority", "h1", "h2"]
+    assert set(contents(out / "h2")) == {role + end for role in ("center", "manager") for end in FILES}
+    assert {key.stat().st_mode & 0o777 for key in out.rglob("*.key")} == {0o600}
     for folder, *checks in (("h2/manager", "-verify_hostname", "lb.example"), ("10.0.0.3/center", "-verify_ip", "10.0.0.3"),
                             ("h1/center", "-purpose", "sslserver"), ("admin", "-purpose", "sslclient")):
         openssl("verify", "-x509_strict", "-CAfile", out / folder / "ca.crt", *checks, out / folder / "tls.crt")
@@ -37,7 +39,7 @@ def init_makes_a_folder_for_each_host_that_openssl_accepts() -> None:
 
     before = contents(out)
     assert "is not empty" in cert("init", "--center", "h1", "--manager", "h1", "--out", out, code=4)
-    expect(contents(out), before)
+    assert contents(out) == before
     assert "1, 3 or 5" in cert("init", "--center", "h1,h2", "--manager", "h1", "--out", FOLDER / "two", code=2)
     assert not (FOLDER / "two").exists()
 
@@ -50,17 +52,17 @@ def add_and_renew_change_only_what_they_name() -> None:
         cert(*arguments, "--out", out, code=code)
         return {name for name, content in contents(out).items() if content != before.get(name)}
 
-    expect(changed_by("add", "--manager", "h4"), {"authority/plan", *("h4/manager" + end for end in FILES)})
-    expect(changed_by("add", "--manager", "h5,m1=h6", code=4), set())
-    expect(changed_by("renew", "m2", "nobody", code=3), set())
-    expect(changed_by("renew", "m2", "--valid", "240h"), {"h2/manager/tls.crt", "h2/manager/tls.key"})
+    assert changed_by("add", "--manager", "h4") == {"authority/plan", *("h4/manager" + end for end in FILES)}
+    assert changed_by("add", "--manager", "h5,m1=h6", code=4) == set()
+    assert changed_by("renew", "m2", "nobody", code=3) == set()
+    assert changed_by("renew", "m2", "--valid", "240h") == {"h2/manager/tls.crt", "h2/manager/tls.key"}
     rows = {row["name"]: row for row in map(json.loads, cert("show", out, "-o", "jsonl").splitlines())}
-    expect((rows["baton://baton/manager/m2"]["days_left"], rows["baton://baton/manager/m4"]["hosts"][:2]), (9, ["h4", "lb.example"]))
+    assert (rows["baton://baton/manager/m2"]["days_left"], rows["baton://baton/manager/m4"]["hosts"][:2]) == (9, ["h4", "lb.example"])
 
     shutil.copy(out / "h1/manager/tls.key", out / "h2/manager")
     assert f"{out}/h2/manager/tls.key is not the key" in cert("show", out, code=4)
     shutil.copy(made("next") / "admin/ca.crt", out / "admin")
-    expect(changed_by("renew", "admin", code=4), set())
+    assert changed_by("renew", "admin", code=4) == set()
 
 
 def show_refuses_what_no_handshake_would_take() -> None:
@@ -121,7 +123,7 @@ def a_daemon_sends_the_name_that_it_dials_but_no_address() -> None:
                 "--tls-dir", out / "h1/manager"], out / "log"):
             center.settimeout(PATIENCE)
             with center.accept()[0] as link:
-                expect(host.encode() in link.recv(4096), is_sent)
+                assert (host.encode() in link.recv(4096)) == is_sent
 
 
 if __name__ == "__main__":

@@ -10,10 +10,14 @@ from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-from secured import AUTH, OPTIONAL, Secured, cert, run_program
-from centers import Load, run
-from operator_tools import PATIENCE, ask_on, await_metrics, expect, metrics
-from trio import Daemon, await_condition
+from tests.harness.cluster import Cluster
+from tests.harness.daemon import Daemon, run_program
+from tests.harness.load import Load
+from tests.harness.rest import ask_on, await_metrics, metrics
+from tests.harness.security import AUTH, OPTIONAL, cert
+from tests.harness.waiting import PATIENCE, await_condition
+from tests.integration.cases import run
+from tests.integration.centers.centers import start_on_data_of
 
 
 def readiness(daemon: Daemon) -> str:
@@ -31,15 +35,15 @@ def await_shown(daemon: Daemon, folder: Path) -> None:
 
 
 @contextlib.contextmanager
-def arrivals(cluster: Secured) -> Iterator[None]:
+def arrivals(cluster: Cluster) -> Iterator[None]:
     """Meanwhile one new client after the other logs in, by a certificate or a secret, and produces a task. None may fail."""
     over = threading.Event()
-    cluster.add_user("newcomer", "produce:new")
+    cluster.security.add_user("newcomer", "produce:new")
 
     def arrive() -> None:
         while not over.is_set():
             cluster.baton("produce", "-q", "new", stdin="x\n")
-            cluster.run_as("newcomer", "produce", "-q", "new", stdin="x\n")
+            cluster.security.run_as("newcomer", "produce", "-q", "new", stdin="x\n")
 
     with ThreadPoolExecutor() as pool:
         arriving = pool.submit(arrive)
@@ -51,42 +55,42 @@ def arrivals(cluster: Secured) -> Iterator[None]:
 
 
 def a_daemon_is_not_ready_while_its_certificate_has_expired() -> None:
-    with Secured() as cluster:
-        cert("renew", "--out", cluster.certs, "--valid", "8s")
+    with Cluster(managers=1, tls=True) as cluster:
+        cert("renew", "--out", cluster.security.certs, "--valid", "8s")
         for daemon in cluster.daemons():
             await_condition(lambda: "[-]certificate" in readiness(daemon), PATIENCE, f"{daemon.name} is not ready")
-        cert("renew", "--out", cluster.certs)
+        cert("renew", "--out", cluster.security.certs)
         for daemon in cluster.daemons():
             await_condition(lambda: "[-]" not in readiness(daemon), PATIENCE, f"{daemon.name} is ready again")
 
 
 def a_new_certificate_of_an_hour_has_half_of_its_lifetime_left() -> None:
-    with Secured() as cluster:
-        cert("renew", "--out", cluster.certs, "--valid", "1h")
+    with Cluster(managers=1, tls=True) as cluster:
+        cert("renew", "--out", cluster.security.certs, "--valid", "1h")
         await_metrics(cluster.center, {'baton_tls_lifetime_seconds{file="tls.crt"}': 7200,
                                        'baton_tls_lifetime_seconds{file="ca.crt"}': 3651 * 86400})
 
 
 def renewed_files_are_taken_up_also_behind_a_swapped_link() -> None:
-    with Secured() as cluster:
+    with Cluster(managers=1, tls=True) as cluster:
         manager, link = cluster.door(), cluster.folder / "mounted"
-        link.symlink_to(shutil.copytree(cluster.tls_dir(manager), cluster.folder / "first"))
+        link.symlink_to(shutil.copytree(cluster.security.tls_dir(manager), cluster.folder / "first"))
         manager.terminate()
-        cluster.protect(manager, AUTH, link)
+        cluster.security.protect(manager, AUTH, link)
         cluster.start()
 
-        def swap_in(name: str, files: Path = cluster.tls_dir(manager)) -> None:
+        def swap_in(name: str, files: Path = cluster.security.tls_dir(manager)) -> None:
             (cluster.folder / "next").symlink_to(shutil.copytree(files, cluster.folder / name))
             (cluster.folder / "next").rename(link)
 
         with Load(cluster) as load, arrivals(cluster):
             for turn in range(10):  # about two a second
-                cert("renew", "--out", cluster.certs)
+                cert("renew", "--out", cluster.security.certs)
                 swap_in(f"turn-{turn}")
                 await_shown(manager, link)
-                await_shown(cluster.center, cluster.tls_dir(cluster.center))
+                await_shown(cluster.center, cluster.security.tls_dir(cluster.center))
                 load.await_progress()
-            shutil.copy(cluster.admin / "tls.key", cluster.tls_dir(manager))
+            shutil.copy(cluster.security.admin / "tls.key", cluster.security.tls_dir(manager))
             swap_in("unfit")
             await_metrics(manager, {"baton_tls_files_refused": 1})
             manager.await_said(f"{link}/tls.key is not the key")
@@ -97,51 +101,51 @@ def renewed_files_are_taken_up_also_behind_a_swapped_link() -> None:
         # On a busy machine either end may drop the link after 600 ms of silence. Nothing else may end it.
         connections = metrics(manager.http)["baton_center_connections_total"]
         losses = re.findall(r"center lost .*", manager.said())
-        expect([line for line in losses if not re.search("no sign of life|offline after silence", line)], [])
+        assert [line for line in losses if not re.search("no sign of life|offline after silence", line)] == []
         assert connections <= 1 + len(losses), f"{connections} connections after {losses}"
 
 
 def a_plain_cluster_changes_over() -> None:
-    with Secured(centers=3, managers=3, flags=None) as cluster:
+    with Cluster(centers=3, copies=3, tls=True, tls_flags=None) as cluster:
         with Load(cluster, "plain") as load:
-            cluster.roll(OPTIONAL)
+            cluster.security.roll(OPTIONAL)
             load.await_progress()
-            expect({(row["tls"], row["auth"]) for row in cluster.rows("manager", "ls")}, {("optional", False)})
-        cluster.log_in(cluster.admin)
+            assert {(row["tls"], row["auth"]) for row in cluster.rows("manager", "ls")} == {("optional", False)}
+        cluster.security.log_in(cluster.security.admin)
         with Load(cluster, "encrypted") as load:
             for daemon in cluster.daemons():
                 await_metrics(daemon, {"baton_tls_plain_connections": 0})
-            cluster.roll(AUTH)
+            cluster.security.roll(AUTH)
             load.await_progress()
-        expect({(row["tls"], row["auth"]) for row in cluster.rows("manager", "ls")}, {("required", True)})
+        assert {(row["tls"], row["auth"]) for row in cluster.rows("manager", "ls")} == {("required", True)}
         cluster.stop_and_verify()
 
 
 def data_that_is_not_finalized_takes_tls_and_admin_but_no_other_user() -> None:
-    with Secured(managers=3, replicas=1, flags=None, start=False) as cluster:
-        shutil.rmtree(cluster.certs)
-        cert("init", "--center", "center=127.0.0.1", "--manager", ",".join(["127.0.0.1"] * 3), "--out", cluster.certs)
-        cluster.log_in(cluster.admin)
+    with Cluster(copies=1, tls=True, tls_flags=None, start=False) as cluster:
+        shutil.rmtree(cluster.security.certs)
+        cert("init", "--center", "center=127.0.0.1", "--manager", ",".join(["127.0.0.1"] * 3), "--out", cluster.security.certs)
+        cluster.security.log_in(cluster.security.admin)
         for daemon in cluster.daemons():
-            cluster.protect(daemon, AUTH)
-        cluster.start_on_data_of("0.2.0")
+            cluster.security.protect(daemon, AUTH)
+        start_on_data_of(cluster, "0.2.0")
 
         def creator(task: str) -> str | None:
             return cluster.rows("task", "history", task)[0].get("user")
         before, = cluster.produce("new", ["x"])
-        expect(cluster.baton("consume", "-q", "new", "-n", 1), "x\n")
-        run_program("baton", *cluster.command("queue", "ls", "--tls-dir", cluster.trust_only())[1:], code=7)
+        assert cluster.baton("consume", "-q", "new", "-n", 1) == "x\n"
+        run_program("baton", *cluster.command("queue", "ls", "--tls-dir", cluster.security.trust_only())[1:], code=7)
         assert "finalize" in run_program("baton", *cluster.command("user", "add", "ann")[1:], code=1)
 
         cluster.baton("center", "finalize", "--yes")
-        cluster.add_user("ann", "produce:new")
-        after = cluster.run_as("ann", "produce", "-q", "new", stdin="y\n").strip()
-        expect(cluster.baton("consume", "-q", "new", "-n", 1), "y\n")
-        expect((creator(before), creator(after)), (None, "ann"))
+        cluster.security.add_user("ann", "produce:new")
+        after = cluster.security.run_as("ann", "produce", "-q", "new", stdin="y\n").strip()
+        assert cluster.baton("consume", "-q", "new", "-n", 1) == "y\n"
+        assert (creator(before), creator(after)) == (None, "ann")
 
 
 def the_authority_is_replaced() -> None:
-    with Secured(centers=3, managers=3) as cluster, Load(cluster) as load:
+    with Cluster(centers=3, copies=3, tls=True) as cluster, Load(cluster) as load:
         hosts = ",".join(["127.0.0.1"] * 3)
         cert("init", "--center", hosts, "--manager", hosts, "--out", new := cluster.folder / "new")
         successor = (new / "admin/ca.crt").read_text()
@@ -149,18 +153,18 @@ def the_authority_is_replaced() -> None:
         def change(files: dict[str, str | None]) -> None:
             """None is the file of the new folder."""
             before = [daemon.said().count("TLS files taken up") for daemon in cluster.daemons()]
-            for folder in (cluster.admin, *map(cluster.tls_dir, cluster.daemons())):
+            for folder in (cluster.security.admin, *map(cluster.security.tls_dir, cluster.daemons())):
                 for name, text in files.items():
-                    (folder / name).write_text(text or (new / folder.relative_to(cluster.certs) / name).read_text())
+                    (folder / name).write_text(text or (new / folder.relative_to(cluster.security.certs) / name).read_text())
             for daemon, count in zip(cluster.daemons(), before):
                 await_condition(lambda: daemon.said().count("TLS files taken up") > count, PATIENCE, f"{daemon.name} takes them up")
             # New links prove that the step works.
-            cluster.leader().restart()
+            cluster.group.leader().restart()
             cluster.door().restart()
             cluster.start()
             load.await_progress()
 
-        change({"ca.crt": (cluster.admin / "ca.crt").read_text() + successor})
+        change({"ca.crt": (cluster.security.admin / "ca.crt").read_text() + successor})
         change({"tls.key": None, "tls.crt": None})
         change({"ca.crt": successor})
 

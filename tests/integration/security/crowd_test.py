@@ -9,11 +9,13 @@ import ssl
 import time
 from concurrent.futures import ThreadPoolExecutor
 
-from secured import Secured, context_of
-from centers import Load, run
-from copies import new_claim, operate, submit
-from operator_tools import PATIENCE, expect, metrics, running
-from trio import await_condition
+from tests.harness.cluster import Cluster
+from tests.harness.load import Load
+from tests.harness.rest import metrics, new_claim, operate, submit
+from tests.harness.security import context_of
+from tests.harness.waiting import PATIENCE, await_condition
+from tests.integration.cases import run
+from tests.integration.operations.operator_tools import running
 
 CLIENTS = 5000
 CONSUMERS = 20  # They have claims with the usual lease, and must come back within the crowd.
@@ -49,16 +51,16 @@ async def crowd(context: ssl.SSLContext, address: str) -> int:
 
 def a_crowd_at_a_manager_and_at_the_leading_center_disturbs_nothing() -> None:
     resource.setrlimit(resource.RLIMIT_NOFILE, (resource.getrlimit(resource.RLIMIT_NOFILE)[1],) * 2)
-    with Secured(centers=3, managers=3) as cluster, contextlib.ExitStack() as stack:
+    with Cluster(centers=3, copies=3, tls=True) as cluster, contextlib.ExitStack() as stack:
         def state() -> object:
-            return (cluster.term(), {shard: row["term"] for shard, row in cluster.shards().items()},
-                    metrics(cluster.leader().http)["baton_claims_uncertain_total"],
+            return (cluster.group.term(), {shard: row["term"] for shard, row in cluster.shards.rows().items()},
+                    metrics(cluster.group.leader().http)["baton_claims_uncertain_total"],
                     [metrics(manager.http)["baton_center_connections_total"] for manager in cluster.managers])
 
         claim = new_claim(cluster.door(), "held")
-        cluster.add_user("mill", "consume:long", "look:spare")
+        cluster.security.add_user("mill", "consume:long", "look:spare")
         tasks = [next(iter(submit(cluster.door(), "long"))) for _ in range(CONSUMERS)]
-        command = cluster.command_of("mill", "consume", "-q", "long", "-n", 1, "--exec",
+        command = cluster.security.command_of("mill", "consume", "-q", "long", "-n", 1, "--exec",
                                      f"until test -e {cluster.folder}/over; do sleep 1; done", managers=cluster.door().address)
         consumers = [stack.enter_context(running(command, cluster.folder / f"consumer-{n}")) for n in range(CONSUMERS)]
         await_condition(lambda: cluster.queue("long")["claimed"] == CONSUMERS, PATIENCE, "all hold a claim")
@@ -73,23 +75,23 @@ def a_crowd_at_a_manager_and_at_the_leading_center_disturbs_nothing() -> None:
             await_condition(lambda: len(os.listdir(f"/proc/{cluster.door().process.pid}/fd")) > CLIENTS / 5, PATIENCE, "the crowd is there")
             cluster.baton("user", "set", "mill", "--allow", "consume:long", managers=cluster.managers[-1].address)  # closes its connections
 
-        context = context_of(cluster.admin)
+        context = context_of(cluster.security.admin)
         context.set_ecdh_curve("prime256v1")  # With a dearer one, this one process could not keep up the crowd.
         with Load(cluster) as load, ThreadPoolExecutor() as pool:
             before = state()
             sent = pool.submit(send_consumers_into_the_crowd)
-            for daemon in (cluster.door(), cluster.leader()):
+            for daemon in (cluster.door(), cluster.group.leader()):
                 began = time.monotonic()
                 cut_off = asyncio.run(crowd(context, daemon.address))
                 print(f"{daemon.name}: {CLIENTS / (time.monotonic() - began):.0f} handshakes a second, {cut_off} cut off")
                 load.await_progress()
             sent.result()
-            expect(state(), before)
-        expect(operate(cluster.door(), claim, "complete"), 200)
+            assert state() == before
+        assert operate(cluster.door(), claim, "complete") == 200
         (cluster.folder / "over").touch()
         for consumer in consumers:
             consumer.await_exit(0)
-        expect({[row["cause"] for row in cluster.rows("task", "history", task)].count("granted") for task in tasks}, {1})
+        assert {[row["cause"] for row in cluster.rows("task", "history", task)].count("granted") for task in tasks} == {1}
 
 
 if __name__ == "__main__":

@@ -8,12 +8,14 @@ import shutil
 import subprocess
 from unittest import mock
 
-from secured import Secured, context_of
-import operator_tools
-from centers import run
-from operator_tools import DEPLOY, PATIENCE, ask_on, expect, hang_up_while_waiting, program, running, with_addresses
-from proxy import HAPROXY, proxy_for
-from trio import await_condition
+from tests.harness.cluster import Cluster
+from tests.harness.rest import ask
+from tests.harness.rest import ask_on
+from tests.harness.security import context_of
+from tests.harness.waiting import PATIENCE, await_condition
+from tests.integration.cases import run
+from tests.integration.operations.operator_tools import DEPLOY, hang_up_while_waiting, program, running, with_addresses
+from tests.integration.operations.proxy import HAPROXY, proxy_for
 
 
 def plain_get(address: str, path: str) -> tuple[int, str]:
@@ -23,22 +25,22 @@ def plain_get(address: str, path: str) -> tuple[int, str]:
 
 def secrets_and_certificates_pass_through_haproxy() -> None:
     subprocess.run([HAPROXY, "-c", "-dW", "-f", DEPLOY / "haproxy-tls.cfg"], stdout=subprocess.DEVNULL, check=True)
-    with Secured(managers=2) as cluster, mock.patch("proxy.ask", plain_get), proxy_for(cluster, "haproxy-tls.cfg") as proxy:
-        secret = cluster.add_user("shop", "produce:q")
-        cluster.run_as("shop", "produce", "-q", "q", stdin="x\n", managers=proxy.frames)
-        expect(cluster.rows("whoami", managers=proxy.frames)[0]["name"], "admin")
-        expect(json.loads(operator_tools.ask(proxy.http, "/api/v1/whoami")[1])["user"], "admin")
-        with contextlib.closing(http.client.HTTPSConnection(proxy.http, context=context_of(cluster.trust_only()))) as connection:
-            expect(ask_on(connection, "/api/v1/tasks", {"queue": "q"}, Authorization=f"Bearer {secret}")[0], 201)
+    with Cluster(managers=2, tls=True) as cluster, mock.patch("tests.integration.operations.proxy.ask", plain_get), proxy_for(cluster, "haproxy-tls.cfg") as proxy:
+        secret = cluster.security.add_user("shop", "produce:q")
+        cluster.security.run_as("shop", "produce", "-q", "q", stdin="x\n", managers=proxy.frames)
+        assert cluster.rows("whoami", managers=proxy.frames)[0]["name"] == "admin"
+        assert json.loads(ask(proxy.http, "/api/v1/whoami")[1])["user"] == "admin"
+        with contextlib.closing(http.client.HTTPSConnection(proxy.http, context=context_of(cluster.security.trust_only()))) as connection:
+            assert ask_on(connection, "/api/v1/tasks", {"queue": "q"}, Authorization=f"Bearer {secret}")[0] == 201
         hang_up_while_waiting(proxy.http)
         cluster.managers[1].kill()
         proxy.await_in_use("a", "c")
 
 
 def prometheus_scrapes_with_a_secret() -> None:
-    with Secured(managers=3) as cluster:
-        cluster.add_user("prometheus", "metrics")
-        for file in (cluster.admin / "ca.crt", DEPLOY / "prometheus/alerts.yml"):
+    with Cluster(copies=3, tls=True) as cluster:
+        cluster.security.add_user("prometheus", "metrics")
+        for file in (cluster.security.admin / "ca.crt", DEPLOY / "prometheus/alerts.yml"):
             shutil.copy(file, cluster.folder)
         ours = dict(zip((8180, 8080, 8081, 8082), (daemon.http for daemon in cluster.daemons())))
         config, log = cluster.folder / "prometheus.yml", cluster.folder / "prometheus.log"

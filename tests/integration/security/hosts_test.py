@@ -4,12 +4,13 @@ import shutil
 import tempfile
 from pathlib import Path
 
-from secured import cert, run_program
-from centers import run
-from namespaces import enter_rig, network
-from operator_tools import PATIENCE
-from trio import BIN
-from watched import Watched, fail_with, problems_in
+from tests.harness.daemon import run_program
+from tests.harness.network import enter_rig, network
+from tests.harness.paths import BIN
+from tests.harness.security import cert
+from tests.harness.waiting import PATIENCE
+from tests.harness.watched import Watched, fail_with, problems_in
+from tests.integration.cases import run
 
 
 def three_hosts_are_a_cluster_after_one_copied_folder_each() -> None:

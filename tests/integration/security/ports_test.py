@@ -8,11 +8,15 @@ import socket
 import subprocess
 from pathlib import Path
 
-from secured import AUTH, OPTIONAL, REQUIRED, Secured, cert, issue, openssl, run_program
-from centers import INTEGRATION, Load, run
-from cases import skip
-from operator_tools import PATIENCE, ask_on, await_metrics, expect, metrics, program
-from trio import Daemon, await_condition
+from tests.harness.cluster import Cluster
+from tests.harness.daemon import Daemon, run_program
+from tests.harness.load import Load
+from tests.harness.paths import INTEGRATION
+from tests.harness.rest import ask_on, await_metrics, metrics
+from tests.harness.security import AUTH, OPTIONAL, REQUIRED, cert, issue, openssl
+from tests.harness.waiting import PATIENCE, await_condition
+from tests.integration.cases import run, skip
+from tests.integration.operations.operator_tools import program
 
 ADMIN = "subjectAltName=URI:baton://baton/user/admin"
 
@@ -39,83 +43,83 @@ def days_left(daemon: Daemon, file: str) -> int:
     return round(metrics(daemon.http)[f'baton_tls_remaining_seconds{{file="{file}"}}'] / 86400)
 
 
-def foreign(cluster: Secured) -> Path:
+def foreign(cluster: Cluster) -> Path:
     """Folders with the same names from another authority. They trust the cluster's too."""
     cert("init", "--center", "127.0.0.1", "--manager", "127.0.0.1,127.0.0.1", "--out", out := cluster.folder / "foreign")
     for file in out.rglob("ca.crt"):
-        file.write_text(file.read_text() + (cluster.admin / "ca.crt").read_text())
+        file.write_text(file.read_text() + (cluster.security.admin / "ca.crt").read_text())
     return out
 
 
 def only_a_users_certificate_gets_in_and_the_others_learn_why() -> None:
-    with Secured() as cluster:
+    with Cluster(managers=1, tls=True) as cluster:
         manager = cluster.door()
         for folder, status, code, words in (
-                (cluster.admin, "200", 0, "required"),
-                (cluster.trust_only(), "401", 7, "without a secret or a user's certificate"),
-                (cluster.tls_dir(manager), "401", 7, "'baton://baton/manager/m1', which is no user"),
-                (issue(cluster.folder / "two", cluster.authority, ADMIN + ",URI:baton://baton/user/eve"), "401", 7, "without a secret"),
-                (issue(cluster.folder / "old", cluster.authority, ADMIN, days=-1), "000", 7, "our certificate: certificate expired"),
+                (cluster.security.admin, "200", 0, "required"),
+                (cluster.security.trust_only(), "401", 7, "without a secret or a user's certificate"),
+                (cluster.security.tls_dir(manager), "401", 7, "'baton://baton/manager/m1', which is no user"),
+                (issue(cluster.folder / "two", cluster.security.authority, ADMIN + ",URI:baton://baton/user/eve"), "401", 7, "without a secret"),
+                (issue(cluster.folder / "old", cluster.security.authority, ADMIN, days=-1), "000", 7, "our certificate: certificate expired"),
                 (foreign(cluster) / "admin", "000", 7, "refuses our certificate: unknown CA")):
             said = run_program("baton", "manager", "ls", "--manager", manager.address, "--tls-dir", folder, code=code)
             assert words in said, said
-            expect(curl(manager, folder, "/api/v1/queues"), status)
-            expect([curl(daemon, folder, "/metrics") for daemon in cluster.daemons()], [status] * 2)
+            assert curl(manager, folder, "/api/v1/queues") == status
+            assert [curl(daemon, folder, "/metrics") for daemon in cluster.daemons()] == [status] * 2
 
         without = {**os.environ, "BATON_TLS_DIR": ""}
         assert "takes only TLS" in run_program("baton", "queue", "ls", "--manager", manager.address, code=7, env=without)
         for daemon in cluster.daemons():
-            expect([plain_get(daemon, path)[0] for path in ("/livez", "/readyz", "/metrics", "/", "/api/v1/queues")],
-                   [200, 200, 401, 401, 401])
+            assert [plain_get(daemon, path)[0] for path in ("/livez", "/readyz", "/metrics", "/", "/api/v1/queues")] == [
+                200, 200, 401, 401, 401]
             assert "takes only TLS" in plain_get(daemon, "/metrics")[1]
             found = metrics(daemon.http)
             assert days_left(daemon, "tls.crt") == 365 and found["baton_unauthenticated_total"] >= 7, found
             for address in (daemon.address, daemon.http):
-                expect([shakes_hands(address, cluster.admin, version) for version in ("-tls1_3", "-tls1_2")],
-                       [True, address == daemon.http])
-        assert not shakes_hands(manager.http, cluster.admin, "-tls1_2", "-cipher", "ALL:!AESGCM:!CHACHA20")
+                assert [shakes_hands(address, cluster.security.admin, version) for version in ("-tls1_3", "-tls1_2")] == [
+                    True, address == daemon.http]
+        assert not shakes_hands(manager.http, cluster.security.admin, "-tls1_2", "-cipher", "ALL:!AESGCM:!CHACHA20")
         manager.arguments += ["--tls-min", "1.3"]
         manager.restart()
-        expect([shakes_hands(manager.http, cluster.admin, version) for version in ("-tls1_3", "-tls1_2")], [True, False])
+        assert [shakes_hands(manager.http, cluster.security.admin, version) for version in ("-tls1_3", "-tls1_2")] == [True, False]
 
 
 def commands_inherit_the_folder_and_large_payloads_pass() -> None:
-    with Secured(flags=REQUIRED) as cluster:
-        cluster.log_in(cluster.trust_only())
+    with Cluster(managers=1, tls=True, tls_flags=REQUIRED) as cluster:
+        cluster.security.log_in(cluster.security.trust_only())
         cluster.produce("first", ["x" * 900_000])
         del os.environ["BATON_TLS_DIR"]
         run_program("baton", "consume", "-q", "first", "-n", 1, "--manager", cluster.addresses(), "--tls-dir", "trust", "--exec",
                     "cd / && " + " ".join(cluster.command("produce", "-q", "second")), cwd=cluster.folder)
-        cluster.log_in(cluster.admin)
-        expect([row["payload"] for row in cluster.consume("second", 1)], ["x" * 900_000])
+        cluster.security.log_in(cluster.security.admin)
+        assert [row["payload"] for row in cluster.consume("second", 1)] == ["x" * 900_000]
 
 
 def a_manager_needs_the_certificate_of_its_own_name() -> None:
-    with Secured(managers=2) as cluster:
+    with Cluster(managers=2, tls=True) as cluster:
         first, second = cluster.managers
         for manager in cluster.managers:
             manager.terminate()
         plain = second.arguments[:second.arguments.index("--tls-dir")]
 
         second.arguments = plain
-        cluster.protect(cluster.center, [*OPTIONAL, *AUTH])
+        cluster.security.protect(cluster.center, [*OPTIONAL, *AUTH])
         cluster.center.restart()
         second.start().await_said("this link needs the certificate of baton://baton/manager/m2")
         second.terminate()
 
-        cluster.protect(second, AUTH, foreign(cluster) / "127.0.0.1/manager-2")
+        cluster.security.protect(second, AUTH, foreign(cluster) / "127.0.0.1/manager-2")
         second.start().await_said("refuses our certificate")
         first.start()
         cluster.await_down(second)
         second.terminate()
 
-        cluster.protect(second, AUTH)
+        cluster.security.protect(second, AUTH)
         cluster.start()
         await_metrics(cluster.center, {'baton_manager_up{manager="m2"}': 1})
 
 
 def a_company_issues_the_certificates_below_its_own_root() -> None:
-    with Secured(flags=None, start=False) as cluster:
+    with Cluster(managers=1, tls=True, tls_flags=None, start=False) as cluster:
         (root := cluster.folder / "root").mkdir()
         openssl("req", "-x509", "-newkey", "rsa:2048", "-nodes", "-subj", "/CN=root", "-keyout", root / "ca.key", "-out", root / "ca.crt")
         between = issue(cluster.folder / "between", root, "basicConstraints=critical,CA:TRUE", days=20)
@@ -129,12 +133,12 @@ def a_company_issues_the_certificates_below_its_own_root() -> None:
             shutil.copy(root / "ca.crt", folder)
             return folder
 
-        cluster.protect(cluster.center, AUTH, folder_of("center/c1"))
-        cluster.protect(cluster.managers[0], AUTH, folder_of("manager/m1"))
-        cluster.log_in(folder_of("user/admin"))
+        cluster.security.protect(cluster.center, AUTH, folder_of("center/c1"))
+        cluster.security.protect(cluster.managers[0], AUTH, folder_of("manager/m1"))
+        cluster.security.log_in(folder_of("user/admin"))
         cluster.start()
         cluster.check_delivers("q", dict.fromkeys(cluster.produce("q", ["x"]), "x"))
-        expect(days_left(cluster.center, "ca.crt"), 20)
+        assert days_left(cluster.center, "ca.crt") == 20
 
         # The root counts also when ca.crt holds the authority below it.
         openssl("x509", "-in", root / "ca.crt", "-key", root / "ca.key", "-days", 5, "-out", root / "ending.crt")
@@ -155,8 +159,8 @@ def a_client_of_0_1_0_works_only_while_plain_links_do() -> None:
         skip("needs the programs that `scripts/go_back.sh --build-only 0.1.0` builds")
     for flags, words in ((OPTIONAL, "m1"), (REQUIRED, "takes only TLS"), ([*OPTIONAL, *AUTH], "without a secret"), (AUTH, "takes only TLS"),
                          ([*OPTIONAL, *AUTH, "--anonymous", "old"], "m1")):
-        with Secured(flags=flags) as cluster:
-            cluster.add_user("old", "look:*", "produce,consume:load")
+        with Cluster(managers=1, tls=True, tls_flags=flags) as cluster:
+            cluster.security.add_user("old", "look:*", "produce,consume:load")
             done = subprocess.run([programs / "baton", *cluster.command("manager", "ls", "--timeout", "1s")[1:]],
                                   capture_output=True, text=True, check=False)
             assert words in done.stdout + done.stderr and (done.returncode == 0) == (words == "m1"), done
@@ -171,7 +175,7 @@ def a_client_of_0_1_0_works_only_while_plain_links_do() -> None:
 
 
 def neither_silent_nor_refused_callers_keep_a_probe_out() -> None:
-    with Secured(manager_arguments=["--http-connections-max", "200"]) as cluster, contextlib.ExitStack() as callers:
+    with Cluster(managers=1, tls=True, manager_arguments=["--http-connections-max", "200"]) as cluster, contextlib.ExitStack() as callers:
         manager = cluster.managers[0]
         host, port = manager.http.split(":")
         for request in (b"GET /livez HTTP/1.1\r\nHost: localhost\r\n\r\n", b""):
@@ -179,7 +183,7 @@ def neither_silent_nor_refused_callers_keep_a_probe_out() -> None:
                 callers.enter_context(socket.create_connection((host, int(port)))).sendall(request)
             # A probe that had to wait for the sockets of the others would wait for many seconds.
             with contextlib.closing(http.client.HTTPConnection(manager.http, timeout=8)) as probe:
-                expect(ask_on(probe, "/livez")[0], 200)
+                assert ask_on(probe, "/livez")[0] == 200
 
 
 if __name__ == "__main__":

@@ -16,17 +16,19 @@ ROOT, GENERATED = Path(__file__).resolve().parents[3], tempfile.TemporaryDirecto
 subprocess.run(["protoc", "--python_out", GENERATED.name, "proto/error.proto", "proto/broker.proto", "proto/events.proto",
                 "proto/topics.proto", "proto/backup.proto"], cwd=ROOT, check=True)
 sys.path[:0] = [GENERATED.name, str(ROOT / "tests/integration/python_client")]
-from secured import AUTH, OPTIONAL, Secured
-import baton_client as client
-from centers import run
-from copies import claims, operate, submit
-from operator_tools import PATIENCE, expect, metrics
+from tests.harness.security import AUTH, OPTIONAL
+from tests.harness.cluster import Cluster
+from tests.integration.python_client import baton_client as client
+from tests.integration.cases import run
+from tests.harness.rest import claims, operate, submit
+from tests.harness.waiting import PATIENCE
+from tests.harness.rest import metrics
 from proto import backup_pb2 as backup
 from proto import broker_pb2 as broker
 from proto import error_pb2 as error
 from proto import events_pb2 as events
 from proto import topics_pb2 as topics
-from trio import await_condition
+from tests.harness.waiting import await_condition
 
 RIGHTS = ("produce", "consume", "look", "operate")
 USERS = {"none": [], "root": ["admin"], **{right: [f"{right}:own.*"] for right in RIGHTS},
@@ -47,19 +49,19 @@ def foreseen(user: str, queue: str, needs: str, where: str) -> str:
     return "hidden" if where == SEEN and not here else "denied"
 
 
-class Scene(Secured):
+class Scene(Cluster):
     """Has the users, and in each queue a task that is kept with its result and one that waits."""
 
     def __init__(self) -> None:
-        super().__init__(flags=[*OPTIONAL, *AUTH])
+        super().__init__(managers=1, tls=True, tls_flags=[*OPTIONAL, *AUTH])
 
     def prepare(self) -> None:
-        self.secrets = {name: self.add_user(name, *allow) for name, allow in USERS.items()}
+        self.secrets = {name: self.security.add_user(name, *allow) for name, allow in USERS.items()}
         self.done, self.waiting = {}, {}
         for queue in QUEUES:
             self.baton("queue", "set", queue, "--keep", "all")
             self.done[queue], = submit(self.door(), queue)
-            expect(operate(self.door(), claims(self.door(), queue)[0], "complete", result="r"), 200)
+            assert operate(self.door(), claims(self.door(), queue)[0], "complete", result="r") == 200
             self.waiting[queue], = submit(self.door(), queue, delay="1h")
 
     def judge(self, requests: dict, outcome_of) -> None:
@@ -233,10 +235,10 @@ def outcome_of_frames(scene: Scene, secret: str, ask) -> str:
 
 
 def check_frames(scene: Scene) -> None:
-    expect({name.split()[0] for name in QUERIES}, {field.name for field in broker.Query.DESCRIPTOR.oneofs_by_name["what"].fields})
+    assert {name.split()[0] for name in QUERIES} == {field.name for field in broker.Query.DESCRIPTOR.oneofs_by_name["what"].fields}
     kinds = topics.TopicRequest.DESCRIPTOR.oneofs_by_name["what"].fields
-    expect({name.split()[0] for name in TOPIC_REQUESTS}, {field.name for field in kinds})
-    expect({name.split()[0] for name in FRAMES}, {name for name, number in broker.FrameType.items() if 16 <= number < 64} - FROM_MANAGERS)
+    assert {name.split()[0] for name in TOPIC_REQUESTS} == {field.name for field in kinds}
+    assert {name.split()[0] for name in FRAMES} == {name for name, number in broker.FrameType.items() if 16 <= number < 64} - FROM_MANAGERS
     scene.judge(FRAMES, lambda _, user, queue, ask: outcome_of_frames(
         scene, scene.secrets[user], lambda connection: ask(connection, queue, int(scene.done[queue]))))
 
@@ -249,28 +251,28 @@ def check_signals(scene: Scene) -> None:
             if user == "produce":
                 send_signal(connection, "own.q", task)
             answer = connection.ask(broker.QUERY, broker.Query(task_show={"task": task}), broker.ANSWER, broker.Answer)
-            expect((answer.task.task, len(answer.task.signal)), (task, int(user in ("produce", "look"))))
+            assert (answer.task.task, len(answer.task.signal)) == (task, int(user in ("produce", "look")))
 
 
 def check_subscriptions(scene: Scene) -> None:
     needed = ("consume:topic", "produce:group", "operate:group")
     for number, rights in enumerate([needed, *itertools.combinations(needed, 2)]):
-        secret = scene.add_user(f"subscriber-{number}", *rights)
+        secret = scene.security.add_user(f"subscriber-{number}", *rights)
         for action in (topics.TOPIC_SUBSCRIBE, topics.TOPIC_UNSUBSCRIBE, topics.TOPIC_SEEK):
             ask = about_topic(lambda queue, action=action: {"topic": "topic", "change": {"action": action, "queue": queue}})
             outcome = outcome_of_frames(scene, secret, lambda connection, ask=ask: ask(connection, "group", 0))
-            expect((rights, action, outcome), (rights, action, "let in" if rights == needed else "denied"))
+            assert (rights, action, outcome) == (rights, action, "let in" if rights == needed else "denied")
 
 
 def check_links(scene: Scene) -> None:
     links = {"look": lambda task: {"after": [task]}, "consume": lambda task: {"parent": task, "parent_token": 1},
              "operate": lambda task: {"retry_of": task}}
     for right in RIGHTS:
-        secret = scene.add_user(f"link-{right}", "produce:new", f"{right}:own.*")
+        secret = scene.security.add_user(f"link-{right}", "produce:new", f"{right}:own.*")
         for (needs, options_of), queue in itertools.product(links.items(), QUEUES):
             options = options_of(int(scene.done[queue]))
             outcome = outcome_of_frames(scene, secret, lambda connection, options=options: produce(connection, "new", **options))
-            expect((right, options, queue, outcome), (right, options, queue, foreseen(right, queue, needs, SEEN)))
+            assert (right, options, queue, outcome) == (right, options, queue, foreseen(right, queue, needs, SEEN))
 
 
 # ---- HTTP: route: (rights, where, query). A route that looks at a task first has several steps.
@@ -328,7 +330,7 @@ ROUTES = {
 
 
 def call(scene: Scene, secret: str, method: str, path: str, daemon=None) -> tuple[int, dict]:
-    with contextlib.closing(scene.https(daemon or scene.door())) as connection:
+    with contextlib.closing(scene.security.https(daemon or scene.door())) as connection:
         connection.request(method, path, headers={"Authorization": f"Bearer {secret}"})
         response = connection.getresponse()
         return response.status, json.load(response) if "json" in response.getheader("Content-Type", "") else {}
@@ -346,10 +348,11 @@ def check_routes(scene: Scene) -> None:
         assert answers_by_item or {"denied": 403, "hidden": 404}.get(outcome, status) == status, (route, status)
         return outcome
 
-    expect(set(ROUTES), set(call(scene, scene.secrets["none"], "GET", "/api/v1")[1]["routes"]))
+    assert set(ROUTES) == set(call(scene, scene.secrets["none"], "GET", "/api/v1")[1]["routes"])
     scene.judge(ROUTES, outcome_of_route)
     for daemon, user in itertools.product(scene.daemons(), USERS):
-        expect((user, call(scene, scene.secrets[user], "GET", "/metrics", daemon)[0]), (user, 200 if user in ("root", "look-all") else 403))
+        assert (user, call(scene, scene.secrets[user], "GET", "/metrics", daemon)[0]) == (
+            user, 200 if user in ("root", "look-all") else 403)
 
 
 def check_schedules(scene: Scene) -> None:
@@ -362,19 +365,19 @@ def check_schedules(scene: Scene) -> None:
                                                 "produce,operate:old": [404, 404, 200, 200, 200, 204]}.items()):
         def status_of(secret: str, method: str, rest: str) -> int:
             return call(scene, secret, method, f"/api/v1/schedules/s{rest}")[0]
-        secret = scene.add_user(f"planner-{number}", "look,produce,operate:new", right)
+        secret = scene.security.add_user(f"planner-{number}", "look,produce,operate:new", right)
         status_of(scene.secrets["root"], *move)
-        expect((right, status_of(secret, *create)), (right, statuses[3]))
+        assert (right, status_of(secret, *create)) == (right, statuses[3])
         status_of(scene.secrets["root"], *create)
-        expect(len(call(scene, secret, "GET", "/api/v1/schedules")[1]["schedules"]), int(statuses[0] == 200))
-        expect((right, [status_of(secret, *request) for request in requests]), (right, statuses))
+        assert len(call(scene, secret, "GET", "/api/v1/schedules")[1]["schedules"]) == int(statuses[0] == 200)
+        assert (right, [status_of(secret, *request) for request in requests]) == (right, statuses)
 
     # A worker learns that its schedule exists, but not what it holds, and creates none.
     query = "?ifMissing=true&cron=@yearly&queue=own.q"
-    expect(call(scene, scene.secrets["consume"], "PUT", f"/api/v1/schedules/w{query}")[0], 403)
-    expect(call(scene, scene.secrets["root"], "PUT", f"/api/v1/schedules/w{query}")[0], 201)
-    expect(call(scene, scene.secrets["consume"], "PUT", f"/api/v1/schedules/w{query}"),
-           (200, {"name": "w", "changed": False, "created": False}))
+    assert call(scene, scene.secrets["consume"], "PUT", f"/api/v1/schedules/w{query}")[0] == 403
+    assert call(scene, scene.secrets["root"], "PUT", f"/api/v1/schedules/w{query}")[0] == 201
+    assert call(scene, scene.secrets["consume"], "PUT", f"/api/v1/schedules/w{query}") == (
+        200, {"name": "w", "changed": False, "created": False})
 
 
 def every_request_needs_its_right() -> None:
@@ -392,7 +395,7 @@ def every_request_needs_its_right() -> None:
 
 def lists_and_events_have_only_what_one_may_see() -> None:
     with Scene() as scene:
-        secret = scene.add_user("eye", "look:a", "look:b.*", "look:b.2", "consume:c", "look:d*")
+        secret = scene.security.add_user("eye", "look:a", "look:b.*", "look:b.2", "consume:c", "look:d*")
         names = ["a", "aa", "b", "b.1", "b.2", "b.3", "c", "d", "dd", "e"]
         seen = ["a", "b.1", "b.2", "b.3", "d", "dd"]
         tasks = {name: next(iter(submit(scene.door(), name))) for name in names}
@@ -408,12 +411,12 @@ def lists_and_events_have_only_what_one_may_see() -> None:
             pages = [get(f"/queues?limit={limit}")]
             while "next" in pages[-1]:
                 pages.append(get(f"/queues?limit={limit}&cursor={pages[-1]['next']}"))
-            expect([queue["name"] for page in pages for queue in page["queues"]], seen)
-        expect([queue["name"] for queue in get("/queues?prefix=b")["queues"]], seen[1:4])
-        expect(sorted(task["queue"] for task in get("/tasks")["tasks"]), seen)
-        expect({event.get("queue") for event in get("/events/past")["events"]}, set(seen))
-        expect(get(f"/events/past?task={tasks['e']}")["events"], [])
-        expect([[task["queue"] for task in worker["tasks"]] for worker in get("/workers")["workers"]], [["a"]])
+            assert [queue["name"] for page in pages for queue in page["queues"]] == seen
+        assert [queue["name"] for queue in get("/queues?prefix=b")["queues"]] == seen[1:4]
+        assert sorted(task["queue"] for task in get("/tasks")["tasks"]) == seen
+        assert {event.get("queue") for event in get("/events/past")["events"]} == set(seen)
+        assert get(f"/events/past?task={tasks['e']}")["events"] == []
+        assert [[task["queue"] for task in worker["tasks"]] for worker in get("/workers")["workers"]] == [["a"]]
         assert "next" not in get("/workers?limit=1")
         for other, ending in ((tasks["d"], ", which is ready"), (tasks["e"], "")):
             blocked, = submit(scene.door(), "a", after=other)
@@ -422,37 +425,37 @@ def lists_and_events_have_only_what_one_may_see() -> None:
 
 def a_finished_task_that_the_ledger_has_forgotten_stays_its_queues() -> None:
     with Scene() as scene:
-        secret = scene.add_user("shop", "produce:own.*")
+        secret = scene.security.add_user("shop", "produce:own.*")
         tasks = {}
         for queue in QUEUES:
             scene.baton("queue", "set", queue, "--keep", "none")
             tasks[queue], = submit(scene.door(), queue)
             operate(scene.door(), claims(scene.door(), queue)[0], "complete")
         for _ in "from memory", "from the archive":
-            expect([call(scene, secret, "GET", f"/api/v1/tasks/{tasks[queue]}")[0] for queue in QUEUES], [200, 404])
+            assert [call(scene, secret, "GET", f"/api/v1/tasks/{tasks[queue]}")[0] for queue in QUEUES] == [200, 404]
             assert scene.center.terminate() == 0
             scene.start()
 
 
 def a_batch_loses_only_its_foreign_items() -> None:
     with Scene() as scene:
-        secret = scene.add_user("ops", "consume,operate:own.*", "look:seen")
+        secret = scene.security.add_user("ops", "consume,operate:own.*", "look:seen")
         own, other, seen, last = (int(next(iter(submit(scene.door(), queue)))) for queue in ("own.q", "other.q", "seen", "own.q"))
         await_condition(lambda: scene.queue("own.q")["ready"] == 2, PATIENCE, "the ledger has the tasks")
         with contextlib.closing(client.Connection(scene.door().address, secret=secret)) as connection:
             attach(connection)
             acks = [broker.Operation(seq=seq, kind=broker.ACK, task=task, token=1) for seq, task in enumerate((other, own, seen, last), 1)]
             done = connection.ask(broker.OPERATIONS, broker.Operations(operation=acks), broker.OPERATIONS_DONE, broker.OperationsDone)
-            expect([(one.seq, one.code) for one in done.outcome],
-                   list(enumerate((error.NOT_FOUND, error.CLAIM_SUPERSEDED, error.DENIED, error.CLAIM_SUPERSEDED), 1)))
-            expect([code for code, *_ in connection.act(broker.CANCEL, [other, own, seen, last])],
-                   [error.NOT_FOUND, error.OK, error.DENIED, error.OK])
-        expect([[row["cause"] for row in scene.rows("task", "history", task)] for task in (other, seen)], [["created"]] * 2)
+            assert [(one.seq, one.code) for one in done.outcome] == (
+                list(enumerate((error.NOT_FOUND, error.CLAIM_SUPERSEDED, error.DENIED, error.CLAIM_SUPERSEDED), 1)))
+            assert [code for code, *_ in connection.act(broker.CANCEL, [other, own, seen, last])] == [
+                error.NOT_FOUND, error.OK, error.DENIED, error.OK]
+        assert [[row["cause"] for row in scene.rows("task", "history", task)] for task in (other, seen)] == [["created"]] * 2
 
 
 def a_claim_on_a_lost_queue_expires_however_often_it_is_renewed() -> None:
     with Scene() as scene:
-        secret = scene.add_user("mill", "consume:q", "consume:other")
+        secret = scene.security.add_user("mill", "consume:q", "consume:other")
         task, = submit(scene.door(), "q")
         consumer = client.Consumer("q", lease_ms=6000)
         with contextlib.closing(client.Connection(scene.door().address, secret=secret)) as connection:
@@ -461,11 +464,11 @@ def a_claim_on_a_lost_queue_expires_however_often_it_is_renewed() -> None:
             scene.baton("user", "set", "mill", "--allow", "consume:other")
         with contextlib.closing(client.Connection(scene.door().address, secret=secret)) as connection:
             again = broker.Attach(session=consumer.session, conn_epoch=99, held=[token])
-            expect(connection.ask(broker.ATTACH, again, broker.ATTACHED, broker.Attached).code, error.OK)
+            assert connection.ask(broker.ATTACH, again, broker.ATTACHED, broker.Attached).code == error.OK
 
             def has_expired() -> bool:
                 done = connection.ask(broker.HEARTBEAT, broker.Heartbeat(token=[token]), broker.HEARTBEAT_DONE, broker.HeartbeatDone)
-                expect(list(done.lost), [token])
+                assert list(done.lost) == [token]
                 return scene.rows("task", "history", task)[-1]["cause"] == "expired"
             await_condition(has_expired, PATIENCE, "the claim has expired")
 

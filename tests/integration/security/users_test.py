@@ -7,11 +7,14 @@ import os
 import subprocess
 import time
 
-from secured import AUTH, OPTIONAL, Secured, cert, run_program
-from centers import Load, run
-from copies import claims, submit
-from operator_tools import PATIENCE, ask_on, expect, metrics, running
-from trio import Daemon, await_condition
+from tests.harness.cluster import Cluster
+from tests.harness.daemon import Daemon, run_program
+from tests.harness.load import Load
+from tests.harness.rest import ask_on, claims, metrics, submit
+from tests.harness.security import AUTH, OPTIONAL, cert
+from tests.harness.waiting import PATIENCE, await_condition
+from tests.integration.cases import run
+from tests.integration.operations.operator_tools import running
 
 WRONG = "baton_" + "0" * 64
 
@@ -20,28 +23,28 @@ def bearer(secret: str) -> dict[str, str]:
     return {"Authorization": f"Bearer {secret}"}
 
 
-def ask_as(cluster: Secured, daemon: Daemon, headers: dict[str, str], path: str, body: object = None) -> tuple[int, str]:
-    with contextlib.closing(cluster.https(daemon)) as connection:
+def ask_as(cluster: Cluster, daemon: Daemon, headers: dict[str, str], path: str, body: object = None) -> tuple[int, str]:
+    with contextlib.closing(cluster.security.https(daemon)) as connection:
         return ask_on(connection, path, body, **headers)
 
 
 def the_right_metrics_allows_scrapes_and_shows_no_task() -> None:
-    with Secured() as cluster:
-        scraper = bearer(cluster.add_user("scraper", " Metrics:* "))
-        expect(cluster.rows("user", "show", "scraper")[0]["allow"], ["metrics"])
+    with Cluster(managers=1, tls=True) as cluster:
+        scraper = bearer(cluster.security.add_user("scraper", " Metrics:* "))
+        assert cluster.rows("user", "show", "scraper")[0]["allow"] == ["metrics"]
         task = cluster.produce("q", ["private"])[0]
         for daemon in cluster.daemons():
-            expect(ask_as(cluster, daemon, scraper, "/metrics")[0], 200)
-        expect(ask_as(cluster, cluster.managers[0], scraper, f"/api/v1/tasks/{task}")[0], 404)
-        cluster.run_as("scraper", "queue", "ls", code=7)
+            assert ask_as(cluster, daemon, scraper, "/metrics")[0] == 200
+        assert ask_as(cluster, cluster.managers[0], scraper, f"/api/v1/tasks/{task}")[0] == 404
+        cluster.security.run_as("scraper", "queue", "ls", code=7)
         assert "give it alone" in run_program("baton", "user", "add", "x", "--allow", "metrics:q", code=2)
 
 
 def the_log_names_who_changed_a_queue() -> None:
-    with Secured() as cluster:
-        cluster.add_user("ops", "operate:mail")
+    with Cluster(managers=1, tls=True) as cluster:
+        cluster.security.add_user("ops", "operate:mail")
         for words in (["set", "mail", "--max-attempts", 2], ["pause", "mail"], ["purge", "mail", "--yes"], ["remove", "mail", "--yes"]):
-            cluster.run_as("ops", "queue", *words, managers=cluster.managers[0].address)
+            cluster.security.run_as("ops", "queue", *words, managers=cluster.managers[0].address)
         cluster.managers[0].await_said("queue removed")
         lines = [line for line in cluster.managers[0].said().splitlines() if "queue=mail" in line and "by=ops" in line]
         for words in ("max_attempts=2", "paused=true", "queue purged", "queue removed"):
@@ -49,34 +52,34 @@ def the_log_names_who_changed_a_queue() -> None:
 
 
 def a_producer_may_fill_its_queues_and_is_refused_all_else_in_a_sentence() -> None:
-    with Secured() as cluster:
-        secrets = [cluster.add_user("shop", "produce:orders.*"), cluster.add_user("mill", "consume:orders.*", "produce:bills"),
-                   cluster.add_user("ops", "look:*", "operate:orders.*")]
-        first, second = cluster.run_as("shop", "produce", "-q", "orders.eu", stdin="1\n2\n").split()
+    with Cluster(managers=1, tls=True) as cluster:
+        secrets = [cluster.security.add_user("shop", "produce:orders.*"), cluster.security.add_user("mill", "consume:orders.*", "produce:bills"),
+                   cluster.security.add_user("ops", "look:*", "operate:orders.*")]
+        first, second = cluster.security.run_as("shop", "produce", "-q", "orders.eu", stdin="1\n2\n").split()
         for arguments, sentence in ((("produce", "-q", "bills"), "may not produce: that needs the right produce on 'bills'"),
                                     (("consume", "-q", "orders.eu"), "may not consume"), (("queue", "ls"), "may not list queues"),
                                     (("task", "history", first), "needs the right look on 'orders.eu'"), (("events",), "may not read"),
                                     (("task", "cancel", first), "right operate"), (("user", "ls"), "needs the right admin")):
-            said = cluster.run_as("shop", *arguments, stdin="x\n", code=7)
+            said = cluster.security.run_as("shop", *arguments, stdin="x\n", code=7)
             assert "user 'shop'" in said and sentence in said, said
-        assert "on 'bills'" in cluster.run_as("mill", "consume", "-q", "bills", code=7)
+        assert "on 'bills'" in cluster.security.run_as("mill", "consume", "-q", "bills", code=7)
 
-        cluster.run_as("mill", "consume", "-q", "orders.eu", "-n", 1, "--exec", " ".join(cluster.command("produce", "-q", "bills")))
-        cluster.run_as("ops", "task", "cancel", second)
-        cluster.run_as("shop", "task", "wait", first)
-        expect([[row.get("user") for row in cluster.rows("task", "history", task)] for task in (first, second)],
-               [["shop", "mill", "mill"], ["shop", "ops"]])
+        cluster.security.run_as("mill", "consume", "-q", "orders.eu", "-n", 1, "--exec", " ".join(cluster.command("produce", "-q", "bills")))
+        cluster.security.run_as("ops", "task", "cancel", second)
+        cluster.security.run_as("shop", "task", "wait", first)
+        assert [[row.get("user") for row in cluster.rows("task", "history", task)] for task in (first, second)] == [
+            ["shop", "mill", "mill"], ["shop", "ops"]]
         feed = json.loads(ask_as(cluster, cluster.door(), bearer(secrets[2]), "/api/v1/events/past?queue=bills")[1])
-        expect([event["user"] for event in feed["events"]], ["mill"])
+        assert [event["user"] for event in feed["events"]] == ["mill"]
 
         assert "user changed" in cluster.door().said()
 
         # A task that only the manager has stored keeps its user over a restart of both.
         cluster.center.kill()
-        late, = cluster.run_as("shop", "produce", "-q", "orders.eu", stdin="3\n").split()
+        late, = cluster.security.run_as("shop", "produce", "-q", "orders.eu", stdin="3\n").split()
         cluster.door().kill()
         cluster.start()
-        expect([row["user"] for row in cluster.rows("task", "history", late)], ["shop"])
+        assert [row["user"] for row in cluster.rows("task", "history", late)] == ["shop"]
 
         cluster.stop_and_verify()
         for file in cluster.folder.rglob("*"):
@@ -85,44 +88,44 @@ def a_producer_may_fill_its_queues_and_is_refused_all_else_in_a_sentence() -> No
 
 
 def each_port_takes_a_right_secret_and_says_what_is_wrong_with_others() -> None:
-    with Secured() as cluster:
-        right, removed = cluster.add_user("eye", "look:*"), cluster.add_user("gone", "look:*")
+    with Cluster(managers=1, tls=True) as cluster:
+        right, removed = cluster.security.add_user("eye", "look:*"), cluster.security.add_user("gone", "look:*")
         expired, withdrawn = (json.loads(cluster.baton("secret", "add", "eye", *more, "-o", "json")) for more in (("--expires", "1ms"), ()))
         cluster.baton("user", "remove", "gone")
         cluster.baton("secret", "remove", "eye", withdrawn["id"])
-        cert("add", "--user", "eye,gone", "--out", cluster.certs)
+        cert("add", "--user", "eye,gone", "--out", cluster.security.certs)
         for secret, words in ((right, ""), (WRONG, "not known"), (removed, "not known"), (withdrawn["secret"], "not known"),
                               (expired["secret"], "expired at")):
-            cluster.secret_file("it").write_text(secret)
-            said = cluster.run_as("it", "manager", "ls", code=7 if words else 0)
+            cluster.security.secret_file("it").write_text(secret)
+            said = cluster.security.run_as("it", "manager", "ls", code=7 if words else 0)
             assert words in said and secret not in said, said
             for daemon, path in ((cluster.door(), "/api/v1/queues"), (cluster.door(), "/metrics"), (cluster.center, "/metrics")):
                 status, text = ask_as(cluster, daemon, bearer(secret), path)
                 assert (status, words in text) == (401 if words else 200, True) and secret not in text, (path, status, text)
-        expect(cluster.rows("whoami", "--tls-dir", cluster.certs / "users/eye"),
-               [{"name": "eye", "allow": ["look:*"], "shown": "certificate"}])
-        cluster.baton("whoami", "--tls-dir", cluster.certs / "users/gone", code=7)
+        assert cluster.rows("whoami", "--tls-dir", cluster.security.certs / "users/eye") == [
+            {"name": "eye", "allow": ["look:*"], "shown": "certificate"}]
+        cluster.baton("whoami", "--tls-dir", cluster.security.certs / "users/gone", code=7)
         # A secret counts before a certificate, even a wrong one before admin's.
-        cluster.baton("whoami", "--secret-file", cluster.secret_file("gone"), code=7)
-        expect([(row["user"], row["id"] == expired["id"], row["expires"] is None) for row in cluster.rows("secret", "ls")],
-               [("eye", False, True), ("eye", True, False)])
-        expect(metrics(cluster.door().http)["baton_user_changes_total"], 8)
+        cluster.baton("whoami", "--secret-file", cluster.security.secret_file("gone"), code=7)
+        assert [(row["user"], row["id"] == expired["id"], row["expires"] is None) for row in cluster.rows("secret", "ls")] == [
+            ("eye", False, True), ("eye", True, False)]
+        assert metrics(cluster.door().http)["baton_user_changes_total"] == 8
         for daemon in cluster.daemons():
             daemon.await_said("log-in refused")
 
 
 def a_secret_file_works_as_people_save_it_and_is_never_quoted() -> None:
-    with Secured() as cluster:
-        secret = cluster.add_user("eye", "look:*")
-        file = cluster.secret_file("eye")
+    with Cluster(managers=1, tls=True) as cluster:
+        secret = cluster.security.add_user("eye", "look:*")
+        file = cluster.security.secret_file("eye")
         for saved in (secret.encode(), f"\ufeff {secret} \r\n\r\n".encode(), f"{secret}\r\n".encode("utf-16")):
             file.write_bytes(saved)
-            cluster.run_as("eye", "whoami")
+            cluster.security.run_as("eye", "whoami")
         assert "eye" in run_program("baton", *cluster.command("whoami", "--secret-file", "/dev/stdin")[1:], input=secret)
         for saved, words in (("", "it is empty"), (secret[:-1], "64 hex digits"), (f'SECRET="{secret}"', "nothing else"),
                              (secret * 99, "4 KiB")):
             file.write_text(saved)
-            said = cluster.run_as("eye", "whoami", code=2)
+            said = cluster.security.run_as("eye", "whoami", code=2)
             assert words in said and secret[6:20] not in said, said
         for path, words in ((secret, "not the secret itself"), (cluster.folder, "Is a directory"), ("/dev/zero", "4 KiB")):
             said = run_program("baton", *cluster.command("whoami", "--secret-file", path)[1:], code=2)
@@ -136,15 +139,15 @@ def a_secret_file_works_as_people_save_it_and_is_never_quoted() -> None:
 
 def a_loss_closes_connections_and_streams_at_every_manager() -> None:
     """Prints how long that took."""
-    with Secured(managers=2) as cluster:
+    with Cluster(managers=2, tls=True) as cluster:
         first, second = cluster.managers
         losses = {"user": lambda: cluster.baton("user", "remove", "user", managers=first.address),
                   "secret": lambda: cluster.baton("secret", "remove", "secret", cluster.rows("secret", "ls", "secret")[0]["id"]),
                   "right": lambda: cluster.baton("user", "set", "right", "--allow", "look:*", managers=first.address)}
         for name, lose in losses.items():
-            secret = cluster.add_user(name, "consume:*", "look:*")
-            with (contextlib.closing(cluster.https(second)) as stream, contextlib.closing(cluster.https(second)) as wait,
-                  running(cluster.command_of(name, "consume", "-q", name, managers=second.address),
+            secret = cluster.security.add_user(name, "consume:*", "look:*")
+            with (contextlib.closing(cluster.security.https(second)) as stream, contextlib.closing(cluster.security.https(second)) as wait,
+                  running(cluster.security.command_of(name, "consume", "-q", name, managers=second.address),
                           cluster.folder / "consumer") as consumer):
                 consumer.expect_exit(7)
                 stream.request("GET", "/api/v1/events", headers=bearer(secret))
@@ -161,34 +164,34 @@ def a_loss_closes_connections_and_streams_at_every_manager() -> None:
 
 
 def what_is_still_allowed_goes_on_after_a_loss() -> None:
-    with Secured() as cluster:
-        secret = cluster.add_user("mill", "consume:kept", "consume:lost", "produce,consume:bench")
-        cluster.run_as("mill", "bench", "-q", "bench", "--duration", "100ms")
+    with Cluster(managers=1, tls=True) as cluster:
+        secret = cluster.security.add_user("mill", "consume:kept", "consume:lost", "produce,consume:bench")
+        cluster.security.run_as("mill", "bench", "-q", "bench", "--duration", "100ms")
         task, = submit(cluster.door(), "kept")
         os.mkfifo(go := cluster.folder / "go")
-        with running(cluster.command_of("mill", "consume", "-q", "kept", "-q", "lost", "-j", 2, "--exec", f"cat {go}"),
-                     cluster.folder / "consumer") as consumer, contextlib.closing(cluster.https(cluster.door())) as connection:
+        with running(cluster.security.command_of("mill", "consume", "-q", "kept", "-q", "lost", "-j", 2, "--exec", f"cat {go}"),
+                     cluster.folder / "consumer") as consumer, contextlib.closing(cluster.security.https(cluster.door())) as connection:
             consumer.expect_exit(7)
             with go.open("w"):
                 ask_on(connection, "/api/v1/whoami", None, **bearer(secret))
                 cluster.baton("user", "set", "mill", "--allow", "consume:kept")
-                expect(ask_on(connection, "/api/v1/queues/kept/claims?wait=500ms", {}, **bearer(secret))[0], 200)
+                assert ask_on(connection, "/api/v1/queues/kept/claims?wait=500ms", {}, **bearer(secret))[0] == 200
                 cluster.door().await_said("consume on 'lost'")
             consumer.await_exit(7)
-        expect(cluster.rows("task", "history", task)[-1]["cause"], "ack")
+        assert cluster.rows("task", "history", task)[-1]["cause"] == "ack"
 
 
 def a_task_whose_right_is_lost_while_it_runs_is_stopped_and_counts_as_begun() -> None:
     workers = {"full": ["agent", "--name", "full", "--slots", 1], "roomy": ["agent", "--name", "roomy", "--slots", 2],
                "plain": ["consume", "-n", 1], "acks": ["consume", "-n", 1]}  # Only the last one's command ends by itself.
-    with Secured() as cluster, contextlib.ExitStack() as stack:
+    with Cluster(managers=1, tls=True) as cluster, contextlib.ExitStack() as stack:
         tasks, processes = [], []
         for name, words in workers.items():
-            cluster.add_user(name, f"consume:{name}", "consume:other")
+            cluster.security.add_user(name, f"consume:{name}", "consume:other")
             cluster.baton("queue", "set", name, "--on-uncertain", "hold", "--lease", "9s")
             tasks += submit(cluster.door(), name)
             begun = cluster.folder / f"{name}.begun"
-            command = cluster.command_of(name, *words, "-q", name, "--exec", f"touch {begun}; while test -e {begun}; do sleep 0.05; done")
+            command = cluster.security.command_of(name, *words, "-q", name, "--exec", f"touch {begun}; while test -e {begun}; do sleep 0.05; done")
             processes.append(stack.enter_context(running(command, cluster.folder / name)))
             processes[-1].expect_exit(7)
             await_condition(begun.exists, PATIENCE, "its command has begun")
@@ -198,15 +201,15 @@ def a_task_whose_right_is_lost_while_it_runs_is_stopped_and_counts_as_begun() ->
             process.await_exit(7)
             assert f"needs the right consume on '{name}'" in process.said(), process.said()
             await_condition(lambda task=task: cluster.rows("task", "show", task)[0]["state"] != "claimed", PATIENCE, "its claim ends")
-            expect(cluster.rows("task", "show", task)[0]["state"], "held")
+            assert cluster.rows("task", "show", task)[0]["state"] == "held"
 
 
 def a_consumer_with_room_stops_without_waiting_for_a_heartbeat() -> None:
-    with Secured() as cluster:
-        cluster.add_user("mill", "consume:q", "consume:other")
+    with Cluster(managers=1, tls=True) as cluster:
+        cluster.security.add_user("mill", "consume:q", "consume:other")
         submit(cluster.door(), "q")
         begun = cluster.folder / "begun"
-        command = cluster.command_of("mill", "consume", "-q", "q", "-j", 2, "--lease", "1h", "--exec", f"touch {begun}; sleep 1000")
+        command = cluster.security.command_of("mill", "consume", "-q", "q", "-j", 2, "--lease", "1h", "--exec", f"touch {begun}; sleep 1000")
         with running(command, cluster.folder / "consumer") as consumer:
             consumer.expect_exit(7)
             await_condition(begun.exists, PATIENCE, "its command has begun")
@@ -215,15 +218,15 @@ def a_consumer_with_room_stops_without_waiting_for_a_heartbeat() -> None:
 
 
 def a_worker_whose_user_is_removed_says_so_and_gives_its_commands_their_grace() -> None:
-    with Secured() as cluster:
+    with Cluster(managers=1, tls=True) as cluster:
         agent = ["agent", "--name", "w", "--slots", 2, "--work-dir", cluster.folder / "work"]
         for name, words in {"agent": agent, "plain": ["consume", "-j", 2]}.items():
-            cluster.add_user(name, f"consume:{name}")
+            cluster.security.add_user(name, f"consume:{name}")
             tasks = [*submit(cluster.door(), name), *submit(cluster.door(), name)]
             (marks := cluster.folder / f"{name}.marks").mkdir()
             go = cluster.folder / f"{name}.go"
             clean_up = f"until test -e {go}; do sleep 0.05; done; seq 200000; rm {marks}/$$; exit 1"
-            command = cluster.command_of(name, *words, "-q", name, "-o", "jsonl", "--kill-grace", "1h",
+            command = cluster.security.command_of(name, *words, "-q", name, "-o", "jsonl", "--kill-grace", "1h",
                                          "--exec", f"trap '{clean_up}' TERM; touch {marks}/$$; sleep 1000 & wait")
             with running(command, cluster.folder / name) as worker:
                 worker.expect_exit(7)
@@ -234,17 +237,17 @@ def a_worker_whose_user_is_removed_says_so_and_gives_its_commands_their_grace() 
                 await_condition(lambda worker=worker: "it was removed" in worker.said(), PATIENCE, "it says why")
                 go.touch()
                 worker.await_exit(7)
-            expect(list(marks.iterdir()), [])
+            assert list(marks.iterdir()) == []
             rows = [json.loads(line) for line in worker.said().splitlines() if line.startswith("{")]
-            expect({row["id"]: row["outcome"] for row in rows}, {tasks[0]: "cancelled", tasks[1]: "unknown"})
+            assert {row["id"]: row["outcome"] for row in rows} == {tasks[0]: "cancelled", tasks[1]: "unknown"}
 
 
 def a_claim_that_was_lost_earlier_does_not_hide_the_removal() -> None:
-    with Secured() as cluster:
-        cluster.add_user("mill", "consume:q")
+    with Cluster(managers=1, tls=True) as cluster:
+        cluster.security.add_user("mill", "consume:q")
         cluster.baton("queue", "set", "q", "--attempt-timeout", "1s", "--max-expiries", 1)
         submit(cluster.door(), "q")
-        with running(cluster.command_of("mill", "consume", "-q", "q", "--exec", "sleep 1000"), cluster.folder / "consumer") as consumer:
+        with running(cluster.security.command_of("mill", "consume", "-q", "q", "--exec", "sleep 1000"), cluster.folder / "consumer") as consumer:
             consumer.expect_exit(7)
             await_condition(lambda: "superseded" in consumer.said(), PATIENCE, "its claim is lost")
             cluster.baton("user", "remove", "mill")
@@ -253,85 +256,85 @@ def a_claim_that_was_lost_earlier_does_not_hide_the_removal() -> None:
 
 
 def an_expiry_closes_them_too_but_a_new_secret_in_the_file_goes_on() -> None:
-    with Secured() as cluster:
-        cluster.add_user("mill", "consume:q")
-        cluster.secret_file("brief").write_text(cluster.baton("secret", "add", "mill", "--expires", "2s"))
+    with Cluster(managers=1, tls=True) as cluster:
+        cluster.security.add_user("mill", "consume:q")
+        cluster.security.secret_file("brief").write_text(cluster.baton("secret", "add", "mill", "--expires", "2s"))
         old = cluster.rows("secret", "ls")[0]["id"]
-        with running(cluster.command_of("mill", "consume", "-q", "q", "-n", 1), cluster.folder / "consumer") as consumer:
-            assert "expired at" in cluster.run_as("brief", "consume", "-q", "q", code=7)
+        with running(cluster.security.command_of("mill", "consume", "-q", "q", "-n", 1), cluster.folder / "consumer") as consumer:
+            assert "expired at" in cluster.security.run_as("brief", "consume", "-q", "q", code=7)
             await_condition(lambda: (cluster.queue("q") or {}).get("waiting") == 1, PATIENCE, "it waits")
-            cluster.secret_file("mill").write_text(cluster.baton("secret", "add", "mill"))
+            cluster.security.secret_file("mill").write_text(cluster.baton("secret", "add", "mill"))
             cluster.baton("secret", "remove", "mill", old)
             submit(cluster.door(), "q")
             consumer.await_exit(0)
 
 
 def managers_check_by_themselves_and_catch_up_on_what_they_missed() -> None:
-    with Secured(managers=2) as cluster:
+    with Cluster(managers=2, tls=True) as cluster:
         first, second = cluster.managers
-        cluster.add_user("early", "produce:*")
+        cluster.security.add_user("early", "produce:*")
         second.pause()
         cluster.await_down(second)
         for arguments in (("add", "late", "--allow", "produce:*"), ("remove", "early")):
             cluster.baton("user", *arguments, managers=first.address)
-        cluster.secret_file("late").write_text(cluster.baton("secret", "add", "late", managers=first.address))
+        cluster.security.secret_file("late").write_text(cluster.baton("secret", "add", "late", managers=first.address))
         second.resume()
         await_condition(lambda: [row["name"] for row in cluster.rows("user", "ls", managers=second.address)] == ["admin", "late"],
                         PATIENCE, "it has fetched the catalog")
         cluster.center.kill()
         for manager in cluster.managers:
-            cluster.run_as("late", "produce", "-q", "q", stdin="x\n", managers=manager.address)
-            cluster.run_as("early", "produce", "-q", "q", stdin="x\n", managers=manager.address, code=7)
+            cluster.security.run_as("late", "produce", "-q", "q", stdin="x\n", managers=manager.address)
+            cluster.security.run_as("early", "produce", "-q", "q", stdin="x\n", managers=manager.address, code=7)
         cluster.baton("user", "add", "none", "--timeout", "200ms", code=5)
 
 
 def the_list_of_centers_needs_its_right_also_without_a_leader() -> None:
-    with Secured(centers=3) as cluster:
-        wide, narrow = cluster.add_user("wide", "look:*"), cluster.add_user("narrow", "look:q")
+    with Cluster(centers=3, managers=1, tls=True) as cluster:
+        wide, narrow = cluster.security.add_user("wide", "look:*"), cluster.security.add_user("narrow", "look:q")
         for center in cluster.centers[:2]:
             center.kill()
         path = "/api/v1/centers?evenWithoutLeader=true"
-        await_condition(lambda: "c3" in cluster.run_as("wide", "center", "ls", "--timeout", "1s", code=5), PATIENCE, "c3 is listed")
-        expect([ask_as(cluster, cluster.door(), headers, path)[0] for headers in ({}, bearer(narrow), bearer(wide))], [401, 403, 200])
+        await_condition(lambda: "c3" in cluster.security.run_as("wide", "center", "ls", "--timeout", "1s", code=5), PATIENCE, "c3 is listed")
+        assert [ask_as(cluster, cluster.door(), headers, path)[0] for headers in ({}, bearer(narrow), bearer(wide))] == [401, 403, 200]
 
 
 def the_cookie_works_at_every_manager_and_claims_stay_their_users() -> None:
-    with Secured(managers=2) as cluster:
+    with Cluster(managers=2, tls=True) as cluster:
         first, second = cluster.managers
-        ann, bob = (cluster.add_user(name, "consume:q") for name in ("ann", "bob"))
-        with contextlib.closing(cluster.https(first)) as connection:
+        ann, bob = (cluster.security.add_user(name, "consume:q") for name in ("ann", "bob"))
+        with contextlib.closing(cluster.security.https(first)) as connection:
             connection.request("POST", "/api/v1/login", headers=bearer(ann))
             cookie, *marks = connection.getresponse().getheader("Set-Cookie").split("; ")
-        expect(set(marks), {"Path=/", "Secure", "HttpOnly", "SameSite=Strict"})
+        assert set(marks) == {"Path=/", "Secure", "HttpOnly", "SameSite=Strict"}
         browser = {"Cookie": f"a=b; {cookie}"}
         submit(first, "q")
         claim, = json.loads(ask_as(cluster, second, browser, "/api/v1/queues/q/claims?wait=50", {})[1])["claims"]
         complete = f"/api/v1/tasks/{claim['taskId']}/claims/{claim['token']}/complete"
-        expect([ask_as(cluster, first, headers, complete, {})[0]
-                for headers in ({}, bearer(bob), {**browser, "Origin": "https://other.example"}, browser)], [401, 403, 403, 200])
-        expect(ask_as(cluster, first, {"Cookie": f"planted=1,{cookie}"}, "/api/v1/whoami")[0], 401)
-        expect([ask_as(cluster, first, {}, path)[0] for path in ("/", "/api/v1/info", "/api/v1/whoami")], [200, 401, 401])
-        expect(claims(first, "q", wait=0), [])
+        assert [ask_as(cluster, first, headers, complete, {})[0]
+                for headers in ({}, bearer(bob), {**browser, "Origin": "https://other.example"}, browser)] == [401, 403, 403, 200]
+        assert ask_as(cluster, first, {"Cookie": f"planted=1,{cookie}"}, "/api/v1/whoami")[0] == 401
+        assert [ask_as(cluster, first, {}, path)[0] for path in ("/", "/api/v1/info", "/api/v1/whoami")] == [200, 401, 401]
+        assert claims(first, "q", wait=0) == []
 
 
 def a_caller_without_credentials_has_the_rights_of_the_anonymous_user() -> None:
-    with Secured(flags=[*OPTIONAL, *AUTH, "--anonymous", "wall"]) as cluster:
+    with Cluster(managers=1, tls=True, tls_flags=[*OPTIONAL, *AUTH, "--anonymous", "wall"]) as cluster:
         def plain(*arguments: str, code: int = 0) -> str:
             return run_program("baton", *cluster.command(*arguments)[1:], code=code, input="x\n", env={**os.environ, "BATON_TLS_DIR": ""})
 
         assert "'wall' of --anonymous does not exist" in plain("whoami", code=7)
-        cluster.add_user("wall", "look:*")
+        cluster.security.add_user("wall", "look:*")
         plain("queue", "ls")
         plain("produce", "-q", "q", code=7)
-        expect([ask_as(cluster, cluster.door(), headers, "/metrics")[0] for headers in ({}, bearer(WRONG))], [200, 401])
+        assert [ask_as(cluster, cluster.door(), headers, "/metrics")[0] for headers in ({}, bearer(WRONG))] == [200, 401]
 
 
 def tasks_of_an_agent_get_its_secret_only_when_it_is_shared() -> None:
-    with Secured() as cluster:
-        cluster.add_user("agent", "consume:*")
-        cluster.add_user("other", "consume:*")
-        for name, flags, wanted in (("a1", [], ""), ("a2", ["--share-secret"], str(cluster.secret_file("agent")))):
-            with running(cluster.command_of("agent", "agent", "--name", name, "-q", name, "--allow", "shell", *flags),
+    with Cluster(managers=1, tls=True) as cluster:
+        cluster.security.add_user("agent", "consume:*")
+        cluster.security.add_user("other", "consume:*")
+        for name, flags, wanted in (("a1", [], ""), ("a2", ["--share-secret"], str(cluster.security.secret_file("agent")))):
+            with running(cluster.security.command_of("agent", "agent", "--name", name, "-q", name, "--allow", "shell", *flags),
                          cluster.folder / name):
                 said = cluster.baton("produce", "-q", name, "--type", "shell", "--wait", "60s",
                                      stdin=json.dumps({"script": 'echo "<$BATON_SECRET_FILE>"'}) + "\n")
@@ -341,24 +344,24 @@ def tasks_of_an_agent_get_its_secret_only_when_it_is_shared() -> None:
             said = cluster.baton("produce", "-q", "a3", "--type", "shell", "--wait", "60s",
                                  stdin=json.dumps({"script": f"{by_certificate[0]} whoami 2>&1; true"}) + "\n")
             assert "--share-secret" in said, said
-        assert "another user's agent" in cluster.run_as("other", "agent", "--name", "a1", code=7)
+        assert "another user's agent" in cluster.security.run_as("other", "agent", "--name", "a1", code=7)
 
 
 def a_door_refuses_one_more_log_in_while_all_are_busy() -> None:
-    with Secured() as cluster, contextlib.ExitStack() as streams:
-        late = cluster.add_user("late", "look:*")
+    with Cluster(managers=1, tls=True) as cluster, contextlib.ExitStack() as streams:
+        late = cluster.security.add_user("late", "look:*")
         for name in (f"user{number}" for number in range(32)):
-            for secret in [cluster.add_user(name, "look:*"), *(cluster.baton("secret", "add", name).strip() for _ in range(15))]:
-                stream = streams.enter_context(contextlib.closing(cluster.https(cluster.door())))
+            for secret in [cluster.security.add_user(name, "look:*"), *(cluster.baton("secret", "add", name).strip() for _ in range(15))]:
+                stream = streams.enter_context(contextlib.closing(cluster.security.https(cluster.door())))
                 stream.request("GET", "/api/v1/events", headers=bearer(secret))
-                expect(streams.enter_context(stream.getresponse()).status, 200)
+                assert streams.enter_context(stream.getresponse()).status == 200
         assert "too many different callers" in ask_as(cluster, cluster.door(), bearer(late), "/api/v1/queues")[1]
         cluster.baton("user", "remove", "user0")
         await_condition(lambda: ask_as(cluster, cluster.door(), bearer(late), "/api/v1/queues")[0] == 200, PATIENCE, "there is room")
 
 
 def many_users_change_at_once_under_load_while_the_leader_dies() -> None:
-    with Secured(centers=3, managers=3) as cluster, Load(cluster) as load:
+    with Cluster(centers=3, copies=3, tls=True) as cluster, Load(cluster) as load:
         cluster.baton("user", "add", "shared")
         names = [f"u{number:03}" for number in range(120)]
         wishes = [("user", "add", name) for name in names] + [("secret", "add", "shared")] * 12
@@ -367,12 +370,12 @@ def many_users_change_at_once_under_load_while_the_leader_dies() -> None:
                                         stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
                        for number, wish in enumerate(wishes[wave::6])]
             if wave == 3:
-                cluster.leader().restart()
-            expect({change.wait(PATIENCE) for change in changes}, {0})
+                cluster.group.leader().restart()
+            assert {change.wait(PATIENCE) for change in changes} == {0}
         load.await_progress()
         for manager in cluster.managers:
             users = cluster.rows("user", "ls", managers=manager.address)
-            expect(([user["name"] for user in users], len(users[1]["secrets"])), (["admin", "shared", *names], 12))
+            assert ([user["name"] for user in users], len(users[1]["secrets"])) == (["admin", "shared", *names], 12)
 
 
 if __name__ == "__main__":

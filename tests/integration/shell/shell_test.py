@@ -12,19 +12,14 @@ import sys
 import tempfile
 from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
-from cases import skip, skip_part
-from trio import BIN, run_cases  # noqa: E402  (the path must be set first)
-from command_tree import Command  # noqa: E402
+from tests.harness.paths import BIN
+from tests.integration.cases import run_cases, skip, skip_part
+from tests.integration.shell.command_tree import Command
 
 BUILD = sys.argv.pop(1)
 HERE = Path(__file__).resolve().parent
 PROGRAMS = {"baton": 1, "baton-center": 8, "baton-manager": 8}
 SECTIONS = ["NAME", "SYNOPSIS", "DESCRIPTION", "OPTIONS", "EXAMPLES", "EXIT STATUS", "ENVIRONMENT", "SEE ALSO"]
-
-
-def expect(actual, wanted):
-    assert actual == wanted, f"{actual!r} instead of {wanted!r}"
 
 
 def run(*command, **options):
@@ -59,7 +54,7 @@ def bash(*words, folder=None, script=None):
     """What bash offers for the last of the words."""
     script = script or PREFIX / "share/bash-completion/completions" / words[0]
     done = run("bash", "--norc", HERE / "complete.bash", script, *words, cwd=folder)
-    expect((done.returncode, done.stderr), (0, ""))
+    assert (done.returncode, done.stderr) == (0, "")
     return done.stdout.split("\n")[:-1]
 
 
@@ -88,9 +83,9 @@ def every_verb_and_flag_has_its_place_in_a_page():
 def every_verb_and_flag_is_completed():
     for program in trees():
         for command in program.all():
-            expect(sorted(bash(*command.words, "-")), sorted(command.flags))
+            assert sorted(bash(*command.words, "-")) == sorted(command.flags)
             if command.verbs:
-                expect(sorted(bash(*command.words, "")), sorted(verb.words[-1] for verb in command.verbs))
+                assert sorted(bash(*command.words, "")) == sorted(verb.words[-1] for verb in command.verbs)
             for shell, path in (("zsh", "zsh/site-functions/_{}"), ("fish", "fish/vendor_completions.d/{}.fish")):
                 script = (PREFIX / "share" / path.format(program)).read_text()
                 for flag in command.flags:
@@ -118,30 +113,30 @@ def help_gives_ranges_defaults_and_conflicts_in_words():
 
 
 def bash_completes_verbs_flags_and_values():
-    expect(bash("baton", "ta"), ["task"])
-    expect(bash("baton", "task", "sh"), ["show"])
-    expect(bash("baton", "consume", "--pi"), ["--pick"])
-    expect(bash("baton", "consume", "--pick", ""), ["round-robin", "random"])
-    expect(bash("baton", "consume", "--pick=ra"), ["random"])
-    expect(bash("baton", "consume", "--pick="), ["round-robin", "random"])
+    assert bash("baton", "ta") == ["task"]
+    assert bash("baton", "task", "sh") == ["show"]
+    assert bash("baton", "consume", "--pi") == ["--pick"]
+    assert bash("baton", "consume", "--pick", "") == ["round-robin", "random"]
+    assert bash("baton", "consume", "--pick=ra") == ["random"]
+    assert bash("baton", "consume", "--pick=") == ["round-robin", "random"]
     states = bash("baton", "task", "ls", "--state", "")
     assert {"ready", "delayed", "claimed", "dead", "quarantined"} <= set(states), states
-    expect(bash("baton", "task", "ls", "--state", "cl"), ["claimed"])
-    expect(bash("baton", "task", "ls", "-o", ""), ["table", "json", "jsonl"])
-    expect(bash("baton", "consume", "-o", ""), ["table", "jsonl"])
-    expect(bash("baton", "completion", "z"), ["zsh"])
-    expect(bash("baton", "bench", "s"), ["single"])
-    expect(bash("baton-center", "--log-level", "w"), ["warn"])
+    assert bash("baton", "task", "ls", "--state", "cl") == ["claimed"]
+    assert bash("baton", "task", "ls", "-o", "") == ["table", "json", "jsonl"]
+    assert bash("baton", "consume", "-o", "") == ["table", "jsonl"]
+    assert bash("baton", "completion", "z") == ["zsh"]
+    assert bash("baton", "bench", "s") == ["single"]
+    assert bash("baton-center", "--log-level", "w") == ["warn"]
 
 
 def bash_knows_where_it_is_whatever_stands_between():
-    expect(bash("baton", "--manager", "task", "qu"), ["queue"])
-    expect(bash("baton", "--manager", "127.0.0.1:7101", "task", "sh"), ["show"])
-    expect(bash("baton", "--manager=127.0.0.1:7101,h:1", "task", "sh"), ["show"])
-    expect(bash("baton", "-o", "json", "task", "sh"), ["show"])
-    expect(bash("baton", "-v", "task", "ls", "-q", "show", "--li"), ["--limit"])
-    expect(bash("baton", "task", "show", "123", "--ver"), ["--verbose"])
-    expect(bash("baton", "nonsense", ""), bash("baton", ""))
+    assert bash("baton", "--manager", "task", "qu") == ["queue"]
+    assert bash("baton", "--manager", "127.0.0.1:7101", "task", "sh") == ["show"]
+    assert bash("baton", "--manager=127.0.0.1:7101,h:1", "task", "sh") == ["show"]
+    assert bash("baton", "-o", "json", "task", "sh") == ["show"]
+    assert bash("baton", "-v", "task", "ls", "-q", "show", "--li") == ["--limit"]
+    assert bash("baton", "task", "show", "123", "--ver") == ["--verbose"]
+    assert bash("baton", "nonsense", "") == bash("baton", "")
 
 
 def bash_offers_files_only_where_one_is_wanted():
@@ -149,40 +144,40 @@ def bash_offers_files_only_where_one_is_wanted():
         (Path(folder) / "a file").touch()
         (Path(folder) / "a folder").mkdir()
         both = ["a file", "a folder"]
-        expect(sorted(bash("baton", "produce", "a", folder=folder)), both)
-        expect(sorted(bash("baton", "produce", "a file", "a", folder=folder)), both)
-        expect(sorted(bash("baton", "produce", "-q", "x", "--", "a", folder=folder)), both)
-        expect(sorted(bash("baton", "bench", "--history", "a", folder=folder)), both)
+        assert sorted(bash("baton", "produce", "a", folder=folder)) == both
+        assert sorted(bash("baton", "produce", "a file", "a", folder=folder)) == both
+        assert sorted(bash("baton", "produce", "-q", "x", "--", "a", folder=folder)) == both
+        assert sorted(bash("baton", "bench", "--history", "a", folder=folder)) == both
         for words in (["baton", "fsck", "--data"], ["baton", "dev", "--data"], ["baton-center", "--data"]):
-            expect(bash(*words, "a", folder=folder), ["a folder"])
-        expect(sorted(bash("baton-manager", "--config", "a", folder=folder)), both)
+            assert bash(*words, "a", folder=folder) == ["a folder"]
+        assert sorted(bash("baton-manager", "--config", "a", folder=folder)) == both
         for words in (["baton", "task", "show"], ["baton", "consume"], ["baton", "consume", "-q"], ["baton", "queue", "ls"]):
-            expect(bash(*words, "a", folder=folder), [])
-        expect(sorted(bash("baton", "fence", "a", folder=folder)), both)
-        expect(bash("baton", "fence", "fence", "a", folder=folder), [])  # the token
-        expect(sorted(bash("baton", "fence", "fence", "--", "cat", "a", folder=folder)), both)
+            assert bash(*words, "a", folder=folder) == []
+        assert sorted(bash("baton", "fence", "a", folder=folder)) == both
+        assert bash("baton", "fence", "fence", "a", folder=folder) == []  # the token
+        assert sorted(bash("baton", "fence", "fence", "--", "cat", "a", folder=folder)) == both
     for words in (["consume", "--exec"], ["fence", "fence", "--"], ["fence", "--wait", "1s", "fence", "7", "--"]):
         assert "cat" in bash("baton", *words, "ca"), words
-    expect(bash("baton", "fence", "fence", "--", "cat", "--wa"), [])  # a flag of cat
+    assert bash("baton", "fence", "fence", "--", "cat", "--wa") == []  # a flag of cat
 
 
 def the_program_prints_what_is_installed():
     for shell, path in (("bash", "bash-completion/completions/baton"), ("zsh", "zsh/site-functions/_baton"),
                         ("fish", "fish/vendor_completions.d/baton.fish")):
         done = run(BIN / "baton", "completion", shell)
-        expect((done.returncode, done.stderr), (0, ""))
-        expect(done.stdout, (PREFIX / "share" / path).read_text())
+        assert (done.returncode, done.stderr) == (0, "")
+        assert done.stdout == (PREFIX / "share" / path).read_text()
     for words in (["completion"], ["completion", "tcsh"]):
         done = run(BIN / "baton", *words)
-        expect((done.returncode, done.stdout), (2, ""))
+        assert (done.returncode, done.stdout) == (2, "")
         assert done.stderr.startswith("error: "), done.stderr
     for program in PROGRAMS:
-        expect(run(BIN / program, "--shell-files", "/dev/null/nowhere").returncode, 2)
+        assert run(BIN / program, "--shell-files", "/dev/null/nowhere").returncode == 2
 
 
 def a_build_is_sourced_by_bash():
     done = run("bash", "--norc", "-c", 'source <("$0" completion bash); complete -p baton', BIN / "baton")
-    expect((done.returncode, done.stdout, done.stderr), (0, "complete -F _baton baton\n", ""))
+    assert (done.returncode, done.stdout, done.stderr) == (0, "complete -F _baton baton\n", "")
 
 
 def other_shells_accept_their_scripts():
@@ -193,7 +188,7 @@ def other_shells_accept_their_scripts():
             continue
         for script in sorted((PREFIX / "share").glob(pattern)):
             done = run(shell, "-n", script)
-            expect((script.name, done.returncode, done.stderr), (script.name, 0, ""))
+            assert (script.name, done.returncode, done.stderr) == (script.name, 0, "")
 
 
 def fish_completes_verbs_flags_and_values():
@@ -204,16 +199,16 @@ def fish_completes_verbs_flags_and_values():
     def fish(line):
         environment = {**os.environ, "HOME": str(PREFIX), "XDG_CONFIG_HOME": str(PREFIX)}
         done = run("fish", "--no-config", "-c", f"source {script}; complete -C '{line}'", env=environment)
-        expect((done.returncode, done.stderr), (0, ""))
+        assert (done.returncode, done.stderr) == (0, "")
         return [answer.split("\t")[0] for answer in done.stdout.splitlines()]
 
-    expect(fish("baton ta"), ["task"])
-    expect(fish("baton -o json task sh"), ["show"])
-    expect(fish("baton consume --pi"), ["--pick"])
-    expect(sorted(fish("baton consume --pick r")), ["random", "round-robin"])
-    expect(fish("baton task ls --state cl"), ["claimed"])
-    expect(fish("baton completion z"), ["zsh"])
-    expect(fish("baton task show x"), [])
+    assert fish("baton ta") == ["task"]
+    assert fish("baton -o json task sh") == ["show"]
+    assert fish("baton consume --pi") == ["--pick"]
+    assert sorted(fish("baton consume --pick r")) == ["random", "round-robin"]
+    assert fish("baton task ls --state cl") == ["claimed"]
+    assert fish("baton completion z") == ["zsh"]
+    assert fish("baton task show x") == []
 
 
 def zsh_completes_verbs_flags_and_values():
@@ -228,17 +223,17 @@ def zsh_completes_verbs_flags_and_values():
                      "_describe() { print -l -- ${${(P)@[-1]}%%:*}; };\n")
         quoted = " ".join(f"'{word}'" for word in words)
         done = run("zsh", "-f", "-c", f"{stand_ins}source {script}; words=({quoted}); CURRENT={len(words)}; _baton")
-        expect((done.returncode, done.stderr), (0, ""))
+        assert (done.returncode, done.stderr) == (0, "")
         return done.stdout.split()
 
     assert {"task", "produce"} <= set(zsh("baton", "ta"))
     assert {"show", "ls"} <= set(zsh("baton", "-o", "json", "task", ""))
     assert "--pick" in zsh("baton", "consume", "--pi")
-    expect(zsh("baton", "consume", "--pick", ""), ["round-robin", "random"])
-    expect(zsh("baton", "consume", "--pick=r"), ["round-robin", "random"])
+    assert zsh("baton", "consume", "--pick", "") == ["round-robin", "random"]
+    assert zsh("baton", "consume", "--pick=r") == ["round-robin", "random"]
     assert "claimed" in zsh("baton", "task", "ls", "--state", "")
-    expect(zsh("baton", "produce", ""), ["FILES"])
-    expect(zsh("baton", "task", "show", ""), [])
+    assert zsh("baton", "produce", "") == ["FILES"]
+    assert zsh("baton", "task", "show", "") == []
 
 
 def pages_are_valid_roff_with_every_section():
@@ -250,15 +245,15 @@ def pages_are_valid_roff_with_every_section():
     for page in pages():
         text = page.read_text()
         assert text.isascii(), page
-        expect(re.findall(r'^\.SH "?([A-Z ]+?)"?$', text, re.MULTILINE), [s for s in (
-            SECTIONS[:3] + ["COMMANDS"] + SECTIONS[3:] if page.name == "baton.1" else SECTIONS)])
+        assert re.findall(r'^\.SH "?([A-Z ]+?)"?$', text, re.MULTILINE) == [s for s in (
+            SECTIONS[:3] + ["COMMANDS"] + SECTIONS[3:] if page.name == "baton.1" else SECTIONS)]
         assert re.search(r"^\.EX\n.+\n\.EE", text, re.MULTILINE | re.DOTALL), f"{page}: no example"
         for checker in found:
             done = run(*checker, page, env={**os.environ, "MAN_KEEP_FORMATTING": "", "MANPAGER": "cat"})
             # A page has no date, so that two builds of one commit are the same.
             said = [line for line in (done.stdout if checker[0] == "mandoc" else done.stderr).splitlines()
                     if "missing date" not in line]
-            expect((page.name, said), (page.name, []))
+            assert (page.name, said) == (page.name, [])
 
 
 def every_variable_that_a_page_names_is_explained():

@@ -4,11 +4,13 @@ import contextlib
 import random
 import subprocess
 
-from topics import Topics, column, span
-from centers import run, start
-from copies import NO_ROOM, set_flag
-from operator_tools import PATIENCE, expect, failed_checks
-from trio import Daemon, await_condition
+from tests.harness.cluster import Cluster
+from tests.harness.daemon import Daemon, set_flag, start
+from tests.harness.rest import failed_checks
+from tests.harness.topics import column, span
+from tests.harness.waiting import PATIENCE, await_condition
+from tests.integration.cases import run
+from tests.integration.copies.copies import NO_ROOM
 
 MIB = 1 << 20
 EVENTS = 800  # of 100,000 bytes, which do not compress
@@ -22,7 +24,7 @@ def bytes_of(manager: Daemon) -> int:
     return total
 
 
-def await_disks(cluster: Topics, least: float, most: float) -> None:
+def await_disks(cluster: Cluster, least: float, most: float) -> None:
     seen: dict[str, int] = {}
 
     def all_within() -> bool:
@@ -31,73 +33,73 @@ def await_disks(cluster: Topics, least: float, most: float) -> None:
     await_condition(all_within, 2 * PATIENCE, (f"{least} to {most} MiB, but", seen))
 
 
-def fill(cluster: Topics, flags: str = "") -> None:
-    cluster.topic(f"create t {flags}")
+def fill(cluster: Cluster, flags: str = "") -> None:
+    cluster.topics.run(f"create t {flags}")
     draw = random.Random(1)
-    cluster.publish("t", ({"entity": f"e{number % 10}", "payload": draw.randbytes(50_000).hex()} for number in range(EVENTS)))
+    cluster.topics.publish("t", ({"entity": f"e{number % 10}", "payload": draw.randbytes(50_000).hex()} for number in range(EVENTS)))
 
 
 def the_disk_follows_a_limit_of_bytes_and_all_copies_agree_on_the_first_offset() -> None:
-    with Topics() as cluster:
+    with Cluster(copies=3) as cluster:
         fill(cluster)
         await_disks(cluster, 75, 200)
-        cluster.topic("set t --keep-bytes 5MiB")
+        cluster.topics.run("set t --keep-bytes 5MiB")
         await_disks(cluster, 5, 40)
-        first = cluster.show("t")["first"]
+        first = cluster.topics.show("t")["first"]
         assert EVENTS - 55 < first < EVENTS - 45, first
-        cluster.topic("set t --keep-bytes 0")
-        with cluster.without(cluster.leader_of("t")):
-            expect(column(cluster.read("t"), "offset"), span(first, EVENTS))
+        cluster.topics.run("set t --keep-bytes 0")
+        with cluster.without(cluster.topics.leader_of("t")):
+            assert column(cluster.topics.read("t"), "offset") == span(first, EVENTS)
         cluster.stop_and_verify()
 
 
 def the_disk_follows_a_limit_of_age_and_offsets_go_on_after_all_is_gone() -> None:
-    with Topics() as cluster:
+    with Cluster(copies=3) as cluster:
         fill(cluster, "--keep-age 2s")
-        cluster.await_topic("t", first=EVENTS + 1)
+        cluster.topics.await_topic("t", first=EVENTS + 1)
         await_disks(cluster, 0, 35)
         with cluster.without(*cluster.daemons()):
             pass
-        printed, said = cluster.outputs("read t --from 1")
+        printed, said = cluster.topics.outputs("read t --from 1")
         assert not printed and f"{EVENTS} events are gone" in said, said
-        expect(cluster.publish("t", ["new"]), [EVENTS + 1])
+        assert cluster.topics.publish("t", ["new"]) == [EVENTS + 1]
         cluster.stop_and_verify()
 
 
 def replaced_values_leave_the_disk() -> None:
-    with Topics() as cluster:
+    with Cluster(copies=3) as cluster:
         fill(cluster, "--compact")
-        newest = cluster.read("t")
-        expect(column(newest, "offset"), span(EVENTS - 9, EVENTS))
+        newest = cluster.topics.read("t")
+        assert column(newest, "offset") == span(EVENTS - 9, EVENTS)
         await_disks(cluster, 0, 40)
-        with cluster.without(cluster.leader_of("t")):
-            assert cluster.read("t") == newest
+        with cluster.without(cluster.topics.leader_of("t")):
+            assert cluster.topics.read("t") == newest
         cluster.stop_and_verify()
 
 
 def removing_a_topic_frees_the_disk_also_of_a_manager_that_was_down() -> None:
-    with Topics() as cluster:
+    with Cluster(copies=3) as cluster:
         fill(cluster)
         await_disks(cluster, 75, 200)
-        shard = cluster.show("t")["shard"]
+        shard = cluster.topics.show("t")["shard"]
         with cluster.without(cluster.managers[2]):
-            cluster.topic("remove t --yes")
+            cluster.topics.run("remove t --yes")
         await_disks(cluster, 0, 35)
-        assert shard not in cluster.shards()
+        assert shard not in cluster.shards.rows()
         cluster.stop_and_verify()
 
 
 def removing_an_entity_topic_frees_its_index() -> None:
-    with Topics(managers=1, replicas=1) as cluster:
+    with Cluster(managers=1, copies=1) as cluster:
         def in_tables() -> int:
             with contextlib.suppress(FileNotFoundError):
                 return sum(path.stat().st_size for path in cluster.managers[0].data.rglob("*.ldb"))
             return MIB
 
-        cluster.topic("create t --compact")
-        cluster.publish("t", [{"entity": f"{number:0200}"[::-1], "payload": "x"} for number in range(120_000)])
+        cluster.topics.run("create t --compact")
+        cluster.topics.publish("t", [{"entity": f"{number:0200}"[::-1], "payload": "x"} for number in range(120_000)])
         await_condition(lambda: in_tables() > 10 * MIB, PATIENCE, "the index is in tables")
-        cluster.topic("remove t --yes")
+        cluster.topics.run("remove t --yes")
         await_condition(lambda: in_tables() < MIB, PATIENCE, "the tables are gone")
 
 
@@ -108,33 +110,33 @@ def take_room_of(manager: Daemon) -> None:
 
 
 def retention_and_readers_go_on_while_two_disks_are_full() -> None:
-    with Topics() as cluster:
-        cluster.topic("create t")
-        cluster.publish("t", ["x" * 1000] * 100)
-        leader = cluster.leader_of("t")
+    with Cluster(copies=3) as cluster:
+        cluster.topics.run("create t")
+        cluster.topics.publish("t", ["x" * 1000] * 100)
+        leader = cluster.topics.leader_of("t")
         for manager in cluster.others(leader):
             take_room_of(manager)
         probe = cluster.command("produce", "-q", "q", "--timeout", "500ms", managers=leader.address)
         await_condition(lambda: b"nearly full" in subprocess.run(probe, input=b"x", capture_output=True, check=False).stderr, PATIENCE,
                         "the leader knows")
-        cluster.await_topic("t", leader=leader.name)
-        cluster.check_refused("publish t --timeout 2s", 5, "nearly full", managers=leader.address)
-        cluster.topic("set t --keep-bytes 10KiB")
-        await_condition(lambda: (cluster.show("t")["first"] or 0) > 85, PATIENCE, "the oldest are dropped")
-        expect(cluster.read("t")[-1]["offset"], 100)
+        cluster.topics.await_topic("t", leader=leader.name)
+        cluster.topics.check_refused("publish t --timeout 2s", 5, "nearly full", managers=leader.address)
+        cluster.topics.run("set t --keep-bytes 10KiB")
+        await_condition(lambda: (cluster.topics.show("t")["first"] or 0) > 85, PATIENCE, "the oldest are dropped")
+        assert cluster.topics.read("t")[-1]["offset"] == 100
 
 
 def no_topic_begins_at_a_manager_whose_disk_is_full() -> None:
-    with Topics(start=False) as cluster:
+    with Cluster(copies=3, start=False) as cluster:
         full, other, _ = cluster.managers
         set_flag(full, "--disk-free-min", NO_ROOM)
         start(*cluster.daemons())
-        await_condition(lambda: len(cluster.shards()) == 3, PATIENCE, "all managers have registered")
+        await_condition(lambda: len(cluster.shards.rows()) == 3, PATIENCE, "all managers have registered")
         await_condition(lambda: "disk full" in cluster.baton("manager", "ls"), PATIENCE, "the center knows")
         for topic in "tuv":  # Otherwise one would begin at each manager.
-            cluster.topic(f"create {topic}")
-            expect(cluster.publish(topic, [1], managers=other.address), [1])
-            assert f"leading shard shard={cluster.show(topic)['shard']} " not in full.said()
+            cluster.topics.run(f"create {topic}")
+            assert cluster.topics.publish(topic, [1], managers=other.address) == [1]
+            assert f"leading shard shard={cluster.topics.show(topic)['shard']} " not in full.said()
 
 
 run([], slow=[the_disk_follows_a_limit_of_bytes_and_all_copies_agree_on_the_first_offset,

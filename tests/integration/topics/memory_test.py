@@ -3,11 +3,10 @@
 import re
 from pathlib import Path
 
-from topics import Topics
-from cases import skip
-from centers import run
-from operator_tools import PATIENCE
-from trio import Daemon, await_condition
+from tests.harness.cluster import Cluster
+from tests.harness.daemon import Daemon
+from tests.harness.waiting import PATIENCE, await_condition
+from tests.integration.cases import run, skip
 
 TOPICS = 256
 COST_MAX_MIB = 64
@@ -19,16 +18,16 @@ def resident_mib(manager: Daemon) -> int:
 
 def idle_topics_give_their_memory_back() -> None:
     """Half of them take large events, which fill the caches. The others take many entities, which fill the tables."""
-    with Topics(manager_arguments=["--election-timeout", "2s"]) as cluster:
+    with Cluster(copies=3, manager_arguments=["--election-timeout", "2s"]) as cluster:
         if b"__asan_init" in Path(f"/proc/{cluster.managers[0].process.pid}/exe").read_bytes():
             skip("the sanitizer keeps freed memory")
         empty = list(map(resident_mib, cluster.managers))
         for number in range(TOPICS // 2):
-            cluster.topic(f"create large{number}")
-            cluster.topic(f"create many{number} --compact")
+            cluster.topics.run(f"create large{number}")
+            cluster.topics.run(f"create many{number} --compact")
         for number in range(TOPICS // 2):
-            cluster.topic(f"publish large{number}", stdin=("x" * 100_000 + "\n") * 20)
-            cluster.publish(f"many{number}", ({"entity": f"{entity:0100}", "payload": "x"} for entity in range(3000)))
+            cluster.topics.run(f"publish large{number}", stdin=("x" * 100_000 + "\n") * 20)
+            cluster.topics.publish(f"many{number}", ({"entity": f"{entity:0100}", "payload": "x"} for entity in range(3000)))
         costs: list[int] = []
 
         def is_given_back() -> bool:

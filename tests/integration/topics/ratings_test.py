@@ -12,12 +12,15 @@ import subprocess
 from collections import defaultdict
 from collections.abc import Iterator
 
-from topics import Background, Topics, span
-from centers import INTEGRATION, run
-from manual import block_below
-from operator_tools import PATIENCE, expect, program
-from trio import BIN, await_condition
-from watched import Watched
+from tests.harness.background import Background
+from tests.harness.cluster import Cluster
+from tests.harness.paths import BIN, INTEGRATION
+from tests.harness.topics import span
+from tests.harness.waiting import PATIENCE, await_condition
+from tests.harness.watched import Watched
+from tests.integration.cases import run
+from tests.integration.centers.manual import block_below
+from tests.integration.operations.operator_tools import program
 
 EXAMPLE = INTEGRATION.parents[1] / "docs/examples/ratings"
 PAGE = (EXAMPLE / "README.md").read_text()
@@ -27,7 +30,7 @@ FILMS = ["Alien", "Amélie", "-30-", "8½", 'The "Human" Factor']
 class Story:
     """The example's folder and workers, and the ratings that were published."""
 
-    def __init__(self, cluster: Topics) -> None:
+    def __init__(self, cluster: Cluster) -> None:
         self.cluster = cluster
         self.folder = shutil.copytree(EXAMPLE, cluster.folder / "ratings")
         self.variables = {**os.environ, "PATH": f"{BIN.resolve()}:{os.environ['PATH']}", "BATON_MANAGER": cluster.addresses(),
@@ -69,25 +72,25 @@ class Story:
     def check_means(self) -> None:
         self.await_votes(len(self.ratings))
         for topic, queue in (("ratings", "to-mean"), ("means", "to-sink")):
-            self.cluster.await_subscription(topic, queue, lag=0, unfinished=0, lost=0)
+            self.cluster.topics.await_subscription(topic, queue, lag=0, unfinished=0, lost=0)
         stars = defaultdict(list)
         for rating in self.ratings:
             stars[rating["entity"]].append(int(rating["payload"]))
-        expect(self.stored(), {film: (sum(given) / len(given), len(given)) for film, given in stars.items()})
-        expect(self.cluster.show("means")["end"], len(self.ratings) + 1)
+        assert self.stored() == {film: (sum(given) / len(given), len(given)) for film, given in stars.items()}
+        assert self.cluster.topics.show("means")["end"] == len(self.ratings) + 1
 
 
 @contextlib.contextmanager
 def told() -> Iterator[Story]:
     """Follows the page up to the look at the database."""
     program("sqlite3")
-    with Topics() as cluster:
+    with Cluster(copies=3) as cluster:
         story = Story(cluster)
         story.follow("Set up")
         cluster.baton("queue", "set", "to-mean", "--lease", "3s")
         story.start_workers()
         story.follow("Publish ratings")
-        expect(story.follow("Query the database"), re.findall(r"```text\n(.*?)```", PAGE, re.S)[-1])
+        assert story.follow("Query the database") == re.findall(r"```text\n(.*?)```", PAGE, re.S)[-1]
         yield story
 
 
@@ -95,22 +98,22 @@ def rate_through_mishaps(story: Story, victims: list[str], count: int) -> None:
     """Kills the leader of each of these topics in turn. FILMS lacks a film of the page, so only a replay brings that one back."""
     print("seed", seed := int(os.environ.get("BATON_SEED", 1)))
     cluster, draw, before = story.cluster, random.Random(seed), len(story.ratings)
-    publisher = cluster.in_background("publisher", "publish ratings --json-lines")
+    publisher = cluster.topics.in_background("publisher", "publish ratings --json-lines")
     for topic in victims:
-        leader = cluster.leader_of(topic)
+        leader = cluster.topics.leader_of(topic)
         story.rate(publisher, draw, count)
         story.await_votes(len(story.ratings) - count + 1)
         with cluster.without(leader):
             story.rate(publisher, draw, count)
             story.wipe_the_sink()
             story.check_means()
-    expect(list(map(int, publisher.finish())), span(before + 1, len(story.ratings)))
+    assert list(map(int, publisher.finish())) == span(before + 1, len(story.ratings))
 
 
 def the_means_are_right_after_the_leader_was_killed_and_the_sink_wiped() -> None:
     with told() as story:
         rate_through_mishaps(story, ["ratings"], 5)
-        story.cluster.topic("delete means Alien")
+        story.cluster.topics.run("delete means Alien")
         await_condition(lambda: "Alien" not in (story.stored() or ["Alien"]), PATIENCE, "the sink has deleted the film")
 
 
@@ -118,13 +121,13 @@ def no_rating_counts_twice_when_handlers_die_and_all_ratings_are_replayed() -> N
     with told() as story:
         story.cluster.baton("queue", "set", "to-mean", "--max-attempts", 100)
         rate_through_mishaps(story, ["ratings", "means"] * 2, 15)
-        publisher = story.cluster.in_background("more", "publish ratings --json-lines")
+        publisher = story.cluster.topics.in_background("more", "publish ratings --json-lines")
         story.rate(publisher, random.Random(2), 30)
         for left in (25, 15, 5):
             story.await_votes(len(story.ratings) - left)
             story.handler.kill()
             story.start_workers()
-        story.cluster.topic("seek ratings -q to-mean --to first")
+        story.cluster.topics.run("seek ratings -q to-mean --to first")
         story.check_means()
         story.cluster.stop_and_verify()
 

@@ -1,13 +1,9 @@
 #!/usr/bin/python3
 """Rights are given on topics as on queues, and a subscription needs them on both."""
 import json
-import sys
-from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "security"))
-from secured import Secured
-from centers import run
-from operator_tools import expect
+from tests.harness.cluster import Cluster
+from tests.integration.cases import run
 
 DENIED, HIDDEN = 7, 3
 # The rights of which each command needs one, as docs/reference/security.md gives them.
@@ -17,16 +13,16 @@ NEEDS = {"publish {} --entity e": "produce", "delete {} gone": "produce", "read 
 
 def topic(user: str, words: str, code: int = 0) -> str:
     """Asks the manager that does not lead own.t, which must check what it forwards."""
-    return cluster.run_as(user, "topic", *words.split(), code=code, stdin="x", managers=door)
+    return cluster.security.run_as(user, "topic", *words.split(), code=code, stdin="x", managers=door)
 
 
 def a_subscription_needs_rights_on_the_topic_and_on_the_queue() -> None:
-    cluster.add_user("both", "consume:own.t", "produce:q", "operate:q")
-    cluster.add_user("no-topic", "produce:*", "operate:*")
+    cluster.security.add_user("both", "consume:own.t", "produce:q", "operate:q")
+    cluster.security.add_user("no-topic", "produce:*", "operate:*")
     assert "consume" in topic("no-topic", "subscribe own.t -q q", DENIED)
     assert "produce" in topic("both", "subscribe own.t -q other", DENIED)
     topic("both", "subscribe own.t -q q --from first")
-    expect([task["payload"] for task in cluster.consume("q", 1)], ["x"])
+    assert [task["payload"] for task in cluster.consume("q", 1)] == ["x"]
     topic("no-topic", "seek own.t -q q --to first --purge", DENIED)
     topic("both", "publish own.t --entity e", DENIED)
     topic("both", "read other.t", HIDDEN)
@@ -35,18 +31,18 @@ def a_subscription_needs_rights_on_the_topic_and_on_the_queue() -> None:
 
 def each_command_needs_its_right_and_foreign_topics_are_hidden() -> None:
     for right in ("produce", "consume", "look", "operate"):
-        cluster.add_user(right, f"{right}:own.*")
+        cluster.security.add_user(right, f"{right}:own.*")
         for words, needs in NEEDS.items():
             topic(right, words.format("own.t"), 0 if right in needs.split() else DENIED)
             topic(right, words.format("other.t"), HIDDEN if "look" in needs else DENIED)
     cluster.baton("topic", "subscribe", "own.t", "-q", "foreign")
     listed, = map(json.loads, topic("look", "ls -o jsonl").splitlines())
-    expect((listed["name"], listed["subscriptions"]), ("own.t", []))
+    assert (listed["name"], listed["subscriptions"]) == ("own.t", [])
     topic("consume", "remove own.t --yes", DENIED)
     topic("operate", "remove own.t --yes")
 
 
-with Secured(managers=2) as cluster:
+with Cluster(managers=2, tls=True) as cluster:
     for name in ("own.t", "other.t"):
         cluster.baton("topic", "create", name, "--compact")
     cluster.baton("topic", "publish", "own.t", "--entity", "e", stdin="x")

@@ -2,79 +2,79 @@
 """A topic that is created while one of three managers is down begins with two voters."""
 from collections.abc import Callable
 
-from topics import Topics, check_numbers
-from centers import run, start
-from copies import await_stored, files_with
-from mishaps import stalled
-from operator_tools import expect
-from trio import Daemon
+from tests.harness.cluster import Cluster
+from tests.harness.daemon import Daemon, start
+from tests.harness.topics import check_numbers
+from tests.integration.cases import run
+from tests.integration.centers.mishaps import stalled
+from tests.integration.copies.copies import await_stored, files_with
 
 
-def begin_with_two(cluster: Topics) -> tuple[Daemon, Daemon, Daemon]:
+def begin_with_two(cluster: Cluster) -> tuple[Daemon, Daemon, Daemon]:
     """Creates the topic t with one event. Returns its leader, its other voter and the manager that is down."""
     *running, away = cluster.managers
     away.terminate()
     cluster.await_down(away)
-    cluster.topic("create t")
-    expect(cluster.publish("t --subject the.first --timeout 30s", [1]), [1])
+    cluster.topics.run("create t")
+    assert cluster.topics.publish("t --subject the.first --timeout 30s", [1]) == [1]
     assert all(files_with(manager, "the.first") for manager in running)
-    leader = cluster.named(cluster.await_topic("t", state="degraded")["leader"])
+    leader = cluster.named(cluster.topics.await_topic("t", state="degraded")["leader"])
     running.remove(leader)
     return leader, running[0], away
 
 
 def a_new_topic_takes_events_with_two_voters_and_is_degraded_until_the_third_votes() -> None:
-    with Topics() as cluster:
+    with Cluster(copies=3) as cluster:
         _, _, away = begin_with_two(cluster)
-        check_numbers(cluster.read("t"), 1, 1)
+        check_numbers(cluster.topics.read("t"), 1, 1)
         cluster.start()
-        cluster.await_topic("t", state="ok")
+        cluster.topics.await_topic("t", state="ok")
         await_stored("the.first", away)
 
 
 def once_the_third_votes_the_topic_outlives_its_first_leader() -> None:
-    with Topics() as cluster:
+    with Cluster(copies=3) as cluster:
         leader, _, _ = begin_with_two(cluster)
         cluster.start()
-        cluster.await_topic("t", state="ok")
+        cluster.topics.await_topic("t", state="ok")
         with cluster.without(leader):
-            expect(cluster.publish("t --timeout 60s", [2]), [2])
-            check_numbers(cluster.read("t"), 1, 2)
+            assert cluster.topics.publish("t --timeout 60s", [2]) == [2]
+            check_numbers(cluster.topics.read("t"), 1, 2)
         cluster.stop_and_verify()
 
 
 def no_event_is_confirmed_before_both_voters_have_synced_it() -> None:
     for slow in (0, 1):
-        with Topics() as cluster:
+        with Cluster(copies=3) as cluster:
             voters = begin_with_two(cluster)[:2]
             with stalled(voters[slow]):
-                expect(cluster.topic("publish t --timeout 3s", stdin="2", code=None), "")
-            last, = cluster.publish("t --timeout 60s", ["last"])
-            expect(cluster.read(f"t --from {last}")[0]["payload"], "last")
+                assert cluster.topics.run("publish t --timeout 3s", stdin="2", code=None) == ""
+            last, = cluster.topics.publish("t --timeout 60s", ["last"])
+            assert cluster.topics.read(f"t --from {last}")[0]["payload"] == "last"
 
 
 def a_new_topic_takes_no_event_with_one_voter() -> None:
-    with Topics() as cluster:
+    with Cluster(copies=3) as cluster:
         _, second, third = cluster.managers
         second.kill()
         third.kill()
         cluster.await_down(second, third)
-        cluster.topic("create t")
-        cluster.check_refused("publish t --timeout 2s", 5, "unavailable")
+        cluster.topics.run("create t")
+        cluster.topics.check_refused("publish t --timeout 2s", 5, "unavailable")
         second.start()
-        expect(cluster.publish("t --timeout 30s", [1]), [1])
+        assert cluster.topics.publish("t --timeout 30s", [1]) == [1]
 
 
 def check_topic_begins_right_after(failure: Callable[[Daemon], None]) -> None:
-    with Topics() as cluster:
+    with Cluster(copies=3) as cluster:
         idle = set(cluster.managers)
         for topic in "uv":
-            cluster.topic(f"create {topic}")
-            idle.remove(cluster.leader_of(topic))
+            cluster.topics.run(f"create {topic}")
+            idle.remove(cluster.topics.leader_of(topic))
         failure(idle.pop())  # It leads the fewest topics, so the next one would begin there.
         door = cluster.door().address
-        cluster.topic("create t --timeout 30s", managers=door)
-        expect(cluster.publish("t --timeout 30s", [1], managers=door), [1])
+        cluster.topics.run("create t --timeout 30s", managers=door)
+        assert cluster.topics.publish("t --timeout 30s", [1], managers=door) == [1]
 
 
 def a_topic_that_is_created_right_after_a_manager_was_killed_takes_events() -> None:
@@ -86,33 +86,33 @@ def a_topic_that_is_created_right_after_a_manager_fell_silent_takes_events() -> 
 
 
 def removing_the_manager_that_was_down_keeps_the_events() -> None:
-    with Topics() as cluster:
+    with Cluster(copies=3) as cluster:
         _, _, away = begin_with_two(cluster)
         cluster.baton("manager", "remove", away.name)
         cluster.managers.remove(away)
-        expect(cluster.publish("t --timeout 60s", [2]), [2])
+        assert cluster.topics.publish("t --timeout 60s", [2]) == [2]
         cluster.add_manager("m4")
         cluster.start()
-        cluster.await_topic("t", state="ok")
-        check_numbers(cluster.read("t"), 1, 2)
+        cluster.topics.await_topic("t", state="ok")
+        check_numbers(cluster.topics.read("t"), 1, 2)
         cluster.stop_and_verify()
 
 
 def neither_voter_can_be_removed_before_the_events_are_recovered() -> None:
     for index in (0, 1):
-        with Topics() as cluster:
+        with Cluster(copies=3) as cluster:
             *voters, away = begin_with_two(cluster)
-            lost, shard = voters[index], cluster.show("t")["shard"]
+            lost, shard = voters[index], cluster.topics.show("t")["shard"]
             lost.wipe()
             start(away)
             cluster.await_down(lost)
-            cluster.await_shards(lambda shards: [number for number, row in shards.items() if row["state"] == "unavailable"] == [shard],
+            cluster.shards.await_rows(lambda shards: [number for number, row in shards.items() if row["state"] == "unavailable"] == [shard],
                                  "only the topic has no majority")
             cluster.baton("manager", "remove", lost.name, code=4)
             cluster.baton("shard", "recover", shard, "--yes")
-            cluster.await_topic("t", state="sealed")
+            cluster.topics.await_topic("t", state="sealed")
             cluster.baton("manager", "remove", lost.name)
-            check_numbers(cluster.read("t --timeout 60s"), 1, 1)
+            check_numbers(cluster.topics.read("t --timeout 60s"), 1, 1)
 
 
 run([a_new_topic_takes_events_with_two_voters_and_is_degraded_until_the_third_votes],

@@ -1,7 +1,8 @@
 """Long-running processes whose misfortunes fail the test that started them.
 
 Clients fail over, so a test can get all its answers although a daemon has crashed. Hence every life of a Watched
-process must end as the test said it would, and no line of its log may be a report. Trio and run_cases check that.
+process must end as the test said it would, and no line of its log may be a report. Cluster checks that when it ends, and
+conftest.py after each case.
 """
 import os
 import re
@@ -73,6 +74,10 @@ class Watched:
     def said(self) -> str:
         """Returns the log output since the last start."""
         return self._read(self._log_start).decode(errors="replace")
+
+    def last_words(self) -> str:
+        """Returns the end of its log under a heading, for the report of a failure."""
+        return f"---- last words of {self.name}\n{self.log.read_text(errors='replace')[-3000:]}\n" if self.log.exists() else ""
 
     def alive(self) -> bool:
         return self.process is not None and self.process.poll() is None

@@ -6,15 +6,15 @@ import subprocess
 import tempfile
 from pathlib import Path
 
-from trio import await_condition
-from watched import check_log
+from tests.harness.waiting import await_condition
+from tests.harness.watched import check_log
 
 
 class Worker:
     """Consumes from a queue, with any flags. `command` is its --exec, in which {folder} is a directory that
     the test sees, and {ended} a file that the test makes when the command may end."""
 
-    def __init__(self, trio, queue, *arguments, command=None, managers=None):
+    def __init__(self, cluster, queue, *arguments, command=None, managers=None):
         self._temporary = tempfile.TemporaryDirectory(prefix="baton-test-")
         self.folder = Path(self._temporary.name)
         self.begun = self.folder / "begun"
@@ -25,7 +25,7 @@ class Worker:
         # Keep its files in the test's folder, so that they are removed even if it is killed.
         with open(self.folder / "stderr", "wb") as errors:
             self.process = subprocess.Popen(
-                trio.command("consume", "-q", queue, "-o", "jsonl", *arguments, managers=managers),
+                cluster.command("consume", "-q", queue, "-o", "jsonl", *arguments, managers=managers),
                 stdout=subprocess.PIPE, stderr=errors, text=True, env={**os.environ, "TMPDIR": str(self.folder)})
         atexit.register(self._abandon)
 

@@ -2,7 +2,7 @@
 import subprocess
 from dataclasses import dataclass
 
-from trio import BIN
+from tests.harness.paths import BIN
 
 
 @dataclass

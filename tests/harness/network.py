@@ -1,4 +1,4 @@
-"""Puts each daemon of a cluster into a network namespace, so that any two can be cut apart. Clients always reach all."""
+"""Gives each daemon a network namespace, so that any two can be cut apart. Clients always reach all of them."""
 import contextlib
 import functools
 import itertools
@@ -6,36 +6,31 @@ import os
 import sys
 from collections.abc import Iterable, Iterator
 
-from centers import INTEGRATION, Centers, peers_of
-from rig.netns import Network
-from trio import Daemon
+from tests.harness.daemon import Daemon
+from tests.harness.paths import ROOT
+from tests.rig.netns import Network
 
 PORT, HTTP_PORT = 7000, 7001  # Each daemon has an address of its own.
 
 
 def enter_rig() -> None:
-    """Runs this script anew, with a network of its own. Exits 77 where it cannot have one."""
+    """Starts this program anew with a network of its own, or exits with 77. A test uses the marker `rig` instead."""
     if "RIG_FOLDER" not in os.environ:
-        enter = INTEGRATION.parent / "rig/enter.py"
-        os.execv(enter, [enter, *sys.argv])
+        enter = ROOT / "tests/rig/enter.py"
+        os.execv(enter, [enter, *sys.orig_argv])
 
 
 @functools.cache
 def network() -> Network:
-    assert "RIG_FOLDER" in os.environ, "call enter_rig() first"
+    assert "RIG_FOLDER" in os.environ, "network namespaces need the marker `rig`, or enter_rig()"
     return Network([f"{kind}{number}" for kind in "cm" for number in range(1, 6)])
 
 
-def spread(cluster: Centers) -> None:
-    """Moves the daemons there, and starts them."""
-    for daemon in cluster.daemons():
-        place = network()[daemon.name]
-        daemon.prefix, daemon.address, daemon.http = place.prefix, f"{place.address}:{PORT}", f"{place.address}:{HTTP_PORT}"
-        daemon.arguments.append("--insecure")
-    for center in cluster.centers:
-        center.peers = peers_of(*cluster.centers)
-    cluster.tell_managers(*(center.address for center in cluster.centers))
-    cluster.start()
+def move_to_namespace(daemon: Daemon) -> None:
+    """Takes effect at the daemon's next start."""
+    place = network()[daemon.name]
+    daemon.prefix, daemon.address, daemon.http = place.prefix, f"{place.address}:{PORT}", f"{place.address}:{HTTP_PORT}"
+    daemon.arguments.append("--insecure")
 
 
 @contextlib.contextmanager

@@ -3,7 +3,7 @@ import subprocess
 import sys
 from pathlib import Path
 
-from cases import skip_part
+from tests.integration.cases import skip_part
 
 GCC = Path("/usr/bin/g++")
 

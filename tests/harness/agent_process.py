@@ -1,20 +1,21 @@
-"""A `baton agent` in the background of a Trio."""
+"""A `baton agent` in the background of a cluster."""
 from __future__ import annotations
 
 import os
 
-from trio import Trio, await_condition
-from watched import START_SECONDS, Watched
+from tests.harness.cluster import Cluster
+from tests.harness.waiting import await_condition
+from tests.harness.watched import START_SECONDS, Watched
 
 
 class AgentProcess(Watched):
-    """A context manager that runs an agent in the trio's folder and waits until it is ready."""
+    """A context manager that runs an agent in the cluster's folder and waits until it is ready."""
 
-    def __init__(self, trio: Trio, name: str, *flags: object, managers: str | None = None,
+    def __init__(self, cluster: Cluster, name: str, *flags: object, managers: str | None = None,
                  variables: dict[str, str] | None = None) -> None:
-        super().__init__(name, trio.folder / f"{name}.log")
-        self.work = trio.folder / f"{name}.work"
-        self.command = trio.command("agent", "--name", name, "--work-dir", self.work, *flags, managers=managers)
+        super().__init__(name, cluster.folder / f"{name}.log")
+        self.work = cluster.folder / f"{name}.work"
+        self.command = cluster.command("agent", "--name", name, "--work-dir", self.work, *flags, managers=managers)
         self._variables = {**os.environ, **(variables or {})}
 
     def __enter__(self) -> AgentProcess:

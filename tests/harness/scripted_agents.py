@@ -2,8 +2,9 @@
 from collections.abc import Iterator
 from contextlib import contextmanager
 
-from agent_process import AgentProcess
-from trio import Trio, await_condition
+from tests.harness.agent_process import AgentProcess
+from tests.harness.cluster import Cluster
+from tests.harness.waiting import await_condition
 
 # Never ends. Once it is asked for a checkpoint, it saves one as soon as {file} exists.
 SAVES_WHEN_ALLOWED = """
@@ -17,9 +18,9 @@ done
 
 
 @contextmanager
-def running_agent(trio: Trio, name: str, queue: str, *flags: str) -> Iterator[AgentProcess]:
+def running_agent(cluster: Cluster, name: str, queue: str, *flags: str) -> Iterator[AgentProcess]:
     """Starts an agent with two slots, and waits until it asks for tasks."""
-    with AgentProcess(trio, name, "-q", queue, "--slots", 2, "--allow", "shell", *flags) as agent:
-        await_condition(lambda: any(row["name"] == name and row["queues"] for row in trio.rows("agent", "ls")), 60, name)
+    with AgentProcess(cluster, name, "-q", queue, "--slots", 2, "--allow", "shell", *flags) as agent:
+        await_condition(lambda: any(row["name"] == name and row["queues"] for row in cluster.rows("agent", "ls")), 60, name)
         yield agent
         agent.terminate()

@@ -1,0 +1,1 @@
+"""Baton's tests. docs/internals/testing.md describes them."""

@@ -1,0 +1,15 @@
+"""Finds the real programs of an earlier release."""
+import subprocess
+from pathlib import Path
+
+from tests.harness.paths import INTEGRATION
+from tests.integration.cases import skip
+
+
+def programs_of(release: str) -> Path:
+    """The folder of that release's real programs. Skips the case if they are not built."""
+    programs = Path(subprocess.check_output(["bash", "-c", f"source scripts/lib/old_programs.sh; programs_of {release}"], text=True,
+                                            cwd=INTEGRATION.parents[1]).strip())
+    if not programs.exists():
+        skip(f"needs the programs that `scripts/go_back.sh --build-only {release}` builds")
+    return programs
