@@ -1,0 +1,67 @@
+"""The pytest plugin for the markers `own_process` and `rig`.
+
+A running pytest cannot move into new namespaces, or unload a native module. So a second pytest runs the marked case, or all chosen
+cases of the marked file. Each case of the first pytest then reports what happened there.
+"""
+import functools
+import os
+import subprocess
+import sys
+import tempfile
+from pathlib import Path
+from xml.etree import ElementTree
+
+import pytest
+
+from tests.harness.paths import ROOT
+from tests.rig import enter
+
+
+class IsolatedRun:
+    def __init__(self, in_rig: bool) -> None:
+        self.in_rig = in_rig
+        self.items: list[pytest.Item] = []
+
+    @functools.cached_property
+    def outcome(self) -> tuple[subprocess.CompletedProcess[str], list[ElementTree.Element]]:
+        with tempfile.TemporaryDirectory(prefix="baton-isolated-") as folder:
+            report = Path(folder, "report.xml")
+            command = [sys.executable, "-m", "pytest", "--isolated", "-n0", "-o", f"cache_dir={folder}", f"--junitxml={report}",
+                       *(item.nodeid for item in self.items)]
+            variables = {name: value for name, value in os.environ.items() if not name.startswith("PYTEST_")}
+            done = subprocess.run([enter.__file__, *command] if self.in_rig else command, cwd=ROOT, env=variables, text=True,
+                                  errors="replace", stdout=subprocess.PIPE, stderr=subprocess.STDOUT, check=False)
+            return done, list(ElementTree.parse(report).iter("testcase")) if report.exists() else []
+
+    def report(self, item: pytest.Item) -> None:
+        if self.in_rig and (reason := enter.why_not()):
+            pytest.skip(reason)
+        done, cases = self.outcome
+        print(done.stdout)
+        own = [case for case in cases if case.get("name") == item.name]
+        if failures := [part.text or "" for case in own for part in case if part.tag in ("failure", "error")]:
+            pytest.fail("\n".join(failures), pytrace=False)
+        if not own or done.returncode not in (pytest.ExitCode.OK, pytest.ExitCode.TESTS_FAILED):
+            pytest.fail(f"The isolated run broke off or left something behind. Its exit code was {done.returncode}.", pytrace=False)
+        if (skipped := own[0].find("skipped")) is not None:
+            pytest.skip(skipped.get("message", ""))
+
+
+def pytest_addoption(parser: pytest.Parser) -> None:
+    parser.addoption("--isolated", action="store_true", help="run the cases marked own_process or rig in this process")
+
+
+@pytest.hookimpl(trylast=True)  # This runs after -k and -m have chosen the cases.
+def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item]) -> None:
+    if config.getoption("--isolated"):
+        return
+    runs: dict[str, IsolatedRun] = {}
+    for item in items:
+        for node, marker in item.iter_markers_with_node():
+            if marker.name in ("own_process", "rig"):
+                run = runs.setdefault(node.nodeid, IsolatedRun(in_rig=marker.name == "rig"))
+                run.items.append(item)
+                # The fixtures and the time limit apply in the second pytest.
+                vars(item).update(setup=lambda: None, runtest=functools.partial(run.report, item))
+                item.add_marker(pytest.mark.timeout(0), append=False)
+                break
