@@ -10,7 +10,7 @@ set(BATON_SANITIZE "" CACHE STRING "Sanitizers for every target, for example add
 option(BATON_WERROR "Treat warnings as errors" OFF)
 # This is faster but hides missing #includes, which the build without a preset finds.
 option(BATON_SHARED_HEADERS "Parse the common headers once for all targets" OFF)
-option(BATON_FUZZ "Link the programs of tests/fuzz with libFuzzer (scripts/fuzz.sh)" OFF)
+option(BATON_FUZZ "Link the programs of tests/fuzz with libFuzzer (scripts/dev fuzz)" OFF)
 
 if(PROJECT_IS_TOP_LEVEL AND NOT CMAKE_BUILD_TYPE)
   set(CMAKE_BUILD_TYPE RelWithDebInfo CACHE STRING "How it is compiled" FORCE)

@@ -10,17 +10,8 @@
 # --election-timeout to 15 round trips and the managers' to 30.
 # Installs what is missing, builds release, ends with a table and one JSON line. Exit 1 if anything confirmed
 # was lost or anything was completed twice. BATON_BIN names a folder of binaries to use instead of building.
-set -euo pipefail
-if [[ "${1:-}" == -h || "${1:-}" == --help ]]; then
-  sed -n '2,/^[^#]/{s/^# \{0,1\}//p}' "$0"
-  exit 0
-fi
-cd "$(dirname "${BASH_SOURCE[0]}")/.."
-# shellcheck source=scripts/lib/release.sh
-source scripts/lib/release.sh
+source "$(dirname "$0")/lib/start.sh"
 if [[ " $* " =~ \ --replicas[\ =]3\  ]]; then
-  # shellcheck source=scripts/lib/rig.sh
-  source scripts/lib/rig.sh
   require_rig
 fi
 use_release_binaries baton_judge

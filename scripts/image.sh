@@ -8,10 +8,7 @@
 #   --build FOLDER    take what was built there, instead of building preset release
 #   --output FOLDER   put archives and context there (default: build/image)
 set -euo pipefail
-if [[ "${1:-}" == -h || "${1:-}" == --help ]]; then
-  sed -n '2,/^[^#]/{s/^# \{0,1\}//p}' "$0"
-  exit 0
-fi
+source "$(dirname "$0")/lib/help.sh"
 base="" build="" output=""
 while [[ $# != 0 ]]; do
   if [[ "$1" != --agent && "$1" != --build && "$1" != --output ]]; then

@@ -10,10 +10,7 @@
 #
 # Install the package with `apt-get install ./baton_VERSION_ARCHITECTURE.deb`. It starts no daemon: /etc/default/baton says how.
 set -euo pipefail
-if [[ "${1:-}" == -h || "${1:-}" == --help ]]; then
-  sed -n '2,/^[^#]/{s/^# \{0,1\}//p}' "$0"
-  exit 0
-fi
+source "$(dirname "$0")/lib/help.sh"
 build="" output="" kind=package
 while [[ $# != 0 ]]; do
   case "$1" in

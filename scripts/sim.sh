@@ -14,22 +14,15 @@
 # often each rare event happened, simulated hours, crashes and checked operations per machine-hour, and a line of
 # JSON. Ctrl-C prints the summary so far. Exit 1 when a promise was broken, or when (in 1,000 runs or more) an expected
 # event never happened. BATON_BIN names a folder of binaries to use instead of building.
-set -euo pipefail
-if [[ "${1:-}" == -h || "${1:-}" == --help ]]; then
-  sed -n '2,/^[^#]/{s/^# \{0,1\}//p}' "$0"
-  exit 0
-fi
-cd "$(dirname "${BASH_SOURCE[0]}")/.."
+source "$(dirname "$0")/lib/start.sh"
 planted=no arguments=()
 for argument in "$@"; do
   if [[ "$argument" == --planted ]]; then planted=yes; else arguments+=("$argument"); fi
 done
-[[ $planted == no ]] || exec scripts/planted.sh "${arguments[@]}"
+[[ $planted == no ]] || exec scripts/dev planted "${arguments[@]}"
 if [[ ${#arguments[@]} == 0 ]]; then
-  exec "$0" --help
+  exec scripts/sim.sh --help
 fi
 
-# shellcheck source=scripts/lib/release.sh
-source scripts/lib/release.sh
 use_release_binaries baton_sim
 exec scripts/lib/simulation.py --program "$BATON_BIN/baton_sim" "${arguments[@]}"

@@ -1,6 +1,6 @@
 // What a program says to a person on standard error, apart from its log. Everything goes through
 // visible(), so a name or reason in a message can neither control the terminal nor forge a line.
-// scripts/check_purity.py finds code that prints by itself.
+// scripts/lint/check_purity.py finds code that prints by itself.
 #pragma once
 
 #include <string_view>

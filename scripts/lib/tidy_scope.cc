@@ -1,4 +1,4 @@
-// A plugin for clang-tidy that spares it the libraries. scripts/tidy.py builds and loads it.
+// A plugin for clang-tidy that spares it the libraries. scripts/lint/tidy.py builds and loads it.
 //
 // clang-tidy parses and examines all that a unit includes, and drops the findings in other files
 // afterwards. With this plugin it examines only the files named by -fplugin-arg-scope-FILE, and the

@@ -1,4 +1,4 @@
-# Damage to the files of a store; scripts/damage.sh runs all of it, the tests a sample.
+# Damage to the files of a store; scripts/dev damage runs all of it, the tests a sample.
 if(NOT TARGET baton::center_service OR NOT TARGET baton::manager_service)
   return()
 endif()

@@ -2,7 +2,7 @@
 // at startup or on reading, or be noticed by the other daemons as an older state. `baton fsck` must
 // find whatever startup finds.
 //
-// This runs a sample by default (see sweep.h); scripts/damage.sh runs every case.
+// This runs a sample by default (see sweep.h); scripts/dev damage runs every case.
 #include <iostream>
 #include <string>
 #include <vector>

@@ -24,7 +24,7 @@ bool is_wanted(const std::string& name, std::size_t number) {
   return only == nullptr || name.find(only) != std::string::npos;
 }
 
-// scripts/every_step.sh parses and sums the second line.
+// scripts/dev every-step parses and sums the second line.
 void print_table(const std::string& what, const Figures& figures, double seconds) {
   std::printf(
       "every step    scenarios operations     reads   crashes    nested    errors read errors "

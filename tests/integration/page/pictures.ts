@@ -1,4 +1,4 @@
-// Takes the screenshots of the docs. scripts/pictures.sh starts the demonstration, and passes the address of its page.
+// Takes the screenshots of the docs. scripts/dev pictures starts the demonstration, and passes the address of its page.
 import { execFileSync } from "node:child_process";
 import { setTimeout as pause } from "node:timers/promises";
 import { launch } from "./browser";

@@ -1,5 +1,5 @@
 if(BATON_SANITIZE STREQUAL thread)
-  set(left_out "~[vfork]")  # see scripts/tsan.sh
+  set(left_out "~[vfork]")  # see scripts/dev tsan
 endif()
 baton_add_test(NAME exec_test KIND unit LIBRARIES baton::exec ARGUMENTS ${left_out}
   SOURCES

@@ -69,7 +69,7 @@ void expect_right_or_named(const Made& made, const sim::SimDisk& damaged) {
 TEST_CASE("a bit flipped in the index or the footer of a table is named, or does no harm") {
   const Made made = make_table();
   const std::string& whole = made.disk.find(made.table)->data;
-  // scripts/damage.sh tries all of them.
+  // scripts/dev damage tries all of them.
   constexpr std::size_t kStep = 7;
   for (std::size_t bit = index_begin(whole) * 8; bit < whole.size() * 8; bit += kStep) {
     sim::SimDisk damaged = made.disk.copy();

@@ -1,7 +1,7 @@
-#!/usr/bin/env bash
+# shellcheck shell=bash
 # Injects overlapping process, network and disk faults, and checks the answers that clients got.
 #
-#   scripts/faults.sh [--seconds S] [--seed N] [--only KIND,...] [--rate N] [--heal-seconds S] [--keep DIR]
+#   scripts/dev faults [--seconds S] [--seed N] [--only KIND,...] [--rate N] [--heal-seconds S] [--keep DIR]
 #
 # Runs a center, three managers and their clients in separate network namespaces, with data on small ext4 disks. The
 # seed determines a plan of periods with a random subset of faults, a quarter of them quiet: kill, pause, partition,
@@ -13,16 +13,7 @@
 # promise was broken, or the run proves nothing (a kind never happened, nothing succeeded). 3: something was left
 # behind. 77 with "skipped: why": the machine cannot do it. BATON_BIN names a folder of binaries to use instead of
 # building.
-set -euo pipefail
-if [[ "${1:-}" == -h || "${1:-}" == --help ]]; then
-  sed -n '2,/^[^#]/{s/^# \{0,1\}//p}' "$0"
-  exit 0
-fi
-cd "$(dirname "${BASH_SOURCE[0]}")/.."
-# shellcheck source=scripts/lib/release.sh
-source scripts/lib/release.sh
-# shellcheck source=scripts/lib/rig.sh
-source scripts/lib/rig.sh
+
 require_rig
 use_release_binaries baton_judge
 run_in_rig tests/rig/fault_run.py "$@"

@@ -1,17 +1,9 @@
-#!/usr/bin/env bash
+# shellcheck shell=bash
 # Makes every screenshot in the docs again, from a demonstration cluster of its own. Takes about two minutes.
 #
 #   BATON_BIN   a folder of binaries to use instead of building
-set -euo pipefail
-if [[ $# != 0 ]]; then
-  sed -n '2,/^[^#]/{s/^# \{0,1\}//p}' "$0"
-  [[ "$1" == -h || "$1" == --help ]] && exit 0 || exit 2
-fi
-cd "$(dirname "${BASH_SOURCE[0]}")/.."
-# shellcheck source=scripts/lib/packages.sh
-source scripts/lib/packages.sh
-# shellcheck source=scripts/lib/release.sh
-source scripts/lib/release.sh
+
+[[ $# == 0 ]] || usage_error "this command takes no arguments"
 install_packages pictures
 use_release_binaries
 

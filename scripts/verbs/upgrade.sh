@@ -1,27 +1,17 @@
-#!/usr/bin/env bash
+# shellcheck shell=bash
 # Rehearses an upgrade under load: an older Baton runs, the daemons change to today's one at a time, go back, go forward
 # again, and the upgrade is finalized. Clients of both versions work all the while. From 0.3.0 on, the cluster has the
 # daemons of three machines: three centers, and three managers with three copies.
 #
-#   scripts/upgrade.sh OLD_REF      a release such as 0.3.0, or any commit
+#   scripts/dev upgrade OLD_REF      a release such as 0.3.0, or any commit
 #
 # OLD_REF is built once from git history, into ${XDG_CACHE_HOME:-~/.cache}/baton/releases. Exit 1 if a request failed, or
 # a task was lost or done twice. BATON_BIN names a folder of today's binaries to use instead of building.
-set -euo pipefail
-if [[ "${1:-}" == -h || "${1:-}" == --help ]]; then
-  sed -n '2,/^[^#]/{s/^# \{0,1\}//p}' "$0"
-  exit 0
-fi
+
 if [[ $# != 1 || -z "$1" ]]; then
-  echo "error: name one release or commit, as in: scripts/upgrade.sh 0.3.0" >&2
+  echo "error: name one release or commit, as in: scripts/dev upgrade 0.3.0" >&2
   exit 2
 fi
-[[ -z "${BATON_BIN:-}" ]] || BATON_BIN="$(realpath "$BATON_BIN")"
-cd "$(dirname "${BASH_SOURCE[0]}")/.."
-# shellcheck source=scripts/lib/old_programs.sh
-source scripts/lib/old_programs.sh
-# shellcheck source=scripts/lib/release.sh
-source scripts/lib/release.sh
 
 old="${1#v}"
 if [[ " ${RELEASES[*]} " != *" $old "* ]]; then
@@ -36,4 +26,4 @@ if [[ " ${RELEASES[*]} " != *" $old "* ]]; then
 fi
 build_programs_of "$old"
 use_release_binaries
-BATON_OLD_BIN="$(programs_of "$old")" PYTHONDONTWRITEBYTECODE=1 exec tests/integration/releases/upgrade_under_load.py
+BATON_OLD_BIN="$(programs_of "$old")" exec tests/integration/releases/upgrade_under_load.py

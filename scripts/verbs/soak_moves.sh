@@ -1,7 +1,7 @@
-#!/usr/bin/env bash
+# shellcheck shell=bash
 # Grows a real cluster from three managers to five, replaces every machine in turn and takes backups, all under mixed load.
 #
-#   scripts/soak_moves.sh [--minutes 30] [--rate 200] [--keep]
+#   scripts/dev soak-moves [--minutes 30] [--rate 200] [--keep]
 #
 # Machines are alternately drained, and killed and repaired. One is replaced every two minutes, but at least five in all, so
 # a short run can take longer than --minutes. During each step a backup is taken, which is then restored and checked.
@@ -9,14 +9,6 @@
 #
 # Ends with one line of JSON. Exits 1 if anything was lost or completed twice, or if a backup lacks what was confirmed before it.
 # The data is in TMPDIR. BATON_BIN names a folder of binaries to use instead of building.
-set -euo pipefail
-if [[ " $* " == *" -h "* || " $* " == *" --help "* ]]; then
-  sed -n '2,/^[^#]/{s/^# \{0,1\}//p}' "$0"
-  exit 0
-fi
-[[ -z "${BATON_BIN:-}" ]] || BATON_BIN="$(realpath "$BATON_BIN")"
-cd "$(dirname "${BASH_SOURCE[0]}")/.."
-# shellcheck source=scripts/lib/release.sh
-source scripts/lib/release.sh
+
 use_release_binaries
-PYTHONDONTWRITEBYTECODE=1 exec tests/integration/moves/soak.py "$@"
+exec tests/integration/moves/soak.py "$@"

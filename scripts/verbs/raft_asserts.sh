@@ -1,17 +1,12 @@
-#!/usr/bin/env bash
+# shellcheck shell=bash
 # Runs the Raft driver's tests and the simulation against C-Raft with its asserts and ASan; Debian's library has neither.
 #
-#   scripts/raft_asserts.sh [--seeds A..B] [--only test|sim] [--library-only | --build-only | --no-build]
+#   scripts/dev raft-asserts [--seeds A..B] [--only test|sim] [--library-only | --build-only | --no-build]
 #
 # Gets the source of the installed C-Raft from the machine's own Debian mirror, without changing apt's sources, and compiles
 # it into ~/.cache/baton/raft. Builds preset ci with it in build/raft-asserts. Then runs raft_test, and baton_sim with 3 and
 # with 5 centers over the seeds (1..100). Exits 1 if one of them fails, and 77 if the source cannot be had.
-set -euo pipefail
-if [[ "${1:-}" == -h || "${1:-}" == --help ]]; then
-  sed -n '2,/^[^#]/{s/^# \{0,1\}//p}' "$0"
-  exit 0
-fi
-cd "$(dirname "${BASH_SOURCE[0]}")/.."
+
 seeds=1..100 only="" step=all tree=build/raft-asserts
 while [[ $# -gt 0 ]]; do
   case "$1 ${2:-}" in
@@ -25,15 +20,6 @@ while [[ $# -gt 0 ]]; do
   esac
   shift
 done
-# shellcheck source=scripts/lib/packages.sh
-source scripts/lib/packages.sh
-# shellcheck source=scripts/lib/sources.sh
-source scripts/lib/sources.sh
-
-skip() {
-  echo "skipped: $1"
-  exit 77
-}
 
 # Compiles all but libuv's part and the test fixture. The installed header keeps the structs as Baton sees them.
 build_library() (
@@ -61,7 +47,7 @@ if [[ $step == --no-build ]]; then
   [[ -e "$library" ]] || skip "there is no C-Raft with asserts; a run without --no-build makes it, or says why it cannot"
 else
   mkdir -p "$cache"
-  [[ "$library" -nt scripts/raft_asserts.sh ]] || build_library
+  [[ "$library" -nt scripts/verbs/raft_asserts.sh ]] || build_library
   echo "C-Raft with asserts: $library"
   [[ $step != --library-only ]] || exit 0
   cmake --preset ci -B "$tree" --log-level=WARNING "-DBATON_RAFT_LIBRARY=$library"

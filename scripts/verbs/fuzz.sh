@@ -1,10 +1,10 @@
-#!/usr/bin/env bash
+# shellcheck shell=bash
 # Fuzzes one part of Baton, or all of them one after the other, with libFuzzer under ASan and UBSan.
 #
-#   scripts/fuzz.sh TARGET SECONDS      one of the targets of tests/fuzz
-#   scripts/fuzz.sh all SECONDS         each target for SECONDS
-#   scripts/fuzz.sh --list              their names
-#   scripts/fuzz.sh --build-only TARGET|all, and then --no-build TARGET|all SECONDS: the same in two steps
+#   scripts/dev fuzz TARGET SECONDS      one of the targets of tests/fuzz
+#   scripts/dev fuzz all SECONDS         each target for SECONDS
+#   scripts/dev fuzz --list              their names
+#   scripts/dev fuzz --build-only TARGET|all, and then --no-build TARGET|all SECONDS: the same in two steps
 #
 # Installs what is missing, builds the preset fuzz, begins with the seeds in tests/fuzz/corpus/TARGET and with
 # what earlier runs have found (kept in build/fuzz/corpus/TARGET), and ends with one line of figures per target.
@@ -12,12 +12,6 @@
 # fix, add it to the target's corpus as regression-WHAT, so that every build runs it.
 #
 # BATON_FUZZ_FLAGS: more flags for libFuzzer, such as "-only_ascii=1".
-set -euo pipefail
-if [[ "${1:-}" == -h || "${1:-}" == --help ]]; then
-  sed -n '2,/^[^#]/{s/^# \{0,1\}//p}' "$0"
-  exit 0
-fi
-cd "$(dirname "${BASH_SOURCE[0]}")/.."
 
 mapfile -t targets < <(sed -n 's/^baton_add_fuzz_target(\([a-z_]*\).*/\1/p' tests/fuzz/CMakeLists.txt)
 if [[ "${1:-}" == --list ]]; then
@@ -30,7 +24,7 @@ case "${1:-}" in
   --no-build) step=run && shift ;;
 esac
 if [[ $# -ne 2 || ! "$2" =~ ^[1-9][0-9]*$ ]]; then
-  echo "usage: scripts/fuzz.sh TARGET|all SECONDS   (--help for more)" >&2
+  echo "usage: scripts/dev fuzz TARGET|all SECONDS   (--help for more)" >&2
   exit 2
 fi
 if [[ "$1" != all ]]; then
@@ -43,8 +37,6 @@ fi
 seconds="$2"
 
 if [[ $step != run ]]; then
-  # shellcheck source=scripts/lib/packages.sh
-  source scripts/lib/packages.sh
   install_packages build build-tests run
   cmake --preset fuzz --log-level=WARNING
   scripts/lib/build.py build/fuzz "${targets[@]/#/fuzz_}"

@@ -1,23 +1,17 @@
-#!/usr/bin/env bash
+# shellcheck shell=bash
 # Builds the wheel of packages/python and the npm archive of packages/js, and prints their paths. Publishes neither.
 #
-#   scripts/client_packages.sh [DIR]      default: build/packages
+#   scripts/dev client-packages [DIR]      default: build/packages
 #
 # It builds in a temporary copy, so the source tree stays as it is. npm needs a network, or its cache.
-set -euo pipefail
-if [[ "${1:-}" == -h || "${1:-}" == --help ]]; then
-  sed -n '2,/^[^#]/{s/^# \{0,1\}//p}' "$0"
-  exit 0
-fi
+
 if [[ $# -gt 1 || "${1:-}" == -* ]]; then
-  echo "usage: scripts/client_packages.sh [DIR]" >&2
+  echo "usage: scripts/dev client-packages [DIR]" >&2
   exit 2
 fi
-root="$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)"
-out="$(realpath -m "${1:-$root/build/packages}")"
+root="$PWD"
+out="$(cd "$CALLED_IN" && realpath -m "${1:-$root/build/packages}")"
 mkdir -p "$out"
-# shellcheck source=scripts/lib/packages.sh
-source "$root/scripts/lib/packages.sh"
 install_packages wheel
 install_node
 

@@ -1,20 +1,15 @@
-#!/usr/bin/env bash
+# shellcheck shell=bash
 # Damages each file of a manager's and a center's directory in one way at a time, opens the store, reads everything and
 # counts the outcomes. It flips each bit and swaps each pair of sectors or blocks in the first 64 KiB, truncates to each
 # length there and in the last 4 KiB, deletes the file, and restores each earlier version.
 #
-#   scripts/damage.sh [--stride N] [--seed S] [--fsck N]
+#   scripts/dev damage [--stride N] [--seed S] [--fsck N]
 #
 # --stride N tries every Nth case (default 1). --fsck N also runs the checks of `baton fsck` on every Nth of those
 # (default 16; 0: none). Prints a table per daemon: kind of file, kind of damage, tried, detected, harmless, missed.
 # Exit 1 when any was missed. A full run takes hours of CPU time. Installs what is missing and builds release.
 # BATON_BIN names a folder of binaries to use instead of building.
-set -euo pipefail
-if [[ "${1:-}" == -h || "${1:-}" == --help ]]; then
-  sed -n '2,/^[^#]/{s/^# \{0,1\}//p}' "$0"
-  exit 0
-fi
-cd "$(dirname "${BASH_SOURCE[0]}")/.."
+
 export BATON_DAMAGE_STRIDE=1 BATON_DAMAGE_SEED=0 BATON_DAMAGE_FSCK=16
 while [[ $# -gt 0 ]]; do
   case "$1" in
@@ -28,8 +23,6 @@ while [[ $# -gt 0 ]]; do
   esac
   shift 2
 done
-# shellcheck source=scripts/lib/release.sh
-source scripts/lib/release.sh
 use_release_binaries damage_test
 # Limit memory to catch a reader that trusts a damaged length.
 ulimit -v $((2 << 20))

@@ -1,7 +1,7 @@
-#!/usr/bin/env bash
+# shellcheck shell=bash
 # Repeatedly cuts the power of running daemons and checks what they recover.
 #
-#   scripts/power_cut.sh [--seconds S] [--cuts N] [--seed N] [--mode together|alone] [--filesystem ext4|xfs|both]
+#   scripts/dev power-cut [--seconds S] [--cuts N] [--seed N] [--mode together|alone] [--filesystem ext4|xfs|both]
 #                        [--rate N] [--no-control] [--keep DIR]
 #
 # Runs a center and three managers under load, with their data on disk images. An instantaneous copy of an image
@@ -16,16 +16,7 @@
 # left behind. 77 with "skipped: why": the machine cannot do it (root, loop devices, XFS with reflink). Everything
 # is in memory and in namespaces; nothing else on the machine is touched. BATON_BIN names a folder of binaries to
 # use instead of building.
-set -euo pipefail
-if [[ "${1:-}" == -h || "${1:-}" == --help ]]; then
-  sed -n '2,/^[^#]/{s/^# \{0,1\}//p}' "$0"
-  exit 0
-fi
-cd "$(dirname "${BASH_SOURCE[0]}")/.."
-# shellcheck source=scripts/lib/release.sh
-source scripts/lib/release.sh
-# shellcheck source=scripts/lib/rig.sh
-source scripts/lib/rig.sh
+
 require_rig
 use_release_binaries baton_judge
 run_in_rig tests/rig/power_cut.py "$@"

@@ -1,29 +1,18 @@
-#!/usr/bin/env bash
+# shellcheck shell=bash
 # Runs a command in a clone of this checkout's last commit, on a Debian that has only its base system and git.
 #
-#   scripts/fresh.sh scripts/run.sh                    on Debian 12
-#   SUITE=trixie scripts/fresh.sh scripts/run.sh       on Debian 13
-#   scripts/fresh.sh 'scripts/run.sh && scripts/test.sh'
+#   scripts/dev fresh scripts/run.sh                    on Debian 12
+#   SUITE=trixie scripts/dev fresh scripts/run.sh       on Debian 13
+#   scripts/dev fresh 'scripts/run.sh && scripts/test.sh'
 #
 # That system sees none of this machine's packages, caches or builds. It shares the network, and uses the same sources
 # for apt and npm. The base system is kept in ~/.cache/baton/fresh. KEEP=1 also keeps the system that the command ran on.
 #
 # Exits with the command's code, or with 77 and "skipped: why" if this machine cannot do it. It needs root.
-set -euo pipefail
-if [[ $# != 1 || "$1" == -h || "$1" == --help ]]; then
-  sed -n '2,/^[^#]/{s/^# \{0,1\}//p}' "$0"
-  exit $(($# == 1 ? 0 : 2))
-fi
-cd "$(dirname "${BASH_SOURCE[0]}")/.."
-# shellcheck source=scripts/lib/packages.sh
-source scripts/lib/packages.sh
+
+[[ $# == 1 ]] || usage_error "give one command, in quotes if it has several words"
 suite="${SUITE:-bookworm}"
 base="${XDG_CACHE_HOME:-$HOME/.cache}/baton/fresh/$suite.tar"
-
-skip() {
-  echo "skipped: $1"
-  exit 77
-}
 
 make_base_system() {
   local own_suite address

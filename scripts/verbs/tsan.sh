@@ -1,20 +1,15 @@
-#!/usr/bin/env bash
+# shellcheck shell=bash
 # Builds preset `tsan` (ThreadSanitizer) and runs the tests with it: a data race fails the test that met it.
 #
-#   scripts/tsan.sh [CTEST ARGUMENTS]     for example: scripts/tsan.sh -R integration
-#   scripts/tsan.sh --build-only [CTEST ARGUMENTS], and then --no-build [CTEST ARGUMENTS]: the same in two steps
+#   scripts/dev tsan [CTEST ARGUMENTS]     for example: scripts/dev tsan -R integration
+#   scripts/dev tsan --build-only [CTEST ARGUMENTS], and then --no-build [CTEST ARGUMENTS]: the same in two steps
 #
 # Ends with ctest's summary and its exit code. The preset leaves out three labels: `models` and `checks`, which run no
 # threads of ours (spin; the tree itself and helpers in Python), and `slow`, which injects faults for minutes;
 # `BATON_BIN=$PWD/build/tsan/bin scripts/exactly_once.sh` runs such faults. Nothing is suppressed. Debian's
 # libraries are not instrumented, but their locks are still seen. That is not enough for LevelDB, so its source is
 # fetched from the machine's own Debian mirror and compiled. A run first names what ThreadSanitizer breaks.
-set -euo pipefail
-if [[ "${1:-}" == -h || "${1:-}" == --help ]]; then
-  sed -n '2,/^[^#]/{s/^# \{0,1\}//p}' "$0"
-  exit 0
-fi
-cd "$(dirname "${BASH_SOURCE[0]}")/.."
+
 step=both
 case "${1:-}" in
   --build-only) step=build && shift ;;
@@ -29,7 +24,7 @@ build_leveldb() (
   work="$leveldb/source-$version"
   mkdir -p "$work"
   ln -sf "$work/libleveldb.so" "$leveldb/libleveldb.so.1d"
-  [[ ! "$work/libleveldb.so" -nt scripts/tsan.sh ]] || exit 0
+  [[ ! "$work/libleveldb.so" -nt scripts/verbs/tsan.sh ]] || exit 0
   cd "$work"
   [[ -d db ]] || download_source leveldb "$version" >&2
   tar -xf leveldb_*.orig.tar.* --strip-components=1
@@ -41,10 +36,6 @@ build_leveldb() (
 )
 
 if [[ $step != run ]]; then
-  # shellcheck source=scripts/lib/packages.sh
-  source scripts/lib/packages.sh
-  # shellcheck source=scripts/lib/sources.sh
-  source scripts/lib/sources.sh
   install_packages build build-tests test package archive image
   install_node
   build_leveldb

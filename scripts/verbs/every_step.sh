@@ -1,7 +1,7 @@
-#!/usr/bin/env bash
+# shellcheck shell=bash
 # Checks that confirmed data survives a crash or an I/O error at every file operation.
 #
-#   scripts/every_step.sh [--stride N] [--seed N] [--jobs N] [--only payload|ledger|log|leveldb|trio] [--scenario TEXT]
+#   scripts/dev every-step [--stride N] [--seed N] [--jobs N] [--only payload|ledger|log|leveldb|trio] [--scenario TEXT]
 #
 # Repeats the scenarios of tests/recovery for both stores and a whole cluster. At each file operation it injects a kill,
 # a power cut, and each kind of I/O error, once or permanently. For the stores it also interrupts each step of the
@@ -12,12 +12,7 @@
 # Installs what is missing and builds release. Prints a table and the first violations of each process. Exit 1 when
 # a promise was broken, or when no scenario has such a name. BATON_BIN names a folder of binaries to use instead of
 # building.
-set -euo pipefail
-if [[ "${1:-}" == -h || "${1:-}" == --help ]]; then
-  sed -n '2,/^[^#]/{s/^# \{0,1\}//p}' "$0"
-  exit 0
-fi
-cd "$(dirname "${BASH_SOURCE[0]}")/.."
+
 stride=1 seed=1 jobs=$(nproc) only='' scenario=''
 while (($# > 0)); do
   case "$1" in
@@ -42,8 +37,6 @@ if [[ ! "$jobs" =~ ^[1-9][0-9]*$ ]]; then
   exit 2
 fi
 
-# shellcheck source=scripts/lib/release.sh
-source scripts/lib/release.sh
 use_release_binaries store_recovery_test trio_recovery_test
 
 export BATON_RECOVERY_STRIDE=$stride BATON_RECOVERY_SEED=$seed BATON_RECOVERY_ONLY=$scenario

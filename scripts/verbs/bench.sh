@@ -1,0 +1,7 @@
+# shellcheck shell=bash
+# Runs a benchmark of bench/, or lists them.
+#
+#   scripts/dev bench [NAME [ARGUMENT...]]
+#   scripts/dev bench NAME --help
+
+exec_python bench "$@"
