@@ -2,7 +2,7 @@
 """Checks that clocks, randomness, fsync, threads, sleeps and printing are used only in their one home.
 
 Everything else gets them through a seam (Loop, Worker, Env, a seed), so that the simulator can stand in
-for the world. Run: scripts/check_purity.py [ROOT]. Prints file:line: problem; exits 1 when it found any.
+for the world. Run: scripts/lint/check_purity.py [ROOT]. Prints file:line: problem; exits 1 when it found any.
 """
 import re
 import sys
@@ -85,7 +85,7 @@ def problems(root):
 
 
 if __name__ == "__main__":
-    found = list(problems(Path(sys.argv[1] if len(sys.argv) > 1 else Path(__file__).parent.parent).resolve()))
+    found = list(problems(Path(sys.argv[1] if len(sys.argv) > 1 else Path(__file__).resolve().parents[2]).resolve()))
     if found:
         print("\n".join(found))
     sys.exit(1 if found else 0)

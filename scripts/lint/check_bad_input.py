@@ -3,7 +3,7 @@
 
 A row's first column is its id, B1, B2, ...; a test function in tests/integration/python_client begins with it:
 `def B7_delays_and_timeouts`. Two rows may share an id when one test proves both. Run:
-scripts/check_bad_input.py [ROOT]. Exits 1 with a line for each that is missing.
+scripts/lint/check_bad_input.py [ROOT]. Exits 1 with a line for each that is missing.
 """
 import re
 import sys
@@ -39,7 +39,7 @@ def problems(root):
 
 
 def main():
-    root = Path(sys.argv[1] if len(sys.argv) > 1 else Path(__file__).resolve().parents[1])
+    root = Path(sys.argv[1] if len(sys.argv) > 1 else Path(__file__).resolve().parents[2])
     found = list(problems(root))
     for problem in found:
         print(problem)

@@ -21,8 +21,8 @@ from dataclasses import dataclass
 from functools import cache
 from pathlib import Path
 
-LIB = Path(__file__).resolve().parent / "lib"
-sys.path.insert(0, str(LIB))
+HERE = Path(__file__).resolve().parent
+sys.path.insert(0, str(HERE))
 from releases import RELEASES
 from tidy_changes import Lines, changed_lines, has_commit, whole, why_history_is_missing
 from tidy_units import Source, all_reached, carrier_of, changed_since_digest, digest_of, pack, sources_of
@@ -30,7 +30,7 @@ from tidy_units import Source, all_reached, carrier_of, changed_since_digest, di
 SKIPPED = 77
 RELEASE = RELEASES[-1].commit
 TIDY, COMPILER, CLANG_HEADERS = "clang-tidy-19", "clang++-19", Path("/usr/lib/llvm-19/include")
-PLUGIN = Source(LIB / "tidy_scope.cc", ("-std=c++20", f"-isystem{CLANG_HEADERS}"))
+PLUGIN = Source(HERE / "tidy_scope.cc", ("-std=c++20", f"-isystem{CLANG_HEADERS}"))
 # Code that was written against a release is kept as it was.
 FROZEN = "tests/integration/releases/"
 CACHE = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache") / "baton/tidy"
@@ -50,7 +50,7 @@ class Job:
 @cache
 def tools_digest() -> str:
     version = subprocess.run([TIDY, "--version"], capture_output=True, text=True, check=True).stdout.partition("Host CPU")[0]
-    return digest(version, *map(digest_of, (Path(__file__), LIB / "tidy_units.py", PLUGIN.path)))
+    return digest(version, *map(digest_of, (Path(__file__), HERE / "tidy_units.py", PLUGIN.path)))
 
 
 def digest(*parts: object) -> str:
@@ -170,7 +170,7 @@ def main() -> int:
     parser.add_argument("files", nargs="*", type=Path, metavar="FILE", help="check all lines of these instead")
     parser.add_argument("--since", metavar="COMMIT", help="compare with this commit instead of the newest release")
     parser.add_argument("--cache", type=Path, default=CACHE, metavar="DIR", help="where results are kept (%(default)s)")
-    parser.add_argument("--root", type=Path, default=LIB.parents[1], help=argparse.SUPPRESS)
+    parser.add_argument("--root", type=Path, default=HERE.parents[1], help=argparse.SUPPRESS)
     options = parser.parse_intermixed_args()
     root, build = options.root.resolve(), options.build.resolve()
     if not (build / "compile_commands.json").exists():

@@ -85,7 +85,7 @@ def refreshed(page: str, tables: list[Table]) -> str:
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--check", action="store_true", help="change nothing; exit 1 if the page is out of date")
-    parser.add_argument("root", nargs="?", type=Path, default=Path(__file__).resolve().parents[1], help="the checkout")
+    parser.add_argument("root", nargs="?", type=Path, default=Path(__file__).resolve().parents[2], help="the checkout")
     arguments = parser.parse_args()
     page = arguments.root / PAGE
     old = page.read_text(encoding="utf-8")
@@ -93,7 +93,7 @@ def main() -> None:
     if new == old:
         return
     if arguments.check:
-        sys.exit(f"{PAGE} differs from the proto files: edit their comments, then run scripts/protocol_tables.py")
+        sys.exit(f"{PAGE} differs from the proto files: edit their comments, then run scripts/dev protocol-tables")
     page.write_text(new, encoding="utf-8")
 
 

@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 """Lints every C++, Python and shell file, tests too, and checks the types of the Python that is no test: strictly in packages/.
 
-Run: scripts/lint.py [ROOT]. It takes all files that git does not ignore, committed or not, so it needs no history.
+Run: scripts/lint/lint.py [ROOT]. It takes all files that git does not ignore, committed or not, so it needs no history.
 Prints what the tools say; exits 1 when one found anything, 77 when a tool or the checkout is missing.
 """
 import re
@@ -55,4 +55,4 @@ def main(root: Path) -> int:
 
 
 if __name__ == "__main__":
-    sys.exit(main(Path(sys.argv[1]) if len(sys.argv) > 1 else Path(__file__).resolve().parents[1]))
+    sys.exit(main(Path(sys.argv[1]) if len(sys.argv) > 1 else Path(__file__).resolve().parents[2]))

@@ -13,7 +13,7 @@ import sys
 from collections import Counter
 from pathlib import Path
 
-ROOT = Path(__file__).resolve().parent.parent
+ROOT = Path(__file__).resolve().parents[2]
 GENERATED = re.compile(r"^<!-- generated: ([^\n]+) -->\n(?:(?!^<!-- generated: ).)*?^<!-- end generated -->$", re.M | re.S)
 
 
@@ -38,7 +38,7 @@ def refresh(folder: Path, sections: dict[str, str], check: bool) -> list[str]:
         old = page.read_text()
         new = GENERATED.sub(filled, old)
         if new != old and check:
-            problems.append(f"{page} is out of date: run scripts/reference.py")
+            problems.append(f"{page} is out of date: run scripts/dev reference")
         elif new != old:
             page.write_text(new)
     problems += [f"nothing generates `{name}`: remove it from its page" for name in places if name not in sections]

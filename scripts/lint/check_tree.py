@@ -4,7 +4,7 @@
 Headers start with a comment and have a guard, no file contains a machine-specific path, text ends
 with a newline, scripts are executable, and links, their anchors and the paths that pages name resolve.
 
-Run: scripts/check_tree.py [ROOT]. Prints file:line: problem and exits 1 on any finding. Exits 77
+Run: scripts/lint/check_tree.py [ROOT]. Prints file:line: problem and exits 1 on any finding. Exits 77
 with a note if ROOT is not a git checkout."""
 import re
 import stat
@@ -94,7 +94,7 @@ def problems(root, names):
 
 
 if __name__ == "__main__":
-    root = Path(sys.argv[1] if len(sys.argv) > 1 else Path(__file__).parent.parent).resolve()
+    root = Path(sys.argv[1] if len(sys.argv) > 1 else Path(__file__).resolve().parents[2]).resolve()
     names = tracked(str(root))
     if names is None:
         print("skipped: not a git checkout")
