@@ -69,7 +69,7 @@ LAYERS = {
     "programs/baton/outbox": (("programs/baton", "programs/node", "client", "gateway", "gateway/http", "common/base", "common/net",
                                "common/daemon"), ()),
 }
-NO_LAYER = ("tests/", "examples/", "build/")  # may include everything
+NO_LAYER = ("tests/", "bench/", "examples/", "build/")  # may include everything
 PRODUCT = ("common/", "center/", "manager/", "backup/", "client/", "agent/", "gateway/", "programs/")
 # Only these may use Asio, so that everything else also runs in the simulator.
 ASIO_HOMES = re.compile(r"(common/net|gateway)/asio_|common/daemon/|programs/baton/|agent/exec/"
@@ -80,7 +80,7 @@ GENERATED = ("version.h", "openapi.h", "amqp_methods.h")
 
 def layer_of(path):
     """The longest layer name that is a folder prefix of `path`; None where no layer owns it."""
-    names = [name for name in [*LAYERS, "proto", "tests"] if path.startswith(name + "/")]
+    names = [name for name in [*LAYERS, "proto", "tests", "bench"] if path.startswith(name + "/")]
     return max(names, key=len, default=None)
 
 

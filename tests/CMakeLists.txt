@@ -83,9 +83,10 @@ function(baton_add_test)
 endfunction()
 
 # Each folder lists its own tests.
-foreach(folder support unit scenarios model formats judge sim recovery damage fuzz integration rig bench)
+foreach(folder support unit scenarios model formats judge sim recovery damage fuzz integration rig)
   add_subdirectory(${folder})
 endforeach()
+add_subdirectory(../bench "${PROJECT_BINARY_DIR}/bench")  # from here, because it is compiled as test code is
 
 add_custom_target(baton_for_scripts DEPENDS baton_product baton_judge baton_load baton_python_proto)
 add_subdirectory(last)

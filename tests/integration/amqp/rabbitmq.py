@@ -12,7 +12,7 @@ from tests.integration.amqp.doors import channel_at
 from tests.integration.cases import skip
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[3] / "scripts/lib"))
-from peers.systems import RabbitMq
+from bench.lib.systems import RabbitMq
 
 
 def answers(url: str) -> bool:

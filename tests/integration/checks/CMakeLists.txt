@@ -23,7 +23,6 @@ baton_add_script_test(NAME protocol_tables_finds SCRIPT protocol_tables_test.py 
 baton_add_script_test(NAME reference SCRIPT ../../../scripts/reference.py KIND checks NEEDS baton_for_scripts ARGUMENTS --check)
 baton_add_script_test(NAME reference_finds SCRIPT reference_test.py KIND checks)
 baton_add_script_test(NAME campaign SCRIPT campaign_test.py KIND checks)
-baton_add_script_test(NAME instructions SCRIPT instructions_test.py KIND checks)
 baton_add_script_test(NAME ccache SCRIPT ccache_test.py KIND checks)
 baton_add_script_test(NAME system_upgrade SCRIPT system_upgrade_test.py KIND checks)
 baton_add_script_test(NAME run_tests SCRIPT run_tests_test.py KIND checks)

@@ -10,7 +10,7 @@ from tests.integration.manual.reader import Reader, run
 from tests.integration.postgres.postgres_server import PROGRAMS
 
 sys.path += [str(ROOT / "scripts/lib"), str(ROOT / "tests/integration/postgres")]
-from peers.systems import RabbitMq  # noqa: E402  (the path must be set first)
+from bench.lib.systems import RabbitMq  # noqa: E402  (the path must be set first)
 
 DECLARE_SHOP = "channel.exchange_declare('shop', durable=True)"
 PUBLISH_ORDER = "channel.basic_publish('shop', 'order', b'17 EUR')"

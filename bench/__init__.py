@@ -1,0 +1,1 @@
+"""The benchmarks. `scripts/dev bench` lists and runs them."""

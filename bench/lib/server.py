@@ -1,0 +1,153 @@
+"""A server under test: its processes, its temporary folder, and what they use."""
+import os
+import re
+import shutil
+import signal
+import socket
+import subprocess
+import tempfile
+import time
+from contextlib import ExitStack, suppress
+from pathlib import Path
+from typing import Any, Self
+
+from scripts.lib.demo_cluster import birth_of, uninterrupted, wait_until
+
+HOST = "127.0.0.1"
+
+
+class BenchError(Exception):
+    """An error whose message is shown to the user."""
+
+
+def free_ports(count: int) -> list[int]:
+    with ExitStack() as stack:
+        ports = [stack.enter_context(socket.create_server((HOST, 0))).getsockname()[1] for _ in range(count)]
+    return ports
+
+
+def family_of(pid: int) -> list[int]:
+    """The process and its descendants."""
+    family = [pid]
+    with suppress(OSError):
+        for thread in os.listdir(f"/proc/{pid}/task"):
+            for child in Path(f"/proc/{pid}/task/{thread}/children").read_text().split():
+                family += family_of(int(child))
+    return family
+
+
+def cpu_seconds_of(pid: int) -> float:
+    """Includes children that have ended."""
+    try:
+        fields = Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split()
+        own = time.clock_gettime(~pid << 3 | 2)  # what clock_getcpuclockid() returns; finer than the ticks of /proc
+    except OSError:
+        return 0
+    return own + (int(fields[13]) + int(fields[14])) / os.sysconf("SC_CLK_TCK")
+
+
+class Server:
+    """Runs inside a `with` block, and leaves nothing behind."""
+
+    adapter = ""  # of baton_load
+    title = ""
+    package = ""
+    confirmed = ""  # what a confirm promises
+    usage = ""
+    synced = True
+    relay = 0  # the process of an emulated network, whose work is not the server's
+    crash_signal = signal.SIGKILL
+    scratch: tuple[str, ...] = ()  # beginnings of the names of files that are no cost of a waiting task
+
+    def __enter__(self) -> Self:
+        self.processes: list[subprocess.Popen[bytes]] = []
+        self.ports = free_ports(7)
+        self.address = f"{HOST}:{self.ports[0]}"
+        self.folder = Path(tempfile.mkdtemp(prefix="baton-bench-"))
+        try:
+            self.prepare()
+            self.launch()
+        except BaseException:
+            self.__exit__()
+            raise
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        with uninterrupted():
+            self.crash()
+            shutil.rmtree(self.folder, ignore_errors=True)
+
+    def prepare(self) -> None:
+        """Runs before the first launch."""
+
+    def launch(self) -> None:
+        """Starts the processes. It need not wait, because baton_load does."""
+        raise NotImplementedError
+
+    def check(self) -> None:
+        """Raises BenchError if the server has failed in a way that its clients need not notice."""
+
+    def forget(self, queue: str) -> None:
+        """Removes a drained queue that would cause work later."""
+
+    def backlog_figures(self) -> dict[str, float]:
+        """What the server itself says about the cost of its backlog."""
+        return {}
+
+    def version(self) -> str:
+        return subprocess.run(["dpkg-query", "-W", "-f", "${Version}", self.package], capture_output=True, text=True, check=False).stdout
+
+    def spawn(self, *command: object, variables: dict[str, str] | None = None, **options: Any) -> subprocess.Popen[bytes]:
+        environment = {"PATH": "/usr/sbin:/usr/bin:/bin", "LC_ALL": "C.UTF-8", "HOME": str(self.folder), **(variables or {})}
+        with open(self.folder / "output", "ab") as log, uninterrupted():
+            self.processes.append(subprocess.Popen(list(map(str, command)), stdin=subprocess.DEVNULL, stdout=log, stderr=log,
+                                                   cwd=self.folder, env=environment, start_new_session=True, **options))
+        return self.processes[-1]
+
+    def output(self) -> str:
+        return (self.folder / "output").read_text(errors="replace")
+
+    def pids(self) -> list[int]:
+        return [pid for process in self.processes if process.poll() is None for pid in family_of(process.pid)]
+
+    def crash(self) -> None:
+        """Ends all processes without letting them save anything."""
+        births = {pid: birth for pid in self.pids() if (birth := birth_of(pid))}
+
+        def alive() -> list[int]:
+            return [pid for pid, birth in births.items() if birth_of(pid) == birth]
+
+        for number in (self.crash_signal, signal.SIGKILL):
+            for pid in alive():
+                with suppress(ProcessLookupError):
+                    os.kill(pid, number)
+            wait_until(lambda: not alive(), 10)
+        while self.processes:
+            self.processes.pop().wait()
+
+    def cpu_seconds(self) -> float:
+        return sum(cpu_seconds_of(pid) for pid in self.pids() if pid != self.relay)
+
+    def memory_bytes(self) -> int:
+        """Resident memory without files and shared buffers. A forked child would count the same pages again."""
+        status = "".join(Path(f"/proc/{process.pid}/status").read_text() for process in self.processes if process.poll() is None)
+        return 1024 * sum(map(int, re.findall(r"RssAnon:\s*(\d+)", status)))
+
+    def disk_bytes(self) -> int:
+        total = 0
+        for folder, folders, files in os.walk(self.folder):
+            folders[:] = [name for name in folders if not name.startswith(self.scratch)]
+            for name in files:
+                with suppress(FileNotFoundError):
+                    total += 0 if name.startswith(self.scratch) else 512 * os.stat(f"{folder}/{name}").st_blocks
+        return total
+
+    def settle(self) -> None:
+        """Waits up to 3 s for background work to end, so that it does not slow the next run."""
+        for _ in range(60):
+            before = self.cpu_seconds()
+            time.sleep(0.05)
+            if self.cpu_seconds() - before < 0.005:
+                break
+        if not self.synced:
+            subprocess.run(["sync", "--file-system", self.folder], check=False)
