@@ -2,7 +2,7 @@
 """Checks that each row of docs/reference/protocol-fields.md, "Bad input", has a test named after it, and vice versa.
 
 A row's first column is its id, B1, B2, ...; a test function in tests/integration/python_client begins with it:
-`def B7_delays_and_timeouts`. Two rows may share an id when one test proves both. Run:
+`def test_B7_delays_and_timeouts`. Two rows may share an id when one test proves both. Run:
 scripts/lint/check_bad_input.py [ROOT]. Exits 1 with a line for each that is missing.
 """
 import re
@@ -13,7 +13,7 @@ PAGE = "docs/reference/protocol-fields.md"
 SECTION = "## Bad input"
 ROW = re.compile(r"^\| (\S+) \|", re.M)
 ID = re.compile(r"B[1-9]\d*")
-TEST = re.compile(r"^def (B[1-9]\d*)_\w+\(\)", re.M)
+TEST = re.compile(r"^def test_(B[1-9]\d*)_\w+\(", re.M)
 
 
 def problems(root):
@@ -29,7 +29,7 @@ def problems(root):
         if not ID.fullmatch(row):
             yield f"{PAGE}: '{row}' is no id of a row: B and a number"
         elif row not in tests:
-            yield f"{PAGE}: row {row} has no test: tests/integration/python_client has no function {row}_..."
+            yield f"{PAGE}: row {row} has no test: tests/integration/python_client has no function test_{row}_..."
     if not rows:
         yield f"{PAGE}: '{SECTION}' has no rows"
     for name in sorted(set(tests) - set(rows)):

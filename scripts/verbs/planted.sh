@@ -10,4 +10,4 @@
 
 mapfile -t programs < <(sed -n 's/^Program: \([^ ]*\).*/\1/p' tests/planted/*.patch | sort -u)
 use_release_binaries baton_sim "${programs[@]}"
-exec tests/planted/plant.py --mend --kept --update --build "${BATON_BIN%/bin}" "$@"
+exec_python tests.planted.plant --mend --kept --update --build "${BATON_BIN%/bin}" "$@"

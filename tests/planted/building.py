@@ -10,7 +10,7 @@ from collections.abc import Iterator
 from functools import cache
 from pathlib import Path
 
-from patches import ROOT, Broken, Bug
+from tests.planted.patches import ROOT, Broken, Bug
 
 # Optimising a unit takes much longer than running the seed that finds its bug.
 FAST_OPTIONS = ["-O0", "-g0", "-w"]

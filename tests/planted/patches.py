@@ -6,7 +6,7 @@ import subprocess
 from collections.abc import Iterator
 from pathlib import Path
 
-from mending import CannotMend, mend
+from tests.planted.mending import CannotMend, mend
 
 FOLDER = Path(__file__).resolve().parent
 ROOT = FOLDER.parent.parent

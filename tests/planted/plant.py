@@ -1,4 +1,3 @@
-#!/usr/bin/python3
 """Plants known bugs, one at a time, and checks that the tests find them.
 
 Each tests/planted/NAME.patch is one bug; see "Planted bugs" in docs/internals/simulation.md. Needs an up-to-date build of baton_sim
@@ -11,9 +10,9 @@ import tempfile
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-from building import plant
-from patches import Broken, Bug, all_bugs, problems_of
-from searching import Result, Simulation, search_tests, stop
+from tests.planted.building import plant
+from tests.planted.patches import Broken, Bug, all_bugs, problems_of
+from tests.planted.searching import Result, Simulation, search_tests, stop
 
 ALL_SEEDS = (1, 1 << 40)
 

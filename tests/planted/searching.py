@@ -9,7 +9,7 @@ from dataclasses import dataclass, field
 from functools import cache
 from pathlib import Path
 
-from patches import Broken
+from tests.planted.patches import Broken
 
 SEEDS_PER_RUN = 20  # after a crash, these run again one by one
 # CPU seconds after which a run counts as an endless loop.

@@ -1,21 +1,19 @@
-#!/usr/bin/python3
 """The product's build uses no library, header or program that the packages of [build] do not bring.
 
-Usage: build_packages_test.py BUILD, a tree in which the product is built. It tells which headers the sources include.
+The tree in which the product was built tells which headers the sources include.
 All else comes from configuring preset release, as scripts/run.sh does. npm is left out, since the build goes on without it.
 """
 import os
 import re
 import shutil
 import subprocess
-import sys
-import tempfile
-import unittest
 from collections import defaultdict
 from pathlib import Path
 
-ROOT = Path(__file__).resolve().parents[3]
-BUILT = Path(sys.argv[1]).resolve()
+import pytest
+
+from tests.harness.paths import BUILD, ROOT
+
 PATH = "/usr/bin:/bin"
 # CMake takes LLVM's tools where they are installed, and otherwise binutils'. It also does without the others.
 OPTIONAL = re.compile(r"CMAKE_(ADDR2LINE|AR|DLLTOOL|NM|OBJCOPY|OBJDUMP|RANLIB|READELF|STRIP|CXX_COMPILER_\w+)|PKG_CONFIG_EXECUTABLE")
@@ -56,33 +54,33 @@ def files_used(build):
     for name in set(re.findall(r" -l(\S+)", commands)):
         files.update(output_of("clang++-19", f"-print-file-name=lib{name}.{kind}").strip() for kind in ("so", "a"))
     # Ninja lists only the objects that this tree has too, so none of the tests.
-    shutil.copy(BUILT / ".ninja_deps", build)
+    shutil.copy(BUILD / ".ninja_deps", build)
     files.update(re.findall(r"(?m)^    (/.*)(?<!ignorelist\.txt)$", output_of("ninja", "-C", build, "-t", "deps")))
     files -= {path for name, path in found if OPTIONAL.fullmatch(name)}
     # A link such as libfoo.so is in another package than the file that it points to, so only its folder is resolved.
     paths = {Path(file).parent.resolve() / Path(file).name for file in files if file.startswith("/") and os.path.exists(file)}
-    return {path for path in paths if not any(path.is_relative_to(own) for own in (ROOT, BUILT, build))}
+    return {path for path in paths if not any(path.is_relative_to(own) for own in (ROOT, BUILD.resolve(), build))}
 
 
-class BuildPackages(unittest.TestCase):
-    @classmethod
-    def setUpClass(cls):
-        with tempfile.TemporaryDirectory(prefix="baton-test-") as build:
-            cls.used = files_used(Path(build).resolve())
-        cls.listed = set(output_of("bash", "-c", "source scripts/lib/packages.sh; packages_for build").split())
-
-    def lacking(self, packages):
-        brought = set(output_of("dpkg-query", "-L", *with_dependencies(packages), check=False).splitlines())
-        # Debian 12 lists some files under /bin and /lib, which are links into /usr.
-        return sorted(file for file in map(str, self.used) if not {file, file.removeprefix("/usr")} & brought)
-
-    def test_the_listed_packages_bring_all_that_the_build_uses(self):
-        self.assertEqual(self.lacking(self.listed)[:20], [], "add their packages to [build] in scripts/packages.txt")
-
-    def test_a_package_that_is_not_listed_is_noticed(self):
-        lacking = self.lacking(self.listed - {"libleveldb-dev", "libcli11-dev", "protobuf-compiler", "libraft-dev"})
-        self.assertLessEqual({"db.h", "App.hpp", "protoc", "libraft.a"}, {Path(file).name for file in lacking})
+@pytest.fixture(scope="module")
+def used(tmp_path_factory):
+    return files_used(tmp_path_factory.mktemp("build"))
 
 
-if __name__ == "__main__":
-    unittest.main(argv=sys.argv[:1])
+def listed():
+    return set(output_of("bash", "-c", "source scripts/lib/packages.sh; packages_for build").split())
+
+
+def lacking(used, packages):
+    brought = set(output_of("dpkg-query", "-L", *with_dependencies(packages), check=False).splitlines())
+    # Debian 12 lists some files under /bin and /lib, which are links into /usr.
+    return sorted(file for file in map(str, used) if not {file, file.removeprefix("/usr")} & brought)
+
+
+def test_the_listed_packages_bring_all_that_the_build_uses(used):
+    assert lacking(used, listed())[:20] == [], "add their packages to [build] in scripts/packages.txt"
+
+
+def test_a_package_that_is_not_listed_is_noticed(used):
+    files = lacking(used, listed() - {"libleveldb-dev", "libcli11-dev", "protobuf-compiler", "libraft-dev"})
+    assert {"db.h", "App.hpp", "protoc", "libraft.a"} <= {Path(file).name for file in files}

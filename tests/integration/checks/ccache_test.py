@@ -1,14 +1,13 @@
-#!/usr/bin/python3
 """Two copies of a small project with Baton's options share one ccache, for units of several sources too."""
 import os
+import re
 import shutil
 import subprocess
-import sys
-import tempfile
-import unittest
-from pathlib import Path
 
-ROOT = Path(__file__).resolve().parents[3]
+import pytest
+
+from tests.harness.paths import ROOT
+
 FILES = {
     "CMakeLists.txt": """cmake_minimum_required(VERSION 3.25)
 project(small CXX)
@@ -20,35 +19,29 @@ add_executable(small part/main.cc part/name.cc)
 }
 
 
-class SharedCache(unittest.TestCase):
-    def run_in(self, tree, *command):
-        environment = os.environ | {"CCACHE_DIR": str(tree.parent / "cache")}
-        return subprocess.run(command, cwd=tree, env=environment, stdout=subprocess.PIPE, text=True, check=True).stdout
-
-    def built(self, tree):
-        shutil.copytree(ROOT / "cmake", tree / "cmake")
-        (tree / "part").mkdir()
-        for name, text in FILES.items():
-            (tree / name).write_text(text)
-        self.run_in(tree, "cmake", "-G", "Ninja", "-B", "build/ci", "-DCMAKE_CXX_COMPILER=clang++-19", "-DCMAKE_UNITY_BUILD=ON")
-        self.run_in(tree, "ninja", "-C", "build/ci")
-        return tree
-
-    def test_a_second_tree_compiles_nothing_until_it_differs(self):
-        folder = Path(self.enterContext(tempfile.TemporaryDirectory(prefix="baton-test-")))
-        self.built(folder / "first")
-        second = self.built(folder / "second & last")
-        self.assertRegex(self.run_in(second, "ccache", "--print-stats"), r"(?m)^direct_cache_hit\s+1$")
-        self.assertEqual(self.run_in(second, "build/ci/bin/small"), "part/name.cc\n")
-        self.assertIn("no work to do", self.run_in(second, "ninja", "-C", "build/ci"))
-
-        (second / "part/name.cc").write_text('const char* name() { return "changed"; }\n')
-        self.run_in(second, "ninja", "-C", "build/ci")
-        self.assertEqual(self.run_in(second, "build/ci/bin/small"), "changed\n")
+def run_in(tree, *command):
+    environment = os.environ | {"CCACHE_DIR": str(tree.parent / "cache")}
+    return subprocess.run(command, cwd=tree, env=environment, stdout=subprocess.PIPE, text=True, check=True).stdout
 
 
-if __name__ == "__main__":
-    if not shutil.which("ccache"):
-        print("skipped: needs ccache")
-        sys.exit(77)
-    unittest.main()
+def built(tree):
+    shutil.copytree(ROOT / "cmake", tree / "cmake")
+    (tree / "part").mkdir()
+    for name, text in FILES.items():
+        (tree / name).write_text(text)
+    run_in(tree, "cmake", "-G", "Ninja", "-B", "build/ci", "-DCMAKE_CXX_COMPILER=clang++-19", "-DCMAKE_UNITY_BUILD=ON")
+    run_in(tree, "ninja", "-C", "build/ci")
+    return tree
+
+
+@pytest.mark.skipif(not shutil.which("ccache"), reason="needs ccache")
+def test_a_second_tree_compiles_nothing_until_it_differs(tmp_path):
+    built(tmp_path / "first")
+    second = built(tmp_path / "second & last")
+    assert re.search(r"(?m)^direct_cache_hit\s+1$", run_in(second, "ccache", "--print-stats"))
+    assert run_in(second, "build/ci/bin/small") == "part/name.cc\n"
+    assert "no work to do" in run_in(second, "ninja", "-C", "build/ci")
+
+    (second / "part/name.cc").write_text('const char* name() { return "changed"; }\n')
+    run_in(second, "ninja", "-C", "build/ci")
+    assert run_in(second, "build/ci/bin/small") == "changed\n"

@@ -1,20 +1,15 @@
-#!/usr/bin/python3
 """Each check in scripts/ reports violations at the right line and accepts correct files."""
 import subprocess
 import sys
-import tempfile
-import unittest
-from pathlib import Path
 
-SCRIPTS = Path(__file__).resolve().parents[3] / "scripts"
+import pytest
+
 GOOD_HEADER = "// A thing.\n#pragma once\n"
 
 
-class Tree(unittest.TestCase):
-    def setUp(self):
-        self.folder = tempfile.TemporaryDirectory(prefix="baton_checks_")
-        self.addCleanup(self.folder.cleanup)
-        self.root = Path(self.folder.name)
+class Tree:
+    def __init__(self, folder):
+        self.root = folder
         subprocess.run(["git", "init", "-q", self.root], check=True)
         for layer in ("common/base", "center/core", "manager/core", "client"):
             (self.root / layer).mkdir(parents=True)
@@ -26,194 +21,223 @@ class Tree(unittest.TestCase):
 
     def run_check(self, name):
         subprocess.run(["git", "-C", self.root, "add", "-A"], check=True)
-        done = subprocess.run([SCRIPTS / f"check_{name}.py", self.root], capture_output=True, text=True, check=False)
-        self.assertEqual(done.stderr, "")
+        module = "scripts.check_layers" if name == "layers" else f"scripts.lint.check_{name}"
+        done = subprocess.run([sys.executable, "-m", module, self.root], capture_output=True, text=True, check=False)
+        assert done.stderr == ""
         return done.returncode, done.stdout
 
     def assert_found(self, check, place):
         code, text = self.run_check(check)
-        self.assertEqual(code, 1, text)
-        self.assertIn(place, text)
+        assert code == 1, text
+        assert place in text
 
     def assert_clean(self, check):
-        self.assertEqual(self.run_check(check), (0, ""))
+        assert self.run_check(check) == (0, "")
 
 
-class Layers(Tree):
-    def test_a_clean_tree_is_silent(self):
-        self.write("center/core/a.h", GOOD_HEADER + '#include <vector>\n#include "common/base/status.h"\n')
-        self.assert_clean("layers")
-
-    def test_a_core_may_not_include_its_service(self):
-        self.write("center/core/a.h", GOOD_HEADER + '#include "center/service/center_node.h"\n')
-        self.assert_found("layers", "center/core/a.h:3:")
-
-    def test_center_and_manager_do_not_know_each_other(self):
-        self.write("manager/service/a.cc", '#include "center/core/ledger.h"\n')
-        self.assert_found("layers", "manager/service/a.cc:1:")
-
-    def test_files_of_a_core_may_not_depend_on_each_other(self):
-        self.write("center/core/a.cc", '#include "center/core/b.h"\n')
-        self.write("center/core/b.cc", '#include "center/core/a.h"\n')
-        self.assert_found("layers", "center/core/a.cc:1: circular")
-
-    def test_a_circle_is_found_in_any_sub_folder_of_the_product(self):
-        for folder in ("center/core/tables", "client/consumer", "common/net", "programs/baton/kit/deeper"):
-            self.write(f"{folder}/a.cc", f'#include "{folder}/b.h"\n')
-            self.write(f"{folder}/b.cc", f'#include "{folder}/a.h"\n')
-            self.assert_found("layers", f"{folder}/a.cc:1: circular")
-
-    def test_sub_folders_may_not_depend_on_each_other_through_different_files(self):
-        self.write("center/core/tasks/a.cc", '#include "center/core/tables/b.h"\n')
-        self.assert_clean("layers")
-        self.write("center/core/tables/c.cc", '#include "center/core/tasks/d.h"\n')
-        self.assert_found("layers", "circular dependency: center/core/tables/ includes tasks/ (center/core/tables/c.cc:1)")
-
-    def test_a_header_is_not_the_folder_of_its_name(self):
-        self.write("client/producer/a.cc", '#include "client/producer.h"\n')
-        self.write("client/facades.cc", '#include "client/producer/a.h"\n')
-        self.assert_clean("layers")
-
-    def test_nothing_includes_the_programs(self):
-        self.write("client/a.cc", '#include "programs/baton/kit/output.h"\n')
-        self.assert_found("layers", "client/a.cc:1:")
-
-    def test_nothing_includes_tests(self):
-        self.write("client/a.cc", '#include "tests/support/builders.h"\n')
-        self.assert_found("layers", "client/a.cc:1:")
-
-    def test_a_service_does_not_know_asio(self):
-        self.write("center/service/a.cc", "#include <boost/asio/post.hpp>\n")
-        self.assert_found("layers", "center/service/a.cc:1:")
-
-    def test_a_library_belongs_to_its_layers(self):
-        self.write("manager/core/a.cc", "#include <leveldb/db.h>\n")
-        self.assert_found("layers", "manager/core/a.cc:1:")
-
-    def test_a_header_is_named_by_its_path_from_the_root(self):
-        self.write("client/a.cc", '#include "session.h"\n')
-        self.assert_found("layers", "client/a.cc:1:")
-
-    def test_a_new_folder_must_get_a_layer(self):
-        self.write("common/fancy/a.h", GOOD_HEADER)
-        self.assert_found("layers", "common/fancy/a.h:1:")
+@pytest.fixture
+def tree(tmp_path):
+    return Tree(tmp_path)
 
 
-class Purity(Tree):
-    def test_words_in_comments_are_no_use(self):
-        self.write("client/a.cc", "// no steady_clock::now here\n/* std::thread\n fsync( */ int a;\n")
-        self.assert_clean("purity")
-
-    def test_a_clock_outside_its_home(self):
-        self.write("client/a.cc", "\nauto t = std::chrono::steady_clock::now();\n")
-        self.assert_found("purity", "client/a.cc:2: the real clock")
-
-    def test_a_clock_at_home(self):
-        self.write("common/net/asio_loop.cc", "auto t = std::chrono::steady_clock::now();\n")
-        self.assert_clean("purity")
-
-    def test_randomness_fsync_threads_and_sleeping(self):
-        for text, what in (("std::random_device d;", "randomness"), ("fdatasync(fd);", "fsync"),
-                           ("std::thread t;", "threads"), ("usleep(5);", "sleeping"),
-                           ('std::fprintf(stderr, "%s", name);', "printing")):
-            self.write("manager/service/a.cc", text + "\n")
-            self.assert_found("purity", f"manager/service/a.cc:1: {what}")
-
-    def test_unordered_order_in_a_core(self):
-        self.write("center/core/a.h", "std::unordered_map<int, int> a_;\n")
-        self.assert_found("purity", "center/core/a.h:1:")
-        self.write("center/core/a.h", "std::unordered_map<int, int> a_;  // lookups only, never iterated\n")
-        self.assert_clean("purity")
-
-    def test_a_sleep_in_a_unit_test(self):
-        self.write("tests/unit/a_test.cc", "std::this_thread::sleep_for(1s);\n")
-        self.assert_found("purity", "tests/unit/a_test.cc:1:")
+def test_a_clean_tree_is_silent(tree):
+    tree.write("center/core/a.h", GOOD_HEADER + '#include <vector>\n#include "common/base/status.h"\n')
+    tree.assert_clean("layers")
 
 
-class Habits(Tree):
-    def test_a_clean_tree_is_silent(self):
-        self.write("client/a.h", GOOD_HEADER)
-        self.assert_clean("tree")
-
-    def test_a_rule_number_in_a_comment(self):
-        self.write("client/a.cc", "int a;  // R24\n")
-        self.assert_found("tree", "client/a.cc:1: give the reason")
-
-    def test_a_header_without_a_guard(self):
-        self.write("client/a.h", "// A thing.\nint a;\n")
-        self.assert_found("tree", "client/a.h:2:")
-
-    def test_a_header_without_an_opening_comment(self):
-        self.write("client/a.h", "#pragma once\n")
-        self.assert_found("tree", "client/a.h:1:")
-
-    def test_a_folder_of_one_machine(self):
-        self.write("README.md", "see\n/" + "home/somebody/baton\n")
-        self.assert_found("tree", "README.md:2:")
-
-    def test_a_script_that_cannot_be_run(self):
-        self.write("scripts/a.py", "#!/usr/bin/python3\n")
-        self.assert_found("tree", "scripts/a.py:1:")
-
-    def test_a_page_that_points_nowhere(self):
-        self.write("docs/a.md", "See [this](../client/a.h#part), [that](https://example.org) and `client/a.h`.\n")
-        self.write("client/a.h", GOOD_HEADER)
-        self.assert_clean("tree")
-        self.write("docs/a.md", "text\nSee [this](gone.md).\n")
-        self.assert_found("tree", "docs/a.md:2: links to gone.md")
-        self.write("docs/a.md", "Look at `client/gone.h`.\n")
-        self.assert_found("tree", "docs/a.md:1: names client/gone.h")
-        self.write("docs/a.md", "Look into `client/gone`.\n")
-        self.assert_found("tree", "docs/a.md:1: names client/gone,")
-
-    def test_a_link_to_a_heading_that_is_gone(self):
-        self.write("docs/b.md", '# B\n## 2. `ls` | show\n<a id="own"></a>\n```sh\n# comment\n```\n')
-        self.write("docs/a.md", "# Top\n[one](b.md#2-ls--show), [two](b.md#own), [three](#top)\n")
-        self.assert_clean("tree")
-        for link in ("b.md#comment", "#own"):
-            self.write("docs/a.md", f"[it]({link})\n")
-            self.assert_found("tree", f"docs/a.md:1: links to {link}, but")
-
-    def test_a_comment_that_names_a_page_that_is_gone(self):
-        self.write("client/a.cc", "// See " + "docs/a.md.\n")
-        self.assert_found("tree", "client/a.cc:1: names " + "docs/a.md")
-        self.write("docs/a.md", "text\n")
-        self.assert_clean("tree")
-
-    def test_no_newline_at_the_end(self):
-        self.write("a.md", "text")
-        self.assert_found("tree", "a.md:1:")
+def test_a_core_may_not_include_its_service(tree):
+    tree.write("center/core/a.h", GOOD_HEADER + '#include "center/service/center_node.h"\n')
+    tree.assert_found("layers", "center/core/a.h:3:")
 
 
-class BadInput(Tree):
-    PAGE = "# The protocol\n\n## Bad input\n\n| Row | Where |\n|---|---|\n| B1 | a |\n| B2 | b |\n"
-    TESTS = "def B1_one():\n    pass\n\n\ndef B2_two():\n    pass\n"
-
-    def write_both(self, page, tests):
-        self.write("docs/reference/protocol-fields.md", page)
-        self.write("tests/integration/python_client/values_test.py", tests)
-
-    def test_rows_with_tests_are_silent(self):
-        self.write_both(self.PAGE, self.TESTS)
-        self.assert_clean("bad_input")
-
-    def test_a_row_without_a_test(self):
-        self.write_both(self.PAGE + "| B3 | c |\n", self.TESTS)
-        self.assert_found("bad_input", "row B3 has no test")
-
-    def test_a_row_without_an_id(self):
-        self.write_both(self.PAGE + "| `priority` | c |\n", self.TESTS)
-        self.assert_found("bad_input", "'`priority`' is no id")
-
-    def test_a_test_without_a_row(self):
-        self.write_both(self.PAGE, self.TESTS + "\n\ndef B4_four():\n    pass\n")
-        self.assert_found("bad_input", "B4_... proves no row")
-
-    def test_a_page_without_the_table(self):
-        self.write_both("# The protocol\n", self.TESTS)
-        self.assert_found("bad_input", "there is no section")
+def test_center_and_manager_do_not_know_each_other(tree):
+    tree.write("manager/service/a.cc", '#include "center/core/ledger.h"\n')
+    tree.assert_found("layers", "manager/service/a.cc:1:")
 
 
-if __name__ == "__main__":
-    sys.dont_write_bytecode = True
-    unittest.main(verbosity=1)
+def test_files_of_a_core_may_not_depend_on_each_other(tree):
+    tree.write("center/core/a.cc", '#include "center/core/b.h"\n')
+    tree.write("center/core/b.cc", '#include "center/core/a.h"\n')
+    tree.assert_found("layers", "center/core/a.cc:1: circular")
+
+
+def test_a_circle_is_found_in_any_sub_folder_of_the_product(tree):
+    for folder in ("center/core/tables", "client/consumer", "common/net", "programs/baton/kit/deeper"):
+        tree.write(f"{folder}/a.cc", f'#include "{folder}/b.h"\n')
+        tree.write(f"{folder}/b.cc", f'#include "{folder}/a.h"\n')
+        tree.assert_found("layers", f"{folder}/a.cc:1: circular")
+
+
+def test_sub_folders_may_not_depend_on_each_other_through_different_files(tree):
+    tree.write("center/core/tasks/a.cc", '#include "center/core/tables/b.h"\n')
+    tree.assert_clean("layers")
+    tree.write("center/core/tables/c.cc", '#include "center/core/tasks/d.h"\n')
+    tree.assert_found("layers", "circular dependency: center/core/tables/ includes tasks/ (center/core/tables/c.cc:1)")
+
+
+def test_a_header_is_not_the_folder_of_its_name(tree):
+    tree.write("client/producer/a.cc", '#include "client/producer.h"\n')
+    tree.write("client/facades.cc", '#include "client/producer/a.h"\n')
+    tree.assert_clean("layers")
+
+
+def test_nothing_includes_the_programs(tree):
+    tree.write("client/a.cc", '#include "programs/baton/kit/output.h"\n')
+    tree.assert_found("layers", "client/a.cc:1:")
+
+
+def test_nothing_includes_tests(tree):
+    tree.write("client/a.cc", '#include "tests/support/builders.h"\n')
+    tree.assert_found("layers", "client/a.cc:1:")
+
+
+def test_a_service_does_not_know_asio(tree):
+    tree.write("center/service/a.cc", "#include <boost/asio/post.hpp>\n")
+    tree.assert_found("layers", "center/service/a.cc:1:")
+
+
+def test_a_library_belongs_to_its_layers(tree):
+    tree.write("manager/core/a.cc", "#include <leveldb/db.h>\n")
+    tree.assert_found("layers", "manager/core/a.cc:1:")
+
+
+def test_a_header_is_named_by_its_path_from_the_root(tree):
+    tree.write("client/a.cc", '#include "session.h"\n')
+    tree.assert_found("layers", "client/a.cc:1:")
+
+
+def test_a_new_folder_must_get_a_layer(tree):
+    tree.write("common/fancy/a.h", GOOD_HEADER)
+    tree.assert_found("layers", "common/fancy/a.h:1:")
+
+
+def test_words_in_comments_are_no_use(tree):
+    tree.write("client/a.cc", "// no steady_clock::now here\n/* std::thread\n fsync( */ int a;\n")
+    tree.assert_clean("purity")
+
+
+def test_a_clock_outside_its_home(tree):
+    tree.write("client/a.cc", "\nauto t = std::chrono::steady_clock::now();\n")
+    tree.assert_found("purity", "client/a.cc:2: the real clock")
+
+
+def test_a_clock_at_home(tree):
+    tree.write("common/net/asio_loop.cc", "auto t = std::chrono::steady_clock::now();\n")
+    tree.assert_clean("purity")
+
+
+def test_randomness_fsync_threads_and_sleeping(tree):
+    for text, what in (("std::random_device d;", "randomness"), ("fdatasync(fd);", "fsync"),
+                       ("std::thread t;", "threads"), ("usleep(5);", "sleeping"),
+                       ('std::fprintf(stderr, "%s", name);', "printing")):
+        tree.write("manager/service/a.cc", text + "\n")
+        tree.assert_found("purity", f"manager/service/a.cc:1: {what}")
+
+
+def test_unordered_order_in_a_core(tree):
+    tree.write("center/core/a.h", "std::unordered_map<int, int> a_;\n")
+    tree.assert_found("purity", "center/core/a.h:1:")
+    tree.write("center/core/a.h", "std::unordered_map<int, int> a_;  // lookups only, never iterated\n")
+    tree.assert_clean("purity")
+
+
+def test_a_sleep_in_a_unit_test(tree):
+    tree.write("tests/unit/a_test.cc", "std::this_thread::sleep_for(1s);\n")
+    tree.assert_found("purity", "tests/unit/a_test.cc:1:")
+
+
+def test_a_tree_that_keeps_the_conventions_is_silent(tree):
+    tree.write("client/a.h", GOOD_HEADER)
+    tree.assert_clean("tree")
+
+
+def test_a_rule_number_in_a_comment(tree):
+    tree.write("client/a.cc", "int a;  // R24\n")
+    tree.assert_found("tree", "client/a.cc:1: give the reason")
+
+
+def test_a_header_without_a_guard(tree):
+    tree.write("client/a.h", "// A thing.\nint a;\n")
+    tree.assert_found("tree", "client/a.h:2:")
+
+
+def test_a_header_without_an_opening_comment(tree):
+    tree.write("client/a.h", "#pragma once\n")
+    tree.assert_found("tree", "client/a.h:1:")
+
+
+def test_a_folder_of_one_machine(tree):
+    tree.write("README.md", "see\n/" + "home/somebody/baton\n")
+    tree.assert_found("tree", "README.md:2:")
+
+
+def test_a_script_that_cannot_be_run(tree):
+    tree.write("scripts/a.py", "#!/usr/bin/python3\n")
+    tree.assert_found("tree", "scripts/a.py:1:")
+
+
+def test_a_page_that_points_nowhere(tree):
+    tree.write("docs/a.md", "See [this](../client/a.h#part), [that](https://example.org) and `client/a.h`.\n")
+    tree.write("client/a.h", GOOD_HEADER)
+    tree.assert_clean("tree")
+    tree.write("docs/a.md", "text\nSee [this](gone.md).\n")
+    tree.assert_found("tree", "docs/a.md:2: links to gone.md")
+    tree.write("docs/a.md", "Look at `client/gone.h`.\n")
+    tree.assert_found("tree", "docs/a.md:1: names client/gone.h")
+    tree.write("docs/a.md", "Look into `client/gone`.\n")
+    tree.assert_found("tree", "docs/a.md:1: names client/gone,")
+
+
+def test_a_link_to_a_heading_that_is_gone(tree):
+    tree.write("docs/b.md", '# B\n## 2. `ls` | show\n<a id="own"></a>\n```sh\n# comment\n```\n')
+    tree.write("docs/a.md", "# Top\n[one](b.md#2-ls--show), [two](b.md#own), [three](#top)\n")
+    tree.assert_clean("tree")
+    for link in ("b.md#comment", "#own"):
+        tree.write("docs/a.md", f"[it]({link})\n")
+        tree.assert_found("tree", f"docs/a.md:1: links to {link}, but")
+
+
+def test_a_comment_that_names_a_page_that_is_gone(tree):
+    tree.write("client/a.cc", "// See " + "docs/a.md.\n")
+    tree.assert_found("tree", "client/a.cc:1: names " + "docs/a.md")
+    tree.write("docs/a.md", "text\n")
+    tree.assert_clean("tree")
+
+
+def test_no_newline_at_the_end(tree):
+    tree.write("a.md", "text")
+    tree.assert_found("tree", "a.md:1:")
+
+
+PAGE = "# The protocol\n\n## Bad input\n\n| Row | Where |\n|---|---|\n| B1 | a |\n| B2 | b |\n"
+TESTS = "def test_B1_one():\n    pass\n\n\ndef test_B2_two():\n    pass\n"
+
+
+def write_both(tree, page, tests):
+    tree.write("docs/reference/protocol-fields.md", page)
+    tree.write("tests/integration/python_client/values_test.py", tests)
+
+
+def test_rows_with_tests_are_silent(tree):
+    write_both(tree, PAGE, TESTS)
+    tree.assert_clean("bad_input")
+
+
+def test_a_row_without_a_test(tree):
+    write_both(tree, PAGE + "| B3 | c |\n", TESTS)
+    tree.assert_found("bad_input", "row B3 has no test")
+
+
+def test_a_row_without_an_id(tree):
+    write_both(tree, PAGE + "| `priority` | c |\n", TESTS)
+    tree.assert_found("bad_input", "'`priority`' is no id")
+
+
+def test_a_test_without_a_row(tree):
+    write_both(tree, PAGE, TESTS + "\n\ndef test_B4_four():\n    pass\n")
+    tree.assert_found("bad_input", "B4_... proves no row")
+
+
+def test_a_page_without_the_table(tree):
+    write_both(tree, "# The protocol\n", TESTS)
+    tree.assert_found("bad_input", "there is no section")

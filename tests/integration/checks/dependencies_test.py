@@ -1,22 +1,25 @@
-#!/usr/bin/python3
-"""CMake accepts exactly the C-Raft that the driver was written for, and says where to get it.
-
-The arguments are the header and the library that the build has found.
-"""
+"""CMake accepts exactly the C-Raft that the driver was written for, and says where to get it."""
+import re
 import subprocess
-import sys
 import tempfile
-import unittest
 from pathlib import Path
 
-ROOT = Path(__file__).resolve().parents[3]
-RELEASE = Path(sys.argv[1]).read_text()
+import pytest
+
+from tests.harness.paths import ROOT, build_setting
+
 OTHERS = {
-    "no version": "",
-    "0.15.1": RELEASE.replace("RAFT_VERSION_MINOR 22", "RAFT_VERSION_MINOR 15"),
-    "0.22.2": RELEASE.replace("RAFT_VERSION_RELEASE 1", "RAFT_VERSION_RELEASE 2"),
-    "a later commit with the same number": RELEASE + "/* changed */\n",
+    "no version": lambda release: "",
+    "0.15.1": lambda release: release.replace("RAFT_VERSION_MINOR 22", "RAFT_VERSION_MINOR 15"),
+    "0.22.2": lambda release: release.replace("RAFT_VERSION_RELEASE 1", "RAFT_VERSION_RELEASE 2"),
+    "a later commit with the same number": lambda release: release + "/* changed */\n",
 }
+
+
+@pytest.fixture
+def release():
+    """The header that the build has found."""
+    return Path(build_setting("BATON_RAFT_INCLUDE"), "raft.h").read_text()
 
 
 def configure(header):
@@ -25,22 +28,18 @@ def configure(header):
         Path(folder, "CMakeLists.txt").write_text(
             f'cmake_minimum_required(VERSION 3.25)\nproject(small NONE)\ninclude("{ROOT}/cmake/BatonRaft.cmake")\n')
         return subprocess.run(["cmake", "-S", folder, "-B", f"{folder}/build", "-G", "Ninja", f"-DBATON_RAFT_INCLUDE={folder}",
-                               f"-DBATON_RAFT_LIBRARY={sys.argv[2]}"], capture_output=True, text=True, check=False)
+                               f"-DBATON_RAFT_LIBRARY={build_setting('BATON_RAFT_LIBRARY')}"],
+                              capture_output=True, text=True, check=False)
 
 
-class Dependencies(unittest.TestCase):
-    def test_any_other_c_raft_is_refused(self):
-        for name, header in OTHERS.items():
-            with self.subTest(name):
-                done = configure(header)
-                self.assertNotEqual(done.returncode, 0)
-                self.assertRegex(" ".join(done.stderr.split()), r"needs exactly the release 0\.22\.1.*bookworm-backports")
-
-    def test_the_release_is_accepted_however_it_was_configured(self):
-        for header in (RELEASE, RELEASE.replace("#define RAFT__LEGACY_\n", "#define RAFT__LEGACY_yes\n")):
-            done = configure(header)
-            self.assertEqual(done.returncode, 0, done.stderr)
+@pytest.mark.parametrize("name", OTHERS)
+def test_any_other_c_raft_is_refused(release, name):
+    done = configure(OTHERS[name](release))
+    assert done.returncode != 0
+    assert re.search(r"needs exactly the release 0\.22\.1.*bookworm-backports", " ".join(done.stderr.split()))
 
 
-if __name__ == "__main__":
-    unittest.main(argv=sys.argv[:1])
+def test_the_release_is_accepted_however_it_was_configured(release):
+    for header in (release, release.replace("#define RAFT__LEGACY_\n", "#define RAFT__LEGACY_yes\n")):
+        done = configure(header)
+        assert done.returncode == 0, done.stderr

@@ -1,10 +1,10 @@
-#!/usr/bin/python3
 """The manual keeps its shape: every page can be found, every block has a test, and no table hides a paragraph."""
 import re
-import unittest
-from pathlib import Path
 
-ROOT = Path(__file__).resolve().parents[3]
+import pytest
+
+from tests.harness.paths import ROOT
+
 DOCS = ROOT / "docs"
 README = ROOT / "README.md"
 
@@ -19,54 +19,57 @@ def prose(page):
     return re.sub(r"^ *```.*?^ *```", "", page.read_text(), flags=re.M | re.S)
 
 
-class Manual(unittest.TestCase):
-    def test_the_readme_has_at_most_900_words(self):
-        self.assertLessEqual(len(README.read_text().split()), 900)
-
-    def test_the_figures_of_the_readme_are_those_of_the_benchmarks(self):
-        measured = {word for page in pages("benchmarks") for word in page.read_text().split()}
-        rows = re.findall(r"^\|.*\| ([\d,.]+) \S+ \|.*: ([\d,.]+) ", README.read_text(), re.M)
-        self.assertTrue(rows)
-        self.assertEqual({figure for row in rows for figure in row} - measured, set())
-
-    def test_the_table_of_contents_lists_every_page(self):
-        contents = (DOCS / "README.md").read_text()
-        listed = pages("guides", "runbooks", "concepts", "reference", "internals")
-        self.assertEqual([page for page in listed if f"]({page.relative_to(DOCS)})" not in contents], [])
-
-    def test_a_reader_types_every_page_that_has_blocks(self):
-        """A Reader fails if it leaves a block out. demo/tutorial_test.py does the same for the tutorials."""
-        tests = "".join(script.read_text() for script in (ROOT / "tests/integration").glob("*/*_test.py"))
-        typed = [page for page in [README, *pages("guides", "runbooks")]
-                 if re.search(r"```(?!text)\w", page.read_text()) and not page.name.startswith("tutorial.")]
-        read = {ROOT / name for name in re.findall(r'(?:Reader\(|blocks_in\(\(ROOT / )"(.*?)"', tests)}
-        self.assertEqual(set(typed) - read, set())
-
-    def test_a_runbook_begins_with_the_signs_and_the_risk_and_ends_with_a_check(self):
-        for page in pages("runbooks"):
-            with self.subTest(page.name):
-                signs, risk, *_, check = re.findall(r"^## (.*)", prose(page), re.M)
-                self.assertEqual([signs, risk, check], ["What you see", "What can be lost", "Check that it worked"])
-                self.assertIn("\n1. ", prose(page))
-
-    def test_a_known_limit_says_when_it_happens_what_you_see_and_what_to_do(self):
-        entries = prose(DOCS / "known-limits.md").split("\n### ")[1:]
-        self.assertTrue(entries)
-        for entry in entries:
-            self.assertEqual(re.findall(r"^- \*\*(.*?):\*\*", entry, re.M), ["When", "What you see", "What to do"], entry)
-
-    def test_no_table_cell_outside_the_reference_has_more_than_40_words(self):
-        outside = [page for page in [*ROOT.glob("*.md"), *DOCS.rglob("*.md")] if not page.is_relative_to(DOCS / "reference")]
-        cells = [(page.name, cell) for page in outside for row in re.findall(r"^ *\|.*", prose(page), re.M) for cell in row.split("|")]
-        self.assertEqual([(name, cell) for name, cell in cells if len(cell.split()) > 40], [])
-
-    def test_only_the_guide_on_upgrading_speaks_of_feature_levels(self):
-        speaking = [page.name for page in pages("guides", "runbooks", "concepts") if re.search(r"\blevel \d", prose(page))]
-        self.assertEqual(speaking, ["upgrading.md"])
-
-    def test_the_pages_that_released_programs_name_still_lead_somewhere(self):
-        for name in "agents cli glossary http operations queues security topics tutorial".split():
-            self.assertIn(".md)", (DOCS / f"{name}.md").read_text())
+def test_the_readme_has_at_most_900_words():
+    assert len(README.read_text().split()) <= 900
 
 
-unittest.main()
+def test_the_figures_of_the_readme_are_those_of_the_benchmarks():
+    measured = {word for page in pages("benchmarks") for word in page.read_text().split()}
+    rows = re.findall(r"^\|.*\| ([\d,.]+) \S+ \|.*: ([\d,.]+) ", README.read_text(), re.M)
+    assert rows
+    assert {figure for row in rows for figure in row} - measured == set()
+
+
+def test_the_table_of_contents_lists_every_page():
+    contents = (DOCS / "README.md").read_text()
+    listed = pages("guides", "runbooks", "concepts", "reference", "internals")
+    assert [page for page in listed if f"]({page.relative_to(DOCS)})" not in contents] == []
+
+
+def test_a_reader_types_every_page_that_has_blocks():
+    """A Reader fails if it leaves a block out. demo/tutorial_test.py does the same for the tutorials."""
+    tests = "".join(script.read_text() for script in (ROOT / "tests/integration").glob("*/*_test.py"))
+    typed = [page for page in [README, *pages("guides", "runbooks")]
+             if re.search(r"```(?!text)\w", page.read_text()) and not page.name.startswith("tutorial.")]
+    read = {ROOT / name for name in re.findall(r'(?:Reader\(|blocks_in\(\(ROOT / )"(.*?)"', tests)}
+    assert set(typed) - read == set()
+
+
+@pytest.mark.parametrize("page", pages("runbooks"), ids=lambda page: page.name)
+def test_a_runbook_begins_with_the_signs_and_the_risk_and_ends_with_a_check(page):
+    signs, risk, *_, check = re.findall(r"^## (.*)", prose(page), re.M)
+    assert [signs, risk, check] == ["What you see", "What can be lost", "Check that it worked"]
+    assert "\n1. " in prose(page)
+
+
+def test_a_known_limit_says_when_it_happens_what_you_see_and_what_to_do():
+    entries = prose(DOCS / "known-limits.md").split("\n### ")[1:]
+    assert entries
+    for entry in entries:
+        assert re.findall(r"^- \*\*(.*?):\*\*", entry, re.M) == ["When", "What you see", "What to do"], entry
+
+
+def test_no_table_cell_outside_the_reference_has_more_than_40_words():
+    outside = [page for page in [*ROOT.glob("*.md"), *DOCS.rglob("*.md")] if not page.is_relative_to(DOCS / "reference")]
+    cells = [(page.name, cell) for page in outside for row in re.findall(r"^ *\|.*", prose(page), re.M) for cell in row.split("|")]
+    assert [(name, cell) for name, cell in cells if len(cell.split()) > 40] == []
+
+
+def test_only_the_guide_on_upgrading_speaks_of_feature_levels():
+    speaking = [page.name for page in pages("guides", "runbooks", "concepts") if re.search(r"\blevel \d", prose(page))]
+    assert speaking == ["upgrading.md"]
+
+
+def test_the_pages_that_released_programs_name_still_lead_somewhere():
+    for name in "agents cli glossary http operations queues security topics tutorial".split():
+        assert ".md)" in (DOCS / f"{name}.md").read_text()

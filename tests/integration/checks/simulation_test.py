@@ -1,15 +1,15 @@
-#!/usr/bin/python3
 """scripts/lib/simulation.py sums what its processes say, misses no violation, and can be interrupted."""
 import json
 import signal
 import stat
 import subprocess
-import tempfile
 import time
-import unittest
-from pathlib import Path
 
-RUNNER = Path(__file__).resolve().parents[3] / "scripts" / "lib" / "simulation.py"
+import pytest
+
+from tests.harness.paths import ROOT
+
+RUNNER = ROOT / "scripts" / "lib" / "simulation.py"
 
 # A fake baton_sim. Seed 13 reports a violation, and seed 17 crashes. Each run reports two daemon crashes, and every tenth a
 # rare event.
@@ -38,11 +38,9 @@ sys.exit(1)
 """
 
 
-class Simulation(unittest.TestCase):
-    def setUp(self):
-        folder = tempfile.TemporaryDirectory(prefix="baton_simulation_")
-        self.addCleanup(folder.cleanup)
-        self.program = Path(folder.name) / "stand_in"
+class Simulation:
+    def __init__(self, folder):
+        self.program = folder / "stand_in"
         self.program.write_text(SIMULATION)
         self.program.chmod(stat.S_IRWXU)
 
@@ -55,56 +53,63 @@ class Simulation(unittest.TestCase):
         out, err = process.communicate(timeout=60)
         return process.returncode, out.splitlines(), err
 
-    def test_the_trace_hash_of_a_piece_with_one_seed_is_no_violation(self):
-        _, lines, _ = self.run_to_end("--seeds", "100..100")
-        self.assertEqual([line for line in lines if line.startswith("seed ")], [])
 
-    def test_pieces_are_summed(self):
-        status, lines, _ = self.run_to_end("--seeds", "100..199")
-        said = json.loads(lines[-1])
-        self.assertEqual(status, 0, lines)
-        self.assertEqual((said["runs"], said["bad_runs"], said["crashes"], said["operations"]), (100, 0, 200, 500))
-        self.assertEqual(said["simulated_seconds"], 3600)
-        self.assertEqual(said["sometimes"], {"rare": 10})
-        # An event counts if any piece saw it. Rare events are not required in so few runs.
-        self.assertEqual(said["never"], ["unheard of"])
-        self.assertIn("never happened: unheard of", lines)
-
-    def test_what_never_happens_in_many_runs_is_a_failure(self):
-        status, _, _ = self.run_to_end("--seeds", "1000..1999")
-        self.assertEqual(status, 1)
-
-    def test_a_violation_is_shown_and_is_a_failure(self):
-        status, lines, _ = self.run_to_end("--seeds", "1..16")
-        self.assertEqual(status, 1)
-        self.assertIn("seed 13: C1 a task is lost", lines)
-        self.assertEqual(json.loads(lines[-1])["bad_runs"], 1)
-
-    def test_a_run_that_breaks_down_is_named_and_the_others_of_its_piece_count(self):
-        status, lines, _ = self.run_to_end("--seeds", "14..29")
-        self.assertEqual(status, 1)
-        self.assertIn("seed 17: ended by signal 6: a check failed", lines)
-        self.assertEqual(json.loads(lines[-1])["runs"], 16)
-
-    def test_an_interrupt_ends_with_the_summary_so_far(self):
-        process = self.start("--seconds", "600", "--seed", "100", slow="0.02")
-        self.assertEqual(process.stdout.readline(), "first seed 100\n")
-        pieces = self.program.with_suffix(".pieces")
-        deadline = time.monotonic() + 60
-        # More pieces than processes: at least one has ended and is counted.
-        while not pieces.exists() or len(pieces.read_text().splitlines()) < 4:
-            self.assertLess(time.monotonic(), deadline)
-            time.sleep(0.01)
-        process.send_signal(signal.SIGINT)
-        out, _ = process.communicate(timeout=60)
-        self.assertEqual(process.returncode, 130, out)
-        self.assertGreater(json.loads(out.splitlines()[-1])["runs"], 0)
-
-    def test_senseless_arguments_are_refused(self):
-        for arguments in (("--seeds", "9..1"), ("--seeds", "1..2", "--seed", "3"), ("--seconds", "1", "--trace"), ()):
-            with self.subTest(arguments):
-                self.assertEqual(self.run_to_end(*arguments)[0], 2)
+@pytest.fixture
+def simulation(tmp_path):
+    return Simulation(tmp_path)
 
 
-if __name__ == "__main__":
-    unittest.main()
+def test_the_trace_hash_of_a_piece_with_one_seed_is_no_violation(simulation):
+    _, lines, _ = simulation.run_to_end("--seeds", "100..100")
+    assert [line for line in lines if line.startswith("seed ")] == []
+
+
+def test_pieces_are_summed(simulation):
+    status, lines, _ = simulation.run_to_end("--seeds", "100..199")
+    said = json.loads(lines[-1])
+    assert status == 0, lines
+    assert (said["runs"], said["bad_runs"], said["crashes"], said["operations"]) == (100, 0, 200, 500)
+    assert said["simulated_seconds"] == 3600
+    assert said["sometimes"] == {"rare": 10}
+    # An event counts if any piece saw it. Rare events are not required in so few runs.
+    assert said["never"] == ["unheard of"]
+    assert "never happened: unheard of" in lines
+
+
+def test_what_never_happens_in_many_runs_is_a_failure(simulation):
+    status, _, _ = simulation.run_to_end("--seeds", "1000..1999")
+    assert status == 1
+
+
+def test_a_violation_is_shown_and_is_a_failure(simulation):
+    status, lines, _ = simulation.run_to_end("--seeds", "1..16")
+    assert status == 1
+    assert "seed 13: C1 a task is lost" in lines
+    assert json.loads(lines[-1])["bad_runs"] == 1
+
+
+def test_a_run_that_breaks_down_is_named_and_the_others_of_its_piece_count(simulation):
+    status, lines, _ = simulation.run_to_end("--seeds", "14..29")
+    assert status == 1
+    assert "seed 17: ended by signal 6: a check failed" in lines
+    assert json.loads(lines[-1])["runs"] == 16
+
+
+def test_an_interrupt_ends_with_the_summary_so_far(simulation):
+    process = simulation.start("--seconds", "600", "--seed", "100", slow="0.02")
+    assert process.stdout.readline() == "first seed 100\n"
+    pieces = simulation.program.with_suffix(".pieces")
+    deadline = time.monotonic() + 60
+    # More pieces than processes: at least one has ended and is counted.
+    while not pieces.exists() or len(pieces.read_text().splitlines()) < 4:
+        assert time.monotonic() < deadline
+        time.sleep(0.01)
+    process.send_signal(signal.SIGINT)
+    out, _ = process.communicate(timeout=60)
+    assert process.returncode == 130, out
+    assert json.loads(out.splitlines()[-1])["runs"] > 0
+
+
+@pytest.mark.parametrize("arguments", [("--seeds", "9..1"), ("--seeds", "1..2", "--seed", "3"), ("--seconds", "1", "--trace"), ()])
+def test_senseless_arguments_are_refused(simulation, arguments):
+    assert simulation.run_to_end(*arguments)[0] == 2
