@@ -16,7 +16,7 @@ SHELL_SCRIPT = re.compile(rb"#!.*\b(?:ba)?sh\b")
 TOOLS = {
     "c++": ["clang-format-19", "--dry-run", "--Werror", "--ferror-limit=1"],
     "python": ["/usr/bin/flake8", "--jobs=1"],
-    "types": ["/usr/bin/mypy", "--no-error-summary"],
+    "types": ["/usr/bin/mypy", "--no-error-summary", "--explicit-package-bases", "--follow-imports=silent"],
     "strict types": ["/usr/bin/mypy", "--no-error-summary", "--strict"],
     # SC2119: a function whose arguments are optional is called without any.
     "shell": ["/usr/bin/shellcheck", "--external-sources", "--format=gcc", "--exclude=SC2119"],

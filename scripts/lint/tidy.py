@@ -1,4 +1,3 @@
-#!/usr/bin/python3
 """Runs clang-tidy on every C++ file that was added since the newest release, and on the changed lines of the others, tests too.
 
 A move is no change. BUILD must be configured and have its generated headers. A file that passed is checked again only when
@@ -21,12 +20,11 @@ from dataclasses import dataclass
 from functools import cache
 from pathlib import Path
 
-HERE = Path(__file__).resolve().parent
-sys.path.insert(0, str(HERE))
-from releases import RELEASES
-from tidy_changes import Lines, changed_lines, has_commit, whole, why_history_is_missing
-from tidy_units import Source, all_reached, carrier_of, changed_since_digest, digest_of, pack, sources_of
+from scripts.lib.releases import RELEASES
+from scripts.lint.tidy_changes import Lines, changed_lines, has_commit, whole, why_history_is_missing
+from scripts.lint.tidy_units import Source, all_reached, carrier_of, changed_since_digest, digest_of, pack, sources_of
 
+HERE = Path(__file__).resolve().parent
 SKIPPED = 77
 RELEASE = RELEASES[-1].commit
 TIDY, COMPILER, CLANG_HEADERS = "clang-tidy-19", "clang++-19", Path("/usr/lib/llvm-19/include")

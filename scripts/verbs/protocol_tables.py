@@ -1,4 +1,3 @@
-#!/usr/bin/python3
 """Refreshes the field tables of docs/reference/protocol-fields.md from the comments in the proto files.
 
 The page marks each generated part with the lines `<!-- generated: NAME -->` and `<!-- end -->`. NAME is a message, an

@@ -1,13 +1,11 @@
-#!/usr/bin/python3
 """Refreshes the parts of docs/reference that the code already knows, such as flags, defaults and routes.
 
 A page marks each part with the lines `<!-- generated: NAME -->` and `<!-- end generated -->`. Each module
 scripts/lib/reference_*.py has `sections()`, which returns the Markdown for its names. Every name must be on exactly one page.
-The modules find the programs in the folder BATON_BIN, by default build/ci/bin.
+The modules find the programs in the folder BATON_BIN, by default build/release/bin.
 """
 import argparse
 import importlib
-import os
 import re
 import sys
 from collections import Counter
@@ -18,9 +16,7 @@ GENERATED = re.compile(r"^<!-- generated: ([^\n]+) -->\n(?:(?!^<!-- generated: )
 
 
 def all_sections() -> dict[str, str]:
-    sys.path.insert(0, str(ROOT / "scripts/lib"))
-    os.environ.setdefault("BATON_BIN", str(ROOT / "build/ci/bin"))
-    modules = [importlib.import_module(file.stem) for file in sorted(ROOT.glob("scripts/lib/reference_*.py"))]
+    modules = [importlib.import_module(f"scripts.lib.{file.stem}") for file in sorted(ROOT.glob("scripts/lib/reference_*.py"))]
     return {name: text for module in modules for name, text in module.sections().items()}
 
 

@@ -1,7 +1,6 @@
-#!/usr/bin/python3
 """Lists the longest build steps, tests and cases, from what Ninja and ctest recorded when they last ran.
 
-scripts/lib/times.py FOLDER [COUNT]
+scripts/dev times [COUNT] [--build FOLDER]
 
 The times are those of the clock, so they include the wait for a core."""
 import argparse
@@ -31,7 +30,7 @@ def show(title: str, seconds: dict[str, float], count: int) -> None:
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("folder", type=Path)
+    parser.add_argument("--build", dest="folder", type=Path, default="build/ci")
     parser.add_argument("count", type=int, nargs="?", default=15)
     options = parser.parse_args()
     tests = TEST.findall(text_of(options.folder / "Testing/Temporary/LastTest.log"))
