@@ -59,7 +59,7 @@ class Cluster:
         self._variables_of = variables_of or (lambda folder, name: {})
         self._managers_wanted, self._start, self._namespaces = managers, start, namespaces
         self._pending_tls_flags = tls_flags if tls else None
-        self._cleanup = contextlib.ExitStack()
+        self.cleanup = contextlib.ExitStack()  # It is closed when the daemons have ended.
 
         self.managers: list[Daemon] = []
         self.centers: list[Center] = []
@@ -68,7 +68,7 @@ class Cluster:
         self.center = self.centers[0]
         self.group, self.shards, self.topics = Group(self), Shards(self), Topics(self)
         if tls:
-            self.security = Security(self, len(self.centers), managers, self._cleanup)
+            self.security = Security(self, len(self.centers), managers, self.cleanup)
 
     def __enter__(self) -> Self:
         try:
@@ -94,7 +94,7 @@ class Cluster:
             process.kill(wait=False)
         for process in started:
             process.kill()
-        self._cleanup.close()
+        self.cleanup.close()
         problems = problems_in(self.folder)
         passed = kind is None or (isinstance(error, SystemExit) and not error.code)
         if problems or not passed:
@@ -147,7 +147,7 @@ class Cluster:
 
     def free_address(self) -> str:
         """An address at which nothing listens, and which is this cluster's until it ends."""
-        port = self._cleanup.enter_context(socket.socket())
+        port = self.cleanup.enter_context(socket.socket())
         port.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
         port.bind(("127.0.0.1", 0))
         return f"127.0.0.1:{port.getsockname()[1]}"

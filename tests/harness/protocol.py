@@ -9,5 +9,5 @@ with tempfile.TemporaryDirectory(prefix="baton-proto-") as _folder:
     subprocess.run(["protoc", "--python_out", _folder, "-I", ROOT, *ROOT.glob("proto/*.proto")], check=True)
     # The generated modules import each other from the package `proto`.
     importlib.import_module("proto").__path__ = [f"{_folder}/proto"]
-    broker, center, error, events, peer, topics = (
-        importlib.import_module(f"proto.{name}_pb2") for name in ("broker", "center", "error", "events", "peer", "topics"))
+    backup, broker, center, error, events, peer, topics = (
+        importlib.import_module(f"proto.{name}_pb2") for name in ("backup", "broker", "center", "error", "events", "peer", "topics"))

@@ -1,5 +1,4 @@
 """Runs `baton consume` in the background. Its command reports to the test through files."""
-import atexit
 import json
 import os
 import subprocess
@@ -27,7 +26,7 @@ class Worker:
             self.process = subprocess.Popen(
                 cluster.command("consume", "-q", queue, "-o", "jsonl", *arguments, managers=managers),
                 stdout=subprocess.PIPE, stderr=errors, text=True, env={**os.environ, "TMPDIR": str(self.folder)})
-        atexit.register(self._abandon)
+        cluster.cleanup.callback(self._abandon)
 
     def await_begun(self, count=1):
         await_condition(lambda: self.begun.exists() and len(self.pids()) >= count, 60, f"{count} commands have begun")
@@ -51,20 +50,21 @@ class Worker:
         """Waits for the exit and returns (rows, stderr). Fails unless the exit code is `code`."""
         out, _ = self.process.communicate(timeout=90)
         err = self.said()
-        atexit.unregister(self._abandon)
         self._temporary.cleanup()
         check_log("baton consume", err)
         assert self.process.returncode == code, f"exit {self.process.returncode} instead of {code}: {out}{err}"
         return [json.loads(line) for line in out.splitlines()], err
 
     def _abandon(self):
-        """Cleans up after a failed test."""
+        """Ends a consumer that its test has not waited for."""
         if self.process.poll() is None:
             self.process.terminate()  # so that it ends its commands
             try:
                 self.process.wait(15)
             except subprocess.TimeoutExpired:
                 self.process.kill()
+                self.process.wait()
+        self._temporary.cleanup()
 
 
 def alive(pid):
