@@ -88,5 +88,5 @@ foreach(folder support unit scenarios model formats judge sim recovery damage fu
 endforeach()
 add_subdirectory(../bench "${PROJECT_BINARY_DIR}/bench")  # from here, because it is compiled as test code is
 
-add_custom_target(baton_for_scripts DEPENDS baton_product baton_judge baton_load baton_python_proto)
+add_custom_target(baton_for_scripts DEPENDS baton_product baton_judge baton_load)
 add_subdirectory(last)

@@ -1,36 +1,28 @@
-#!/usr/bin/python3
 """Tests requests of the maximum size in which each item has its own outcome (docs/reference/protocol.md).
 
-usage: batches_test.py FOLDER_WITH_PROTOC_OUTPUT [case ...]
 Each request mixes 1,024 valid and invalid items. Outcomes must come in order, invalid items must not affect the
 others, and a repetition must get the same answers without a second effect.
 """
-import sys
 from collections import Counter
 
-sys.path.insert(0, sys.argv.pop(1))
-try:
-    import google.protobuf  # noqa: F401
-except ImportError:
-    print("skipped: python3-protobuf is not installed")
-    sys.exit(77)
+import pytest
 
-from proto import broker_pb2 as broker
-from proto import error_pb2 as error
-from tests.integration.python_client.answers import Claimed, Options, cluster, connect, expect_refused, name, one_cluster, set_queue, state_of, task, task_to_come
-from tests.integration.python_client.baton_client import Consumer, Producer
+from tests.harness.protocol import broker, error
 from tests.harness.waiting import await_condition
-from tests.integration.cases import run_cases
+from tests.integration.python_client.answers import Options, claimed_task, expect_refused, name, set_queue, state_of, task, task_to_come
+from tests.integration.python_client.baton_client import Connection, Consumer, Producer
 
 ITEMS = 1024
 HOUR_MS = 3600 * 1000
 NO_TASK = (0xFFFFF << 44) | 1  # an unknown shard
 PAYLOAD_MAX = 1024
 
+pytestmark = pytest.mark.cluster(managers=1, manager_arguments=["--payload-max", f"{PAYLOAD_MAX}"], shared=True)
 
-def produce(queue, payloads, options=()):
+
+def produce(link, queue, payloads, options=()):
     """Produces valid items and returns their ids. `options` has no entry, one for all, or one per item."""
-    producer = Producer(cluster.link)
+    producer = Producer(link)
     outcomes = producer.outcomes(producer.request(queue, payloads, 1, options=list(options)), payloads)
     assert {name(outcome.code) for outcome in outcomes} == {"OK"}
     return [outcome.first_task for outcome in outcomes]
@@ -40,10 +32,10 @@ def numbered(count=ITEMS):
     return [b"%d" % i for i in range(count)]
 
 
-def claims_of(queue, count, **options):
+def claims_of(link, queue, count, **options):
     """Returns a consumer on a new connection, and `count` claims in grant order."""
     consumer = Consumer(queue, window=count, **options)
-    consumer.attach(connect())
+    consumer.attach(Connection(link.address))
     claims = [consumer.claim() for _ in range(count)]
     assert None not in claims, f"{claims.index(None)} of {count} claims"
     return consumer, sorted(claims, key=lambda claim: claim.number)
@@ -66,43 +58,43 @@ def operation(consumer, kind, one, token, **fields):
     return broker.Operation(seq=consumer.next_seq(), kind=kind, task=one, token=token, **fields)
 
 
-def info_of(queue):
-    return cluster.link.query(queue_show=broker.QueueShow(queue=queue))[0].queue.info
+def info_of(link, queue):
+    return link.query(queue_show=broker.QueueShow(queue=queue))[0].queue.info
 
 
-def counts_of(queue, *counted):
-    info = info_of(queue)
+def counts_of(link, queue, *counted):
+    info = info_of(link, queue)
     return {what: getattr(info, what) for what in counted}
 
 
-def listed(queue, state):
+def listed(link, queue, state):
     """The ids of all tasks of the queue that are in this state."""
     ids, cursor = [], ""
     while True:
         asked = broker.TaskList(queue=queue, state=state, limit=1000, cursor=cursor)
-        page = cluster.link.query(task_list=asked)[0].tasks
+        page = link.query(task_list=asked)[0].tasks
         ids += [one.task for one in page.task]
         cursor = page.next
         if not cursor:
             return ids
 
 
-def answers_to(questions):
+def answers_to(link, questions):
     """Sends all queries at once and returns [(Answer, payload)]."""
-    asked = [cluster.link.send(broker.QUERY, broker.Query(timeout_ms=20000, **question)) for question in questions]
-    return [cluster.link.answer(request, broker.ANSWER, broker.Answer) for request in asked]
+    asked = [link.send(broker.QUERY, broker.Query(timeout_ms=20000, **question)) for question in questions]
+    return [link.answer(request, broker.ANSWER, broker.Answer) for request in asked]
 
 
-def shown(tasks):
-    return [answer.task for answer, _ in answers_to([dict(task_show=broker.TaskShow(task=one)) for one in tasks])]
+def shown(link, tasks):
+    return [answer.task for answer, _ in answers_to(link, [dict(task_show=broker.TaskShow(task=one)) for one in tasks])]
 
 
 def every(step, first, count=ITEMS):
     return range(first, count, step)
 
 
-def nothing_was_broken():
-    assert cluster.link.query(audit_status=broker.AuditStatus())[0].audit.violations == 0, "what the auditor has seen"
+def nothing_was_broken(link):
+    assert link.query(audit_status=broker.AuditStatus())[0].audit.violations == 0, "what the auditor has seen"
 
 
 # ---- producing -----------------------------------------------------------------------------------------
@@ -128,15 +120,15 @@ def kinds_of_items(running, kept, waiting):
     ]
 
 
-def each_of_1024_items_of_a_produce_has_its_own_outcome():
-    set_queue("kept", keep=broker.KEEP_ALL)
-    with Claimed("kept", b"precious") as (consumer, done):
+def test_each_of_1024_items_of_a_produce_has_its_own_outcome(link):
+    set_queue(link, "kept", keep=broker.KEEP_ALL)
+    with claimed_task(link, "kept", b"precious") as (consumer, done):
         consumer.ack(done)
-    with Claimed("parents") as (parent_of, running):
-        kinds = kinds_of_items(running, done.task, task("waiting"))
+    with claimed_task(link, "parents") as (parent_of, running):
+        kinds = kinds_of_items(running, done.task, task(link, "waiting"))
         wanted = [kinds[i % len(kinds)] for i in range(ITEMS)]
         payloads = [b"%d" % i if payload is None else payload for i, (_, payload, *_) in enumerate(wanted)]
-        producer = Producer(cluster.link)
+        producer = Producer(link)
         request = producer.request("mixed", payloads, 1, options=[Options(**options) for options, *_ in wanted])
         outcomes = producer.outcomes(request, payloads)
         assert len(outcomes) == ITEMS
@@ -150,53 +142,53 @@ def each_of_1024_items_of_a_produce_has_its_own_outcome():
         states = {ids[i]: state for i, (*_, state) in enumerate(wanted) if state}
         states[ids[6]] = "READY"  # the first of its ordering key
         for state, count in Counter(states.values()).items():
-            found = listed("mixed", broker.TaskState.Value(state))
+            found = listed(link, "mixed", broker.TaskState.Value(state))
             assert (len(found), set(found)) == (count, {one for one in states if states[one] == state}), state
-        assert info_of("mixed").bytes == (sum(len(b"precious") if options.get("retry_of") else len(payload) for options, payload, one
-                                           in zip([options for options, *_ in wanted], payloads, ids) if one)
-               - len(b"same") * (len(same) - 1))
+        assert info_of(link, "mixed").bytes == (sum(len(b"precious") if options.get("retry_of") else len(payload) for options, payload, one
+                                                    in zip([options for options, *_ in wanted], payloads, ids) if one)
+                                                - len(b"same") * (len(same) - 1))
         stored = [i for i in range(ITEMS) if ids[i] and i % len(kinds) in (0, 3, 6, 9)]
-        found = answers_to([dict(task_payload=broker.TaskPayload(task=ids[i])) for i in stored])
+        found = answers_to(link, [dict(task_payload=broker.TaskPayload(task=ids[i])) for i in stored])
         assert [payload for _, payload in found] == [payloads[i] for i in stored]
 
         again = producer.outcomes(request, payloads)
         assert [(name(one.code), one.first_task) for one in again] == [(name(one.code), one.first_task) for one in outcomes]
-        assert {state: len(listed("mixed", broker.TaskState.Value(state))) for state in set(states.values())} == (
+        assert {state: len(listed(link, "mixed", broker.TaskState.Value(state))) for state in set(states.values())} == (
             Counter(states.values())), "a repetition makes none"
         parent_of.ack(running)
         born = [ids[i] for i in every(len(kinds), 9)]
-        assert {broker.TaskState.Name(one.state) for one in shown(born)} == {"READY"}
-    nothing_was_broken()
+        assert {broker.TaskState.Name(one.state) for one in shown(link, born)} == {"READY"}
+    nothing_was_broken(link)
 
 
 # ---- consuming -----------------------------------------------------------------------------------------
 
 
-def one_demand_is_granted_1024_claims():
-    ids = produce("wide", numbered()) + produce("wide", [b"one more"])
-    consumer, claims = claims_of("wide", ITEMS)
+def test_one_demand_is_granted_1024_claims(link):
+    ids = produce(link, "wide", numbered()) + produce(link, "wide", [b"one more"])
+    consumer, claims = claims_of(link, "wide", ITEMS)
     assert [claim.number for claim in claims] == list(range(1, ITEMS + 1))
     assert [claim.task for claim in claims] == ids[:ITEMS], "first come, first served"
     assert [claim.payload for claim in claims] == numbered()
     tokens = [claim.token for claim in claims]
     assert tokens == sorted(set(tokens)), "tokens rise with the grants"
-    assert counts_of("wide", "claimed", "ready", "waiting") == {"claimed": ITEMS, "ready": 1, "waiting": 0}, "no credit is left"
+    assert counts_of(link, "wide", "claimed", "ready", "waiting") == {"claimed": ITEMS, "ready": 1, "waiting": 0}, "no credit is left"
     assert consumer.heartbeat() == []
     consumer.ack(claims[17])
     last = consumer.claim()
     assert (last.task, last.number, last.payload) == (ids[ITEMS], ITEMS + 1, b"one more")
-    assert counts_of("wide", "claimed", "ready", "done") == {"claimed": ITEMS, "ready": 0, "done": 1}
+    assert counts_of(link, "wide", "claimed", "ready", "done") == {"claimed": ITEMS, "ready": 0, "done": 1}
     acks = [operation(consumer, broker.ACK, claim.task, claim.token) for claim in claims]
     assert {code for code, _ in operate_on(consumer, acks)} == {"OK"}, "also of the one that has been acked"
-    assert counts_of("wide", "claimed", "done") == {"claimed": 1, "done": ITEMS}
-    nothing_was_broken()
+    assert counts_of(link, "wide", "claimed", "done") == {"claimed": 1, "done": ITEMS}
+    nothing_was_broken(link)
 
 
-def each_of_1024_acks_has_its_own_outcome():
-    produce("acks", numbered())
-    foreign_ids = produce("foreign", numbered(ITEMS // 8))
-    consumer, claims = claims_of("acks", ITEMS)
-    foreign, others = claims_of("foreign", ITEMS // 8)
+def test_each_of_1024_acks_has_its_own_outcome(link):
+    produce(link, "acks", numbered())
+    foreign_ids = produce(link, "foreign", numbered(ITEMS // 8))
+    consumer, claims = claims_of(link, "acks", ITEMS)
+    foreign, others = claims_of(link, "foreign", ITEMS // 8)
     assert [claim.task for claim in others] == foreign_ids
 
     def ack(i):
@@ -221,10 +213,10 @@ def each_of_1024_acks_has_its_own_outcome():
     for attempt in ("first", "repeated"):
         for i, (said, (code, words)) in enumerate(zip(operate_on(consumer, acks, results), wanted)):
             expect_refused(said, words, code, f"{attempt} time, operation {i}")
-        assert counts_of("acks", "done", "claimed", "ready") == {"done": len(finished), "claimed": len(left), "ready": 0}, attempt
-        assert counts_of("foreign", "done", "claimed") == {"done": 0, "claimed": len(others)}, attempt
+        assert counts_of(link, "acks", "done", "claimed", "ready") == {"done": len(finished), "claimed": len(left), "ready": 0}, attempt
+        assert counts_of(link, "foreign", "done", "claimed") == {"done": 0, "claimed": len(others)}, attempt
     with_result = [i for i in finished if results[i]]
-    found = answers_to([dict(task_result=broker.TaskResult(task=claims[i].task)) for i in with_result])
+    found = answers_to(link, [dict(task_result=broker.TaskResult(task=claims[i].task)) for i in with_result])
     assert [(result, answer.result.content_type, answer.result.token) for answer, result in found] == [
         (results[i], "text/plain", claims[i].token) for i in with_result]
 
@@ -232,14 +224,14 @@ def each_of_1024_acks_has_its_own_outcome():
     assert {code for code, _ in operate_on(consumer, rest)} == {"OK"}, "what was refused is held still"
     theirs = [operation(foreign, broker.ACK, claim.task, claim.token) for claim in others]
     assert {code for code, _ in operate_on(foreign, theirs)} == {"OK"}
-    assert counts_of("acks", "done", "claimed") == {"done": ITEMS, "claimed": 0}
-    nothing_was_broken()
+    assert counts_of(link, "acks", "done", "claimed") == {"done": ITEMS, "claimed": 0}
+    nothing_was_broken(link)
 
 
-def each_of_1024_nacks_has_its_own_outcome():
-    set_queue("nacks", backoff_min_ms=HOUR_MS, backoff_max_ms=HOUR_MS, backoff_jitter_percent=0)
-    produce("nacks", numbered(), [Options(max_attempts=1 if i % 6 == 4 else 0) for i in range(ITEMS)])
-    consumer, claims = claims_of("nacks", ITEMS)
+def test_each_of_1024_nacks_has_its_own_outcome(link):
+    set_queue(link, "nacks", backoff_min_ms=HOUR_MS, backoff_max_ms=HOUR_MS, backoff_jitter_percent=0)
+    produce(link, "nacks", numbered(), [Options(max_attempts=1 if i % 6 == 4 else 0) for i in range(ITEMS)])
+    consumer, claims = claims_of(link, "nacks", ITEMS)
     kinds = [({"delay_ms": 0}, "OK", "", "READY"), ({"dead": True}, "OK", "", "DEAD"), ({}, "OK", "", "DELAYED"),
              ({}, "INVALID_ARGUMENT", "the reason is over", "CLAIMED"), ({}, "OK", "", "DEAD"),
              ({}, "CLAIM_SUPERSEDED", "the claim is over", "CLAIMED")]
@@ -250,43 +242,44 @@ def each_of_1024_nacks_has_its_own_outcome():
     for attempt in ("first", "repeated"):
         for i, (said, (_, code, words, _)) in enumerate(zip(operate_on(consumer, nacks, reasons), wanted)):
             expect_refused(said, words, code, f"{attempt} time, operation {i}")
-        for i, (one, (_, code, _, state)) in enumerate(zip(shown([claim.task for claim in claims]), wanted)):
+        for i, (one, (_, code, _, state)) in enumerate(zip(shown(link, [claim.task for claim in claims]), wanted)):
             failed = code == "OK"
             assert (broker.TaskState.Name(one.state), one.failures, one.reason) == (
                 state, 1 if failed else 0, reasons[i] if failed else b""), f"{attempt} time, task {i}"
     states = Counter(state for *_, state in wanted)
-    assert counts_of("nacks", "ready", "delayed", "dead", "claimed") == {
+    assert counts_of(link, "nacks", "ready", "delayed", "dead", "claimed") == {
         what: states[what.upper()] for what in ("ready", "delayed", "dead", "claimed")}
 
     dead = [claim.task for claim, (*_, state) in zip(claims, wanted) if state == "DEAD"]
-    assert set(cluster.link.act(broker.REDRIVE, dead)) == {(error.OK, "", broker.READY)}
-    assert counts_of("nacks", "ready", "dead") == {"ready": states["READY"] + len(dead), "dead": 0}
-    assert {(one.failures, one.attempt, one.reason) for one in shown(dead)} == {(0, 0, b"")}, "attempts are forgotten"
-    nothing_was_broken()
+    assert set(link.act(broker.REDRIVE, dead)) == {(error.OK, "", broker.READY)}
+    assert counts_of(link, "nacks", "ready", "dead") == {"ready": states["READY"] + len(dead), "dead": 0}
+    assert {(one.failures, one.attempt, one.reason) for one in shown(link, dead)} == {(0, 0, b"")}, "attempts are forgotten"
+    nothing_was_broken(link)
 
 
 # ---- acting --------------------------------------------------------------------------------------------
 
 
-def each_of_1024_cancels_has_its_own_outcome():
+def test_each_of_1024_cancels_has_its_own_outcome(link):
     share = ITEMS // 10
-    produce("acted", [b"holder"], [Options(order_key="line")])
-    before = task("acted")  # the others depend on it
-    with Claimed("parents") as (parent_of, running):
+    produce(link, "acted", [b"holder"], [Options(order_key="line")])
+    before = task(link, "acted")  # the others depend on it
+    with claimed_task(link, "parents") as (parent_of, running):
         ready = numbered(share)
         tasks = {
-            "READY": produce("acted", ready), "DELAYED": produce("acted", ready, [Options(delay_ms=HOUR_MS)]),
-            "AFTER": produce("acted", ready, [Options(after=[before])]),
-            "IN LINE": produce("acted", ready, [Options(order_key="line")]),
-            "PENDING": produce("acted", ready, [Options(parent=running.task, parent_token=running.token, with_completion=True)]),
-            "CLAIMED": produce("acted-claimed", ready), "DEAD": produce("acted", ready), "CANCELLED": produce("acted", ready),
-            "DONE": produce("acted-done", ready)}
-        tasks["NOT THERE"] = [NO_TASK, 1 << 44, task_to_come()] * 2 + [0] * (ITEMS - 9 * share - 6)
-        consumer, claims = claims_of("acted-claimed", share)
-        finisher, done = claims_of("acted-done", share)
+            "READY": produce(link, "acted", ready), "DELAYED": produce(link, "acted", ready, [Options(delay_ms=HOUR_MS)]),
+            "AFTER": produce(link, "acted", ready, [Options(after=[before])]),
+            "IN LINE": produce(link, "acted", ready, [Options(order_key="line")]),
+            "PENDING": produce(link, "acted", ready, [Options(parent=running.task, parent_token=running.token, with_completion=True)]),
+            "CLAIMED": produce(link, "acted-claimed", ready), "DEAD": produce(link, "acted", ready),
+            "CANCELLED": produce(link, "acted", ready),
+            "DONE": produce(link, "acted-done", ready)}
+        tasks["NOT THERE"] = [NO_TASK, 1 << 44, task_to_come(link)] * 2 + [0] * (ITEMS - 9 * share - 6)
+        consumer, claims = claims_of(link, "acted-claimed", share)
+        finisher, done = claims_of(link, "acted-done", share)
         operate_on(finisher, [operation(finisher, broker.ACK, claim.task, claim.token) for claim in done])
-        assert set(cluster.link.act(broker.KILL, tasks["DEAD"])) == {(error.OK, "", broker.DEAD)}
-        assert set(cluster.link.act(broker.CANCEL, tasks["CANCELLED"])) == {(error.OK, "", broker.CANCELLED)}
+        assert set(link.act(broker.KILL, tasks["DEAD"])) == {(error.OK, "", broker.DEAD)}
+        assert set(link.act(broker.CANCEL, tasks["CANCELLED"])) == {(error.OK, "", broker.CANCELLED)}
 
         wanted = dict.fromkeys(tasks, ("OK", "", "CANCELLED"))
         wanted.update({"DEAD": ("CONFLICT", "the task is dead", "DEAD"), "DONE": ("CONFLICT", "nothing of it is kept", "STATE_NONE"),
@@ -295,15 +288,15 @@ def each_of_1024_cancels_has_its_own_outcome():
         turns = [(kind, ids[i]) for i in range(max(map(len, tasks.values()))) for kind, ids in tasks.items() if i < len(ids)]
         assert len(turns) == ITEMS
         for attempt in ("first", "repeated"):
-            acted = cluster.link.act(broker.CANCEL, [one for _, one in turns], b"not needed", timeout_ms=20000)
+            acted = link.act(broker.CANCEL, [one for _, one in turns], b"not needed", timeout_ms=20000)
             for (kind, one), (code, message, state) in zip(turns, acted):
                 what = f"{attempt} time, {kind} {one}"
                 expect_refused((name(code), message), wanted[kind][1], wanted[kind][0], what)
                 assert broker.TaskState.Name(state) == wanted[kind][2], what
         cancelled = [one for kind, one in turns if wanted[kind][0] == "OK"]
-        reasons = Counter(one.reason for one in shown(cancelled))
+        reasons = Counter(one.reason for one in shown(link, cancelled))
         assert reasons == Counter({b"not needed": len(cancelled) - share, b"": share})
-        assert counts_of("acted", "ready", "delayed", "blocked", "dead", "cancelled") == {
+        assert counts_of(link, "acted", "ready", "delayed", "blocked", "dead", "cancelled") == {
             "ready": 2, "delayed": 0, "blocked": 0, "dead": share, "cancelled": 6 * share}
 
         # The consumer is notified that it has lost all its claims.
@@ -312,41 +305,34 @@ def each_of_1024_cancels_has_its_own_outcome():
         assert set(consumer.heartbeat()) == {claim.token for claim in claims}
         late = [operation(consumer, broker.ACK, claim.task, claim.token) for claim in claims]
         assert {code for code, _ in operate_on(consumer, late)} == {"CLAIM_SUPERSEDED"}
-        assert counts_of("acted-claimed", "claimed", "cancelled", "done") == {"claimed": 0, "cancelled": share, "done": 0}
+        assert counts_of(link, "acted-claimed", "claimed", "cancelled", "done") == {"claimed": 0, "cancelled": share, "done": 0}
         parent_of.ack(running, on_failed_child=broker.IGNORE)
-        assert state_of(running.task) == "DONE"  # its children were cancelled before they were born
-    nothing_was_broken()
+        assert state_of(link, running.task) == "DONE"  # its children were cancelled before they were born
+    nothing_was_broken(link)
 
 
 # ---- more than one entry -------------------------------------------------------------------------------
 
 
-def a_purge_of_many_tasks_explains_itself_while_it_goes_on():
+def test_a_purge_of_many_tasks_explains_itself_while_it_goes_on(link):
     """A purge takes one entry per 4,096 tasks, and queries are answered in between. The test
     retries if the purge finishes before a query arrives."""
     codes = broker.EXPLAIN_NO_CONSUMER, broker.EXPLAIN_PURGING, broker.EXPLAIN_FINISHED  # before, during, after
 
     def explained():
-        producer = Producer(cluster.link)
+        producer = Producer(link)
         for _ in range(40):
             last = producer.produce("purged", [b""] * ITEMS)[-1]
-        assert state_of(last) == "READY"  # the ledger has heard of all
-        purge = cluster.link.send(broker.QUERY, broker.Query(timeout_ms=20000, queue_purge=broker.QueuePurge(queue="purged")))
+        assert state_of(link, last) == "READY"  # the ledger has heard of all
+        purge = link.send(broker.QUERY, broker.Query(timeout_ms=20000, queue_purge=broker.QueuePurge(queue="purged")))
         found = []
         while not found or found[-1].because != broker.EXPLAIN_FINISHED:
-            found.append(cluster.link.query(task_explain=broker.TaskExplain(task=last))[0].explanation)
-        assert cluster.link.answer(purge, broker.ANSWER, broker.Answer)[0].purge.tasks == 40 * ITEMS
+            found.append(link.query(task_explain=broker.TaskExplain(task=last))[0].explanation)
+        assert link.answer(purge, broker.ANSWER, broker.Answer)[0].purge.tasks == 40 * ITEMS
         assert [one.because for one in found] == sorted([one.because for one in found], key=codes.index), "one after the other"
-        assert counts_of("purged", "ready") == {"ready": 0}, "the last one goes last"
+        assert counts_of(link, "purged", "ready") == {"ready": 0}, "the last one goes last"
         return [one for one in found if one.because == broker.EXPLAIN_PURGING]
 
     why = await_condition(explained, 60, "it is explained")[0]
     assert (why.sentence, why.task.state) == ("queue 'purged' is being purged", broker.READY)
-    nothing_was_broken()
-
-
-if __name__ == "__main__":
-    with one_cluster(manager_arguments=["--payload-max", f"{PAYLOAD_MAX}"]):
-        run_cases([each_of_1024_items_of_a_produce_has_its_own_outcome, one_demand_is_granted_1024_claims,
-                   each_of_1024_acks_has_its_own_outcome, each_of_1024_nacks_has_its_own_outcome,
-                   each_of_1024_cancels_has_its_own_outcome, a_purge_of_many_tasks_explains_itself_while_it_goes_on])
+    nothing_was_broken(link)

@@ -12,8 +12,7 @@ import struct
 import time
 from collections import deque, namedtuple
 
-from proto import broker_pb2 as broker
-from proto import error_pb2 as error
+from tests.harness.protocol import broker, error
 
 HEADER = struct.Struct("<3sBHHQIII")  # magic, version, type, flags, request id, lengths, CRC32C
 HEADER_CHECKED = HEADER.size - 4      # what the checksum covers of it
@@ -74,6 +73,7 @@ class Connection:
     """A connection to one manager: HELLO, frames, answers by request id. `hello` is its HELLO_OK."""
 
     def __init__(self, address, timeout=20, secret=None):
+        self.address = address
         host, port = address.rsplit(":", 1)
         self.timeout = timeout
         self.pushed = deque()    # TASKS that came while something else was awaited

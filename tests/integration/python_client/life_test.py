@@ -1,41 +1,19 @@
-#!/usr/bin/python3
-"""Tests task options, queue settings and actions as docs/reference/protocol.md describes them.
-
-usage: life_test.py FOLDER_WITH_PROTOC_OUTPUT [case ...]
-"""
+"""Tests task options, queue settings and actions as docs/reference/protocol.md describes them."""
 import re
-import sys
 import time
-from pathlib import Path
 
-sys.path.insert(0, sys.argv.pop(1))
-try:
-    import google.protobuf  # noqa: F401
-except ImportError:
-    print("skipped: python3-protobuf is not installed")
-    sys.exit(77)
+import pytest
 
-from proto import broker_pb2 as broker
-from proto import error_pb2 as error
-from tests.integration.python_client.baton_client import BatonError, Connection, Consumer, Producer
-from tests.harness.cluster import Cluster
+from tests.harness.paths import ROOT
+from tests.harness.protocol import broker, error
 from tests.harness.waiting import await_condition
-from tests.integration.cases import run_cases
+from tests.integration.python_client.answers import connect
+from tests.integration.python_client.baton_client import BatonError, Connection, Consumer, Producer
 
 Options = broker.TaskOptions
 HOUR_MS = 3600 * 1000
-ROOT = Path(__file__).resolve().parents[3]
 
-
-def connect(manager):
-    """Connects once the manager can store tasks. A new manager first has to reach its center."""
-    def try_once():
-        connection = Connection(manager.address)
-        if connection.hello.shard != 0:
-            return connection
-        connection.close()
-        return None
-    return await_condition(try_once, 60, f"{manager.name} names the shard that it stores in")
+pytestmark = pytest.mark.cluster(managers=2, shared=True)
 
 
 def consumer_of(queue, connection, **options):
@@ -71,8 +49,8 @@ def ids_of(items):
     return [item.first_task for item in items]
 
 
-def each_task_has_its_options_and_its_consumer_sees_those_that_concern_it():
-    one, two = A(), B()
+def test_each_task_has_its_options_and_its_consumer_sees_those_that_concern_it(cluster):
+    one, two = A(cluster), B(cluster)
     options = [Options(priority=2, type="letter"), Options(priority=9, fair_key="acme", fair_weight=3), Options(delay_ms=3600000)]
     low, high, later = ids_of(Producer(one).produce_with("each", [b"low", b"high", b"later"], options))
     consumer = consumer_of("each", two, window=2)
@@ -87,32 +65,32 @@ def each_task_has_its_options_and_its_consumer_sees_those_that_concern_it():
         consumer.ack(claim)
 
 
-def an_idempotency_key_names_the_first_task_at_every_manager():
+def test_an_idempotency_key_names_the_first_task_at_every_manager(cluster):
     options = [Options(key=b"\x00order\xff")]
-    first, = Producer(A()).produce_with("keys", [b"x"], options)
-    TRIO.managers[0].restart()
-    again, = Producer(B()).produce_with("keys", [b"x"], options)
+    first, = Producer(A(cluster)).produce_with("keys", [b"x"], options)
+    cluster.managers[0].restart()
+    again, = Producer(B(cluster)).produce_with("keys", [b"x"], options)
     assert (again.first_task, again.duplicate, again.state) == (first.first_task, True, broker.READY)
-    other, = Producer(A()).produce_with("keys", [b"other"], options)
+    other, = Producer(A(cluster)).produce_with("keys", [b"other"], options)
     assert other.code == error.CONFLICT
     # Without a center the key cannot be checked. Its sequence number stays open, while plain tasks
     # succeed.
-    TRIO.center.kill()
-    producer = Producer(A(False))
+    cluster.center.kill()
+    producer = Producer(A(cluster, False))
     request = producer.request("keys", [b"y"], 1, options=[Options(key=b"new")])
     request.timeout_ms = 300
     assert producer.outcomes(request, [b"y"])[0].code == error.DEADLINE_EXCEEDED
     plain = producer.request("keys", [b"plain"], 2)
     assert producer.outcomes(plain, [b"plain"])[0].code == error.OK
-    TRIO.center.start()
+    cluster.center.start()
     request.timeout_ms = 20000
     named, = await_condition(lambda: [item for item in producer.outcomes(request, [b"y"]) if item.code == error.OK], 30,
                              "the repeated request is answered")
     assert (named.duplicate, state_of(producer.connection, named.first_task)) == (False, "READY")
 
 
-def an_ordered_task_that_was_refused_is_not_overtaken():
-    connection = A()
+def test_an_ordered_task_that_was_refused_is_not_overtaken(cluster):
+    connection = A(cluster)
     set_queue(connection, "narrow", max_tasks=2)
     time.sleep(0.2)  # the manager is told of the rule by its center
     producer = Producer(connection)
@@ -127,8 +105,8 @@ def an_ordered_task_that_was_refused_is_not_overtaken():
     assert producer.outcomes(unlimited, [b"4"])[0].code == error.OK
 
 
-def a_checkpoint_and_a_delay_go_to_the_next_attempt_of_another_consumer():
-    one, two = A(), B()
+def test_a_checkpoint_and_a_delay_go_to_the_next_attempt_of_another_consumer(cluster):
+    one, two = A(cluster), B(cluster)
     task, = ids_of(Producer(one).produce_with("saves", [b"book"], [Options()]))
     first = consumer_of("saves", one)
     claim = first.claim()
@@ -153,8 +131,8 @@ def a_checkpoint_and_a_delay_go_to_the_next_attempt_of_another_consumer():
     assert (shown.state, shown.failures, shown.reason) == (broker.DEAD, 3, b"hopeless")
 
 
-def a_consumer_that_leaves_gives_back_what_it_has_not_seen() -> None:
-    one, two = A(), B()
+def test_a_consumer_that_leaves_gives_back_what_it_has_not_seen(cluster):
+    one, two = A(cluster), B(cluster)
     set_queue(one, "left", on_uncertain=broker.HOLD, lease_ms=HOUR_MS)
     first, *others = Producer(one).produce("left", [b"1", b"2", b"3"])
     leaving = consumer_of("left", two, window=3)
@@ -167,8 +145,8 @@ def a_consumer_that_leaves_gives_back_what_it_has_not_seen() -> None:
     assert state_of(one, first) == "CLAIMED"  # its work may go on
 
 
-def acting_on_tasks_answers_each_and_tells_the_holder():
-    one, two = A(), B()
+def test_acting_on_tasks_answers_each_and_tells_the_holder(cluster):
+    one, two = A(cluster), B(cluster)
     ids = Producer(one).produce("acted", [b"runs", b"waits"])
     consumer = consumer_of("acted", two)
     claim = consumer.claim()
@@ -192,8 +170,8 @@ def acting_on_tasks_answers_each_and_tells_the_holder():
     assert refusal(one.act, broker.CANCEL, []) == "INVALID_ARGUMENT"
 
 
-def children_of_a_claim_and_tasks_after_others():
-    one, two = A(), B()
+def test_children_of_a_claim_and_tasks_after_others(cluster):
+    one, two = A(cluster), B(cluster)
     parent, = Producer(one).produce("parents", [b"book"])
     consumer = consumer_of("parents", two)
     claim = consumer.claim()
@@ -218,8 +196,8 @@ def children_of_a_claim_and_tasks_after_others():
     assert (state_of(two, parent), state_of(two, after)) == ("DONE", "READY")
 
 
-def a_finished_task_is_copied_while_its_payload_is_kept():
-    one, two = A(), B()
+def test_a_finished_task_is_copied_while_its_payload_is_kept(cluster):
+    one, two = A(cluster), B(cluster)
     set_queue(one, "kept", keep=broker.KEEP_ALL)
     task, = ids_of(Producer(one).produce_with("kept", [b"precious"], [Options(type="letter", priority=3)]))
     consumer = consumer_of("kept", one)
@@ -235,12 +213,12 @@ def a_finished_task_is_copied_while_its_payload_is_kept():
         made.first_task, b"precious", task, "letter", 8)
 
 
-def who_waits_is_told_of_an_end_of_which_nothing_is_kept():
-    connection = A()
+def test_who_waits_is_told_of_an_end_of_which_nothing_is_kept(cluster):
+    connection = A(cluster)
     task, = Producer(connection).produce("unseen", [b"x"])
     waiting = connection.send(broker.QUERY, broker.Query(timeout_ms=20000, task_wait=broker.TaskWait(task=task)))
     assert state_of(connection, task) == "READY"  # queries run in order, so the wait is registered
-    assert B().query(queue_purge=broker.QueuePurge(queue="unseen"))[0].purge.tasks == 1
+    assert B(cluster).query(queue_purge=broker.QueuePurge(queue="unseen"))[0].purge.tasks == 1
     ended = connection.answer(waiting, broker.ANSWER, broker.Answer)[0].task
     assert (ended.state, ended.reason) == (broker.CANCELLED, b"its queue was purged")
     # A later query gets the end from the ledger and its details from the archive.
@@ -255,8 +233,8 @@ def who_waits_is_told_of_an_end_of_which_nothing_is_kept():
     assert [event.cause for event in events][-1] == "purged"
 
 
-def settings_of_a_queue_are_checked_as_a_whole():
-    one, two = A(), B()
+def test_settings_of_a_queue_are_checked_as_a_whole(cluster):
+    one, two = A(cluster), B(cluster)
     settings = set_queue(one, "set", max_attempts=2, backoff_max_ms=5000)
     assert (settings.max_attempts, settings.backoff_min_ms, settings.backoff_max_ms) == (2, 1000, 5000)
     assert refusal(set_queue, two, "set", weight=7, backoff_min_ms=5001) == "INVALID_ARGUMENT"
@@ -269,8 +247,8 @@ def settings_of_a_queue_are_checked_as_a_whole():
     assert refusal(two.query, queue_purge=broker.QueuePurge(queue="no-such")) == "NOT_FOUND"
 
 
-def a_changed_setting_counts_for_the_tasks_that_docs_queues_says():
-    connection = A()
+def test_a_changed_setting_counts_for_the_tasks_that_docs_queues_says(cluster):
+    connection = A(cluster)
     producer = Producer(connection)
     older, = producer.produce("changed", [b"older"])
     assert state_of(connection, older) == "READY"  # the ledger has heard of it before
@@ -291,8 +269,37 @@ def a_changed_setting_counts_for_the_tasks_that_docs_queues_says():
     assert (claim.task, state_of(connection, older)) == (older, "DEAD")  # max_attempts is checked at the nack
 
 
-def a_redriven_task_begins_a_second_life():
-    connection = A()
+def A(cluster, stores=True):
+    return connect(cluster.managers[0]) if stores else Connection(cluster.managers[0].address)
+
+
+def B(cluster):
+    return connect(cluster.managers[1])
+
+
+def test_the_end_of_a_pause_implies_the_pause(cluster):
+    connection = connect(cluster.managers[0])
+    for queue, end in (("for", {"paused_for_ms": HOUR_MS}), ("until", {"paused_until_wall_ms": 4102444800000})):
+        change = broker.QueueSet(queue=f"pause-{queue}", settings=broker.QueueSettings(**end))
+        settings = connection.query(queue_set=change)[0].queue.settings
+        assert settings.paused and settings.paused_until_wall_ms > 0, settings
+
+
+def test_a_holder_says_what_it_cut_and_when_time_was_over(cluster):
+    connection = connect(cluster.managers[0])
+    task, = Producer(connection).produce("marks", [b"x"])
+    consumer = consumer_of("marks", connect(cluster.managers[1]))
+    claim = consumer.claim()
+    consumer.time_out(claim, 2000)
+    assert task_of(connection, task).reason == b"timeout after 2 s"
+    assert refusal(consumer.time_out, claim, 0) == "INVALID_ARGUMENT"
+    consumer.ack(consumer.claim(), writer_killed=True)
+    shown = task_of(connection, task)
+    assert (shown.writer_killed, shown.result_cut, shown.expiries) == (True, False, 1), shown
+
+
+def test_a_redriven_task_begins_a_second_life(cluster):
+    connection = A(cluster)
     times = Options(delay_ms=HOUR_MS, time_to_live_ms=HOUR_MS, total_timeout_ms=2 * HOUR_MS, wait_timeout_ms=3 * HOUR_MS)
     delayed, first, never = ids_of(Producer(connection).produce_with("redriven", [b"x"] * 3, [times, Options(), times]))
     after, = ids_of(Producer(connection).produce_with("redriven", [b"x"], [Options(after=[first, never])]))
@@ -317,7 +324,7 @@ def a_redriven_task_begins_a_second_life():
     assert consumer.claim().checkpoint == b"page page "
 
 
-def the_page_lists_every_cause_and_every_explanation():
+def test_the_page_lists_every_cause_and_every_explanation():
     page = (ROOT / "docs/reference/protocol.md").read_text()
     fields = (ROOT / "docs/reference/protocol-fields.md").read_text()
     for value in broker.ExplainCode.DESCRIPTOR.values:
@@ -329,46 +336,3 @@ def the_page_lists_every_cause_and_every_explanation():
     only_in_the_feed = {"started", "output", "overloaded", "draining", "recovered", "heartbeat"}
     assert (listed - causes, causes - listed) == (set(), {"unknown"} | only_in_the_feed)
     assert all(re.search(rf"[`\"]{cause}[`\"]", page) for cause in only_in_the_feed)
-
-
-def A(stores=True):
-    return connect(TRIO.managers[0]) if stores else Connection(TRIO.managers[0].address)
-
-
-def B():
-    return connect(TRIO.managers[1])
-
-
-def the_end_of_a_pause_implies_the_pause():
-    connection = connect(TRIO.managers[0])
-    for queue, end in (("for", {"paused_for_ms": HOUR_MS}), ("until", {"paused_until_wall_ms": 4102444800000})):
-        change = broker.QueueSet(queue=f"pause-{queue}", settings=broker.QueueSettings(**end))
-        settings = connection.query(queue_set=change)[0].queue.settings
-        assert settings.paused and settings.paused_until_wall_ms > 0, settings
-
-
-def a_holder_says_what_it_cut_and_when_time_was_over():
-    connection = connect(TRIO.managers[0])
-    task, = Producer(connection).produce("marks", [b"x"])
-    consumer = consumer_of("marks", connect(TRIO.managers[1]))
-    claim = consumer.claim()
-    consumer.time_out(claim, 2000)
-    assert task_of(connection, task).reason == b"timeout after 2 s"
-    assert refusal(consumer.time_out, claim, 0) == "INVALID_ARGUMENT"
-    consumer.ack(consumer.claim(), writer_killed=True)
-    shown = task_of(connection, task)
-    assert (shown.writer_killed, shown.result_cut, shown.expiries) == (True, False, 1), shown
-
-
-if __name__ == "__main__":
-    with Cluster(managers=2) as TRIO:
-        run_cases([
-            each_task_has_its_options_and_its_consumer_sees_those_that_concern_it,
-            an_idempotency_key_names_the_first_task_at_every_manager, an_ordered_task_that_was_refused_is_not_overtaken,
-            a_checkpoint_and_a_delay_go_to_the_next_attempt_of_another_consumer,
-            a_consumer_that_leaves_gives_back_what_it_has_not_seen,
-            acting_on_tasks_answers_each_and_tells_the_holder, children_of_a_claim_and_tasks_after_others,
-            a_finished_task_is_copied_while_its_payload_is_kept, who_waits_is_told_of_an_end_of_which_nothing_is_kept,
-            settings_of_a_queue_are_checked_as_a_whole, a_changed_setting_counts_for_the_tasks_that_docs_queues_says,
-            the_end_of_a_pause_implies_the_pause, a_holder_says_what_it_cut_and_when_time_was_over,
-            a_redriven_task_begins_a_second_life, the_page_lists_every_cause_and_every_explanation])

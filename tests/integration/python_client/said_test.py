@@ -1,23 +1,9 @@
-#!/usr/bin/python3
-"""Tests easily overlooked statements of docs/reference/protocol.md against real daemons.
+"""Tests easily overlooked statements of docs/reference/protocol.md against real daemons."""
+import pytest
 
-usage: said_test.py FOLDER_WITH_PROTOC_OUTPUT [case ...]
-"""
-import sys
-
-sys.path.insert(0, sys.argv.pop(1))
-try:
-    import google.protobuf  # noqa: F401
-except ImportError:
-    print("skipped: python3-protobuf is not installed")
-    sys.exit(77)
-
-from proto import broker_pb2 as broker
-from proto import error_pb2 as error
+from tests.harness.protocol import broker, error
 from tests.integration.python_client.answers import connect, refusal
 from tests.integration.python_client.baton_client import Claim, Connection, Consumer, Producer
-from tests.harness.cluster import Cluster
-from tests.integration.cases import run_cases
 
 Outcomes = list[tuple[int, str]]
 
@@ -34,74 +20,68 @@ def ack(claim: Claim, seq: int, **fields: object) -> broker.Operation:
     return broker.Operation(seq=seq, kind=broker.ACK, task=claim.task, token=claim.token, **fields)
 
 
-def an_old_connection_to_another_manager_stays_open_and_gets_no_tasks() -> None:
-    with Cluster(managers=2) as cluster:
-        old, new = (connect(manager) for manager in cluster.managers)
-        Producer(old).produce("q", [b"one", b"two"])
-        consumer = Consumer("q")
-        consumer.attach(old)
-        claim = consumer.claim()
-        assert consumer.attach(new) == []
+@pytest.mark.cluster(managers=2)
+def test_an_old_connection_to_another_manager_stays_open_and_gets_no_tasks(cluster):
+    old, new = (connect(manager) for manager in cluster.managers)
+    Producer(old).produce("q", [b"one", b"two"])
+    consumer = Consumer("q")
+    consumer.attach(old)
+    claim = consumer.claim()
+    assert consumer.attach(new) == []
 
-        demand = broker.Demand(line=7, queue="q", total=9, lease_ms=30000)
-        assert refusal(old.ask, broker.DEMAND, demand, 0, broker.Tasks)[0] == "CONFLICT"
-        pong, _ = old.answer(old.send(broker.PING, broker.Ping(sent=3)), broker.PONG, broker.Ping)
-        assert pong.sent == 3, "it is open"
-        consumer.ack(claim)
-        assert consumer.claim().payload == b"two"
-
-
-def the_shard_of_produced_is_the_managers_own_also_for_moved_tasks() -> None:
-    with Cluster(managers=2) as cluster:
-        first, second = (connect(manager) for manager in cluster.managers)
-        producer = Producer(first)
-        [task] = producer.send_request(producer.request("q", [b"x"], 1), [b"x"])
-        first.query(task_show=broker.TaskShow(task=task))  # The ledger keeps the copy that it hears of first.
-        moved = producer.request("q", [b"x"], 1, moved=True, maybe_at=[first.hello.shard])
-        answer = second.ask(broker.PRODUCE, moved, broker.PRODUCED, broker.Produced, b"x")
-        assert answer.run[0].first_task == task
-        assert (answer.shard, task >> 44) == (second.hello.shard, first.hello.shard)
+    demand = broker.Demand(line=7, queue="q", total=9, lease_ms=30000)
+    assert refusal(old.ask, broker.DEMAND, demand, 0, broker.Tasks)[0] == "CONFLICT"
+    pong, _ = old.answer(old.send(broker.PING, broker.Ping(sent=3)), broker.PONG, broker.Ping)
+    assert pong.sent == 3, "it is open"
+    consumer.ack(claim)
+    assert consumer.claim().payload == b"two"
 
 
-def a_second_ack_is_ok_and_what_was_answered_has_no_outcome() -> None:
-    with Cluster(managers=1) as cluster:
-        connection = connect(cluster.managers[0])
-        Producer(connection).produce("q", [b"x"])
-        consumer = Consumer("q")
-        consumer.attach(connection)
-        claim = consumer.claim()
-        assert operate(connection, ack(claim, 1, length=1)) == [(1, "OK")]
-        assert operate(connection, ack(claim, 2, length=3)) == [(2, "OK")], "a second one"
-        assert connection.query(task_result=broker.TaskResult(task=claim.task))[1] == b".", "the first result stays"
-        nack = broker.Operation(seq=3, kind=broker.NACK, task=claim.task, token=claim.token)
-        assert operate(connection, nack) == [(3, "CLAIM_SUPERSEDED")]
-        assert operate(connection, ack(claim, 2), answered_through=3) == [], "the answer comes, without an outcome"
+@pytest.mark.cluster(managers=2)
+def test_the_shard_of_produced_is_the_managers_own_also_for_moved_tasks(cluster):
+    first, second = (connect(manager) for manager in cluster.managers)
+    producer = Producer(first)
+    [task] = producer.send_request(producer.request("q", [b"x"], 1), [b"x"])
+    first.query(task_show=broker.TaskShow(task=task))  # The ledger keeps the copy that it hears of first.
+    moved = producer.request("q", [b"x"], 1, moved=True, maybe_at=[first.hello.shard])
+    answer = second.ask(broker.PRODUCE, moved, broker.PRODUCED, broker.Produced, b"x")
+    assert answer.run[0].first_task == task
+    assert (answer.shard, task >> 44) == (second.hello.shard, first.hello.shard)
 
 
-def an_empty_result_is_none() -> None:
-    with Cluster(managers=1) as cluster:
-        connection = connect(cluster.managers[0])
-        Producer(connection).produce("q", [b"x"])
-        consumer = Consumer("q")
-        consumer.attach(connection)
-        claim = consumer.claim()
-        consumer.ack(claim, b"")
-        assert refusal(connection.query, task_result=broker.TaskResult(task=claim.task))[0] == "NOT_FOUND"
+@pytest.mark.cluster(managers=1)
+def test_a_second_ack_is_ok_and_what_was_answered_has_no_outcome(cluster):
+    connection = connect(cluster.managers[0])
+    Producer(connection).produce("q", [b"x"])
+    consumer = Consumer("q")
+    consumer.attach(connection)
+    claim = consumer.claim()
+    assert operate(connection, ack(claim, 1, length=1)) == [(1, "OK")]
+    assert operate(connection, ack(claim, 2, length=3)) == [(2, "OK")], "a second one"
+    assert connection.query(task_result=broker.TaskResult(task=claim.task))[1] == b".", "the first result stays"
+    nack = broker.Operation(seq=3, kind=broker.NACK, task=claim.task, token=claim.token)
+    assert operate(connection, nack) == [(3, "CLAIM_SUPERSEDED")]
+    assert operate(connection, ack(claim, 2), answered_through=3) == [], "the answer comes, without an outcome"
 
 
-def wants_next_and_the_demand_for_the_same_place_are_one_task() -> None:
-    with Cluster(managers=1) as cluster:
-        connection = connect(cluster.managers[0])
-        Producer(connection).produce("q", [b"1", b"2", b"3"])
-        consumer = Consumer("q")
-        consumer.attach(connection)
-        assert operate(connection, ack(consumer.claim(), 1, wants_next=True)) == [(1, "OK")]
-        assert consumer.claim(), "the next one comes without a DEMAND"
-        connection.send(broker.DEMAND, broker.Demand(line=1, queue="q", total=2, lease_ms=30000))
-        assert consumer.claim(seconds=0.5) is None, "the total that counts the answered operation"
+@pytest.mark.cluster(managers=1)
+def test_an_empty_result_is_none(cluster):
+    connection = connect(cluster.managers[0])
+    Producer(connection).produce("q", [b"x"])
+    consumer = Consumer("q")
+    consumer.attach(connection)
+    claim = consumer.claim()
+    consumer.ack(claim, b"")
+    assert refusal(connection.query, task_result=broker.TaskResult(task=claim.task))[0] == "NOT_FOUND"
 
 
-run_cases([an_old_connection_to_another_manager_stays_open_and_gets_no_tasks,
-           the_shard_of_produced_is_the_managers_own_also_for_moved_tasks,
-           a_second_ack_is_ok_and_what_was_answered_has_no_outcome, an_empty_result_is_none,
-           wants_next_and_the_demand_for_the_same_place_are_one_task])
+@pytest.mark.cluster(managers=1)
+def test_wants_next_and_the_demand_for_the_same_place_are_one_task(cluster):
+    connection = connect(cluster.managers[0])
+    Producer(connection).produce("q", [b"1", b"2", b"3"])
+    consumer = Consumer("q")
+    consumer.attach(connection)
+    assert operate(connection, ack(consumer.claim(), 1, wants_next=True)) == [(1, "OK")]
+    assert consumer.claim(), "the next one comes without a DEMAND"
+    connection.send(broker.DEMAND, broker.Demand(line=1, queue="q", total=2, lease_ms=30000))
+    assert consumer.claim(seconds=0.5) is None, "the total that counts the answered operation"
