@@ -4,11 +4,11 @@ import math
 import time
 from datetime import UTC, datetime
 
-from tests.harness.cluster import Cluster
+import pytest
+
 from tests.harness.daemon import run_program
 from tests.harness.rest import ask
 from tests.harness.waiting import PATIENCE, await_condition
-from tests.integration.cases import skip
 from tests.rig.faults import Clock, why_not
 
 HOUR = 3600
@@ -33,20 +33,17 @@ def seconds_of(text):
     return datetime.fromisoformat(text.rpartition("@")[2]).timestamp()
 
 
-class Clocked(Cluster):
-    """One center and one manager with one wall clock. It starts ten minutes after a full hour, and a test counts hours from there."""
+class Clocked:
+    """Starts a cluster with one wall clock for all daemons. It shows ten minutes after a full hour, and a test counts hours from there."""
 
-    def __init__(self, flags=None):
+    def __init__(self, cluster):
         if missing := why_not("clock_jump"):
-            skip(missing)
-        self.clock = None
-        self.now = time.time()
-        super().__init__(managers=1, tls=True, tls_flags=flags, variables_of=self._shared_clock)
+            pytest.skip(missing)
+        self.cluster, self.clock, self.now = cluster, Clock(cluster.folder, "all"), time.time()
+        for daemon in cluster.daemons():
+            daemon.variables = self.clock.variables
         self.start_over()
-
-    def _shared_clock(self, folder, _):
-        self.clock = self.clock or Clock(folder, "all")
-        return self.clock.variables
+        cluster.start()
 
     def start_over(self):
         self.origin = (self.now // HOUR + 1) * HOUR
@@ -61,7 +58,7 @@ class Clocked(Cluster):
 
     def schedule(self, *arguments, code=0):
         """Returns all that `baton schedule` printed."""
-        return run_program("baton", *self.command("schedule", *arguments, "--timeout", "60s")[1:], code=code)
+        return run_program("baton", *self.cluster.command("schedule", *arguments, "--timeout", "60s")[1:], code=code)
 
     def hourly(self, name, *arguments):
         """Its queue has the same name."""
@@ -72,7 +69,7 @@ class Clocked(Cluster):
 
         def holds():
             seen.clear()
-            seen.update(get(self, f"/schedules/{name}"))
+            seen.update(get(self.cluster, f"/schedules/{name}"))
             return condition(seen)
         await_condition(holds, 3 * PATIENCE, seen)
         return seen
@@ -80,4 +77,4 @@ class Clocked(Cluster):
     def settled(self, name):
         """Waits until the schedule has dealt with all times so far. Returns the hours of its runs, and its count of skipped times."""
         shown = self.await_shown(name, lambda shown: seconds_of(shown["nextTimes"][0]) > self.now)
-        return [(seconds_of(run["taskName"]) - self.origin) / HOUR for run in tasks_of(self, shown["queue"])], shown["skipped"]
+        return [(seconds_of(run["taskName"]) - self.origin) / HOUR for run in tasks_of(self.cluster, shown["queue"])], shown["skipped"]

@@ -1,4 +1,3 @@
-#!/usr/bin/python3
 """Compares `baton schedule next` with an oracle over Python's zoneinfo. It needs no cluster."""
 import os
 import subprocess
@@ -6,8 +5,9 @@ import tempfile
 import zoneinfo
 from collections import defaultdict
 
+import pytest
+
 from tests.harness.paths import BIN
-from tests.integration.cases import run
 from tests.integration.schedules.times_oracle import Expression, days_of, offsets_of, times_of
 
 NIGHT = (0, 1, 2, 3, 4, 22, 23)
@@ -40,7 +40,7 @@ def compare(zones, expression, first_year, years, offsets):
     return len(zones) * len(wanted)
 
 
-def hard_zones_agree_with_the_oracle():
+def test_hard_zones_agree_with_the_oracle():
     for zone, year in (("Australia/Lord_Howe", 2027), ("America/Santiago", 2038), ("Pacific/Apia", 2011), ("Africa/Casablanca", 2027),
                        ("Antarctica/Troll", 2027), ("America/Nuuk", 2040), ("Europe/Dublin", 2438)):
         offsets = offsets_of(zone, days_of(year, 1))
@@ -48,7 +48,8 @@ def hard_zones_agree_with_the_oracle():
             compare([zone], expression, year, 1, offsets)
 
 
-def all_zones_agree_with_the_oracle_for_ten_years():
+@pytest.mark.slow
+def test_all_zones_agree_with_the_oracle_for_ten_years():
     """The years include 2037, where the tables of tzdata end. Of zones with equal offsets, one gets the further expressions."""
     span = 2029, 10
     zones = sorted(zoneinfo.available_timezones() - {"localtime"})
@@ -63,12 +64,12 @@ def all_zones_agree_with_the_oracle_for_ten_years():
     print(f"{count:,} times in {len(zones)} zones with {len(groups)} different rules")
 
 
-def the_zone_of_the_machine_is_not_the_default():
+def test_the_zone_of_the_machine_is_not_the_default():
     assert schedule_next("--cron", "@daily", "--from", "2027-01-01T12:00:00Z", "-n", "1", TZ="Asia/Tokyo").stdout == (
         "2027-01-02T00:00:00Z\n")
 
 
-def slim_tzdata_is_refused_and_works_when_compiled_as_advised():
+def test_slim_tzdata_is_refused_and_works_when_compiled_as_advised():
     with tempfile.TemporaryDirectory() as folder:
         def with_format(name):
             subprocess.run(["/usr/sbin/zic", "-b", name, "-d", folder, "/usr/share/zoneinfo/tzdata.zi"], check=True, timeout=300)
@@ -76,8 +77,3 @@ def slim_tzdata_is_refused_and_works_when_compiled_as_advised():
         refused = with_format("slim")
         assert refused.returncode != 0 and "zic -b fat" in refused.stderr, refused
         assert with_format("fat").stdout == "2025-01-02T00:00:00+00:00\n"
-
-
-if __name__ == "__main__":
-    run([hard_zones_agree_with_the_oracle, the_zone_of_the_machine_is_not_the_default,
-         slim_tzdata_is_refused_and_works_when_compiled_as_advised], slow=[all_zones_agree_with_the_oracle_for_ten_years])

@@ -1,108 +1,108 @@
-#!/usr/bin/python3
 """Schedules when daemons die, the calendar goes back, rights are taken away, or an upgrade is not final."""
-from tests.harness.cluster import Cluster
+import pytest
+
 from tests.harness.daemon import run_program
-from tests.harness.security import AUTH
 from tests.harness.waiting import PATIENCE, await_condition
-from tests.integration.cases import run
 from tests.integration.centers.centers import start_on_data_of
 from tests.integration.http.checked_api import Api
 from tests.integration.schedules.clocked import HOUR, Clocked, seconds_of, tasks_of
 
 
-def each_second_has_one_run_while_managers_and_leading_centers_are_killed():
-    with Cluster(centers=3, copies=3) as cluster:
-        def await_more_runs():
-            cluster.group.leader()
-            wanted = len(tasks_of(cluster, "q")) + 3
-            await_condition(lambda: len(tasks_of(cluster, "q")) >= wanted, PATIENCE, "the schedule goes on")
+@pytest.mark.slow
+@pytest.mark.cluster(centers=3, copies=3)
+def test_each_second_has_one_run_while_managers_and_leading_centers_are_killed(cluster):
+    def await_more_runs():
+        cluster.group.leader()
+        wanted = len(tasks_of(cluster, "q")) + 3
+        await_condition(lambda: len(tasks_of(cluster, "q")) >= wanted, PATIENCE, "the schedule goes on")
 
-        first = seconds_of(cluster.baton(*"schedule set tick -q q --every 1s --overlap allow --missed all".split()).split()[0])
-        for manager in cluster.managers:
-            for victim in (manager, cluster.group.leader()):
-                victim.kill()
-                await_more_runs()
-            cluster.start()
-        paused, = cluster.rows("schedule", "pause", "tick")
-        runs = tasks_of(cluster, "q")
-        times = [seconds_of(task["taskName"]) for task in runs]
-        assert [times, paused["skipped"]] == [[times[0] + second for second in range(len(runs))], 0]
-        assert times[0] <= first
-        assert [task for task in runs if seconds_of(task["createdAt"]) < seconds_of(task["taskName"])] == []
-        cluster.stop_and_verify()
-
-
-def a_restart_of_all_daemons_runs_only_the_last_missed_time():
-    with Clocked() as cluster:
-        cluster.hourly("report", "--overlap", "allow")
-        cluster.jump(1)
-        assert cluster.settled("report") == ([1], 0)
-        for daemon in cluster.daemons():
-            daemon.kill()
-        cluster.jump(9, minutes=10)
+    first = seconds_of(cluster.baton(*"schedule set tick -q q --every 1s --overlap allow --missed all".split()).split()[0])
+    for manager in cluster.managers:
+        for victim in (manager, cluster.group.leader()):
+            victim.kill()
+            await_more_runs()
         cluster.start()
-        assert cluster.settled("report") == ([1, 9], 7)
+    paused, = cluster.rows("schedule", "pause", "tick")
+    runs = tasks_of(cluster, "q")
+    times = [seconds_of(task["taskName"]) for task in runs]
+    assert [times, paused["skipped"]] == [[times[0] + second for second in range(len(runs))], 0]
+    assert times[0] <= first
+    assert [task for task in runs if seconds_of(task["createdAt"]) < seconds_of(task["taskName"])] == []
+    cluster.stop_and_verify()
 
 
-def a_schedule_names_the_run_for_which_it_skips_its_times():
-    with Clocked() as cluster:
-        cluster.hourly("report")
-        cluster.jump(1)
-        assert cluster.settled("report") == ([1], 0)
-        cluster.jump(2)
-        shown = cluster.await_shown("report", lambda shown: shown["skipped"] == 1)
-        assert shown["problem"] == f"it skips its times while run {shown['unfinishedRun']} is unfinished"
-        cluster.baton("task", "cancel", shown["unfinishedRun"])
-        cluster.await_shown("report", lambda shown: "problem" not in shown)
+@pytest.mark.slow
+@pytest.mark.cluster(managers=1, copies=1, start=False)
+def test_a_restart_of_all_daemons_runs_only_the_last_missed_time(cluster):
+    clocked = Clocked(cluster)
+    clocked.hourly("report", "--overlap", "allow")
+    clocked.jump(1)
+    assert clocked.settled("report") == ([1], 0)
+    for daemon in cluster.daemons():
+        daemon.kill()
+    clocked.jump(9, minutes=10)
+    cluster.start()
+    assert clocked.settled("report") == ([1, 9], 7)
 
 
-def a_schedule_goes_back_with_the_calendar_and_says_so():
-    with Clocked() as cluster:
-        cluster.hourly("report", "--overlap", "allow")
-        cluster.jump(2)
-        assert cluster.settled("report") == ([1, 2], 0)
-        cluster.jump(0, minutes=20)
-        cluster.await_shown("report", lambda shown: "the calendar has gone back" in shown.get("problem", ""))
-        cluster.await_shown("report", lambda shown: "setBack" in shown)
-        shown = Api(cluster.door().http)("GET /schedules/report")  # It checks the answer against openapi.json.
-        hours = [(seconds_of(time) - cluster.origin) // HOUR for time in (*shown["setBack"].values(), shown["nextTimes"][0])]
-        assert hours == [2, 0, 1]
-        assert "the times between them run again" in cluster.schedule("show", "report")
-        cluster.center.await_said("schedule goes back with the calendar")
-        cluster.jump(1)
-        assert cluster.settled("report") == ([1, 1, 2], 0)
+@pytest.mark.slow
+@pytest.mark.cluster(managers=1, copies=1, start=False)
+def test_a_schedule_names_the_run_for_which_it_skips_its_times(cluster):
+    clocked = Clocked(cluster)
+    clocked.hourly("report")
+    clocked.jump(1)
+    assert clocked.settled("report") == ([1], 0)
+    clocked.jump(2)
+    shown = clocked.await_shown("report", lambda shown: shown["skipped"] == 1)
+    assert shown["problem"] == f"it skips its times while run {shown['unfinishedRun']} is unfinished"
+    cluster.baton("task", "cancel", shown["unfinishedRun"])
+    clocked.await_shown("report", lambda shown: "problem" not in shown)
 
 
-def runs_name_their_user_and_stop_when_it_loses_the_right_to_produce():
-    with Clocked(AUTH) as cluster:
-        cluster.security.add_user("shop", "produce,operate:report")
-        cluster.security.run_as("shop", *"schedule set report -q report --cron @hourly --overlap allow".split())
-        cluster.jump(1)
-        assert cluster.settled("report") == ([1], 0)
-        cluster.baton("user", "set", "shop", "--allow", "operate:report")
-        cluster.jump(2, minutes=10)
-        cluster.center.await_said("schedule cannot run")
-        shown = cluster.await_shown("report", lambda shown: shown["overdue"])
-        assert "'shop'" in shown["problem"] and len(shown["runs"]) == 1, shown
-        assert "was changed" in cluster.hourly("report", "--overlap", "allow")
-        assert cluster.settled("report") == ([1, 2], 0)
-        assert [cluster.rows("task", "history", task["taskId"])[0]["user"] for task in tasks_of(cluster, "report")] == ["shop", "admin"]
+@pytest.mark.slow
+@pytest.mark.cluster(managers=1, copies=1, start=False)
+def test_a_schedule_goes_back_with_the_calendar_and_says_so(cluster):
+    clocked = Clocked(cluster)
+    clocked.hourly("report", "--overlap", "allow")
+    clocked.jump(2)
+    assert clocked.settled("report") == ([1, 2], 0)
+    clocked.jump(0, minutes=20)
+    clocked.await_shown("report", lambda shown: "the calendar has gone back" in shown.get("problem", ""))
+    clocked.await_shown("report", lambda shown: "setBack" in shown)
+    shown = Api(cluster.door().http)("GET /schedules/report")  # It checks the answer against openapi.json.
+    hours = [(seconds_of(time) - clocked.origin) // HOUR for time in (*shown["setBack"].values(), shown["nextTimes"][0])]
+    assert hours == [2, 0, 1]
+    assert "the times between them run again" in clocked.schedule("show", "report")
+    cluster.center.await_said("schedule goes back with the calendar")
+    clocked.jump(1)
+    assert clocked.settled("report") == ([1, 1, 2], 0)
 
 
-def schedules_are_refused_until_an_upgrade_is_final():
-    with Cluster(centers=1, start=False) as cluster:
-        start_on_data_of(cluster, "0.3.0")
-        words = "schedule set tick -q ticks --every 1s".split()
-        assert "finalize" in run_program("baton", *cluster.command(*words)[1:], code=1)
-        assert cluster.rows("schedule", "ls") == []
-        cluster.baton("center", "finalize", "--yes")
-        cluster.baton(*words)
-        assert cluster.consume("ticks", 1)[0]["name"].startswith("tick@")
+@pytest.mark.cluster(managers=1, tls=True, start=False)
+@pytest.mark.smoke
+def test_runs_name_their_user_and_stop_when_it_loses_the_right_to_produce(cluster):
+    clocked = Clocked(cluster)
+    cluster.security.add_user("shop", "produce,operate:report")
+    cluster.security.run_as("shop", *"schedule set report -q report --cron @hourly --overlap allow".split())
+    clocked.jump(1)
+    assert clocked.settled("report") == ([1], 0)
+    cluster.baton("user", "set", "shop", "--allow", "operate:report")
+    clocked.jump(2, minutes=10)
+    cluster.center.await_said("schedule cannot run")
+    shown = clocked.await_shown("report", lambda shown: shown["overdue"])
+    assert "'shop'" in shown["problem"] and len(shown["runs"]) == 1, shown
+    assert "was changed" in clocked.hourly("report", "--overlap", "allow")
+    assert clocked.settled("report") == ([1, 2], 0)
+    assert [cluster.rows("task", "history", task["taskId"])[0]["user"] for task in tasks_of(cluster, "report")] == ["shop", "admin"]
 
 
-run([runs_name_their_user_and_stop_when_it_loses_the_right_to_produce],
-    slow=[each_second_has_one_run_while_managers_and_leading_centers_are_killed,
-          a_restart_of_all_daemons_runs_only_the_last_missed_time,
-          a_schedule_names_the_run_for_which_it_skips_its_times,
-          a_schedule_goes_back_with_the_calendar_and_says_so,
-          schedules_are_refused_until_an_upgrade_is_final])
+@pytest.mark.slow
+@pytest.mark.cluster(centers=1, start=False)
+def test_schedules_are_refused_until_an_upgrade_is_final(cluster):
+    start_on_data_of(cluster, "0.3.0")
+    words = "schedule set tick -q ticks --every 1s".split()
+    assert "finalize" in run_program("baton", *cluster.command(*words)[1:], code=1)
+    assert cluster.rows("schedule", "ls") == []
+    cluster.baton("center", "finalize", "--yes")
+    cluster.baton(*words)
+    assert cluster.consume("ticks", 1)[0]["name"].startswith("tick@")

@@ -1,34 +1,38 @@
-#!/usr/bin/python3
 """`baton cert`, judged by `openssl`, and the flags that daemons refuse."""
 import json
 import shutil
 import socket
-import tempfile
 import time
 from pathlib import Path
+
+import pytest
 
 from tests.harness.daemon import run_program
 from tests.harness.paths import BIN
 from tests.harness.security import cert, issue, openssl
 from tests.harness.waiting import PATIENCE
-from tests.integration.cases import run
 from tests.integration.operations.operator_tools import running
 
-FOLDER = Path(tempfile.mkdtemp(prefix="baton-test-")) / "a folder"
 FILES = (".toml", "/ca.crt", "/tls.crt", "/tls.key")  # of a daemon
 
 
-def made(name: str) -> Path:
-    cert("init", "--center", "h1,h2,10.0.0.3", "--manager", "h1,h2,10.0.0.3", "--also", "lb.example", "--out", FOLDER / name)
-    return FOLDER / name
+@pytest.fixture
+def scratch(tmp_path):
+    """A path with a space, which does not exist yet."""
+    return tmp_path / "a folder"
+
+
+def made(scratch: Path, name: str) -> Path:
+    cert("init", "--center", "h1,h2,10.0.0.3", "--manager", "h1,h2,10.0.0.3", "--also", "lb.example", "--out", scratch / name)
+    return scratch / name
 
 
 def contents(folder: Path) -> dict[str, bytes]:
     return {str(file.relative_to(folder)): file.read_bytes() for file in folder.rglob("*") if file.is_file()}
 
 
-def init_makes_a_folder_for_each_host_that_openssl_accepts() -> None:
-    out = made("init")
+def test_init_makes_a_folder_for_each_host_that_openssl_accepts(scratch):
+    out = made(scratch, "init")
     assert sorted(folder.name for folder in out.iterdir()) == ["10.0.0.3", "admin", "authority", "h1", "h2"]
     assert set(contents(out / "h2")) == {role + end for role in ("center", "manager") for end in FILES}
     assert {key.stat().st_mode & 0o777 for key in out.rglob("*.key")} == {0o600}
@@ -40,12 +44,12 @@ def init_makes_a_folder_for_each_host_that_openssl_accepts() -> None:
     before = contents(out)
     assert "is not empty" in cert("init", "--center", "h1", "--manager", "h1", "--out", out, code=4)
     assert contents(out) == before
-    assert "1, 3 or 5" in cert("init", "--center", "h1,h2", "--manager", "h1", "--out", FOLDER / "two", code=2)
-    assert not (FOLDER / "two").exists()
+    assert "1, 3 or 5" in cert("init", "--center", "h1,h2", "--manager", "h1", "--out", scratch / "two", code=2)
+    assert not (scratch / "two").exists()
 
 
-def add_and_renew_change_only_what_they_name() -> None:
-    out = made("more")
+def test_add_and_renew_change_only_what_they_name(scratch):
+    out = made(scratch, "more")
 
     def changed_by(*arguments: str, code: int = 0) -> set[str]:
         before = contents(out)
@@ -61,20 +65,20 @@ def add_and_renew_change_only_what_they_name() -> None:
 
     shutil.copy(out / "h1/manager/tls.key", out / "h2/manager")
     assert f"{out}/h2/manager/tls.key is not the key" in cert("show", out, code=4)
-    shutil.copy(made("next") / "admin/ca.crt", out / "admin")
+    shutil.copy(made(scratch, "next") / "admin/ca.crt", out / "admin")
     assert changed_by("renew", "admin", code=4) == set()
 
 
-def show_refuses_what_no_handshake_would_take() -> None:
-    authority = made("show") / "authority"
-    curve = issue(FOLDER / "curve", authority, "subjectAltName=URI:baton://baton/manager/m1",
+def test_show_refuses_what_no_handshake_would_take(scratch):
+    authority = made(scratch, "show") / "authority"
+    curve = issue(scratch / "curve", authority, "subjectAltName=URI:baton://baton/manager/m1",
                   key=("ec", "-pkeyopt", "ec_paramgen_curve:secp256k1"))
     assert "TLS 1.3 does not take" in cert("show", curve, code=4)
-    assert "has expired" in cert("show", issue(FOLDER / "old", authority, "subjectAltName=URI:baton://baton/user/eye", days=-1), code=4)
+    assert "has expired" in cert("show", issue(scratch / "old", authority, "subjectAltName=URI:baton://baton/user/eye", days=-1), code=4)
 
 
-def show_refuses_what_a_daemon_would_not_start_with_or_let_in() -> None:
-    out = made("refused")
+def test_show_refuses_what_a_daemon_would_not_start_with_or_let_in(scratch):
+    out = made(scratch, "refused")
     for number, (words, *extensions) in enumerate((
             ("needs one URI", "subjectAltName=DNS:h1"),
             ("needs one URI", "subjectAltName=URI:baton://baton/managers/m1"),
@@ -83,12 +87,12 @@ def show_refuses_what_a_daemon_would_not_start_with_or_let_in() -> None:
         assert words in cert("show", issue(out / str(number), out / "authority", *extensions, key=("ed25519",)), code=4)
     shutil.copytree(out / "h1/center", out / "h1/manager", dirs_exist_ok=True)
     assert "but has baton://baton/center/c1" in cert("show", f"{out}/h1/manager/", code=4)
-    shutil.copy(made("foreign") / "admin/ca.crt", out / "admin")
+    shutil.copy(made(scratch, "foreign") / "admin/ca.crt", out / "admin")
     assert "does not pass with" in cert("show", out / "admin", code=4)
 
 
-def a_start_waits_for_the_rest_of_a_copy() -> None:
-    out = made("copy")
+def test_a_start_waits_for_the_rest_of_a_copy(scratch):
+    out = made(scratch, "copy")
     shutil.copy2(out / "h1/manager/tls.key", out / "admin")
     for words, *command in (("is not the key", "baton", "whoami", "--tls-dir", out / "admin"),
                             ("ca.crt is missing", "baton-center", "--data", "/dev/null/center", "--tls-dir", out / "moved away")):
@@ -97,8 +101,8 @@ def a_start_waits_for_the_rest_of_a_copy() -> None:
         assert time.monotonic() >= began + 1, f"{command} gave up before the second was over"
 
 
-def a_daemon_does_not_start_half_protected() -> None:
-    out = made("flags")
+def test_a_daemon_does_not_start_half_protected(scratch):
+    out = made(scratch, "flags")
     own = ["--tls-dir", out / "h1/center"]
     everywhere = ["--listen", "0.0.0.0:0"]
     for flags, words in ((["--auth"], "--tls-dir"),
@@ -115,8 +119,8 @@ def a_daemon_does_not_start_half_protected() -> None:
         assert words in said, said
 
 
-def a_daemon_sends_the_name_that_it_dials_but_no_address() -> None:
-    out = made("names")
+def test_a_daemon_sends_the_name_that_it_dials_but_no_address(scratch):
+    out = made(scratch, "names")
     for host, is_sent in (("localhost", True), ("127.0.0.1", False)):
         with socket.create_server(("127.0.0.1", 0)) as center, running([
                 BIN / "baton-manager", "--listen", "127.0.0.1:0", "--center", f"{host}:{center.getsockname()[1]}", "--data", out / "data",
@@ -124,12 +128,3 @@ def a_daemon_sends_the_name_that_it_dials_but_no_address() -> None:
             center.settimeout(PATIENCE)
             with center.accept()[0] as link:
                 assert (host.encode() in link.recv(4096)) == is_sent
-
-
-if __name__ == "__main__":
-    try:
-        run([init_makes_a_folder_for_each_host_that_openssl_accepts, add_and_renew_change_only_what_they_name,
-             show_refuses_what_no_handshake_would_take, a_start_waits_for_the_rest_of_a_copy, a_daemon_does_not_start_half_protected,
-             a_daemon_sends_the_name_that_it_dials_but_no_address, show_refuses_what_a_daemon_would_not_start_with_or_let_in])
-    finally:
-        shutil.rmtree(FOLDER.parent)

@@ -1,55 +1,28 @@
-#!/usr/bin/python3
 """5,000 clients that shake hands at once cause no election, and cost no claim that has had a heartbeat. Prints what it measured."""
 import asyncio
 import contextlib
 import os
-import random
 import resource
-import ssl
 import time
 from concurrent.futures import ThreadPoolExecutor
+
+import pytest
 
 from tests.harness.cluster import Cluster
 from tests.harness.load import Load
 from tests.harness.rest import metrics, new_claim, operate, submit
 from tests.harness.security import context_of
 from tests.harness.waiting import PATIENCE, await_condition
-from tests.integration.cases import run
 from tests.integration.operations.operator_tools import running
+from tests.integration.security.crowd import CLIENTS, crowd
 
-CLIENTS = 5000
 CONSUMERS = 20  # They have claims with the usual lease, and must come back within the crowd.
 
 
-async def crowd(context: ssl.SSLContext, address: str) -> int:
-    """Returns how many handshakes were cut off. Those clients try again after a random pause, longer than the library's.
-
-    Without the pause all would move in step, and on a busy machine one turn of this process can outlast a handshake's time.
-    """
-    host, port = address.split(":")
-    cut_off, pauses = 0, random.Random(1)
-
-    async def client() -> asyncio.StreamWriter:
-        nonlocal cut_off
-        longest = 10
-        while True:
-            try:
-                return (await asyncio.open_connection(host, port, ssl=context))[1]
-            except ConnectionResetError:
-                cut_off += 1
-                await asyncio.sleep(pauses.uniform(0, longest))
-                longest = 30
-
-    waiting = everybody = {asyncio.create_task(client()) for _ in range(CLIENTS)}
-    while waiting:
-        served, waiting = await asyncio.wait(waiting, timeout=PATIENCE)
-        assert served, f"none of {len(waiting)} clients was served"
-    for task in everybody:
-        task.result().transport.abort()
-    return cut_off
-
-
-def a_crowd_at_a_manager_and_at_the_leading_center_disturbs_nothing() -> None:
+@pytest.mark.slow
+@pytest.mark.own_process  # It raises the limit of open files.
+@pytest.mark.timeout(900)
+def test_a_crowd_at_a_manager_and_at_the_leading_center_disturbs_nothing():
     resource.setrlimit(resource.RLIMIT_NOFILE, (resource.getrlimit(resource.RLIMIT_NOFILE)[1],) * 2)
     with Cluster(centers=3, copies=3, tls=True) as cluster, contextlib.ExitStack() as stack:
         def state() -> object:
@@ -61,7 +34,7 @@ def a_crowd_at_a_manager_and_at_the_leading_center_disturbs_nothing() -> None:
         cluster.security.add_user("mill", "consume:long", "look:spare")
         tasks = [next(iter(submit(cluster.door(), "long"))) for _ in range(CONSUMERS)]
         command = cluster.security.command_of("mill", "consume", "-q", "long", "-n", 1, "--exec",
-                                     f"until test -e {cluster.folder}/over; do sleep 1; done", managers=cluster.door().address)
+                                              f"until test -e {cluster.folder}/over; do sleep 1; done", managers=cluster.door().address)
         consumers = [stack.enter_context(running(command, cluster.folder / f"consumer-{n}")) for n in range(CONSUMERS)]
         await_condition(lambda: cluster.queue("long")["claimed"] == CONSUMERS, PATIENCE, "all hold a claim")
 
@@ -92,7 +65,3 @@ def a_crowd_at_a_manager_and_at_the_leading_center_disturbs_nothing() -> None:
         for consumer in consumers:
             consumer.await_exit(0)
         assert {[row["cause"] for row in cluster.rows("task", "history", task)].count("granted") for task in tasks} == {1}
-
-
-if __name__ == "__main__":
-    run([], slow=[a_crowd_at_a_manager_and_at_the_leading_center_disturbs_nothing])

@@ -1,4 +1,3 @@
-#!/usr/bin/python3
 """The files in deploy/ that are for TLS, in a real HAProxy and a real Prometheus."""
 import contextlib
 import http.client
@@ -8,14 +7,13 @@ import shutil
 import subprocess
 from unittest import mock
 
-from tests.harness.cluster import Cluster
-from tests.harness.rest import ask
-from tests.harness.rest import ask_on
+import pytest
+
+from tests.harness.rest import ask, ask_on
 from tests.harness.security import context_of
 from tests.harness.waiting import PATIENCE, await_condition
-from tests.integration.cases import run
 from tests.integration.operations.operator_tools import DEPLOY, hang_up_while_waiting, program, running, with_addresses
-from tests.integration.operations.proxy import HAPROXY, proxy_for
+from tests.integration.operations.proxy import proxy_for
 
 
 def plain_get(address: str, path: str) -> tuple[int, str]:
@@ -23,9 +21,10 @@ def plain_get(address: str, path: str) -> tuple[int, str]:
         return ask_on(connection, path)
 
 
-def secrets_and_certificates_pass_through_haproxy() -> None:
-    subprocess.run([HAPROXY, "-c", "-dW", "-f", DEPLOY / "haproxy-tls.cfg"], stdout=subprocess.DEVNULL, check=True)
-    with Cluster(managers=2, tls=True) as cluster, mock.patch("tests.integration.operations.proxy.ask", plain_get), proxy_for(cluster, "haproxy-tls.cfg") as proxy:
+@pytest.mark.cluster(managers=2, tls=True)
+def test_secrets_and_certificates_pass_through_haproxy(cluster):
+    subprocess.run([program("haproxy"), "-c", "-dW", "-f", DEPLOY / "haproxy-tls.cfg"], stdout=subprocess.DEVNULL, check=True)
+    with mock.patch("tests.integration.operations.proxy.ask", plain_get), proxy_for(cluster, "haproxy-tls.cfg") as proxy:
         secret = cluster.security.add_user("shop", "produce:q")
         cluster.security.run_as("shop", "produce", "-q", "q", stdin="x\n", managers=proxy.frames)
         assert cluster.rows("whoami", managers=proxy.frames)[0]["name"] == "admin"
@@ -37,19 +36,16 @@ def secrets_and_certificates_pass_through_haproxy() -> None:
         proxy.await_in_use("a", "c")
 
 
-def prometheus_scrapes_with_a_secret() -> None:
-    with Cluster(copies=3, tls=True) as cluster:
-        cluster.security.add_user("prometheus", "metrics")
-        for file in (cluster.security.admin / "ca.crt", DEPLOY / "prometheus/alerts.yml"):
-            shutil.copy(file, cluster.folder)
-        ours = dict(zip((8180, 8080, 8081, 8082), (daemon.http for daemon in cluster.daemons())))
-        config, log = cluster.folder / "prometheus.yml", cluster.folder / "prometheus.log"
-        config.write_text(with_addresses(DEPLOY / "prometheus/prometheus-tls.yml", ours).replace("15s", "1s"))
-        with running([program("prometheus"), f"--config.file={config}", f"--storage.tsdb.path={cluster.folder}/series",
-                      "--web.listen-address=127.0.0.1:0"], log):
-            address = await_condition(lambda: re.search(r'"Listening on" address=(\S+)\n', log.read_text()), PATIENCE, "it listens")[1]
-            await_condition(lambda: plain_get(address, "/api/v1/query?query=up")[1].count(',"1"]') == 4, PATIENCE, "all are scraped")
-
-
-if __name__ == "__main__":
-    run([secrets_and_certificates_pass_through_haproxy], slow=[prometheus_scrapes_with_a_secret])
+@pytest.mark.slow
+@pytest.mark.cluster(copies=3, tls=True)
+def test_prometheus_scrapes_with_a_secret(cluster):
+    cluster.security.add_user("prometheus", "metrics")
+    for file in (cluster.security.admin / "ca.crt", DEPLOY / "prometheus/alerts.yml"):
+        shutil.copy(file, cluster.folder)
+    ours = dict(zip((8180, 8080, 8081, 8082), (daemon.http for daemon in cluster.daemons())))
+    config, log = cluster.folder / "prometheus.yml", cluster.folder / "prometheus.log"
+    config.write_text(with_addresses(DEPLOY / "prometheus/prometheus-tls.yml", ours).replace("15s", "1s"))
+    with running([program("prometheus"), f"--config.file={config}", f"--storage.tsdb.path={cluster.folder}/series",
+                  "--web.listen-address=127.0.0.1:0"], log):
+        address = await_condition(lambda: re.search(r'"Listening on" address=(\S+)\n', log.read_text()), PATIENCE, "it listens")[1]
+        await_condition(lambda: plain_get(address, "/api/v1/query?query=up")[1].count(',"1"]') == 4, PATIENCE, "all are scraped")

@@ -1,19 +1,22 @@
-#!/usr/bin/python3
 """Three network namespaces go from `cert init` to the first task with the files as they are made, and outlive one host."""
 import shutil
 import tempfile
 from pathlib import Path
 
+import pytest
+
 from tests.harness.daemon import run_program
-from tests.harness.network import enter_rig, network
+from tests.harness.network import network
 from tests.harness.paths import BIN
 from tests.harness.security import cert
 from tests.harness.waiting import PATIENCE
 from tests.harness.watched import Watched, fail_with, problems_in
-from tests.integration.cases import run
+
+pytestmark = pytest.mark.rig
 
 
-def three_hosts_are_a_cluster_after_one_copied_folder_each() -> None:
+@pytest.mark.slow
+def test_three_hosts_are_a_cluster_after_one_copied_folder_each():
     hosts = [network()[name] for name in ("m1", "m2", "m3")]
     addresses = ",".join(host.address for host in hosts)
     with tempfile.TemporaryDirectory(prefix="baton-test-") as name:
@@ -36,8 +39,3 @@ def three_hosts_are_a_cluster_after_one_copied_folder_each() -> None:
             for daemon in daemons:
                 daemon.kill()
             fail_with(problems_in(folder))
-
-
-if __name__ == "__main__":
-    enter_rig()
-    run([], slow=[three_hosts_are_a_cluster_after_one_copied_folder_each])

@@ -1,4 +1,3 @@
-#!/usr/bin/python3
 """Every request with every right, on an own and a foreign queue, over frames and HTTP.
 
 The requests come from the protocol's own definition and from the door's list of routes. What each needs is written down
@@ -7,28 +6,15 @@ here from docs/reference/security.md, not from the product's table.
 import contextlib
 import itertools
 import json
-import subprocess
-import sys
-import tempfile
-from pathlib import Path
 
-ROOT, GENERATED = Path(__file__).resolve().parents[3], tempfile.TemporaryDirectory()
-subprocess.run(["protoc", "--python_out", GENERATED.name, "proto/error.proto", "proto/broker.proto", "proto/events.proto",
-                "proto/topics.proto", "proto/backup.proto"], cwd=ROOT, check=True)
-sys.path[:0] = [GENERATED.name, str(ROOT / "tests/integration/python_client")]
-from tests.harness.security import AUTH, OPTIONAL
+import pytest
+
 from tests.harness.cluster import Cluster
+from tests.harness.protocol import backup, broker, error, events, topics
+from tests.harness.rest import claims, metrics, operate, submit
+from tests.harness.security import AUTH, OPTIONAL
+from tests.harness.waiting import PATIENCE, await_condition
 from tests.integration.python_client import baton_client as client
-from tests.integration.cases import run
-from tests.harness.rest import claims, operate, submit
-from tests.harness.waiting import PATIENCE
-from tests.harness.rest import metrics
-from proto import backup_pb2 as backup
-from proto import broker_pb2 as broker
-from proto import error_pb2 as error
-from proto import events_pb2 as events
-from proto import topics_pb2 as topics
-from tests.harness.waiting import await_condition
 
 RIGHTS = ("produce", "consume", "look", "operate")
 USERS = {"none": [], "root": ["admin"], **{right: [f"{right}:own.*"] for right in RIGHTS},
@@ -38,6 +24,8 @@ QUEUES = ("own.q", "other.q")
 # Where a right must hold. SEEN is for reads and for tasks: without any right on the queue they are hidden, not denied.
 NAMED, SEEN, SOME, ALL, ALWAYS = "named", "seen", "some", "all", "always"
 ANY = " ".join(RIGHTS)
+
+pytestmark = pytest.mark.cluster(managers=1, tls=True, tls_flags=[*OPTIONAL, *AUTH])
 
 
 def foreseen(user: str, queue: str, needs: str, where: str) -> str:
@@ -49,20 +37,18 @@ def foreseen(user: str, queue: str, needs: str, where: str) -> str:
     return "hidden" if where == SEEN and not here else "denied"
 
 
-class Scene(Cluster):
+class Scene:
     """Has the users, and in each queue a task that is kept with its result and one that waits."""
 
-    def __init__(self) -> None:
-        super().__init__(managers=1, tls=True, tls_flags=[*OPTIONAL, *AUTH])
-
-    def prepare(self) -> None:
-        self.secrets = {name: self.security.add_user(name, *allow) for name, allow in USERS.items()}
+    def __init__(self, cluster: Cluster) -> None:
+        self.cluster = cluster
+        self.secrets = {name: cluster.security.add_user(name, *allow) for name, allow in USERS.items()}
         self.done, self.waiting = {}, {}
         for queue in QUEUES:
-            self.baton("queue", "set", queue, "--keep", "all")
-            self.done[queue], = submit(self.door(), queue)
-            assert operate(self.door(), claims(self.door(), queue)[0], "complete", result="r") == 200
-            self.waiting[queue], = submit(self.door(), queue, delay="1h")
+            cluster.baton("queue", "set", queue, "--keep", "all")
+            self.done[queue], = submit(cluster.door(), queue)
+            assert operate(cluster.door(), claims(cluster.door(), queue)[0], "complete", result="r") == 200
+            self.waiting[queue], = submit(cluster.door(), queue, delay="1h")
 
     def judge(self, requests: dict, outcome_of) -> None:
         wrong = [f"{user}: {name} on {queue}: {outcome} instead of {wanted}"
@@ -225,8 +211,8 @@ FROM_MANAGERS = {"PRODUCED", "ATTACHED", "WAIT_ENDED", "TASKS", "CLAIMS_LOST", "
                  "ANSWER", "EVENTS", "TOPIC_ANSWER", "BACKUP_ANSWER"}
 
 
-def outcome_of_frames(scene: Scene, secret: str, ask) -> str:
-    with contextlib.closing(client.Connection(scene.door().address, secret=secret)) as connection:
+def outcome_of_frames(cluster: Cluster, secret: str, ask) -> str:
+    with contextlib.closing(client.Connection(cluster.door().address, secret=secret)) as connection:
         try:
             ask(connection)
         except client.BatonError as refusal:
@@ -240,14 +226,14 @@ def check_frames(scene: Scene) -> None:
     assert {name.split()[0] for name in TOPIC_REQUESTS} == {field.name for field in kinds}
     assert {name.split()[0] for name in FRAMES} == {name for name, number in broker.FrameType.items() if 16 <= number < 64} - FROM_MANAGERS
     scene.judge(FRAMES, lambda _, user, queue, ask: outcome_of_frames(
-        scene, scene.secrets[user], lambda connection: ask(connection, queue, int(scene.done[queue]))))
+        scene.cluster, scene.secrets[user], lambda connection: ask(connection, queue, int(scene.done[queue]))))
 
 
 def check_signals(scene: Scene) -> None:
     """Only those who may read a task's result see its signals."""
     task = int(scene.waiting["own.q"])
     for user in RIGHTS:
-        with contextlib.closing(client.Connection(scene.door().address, secret=scene.secrets[user])) as connection:
+        with contextlib.closing(client.Connection(scene.cluster.door().address, secret=scene.secrets[user])) as connection:
             if user == "produce":
                 send_signal(connection, "own.q", task)
             answer = connection.ask(broker.QUERY, broker.Query(task_show={"task": task}), broker.ANSWER, broker.Answer)
@@ -257,10 +243,10 @@ def check_signals(scene: Scene) -> None:
 def check_subscriptions(scene: Scene) -> None:
     needed = ("consume:topic", "produce:group", "operate:group")
     for number, rights in enumerate([needed, *itertools.combinations(needed, 2)]):
-        secret = scene.security.add_user(f"subscriber-{number}", *rights)
+        secret = scene.cluster.security.add_user(f"subscriber-{number}", *rights)
         for action in (topics.TOPIC_SUBSCRIBE, topics.TOPIC_UNSUBSCRIBE, topics.TOPIC_SEEK):
             ask = about_topic(lambda queue, action=action: {"topic": "topic", "change": {"action": action, "queue": queue}})
-            outcome = outcome_of_frames(scene, secret, lambda connection, ask=ask: ask(connection, "group", 0))
+            outcome = outcome_of_frames(scene.cluster, secret, lambda connection, ask=ask: ask(connection, "group", 0))
             assert (rights, action, outcome) == (rights, action, "let in" if rights == needed else "denied")
 
 
@@ -268,10 +254,10 @@ def check_links(scene: Scene) -> None:
     links = {"look": lambda task: {"after": [task]}, "consume": lambda task: {"parent": task, "parent_token": 1},
              "operate": lambda task: {"retry_of": task}}
     for right in RIGHTS:
-        secret = scene.security.add_user(f"link-{right}", "produce:new", f"{right}:own.*")
+        secret = scene.cluster.security.add_user(f"link-{right}", "produce:new", f"{right}:own.*")
         for (needs, options_of), queue in itertools.product(links.items(), QUEUES):
             options = options_of(int(scene.done[queue]))
-            outcome = outcome_of_frames(scene, secret, lambda connection, options=options: produce(connection, "new", **options))
+            outcome = outcome_of_frames(scene.cluster, secret, lambda connection, options=options: produce(connection, "new", **options))
             assert (right, options, queue, outcome) == (right, options, queue, foreseen(right, queue, needs, SEEN))
 
 
@@ -329,8 +315,8 @@ ROUTES = {
 }
 
 
-def call(scene: Scene, secret: str, method: str, path: str, daemon=None) -> tuple[int, dict]:
-    with contextlib.closing(scene.security.https(daemon or scene.door())) as connection:
+def call(cluster: Cluster, secret: str, method: str, path: str, daemon=None) -> tuple[int, dict]:
+    with contextlib.closing(cluster.security.https(daemon or cluster.door())) as connection:
         connection.request(method, path, headers={"Authorization": f"Bearer {secret}"})
         response = connection.getresponse()
         return response.status, json.load(response) if "json" in response.getheader("Content-Type", "") else {}
@@ -340,7 +326,7 @@ def check_routes(scene: Scene) -> None:
     def outcome_of_route(route: str, user: str, queue: str, query: str) -> str:
         method, path = f"{route}?{query}".format(queue=queue, id=scene.done[queue], token=1, agent="nobody", name="nobody",
                                                  topic=queue, entity="e", exchange=queue, signal="s", schedule=user).split()
-        status, body = call(scene, scene.secrets[user], method, "/api/v1" + path)
+        status, body = call(scene.cluster, scene.secrets[user], method, "/api/v1" + path)
         problem = body["tasks"][0].get("error", {}) if route == "POST /actions" and status == 200 else body if status >= 400 else {}
         problem = body.get("claimError", problem)
         outcome = outcome_of(problem.get("code", "ok"), f"{route}: {problem.get('detail')}")
@@ -348,10 +334,10 @@ def check_routes(scene: Scene) -> None:
         assert answers_by_item or {"denied": 403, "hidden": 404}.get(outcome, status) == status, (route, status)
         return outcome
 
-    assert set(ROUTES) == set(call(scene, scene.secrets["none"], "GET", "/api/v1")[1]["routes"])
+    assert set(ROUTES) == set(call(scene.cluster, scene.secrets["none"], "GET", "/api/v1")[1]["routes"])
     scene.judge(ROUTES, outcome_of_route)
-    for daemon, user in itertools.product(scene.daemons(), USERS):
-        assert (user, call(scene, scene.secrets[user], "GET", "/metrics", daemon)[0]) == (
+    for daemon, user in itertools.product(scene.cluster.daemons(), USERS):
+        assert (user, call(scene.cluster, scene.secrets[user], "GET", "/metrics", daemon)[0]) == (
             user, 200 if user in ("root", "look-all") else 403)
 
 
@@ -364,116 +350,106 @@ def check_schedules(scene: Scene) -> None:
                                                 "look,operate:old": [200, 403, 200, 403, 403, 403],
                                                 "produce,operate:old": [404, 404, 200, 200, 200, 204]}.items()):
         def status_of(secret: str, method: str, rest: str) -> int:
-            return call(scene, secret, method, f"/api/v1/schedules/s{rest}")[0]
-        secret = scene.security.add_user(f"planner-{number}", "look,produce,operate:new", right)
+            return call(scene.cluster, secret, method, f"/api/v1/schedules/s{rest}")[0]
+        secret = scene.cluster.security.add_user(f"planner-{number}", "look,produce,operate:new", right)
         status_of(scene.secrets["root"], *move)
         assert (right, status_of(secret, *create)) == (right, statuses[3])
         status_of(scene.secrets["root"], *create)
-        assert len(call(scene, secret, "GET", "/api/v1/schedules")[1]["schedules"]) == int(statuses[0] == 200)
+        assert len(call(scene.cluster, secret, "GET", "/api/v1/schedules")[1]["schedules"]) == int(statuses[0] == 200)
         assert (right, [status_of(secret, *request) for request in requests]) == (right, statuses)
 
     # A worker learns that its schedule exists, but not what it holds, and creates none.
     query = "?ifMissing=true&cron=@yearly&queue=own.q"
-    assert call(scene, scene.secrets["consume"], "PUT", f"/api/v1/schedules/w{query}")[0] == 403
-    assert call(scene, scene.secrets["root"], "PUT", f"/api/v1/schedules/w{query}")[0] == 201
-    assert call(scene, scene.secrets["consume"], "PUT", f"/api/v1/schedules/w{query}") == (
+    assert call(scene.cluster, scene.secrets["consume"], "PUT", f"/api/v1/schedules/w{query}")[0] == 403
+    assert call(scene.cluster, scene.secrets["root"], "PUT", f"/api/v1/schedules/w{query}")[0] == 201
+    assert call(scene.cluster, scene.secrets["consume"], "PUT", f"/api/v1/schedules/w{query}") == (
         200, {"name": "w", "changed": False, "created": False})
 
 
-def every_request_needs_its_right() -> None:
-    with Scene() as scene:
-        scene.prepare()
-        check_frames(scene)
-        check_signals(scene)
-        check_subscriptions(scene)
-        check_links(scene)
-        check_routes(scene)
-        check_schedules(scene)
-        assert all(metrics(daemon.http)["baton_denied_total"] > 100 for daemon in scene.daemons())
-        assert "request denied" in scene.door().said() and "request denied" in scene.center.said()
+def test_every_request_needs_its_right(cluster):
+    scene = Scene(cluster)
+    check_frames(scene)
+    check_signals(scene)
+    check_subscriptions(scene)
+    check_links(scene)
+    check_routes(scene)
+    check_schedules(scene)
+    assert all(metrics(daemon.http)["baton_denied_total"] > 100 for daemon in cluster.daemons())
+    assert "request denied" in cluster.door().said() and "request denied" in cluster.center.said()
 
 
-def lists_and_events_have_only_what_one_may_see() -> None:
-    with Scene() as scene:
-        secret = scene.security.add_user("eye", "look:a", "look:b.*", "look:b.2", "consume:c", "look:d*")
-        names = ["a", "aa", "b", "b.1", "b.2", "b.3", "c", "d", "dd", "e"]
-        seen = ["a", "b.1", "b.2", "b.3", "d", "dd"]
-        tasks = {name: next(iter(submit(scene.door(), name))) for name in names}
-        for name in ("a", "aa", "b", "c"):
-            claims(scene.door(), name)
+def test_lists_and_events_have_only_what_one_may_see(cluster):
+    secret = cluster.security.add_user("eye", "look:a", "look:b.*", "look:b.2", "consume:c", "look:d*")
+    names = ["a", "aa", "b", "b.1", "b.2", "b.3", "c", "d", "dd", "e"]
+    seen = ["a", "b.1", "b.2", "b.3", "d", "dd"]
+    tasks = {name: next(iter(submit(cluster.door(), name))) for name in names}
+    for name in ("a", "aa", "b", "c"):
+        claims(cluster.door(), name)
 
-        def get(path: str) -> dict:
-            status, body = call(scene, secret, "GET", "/api/v1" + path)
-            assert status == 200, body
-            return body
+    def get(path: str) -> dict:
+        status, body = call(cluster, secret, "GET", "/api/v1" + path)
+        assert status == 200, body
+        return body
 
-        for limit in (1, 2, 9):
-            pages = [get(f"/queues?limit={limit}")]
-            while "next" in pages[-1]:
-                pages.append(get(f"/queues?limit={limit}&cursor={pages[-1]['next']}"))
-            assert [queue["name"] for page in pages for queue in page["queues"]] == seen
-        assert [queue["name"] for queue in get("/queues?prefix=b")["queues"]] == seen[1:4]
-        assert sorted(task["queue"] for task in get("/tasks")["tasks"]) == seen
-        assert {event.get("queue") for event in get("/events/past")["events"]} == set(seen)
-        assert get(f"/events/past?task={tasks['e']}")["events"] == []
-        assert [[task["queue"] for task in worker["tasks"]] for worker in get("/workers")["workers"]] == [["a"]]
-        assert "next" not in get("/workers?limit=1")
-        for other, ending in ((tasks["d"], ", which is ready"), (tasks["e"], "")):
-            blocked, = submit(scene.door(), "a", after=other)
-            assert get(f"/tasks/{blocked}/explain")["sentence"].endswith(f"one of them {other}{ending}")
-
-
-def a_finished_task_that_the_ledger_has_forgotten_stays_its_queues() -> None:
-    with Scene() as scene:
-        secret = scene.security.add_user("shop", "produce:own.*")
-        tasks = {}
-        for queue in QUEUES:
-            scene.baton("queue", "set", queue, "--keep", "none")
-            tasks[queue], = submit(scene.door(), queue)
-            operate(scene.door(), claims(scene.door(), queue)[0], "complete")
-        for _ in "from memory", "from the archive":
-            assert [call(scene, secret, "GET", f"/api/v1/tasks/{tasks[queue]}")[0] for queue in QUEUES] == [200, 404]
-            assert scene.center.terminate() == 0
-            scene.start()
+    for limit in (1, 2, 9):
+        pages = [get(f"/queues?limit={limit}")]
+        while "next" in pages[-1]:
+            pages.append(get(f"/queues?limit={limit}&cursor={pages[-1]['next']}"))
+        assert [queue["name"] for page in pages for queue in page["queues"]] == seen
+    assert [queue["name"] for queue in get("/queues?prefix=b")["queues"]] == seen[1:4]
+    assert sorted(task["queue"] for task in get("/tasks")["tasks"]) == seen
+    assert {event.get("queue") for event in get("/events/past")["events"]} == set(seen)
+    assert get(f"/events/past?task={tasks['e']}")["events"] == []
+    assert [[task["queue"] for task in worker["tasks"]] for worker in get("/workers")["workers"]] == [["a"]]
+    assert "next" not in get("/workers?limit=1")
+    for other, ending in ((tasks["d"], ", which is ready"), (tasks["e"], "")):
+        blocked, = submit(cluster.door(), "a", after=other)
+        assert get(f"/tasks/{blocked}/explain")["sentence"].endswith(f"one of them {other}{ending}")
 
 
-def a_batch_loses_only_its_foreign_items() -> None:
-    with Scene() as scene:
-        secret = scene.security.add_user("ops", "consume,operate:own.*", "look:seen")
-        own, other, seen, last = (int(next(iter(submit(scene.door(), queue)))) for queue in ("own.q", "other.q", "seen", "own.q"))
-        await_condition(lambda: scene.queue("own.q")["ready"] == 2, PATIENCE, "the ledger has the tasks")
-        with contextlib.closing(client.Connection(scene.door().address, secret=secret)) as connection:
-            attach(connection)
-            acks = [broker.Operation(seq=seq, kind=broker.ACK, task=task, token=1) for seq, task in enumerate((other, own, seen, last), 1)]
-            done = connection.ask(broker.OPERATIONS, broker.Operations(operation=acks), broker.OPERATIONS_DONE, broker.OperationsDone)
-            assert [(one.seq, one.code) for one in done.outcome] == (
-                list(enumerate((error.NOT_FOUND, error.CLAIM_SUPERSEDED, error.DENIED, error.CLAIM_SUPERSEDED), 1)))
-            assert [code for code, *_ in connection.act(broker.CANCEL, [other, own, seen, last])] == [
-                error.NOT_FOUND, error.OK, error.DENIED, error.OK]
-        assert [[row["cause"] for row in scene.rows("task", "history", task)] for task in (other, seen)] == [["created"]] * 2
+def test_a_finished_task_that_the_ledger_has_forgotten_stays_its_queues(cluster):
+    secret = cluster.security.add_user("shop", "produce:own.*")
+    tasks = {}
+    for queue in QUEUES:
+        cluster.baton("queue", "set", queue, "--keep", "none")
+        tasks[queue], = submit(cluster.door(), queue)
+        operate(cluster.door(), claims(cluster.door(), queue)[0], "complete")
+    for _ in "from memory", "from the archive":
+        assert [call(cluster, secret, "GET", f"/api/v1/tasks/{tasks[queue]}")[0] for queue in QUEUES] == [200, 404]
+        assert cluster.center.terminate() == 0
+        cluster.start()
 
 
-def a_claim_on_a_lost_queue_expires_however_often_it_is_renewed() -> None:
-    with Scene() as scene:
-        secret = scene.security.add_user("mill", "consume:q", "consume:other")
-        task, = submit(scene.door(), "q")
-        consumer = client.Consumer("q", lease_ms=6000)
-        with contextlib.closing(client.Connection(scene.door().address, secret=secret)) as connection:
-            consumer.attach(connection)
-            token = consumer.claim().token
-            scene.baton("user", "set", "mill", "--allow", "consume:other")
-        with contextlib.closing(client.Connection(scene.door().address, secret=secret)) as connection:
-            again = broker.Attach(session=consumer.session, conn_epoch=99, held=[token])
-            assert connection.ask(broker.ATTACH, again, broker.ATTACHED, broker.Attached).code == error.OK
-
-            def has_expired() -> bool:
-                done = connection.ask(broker.HEARTBEAT, broker.Heartbeat(token=[token]), broker.HEARTBEAT_DONE, broker.HeartbeatDone)
-                assert list(done.lost) == [token]
-                return scene.rows("task", "history", task)[-1]["cause"] == "expired"
-            await_condition(has_expired, PATIENCE, "the claim has expired")
+def test_a_batch_loses_only_its_foreign_items(cluster):
+    secret = cluster.security.add_user("ops", "consume,operate:own.*", "look:seen")
+    own, other, seen, last = (int(next(iter(submit(cluster.door(), queue)))) for queue in ("own.q", "other.q", "seen", "own.q"))
+    await_condition(lambda: cluster.queue("own.q")["ready"] == 2, PATIENCE, "the ledger has the tasks")
+    with contextlib.closing(client.Connection(cluster.door().address, secret=secret)) as connection:
+        attach(connection)
+        acks = [broker.Operation(seq=seq, kind=broker.ACK, task=task, token=1) for seq, task in enumerate((other, own, seen, last), 1)]
+        done = connection.ask(broker.OPERATIONS, broker.Operations(operation=acks), broker.OPERATIONS_DONE, broker.OperationsDone)
+        assert [(one.seq, one.code) for one in done.outcome] == (
+            list(enumerate((error.NOT_FOUND, error.CLAIM_SUPERSEDED, error.DENIED, error.CLAIM_SUPERSEDED), 1)))
+        assert [code for code, *_ in connection.act(broker.CANCEL, [other, own, seen, last])] == [
+            error.NOT_FOUND, error.OK, error.DENIED, error.OK]
+    assert [[row["cause"] for row in cluster.rows("task", "history", task)] for task in (other, seen)] == [["created"]] * 2
 
 
-if __name__ == "__main__":
-    run([every_request_needs_its_right, lists_and_events_have_only_what_one_may_see,
-         a_finished_task_that_the_ledger_has_forgotten_stays_its_queues, a_batch_loses_only_its_foreign_items],
-        slow=[a_claim_on_a_lost_queue_expires_however_often_it_is_renewed])
+@pytest.mark.slow
+def test_a_claim_on_a_lost_queue_expires_however_often_it_is_renewed(cluster):
+    secret = cluster.security.add_user("mill", "consume:q", "consume:other")
+    task, = submit(cluster.door(), "q")
+    consumer = client.Consumer("q", lease_ms=6000)
+    with contextlib.closing(client.Connection(cluster.door().address, secret=secret)) as connection:
+        consumer.attach(connection)
+        token = consumer.claim().token
+        cluster.baton("user", "set", "mill", "--allow", "consume:other")
+    with contextlib.closing(client.Connection(cluster.door().address, secret=secret)) as connection:
+        again = broker.Attach(session=consumer.session, conn_epoch=99, held=[token])
+        assert connection.ask(broker.ATTACH, again, broker.ATTACHED, broker.Attached).code == error.OK
+
+        def has_expired() -> bool:
+            done = connection.ask(broker.HEARTBEAT, broker.Heartbeat(token=[token]), broker.HEARTBEAT_DONE, broker.HeartbeatDone)
+            assert list(done.lost) == [token]
+            return cluster.rows("task", "history", task)[-1]["cause"] == "expired"
+        await_condition(has_expired, PATIENCE, "the claim has expired")
