@@ -1,4 +1,3 @@
-#!/usr/bin/python3
 """Tests every port with misbehaving clients. The daemons must log why they closed, keep serving and bound their memory.
 
 What a single connection may do wrong is tested row by row in tests/unit/net/server_test.cc; here are the
@@ -11,9 +10,10 @@ import socket
 import struct
 import time
 
+import pytest
+
 from tests.harness.cluster import Cluster
 from tests.harness.waiting import await_condition
-from tests.integration.cases import run_cases, skip
 
 # A sanitizer keeps freed memory for a while, so the bounds are generous; a leak per connection or per byte
 # sent would still exceed them by far.
@@ -61,20 +61,20 @@ def still_work(cluster):
     assert [row["id"] for row in cluster.consume(queue, 1)] == ids
 
 
-def bytes_that_are_no_frames_are_closed_and_named():
-    with Cluster(managers=1) as cluster:
-        for daemon in cluster.daemons():
-            for bytes_sent, reason in ((b"GET / HTTP/1.1\r\nHost: x\r\n\r\n", "HTTP on a Baton port"),
-                                       (b"\x16\x03\x01\x02\x00\x01\x00\x01\xfc\x03\x03", "TLS on a plain port"),
-                                       (b"\0" * 28, "bad magic")):
-                with connect(daemon) as connection:
-                    connection.sendall(bytes_sent)
-                    assert closed(connection) == b""
-                await_condition(lambda: reason in daemon.said(), 20, f"{daemon.name} says {reason!r}")
-        still_work(cluster)
+@pytest.mark.cluster(managers=1)
+def test_bytes_that_are_no_frames_are_closed_and_named(cluster):
+    for daemon in cluster.daemons():
+        for bytes_sent, reason in ((b"GET / HTTP/1.1\r\nHost: x\r\n\r\n", "HTTP on a Baton port"),
+                                   (b"\x16\x03\x01\x02\x00\x01\x00\x01\xfc\x03\x03", "TLS on a plain port"),
+                                   (b"\0" * 28, "bad magic")):
+            with connect(daemon) as connection:
+                connection.sendall(bytes_sent)
+                assert closed(connection) == b""
+            await_condition(lambda: reason in daemon.said(), 20, f"{daemon.name} says {reason!r}")
+    still_work(cluster)
 
 
-def random_bytes_do_no_harm():
+def test_random_bytes_do_no_harm():
     seed = int(os.environ.get("BATON_SEED", random.getrandbits(32)))
     print(f"seed {seed}", flush=True)
     numbers = random.Random(seed)
@@ -99,24 +99,24 @@ def random_bytes_do_no_harm():
         still_work(cluster)
 
 
-def a_frame_too_large_is_refused_while_it_is_being_sent():
-    with Cluster(managers=1) as cluster:
-        for daemon in cluster.daemons():
-            before = resident_kib(daemon)
-            with connect(daemon) as connection:
-                header = b"BTN\x01" + struct.pack("<HHQIII", 1, 0, 1, 100, 0xFFFFFFFF, 0)
-                try:
-                    connection.sendall(header)
-                    for _ in range(64):
-                        connection.sendall(b"x" * (1 << 20))
-                except ConnectionError:
-                    pass  # closed by the daemon, as expected
-                try:
-                    closed(connection)
-                except ConnectionError:
-                    pass
-            assert resident_kib(daemon) - before < 64 * 1024
-        still_work(cluster)
+@pytest.mark.cluster(managers=1)
+def test_a_frame_too_large_is_refused_while_it_is_being_sent(cluster):
+    for daemon in cluster.daemons():
+        before = resident_kib(daemon)
+        with connect(daemon) as connection:
+            header = b"BTN\x01" + struct.pack("<HHQIII", 1, 0, 1, 100, 0xFFFFFFFF, 0)
+            try:
+                connection.sendall(header)
+                for _ in range(64):
+                    connection.sendall(b"x" * (1 << 20))
+            except ConnectionError:
+                pass  # closed by the daemon, as expected
+            try:
+                closed(connection)
+            except ConnectionError:
+                pass
+        assert resident_kib(daemon) - before < 64 * 1024
+    still_work(cluster)
 
 
 class ManyFiles:
@@ -127,7 +127,7 @@ class ManyFiles:
         soft, hard = self.before
         wanted = IDLE_CONNECTIONS + FILES_BESIDE
         if hard != resource.RLIM_INFINITY and hard < wanted:
-            skip(f"the hard file limit of {hard} is below {wanted}")
+            pytest.skip(f"the hard file limit of {hard} is below {wanted}")
         # Processes started from here on inherit a low limit and must raise it themselves.
         resource.setrlimit(resource.RLIMIT_NOFILE, (256, hard))
 
@@ -140,7 +140,7 @@ class ManyFiles:
         resource.setrlimit(resource.RLIMIT_NOFILE, self.before)
 
 
-def five_thousand_unfinished_handshakes():
+def test_five_thousand_unfinished_handshakes():
     with ManyFiles(), Cluster(managers=1) as cluster:
         ManyFiles.raise_own()
         for daemon in cluster.daemons():
@@ -156,7 +156,7 @@ def five_thousand_unfinished_handshakes():
         still_work(cluster)
 
 
-def five_thousand_idle_clients():
+def test_five_thousand_idle_clients():
     with ManyFiles(), Cluster(managers=1) as cluster:
         ManyFiles.raise_own()
         manager = cluster.managers[0]
@@ -172,13 +172,3 @@ def five_thousand_idle_clients():
         for client in clients:
             client.close()
         still_work(cluster)
-
-
-if __name__ == "__main__":
-    run_cases([
-        bytes_that_are_no_frames_are_closed_and_named,
-        random_bytes_do_no_harm,
-        a_frame_too_large_is_refused_while_it_is_being_sent,
-        five_thousand_unfinished_handshakes,
-        five_thousand_idle_clients,
-    ])

@@ -1,4 +1,3 @@
-#!/usr/bin/python3
 """`baton dev` and `baton bench --self` start and stop a cluster and leave nothing behind."""
 import json
 import os
@@ -6,54 +5,27 @@ import re
 import signal
 import subprocess
 import tempfile
-from contextlib import suppress
+from contextlib import ExitStack, closing, suppress
 from http.client import HTTPConnection
 from pathlib import Path
 
-from tests.harness.cluster import Cluster
+import pytest
+
 from tests.harness.paths import BIN
 from tests.harness.waiting import await_condition
 from tests.harness.watched import check_log
-from tests.integration.cases import run_cases
+from tests.integration.cli.dev_process import Dev
 
 
-class Dev:
-    def __init__(self, *arguments):
-        self.scratch = tempfile.TemporaryDirectory(prefix="baton-test-")
-        self.process = subprocess.Popen([str(BIN / "baton"), "dev", "--port-base", "0", *arguments], text=True,
-                                        stdout=subprocess.PIPE, stderr=subprocess.PIPE,
-                                        env={**os.environ, "TMPDIR": self.scratch.name})
-        line = self.process.stdout.readline()
-        assert line.startswith("BATON_MANAGER="), line + self.process.stderr.read()
-        self.environment = {**os.environ, "BATON_MANAGER": line.strip().split("=", 1)[1]}
-
-    def baton(self, *arguments, stdin=""):
-        done = subprocess.run([str(BIN / "baton"), *arguments], input=stdin, text=True, capture_output=True, timeout=60,
-                              check=False, env=self.environment)
-        assert done.returncode == 0, f"{arguments}: {done}"
-        return done.stdout
-
-    def names(self, noun, count):
-        """Of the managers or agents, once there are `count`."""
-        def listed():
-            return [json.loads(line)["name"] for line in self.baton(noun, "ls", "-o", "jsonl").splitlines()]
-        await_condition(lambda: len(listed()) == count, 60, f"{count} {noun}s")
-        return sorted(listed())
-
-    def stop(self, number=signal.SIGINT):
-        assert self.process.poll() is None, f"it has ended unasked: {self.process.communicate()}"
-        self.process.send_signal(number)
-        out, err = self.process.communicate(timeout=20)
-        assert self.process.returncode == 0, out + err
-        check_log("baton dev", err)
-        return err
-
-    def left_over(self):
-        return os.listdir(self.scratch.name)
+@pytest.fixture
+def start_dev():
+    """Starts `baton dev`, and ends it if the case does not."""
+    with ExitStack() as stack:
+        yield lambda *arguments: stack.enter_context(closing(Dev(*arguments)))
 
 
-def a_cluster_in_one_process_works_and_leaves_nothing():
-    dev = Dev()
+def test_a_cluster_in_one_process_works_and_leaves_nothing(start_dev):
+    dev = start_dev()
     assert len(dev.environment["BATON_MANAGER"].split(",")) == 3
     assert len(dev.left_over()) == 1
     assert dev.names("manager", 3) == ["A", "B", "C"]
@@ -65,34 +37,34 @@ def a_cluster_in_one_process_works_and_leaves_nothing():
     assert dev.left_over() == []
 
 
-def with_three_copies_it_tells_its_managers_once_their_shards_have_them():
-    dev = Dev("--replicas", "3")
+def test_with_three_copies_it_tells_its_managers_once_their_shards_have_them(start_dev):
+    dev = start_dev("--replicas", "3")
     shards = json.loads(dev.baton("shard", "ls", "-o", "json"))
     assert [len(shard["copies"]) for shard in shards] == [3, 3, 3]
     dev.baton("produce", "-q", "demo", stdin="a\n")
     dev.stop()
 
 
-def its_data_is_kept_when_a_folder_is_given():
+def test_its_data_is_kept_when_a_folder_is_given(start_dev):
     with tempfile.TemporaryDirectory(prefix="baton-test-") as data:
-        first = Dev("--managers", "1", "--data", data)
+        first = start_dev("--managers", "1", "--data", data)
         first.baton("produce", "-q", "kept", stdin="a\n")
         first.stop(signal.SIGTERM)
-        second = Dev("--managers", "1", "--data", data)
+        second = start_dev("--managers", "1", "--data", data)
         assert second.baton("consume", "-q", "kept", "-n", "1", "--wait", "30s") == "a\n"
         second.stop()
 
 
-def a_manager_keeps_the_name_that_its_folder_has():
-    with Cluster(managers=1) as cluster:
-        cluster.produce("kept", ["a"])
-        cluster.managers[0].kill()
-        cluster.center.kill()
-        cluster.managers[0].data.rename(cluster.folder / "manager-1")
-        dev = Dev("--managers", "2", "--data", cluster.folder)
-        assert dev.names("manager", 2) == ["B", "m1"]
-        assert dev.baton("consume", "-q", "kept", "-n", "1", "--wait", "30s") == "a\n"
-        dev.stop()
+@pytest.mark.cluster(managers=1)
+def test_a_manager_keeps_the_name_that_its_folder_has(start_dev, cluster):
+    cluster.produce("kept", ["a"])
+    cluster.managers[0].kill()
+    cluster.center.kill()
+    cluster.managers[0].data.rename(cluster.folder / "manager-1")
+    dev = start_dev("--managers", "2", "--data", cluster.folder)
+    assert dev.names("manager", 2) == ["B", "m1"]
+    assert dev.baton("consume", "-q", "kept", "-n", "1", "--wait", "30s") == "a\n"
+    dev.stop()
 
 
 def processes_with(words):
@@ -111,9 +83,9 @@ def start_endless_task(dev):
     return task
 
 
-def its_agents_work_and_give_their_tasks_back_at_the_end():
+def test_its_agents_work_and_give_their_tasks_back_at_the_end(start_dev):
     with tempfile.TemporaryDirectory(prefix="baton-test-") as data:
-        dev = Dev("--managers", "2", "--agents", "2", "--data", data)
+        dev = start_dev("--managers", "2", "--agents", "2", "--data", data)
         assert dev.names("agent", 2) == ["worker-1", "worker-2"]
         assert {json.loads(line)["manager"] for line in dev.baton("agent", "ls", "-o", "jsonl").splitlines()} == {"A", "B"}
         task = start_endless_task(dev)
@@ -121,13 +93,13 @@ def its_agents_work_and_give_their_tasks_back_at_the_end():
         said = dev.stop()
         assert "has ended" not in said and "WARN" not in said, said
         assert processes_with(data) == []
-        again = Dev("--managers", "2", "--data", data)
+        again = start_dev("--managers", "2", "--data", data)
         assert json.loads(again.baton("task", "show", task, "-o", "jsonl"))["state"] == "ready"
         again.stop()
 
 
-def it_outlives_an_agent_but_no_agent_or_task_outlives_it():
-    dev = Dev("--managers", "1", "--agents", "2")
+def test_it_outlives_an_agent_but_no_agent_or_task_outlives_it(start_dev):
+    dev = start_dev("--managers", "1", "--agents", "2")
     dev.names("agent", 2)
     first = Path(f"/proc/{dev.process.pid}/task/{dev.process.pid}/children").read_text().split()[0]
     os.kill(int(first), signal.SIGKILL)
@@ -140,9 +112,9 @@ def it_outlives_an_agent_but_no_agent_or_task_outlives_it():
     check_log("baton dev", dev.process.stderr.read())
 
 
-def a_folder_in_use_is_refused_with_one_sentence():
+def test_a_folder_in_use_is_refused_with_one_sentence(start_dev):
     with tempfile.TemporaryDirectory(prefix="baton-test-") as data:
-        first = Dev("--managers", "1", "--data", data)
+        first = start_dev("--managers", "1", "--data", data)
         second = subprocess.run([str(BIN / "baton"), "dev", "--port-base", "0", "--data", data], capture_output=True,
                                 text=True, timeout=60, check=False)
         assert (second.returncode, second.stdout) == (1, "")
@@ -150,7 +122,7 @@ def a_folder_in_use_is_refused_with_one_sentence():
         first.stop()
 
 
-def a_bench_of_its_own_leaves_nothing():
+def test_a_bench_of_its_own_leaves_nothing():
     with tempfile.TemporaryDirectory(prefix="baton-test-") as scratch:
         done = subprocess.run([str(BIN / "baton"), "bench", "backlog", "--self", "--tasks", "2000", "-o", "json"], text=True,
                               capture_output=True, timeout=120, check=False, env={**os.environ, "TMPDIR": scratch})
@@ -161,8 +133,8 @@ def a_bench_of_its_own_leaves_nothing():
         assert report["ledger_bytes"] > 0 and report["resident_bytes"] > 0 and report["disk_bytes"] > 0, report
 
 
-def it_takes_tasks_as_soon_as_it_has_printed_its_address():
-    dev = Dev("--centers", "3")  # Their election delays the managers.
+def test_it_takes_tasks_as_soon_as_it_has_printed_its_address(start_dev):
+    dev = start_dev("--centers", "3")  # Their election delays the managers.
     try:
         door = HTTPConnection(next(found[1] for line in dev.process.stderr if (found := re.search("REST API: http://(.*)/", line))))
         door.request("GET", "/readyz?exclude=disk")
@@ -170,11 +142,3 @@ def it_takes_tasks_as_soon_as_it_has_printed_its_address():
         assert answer.status == 200, answer.read()
     finally:
         dev.stop()
-
-
-if __name__ == "__main__":
-    run_cases([a_cluster_in_one_process_works_and_leaves_nothing, its_data_is_kept_when_a_folder_is_given,
-               a_manager_keeps_the_name_that_its_folder_has, its_agents_work_and_give_their_tasks_back_at_the_end,
-               it_outlives_an_agent_but_no_agent_or_task_outlives_it, a_folder_in_use_is_refused_with_one_sentence,
-               with_three_copies_it_tells_its_managers_once_their_shards_have_them,
-               it_takes_tasks_as_soon_as_it_has_printed_its_address, a_bench_of_its_own_leaves_nothing])

@@ -1,4 +1,3 @@
-#!/usr/bin/python3
 """baton fsck on directories that real daemons made: what it says, its exit codes, and that it changes nothing."""
 import json
 import os
@@ -6,10 +5,12 @@ import shutil
 import struct
 import subprocess
 
+import pytest
+
 from tests.harness.cluster import Cluster
+from tests.harness.crc32c import crc32c
 from tests.harness.paths import BIN
 from tests.harness.waiting import await_condition
-from tests.integration.cases import run_cases, skip
 
 FIRST_SEGMENT = "log-*-*001"
 
@@ -55,31 +56,25 @@ def one_damage(folder, text):
     assert all(row["advice"] for row in found), found
 
 
-class Fixture:
-    """Provides copies of a stopped cluster's directories. Its one manager has tasks in a closed and an open segment."""
-
-    def __enter__(self):
-        self.cluster = Cluster(managers=1).__enter__()
-        manager = self.cluster.managers[0]
-        self.cluster.produce("q", [f"task {n} " + "x" * 300 for n in range(200)])
-        self.cluster.consume("q", 20)
-        manager.restart()
-        self.cluster.center.restart()
-        self.cluster.produce("q", [f"more {n}" for n in range(50)])
-        await_condition(lambda: (self.cluster.queue("q") or {}).get("ready") == 230, 30, "the ledger knows all tasks")
-        for daemon in self.cluster.daemons():
+@pytest.fixture(scope="module")
+def killed():
+    """A cluster whose daemons were killed. Its one manager has tasks in a closed and an open segment."""
+    with Cluster(managers=1) as cluster:
+        cluster.produce("q", [f"task {n} " + "x" * 300 for n in range(200)])
+        cluster.consume("q", 20)
+        cluster.managers[0].restart()
+        cluster.center.restart()
+        cluster.produce("q", [f"more {n}" for n in range(50)])
+        await_condition(lambda: (cluster.queue("q") or {}).get("ready") == 230, 30, "the ledger knows all tasks")
+        for daemon in cluster.daemons():
             daemon.kill()
-        self.manager, self.center = manager.data, self.cluster.center.data
-        return self
+        yield cluster
 
-    def __exit__(self, *error):
-        return self.cluster.__exit__(*error)
 
-    def copy(self, folder):
-        target = self.cluster.folder / "damaged"
-        shutil.rmtree(target, ignore_errors=True)
-        shutil.copytree(folder, target)
-        return target
+def copy_of(folder):
+    target = folder.with_name("damaged")
+    shutil.rmtree(target, ignore_errors=True)
+    return shutil.copytree(folder, target)
 
 
 def flip(path, byte):
@@ -94,35 +89,35 @@ def only(folder, pattern):
     return found[-1]
 
 
-def directories_that_were_killed_are_clean_and_tell_what_was_acknowledged():
-    shard, = of_kind(rows(FIXTURE.manager, 0), "shard")
+def test_directories_that_were_killed_are_clean_and_tell_what_was_acknowledged(killed):
+    shard, = of_kind(rows(killed.managers[0].data, 0), "shard")
     assert (shard["durable_end"], shard["tasks"], shard["lost"]) == ("251", 250, 0), shard
-    found = rows(FIXTURE.center, 0)
+    found = rows(killed.center.data, 0)
     known, = of_kind(found, "known_shard")
     # Center and manager agree. Operators compare these numbers to detect an outdated copy.
     assert (known["shard"], known["created_hi"]) == (shard["shard"], "251"), known
     ledger, = of_kind(found, "ledger")
     assert (ledger["waiting"], ledger["completions"]) == (230, 20) and ledger["state_hash"], ledger
-    code, out, err = fsck(FIXTURE.manager)
+    code, out, err = fsck(killed.managers[0].data)
     assert (code, err) == (0, "") and "acknowledged up to offset 250" in out and out.endswith("clean\n"), (out, err)
-    code, out, err = fsck(FIXTURE.center)
+    code, out, err = fsck(killed.center.data)
     assert (code, err) == (0, "") and "the ledger knows offsets up to 250" in out and out.endswith("clean\n"), (out, err)
-    code, out, _ = fsck(FIXTURE.center, "-o", "json")
+    code, out, _ = fsck(killed.center.data, "-o", "json")
     assert code == 0 and json.loads(out)[-1]["clean"] is True
 
 
-def a_flipped_bit_is_found_wherever_it_is():
-    for source in (FIXTURE.manager, FIXTURE.center):
+def test_a_flipped_bit_is_found_wherever_it_is(killed):
+    for source in (killed.managers[0].data, killed.center.data):
         for pattern, byte in (("*.ldb", 100), ("*.ldb", -60), ("MANIFEST-*", 20), ("*.log", 30), ("identity", 30),
                               ("CURRENT", 3), (FIRST_SEGMENT, 20), (FIRST_SEGMENT, 515), (FIRST_SEGMENT, 600)):
-            folder = FIXTURE.copy(source)
+            folder = copy_of(source)
             path = only(folder, pattern)
             flip(path, byte)
             one_damage(folder, "store" if pattern == "CURRENT" else path.name)
 
 
-def what_is_lost_is_named_and_the_rest_is_counted():
-    folder = FIXTURE.copy(FIXTURE.manager)
+def test_what_is_lost_is_named_and_the_rest_is_counted(killed):
+    folder = copy_of(killed.managers[0].data)
     flip(only(folder, FIRST_SEGMENT), 5000)
     found = rows(folder, 1)
     damage = [row for row in of_kind(found, "damage") if row["first_batch"]]
@@ -131,8 +126,8 @@ def what_is_lost_is_named_and_the_rest_is_counted():
     assert of_kind(found, "shard")[0]["durable_end"] == "251", found
 
 
-def a_torn_end_is_a_note_and_a_cut_in_the_middle_is_damage():
-    folder = FIXTURE.copy(FIXTURE.manager)
+def test_a_torn_end_is_a_note_and_a_cut_in_the_middle_is_damage(killed):
+    folder = copy_of(killed.managers[0].data)
     log = only(folder, "*.log")
     log.write_bytes(log.read_bytes()[:-3])
     found = rows(folder, 0)
@@ -145,55 +140,46 @@ def a_torn_end_is_a_note_and_a_cut_in_the_middle_is_damage():
         one_damage(folder, file.name)
 
 
-def a_missing_file_is_named():
-    for source in (FIXTURE.manager, FIXTURE.center):
+def test_a_missing_file_is_named(killed):
+    for source in (killed.managers[0].data, killed.center.data):
         for pattern in ("*.ldb", "*.log", "MANIFEST-*", "CURRENT", "identity", FIRST_SEGMENT):
-            folder = FIXTURE.copy(source)
+            folder = copy_of(source)
             path = only(folder, pattern)
             path.unlink()
             one_damage(folder, str(int(path.stem)) if pattern == "*.log" else path.name)
         for lost in ("store", "segments"):
-            folder = FIXTURE.copy(source)
+            folder = copy_of(source)
             shutil.rmtree(folder / lost)
             one_damage(folder, lost)
 
 
-def a_running_daemon_makes_it_refuse():
-    with Cluster(managers=1) as cluster:
-        for daemon in cluster.daemons():
-            code, out, err = run("--data", daemon.data)
-            assert code == 5 and not out and "a daemon is using it" in err.replace(str(daemon.data), "it"), (code, out, err)
-            assert len(err.splitlines()) == 1, err
+@pytest.mark.cluster(managers=1)
+def test_a_running_daemon_makes_it_refuse(cluster):
+    for daemon in cluster.daemons():
+        code, out, err = run("--data", daemon.data)
+        assert code == 5 and not out and "a daemon is using it" in err.replace(str(daemon.data), "it"), (code, out, err)
+        assert len(err.splitlines()) == 1, err
 
 
-def wrong_directories_are_one_clear_error():
-    code, out, err = fsck(FIXTURE.cluster.folder / "nowhere")
+def test_wrong_directories_are_one_clear_error(killed):
+    code, out, err = fsck(killed.folder / "nowhere")
     assert code == 3 and not out and err.startswith("error: not_found: there is no directory"), (code, out, err)
-    assert not (FIXTURE.cluster.folder / "nowhere").exists()
-    file = FIXTURE.cluster.folder / "a-file"
+    assert not (killed.folder / "nowhere").exists()
+    file = killed.folder / "a-file"
     file.write_text("x")
-    empty = FIXTURE.cluster.folder / "empty"
+    empty = killed.folder / "empty"
     empty.mkdir()
     for wrong, text in ((file, "not a directory"), (empty, "is not a Baton data directory")):
         code, out, err = fsck(wrong)
         assert code == 2 and not out and text in err, (code, out, err)
-    code, _, err = fsck(FIXTURE.manager, "-o", "yaml")
+    code, _, err = fsck(killed.managers[0].data, "-o", "yaml")
     assert code == 2 and "yaml" in err, (code, err)
     code, _, err = run()
     assert code == 2 and "--data" in err, err
 
 
-def crc32c(data):
-    crc = 0xffffffff
-    for byte in data:
-        crc ^= byte
-        for _ in range(8):
-            crc = crc >> 1 ^ (0x82f63b78 if crc & 1 else 0)
-    return crc ^ 0xffffffff
-
-
-def a_newer_format_is_not_judged():
-    folder = FIXTURE.copy(FIXTURE.manager)
+def test_a_newer_format_is_not_judged(killed):
+    folder = copy_of(killed.managers[0].data)
     file = folder / "identity"
     now = file.read_bytes()
     newer = now[:8] + struct.pack("<I", 99) + now[12:-4]
@@ -203,39 +189,31 @@ def a_newer_format_is_not_judged():
     assert "format 99" in err, err
 
 
-def an_older_identity_is_named():
-    with Cluster(managers=1) as cluster:
-        manager = cluster.managers[0]
-        await_condition(lambda: b"m1" in (manager.data / "identity").read_bytes(), 10, "it has its name")
-        cluster.produce("q", ["x"])
-        manager.kill()
-        now = (manager.data / "identity").read_bytes()
-        # As the first start made it: no name, no shard.
-        fixed = now[:14 + 16] + bytes(16 + 4 + 8) + b"\0\0"
-        (manager.data / "identity").write_bytes(fixed + struct.pack("<I", crc32c(fixed)))
-        one_damage(manager.data, "older than the store")
-        manager.launch()
-        manager.await_exit(1)
-        assert "does not list shard" in manager.said(), manager.said()
+@pytest.mark.cluster(managers=1)
+def test_an_older_identity_is_named(cluster):
+    manager = cluster.managers[0]
+    await_condition(lambda: b"m1" in (manager.data / "identity").read_bytes(), 10, "it has its name")
+    cluster.produce("q", ["x"])
+    manager.kill()
+    now = (manager.data / "identity").read_bytes()
+    # As the first start made it: no name, no shard.
+    fixed = now[:14 + 16] + bytes(16 + 4 + 8) + b"\0\0"
+    (manager.data / "identity").write_bytes(fixed + struct.pack("<I", crc32c(fixed)))
+    one_damage(manager.data, "older than the store")
+    manager.launch()
+    manager.await_exit(1)
+    assert "does not list shard" in manager.said(), manager.said()
 
 
-def nobody_may_read_it():
-    folder = FIXTURE.copy(FIXTURE.manager)
+def test_nobody_may_read_it(killed):
+    folder = copy_of(killed.managers[0].data)
     folder.parent.chmod(0o755)
     folder.chmod(0)
     nobody = {"user": 65534, "group": 65534, "extra_groups": []} if os.geteuid() == 0 else {}  # root may read everything
     try:
         code, _, err = run("--data", folder, **nobody)
     except PermissionError:
-        skip("the user nobody may not run this build")
+        pytest.skip("the user nobody may not run this build")
     finally:
         folder.chmod(0o700)
     assert code == 2 and "cannot be read" in err, err
-
-
-if __name__ == "__main__":
-    with Fixture() as FIXTURE:
-        run_cases([directories_that_were_killed_are_clean_and_tell_what_was_acknowledged, a_flipped_bit_is_found_wherever_it_is,
-                   what_is_lost_is_named_and_the_rest_is_counted, a_torn_end_is_a_note_and_a_cut_in_the_middle_is_damage,
-                   a_missing_file_is_named, a_running_daemon_makes_it_refuse, wrong_directories_are_one_clear_error,
-                   a_newer_format_is_not_judged, an_older_identity_is_named, nobody_may_read_it])

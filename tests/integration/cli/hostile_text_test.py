@@ -1,4 +1,3 @@
-#!/usr/bin/python3
 """Names, reasons and paths stay text in what every verb prints, and in every program's log."""
 import json
 import os
@@ -6,13 +5,14 @@ import re
 import subprocess
 import urllib.request
 
+import pytest
+
 from tests.harness.agent_process import AgentProcess
 from tests.harness.cluster import Cluster
 from tests.harness.daemon import Daemon
 from tests.harness.paths import BIN
 from tests.harness.waiting import await_condition
 from tests.harness.watched import Watched, check_log
-from tests.integration.cases import run_cases
 from tests.integration.shell.command_tree import Command
 
 TEXT = "é\x1b[31m\nFORGED\r\a\x7f\x9b\u202e\u2067\u2028end"
@@ -20,6 +20,8 @@ LINE = re.sub("[\r\n]", "", TEXT)
 BYTES = TEXT + os.fsdecode(b"\xff\x9b")  # For what need not be UTF-8.
 HARM = re.compile("[\0-\x08\x0b-\x1f\x7f-\x9f\u2028-\u202e\u2066-\u2069\udc80-\udcff]|^FORGED", re.MULTILINE)
 HARMED: list[str] = []
+
+pytestmark = pytest.mark.cluster(managers=1, http=True, shared=True)
 
 
 def judge(what: object, printed: bytes, shown: bool = True) -> None:
@@ -30,16 +32,16 @@ def judge(what: object, printed: bytes, shown: bool = True) -> None:
         HARMED.append(f"{what!a} does not show the text: {text[-400:]!a}")
 
 
-def run(*words: object, stdin: str = "", shown: bool = True, program: str = "baton") -> bytes:
+def run(cluster: Cluster, *words: object, stdin: str = "", shown: bool = True, program: str = "baton") -> bytes:
     done = subprocess.run([BIN / program, *map(str, words)], input=stdin.encode(), capture_output=True, timeout=120,
-                          env={**os.environ, "BATON_MANAGER": TRIO.addresses()}, cwd=TRIO.folder)
+                          env={**os.environ, "BATON_MANAGER": cluster.addresses()}, cwd=cluster.folder)
     check_log(program, done.stderr.decode(errors="replace"))
     judge(words, done.stdout + done.stderr, shown)
     return done.stdout
 
 
-def raw(*words: object) -> bytes:
-    return subprocess.check_output(TRIO.command(*words), timeout=120)
+def raw(cluster: Cluster, *words: object) -> bytes:
+    return subprocess.check_output(cluster.command(*words), timeout=120)
 
 
 def nothing_was_harmed() -> None:
@@ -47,38 +49,38 @@ def nothing_was_harmed() -> None:
     assert not harmed, "\n".join(harmed)
 
 
-def produce(queue: str, *flags: str, payload: str = "x") -> str:
+def produce(cluster: Cluster, queue: str, *flags: str, payload: str = "x") -> str:
     titles = ["--name", TEXT, "--fair-key", TEXT] + ([] if "--type" in flags else ["--type", TEXT])
-    return TRIO.baton("produce", "-q", queue, *titles, *flags, stdin=payload + "\n").strip()
+    return cluster.baton("produce", "-q", queue, *titles, *flags, stdin=payload + "\n").strip()
 
 
-def post(path: str, body: dict[str, str]) -> None:
-    request = urllib.request.Request(f"http://{TRIO.managers[0].http}/api/v1{path}", json.dumps(body).encode())
+def post(cluster: Cluster, path: str, body: dict[str, str]) -> None:
+    request = urllib.request.Request(f"http://{cluster.managers[0].http}/api/v1{path}", json.dumps(body).encode())
     urllib.request.build_opener(urllib.request.ProxyHandler({})).open(request, timeout=60).close()
 
 
-def every_verb_prints_text() -> None:
-    folder = TRIO.folder / BYTES
-    center = Daemon(TRIO.folder, "baton-center", "other", ["--disk-free-min", "16MiB"])
+def test_every_verb_prints_text(cluster):
+    folder = cluster.folder / BYTES
+    center = Daemon(cluster.folder, "baton-center", "other", ["--disk-free-min", "16MiB"])
     center.data = folder
-    center.log = TRIO.folder / "other.log"
+    center.log = cluster.folder / "other.log"
     center.start()
     await_condition(lambda: any((folder / "archive").glob("segment-*")), 60, "the archive has a segment")
     center.terminate()
     judge("the center's log", center.log.read_bytes())
     next((folder / "archive").glob("segment-*")).write_bytes(b"damaged")
-    (TRIO.folder / "text").write_text(LINE)
-    with AgentProcess(TRIO, "w", "--allow", "shell", "--exec", "false") as agent:
-        unserved = produce("default")
-        script = f"cat {TRIO.folder}/text; (printf 'reason '; cat {TRIO.folder}/text) > $BATON_NACK_FILE; exit 1"
-        failed = produce("default", "--type", "SHELL", "--max-attempts", "1", payload=script)
-        TRIO.baton("task", "wait", failed, code=1)
-        claimed, waiting = produce("q", "--order-key", TEXT), produce("q", "--order-key", TEXT)
-        post("/queues/q/claims", {"worker": TEXT, "lease": "30m"})
-        dead, cancelled = produce("r"), produce("r")
-        TRIO.baton("task", "kill", dead, "--reason", BYTES)
-        TRIO.baton("topic", "create", "t", "--compact")
-        TRIO.baton("topic", "publish", "t", "--entity", TEXT, stdin="x\n")
+    (cluster.folder / "text").write_text(LINE)
+    with AgentProcess(cluster, "w", "--allow", "shell", "--exec", "false") as agent:
+        unserved = produce(cluster, "default")
+        script = f"cat {cluster.folder}/text; (printf 'reason '; cat {cluster.folder}/text) > $BATON_NACK_FILE; exit 1"
+        failed = produce(cluster, "default", "--type", "SHELL", "--max-attempts", "1", payload=script)
+        cluster.baton("task", "wait", failed, code=1)
+        claimed, waiting = produce(cluster, "q", "--order-key", TEXT), produce(cluster, "q", "--order-key", TEXT)
+        post(cluster, "/queues/q/claims", {"worker": TEXT, "lease": "30m"})
+        dead, cancelled = produce(cluster, "r"), produce(cluster, "r")
+        cluster.baton("task", "kill", dead, "--reason", BYTES)
+        cluster.baton("topic", "create", "t", "--compact")
+        cluster.baton("topic", "publish", "t", "--entity", TEXT, stdin="x\n")
         shows = {  # These must print the text.
             "produce": ["-q", "q", BYTES], "consume": ["-q", "q", "--task", BYTES], "agent": ["--name", "x", "--allow", BYTES],
             "agent drain": ["w", BYTES], "agent overload": ["w", BYTES], "agent recover": ["w", BYTES],
@@ -118,24 +120,24 @@ def every_verb_prints_text() -> None:
         verbs = {" ".join(verb.words[1:]) for verb in Command(BIN / "baton", ["baton"]).all() if not verb.verbs}
         assert verbs | {"agent"} == shows.keys() | others.keys(), verbs ^ (shows.keys() | others.keys())
         for verb, words in (shows | others).items():
-            run(*verb.split(), *words, shown=verb in shows)
+            run(cluster, *verb.split(), *words, shown=verb in shows)
         for task in (claimed, waiting, dead):
-            run("task", "explain", task)
-        run("task", "logs", failed, "-o", "jsonl")
-        run("consume", "-q", "r", "-n", 1, "-o", "jsonl")
-        assert json.loads(run("task", "show", claimed, "-o", "json"))["name"] == TEXT
-        assert raw("task", "logs", failed, "--raw") == LINE.encode()
+            run(cluster, "task", "explain", task)
+        run(cluster, "task", "logs", failed, "-o", "jsonl")
+        run(cluster, "consume", "-q", "r", "-n", 1, "-o", "jsonl")
+        assert json.loads(run(cluster, "task", "show", claimed, "-o", "json"))["name"] == TEXT
+        assert raw(cluster, "task", "logs", failed, "--raw") == LINE.encode()
     judge("the agent's log", agent.log.read_bytes())
-    for daemon in TRIO.daemons():
+    for daemon in cluster.daemons():
         judge(f"the log of {daemon.name}", daemon.log.read_bytes(), shown=False)
     nothing_was_harmed()
 
 
-def refusals_and_banners_print_text() -> None:
-    run("--data", "unused", BYTES, program="baton-center")
-    run("--config", BYTES + ".toml", program="baton-manager")
-    dev = Watched("baton dev", TRIO.folder / "dev.log")
-    dev.spawn([BIN / "baton", "dev", "--port-base", "0", "--managers", "1", "--data", TRIO.folder / f"dev{BYTES}"],
+def test_refusals_and_banners_print_text(cluster):
+    run(cluster, "--data", "unused", BYTES, program="baton-center")
+    run(cluster, "--config", BYTES + ".toml", program="baton-manager")
+    dev = Watched("baton dev", cluster.folder / "dev.log")
+    dev.spawn([BIN / "baton", "dev", "--port-base", "0", "--managers", "1", "--data", cluster.folder / f"dev{BYTES}"],
               stdout=subprocess.DEVNULL)
     await_condition(lambda: b"In another terminal" in dev.log.read_bytes(), 60, "baton dev runs")
     dev.terminate()
@@ -143,35 +145,29 @@ def refusals_and_banners_print_text() -> None:
     nothing_was_harmed()
 
 
-def a_folder_that_is_not_utf8_can_be_named_in_an_answer() -> None:
-    with Cluster(managers=0) as cluster:
-        manager = Daemon(cluster.folder, "baton-manager", "full", ["--center", cluster.center.address, "--disk-free-min", "1000000GiB"])
-        manager.data = cluster.folder / BYTES
-        manager.start()
-        run("produce", "-q", "q", "--manager", manager.address, "--timeout", "3s", stdin="x\n")
-    nothing_was_harmed()
-
-
-def the_advised_command_is_text_and_names_the_same_file() -> None:
-    (TRIO.folder / "first").write_text("one\n")
+def test_the_advised_command_is_text_and_names_the_same_file(cluster):
+    (cluster.folder / "first").write_text("one\n")
     name = f"'{BYTES}1"
-    said = subprocess.run(TRIO.command("produce", "-q", "rest", "first", name), capture_output=True, cwd=TRIO.folder).stderr
+    said = subprocess.run(cluster.command("produce", "-q", "rest", "first", name), capture_output=True, cwd=cluster.folder).stderr
     judge("the advice", said)
     nothing_was_harmed()
-    (TRIO.folder / name).write_text("two\n")
-    subprocess.run(["bash", "-c", said.splitlines()[-1]], cwd=TRIO.folder, check=True, stdout=subprocess.DEVNULL,
+    (cluster.folder / name).write_text("two\n")
+    subprocess.run(["bash", "-c", said.splitlines()[-1]], cwd=cluster.folder, check=True, stdout=subprocess.DEVNULL,
                    env={**os.environ, "PATH": f"{BIN}:{os.environ['PATH']}"})
-    assert [task["payload"] for task in TRIO.consume("rest", 2)] == ["one", "two"]
+    assert [task["payload"] for task in cluster.consume("rest", 2)] == ["one", "two"]
 
 
-def payloads_and_results_are_printed_as_they_are() -> None:
-    task = TRIO.baton("produce", "-q", "raw", "--file-per-task", stdin=TEXT).strip()
-    assert raw("task", "payload", task) == TEXT.encode()
-    assert raw("consume", "-q", "raw", "-n", 1, "--exec", "cat").endswith(TEXT.replace("\n", "\\n").encode() + b"\n")
-    assert raw("task", "result", task) == TEXT.encode()
+def test_a_folder_that_is_not_utf8_can_be_named_in_an_answer(cluster):
+    with Cluster(managers=0) as second:
+        manager = Daemon(second.folder, "baton-manager", "full", ["--center", second.center.address, "--disk-free-min", "1000000GiB"])
+        manager.data = second.folder / BYTES
+        manager.start()
+        run(cluster, "produce", "-q", "q", "--manager", manager.address, "--timeout", "3s", stdin="x\n")
+    nothing_was_harmed()
 
 
-if __name__ == "__main__":
-    with Cluster(managers=1, http=True) as TRIO:
-        run_cases([every_verb_prints_text, refusals_and_banners_print_text, the_advised_command_is_text_and_names_the_same_file,
-                   a_folder_that_is_not_utf8_can_be_named_in_an_answer, payloads_and_results_are_printed_as_they_are])
+def test_payloads_and_results_are_printed_as_they_are(cluster):
+    task = cluster.baton("produce", "-q", "raw", "--file-per-task", stdin=TEXT).strip()
+    assert raw(cluster, "task", "payload", task) == TEXT.encode()
+    assert raw(cluster, "consume", "-q", "raw", "-n", 1, "--exec", "cat").endswith(TEXT.replace("\n", "\\n").encode() + b"\n")
+    assert raw(cluster, "task", "result", task) == TEXT.encode()

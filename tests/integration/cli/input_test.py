@@ -1,4 +1,3 @@
-#!/usr/bin/python3
 """Tests input and output: resuming interrupted runs, and closed standard streams."""
 import contextlib
 import os
@@ -9,21 +8,23 @@ import socket
 import subprocess
 from pathlib import Path
 
-from tests.harness.cluster import Cluster
+import pytest
+
 from tests.harness.paths import BIN
 from tests.harness.waiting import await_condition
-from tests.integration.cases import run_cases
 from tests.integration.shell.command_tree import Command
 
 LINES = 20_000
 NUMBERS = "".join(f"{number}\n" for number in range(1, LINES + 1))
 
-
-def await_ready(queue, count):
-    await_condition(lambda: (TRIO.queue(queue) or {"ready": 0})["ready"] == count, 60, f"{count} tasks in {queue}")
+pytestmark = pytest.mark.cluster(managers=2, shared=True)
 
 
-def an_empty_value_is_refused_by_every_flag_but_a_reason():
+def await_ready(cluster, queue, count):
+    await_condition(lambda: (cluster.queue(queue) or {"ready": 0})["ready"] == count, 60, f"{count} tasks in {queue}")
+
+
+def test_an_empty_value_is_refused_by_every_flag_but_a_reason():
     for program in ("baton", "baton-center", "baton-manager"):
         for command in Command(BIN / program, [program]).all():
             for flag in command.flags:
@@ -38,41 +39,41 @@ def an_empty_value_is_refused_by_every_flag_but_a_reason():
                 assert flag == "--reason" or "the value must not be empty" in done.stderr, f"{command} {flag}=: {done.stderr}"
 
 
-def said(*words, stdin="", managers=None):
-    return subprocess.run(TRIO.command(*words, managers=managers), input=stdin, capture_output=True, text=True, check=False,
+def said(cluster, *words, stdin="", managers=None):
+    return subprocess.run(cluster.command(*words, managers=managers), input=stdin, capture_output=True, text=True, check=False,
                           timeout=60).stderr
 
 
-def an_error_is_printed_once():
-    assert said("produce", "-q", "large", stdin="x" * (2 << 20)).count("too_large") == 1
+def test_an_error_is_printed_once(cluster):
+    assert said(cluster, "produce", "-q", "large", stdin="x" * (2 << 20)).count("too_large") == 1
     with socket.socket() as closed:
         closed.bind(("127.0.0.1", 0))
         nobody = f"127.0.0.1:{closed.getsockname()[1]}"
         for words in (["produce", "-q", "q"], ["task", "cancel", 1 << 44 | 1], ["events"], ["bench", "single"]):
-            text = said(*words, "--timeout", "100ms", stdin="x\n", managers=nobody)
+            text = said(cluster, *words, "--timeout", "100ms", stdin="x\n", managers=nobody)
             assert (text.count("unavailable"), text.count("is the cluster running?"), text) == (1, 1, text)
 
 
-def only_what_may_pass_is_advised_again():
+def test_only_what_may_pass_is_advised_again(cluster):
     for words, stdin in ((["missing.txt"], ""), (["--json-lines"], "{\n"), (["--resume", "run"], "x" * (2 << 20))):
-        text = said("produce", "-q", "futile", *words, stdin=stdin)
+        text = said(cluster, "produce", "-q", "futile", *words, stdin=stdin)
         assert "nothing was confirmed" in text and "again" not in text, text
 
 
-def a_named_run_that_is_killed_goes_on_and_makes_no_line_twice():
-    path = TRIO.folder / "killed.txt"
+def test_a_named_run_that_is_killed_goes_on_and_makes_no_line_twice(cluster):
+    path = cluster.folder / "killed.txt"
     path.write_text(NUMBERS)
-    words = TRIO.command("produce", "-q", "killed", "--resume", "first", path)
+    words = cluster.command("produce", "-q", "killed", "--resume", "first", path)
     with subprocess.Popen(words, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, text=True) as run:
         begun = [run.stdout.readline().strip() for _ in range(100)]
         run.kill()
-    ids = TRIO.baton("produce", "-q", "killed", "--resume", "first", path).split()
+    ids = cluster.baton("produce", "-q", "killed", "--resume", "first", path).split()
     assert (ids[:100], len(set(ids))) == (begun, LINES)
-    await_ready("killed", LINES)
+    await_ready(cluster, "killed", LINES)
 
 
-def after_ctrl_c_the_printed_command_makes_the_rest():
-    with subprocess.Popen(TRIO.command("produce", "-q", "stopped"), stdin=subprocess.PIPE, stdout=subprocess.PIPE,
+def test_after_ctrl_c_the_printed_command_makes_the_rest(cluster):
+    with subprocess.Popen(cluster.command("produce", "-q", "stopped"), stdin=subprocess.PIPE, stdout=subprocess.PIPE,
                           stderr=subprocess.PIPE, text=True) as run:
         run.stdin.write(NUMBERS[:NUMBERS.index("\n1001\n") + 1])
         run.stdin.flush()  # and more may come
@@ -85,7 +86,7 @@ def after_ctrl_c_the_printed_command_makes_the_rest():
     assert words[:2] == ["baton", "produce"]
     subprocess.run([str(BIN / "baton"), *words[1:]], check=True, input=NUMBERS, text=True, stdout=subprocess.DEVNULL,
                    timeout=60)
-    await_ready("stopped", LINES)
+    await_ready(cluster, "stopped", LINES)
 
 
 def opened_by(process):
@@ -97,16 +98,16 @@ def opened_by(process):
     return links
 
 
-def standard_input_that_is_closed_is_an_error_and_hangs_nothing():
+def test_standard_input_that_is_closed_is_an_error_and_hangs_nothing(cluster):
     for words in (["produce", "-q", "closed"], ["task", "cancel", "-", "--yes"]):
-        done = subprocess.run(["/bin/sh", "-c", 'exec "$0" "$@" <&-', *TRIO.command(*words)], capture_output=True,
+        done = subprocess.run(["/bin/sh", "-c", 'exec "$0" "$@" <&-', *cluster.command(*words)], capture_output=True,
                               text=True, timeout=60, check=False)
         assert (done.returncode, done.stdout) == (2, "")
         assert "standard input is closed" in done.stderr, done.stderr
 
 
-def a_daemon_without_standard_files_keeps_its_log_out_of_its_store():
-    data = TRIO.folder / "silent"
+def test_a_daemon_without_standard_files_keeps_its_log_out_of_its_store(cluster):
+    data = cluster.folder / "silent"
     silent = subprocess.Popen(["/bin/sh", "-c", 'exec "$0" "$@" <&- >&- 2>&-', str(BIN / "baton-center"), "--listen",
                                "127.0.0.1:0", "--disk-free-min", "16MiB", "--data", str(data)])
     try:
@@ -116,13 +117,3 @@ def a_daemon_without_standard_files_keeps_its_log_out_of_its_store():
         silent.terminate()
     assert silent.wait(60) == 0
     subprocess.run([str(BIN / "baton"), "fsck", "--data", str(data)], check=True, capture_output=True, timeout=60)
-
-
-if __name__ == "__main__":
-    with Cluster(managers=2) as TRIO:
-        run_cases([an_empty_value_is_refused_by_every_flag_but_a_reason, an_error_is_printed_once,
-                   only_what_may_pass_is_advised_again,
-                   a_named_run_that_is_killed_goes_on_and_makes_no_line_twice,
-                   after_ctrl_c_the_printed_command_makes_the_rest,
-                   standard_input_that_is_closed_is_an_error_and_hangs_nothing,
-                   a_daemon_without_standard_files_keeps_its_log_out_of_its_store])

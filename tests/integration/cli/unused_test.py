@@ -1,131 +1,122 @@
-#!/usr/bin/python3
 """Confirmed changes are visible to the next query, and unused keys, tasks and queues can be
 removed."""
 import json
 import subprocess
 from typing import Any
 
+import pytest
+
 from tests.harness.cluster import Cluster
 from tests.harness.waiting import await_condition
-from tests.integration.cases import run_cases
 from tests.integration.releases.directories import DIRECTORIES, opened
 
+pytestmark = pytest.mark.cluster(shared=True)
 
-def run(*arguments: Any, stdin: str = "") -> tuple[int, str, str]:
+
+def run(cluster: Cluster, *arguments: Any, stdin: str = "") -> tuple[int, str, str]:
     """(exit code, stdout, stderr)"""
-    done = subprocess.run(TRIO.command(*arguments), input=stdin, capture_output=True, text=True, timeout=60, check=False)
+    done = subprocess.run(cluster.command(*arguments), input=stdin, capture_output=True, text=True, timeout=60, check=False)
     return done.returncode, done.stdout, done.stderr
 
 
-def produce(queue: str, key: str, payload: str = "x") -> str:
-    return TRIO.baton("produce", "-q", queue, "--key", key, stdin=payload + "\n").strip()
+def produce(cluster: Cluster, queue: str, key: str, payload: str = "x") -> str:
+    return cluster.baton("produce", "-q", queue, "--key", key, stdin=payload + "\n").strip()
 
 
-def what_was_confirmed_at_one_manager_is_known_at_another_at_once() -> None:
+def test_what_was_confirmed_at_one_manager_is_known_at_another_at_once(cluster):
     for number in range(20):
         queue = f"told{number}"
-        TRIO.produce(queue, ["a", "b", "c"], managers=TRIO.addresses(0))
-        other = TRIO.addresses(1)
+        cluster.produce(queue, ["a", "b", "c"], managers=cluster.addresses(0))
+        other = cluster.addresses(1)
         if number % 2:
-            listed = TRIO.baton("task", "ls", "-q", queue, "-o", "jsonl", managers=other).splitlines()
+            listed = cluster.baton("task", "ls", "-q", queue, "-o", "jsonl", managers=other).splitlines()
             assert len(listed) == 3
-        purged = json.loads(TRIO.baton("queue", "purge", queue, "--yes", "-o", "json", managers=other))
+        purged = json.loads(cluster.baton("queue", "purge", queue, "--yes", "-o", "json", managers=other))
         assert purged["cancelled"] == 3
 
 
-def the_key_of_a_failed_task_is_free_where_the_queue_says_so() -> None:
-    first = produce("keys", "k")
-    TRIO.baton("task", "cancel", first)
-    assert produce("keys", "k") == first
-    TRIO.baton("queue", "set", "keys", "--failed-keys", "free")
-    second = produce("keys", "k", "other")
+def test_the_key_of_a_failed_task_is_free_where_the_queue_says_so(cluster):
+    first = produce(cluster, "keys", "k")
+    cluster.baton("task", "cancel", first)
+    assert produce(cluster, "keys", "k") == first
+    cluster.baton("queue", "set", "keys", "--failed-keys", "free")
+    second = produce(cluster, "keys", "k", "other")
     assert second != first, "the key still names the cancelled task"
-    assert produce("keys", "k", "other") == second
+    assert produce(cluster, "keys", "k", "other") == second
 
 
-def a_redriven_task_counts_its_attempts_anew_for_everybody() -> None:
-    TRIO.baton("queue", "set", "again", "--max-attempts", 2, "--backoff", "0ms..0ms")
-    task, = TRIO.produce("again", ["x"])
-    TRIO.consume("again", 2, "--exec", "exit 7")
-    TRIO.baton("dead", "redrive", task)
-    row, = TRIO.consume("again", 1, "--exec", "echo $BATON_ATTEMPT; exit 7")
+def test_a_redriven_task_counts_its_attempts_anew_for_everybody(cluster):
+    cluster.baton("queue", "set", "again", "--max-attempts", 2, "--backoff", "0ms..0ms")
+    task, = cluster.produce("again", ["x"])
+    cluster.consume("again", 2, "--exec", "exit 7")
+    cluster.baton("dead", "redrive", task)
+    row, = cluster.consume("again", 1, "--exec", "echo $BATON_ATTEMPT; exit 7")
     assert row["attempt"] == 1
-    assert TRIO.rows("task", "show", task)[0]["attempt"] == 1
-    attempts = [event["attempt"] for event in TRIO.rows("task", "history", task) if event["cause"] == "granted"]
+    assert cluster.rows("task", "show", task)[0]["attempt"] == 1
+    attempts = [event["attempt"] for event in cluster.rows("task", "history", task) if event["cause"] == "granted"]
     assert attempts == [1, 2, 1]
 
 
-def a_queue_is_removed_when_nothing_is_in_it() -> None:
-    assert run("queue", "remove", "gone", "--yes")[0] == 3
-    assert json.loads(run("queue", "remove", "gone", "--yes", "--if-exists", "-o", "json")[1]) == {"name": "gone", "removed": False}
-    TRIO.baton("queue", "set", "gone", "--max-attempts", 1, "--backoff", "0ms..0ms")
-    task, = TRIO.produce("gone", ["x"])
-    code, _, err = run("queue", "remove", "gone", "--yes")
+def test_a_queue_is_removed_when_nothing_is_in_it(cluster):
+    assert run(cluster, "queue", "remove", "gone", "--yes")[0] == 3
+    assert json.loads(run(cluster, "queue", "remove", "gone", "--yes", "--if-exists", "-o", "json")[1]) == {
+        "name": "gone", "removed": False}
+    cluster.baton("queue", "set", "gone", "--max-attempts", 1, "--backoff", "0ms..0ms")
+    task, = cluster.produce("gone", ["x"])
+    code, _, err = run(cluster, "queue", "remove", "gone", "--yes")
     assert code == 4 and "1 waiting task" in err, err
-    TRIO.consume("gone", 1, "--exec", "exit 1")
-    code, _, err = run("queue", "remove", "gone", "--yes")
+    cluster.consume("gone", 1, "--exec", "exit 1")
+    code, _, err = run(cluster, "queue", "remove", "gone", "--yes")
     assert code == 4 and "1 dead task" in err, err
-    TRIO.baton("dead", "purge", task)
-    code, _, err = run("queue", "remove", "gone")
+    cluster.baton("dead", "purge", task)
+    code, _, err = run(cluster, "queue", "remove", "gone")
     assert code == 2 and "--yes" in err and "--dry-run" not in err, err
-    assert "--dry-run" in run("queue", "purge", "gone")[2]
-    await_condition(lambda: run("queue", "remove", "gone", "--yes")[0] == 0, 30, "the consumer's wait is over")
-    TRIO.center.restart()
-    assert run("queue", "show", "gone")[0] == 3
-    TRIO.produce("gone", ["y"])
-    queue = json.loads(TRIO.baton("queue", "show", "gone", "-o", "json"))
+    assert "--dry-run" in run(cluster, "queue", "purge", "gone")[2]
+    await_condition(lambda: run(cluster, "queue", "remove", "gone", "--yes")[0] == 0, 30, "the consumer's wait is over")
+    cluster.center.restart()
+    assert run(cluster, "queue", "show", "gone")[0] == 3
+    cluster.produce("gone", ["y"])
+    queue = json.loads(cluster.baton("queue", "show", "gone", "-o", "json"))
     assert (queue["ready"], queue["created"], queue["settings"]["max_attempts"]) == (1, 1, 5)
 
 
-def tasks_of_a_removed_manager_are_discarded() -> None:
-    with Cluster(managers=2) as cluster:
-        lost = cluster.produce("lost", ["a", "b", "c"], managers=cluster.addresses(0))
-        dead, = cluster.produce("grave", ["x"], managers=cluster.addresses(0))
-        cluster.baton("task", "kill", dead)
-        kept = cluster.produce("lost", ["d"], managers=cluster.addresses(1))
-        cluster.managers[0].kill()
-        other = cluster.addresses(1)
+@pytest.mark.cluster(managers=2)
+def test_tasks_of_a_removed_manager_are_discarded(cluster):
+    lost = cluster.produce("lost", ["a", "b", "c"], managers=cluster.addresses(0))
+    dead, = cluster.produce("grave", ["x"], managers=cluster.addresses(0))
+    cluster.baton("task", "kill", dead)
+    kept = cluster.produce("lost", ["d"], managers=cluster.addresses(1))
+    cluster.managers[0].kill()
+    other = cluster.addresses(1)
 
-        def remove() -> bool:
-            command = cluster.command("manager", "remove", cluster.managers[0].name, managers=other)
-            return subprocess.run(command, capture_output=True, timeout=60, check=False).returncode == 0
+    def remove() -> bool:
+        command = cluster.command("manager", "remove", cluster.managers[0].name, managers=other)
+        return subprocess.run(command, capture_output=True, timeout=60, check=False).returncode == 0
 
-        await_condition(remove, 30, "the manager is down")
-        for task, of_copy in ((lost[0], ("conflict", 4)), (dead, ("not_found", 3))):
-            for verb, (code, status) in ((["payload"], ("data_loss", 1)), (["retry"], of_copy), (["retry", "--dry-run"], of_copy)):
-                told = subprocess.run(cluster.command("task", *verb, task, "--timeout", "1h", managers=other),
-                                      capture_output=True, text=True, timeout=60, check=False)  # None may wait.
-                assert code in told.stdout + told.stderr and told.returncode == status, told
-        assert "redriven" not in cluster.baton("task", "explain", dead, managers=other)
-        foreseen = cluster.baton("task", "discard", "-q", "lost", "--dry-run", "-o", "jsonl", managers=other).splitlines()
-        assert [json.loads(row)["outcome"] for row in foreseen] == ["would be dropped"] * 3
-        cluster.baton("task", "discard", lost[0], managers=other)
-        cluster.baton("task", "discard", "-q", "lost", "--yes", managers=other)
-        queue = json.loads(cluster.baton("queue", "show", "lost", "-o", "json", managers=other))
-        assert (queue["quarantined"], queue["ready"], queue["cancelled"]) == (0, len(kept), 3)
+    await_condition(remove, 30, "the manager is down")
+    for task, of_copy in ((lost[0], ("conflict", 4)), (dead, ("not_found", 3))):
+        for verb, (code, status) in ((["payload"], ("data_loss", 1)), (["retry"], of_copy), (["retry", "--dry-run"], of_copy)):
+            told = subprocess.run(cluster.command("task", *verb, task, "--timeout", "1h", managers=other),
+                                  capture_output=True, text=True, timeout=60, check=False)  # None may wait.
+            assert code in told.stdout + told.stderr and told.returncode == status, told
+    assert "redriven" not in cluster.baton("task", "explain", dead, managers=other)
+    foreseen = cluster.baton("task", "discard", "-q", "lost", "--dry-run", "-o", "jsonl", managers=other).splitlines()
+    assert [json.loads(row)["outcome"] for row in foreseen] == ["would be dropped"] * 3
+    cluster.baton("task", "discard", lost[0], managers=other)
+    cluster.baton("task", "discard", "-q", "lost", "--yes", managers=other)
+    queue = json.loads(cluster.baton("queue", "show", "lost", "-o", "json", managers=other))
+    assert (queue["quarantined"], queue["ready"], queue["cancelled"]) == (0, len(kept), 3)
 
 
-def no_new_queue_gets_a_name_that_urls_lack() -> None:
+def test_no_new_queue_gets_a_name_that_urls_lack(cluster):
     for name in (".", ".."):
         for verb in (["produce", "-q", name], ["queue", "set", name, "--weight", 2], ["consume", "-q", name, "--wait", "5s"]):
-            code, _, err = run(*verb, stdin="x\n")
+            code, _, err = run(cluster, *verb, stdin="x\n")
             assert code == 2 and "no URL" in err, (verb, code, err)
-        assert TRIO.queue(name) is None
-    TRIO.produce("...", ["x"])
-    with opened(DIRECTORIES / "0.2.0") as (cluster, _):
-        cluster.baton("queue", "set", ".", "--weight", 2)  # Feature level 5 still allows it.
-        cluster.baton("center", "finalize", "--yes")
-        task, = cluster.produce(".", ["x"])
-        assert cluster.consume(".", 1)[0]["id"] == task
-
-
-if __name__ == "__main__":
-    with Cluster() as TRIO:
-        run_cases([
-            what_was_confirmed_at_one_manager_is_known_at_another_at_once,
-            the_key_of_a_failed_task_is_free_where_the_queue_says_so,
-            a_redriven_task_counts_its_attempts_anew_for_everybody,
-            a_queue_is_removed_when_nothing_is_in_it,
-            tasks_of_a_removed_manager_are_discarded,
-            no_new_queue_gets_a_name_that_urls_lack,
-        ])
+        assert cluster.queue(name) is None
+    cluster.produce("...", ["x"])
+    with opened(DIRECTORIES / "0.2.0") as (old, _):
+        old.baton("queue", "set", ".", "--weight", 2)  # Feature level 5 still allows it.
+        old.baton("center", "finalize", "--yes")
+        task, = old.produce(".", ["x"])
+        assert old.consume(".", 1)[0]["id"] == task

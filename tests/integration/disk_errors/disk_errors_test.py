@@ -1,4 +1,3 @@
-#!/usr/bin/python3
 """When its disk fails, a real daemon exits, names the file and the error, and loses nothing."""
 import itertools
 import os
@@ -9,14 +8,25 @@ import subprocess
 import tempfile
 from contextlib import contextmanager
 
+import pytest
+
 from tests.harness.cluster import Cluster
 from tests.harness.paths import BIN
 from tests.harness.tracing import injected, why_no_strace
-from tests.integration.cases import run_cases, skip
 
-# A sanitizer's search for leaks does not work under a tracer.
-os.environ["ASAN_OPTIONS"] = ":".join(filter(None, [os.environ.get("ASAN_OPTIONS"), "detect_leaks=0"]))
 SEGMENT_HEADER = 512
+
+
+@pytest.fixture
+def strace():
+    if reason := why_no_strace():
+        pytest.skip(reason)
+
+
+@pytest.fixture(autouse=True)
+def environment(monkeypatch):
+    # A sanitizer's search for leaks does not work under a tracer.
+    monkeypatch.setenv("ASAN_OPTIONS", os.environ["ASAN_OPTIONS"] + ":detect_leaks=0")
 
 
 @contextmanager
@@ -80,7 +90,7 @@ def survives(which, broken, error):
             # Produce at the victim or, if the victim is the center, at a manager that reports to
             # it.
             producer = subprocess.Popen(cluster.command("produce", "-q", "q", "--timeout", "60s",
-                                                     managers=cluster.managers[0].address),
+                                                        managers=cluster.managers[0].address),
                                         stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
             try:
                 producer.stdin.write("".join(f"{payload}\n" for payload in tried))
@@ -99,28 +109,29 @@ def survives(which, broken, error):
 
 
 def survives_failing(which, call, error, text):
-    if why_no_strace():
-        skip(why_no_strace())
     survives(which, lambda daemon: injected(daemon, call, f"error={error}"), text)
 
 
-def a_manager_whose_sync_fails_ends_and_has_lost_nothing():
+@pytest.mark.usefixtures("strace")
+def test_a_manager_whose_sync_fails_ends_and_has_lost_nothing():
     survives_failing("manager", "fdatasync", "EIO", "Input/output error")
 
 
-def a_center_whose_sync_fails_ends_and_has_lost_nothing():
+@pytest.mark.usefixtures("strace")
+def test_a_center_whose_sync_fails_ends_and_has_lost_nothing():
     survives_failing("center", "fdatasync", "EIO", "Input/output error")
 
 
-def a_manager_whose_overwrite_finds_no_room_ends_and_has_lost_nothing():
+@pytest.mark.usefixtures("strace")
+def test_a_manager_whose_overwrite_finds_no_room_ends_and_has_lost_nothing():
     survives_failing("manager", "pwritev", "ENOSPC", "No space left on device")
 
 
-def a_manager_whose_write_is_cut_short_ends_and_has_lost_nothing():
+def test_a_manager_whose_write_is_cut_short_ends_and_has_lost_nothing():
     survives("manager", lambda daemon: full_at(daemon, log_end(daemon) + 500), "File too large")
 
 
-def a_center_whose_write_is_cut_short_ends_and_has_lost_nothing():
+def test_a_center_whose_write_is_cut_short_ends_and_has_lost_nothing():
     survives("center", lambda daemon: full_at(daemon, log_end(daemon) + 20), "File too large")
 
 
@@ -133,65 +144,51 @@ def run_failing(calls, when, paths, command):
         return ran if "INJECTED" in trace.read() else None
 
 
-def a_look_into_the_directory_that_fails_at_a_start_loses_nothing():
-    if why_no_strace():
-        skip(why_no_strace())
-    with Cluster(managers=1) as cluster:
-        ids, done = prepare(cluster)
-        center = cluster.center
-        center.kill()
-        intact = center.folder / "intact"
-        shutil.copytree(center.data, intact)
-        # The manager has that port, so a start that comes through ends all the same.
-        start = [center.command()[0], "--data", center.data, "--listen", cluster.managers[0].address]
-        fsck = [BIN / "baton", "fsck", "--data", center.data]
-        for calls, onwards, names in (("getdents64", "", ["store"]),
-                                      ("?access,faccessat", "+", ["identity", "store/CURRENT"])):
-            for call in itertools.count(1):
-                shutil.rmtree(center.data)
-                shutil.copytree(intact, center.data)
-                if not run_failing(calls, f"{call}{onwards}", [center.data / name for name in names], start):
-                    break
-                found = subprocess.run(fsck, capture_output=True, text=True, timeout=60, check=False)
-                assert found.returncode == 0, f"after {calls} failed at call {call}: {found.stdout}"
-            assert call > 2
-        center.start()
-        check_nothing_lost(cluster, ids, done, [], [])
+@pytest.mark.usefixtures("strace")
+@pytest.mark.cluster(managers=1)
+def test_a_look_into_the_directory_that_fails_at_a_start_loses_nothing(cluster):
+    ids, done = prepare(cluster)
+    center = cluster.center
+    center.kill()
+    intact = center.folder / "intact"
+    shutil.copytree(center.data, intact)
+    # The manager has that port, so a start that comes through ends all the same.
+    start = [center.command()[0], "--data", center.data, "--listen", cluster.managers[0].address]
+    fsck = [BIN / "baton", "fsck", "--data", center.data]
+    for calls, onwards, names in (("getdents64", "", ["store"]),
+                                  ("?access,faccessat", "+", ["identity", "store/CURRENT"])):
+        for call in itertools.count(1):
+            shutil.rmtree(center.data)
+            shutil.copytree(intact, center.data)
+            if not run_failing(calls, f"{call}{onwards}", [center.data / name for name in names], start):
+                break
+            found = subprocess.run(fsck, capture_output=True, text=True, timeout=60, check=False)
+            assert found.returncode == 0, f"after {calls} failed at call {call}: {found.stdout}"
+        assert call > 2
+    center.start()
+    check_nothing_lost(cluster, ids, done, [], [])
 
 
-def an_archive_that_cannot_be_listed_is_not_clean():
-    if why_no_strace():
-        skip(why_no_strace())
-    with Cluster(managers=1) as cluster:
-        cluster.center.kill()
-        data = cluster.center.data
-        found = run_failing("getdents64", "1+", [data / "archive"], [BIN / "baton", "fsck", "--data", data])
-        assert found.returncode == 1 and "a read has failed" in found.stdout, found.stdout
-        cluster.center.start()
+@pytest.mark.usefixtures("strace")
+@pytest.mark.cluster(managers=1)
+def test_an_archive_that_cannot_be_listed_is_not_clean(cluster):
+    cluster.center.kill()
+    data = cluster.center.data
+    found = run_failing("getdents64", "1+", [data / "archive"], [BIN / "baton", "fsck", "--data", data])
+    assert found.returncode == 1 and "a read has failed" in found.stdout, found.stdout
+    cluster.center.start()
 
 
-def a_torn_write_is_not_cut_unless_its_copy_is_there():
-    if why_no_strace():
-        skip(why_no_strace())
-    with Cluster(managers=1) as cluster:
-        center = cluster.center
-        center.kill()
-        log = max((center.data / "store").glob("*.log"))
-        copy = center.data / "dropped" / f"{log.name}.from-{log.stat().st_size}"
-        with log.open("ab") as file:
-            file.write(b"a write that tore")
-        assert run_failing("?access,faccessat", "1+", [copy],
-                           [center.command()[0], "--data", center.data, "--listen", cluster.managers[0].address])
-        center.start()
-        assert copy.read_bytes() == b"a write that tore"
-
-
-if __name__ == "__main__":
-    run_cases([a_torn_write_is_not_cut_unless_its_copy_is_there,
-               an_archive_that_cannot_be_listed_is_not_clean,
-               a_look_into_the_directory_that_fails_at_a_start_loses_nothing,
-               a_manager_whose_write_is_cut_short_ends_and_has_lost_nothing,
-               a_center_whose_write_is_cut_short_ends_and_has_lost_nothing,
-               a_manager_whose_sync_fails_ends_and_has_lost_nothing,
-               a_manager_whose_overwrite_finds_no_room_ends_and_has_lost_nothing,
-               a_center_whose_sync_fails_ends_and_has_lost_nothing])
+@pytest.mark.usefixtures("strace")
+@pytest.mark.cluster(managers=1)
+def test_a_torn_write_is_not_cut_unless_its_copy_is_there(cluster):
+    center = cluster.center
+    center.kill()
+    log = max((center.data / "store").glob("*.log"))
+    copy = center.data / "dropped" / f"{log.name}.from-{log.stat().st_size}"
+    with log.open("ab") as file:
+        file.write(b"a write that tore")
+    assert run_failing("?access,faccessat", "1+", [copy],
+                       [center.command()[0], "--data", center.data, "--listen", cluster.managers[0].address])
+    center.start()
+    assert copy.read_bytes() == b"a write that tore"

@@ -1,4 +1,3 @@
-#!/usr/bin/python3
 """`baton events` with real daemons: a follower misses nothing through kill -9, and the command ends as it should."""
 import contextlib
 import json
@@ -8,10 +7,11 @@ from collections.abc import Iterator
 from pathlib import Path
 from typing import IO, Any
 
+import pytest
+
 from tests.harness.cluster import Cluster
 from tests.harness.paths import BIN
 from tests.harness.waiting import await_condition
-from tests.integration.cases import run_cases
 
 Event = dict[str, Any]
 
@@ -30,8 +30,9 @@ def tasks_with(cause: str, events: list[Event]) -> list[str]:
     return sorted(event["task"] for event in events if event["cause"] == cause)
 
 
-def a_follower_misses_nothing_when_manager_and_center_are_killed() -> None:
-    with Cluster(managers=2) as cluster, open(cluster.folder / "events", "w") as out, following(cluster, out, "-o", "jsonl") as follower:
+@pytest.mark.cluster(managers=2)
+def test_a_follower_misses_nothing_when_manager_and_center_are_killed(cluster):
+    with open(cluster.folder / "events", "w") as out, following(cluster, out, "-o", "jsonl") as follower:
         def seen() -> list[Event]:
             return [json.loads(line) for line in Path(out.name).read_text().split("\n")[:-1]]
 
@@ -62,32 +63,28 @@ def a_follower_misses_nothing_when_manager_and_center_are_killed() -> None:
             subprocess.run([BIN / "baton", *verb, "--data", cluster.center.data], check=True, capture_output=True)
 
 
-def it_filters_prints_for_people_and_ends_well() -> None:
-    with Cluster(managers=1) as cluster:
-        plain = cluster.produce("a", range(3))
-        typed = cluster.baton("produce", "-q", "b", "--type", "mail\x1b[2J", stdin="x\n").split()
-        cluster.queue("b")  # the ledger knows them now
-        assert tasks_with("created", cluster.rows("events", "-q", "a", "--from", "1h")) == plain
-        [event] = cluster.rows("events", "--type", "mail\x1b[2J")
-        assert [event["task"]] == typed
-        assert event in cluster.rows("events", "--from", event["time"])
-        assert cluster.rows("events", "-q", "a", "--from", "2199-01-01T00:00:00Z") == []
-        line = cluster.baton("events", "--task", typed[0])
-        assert line == f"{event['time']} {event['cursor']} task {typed[0]} created none->ready queue=b type=mail [2J manager=m1\n", line
+@pytest.mark.cluster(managers=1)
+def test_it_filters_prints_for_people_and_ends_well(cluster):
+    plain = cluster.produce("a", range(3))
+    typed = cluster.baton("produce", "-q", "b", "--type", "mail\x1b[2J", stdin="x\n").split()
+    cluster.queue("b")  # the ledger knows them now
+    assert tasks_with("created", cluster.rows("events", "-q", "a", "--from", "1h")) == plain
+    [event] = cluster.rows("events", "--type", "mail\x1b[2J")
+    assert [event["task"]] == typed
+    assert event in cluster.rows("events", "--from", event["time"])
+    assert cluster.rows("events", "-q", "a", "--from", "2199-01-01T00:00:00Z") == []
+    line = cluster.baton("events", "--task", typed[0])
+    assert line == f"{event['time']} {event['cursor']} task {typed[0]} created none->ready queue=b type=mail [2J manager=m1\n", line
 
-        with following(cluster, subprocess.PIPE) as follower:
-            assert follower.stdout and "center up" in follower.stdout.readline()
-            follower.stdout.close()
-            assert follower.wait(60) == 0
-        with open("/dev/full", "w") as full, following(cluster, full) as follower:
-            assert follower.wait(60) == 1
-        cluster.baton("events", "--from", "yesterday", code=2)
-        cluster.baton("events", "--from", 10**9, code=2)
-        cluster.center.kill()
-        cluster.baton("events", "-f", "--timeout", "1s", code=5)
-        cluster.managers[0].kill()
-        cluster.baton("events", "--timeout", "200ms", code=5)
-
-
-if __name__ == "__main__":
-    run_cases([a_follower_misses_nothing_when_manager_and_center_are_killed, it_filters_prints_for_people_and_ends_well])
+    with following(cluster, subprocess.PIPE) as follower:
+        assert follower.stdout and "center up" in follower.stdout.readline()
+        follower.stdout.close()
+        assert follower.wait(60) == 0
+    with open("/dev/full", "w") as full, following(cluster, full) as follower:
+        assert follower.wait(60) == 1
+    cluster.baton("events", "--from", "yesterday", code=2)
+    cluster.baton("events", "--from", 10**9, code=2)
+    cluster.center.kill()
+    cluster.baton("events", "-f", "--timeout", "1s", code=5)
+    cluster.managers[0].kill()
+    cluster.baton("events", "--timeout", "200ms", code=5)

@@ -1,4 +1,3 @@
-#!/usr/bin/python3
 """Tests which tokens `baton fence` accepts, its exit codes, and its behaviour under failures."""
 import itertools
 import os
@@ -12,14 +11,18 @@ import tempfile
 import time
 from pathlib import Path
 
+import pytest
+
 from tests.harness.paths import BIN
 from tests.harness.terminal import PROMPT, Terminal
 from tests.harness.waiting import await_condition
-from tests.integration.cases import run_cases, skip
 
-# A sanitizer's search for leaks does not work under a tracer.
-os.environ["ASAN_OPTIONS"] = ":".join(filter(None, [os.environ.get("ASAN_OPTIONS"), "detect_leaks=0"]))
-os.environ.pop("BATON_TOKEN", None)
+
+@pytest.fixture(autouse=True)
+def environment(monkeypatch):
+    # A sanitizer's search for leaks does not work under a tracer.
+    monkeypatch.setenv("ASAN_OPTIONS", os.environ["ASAN_OPTIONS"] + ":detect_leaks=0")
+    monkeypatch.delenv("BATON_TOKEN", raising=False)
 
 
 class Fence:
@@ -60,7 +63,7 @@ class Fence:
         return int(self.file.read_text().split()[2])
 
 
-def a_token_that_grows_or_stays_passes_and_a_smaller_one_is_refused():
+def test_a_token_that_grows_or_stays_passes_and_a_smaller_one_is_refused():
     with Fence() as fence:
         for token in (5, 5, 9, 18446744073709551615):
             done = fence.run(token, "--", "sh", "-c", 'echo "$BATON_TOKEN $*"', "-", "--a", "b c")
@@ -68,7 +71,7 @@ def a_token_that_grows_or_stays_passes_and_a_smaller_one_is_refused():
         fence.refused(4, ["claim_superseded", "token 9 ", "18446744073709551615"], 9)
 
 
-def the_token_comes_from_the_environment_when_none_is_given():
+def test_the_token_comes_from_the_environment_when_none_is_given():
     with Fence() as fence:
         assert fence.run("--", "sh", "-c", "exit 0", token="7").returncode == 0
         assert fence.highest() == 7
@@ -78,7 +81,7 @@ def the_token_comes_from_the_environment_when_none_is_given():
         fence.refused(2, ["the token is empty"], token="")
 
 
-def what_is_no_token_is_refused():
+def test_what_is_no_token_is_refused():
     with Fence() as fence:
         for made in (False, True):
             for token, words in (("", ["empty"]), ("0", ["0 is not a token"]), ("seven", ["'seven' is not a token"]),
@@ -94,7 +97,7 @@ def what_is_no_token_is_refused():
         assert subprocess.run(fence.command(), capture_output=True, check=False).returncode == 2
 
 
-def a_damaged_file_is_refused_and_stays_as_it_is():
+def test_a_damaged_file_is_refused_and_stays_as_it_is():
     with Fence() as fence:
         assert fence.passes(50)
         good = fence.file.read_bytes()
@@ -108,7 +111,7 @@ def a_damaged_file_is_refused_and_stays_as_it_is():
         assert fence.passes(60)
 
 
-def what_cannot_be_a_fence_is_refused():
+def test_what_cannot_be_a_fence_is_refused():
     with Fence() as fence:
         place = fence.file
         fence.file = fence.folder / "nowhere" / "fence"
@@ -124,7 +127,7 @@ def what_cannot_be_a_fence_is_refused():
         fence.refused(2, ["not a regular file"], 5)
 
 
-def without_permission_nothing_happens():
+def test_without_permission_nothing_happens():
     def as_nobody():
         if os.getuid() == 0:
             os.setgroups([])
@@ -134,7 +137,7 @@ def without_permission_nothing_happens():
     try:
         subprocess.run([BIN / "baton", "--version"], preexec_fn=as_nobody, capture_output=True, check=True, timeout=60)
     except (OSError, subprocess.SubprocessError):
-        skip("nobody may not run this build")
+        pytest.skip("nobody may not run this build")
     with Fence() as fence:
         assert fence.passes(5)
         os.chmod(fence.folder, 0o555)
@@ -145,7 +148,7 @@ def without_permission_nothing_happens():
         os.chmod(fence.folder, 0o755)
 
 
-def a_full_disk_keeps_the_old_token():
+def test_a_full_disk_keeps_the_old_token():
     def full():
         resource.setrlimit(resource.RLIMIT_FSIZE, (0, 0))
         signal.signal(signal.SIGXFSZ, signal.SIG_IGN)
@@ -169,9 +172,9 @@ def strace(*words):
 CALLS = ["openat", "flock", "read", "pread64", "write", "fsync", "rename", "unlink", "fchmod", "fcntl", "execve"]
 
 
-def a_crash_at_any_call_keeps_the_larger_token():
+def test_a_crash_at_any_call_keeps_the_larger_token():
     if not strace():
-        skip("strace does not work here")
+        pytest.skip("strace does not work here")
     died = 0
     for made, call in itertools.product((False, True), CALLS):
         for number in range(1, 200):
@@ -193,9 +196,9 @@ def a_crash_at_any_call_keeps_the_larger_token():
     assert died >= 12, f"only {died} crashes"
 
 
-def an_error_of_any_call_keeps_the_command_from_running():
+def test_an_error_of_any_call_keeps_the_command_from_running():
     if not strace():
-        skip("strace does not work here")
+        pytest.skip("strace does not work here")
     for call, error in (("fsync", "EIO"), ("rename", "EIO"), ("write", "ENOSPC"), ("write", "EIO"), ("flock", "ENOLCK")):
         for number in (1, 2):
             with Fence() as fence:
@@ -209,16 +212,16 @@ def an_error_of_any_call_keeps_the_command_from_running():
                 assert not fence.passes(4) and fence.passes(6)
 
 
-def a_fence_that_another_caller_creates_meanwhile_is_used():
+def test_a_fence_that_another_caller_creates_meanwhile_is_used():
     if not strace():
-        skip("strace does not work here")
+        pytest.skip("strace does not work here")
     with Fence() as fence:
         assert fence.passes(5)
         tracer = strace("-P", fence.file, "-e", "inject=readlink,readlinkat:error=ENOENT:when=1")  # The first look misses it.
         assert [fence.run(token, before=tracer).returncode for token in (4, 6)] == [4, 0]
 
 
-def the_command_is_what_ends_and_what_gets_signals():
+def test_the_command_is_what_ends_and_what_gets_signals():
     with Fence() as fence:
         assert fence.run(1, "--", "sh", "-c", "exit 17").returncode == 17
         assert fence.run(1, "--", "sh", "-c", "kill -TERM $$").returncode == -signal.SIGTERM
@@ -235,7 +238,7 @@ def the_command_is_what_ends_and_what_gets_signals():
         process.stdout.close()
 
 
-def others_wait_until_the_command_and_its_children_have_ended():
+def test_others_wait_until_the_command_and_its_children_have_ended():
     with Fence() as fence:
         holder = subprocess.Popen(fence.command(fence.file, 6, "--", "sh", "-c", "exec 3<&0; (read line <&3) & echo up"),
                                   stdin=subprocess.PIPE, stdout=subprocess.PIPE)
@@ -255,7 +258,7 @@ def others_wait_until_the_command_and_its_children_have_ended():
 CLOSES_ALL = "import os, sys; os.closerange(3, 1000); print('up', flush=True); sys.stdin.read()"
 
 
-def a_command_that_closes_what_it_inherits_holds_the_fence_until_it_ends():
+def test_a_command_that_closes_what_it_inherits_holds_the_fence_until_it_ends():
     with Fence() as fence:
         for token, end in ((6, "exits"), (7, "is killed")):
             holder = subprocess.Popen(fence.command(fence.file, token, "--", "/usr/bin/python3", "-c", CLOSES_ALL),
@@ -273,10 +276,10 @@ def a_command_that_closes_what_it_inherits_holds_the_fence_until_it_ends():
             holder.stdout.close()
 
 
-def what_waits_in_another_container_waits_no_longer_than_it_may():
+def test_what_waits_in_another_container_waits_no_longer_than_it_may():
     other = ["unshare", "--user", "--map-root-user", "--pid", "--fork", "--mount-proc"]
     if not shutil.which("unshare") or subprocess.run([*other, "true"], capture_output=True, check=False).returncode != 0:
-        skip("namespaces do not work here")
+        pytest.skip("namespaces do not work here")
     with Fence() as fence:
         holder = subprocess.Popen(fence.command(fence.file, 6, "--", "sh", "-c", "echo up; read line"),
                                   stdin=subprocess.PIPE, stdout=subprocess.PIPE)
@@ -304,7 +307,7 @@ def keeper_of(pid):
     return None
 
 
-def a_keeper_that_stands_still_is_waited_for_only_a_moment_longer():
+def test_a_keeper_that_stands_still_is_waited_for_only_a_moment_longer():
     with Fence() as fence:
         holder = subprocess.Popen(fence.command(fence.file, 6, "--", "/usr/bin/python3", "-c", CLOSES_ALL),
                                   stdin=subprocess.PIPE, stdout=subprocess.PIPE)
@@ -321,13 +324,13 @@ def a_keeper_that_stands_still_is_waited_for_only_a_moment_longer():
         assert fence.run(7, "--wait", "30s").returncode == 0
 
 
-def a_fence_is_free_at_once_when_its_command_has_ended():
+def test_a_fence_is_free_at_once_when_its_command_has_ended():
     with Fence() as fence:
         for token in range(1, 60):
             assert (token, fence.run(token, "--wait", "0s", "--", "true").returncode) == (token, 0)
 
 
-def a_command_finds_no_child_and_no_stream_that_it_did_not_start_with():
+def test_a_command_finds_no_child_and_no_stream_that_it_did_not_start_with():
     with Fence() as fence:
         script = "import os\ntry:\n os.wait()\nexcept ChildProcessError:\n print('none')"
         assert fence.run(5, "--", "/usr/bin/python3", "-c", script).stdout == "none\n"
@@ -338,7 +341,7 @@ def a_command_finds_no_child_and_no_stream_that_it_did_not_start_with():
         holder.communicate(b"\n", timeout=60)
 
 
-def in_a_terminal_a_command_reads_from_it_and_stops_and_goes_on():
+def test_in_a_terminal_a_command_reads_from_it_and_stops_and_goes_on():
     with Fence() as fence, Terminal() as terminal:
         terminal.type(f"{shlex.join(fence.command(fence.file, 5))} -- sed -u s/^/got-/")
         terminal.type("this")
@@ -356,7 +359,7 @@ def in_a_terminal_a_command_reads_from_it_and_stops_and_goes_on():
         assert fence.run(6, "--wait", "0s").returncode == 0
 
 
-def a_holder_that_is_killed_holds_no_more():
+def test_a_holder_that_is_killed_holds_no_more():
     with Fence() as fence:
         holder = subprocess.Popen(fence.command(fence.file, 5, "--", "sleep", "600"))
         await_condition(lambda: fence.run(5, "--wait", "0s").returncode == 6, 30, "the fence is held")
@@ -365,14 +368,14 @@ def a_holder_that_is_killed_holds_no_more():
         assert fence.run(6, "--wait", "30s").returncode == 0
 
 
-def what_a_waiting_limit_needs_does_not_reach_the_command():
+def test_what_a_waiting_limit_needs_does_not_reach_the_command():
     with Fence() as fence:
         script = "import signal, time; print(signal.getitimer(signal.ITIMER_REAL), signal.getsignal(signal.SIGALRM))"
         done = fence.run(5, "--wait", "30s", "--", "/usr/bin/python3", "-c", script)
         assert done.stdout == "(0.0, 0.0) 0\n"
 
 
-def effects_of_many_at_once_come_in_growing_order():
+def test_effects_of_many_at_once_come_in_growing_order():
     seed = random.randrange(2**32)
     print(f"seed {seed}")
     order = random.Random(seed)
@@ -394,30 +397,6 @@ def effects_of_many_at_once_come_in_growing_order():
         assert lines == [f"{what} {token}" for token in passed for what in ("begin", "end")]
         assert passed == sorted(passed)
         assert sorted(passed) == sorted(token for token, code in codes if code == 0)
-        assert ({code for _, code in codes} <= {0, 4}) is True
+        assert {code for _, code in codes} <= {0, 4}
         assert passed[-1] == max(tokens)
         assert fence.highest() == max(tokens)
-
-
-if __name__ == "__main__":
-    run_cases([a_token_that_grows_or_stays_passes_and_a_smaller_one_is_refused,
-               the_token_comes_from_the_environment_when_none_is_given,
-               what_is_no_token_is_refused,
-               a_damaged_file_is_refused_and_stays_as_it_is,
-               what_cannot_be_a_fence_is_refused,
-               without_permission_nothing_happens,
-               a_full_disk_keeps_the_old_token,
-               a_crash_at_any_call_keeps_the_larger_token,
-               an_error_of_any_call_keeps_the_command_from_running,
-               a_fence_that_another_caller_creates_meanwhile_is_used,
-               the_command_is_what_ends_and_what_gets_signals,
-               others_wait_until_the_command_and_its_children_have_ended,
-               a_command_that_closes_what_it_inherits_holds_the_fence_until_it_ends,
-               what_waits_in_another_container_waits_no_longer_than_it_may,
-               a_keeper_that_stands_still_is_waited_for_only_a_moment_longer,
-               a_fence_is_free_at_once_when_its_command_has_ended,
-               a_command_finds_no_child_and_no_stream_that_it_did_not_start_with,
-               in_a_terminal_a_command_reads_from_it_and_stops_and_goes_on,
-               a_holder_that_is_killed_holds_no_more,
-               what_a_waiting_limit_needs_does_not_reach_the_command,
-               effects_of_many_at_once_come_in_growing_order])

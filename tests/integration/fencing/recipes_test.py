@@ -1,7 +1,6 @@
-#!/usr/bin/python3
 """Runs the recipes of docs/guides/fencing.md. Each must accept the current attempt and refuse a late one.
 
-Usage: recipes_test.py PAGE [CASE...]. At the end a real cluster: a consumer stands still until its lease is over, another
+The last case uses a real cluster: a consumer stands still until its lease is over, another
 does its task, and what the first one does when it wakes up is refused.
 """
 import http.client
@@ -10,18 +9,19 @@ import re
 import signal
 import sqlite3
 import subprocess
-import sys
 import tempfile
 import threading
+from contextlib import suppress
 from http.server import ThreadingHTTPServer
 from pathlib import Path
 
-from tests.harness.cluster import Cluster
-from tests.harness.paths import BIN
-from tests.harness.waiting import await_condition
-from tests.integration.cases import run_cases
+import pytest
 
-PAGE = Path(sys.argv.pop(1)).read_text()
+from tests.harness.cluster import Cluster
+from tests.harness.paths import BIN, ROOT
+from tests.harness.waiting import await_condition
+
+PAGE = (ROOT / "docs/guides/fencing.md").read_text()
 BLOCKS = {name: (language, code) for name, language, code in
           re.findall(r"<!-- run: (\w+) -->\n```(\w+)\n(.*?)```", PAGE, re.DOTALL)}
 
@@ -35,37 +35,31 @@ def recipe(name):
     return names
 
 
-def raises(kind, call, *arguments):
-    try:
-        call(*arguments)
-    except kind:
-        return True
-    return False
-
-
-def every_block_of_code_is_run():
+def test_every_block_of_code_is_run():
     assert set(BLOCKS) == {"row", "table", "file", "http"}
     languages = re.findall(r"^```(?!text$)(\w+)$", PAGE, re.MULTILINE)
     assert sorted(languages) == sorted(language for language, _ in BLOCKS.values())
 
 
-def a_row_keeps_its_largest_token():
+def test_a_row_keeps_its_largest_token():
     row = recipe("row")
     with tempfile.TemporaryDirectory() as folder:
         store = row["open_store"](f"{folder}/store")
         row["ship"](store, "o1", "first", "33")
         row["ship"](store, "o1", "second", "35")
         for late in ("34", "33", "1", "35"):  # with `<` an attempt writes once
-            assert raises(row["Fenced"], row["ship"], store, "o1", "late", late), late
+            with pytest.raises(row["Fenced"]):
+                row["ship"](store, "o1", "late", late)
         row["ship"](store, "o2", "another order", "34")
         wide = str(2**62 + 1)  # more than 53 bits
         row["ship"](store, "o2", "wide", wide)
-        assert raises(row["Fenced"], row["ship"], store, "o2", "late", str(2**62))
+        with pytest.raises(row["Fenced"]):
+            row["ship"](store, "o2", "late", str(2**62))
         assert store.execute("SELECT * FROM shipments ORDER BY order_id").fetchall() == [("o1", "second", 35), ("o2", "wide", 2**62 + 1)]
         store.close()
 
 
-def a_fence_and_its_effects_are_one_transaction():
+def test_a_fence_and_its_effects_are_one_transaction():
     table = recipe("table")
     with tempfile.TemporaryDirectory() as folder:
         store = table["open_store"](f"{folder}/store")
@@ -73,9 +67,11 @@ def a_fence_and_its_effects_are_one_transaction():
         transfer(store, "order 1", "33", "ann", "bob", 5)
         transfer(store, "order 1", "33", "ann", "bob", 1)
         transfer(store, "order 1", "34", "ann", "bob", 2)
-        assert raises(table["Fenced"], transfer, store, "order 1", "33", "ann", "bob", 100)
+        with pytest.raises(table["Fenced"]):
+            transfer(store, "order 1", "33", "ann", "bob", 100)
         # A failed effect also rolls back its token.
-        assert raises(sqlite3.Error, transfer, store, "order 1", "40", "ann", {}, 100)
+        with pytest.raises(sqlite3.Error):
+            transfer(store, "order 1", "40", "ann", {}, 100)
         transfer(store, "order 1", "35", "ann", "bob", 4)
         assert store.execute("SELECT account, sum(cents) FROM bookings GROUP BY account ORDER BY account").fetchall() == [
             ("ann", -12), ("bob", 12)]
@@ -83,14 +79,15 @@ def a_fence_and_its_effects_are_one_transaction():
         store.close()
 
 
-def many_connections_write_in_growing_order():
+def test_many_connections_write_in_growing_order():
     table = recipe("table")
     with tempfile.TemporaryDirectory() as folder:
         table["open_store"](f"{folder}/store").close()
 
         def attempt(token):
             store = table["open_store"](f"{folder}/store")
-            raises(table["Fenced"], table["transfer"], store, "one", str(token), "from", str(token), 1)
+            with suppress(table["Fenced"]):
+                table["transfer"](store, "one", str(token), "from", str(token), 1)
             store.close()
 
         threads = [threading.Thread(target=attempt, args=((n * 7) % 30 + 1,)) for n in range(30)]
@@ -106,7 +103,7 @@ def many_connections_write_in_growing_order():
         assert passed[-1] == 30
 
 
-def a_server_answers_409_to_a_smaller_token():
+def test_a_server_answers_409_to_a_smaller_token():
     server = ThreadingHTTPServer(("127.0.0.1", 0), recipe("http")["OrderHandler"])
     thread = threading.Thread(target=server.serve_forever)
     thread.start()
@@ -134,7 +131,7 @@ def a_server_answers_409_to_a_smaller_token():
         server.server_close()
 
 
-def the_shell_recipe_writes_behind_its_fence():
+def test_the_shell_recipe_writes_behind_its_fence():
     language, code = BLOCKS["file"]
     assert language == "sh"
     with Cluster(managers=1) as cluster, tempfile.TemporaryDirectory() as folder:
@@ -177,8 +174,9 @@ sys.exit(0 if sql == "written" and fence.returncode == 0 else 1)
 '''
 
 
-def a_consumer_that_stood_still_beyond_its_lease_changes_nothing():
-    with Cluster(managers=2) as cluster, tempfile.TemporaryDirectory() as temporary:
+@pytest.mark.cluster(managers=2)
+def test_a_consumer_that_stood_still_beyond_its_lease_changes_nothing(cluster):
+    with tempfile.TemporaryDirectory() as temporary:
         folder = Path(temporary)
         (folder / "row.py").write_text(BLOCKS["row"][1])
         (folder / "effect.py").write_text(EFFECT)
@@ -188,8 +186,8 @@ def a_consumer_that_stood_still_beyond_its_lease_changes_nothing():
         def consumer(who):
             command = f"exec /usr/bin/python3 {folder}/effect.py {folder} {BIN}/baton {who}"
             process = subprocess.Popen(cluster.command("consume", "-q", "orders", "-n", 1, "--wait", "90s", "--lease", "3s",
-                                                 "--exec", command),
-                                    stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
+                                                       "--exec", command),
+                                       stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
             consumers.append(process)
             return process
 
@@ -237,12 +235,3 @@ def a_consumer_that_stood_still_beyond_its_lease_changes_nothing():
             for process in consumers:
                 process.kill()
                 process.wait()
-
-
-run_cases([every_block_of_code_is_run,
-           a_row_keeps_its_largest_token,
-           a_fence_and_its_effects_are_one_transaction,
-           many_connections_write_in_growing_order,
-           a_server_answers_409_to_a_smaller_token,
-           the_shell_recipe_writes_behind_its_fence,
-           a_consumer_that_stood_still_beyond_its_lease_changes_nothing])

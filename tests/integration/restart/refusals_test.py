@@ -1,28 +1,41 @@
-#!/usr/bin/python3
 """A daemon that refuses to start names the file and the next step, in one line."""
 import os
 import re
 import shutil
 import struct
 import subprocess
-from pathlib import Path
+
+import pytest
 
 from tests.harness.cluster import Cluster
 from tests.harness.crc32c import crc32c
 from tests.harness.daemon import Daemon
-from tests.harness.paths import BIN
-from tests.integration.cases import run_cases
+from tests.harness.paths import BIN, ROOT
 
-ROOT = Path(__file__).resolve().parents[3]
 # Root may open any file unless it gives up these capabilities.
 WITHOUT_PRIVILEGE = ["setpriv", "--bounding-set=-dac_override,-dac_read_search", "--inh-caps=-all"] if os.getuid() == 0 else []
 FSCK, OWNER, OWN_DATA = "baton fsck --data", "make the daemon's user the owner", "--data names this daemon's own"
 
 
+@pytest.fixture(scope="module")
+def daemons():
+    """The stopped center and manager of one cluster, and the running center of another."""
+    with Cluster(managers=2, center_arguments=["--snapshot-log-bytes", "1"]) as cluster:
+        center, (manager, second) = cluster.center, cluster.managers
+        cluster.produce("q", ["x"], managers=manager.address)
+        manager.terminate()
+        # Only a center that has been one of several heeds the file history-differs.
+        cluster.baton("center", "add", "c2", second.address, managers=second.address)
+        cluster.baton("center", "remove", "c2", managers=second.address)
+        center.await_said("snapshot saved")
+        center.terminate()
+        yield center, manager, Daemon(cluster.folder, "baton-center", "other").start()
+
+
 def check_refusal(original: Daemon, mishap: str, flags: str, code: int, named: str, step: str) -> None:
     """Starts a daemon on a copy of the original's directory, called `copy`, in which the shell has run `mishap`."""
-    daemon = Daemon(cluster.folder, original.program, "copy", flags.split() or original.arguments)
-    daemon.prefix = ["env", "-C", str(cluster.folder), *WITHOUT_PRIVILEGE]
+    daemon = Daemon(original.folder, original.program, "copy", flags.split() or original.arguments)
+    daemon.prefix = ["env", "-C", str(original.folder), *WITHOUT_PRIVILEGE]
     shutil.copytree(original.data, daemon.data, ignore=shutil.ignore_patterns("ballast"))
     try:
         subprocess.run(mishap, shell=True, cwd=daemon.data, check=True)
@@ -38,10 +51,11 @@ def check_refusal(original: Daemon, mishap: str, flags: str, code: int, named: s
     print(line)
 
 
-def a_wrong_or_damaged_directory_is_named() -> None:
+def test_a_wrong_or_damaged_directory_is_named(daemons):
+    center, manager, _ = daemons
     identity = (center.data / "identity").read_bytes()
     newer = identity[:8] + struct.pack("<I", 99) + identity[12:-4]
-    (cluster.folder / "newer").write_bytes(newer + struct.pack("<I", crc32c(newer)))
+    (center.folder / "newer").write_bytes(newer + struct.pack("<I", crc32c(newer)))
     for daemon, mishap, code, named, step in (
             (center, "chmod -R a-w .", 1, "cannot be written.*copy/LOCK", OWNER),
             (center, "chmod 0 identity", 2, "copy/identity", OWNER),
@@ -63,9 +77,10 @@ def a_wrong_or_damaged_directory_is_named() -> None:
         check_refusal(daemon, mishap, "", code, named, step)
 
 
-def a_wrong_setting_or_certificate_is_named() -> None:
+def test_a_wrong_setting_or_certificate_is_named(daemons):
+    center, _, other = daemons
     subprocess.run([BIN / "baton", *"cert init --center h1 --manager h1 --out certs".split()],
-                   cwd=cluster.folder, check=True, capture_output=True)
+                   cwd=center.folder, check=True, capture_output=True)
     certs, tls, fix_tls = "cp -rL ../certs/h1/center tls; ", "--tls-dir copy/tls", "put this daemon's valid"
     for mishap, flags, code, named, step in (
             ("", "--config no.toml", 2, "no.toml", "correct --config"),
@@ -80,27 +95,11 @@ def a_wrong_setting_or_certificate_is_named() -> None:
         check_refusal(center, mishap, flags, code, named, step)
 
 
-def a_manager_that_does_not_fit_the_cluster_names_its_directory() -> None:
+def test_a_manager_that_does_not_fit_the_cluster_names_its_directory(daemons):
+    center, manager, other = daemons
     center.start()
     for mishap, flags, named, step in (
             ("", f"--name m9 --center {center.address}", "manager named m1.*/copy", "use the --name"),
             ("", f"--center {other.address}", "foreign cluster.*/copy", "check --center"),
             ("rm -r *", "", "belongs to another store.*/copy", "its disk is mounted")):
         check_refusal(manager, mishap, flags, 1, named, step)
-
-
-with Cluster(managers=2, center_arguments=["--snapshot-log-bytes", "1"]) as cluster:
-    center, (manager, second) = cluster.center, cluster.managers
-    cluster.produce("q", ["x"], managers=manager.address)
-    manager.terminate()
-    # Only a center that has been one of several heeds the file history-differs.
-    cluster.baton("center", "add", "c2", second.address, managers=second.address)
-    cluster.baton("center", "remove", "c2", managers=second.address)
-    center.await_said("snapshot saved")
-    center.terminate()
-    other = Daemon(cluster.folder, "baton-center", "other").start()
-    try:
-        run_cases([a_wrong_or_damaged_directory_is_named, a_wrong_setting_or_certificate_is_named,
-                   a_manager_that_does_not_fit_the_cluster_names_its_directory])
-    finally:
-        other.kill()

@@ -1,4 +1,3 @@
-#!/usr/bin/python3
 """A restart loses nothing: each daemon alone, all at once, in every order; idle, with claims, while producing."""
 import itertools
 import subprocess
@@ -7,7 +6,6 @@ import time
 
 from tests.harness.cluster import Cluster
 from tests.harness.waiting import await_condition
-from tests.integration.cases import run_cases
 
 
 def numbered(prefix, count):
@@ -22,44 +20,41 @@ def check_all_once(cluster, queue, ids, payloads):
     cluster.baton("consume", "-q", queue, "-n", 1, "--wait", "500ms", code=6)
 
 
-def each_daemon_alone_with_a_backlog():
-    with Cluster() as cluster:
+def test_each_daemon_alone_with_a_backlog(cluster):
+    for daemon in cluster.daemons():
+        payloads = numbered(daemon.name, 60)
+        ids = [cluster.produce("q", [payload for payload in payloads[part::3]], managers=cluster.addresses(part))
+               for part in range(3)]
+        daemon.restart()
+        check_all_once(cluster, "q", sum(ids, []), [payload for part in range(3) for payload in payloads[part::3]])
+
+
+def test_all_at_once_in_every_order(cluster):
+    for order in itertools.permutations(cluster.daemons()):
+        names = [daemon.name for daemon in order]
+        payloads = numbered("-".join(names), 5)
+        ids = cluster.produce("q", payloads)
         for daemon in cluster.daemons():
-            payloads = numbered(daemon.name, 60)
-            ids = [cluster.produce("q", [payload for payload in payloads[part::3]], managers=cluster.addresses(part))
-                   for part in range(3)]
-            daemon.restart()
-            check_all_once(cluster, "q", sum(ids, []), [payload for part in range(3) for payload in payloads[part::3]])
+            daemon.kill()
+        for daemon in order:
+            daemon.launch()
+        for daemon in order:
+            daemon.await_listening()
+        check_all_once(cluster, "q", ids, payloads)
 
 
-def all_at_once_in_every_order():
-    with Cluster() as cluster:
-        for order in itertools.permutations(cluster.daemons()):
-            names = [daemon.name for daemon in order]
-            payloads = numbered("-".join(names), 5)
-            ids = cluster.produce("q", payloads)
-            for daemon in cluster.daemons():
-                daemon.kill()
-            for daemon in order:
-                daemon.launch()
-            for daemon in order:
-                daemon.await_listening()
-            check_all_once(cluster, "q", ids, payloads)
-
-
-def finished_tasks_stay_finished():
-    with Cluster() as cluster:
-        ids = cluster.produce("q", numbered("t", 20))
-        cluster.consume("q", 10, "--exec", "cat >/dev/null; echo result $BATON_TASK_ID")
-        for _ in range(2):
-            for daemon in cluster.daemons():
-                daemon.kill()
-            for daemon in cluster.daemons():
-                daemon.start()
-        states = [cluster.rows("task", "show", task)[0]["state"] for task in ids]
-        assert sorted(states) == ["done"] * 10 + ["ready"] * 10, states
-        done = next(task for task, state in zip(ids, states) if state == "done")
-        assert cluster.baton("task", "result", done) == f"result {done}\n", "the result of a finished task"
+def test_finished_tasks_stay_finished(cluster):
+    ids = cluster.produce("q", numbered("t", 20))
+    cluster.consume("q", 10, "--exec", "cat >/dev/null; echo result $BATON_TASK_ID")
+    for _ in range(2):
+        for daemon in cluster.daemons():
+            daemon.kill()
+        for daemon in cluster.daemons():
+            daemon.start()
+    states = [cluster.rows("task", "show", task)[0]["state"] for task in ids]
+    assert sorted(states) == ["done"] * 10 + ["ready"] * 10, states
+    done = next(task for task, state in zip(ids, states) if state == "done")
+    assert cluster.baton("task", "result", done) == f"result {done}\n", "the result of a finished task"
 
 
 def open_claims_survive(which):
@@ -83,23 +78,23 @@ def open_claims_survive(which):
         assert shown["state"] == "done" and shown["attempt"] in (0, 1), shown
 
 
-def open_claims_survive_a_restart_of_the_center():
+def test_open_claims_survive_a_restart_of_the_center():
     open_claims_survive(lambda cluster: [cluster.center])
 
 
-def open_claims_survive_a_restart_of_the_managers():
+def test_open_claims_survive_a_restart_of_the_managers():
     open_claims_survive(lambda cluster: cluster.managers)
 
 
-def open_claims_survive_a_restart_of_the_manager_that_they_came_through():
+def test_open_claims_survive_a_restart_of_the_manager_that_they_came_through():
     open_claims_survive(lambda cluster: cluster.managers[:1])
 
 
-def open_claims_survive_a_restart_of_everything():
+def test_open_claims_survive_a_restart_of_everything():
     open_claims_survive(lambda cluster: cluster.daemons())
 
 
-def open_claims_survive_a_restart_of_everything_managers_first():
+def test_open_claims_survive_a_restart_of_everything_managers_first():
     open_claims_survive(lambda cluster: [*cluster.managers, cluster.center])
 
 
@@ -143,56 +138,43 @@ def produce_in_flight(which):
         assert left == "", f"a task that nobody was told of: {left}"
 
 
-def produce_in_flight_while_a_manager_dies():
+def test_produce_in_flight_while_a_manager_dies():
     produce_in_flight(lambda cluster: [cluster.managers[0]])
 
 
-def produce_in_flight_while_the_center_dies():
+def test_produce_in_flight_while_the_center_dies():
     produce_in_flight(lambda cluster: [cluster.center])
 
 
-def produce_in_flight_while_everything_dies():
+def test_produce_in_flight_while_everything_dies():
     produce_in_flight(lambda cluster: cluster.daemons())
 
 
-def sigterm_ends_every_daemon_within_ten_seconds():
-    with Cluster() as cluster:
-        ids = cluster.produce("q", numbered("t", 5))
-        for daemon in reversed(cluster.daemons()):
-            began = time.monotonic()
-            assert daemon.terminate() == 0, f"{daemon.name}: {daemon.said()[-500:]}"
-            assert time.monotonic() - began < 10, daemon.name
-        for daemon in cluster.daemons():
-            daemon.start()
-        check_all_once(cluster, "q", ids, numbered("t", 5))
+def test_sigterm_ends_every_daemon_within_ten_seconds(cluster):
+    ids = cluster.produce("q", numbered("t", 5))
+    for daemon in reversed(cluster.daemons()):
+        began = time.monotonic()
+        assert daemon.terminate() == 0, f"{daemon.name}: {daemon.said()[-500:]}"
+        assert time.monotonic() - began < 10, daemon.name
+    for daemon in cluster.daemons():
+        daemon.start()
+    check_all_once(cluster, "q", ids, numbered("t", 5))
 
 
-def managers_start_without_a_center_and_find_it_later():
-    with Cluster() as cluster:
-        cluster.center.kill()
-        for manager in cluster.managers:
-            manager.restart()
-        cluster.baton("produce", "-q", "q", "--timeout", "1s", stdin="too early\n", code=5)
-        cluster.center.start()
-        ids = cluster.produce("q", ["now"])
-        check_all_once(cluster, "q", ids, ["now"])
+def test_managers_start_without_a_center_and_find_it_later(cluster):
+    cluster.center.kill()
+    for manager in cluster.managers:
+        manager.restart()
+    cluster.baton("produce", "-q", "q", "--timeout", "1s", stdin="too early\n", code=5)
+    cluster.center.start()
+    ids = cluster.produce("q", ["now"])
+    check_all_once(cluster, "q", ids, ["now"])
 
 
-def producing_goes_on_while_the_center_is_away():
-    with Cluster() as cluster:
-        cluster.produce("q", ["warm-up"])
-        cluster.consume("q", 1)
-        cluster.center.kill()
-        ids = cluster.produce("new-queue", numbered("away", 100))
-        cluster.center.start()
-        check_all_once(cluster, "new-queue", ids, numbered("away", 100))
-
-
-if __name__ == "__main__":
-    run_cases([each_daemon_alone_with_a_backlog, all_at_once_in_every_order, finished_tasks_stay_finished,
-               open_claims_survive_a_restart_of_the_center, open_claims_survive_a_restart_of_the_managers,
-               open_claims_survive_a_restart_of_the_manager_that_they_came_through,
-               open_claims_survive_a_restart_of_everything, open_claims_survive_a_restart_of_everything_managers_first,
-               produce_in_flight_while_a_manager_dies, produce_in_flight_while_the_center_dies,
-               produce_in_flight_while_everything_dies, sigterm_ends_every_daemon_within_ten_seconds,
-               managers_start_without_a_center_and_find_it_later, producing_goes_on_while_the_center_is_away])
+def test_producing_goes_on_while_the_center_is_away(cluster):
+    cluster.produce("q", ["warm-up"])
+    cluster.consume("q", 1)
+    cluster.center.kill()
+    ids = cluster.produce("new-queue", numbered("away", 100))
+    cluster.center.start()
+    check_all_once(cluster, "new-queue", ids, numbered("away", 100))

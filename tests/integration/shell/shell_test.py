@@ -1,22 +1,17 @@
-#!/usr/bin/python3
-"""Completion and manual pages as a user gets them: installed, complete, valid, and run by real shells.
-
-Usage: shell_test.py BUILD [CASE...]. Needs bash. Other missing shells and roff programs are named as skipped.
-"""
+"""Completion and manual pages as a user gets them: installed, complete, valid, and run by real shells."""
 import functools
 import os
 import re
 import shutil
 import subprocess
-import sys
 import tempfile
 from pathlib import Path
 
-from tests.harness.paths import BIN
-from tests.integration.cases import run_cases, skip, skip_part
+import pytest
+
+from tests.harness.paths import BIN, BUILD
 from tests.integration.shell.command_tree import Command
 
-BUILD = sys.argv.pop(1)
 HERE = Path(__file__).resolve().parent
 PROGRAMS = {"baton": 1, "baton-center": 8, "baton-manager": 8}
 SECTIONS = ["NAME", "SYNOPSIS", "DESCRIPTION", "OPTIONS", "EXAMPLES", "EXIT STATUS", "ENVIRONMENT", "SEE ALSO"]
@@ -26,19 +21,31 @@ def run(*command, **options):
     return subprocess.run([str(part) for part in command], capture_output=True, text=True, timeout=60, check=False, **options)
 
 
+def require(program):
+    if not shutil.which(program):
+        pytest.skip(f"{program} is not installed")
+
+
+@pytest.fixture(scope="module")
+def prefix():
+    with tempfile.TemporaryDirectory(prefix="baton-shell-") as folder:
+        subprocess.run(["cmake", "--install", BUILD, "--prefix", folder, "--component", "shell"], timeout=60, check=True)
+        yield Path(folder)
+
+
 @functools.cache
 def trees():
     return [Command(BIN / program, [program]) for program in PROGRAMS]
 
 
-def pages():
-    return sorted((PREFIX / "share/man").glob("man*/*"))
+def pages(prefix):
+    return sorted((prefix / "share/man").glob("man*/*"))
 
 
-def page_of(command):
+def page_of(prefix, command):
     """Returns the manual page for a command: its own or its parent's."""
     section = PROGRAMS[command.words[0]]
-    return (PREFIX / f"share/man/man{section}" / f"{'-'.join(command.words[:2])}.{section}").read_text()
+    return (prefix / f"share/man/man{section}" / f"{'-'.join(command.words[:2])}.{section}").read_text()
 
 
 def part_of(command, page):
@@ -50,44 +57,44 @@ def part_of(command, page):
     return re.split(r"^\.S[SH]", page.split(title)[1], maxsplit=1, flags=re.MULTILINE)[0]
 
 
-def bash(*words, folder=None, script=None):
+def bash(prefix, *words, folder=None, script=None):
     """What bash offers for the last of the words."""
-    script = script or PREFIX / "share/bash-completion/completions" / words[0]
+    script = script or prefix / "share/bash-completion/completions" / words[0]
     done = run("bash", "--norc", HERE / "complete.bash", script, *words, cwd=folder)
     assert (done.returncode, done.stderr) == (0, "")
     return done.stdout.split("\n")[:-1]
 
 
-def the_install_brings_pages_and_completions():
+def test_the_install_brings_pages_and_completions(prefix):
     for program, section in PROGRAMS.items():
         for path in (f"man/man{section}/{program}.{section}", f"bash-completion/completions/{program}",
                      f"zsh/site-functions/_{program}", f"fish/vendor_completions.d/{program}.fish"):
-            assert (PREFIX / "share" / path).stat().st_size > 100, path
+            assert (prefix / "share" / path).stat().st_size > 100, path
     for word in ("produce", "consume", "task", "queue"):
-        assert (PREFIX / f"share/man/man1/baton-{word}.1").is_file(), word
+        assert (prefix / f"share/man/man1/baton-{word}.1").is_file(), word
 
 
-def every_verb_and_flag_has_its_place_in_a_page():
+def test_every_verb_and_flag_has_its_place_in_a_page(prefix):
     for program in trees():
         assert program.flags, program
         for command in program.all():
-            text = part_of(command, page_of(command))
+            text = part_of(command, page_of(prefix, command))
             for flag in command.flags:
                 shown = "\\fB" + flag.replace("-", "\\-") + "\\fR"
                 assert shown in text, f"{command} {flag} is not in its page"
-    overview = page_of(Command(BIN / "baton", ["baton"]))
+    overview = page_of(prefix, Command(BIN / "baton", ["baton"]))
     for verb in trees()[0].verbs:
         assert f"\\fBbaton\\-{verb.words[1]}\\fR(1)" in overview, f"{verb} is not in baton.1"
 
 
-def every_verb_and_flag_is_completed():
+def test_every_verb_and_flag_is_completed(prefix):
     for program in trees():
         for command in program.all():
-            assert sorted(bash(*command.words, "-")) == sorted(command.flags)
+            assert sorted(bash(prefix, *command.words, "-")) == sorted(command.flags)
             if command.verbs:
-                assert sorted(bash(*command.words, "")) == sorted(verb.words[-1] for verb in command.verbs)
+                assert sorted(bash(prefix, *command.words, "")) == sorted(verb.words[-1] for verb in command.verbs)
             for shell, path in (("zsh", "zsh/site-functions/_{}"), ("fish", "fish/vendor_completions.d/{}.fish")):
-                script = (PREFIX / "share" / path.format(program)).read_text()
+                script = (prefix / "share" / path.format(program)).read_text()
                 for flag in command.flags:
                     wanted = f"'{flag}:" if shell == "zsh" else f" -l {flag[2:]} " if flag[1] == "-" else f" -s {flag[1:]} "
                     place = f"    '{command}')" if shell == "zsh" else f"_at {command}'"
@@ -95,9 +102,9 @@ def every_verb_and_flag_is_completed():
                                for part in script.split(place)[1:]), f"{shell}: {command} {flag}"
 
 
-def the_comparison_notices_what_is_missing():
+def test_the_comparison_notices_what_is_missing(prefix):
     command = Command(BIN / "baton", ["baton", "task", "ls"])
-    page = page_of(command)
+    page = page_of(prefix, command)
     assert "\\fB\\-\\-state\\fR" in part_of(command, page)
     show = Command(BIN / "baton", ["baton", "task", "show"])
     assert "\\fB\\-\\-state\\fR" not in part_of(show, page), "a part of a page is not cut at its end"
@@ -105,68 +112,68 @@ def the_comparison_notices_what_is_missing():
     assert "--state" not in show.flags, show.flags
 
 
-def help_gives_ranges_defaults_and_conflicts_in_words():
+def test_help_gives_ranges_defaults_and_conflicts_in_words():
     text = " ".join(Command(BIN / "baton-center", ["baton-center"]).help.split())
     for words in ("--tls-min 1.2|1.3 ", "(1 to 1000000; default 4096; needs --http)", "(required)"):
         assert words in text and "UINT" not in text, text
     assert "(not with --at)" in " ".join(Command(BIN / "baton", ["baton", "produce"]).help.split())
 
 
-def bash_completes_verbs_flags_and_values():
-    assert bash("baton", "ta") == ["task"]
-    assert bash("baton", "task", "sh") == ["show"]
-    assert bash("baton", "consume", "--pi") == ["--pick"]
-    assert bash("baton", "consume", "--pick", "") == ["round-robin", "random"]
-    assert bash("baton", "consume", "--pick=ra") == ["random"]
-    assert bash("baton", "consume", "--pick=") == ["round-robin", "random"]
-    states = bash("baton", "task", "ls", "--state", "")
+def test_bash_completes_verbs_flags_and_values(prefix):
+    assert bash(prefix, "baton", "ta") == ["task"]
+    assert bash(prefix, "baton", "task", "sh") == ["show"]
+    assert bash(prefix, "baton", "consume", "--pi") == ["--pick"]
+    assert bash(prefix, "baton", "consume", "--pick", "") == ["round-robin", "random"]
+    assert bash(prefix, "baton", "consume", "--pick=ra") == ["random"]
+    assert bash(prefix, "baton", "consume", "--pick=") == ["round-robin", "random"]
+    states = bash(prefix, "baton", "task", "ls", "--state", "")
     assert {"ready", "delayed", "claimed", "dead", "quarantined"} <= set(states), states
-    assert bash("baton", "task", "ls", "--state", "cl") == ["claimed"]
-    assert bash("baton", "task", "ls", "-o", "") == ["table", "json", "jsonl"]
-    assert bash("baton", "consume", "-o", "") == ["table", "jsonl"]
-    assert bash("baton", "completion", "z") == ["zsh"]
-    assert bash("baton", "bench", "s") == ["single"]
-    assert bash("baton-center", "--log-level", "w") == ["warn"]
+    assert bash(prefix, "baton", "task", "ls", "--state", "cl") == ["claimed"]
+    assert bash(prefix, "baton", "task", "ls", "-o", "") == ["table", "json", "jsonl"]
+    assert bash(prefix, "baton", "consume", "-o", "") == ["table", "jsonl"]
+    assert bash(prefix, "baton", "completion", "z") == ["zsh"]
+    assert bash(prefix, "baton", "bench", "s") == ["single"]
+    assert bash(prefix, "baton-center", "--log-level", "w") == ["warn"]
 
 
-def bash_knows_where_it_is_whatever_stands_between():
-    assert bash("baton", "--manager", "task", "qu") == ["queue"]
-    assert bash("baton", "--manager", "127.0.0.1:7101", "task", "sh") == ["show"]
-    assert bash("baton", "--manager=127.0.0.1:7101,h:1", "task", "sh") == ["show"]
-    assert bash("baton", "-o", "json", "task", "sh") == ["show"]
-    assert bash("baton", "-v", "task", "ls", "-q", "show", "--li") == ["--limit"]
-    assert bash("baton", "task", "show", "123", "--ver") == ["--verbose"]
-    assert bash("baton", "nonsense", "") == bash("baton", "")
+def test_bash_knows_where_it_is_whatever_stands_between(prefix):
+    assert bash(prefix, "baton", "--manager", "task", "qu") == ["queue"]
+    assert bash(prefix, "baton", "--manager", "127.0.0.1:7101", "task", "sh") == ["show"]
+    assert bash(prefix, "baton", "--manager=127.0.0.1:7101,h:1", "task", "sh") == ["show"]
+    assert bash(prefix, "baton", "-o", "json", "task", "sh") == ["show"]
+    assert bash(prefix, "baton", "-v", "task", "ls", "-q", "show", "--li") == ["--limit"]
+    assert bash(prefix, "baton", "task", "show", "123", "--ver") == ["--verbose"]
+    assert bash(prefix, "baton", "nonsense", "") == bash(prefix, "baton", "")
 
 
-def bash_offers_files_only_where_one_is_wanted():
+def test_bash_offers_files_only_where_one_is_wanted(prefix):
     with tempfile.TemporaryDirectory() as folder:
         (Path(folder) / "a file").touch()
         (Path(folder) / "a folder").mkdir()
         both = ["a file", "a folder"]
-        assert sorted(bash("baton", "produce", "a", folder=folder)) == both
-        assert sorted(bash("baton", "produce", "a file", "a", folder=folder)) == both
-        assert sorted(bash("baton", "produce", "-q", "x", "--", "a", folder=folder)) == both
-        assert sorted(bash("baton", "bench", "--history", "a", folder=folder)) == both
+        assert sorted(bash(prefix, "baton", "produce", "a", folder=folder)) == both
+        assert sorted(bash(prefix, "baton", "produce", "a file", "a", folder=folder)) == both
+        assert sorted(bash(prefix, "baton", "produce", "-q", "x", "--", "a", folder=folder)) == both
+        assert sorted(bash(prefix, "baton", "bench", "--history", "a", folder=folder)) == both
         for words in (["baton", "fsck", "--data"], ["baton", "dev", "--data"], ["baton-center", "--data"]):
-            assert bash(*words, "a", folder=folder) == ["a folder"]
-        assert sorted(bash("baton-manager", "--config", "a", folder=folder)) == both
+            assert bash(prefix, *words, "a", folder=folder) == ["a folder"]
+        assert sorted(bash(prefix, "baton-manager", "--config", "a", folder=folder)) == both
         for words in (["baton", "task", "show"], ["baton", "consume"], ["baton", "consume", "-q"], ["baton", "queue", "ls"]):
-            assert bash(*words, "a", folder=folder) == []
-        assert sorted(bash("baton", "fence", "a", folder=folder)) == both
-        assert bash("baton", "fence", "fence", "a", folder=folder) == []  # the token
-        assert sorted(bash("baton", "fence", "fence", "--", "cat", "a", folder=folder)) == both
+            assert bash(prefix, *words, "a", folder=folder) == []
+        assert sorted(bash(prefix, "baton", "fence", "a", folder=folder)) == both
+        assert bash(prefix, "baton", "fence", "fence", "a", folder=folder) == []  # the token
+        assert sorted(bash(prefix, "baton", "fence", "fence", "--", "cat", "a", folder=folder)) == both
     for words in (["consume", "--exec"], ["fence", "fence", "--"], ["fence", "--wait", "1s", "fence", "7", "--"]):
-        assert "cat" in bash("baton", *words, "ca"), words
-    assert bash("baton", "fence", "fence", "--", "cat", "--wa") == []  # a flag of cat
+        assert "cat" in bash(prefix, "baton", *words, "ca"), words
+    assert bash(prefix, "baton", "fence", "fence", "--", "cat", "--wa") == []  # a flag of cat
 
 
-def the_program_prints_what_is_installed():
+def test_the_program_prints_what_is_installed(prefix):
     for shell, path in (("bash", "bash-completion/completions/baton"), ("zsh", "zsh/site-functions/_baton"),
                         ("fish", "fish/vendor_completions.d/baton.fish")):
         done = run(BIN / "baton", "completion", shell)
         assert (done.returncode, done.stderr) == (0, "")
-        assert done.stdout == (PREFIX / "share" / path).read_text()
+        assert done.stdout == (prefix / "share" / path).read_text()
     for words in (["completion"], ["completion", "tcsh"]):
         done = run(BIN / "baton", *words)
         assert (done.returncode, done.stdout) == (2, "")
@@ -175,29 +182,26 @@ def the_program_prints_what_is_installed():
         assert run(BIN / program, "--shell-files", "/dev/null/nowhere").returncode == 2
 
 
-def a_build_is_sourced_by_bash():
+def test_a_build_is_sourced_by_bash():
     done = run("bash", "--norc", "-c", 'source <("$0" completion bash); complete -p baton', BIN / "baton")
     assert (done.returncode, done.stdout, done.stderr) == (0, "complete -F _baton baton\n", "")
 
 
-def other_shells_accept_their_scripts():
-    for shell, pattern in (("bash", "bash-completion/completions/*"), ("zsh", "zsh/site-functions/*"),
-                           ("fish", "fish/vendor_completions.d/*")):
-        if not shutil.which(shell):
-            skip_part(f"{shell} is not installed")
-            continue
-        for script in sorted((PREFIX / "share").glob(pattern)):
-            done = run(shell, "-n", script)
-            assert (script.name, done.returncode, done.stderr) == (script.name, 0, "")
+@pytest.mark.parametrize("shell", ["bash", "zsh", "fish"])
+def test_other_shells_accept_their_scripts(prefix, shell):
+    require(shell)
+    pattern = {"bash": "bash-completion/completions/*", "zsh": "zsh/site-functions/*", "fish": "fish/vendor_completions.d/*"}[shell]
+    for script in sorted((prefix / "share").glob(pattern)):
+        done = run(shell, "-n", script)
+        assert (script.name, done.returncode, done.stderr) == (script.name, 0, "")
 
 
-def fish_completes_verbs_flags_and_values():
-    if not shutil.which("fish"):
-        skip("fish is not installed")
-    script = PREFIX / "share/fish/vendor_completions.d/baton.fish"
+def test_fish_completes_verbs_flags_and_values(prefix):
+    require("fish")
+    script = prefix / "share/fish/vendor_completions.d/baton.fish"
 
     def fish(line):
-        environment = {**os.environ, "HOME": str(PREFIX), "XDG_CONFIG_HOME": str(PREFIX)}
+        environment = {**os.environ, "HOME": str(prefix), "XDG_CONFIG_HOME": str(prefix)}
         done = run("fish", "--no-config", "-c", f"source {script}; complete -C '{line}'", env=environment)
         assert (done.returncode, done.stderr) == (0, "")
         return [answer.split("\t")[0] for answer in done.stdout.splitlines()]
@@ -211,10 +215,9 @@ def fish_completes_verbs_flags_and_values():
     assert fish("baton task show x") == []
 
 
-def zsh_completes_verbs_flags_and_values():
-    if not shutil.which("zsh"):
-        skip("zsh is not installed")
-    script = PREFIX / "share/zsh/site-functions/_baton"
+def test_zsh_completes_verbs_flags_and_values(prefix):
+    require("zsh")
+    script = prefix / "share/zsh/site-functions/_baton"
 
     def zsh(*words):
         # Stub out the completion system, which needs a terminal.
@@ -236,58 +239,36 @@ def zsh_completes_verbs_flags_and_values():
     assert zsh("baton", "task", "show", "") == []
 
 
-def pages_are_valid_roff_with_every_section():
-    checkers = [["groff", "-man", "-ww", "-Tutf8", "-z"], ["man", "--warnings", "-l"], ["mandoc", "-Tlint", "-Wwarning"]]
-    found = [checker for checker in checkers if shutil.which(checker[0])]
-    for checker in checkers:
-        if checker not in found:
-            skip_part(f"{checker[0]} is not installed")
-    for page in pages():
+def test_pages_are_valid_roff_with_every_section(prefix):
+    for page in pages(prefix):
         text = page.read_text()
         assert text.isascii(), page
         assert re.findall(r'^\.SH "?([A-Z ]+?)"?$', text, re.MULTILINE) == [s for s in (
             SECTIONS[:3] + ["COMMANDS"] + SECTIONS[3:] if page.name == "baton.1" else SECTIONS)]
         assert re.search(r"^\.EX\n.+\n\.EE", text, re.MULTILINE | re.DOTALL), f"{page}: no example"
-        for checker in found:
-            done = run(*checker, page, env={**os.environ, "MAN_KEEP_FORMATTING": "", "MANPAGER": "cat"})
-            # A page has no date, so that two builds of one commit are the same.
-            said = [line for line in (done.stdout if checker[0] == "mandoc" else done.stderr).splitlines()
-                    if "missing date" not in line]
-            assert (page.name, said) == (page.name, [])
 
 
-def every_variable_that_a_page_names_is_explained():
-    for page in pages():
+@pytest.mark.parametrize("command", ["groff -man -ww -Tutf8 -z", "man --warnings -l", "mandoc -Tlint -Wwarning"])
+def test_formatters_accept_the_pages(prefix, command):
+    checker = command.split()
+    require(checker[0])
+    for page in pages(prefix):
+        done = run(*checker, page, env={**os.environ, "MAN_KEEP_FORMATTING": "", "MANPAGER": "cat"})
+        # A page has no date, so that two builds of one commit are the same.
+        said = [line for line in (done.stdout if checker[0] == "mandoc" else done.stderr).splitlines()
+                if "missing date" not in line]
+        assert (page.name, said) == (page.name, [])
+
+
+def test_every_variable_that_a_page_names_is_explained(prefix):
+    for page in pages(prefix):
         body, environment = page.read_text().split(".SH ENVIRONMENT")
         for name in set(re.findall(r"BATON_[A-Z_]+", body)):
             assert f"\\fB{name}\\fR" in environment, f"{page.name}: {name}"
-    assert "BATON_MANAGER" in page_of(Command(BIN / "baton", ["baton", "produce"])).split(".SH ENVIRONMENT")[1]
+    assert "BATON_MANAGER" in page_of(prefix, Command(BIN / "baton", ["baton", "produce"])).split(".SH ENVIRONMENT")[1]
 
 
-def help_hides_what_only_a_build_needs():
+def test_help_hides_what_only_a_build_needs(prefix):
     for program in trees():
         assert "--shell-files" not in program.help, program
-        assert all("shell-files" not in page.read_text() for page in pages())
-
-
-with tempfile.TemporaryDirectory(prefix="baton-shell-") as temporary:
-    PREFIX = Path(temporary)
-    installed = run("cmake", "--install", BUILD, "--prefix", PREFIX, "--component", "shell")
-    if installed.returncode != 0:
-        sys.exit(f"cmake --install: {installed.stdout[-2000:]}{installed.stderr[-2000:]}")
-    run_cases([the_install_brings_pages_and_completions,
-               every_verb_and_flag_has_its_place_in_a_page,
-               every_verb_and_flag_is_completed,
-               the_comparison_notices_what_is_missing,
-               help_gives_ranges_defaults_and_conflicts_in_words,
-               bash_completes_verbs_flags_and_values,
-               bash_knows_where_it_is_whatever_stands_between,
-               bash_offers_files_only_where_one_is_wanted,
-               the_program_prints_what_is_installed,
-               a_build_is_sourced_by_bash,
-               other_shells_accept_their_scripts,
-               fish_completes_verbs_flags_and_values,
-               zsh_completes_verbs_flags_and_values,
-               pages_are_valid_roff_with_every_section,
-               every_variable_that_a_page_names_is_explained,
-               help_hides_what_only_a_build_needs])
+        assert all("shell-files" not in page.read_text() for page in pages(prefix))

@@ -1,1 +1,0 @@
-baton_add_script_test(NAME agent SCRIPT agent_test.py)

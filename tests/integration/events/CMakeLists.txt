@@ -1,1 +1,0 @@
-baton_add_script_test(NAME events SCRIPT events_test.py)
