@@ -40,6 +40,7 @@ class Cluster:
     namespaces    each daemon has a network namespace
     http          the daemons around a standalone center serve HTTP too
     start         with False, nothing runs until start() is called
+    folder        is used instead of a temporary folder, and is not deleted
     keep          the folder is not deleted
     variables_of  returns what to add to the environment of a daemon, given the folder and the daemon's name
     programs      the folder of the programs
@@ -48,8 +49,11 @@ class Cluster:
     def __init__(self, *, centers: int | None = None, managers: int = 3, copies: int | None = None, tls: bool = False,
                  tls_flags: Sequence[str] | None = AUTH, amqp: bool = False, namespaces: bool = False, http: bool = False,
                  center_arguments: Sequence[str] = (), manager_arguments: Sequence[str] = (), start: bool = True, keep: bool = False,
-                 variables_of: Callable[[Path, str], dict[str, str]] | None = None, programs: Path = BIN) -> None:
-        self.folder = Path(tempfile.mkdtemp(prefix="baton-test-"))
+                 variables_of: Callable[[Path, str], dict[str, str]] | None = None, programs: Path = BIN,
+                 folder: Path | None = None) -> None:
+        self.folder = folder or Path(tempfile.mkdtemp(prefix="baton-test-"))
+        self.folder.mkdir(parents=True, exist_ok=True)
+        self._is_temporary = folder is None
         self.keep, self.programs = keep, programs
         self._copies = copies or (1 if tls or amqp else None)
         self._is_group = bool(centers or self._copies or namespaces)
@@ -102,7 +106,7 @@ class Cluster:
                 print(daemon.last_words(), end="", file=sys.stderr)
         if self.keep:
             print(f"kept: {self.folder}", file=sys.stderr)
-        else:
+        elif self._is_temporary:
             shutil.rmtree(self.folder, ignore_errors=True)
         fail_with(problems if passed or not problems else [f"{type(error).__name__}: {error}", *problems])
 
