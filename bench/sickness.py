@@ -12,10 +12,11 @@ import time
 from collections.abc import Iterator
 
 from tests.harness.background import Background
+from tests.harness.cluster import Cluster
 from tests.harness.network import cut, enter_rig, narrow
 from tests.harness.waiting import Row, await_condition
 from tests.harness.watched import Watched
-from tests.integration.copies.sickness import Machines, addresses_of
+from tests.integration.copies.sickness import THREE_MACHINES, addresses_of, create_topics_led_by, flood, machines_of
 
 RATE = 50
 SICK_SECONDS = 15
@@ -26,8 +27,8 @@ DRAIN_SECONDS = 30
 class TimedLoad:
     """A producer that begins at the first manager, and a consumer that begins at the second. A payload is its task's number."""
 
-    def __init__(self, cluster: Machines) -> None:
-        first, second, third = cluster.machines
+    def __init__(self, cluster: Cluster) -> None:
+        first, second, third = machines_of(cluster)
         self._sent: list[float] = []
         self._deliveries: list[tuple[str, float]] = []
         self._producer = Background(cluster.folder, "producer", cluster.command("produce", "-q", "q", "--timeout", "2m"))
@@ -75,19 +76,19 @@ class TimedLoad:
 
 
 @contextlib.contextmanager
-def busy_narrow_link(cluster: Machines, topics: list[str]) -> Iterator[None]:
+def busy_narrow_link(cluster: Cluster, topics: list[str]) -> Iterator[None]:
     busy, *others = cluster.managers
     with narrow(busy, others, 2_000_000):
-        publishers = cluster.flood(busy, topics, events=3)
+        publishers = flood(cluster, busy, topics, events=3)
         yield
     for publisher in publishers:
         publisher.finish()
 
 
 def measure(kind: str) -> Row:
-    with Machines(namespaces=True) as cluster:
-        sick, other, _ = cluster.machines
-        topics = cluster.create_topics_led_by(sick.manager, 12) if kind == "narrow-link" else []
+    with Cluster(**THREE_MACHINES, namespaces=True) as cluster:
+        sick, other, _ = machines_of(cluster)
+        topics = create_topics_led_by(cluster, sick.manager, 12) if kind == "narrow-link" else []
         faults = {"full-disk": sick.full_disk, "slow-disk": sick.slow_disk, "wrong-clock": sick.wrong_clock,
                   "broken-link": lambda: cut(sick.daemons, other.daemons), "narrow-link": lambda: busy_narrow_link(cluster, topics)}
         cluster.baton("center", "transfer", sick.center.name)

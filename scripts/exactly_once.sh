@@ -15,4 +15,4 @@ if [[ " $* " =~ \ --replicas[\ =]3\  ]]; then
   require_rig
 fi
 use_release_binaries baton_judge
-exec tests/integration/exactly_once/exactly_once.py "$@"
+exec_python tests.integration.exactly_once.exactly_once "$@"

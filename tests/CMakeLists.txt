@@ -83,7 +83,7 @@ function(baton_add_test)
 endfunction()
 
 # Each folder lists its own tests.
-foreach(folder support unit scenarios model formats judge sim recovery damage fuzz integration rig)
+foreach(folder support unit scenarios model formats judge sim recovery damage fuzz integration)
   add_subdirectory(${folder})
 endforeach()
 add_subdirectory(../bench "${PROJECT_BINARY_DIR}/bench")  # from here, because it is compiled as test code is

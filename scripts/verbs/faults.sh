@@ -16,4 +16,4 @@
 
 require_rig
 use_release_binaries baton_judge
-run_in_rig tests/rig/fault_run.py "$@"
+run_in_rig /usr/bin/python3 -m tests.rig.fault_run "$@"

@@ -19,4 +19,4 @@
 
 require_rig
 use_release_binaries baton_judge
-run_in_rig tests/rig/power_cut.py "$@"
+run_in_rig /usr/bin/python3 -m tests.rig.power_cut "$@"

@@ -11,4 +11,4 @@
 # The data is in TMPDIR. BATON_BIN names a folder of binaries to use instead of building.
 
 use_release_binaries
-exec tests/integration/moves/soak.py "$@"
+exec_python tests.integration.moves.soak "$@"

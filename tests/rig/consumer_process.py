@@ -1,4 +1,3 @@
-#!/usr/bin/python3
 """A process with some sessions (sessions.py), each on a thread of its own; ends on SIGTERM, giving back claims."""
 import argparse
 import random

@@ -36,7 +36,7 @@ def why_not():
     """Why this machine cannot run a rig, or None."""
     if os.geteuid() != 0:
         return "needs root"
-    for tool in ("unshare", "ip", "protoc"):
+    for tool in ("unshare", "ip"):
         if not shutil.which(tool):
             return f"needs {tool} (section [rig] of scripts/packages.txt)"
     tried = subprocess.run([*NAMESPACES, "true"], capture_output=True, text=True, check=False)
@@ -47,9 +47,7 @@ def why_not():
 
 def environment(folder):
     """Returns the program's environment, with its scratch folder and module path."""
-    generated = folder / "generated"
-    modules = [TREE, generated]
-    return {**os.environ, "RIG_FOLDER": str(folder), "PYTHONPATH": ":".join(map(str, modules)),
+    return {**os.environ, "RIG_FOLDER": str(folder), "PYTHONPATH": str(TREE),
             "PYTHONDONTWRITEBYTECODE": "1", "BATON_BIN": os.environ.get("BATON_BIN", str(TREE / "build/release/bin"))}
 
 
@@ -75,10 +73,6 @@ def first_process():
     for place in (folder, NETNS):
         subprocess.run(["mount", "-t", "tmpfs", "-o", "size=75%", "rig", str(place)], check=True)
     subprocess.run(["ip", "link", "set", "lo", "up"], check=True)
-    generated = folder / "generated"
-    generated.mkdir()
-    subprocess.run(["protoc", "--python_out", str(generated), "-I", str(TREE), "proto/error.proto",
-                    "proto/broker.proto"], cwd=TREE, check=True)
     program = subprocess.Popen(sys.argv[2:])
     for number in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP):
         signal.signal(number, lambda *_: program.send_signal(signal.SIGINT))

@@ -1,16 +1,13 @@
-#!/usr/bin/python3
 """Two rigs at once, on a machine that has never had a named network namespace."""
 import os
 import subprocess
-import sys
 from pathlib import Path
 
-from tests.integration.cases import run_cases
-from tests.rig.enter import NETNS, SKIPPED, why_not
+import pytest
 
+from tests.rig.enter import NETNS
 
 ENTER = Path(__file__).with_name("enter.py")
-FRESH = ["unshare", "--mount", "--propagation", "private", "sh", "-c", f'mount -t tmpfs fresh {NETNS.parent} && exec "$@"', "-"]
 
 
 def waiting_rig():
@@ -21,17 +18,11 @@ def waiting_rig():
     return rig
 
 
-def a_rig_that_ends_leaves_the_namespaces_of_another():
+@pytest.mark.rig
+def test_a_rig_that_ends_leaves_the_namespaces_of_another():
+    assert "RIG_FOLDER" in os.environ
+    subprocess.run(["mount", "-t", "tmpfs", "fresh", NETNS.parent], check=True)  # Only the rig of this case sees it.
     assert not NETNS.exists()
     for rig in [waiting_rig(), waiting_rig()]:
         rig.communicate(timeout=60)
         assert rig.returncode == 0
-
-
-if __name__ == "__main__":
-    if reason := why_not():
-        print(f"skipped: {reason}")
-        sys.exit(SKIPPED)
-    if os.environ.get("RIG_FRESH") is None:
-        os.execvpe(FRESH[0], [*FRESH, sys.executable, *sys.argv], {**os.environ, "RIG_FRESH": "1"})
-    run_cases([a_rig_that_ends_leaves_the_namespaces_of_another])

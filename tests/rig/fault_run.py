@@ -1,4 +1,3 @@
-#!/usr/bin/python3
 """Real processes in network namespaces under a seeded mix of faults (scripts/faults.sh); runs inside enter.py."""
 import argparse
 import json
@@ -8,16 +7,18 @@ import sys
 import threading
 import time
 from collections import Counter
+from contextlib import ExitStack
 from pathlib import Path
 
 from tests.harness.daemon import StartError
 from tests.harness.paths import BIN
 from tests.rig import faults
-from tests.rig.cluster import Asker, NoAnswer, RigDaemon
 from tests.rig.disk import Disk
 from tests.rig.keeper import Keeper
 from tests.rig.netns import Network
+from tests.rig.placement import cluster_on, place
 from tests.rig.plan import KINDS, make_plan, pairs
+from tests.rig.queries import Asker, NoAnswer
 from tests.rig.record import Recorder
 from tests.rig.tally import operations_during, pairs_at_once
 from tests.rig.verdict import await_finished, judge, keep_evidence
@@ -46,7 +47,6 @@ class Rig:
         self.over = threading.Event()
         self.lease = LEASE_MS / 1000
         clients = [f"{letter}{n}" for letter, number in zip("pcx", CLIENTS.values()) for n in range(number)]
-        (self.folder / "logs").mkdir()
         try:
             self.network = Network([*DAEMONS, *clients])
             self.disks = {name: self._disk(name) for name in DAEMONS}
@@ -54,7 +54,14 @@ class Rig:
             raise CannotRun(missing) from missing
         tampered = {"clock_jump", "clock_rate"} & set(kinds)
         self.clocks = {name: faults.Clock(self.folder, name) for name in DAEMONS} if tampered else {}
-        self.daemons = [self._daemon(name) for name in DAEMONS]
+        self._cleanup = ExitStack()
+        cluster = self._cleanup.enter_context(cluster_on(self.folder / "live", self.folder / "logs"))
+        self.daemons = cluster.daemons()
+        for daemon in self.daemons:
+            place(daemon, self.network[daemon.name], f"{self.network[daemon.name].address}:{PORT}")
+            if self.clocks:
+                daemon.variables = self.clocks[daemon.name].variables  # shared, so a new rate applies at the next start
+        cluster.tell_managers(cluster.center.address)
         self.keeper = Keeper(self.daemons)
         self.keeper.start()
         late = self.keeper.await_all(60)
@@ -70,24 +77,12 @@ class Rig:
     def _disk(self, name):
         return Disk(self.folder / f"{name}.img", self.folder / "live" / name, "ext4").format(DISK_MIB).mount()
 
-    def _daemon(self, name):
-        machine = self.network[name]
-        center = f"{self.network['center'].address}:{PORT}"
-        program, arguments = ("baton-center", []) if name == "center" else \
-            ("baton-manager", ["--name", name, "--center", center])
-        daemon = RigDaemon(self.folder / "logs", program, name, ["--insecure", *arguments], self.disks[name].place / "data",
-                           machine.prefix, None, f"{machine.address}:{PORT}")
-        if self.clocks:
-            daemon.variables = self.clocks[name].variables  # shared, so a new rate applies at the next start
-        return daemon
-
     def managers(self):
         return self.daemons[1:]
 
     def end(self):
         self.keeper.stop()
-        for daemon in self.daemons:
-            daemon.kill()
+        self._cleanup.close()
 
 
 class Sampler(threading.Thread):

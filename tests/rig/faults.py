@@ -33,6 +33,12 @@ def why_not(kind):
     return None
 
 
+def set_clock(path, seconds):
+    """Sets the offset of the wall clock in all processes whose RIG_CLOCK is this path."""
+    with open(path, "r+b") as file:
+        file.write(struct.pack("<q", seconds * 1_000_000_000))
+
+
 class Clock:
     """Controls a daemon's clocks (see clocks.c)."""
 
@@ -46,8 +52,7 @@ class Clock:
 
     def jump(self, seconds):
         """Sets the wall clock's offset."""
-        with open(self._file, "r+b") as file:
-            file.write(struct.pack("<q", seconds * 1_000_000_000))
+        set_clock(self._file, seconds)
 
     def rate(self, factor):
         """Sets the rate of all clocks, effective at the next start."""

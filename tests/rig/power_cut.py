@@ -1,25 +1,24 @@
-#!/usr/bin/python3
 """Power cuts of running daemons (scripts/power_cut.sh); runs inside tests/rig/enter.py."""
 import argparse
 import json
 import os
 import random
 import sys
-import threading
 import time
 from collections import Counter
-from contextlib import contextmanager
+from contextlib import ExitStack, contextmanager
 from pathlib import Path
 
-from tests.harness.daemon import StartError
+from tests.harness.daemon import StartError, start
 from tests.harness.paths import BIN
+from tests.harness.protocol import broker
 from tests.integration.python_client.baton_client import BatonError, ConnectionLost
-from tests.rig.cluster import Asker, Cluster, NoAnswer, all_reported, drain
 from tests.rig.disk import CannotCut, Pool, run as run_command
+from tests.rig.placement import cluster_on
+from tests.rig.queries import Asker, NoAnswer, all_reported, drain
 from tests.rig.told import Found, Told, taken_back
 from tests.rig.verdict import await_finished, judge, keep_evidence
 from tests.rig.workload import Workload
-from proto import broker_pb2 as broker
 
 QUEUE = "cuts"
 SKIPPED = 77
@@ -40,18 +39,20 @@ class Site:
         self.kind = kind
         names = ["center", "m1", "m2", "m3"] if alone else [""]
         self.disks = {part: pool.disk(f"{name}-{part or 'all'}", self.folder / "live" / part, kind) for part in names}
-        self.cluster = Cluster(self.folder / "live", self.folder / "logs", variables).start()
+        self._cleanup = ExitStack()
+        self.cluster = self._cleanup.enter_context(cluster_on(self.folder / "live", self.folder / "logs", variables))
+        self.cluster.start()
         self.events = self.folder / "events"
         self.told = Told(self.events)
-        self.workload = Workload(self.cluster.addresses(), QUEUE, self.events, options.seed, lambda *_: [],
+        self.workload = Workload(self.cluster.addresses().split(","), QUEUE, self.events, options.seed, lambda *_: [],
                                  options.rate, producers=2, consumers=2, commands=1)
         self.workload.start()
 
     def asker(self):
-        return Asker(self.cluster.addresses(), ANSWER_SECONDS)
+        return Asker(self.cluster.addresses().split(","), ANSWER_SECONDS)
 
     def end(self):
-        self.cluster.kill()
+        self._cleanup.close()
         for disk in self.disks.values():
             disk.drop()
 
@@ -71,18 +72,18 @@ class Cuts:
 def returned(folder, disk):
     """A cluster on a copy of a disk, after its power came back."""
     disk.mount()
-    cluster = Cluster(disk.place, folder)
     try:
-        yield cluster
+        with cluster_on(disk.place, folder) as cluster:
+            yield cluster
     finally:
-        cluster.kill()
         disk.drop()
 
 
 def look(cluster):
     """Starts the cluster, waits until all tasks are reported, and collects its state."""
-    cluster.start()
-    asker = Asker(cluster.addresses(), ANSWER_SECONDS)
+    cluster.center.start()
+    start(*cluster.managers)
+    asker = Asker(cluster.addresses().split(","), ANSWER_SECONDS)
     deadline = time.monotonic() + ANSWER_SECONDS
     while not all_reported(asker, cluster.managers):
         if time.monotonic() > deadline:
@@ -95,7 +96,7 @@ def look(cluster):
         found.damaged.update(row.task for row in asker.tasks(queue, broker.QUARANTINED))
     deadline = time.monotonic() + ANSWER_SECONDS
     while (row := asker.queue(QUEUE)) and row.ready:
-        found.handed_out.update(drain(cluster.addresses()[0], QUEUE, ANSWER_SECONDS))
+        found.handed_out.update(drain(cluster.managers[0].address, QUEUE, ANSWER_SECONDS))
         if time.monotonic() > deadline:
             raise NoAnswer(f"ready tasks do not come: {row}")
     asker.close()
@@ -104,25 +105,11 @@ def look(cluster):
 
 def cut_again(disk, pool, folder, rng):
     """Cuts the power again during recovery and returns the resulting disk."""
-    disk.mount()
-    cluster = Cluster(disk.place, folder)
-
-    def start():
-        try:
-            cluster.start()
-        except (StartError, AssertionError, OSError):
-            pass  # it is killed while it starts
-
-    starting = threading.Thread(target=start)
-    starting.start()
-    time.sleep(rng.uniform(0, 0.4))
-    second = disk.copy(pool.folder / "cut-2.img", disk.place.parent / "cut-2")
-    while starting.is_alive():
-        cluster.kill()
-        starting.join(0.02)
-    cluster.kill()
-    disk.drop()
-    return second
+    with returned(folder, disk) as cluster:
+        for daemon in cluster.daemons():
+            daemon.launch()
+        time.sleep(rng.uniform(0, 0.4))
+        return disk.copy(pool.folder / "cut-2.img", disk.place.parent / "cut-2")
 
 
 def cut_together(site, pool, rng, cuts, number):

@@ -14,10 +14,9 @@ import heapq
 import time
 from dataclasses import dataclass
 
+from tests.harness.protocol import broker, error
 from tests.integration.python_client.baton_client import BatonError, Connection, ConnectionLost, Consumer, check
 from tests.rig.record import content
-from proto import broker_pb2 as broker
-from proto import error_pb2 as error
 
 MOODS = {"prompt": 84, "slow": 6, "late": 2, "vanish": 1, "nack": 2, "release": 3, "extend": 2}
 # Leave a manager that is silent for this long. A distant client would allow more.

@@ -9,12 +9,12 @@ from dataclasses import dataclass, field
 from pathlib import Path
 
 from tests.harness.baton_judge import run_baton_judge
+from tests.harness.protocol import broker
 from tests.harness.watched import reports_in
 from tests.rig import histories
-from tests.rig.cluster import NoAnswer, all_reported
+from tests.rig.queries import NoAnswer, all_reported
 from tests.rig.record import Recorder, Tail
 from tests.rig.told import Told
-from proto import broker_pb2 as broker
 
 FINDINGS_MAX = 100       # of the judge
 EVIDENCE_MAX = 64 << 20  # larger files are not kept

@@ -16,12 +16,10 @@ import sys
 import threading
 import time
 from collections import deque
-from pathlib import Path
 
 from tests.harness.paths import BIN
 from tests.rig.record import Recorder, content
 
-HERE = Path(__file__).resolve().parent
 LEASE_MS = 3000
 OUTSTANDING_MAX = 400
 STOP_SECONDS = 20
@@ -148,7 +146,7 @@ class SessionConsumer(Client):
 
     def live(self):
         name = f"{self.name}.{self.life}"
-        command = [*self.place, sys.executable, str(HERE / "consumer_process.py"), "--name", name, "--managers",
+        command = [*self.place, sys.executable, "-m", "tests.rig.consumer_process", "--name", name, "--managers",
                    ",".join(self.addresses), "--queue", self.queue, "--record", str(self.folder / f"{self.name}.jsonl"),
                    "--seed", f"{self.seed}-{name}", "--sessions", str(self.sessions), "--window", str(self.window),
                    "--lease-ms", str(LEASE_MS)]

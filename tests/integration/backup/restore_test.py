@@ -1,4 +1,3 @@
-#!/usr/bin/python3
 """Restores backups of real clusters, and runs the restored clusters."""
 import contextlib
 import itertools
@@ -13,6 +12,8 @@ from concurrent.futures import ThreadPoolExecutor, wait
 from pathlib import Path
 from typing import Any
 
+import pytest
+
 from tests.harness.agent_process import AgentProcess
 from tests.harness.cluster import Cluster
 from tests.harness.daemon import Daemon, examine, start
@@ -23,7 +24,6 @@ from tests.harness.shards import checked, copies_of
 from tests.harness.topics import check_numbers, column, span
 from tests.harness.waiting import PATIENCE, await_condition
 from tests.harness.watched import check_log
-from tests.integration.cases import run
 from tests.integration.copies.copies import await_stored
 
 BINDINGS = {"exchanges": [{"name": "shop", "vhost": "/", "type": "direct", "durable": True}],
@@ -119,23 +119,26 @@ def check_restores_under_load(centers: int, managers: int, replicas: int) -> Non
             check_numbers(cluster.topics.read("events"), 1, 3)
             cluster.topics.check_refused("publish events", 1, "sealed")
             cluster.stop_and_verify()
-        assert (files_in(backup) == saved) is True
+        assert files_in(backup) == saved
         live.check_delivers("waiting", waiting)
 
 
-def three_copies_under_load_are_restored_as_one() -> None:
+@pytest.mark.smoke
+def test_three_copies_under_load_are_restored_as_one():
     check_restores_under_load(centers=1, managers=3, replicas=3)
 
 
-def one_copy_under_load_is_restored() -> None:
+@pytest.mark.slow
+def test_one_copy_under_load_is_restored():
     check_restores_under_load(centers=1, managers=2, replicas=1)
 
 
-def three_centers_under_load_are_restored_as_one() -> None:
+@pytest.mark.slow
+def test_three_centers_under_load_are_restored_as_one():
     check_restores_under_load(centers=3, managers=3, replicas=3)
 
 
-def a_restore_that_is_refused_or_interrupted_leaves_nothing_that_starts() -> None:
+def test_a_restore_that_is_refused_or_interrupted_leaves_nothing_that_starts():
     with Cluster(managers=1, copies=1) as live:
         live.shards.fill(live.door(), "q", 1)
         backup, out = back_up(live), live.folder / "out"
@@ -163,7 +166,8 @@ def a_restore_that_is_refused_or_interrupted_leaves_nothing_that_starts() -> Non
                 check_refuses_to_start(daemon, 2, "a restore that has not finished")
 
 
-def a_restored_cluster_has_all_kinds_of_data_and_grows_and_is_restored_again() -> None:
+@pytest.mark.slow
+def test_a_restored_cluster_has_all_kinds_of_data_and_grows_and_is_restored_again():
     with Cluster(copies=3) as live:
         door = live.door()
         waiting = submit(door, "waiting", "outlives its stretch")
@@ -226,7 +230,8 @@ def a_restored_cluster_has_all_kinds_of_data_and_grows_and_is_restored_again() -
             cluster.stop_and_verify()
 
 
-def a_subscription_under_load_gets_each_restored_event_once() -> None:
+@pytest.mark.slow
+def test_a_subscription_under_load_gets_each_restored_event_once():
     with Cluster(copies=3) as live, ThreadPoolExecutor() as pool:
         live.topics.run("create events")
         live.topics.run("subscribe events -q fed")
@@ -246,7 +251,8 @@ def a_subscription_under_load_gets_each_restored_event_once() -> None:
             assert (take_rest(cluster, "fed"), cluster.topics.show("events")["state"]) == ([], "ok")
 
 
-def live_and_restored_daemons_refuse_each_other() -> None:
+@pytest.mark.slow
+def test_live_and_restored_daemons_refuse_each_other():
     with Cluster(managers=2, copies=1) as live:
         waiting = submit(live.managers[0], "q", "a") | submit(live.managers[1], "q", "b")
         restore(back_up(live), live.folder / "out")
@@ -266,7 +272,8 @@ def live_and_restored_daemons_refuse_each_other() -> None:
             assert column(live.shards.rows().values(), "sealed") == [False, False]
 
 
-def the_shards_of_removed_and_drained_managers_stay_where_they_went() -> None:
+@pytest.mark.slow
+def test_the_shards_of_removed_and_drained_managers_stay_where_they_went():
     with Cluster(managers=4, copies=1) as live:
         waiting = {task: payload for manager in live.managers for task, payload in submit(manager, "q", manager.name).items()}
         for name in ("m3", "m4"):
@@ -286,7 +293,8 @@ def the_shards_of_removed_and_drained_managers_stay_where_they_went() -> None:
             cluster.stop_and_verify()
 
 
-def a_backup_during_a_move_restores_without_the_drain() -> None:
+@pytest.mark.slow
+def test_a_backup_during_a_move_restores_without_the_drain():
     with Cluster(managers=2, copies=1, manager_arguments=["--move-rate", "64KiB"]) as live:
         tasks = live.shards.fill(live.named("m2"), "q", 10)
         live.baton("manager", "drain", "m2")
@@ -299,7 +307,8 @@ def a_backup_during_a_move_restores_without_the_drain() -> None:
             cluster.stop_and_verify()
 
 
-def a_topic_that_was_lost_with_its_manager_prevents_no_backup() -> None:
+@pytest.mark.slow
+def test_a_topic_that_was_lost_with_its_manager_prevents_no_backup():
     with Cluster(managers=2, copies=1) as live:
         live.topics.run("create events")
         live.topics.publish("events", [1])
@@ -317,18 +326,11 @@ def a_topic_that_was_lost_with_its_manager_prevents_no_backup() -> None:
             cluster.stop_and_verify()
 
 
-def a_managers_name_does_not_lead_out_of_its_folder() -> None:
+@pytest.mark.slow
+def test_a_managers_name_does_not_lead_out_of_its_folder():
     with Cluster(managers=1, copies=1, start=False) as live:
         live.managers[0].arguments[1] = "../rack/1"
         start(*live.daemons())
         live.await_up()
         restore(back_up(live), live.folder / "out")
         assert [path.name for path in (live.folder / "out/managers").iterdir()] == ["%2E.%2Frack%2F1"]
-
-
-run([three_copies_under_load_are_restored_as_one, a_restore_that_is_refused_or_interrupted_leaves_nothing_that_starts],
-    slow=[one_copy_under_load_is_restored, three_centers_under_load_are_restored_as_one,
-          a_restored_cluster_has_all_kinds_of_data_and_grows_and_is_restored_again, live_and_restored_daemons_refuse_each_other,
-          the_shards_of_removed_and_drained_managers_stay_where_they_went, a_backup_during_a_move_restores_without_the_drain,
-          a_managers_name_does_not_lead_out_of_its_folder, a_subscription_under_load_gets_each_restored_event_once,
-          a_topic_that_was_lost_with_its_manager_prevents_no_backup])

@@ -1,7 +1,8 @@
-#!/usr/bin/python3
 """`baton center` shows and changes the members, and refuses with the exit codes of docs/reference/commands/center.md."""
 import json
 import subprocess
+
+import pytest
 
 from tests.harness.cluster import Cluster
 from tests.harness.daemon import Center
@@ -9,7 +10,6 @@ from tests.harness.load import Load
 from tests.harness.paths import BIN
 from tests.harness.rest import ask, await_metrics, metrics
 from tests.harness.waiting import PATIENCE, await_condition
-from tests.integration.cases import run
 from tests.integration.cli.dev_test import Dev
 from tests.integration.releases.directories import answer
 
@@ -125,44 +125,44 @@ def a_removed_center_exits_also_if_it_led_and_cannot_return(cluster: Cluster) ->
     assert "removed from the cluster" in center.said(), center.said()
 
 
-def the_commands_work_under_load() -> None:
-    with Cluster(centers=3, managers=1) as cluster:
-        with Load(cluster):
-            for step in (rows_status_health_and_metrics_agree_on_who_leads, an_unknown_name_gives_3_and_a_malformed_one_2,
-                         an_unknown_name_gives_3_during_an_election_too, a_transfer_keeps_how_long_tasks_have_waited,
-                         a_center_that_is_stopping_neither_leads_nor_counts,
-                         a_transfer_returns_once_the_other_leads, while_one_voter_is_down_no_other_may_go,
-                         a_fourth_center_stays_a_standby_and_a_fifth_makes_both_vote):
-                step(cluster)
-                cluster.start()
-            a_removed_center_exits_also_if_it_led_and_cannot_return(cluster)
-        cluster.stop_and_verify()
+@pytest.mark.cluster(centers=3, managers=1)
+def test_the_commands_work_under_load(cluster):
+    with Load(cluster):
+        for step in (rows_status_health_and_metrics_agree_on_who_leads, an_unknown_name_gives_3_and_a_malformed_one_2,
+                     an_unknown_name_gives_3_during_an_election_too, a_transfer_keeps_how_long_tasks_have_waited,
+                     a_center_that_is_stopping_neither_leads_nor_counts,
+                     a_transfer_returns_once_the_other_leads, while_one_voter_is_down_no_other_may_go,
+                     a_fourth_center_stays_a_standby_and_a_fifth_makes_both_vote):
+            step(cluster)
+            cluster.start()
+        a_removed_center_exits_also_if_it_led_and_cannot_return(cluster)
+    cluster.stop_and_verify()
 
 
-def only_a_sole_center_may_change_its_name() -> None:
-    with Cluster(centers=1, managers=1) as cluster:
-        center = cluster.center
-        for verb in ("remove", "can-stop"):
-            cluster.baton("center", verb, "c1", code=4)
-        cluster.baton("center", "transfer", code=4)
-        center.kill()
-        center.called = "first"
-        center.launch()
-        center.await_exit(2)
-        assert "--peers" in center.said(), center.said()
+@pytest.mark.cluster(centers=1, managers=1)
+def test_only_a_sole_center_may_change_its_name(cluster):
+    center = cluster.center
+    for verb in ("remove", "can-stop"):
+        cluster.baton("center", verb, "c1", code=4)
+    cluster.baton("center", "transfer", code=4)
+    center.kill()
+    center.called = "first"
+    center.launch()
+    center.await_exit(2)
+    assert "--peers" in center.said(), center.said()
 
-        center.peers = {}
-        cluster.start()
-        assert [(name, row["id"]) for name, row in cluster.group.members().items()] == [("first", "1")]
-        cluster.baton("center", "add", "c2", cluster.free_address())
-        center.kill()
-        center.called = "second"
-        center.launch()
-        center.await_exit(1)
-        assert "first" in center.said(), center.said()
+    center.peers = {}
+    cluster.start()
+    assert [(name, row["id"]) for name, row in cluster.group.members().items()] == [("first", "1")]
+    cluster.baton("center", "add", "c2", cluster.free_address())
+    center.kill()
+    center.called = "second"
+    center.launch()
+    center.await_exit(1)
+    assert "first" in center.said(), center.said()
 
 
-def dev_runs_three_centers() -> None:
+def test_dev_runs_three_centers():
     dev = Dev("--centers", "3", "--managers", "1")
     try:
         assert dev.names("center", 3) == ["c1", "c2", "c3"]
@@ -177,6 +177,3 @@ def dev_runs_three_centers() -> None:
     assert dev.left_over() == []
     even = subprocess.run([BIN / "baton", "dev", "--port-base", "0", "--centers", "2"], capture_output=True, timeout=PATIENCE, check=False)
     assert even.returncode == 2
-
-
-run([the_commands_work_under_load, only_a_sole_center_may_change_its_name, dev_runs_three_centers])

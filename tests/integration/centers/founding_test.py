@@ -1,14 +1,14 @@
-#!/usr/bin/python3
 """Centers found one cluster and never a second, and know each other by their directories, not by their addresses."""
 import itertools
 import shutil
+
+import pytest
 
 from tests.harness.cluster import Cluster
 from tests.harness.daemon import Center, peers_of, start
 from tests.harness.load import Load
 from tests.harness.rest import failed_checks
 from tests.harness.waiting import PATIENCE, await_condition
-from tests.integration.cases import run
 from tests.integration.centers.centers import check_no_leader
 from tests.integration.centers.machine import own_machine
 
@@ -19,53 +19,58 @@ def check_one_cluster(cluster: Cluster) -> None:
     assert sorted(row["role"] for row in cluster.group.members().values()) == ["leader", "voter", "voter"]
 
 
-def centers_found_nothing_until_all_run_with_the_same_list() -> None:
-    with Cluster(centers=3, managers=1, start=False) as cluster:
-        first, second, third = cluster.centers
-        second.peers = peers_of(second, third)  # It is the first of this list.
-        start(*cluster.daemons())
-        check_no_leader(cluster)
-        second.kill()
-        second.peers = first.peers
-        check_no_leader(cluster)
-        check_one_cluster(cluster)
+@pytest.mark.cluster(centers=3, managers=1, start=False)
+def test_centers_found_nothing_until_all_run_with_the_same_list(cluster):
+    first, second, third = cluster.centers
+    second.peers = peers_of(second, third)  # It is the first of this list.
+    start(*cluster.daemons())
+    check_no_leader(cluster)
+    second.kill()
+    second.peers = first.peers
+    check_no_leader(cluster)
+    check_one_cluster(cluster)
 
 
-def centers_that_start_in_any_order_found_one_cluster() -> None:
-    for early in itertools.permutations(range(3), 2):
-        with Cluster(centers=3, managers=1, start=False) as cluster:
-            cluster.managers[0].start()
-            for number in early:
-                cluster.centers[number].start().await_said("waiting for the other centers")
-            check_no_leader(cluster)
-            check_one_cluster(cluster)
+@pytest.mark.slow
+@pytest.mark.parametrize("early", itertools.permutations(range(3), 2))
+@pytest.mark.cluster(centers=3, managers=1, start=False)
+def test_centers_that_start_in_any_order_found_one_cluster(cluster, early):
+    cluster.managers[0].start()
+    for number in early:
+        cluster.centers[number].start().await_said("waiting for the other centers")
+    check_no_leader(cluster)
+    check_one_cluster(cluster)
 
 
-def a_founder_that_is_killed_at_once_goes_on() -> None:
-    for words in ("listening", "new cluster", "members changed"):
-        with Cluster(centers=3, managers=1, start=False) as cluster:
-            start(*cluster.centers)
-            cluster.center.await_said(words)
-            cluster.center.kill()
-            check_one_cluster(cluster)
+@pytest.mark.slow
+@pytest.mark.parametrize("words", ("listening", "new cluster", "members changed"))
+@pytest.mark.cluster(centers=3, managers=1, start=False)
+def test_a_founder_that_is_killed_at_once_goes_on(cluster, words):
+    start(*cluster.centers)
+    cluster.center.await_said(words)
+    cluster.center.kill()
+    check_one_cluster(cluster)
 
 
-def two_that_return_empty_do_not_blame_the_third() -> None:
-    with Cluster(centers=3, managers=1) as cluster:
-        *emptied, third = cluster.centers
-        for center in cluster.centers:
-            center.kill()
-        for center in emptied:
-            center.wipe()
-            center.start()
-        third.start()
-        for center in emptied:
-            center.await_said("c3 has a cluster already")
-        check_no_leader(cluster)
+@pytest.mark.slow
+@pytest.mark.cluster(centers=3, managers=1)
+def test_two_that_return_empty_do_not_blame_the_third(cluster):
+    *emptied, third = cluster.centers
+    for center in cluster.centers:
+        center.kill()
+    for center in emptied:
+        center.wipe()
+        center.start()
+    third.start()
+    for center in emptied:
+        center.await_said("c3 has a cluster already")
+    check_no_leader(cluster)
 
 
-def a_stranger_and_a_copy_of_a_member_disturb_nobody() -> None:
-    with Cluster(centers=3, managers=1) as cluster, Load(cluster) as load:
+@pytest.mark.slow
+@pytest.mark.cluster(centers=3, managers=1)
+def test_a_stranger_and_a_copy_of_a_member_disturb_nobody(cluster):
+    with Load(cluster) as load:
         member, term = cluster.group.followers()[0], cluster.group.term()
 
         def double(name: str) -> Center:
@@ -105,26 +110,21 @@ def move(cluster: Cluster, addresses: list[str], host: str = "127.0.0.1") -> Non
     start(*cluster.centers)
 
 
-def centers_may_swap_their_addresses_and_get_names_that_resolve_late() -> None:
-    with Cluster(centers=3, managers=1, variables_of=own_machine) as cluster:
-        manager = cluster.managers[0]
-        with Load(cluster) as load:
-            move(cluster, [center.address for center in cluster.centers[1:] + cluster.centers[:1]])
-            cluster.await_up()
-            cluster.group.await_rows("address", **cluster.center.peers)
-            load.await_progress()
-        manager.terminate()
-        move(cluster, [cluster.free_address() for _ in cluster.centers], "center.test")
-        cluster.tell_managers(cluster.center.peers["c2"])
-        manager.start()
-        check_no_leader(cluster)
-        assert all("quorum" in failed_checks(center) for center in cluster.centers)
-        (cluster.folder / "names").touch()
+@pytest.mark.slow
+@pytest.mark.cluster(centers=3, managers=1, variables_of=own_machine)
+def test_centers_may_swap_their_addresses_and_get_names_that_resolve_late(cluster):
+    manager = cluster.managers[0]
+    with Load(cluster) as load:
+        move(cluster, [center.address for center in cluster.centers[1:] + cluster.centers[:1]])
         cluster.await_up()
         cluster.group.await_rows("address", **cluster.center.peers)
-
-
-run([centers_found_nothing_until_all_run_with_the_same_list],
-    slow=[centers_that_start_in_any_order_found_one_cluster, a_founder_that_is_killed_at_once_goes_on,
-          two_that_return_empty_do_not_blame_the_third,
-          a_stranger_and_a_copy_of_a_member_disturb_nobody, centers_may_swap_their_addresses_and_get_names_that_resolve_late])
+        load.await_progress()
+    manager.terminate()
+    move(cluster, [cluster.free_address() for _ in cluster.centers], "center.test")
+    cluster.tell_managers(cluster.center.peers["c2"])
+    manager.start()
+    check_no_leader(cluster)
+    assert all("quorum" in failed_checks(center) for center in cluster.centers)
+    (cluster.folder / "names").touch()
+    cluster.await_up()
+    cluster.group.await_rows("address", **cluster.center.peers)

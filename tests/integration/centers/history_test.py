@@ -1,14 +1,13 @@
-#!/usr/bin/python3
 """A center whose ledger differs from a majority's leaves, though its log and its checksums are right."""
 import struct
 from pathlib import Path
 
-from tests.harness.cluster import Cluster
+import pytest
+
 from tests.harness.crc32c import crc32c
 from tests.harness.load import Load
 from tests.harness.rest import metrics
 from tests.harness.waiting import PATIENCE, await_condition
-from tests.integration.cases import run
 from tests.integration.releases.directories import SNAPSHOTS
 
 FILE_HEADER, FOOTER = 24, 0xffffffff  # common/log/snapshot_file.h
@@ -39,25 +38,22 @@ def forge_state_hash(snapshot: Path) -> None:
     snapshot.write_bytes(data[:-4] + checksum(checksums))
 
 
-def a_center_with_another_state_hash_exits_for_good_and_the_others_go_on() -> None:
-    with Cluster(centers=3, managers=1, center_arguments=SNAPSHOTS) as cluster:
-        forged = cluster.group.followers()[0]
-        with Load(cluster, "before", rate=1000):
-            await_condition(lambda: metrics(forged.http)["baton_ledger_snapshots_total"], PATIENCE, "it has a snapshot")
-        # Without load, or the leader might replace the forged snapshot with a newer one.
-        forged.terminate()
-        for snapshot in forged.data.glob("snapshots/snapshot-*"):
-            forge_state_hash(snapshot)
-        forged.launch()
-        forged.await_exit(1)
-        assert "history differs" in forged.said(), forged.said()
+@pytest.mark.cluster(centers=3, managers=1, center_arguments=SNAPSHOTS)
+def test_a_center_with_another_state_hash_exits_for_good_and_the_others_go_on(cluster):
+    forged = cluster.group.followers()[0]
+    with Load(cluster, "before", rate=1000):
+        await_condition(lambda: metrics(forged.http)["baton_ledger_snapshots_total"], PATIENCE, "it has a snapshot")
+    # Without load, or the leader might replace the forged snapshot with a newer one.
+    forged.terminate()
+    for snapshot in forged.data.glob("snapshots/snapshot-*"):
+        forge_state_hash(snapshot)
+    forged.launch()
+    forged.await_exit(1)
+    assert "history differs" in forged.said(), forged.said()
 
-        forged.launch()
-        forged.await_exit(1)
-        assert "history-differs" in forged.said() and "listening" not in forged.said(), forged.said()
-        with Load(cluster, "after"):
-            cluster.group.await_rows("state", **{forged.name: "down"})
-        assert sum(center.alive() for center in cluster.centers) == 2
-
-
-run([a_center_with_another_state_hash_exits_for_good_and_the_others_go_on])
+    forged.launch()
+    forged.await_exit(1)
+    assert "history-differs" in forged.said() and "listening" not in forged.said(), forged.said()
+    with Load(cluster, "after"):
+        cluster.group.await_rows("state", **{forged.name: "down"})
+    assert sum(center.alive() for center in cluster.centers) == 2

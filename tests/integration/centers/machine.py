@@ -2,15 +2,15 @@
 import subprocess
 import uuid
 from pathlib import Path
+from unittest import SkipTest
 
-from tests.integration.cases import skip
 from tests.rig.faults import COMPILER, Clock
 
 
 def own_machine(folder: Path, name: str, clock_off_seconds: int = 0) -> dict[str, str]:
     """The name center.test resolves once the folder has a file `names`."""
     if not COMPILER:
-        skip("no C compiler")
+        raise SkipTest("no C compiler")  # pytest understands this, and a benchmark need not import pytest.
     library, boot_id, clock = folder / "machine.so", folder / f"{name}.boot", Clock(folder, name)
     if not library.exists():
         subprocess.run([COMPILER, "-shared", "-fPIC", "-o", library, Path(__file__).with_name("machine.c")], check=True)

@@ -1,8 +1,9 @@
-#!/usr/bin/python3
 """An operator's procedures for the centers work, also under load and on the data of earlier releases."""
 import re
 import shlex
 import subprocess
+
+import pytest
 
 from tests.harness.cluster import Cluster
 from tests.harness.daemon import start
@@ -10,14 +11,13 @@ from tests.harness.load import Load
 from tests.harness.paths import BIN
 from tests.harness.rest import await_ready, metrics, post
 from tests.harness.waiting import PATIENCE
-from tests.integration.cases import run
 from tests.integration.centers.centers import check_no_leader, start_on_data_of
 from tests.integration.centers.manual import PROCEDURES, commands, follow
 from tests.integration.releases.directories import SNAPSHOTS, answer
 from tests.integration.restart.restore_test import claim, complete
 
 
-def the_flags_of_each_center_are_accepted_with_addresses_beyond_loopback() -> None:
+def test_the_flags_of_each_center_are_accepted_with_addresses_beyond_loopback():
     lines = re.findall(r"^baton-center (.*)", "\n".join(map(commands, PROCEDURES)), re.M)
     assert len(lines) > 3, lines
     for line in lines:
@@ -28,28 +28,29 @@ def the_flags_of_each_center_are_accepted_with_addresses_beyond_loopback() -> No
         assert "cannot be created" in done.stderr, f"{line}: {done.stderr}"
 
 
-def centers_are_founded_restarted_and_replaced_under_load() -> None:
-    with Cluster(centers=3, managers=1, start=False) as cluster:
-        follow(cluster, "Three centers")
-        cluster.start()
-        with Load(cluster):
-            for center in cluster.centers:
-                follow(cluster, "Restarting centers", c2=center.name)
-                center.terminate()
-                center.start()
-            cluster.await_up()
+@pytest.mark.slow
+@pytest.mark.cluster(centers=3, managers=1, start=False)
+def test_centers_are_founded_restarted_and_replaced_under_load(cluster):
+    follow(cluster, "Three centers")
+    cluster.start()
+    with Load(cluster):
+        for center in cluster.centers:
+            follow(cluster, "Restarting centers", c2=center.name)
+            center.terminate()
+            center.start()
+        cluster.await_up()
 
-            # The founder is the one that could found again.
-            founder, ids = cluster.center, [row["id"] for row in cluster.group.members().values()]
-            founder.wipe()
-            founder.start().await_said("waiting to be added")
-            assert "center remove c1" in founder.said(), founder.said()
-            cluster.group.await_rows("state", c1="down")
-            follow(cluster, "Replacing a disk")
-            cluster.await_up()
-            cluster.group.await_voters(3)
-            assert cluster.group.members()["c1"]["id"] not in ids
-        cluster.stop_and_verify()
+        # The founder is the one that could found again.
+        founder, ids = cluster.center, [row["id"] for row in cluster.group.members().values()]
+        founder.wipe()
+        founder.start().await_said("waiting to be added")
+        assert "center remove c1" in founder.said(), founder.said()
+        cluster.group.await_rows("state", c1="down")
+        follow(cluster, "Replacing a disk")
+        cluster.await_up()
+        cluster.group.await_voters(3)
+        assert cluster.group.members()["c1"]["id"] not in ids
+    cluster.stop_and_verify()
 
 
 def grows(release: str) -> None:
@@ -70,88 +71,85 @@ def grows(release: str) -> None:
         cluster.stop_and_verify()
 
 
-def data_of_0_1_0_grows_to_three_centers_under_load() -> None:
+def test_data_of_0_1_0_grows_to_three_centers_under_load():
     grows("0.1.0")
 
 
-def data_of_level_5_grows_to_three_centers_under_load() -> None:
+@pytest.mark.slow
+def test_data_of_level_5_grows_to_three_centers_under_load():
     grows("0.2.0")
 
 
-def a_survivor_gets_the_tasks_that_it_missed_and_those_left_out_win_nothing_back() -> None:
-    with Cluster(centers=3, managers=1) as cluster:
-        manager, (*others, survivor) = cluster.managers[0], cluster.centers
-        survivor.terminate()
-        keyed = {"queue": "q", "requestId": "k"}
-        tasks = [post(manager.http, "/tasks", task)["taskId"] for task in (keyed, *[{"queue": "q", "orderKey": "o"}] * 2, {"queue": "q"})]
-        post(manager.http, "/tasks", {"queue": "claimed"})
-        task, token = old = claim(cluster, "claimed")
-        for center in others:
-            center.kill()
+@pytest.mark.cluster(centers=3, managers=1)
+def test_a_survivor_gets_the_tasks_that_it_missed_and_those_left_out_win_nothing_back(cluster):
+    manager, (*others, survivor) = cluster.managers[0], cluster.centers
+    survivor.terminate()
+    keyed = {"queue": "q", "requestId": "k"}
+    tasks = [post(manager.http, "/tasks", task)["taskId"] for task in (keyed, *[{"queue": "q", "orderKey": "o"}] * 2, {"queue": "q"})]
+    post(manager.http, "/tasks", {"queue": "claimed"})
+    task, token = old = claim(cluster, "claimed")
+    for center in others:
+        center.kill()
 
-        survivor.arguments.append("--restored=2")
-        survivor.start().await_said("--restored does nothing")
-        survivor.arguments.pop()
-        follow(cluster, "A lost majority")
-        cluster.await_up()
-        assert (list(cluster.group.members()), answer(cluster, "center", "status")["generation"]) == (["c3"], 2)
-        assert post(manager.http, "/tasks", keyed)["taskId"] == tasks[0]
-        assert sorted(row["id"] for row in cluster.consume("q", 4)) == sorted(tasks)
-        again, higher = claim(cluster, "claimed")
-        assert again == task and higher > token, (again, higher, old)
-        assert complete(cluster, *old) == 409
+    survivor.arguments.append("--restored=2")
+    survivor.start().await_said("--restored does nothing")
+    survivor.arguments.pop()
+    follow(cluster, "A lost majority")
+    cluster.await_up()
+    assert (list(cluster.group.members()), answer(cluster, "center", "status")["generation"]) == (["c3"], 2)
+    assert post(manager.http, "/tasks", keyed)["taskId"] == tasks[0]
+    assert sorted(row["id"] for row in cluster.consume("q", 4)) == sorted(tasks)
+    again, higher = claim(cluster, "claimed")
+    assert again == task and higher > token, (again, higher, old)
+    assert complete(cluster, *old) == 409
 
-        # Among themselves the others are a majority, and the manager's --center names their leader.
-        survivor.terminate()
-        for center in others:
-            center.arguments.append("--trust-tail")  # A kill may have torn a write.
-        start(*others)
-        await_ready(*others)
-        cluster.tell_managers(*(center.address for center in others if metrics(center.http)["baton_center_leader"]))
-        manager.restart()
-        cluster.baton("center", "status", "--timeout", "1s", code=5)
-        survivor.start()
-        for center in others:
-            center.await_exit(1)
-            assert "removed from the cluster" in center.said(), center.said()
-        assert complete(cluster, again, higher) == 200
-        cluster.stop_and_verify()
-
-
-def a_backup_that_is_restored_on_another_machine_frees_its_old_address() -> None:
-    with Cluster(centers=3, managers=1) as cluster:
-        first, second, _ = cluster.centers
-        for center in cluster.centers:
-            center.terminate()
-        first.wipe()
-        second.data.rename(first.data)
-        first.peers, first.arguments = {}, [*first.arguments, "--restored=2"]
-        first.start()
-        cluster.await_up(first)
-        cluster.baton("center", "add", second.name, second.address)
+    # Among themselves the others are a majority, and the manager's --center names their leader.
+    survivor.terminate()
+    for center in others:
+        center.arguments.append("--trust-tail")  # A kill may have torn a write.
+    start(*others)
+    await_ready(*others)
+    cluster.tell_managers(*(center.address for center in others if metrics(center.http)["baton_center_leader"]))
+    manager.restart()
+    cluster.baton("center", "status", "--timeout", "1s", code=5)
+    survivor.start()
+    for center in others:
+        center.await_exit(1)
+        assert "removed from the cluster" in center.said(), center.said()
+    assert complete(cluster, again, higher) == 200
+    cluster.stop_and_verify()
 
 
-def two_empty_centers_do_not_hide_the_data_of_the_third() -> None:
-    with Cluster(centers=3, managers=1) as cluster:
-        *wiped, survivor = cluster.centers
-        tasks = cluster.produce("q", ["x"])
-        for center in wiped:
-            center.wipe()
-        start(*wiped)
-        for center in wiped:
-            center.await_said("waiting to be added")
-        survivor.restart()
-        check_no_leader(cluster)
-        follow(cluster, "A lost majority")
-        cluster.await_up(survivor)
-        for center in wiped:
-            cluster.baton("center", "add", center.name, center.address)
-        cluster.group.await_voters(3)
-        survivor.kill()
-        assert [row["id"] for row in cluster.consume("q", 1)] == tasks
+@pytest.mark.slow
+@pytest.mark.cluster(centers=3, managers=1)
+def test_a_backup_that_is_restored_on_another_machine_frees_its_old_address(cluster):
+    first, second, _ = cluster.centers
+    for center in cluster.centers:
+        center.terminate()
+    first.wipe()
+    second.data.rename(first.data)
+    first.peers, first.arguments = {}, [*first.arguments, "--restored=2"]
+    first.start()
+    cluster.await_up(first)
+    cluster.baton("center", "add", second.name, second.address)
 
 
-run([the_flags_of_each_center_are_accepted_with_addresses_beyond_loopback, data_of_0_1_0_grows_to_three_centers_under_load,
-     a_survivor_gets_the_tasks_that_it_missed_and_those_left_out_win_nothing_back],
-    slow=[data_of_level_5_grows_to_three_centers_under_load, centers_are_founded_restarted_and_replaced_under_load,
-          a_backup_that_is_restored_on_another_machine_frees_its_old_address, two_empty_centers_do_not_hide_the_data_of_the_third])
+@pytest.mark.slow
+@pytest.mark.cluster(centers=3, managers=1)
+def test_two_empty_centers_do_not_hide_the_data_of_the_third(cluster):
+    *wiped, survivor = cluster.centers
+    tasks = cluster.produce("q", ["x"])
+    for center in wiped:
+        center.wipe()
+    start(*wiped)
+    for center in wiped:
+        center.await_said("waiting to be added")
+    survivor.restart()
+    check_no_leader(cluster)
+    follow(cluster, "A lost majority")
+    cluster.await_up(survivor)
+    for center in wiped:
+        cluster.baton("center", "add", center.name, center.address)
+    cluster.group.await_voters(3)
+    survivor.kill()
+    assert [row["id"] for row in cluster.consume("q", 1)] == tasks

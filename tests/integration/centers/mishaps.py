@@ -3,11 +3,12 @@ import contextlib
 import shutil
 from collections.abc import Iterator
 
+import pytest
+
 from tests.harness.backups import backup_of
 from tests.harness.cluster import Cluster
 from tests.harness.daemon import Daemon
 from tests.harness.tracing import injected, why_no_strace
-from tests.integration.cases import skip
 from tests.integration.operations.dropped_test import SECTOR, end_of_log, overwrite
 
 
@@ -32,6 +33,6 @@ def tear(daemon: Daemon, text: str = "") -> None:
 @contextlib.contextmanager
 def stalled(daemon: Daemon) -> Iterator[None]:
     if why_no_strace():
-        skip(why_no_strace())
+        pytest.skip(why_no_strace())
     with injected(daemon, "fdatasync,fsync", "delay_enter=600s"):
         yield

@@ -1,4 +1,3 @@
-#!/usr/bin/python3
 """The guide's blocks for three machines work as printed, and the cluster outlives a power cut and a lost disk.
 
 Each machine is a network namespace with the guide's address, and has a disk image of the rig as its /var/lib.
@@ -9,20 +8,22 @@ import re
 import subprocess
 from pathlib import Path
 
-from tests.harness.network import enter_rig
-from tests.harness.paths import BIN, INTEGRATION
+import pytest
+
+from tests.harness.paths import BIN, ROOT
 from tests.harness.waiting import PATIENCE, await_condition
 from tests.harness.watched import Watched, check_log
-from tests.integration.cases import run_cases, skip
 from tests.rig.disk import CannotCut, Pool, run
 from tests.rig.netns import BRIDGE, Network
 
-SECTION = (INTEGRATION.parents[1] / "docs/guides/by-hand.md").read_text().partition("# On several machines\n")[2]
+pytestmark = pytest.mark.rig
+
+SECTION = (ROOT / "docs/guides/by-hand.md").read_text().partition("# On several machines\n")[2]
 FOR_MACHINES, FOR_USER = re.findall(r"```sh\n(.*?)```", SECTION, re.S)[:2]
 
 
 class Machine:
-    def __init__(self, number: int) -> None:
+    def __init__(self, number: int, network: Network, pool: Pool, folder: Path) -> None:
         self.number, self.host = number, network[f"m{number}"]
         self.host.run("ip", "address", "add", f"10.0.0.{number}/24", "dev", "eth0")
         self.disk = pool.disk(f"m{number}", folder / f"m{number}", mib=2048)
@@ -48,7 +49,7 @@ def shell(lines: str) -> str:
     return done.stdout
 
 
-def start_all() -> None:
+def start_all(machines: list[Machine]) -> None:
     def states(kind: str) -> list[str]:
         return [json.loads(row)["state"] for row in shell(f"baton {kind} ls -o jsonl --timeout {PATIENCE}s").splitlines()]
 
@@ -72,13 +73,32 @@ def check_delivers(queue: str, tasks: dict[str, str]) -> None:
     assert {row["id"]: row["payload"] for row in map(json.loads, rows)} == tasks
 
 
-def the_blocks_make_a_cluster_with_three_copies() -> None:
+@pytest.fixture(scope="module")
+def machines():
+    """The cases share them, and the last case destroys one. The mounts end with the rig."""
+    folder = Path(os.environ["RIG_FOLDER"])
+    try:
+        pool = Pool(folder)
+    except CannotCut as reason:
+        pytest.skip(str(reason))
+    network = Network(["m1", "m2", "m3"])
+    run("ip", "address", "add", "10.0.0.100/24", "dev", BRIDGE)
+    machines = [Machine(number, network, pool, folder) for number in (1, 2, 3)]
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setenv("PATH", str(BIN), prepend=os.pathsep)
+        start_all(machines)
+        yield machines
+    for machine in machines:
+        machine.kill()
+
+
+def test_the_blocks_make_a_cluster_with_three_copies(machines):
     printed = shell(FOR_USER)
     assert all(word in printed for word in ("leader", "c1", "c2", "c3", "m1", "m2", "m3")), printed
     check_delivers("first", produce("first", machines))
 
 
-def a_power_cut_of_all_machines_loses_no_task_and_no_completion() -> None:
+def test_a_power_cut_of_all_machines_loses_no_task_and_no_completion(machines):
     check_delivers("cut", produce("cut", machines))
     tasks = produce("cut", machines)
     for machine in machines:
@@ -90,11 +110,11 @@ def a_power_cut_of_all_machines_loses_no_task_and_no_completion() -> None:
         machine.disk.drop()
         machine.disk = after_cut.mount()
         assert not unsynced.exists() or not unsynced.read_text(), "the cut has kept what was never synced"
-    start_all()
+    start_all(machines)
     check_delivers("cut", tasks)
 
 
-def the_leading_machine_may_be_lost_with_its_disk() -> None:
+def test_the_leading_machine_may_be_lost_with_its_disk(machines):
     tasks = produce("lost", machines)
     leader, = re.findall(r"^c(\d)\b.*\bleader\b", shell("baton center ls"), re.M)
     lost = machines.pop(int(leader) - 1)
@@ -102,18 +122,3 @@ def the_leading_machine_may_be_lost_with_its_disk() -> None:
     lost.kill()
     lost.disk.drop()
     check_delivers("lost", tasks | produce("lost", machines))
-
-
-enter_rig()  # The daemons and mounts end with it.
-os.environ["PATH"] = f"{BIN.resolve()}:{os.environ['PATH']}"
-folder = Path(os.environ["RIG_FOLDER"])
-try:
-    pool = Pool(folder)
-except CannotCut as reason:
-    skip(str(reason))
-network = Network(["m1", "m2", "m3"])
-run("ip", "address", "add", "10.0.0.100/24", "dev", BRIDGE)
-machines = [Machine(number) for number in (1, 2, 3)]
-start_all()
-run_cases([the_blocks_make_a_cluster_with_three_copies, a_power_cut_of_all_machines_loses_no_task_and_no_completion,
-           the_leading_machine_may_be_lost_with_its_disk])

@@ -1,7 +1,8 @@
-#!/usr/bin/python3
 """The commands for copies show and change them, and refuse with the exit codes of docs/reference/commands.md."""
 import json
 import subprocess
+
+import pytest
 
 from tests.harness.cluster import Cluster
 from tests.harness.daemon import set_flag
@@ -10,7 +11,6 @@ from tests.harness.paths import BIN
 from tests.harness.rest import ask, await_metrics
 from tests.harness.shards import copies_of
 from tests.harness.waiting import PATIENCE, await_condition
-from tests.integration.cases import run
 from tests.integration.centers.manual import commands, follow, type_in
 from tests.integration.cli.dev_test import Dev
 from tests.integration.releases.directories import answer
@@ -72,18 +72,19 @@ def while_one_is_down_no_other_may_stop(cluster: Cluster) -> None:
     cluster.baton("manager", "can-stop", "m3")
 
 
-def the_commands_work_under_load() -> None:
-    with Cluster(copies=1) as cluster:
-        with Load(cluster):
-            for step in (one_copy_is_ok_while_its_manager_is_up_and_two_managers_get_no_more,
-                         the_wish_for_three_may_be_repeated_but_not_taken_back, rows_status_health_and_metrics_agree,
-                         while_all_are_up_one_may_stop_but_none_is_removed_or_recovered, while_one_is_down_no_other_may_stop):
-                step(cluster)
-                cluster.start()
-        cluster.stop_and_verify()
+@pytest.mark.cluster(copies=1)
+def test_the_commands_work_under_load(cluster):
+    with Load(cluster):
+        for step in (one_copy_is_ok_while_its_manager_is_up_and_two_managers_get_no_more,
+                     the_wish_for_three_may_be_repeated_but_not_taken_back, rows_status_health_and_metrics_agree,
+                     while_all_are_up_one_may_stop_but_none_is_removed_or_recovered, while_one_is_down_no_other_may_stop):
+            step(cluster)
+            cluster.start()
+    cluster.stop_and_verify()
 
 
-def the_flag_counts_only_at_the_founding_and_several_centers_warn_of_one_copy() -> None:
+@pytest.mark.slow
+def test_the_flag_counts_only_at_the_founding_and_several_centers_warn_of_one_copy():
     with Cluster(centers=3, copies=1) as cluster:
         cluster.group.leader().await_said("payloads have one copy")
         for center in cluster.centers:
@@ -97,24 +98,26 @@ def the_flag_counts_only_at_the_founding_and_several_centers_warn_of_one_copy() 
     assert wrong.returncode == 2 and "--replicas" in wrong.stderr, wrong
 
 
-def three_machines_outlive_any_one() -> None:
-    with Cluster(centers=3, copies=3, start=False) as cluster:
-        for number, center in enumerate(cluster.centers, 1):
-            center.arguments = ["--disk-free-min", "16MiB"]
-            type_in(cluster, commands("A machine with three copies", number))
-        cluster.start()
-        with Load(cluster) as load:
-            for machine in zip(cluster.centers, cluster.managers):
-                follow(cluster, "Restarting managers", m2=machine[1].name)
-                for daemon in machine:
-                    daemon.kill()
-                load.await_progress()
-                cluster.start()
-        assert not any("payloads have one copy" in center.log.read_text() for center in cluster.centers)
-        cluster.stop_and_verify()
+@pytest.mark.smoke
+@pytest.mark.cluster(centers=3, copies=3, start=False)
+def test_three_machines_outlive_any_one(cluster):
+    for number, center in enumerate(cluster.centers, 1):
+        center.arguments = ["--disk-free-min", "16MiB"]
+        type_in(cluster, commands("A machine with three copies", number))
+    cluster.start()
+    with Load(cluster) as load:
+        for machine in zip(cluster.centers, cluster.managers):
+            follow(cluster, "Restarting managers", m2=machine[1].name)
+            for daemon in machine:
+                daemon.kill()
+            load.await_progress()
+            cluster.start()
+    assert not any("payloads have one copy" in center.log.read_text() for center in cluster.centers)
+    cluster.stop_and_verify()
 
 
-def dev_runs_three_copies() -> None:
+@pytest.mark.slow
+def test_dev_runs_three_copies():
     dev = Dev("--centers", "3", "--managers", "3", "--replicas", "3")
     try:
         dev.baton("produce", "-q", "q", stdin="x\n")
@@ -124,8 +127,3 @@ def dev_runs_three_copies() -> None:
     finally:
         dev.stop()
     assert dev.left_over() == []
-
-
-run([the_commands_work_under_load],
-    slow=[the_flag_counts_only_at_the_founding_and_several_centers_warn_of_one_copy, three_machines_outlive_any_one,
-          dev_runs_three_copies])

@@ -1,13 +1,13 @@
-#!/usr/bin/python3
 """Damage is repaired from another copy, and an older directory catches up."""
 import shutil
+
+import pytest
 
 from tests.harness.cluster import Cluster
 from tests.harness.daemon import Daemon, examine, start
 from tests.harness.load import Load
 from tests.harness.rest import claims, metrics, submit
 from tests.harness.waiting import PATIENCE, await_condition
-from tests.integration.cases import run
 from tests.integration.centers.mishaps import back_up, go_back, tear
 from tests.integration.copies.copies import await_stored, files_with, open_stretch
 from tests.integration.operations.dropped_test import overwrite
@@ -47,93 +47,98 @@ def check_is_not_handed_out(cluster: Cluster, shard: int) -> None:
     assert (row["state"], row["leader"]) == ("unavailable", None)
 
 
-def a_damaged_record_is_fetched_from_another_copy() -> None:
-    with Cluster(copies=3) as cluster:
-        tasks = store_marked(cluster, closed=True)
-        flip(cluster.managers[0])
-        cluster.start()
-        cluster.check_delivers("q", tasks)
-        cluster.managers[0].await_said("record repaired")
-        check_nothing_is_sealed_or_deleted(cluster)
+@pytest.mark.cluster(copies=3)
+def test_a_damaged_record_is_fetched_from_another_copy(cluster):
+    tasks = store_marked(cluster, closed=True)
+    flip(cluster.managers[0])
+    cluster.start()
+    cluster.check_delivers("q", tasks)
+    cluster.managers[0].await_said("record repaired")
+    check_nothing_is_sealed_or_deleted(cluster)
 
 
-def a_log_that_is_damaged_in_its_open_stretch_is_cut_and_filled_again() -> None:
-    with Cluster(copies=3) as cluster:
-        owner = cluster.managers[0]
-        tasks = store_marked(cluster, closed=False)
-        flip(owner)
-        cluster.start()
-        owner.await_said("tail in doubt")
-        assert files_with(owner, "the last payload", "dropped")
-        cluster.check_delivers("q", tasks)
-        check_nothing_is_sealed_or_deleted(cluster)
-        cluster.stop_and_verify()
+@pytest.mark.cluster(copies=3)
+def test_a_log_that_is_damaged_in_its_open_stretch_is_cut_and_filled_again(cluster):
+    owner = cluster.managers[0]
+    tasks = store_marked(cluster, closed=False)
+    flip(owner)
+    cluster.start()
+    owner.await_said("tail in doubt")
+    assert files_with(owner, "the last payload", "dropped")
+    cluster.check_delivers("q", tasks)
+    check_nothing_is_sealed_or_deleted(cluster)
+    cluster.stop_and_verify()
 
 
-def a_follower_repairs_its_copy_without_a_read() -> None:
-    with Cluster(copies=3) as cluster:
-        follower = cluster.managers[2]
-        store_marked(cluster, closed=True)
-        flip(follower)
-        cluster.start()
-        follower.await_said("record repaired")
-        await_stored(MARKED, follower, folder="store")
-        check_nothing_is_sealed_or_deleted(cluster)
+@pytest.mark.slow
+@pytest.mark.cluster(copies=3)
+def test_a_follower_repairs_its_copy_without_a_read(cluster):
+    follower = cluster.managers[2]
+    store_marked(cluster, closed=True)
+    flip(follower)
+    cluster.start()
+    follower.await_said("record repaired")
+    await_stored(MARKED, follower, folder="store")
+    check_nothing_is_sealed_or_deleted(cluster)
 
 
-def a_running_follower_finds_flipped_bits_in_a_closed_and_an_open_stretch() -> None:
-    with Cluster(copies=3) as cluster:
-        follower = cluster.managers[2]
-        store_marked(cluster, closed=True)
-        for text in MARKED, "the last payload":
-            path, = files_with(follower, text)
-            overwrite(path, path.read_bytes().index(text.encode()), b"T")
-        for text in MARKED, "the last payload":
-            await_stored(text, follower, folder="store")
-        follower.await_said("record repaired")
-        check_nothing_is_sealed_or_deleted(cluster)
+@pytest.mark.slow
+@pytest.mark.cluster(copies=3)
+def test_a_running_follower_finds_flipped_bits_in_a_closed_and_an_open_stretch(cluster):
+    follower = cluster.managers[2]
+    store_marked(cluster, closed=True)
+    for text in MARKED, "the last payload":
+        path, = files_with(follower, text)
+        overwrite(path, path.read_bytes().index(text.encode()), b"T")
+    for text in MARKED, "the last payload":
+        await_stored(text, follower, folder="store")
+    follower.await_said("record repaired")
+    check_nothing_is_sealed_or_deleted(cluster)
 
 
-def a_task_waits_for_the_only_copy_that_is_whole() -> None:
-    with Cluster(copies=3) as cluster:
-        *damaged, whole = cluster.managers
-        tasks = store_marked(cluster, closed=True)
-        whole.terminate()
-        flip(*damaged)
-        start(*damaged)
-        cluster.await_up()
-        assert claims(cluster.door(), "q", wait=3) == []
-        assert cluster.queue("q")["quarantined"] == 0
-        cluster.start()
-        cluster.check_delivers("q", tasks)
+@pytest.mark.slow
+@pytest.mark.cluster(copies=3)
+def test_a_task_waits_for_the_only_copy_that_is_whole(cluster):
+    *damaged, whole = cluster.managers
+    tasks = store_marked(cluster, closed=True)
+    whole.terminate()
+    flip(*damaged)
+    start(*damaged)
+    cluster.await_up()
+    assert claims(cluster.door(), "q", wait=3) == []
+    assert cluster.queue("q")["quarantined"] == 0
+    cluster.start()
+    cluster.check_delivers("q", tasks)
 
 
-def a_task_is_quarantined_if_all_three_copies_are_damaged() -> None:
-    with Cluster(copies=3) as cluster:
-        task, = store_marked(cluster, closed=True)
-        flip(*cluster.managers)
-        cluster.start()
-        await_condition(lambda: claims(cluster.door(), "q", wait=1) or cluster.queue("q")["quarantined"], PATIENCE, "it is read")
-        assert answer(cluster, "task", "show", task)["state"] == "quarantined"
-        cluster.baton("consume", "-q", "backlog", "-n", cluster.queue("backlog")["ready"])
-        assert cluster.queue("backlog")["quarantined"] == 0
-        check_nothing_is_sealed_or_deleted(cluster)
+@pytest.mark.slow
+@pytest.mark.cluster(copies=3)
+def test_a_task_is_quarantined_if_all_three_copies_are_damaged(cluster):
+    task, = store_marked(cluster, closed=True)
+    flip(*cluster.managers)
+    cluster.start()
+    await_condition(lambda: claims(cluster.door(), "q", wait=1) or cluster.queue("q")["quarantined"], PATIENCE, "it is read")
+    assert answer(cluster, "task", "show", task)["state"] == "quarantined"
+    cluster.baton("consume", "-q", "backlog", "-n", cluster.queue("backlog")["ready"])
+    assert cluster.queue("backlog")["quarantined"] == 0
+    check_nothing_is_sealed_or_deleted(cluster)
 
 
-def a_manager_that_has_lost_a_file_refuses_to_start_and_costs_no_copy() -> None:
-    with Cluster(copies=3) as cluster:
-        owner = cluster.managers[0]
-        tasks = store_marked(cluster, closed=True)
-        owner.terminate()
-        path, = files_with(owner, MARKED)
-        moved = path.rename(cluster.folder / path.name)
-        owner.launch()
-        owner.await_exit(1)
-        cluster.check_delivers("q", tasks)
-        moved.rename(path)
-        cluster.start()
-        check_nothing_is_sealed_or_deleted(cluster)
-        cluster.stop_and_verify()
+@pytest.mark.slow
+@pytest.mark.cluster(copies=3)
+def test_a_manager_that_has_lost_a_file_refuses_to_start_and_costs_no_copy(cluster):
+    owner = cluster.managers[0]
+    tasks = store_marked(cluster, closed=True)
+    owner.terminate()
+    path, = files_with(owner, MARKED)
+    moved = path.rename(cluster.folder / path.name)
+    owner.launch()
+    owner.await_exit(1)
+    cluster.check_delivers("q", tasks)
+    moved.rename(path)
+    cluster.start()
+    check_nothing_is_sealed_or_deleted(cluster)
+    cluster.stop_and_verify()
 
 
 def goes_back(replicas: int) -> None:
@@ -156,103 +161,100 @@ def goes_back(replicas: int) -> None:
         cluster.stop_and_verify()
 
 
-def an_older_directory_catches_up_and_is_not_sealed() -> None:
+@pytest.mark.slow
+def test_an_older_directory_catches_up_and_is_not_sealed():
     goes_back(replicas=3)
 
 
-def a_directory_from_before_the_growth_catches_up_and_is_not_sealed() -> None:
+@pytest.mark.slow
+def test_a_directory_from_before_the_growth_catches_up_and_is_not_sealed():
     goes_back(replicas=1)
 
 
-def what_an_older_majority_cuts_from_the_intact_copy_is_kept() -> None:
-    with Cluster(copies=3) as cluster:
-        intact, older, away = cluster.managers
-        shard = cluster.shards.owned_by(intact)
-        back_up(cluster, older)
-        away.terminate()
-        submit(intact, "q", MARKED)
-        intact.kill()
-        go_back(older)
-        for manager in older, away:
-            manager.arguments.append("--trust-tail")
-        start(older, away)
-        await_condition(lambda: any(f"shard={shard} " in line and ("leading shard" in line or "shard is refused" in line)
-                                    for manager in (older, away)
-                                    for line in manager.said().splitlines()), PATIENCE, "the two have elected a leader")
-        start(intact)
-        intact.await_said("conflicting write dropped")
-        assert files_with(intact, MARKED, "dropped")
-        assert metrics(intact.http)["baton_dropped_writes"] > 0
+@pytest.mark.slow
+@pytest.mark.cluster(copies=3)
+def test_what_an_older_majority_cuts_from_the_intact_copy_is_kept(cluster):
+    intact, older, away = cluster.managers
+    shard = cluster.shards.owned_by(intact)
+    back_up(cluster, older)
+    away.terminate()
+    submit(intact, "q", MARKED)
+    intact.kill()
+    go_back(older)
+    for manager in older, away:
+        manager.arguments.append("--trust-tail")
+    start(older, away)
+    await_condition(lambda: any(f"shard={shard} " in line and ("leading shard" in line or "shard is refused" in line)
+                                for manager in (older, away)
+                                for line in manager.said().splitlines()), PATIENCE, "the two have elected a leader")
+    start(intact)
+    intact.await_said("conflicting write dropped")
+    assert files_with(intact, MARKED, "dropped")
+    assert metrics(intact.http)["baton_dropped_writes"] > 0
 
 
-def a_copy_of_a_directory_is_refused_beside_its_original() -> None:
-    with Cluster(copies=3) as cluster:
-        original = cluster.managers[1]
-        original.kill()
-        twin = Daemon(cluster.folder, original.program, "twin", original.arguments)
-        shutil.copytree(original.data, twin.data)
-        cluster.start()
-        with Load(cluster) as load:
-            twin.launch()
-            twin.await_exit(1)
-            load.await_progress()
-        check_nothing_is_sealed_or_deleted(cluster)
-        cluster.stop_and_verify()
+@pytest.mark.slow
+@pytest.mark.cluster(copies=3)
+def test_a_copy_of_a_directory_is_refused_beside_its_original(cluster):
+    original = cluster.managers[1]
+    original.kill()
+    twin = Daemon(cluster.folder, original.program, "twin", original.arguments)
+    shutil.copytree(original.data, twin.data)
+    cluster.start()
+    with Load(cluster) as load:
+        twin.launch()
+        twin.await_exit(1)
+        load.await_progress()
+    check_nothing_is_sealed_or_deleted(cluster)
+    cluster.stop_and_verify()
 
 
-def a_copy_with_a_damaged_tail_elects_no_leader_that_lacks_it() -> None:
-    with Cluster(copies=3) as cluster:
-        owner, damaged, lagging = cluster.managers
-        shard = cluster.shards.owned_by(owner)
-        text = open_stretch(cluster)
-        back_up(cluster, damaged)
-        lagging.terminate()
-        tasks = submit(owner, "q", "on two disks")
-        owner.kill()
-        go_back(damaged)
-        tear(damaged, text)
-        start(damaged, lagging)
-        damaged.await_said("tail in doubt")
-        check_is_not_handed_out(cluster, shard)
-        cluster.start()
-        cluster.check_delivers("q", tasks)
+@pytest.mark.slow
+@pytest.mark.cluster(copies=3)
+def test_a_copy_with_a_damaged_tail_elects_no_leader_that_lacks_it(cluster):
+    owner, damaged, lagging = cluster.managers
+    shard = cluster.shards.owned_by(owner)
+    text = open_stretch(cluster)
+    back_up(cluster, damaged)
+    lagging.terminate()
+    tasks = submit(owner, "q", "on two disks")
+    owner.kill()
+    go_back(damaged)
+    tear(damaged, text)
+    start(damaged, lagging)
+    damaged.await_said("tail in doubt")
+    check_is_not_handed_out(cluster, shard)
+    cluster.start()
+    cluster.check_delivers("q", tasks)
 
 
-def after_a_power_cut_all_three_copies_go_on() -> None:
-    with Cluster(copies=3) as cluster:
-        text = open_stretch(cluster)
-        with Load(cluster) as load:
-            for manager in cluster.managers:
-                tear(manager, text)
-            cluster.start()
-            for manager in cluster.managers:
-                manager.await_said("tail in doubt")
-            load.await_progress()
-
-
-def after_a_power_cut_two_copies_need_trust_in_the_tail() -> None:
-    with Cluster(copies=3) as cluster:
-        lost, *others = cluster.managers
-        shard = cluster.shards.owned_by(lost)
-        text = open_stretch(cluster)
-        tasks = submit(lost, "q")
-        lost.wipe()
-        for manager in others:
+@pytest.mark.slow
+@pytest.mark.cluster(copies=3)
+def test_after_a_power_cut_all_three_copies_go_on(cluster):
+    text = open_stretch(cluster)
+    with Load(cluster) as load:
+        for manager in cluster.managers:
             tear(manager, text)
-        start(*others)
-        check_is_not_handed_out(cluster, shard)
-        for manager in others:
-            manager.kill()
-            manager.arguments.append("--trust-tail")
-        start(*others)
-        cluster.check_delivers("q", tasks)
+        cluster.start()
+        for manager in cluster.managers:
+            manager.await_said("tail in doubt")
+        load.await_progress()
 
 
-run([a_damaged_record_is_fetched_from_another_copy, a_log_that_is_damaged_in_its_open_stretch_is_cut_and_filled_again],
-    slow=[a_follower_repairs_its_copy_without_a_read, a_task_waits_for_the_only_copy_that_is_whole,
-          a_running_follower_finds_flipped_bits_in_a_closed_and_an_open_stretch,
-          a_task_is_quarantined_if_all_three_copies_are_damaged, a_manager_that_has_lost_a_file_refuses_to_start_and_costs_no_copy,
-          an_older_directory_catches_up_and_is_not_sealed, a_directory_from_before_the_growth_catches_up_and_is_not_sealed,
-          what_an_older_majority_cuts_from_the_intact_copy_is_kept,
-          a_copy_of_a_directory_is_refused_beside_its_original, a_copy_with_a_damaged_tail_elects_no_leader_that_lacks_it,
-          after_a_power_cut_all_three_copies_go_on, after_a_power_cut_two_copies_need_trust_in_the_tail])
+@pytest.mark.slow
+@pytest.mark.cluster(copies=3)
+def test_after_a_power_cut_two_copies_need_trust_in_the_tail(cluster):
+    lost, *others = cluster.managers
+    shard = cluster.shards.owned_by(lost)
+    text = open_stretch(cluster)
+    tasks = submit(lost, "q")
+    lost.wipe()
+    for manager in others:
+        tear(manager, text)
+    start(*others)
+    check_is_not_handed_out(cluster, shard)
+    for manager in others:
+        manager.kill()
+        manager.arguments.append("--trust-tail")
+    start(*others)
+    cluster.check_delivers("q", tasks)

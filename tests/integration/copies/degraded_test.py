@@ -1,17 +1,19 @@
-#!/usr/bin/python3
 """Each column of "Partial failures" in docs/concepts/outages.md is a case. Needs root, for network namespaces."""
 import contextlib
 from collections.abc import Iterator
 
+import pytest
+
 from tests.harness.cluster import Cluster
 from tests.harness.daemon import Daemon
 from tests.harness.load import Load
-from tests.harness.network import cut, enter_rig
+from tests.harness.network import cut
 from tests.harness.rest import ask, claims, failed_checks, new_claim, operate, submit
 from tests.harness.shards import copies_of
 from tests.harness.waiting import PATIENCE, Row, await_condition
-from tests.integration.cases import run
 from tests.integration.copies.copies import check_refuses
+
+pytestmark = pytest.mark.rig
 
 
 class Scene:
@@ -41,8 +43,8 @@ class Scene:
 
     def heal(self) -> None:
         self.cluster.start()
-        assert [operate(self.manager, self.plain, "complete"), operate(self.manager, self.with_result, "complete", result="the result")] == (
-            [200] * 2)
+        assert [operate(self.manager, self.plain, "complete"),
+                operate(self.manager, self.with_result, "complete", result="the result")] == [200] * 2
         self.cluster.check_delivers("q", self.tasks)
         self.cluster.stop_and_verify()
 
@@ -61,7 +63,8 @@ def kill(*daemons: Daemon) -> None:
         daemon.kill()
 
 
-def without_a_majority_of_the_centers_plain_tasks_are_confirmed_also_if_a_manager_dies() -> None:
+@pytest.mark.slow
+def test_without_a_majority_of_the_centers_plain_tasks_are_confirmed_also_if_a_manager_dies():
     with scene_of() as (cluster, scene):
         kill(*cluster.centers[1:])
         scene.await_failing("center")
@@ -72,7 +75,8 @@ def without_a_majority_of_the_centers_plain_tasks_are_confirmed_also_if_a_manage
         scene.check(ledger=False)
 
 
-def without_a_majority_of_a_shard_its_owner_refuses_and_the_other_shards_go_on() -> None:
+@pytest.mark.slow
+def test_without_a_majority_of_a_shard_its_owner_refuses_and_the_other_shards_go_on():
     with scene_of(managers=5) as (cluster, scene):
         shards = cluster.shards.rows()
         gone = [cluster.named(name) for name in copies_of(shards[scene.shard]) if name != scene.manager.name]
@@ -91,7 +95,8 @@ def without_a_majority_of_a_shard_its_owner_refuses_and_the_other_shards_go_on()
         scene.tasks = submit(whole, "q")
 
 
-def without_a_majority_of_a_shard_its_tasks_wait_once_its_leader_has_restarted() -> None:
+@pytest.mark.slow
+def test_without_a_majority_of_a_shard_its_tasks_wait_once_its_leader_has_restarted():
     with scene_of() as (cluster, scene):
         kill(*cluster.managers[:2])
         scene.manager.restart()
@@ -99,7 +104,8 @@ def without_a_majority_of_a_shard_its_tasks_wait_once_its_leader_has_restarted()
         assert claims(scene.manager, "q", wait=2) == []
 
 
-def without_both_majorities_nothing_is_confirmed_and_no_daemon_exits() -> None:
+@pytest.mark.slow
+def test_without_both_majorities_nothing_is_confirmed_and_no_daemon_exits():
     with scene_of() as (cluster, scene):
         kill(*cluster.centers[1:], *cluster.managers[:2])
         scene.await_failing("center")
@@ -109,7 +115,8 @@ def without_both_majorities_nothing_is_confirmed_and_no_daemon_exits() -> None:
         scene.check(ledger=False)
 
 
-def a_manager_that_reaches_only_the_center_loses_its_shard_to_a_keeper() -> None:
+@pytest.mark.slow
+def test_a_manager_that_reaches_only_the_center_loses_its_shard_to_a_keeper():
     with scene_of() as (cluster, scene), cut([scene.manager], cluster.managers[:2]):
         scene.await_failing("shard")
         check_refuses(scene.manager)
@@ -117,7 +124,8 @@ def a_manager_that_reaches_only_the_center_loses_its_shard_to_a_keeper() -> None
         scene.check_runs_elsewhere()
 
 
-def a_manager_that_reaches_only_its_peers_hands_over_and_still_votes() -> None:
+@pytest.mark.slow
+def test_a_manager_that_reaches_only_its_peers_hands_over_and_still_votes():
     with scene_of() as (cluster, scene), cut([scene.manager], cluster.centers):
         scene.await_failing("center")
         scene.await_failing("shard")
@@ -128,30 +136,22 @@ def a_manager_that_reaches_only_its_peers_hands_over_and_still_votes() -> None:
         scene.tasks |= submit(cluster.managers[0], "q", "with its vote")
 
 
-def a_manager_that_is_cut_off_is_removed_amid_kills() -> None:
-    with Cluster(centers=3, managers=4, copies=3, namespaces=True) as cluster:
-        cluster.shards.await_even()
-        *others, old = cluster.managers
-        shard, tasks = cluster.shards.owned_by(old), submit(old, "q")
-        with Load(cluster) as load, cut([old], [*cluster.centers, *others]):
-            cluster.await_down(old)
-            cluster.shards.await_keeper(shard, old)
-            cluster.baton("manager", "remove", old.name)
-            for manager in others:
-                manager.restart()
-                cluster.group.leader().restart()
-                load.await_progress()
-            old.kill()
-        cluster.await_up()
-        cluster.shards.await_ok()
-        cluster.check_delivers("q", tasks)
-        cluster.stop_and_verify()
-
-
-enter_rig()
-run([], slow=[without_a_majority_of_the_centers_plain_tasks_are_confirmed_also_if_a_manager_dies,
-              without_a_majority_of_a_shard_its_owner_refuses_and_the_other_shards_go_on,
-              without_a_majority_of_a_shard_its_tasks_wait_once_its_leader_has_restarted,
-              without_both_majorities_nothing_is_confirmed_and_no_daemon_exits,
-              a_manager_that_reaches_only_the_center_loses_its_shard_to_a_keeper,
-              a_manager_that_reaches_only_its_peers_hands_over_and_still_votes, a_manager_that_is_cut_off_is_removed_amid_kills])
+@pytest.mark.slow
+@pytest.mark.cluster(centers=3, managers=4, copies=3, namespaces=True)
+def test_a_manager_that_is_cut_off_is_removed_amid_kills(cluster):
+    cluster.shards.await_even()
+    *others, old = cluster.managers
+    shard, tasks = cluster.shards.owned_by(old), submit(old, "q")
+    with Load(cluster) as load, cut([old], [*cluster.centers, *others]):
+        cluster.await_down(old)
+        cluster.shards.await_keeper(shard, old)
+        cluster.baton("manager", "remove", old.name)
+        for manager in others:
+            manager.restart()
+            cluster.group.leader().restart()
+            load.await_progress()
+        old.kill()
+    cluster.await_up()
+    cluster.shards.await_ok()
+    cluster.check_delivers("q", tasks)
+    cluster.stop_and_verify()

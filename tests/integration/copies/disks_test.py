@@ -1,7 +1,8 @@
-#!/usr/bin/python3
 """Every copy collects, one that was away gets what it lacks, and one slow or full disk holds up no other."""
 import time
 from concurrent.futures import ThreadPoolExecutor, wait
+
+import pytest
 
 from tests.harness.cluster import Cluster
 from tests.harness.daemon import Daemon, set_flag
@@ -10,7 +11,6 @@ from tests.harness.rest import ask, await_metrics, failed_checks, new_claim, ope
 from tests.harness.shards import checked, copies_of
 from tests.harness.waiting import PATIENCE, await_condition
 from tests.harness.worker import Worker
-from tests.integration.cases import run
 from tests.integration.centers.mishaps import stalled
 from tests.integration.copies.copies import NO_ROOM, await_stored, check_refuses, files_with
 from tests.integration.disk_room.disk_room_test import MIB, ROOM, room_of
@@ -29,68 +29,73 @@ def await_room(*managers: Daemon) -> None:
     await_condition(lambda: max(map(room_of, managers)) < 3 * ROOM, 180, "the room is given back")
 
 
-def no_disk_grows_under_steady_load() -> None:
-    with Cluster(copies=3) as cluster:
-        check_no_disk_grows(cluster, *cluster.managers)
-        cluster.stop_and_verify()
+@pytest.mark.slow
+@pytest.mark.cluster(copies=3)
+def test_no_disk_grows_under_steady_load(cluster):
+    check_no_disk_grows(cluster, *cluster.managers)
+    cluster.stop_and_verify()
 
 
-def no_disk_grows_while_a_manager_is_away_and_it_catches_up_by_transfer() -> None:
-    with Cluster(copies=3) as cluster:
-        owner, other, away = cluster.managers
-        kept = cluster.shards.fill(away, "kept", 100)
-        away.kill()
-        tasks = submit(owner, "q", "a survivor")
-        cluster.baton("consume", "-q", "kept", "-n", len(kept))  # Its keeper has to collect these.
-        check_no_disk_grows(cluster, owner, other)
-        cluster.start()
-        away.await_said("caught up by transfer")
-        await_stored("a survivor", away, folder="store")
-        await_room(away)
-        cluster.check_delivers("q", tasks)
-        cluster.stop_and_verify()
+@pytest.mark.slow
+@pytest.mark.cluster(copies=3)
+def test_no_disk_grows_while_a_manager_is_away_and_it_catches_up_by_transfer(cluster):
+    owner, other, away = cluster.managers
+    kept = cluster.shards.fill(away, "kept", 100)
+    away.kill()
+    tasks = submit(owner, "q", "a survivor")
+    cluster.baton("consume", "-q", "kept", "-n", len(kept))  # Its keeper has to collect these.
+    check_no_disk_grows(cluster, owner, other)
+    cluster.start()
+    away.await_said("caught up by transfer")
+    await_stored("a survivor", away, folder="store")
+    await_room(away)
+    cluster.check_delivers("q", tasks)
+    cluster.stop_and_verify()
 
 
-def an_interrupted_transfer_goes_on_at_another_leader_and_sends_nothing_twice() -> None:
+@pytest.mark.slow
+@pytest.mark.cluster(copies=3)
+def test_an_interrupted_transfer_goes_on_at_another_leader_and_sends_nothing_twice(cluster):
     def written(text: str) -> dict[str, int]:
         return {path.name: path.stat().st_mtime_ns for path in files_with(away, text)}
 
-    with Cluster(copies=3) as cluster:
-        owner, other, away = cluster.managers
-        shard = cluster.shards.owned_by(owner)
-        tasks = submit(owner, "q", "had before")
-        cluster.shards.fill(owner, "backlog", 10)
-        tasks |= submit(owner, "q", "had last")
-        await_stored("had last", away)
-        away.terminate()
-        before, room = written("had before"), room_of(away)
-        cluster.shards.fill(owner, "backlog", 10)
-        tasks |= submit(owner, "q", "sent first")
-        for _ in range(4):
-            cluster.shards.fill(owner, "backlog", 100)
-        # Raft itself would send what follows the newest collected stretch.
-        cluster.shards.churn(owner)
-        tasks |= submit(owner, "q", "a survivor")
-        cluster.shards.churn(owner)
-        await_stored("a survivor", owner, other, folder="store")
+    owner, other, away = cluster.managers
+    shard = cluster.shards.owned_by(owner)
+    tasks = submit(owner, "q", "had before")
+    cluster.shards.fill(owner, "backlog", 10)
+    tasks |= submit(owner, "q", "had last")
+    await_stored("had last", away)
+    away.terminate()
+    before, room = written("had before"), room_of(away)
+    cluster.shards.fill(owner, "backlog", 10)
+    tasks |= submit(owner, "q", "sent first")
+    for _ in range(4):
+        cluster.shards.fill(owner, "backlog", 100)
+    # Raft itself would send what follows the newest collected stretch.
+    cluster.shards.churn(owner)
+    tasks |= submit(owner, "q", "a survivor")
+    cluster.shards.churn(owner)
+    await_stored("a survivor", owner, other, folder="store")
 
-        away.launch()
-        await_condition(lambda: room_of(away) > room + 60 * MIB, PATIENCE, "the transfer is under way")
-        away.kill()
-        first, end = written("sent first"), int(checked(away)[shard]["durable_end"])
-        owner.terminate()
-        assert before and first and end < int(checked(owner)[shard]["durable_end"]), "it was not interrupted"
-        away.arguments.append("--trust-tail")  # The kill may have torn a write.
-        away.start().await_said("caught up by transfer")
+    away.launch()
+    await_condition(lambda: room_of(away) > room + 60 * MIB, PATIENCE, "the transfer is under way")
+    away.kill()
+    first, end = written("sent first"), int(checked(away)[shard]["durable_end"])
+    owner.terminate()
+    assert before and first and end < int(checked(owner)[shard]["durable_end"]), "it was not interrupted"
+    away.arguments.append("--trust-tail")  # The kill may have torn a write.
+    away.start().await_said("caught up by transfer")
 
-        cluster.check_delivers("q", tasks)
-        assert (written("had before"), written("sent first")) == (before, first)
-        cluster.start()
-        cluster.stop_and_verify()
+    cluster.check_delivers("q", tasks)
+    assert (written("had before"), written("sent first")) == (before, first)
+    cluster.start()
+    cluster.stop_and_verify()
 
 
-def nothing_is_confirmed_while_only_one_disk_has_it() -> None:
-    with Cluster(copies=3) as cluster, ThreadPoolExecutor(4) as pool:
+@pytest.mark.slow
+@pytest.mark.cluster(copies=3)
+def test_nothing_is_confirmed_while_only_one_disk_has_it(cluster):
+    with ThreadPoolExecutor(4) as pool:
         owner, second, third = cluster.managers
         done, saved, plain = (new_claim(owner, "claimed") for _ in range(3))
         with stalled(second), stalled(third):
@@ -105,8 +110,10 @@ def nothing_is_confirmed_while_only_one_disk_has_it() -> None:
         assert operate(owner, done, "complete", result="the result") == 200
 
 
-def a_disk_that_stalls_for_5_s_ends_no_claim_and_moves_only_its_own_shard() -> None:
-    with Cluster(copies=3) as cluster, Load(cluster) as load:
+@pytest.mark.slow
+@pytest.mark.cluster(copies=3)
+def test_a_disk_that_stalls_for_5_s_ends_no_claim_and_moves_only_its_own_shard(cluster):
+    with Load(cluster) as load:
         cluster.produce("held", ["x"])
         worker = Worker(cluster, "held", "-n", 1, "--lease", "3s", command="until [ -e {ended} ]; do sleep 0.1; done").await_begun()
         load.await_progress(2200)  # No lease expires in the first 10 s of a term.
@@ -125,8 +132,9 @@ def a_disk_that_stalls_for_5_s_ends_no_claim_and_moves_only_its_own_shard() -> N
         assert [(row["attempt"], row["outcome"]) for row in worker.finish(0)[0]] == [(1, "done")]
 
 
-def a_copy_that_is_behind_raises_the_alarm_and_lets_no_other_stop() -> None:
-    with Cluster(copies=3) as cluster, Load(cluster):
+@pytest.mark.cluster(copies=3)
+def test_a_copy_that_is_behind_raises_the_alarm_and_lets_no_other_stop(cluster):
+    with Load(cluster):
         owner, _, slow = cluster.managers
         shard = cluster.shards.owned_by(owner)
         with stalled(slow):
@@ -137,34 +145,28 @@ def a_copy_that_is_behind_raises_the_alarm_and_lets_no_other_stop() -> None:
         cluster.baton("manager", "can-stop", "m2")
 
 
-def a_full_disk_holds_up_no_other_manager_until_a_majority_needs_it() -> None:
-    with Cluster(copies=3) as cluster:
-        owner, other, full = cluster.managers
-        shard = cluster.shards.owned_by(owner)
-        full.terminate()
-        set_flag(full, "--disk-free-min", NO_ROOM)
-        full.start()
-        await_condition(lambda: "disk" in failed_checks(full), PATIENCE, "it knows")
-        with Load(cluster):
-            tasks = submit(owner, "q", "finds no room")
-            cluster.shards.await_state(shard, "degraded")
-            assert files_with(full, "finds no room") == []
-        claim = new_claim(owner, "claimed")
+@pytest.mark.slow
+@pytest.mark.cluster(copies=3)
+def test_a_full_disk_holds_up_no_other_manager_until_a_majority_needs_it(cluster):
+    owner, other, full = cluster.managers
+    shard = cluster.shards.owned_by(owner)
+    full.terminate()
+    set_flag(full, "--disk-free-min", NO_ROOM)
+    full.start()
+    await_condition(lambda: "disk" in failed_checks(full), PATIENCE, "it knows")
+    with Load(cluster):
+        tasks = submit(owner, "q", "finds no room")
+        cluster.shards.await_state(shard, "degraded")
+        assert files_with(full, "finds no room") == []
+    claim = new_claim(owner, "claimed")
 
-        other.kill()
-        cluster.await_down(other)
-        check_refuses(owner)
-        assert operate(owner, claim, "complete") == 200
+    other.kill()
+    cluster.await_down(other)
+    check_refuses(owner)
+    assert operate(owner, claim, "complete") == 200
 
-        full.kill()
-        set_flag(full, "--disk-free-min", "16MiB")
-        cluster.start()
-        cluster.check_delivers("q", tasks)
-        cluster.stop_and_verify()
-
-
-run([a_copy_that_is_behind_raises_the_alarm_and_lets_no_other_stop],
-    slow=[no_disk_grows_under_steady_load, no_disk_grows_while_a_manager_is_away_and_it_catches_up_by_transfer,
-          an_interrupted_transfer_goes_on_at_another_leader_and_sends_nothing_twice, nothing_is_confirmed_while_only_one_disk_has_it,
-          a_disk_that_stalls_for_5_s_ends_no_claim_and_moves_only_its_own_shard,
-          a_full_disk_holds_up_no_other_manager_until_a_majority_needs_it])
+    full.kill()
+    set_flag(full, "--disk-free-min", "16MiB")
+    cluster.start()
+    cluster.check_delivers("q", tasks)
+    cluster.stop_and_verify()

@@ -1,4 +1,3 @@
-#!/usr/bin/python3
 """One broken or narrow link between three machines stops nothing. Needs root, for network namespaces."""
 import contextlib
 import json
@@ -6,27 +5,31 @@ import subprocess
 from collections.abc import Iterator
 
 import pika
+import pytest
 
+from tests.harness.cluster import Cluster
 from tests.harness.load import Load
-from tests.harness.network import cut, enter_rig, narrow
+from tests.harness.network import cut, narrow
 from tests.harness.rest import claims, new_claim, operate, submit
 from tests.harness.topics import check_numbers, column, span
 from tests.harness.waiting import PATIENCE, await_condition
-from tests.integration.cases import run
-from tests.integration.copies.sickness import Machine, Machines, addresses_of
+from tests.integration.copies.sickness import THREE_MACHINES, Machine, addresses_of, create_topics_led_by, flood, machines_of
+
+pytestmark = pytest.mark.rig
 
 
 @contextlib.contextmanager
-def two_followers(*flags: str) -> Iterator[tuple[Machines, Machine, Machine]]:
+def two_followers(*flags: str) -> Iterator[tuple[Cluster, Machine, Machine]]:
     """Yields the machines whose centers do not lead. The leader reaches both, so it sees nothing wrong if they are cut apart."""
-    with Machines(namespaces=True, manager_arguments=list(flags)) as cluster:
+    with Cluster(**THREE_MACHINES, namespaces=True, manager_arguments=list(flags)) as cluster:
         cluster.baton("center", "transfer", "c3")
-        yield cluster, cluster.machines[0], cluster.machines[1]
+        yield cluster, machines_of(cluster)[0], machines_of(cluster)[1]
         cluster.start()
         cluster.stop_and_verify()
 
 
-def a_consumer_gets_the_tasks_of_a_manager_that_its_own_cannot_reach() -> None:
+@pytest.mark.slow
+def test_a_consumer_gets_the_tasks_of_a_manager_that_its_own_cannot_reach():
     with two_followers() as (cluster, near, far):
         tasks = submit(far.manager, "q", "in all copies")
         with cut(near.daemons, far.daemons):
@@ -36,7 +39,8 @@ def a_consumer_gets_the_tasks_of_a_manager_that_its_own_cannot_reach() -> None:
             assert column(rows, "attempt") == [1, 1]
 
 
-def a_payload_and_a_result_are_read_across_a_broken_link() -> None:
+@pytest.mark.slow
+def test_a_payload_and_a_result_are_read_across_a_broken_link():
     with two_followers() as (cluster, near, far), cut(near.daemons, far.daemons):
         waiting, = submit(far.manager, "waiting", "the payload")
         done = new_claim(far.manager, "q")
@@ -45,7 +49,8 @@ def a_payload_and_a_result_are_read_across_a_broken_link() -> None:
             assert cluster.baton("task", verb, task, "--timeout", "25s", managers=near.manager.address) == f"the {verb}"
 
 
-def a_task_resumes_from_a_checkpoint_across_a_broken_link() -> None:
+@pytest.mark.slow
+def test_a_task_resumes_from_a_checkpoint_across_a_broken_link():
     with two_followers() as (cluster, near, far):
         submit(near.manager, "q", "the payload")
         claim, = claims(far.manager, "q")
@@ -55,9 +60,10 @@ def a_task_resumes_from_a_checkpoint_across_a_broken_link() -> None:
             assert column(claims(near.manager, "q"), "payload", "checkpoint") == [("the payload", "half")]
 
 
-def a_topic_works_through_every_manager_while_a_link_is_broken() -> None:
+@pytest.mark.slow
+def test_a_topic_works_through_every_manager_while_a_link_is_broken():
     with two_followers() as (cluster, near, far):
-        topic, = cluster.create_topics_led_by(far.manager, 1)
+        topic, = create_topics_led_by(cluster, far.manager, 1)
         cluster.topics.run(f"subscribe {topic} -q q")
         with cut(near.daemons, far.daemons):
             for offset, manager in enumerate(reversed(cluster.managers), 1):
@@ -66,9 +72,10 @@ def a_topic_works_through_every_manager_while_a_link_is_broken() -> None:
                 assert column(cluster.consume("q", 1, managers=manager.address), "payload") == [str(offset)]
 
 
-def work_goes_on_while_the_leading_machine_cannot_reach_another() -> None:
+@pytest.mark.slow
+def test_work_goes_on_while_the_leading_machine_cannot_reach_another():
     with two_followers() as (cluster, near, other), Load(cluster) as load:
-        leading = cluster.machines[2]
+        leading = machines_of(cluster)[2]
         with cut(near.daemons, leading.daemons):
             load.await_progress(200)
             for first, second in ((near, leading), (leading, near)):
@@ -76,13 +83,14 @@ def work_goes_on_while_the_leading_machine_cannot_reach_another() -> None:
                 assert column(cluster.consume("q", 1, managers=addresses_of(second, first, other)), "id") == tasks
 
 
-def an_amqp_consumer_is_sent_away_by_a_manager_that_cannot_reach_the_leading_center() -> None:
+@pytest.mark.slow
+def test_an_amqp_consumer_is_sent_away_by_a_manager_that_cannot_reach_the_leading_center():
     with two_followers("--amqp", "0.0.0.0:5672") as (cluster, near, _):  # Each daemon has a network namespace of its own.
         connection = pika.BlockingConnection(pika.ConnectionParameters(near.manager.address.split(":")[0]))
         channel = connection.channel()
         channel.queue_declare("q", durable=True)
         channel.basic_consume("q", print)
-        with cut(near.daemons, cluster.machines[2].daemons):
+        with cut(near.daemons, machines_of(cluster)[2].daemons):
             try:
                 connection.sleep(PATIENCE)
             except pika.exceptions.ConnectionClosedByBroker as closed:
@@ -90,7 +98,8 @@ def an_amqp_consumer_is_sent_away_by_a_manager_that_cannot_reach_the_leading_cen
         assert not connection.is_open
 
 
-def the_lists_agree_about_a_machine_that_cannot_reach_the_leading_one() -> None:
+@pytest.mark.slow
+def test_the_lists_agree_about_a_machine_that_cannot_reach_the_leading_one():
     with two_followers() as (cluster, near, other):
         def listed(noun: str) -> list[dict]:
             return cluster.rows(noun, "ls", managers=other.manager.address)
@@ -108,7 +117,7 @@ def the_lists_agree_about_a_machine_that_cannot_reach_the_leading_one() -> None:
 
         cluster.topics.run("create t")
         cluster.shards.await_ok()
-        with cut(near.daemons, cluster.machines[2].daemons):
+        with cut(near.daemons, machines_of(cluster)[2].daemons):
             await_condition(lambda: ("m1", "down", ["cannot reach c3"]) in column(listed("manager"), "name", "state", "problems"),
                             PATIENCE, "m1 is listed as cut off")
             await_condition(all_are_degraded, PATIENCE, "four shards and the topic name m1's problem")
@@ -117,28 +126,20 @@ def the_lists_agree_about_a_machine_that_cannot_reach_the_leading_one() -> None:
         assert column(listed("manager"), "problems") == [[]] * 3
 
 
-def busy_topics_on_a_narrow_link_depose_no_leader() -> None:
+@pytest.mark.slow
+@pytest.mark.cluster(**THREE_MACHINES, namespaces=True, manager_arguments=["--election-timeout", "4s"])
+def test_busy_topics_on_a_narrow_link_depose_no_leader(cluster):
     def leads_lost() -> int:
         return sum(manager.said().count("lead lost") for manager in cluster.managers)
 
-    with Machines(namespaces=True, manager_arguments=["--election-timeout", "4s"]) as cluster:
-        busy, *others = cluster.managers
-        topics = cluster.create_topics_led_by(busy, 24)
-        lost_before = leads_lost()
-        with narrow(busy, others, 2_000_000):
-            publishers = cluster.flood(busy, topics, events=2)
-            await_condition(lambda: leads_lost() > lost_before or not any(publisher.alive() for publisher in publishers), 3 * PATIENCE,
-                            "all is published")
-            assert leads_lost() == lost_before, f"{leads_lost() - lost_before} leads were lost"
-        for publisher in publishers:
-            assert list(map(int, publisher.finish())) == span(1, 2)
-        cluster.stop_and_verify()
-
-
-enter_rig()
-run([], slow=[an_amqp_consumer_is_sent_away_by_a_manager_that_cannot_reach_the_leading_center,
-              a_consumer_gets_the_tasks_of_a_manager_that_its_own_cannot_reach, a_payload_and_a_result_are_read_across_a_broken_link,
-              a_task_resumes_from_a_checkpoint_across_a_broken_link, a_topic_works_through_every_manager_while_a_link_is_broken,
-              work_goes_on_while_the_leading_machine_cannot_reach_another,
-              the_lists_agree_about_a_machine_that_cannot_reach_the_leading_one,
-              busy_topics_on_a_narrow_link_depose_no_leader])
+    busy, *others = cluster.managers
+    topics = create_topics_led_by(cluster, busy, 24)
+    lost_before = leads_lost()
+    with narrow(busy, others, 2_000_000):
+        publishers = flood(cluster, busy, topics, events=2)
+        await_condition(lambda: leads_lost() > lost_before or not any(publisher.alive() for publisher in publishers), 3 * PATIENCE,
+                        "all is published")
+        assert leads_lost() == lost_before, f"{leads_lost() - lost_before} leads were lost"
+    for publisher in publishers:
+        assert list(map(int, publisher.finish())) == span(1, 2)
+    cluster.stop_and_verify()

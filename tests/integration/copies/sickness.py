@@ -11,17 +11,17 @@ from tests.harness.daemon import Center, Daemon
 from tests.harness.rest import failed_checks
 from tests.harness.waiting import PATIENCE, await_condition
 from tests.integration.centers.machine import own_machine
-from tests.rig.faults import Clock
+from tests.rig.faults import set_clock
 
 NEARLY_FULL = 12 << 20  # Below the --disk-free-min of the tests.
 FULL = 4 << 20  # Below half of it, where a manager takes no entries of other managers' shards.
+# The options of a Cluster in which c1 and m1 share a machine, and so on.
+THREE_MACHINES: dict[str, Any] = {"centers": 3, "copies": 3, "variables_of": lambda folder, name: own_machine(folder, f"m{name[1:]}")}
 
 
 class Machine:
-    def __init__(self, folder: Path, center: Center, manager: Daemon) -> None:
+    def __init__(self, center: Center, manager: Daemon) -> None:
         self.center, self.manager, self.daemons = center, manager, [center, manager]
-        center.variables = manager.variables = own_machine(folder, manager.name)
-        self._clock = Clock(folder, manager.name)
 
     def full_disk(self, free_bytes: int = NEARLY_FULL) -> contextlib.AbstractContextManager[None]:
         return self._setting("MACHINE_FREE", free_bytes)
@@ -31,9 +31,9 @@ class Machine:
 
     @contextlib.contextmanager
     def wrong_clock(self, seconds: int = 365 * 86400) -> Iterator[None]:
-        self._clock.jump(seconds)
+        set_clock(self.center.variables["RIG_CLOCK"], seconds)
         yield
-        self._clock.jump(0)
+        set_clock(self.center.variables["RIG_CLOCK"], 0)
 
     def await_full(self) -> None:
         await_condition(lambda: all("disk" in failed_checks(daemon) for daemon in self.daemons), PATIENCE, "both know of the full disk")
@@ -51,40 +51,34 @@ class Machine:
         path.unlink()
 
 
-class Machines(Cluster):
-    """with Machines() as cluster: c1 and m1 share a machine, and so on. Options are those of Copies."""
+def machines_of(cluster: Cluster) -> list[Machine]:
+    return [Machine(center, manager) for center, manager in zip(cluster.centers, cluster.managers)]
 
-    def __init__(self, **options: Any) -> None:
-        super().__init__(centers=3, copies=3, **options)
-        self.machines: list[Machine] = []
 
-    def add_manager(self, name: str) -> Daemon:
-        manager = super().add_manager(name)
-        self.machines.append(Machine(self.folder, self.centers[len(self.machines)], manager))
-        return manager
+def leader_first(cluster: Cluster) -> list[Machine]:
+    """The machine whose center leads, and then the others."""
+    leader = cluster.group.leader()
+    return sorted(machines_of(cluster), key=lambda machine: machine.center is not leader)
 
-    def leader_first(self) -> list[Machine]:
-        """The machine whose center leads, and then the others."""
-        leader = self.group.leader()
-        return sorted(self.machines, key=lambda machine: machine.center is not leader)
 
-    def create_topics_led_by(self, manager: Daemon, count: int) -> list[str]:
-        """The center chooses each topic's first leader, so this creates some more at the other managers."""
-        found = []
-        for number in range(6 * count):
-            self.topics.run(f"create t{number}", managers=manager.address)
-            if self.topics.leader_of(f"t{number}") is manager:
-                found.append(f"t{number}")
-            if len(found) == count:
-                self.shards.await_ok()
-                return found
-        raise AssertionError(f"{manager.name} leads only {found}")
+def create_topics_led_by(cluster: Cluster, manager: Daemon, count: int) -> list[str]:
+    """The center chooses each topic's first leader, so this creates some more at the other managers."""
+    found = []
+    for number in range(6 * count):
+        cluster.topics.run(f"create t{number}", managers=manager.address)
+        if cluster.topics.leader_of(f"t{number}") is manager:
+            found.append(f"t{number}")
+        if len(found) == count:
+            cluster.shards.await_ok()
+            return found
+    raise AssertionError(f"{manager.name} leads only {found}")
 
-    def flood(self, manager: Daemon, topics: list[str], events: int) -> list[Background]:
-        """Starts to publish so many events of 1 MB to each topic, all at once."""
-        file = self.folder / "events"
-        file.write_text(("x" * 1_000_000 + "\n") * events)
-        return [self.topics.in_background(topic, f"publish {topic} {file} --timeout 3m", managers=manager.address) for topic in topics]
+
+def flood(cluster: Cluster, manager: Daemon, topics: list[str], events: int) -> list[Background]:
+    """Starts to publish so many events of 1 MB to each topic, all at once."""
+    file = cluster.folder / "events"
+    file.write_text(("x" * 1_000_000 + "\n") * events)
+    return [cluster.topics.in_background(topic, f"publish {topic} {file} --timeout 3m", managers=manager.address) for topic in topics]
 
 
 def addresses_of(*machines: Machine) -> str:

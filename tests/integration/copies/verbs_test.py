@@ -1,4 +1,3 @@
-#!/usr/bin/python3
 """Every verb of `baton` works while one machine of three is down."""
 import contextlib
 import json
@@ -6,13 +5,15 @@ import re
 import shlex
 import subprocess
 
+import pytest
+
 from tests.harness.agent_process import AgentProcess
+from tests.harness.cluster import Cluster
 from tests.harness.paths import BIN
 from tests.harness.rest import claims, new_claim, operate, post, submit
 from tests.harness.waiting import PATIENCE, await_condition
 from tests.harness.watched import check_log
-from tests.integration.cases import run, skip_part
-from tests.integration.copies.sickness import Machines
+from tests.integration.copies.sickness import THREE_MACHINES, machines_of
 from tests.integration.postgres.outbox_relay import running
 from tests.integration.postgres.postgres_server import PROGRAMS, PostgresServer
 from tests.integration.shell.command_tree import Command
@@ -24,7 +25,7 @@ NEED_NO_CLUSTER = {"audit verify", "cert add", "cert init", "cert renew", "cert 
 class Operator:
     """Types commands with the addresses of all managers, the dead one first. It notes each failure and goes on."""
 
-    def __init__(self, cluster: Machines) -> None:
+    def __init__(self, cluster: Cluster) -> None:
         self.cluster = cluster
         self.failures: list[str] = []
         commands = Command(BIN / "baton", ["baton"]).all()
@@ -48,7 +49,7 @@ class Operator:
         return done.stdout.strip()
 
 
-def store_at_the_first_manager(cluster: Machines) -> dict[str, str]:
+def store_at_the_first_manager(cluster: Cluster) -> dict[str, str]:
     """Returns the ids of tasks in several states."""
     first = cluster.managers[0]
     cluster.baton("queue", "set", "held", "--on-uncertain", "hold")
@@ -176,10 +177,6 @@ def try_exchanges_and_users(operator: Operator) -> None:
 
 
 def try_archive(operator: Operator) -> None:
-    if not (PROGRAMS / "initdb").exists():
-        skip_part("`baton archive` needs PostgreSQL")
-        operator.tried |= {"archive", "outbox init", "outbox run"}
-        return
     with contextlib.closing(PostgresServer()) as server:
         server.create()
         server.start()
@@ -194,7 +191,7 @@ def try_archive(operator: Operator) -> None:
 
 def try_daemons(operator: Operator, shard: int) -> None:
     baton, cluster = operator.type, operator.cluster
-    for daemon in cluster.machines[1].daemons:
+    for daemon in machines_of(cluster)[1].daemons:
         baton(f"check live --http {daemon.http}")
         baton(f"check ready --http {daemon.http}")
     baton("audit status")
@@ -220,29 +217,28 @@ def try_daemons(operator: Operator, shard: int) -> None:
     baton("consume -q last -n 1 --wait 30s", "still works")
 
 
-def every_verb_works_while_one_machine_of_three_is_down() -> None:
-    with Machines() as cluster:
-        operator, dead = Operator(cluster), cluster.machines[0]
-        shard = cluster.shards.owned_by(dead.manager)
-        tasks = store_at_the_first_manager(cluster)
-        cluster.topics.run("create old --compact")
-        cluster.shards.await_ok()
-        cluster.baton("center", "transfer", dead.center.name)
-        dead.kill()
-        cluster.await_down(dead.manager)
-        try_queues(operator)
-        try_topic(operator, "old")
-        try_topic(operator, "new")
-        operator.type("topic create limited")
-        operator.type("topic set limited --keep-age 30d --yes")
-        try_tasks(operator, tasks)
-        try_agents(operator, tasks["script"])
-        try_schedules(operator)
-        try_exchanges_and_users(operator)
-        try_archive(operator)
-        try_daemons(operator, shard)
-        assert operator.verbs - operator.tried == NEED_NO_CLUSTER
-        assert not operator.failures, "\n".join(["", *operator.failures])
-
-
-run([], slow=[every_verb_works_while_one_machine_of_three_is_down])
+@pytest.mark.slow
+@pytest.mark.skipif(not (PROGRAMS / "initdb").exists(), reason="`baton archive` and `baton outbox` need PostgreSQL")
+@pytest.mark.cluster(**THREE_MACHINES)
+def test_every_verb_works_while_one_machine_of_three_is_down(cluster):
+    operator, dead = Operator(cluster), machines_of(cluster)[0]
+    shard = cluster.shards.owned_by(dead.manager)
+    tasks = store_at_the_first_manager(cluster)
+    cluster.topics.run("create old --compact")
+    cluster.shards.await_ok()
+    cluster.baton("center", "transfer", dead.center.name)
+    dead.kill()
+    cluster.await_down(dead.manager)
+    try_queues(operator)
+    try_topic(operator, "old")
+    try_topic(operator, "new")
+    operator.type("topic create limited")
+    operator.type("topic set limited --keep-age 30d --yes")
+    try_tasks(operator, tasks)
+    try_agents(operator, tasks["script"])
+    try_schedules(operator)
+    try_exchanges_and_users(operator)
+    try_archive(operator)
+    try_daemons(operator, shard)
+    assert operator.verbs - operator.tried == NEED_NO_CLUSTER
+    assert not operator.failures, "\n".join(["", *operator.failures])

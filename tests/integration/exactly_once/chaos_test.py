@@ -1,4 +1,3 @@
-#!/usr/bin/python3
 """Under `baton dev --chaos`, each door still completes each task once, and the handlers of running-once.md do what it says."""
 import contextlib
 import json
@@ -11,17 +10,15 @@ from collections import Counter
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-HERE = Path(__file__).resolve().parent
 from tests.harness.baton_judge import run_baton_judge
-from tests.harness.paths import BIN
+from tests.harness.paths import BIN, ROOT
 from tests.harness.rest import ask, post
 from tests.harness.waiting import PATIENCE, await_condition
 from tests.harness.watched import Watched, problems_in
 from tests.integration.amqp.doors import await_events, channel_at, publish
-from tests.integration.cases import run_cases
 from tests.integration.exactly_once.history import History
 
-PAGE = (HERE.parents[2] / "docs/guides/running-once.md").read_text()
+PAGE = (ROOT / "docs/guides/running-once.md").read_text()
 PAYLOADS = [f"p0-{number}" for number in range(60)]
 
 
@@ -111,7 +108,7 @@ def through_amqp(dev: Dev, queue: str) -> tuple[dict[str, str], list[dict]]:
     return {row["payload"]: row["id"] for row in rows}, rows
 
 
-def each_door_completes_each_task_once() -> None:
+def test_each_door_completes_each_task_once():
     with dev_with("--chaos", "delay=50ms, again=10%, cut=3%", "--chaos-seed", "7") as dev, ThreadPoolExecutor() as pool:
         doors = (through_frames, through_http, through_amqp)
         late = set()
@@ -145,14 +142,14 @@ def book_with(handler: str) -> tuple[int, set[str]]:
         return int(said.split()[-1]), set(dev.stop())
 
 
-def one_handler_books_twice_and_the_other_once_and_a_seed_hits_the_same_tasks() -> None:
+def test_one_handler_books_twice_and_the_other_once_and_a_seed_hits_the_same_tasks():
     with ThreadPoolExecutor() as pool:
         (too_many, hit), right = pool.map(book_with, ("twice", "once"))
     assert hit
     assert (too_many, right) == (20 + len(hit), (20, hit))
 
 
-def a_delay_reorders_deliveries() -> None:
+def test_a_delay_reorders_deliveries():
     with dev_with("--chaos", "delay=200ms") as dev:
         subprocess.run(dev.command("produce", "-q", "q"), input="\n".join(PAYLOADS), text=True, check=True, capture_output=True)
         got = subprocess.check_output(dev.command("consume", "-q", "q", "-j", "60", "-n", "60"), text=True).split()
@@ -160,7 +157,7 @@ def a_delay_reorders_deliveries() -> None:
         assert dev.stop() == {}
 
 
-def a_busy_door_answers_each_request_although_its_connection_is_cut() -> None:
+def test_a_busy_door_answers_each_request_although_its_connection_is_cut():
     with dev_with("--chaos", "cut=20%", "--managers", "1") as dev:
         for _ in range(300):
             assert ask(dev.http, "/api/v1/queues")[0] == 200
@@ -168,14 +165,9 @@ def a_busy_door_answers_each_request_although_its_connection_is_cut() -> None:
         assert re.search(r"connections cut: [1-9]", dev.said()), dev.said()
 
 
-def a_wrong_plan_is_refused_by_its_cause() -> None:
+def test_a_wrong_plan_is_refused_by_its_cause():
     for words, plan in (("such as 0.5%", "again=2"), ("0% to 20%", "cut=21%"), ("up to 2s", "delay=1h"), ("only once", "cut=1%,cut=2%"),
                         ("any of delay=", "agian=2%"), ("any of delay=", ","), ("such as 0.5%", "again=nan%"),
                         ("such as 0.5%", "again=0,5%"), ("commas between", "delay=50ms again=2%")):
         done = subprocess.run([BIN / "baton", "dev", "--chaos", plan], capture_output=True, text=True, timeout=PATIENCE)
         assert done.returncode == 2 and words in done.stderr, done
-
-
-run_cases([each_door_completes_each_task_once, one_handler_books_twice_and_the_other_once_and_a_seed_hits_the_same_tasks,
-           a_delay_reorders_deliveries, a_busy_door_answers_each_request_although_its_connection_is_cut,
-           a_wrong_plan_is_refused_by_its_cause])

@@ -1,4 +1,3 @@
-#!/usr/bin/python3
 """Nothing twice, nothing lost, while daemons and consumers die.
 
 A center and three managers as real processes. Producers push to any manager, consumers pull round-robin
@@ -24,7 +23,6 @@ import threading
 import time
 from pathlib import Path
 
-HERE = Path(__file__).resolve().parent
 from tests.harness.cluster import Cluster
 from tests.harness.network import enter_rig
 from tests.harness.waiting import await_condition
@@ -33,7 +31,7 @@ from tests.integration.exactly_once.agents import Agents
 from tests.integration.exactly_once.consumers import LEASE_SECONDS, QUEUE, Consumers
 from tests.integration.exactly_once.history import History
 from tests.integration.exactly_once.judgement import judge
-from tests.integration.exactly_once.machines import Machines
+from tests.integration.exactly_once.machines import partition, replace_disk, three_machines, time_lone_tasks
 
 # The judge asks for results, and the ledger keeps those of the last 100,000 tasks of a queue.
 TASKS_MAX = 90_000
@@ -125,12 +123,13 @@ class Sampler(threading.Thread):
 class Chaos(threading.Thread):
     """Every few seconds a daemon gets kill -9 or a pause longer than the lease, and comes back."""
 
-    def __init__(self, cluster, consumers, seed, period):
+    def __init__(self, cluster, consumers, seed, period, copies):
         super().__init__()
         self.cluster = cluster
         self.consumers = consumers
         self.rng = random.Random(f"{seed}-chaos")
         self.period = period
+        self.copies = copies
         self.stop = threading.Event()
         self.kills = 0
         self.pauses = 0
@@ -141,8 +140,7 @@ class Chaos(threading.Thread):
 
     def run(self):
         # In turns, so that even a short run has every kind.
-        faults = itertools.cycle([self._strike, self._partition, self._wipe, self._strike] if isinstance(self.cluster, Machines)
-                                 else [self._strike])
+        faults = itertools.cycle([self._strike, self._partition, self._wipe, self._strike] if self.copies else [self._strike])
         try:
             while not self.stop.wait(self.rng.uniform(0.5, 1.5) * self.period):
                 next(faults)()
@@ -172,17 +170,17 @@ class Chaos(threading.Thread):
             daemon.start()
 
     def _partition(self):
-        with self.cluster.partition(self.rng):
+        with partition(self.cluster, self.rng):
             self.partitions += 1
             self.stop.wait(LEASE_SECONDS * self.rng.uniform(0.3, 1.8))
 
     def _wipe(self):
         if self.wipes < WIPES_MAX:
-            self.cluster.replace_disk(self.rng)
+            replace_disk(self.cluster, self.rng)
             self.wipes += 1
 
     def _victims(self):
-        if not isinstance(self.cluster, Cluster) or len(self.cluster.centers) == 1:
+        if len(self.cluster.centers) == 1:
             return [self.rng.choice(self.cluster.daemons())]
         leader = self.cluster.group.leader()
         count = self.rng.randint(1, len(self.cluster.centers) // 2)
@@ -264,14 +262,14 @@ def main():
 
     began = time.monotonic()
     several = options.centers > 1
-    with (Machines(options.centers, options.round_trip, options.keep) if copies else
-          Cluster(centers=options.centers, keep=options.keep) if several else Cluster(keep=options.keep)) as cluster:
-        lone = cluster.time_lone_tasks() if copies else {}
+    with (three_machines(options.centers, options.round_trip, options.keep) if copies else
+          Cluster(centers=options.centers if several else None, keep=options.keep)) as cluster:
+        lone = {"round_trip_ms": options.round_trip, **time_lone_tasks(cluster)} if copies else {}
         began = time.monotonic() if copies else began
         history = History(Path(cluster.folder) / "history.jsonl")
         producers = Producers(cluster, history, options.producers, rate, seed)
         consumers = (Agents if options.agents else Consumers)(cluster, history, options.consumers, seed)
-        chaos = Chaos(cluster, consumers, seed, options.period)
+        chaos = Chaos(cluster, consumers, seed, options.period, copies)
         sampler = Sampler(cluster, history)
         producers.start()
         consumers.start()

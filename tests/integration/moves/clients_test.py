@@ -1,4 +1,3 @@
-#!/usr/bin/python3
 """Clients spread over the managers, and notice no manager that is drained, is full or gets a new shard."""
 import contextlib
 import itertools
@@ -6,7 +5,6 @@ import os
 import socket
 import struct
 import subprocess
-import sys
 import threading
 from collections.abc import Callable, Iterator
 from concurrent.futures import ThreadPoolExecutor
@@ -14,9 +12,9 @@ from pathlib import Path
 from unittest import mock
 
 import pika
+import pytest
 
-INTEGRATION = Path(__file__).resolve().parents[1]
-sys.path[:0] = [str(INTEGRATION / folder) for folder in ("amqp", "security", "topics", "../../packages/python")]
+from packages.python.baton_client import App
 from tests.harness.cluster import Cluster
 from tests.harness.crc32c import crc32c
 from tests.harness.daemon import Daemon, door_of, set_flag
@@ -29,9 +27,7 @@ from tests.harness.waiting import PATIENCE, await_condition
 from tests.harness.watched import Watched
 from tests.harness.worker import Worker
 from tests.integration.amqp.doors import channel_at, drain, publish
-from tests.integration.cases import run
 from tests.integration.copies.copies import NO_ROOM, check_refuses
-from baton_client import App
 
 CONFIRMED = "baton_produce_confirmed_total"
 
@@ -104,7 +100,8 @@ def fill_disk(manager: Daemon) -> None:
     manager.start().await_said("clients are forwarded")
 
 
-def one_address_is_enough_to_spread() -> None:
+@pytest.mark.cluster(managers=2, copies=1)
+def test_one_address_is_enough_to_spread(cluster):
     def by_program(*flags: str) -> None:
         cluster.baton("produce", "-q", "q", *flags, stdin="x\n", managers=first.address)
 
@@ -116,16 +113,15 @@ def one_address_is_enough_to_spread() -> None:
         for name in ("m2", "m1"):
             await_condition(lambda: storing(cluster, send) == {name}, PATIENCE, f"{name} gets a task")
 
-    with Cluster(managers=2, copies=1) as cluster:
-        first = cluster.managers[0]
-        await_both(lambda: by_program("--spread"))
-        await_both(lambda: by_python(True))
-        for send in (by_program, by_python):
-            with mock.patch.dict(os.environ, BATON_SPREAD="1"):
-                await_both(send)
-            assert storing(cluster, send) == {"m1"}
-        with mock.patch.dict(os.environ, BATON_SPREAD="yes"):
-            cluster.baton("queue", "ls", code=2)
+    first = cluster.managers[0]
+    await_both(lambda: by_program("--spread"))
+    await_both(lambda: by_python(True))
+    for send in (by_program, by_python):
+        with mock.patch.dict(os.environ, BATON_SPREAD="1"):
+            await_both(send)
+        assert storing(cluster, send) == {"m1"}
+    with mock.patch.dict(os.environ, BATON_SPREAD="yes"):
+        cluster.baton("queue", "ls", code=2)
 
 
 def check_clients_outlive_their_only_manager(cluster: Cluster) -> None:
@@ -146,17 +142,20 @@ def check_clients_outlive_their_only_manager(cluster: Cluster) -> None:
     assert [(row["attempt"], row["outcome"]) for row in worker.finish(0)[0]] == [(1, "done")]
 
 
-def clients_outlive_their_only_manager() -> None:
-    with Cluster(managers=2, copies=1, amqp=True) as cluster:
-        check_clients_outlive_their_only_manager(cluster)
+@pytest.mark.cluster(managers=2, copies=1, amqp=True)
+def test_clients_outlive_their_only_manager(cluster):
+    check_clients_outlive_their_only_manager(cluster)
 
 
-def clients_outlive_their_only_manager_with_three_copies() -> None:
-    with Cluster(managers=4, copies=3, amqp=True) as cluster:
-        check_clients_outlive_their_only_manager(cluster)
+@pytest.mark.slow
+@pytest.mark.cluster(managers=4, copies=3, amqp=True)
+def test_clients_outlive_their_only_manager_with_three_copies(cluster):
+    check_clients_outlive_their_only_manager(cluster)
 
 
-def agents_publishers_and_readers_outlive_their_only_manager() -> None:
+@pytest.mark.slow
+@pytest.mark.cluster(managers=2, copies=1)
+def test_agents_publishers_and_readers_outlive_their_only_manager(cluster):
     def spawn(name: str, *words: object) -> Watched:
         program = Watched(name, cluster.folder / f"{name}.log")
         with open(program.log.with_suffix(".out"), "wb") as out:
@@ -171,32 +170,34 @@ def agents_publishers_and_readers_outlive_their_only_manager() -> None:
         for program, text in ((reader, word), (events, task)):
             await_condition(lambda: text in program.log.with_suffix(".out").read_text(), PATIENCE, f"{program.name} prints {text}")
 
-    with Cluster(managers=2, copies=1) as cluster:
-        leaving = cluster.managers[0]
-        cluster.baton("topic", "create", "t")
-        spawn("agent", "agent", "--name", "a", "-q", "jobs", "--allow", "shell", "--work-dir", cluster.folder / "work")
-        publisher, reader = spawn("publisher", "topic", "publish", "t"), spawn("reader", "topic", "read", "t", "--follow")
-        events = spawn("events", "events", "--from", "1h", "--follow")
-        check_all_work("before")
-        cluster.baton("manager", "drain", leaving.name, "--wait")
-        remove_through_itself(cluster, leaving)
-        check_all_work("after")
+    leaving = cluster.managers[0]
+    cluster.baton("topic", "create", "t")
+    spawn("agent", "agent", "--name", "a", "-q", "jobs", "--allow", "shell", "--work-dir", cluster.folder / "work")
+    publisher, reader = spawn("publisher", "topic", "publish", "t"), spawn("reader", "topic", "read", "t", "--follow")
+    events = spawn("events", "events", "--from", "1h", "--follow")
+    check_all_work("before")
+    cluster.baton("manager", "drain", leaving.name, "--wait")
+    remove_through_itself(cluster, leaving)
+    check_all_work("after")
 
 
-def no_caller_notices_a_new_shard() -> None:
-    with Cluster(managers=4, copies=3, amqp=True) as cluster:
-        owner = cluster.managers[0]
-        with only(cluster, owner), Load(cluster, rate=100), busy_doors(owner) as await_progress:
-            for _ in range(10):
-                cluster.baton("manager", "drain", owner.name)
-                cluster.baton("manager", "drain", owner.name, "--cancel")
-                await_ready(owner)
-                await_condition(lambda: owner.name in storing(cluster, await_progress), PATIENCE, "it stores tasks again")
+@pytest.mark.slow
+@pytest.mark.cluster(managers=4, copies=3, amqp=True)
+def test_no_caller_notices_a_new_shard(cluster):
+    owner = cluster.managers[0]
+    with only(cluster, owner), Load(cluster, rate=100), busy_doors(owner) as await_progress:
+        for _ in range(10):
+            cluster.baton("manager", "drain", owner.name)
+            cluster.baton("manager", "drain", owner.name, "--cancel")
+            await_ready(owner)
+            await_condition(lambda: owner.name in storing(cluster, await_progress), PATIENCE, "it stores tasks again")
 
 
-def clients_of_earlier_releases_work_through_a_drained_manager() -> None:
+@pytest.mark.slow
+@pytest.mark.cluster(managers=4, copies=3)
+def test_clients_of_earlier_releases_work_through_a_drained_manager(cluster):
     releases = {release: programs_of(release) for release in ("0.1.0", "0.2.0", "0.3.0")}
-    with Cluster(managers=4, copies=3) as cluster, only(cluster, leaving := cluster.managers[0]), contextlib.ExitStack() as stack:
+    with only(cluster, leaving := cluster.managers[0]), contextlib.ExitStack() as stack:
         before = stack.enter_context(Load(cluster, rate=100, programs=releases["0.3.0"]))
         cluster.baton("manager", "drain", leaving.name, "--wait")
         before.await_progress()
@@ -204,28 +205,30 @@ def clients_of_earlier_releases_work_through_a_drained_manager() -> None:
             stack.enter_context(Load(cluster, f"of-{release}", rate=100, programs=programs))
 
 
-def a_full_manager_has_another_serve_its_clients() -> None:
-    with Cluster(managers=2, copies=1, amqp=True) as cluster:
-        full, other = cluster.managers
-        fill_disk(full)
-        with busy_doors(full):
-            assert storing(cluster, lambda: cluster.shards.fill(full, "large", 10)) == {other.name}
-            assert len(cluster.consume("large", 50, "-j", 50, managers=full.address)) == 50
-        other.kill()
-        full.await_said("clients are no longer forwarded")
-        check_refuses(full)
+@pytest.mark.slow
+@pytest.mark.cluster(managers=2, copies=1, amqp=True)
+def test_a_full_manager_has_another_serve_its_clients(cluster):
+    full, other = cluster.managers
+    fill_disk(full)
+    with busy_doors(full):
+        assert storing(cluster, lambda: cluster.shards.fill(full, "large", 10)) == {other.name}
+        assert len(cluster.consume("large", 50, "-j", 50, managers=full.address)) == 50
+    other.kill()
+    full.await_said("clients are no longer forwarded")
+    check_refuses(full)
 
 
-def a_shard_whose_copies_all_have_room_is_preferred() -> None:
-    with Cluster(managers=5, copies=3) as cluster:
-        cluster.shards.await_even()
-        full = cluster.managers[-1]
-        fill_disk(full)
+@pytest.mark.slow
+@pytest.mark.cluster(managers=5, copies=3)
+def test_a_shard_whose_copies_all_have_room_is_preferred(cluster):
+    cluster.shards.await_even()
+    full = cluster.managers[-1]
+    fill_disk(full)
 
-        def is_stored_well(manager: Daemon) -> bool:
-            roomy = {row["owner"] for row in cluster.shards.rows().values() if full.name not in copies_of(row) and not row["sealed"]}
-            return storing(cluster, lambda: submit(manager, "q")) <= roomy
-        await_condition(lambda: all(map(is_stored_well, cluster.managers)), PATIENCE, "no task goes to a shard with a full copy")
+    def is_stored_well(manager: Daemon) -> bool:
+        roomy = {row["owner"] for row in cluster.shards.rows().values() if full.name not in copies_of(row) and not row["sealed"]}
+        return storing(cluster, lambda: submit(manager, "q")) <= roomy
+    await_condition(lambda: all(map(is_stored_well, cluster.managers)), PATIENCE, "no task goes to a shard with a full copy")
 
 
 def answer_to_forwarded_hello(manager: Daemon, tls_dir: Path) -> bytes:
@@ -238,26 +241,20 @@ def answer_to_forwarded_hello(manager: Daemon, tls_dir: Path) -> bytes:
         return link.recv(4096)
 
 
-def a_forwarded_client_keeps_its_user_and_rights() -> None:
-    with Cluster(managers=2, tls=True, amqp=True) as cluster:
-        full, other = cluster.managers
-        secret = cluster.security.add_user("ann", "produce,consume,operate:own*")
-        fill_disk(full)
-        task = cluster.security.run_as("ann", "produce", "-q", "own", stdin="x\n", managers=full.address).split()[0]
-        assert "ann" in cluster.baton("task", "history", task)
-        assert "user 'ann' may not" in cluster.security.run_as("ann", "produce", "-q", "other", stdin="x\n", managers=full.address, code=7)
-        assert storing(cluster, lambda: submit(full, "other")) == {other.name}
-        host, port = door_of(full).split(":")
-        with channel_at(pika.ConnectionParameters(host, int(port), credentials=pika.PlainCredentials("ann", secret),
-                                                  ssl_options=pika.SSLOptions(context_of(cluster.security.trust_only()), host))) as channel:
-            channel.queue_declare("own.amqp")
-            publish(channel, "own.amqp", "m")
-            assert await_condition(lambda: drain(channel, "own.amqp"), PATIENCE, "it is delivered") == ["m"]
-        for tls_dir in (cluster.security.trust_only(), cluster.security.admin):
-            assert b"needs the certificate of baton://baton/manager/m1" in answer_to_forwarded_hello(other, tls_dir)
-
-
-run([one_address_is_enough_to_spread, clients_outlive_their_only_manager, a_forwarded_client_keeps_its_user_and_rights],
-    slow=[clients_outlive_their_only_manager_with_three_copies, agents_publishers_and_readers_outlive_their_only_manager,
-          no_caller_notices_a_new_shard, a_full_manager_has_another_serve_its_clients, a_shard_whose_copies_all_have_room_is_preferred,
-          clients_of_earlier_releases_work_through_a_drained_manager])
+@pytest.mark.cluster(managers=2, tls=True, amqp=True)
+def test_a_forwarded_client_keeps_its_user_and_rights(cluster):
+    full, other = cluster.managers
+    secret = cluster.security.add_user("ann", "produce,consume,operate:own*")
+    fill_disk(full)
+    task = cluster.security.run_as("ann", "produce", "-q", "own", stdin="x\n", managers=full.address).split()[0]
+    assert "ann" in cluster.baton("task", "history", task)
+    assert "user 'ann' may not" in cluster.security.run_as("ann", "produce", "-q", "other", stdin="x\n", managers=full.address, code=7)
+    assert storing(cluster, lambda: submit(full, "other")) == {other.name}
+    host, port = door_of(full).split(":")
+    with channel_at(pika.ConnectionParameters(host, int(port), credentials=pika.PlainCredentials("ann", secret),
+                                              ssl_options=pika.SSLOptions(context_of(cluster.security.trust_only()), host))) as channel:
+        channel.queue_declare("own.amqp")
+        publish(channel, "own.amqp", "m")
+        assert await_condition(lambda: drain(channel, "own.amqp"), PATIENCE, "it is delivered") == ["m"]
+    for tls_dir in (cluster.security.trust_only(), cluster.security.admin):
+        assert b"needs the certificate of baton://baton/manager/m1" in answer_to_forwarded_hello(other, tls_dir)

@@ -1,6 +1,7 @@
-#!/usr/bin/python3
 """A drained manager's tasks, results, logs and topics live on at the others."""
 import shutil
+
+import pytest
 
 from tests.harness.agent_process import AgentProcess
 from tests.harness.cluster import Cluster
@@ -9,7 +10,6 @@ from tests.harness.load import Load
 from tests.harness.rest import ask, await_ready, new_claim, operate, submit
 from tests.harness.shards import ShardRows, copies_of, held_by
 from tests.harness.waiting import PATIENCE, await_condition
-from tests.integration.cases import run
 from tests.integration.copies.copies import await_stored
 from tests.integration.moves.moves import check_no_error_logged, drain, listed
 
@@ -60,15 +60,17 @@ def leaves_nothing_behind(replicas: int) -> None:
         cluster.stop_and_verify()
 
 
-def a_drain_of_single_copies_leaves_nothing_behind() -> None:
+def test_a_drain_of_single_copies_leaves_nothing_behind():
     leaves_nothing_behind(1)
 
 
-def a_drain_of_one_of_three_copies_leaves_nothing_behind() -> None:
+@pytest.mark.slow
+def test_a_drain_of_one_of_three_copies_leaves_nothing_behind():
     leaves_nothing_behind(3)
 
 
-def after_a_cancel_the_manager_has_a_new_shard_and_can_get_its_old_one_back() -> None:
+@pytest.mark.slow
+def test_after_a_cancel_the_manager_has_a_new_shard_and_can_get_its_old_one_back():
     for replicas in (1, 3):
         with Cluster(managers=replicas + 1, copies=replicas) as cluster:
             first, second = cluster.managers[:2]
@@ -87,72 +89,68 @@ def after_a_cancel_the_manager_has_a_new_shard_and_can_get_its_old_one_back() ->
             check_no_error_logged(cluster)
 
 
-def a_manager_that_is_down_is_drained_when_it_returns() -> None:
-    with Cluster(managers=2, copies=1) as cluster:
-        leaving = cluster.managers[0]
-        tasks = submit(leaving, "q", "a survivor")
-        cluster.shards.churn(leaving, 10)
-        await_stored("a survivor", leaving, folder="store")
-        leaving.kill()
-        cluster.await_down(leaving)
-        cluster.baton("manager", "drain", leaving.name)
-        assert listed(cluster, leaving)["drain"] == "draining"
-        leaving.start()
-        drain(cluster, leaving)
-        remove_drained(cluster, leaving)
-        cluster.check_delivers("q", tasks)
-        check_no_error_logged(cluster)
+@pytest.mark.slow
+@pytest.mark.cluster(managers=2, copies=1)
+def test_a_manager_that_is_down_is_drained_when_it_returns(cluster):
+    leaving = cluster.managers[0]
+    tasks = submit(leaving, "q", "a survivor")
+    cluster.shards.churn(leaving, 10)
+    await_stored("a survivor", leaving, folder="store")
+    leaving.kill()
+    cluster.await_down(leaving)
+    cluster.baton("manager", "drain", leaving.name)
+    assert listed(cluster, leaving)["drain"] == "draining"
+    leaving.start()
+    drain(cluster, leaving)
+    remove_drained(cluster, leaving)
+    cluster.check_delivers("q", tasks)
+    check_no_error_logged(cluster)
 
 
-def the_rate_holds_back_a_move_both_by_raft_and_by_transfer() -> None:
-    for megabytes in (3, 6):  # The second has a closed stretch.
-        with Cluster(managers=2, copies=1, manager_arguments=["--move-rate", "1KiB"]) as cluster:
-            source, target = cluster.managers
-            shard = cluster.shards.owned_by(source)
-            for _ in range(megabytes):
-                cluster.shards.fill(source, "q", 1)
-            cluster.baton("manager", "drain", source.name)
-            cluster.shards.await_rows(lambda shards: int(copies_of(shards[shard], "bytes").get(target.name, 0)), "the move has begun")
-            with Load(cluster) as load:
-                load.await_progress(400)
-            assert int(copies_of(cluster.shards.rows()[shard], "bytes")[target.name]) < 2_500_000
-            source.arguments[-1] = "4MiB"
-            source.restart()
-            drain(cluster, source)
-            assert len(cluster.consume("q", 5 * megabytes)) == 5 * megabytes
+@pytest.mark.slow
+@pytest.mark.parametrize("megabytes", (3, 6))  # The second has a closed stretch.
+@pytest.mark.cluster(managers=2, copies=1, manager_arguments=["--move-rate", "1KiB"])
+def test_the_rate_holds_back_a_move_both_by_raft_and_by_transfer(cluster, megabytes):
+    source, target = cluster.managers
+    shard = cluster.shards.owned_by(source)
+    for _ in range(megabytes):
+        cluster.shards.fill(source, "q", 1)
+    cluster.baton("manager", "drain", source.name)
+    cluster.shards.await_rows(lambda shards: int(copies_of(shards[shard], "bytes").get(target.name, 0)), "the move has begun")
+    with Load(cluster) as load:
+        load.await_progress(400)
+    assert int(copies_of(cluster.shards.rows()[shard], "bytes")[target.name]) < 2_500_000
+    source.arguments[-1] = "4MiB"
+    source.restart()
+    drain(cluster, source)
+    assert len(cluster.consume("q", 5 * megabytes)) == 5 * megabytes
 
 
-def a_ledger_from_before_the_drain_finds_the_moved_shard() -> None:
-    with Cluster(managers=2, copies=1) as cluster:
-        source, target = cluster.managers
-        center, older = cluster.center, cluster.folder / "older"
-        shard = cluster.shards.owned_by(source)
-        tasks = submit(source, "q", "known")
-        cluster.await_known("q", 1)
-        center.terminate()
-        shutil.copytree(center.data, older)
-        cluster.start()
-        tasks |= submit(source, "q", "unknown")
-        drain(cluster, source)
-        await_condition(lambda: f"copy deleted shard={shard}" in source.said(), PATIENCE, "the source has deleted it")
-        for daemon in (source, target, center):
-            daemon.terminate()
-        shutil.rmtree(center.data)
-        older.rename(center.data)
-        center.arguments.append("--restored=2")
+@pytest.mark.slow
+@pytest.mark.cluster(managers=2, copies=1)
+def test_a_ledger_from_before_the_drain_finds_the_moved_shard(cluster):
+    source, target = cluster.managers
+    center, older = cluster.center, cluster.folder / "older"
+    shard = cluster.shards.owned_by(source)
+    tasks = submit(source, "q", "known")
+    cluster.await_known("q", 1)
+    center.terminate()
+    shutil.copytree(center.data, older)
+    cluster.start()
+    tasks |= submit(source, "q", "unknown")
+    drain(cluster, source)
+    await_condition(lambda: f"copy deleted shard={shard}" in source.said(), PATIENCE, "the source has deleted it")
+    for daemon in (source, target, center):
+        daemon.terminate()
+    shutil.rmtree(center.data)
+    older.rename(center.data)
+    center.arguments.append("--restored=2")
 
-        start(center, source)
-        await_ready(source)
-        cluster.shards.await_state(shard, "unavailable")
-        cluster.start()
+    start(center, source)
+    await_ready(source)
+    cluster.shards.await_state(shard, "unavailable")
+    cluster.start()
 
-        assert set(copies_of(cluster.shards.rows()[shard])) == {target.name}
-        cluster.check_delivers("q", tasks)
-        assert cluster.rows("center", "status")[0]["replicas"] == 1
-
-
-run([a_drain_of_single_copies_leaves_nothing_behind],
-    slow=[a_drain_of_one_of_three_copies_leaves_nothing_behind,
-          after_a_cancel_the_manager_has_a_new_shard_and_can_get_its_old_one_back,
-          a_manager_that_is_down_is_drained_when_it_returns, the_rate_holds_back_a_move_both_by_raft_and_by_transfer,
-          a_ledger_from_before_the_drain_finds_the_moved_shard])
+    assert set(copies_of(cluster.shards.rows()[shard])) == {target.name}
+    cluster.check_delivers("q", tasks)
+    assert cluster.rows("center", "status")[0]["replicas"] == 1

@@ -1,5 +1,4 @@
-#!/usr/bin/python3
-"""The run of scripts/soak_moves.sh. Machine N has the manager mN, and three of the machines also have the center cN."""
+"""The run of scripts/dev soak-moves. Machine N has the manager mN, and three of the machines also have the center cN."""
 import argparse
 import itertools
 import json
@@ -43,7 +42,8 @@ class Soak:
     def grow(self) -> None:
         new = self._add_manager()
         self._back_up_and_restore()
-        self.cluster.shards.await_rows(lambda shards: any(new.name in copies_of(row) and row["owner"] != new.name for row in shards.values()),
+        self.cluster.shards.await_rows(lambda shards: any(new.name in copies_of(row) and row["owner"] != new.name
+                                                          for row in shards.values()),
                                   f"{new.name} has taken over a copy", MOVES_END_WITHIN)
 
     def drain(self) -> None:
@@ -135,7 +135,7 @@ class Soak:
 
 
 def main() -> None:
-    parser = argparse.ArgumentParser("scripts/soak_moves.sh")
+    parser = argparse.ArgumentParser("scripts/dev soak-moves")
     parser.add_argument("--minutes", type=float, default=30)
     parser.add_argument("--rate", type=int, default=200)
     parser.add_argument("--keep", action="store_true")

@@ -1,4 +1,3 @@
-#!/usr/bin/python3
 """The commands that make, fill and read topics. The cases share one cluster, and each has topics of its own."""
 import json
 import os
@@ -7,17 +6,19 @@ import subprocess
 from concurrent.futures import ThreadPoolExecutor
 from datetime import datetime, timedelta
 
-from tests.harness.cluster import Cluster
+import pytest
+
 from tests.harness.paths import BIN
 from tests.harness.shards import copies_of
 from tests.harness.topics import check_numbers, column, span
 from tests.harness.waiting import PATIENCE, await_condition
-from tests.integration.cases import run_on
+
+pytestmark = pytest.mark.cluster(copies=3, shared=True)
 
 SUBJECTS = ["orders.eu.paid", "orders.us.paid", "orders.eu.north.paid", "orders", "", "users.eu.new"]
 
 
-def a_topic_is_created_listed_changed_and_removed() -> None:
+def test_a_topic_is_created_listed_changed_and_removed(cluster):
     for _ in range(2):
         cluster.topics.run("create kept --keep-age 7d --keep-bytes 1GiB")
     cluster.topics.check_refused("create kept --compact", 4, "exists, with other settings")
@@ -36,11 +37,11 @@ def a_topic_is_created_listed_changed_and_removed() -> None:
     assert cluster.topics.show("kept")["shard"] < old["shard"]
 
 
-def any_manager_takes_events_and_offsets_have_no_gaps() -> None:
+def test_any_manager_takes_events_and_offsets_have_no_gaps(cluster):
     cluster.topics.run("create shared")
     with ThreadPoolExecutor() as pool:
-        offsets = list(pool.map(lambda door: cluster.topics.publish("shared", [f"{door.name} {n}" for n in range(1500)], managers=door.address),
-                                cluster.managers))
+        offsets = list(pool.map(lambda door: cluster.topics.publish("shared", [f"{door.name} {n}" for n in range(1500)],
+                                                                    managers=door.address), cluster.managers))
     assert offsets == [sorted(some) for some in offsets]
     wanted = sorted((offset, f"{door.name} {n}") for door, some in zip(cluster.managers, offsets) for n, offset in enumerate(some))
     assert [offset for offset, _ in wanted] == span(1, 4500)
@@ -48,7 +49,8 @@ def any_manager_takes_events_and_offsets_have_no_gaps() -> None:
     assert column(cluster.topics.read("shared", managers=follower.address), "offset", "payload") == wanted
 
 
-def input_is_read_as_produce_reads_it() -> None:
+@pytest.mark.slow
+def test_input_is_read_as_produce_reads_it(cluster):
     cluster.topics.run("create input")
     text, binary = "Zoë\r\n\r\nno line end", bytes(range(256))
     files = {"windows.txt": text.encode("utf-8-sig"), "notepad.txt": text.encode("utf-16"), "binary": binary}
@@ -57,7 +59,8 @@ def input_is_read_as_produce_reads_it() -> None:
         (cluster.folder / name).write_bytes(content)
     assert cluster.topics.run("publish input", windows, "-", notepad, stdin="piped\n").split() == list("1234567")
     assert cluster.topics.run("publish input --file-per-event --subject a.b --entity e", whole) == "8\n"
-    printed, said = cluster.topics.outputs("publish input --json-lines", stdin=b'{"payload": "good"}\n\n{"paylod": 1}\n{"payload": "x"}', code=8)
+    printed, said = cluster.topics.outputs("publish input --json-lines",
+                                           stdin=b'{"payload": "good"}\n\n{"paylod": 1}\n{"payload": "x"}', code=8)
     assert printed == b"9\n" and "line 3" in said, (printed, said)
     lines = text.split("\r\n")
     assert column(events := cluster.topics.read("input"), "payload") == [*lines, "piped", *lines, None, "good"]
@@ -67,7 +70,7 @@ def input_is_read_as_produce_reads_it() -> None:
     assert column(cluster.topics.read("copy"), *fields) == column(events, *fields)
 
 
-def a_reader_chooses_by_start_pattern_and_count() -> None:
+def test_a_reader_chooses_by_start_pattern_and_count(cluster):
     cluster.topics.run("create orders")
     cluster.topics.publish("orders", [{"subject": subject, "payload": "x"} for subject in SUBJECTS])
     later = datetime.fromisoformat(cluster.topics.read("orders")[-1]["time"]) + timedelta(milliseconds=1)
@@ -82,7 +85,8 @@ def a_reader_chooses_by_start_pattern_and_count() -> None:
     assert follower.finish() == ["9\tnew\t\tlive"]
 
 
-def the_newest_value_is_found_among_many_recent_entities() -> None:
+@pytest.mark.slow
+def test_the_newest_value_is_found_among_many_recent_entities(cluster):
     """The leader keeps them in parts of 16,384."""
     cluster.topics.run("create crowd --compact")
     cluster.topics.publish("crowd", ({"entity": str(number % 16_400), "payload": str(number)} for number in range(16_402)))
@@ -90,7 +94,7 @@ def the_newest_value_is_found_among_many_recent_entities() -> None:
     cluster.topics.run("remove crowd --yes")
 
 
-def an_entity_topic_has_the_newest_value_of_each_entity() -> None:
+def test_an_entity_topic_has_the_newest_value_of_each_entity(cluster):
     cluster.topics.run("create prices --compact")
     cluster.topics.publish("prices", [{"entity": entity, "payload": price} for entity, price in zip("abca", ["1", "2", "", "4"])])
     assert cluster.topics.run("get prices a --raw") == "4"
@@ -106,7 +110,8 @@ def an_entity_topic_has_the_newest_value_of_each_entity() -> None:
     assert late.finish() == ["3\t\tc\t", "5\t\ta\t5", "6\t\tb", "7\t\tb\tback"]
 
 
-def of_writers_that_have_read_the_same_value_one_wins() -> None:
+@pytest.mark.slow
+def test_of_writers_that_have_read_the_same_value_one_wins(cluster):
     cluster.topics.run("create counter --compact")
     cluster.topics.publish("counter --entity n", [0])
     for offset in span(1, 10):
@@ -119,7 +124,8 @@ def of_writers_that_have_read_the_same_value_one_wins() -> None:
         assert cluster.topics.run("get counter n --raw", managers=cluster.others(winner)[0].address) == winner.name
 
 
-def what_makes_no_sense_is_refused_with_its_reason() -> None:
+@pytest.mark.slow
+def test_what_makes_no_sense_is_refused_with_its_reason(cluster):
     cluster.topics.run("create plain")
     cluster.topics.run("create things --compact")
     for words, code, reason in (
@@ -144,7 +150,8 @@ def what_makes_no_sense_is_refused_with_its_reason() -> None:
     assert [cluster.topics.show(topic)["end"] for topic in ("plain", "things")] == [1, 1]
 
 
-def a_reader_that_is_stuck_delays_nobody_and_one_of_a_removed_topic_ends() -> None:
+@pytest.mark.slow
+def test_a_reader_that_is_stuck_delays_nobody_and_one_of_a_removed_topic_ends(cluster):
     cluster.topics.run("create wide")
     with subprocess.Popen(cluster.command("topic", "read", "wide", "-f"), stdout=subprocess.PIPE, stderr=subprocess.DEVNULL) as stuck:
         try:
@@ -157,14 +164,16 @@ def a_reader_that_is_stuck_delays_nobody_and_one_of_a_removed_topic_ends() -> No
             stuck.kill()
 
 
-def a_pattern_of_many_wildcards_is_answered_in_time() -> None:
+@pytest.mark.slow
+def test_a_pattern_of_many_wildcards_is_answered_in_time(cluster):
     cluster.topics.run("create deep")
     cluster.topics.publish("deep --subject " + ".".join("a" * 100), span(1, 2000))
     assert cluster.topics.read("deep --match " + "#.a." * 45 + "b") == []
     check_numbers(cluster.topics.read("deep --match " + "#.a." * 45 + "a"), 1, 2000)
 
 
-def a_start_within_the_kept_age_has_missed_nothing() -> None:
+@pytest.mark.slow
+def test_a_start_within_the_kept_age_has_missed_nothing(cluster):
     cluster.topics.run("create aged --keep-age 2s")
     cluster.topics.publish("aged", "abc")
     cluster.topics.await_topic("aged", first=4)
@@ -175,7 +184,8 @@ def a_start_within_the_kept_age_has_missed_nothing() -> None:
         cluster.topics.await_subscription("aged", queue, position=4, lost=lost)
 
 
-def readers_add_nothing_to_a_topic() -> None:
+@pytest.mark.slow
+def test_readers_add_nothing_to_a_topic(cluster):
     cluster.topics.run("create quiet --compact")
     cluster.topics.publish("quiet --entity e", ["x"])
     await_condition(lambda: cluster.topics.show("quiet")["bytes"] < 200, PATIENCE, "the stretch that gathered the copies is collected")
@@ -185,7 +195,8 @@ def readers_add_nothing_to_a_topic() -> None:
     assert cluster.topics.show("quiet")["bytes"] == before
 
 
-def the_advice_after_an_invalid_line_publishes_the_rest() -> None:
+@pytest.mark.slow
+def test_the_advice_after_an_invalid_line_publishes_the_rest(cluster):
     cluster.topics.run("create mended")
     lines = '{"payload": "1"}\n{"payload": "2"}\n{"payload": "3"}\n'
     (file := cluster.folder / "my events.jsonl").write_text(lines.replace('"2"', "2"))
@@ -196,11 +207,11 @@ def the_advice_after_an_invalid_line_publishes_the_rest() -> None:
     check_numbers(cluster.topics.read("mended"), 1, 3)
 
 
-def a_reader_keeps_a_short_timeout() -> None:
+def test_a_reader_keeps_a_short_timeout(cluster):
     cluster.topics.check_refused("read t --timeout 200ms", 5, "could not be read within --timeout", managers=cluster.free_address())
 
 
-def retention_drops_the_oldest_events_and_a_reader_is_told_how_many() -> None:
+def test_retention_drops_the_oldest_events_and_a_reader_is_told_how_many(cluster):
     cluster.topics.run("create small --keep-bytes 10KiB")
     cluster.topics.publish("small", [f"{number:1000}" for number in span(1, 100)])
     await_condition(lambda: cluster.topics.show("small")["first"] > 85, PATIENCE, "the oldest are dropped")
@@ -212,20 +223,9 @@ def retention_drops_the_oldest_events_and_a_reader_is_told_how_many() -> None:
     assert f"{offsets[0] - 1} events are gone" in cluster.topics.outputs("read small --from 1h")[1]
 
 
-def the_first_list_of_a_manager_waits_for_the_leader() -> None:
+@pytest.mark.slow
+def test_the_first_list_of_a_manager_waits_for_the_leader(cluster):
     cluster.topics.run("create listed")
     manager = cluster.others(cluster.topics.leader_of("listed"))[0].restart()
     rows = cluster.rows("topic", "ls", managers=manager.address)
     assert [row["state"] for row in rows if row["name"] == "listed"] in (["ok"], ["degraded"]), rows
-
-
-with Cluster(copies=3) as cluster:
-    run_on(cluster, 
-        [a_topic_is_created_listed_changed_and_removed, any_manager_takes_events_and_offsets_have_no_gaps,
-         a_reader_chooses_by_start_pattern_and_count, an_entity_topic_has_the_newest_value_of_each_entity,
-         retention_drops_the_oldest_events_and_a_reader_is_told_how_many, a_reader_keeps_a_short_timeout],
-        slow=[input_is_read_as_produce_reads_it, of_writers_that_have_read_the_same_value_one_wins,
-              what_makes_no_sense_is_refused_with_its_reason, a_reader_that_is_stuck_delays_nobody_and_one_of_a_removed_topic_ends,
-              a_pattern_of_many_wildcards_is_answered_in_time, a_start_within_the_kept_age_has_missed_nothing,
-              the_advice_after_an_invalid_line_publishes_the_rest, readers_add_nothing_to_a_topic,
-              the_first_list_of_a_manager_waits_for_the_leader, the_newest_value_is_found_among_many_recent_entities])

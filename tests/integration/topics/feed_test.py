@@ -1,15 +1,16 @@
-#!/usr/bin/python3
 """The tasks of a subscription in `task explain`, the event feed and the PostgreSQL archive."""
 from contextlib import closing
 
-from tests.harness.cluster import Cluster
+import pytest
+
 from tests.harness.topics import column
-from tests.integration.cases import run
 from tests.integration.postgres.postgres_server import PostgresServer
 
 
-def tasks_of_events_are_explained_told_and_archived_like_others() -> None:
-    with Cluster(copies=3) as cluster, closing(PostgresServer()) as server:
+@pytest.mark.slow
+@pytest.mark.cluster(copies=3)
+def test_tasks_of_events_are_explained_told_and_archived_like_others(cluster):
+    with closing(PostgresServer()) as server:
         cluster.topics.run("create t --compact")
         cluster.topics.run("subscribe t -q q --match user.*")
         cluster.topics.publish("t --entity ann", [{"subject": "user.new", "payload": "Ann"}, {"subject": "other", "payload": "unheard"},
@@ -36,6 +37,3 @@ def tasks_of_events_are_explained_told_and_archived_like_others() -> None:
                            "WHERE created_at <= ended_at ORDER BY created_at, task") == [
             (value, "q", "user.new", "t@1", "done", "Ann"), (tombstone, "q", "user.gone", "t@3 deleted", "cancelled", None),
             (again, "q", "user.gone", "t@3 deleted", "done", None)]
-
-
-run([], slow=[tasks_of_events_are_explained_told_and_archived_like_others])

@@ -1,4 +1,3 @@
-#!/usr/bin/python3
 """docs/examples/ratings does what its page says, also while leaders die and the sink is wiped."""
 import contextlib
 import json
@@ -12,13 +11,14 @@ import subprocess
 from collections import defaultdict
 from collections.abc import Iterator
 
+import pytest
+
 from tests.harness.background import Background
 from tests.harness.cluster import Cluster
 from tests.harness.paths import BIN, INTEGRATION
 from tests.harness.topics import span
 from tests.harness.waiting import PATIENCE, await_condition
 from tests.harness.watched import Watched
-from tests.integration.cases import run
 from tests.integration.centers.manual import block_below
 from tests.integration.operations.operator_tools import program
 
@@ -110,14 +110,15 @@ def rate_through_mishaps(story: Story, victims: list[str], count: int) -> None:
     assert list(map(int, publisher.finish())) == span(before + 1, len(story.ratings))
 
 
-def the_means_are_right_after_the_leader_was_killed_and_the_sink_wiped() -> None:
+def test_the_means_are_right_after_the_leader_was_killed_and_the_sink_wiped():
     with told() as story:
         rate_through_mishaps(story, ["ratings"], 5)
         story.cluster.topics.run("delete means Alien")
         await_condition(lambda: "Alien" not in (story.stored() or ["Alien"]), PATIENCE, "the sink has deleted the film")
 
 
-def no_rating_counts_twice_when_handlers_die_and_all_ratings_are_replayed() -> None:
+@pytest.mark.slow
+def test_no_rating_counts_twice_when_handlers_die_and_all_ratings_are_replayed():
     with told() as story:
         story.cluster.baton("queue", "set", "to-mean", "--max-attempts", 100)
         rate_through_mishaps(story, ["ratings", "means"] * 2, 15)
@@ -130,7 +131,3 @@ def no_rating_counts_twice_when_handlers_die_and_all_ratings_are_replayed() -> N
         story.cluster.topics.run("seek ratings -q to-mean --to first")
         story.check_means()
         story.cluster.stop_and_verify()
-
-
-run([the_means_are_right_after_the_leader_was_killed_and_the_sink_wiped],
-    slow=[no_rating_counts_twice_when_handlers_die_and_all_ratings_are_replayed])

@@ -1,9 +1,10 @@
-#!/usr/bin/python3
 """Rights are given on topics as on queues, and a subscription needs them on both."""
 import json
 
-from tests.harness.cluster import Cluster
-from tests.integration.cases import run
+import pytest
+
+
+pytestmark = pytest.mark.cluster(managers=2, tls=True)
 
 DENIED, HIDDEN = 7, 3
 # The rights of which each command needs one, as docs/reference/security.md gives them.
@@ -11,12 +12,19 @@ NEEDS = {"publish {} --entity e": "produce", "delete {} gone": "produce", "read 
          "show {}": "look consume operate", "create {} --compact": "operate", "set {} --keep-age 0": "operate"}
 
 
-def topic(user: str, words: str, code: int = 0) -> str:
-    """Asks the manager that does not lead own.t, which must check what it forwards."""
-    return cluster.security.run_as(user, "topic", *words.split(), code=code, stdin="x", managers=door)
+@pytest.fixture
+def topic(cluster):
+    """A function that runs `baton topic` as a user. It asks the manager that does not lead own.t, which must check what it forwards."""
+    for name in ("own.t", "other.t"):
+        cluster.baton("topic", "create", name, "--compact")
+    cluster.baton("topic", "publish", "own.t", "--entity", "e", stdin="x")
+    leader = cluster.rows("topic", "show", "own.t")[0]["leader"]
+    door = next(manager.address for manager in cluster.managers if manager.name != leader)
+    return lambda user, words, code=0: cluster.security.run_as(user, "topic", *words.split(), code=code, stdin="x", managers=door)
 
 
-def a_subscription_needs_rights_on_the_topic_and_on_the_queue() -> None:
+@pytest.mark.slow
+def test_a_subscription_needs_rights_on_the_topic_and_on_the_queue(cluster, topic):
     cluster.security.add_user("both", "consume:own.t", "produce:q", "operate:q")
     cluster.security.add_user("no-topic", "produce:*", "operate:*")
     assert "consume" in topic("no-topic", "subscribe own.t -q q", DENIED)
@@ -29,7 +37,8 @@ def a_subscription_needs_rights_on_the_topic_and_on_the_queue() -> None:
     topic("both", "unsubscribe own.t -q q")
 
 
-def each_command_needs_its_right_and_foreign_topics_are_hidden() -> None:
+@pytest.mark.slow
+def test_each_command_needs_its_right_and_foreign_topics_are_hidden(cluster, topic):
     for right in ("produce", "consume", "look", "operate"):
         cluster.security.add_user(right, f"{right}:own.*")
         for words, needs in NEEDS.items():
@@ -40,12 +49,3 @@ def each_command_needs_its_right_and_foreign_topics_are_hidden() -> None:
     assert (listed["name"], listed["subscriptions"]) == ("own.t", [])
     topic("consume", "remove own.t --yes", DENIED)
     topic("operate", "remove own.t --yes")
-
-
-with Cluster(managers=2, tls=True) as cluster:
-    for name in ("own.t", "other.t"):
-        cluster.baton("topic", "create", name, "--compact")
-    cluster.baton("topic", "publish", "own.t", "--entity", "e", stdin="x")
-    leader = cluster.rows("topic", "show", "own.t")[0]["leader"]
-    door = next(manager.address for manager in cluster.managers if manager.name != leader)
-    run([], slow=[a_subscription_needs_rights_on_the_topic_and_on_the_queue, each_command_needs_its_right_and_foreign_topics_are_hidden])

@@ -1,7 +1,8 @@
-#!/usr/bin/python3
 """Subscriptions turn events into tasks. The cases share one cluster, and each has topics and queues of its own."""
 import json
 import subprocess
+
+import pytest
 
 from tests.harness.cluster import Cluster
 from tests.harness.old_programs import programs_of
@@ -10,10 +11,11 @@ from tests.harness.terminal import Terminal
 from tests.harness.topics import column, span
 from tests.harness.waiting import PATIENCE, Row, await_condition
 from tests.harness.worker import Worker
-from tests.integration.cases import run_on
+
+pytestmark = pytest.mark.cluster(copies=3, shared=True)
 
 
-def drain(topic: str, queue: str, count: int) -> list[Row]:
+def drain(cluster: Cluster, topic: str, queue: str, count: int) -> list[Row]:
     """Consumes the queue's tasks, of which there must be no more."""
     tasks = cluster.consume(queue, count)
     cluster.topics.await_subscription(topic, queue, lag=0, unfinished=0)
@@ -24,15 +26,16 @@ def names(topic: str, offsets: list[int]) -> list[str]:
     return [f"{topic}@{offset}" for offset in offsets]
 
 
-def a_task_has_the_subject_entity_and_offset_of_its_event() -> None:
+def test_a_task_has_the_subject_entity_and_offset_of_its_event(cluster):
     cluster.topics.run("create users --compact")
     cluster.topics.run("subscribe users -q mirror")
     cluster.topics.publish("users --entity ann", [{"subject": "user.new", "payload": "Ann"}, {"payload": ""}, {"deleted": True}])
-    assert column(drain("users", "mirror", 3), "name", "type", "order_key", "payload") == [
+    assert column(drain(cluster, "users", "mirror", 3), "name", "type", "order_key", "payload") == [
         ("users@1", "user.new", "ann", "Ann"), ("users@2", None, "ann", ""), ("users@3 deleted", None, "ann", "")]
 
 
-def queues_fan_out_patterns_route_and_one_queue_takes_several_topics() -> None:
+@pytest.mark.smoke
+def test_queues_fan_out_patterns_route_and_one_queue_takes_several_topics(cluster):
     for topic in ("shop", "bank"):
         cluster.topics.run(f"create {topic}")
     cluster.topics.publish("shop --subject eu.paid", ["before"])
@@ -41,11 +44,11 @@ def queues_fan_out_patterns_route_and_one_queue_takes_several_topics() -> None:
     cluster.topics.run("subscribe bank -q paid")
     cluster.topics.publish("shop", [{"subject": subject, "payload": ""} for subject in ("us.paid", "us.sent", "refund", "eu.sent")])
     cluster.topics.publish("bank", ["transfer"])
-    assert column(drain("shop", "all", 5), "name") == names("shop", span(1, 5))
-    assert sorted(column(drain("shop", "paid", 3), "name")) == ["bank@1", "shop@2", "shop@4"]
+    assert column(drain(cluster, "shop", "all", 5), "name") == names("shop", span(1, 5))
+    assert sorted(column(drain(cluster, "shop", "paid", 3), "name")) == ["bank@1", "shop@2", "shop@4"]
 
 
-def a_subscription_stays_ahead_by_its_limit_and_a_seek_replays() -> None:
+def test_a_subscription_stays_ahead_by_its_limit_and_a_seek_replays(cluster):
     cluster.topics.run("create log")
     cluster.topics.run("subscribe log -q slow --ahead 5")
     cluster.topics.publish("log", span(1, 12))
@@ -54,16 +57,17 @@ def a_subscription_stays_ahead_by_its_limit_and_a_seek_replays() -> None:
     assert column(cluster.consume("slow", 3), "name") == names("log", span(1, 3))
     cluster.topics.await_subscription("log", "slow", position=9, lag=4, unfinished=5)
     cluster.topics.run("seek log -q slow --to 2 --purge")
-    assert column(drain("log", "slow", 11), "name") == names("log", span(2, 12))
+    assert column(drain(cluster, "log", "slow", 11), "name") == names("log", span(2, 12))
 
 
-def without_purge_waiting_tasks_stay_and_with_it_a_running_one_finishes() -> None:
+@pytest.mark.slow
+def test_without_purge_waiting_tasks_stay_and_with_it_a_running_one_finishes(cluster):
     cluster.topics.run("create jobs")
     cluster.topics.run("subscribe jobs -q jobs")
     cluster.topics.publish("jobs", span(1, 3))
     cluster.topics.await_subscription("jobs", "jobs", unfinished=3)
     cluster.topics.run("seek jobs -q jobs --to 1h")
-    assert column(drain("jobs", "jobs", 6), "name") == names("jobs", span(1, 3)) * 2
+    assert column(drain(cluster, "jobs", "jobs", 6), "name") == names("jobs", span(1, 3)) * 2
     cluster.topics.run("seek jobs -q jobs --to first")
     worker = Worker(cluster, "jobs", "-n", 1, command="until [ -e {ended} ]; do sleep 0.05; done").await_begun()
     cluster.topics.run("seek jobs -q jobs --to end --purge")
@@ -72,25 +76,28 @@ def without_purge_waiting_tasks_stay_and_with_it_a_running_one_finishes() -> Non
     assert column(worker.finish(0)[0], "name", "outcome") == [("jobs@1", "done")]
 
 
-def nothing_from_the_old_position_is_created_after_a_seek() -> None:
+@pytest.mark.slow
+def test_nothing_from_the_old_position_is_created_after_a_seek(cluster):
     cluster.topics.run("create busy")
     cluster.topics.publish("busy", span(1, 30_000))
     cluster.topics.run("subscribe busy -q busy --ahead 100000")
     for _ in range(5):
         cluster.topics.run("seek busy -q busy --to first")
         cluster.topics.run("seek busy -q busy --to 29991 --purge")
-        assert column(drain("busy", "busy", 10), "name") == names("busy", span(29_991, 30_000))
+        assert column(drain(cluster, "busy", "busy", 10), "name") == names("busy", span(29_991, 30_000))
 
 
-def a_replay_of_an_entity_topic_has_only_the_newest_values() -> None:
+@pytest.mark.slow
+def test_a_replay_of_an_entity_topic_has_only_the_newest_values(cluster):
     cluster.topics.run("create stock --compact")
     cluster.topics.publish("stock", [{"entity": f"e{number % 10}", "payload": str(number)} for number in span(1, 3000)])
     cluster.topics.run("subscribe stock -q stock --from first")
-    assert sorted(column(drain("stock", "stock", 10), "name")) == names("stock", span(2991, 3000))
+    assert sorted(column(drain(cluster, "stock", "stock", 10), "name")) == names("stock", span(2991, 3000))
     assert cluster.topics.show("stock")["subscriptions"][0]["lost"] == 0
 
 
-def subscribing_again_keeps_the_position_and_the_queue_outlives_its_subscription() -> None:
+@pytest.mark.slow
+def test_subscribing_again_keeps_the_position_and_the_queue_outlives_its_subscription(cluster):
     cluster.topics.run("create news")
     cluster.topics.run("subscribe news -q news --ahead 1")
     cluster.topics.publish("news", [{"subject": subject, "payload": ""} for subject in "abab"])
@@ -104,7 +111,8 @@ def subscribing_again_keeps_the_position_and_the_queue_outlives_its_subscription
     assert column(cluster.rows("consume", "-q", "news", "--wait", "1s"), "name") == names("news", [1, 2, 4])
 
 
-def events_that_retention_drops_before_their_turn_are_counted_as_lost() -> None:
+@pytest.mark.slow
+def test_events_that_retention_drops_before_their_turn_are_counted_as_lost(cluster):
     cluster.topics.run("create brief")
     cluster.topics.run("subscribe brief -q late --ahead 2")
     cluster.topics.publish("brief", span(1, 10))
@@ -114,30 +122,33 @@ def events_that_retention_drops_before_their_turn_are_counted_as_lost() -> None:
     await_metrics(cluster.topics.leader_of("brief"), {'baton_subscription_lost_events{topic="brief",queue="late"}': 8})
     cluster.topics.run("set brief --keep-age 0")
     cluster.topics.publish("brief", [11])
-    assert column(drain("brief", "late", 3), "name") == names("brief", [1, 2, 11])
+    assert column(drain(cluster, "brief", "late", 3), "name") == names("brief", [1, 2, 11])
     assert cluster.topics.run("show brief").splitlines()[-1].split()[:6] == ["late", "12", "0", "0", "8", "2"]
 
 
-def a_full_queue_holds_its_subscription_back_and_no_other() -> None:
+@pytest.mark.slow
+def test_a_full_queue_holds_its_subscription_back_and_no_other(cluster):
     cluster.topics.run("create feed")
     cluster.baton("queue", "set", "narrow", "--max-tasks", 10)
     for queue in ("narrow", "broad"):
         cluster.topics.run(f"subscribe feed -q {queue}")
     cluster.topics.publish("feed --entity one", span(1, 200))
     for queue in ("broad", "narrow"):
-        assert column(drain("feed", queue, 200), "name") == names("feed", span(1, 200))
+        assert column(drain(cluster, "feed", queue, 200), "name") == names("feed", span(1, 200))
 
 
-def the_longest_names_and_the_largest_payload_become_a_task() -> None:
+@pytest.mark.slow
+def test_the_longest_names_and_the_largest_payload_become_a_task(cluster):
     topic, queue, subject, entity, payload = "t" * 200, "q" * 200, "s" * 200, "é" * 100, "x" * (1 << 20)
     cluster.topics.run(f"create {topic} --compact")
     cluster.topics.run(f"subscribe {topic} -q {queue} --match {subject}")
     cluster.topics.publish(f"{topic} --subject {subject} --entity {entity}", [payload, {"deleted": True}])
-    assert column(drain(topic, queue, 2), "name", "type", "order_key", "payload") == [
+    assert column(drain(cluster, topic, queue, 2), "name", "type", "order_key", "payload") == [
         (topic[:198] + "@1", subject, entity, payload), (topic[:190] + "@2 deleted", subject, entity, "")]
 
 
-def the_consume_of_0_1_0_works_on_a_subscribed_queue() -> None:
+@pytest.mark.slow
+def test_the_consume_of_0_1_0_works_on_a_subscribed_queue(cluster):
     programs = programs_of("0.1.0")
     cluster.topics.run("create modern --compact")
     cluster.topics.run("subscribe modern -q old")
@@ -148,7 +159,7 @@ def the_consume_of_0_1_0_works_on_a_subscribed_queue() -> None:
     cluster.topics.await_subscription("modern", "old", lag=0, unfinished=0)
 
 
-def a_failing_entity_holds_up_only_itself_until_ten_times_ahead_are_blocked() -> None:
+def test_a_failing_entity_holds_up_only_itself_until_ten_times_ahead_are_blocked(cluster):
     cluster.topics.run("create stuck")
     cluster.topics.run("subscribe stuck -q stuck --ahead 3")
     cluster.topics.publish("stuck --entity bad", span(1, 20))
@@ -158,7 +169,7 @@ def a_failing_entity_holds_up_only_itself_until_ten_times_ahead_are_blocked() ->
     assert [cluster.queue("stuck")[state] for state in ("ready", "blocked")] == [2, 30]
 
 
-def the_task_of_a_tombstone_says_so_to_every_kind_of_worker() -> None:
+def test_the_task_of_a_tombstone_says_so_to_every_kind_of_worker(cluster):
     cluster.topics.run("create gone --compact")
     for queue in ("gone.json", "gone.exec", "gone.http"):
         cluster.topics.run(f"subscribe gone -q {queue}")
@@ -171,7 +182,7 @@ def the_task_of_a_tombstone_says_so_to_every_kind_of_worker() -> None:
     assert (claim["orderKey"], claim["tombstone"]) == ("a", True)
 
 
-def a_seek_warns_of_a_dead_task_and_can_discard_it() -> None:
+def test_a_seek_warns_of_a_dead_task_and_can_discard_it(cluster):
     cluster.topics.run("create stars")
     cluster.baton("queue", "set", "stars", "--on-dead", "hold")
     cluster.topics.run("subscribe stars -q stars")
@@ -182,10 +193,10 @@ def a_seek_warns_of_a_dead_task_and_can_discard_it() -> None:
     assert "still has 1 dead and 0 held tasks" in cluster.topics.outputs("seek stars -q stars --to first --purge")[1]
     said = cluster.topics.outputs("seek stars -q stars --to first --purge --discard-dead")[1]
     assert "discarded: 1" in said and "warning" not in said, said
-    assert column(drain("stars", "stars", 3), "payload") == ["5", "3", "4"]
+    assert column(drain(cluster, "stars", "stars", 3), "payload") == ["5", "3", "4"]
 
 
-def the_last_events_are_read_and_a_lower_limit_asks_before_it_drops_them() -> None:
+def test_the_last_events_are_read_and_a_lower_limit_asks_before_it_drops_them(cluster):
     cluster.topics.run("create tail")
     cluster.topics.publish("tail", ["x" * 1000] * 10)
     assert column(cluster.topics.read("tail --from -3"), "offset") == [8, 9, 10]
@@ -199,16 +210,3 @@ def the_last_events_are_read_and_a_lower_limit_asks_before_it_drops_them() -> No
     assert cluster.topics.show("tail")["keep_bytes"] == 1 << 30
     await_condition(lambda: not cluster.topics.read("tail --from 1s"), PATIENCE, "the events are a second old")
     assert "drop about 10 of the 10 events" in cluster.topics.outputs("set tail --keep-age 1s")[1]
-
-
-with Cluster(copies=3) as cluster:
-    run_on(cluster, 
-        [a_task_has_the_subject_entity_and_offset_of_its_event, queues_fan_out_patterns_route_and_one_queue_takes_several_topics,
-         a_subscription_stays_ahead_by_its_limit_and_a_seek_replays, the_task_of_a_tombstone_says_so_to_every_kind_of_worker,
-         a_failing_entity_holds_up_only_itself_until_ten_times_ahead_are_blocked, a_seek_warns_of_a_dead_task_and_can_discard_it,
-         the_last_events_are_read_and_a_lower_limit_asks_before_it_drops_them],
-        slow=[without_purge_waiting_tasks_stay_and_with_it_a_running_one_finishes, nothing_from_the_old_position_is_created_after_a_seek,
-              a_replay_of_an_entity_topic_has_only_the_newest_values,
-              subscribing_again_keeps_the_position_and_the_queue_outlives_its_subscription,
-              events_that_retention_drops_before_their_turn_are_counted_as_lost, a_full_queue_holds_its_subscription_back_and_no_other,
-              the_longest_names_and_the_largest_payload_become_a_task, the_consume_of_0_1_0_works_on_a_subscribed_queue])

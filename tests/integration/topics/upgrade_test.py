@@ -1,16 +1,18 @@
-#!/usr/bin/python3
 """Topics beside the real daemons of 0.2.0."""
 import subprocess
 
-from tests.harness.cluster import Cluster
+import pytest
+
 from tests.harness.old_programs import programs_of
 from tests.harness.paths import BIN
 from tests.harness.topics import check_numbers
 from tests.harness.waiting import PATIENCE
-from tests.integration.cases import run
 
 
-def topics_are_refused_in_each_step_of_an_upgrade_and_work_after_the_last() -> None:
+@pytest.mark.slow
+@pytest.mark.parametrize("order", (("center", "m1", "m2"), ("m1", "m2", "center")))
+@pytest.mark.cluster(managers=0, start=False)
+def test_topics_are_refused_in_each_step_of_an_upgrade_and_work_after_the_last(cluster, order):
     old = programs_of("0.2.0")
 
     def check_all_refuse() -> None:
@@ -20,25 +22,20 @@ def topics_are_refused_in_each_step_of_an_upgrade_and_work_after_the_last() -> N
                                       timeout=PATIENCE, check=False)
                 assert done.returncode == 1 and b"unsupported_version" in done.stderr, (manager.name, done)
 
-    for order in (("center", "m1", "m2"), ("m1", "m2", "center")):
-        with Cluster(managers=0, start=False) as cluster:
-            cluster.center.program = str(old / "baton-center")
-            daemons = {"center": cluster.center.start()}
-            for name in ("m1", "m2"):
-                daemons[name] = cluster.add_manager(name)
-                daemons[name].program = str(old / "baton-manager")
-                daemons[name].start()
-            for name in order:
-                check_all_refuse()
-                daemons[name].program = str(BIN / ("baton-center" if name == "center" else "baton-manager"))
-                daemons[name].restart()
-            check_all_refuse()
-            cluster.baton("center", "finalize", "--yes")
-            cluster.baton("topic", "create", "t")
-            cluster.baton("topic", "subscribe", "t", "-q", "q")
-            assert cluster.baton("topic", "publish", "t", stdin="1", managers=cluster.addresses(1)) == "1\n"
-            check_numbers(cluster.rows("topic", "read", "t"), 1, 1)
-            assert cluster.consume("q", 1)[0]["name"] == "t@1"
-
-
-run([], slow=[topics_are_refused_in_each_step_of_an_upgrade_and_work_after_the_last])
+    cluster.center.programs = old
+    daemons = {"center": cluster.center.start()}
+    for name in ("m1", "m2"):
+        daemons[name] = cluster.add_manager(name)
+        daemons[name].programs = old
+        daemons[name].start()
+    for name in order:
+        check_all_refuse()
+        daemons[name].programs = BIN
+        daemons[name].restart()
+    check_all_refuse()
+    cluster.baton("center", "finalize", "--yes")
+    cluster.baton("topic", "create", "t")
+    cluster.baton("topic", "subscribe", "t", "-q", "q")
+    assert cluster.baton("topic", "publish", "t", stdin="1", managers=cluster.addresses(1)) == "1\n"
+    check_numbers(cluster.rows("topic", "read", "t"), 1, 1)
+    assert cluster.consume("q", 1)[0]["name"] == "t@1"

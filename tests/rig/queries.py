@@ -1,68 +1,10 @@
-"""The daemons of a rig, and the queries that judge them."""
+"""The queries that judge a rig's cluster."""
 import time
 
-from tests.harness.daemon import Daemon
-from tests.harness.paths import BIN
+from tests.harness.protocol import broker
 from tests.integration.python_client.baton_client import BatonError, Connection, ConnectionLost, Consumer
-from proto import broker_pb2 as broker
 
-# Lower the free-space reserve, because a rig's disks are small.
-DISK_FREE_MIN = "16MiB"
 PAGE = 1000
-
-
-class RigDaemon(Daemon):
-    """A daemon that runs under the command prefix `place` with the environment `variables`."""
-
-    def __init__(self, folder, program, name, arguments=(), data=None, place=(), variables=None, address=None):
-        super().__init__(folder, program, name, ["--disk-free-min", DISK_FREE_MIN, *arguments])
-        self.data = data or self.data
-        self.place = list(place)
-        self.variables = dict(variables or {})
-        self.address = address
-
-    def command(self):
-        words = [f"{key}={value}" for key, value in self.variables.items()]
-        return [*self.place, *(["env", *words] if words else []), str(BIN / self.program),
-                "--listen", self.address or "127.0.0.1:0", "--data", str(self.data), *self.arguments]
-
-    def registered(self):
-        """Whether the manager has registered in this life. Until then the ledger shows the last
-        one."""
-        return " registered " in self.said()
-
-
-class Cluster:
-    """A center and managers with their data under `folder`/NAME/data, on loopback ports that they keep."""
-
-    def __init__(self, folder, logs, variables=None, managers=3):
-        self.center = RigDaemon(logs, "baton-center", "center", data=folder / "center/data", variables=variables)
-        self.managers = [RigDaemon(logs, "baton-manager", f"m{n}", ["--name", f"m{n}"], folder / f"m{n}/data",
-                                   variables=variables) for n in range(1, managers + 1)]
-        logs.mkdir(exist_ok=True)
-
-    def daemons(self):
-        return [self.center, *self.managers]
-
-    def start(self):
-        """Starts the center, whose address the managers need, then all managers at once."""
-        self.center.start()
-        for manager in self.managers:
-            manager.arguments[:] = [word for word in manager.arguments if not word.startswith("--center=")]
-            manager.arguments.append(f"--center={self.center.address}")
-            manager.launch()
-        for manager in self.managers:
-            manager.await_listening()
-        return self
-
-    def addresses(self):
-        return [manager.address for manager in self.managers]
-
-    def kill(self):
-        for daemon in self.daemons():
-            daemon.kill(wait=False)
-        for daemon in self.daemons():
-            daemon.kill()
 
 
 class Asker:
@@ -120,7 +62,8 @@ class Asker:
 
 def all_reported(asker, managers):
     """Returns whether all managers are up and have reported all their tasks."""
-    if not all(manager.alive() and manager.registered() for manager in managers):
+    # Until a manager has registered again, the ledger shows its state before the restart.
+    if not all(manager.alive() and " registered " in manager.said() for manager in managers):
         return False
     rows = asker.managers()
     return len(rows) == len(managers) and all(row.up and row.lag == 0 for row in rows)
