@@ -4,7 +4,7 @@
 #   scripts/dev rehearse systemd     the Debian package, with systemd as process 1 in User Mode Linux
 #   scripts/dev rehearse rollout     the manifests, with Kubernetes' real controllers; micromamba installs those
 #
-# Exits with 1 if a request or a case failed, and with 77 if it cannot run here. The release is built once from git history.
+# Exits with 1 if a request or a case failed, and with 77 without root or packages. The release is built once from git history.
 # BATON_BIN names the bin folder of a build to use instead of preset release.
 
 if [[ "$*" != systemd && "$*" != rollout ]]; then
@@ -13,6 +13,7 @@ if [[ "$*" != systemd && "$*" != rollout ]]; then
 fi
 
 require_rig
+install_packages smoke
 if [[ "$1" == rollout ]]; then
   install_packages test image
   install_container_tools
@@ -24,4 +25,4 @@ old="${RELEASES[-1]}"
 build_programs_of "$old"
 use_release_binaries
 BATON_OLD_BIN="$(programs_of "$old")" BATON_OLD_COMMIT="${RELEASE_COMMITS[$old]}" \
-  exec "tests/integration/deployment/$1_trial.py"
+  exec_python pytest --no-skips -rA "tests/integration/deployment/$1_trial.py"

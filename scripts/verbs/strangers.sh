@@ -5,9 +5,8 @@
 #
 #   scripts/dev strangers
 #
-# Builds preset release twice. Exit 1 when anything fails; 77 with "skipped: why": this machine cannot do it.
+# Builds preset release twice. Exits with 1 if a case fails or cannot run here.
 
 use_release_binaries
-install_packages package
-tests/integration/package/package_test.py build/release
-tests/integration/package/clone_test.py clang++-19 --whole
+install_packages smoke package
+exec_python pytest --no-skips tests/integration/package/{package,clone}_test.py

@@ -1,31 +1,20 @@
 """Installs the client library and finds it from a separate CMake project, as a user would."""
 import subprocess
-import sys
 from pathlib import Path
-
-from tests.integration.cases import skip_part
+from typing import Any
 
 GCC = Path("/usr/bin/g++")
 
 
-def run(*command: object, timeout: float = 240) -> str:
-    """Runs a command and returns its stdout. Ends the test on failure."""
-    done = subprocess.run([str(part) for part in command], capture_output=True, text=True, timeout=timeout, check=False)
-    if done.returncode != 0:
-        sys.exit(f"{' '.join(map(str, command))}: exit {done.returncode}\n{done.stdout[-3000:]}\n{done.stderr[-3000:]}")
+def run(*command: object, timeout: float = 240, **options: Any) -> str:
+    """Runs a command, which must succeed, and returns its stdout."""
+    done = subprocess.run([str(part) for part in command], capture_output=True, text=True, timeout=timeout, check=False, **options)
+    assert done.returncode == 0, f"{' '.join(map(str, command))}: exit {done.returncode}\n{done.stdout[-3000:]}\n{done.stderr[-3000:]}"
     return done.stdout
 
 
-def install(build: str, prefix: Path) -> None:
+def install(build: str | Path, prefix: Path) -> None:
     run("cmake", "--install", build, "--prefix", prefix, "--component", "client")
-
-
-def compilers(compiler: str, sanitizers: str) -> list[str]:
-    """Returns the compilers to test, including Debian's g++ unless the library is sanitized."""
-    if not sanitizers and GCC.exists():
-        return [compiler, str(GCC)]
-    skip_part("the program built with g++ needs a library without sanitizers" if sanitizers else f"no {GCC}")
-    return [compiler]
 
 
 def build_program(source: str | Path, folder: Path, prefix: Path, compiler: str, sanitizers: str) -> None:

@@ -9,31 +9,30 @@ from tests.harness.load import Load
 from tests.harness.waiting import PATIENCE, await_condition
 
 
-class Clients(Cluster):
-    """Starts no daemon. Its commands go to `managers`."""
+def external_cluster(managers: str) -> Cluster:
+    """Returns a Cluster that starts no daemon. Its commands go to these addresses."""
+    cluster = Cluster(managers=0, start=False)
+    for address in managers.split(","):
+        cluster.add_manager(address).address = address
+    return cluster
 
-    def __init__(self, managers: str) -> None:
-        super().__init__(managers=0, start=False)
-        self._addresses = managers
 
-    def addresses(self, first: int = 0) -> str:
-        return self._addresses
+def await_copies(cluster: Cluster) -> None:
+    await_condition(lambda: [row["state"] for row in cluster.rows("shard", "ls", code=None)] == ["ok"] * 3, PATIENCE, "all shards are ok")
 
-    def await_copies(self) -> None:
-        await_condition(lambda: [row["state"] for row in self.rows("shard", "ls", code=None)] == ["ok"] * 3, PATIENCE, "all shards are ok")
 
-    @contextlib.contextmanager
-    def at_work(self, ask: Callable[[], str]) -> Iterator[None]:
-        """Runs a producer and a consumer that stay connected, and calls `ask` again and again. That returns "", or why it has failed."""
-        over = threading.Event()
-        with Load(self, rate=100) as load, ThreadPoolExecutor() as pool:
-            answers = pool.submit(lambda: [ask() for _ in iter(lambda: over.wait(0.1), True)])
-            try:
-                yield
-                load.await_progress()
-            finally:
-                over.set()
-        failures = list(filter(None, answers.result()))
-        print(f"{len(failures)} of {len(answers.result()):,} single requests failed, and 0 of {len(load.confirmed()):,} streamed tasks",
-              flush=True)
-        assert failures == []
+@contextlib.contextmanager
+def at_work(cluster: Cluster, ask: Callable[[], str]) -> Iterator[None]:
+    """Runs a producer and a consumer that stay connected, and calls `ask` again and again. That returns "", or why it has failed."""
+    over = threading.Event()
+    with Load(cluster, rate=100) as load, ThreadPoolExecutor() as pool:
+        answers = pool.submit(lambda: [ask() for _ in iter(lambda: over.wait(0.1), True)])
+        try:
+            yield
+            load.await_progress()
+        finally:
+            over.set()
+    failures = list(filter(None, answers.result()))
+    print(f"{len(failures)} of {len(answers.result()):,} single requests failed, and 0 of {len(load.confirmed()):,} streamed tasks",
+          flush=True)
+    assert failures == []

@@ -1,5 +1,4 @@
-#!/usr/bin/python3
-"""The image is complete, and the services of compose.yaml work from it."""
+"""The image is complete, and the services of compose.yaml work from it. The cases build on each other."""
 import functools
 import json
 import os
@@ -9,19 +8,25 @@ import threading
 import time
 from pathlib import Path
 
-import pika
-import yaml
+import pytest
 
-from tests.harness.network import enter_rig
 from tests.harness.waiting import PATIENCE, await_condition
-from tests.integration.cases import run
-from tests.integration.deployment.engine import Container, await_all_well, buildah, check_moves, engine, folder, images, request, stop_at_once, tls_of, unpacked, volume
+from tests.integration.deployment.engine import (Container, await_all_well, buildah, check_moves, folder, images, request, start_engine,
+                                                 stop_at_once, tls_of, unpacked, volume)
 from tests.integration.deployment.rig_reader import ALL_SHARDS_OK, RigReader, Workstation, forwarded
 from tests.integration.operations.operator_tools import DEPLOY, program
 
+pika = pytest.importorskip("pika")
+yaml = pytest.importorskip("yaml")
+pytestmark = pytest.mark.rig
 SERVICES = yaml.safe_load((DEPLOY / "compose.yaml").read_text())["services"]
 CENTERS, MANAGERS = ("c1", "c2", "c3"), ("m1", "m2", "m3")
 started: set[str] = set()
+
+
+@pytest.fixture(scope="module", autouse=True)
+def containers():
+    start_engine()
 
 
 def mount_of(entry: str | dict) -> tuple[Path, str, bool]:
@@ -75,7 +80,7 @@ def as_admin(path: str, body: object = None, **headers: str) -> tuple[int, str]:
     return request(*published(8000), f"/api/v1{path}", body, tls_of(volume("certs") / "certs/admin"), **headers)
 
 
-def the_image_runs_as_its_user_and_has_what_ldd_does_not_show() -> None:
+def test_the_image_runs_as_its_user_and_has_what_ldd_does_not_show():
     root, config = unpacked("baton")
     assert (config["User"], list(config["Volumes"]), os.stat(f"{root}/data").st_uid) == ("10001:10001", ["/data"], 10001)
     for file in ("usr/share/zoneinfo/Europe/Berlin", "opt/baton/lib/libpq.so.5", "opt/baton/lib/libcurl.so.4",
@@ -85,7 +90,7 @@ def the_image_runs_as_its_user_and_has_what_ldd_does_not_show() -> None:
     print(f"baton.tar has {(folder('image') / 'baton.tar').stat().st_size / 1e6:.0f} MB")
 
 
-def baton_dev_runs_in_the_image_with_a_larger_payload_limit() -> None:
+def test_baton_dev_runs_in_the_image_with_a_larger_payload_limit():
     dev = Container("dev", "baton", ["baton", "dev", "--managers", "1", "--payload-max", "3MiB"], [(volume("dev"), "/data", True)], {})
     dev.start()
     await_condition(lambda: "Baton runs" in dev.said() or not dev.alive(), PATIENCE, "it has started")
@@ -96,13 +101,13 @@ def baton_dev_runs_in_the_image_with_a_larger_payload_limit() -> None:
     assert os.listdir(volume("dev")) == ["lost+found"]
 
 
-def every_service_is_confined_and_publishes_on_loopback() -> None:
+def test_every_service_is_confined_and_publishes_on_loopback():
     for name, service in SERVICES.items():
         assert service["read_only"] and all(entry.startswith("127.0.0.1:") for entry in service.get("ports", ())), name
         assert (name, "healthcheck" in service) == (name, service["restart"] == "unless-stopped")
 
 
-def up_gives_a_cluster_behind_the_proxy() -> None:
+def test_up_gives_a_cluster_behind_the_proxy():
     up("certs")
     container("certs").await_exit(0)
     began = time.monotonic()
@@ -127,17 +132,8 @@ def up_gives_a_cluster_behind_the_proxy() -> None:
     assert "BatonQueueFailing" in request(*published(9090, "prometheus"), "/api/v1/rules")[1]
 
 
-def new_addresses_are_followed() -> None:
-    check_moves(container("admin"), list(map(container, CENTERS)), list(map(container, MANAGERS)))
-    for other in MANAGERS[1:]:
-        container(other).machine.run("ip", "link", "set", "eth0", "down")
-    await_condition(lambda: as_admin("/info")[0] == 200, PATIENCE, "the proxy has found the first")
-    for other in MANAGERS[1:]:
-        container(other).machine.run("ip", "link", "set", "eth0", "up")
-    await_all_well(container("admin"))
-
-
-def no_request_fails_during_a_rolling_restart() -> None:
+@pytest.mark.slow
+def test_no_request_fails_during_a_rolling_restart():
     answers, over = [], threading.Event()
 
     def produce() -> None:
@@ -158,7 +154,19 @@ def no_request_fails_during_a_rolling_restart() -> None:
     print(f"rolling restart: 0 of {len(answers):,} requests failed")
 
 
-def all_can_stop_at_once_and_come_back_in_any_order() -> None:
+@pytest.mark.slow
+def test_new_addresses_are_followed():
+    check_moves(container("admin"), list(map(container, CENTERS)), list(map(container, MANAGERS)))
+    for other in MANAGERS[1:]:
+        container(other).machine.run("ip", "link", "set", "eth0", "down")
+    await_condition(lambda: as_admin("/info")[0] == 200, PATIENCE, "the proxy has found the first")
+    for other in MANAGERS[1:]:
+        container(other).machine.run("ip", "link", "set", "eth0", "up")
+    await_all_well(container("admin"))
+
+
+@pytest.mark.slow
+def test_all_can_stop_at_once_and_come_back_in_any_order():
     task = container("admin").run("baton", "produce", "-q", "kept", stdin="kept").stdout.strip()
     ours = [name for name in SERVICES if container(name).alive()]
     stop_at_once({container(name): grace_of(name) for name in ours})
@@ -212,7 +220,8 @@ def docker(command: str) -> str | None:
     return ""
 
 
-def the_commands_of_the_manual_work() -> None:
+@pytest.mark.slow
+def test_the_commands_of_the_manual_work():
     stop(*SERVICES)
     with (Workstation(docker) as workstation, forwarded({7100: published(7100)}), RigReader("docs/guides/compose.md", workstation) as guide,
           RigReader("docs/reference/deployment.md", workstation) as reference):
@@ -224,11 +233,3 @@ def the_commands_of_the_manual_work() -> None:
         reference.type(restart)
         await_condition(lambda: workstation.attempt(ALL_SHARDS_OK)[0] == 0, PATIENCE, "the new manager has its copies")
         guide.follow("Stop the cluster")
-
-
-enter_rig()
-with engine():
-    run([the_image_runs_as_its_user_and_has_what_ldd_does_not_show, every_service_is_confined_and_publishes_on_loopback,
-         baton_dev_runs_in_the_image_with_a_larger_payload_limit, up_gives_a_cluster_behind_the_proxy],
-        slow=[no_request_fails_during_a_rolling_restart, new_addresses_are_followed, all_can_stop_at_once_and_come_back_in_any_order,
-              the_commands_of_the_manual_work])

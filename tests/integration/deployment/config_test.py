@@ -1,4 +1,3 @@
-#!/usr/bin/python3
 """--check-config, `baton check`, and what probes and autoscalers read."""
 import json
 import os
@@ -6,16 +5,23 @@ import re
 import socket
 import subprocess
 
-from tests.harness.cluster import Cluster
+import pytest
+
 from tests.harness.paths import BIN
 from tests.harness.rest import ask, post
 from tests.harness.waiting import PATIENCE, await_condition
 from tests.harness.watched import check_log
-from tests.integration.cases import run
+
+pytestmark = pytest.mark.cluster(centers=1, managers=1)
+
+
+@pytest.fixture(autouse=True)
+def in_temporary_folder(monkeypatch, tmp_path):
+    monkeypatch.chdir(tmp_path)
 
 
 def program(*words: object, code: int = 0) -> subprocess.CompletedProcess:
-    done = subprocess.run([BIN / str(words[0]), *map(str, words[1:])], capture_output=True, text=True, timeout=PATIENCE, cwd=cluster.folder,
+    done = subprocess.run([BIN / str(words[0]), *map(str, words[1:])], capture_output=True, text=True, timeout=PATIENCE,
                           env={**os.environ, "BATON_CENTER_PORT": "tcp://10.0.0.1:10000", "BATON_CENTER": "x", "BATON_DATA": "x"})
     check_log(words[0], done.stderr)
     assert done.returncode == code, done
@@ -26,23 +32,24 @@ def values_of(done: subprocess.CompletedProcess) -> dict[str, tuple[str, str]]:
     return {name: (value, source) for name, value, source in re.findall(r'^(\S+) = "(.*)" +# (.*)$', done.stdout, re.MULTILINE)}
 
 
-def a_check_prints_each_value_with_its_source_and_opens_nothing() -> None:
+def test_a_check_prints_each_value_with_its_source_and_opens_nothing(cluster, tmp_path):
+    manager, = cluster.managers
     program("baton", "cert", "init", "--center", "h1", "--manager", "h1", "--out", "certs")
     for role in ("center", "manager"):
         file = f"certs/h1/{role}.toml"
         done = program(f"baton-{role}", "--check-config", "--config", file, "--data", "unmade", "--listen", manager.address)
         values = values_of(done)
-        line = (cluster.folder / file).read_text().split("\n").index("auth = true") + 1
+        line = (tmp_path / file).read_text().split("\n").index("auth = true") + 1
         assert [values[name] for name in ("auth", "data", "log-level", "insecure")] == [
             ("true", f"{file}:{line}"), ("unmade", "command line"), ("info", "default"), ("false", "default")]
         assert set(values) == (set(re.findall(r"^  --([\w-]+)", program(f"baton-{role}", "--help").stdout, re.MULTILINE))
                - {"version", "config", "check-config"})
-        assert f"is for baton://baton/{role}/" in done.stdout and not (cluster.folder / "unmade").exists()
+        assert f"is for baton://baton/{role}/" in done.stdout and not (tmp_path / "unmade").exists()
 
 
-def a_check_names_each_mistake() -> None:
+def test_a_check_names_each_mistake(tmp_path):
     program("baton", "cert", "init", "--center", "h1", "--manager", "h1", "--out", "other")
-    (cluster.folder / "wrong.toml").write_text("data = x\nlissen = 1\n")
+    (tmp_path / "wrong.toml").write_text("data = x\nlissen = 1\n")
     for words, flags in (
             ("wrong.toml:2: unknown name 'lissen'", "baton-center --config wrong.toml"),
             ("--peers", "baton-center --data x --name c9 --peers c1=h1:1,c2=h2:1,c3=h3:1"),
@@ -64,7 +71,9 @@ def a_check_names_each_mistake() -> None:
     program("baton-center", "--data", "x", "--insecure", "--listen", "0.0.0.0:1", "--http", "[::1]:1", "--check-config")
 
 
-def demand_counts_claimed_tasks_and_ready_ones_unless_the_queue_is_paused() -> None:
+def test_demand_counts_claimed_tasks_and_ready_ones_unless_the_queue_is_paused(cluster):
+    manager, = cluster.managers
+
     def demand() -> int:
         return json.loads(ask(manager.http, "/api/v1/queues/q")[1])["demand"]
     cluster.produce("q", range(5))
@@ -75,7 +84,8 @@ def demand_counts_claimed_tasks_and_ready_ones_unless_the_queue_is_paused() -> N
     assert demand() == 1
 
 
-def a_manager_without_a_center_is_live_and_ready_for_producers() -> None:
+def test_a_manager_without_a_center_is_live_and_ready_for_producers(cluster):
+    manager, = cluster.managers
     for daemon in cluster.daemons():
         assert program("baton", "check", "ready", "--http", daemon.http).stderr == ""
     cluster.center.kill()
@@ -91,9 +101,3 @@ def a_manager_without_a_center_is_live_and_ready_for_producers() -> None:
     assert "not an HTTP port" in program("baton", "check", "live", "--http", manager.address, code=1).stderr
     manager.pause()
     assert "no answer within" in program("baton", "check", "live", "--http", manager.http, "--timeout", "100ms", code=1).stderr
-
-
-with Cluster(centers=1, managers=1) as cluster:
-    manager, = cluster.managers
-    run([a_check_prints_each_value_with_its_source_and_opens_nothing, a_check_names_each_mistake,
-         demand_counts_claimed_tasks_and_ready_ones_unless_the_queue_is_paused, a_manager_without_a_center_is_live_and_ready_for_producers])

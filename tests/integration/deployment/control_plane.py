@@ -1,18 +1,15 @@
 """A real etcd and API server of Kubernetes on loopback. scripts/lib/conda.sh installs them."""
 import contextlib
+import json
 import os
 import socket
 import subprocess
 from collections.abc import Iterator
 from pathlib import Path
 
-import yaml
-
 from tests.harness.waiting import PATIENCE, await_condition
 from tests.integration.operations.operator_tools import program, running
 
-os.environ["PATH"] += f":{os.environ.get('XDG_CACHE_HOME') or Path.home() / '.cache'}/baton/container-tools/bin"
-os.environ["KUBECONFIG"] = os.devnull  # Never the user's own cluster.
 TOKEN = "token"
 
 
@@ -45,7 +42,7 @@ def api_server(folder: Path) -> Iterator[str]:
     store, peer, api = (f"127.0.0.1:{free_port()}" for _ in range(3))
     subprocess.run(["openssl", "genrsa", "-out", folder / "key", "2048"], check=True, capture_output=True)
     (folder / "tokens").write_text(f"{TOKEN},admin,1,system:masters\n")
-    (folder / "config").write_text(yaml.safe_dump({
+    (folder / "config").write_text(json.dumps({
         "clusters": [{"name": "test", "cluster": {"server": f"https://{api}", "insecure-skip-tls-verify": True}}],
         "users": [{"name": "test", "user": {"token": TOKEN}}],
         "contexts": [{"name": "test", "context": {"cluster": "test", "user": "test"}}], "current-context": "test"}))

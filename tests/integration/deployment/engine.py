@@ -1,6 +1,6 @@
 """Stands in for a container engine: runs commands from Baton's images in namespaces, with host names from a name server.
 
-Call enter_rig() first.
+It needs the marker `rig`. All that it starts ends with the rig.
 """
 import contextlib
 import functools
@@ -16,14 +16,12 @@ import socket
 import ssl
 import struct
 import subprocess
-import sys
 import threading
-from collections.abc import Iterator
 from pathlib import Path
 
-from tests.harness.paths import BIN, INTEGRATION
+from tests.harness.paths import BIN, ROOT
 from tests.harness.waiting import PATIENCE, await_condition
-from tests.harness.watched import Watched, fail_with, problems_in
+from tests.harness.watched import Watched
 from tests.integration.operations.operator_tools import program
 from tests.rig.netns import NET, Machine, Network
 
@@ -62,7 +60,7 @@ def base_with_a_shell() -> str:
 
 def build_images(programs: Path, *flags: str) -> dict[str, str]:
     """Returns a container of buildah for each image that scripts/image.sh makes."""
-    archives = subprocess.check_output([INTEGRATION.parents[1] / "scripts/image.sh", "--build", programs.parent,
+    archives = subprocess.check_output([ROOT / "scripts/image.sh", "--build", programs.parent,
                                         "--output", folder("image"), *flags], text=True).split()
     return {Path(archive).stem: buildah("from", "--quiet", "--ulimit", "nofile=4096:4096", "--ulimit", "nproc=1024:1024",
                                         f"oci-archive:{archive}") for archive in archives}
@@ -94,21 +92,12 @@ def answer_names(server: socket.socket) -> None:
             struct.pack(">3HIH", 0xc00c, 1, 1, 1, 4) + socket.inet_aton(address) for address in found), asker)
 
 
-@contextlib.contextmanager
-def engine(search: str = "") -> Iterator[None]:
+def start_engine(search: str = "") -> None:
     Network([])
     server = socket.socket(type=socket.SOCK_DGRAM)
     server.bind((f"{NET}.1", 53))
     threading.Thread(target=answer_names, args=(server,), daemon=True).start()
     (folder("etc") / "resolv.conf").write_text(f"nameserver {NET}.1\n" + (f"search {search}\noptions ndots:5\n" if search else ""))
-    try:
-        yield
-    except SystemExit as end:
-        if end.code == 1:
-            for log in sorted(folder("logs").iterdir()):
-                print(f"---- last words of {log.stem}", log.read_text()[-1500:], sep="\n", file=sys.stderr)
-        fail_with(problems_in())
-        raise
 
 
 class Container(Watched):

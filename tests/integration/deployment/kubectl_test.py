@@ -1,17 +1,19 @@
-#!/usr/bin/python3
 """The manual's commands for Kubernetes work at a real API server with real controllers. The cases build on each other."""
 import contextlib
+import functools
 import json
 import shutil
 
-from tests.harness.network import enter_rig
+import pytest
+
 from tests.harness.waiting import PATIENCE, await_condition
-from tests.integration.cases import run_cases
 from tests.integration.deployment.control_plane import api_server, controllers, kube
-from tests.integration.deployment.engine import engine, folder, images, volume
+from tests.integration.deployment.engine import folder, images, start_engine, volume
 from tests.integration.deployment.kubelet import Kubelet, secrets_in
 from tests.integration.deployment.pods import SEARCH, Pod
 from tests.integration.deployment.rig_reader import ALL_SHARDS_OK, RigReader, Workstation, forwarded
+
+pytestmark = [pytest.mark.rig, pytest.mark.slow, pytest.mark.timeout(900)]
 
 
 def define(group: str, version: str, kind: str) -> None:
@@ -31,7 +33,7 @@ def start(kind: str, name: str) -> Pod:
     return pod
 
 
-def stand_in(command: str) -> str | None:
+def stand_in(kubelet: Kubelet, forwarding: contextlib.ExitStack, command: str) -> str | None:
     """These two verbs need a real kubelet."""
     match command.split():
         case ["kubectl", "-n", "baton", "port-forward", "service/baton", *ports, "&"]:
@@ -49,7 +51,22 @@ def stand_in(command: str) -> str | None:
     return None
 
 
-def the_guide_installs_and_upgrades_a_cluster() -> None:
+@pytest.fixture(scope="module")
+def kubelet():
+    images().update({f"{name}:build-{number}": image for name, image in images().items() for number in (1, 2)})
+    start_engine(SEARCH)
+    with (api_server(folder("api")) as api, controllers(folder("api"), "garbagecollector", "pvc-protection"),
+          Kubelet(api).running() as kubelet):
+        yield kubelet
+
+
+@pytest.fixture(scope="module")
+def workstation(kubelet):
+    with contextlib.ExitStack() as forwarding, Workstation(functools.partial(stand_in, kubelet, forwarding)) as workstation:
+        yield workstation
+
+
+def test_the_guide_installs_and_upgrades_a_cluster(kubelet, workstation):
     define("keda.sh", "v1alpha1", "ScaledObject")
     define("keda.sh", "v1alpha1", "TriggerAuthentication")
     define("monitoring.coreos.com", "v1", "PodMonitor")
@@ -66,7 +83,7 @@ def the_guide_installs_and_upgrades_a_cluster() -> None:
     assert [pod.image for pod in kubelet.ready.values()] == ["baton:build-2"] * 6
 
 
-def one_manager_is_stopped_checked_and_emptied() -> None:
+def test_one_manager_is_stopped_checked_and_emptied(kubelet, workstation):
     kubelet.stops.clear()
     with RigReader("docs/reference/deployment.md", workstation) as reader:
         reader.leave_to("deployment/compose_test.py", "Under Compose", blocks=3)
@@ -80,14 +97,3 @@ def one_manager_is_stopped_checked_and_emptied() -> None:
     await_condition(lambda: len(kubelet.ready) == 6, PATIENCE, "all pods are ready")
     await_condition(lambda: workstation.attempt(ALL_SHARDS_OK)[0] == 0, PATIENCE, "the new manager has its copies")
     assert kubelet.stops == [("baton-manager-1", 2)]
-
-
-enter_rig()
-images().update({f"{name}:build-{number}": image for name, image in images().items() for number in (1, 2)})
-with (engine(SEARCH), api_server(folder("api")) as api, controllers(folder("api"), "garbagecollector", "pvc-protection"),
-      Kubelet(api).running() as kubelet, Workstation(stand_in) as workstation, contextlib.ExitStack() as forwarding):
-    try:
-        run_cases([the_guide_installs_and_upgrades_a_cluster, one_manager_is_stopped_checked_and_emptied])
-    except SystemExit as end:
-        if end.code:  # Any exception makes the blocks above print their logs.
-            raise

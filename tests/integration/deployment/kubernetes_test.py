@@ -1,5 +1,4 @@
-#!/usr/bin/python3
-"""The pods of deploy/kubernetes work from the image, with the Secrets of `baton cert init --kubernetes`."""
+"""The pods of deploy/kubernetes work from the image, with the Secrets of `baton cert init --kubernetes`. The cases build on each other."""
 import base64
 import functools
 import json
@@ -11,18 +10,24 @@ import tempfile
 from pathlib import Path
 from urllib.parse import urlsplit
 
-import yaml
+import pytest
 
-from tests.harness.network import enter_rig
 from tests.harness.paths import BIN
 from tests.harness.waiting import PATIENCE, await_condition
-from tests.integration.cases import run
-from tests.integration.deployment.engine import addresses, await_all_well, check_moves, engine, folder, request, stop_at_once, tls_of, volume
+from tests.integration.deployment.engine import (addresses, await_all_well, check_moves, folder, request, start_engine, stop_at_once,
+                                                 tls_of, volume)
 from tests.integration.deployment.pods import DOMAIN, SEARCH, SPACE, Pod, files_of
 from tests.integration.operations.operator_tools import DEPLOY
 
+yaml = pytest.importorskip("yaml")
+pytestmark = pytest.mark.rig
 OBJECTS = {(one["kind"], one["metadata"]["name"]): one for file in (DEPLOY / "kubernetes").glob("*/*.yaml")
            for one in yaml.safe_load_all(file.read_text()) if "metadata" in one}
+
+
+@pytest.fixture(scope="module", autouse=True)
+def containers():
+    start_engine(SEARCH)
 
 
 def cert(*words: str) -> dict[str, dict[str, bytes]]:
@@ -72,7 +77,7 @@ def demand() -> int:
     return json.loads(text)[rule["metadata"]["valueLocation"]]
 
 
-def each_role_has_a_secret_and_none_has_the_authority() -> None:
+def test_each_role_has_a_secret_and_none_has_the_authority():
     assert set(secrets()) == {"baton-center", "baton-manager", "baton-user-admin", "baton-user-worker", "baton-user-keda"}
     keys = [value for data in secrets().values() for key, value in data.items() if key.endswith(".key")]
     assert len(set(keys)) == 9 and (folder("certs") / "authority/ca.key").read_bytes() not in keys
@@ -83,7 +88,8 @@ def each_role_has_a_secret_and_none_has_the_authority() -> None:
     assert cert("renew")["baton-center"].items() != secrets()["baton-center"].items()
 
 
-def the_pods_become_ready_and_the_job_can_be_repeated() -> None:
+@pytest.mark.slow
+def test_the_pods_become_ready_and_the_job_can_be_repeated():
     for pod in pods("baton-manager"):  # The centers' names are not there yet.
         pod.start()
         await_condition(lambda: pod.passes("startup"), PATIENCE, "it listens")
@@ -97,39 +103,8 @@ def the_pods_become_ready_and_the_job_can_be_repeated() -> None:
         job().await_exit(0)
 
 
-def every_usual_name_of_a_service_passes_tls_and_http() -> None:
-    tls = tls_of(files_of({"secretName": "baton-user-admin", "defaultMode": 0o400}, secrets()))
-    for role, port, path, *more in (("baton-center", 8180, "/metrics"), ("baton-manager", 8080, "/api/v1/queues", "baton")):
-        pod = pods(role)[1]
-        for name in (role, f"{pod.name}.{role}", *more):
-            for rest in ("", f".{SPACE}", f".{SPACE}.svc", f".{DOMAIN}"):
-                status, text = request(pod.machine.address, port, path, tls=tls, name=name + rest)
-                assert status == 200, (name + rest, text)
-
-
-def the_pods_listen_on_ipv6_too() -> None:
-    for pod in (pods("baton-center")[0], pods("baton-manager")[0]):
-        for port in pod.spec["ports"]:
-            pod.machine.run("bash", "-c", f": < /dev/tcp/::1/{port['containerPort']}")
-
-
-def each_pod_can_be_scraped_as_its_monitor_says() -> None:
-    job().run("baton", "user", "add", "prometheus", "--allow", "metrics")
-    known, files = cert("add", "--user", "prometheus"), folder("prometheus")
-    for role in ("baton-center", "baton-manager"):
-        monitor, labels = OBJECTS["PodMonitor", role]["spec"], OBJECTS["StatefulSet", role]["spec"]["template"]["metadata"]["labels"]
-        endpoint, = monitor["podMetricsEndpoints"]
-        assert (monitor["selector"]["matchLabels"], labels[monitor["jobLabel"]], endpoint["scheme"]) == (labels, role, "https")
-        tls = endpoint["tlsConfig"]
-        for name, source in (("ca.crt", tls["ca"]["secret"]), ("tls.crt", tls["cert"]["secret"]), ("tls.key", tls["keySecret"])):
-            (files / name).write_bytes(known[source["name"]][source["key"]])
-        for pod in pods(role):
-            port, = (one["containerPort"] for one in pod.spec["ports"] if one["name"] == endpoint["port"])
-            await_condition(lambda: "baton_build_info" in request(pod.machine.address, port, endpoint["path"], tls=tls_of(files),
-                            name=tls["serverName"], Host=f"{pod.machine.address}:{port}")[1], PATIENCE, f"{pod.name} is scraped")
-
-
-def a_busy_consumer_counts_and_drains_when_it_is_removed() -> None:
+@pytest.mark.slow
+def test_a_busy_consumer_counts_and_drains_when_it_is_removed():
     assert demand() == 0
     script = "echo begun; until [ -e /data/go ]; do sleep 0.1; done"
     task = job().run("baton", "produce", "-q", "default", "--type", "SHELL", stdin=script).stdout.strip()
@@ -145,7 +120,43 @@ def a_busy_consumer_counts_and_drains_when_it_is_removed() -> None:
     assert (shown["state"], shown["attempt"], demand()) == ("done", 1, 0)
 
 
-def the_cron_job_keeps_the_last_seven_backups() -> None:
+@pytest.mark.slow
+def test_every_usual_name_of_a_service_passes_tls_and_http():
+    tls = tls_of(files_of({"secretName": "baton-user-admin", "defaultMode": 0o400}, secrets()))
+    for role, port, path, *more in (("baton-center", 8180, "/metrics"), ("baton-manager", 8080, "/api/v1/queues", "baton")):
+        pod = pods(role)[1]
+        for name in (role, f"{pod.name}.{role}", *more):
+            for rest in ("", f".{SPACE}", f".{SPACE}.svc", f".{DOMAIN}"):
+                status, text = request(pod.machine.address, port, path, tls=tls, name=name + rest)
+                assert status == 200, (name + rest, text)
+
+
+@pytest.mark.slow
+def test_the_pods_listen_on_ipv6_too():
+    for pod in (pods("baton-center")[0], pods("baton-manager")[0]):
+        for port in pod.spec["ports"]:
+            pod.machine.run("bash", "-c", f": < /dev/tcp/::1/{port['containerPort']}")
+
+
+@pytest.mark.slow
+def test_each_pod_can_be_scraped_as_its_monitor_says():
+    job().run("baton", "user", "add", "prometheus", "--allow", "metrics")
+    known, files = cert("add", "--user", "prometheus"), folder("prometheus")
+    for role in ("baton-center", "baton-manager"):
+        monitor, labels = OBJECTS["PodMonitor", role]["spec"], OBJECTS["StatefulSet", role]["spec"]["template"]["metadata"]["labels"]
+        endpoint, = monitor["podMetricsEndpoints"]
+        assert (monitor["selector"]["matchLabels"], labels[monitor["jobLabel"]], endpoint["scheme"]) == (labels, role, "https")
+        tls = endpoint["tlsConfig"]
+        for name, source in (("ca.crt", tls["ca"]["secret"]), ("tls.crt", tls["cert"]["secret"]), ("tls.key", tls["keySecret"])):
+            (files / name).write_bytes(known[source["name"]][source["key"]])
+        for pod in pods(role):
+            port, = (one["containerPort"] for one in pod.spec["ports"] if one["name"] == endpoint["port"])
+            await_condition(lambda: "baton_build_info" in request(pod.machine.address, port, endpoint["path"], tls=tls_of(files),
+                            name=tls["serverName"], Host=f"{pod.machine.address}:{port}")[1], PATIENCE, f"{pod.name} is scraped")
+
+
+@pytest.mark.slow
+def test_the_cron_job_keeps_the_last_seven_backups():
     pod = Pod("baton-backup", OBJECTS["CronJob", "baton-backup"]["spec"]["jobTemplate"]["spec"]["template"]["spec"], secrets())
     backups = volume(OBJECTS["PersistentVolumeClaim", "baton-backups"]["metadata"]["name"])
     shutil.chown(backups, "root")  # as the kubelet leaves a volume with an fsGroup
@@ -159,12 +170,14 @@ def the_cron_job_keeps_the_last_seven_backups() -> None:
     pod.run("baton", "backup", "verify", max(made).name)
 
 
-def new_addresses_are_followed() -> None:
+@pytest.mark.slow
+def test_new_addresses_are_followed():
     addresses[f"baton.{DOMAIN}"] = [pods("baton-manager")[2].machine.address]
     check_moves(job(), pods("baton-center"), pods("baton-manager"))
 
 
-def managers_stay_in_the_service_without_centers_and_all_can_stop_at_once() -> None:
+@pytest.mark.slow
+def test_managers_stay_in_the_service_without_centers_and_all_can_stop_at_once():
     await_condition(lambda: all(pod.passes("readiness") for pod in pods("baton-manager")), PATIENCE, "all managers are in the service")
     for pod in pods("baton-center"):
         pod.kill()
@@ -180,12 +193,3 @@ def managers_stay_in_the_service_without_centers_and_all_can_stop_at_once() -> N
     for pod in pods("baton-manager") + pods("baton-center"):
         pod.start()
     assert json.loads(job().run("baton", "consume", "-q", "kept", "-n", 1, "--wait", "1m", "-o", "jsonl").stdout)["id"] == task
-
-
-enter_rig()
-with engine(SEARCH):
-    run([each_role_has_a_secret_and_none_has_the_authority],
-        slow=[the_pods_become_ready_and_the_job_can_be_repeated, a_busy_consumer_counts_and_drains_when_it_is_removed,
-              every_usual_name_of_a_service_passes_tls_and_http, the_pods_listen_on_ipv6_too,
-              each_pod_can_be_scraped_as_its_monitor_says, the_cron_job_keeps_the_last_seven_backups,
-              new_addresses_are_followed, managers_stay_in_the_service_without_centers_and_all_can_stop_at_once])

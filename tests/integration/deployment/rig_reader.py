@@ -3,11 +3,11 @@ import contextlib
 import shutil
 from collections.abc import Callable
 
-from tests.harness.paths import BIN
+from tests.harness.paths import BIN, ROOT
 from tests.harness.terminal import PROMPT, Terminal
 from tests.harness.watched import check_log
 from tests.integration.deployment.engine import folder
-from tests.integration.manual.blocks import ROOT, blocks_in
+from tests.integration.manual.blocks import blocks_in
 from tests.integration.manual.builds import leave_builds
 from tests.integration.manual.machines import PATIENCE
 from tests.integration.manual.reader import Reader

@@ -1,7 +1,6 @@
-#!/usr/bin/python3
 """Kubernetes' real controllers take real daemons from the newest release's manifests and image to today's, under load.
 
-scripts/rehearse.sh runs it, and sets BATON_OLD_BIN and BATON_OLD_COMMIT. The cases build on each other.
+`scripts/dev rehearse rollout` gives this file to pytest, and sets BATON_OLD_BIN and BATON_OLD_COMMIT. The cases build on each other.
 """
 import json
 import os
@@ -10,19 +9,35 @@ import shutil
 import subprocess
 from pathlib import Path
 
-from tests.harness.network import enter_rig
+import pytest
+
 from tests.harness.paths import BIN
 from tests.harness.waiting import PATIENCE, await_condition
-from tests.integration.cases import run_cases, skip
-from tests.integration.deployment.clients import Clients
+from tests.integration.deployment.clients import at_work, await_copies, external_cluster
 from tests.integration.deployment.control_plane import api_server, controllers, kube
-from tests.integration.deployment.engine import addresses, build_images, engine, folder, images, request, tls_of
+from tests.integration.deployment.engine import addresses, build_images, folder, images, request, start_engine, tls_of
 from tests.integration.deployment.kubelet import Kubelet
 from tests.integration.deployment.pods import DOMAIN, SEARCH, SPACE
 from tests.integration.operations.operator_tools import DEPLOY, running
 
+pytestmark = [pytest.mark.rig, pytest.mark.timeout(900)]
 OLD = Path(os.environ["BATON_OLD_BIN"])
 FIRST_PODS = ("baton-center-0", "baton-manager-0")
+
+
+@pytest.fixture(scope="module")
+def kubelet():
+    images()["baton:old"] = build_images(OLD)["baton"]
+    start_engine(SEARCH)
+    with api_server(folder("api")) as api, controllers(folder("api")), Kubelet(api).running() as kubelet:
+        subprocess.run(["mount", "--bind", folder("etc") / "resolv.conf", "/etc/resolv.conf"], check=True)  # Only the rig sees this.
+        yield kubelet
+
+
+@pytest.fixture
+def clients():
+    with external_cluster(f"baton-manager.{SPACE}.svc:7101") as cluster:
+        yield cluster
 
 
 def apply_secrets(programs: Path, *verb: str) -> None:
@@ -30,7 +45,7 @@ def apply_secrets(programs: Path, *verb: str) -> None:
     kube("apply", "-f", folder("certs") / "secrets.yaml")
 
 
-def await_ready(count: int) -> None:
+def await_ready(kubelet: Kubelet, count: int) -> None:
     await_condition(lambda: len(kubelet.ready) == count, PATIENCE, f"{count} pods are ready")
 
 
@@ -41,21 +56,21 @@ def post_a_task() -> str:
     return "" if status == 201 else f"{status} {text}"
 
 
-def the_release_founds_a_cluster() -> None:
+def test_the_release_founds_a_cluster(kubelet, clients):
     files = subprocess.check_output(["git", "archive", f"{os.environ['BATON_OLD_COMMIT']}:deploy/kubernetes/cluster"], cwd=DEPLOY.parent)
     subprocess.run(["tar", "-x", "-C", folder("old")], input=files, check=True)
     kube("apply", "-f", folder("old") / "namespace.yaml")
     apply_secrets(OLD, "init", "--kubernetes", SPACE)
     os.environ["BATON_TLS_DIR"] = str(shutil.copytree(folder("certs/admin"), folder("admin"), dirs_exist_ok=True))
     kube("apply", "-f", "-", stdin=kube("kustomize", folder("old")).replace("image: baton", "image: baton:old"))
-    await_ready(6)
-    clients.await_copies()
+    await_ready(kubelet, 6)
+    await_copies(clients)
 
 
-def an_upgrade_stops_no_second_pod_and_fails_no_request() -> None:
+def test_an_upgrade_stops_no_second_pod_and_fails_no_request(kubelet, clients):
     kubelet.broken.update(FIRST_PODS)
-    await_ready(4)
-    with clients.at_work(post_a_task):
+    await_ready(kubelet, 4)
+    with at_work(clients, post_a_task):
         apply_secrets(BIN, "renew")
         kube("apply", "-k", DEPLOY / "kubernetes/cluster")
         kube("patch", "statefulsets", "baton-center", "baton-manager", "-p", '{"spec": {"minReadySeconds": 4}}')  # It saves half a minute.
@@ -74,7 +89,7 @@ def an_upgrade_stops_no_second_pod_and_fails_no_request() -> None:
         clients.baton("center", "finalize", "--yes")
 
 
-def the_cluster_comes_back_after_all_pods_have_stopped() -> None:
+def test_the_cluster_comes_back_after_all_pods_have_stopped(kubelet, clients):
     tasks = clients.produce("kept", ["x"], managers="baton-manager:7101")
 
     def uids() -> set[str]:
@@ -82,30 +97,15 @@ def the_cluster_comes_back_after_all_pods_have_stopped() -> None:
     old = uids()
     kube("delete", "pods", "--all", "--wait=false")  # kubectl's own wait can hang when new pods get the same names.
     await_condition(lambda: not old & uids(), PATIENCE, "all old pods have ended")
-    await_ready(6)
+    await_ready(kubelet, 6)
     assert [row["id"] for row in clients.consume("kept", 1)] == tasks
 
 
-def todays_manifests_found_a_cluster() -> None:
+def test_todays_manifests_found_a_cluster(kubelet, clients):
     kube("delete", "statefulsets", "--all")
     kube("delete", "pods", "--all")
     assert json.loads(kube("get", "pods", "-o", "json"))["items"] == []
     shutil.rmtree(folder("volumes"))
     kube("apply", "-k", DEPLOY / "kubernetes/cluster")
-    await_ready(6)
+    await_ready(kubelet, 6)
     assert (post_a_task(), clients.queue("kept")) == ("", None)
-
-
-if not shutil.which("kube-controller-manager"):
-    skip("needs Kubernetes' programs, which scripts/rehearse.sh installs if micromamba is there")
-enter_rig()
-images()["baton:old"] = build_images(OLD)["baton"]
-with (engine(SEARCH), api_server(folder("api")) as api, controllers(folder("api")),
-      Kubelet(api).running() as kubelet, Clients(f"baton-manager.{SPACE}.svc:7101") as clients):
-    subprocess.run(["mount", "--bind", folder("etc") / "resolv.conf", "/etc/resolv.conf"], check=True)  # Only the rig sees this.
-    try:
-        run_cases([the_release_founds_a_cluster, an_upgrade_stops_no_second_pod_and_fails_no_request,
-                   the_cluster_comes_back_after_all_pods_have_stopped, todays_manifests_found_a_cluster])
-    except SystemExit as end:
-        if end.code:  # Any exception makes the blocks above print their logs.
-            raise

@@ -1,4 +1,3 @@
-#!/usr/bin/python3
 """Runs in the guest of systemd_trial.py: installs the newest release, upgrades it under load, and uses today's units.
 
 The host h1 has a center, three managers with three copies, and two agents, with TLS and users. The cases build on each other.
@@ -6,17 +5,30 @@ The host h1 has a center, three managers with three copies, and two agents, with
 import os
 import re
 import subprocess
-import sys
 from pathlib import Path
 
+import pytest
+
+from tests.harness.cluster import Cluster
 from tests.harness.waiting import PATIENCE, await_condition
 from tests.harness.watched import check_log
-from tests.integration.cases import run_cases
-from tests.integration.deployment.clients import Clients
+from tests.integration.deployment.clients import at_work, await_copies, external_cluster
+
+if "User Mode Linux" not in Path("/proc/cpuinfo").read_text():
+    raise RuntimeError("these cases install packages, so they run only in the guest of systemd_trial.py")
 
 MANAGERS = "h1:7101,h1:7102,h1:7103"
 AGENTS = ("baton-agent@a1", "baton-agent@a2.example")  # No Unix user can be named after the second.
 UNITS = ("baton-center", "baton-manager@m1", "baton-manager@m2", "baton-manager@m3", *AGENTS)
+
+
+@pytest.fixture(scope="module")
+def clients(request):
+    os.environ["BATON_TLS_DIR"] = os.path.abspath("certs/admin")
+    with external_cluster(MANAGERS) as cluster:
+        yield cluster
+    if request.session.testsfailed:
+        print(sh("journalctl -p warning -n 100"))
 
 
 def sh(script: str) -> str:
@@ -41,13 +53,13 @@ def from_the_docs(pattern: str) -> str:
     return re.search(pattern, Path("/usr/share/doc/baton/docs/guides/users.md").read_text(), re.MULTILINE)[0]
 
 
-def run_a_task() -> str:
+def run_a_task(clients: Cluster) -> str:
     done = subprocess.run(clients.command("produce", "-q", "default", "--type", "SHELL", "--wait", "1m"), input="echo ran",
                           capture_output=True, text=True)
     return "" if done.returncode == 0 and "ran" in done.stdout else repr(done)
 
 
-def the_release_is_installed_and_runs() -> None:
+def test_the_release_is_installed_and_runs(clients):
     assert Path("/proc/1/comm").read_text() == "systemd\n"
     sh(f"""dpkg --install old.deb
         baton cert init --center h1 --manager h1,h1,h1 --out certs
@@ -56,7 +68,7 @@ def the_release_is_installed_and_runs() -> None:
         echo 'MANAGER_FLAGS="--config /etc/baton/manager.toml"' >> /etc/default/baton
         for n in 2 3; do echo "MANAGER_FLAGS='--config /etc/baton/manager-$n.toml'" > /etc/default/baton-manager-m$n; done
         systemctl enable --now {' '.join(UNITS[:4])}""")
-    clients.await_copies()
+    await_copies(clients)
     sh("baton user add agents --allow 'consume:*'; umask 077; baton secret add agents > agents.secret")
     for unit, queue in zip(AGENTS, ("first", "second")):
         (drop_ins := Path(f"/etc/systemd/system/{unit}.service.d")).mkdir()
@@ -69,10 +81,10 @@ def the_release_is_installed_and_runs() -> None:
     await_ready(*UNITS)
 
 
-def the_package_is_upgraded_under_load() -> None:
-    with clients.at_work(run_a_task):
+def test_the_package_is_upgraded_under_load(clients):
+    with at_work(clients, lambda: run_a_task(clients)):
         assert "baton center finalize" in (said := sh("dpkg --install --force-confold new.deb 2>&1")), said[-1000:]
-        clients.await_copies()
+        await_copies(clients)
         clients.baton("center", "finalize", "--yes")
     assert not any("deleted" in os.readlink(f"/proc/{pid}/exe") for pid in shown("MainPID", *UNITS)), "an old program still runs"
     assert set(shown("NRestarts", *UNITS)) == {"0"}
@@ -80,7 +92,7 @@ def the_package_is_upgraded_under_load() -> None:
     await_logged(AGENTS[0], "LoadCredential")
 
 
-def a_task_cannot_read_the_secret_of_another_agent() -> None:
+def test_a_task_cannot_read_the_secret_of_another_agent(clients):
     sh(f"rm /etc/systemd/system/{AGENTS[0]}.service.d/login.conf; systemctl stop {AGENTS[0]}")
     sh("cp certs/admin/ca.crt .")
     sh(from_the_docs(r"^install -d [^`]*"))
@@ -92,7 +104,7 @@ def a_task_cannot_read_the_secret_of_another_agent() -> None:
             for queue in ("first", "second")] == [True, False]
 
 
-def the_secret_of_an_agent_changes_while_its_task_runs() -> None:
+def test_the_secret_of_an_agent_changes_while_its_task_runs(clients):
     sh(f"systemctl stop {AGENTS[1]}")
     before, pipe = shown("MainPID", AGENTS[0]), Path("/var/lib/baton-agent-a1/go")
     task = clients.baton("produce", "-q", "first", "--type", "SHELL", stdin=f"mkfifo {pipe}; cat {pipe}").strip()
@@ -107,37 +119,23 @@ def the_secret_of_an_agent_changes_while_its_task_runs() -> None:
     await_condition(lambda: set(sh(links).split()) - first, PATIENCE, "the agent has connected anew")
     sh(f"echo go | timeout {PATIENCE} tee {pipe}")
     await_condition(lambda: clients.rows("task", "show", task)[0]["state"] == "done", PATIENCE, "the task is done")
-    assert (clients.rows("task", "show", task)[0]["attempt"], run_a_task(), shown("MainPID", AGENTS[0])) == (1, "", before)
+    assert (clients.rows("task", "show", task)[0]["attempt"], run_a_task(clients), shown("MainPID", AGENTS[0])) == (1, "", before)
 
 
-def a_task_may_use_most_of_the_memory_of_its_unit() -> None:
+def test_a_task_may_use_most_of_the_memory_of_its_unit(clients):
     said = clients.baton("produce", "-q", "first", "--type", "SHELL", "--wait", "1m",
                          stdin='cat "/sys/fs/cgroup$(cut -d: -f3 /proc/self/cgroup)/memory.max"')
     assert str(360 << 20) in said, said
 
 
-def a_daemon_listens_on_every_address_of_a_kernel_without_ipv6() -> None:
+def test_a_daemon_listens_on_every_address_of_a_kernel_without_ipv6(clients):
     assert not Path("/proc/net/if_inet6").exists()
     sh("sed -i 's/0[.]0[.]0[.]0/[::]/' /etc/baton/manager.toml; systemctl restart baton-manager@m1")
     await_ready("baton-manager@m1")
     clients.baton("whoami", managers="h1:7101")
 
 
-def a_purge_stops_all_and_leaves_no_link() -> None:
+def test_a_purge_stops_all_and_leaves_no_link():
     sh("dpkg --purge baton")
     assert (set(shown("MainPID", *UNITS)), sh("find /etc/systemd -name 'baton*' -type l")) == ({"0"}, "")
     check_log("the journal", sh("journalctl -u 'baton-*'"))
-
-
-if "User Mode Linux" not in Path("/proc/cpuinfo").read_text():
-    sys.exit("error: this installs packages, so it runs only in the guest of systemd_trial.py")
-os.environ["BATON_TLS_DIR"] = os.path.abspath("certs/admin")
-try:
-    with Clients(MANAGERS) as clients:
-        run_cases([the_release_is_installed_and_runs, the_package_is_upgraded_under_load, a_task_cannot_read_the_secret_of_another_agent,
-                   the_secret_of_an_agent_changes_while_its_task_runs, a_task_may_use_most_of_the_memory_of_its_unit,
-                   a_daemon_listens_on_every_address_of_a_kernel_without_ipv6, a_purge_stops_all_and_leaves_no_link])
-except SystemExit as end:
-    if end.code:
-        print(sh("journalctl -p warning -n 100"))
-    raise

@@ -1,20 +1,19 @@
-#!/usr/bin/python3
 """Boots User Mode Linux with systemd as process 1, and runs the cases of systemd_guest.py there.
 
-The guest has no network. It sees this machine's /usr and the tests read-only, and writes to a disk image of its own.
-scripts/rehearse.sh runs this, and sets BATON_OLD_BIN.
+The guest has no network. It sees this machine's /usr and the sources read-only, and writes to a disk image of its own.
+`scripts/dev rehearse systemd` gives this file to pytest, and sets BATON_OLD_BIN.
 """
 import os
 import re
 import shutil
 import subprocess
-import sys
 from pathlib import Path
 
-from tests.harness.network import enter_rig
-from tests.harness.paths import BIN
+import pytest
+
+from tests.harness.paths import BUILD, ROOT
 from tests.integration.deployment.engine import folder
-from tests.integration.operations.operator_tools import DEPLOY, program
+from tests.integration.operations.operator_tools import program
 
 SECONDS_MAX = 900
 COPIED = ("/bin", "/sbin", "/lib", "/lib64", "/etc/alternatives", "/etc/ld.so.cache", "/etc/login.defs", "/etc/os-release", "/etc/pam.d",
@@ -37,9 +36,9 @@ exec chroot . /lib/systemd/systemd --unit=trial.service --show-status=no
 SuccessAction=poweroff-force
 FailureAction=poweroff-force
 [Service]
-Environment=BATON_BIN=/usr/bin
+Environment=BATON_BIN=/usr/bin NO_COLOR=1
 WorkingDirectory=/root
-ExecStart=/bin/sh -c '/tests/integration/deployment/systemd_guest.py; echo the guest ends with $$?'
+ExecStart=/bin/sh -c '/usr/bin/python3 -m pytest -sv /source/tests/integration/deployment/systemd_guest.py; echo the guest ends with $$?'
 StandardOutput=tty
 """,
     "etc/hosts": "127.0.0.1 localhost h1 h2 h3\n",
@@ -64,10 +63,10 @@ def make_root() -> Path:
     (root / "init").chmod(0o755)
     for name in MASKED:
         (root / f"etc/systemd/system/{name}.service").symlink_to(os.devnull)
-    for source in (Path("/usr"), DEPLOY.parent / "tests", DEPLOY.parent / "scripts"):
-        subprocess.run(["mount", "--bind", "-o", "ro", source, folder(f"root/{source.name}")], check=True)
+    for source, target in (("/usr", "usr"), (ROOT, "source")):
+        subprocess.run(["mount", "--bind", "-o", "ro", source, folder(f"root/{target}")], check=True)
     shutil.copy(Path(os.environ["BATON_OLD_BIN"]).with_name("baton.deb"), root / "root/old.deb")
-    new = subprocess.check_output([DEPLOY.parent / "scripts/package.sh", "--build", BIN.parent, "--output", root], text=True)
+    new = subprocess.check_output([ROOT / "scripts/package.sh", "--build", BUILD, "--output", root], text=True)
     os.rename(new.strip(), root / "root/new.deb")
     return root
 
@@ -86,7 +85,9 @@ def boot(root: Path) -> int:
     return code
 
 
-program("linux.uml")
-enter_rig()
-os.umask(0o022)
-sys.exit(boot(make_root()))
+@pytest.mark.rig
+@pytest.mark.timeout(2 * SECONDS_MAX)
+def test_the_cases_pass_in_the_guest():
+    program("linux.uml")
+    os.umask(0o022)
+    assert boot(make_root()) == 0

@@ -1,20 +1,20 @@
-#!/usr/bin/python3
 """Compose and a real API server of Kubernetes accept the files of deploy. scripts/lib/conda.sh installs them."""
 import os
 import re
 import subprocess
 from pathlib import Path
 
-import yaml
+import pytest
 
-from tests.harness.cluster import Cluster
 from tests.harness.paths import BIN
-from tests.integration.cases import run
 from tests.integration.deployment.control_plane import api_server, kubectl
 from tests.integration.operations.operator_tools import DEPLOY, program
 
+yaml = pytest.importorskip("yaml")
+pytestmark = pytest.mark.slow
 
-def compose_takes_its_file() -> None:
+
+def test_compose_takes_its_file():
     done = subprocess.run([program("docker-compose"), "-f", DEPLOY / "compose.yaml", "config"], capture_output=True, text=True)
     assert (done.returncode, done.stderr) == (0, "")
     for service in yaml.safe_load(done.stdout)["services"].values():
@@ -22,32 +22,29 @@ def compose_takes_its_file() -> None:
         assert "build" not in service or Path(os.path.normpath(Path(service["build"]["context"], service["build"]["dockerfile"]))).exists()
 
 
-def an_api_server_takes_the_manifests_and_the_secrets() -> None:
-    with Cluster(centers=1, managers=0, start=False) as scratch:
-        folder = scratch.folder
+def test_an_api_server_takes_the_manifests_and_the_secrets(tmp_path):
+    def complaints(objects: list[dict]) -> str:
+        done = kubectl("apply", "--dry-run=server", "--validate=strict", "--warnings-as-errors", "-f", "-",
+                       stdin=yaml.safe_dump_all(objects))
+        assert bool(done.returncode) == bool(done.stderr)
+        return done.stderr
+    with api_server(tmp_path):
+        assert kubectl("apply", "-f", DEPLOY / "kubernetes/cluster/namespace.yaml").stderr == ""
+        subprocess.run([BIN / "baton", "cert", "init", "--kubernetes", "baton", "--out", tmp_path / "certs"],
+                       check=True, capture_output=True)
+        text = kubectl("kustomize", DEPLOY / "kubernetes").stdout + (tmp_path / "certs/secrets.yaml").read_text()
+        objects = [one for one in yaml.safe_load_all(text) if "keda" not in one["apiVersion"]]  # kubernetes_test.py reads those.
+        assert complaints(objects) == ""
+        check_selectors(objects)
 
-        def complaints(objects: list[dict]) -> str:
-            done = kubectl("apply", "--dry-run=server", "--validate=strict", "--warnings-as-errors", "-f", "-",
-                           stdin=yaml.safe_dump_all(objects))
-            assert bool(done.returncode) == bool(done.stderr)
-            return done.stderr
-        with api_server(folder):
-            assert kubectl("apply", "-f", DEPLOY / "kubernetes/cluster/namespace.yaml").stderr == ""
-            subprocess.run([BIN / "baton", "cert", "init", "--kubernetes", "baton", "--out", folder / "certs"],
-                           check=True, capture_output=True)
-            text = kubectl("kustomize", DEPLOY / "kubernetes").stdout + (folder / "certs/secrets.yaml").read_text()
-            objects = [one for one in yaml.safe_load_all(text) if "keda" not in one["apiVersion"]]  # kubernetes_test.py reads those.
-            assert complaints(objects) == ""
-            check_selectors(objects)
-
-            # The server does find mistakes.
-            for words, right, wrong in (("unknown field", "readinessProbe:", "readynessProbe:"),
-                                        ("PodSecurity", "runAsNonRoot: true", "runAsNonRoot: false")):
-                assert words in complaints(list(yaml.safe_load_all(yaml.safe_dump_all(objects).replace(right, wrong))))
+        # The server does find mistakes.
+        for words, right, wrong in (("unknown field", "readinessProbe:", "readynessProbe:"),
+                                    ("PodSecurity", "runAsNonRoot: true", "runAsNonRoot: false")):
+            assert words in complaints(list(yaml.safe_load_all(yaml.safe_dump_all(objects).replace(right, wrong))))
 
 
-def a_server_side_apply_leaves_rolling_updates_after_the_patch_of_the_docs() -> None:
-    with Cluster(centers=1, managers=0, start=False) as scratch, api_server(scratch.folder):
+def test_a_server_side_apply_leaves_rolling_updates_after_the_patch_of_the_docs(tmp_path):
+    with api_server(tmp_path):
         text = kubectl("kustomize", DEPLOY / "kubernetes/cluster").stdout
         earlier = list(yaml.safe_load_all(text))
         assert [one["spec"].pop("updateStrategy")["type"] for one in earlier if one["kind"] == "StatefulSet"] == ["OnDelete"] * 2
@@ -67,7 +64,3 @@ def check_selectors(objects: list[dict]) -> None:
             ports = {port["name"]: port["containerPort"] for port in pod["spec"]["containers"][0]["ports"]}
             assert all(ports[port["name"]] == port["port"] for port in one["spec"].get("ports", ())), one
             assert all(port["port"] in ports for rule in one["spec"].get("ingress", ()) for port in rule["ports"]), one
-
-
-run([compose_takes_its_file, an_api_server_takes_the_manifests_and_the_secrets,
-     a_server_side_apply_leaves_rolling_updates_after_the_patch_of_the_docs])

@@ -1,44 +1,43 @@
-#!/usr/bin/python3
-"""Installs the client library, finds it with CMake and runs the example program.
-
-Usage: installed_client_test.py BUILD EXAMPLE COMPILER SANITIZERS. Installs from BUILD into a temporary folder,
-builds EXAMPLE against that with COMPILER (and with Debian's g++, when the library is not sanitized), and runs it
-against real daemons.
-"""
+"""Installs the client library, finds it with CMake and runs the example program."""
 import shutil
-import sys
-import tempfile
-from pathlib import Path
 
-from tests.harness.cluster import Cluster
-from tests.harness.installed import build_program, compilers, install, run
+import pytest
 
-BUILD, EXAMPLE, COMPILER, SANITIZERS = sys.argv[1:5]
+from tests.harness.installed import GCC, build_program, install, run
+from tests.harness.paths import BUILD, ROOT, build_setting
+
+pytestmark = pytest.mark.cluster(managers=2)
 WORDS = ["", "a", "baton", "broker", "Donaudampfschifffahrt"]
 
 
-def main():
-    built_with = compilers(COMPILER, SANITIZERS)
-    with tempfile.TemporaryDirectory(prefix="baton-installed-") as temporary:
-        prefix = Path(temporary) / "prefix"
-        install(BUILD, prefix)
-        assert (prefix / "include/baton/baton.h").is_file(), "baton.h is not installed"
-        programs = []
-        for i, compiler in enumerate(built_with):
-            build_program(EXAMPLE, Path(temporary) / f"build{i}", prefix, compiler, SANITIZERS)
-            programs.append(Path(temporary) / f"build{i}" / "count_letters")
-        # The link line of client/README.md, on the object that CMake has compiled.
-        programs.append(Path(temporary) / "by_hand")
-        run(COMPILER, *(Path(temporary) / "build0").rglob("count_letters.cc.o"), f"-L{next(prefix.rglob('libbaton.a')).parent}",
-            "-lbaton", "-lprotobuf", "-pthread", "-o", programs[-1], *([f"-fsanitize={SANITIZERS}"] if SANITIZERS else []))
-        # Nothing that the program runs with may come from the installed folder.
-        shutil.rmtree(prefix)
-        with Cluster(managers=2) as cluster:
-            for program in programs:
-                printed = run(program, cluster.addresses(), *WORDS, timeout=120)
-                wanted = "".join(f"{word} {len(word)}\n" for word in WORDS)
-                assert printed == wanted, f"{printed!r} instead of {wanted!r}"
-    print(f"built with {' and '.join(built_with)}: all words counted")
+def need_gcc(sanitizers):
+    if sanitizers or not GCC.exists():
+        pytest.skip("the program built with g++ needs a library without sanitizers" if sanitizers else f"needs {GCC}")
 
 
-main()
+def check_example(cluster, folder, compiler):
+    prefix, sanitizers = folder / "prefix", build_setting("BATON_SANITIZE")
+    install(BUILD, prefix)
+    assert (prefix / "include/baton/baton.h").is_file(), "baton.h is not installed"
+    build_program(ROOT / "client/example", folder / "build", prefix, compiler, sanitizers)
+    # The link line of client/README.md, on the object that CMake has compiled.
+    run(compiler, *folder.rglob("count_letters.cc.o"), f"-L{next(prefix.rglob('libbaton.a')).parent}",
+        "-lbaton", "-lprotobuf", "-pthread", "-o", folder / "by_hand", *([f"-fsanitize={sanitizers}"] if sanitizers else []))
+    # Nothing that the program runs with may come from the installed folder.
+    shutil.rmtree(prefix)
+    for program in ("build/count_letters", "by_hand"):
+        assert run(folder / program, cluster.addresses(), *WORDS, timeout=120) == "".join(f"{word} {len(word)}\n" for word in WORDS)
+
+
+def test_the_example_works_with_the_compiler_of_the_library(cluster, tmp_path):
+    check_example(cluster, tmp_path, build_setting("CMAKE_CXX_COMPILER"))
+
+
+def test_the_example_works_with_gcc(cluster, tmp_path):
+    need_gcc(build_setting("BATON_SANITIZE"))
+    check_example(cluster, tmp_path, GCC)
+
+
+def test_a_sanitized_build_names_the_compiler_that_it_leaves_out():
+    with pytest.raises(pytest.skip.Exception, match=r"g\+\+.*sanitize"):
+        need_gcc("address")

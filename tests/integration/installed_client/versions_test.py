@@ -1,16 +1,10 @@
-#!/usr/bin/python3
-"""A program that asks for an earlier version gets this one, and finds every name that it could have used.
-
-Usage: versions_test.py BUILD COMPILER. Installs from BUILD into a temporary folder.
-"""
+"""A program that asks for an earlier version gets this one, and finds every name that it could have used."""
 import re
-import sys
-import tempfile
 from pathlib import Path
 
 from tests.harness.installed import install, run
+from tests.harness.paths import BUILD, build_setting
 
-BUILD, COMPILER = sys.argv[1:3]
 HERE = Path(__file__).resolve().parent
 
 # Each folder of a project has imported targets of its own, as each program has.
@@ -50,28 +44,23 @@ def installed_version(prefix: Path) -> tuple[int, int]:
     return int(major), int(minor)
 
 
-def main() -> None:
-    with tempfile.TemporaryDirectory(prefix="baton-versions-") as temporary:
-        prefix, project = Path(temporary) / "prefix", Path(temporary) / "project"
-        install(BUILD, prefix)
-        major, minor = installed_version(prefix)
-        assert (major, minor) > (0, 1), "the tree is newer than 0.1"
-        this, following = f"{major}.{minor}", f"{major}.{minor + 1}"
-        for name, version, source in (("earlier", "0.1", HERE / "names_of_0_1_0.cc"),
-                                      ("unstated", "", HERE / "names_of_0_1_0.cc"), ("today", this, "today.cc")):
-            (project / name).mkdir(parents=True)
-            (project / name / "CMakeLists.txt").write_text(PROGRAM.format(name=name, version=version, source=source))
-        (project / "today/today.cc").write_text(TODAY)
-        (project / "versions").mkdir()
-        (project / "versions/CMakeLists.txt").write_text(VERSIONS.format(version=this, next=following))
-        (project / "CMakeLists.txt").write_text(PROJECT)
-        said = run("cmake", "-S", project, "-B", project / "build", f"-DCMAKE_PREFIX_PATH={prefix}",
-                   f"-DCMAKE_CXX_COMPILER={COMPILER}", "-DCMAKE_CXX_FLAGS=-Wall -Wextra -Werror")
-        found = dict(re.findall(r"asked for '(.*)': (\d)", said))
-        wanted = {"": "1", "0.1": "1", "0.1.0": "1", "0.1...99": "1", this: "1", following: "0"}
-        assert found == wanted, f"{found} instead of {wanted}"
-        run("cmake", "--build", project / "build")
-    print(f"{this} serves whoever asks for an earlier version")
-
-
-main()
+def test_the_library_serves_programs_that_ask_for_an_earlier_version(tmp_path):
+    prefix, project = tmp_path / "prefix", tmp_path / "project"
+    install(BUILD, prefix)
+    major, minor = installed_version(prefix)
+    assert (major, minor) > (0, 1), "the tree is newer than 0.1"
+    this, following = f"{major}.{minor}", f"{major}.{minor + 1}"
+    for name, version, source in (("earlier", "0.1", HERE / "names_of_0_1_0.cc"),
+                                  ("unstated", "", HERE / "names_of_0_1_0.cc"), ("today", this, "today.cc")):
+        (project / name).mkdir(parents=True)
+        (project / name / "CMakeLists.txt").write_text(PROGRAM.format(name=name, version=version, source=source))
+    (project / "today/today.cc").write_text(TODAY)
+    (project / "versions").mkdir()
+    (project / "versions/CMakeLists.txt").write_text(VERSIONS.format(version=this, next=following))
+    (project / "CMakeLists.txt").write_text(PROJECT)
+    said = run("cmake", "-S", project, "-B", project / "build", f"-DCMAKE_PREFIX_PATH={prefix}",
+               f"-DCMAKE_CXX_COMPILER={build_setting('CMAKE_CXX_COMPILER')}", "-DCMAKE_CXX_FLAGS=-Wall -Wextra -Werror")
+    found = dict(re.findall(r"asked for '(.*)': (\d)", said))
+    wanted = {"": "1", "0.1": "1", "0.1.0": "1", "0.1...99": "1", this: "1", following: "0"}
+    assert found == wanted, f"{found} instead of {wanted}"
+    run("cmake", "--build", project / "build")

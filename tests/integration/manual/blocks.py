@@ -3,9 +3,7 @@ import re
 import subprocess
 import textwrap
 from dataclasses import dataclass
-from pathlib import Path
 
-ROOT = Path(__file__).resolve().parents[3]
 HEADING_OR_BLOCK = re.compile(r"^(#+) ([^\n]*)|^( *)```(\w*)\n(.*?)^\3```$", re.M | re.S)
 
 

@@ -2,8 +2,8 @@
 from tests.integration.manual.reader import Reader
 
 BUILDS = {
-    "scripts/run.sh",  # the campaign's part `fresh`
-    "cmake -B build && cmake --build build --parallel 2",  # the campaign's build with g++
+    "scripts/run.sh",  # `scripts/dev fresh`
+    "cmake -B build && cmake --build build --parallel 2",  # the suite that builds with g++
     "sudo cmake --install build/release",  # package/clone_test.py
     "scripts/package.sh --tar",  # package/tar_test.py
     "scripts/package.sh", "apt-get install ./baton_*.deb",  # package/package_test.py

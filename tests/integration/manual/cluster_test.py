@@ -1,13 +1,16 @@
-#!/usr/bin/python3
 """The pages on growing, restarting, backing up and repairing a cluster work, and keep the confirmed tasks."""
 import re
 from collections.abc import Sequence
 from dataclasses import replace
 from pathlib import Path
 
-from tests.integration.manual.blocks import ROOT, Block, blocks_in
-from tests.integration.manual.reader import SET_UP_HOST, Reader, run
+import pytest
 
+from tests.harness.paths import ROOT
+from tests.integration.manual.blocks import Block, blocks_in
+from tests.integration.manual.reader import SET_UP_HOST, Reader
+
+pytestmark = [pytest.mark.slow, pytest.mark.timeout(900)]
 HOSTS = ("h1", "h2", "h3")
 SEE, CHECK = "What you see", "Check that it worked"
 REPLACE, ELECT = "Replace the disk or the machine", "Elect a leader after a power cut"
@@ -129,7 +132,7 @@ def add_host(reader: Reader, host: str, heading: str) -> None:
         reader.type(block)
 
 
-def one_host_grows_to_four_and_shrinks() -> None:
+def test_one_host_grows_to_four_and_shrinks():
     with Reader("docs/guides/growing.md") as reader:
         tasks = start(reader, 1)
         reader.follow("Prepare the new hosts")
@@ -172,7 +175,7 @@ def one_host_grows_to_four_and_shrinks() -> None:
         check_delivers(reader, tasks, [f"10.0.0.1{host[1]}" for host in HOSTS])
 
 
-def no_send_fails_while_a_host_restarts() -> None:
+def test_no_send_fails_while_a_host_restarts():
     with Reader("docs/guides/restarting.md") as reader:
         tasks = start(reader)
         reader.run("until [ -e enough ]; do echo $((++n)); sleep 0.1; done | tee sent | "
@@ -182,7 +185,7 @@ def no_send_fails_while_a_host_restarts() -> None:
         check_delivers(reader, tasks + reader.run("cat sent").split())
 
 
-def a_center_is_started_or_replaced() -> None:
+def test_a_center_is_started_or_replaced():
     with Reader("docs/runbooks/center-down.md") as reader:
         tasks = start(reader)
         kill(reader, "c2")
@@ -195,7 +198,7 @@ def a_center_is_started_or_replaced() -> None:
         check_delivers(reader, tasks)
 
 
-def a_manager_is_started_or_replaced() -> None:
+def test_a_manager_is_started_or_replaced():
     with Reader("docs/runbooks/manager-down.md") as reader:
         tasks = start(reader)
         kill(reader, "m2")
@@ -226,7 +229,7 @@ def a_manager_is_started_or_replaced() -> None:
         check_delivers(reader, [], ["h1"])
 
 
-def the_centers_get_a_leader_after_crashes_a_power_cut_and_the_loss_of_two_machines() -> None:
+def test_the_centers_get_a_leader_after_crashes_a_power_cut_and_the_loss_of_two_machines():
     with Reader("docs/runbooks/no-leader.md") as reader:
         tasks = start(reader)
         kill(reader, "c1", "c2")
@@ -252,7 +255,7 @@ def the_centers_get_a_leader_after_crashes_a_power_cut_and_the_loss_of_two_machi
         check_delivers(reader, tasks)
 
 
-def shards_return_after_crashes_the_loss_of_two_disks_and_a_power_cut() -> None:
+def test_shards_return_after_crashes_the_loss_of_two_disks_and_a_power_cut():
     with Reader("docs/runbooks/shard-unavailable.md") as reader:
         tasks = start(reader)
         kill(reader, "m1", "m2")
@@ -269,7 +272,7 @@ def shards_return_after_crashes_the_loss_of_two_disks_and_a_power_cut() -> None:
         check_delivers(reader, tasks)
 
 
-def daemons_with_foreign_or_damaged_files_start_again() -> None:
+def test_daemons_with_foreign_or_damaged_files_start_again():
     with Reader("docs/runbooks/will-not-start.md") as reader:
         tasks = start(reader)
         kill(reader, "m2")
@@ -289,7 +292,7 @@ def daemons_with_foreign_or_damaged_files_start_again() -> None:
         check_delivers(reader, tasks)
 
 
-def a_dropped_write_is_read_and_cleared() -> None:
+def test_a_dropped_write_is_read_and_cleared():
     with Reader("docs/runbooks/write-dropped.md") as reader:
         tasks = start(reader)
         metrics = "curl -s --cacert certs/admin/ca.crt --cert certs/admin/tls.crt --key certs/admin/tls.key https://h1:8080/metrics"
@@ -301,7 +304,7 @@ def a_dropped_write_is_read_and_cleared() -> None:
         check_delivers(reader, tasks)
 
 
-def a_task_with_a_damaged_payload_is_sent_again() -> None:
+def test_a_task_with_a_damaged_payload_is_sent_again():
     with Reader("docs/runbooks/tasks-quarantined.md") as reader:
         reader.start_cluster(1)
         reader.run(f"id=$(echo '{ORDER}' | baton produce -q mail --key order-4711)")
@@ -316,7 +319,7 @@ def a_task_with_a_damaged_payload_is_sent_again() -> None:
         check_delivers(reader, [*tasks, ORDER], ["h1"])
 
 
-def backups_are_taken_by_hand_and_by_the_timer_and_tried_beside_the_cluster() -> None:
+def test_backups_are_taken_by_hand_and_by_the_timer_and_tried_beside_the_cluster():
     with Reader("docs/guides/backups.md") as reader:
         tasks = start(reader)
         reader.follow("Take a backup")
@@ -337,7 +340,7 @@ def backups_are_taken_by_hand_and_by_the_timer_and_tried_beside_the_cluster() ->
         check_delivers(reader, tasks)
 
 
-def an_old_backup_is_followed_by_a_new_one() -> None:
+def test_an_old_backup_is_followed_by_a_new_one():
     with Reader("docs/runbooks/backup-old.md") as reader:
         reader.start_cluster()
         for block in section_of("guides/backups.md", "Back up every night"):
@@ -348,26 +351,26 @@ def an_old_backup_is_followed_by_a_new_one() -> None:
         assert reader.run(last_backup) > before
 
 
-def the_timers_backup_undoes_a_purge_and_replaces_all_machines() -> None:
-    for machines_are_lost in (False, True):
-        with Reader("docs/runbooks/restore.md") as reader:
-            tasks = start(reader)
-            reader.run("baton user add former && baton topic create orders && echo kept | baton topic publish orders")
-            for block in section_of("guides/backups.md", "Back up every night"):
-                reader.type(block)
-            send(reader, "lost")
-            reader.run("baton queue purge mail --yes && baton user remove former")
-            if machines_are_lost:
-                kill(reader, "c1", "c2", "c3", "m1", "m2", "m3")
-                for host in HOSTS:
-                    reader.run(f"rm -r /var/lib/baton /etc/baton && {SET_UP_HOST}", host)
-            reader.follow()
-            if not machines_are_lost:
-                reader.run("systemctl start baton-backup", "h1")  # The newest backup there is of the old cluster.
-            kill(reader, "c1", "m1")
-            check_delivers(reader, tasks, HOSTS[1:])
-            assert "former" in reader.run("baton user ls")
-            assert reader.run("baton topic read orders -o jsonl 2> /dev/null | jq -r .payload").split() == ["kept"]
+@pytest.mark.parametrize("machines_are_lost", [False, True])
+def test_the_timers_backup_undoes_a_purge_and_replaces_all_machines(machines_are_lost):
+    with Reader("docs/runbooks/restore.md") as reader:
+        tasks = start(reader)
+        reader.run("baton user add former && baton topic create orders && echo kept | baton topic publish orders")
+        for block in section_of("guides/backups.md", "Back up every night"):
+            reader.type(block)
+        send(reader, "lost")
+        reader.run("baton queue purge mail --yes && baton user remove former")
+        if machines_are_lost:
+            kill(reader, "c1", "c2", "c3", "m1", "m2", "m3")
+            for host in HOSTS:
+                reader.run(f"rm -r /var/lib/baton /etc/baton && {SET_UP_HOST}", host)
+        reader.follow()
+        if not machines_are_lost:
+            reader.run("systemctl start baton-backup", "h1")  # The newest backup there is of the old cluster.
+        kill(reader, "c1", "m1")
+        check_delivers(reader, tasks, HOSTS[1:])
+        assert "former" in reader.run("baton user ls")
+        assert reader.run("baton topic read orders -o jsonl 2> /dev/null | jq -r .payload").split() == ["kept"]
 
 
 def back_up(reader: Reader) -> list[str]:
@@ -380,7 +383,7 @@ def back_up(reader: Reader) -> list[str]:
     return tasks
 
 
-def a_backup_undoes_a_purge_and_replaces_lost_centers_or_lost_managers() -> None:
+def test_a_backup_undoes_a_purge_and_replaces_lost_centers_or_lost_managers():
     with Reader("docs/runbooks/restore-directories.md") as reader:
         tasks = start(reader)
         reader.run("baton user add former")
@@ -413,7 +416,7 @@ def a_backup_undoes_a_purge_and_replaces_lost_centers_or_lost_managers() -> None
             check_delivers(reader, tasks + later)
 
 
-def a_backup_is_restored_on_new_machines() -> None:
+def test_a_backup_is_restored_on_new_machines():
     with Reader("docs/runbooks/restore-directories.md") as reader:
         tasks = start(reader)
         reader.run("baton topic create orders")
@@ -431,12 +434,3 @@ def a_backup_is_restored_on_new_machines() -> None:
         check_delivers(reader, tasks)
         reader.run("echo again | baton topic publish orders")
         assert reader.run("baton topic read orders -o jsonl | jq -r .payload").split() == ["newest-event", "again"]
-
-
-run([], slow=[one_host_grows_to_four_and_shrinks, no_send_fails_while_a_host_restarts, a_center_is_started_or_replaced,
-              a_manager_is_started_or_replaced, the_centers_get_a_leader_after_crashes_a_power_cut_and_the_loss_of_two_machines,
-              shards_return_after_crashes_the_loss_of_two_disks_and_a_power_cut, daemons_with_foreign_or_damaged_files_start_again,
-              a_dropped_write_is_read_and_cleared, a_task_with_a_damaged_payload_is_sent_again,
-              backups_are_taken_by_hand_and_by_the_timer_and_tried_beside_the_cluster,
-              the_timers_backup_undoes_a_purge_and_replaces_all_machines, an_old_backup_is_followed_by_a_new_one,
-              a_backup_undoes_a_purge_and_replaces_lost_centers_or_lost_managers, a_backup_is_restored_on_new_machines])

@@ -1,14 +1,14 @@
-#!/usr/bin/python3
 """The pages on installing, on going to production, and on TLS and users work as typed."""
 import re
 import shutil
 import subprocess
 from dataclasses import replace
 
-from tests.harness.paths import BIN
-from tests.integration.manual.blocks import ROOT
+import pytest
+
+from tests.harness.paths import BUILD, ROOT
 from tests.integration.manual.builds import leave_builds
-from tests.integration.manual.reader import SET_UP_HOST, Reader, run
+from tests.integration.manual.reader import SET_UP_HOST, Reader
 
 HOSTS = ("h1", "h2", "h3")
 
@@ -25,7 +25,7 @@ def check_each_manager_works(reader: Reader, flags: str = "") -> None:
         assert host in reader.run(f"baton consume -q orders.{host} -n 1")
 
 
-def a_killed_manager_loses_and_repeats_no_task() -> None:
+def test_a_killed_manager_loses_and_repeats_no_task():
     with Reader("docs/guides/by-hand.md") as reader:
         reader.leave_to("copies/by_hand_test.py", "On several machines", blocks=2)
         printed = reader.follow()
@@ -34,10 +34,11 @@ def a_killed_manager_loses_and_repeats_no_task() -> None:
         reader.wait_until("! pgrep baton")
 
 
-def the_programs_run_from_the_archive_and_from_a_build() -> None:
+@pytest.mark.slow
+def test_the_programs_run_from_the_archive_and_from_a_build():
     with Reader("docs/guides/install.md") as reader:
         leave_builds(reader)
-        subprocess.check_output([ROOT / "scripts/package.sh", "--tar", "--build", BIN.parent, "--output", reader.machines.folder / "baton"])
+        subprocess.check_output([ROOT / "scripts/package.sh", "--tar", "--build", BUILD, "--output", reader.machines.folder / "baton"])
         reader.run("ln -s release/bin build/bin")
         assert "All there, none twice" in reader.follow("Other systems")
         reader.follow()
@@ -56,7 +57,8 @@ def replace_the_worker_by_its_unit(reader: Reader) -> None:
     reader.run(f"env -iC {setting('WorkingDirectory')} PYTHONPATH=$PYTHONPATH {setting('Environment')} {setting('ExecStart')} &")
 
 
-def the_production_cluster_survives_a_host() -> None:
+@pytest.mark.slow
+def test_the_production_cluster_survives_a_host():
     with Reader("docs/guides/production.md") as reader:
         leave_builds(reader)
         reader.run("touch build/baton_1_amd64.deb")
@@ -69,7 +71,8 @@ def the_production_cluster_survives_a_host() -> None:
         assert "user 8" in reader.run("python3 -c 'import shop; print(shop.welcome.send(user=8).result(timeout=120))'")
 
 
-def users_get_only_their_rights() -> None:
+@pytest.mark.slow
+def test_users_get_only_their_rights():
     with Reader("docs/guides/users.md") as reader:
         reader.start_cluster()
         reader.follow("Add a user for an application", "Share a cluster between teams")
@@ -84,7 +87,8 @@ def users_get_only_their_rights() -> None:
         check_each_manager_works(reader, "--secret-file shop.secret")
 
 
-def a_plain_cluster_turns_on_tls() -> None:
+@pytest.mark.slow
+def test_a_plain_cluster_turns_on_tls():
     def follow_for_each_host(heading: str) -> None:
         for number in "123":
             for block in reader.section(heading):
@@ -106,7 +110,8 @@ def a_plain_cluster_turns_on_tls() -> None:
         assert "unauthenticated" in refusal(reader, "BATON_TLS_DIR= baton queue ls")
 
 
-def certificates_are_renewed_fixed_and_replaced() -> None:
+@pytest.mark.slow
+def test_certificates_are_renewed_fixed_and_replaced():
     with Reader("docs/runbooks/certificates.md") as reader:
         reader.start_cluster()
         reader.run("baton cert renew m1 --valid 10s --out certs && scp certs/h1/manager/* h1:/etc/baton/manager")
@@ -129,7 +134,8 @@ def certificates_are_renewed_fixed_and_replaced() -> None:
         check_each_manager_works(reader)
 
 
-def a_refused_client_finds_its_error_and_is_let_in() -> None:
+@pytest.mark.slow
+def test_a_refused_client_finds_its_error_and_is_let_in():
     with Reader("docs/runbooks/cannot-connect.md") as reader:
         reader.start_cluster()
         reader.run("baton user add shop --allow 'produce:orders.*' && baton secret add shop > shop.secret")
@@ -155,8 +161,3 @@ def a_refused_client_finds_its_error_and_is_let_in() -> None:
         reader.run("cp shop.secret leaked; id=$(baton whoami --secret-file leaked | awk '/^secret/ { print $2 }')")
         reader.follow("Revoke a leaked secret", "Check that it worked")
         reader.wait_until("baton whoami --secret-file leaked |& grep 'the secret is not known'")
-
-
-run([a_killed_manager_loses_and_repeats_no_task],
-    slow=[the_programs_run_from_the_archive_and_from_a_build, the_production_cluster_survives_a_host, users_get_only_their_rights,
-          a_plain_cluster_turns_on_tls, certificates_are_renewed_fixed_and_replaced, a_refused_client_finds_its_error_and_is_let_in])

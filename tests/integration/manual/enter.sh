@@ -11,7 +11,7 @@ own=/tmp/machines/$name
 
 if [[ $name == workstation ]]; then
   mount_read_only() { mkdir -p "$2" && mount --rbind "$1" "$2" && mount -o remount,bind,ro "$2"; }
-  for folder in deploy docs scripts tests; do mount_read_only "$4/$folder" "$3/baton/$folder"; done
+  for folder in bench deploy docs scripts tests; do mount_read_only "$4/$folder" "$3/baton/$folder"; done
   mount_read_only "$5" "$3/baton/build/release/bin"
   for folder in etc var/lib; do mount_read_only "/$folder" "$3/real/$folder"; done
   mount --rbind "$3" /tmp  # This comes last, since it may hide the sources and the programs.

@@ -1,16 +1,12 @@
-#!/usr/bin/python3
 """The guides and runbooks on topics, webhooks, agents, AMQP and PostgreSQL do what they say."""
 import shlex
-import sys
 from dataclasses import replace
 
-from tests.integration.cases import skip
-from tests.integration.manual.blocks import ROOT
-from tests.integration.manual.reader import Reader, run
-from tests.integration.postgres.postgres_server import PROGRAMS
+import pytest
 
-sys.path += [str(ROOT / "scripts/lib"), str(ROOT / "tests/integration/postgres")]
-from bench.lib.systems import RabbitMq  # noqa: E402  (the path must be set first)
+from bench.lib.systems import RabbitMq
+from tests.integration.manual.reader import Reader
+from tests.integration.postgres.postgres_server import PROGRAMS
 
 DECLARE_SHOP = "channel.exchange_declare('shop', durable=True)"
 PUBLISH_ORDER = "channel.basic_publish('shop', 'order', b'17 EUR')"
@@ -46,25 +42,26 @@ def await_orders(reader: Reader, condition: str) -> None:
     reader.wait_until(f"baton topic show orders -o json | jq -en 'input | {condition}'")
 
 
-def events_are_published_replayed_and_counted_once() -> None:
+def test_events_are_published_replayed_and_counted_once():
     with Reader("docs/guides/events.md") as reader:
         reader.follow()
 
 
-def a_web_service_gets_tasks_and_events() -> None:
+def test_a_web_service_gets_tasks_and_events():
     with Reader("docs/guides/webhooks.md") as reader:
         reader.follow("Make a signing key", "Write the service")
         reader.wait_until("ss -ltn | grep -q ':3000 '")
         reader.follow()
 
 
-def agents_run_scripts_and_hand_them_over() -> None:
+def test_agents_run_scripts_and_hand_them_over():
     with Reader("docs/guides/agents.md") as reader:
         reader.follow()
         reader.wait_until("baton task history $id -o jsonl | jq -es 'any(.from_checkpoint)'")
 
 
-def celery_runs_on_baton_and_beside_the_package() -> None:
+@pytest.mark.slow
+def test_celery_runs_on_baton_and_beside_the_package():
     with Reader("docs/guides/from-celery.md") as reader:
         reader.follow("Use Baton as the broker", "Move tasks to the Python package")
         reader.start_over()
@@ -73,9 +70,10 @@ def celery_runs_on_baton_and_beside_the_package() -> None:
         assert "[2, 3]" in reader.run("baton consume -q shop/celery -n 1")
 
 
-def definitions_and_messages_move_from_rabbitmq() -> None:
+@pytest.mark.slow
+def test_definitions_and_messages_move_from_rabbitmq():
     if not RabbitMq("classic").version():
-        skip("needs RabbitMQ from conda-forge")
+        pytest.skip("needs RabbitMQ from conda-forge")
     with Reader("docs/guides/from-rabbitmq.md") as reader:
         reader.run(f"export PATH={RabbitMq.PREFIX}/lib/rabbitmq/sbin:{RabbitMq.PREFIX}/lib/erlang/bin:$PATH "
                    "RABBITMQ_MNESIA_BASE=/tmp/rabbit RABBITMQ_LOG_BASE=/tmp/rabbit RABBITMQ_ENABLED_PLUGINS_FILE=/tmp/plugins")
@@ -87,7 +85,8 @@ def definitions_and_messages_move_from_rabbitmq() -> None:
         assert reader.run("baton consume -q orders -n 3").count("17 EUR") == 3
 
 
-def the_history_is_queried_in_postgresql() -> None:
+@pytest.mark.slow
+def test_the_history_is_queried_in_postgresql():
     with Reader("docs/guides/postgres.md") as reader:
         as_nobody = f"unshare --map-user=nobody {PROGRAMS}"  # PostgreSQL refuses to run as root.
         reader.run(f"export PATH={PROGRAMS}:$PATH PGHOST=/tmp PGDATA=/tmp/postgres")
@@ -98,7 +97,8 @@ def the_history_is_queried_in_postgresql() -> None:
         reader.run(f"{as_nobody}/pg_ctl stop")  # Its shared memory would outlive the namespaces.
 
 
-def a_subscription_catches_up() -> None:
+@pytest.mark.slow
+def test_a_subscription_catches_up():
     with Reader("docs/runbooks/subscription-behind.md") as reader:
         reader.start_cluster()
         reader.run("baton topic create orders --keep-age 1s && seq 20 | baton topic publish orders")
@@ -116,7 +116,8 @@ def a_subscription_catches_up() -> None:
         reader.follow()
 
 
-def a_sealed_topic_is_copied_and_no_event_runs_twice() -> None:
+@pytest.mark.slow
+def test_a_sealed_topic_is_copied_and_no_event_runs_twice():
     with Reader("docs/runbooks/topic-sealed.md") as reader:
         reader.start_cluster()
         reader.run("baton topic create orders --keep-age 7d && baton topic subscribe orders -q billing --match 'orders.*.paid'")
@@ -137,7 +138,8 @@ def a_sealed_topic_is_copied_and_no_event_runs_twice() -> None:
         assert reader.run("baton consume -q billing -n 1") == "new\n"
 
 
-def a_reconnected_manager_routes_by_the_new_binding() -> None:
+@pytest.mark.slow
+def test_a_reconnected_manager_routes_by_the_new_binding():
     with Reader("docs/runbooks/amqp-dropped.md") as reader:
         start_cluster_with_amqp(reader)
         reader.run(pika("h2", DECLARE_SHOP))
@@ -155,8 +157,3 @@ def a_reconnected_manager_routes_by_the_new_binding() -> None:
         reader.follow()
         reader.wait_until(pika("h2", "channel.basic_publish('shop', 'order', b'again', mandatory=True)"))
         assert reader.run("baton consume -q invoices -n 1") == "again\n"
-
-
-run([events_are_published_replayed_and_counted_once, a_web_service_gets_tasks_and_events, agents_run_scripts_and_hand_them_over],
-    slow=[celery_runs_on_baton_and_beside_the_package, definitions_and_messages_move_from_rabbitmq, the_history_is_queried_in_postgresql,
-          a_subscription_catches_up, a_sealed_topic_is_copied_and_no_event_runs_twice, a_reconnected_manager_routes_by_the_new_binding])

@@ -7,12 +7,12 @@ import tempfile
 from itertools import count
 from pathlib import Path
 
-from tests.harness.paths import BIN
+import pytest
+
+from tests.harness.paths import BIN, ROOT
 from tests.harness.terminal import PROMPT, Terminal
 from tests.harness.waiting import await_condition
 from tests.harness.watched import check_log
-from tests.integration.cases import skip
-from tests.integration.manual.blocks import ROOT
 
 PATIENCE = int(os.environ.get("BATON_PATIENCE", 180))
 WITHOUT_ROOT = os.geteuid() != 0
@@ -20,13 +20,13 @@ UNSHARE = ["unshare", *["--user", "--map-root-user"] * WITHOUT_ROOT, "--net", "-
            "--kill-child"]
 ENTER = "tests/integration/manual/enter.sh"
 JOB_NOTICE = re.compile(r"^\[\d+\][ +-].*\n", re.M)
-os.environ["NODE_FOLDER"] = os.path.dirname(shutil.which("node") or "/usr/bin/node")
+NODE_FOLDER = os.path.dirname(shutil.which("node") or "/usr/bin/node")
 
 
 class Machines:
     def __init__(self) -> None:
         if not shutil.which("unshare") or subprocess.run([*UNSHARE, "ip", "link", "set", "lo", "up"], check=False).returncode:
-            skip("no network namespace can be made here")
+            pytest.skip("no network namespace can be made here")
         self.folder = Path(tempfile.mkdtemp(prefix="baton-test-"))  # their /tmp
         self.folder.chmod(0o1777)
         (self.folder / "typed").mkdir()
@@ -36,7 +36,7 @@ class Machines:
         self._open("workstation", [*UNSHARE, ROOT / ENTER, PROMPT, "workstation", self.folder, ROOT, BIN.resolve()])
 
     def _open(self, name: str, command: list) -> None:
-        terminal = self._terminals[name] = Terminal(command)
+        terminal = self._terminals[name] = Terminal(["env", f"NODE_FOLDER={NODE_FOLDER}", *command])
         try:
             terminal.await_text(PROMPT, PATIENCE)
         except OSError:

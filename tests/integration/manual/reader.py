@@ -1,18 +1,13 @@
 """Types a page of the manual as its reader would. CONTRIBUTING.md says how to write the blocks of a page.
 
-BATON_SHOW=1 prints each command with its output, and BATON_PATIENCE sets the seconds for which a command may take or be repeated.
+`pytest -s` shows each command with its output. BATON_PATIENCE sets the seconds for which a command may take or be repeated.
 """
-import inspect
-import os
 import re
 import shlex
-import sys
 import time
-from collections.abc import Callable, Sequence
-from typing import NoReturn
 
-from tests.integration.cases import run_cases
-from tests.integration.manual.blocks import ROOT, Block, agrees, blocks_in
+from tests.harness.paths import ROOT
+from tests.integration.manual.blocks import Block, agrees, blocks_in
 from tests.integration.manual.machines import PATIENCE, Machines
 
 # A reader would repeat these until they show what the page shows.
@@ -111,8 +106,7 @@ class Reader:
         deadline = time.monotonic() + PATIENCE
         while True:
             code, printed = self.machines.attempt(command, host)
-            if os.environ.get("BATON_SHOW"):
-                print(f"{host}$ {command}{printed}", end="", flush=True)
+            print(f"{host}$ {command}{printed}", end="", flush=True)
             if not STILL_TRYING.search(shown):
                 printed = STILL_TRYING.sub("", printed)
             if bool(code) == must_fail and (agrees(shown, printed) if shown.strip() else not re.search("^error: ", printed, re.M)):
@@ -120,11 +114,3 @@ class Reader:
             assert ONLY_LOOKS.match(command) and time.monotonic() < deadline, (
                 f"{self.page}:{block.line}: on {host}: {command}exits with {code}, and prints:\n{printed}The page shows:\n{shown}")
             time.sleep(0.2)
-
-
-def run(quick: Sequence[Callable[[], object]], slow: Sequence[Callable[[], object]] = ()) -> NoReturn:
-    """Runs a script's cases. A slow one runs only if it is named, if none is quick, or with BATON_SLOW=1 as in the campaign."""
-    forgotten = [name for name, value in vars(sys.modules["__main__"]).items()
-                 if inspect.isfunction(value) and "Reader" in value.__code__.co_names and value not in (*quick, *slow)]
-    assert not forgotten, f"these cases are never run: {forgotten}"
-    run_cases([*quick, *slow] if os.environ.get("BATON_SLOW") or sys.argv[1:] or not quick else quick)

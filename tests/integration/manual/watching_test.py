@@ -1,8 +1,9 @@
-#!/usr/bin/python3
 """The guides to REST, proxies and monitoring, and the runbooks for queues, disks and load."""
 import json
 
-from tests.integration.manual.reader import Reader, run
+import pytest
+
+from tests.integration.manual.reader import Reader
 
 API = "http://127.0.0.1:8080/api/v1"
 HOSTS = "h1", "h2", "h3"
@@ -13,12 +14,13 @@ def claim(reader: Reader, queue: str, lease: str) -> dict:
     return json.loads(reader.run(f"curl -sf {API}/queues/{queue}/claims -d wait=100 -d lease={lease}"))["claims"][0]
 
 
-def curl_sends_claims_and_completes_a_task() -> None:
+def test_curl_sends_claims_and_completes_a_task():
     with Reader("docs/guides/rest.md") as reader:
         reader.follow()
 
 
-def the_example_worker_keeps_a_task_for_longer_than_its_lease() -> None:
+@pytest.mark.slow
+def test_the_example_worker_keeps_a_task_for_longer_than_its_lease():
     with Reader("docs/guides/rest.md") as reader:
         reader.untyped.clear()  # The case above types the page.
         reader.run("baton dev --managers 1 &")
@@ -28,20 +30,22 @@ def the_example_worker_keeps_a_task_for_longer_than_its_lease() -> None:
         assert reader.run("baton task wait $id").split()[1:3] == ["done", "late"]
 
 
-def haproxy_serves_both_protocols() -> None:
+@pytest.mark.slow
+def test_haproxy_serves_both_protocols():
     with Reader("docs/guides/proxy.md") as reader:
         reader.leave_to("operations/nginx.py", "nginx", blocks=1)
         reader.follow()
 
 
-def prometheus_scrapes_the_production_cluster() -> None:
+@pytest.mark.slow
+def test_prometheus_scrapes_the_production_cluster():
     with Reader("docs/guides/monitoring.md") as reader:
         reader.start_cluster()
         reader.follow()
         assert "BatonDiskFilling" in reader.run("curl -s http://127.0.0.1:9090/api/v1/rules")
 
 
-def a_paused_queue_without_workers_runs_again() -> None:
+def test_a_paused_queue_without_workers_runs_again():
     with Reader("docs/runbooks/queue-stuck.md") as reader:
         reader.run("baton dev --managers 1 &")
         reader.run("seq 3 | baton produce -q mail && baton queue pause mail")
@@ -51,7 +55,7 @@ def a_paused_queue_without_workers_runs_again() -> None:
         reader.follow()
 
 
-def dead_tasks_are_redriven_or_purged_by_their_reason() -> None:
+def test_dead_tasks_are_redriven_or_purged_by_their_reason():
     with Reader("docs/runbooks/tasks-failing.md") as reader:
         reader.run("baton dev --managers 1 &")
         for reason in ["invalid address", *["connection refused"] * 3]:
@@ -62,7 +66,8 @@ def dead_tasks_are_redriven_or_purged_by_their_reason() -> None:
         reader.follow()
 
 
-def held_tasks_are_completed_resumed_or_killed() -> None:
+@pytest.mark.slow
+def test_held_tasks_are_completed_resumed_or_killed():
     with Reader("docs/runbooks/tasks-interrupted.md") as reader:
         reader.run("baton dev --managers 1 &")
         reader.run("baton queue set pay --on-uncertain hold")
@@ -79,7 +84,8 @@ def held_tasks_are_completed_resumed_or_killed() -> None:
         reader.follow()
 
 
-def a_purge_frees_a_disk_that_a_backlog_has_filled() -> None:
+@pytest.mark.slow
+def test_a_purge_frees_a_disk_that_a_backlog_has_filled():
     with Reader("docs/runbooks/disk-full.md") as reader:
         reader.run("mkdir /var/lib/baton && mount -t tmpfs -o size=400m none /var/lib/baton", on="h2")
         reader.start_cluster()
@@ -91,13 +97,15 @@ def a_purge_frees_a_disk_that_a_backlog_has_filled() -> None:
         assert "disk has room again" in reader.run("journalctl -u baton-manager@m2", on="h2")
 
 
-def the_settings_for_a_slow_cluster_are_accepted() -> None:
+@pytest.mark.slow
+def test_the_settings_for_a_slow_cluster_are_accepted():
     with Reader("docs/runbooks/slow-cluster.md") as reader:
         reader.start_cluster()
         reader.follow()
 
 
-def refused_tasks_are_accepted_after_the_repairs() -> None:
+@pytest.mark.slow
+def test_refused_tasks_are_accepted_after_the_repairs():
     with Reader("docs/runbooks/sends-refused.md") as reader:
         reader.start_cluster()
         reader.run("baton queue set mail --max-tasks 1000 && seq 1000 | baton produce -q mail && baton queue set old-reports --lease 1m")
@@ -116,7 +124,8 @@ def refused_tasks_are_accepted_after_the_repairs() -> None:
             reader.run(send)
 
 
-def an_overdue_schedule_runs_again() -> None:
+@pytest.mark.slow
+def test_an_overdue_schedule_runs_again():
     with Reader("docs/runbooks/schedule-overdue.md") as reader:
         reader.start_cluster()
         reader.run("baton queue set chores --max-tasks 1 && echo filler | baton produce -q chores --key filler")
@@ -128,7 +137,8 @@ def an_overdue_schedule_runs_again() -> None:
         assert "problem" not in reader.run("baton schedule show sweep")
 
 
-def the_evidence_for_an_audit_can_be_verified() -> None:
+@pytest.mark.slow
+def test_the_evidence_for_an_audit_can_be_verified():
     """No input makes a center violate a guarantee, so this cluster is healthy."""
     with Reader("docs/runbooks/audit-violation.md") as reader:
         reader.start_cluster()
@@ -137,10 +147,3 @@ def the_evidence_for_an_audit_can_be_verified() -> None:
             reader.wait_until("baton audit verify --data /var/lib/baton/center", on=host)
         reader.follow()
         reader.run("baton audit verify --data /var/backups/center-audit", on="h2")
-
-
-run([curl_sends_claims_and_completes_a_task, a_paused_queue_without_workers_runs_again, dead_tasks_are_redriven_or_purged_by_their_reason],
-    slow=[the_example_worker_keeps_a_task_for_longer_than_its_lease, haproxy_serves_both_protocols,
-          prometheus_scrapes_the_production_cluster, held_tasks_are_completed_resumed_or_killed,
-          a_purge_frees_a_disk_that_a_backlog_has_filled, the_settings_for_a_slow_cluster_are_accepted,
-          refused_tasks_are_accepted_after_the_repairs, an_overdue_schedule_runs_again, the_evidence_for_an_audit_can_be_verified])

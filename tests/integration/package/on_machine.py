@@ -56,13 +56,10 @@ def repeating_the_copy_of_the_docs_renews_the_certificates() -> None:
 
 
 def units_are_valid() -> None:
-    if Path("/usr/bin/systemd-analyze").exists():
-        said = run("systemd-analyze", "verify", UNITS / "baton-center.service", UNITS / "baton-manager@one.service",
-                   UNITS / "baton-agent@one.service", UNITS / "baton-outbox@one.service",
-                   UNITS / "baton-backup.service", UNITS / "baton-backup.timer")
-        assert "baton" not in said, said
-    else:
-        print("skipped: no systemd-analyze to verify the units")
+    said = run("systemd-analyze", "verify", UNITS / "baton-center.service", UNITS / "baton-manager@one.service",
+               UNITS / "baton-agent@one.service", UNITS / "baton-outbox@one.service",
+               UNITS / "baton-backup.service", UNITS / "baton-backup.timer")
+    assert "baton" not in said, said
 
 
 def agents_stop_before_the_daemons() -> None:

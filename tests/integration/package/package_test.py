@@ -1,18 +1,14 @@
-#!/usr/bin/python3
-"""The Debian package is complete and runs the main job on a machine without a checkout.
-
-Usage: package_test.py BUILD. Packs what is in BUILD.
-"""
-import os
+"""The Debian package is complete and runs the main job on a machine without a checkout."""
 import re
 import shutil
-import subprocess
-import sys
-import tempfile
 from pathlib import Path
 
-HERE = Path(__file__).resolve().parent
-TREE = HERE.parents[2]
+import pytest
+
+from tests.harness.installed import run
+from tests.harness.paths import BUILD, ROOT
+from tests.integration.package import scratch_root
+
 FILES = ["/usr/bin/baton", "/usr/bin/baton-center", "/usr/bin/baton-manager", "/usr/include/baton/baton.h",
          "/usr/share/man/man1/baton.1.gz", "/usr/share/man/man8/baton-center.8.gz",
          "/usr/share/bash-completion/completions/baton", "/usr/share/zsh/", "/usr/share/fish/",
@@ -25,14 +21,14 @@ FILES = ["/usr/bin/baton", "/usr/bin/baton-center", "/usr/bin/baton-manager", "/
          "/usr/share/doc/baton/examples/prometheus/alerts.yml"]
 
 
-def run(*command: object) -> str:
-    done = subprocess.run([str(part) for part in command], capture_output=True, text=True, timeout=280, check=False)
-    if done.returncode != 0:
-        sys.exit(f"{' '.join(map(str, command))}: exit {done.returncode}\n{done.stdout[-3000:]}\n{done.stderr[-3000:]}")
-    return done.stdout
+@pytest.fixture(scope="module")
+def package(tmp_path_factory):
+    if not shutil.which("dpkg-shlibdeps") or not shutil.which("file"):
+        pytest.skip("needs dpkg-shlibdeps (dpkg-dev) and file")
+    return Path(run(ROOT / "scripts/package.sh", "--build", BUILD, "--output", tmp_path_factory.mktemp("package")).strip())
 
 
-def look_into(package: Path) -> None:
+def test_the_package_has_its_files_and_dependencies(package):
     names = re.findall(r"\s\.(/\S*)(?: ->.*)?$", run("dpkg-deb", "--contents", package), re.MULTILINE)
     missing = [file for file in FILES if not any(name.startswith(file) for name in names)]
     assert not missing, f"not in the package: {missing}"
@@ -46,25 +42,16 @@ def look_into(package: Path) -> None:
     assert "/etc/default/baton" in run("dpkg-deb", "--info", package, "conffiles")
 
 
-def main() -> int:
-    if not shutil.which("dpkg-shlibdeps") or not shutil.which("file"):
-        print("skipped: needs dpkg-shlibdeps (dpkg-dev) and file")
-        return 77
-    build = Path(sys.argv[1]).resolve()
-    with tempfile.TemporaryDirectory(prefix="baton-package-") as temporary:
-        package = Path(run(TREE / "scripts/package.sh", "--build", build, "--output", temporary).strip())
-        look_into(package)
-        program = shutil.copy(HERE / "on_machine.py", temporary)
-        done = subprocess.run([HERE / "scratch_root.py", f"{TREE},{build}", temporary, "/usr/bin/python3", program, package],
-                              check=False)
-        if done.returncode != 77:
-            return done.returncode
-        # Without a scratch machine, at least run the programs from outside the checkout.
-        run("dpkg-deb", "--extract", package, f"{temporary}/root")
-        environment = {**os.environ, "BATON_BIN": f"{temporary}/root/usr/bin"}
-        job = f"{temporary}/root/usr/share/doc/baton/examples/main_job.py"
-        return subprocess.run([job, "--limit", "40"], env=environment, cwd=temporary, check=False).returncode or 77
+@pytest.mark.skipif(not shutil.which("systemd-analyze"), reason="needs systemd")
+def test_the_package_is_installed_used_and_purged(package):
+    if reason := scratch_root.why_not():
+        pytest.skip(reason)
+    program = shutil.copy(Path(__file__).with_name("on_machine.py"), package.parent)
+    run(scratch_root.__file__, f"{ROOT},{BUILD.resolve()}", package.parent, "/usr/bin/python3", program, package)
 
 
-if __name__ == "__main__":
-    sys.exit(main())
+def test_the_unpacked_package_runs_the_main_job(package, tmp_path, monkeypatch):
+    run("dpkg-deb", "--extract", package, tmp_path)
+    monkeypatch.setenv("BATON_BIN", f"{tmp_path}/usr/bin")
+    monkeypatch.delenv("PYTHONPATH")
+    run(tmp_path / "usr/share/doc/baton/examples/main_job.py", "--limit", "40", cwd=tmp_path)

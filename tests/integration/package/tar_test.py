@@ -1,17 +1,13 @@
-#!/usr/bin/python3
-"""The archive runs wherever it is unpacked, and takes no library but glibc from the system.
-
-Usage: tar_test.py BUILD. Packs what is in BUILD.
-"""
+"""The archive runs wherever it is unpacked, and takes no library but glibc from the system."""
 import os
 import re
 import subprocess
 import sys
 import tarfile
-import tempfile
 from pathlib import Path
 
-TREE = Path(__file__).resolve().parents[3]
+from tests.harness.paths import BUILD, ROOT
+
 GLIBC = re.compile(r"(ld-linux.*|libc|libm|libresolv)\.so\.\d")
 
 
@@ -20,23 +16,24 @@ def loaded_by(*command):
     return {Path(name) for name in re.findall("calling init: (.*)", done.stderr)}
 
 
-with tempfile.TemporaryDirectory(prefix="baton-tar-") as temporary:
-    packed = subprocess.check_output([TREE / "scripts/package.sh", "--tar", "--build", sys.argv[1], "--output", temporary],
+def test_the_archive_runs_anywhere_with_its_own_libraries(tmp_path):
+    packed = subprocess.check_output([ROOT / "scripts/package.sh", "--tar", "--build", BUILD, "--output", tmp_path],
                                      text=True, umask=0o077).strip()
     with tarfile.open(packed) as archive:
-        archive.extractall(f"{temporary}/my programs: ü")
+        archive.extractall(f"{tmp_path}/my programs: ü")
         assert all(member.mode & 0o044 == 0o044 and member.uid == 0 for member in archive), "another user could not read it"
-    folder, = Path(temporary, "my programs: ü").iterdir()
-    link = Path(temporary, "baton")
+    folder, = Path(tmp_path, "my programs: ü").iterdir()
+    link = Path(tmp_path, "baton")
     link.symlink_to(folder / "bin/baton")
 
     usual = {library for program in folder.glob("bin/*") for library in loaded_by(program, "--version")}
     with_sql = loaded_by(link, "archive", "--once", "--postgres", "no address at all")
     assert "libpq.so.5" in {library.name for library in with_sql - usual}, with_sql
-    (key := Path(temporary, "key")).write_text("whsec_" + "A" * 32)
+    (key := Path(tmp_path, "key")).write_text("whsec_" + "A" * 32)
     with_curl = loaded_by(link, "consume", "-q", "none", "--post", "no address at all", "--signing-key-file", key)
     assert "libcurl.so.4" in {library.name for library in with_curl - usual}, with_curl
     for library in usual | with_sql | with_curl:
         assert library.resolve().is_relative_to(folder.resolve()) != bool(GLIBC.fullmatch(library.name)), library
 
-    subprocess.run([TREE / "scripts/lib/main_job.py", "--limit", "10"], env={**os.environ, "BATON_BIN": f"{folder}/bin"}, check=True)
+    subprocess.run([sys.executable, "-m", "scripts.lib.main_job", "--limit", "10"],
+                   env={**os.environ, "BATON_BIN": f"{folder}/bin"}, check=True)

@@ -1,20 +1,11 @@
-#!/usr/bin/python3
-"""Without npm, or without its packages, the page's library still builds and its page says what is missing.
-
-build_test.py CMAKE COMPILER
-"""
+"""Without npm, or without its packages, the page's library still builds and its page says what is missing."""
 import os
 import shutil
 import subprocess
-import sys
-import tempfile
-import unittest
-from pathlib import Path
 
-from tests.integration.cases import skip_part
+import pytest
 
-ROOT = Path(__file__).resolve().parents[3]
-CMAKE, COMPILER = sys.argv[1:3]
+from tests.harness.paths import ROOT, build_setting
 
 PROJECT = f"""
 cmake_minimum_required(VERSION 3.25)
@@ -35,47 +26,54 @@ int main() {
 """
 
 
-class BuildTest(unittest.TestCase):
-    def setUp(self) -> None:
-        self.folder = Path(self.enterContext(tempfile.TemporaryDirectory(prefix="baton-test-")))
+class Project:
+    def __init__(self, folder):
+        self.folder = folder
         (self.folder / "CMakeLists.txt").write_text(PROJECT)
         (self.folder / "show.cc").write_text(SHOW)
 
     def output(self, *command: str, **variables: str) -> str:
         done = subprocess.run(command, cwd=self.folder, env={**os.environ, **variables}, text=True,
                               stdout=subprocess.PIPE, stderr=subprocess.STDOUT, check=False)
-        self.assertEqual(done.returncode, 0, done.stdout)
+        assert done.returncode == 0, done.stdout
         return done.stdout
 
     def configure(self) -> None:
-        self.output(CMAKE, "-S", ".", "-B", "build", "-G", "Ninja", f"-DCMAKE_CXX_COMPILER={COMPILER}")
+        self.output("cmake", "-S", ".", "-B", "build", "-G", "Ninja", f"-DCMAKE_CXX_COMPILER={build_setting('CMAKE_CXX_COMPILER')}")
 
     def build(self, **variables: str) -> str:
-        return self.output(CMAKE, "--build", "build", **variables)
-
-    def test_the_page_says_what_is_missing_until_it_is_there(self) -> None:
-        only_the_linker = self.folder / "bin"
-        only_the_linker.mkdir()
-        (only_the_linker / "ld").symlink_to(shutil.which("ld"))
-        self.configure()
-        self.assertIn("warning: npm was not found", self.build(PATH=str(only_the_linker)))
-        self.assertIn("npm was not found", self.output("build/show"))
-        self.assertIn("no work to do", self.build())
-        if not shutil.which("npm"):
-            skip_part("no npm, so the page itself is not built")
-            return
-
-        self.configure()
-        self.build(npm_config_offline="true", npm_config_cache=str(self.folder / "empty-cache"))
-        self.assertIn("npm could not fetch", self.output("build/show"))
-
-        self.configure()
-        self.build()
-        self.assertEqual(self.output("build/show"), (self.folder / "build/web/page/dist/index.html").read_text())
-        self.assertFalse((self.folder / "build/web/page/node_modules/typescript").exists())
-        self.configure()
-        self.assertIn("no work to do", self.build())
+        return self.output(build_setting("CMAKE_COMMAND"), "--build", "build", **variables)
 
 
-if __name__ == "__main__":
-    unittest.main(argv=sys.argv[:1])
+@pytest.fixture
+def project(tmp_path):
+    return Project(tmp_path)
+
+
+def check_build_without_npm(project):
+    only_the_linker = project.folder / "bin"
+    only_the_linker.mkdir()
+    (only_the_linker / "ld").symlink_to(shutil.which("ld"))
+    project.configure()
+    assert "warning: npm was not found" in project.build(PATH=str(only_the_linker))
+    assert "npm was not found" in project.output("build/show")
+    assert "no work to do" in project.build()
+
+
+def test_the_page_says_that_npm_is_missing(project):
+    check_build_without_npm(project)
+
+
+@pytest.mark.skipif(not shutil.which("npm"), reason="needs npm")
+def test_the_page_says_what_is_missing_until_it_is_there(project):
+    check_build_without_npm(project)
+    project.configure()
+    project.build(npm_config_offline="true", npm_config_cache=str(project.folder / "empty-cache"))
+    assert "npm could not fetch" in project.output("build/show")
+
+    project.configure()
+    project.build()
+    assert project.output("build/show") == (project.folder / "build/web/page/dist/index.html").read_text()
+    assert not (project.folder / "build/web/page/node_modules/typescript").exists()
+    project.configure()
+    assert "no work to do" in project.build()

@@ -15,7 +15,6 @@ import json
 import os
 import subprocess
 import sys
-from pathlib import Path
 
 from tests.harness.cluster import Cluster
 from tests.harness.daemon import Daemon
@@ -24,33 +23,27 @@ from tests.harness.waiting import await_condition
 from tests.harness.watched import Watched
 from tests.integration.operations.nginx import nginx_for
 
-sys.path += [str(Path(__file__).resolve().parents[1] / folder) for folder in ("centers", "operations", "security", "../../scripts/lib")]
-from demo_cluster import free_addresses  # noqa: E402  (the path must be set first)
 
-
-def grow(trio: Cluster) -> dict[str, Daemon]:
-    addresses = dict(zip(("c2", "c3"), free_addresses(0, 2)))
-    peers = ",".join(map("=".join, [("center", trio.center.address), *addresses.items()]))
-    centers = {name: Daemon(trio.folder, "baton-center", name, [*trio.center.arguments, "--name", name, "--peers", peers])
-               for name in addresses}
+def grow(cluster: Cluster) -> dict[str, Daemon]:
+    centers = {name: cluster.new_center(name) for name in ("c2", "c3")}
     for name, center in centers.items():
-        center.address = addresses[name]
+        center.called, center.peers = name, {peer.name: peer.address for peer in cluster.centers}
         center.start()
-    for name, address in addresses.items():
-        trio.baton("center", "add", name, address)
-    return centers
+    for name, center in centers.items():
+        cluster.baton("center", "add", name, center.address)
+    return dict(centers)
 
 
-def serve(trio: Cluster, proxies: contextlib.ExitStack) -> None:
-    daemons = {daemon.name: daemon for daemon in trio.daemons()}
+def serve(cluster: Cluster, proxies: contextlib.ExitStack) -> None:
+    daemons = {daemon.name: daemon for daemon in cluster.daemons()}
     programs: dict[str, Watched] = {}
 
     def launch(name: str, manager: str, *arguments: str) -> None:
-        programs[name] = Watched(name, trio.folder / f"{name}.log")
-        programs[name].spawn(trio.command(*arguments, managers=daemons[manager].address), stdout=subprocess.DEVNULL,
-                             env={**os.environ, "TMPDIR": str(trio.folder)})
+        programs[name] = Watched(name, cluster.folder / f"{name}.log")
+        programs[name].spawn(cluster.command(*arguments, managers=daemons[manager].address), stdout=subprocess.DEVNULL,
+                             env={**os.environ, "TMPDIR": str(cluster.folder)})
 
-    await_condition(lambda: len(trio.rows("manager", "ls", code=None)) == 3, 60, "all managers have registered")
+    await_condition(lambda: len(cluster.rows("manager", "ls", code=None)) == 3, 60, "all managers have registered")
     print(f"http://{daemons['m1'].http}", flush=True)
     for line in sys.stdin:
         match json.loads(line):
@@ -65,12 +58,12 @@ def serve(trio: Cluster, proxies: contextlib.ExitStack) -> None:
                 launch(name, manager, *arguments)
                 programs[name].expect_exit(0)
             case ["agent", name, manager, *flags]:
-                launch(name, manager, "agent", "--name", name, "--work-dir", str(trio.folder / name),
+                launch(name, manager, "agent", "--name", name, "--work-dir", str(cluster.folder / name),
                        "--log-level", "error", *flags)
             case ["grow"]:
-                daemons |= grow(trio)
+                daemons |= grow(cluster)
             case ["nginx"]:
-                print(f"http://{proxies.enter_context(nginx_for(trio))}/baton", flush=True)
+                print(f"http://{proxies.enter_context(nginx_for(cluster))}/baton", flush=True)
                 continue
             case order:
                 raise ValueError(f"no such order: {order}")
@@ -94,5 +87,5 @@ def serve_secured() -> None:
 if __name__ == "__main__" and sys.argv[1:] == ["secured"]:
     serve_secured()
 elif __name__ == "__main__":
-    with Cluster(http=True) as TRIO, contextlib.ExitStack() as PROXIES:
-        serve(TRIO, PROXIES)
+    with Cluster(http=True) as CLUSTER, contextlib.ExitStack() as PROXIES:
+        serve(CLUSTER, PROXIES)

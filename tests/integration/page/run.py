@@ -58,7 +58,7 @@ def run(scratch: Path, name: str, arguments: list[str]) -> None:
     program = scratch / f"{name}.mjs"
     subprocess.run([scratch / "node_modules/.bin/esbuild", HERE / f"{name}.ts", "--bundle", "--format=esm",
                     "--packages=external", "--sourcemap", "--log-level=warning", f"--outfile={program}"], check=True)
-    variables = {"BATON_DAEMONS": str(HERE / "daemons.py"), "PYTHONPATH": str(HERE.parent),
+    variables = {"BATON_DAEMONS": str(HERE / "daemons.py"), "PYTHONPATH": str(ROOT),
                  "BATON_SOURCE": str(ROOT), "PYTHONDONTWRITEBYTECODE": "1"}
     subprocess.run([need("node"), "--enable-source-maps", "--test-reporter=spec", program, *arguments],
                    env={**os.environ, **variables}, check=True)
