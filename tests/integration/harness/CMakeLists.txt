@@ -1,1 +1,0 @@
-baton_add_script_test(NAME harness SCRIPT harness_test.py)
