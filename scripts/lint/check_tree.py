@@ -3,6 +3,7 @@
 
 Headers start with a comment and have a guard, no file contains a machine-specific path, text ends
 with a newline, scripts are executable, and links, their anchors and the paths that pages name resolve.
+The Python of tests, scripts and benchmarks imports from the root of the tree, and uses no unittest classes.
 
 Run: scripts/lint/check_tree.py [ROOT]. Prints file:line: problem and exits 1 on any finding. Exits 77
 with a note if ROOT is not a git checkout."""
@@ -22,6 +23,11 @@ NAMED_PATH = re.compile(r"`((?:\w[\w.-]*/)+[\w.-]*)`")
 NAMED_PAGE = re.compile(r"""(?<![\w/"'])docs/[\w/.-]+\.md""")
 # What is recorded from a release names the pages of that release.
 RECORDED = re.compile(r"tests/integration/releases/\w+_\d+_\d+_\d+/")
+PYTHON_RULES = {
+    "import from the root of the tree instead of changing the module path":
+        re.compile(r"\bsys\.path(?:\.(?:insert|append|extend)\(|(?:\[.*?\])? *\+?=(?!=))"),
+    "use plain functions, assert and pytest.raises": re.compile(r"^\s*class \w+\(.*TestCase\b|\bunittest\.TestCase\("),
+}
 # Inputs of the fuzz targets: bytes, not text.
 BYTES = "tests/fuzz/corpus/"
 TEXT = {".h", ".cc", ".py", ".sh", ".md", ".proto", ".cmake", ".txt", ".json", ".in", ".yml", ".toml", ""}
@@ -87,6 +93,8 @@ def problems(root, names):
                             for page in NAMED_PAGE.findall(line) if not (root / page).exists())
             if file.suffix in (".h", ".cc") and RULE_NUMBER.search(line):
                 yield f"{name}:{number}: give the reason in words, not a rule number: {line.strip()}"
+            if file.suffix == ".py" and name.startswith(("tests/", "scripts/", "bench/")) and not RECORDED.match(name):
+                yield from (f"{name}:{number}: {advice}" for advice, pattern in PYTHON_RULES.items() if pattern.search(line))
             if MACHINE_PATH.search(line):
                 yield f"{name}:{number}: names a folder of one machine: {line.strip()}"
             if UNFINISHED.search(line) and file.suffix in (".h", ".cc", ".py", ".sh", ".proto"):

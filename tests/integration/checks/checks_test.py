@@ -176,6 +176,21 @@ def test_a_script_that_cannot_be_run(tree):
     tree.assert_found("tree", "scripts/a.py:1:")
 
 
+def test_an_edit_of_the_module_path_or_a_unittest_class(tree):
+    lines = [f"sys.path{edit}" for edit in (".insert(0, a)", ".append(a)", " += [a]", "[:0] = [a]")] + ["class A(unittest.TestCase):"]
+    text = "\n".join(lines) + "\n"
+    for allowed in ("packages/python/a.py", "tests/integration/releases/python_0_1_0/a.py"):
+        tree.write(allowed, text)
+    tree.write("tests/reads.py", "assert sys.path[0] == a\n")
+    tree.assert_clean("tree")
+    names = ["bench/a.py", "scripts/a.py", "tests/a.py"]
+    for name in names:
+        tree.write(name, text)
+    code, said = tree.run_check("tree")
+    assert code == 1
+    assert [line.split()[0] for line in said.splitlines()] == [f"{name}:{number + 1}:" for name in names for number in range(len(lines))]
+
+
 def test_a_page_that_points_nowhere(tree):
     tree.write("docs/a.md", "See [this](../client/a.h#part), [that](https://example.org) and `client/a.h`.\n")
     tree.write("client/a.h", GOOD_HEADER)
