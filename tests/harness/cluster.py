@@ -8,7 +8,7 @@ import sys
 import tempfile
 from collections.abc import Callable, Iterator, Sequence
 from pathlib import Path
-from typing import Self
+from typing import Any
 
 from tests.harness.daemon import Center, Daemon, door_of, peers_of, set_flag, start
 from tests.harness.group import Group
@@ -44,21 +44,24 @@ class Cluster:
     keep          the folder is not deleted
     variables_of  returns what to add to the environment of a daemon, given the folder and the daemon's name
     programs      the folder of the programs
+    disk_floor    the flags that say how much of the disk must stay free
+    popen         more arguments for the Popen of each daemon, such as `env` or `start_new_session`
     """
 
     def __init__(self, *, centers: int | None = None, managers: int = 3, copies: int | None = None, tls: bool = False,
                  tls_flags: Sequence[str] | None = AUTH, amqp: bool = False, namespaces: bool = False, http: bool = False,
                  center_arguments: Sequence[str] = (), manager_arguments: Sequence[str] = (), start: bool = True, keep: bool = False,
                  variables_of: Callable[[Path, str], dict[str, str]] | None = None, programs: Path = BIN,
-                 folder: Path | None = None) -> None:
+                 folder: Path | None = None, disk_floor: Sequence[str] = LOW_DISK_FLOOR, popen: dict[str, Any] | None = None) -> None:
         self.folder = folder or Path(tempfile.mkdtemp(prefix="baton-test-"))
         self.folder.mkdir(parents=True, exist_ok=True)
         self._is_temporary = folder is None
         self.keep, self.programs = keep, programs
+        self._disk_floor, self._popen = disk_floor, popen or {}
         self._copies = copies or (1 if tls or amqp else None)
         self._is_group = bool(centers or self._copies or namespaces)
         self._http = http or self._is_group
-        self._center_arguments = [*LOW_DISK_FLOOR, *(["--replicas", str(self._copies)] if self._copies else []), *center_arguments]
+        self._center_arguments = [*disk_floor, *(["--replicas", str(self._copies)] if self._copies else []), *center_arguments]
         self._manager_arguments = [*(WITH_AMQP if amqp else []), *manager_arguments]
         self._variables_of = variables_of or (lambda folder, name: {})
         self._managers_wanted, self._start, self._namespaces = managers, start, namespaces
@@ -74,7 +77,7 @@ class Cluster:
         if tls:
             self.security = Security(self, len(self.centers), managers, self.cleanup)
 
-    def __enter__(self) -> Self:
+    def __enter__(self) -> "Cluster":
         try:
             for number in range(self._managers_wanted):
                 self.add_manager(f"m{number + 1}")
@@ -134,7 +137,7 @@ class Cluster:
     def new_center(self, name: str) -> Center:
         """Adds a center whose --peers names all centers so far. It neither runs nor is a member yet."""
         center = Center(self.folder, name, self.free_address(), self._center_arguments, self._variables_of(self.folder, name), self._http)
-        center.programs = self.programs
+        center.programs, center.popen = self.programs, self._popen
         self.centers.append(center)
         if self._is_group:
             center.called = name
@@ -143,9 +146,9 @@ class Cluster:
 
     def add_manager(self, name: str) -> Daemon:
         """Adds a manager, which does not run yet."""
-        arguments = ["--name", name, *LOW_DISK_FLOOR, "--center", self.center.address, *self._manager_arguments]
+        arguments = ["--name", name, *self._disk_floor, "--center", self.center.address, *self._manager_arguments]
         manager = Daemon(self.folder, "baton-manager", name, arguments, self._variables_of(self.folder, name), self._http)
-        manager.programs = self.programs
+        manager.programs, manager.popen = self.programs, self._popen
         self.managers.append(manager)
         return manager
 

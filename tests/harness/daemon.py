@@ -43,6 +43,7 @@ class Daemon(Watched):
         self.paused = False
         self.programs = BIN  # the folder of its program
         self.prefix: list[str] = []  # a command that it runs under
+        self.popen: dict[str, Any] = {}  # more arguments for Popen
 
     def reserve_address(self):
         """Returns an address that the system gives to no other test, even while this daemon is down."""
@@ -59,7 +60,7 @@ class Daemon(Watched):
 
     def launch(self):
         """Starts the process and does not wait for it."""
-        self.spawn([*self.prefix, *self.command()], env={**os.environ, **self.variables})
+        self.spawn([*self.prefix, *self.command()], **{**self.popen, "env": {**self.popen.get("env", os.environ), **self.variables}})
         self.paused = False
 
     def await_listening(self):
