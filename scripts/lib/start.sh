@@ -31,3 +31,8 @@ exec_python() {
   [[ -x /usr/bin/python3 ]] || install_packages run
   exec /usr/bin/python3 -m "$@"
 }
+
+# targets_of_tests BUILD CTEST_ARGUMENT...: prints the programs that the chosen C++ tests run.
+targets_of_tests() {
+  ctest --test-dir "$@" --show-only | sed -nE 's|: fuzz/|&fuzz_|; s|^ *Test +#[0-9]+: [a-z]+/||p'
+}

@@ -39,7 +39,7 @@ build_library() (
   mv libraft.a "$library"
 )
 
-[[ $step == --no-build ]] || install_packages build build-tests run
+[[ $step == --no-build ]] || install_packages build build-tests sanitizers
 version="$(dpkg-query -W -f '${source:Version}' libraft-dev)"
 cache="${XDG_CACHE_HOME:-$HOME/.cache}/baton/raft/$version"
 library="$cache/libraft.a"

@@ -6,6 +6,7 @@ The modules find the programs in the folder BATON_BIN, by default build/release/
 """
 import argparse
 import importlib
+import os
 import re
 import sys
 from collections import Counter
@@ -16,6 +17,7 @@ GENERATED = re.compile(r"^<!-- generated: ([^\n]+) -->\n(?:(?!^<!-- generated: )
 
 
 def all_sections() -> dict[str, str]:
+    os.environ.setdefault("BATON_BIN", str(ROOT / "build/release/bin"))
     modules = [importlib.import_module(f"scripts.lib.{file.stem}") for file in sorted(ROOT.glob("scripts/lib/reference_*.py"))]
     return {name: text for module in modules for name, text in module.sections().items()}
 

@@ -1,21 +1,14 @@
 # shellcheck shell=bash
-# Builds preset `tsan` (ThreadSanitizer) and runs the tests with it: a data race fails the test that met it.
+# Builds and runs C++ tests with ThreadSanitizer, in build/tsan. The suites `tsan` also run real daemons with it.
 #
-#   scripts/dev tsan [CTEST ARGUMENTS]     for example: scripts/dev tsan -R integration
-#   scripts/dev tsan --build-only [CTEST ARGUMENTS], and then --no-build [CTEST ARGUMENTS]: the same in two steps
+#   scripts/dev tsan [CTEST ARGUMENT...]        for example: scripts/dev tsan -R unit/net
+#   scripts/dev tsan --build-only TARGET...
 #
-# Ends with ctest's summary and its exit code. The preset leaves out three labels: `models` and `checks`, which run no
-# threads of ours (spin; the tree itself and helpers in Python), and `slow`, which injects faults for minutes;
-# `BATON_BIN=$PWD/build/tsan/bin scripts/exactly_once.sh` runs such faults. Nothing is suppressed. Debian's
-# libraries are not instrumented, but their locks are still seen. That is not enough for LevelDB, so its source is
-# fetched from the machine's own Debian mirror and compiled. A run first names what ThreadSanitizer breaks.
+# Nothing is suppressed. Debian's libraries are not instrumented, but their locks are still seen. That is not enough for LevelDB,
+# so its source is fetched from the machine's own Debian mirror and compiled. Two cases cannot run under ThreadSanitizer:
+#   "nobody passes while a fence is held"                  ThreadSanitizer holds back the signal that ends a wait in flock()
+#   "a command that the system does not start says why"    vfork() becomes fork(), and errno is lost
 
-step=both
-case "${1:-}" in
-  --build-only) step=build && shift ;;
-  --no-build) step=run && shift ;;
-esac
-ctest=(ctest --preset tsan --exclude-regex '^integration/fence$')
 leveldb="$PWD/build/tsan/leveldb"  # the preset's programs look here before they take Debian's
 
 # Compiles the installed LevelDB's source with the installed headers, under the name by which programs ask for it.
@@ -35,27 +28,14 @@ build_leveldb() (
   mv linked libleveldb.so
 )
 
-if [[ $step != run ]]; then
-  install_packages build build-tests test package archive image
-  install_node
-  build_leveldb
-  cmake --preset tsan --log-level=WARNING
-  # Tests name the targets that they need as fixtures.
-  needed="$("${ctest[@]}" "$@" --show-only=json-v1 |
-    jq -r '[.tests[].properties[]? | select(.name == "FIXTURES_REQUIRED") | .value[]] | unique | join(" ")')"
-  read -ra targets <<<"${needed:-all}"
-  scripts/lib/build.py build/tsan "${targets[@]}"
-fi
-[[ $step != build ]] || exit 0
-if [[ ! -e "$leveldb/libleveldb.so.1d" ]]; then
-  echo "tsan.sh: LevelDB is not built, and with Debian's the tests report false races; run --build-only first" >&2
-  exit 2
-fi
-cat <<'END'
-skipped: integration/fence: a signal ends its waits in flock(), and ThreadSanitizer holds that signal back
-skipped: unit/commands_test, "nobody passes while a fence is held": the same
-skipped: unit/exec_test, "a command that the system does not start says why": vfork() becomes fork(), and errno is lost
-END
+install_packages build build-tests sanitizers
+install_node
+build_leveldb
+cmake --preset tsan --log-level=WARNING
+[[ "${1:-}" != --build-only ]] || exec scripts/lib/build.py build/tsan "${@:2}"
+mapfile -t targets < <(targets_of_tests build/tsan "$@")
+[[ ${#targets[@]} != 0 ]] || usage_error "no C++ test matches '$*'"
+scripts/lib/build.py build/tsan "${targets[@]}"
 # Report both stacks, and keep a longer history per thread than the default.
 export TSAN_OPTIONS="second_deadlock_stack=1:history_size=4:${TSAN_OPTIONS:-}"
-exec "${ctest[@]}" --parallel "$(nproc)" "$@"
+exec ctest --preset tsan --parallel "$(nproc)" "$@"

@@ -1,0 +1,203 @@
+"""All suites. Every check of the project belongs to one of them; tests/integration/checks/suites_test.py verifies that."""
+from dataclasses import replace
+from pathlib import Path
+
+from scripts.lib.releases import RELEASES
+from scripts.suites.suite import (ASAN, PYTHON, RELEASE, ROOT, TSAN, Build, Check, Suite, asan, ctest, files, pytest, release, simulate,
+                                  while_building)
+
+PRODUCT = release("baton_judge", 9)
+LOAD = release("baton_load", 1)
+SIMULATOR = release("baton_sim", 3)
+ALL_TESTS = release("all", 20)
+ASAN_PRODUCT = asan("baton_product baton_judge baton_load", 15)
+TSAN_PRODUCT = Build("scripts/dev tsan --build-only baton_product baton_judge baton_load", 15)
+OLD_RELEASES = Build("scripts/dev go-back --build-only", 5 * len(RELEASES))
+NODE = Build("install_node", 0)
+RABBITMQ = Build("install_amqp_reference", 3)
+RUNTIMES = Build("install_client_runtimes", 4)
+DJANGO = Build("install_django", 2)
+KUBERNETES = Build("install_container_tools", 3)
+
+CORE = "center manager common proto"
+CONDA = '"${XDG_CACHE_HOME:-$HOME/.cache}"/baton'
+TSAN_OPTIONS = "TSAN_OPTIONS=second_deadlock_stack=1:history_size=4"
+SMALL_SEED = "$((SEED % 2147483647 + 1))"
+PLANTED_BUGS = sorted(patch.stem for patch in ROOT.glob("tests/planted/*.patch"))
+# The other files may import modules that scripts/test.sh does not install.
+SMOKE_FILES = [file for file in files("..") if "mark.smoke" in (ROOT / file).read_text()]
+# These need the speed or the memory use of an optimised build, or test no sanitized program.
+NOT_SANITIZED = "-amqp/crowds -amqp/pool -security/crowd -topics/memory -page/build"
+
+
+def integration(name: str, minutes: float, about: str, patterns: str, covers: str, *builds: Build, packages: str = "",
+                variables: str = "", options: str = "", workers: int = 2) -> Suite:
+    """A suite of the Python tests that `patterns` names. It also covers their folders."""
+    folders = sorted({str(Path(file).parent) for file in files(patterns)})
+    return Suite(name, minutes, about, [pytest(files(patterns), options, variables, workers)], [PRODUCT, NODE, *builds],
+                 f"smoke test rig {packages}", " ".join([covers, "tests/harness", *folders]))
+
+
+def daemons(name: str, minutes: float, about: str, patterns: str, covers: str, *builds: Build, packages: str = "",
+            workers: int = 2) -> list[Suite]:
+    """Like integration(), and adds asan/NAME and tsan/NAME, which run the same cases with sanitized programs."""
+    plain = integration(name, minutes, about, patterns, covers, *builds, packages=packages, workers=workers)
+    with_asan = pytest(files(f"{patterns} {NOT_SANITIZED}"), "-k 'not under_full_load'", f"BATON_BIN={ASAN}", workers)
+    # A fence ends its wait in flock() with a signal, which TSan holds back.
+    with_tsan = pytest(files(f"{patterns} {NOT_SANITIZED} -fencing/fence"), "-m 'not slow'", f"BATON_BIN={TSAN} {TSAN_OPTIONS}", workers)
+    return [plain,
+            replace(plain, name=f"asan/{name}", about="The same cases under ASan and UBSan.", minutes=1.5 * minutes, covers="",
+                    checks=[with_asan], builds=[ASAN_PRODUCT, NODE, *builds]),
+            replace(plain, name=f"tsan/{name}", about="The cases that are not slow, under TSan.", covers="",
+                    checks=[with_tsan], builds=[TSAN_PRODUCT, NODE, *builds])]
+
+
+def sweeps(*operations: str) -> list[Check]:
+    return [Check(f"{RELEASE}/baton_sim --every-step {operation} --stride 17 --seed {SMALL_SEED}", r"[1-9]\d* +step with a crash")
+            for operation in operations]
+
+
+SMOKE = Suite("smoke", 5, "Unit, scenario and format tests, a short simulation, and the main cases with real daemons.",
+              [while_building(release("baton_smoke_tests", 8), pytest(SMOKE_FILES, "-m smoke", workers=0)), ctest(RELEASE, "smoke")],
+              [PRODUCT, NODE], "smoke", compile_minutes=8,
+              # Many containers allow neither. The suite asan/unit requires both.
+              may_skip=["IPv6 works where the machine has it", "no namespaces here"])
+
+ALWAYS_IN_CI = [
+    Suite("lint", 4, "Layers, conventions, generated pages, linters and type checkers, and clang-tidy on new code.",
+          [Check("scripts/check_layers.py"),
+           *(Check(f"{PYTHON} -m scripts.lint.{tool}") for tool in ("check_purity", "check_tree", "check_bad_input", "lint")),
+           Check("scripts/dev protocol-tables --check"),
+           Check(f"{PYTHON} -m tests.integration.page.run check"),
+           Check("cd packages/js && npm ci --include=dev --prefer-offline --loglevel=error && npm run check"),
+           Check(f"{PYTHON} -m scripts.lint.tidy {ASAN}/..")],
+          [asan("baton_proto", 2), NODE], "lint"),
+    Suite("asan/unit", 5, "Unit, scenario and format tests and a short simulation, under ASan and UBSan.",
+          [ctest(ASAN, "smoke")], [asan("baton_smoke_tests", 18)]),
+]
+
+SIMULATIONS = [
+    Suite("simulation", 12, "Simulated clusters with 1, 3 and 5 centers, 1 or 3 copies, and topics.",
+          simulate("agents centers copies topics machines", (800, ""), (800, ""), (800, ""), (150, "--centers 3"), (150, "--centers 5"),
+                   (150, "--replicas 3"), (150, "--centers 3 --replicas 3"), (150, "--topics"), (150, "--replicas 3 --topics"),
+                   (150, "--centers 3 --replicas 3 --topics")),
+          [PRODUCT, SIMULATOR], covers=f"{CORE} agent client tests/sim"),
+    *(Suite(name, 10, f"Simulated clusters with {kind}.",
+            simulate(kind, (550, f"--{kind}"), (150, f"--{kind} --centers 3"), (150, f"--{kind} --replicas 3"),
+                     (150, f"--{kind} --centers 3 --replicas 3")),
+            [PRODUCT, SIMULATOR], covers=f"{CORE} tests/sim") for name, kind in (("workflows", "workflows"), ("schedule-sim", "schedules"))),
+    Suite("move-sim/seeds", 14, "Simulated clusters that drain, repair and add managers.",
+          simulate("moves", *((200, f"--moves {shape}")
+                              for shape in ("", "--topics", "--replicas 3", "--replicas 3 --topics", "--centers 3 --replicas 3"))),
+          [PRODUCT, SIMULATOR], covers=f"{CORE} tests/sim"),
+    Suite("move-sim/steps", 5, "A crash at the steps of a drain, a repair and a balance.",
+          sweeps("drain", "drain --replicas 3", "drain --topics", "repair", "balance"), [PRODUCT, SIMULATOR], covers=f"{CORE} tests/sim"),
+    Suite("backup-sim/seeds", 14, "Simulated clusters that are backed up and restored.",
+          simulate("backups", *((250, f"--backups {shape}")
+                                for shape in ("", "--centers 3 --replicas 3", "--topics --moves", "--replicas 3 --topics --moves"))),
+          [PRODUCT, SIMULATOR], covers=f"{CORE} backup tests/sim"),
+    Suite("backup-sim/steps", 5, "A crash at the steps of a backup and a restore.",
+          sweeps("backup", "restore", "backup --centers 3 --replicas 3 --topics", "restore --replicas 3 --topics"),
+          [PRODUCT, SIMULATOR], covers=f"{CORE} backup tests/sim"),
+    Suite("restores", 2, "The ledger's model and a simulated cluster, through restores of the center.",
+          [Check(f"BATON_SEED={SMALL_SEED} {RELEASE}/{command}", "All tests passed")
+           for command in ("ledger_model_test '*through restores'", "center_service_test 'restores repeat no*'")],
+          [PRODUCT, release("ledger_model_test center_service_test", 4)], covers="center tests/model"),
+    *(Suite(f"long-random/{name}", 10, f"{program} with its full number of seeds.",
+            [Check(f"BATON_SLOW=1 {RELEASE}/{program}", "All tests passed")], [PRODUCT, release(program, 4)], covers=covers)
+      for name, program, covers in (("cluster", "cluster_sim_test", f"{CORE} tests/sim"), ("ledger", "ledger_model_test", "center"))),
+    Suite("every-step", 10, "A crash or an I/O error at a sample of all file operations.",
+          [Check(f"scripts/dev every-step --only {sweep} --stride {stride} --seed {SMALL_SEED}")
+           for sweep, stride in {"payload": 23, "ledger": 23, "log": 7, "leveldb": 47, "trio": 47}.items()],
+          [PRODUCT, release("store_recovery_test trio_recovery_test", 4)], covers=f"{CORE} tests/recovery"),
+    Suite("damage", 5, "The daemons and fsck detect a sample of damaged files.",
+          [Check(f"scripts/dev damage --stride 3001 --fsck 1 --seed {SMALL_SEED}", r"^\D+ [1-9]\d*( +\d+){6}$")],
+          [PRODUCT, release("damage_test", 2)], covers="center/storage manager/storage common/storage tests/damage"),
+    Suite("fuzz", 12, "libFuzzer on every target.",
+          [Check(f"BATON_FUZZ_FLAGS=-seed={SMALL_SEED} scripts/dev fuzz --no-build all 40", r" [1-9]\d* executions")],
+          [Build("scripts/dev fuzz --build-only all", 25)], covers=f"{CORE} gateway client tests/fuzz"),
+    Suite("raft-asserts", 8, "The Raft driver and the simulation, against C-Raft with its asserts.",
+          [Check("scripts/dev raft-asserts --no-build --seeds $SEED..$((SEED + 19))")],
+          [Build("scripts/dev raft-asserts --build-only", 20)], covers="common/raft"),
+    Suite("models", 8, "Spin checks the models, and finds the mistakes planted in them.", [Check("scripts/dev models")],
+          packages="models", covers="docs/internals/models tests/integration/models"),
+    *(Suite(f"planted/{shard + 1}", 10, "The tests find one sixth of the planted bugs.",
+            [Check(f"{PYTHON} -m tests.planted.plant --build {RELEASE}/.. --kept --seeds {SMALL_SEED}..{1 << 32} "
+                   + " ".join(PLANTED_BUGS[shard::6]), ": found by ")],
+            [PRODUCT, ALL_TESTS], covers="tests/planted") for shard in range(6)),
+    *(Suite(f"asan/{kind}", minutes, f"The C++ tests of tests/{kind} under ASan and UBSan.", [ctest(ASAN, kind)], [asan("all", 30)],
+            covers=f"tests/{kind}") for kind, minutes in {"sim": 12, "model": 6, "recovery": 8, "damage": 6, "fuzz": 3}.items()),
+    Suite("tsan/unit", 4, "The unit tests that have threads, under TSan.",
+          [Check("""scripts/dev tsan -R '^unit/(client|exec|net|storage)_test$' --output-junit "$REPORT" """)],
+          [Build("scripts/dev tsan --build-only client_test exec_test net_test storage_test", 12)], covers="client common agent"),
+]
+
+REAL_DAEMONS = [
+    *daemons("cli", 6, "The command line, manual pages and completions.", "cli shell", "programs client"),
+    *daemons("agents", 4, "Agents, their logs and fences.", "agent logs fencing", "agent"),
+    *daemons("restarts", 5, "Restarts, failing and full disks, and file limits.", "restart disk_errors disk_room file_limits", CORE),
+    *daemons("protocol", 3, "The native protocol, events and bad input.", "python_client bad_input events", CORE),
+    *daemons("exactly-once", 5, "No task is lost or done twice under kills and faults.", "exactly_once ../rig", f"{CORE} client", workers=0),
+    *daemons("http", 3, "The REST API against its OpenAPI document.", "http", "gateway"),
+    *daemons("page", 10, "The page in Chromium.", "page", "web gateway", workers=0),
+    *daemons("operations", 5, "Health, metrics, proxies and the archive in PostgreSQL.", "operations postgres", f"{CORE} deploy"),
+    *daemons("demo", 5, "The main job, the demonstration and the tutorial.", "main_job demo", "scripts docs/guides"),
+    *daemons("centers", 6, "Several centers.", "centers", "center common"),
+    *daemons("copies/faults", 10, "Three copies with bad disks and links.", "copies/degraded copies/disks copies/links copies/sickness", CORE),
+    *daemons("copies/rest", 10, "Three copies: commands, failover, loss and growth.",
+             "copies -copies/degraded -copies/disks -copies/links -copies/sickness -copies/scripts", CORE, OLD_RELEASES),
+    integration("copies/scripts", 8, "Short runs of the scripts for three copies.", "copies/scripts", "bench", LOAD),
+    *daemons("moves/cases", 6, "Drains, repairs and balance.", "moves -moves/scripts", CORE, OLD_RELEASES),
+    integration("moves/scripts", 8, "Short runs of the soak, and of the benchmarks of drains and backups.", "moves/scripts", "bench"),
+    *daemons("backup", 6, "Backups and restores.", "backup", f"{CORE} backup"),
+    *daemons("security", 5, "TLS, users and rights.", "security", f"{CORE} gateway", LOAD, OLD_RELEASES),
+    *daemons("topics", 10, "Topics and subscriptions.", "topics", CORE, OLD_RELEASES),
+    *daemons("schedules", 4, "Schedules and time zones.", "schedules", "center common"),
+    *daemons("push", 3, "Tasks that are sent to web services.", "push", "programs"),
+    *daemons("outbox", 6, "The outbox in a real PostgreSQL.", "outbox", "programs packages", RUNTIMES),
+    *daemons("amqp/baton", 10, "AMQP with pika and Celery.", "amqp -amqp/clients -amqp/rabbitmq", "gateway client", RABBITMQ),
+    integration("amqp/rabbitmq", 8, "AMQP clients get the same answers from Baton and RabbitMQ.", "amqp/clients amqp/rabbitmq", "gateway",
+                RABBITMQ, packages="amqp"),
+    *daemons("packages/system", 10, "Both client packages on this machine's runtimes.", "packages", "packages gateway", RUNTIMES, packages="lint"),
+    *daemons("django", 5, "A Django project and its guide.", "django_tasks", "packages/python", DJANGO),
+    *daemons("manual/applications", 10, "The README and the guides for programmers, typed as printed.",
+             "manual -manual/cluster -manual/deploy -manual/upgrading", "README.md docs/guides docs/runbooks", RABBITMQ, packages="archive package"),
+    *daemons("manual/operations", 12, "The guides and runbooks for operators, typed as printed.", "manual/cluster manual/deploy manual/upgrading",
+             "docs/guides docs/runbooks deploy", OLD_RELEASES, KUBERNETES, packages="image archive package"),
+    *daemons("deployment", 10, "Units, images, Compose and Kubernetes.", "deployment", "deploy", KUBERNETES, packages="image"),
+    *daemons("releases", 8, "The data, clients and commands of earlier releases.", "releases -releases/go_back", f"{CORE} client programs"),
+    Suite("go-back", 8, "The real programs of each release take their data back.", [Check("scripts/dev go-back", "^Going back to ")],
+          [PRODUCT, OLD_RELEASES], "smoke test", CORE),
+    Suite("upgrade", 10, "An upgrade under load from each release, back and forth.",
+          [Check(f"scripts/dev upgrade {old.version}", r"^[1-9][\d,]* tasks: ") for old in RELEASES], [PRODUCT, OLD_RELEASES], "smoke test", CORE),
+    Suite("systemd", 10, "An upgrade of the Debian package under systemd.", [Check("scripts/dev rehearse systemd")],
+          [PRODUCT, OLD_RELEASES], "smoke rig guest package", "deploy"),
+    Suite("rollout", 10, "An upgrade of the manifests under Kubernetes' controllers.", [Check("scripts/dev rehearse rollout")],
+          [PRODUCT, OLD_RELEASES, KUBERNETES], "smoke test rig image", "deploy"),
+    Suite("real-kernel", 15, "Power cuts, and faults of processes, networks and disks.",
+          [Check(f"scripts/dev {verb} --seconds 360 --seed {SMALL_SEED}") for verb in ("power-cut", "faults")], [PRODUCT], "rig", "tests/rig"),
+]
+
+TOOLS_AND_SYSTEMS = [
+    Suite("reference", 0.2, "The generated parts of the reference match the programs.", [Check("scripts/dev reference --check")],
+          [PRODUCT], "test", f"{CORE} programs gateway deploy docs/reference"),
+    integration("checks", 4, "The scripts, the linters and the test harness find what they should.", "checks harness", "scripts cmake docs .ci",
+                release("base_test baton_sim", 3), packages="lint sanitizers"),
+    integration("bench", 5, "Short runs of the benchmarks.", "bench", "bench", LOAD),
+    Suite("instructions", 8, "The hot paths need no more instructions than the kept counts.", [Check("scripts/dev bench instructions")],
+          [PRODUCT, ALL_TESTS], "profile", f"{CORE} client"),
+    replace(integration("install", 6, "The Debian package, the archive, a clone and the installed library.", "package installed_client",
+                        "cmake client deploy", packages="package archive"), compile_minutes=15),
+    integration("gcc", 3, "The plain build with g++ has no warning, and its library works with both compilers.",
+                "installed_client/installed_client", f"{CORE} agent backup client gateway programs cmake",
+                Build("CXX=g++ cmake -B build/gcc -DBATON_WERROR=ON && cmake --build build/gcc --parallel $(nproc)", 45),
+                variables="BATON_BIN=build/gcc/bin"),
+    Suite("arm64", 1, "The product compiles for arm64.",
+          [Check("cmake --preset arm64 --log-level=WARNING && scripts/lib/build.py build/arm64 baton_product")],
+          [NODE], "build arm64", "common cmake", compile_minutes=8),
+    *(Suite(f"debian-{version}", 6, f"Both commands of the README on a bare Debian {version}.",
+            [Check(f"SUITE={codename} scripts/dev fresh 'scripts/run.sh && scripts/test.sh'")],
+            packages="fresh", covers="scripts cmake", compile_minutes=20) for version, codename in ((12, "bookworm"), (13, "trixie"))),
+]
+
+SUITES = [SMOKE, *ALWAYS_IN_CI, *SIMULATIONS, *REAL_DAEMONS, *TOOLS_AND_SYSTEMS]
