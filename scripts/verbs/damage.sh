@@ -1,6 +1,7 @@
 # shellcheck shell=bash
-# Damages each file of a manager's and a center's directory in one way at a time, opens the store, reads everything and
-# counts the outcomes. It flips each bit and swaps each pair of sectors or blocks in the first 64 KiB, truncates to each
+# Damages each file of a manager's and a center's directory, and checks that the damage is detected.
+#
+# It flips each bit and swaps each pair of sectors or blocks in the first 64 KiB, truncates to each
 # length there and in the last 4 KiB, deletes the file, and restores each earlier version.
 #
 #   scripts/dev damage [--stride N] [--seed S] [--fsck N]

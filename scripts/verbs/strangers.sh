@@ -1,7 +1,7 @@
 # shellcheck shell=bash
-# Tests both ways to get Baton without a checkout: the Debian package and a clone of a git URL. Each
-# runs the main job on a scratch machine (tests/integration/package/scratch_root.py), which needs
-# root.
+# Tests both ways to get Baton without a checkout: the Debian package and a clone of a git URL.
+#
+# Each runs the main job on a scratch machine (tests/integration/package/scratch_root.py), which needs root.
 #
 #   scripts/dev strangers
 #

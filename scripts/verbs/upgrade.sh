@@ -1,5 +1,7 @@
 # shellcheck shell=bash
-# Rehearses an upgrade under load: an older Baton runs, the daemons change to today's one at a time, go back, go forward
+# Rehearses an upgrade under load.
+#
+# An older Baton runs, the daemons change to today's one at a time, go back, go forward
 # again, and the upgrade is finalized. Clients of both versions work all the while. From 0.3.0 on, the cluster has the
 # daemons of three machines: three centers, and three managers with three copies.
 #
