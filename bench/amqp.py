@@ -45,11 +45,11 @@ def gets_per_second(system: str, size: int = 2000) -> float:
 
 def tasks_per_second(system: str, queue_type: str, slots: int, size: int = 1000) -> float:
     url = urls[system][0]
-    with celery_cases.Worker(new_folder(), url, queue_type, slots=slots), channel_at(url) as channel:
+    with celery_cases.Worker(new_folder(), url, queue_type, slots=slots) as worker, channel_at(url) as channel:
         inbox = Inbox(channel, results := declare(channel), auto_ack=True)
         began = time.monotonic()
         for number in range(size):
-            celery_cases.project.app.send_task("celery_app.add", (number, 0), reply_to=results)
+            worker.project.app.send_task("celery_app.add", (number, 0), reply_to=results)
         inbox.await_size(size)
         return size / (time.monotonic() - began)
 

@@ -15,18 +15,18 @@ install_container_tools() {
 }
 
 install_amqp_reference() {
-  install_from_conda amqp-reference rabbitmq-server rabbitmq-server=4.2 celery=5.6 pika
+  install_from_conda amqp-reference pytest rabbitmq-server=4.2 celery=5.6 pika pytest{,-timeout,-xdist}
 }
 
 # The client packages are tested on the current Node.js LTS and the newest Python, and on the Node.js that Debian 12 has.
 install_client_runtimes() {
-  install_from_conda newest-runtimes node nodejs=26 python=3.15 opentelemetry-sdk
+  install_from_conda newest-runtimes pytest nodejs=26 python=3.15 opentelemetry-sdk pytest{,-timeout,-xdist}
   install_from_conda oldest-node node nodejs=18.20
   install_from_conda sqlalchemy python3 python=3.13 sqlalchemy=2 greenlet psycopg psycopg2 asyncpg django
 }
 
 install_django() {
-  install_from_conda django django-admin django=6.0 psycopg
+  install_from_conda django pytest django=6.0 psycopg pytest{,-timeout,-xdist}
 }
 
 install_temporal() {

@@ -21,8 +21,8 @@ def failures_in(cases: list[ElementTree.Element]) -> list[str]:
 
 
 class IsolatedRun:
-    def __init__(self, in_rig: bool) -> None:
-        self.in_rig = in_rig
+    def __init__(self, in_rig: bool, python: str | Path = sys.executable) -> None:
+        self.in_rig, self.python = in_rig, str(python)
         self.items: list[pytest.Item] = []
 
     @functools.cached_property
@@ -31,7 +31,7 @@ class IsolatedRun:
             report = Path(folder, "report.xml")
             config = self.items[0].config
             limit = [] if config.option.timeout is None else [f"--timeout={config.option.timeout}"]
-            command = [sys.executable, "-m", "pytest", "--isolated", "-n0", "-o", f"cache_dir={folder}", f"--junitxml={report}",
+            command = [self.python, "-m", "pytest", "--isolated", "-n0", "-o", f"cache_dir={folder}", f"--junitxml={report}",
                        "-o", "junit_logging=system-out", *limit, *(item.nodeid for item in self.items)]
             variables = {name: value for name, value in os.environ.items() if not name.startswith("PYTEST_")}
             done = subprocess.run([enter.__file__, *command] if self.in_rig else command, cwd=config.rootpath, env=variables, text=True,
@@ -41,6 +41,8 @@ class IsolatedRun:
     def report(self, item: pytest.Item) -> None:
         if self.in_rig and (reason := enter.why_not()):
             pytest.skip(reason)
+        if not os.path.exists(self.python):
+            pytest.skip(f"needs {self.python}")
         done, cases = self.outcome
         own = [case for case in cases if case.get("name") == item.name]
         failures = failures_in(own)
@@ -68,7 +70,7 @@ def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item
     for item in items:
         for node, marker in item.iter_markers_with_node():
             if marker.name in ("own_process", "rig"):
-                run = runs.setdefault(node.nodeid, IsolatedRun(in_rig=bool(item.get_closest_marker("rig"))))
+                run = runs.setdefault(node.nodeid, IsolatedRun(in_rig=bool(item.get_closest_marker("rig")), **marker.kwargs))
                 run.items.append(item)
                 # The fixtures and the time limit apply in the second pytest.
                 vars(item).update(setup=lambda: None, runtest=functools.partial(run.report, item))

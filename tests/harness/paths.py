@@ -6,6 +6,7 @@ ROOT = Path(__file__).resolve().parents[2]
 INTEGRATION = ROOT / "tests/integration"
 BIN = Path(os.environ.get("BATON_BIN") or ROOT / "build/release/bin").absolute()
 BUILD = BIN.parent
+CACHE = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache") / "baton"  # scripts/lib/conda.sh installs its tools here.
 
 
 def build_setting(name: str) -> str:

@@ -3,9 +3,10 @@
 import re
 import shutil
 import subprocess
-import unittest
 
-from support import ROOT, Case, slow
+import pytest
+
+from support import ROOT
 
 PROGRAM = '''
 from typing import assert_type
@@ -46,11 +47,10 @@ resize.call("wide")  # refused
 '''
 
 
-class Types(Case):
-    @slow
-    @unittest.skipUnless(shutil.which("mypy"), "needs mypy")
-    def test_mypy_accepts_the_package_and_refuses_exactly_the_wrong_calls(self):
-        command = ["mypy", "--strict", "--config-file=", "--cache-dir=/dev/null", "-c", PROGRAM]
-        said = subprocess.run(command, cwd=ROOT, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, timeout=300).stdout
-        wrong = {f"<string>:{number}" for number, line in enumerate(PROGRAM.splitlines(), 1) if line.endswith("# refused")}
-        self.assertEqual(set(re.findall(r"(\S+): error", said)), wrong, said)
+@pytest.mark.slow
+@pytest.mark.skipif(not shutil.which("mypy"), reason="needs mypy")
+def test_mypy_accepts_the_package_and_refuses_exactly_the_wrong_calls():
+    command = ["mypy", "--strict", "--config-file=", "--cache-dir=/dev/null", "-c", PROGRAM]
+    said = subprocess.run(command, cwd=ROOT, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, timeout=300).stdout
+    wrong = {f"<string>:{number}" for number, line in enumerate(PROGRAM.splitlines(), 1) if line.endswith("# refused")}
+    assert set(re.findall(r"(\S+): error", said)) == wrong, said

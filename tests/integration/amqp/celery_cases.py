@@ -1,10 +1,12 @@
 """What a Celery project sees. Every case must pass against RabbitMQ too."""
-import importlib
 import os
+import runpy
 import signal
+import subprocess
 import sys
 from pathlib import Path
-from typing import Any
+from types import SimpleNamespace
+from unittest import mock
 
 from celery import chain, group
 from celery.exceptions import TaskRevokedError
@@ -13,23 +15,21 @@ from tests.harness.waiting import PATIENCE, await_condition
 from tests.harness.watched import Watched
 
 NAME = "w1@host"
-project: Any = None
 
 
 class Worker(Watched):
-    """with Worker(folder, url): a worker runs, and the cases have their project. `url` may list several."""
+    """Runs a worker during a `with` block. `project` is the module celery_app.py for callers. `url` may list several brokers."""
 
     def __init__(self, folder: Path, url: str, queue_type: str = "classic", caller_url: str = "", slots: int = 1) -> None:
         super().__init__("worker", folder / "worker.log")
-        os.environ.update(BROKER=caller_url or url, QUEUE_TYPE=queue_type)
-        self.url, self.flags = url, ["-c", str(slots), "-Q", "quorum" if queue_type == "quorum" else "celery,other"]
+        self.variables = {**os.environ, "BROKER": url, "QUEUE_TYPE": queue_type}
+        with mock.patch.dict(os.environ, self.variables, BROKER=caller_url or url):
+            self.project = SimpleNamespace(**runpy.run_path(str(Path(__file__).with_name("celery_app.py")), run_name="celery_app"))
+        self.flags = ["-c", str(slots), "-Q", "quorum" if queue_type == "quorum" else "celery,other"]
 
     def __enter__(self) -> "Worker":
-        global project
-        sys.modules.pop("celery_app", None)
-        project = importlib.import_module("celery_app")
         self.spawn([sys.executable, "-m", "celery", "-A", "celery_app", "worker", "-n", NAME, "-E", "-l", "info", *self.flags],
-                   cwd=Path(__file__).parent, env={**os.environ, "BROKER": self.url}, stdout=open(os.devnull, "w"), start_new_session=True)
+                   cwd=Path(__file__).parent, env=self.variables, stdout=subprocess.DEVNULL, start_new_session=True)
         await_condition(lambda: f"{NAME} ready" in self.said(), PATIENCE, "the worker is ready")
         return self
 
@@ -38,23 +38,23 @@ class Worker(Watched):
         self.expect_exit(-signal.SIGKILL)
         os.killpg(self.process.pid, signal.SIGKILL)
         self.process.wait()
-        project.app.close()
+        self.project.app.close()
 
 
-def tasks_run_from_each_queue_and_answer() -> None:
+def tasks_run_from_each_queue_and_answer(project) -> None:
     assert (project.add.delay(2, 3).get(PATIENCE), project.elsewhere.delay().get(PATIENCE)) == (5, "other")
 
 
-def groups_and_chains_give_their_results() -> None:
+def groups_and_chains_give_their_results(project) -> None:
     assert group(project.add.s(n, n) for n in range(20))().get(PATIENCE) == list(range(0, 40, 2))
     assert chain(project.add.s(1, 1), project.add.s(10), project.add.s(100))().get(PATIENCE) == 112
 
 
-def a_task_is_retried_or_rejected_and_runs_again() -> None:
+def a_task_is_retried_or_rejected_and_runs_again(project) -> None:
     assert (project.third_time_lucky.delay().get(PATIENCE), project.rejects_once.delay().get(PATIENCE)) == (2, True)
 
 
-def countdowns_do_not_stop_the_worker_and_can_be_inspected() -> None:
+def countdowns_do_not_stop_the_worker_and_can_be_inspected(project) -> None:
     """The worker holds each unacknowledged, and raises its prefetch by one."""
     for number in range(30):
         project.add.apply_async((number, 0), countdown=3600)
@@ -62,13 +62,13 @@ def countdowns_do_not_stop_the_worker_and_can_be_inspected() -> None:
     assert len(project.app.control.inspect([NAME], timeout=PATIENCE).scheduled()[NAME]) == 30
 
 
-def a_revoked_task_does_not_run() -> None:
+def a_revoked_task_does_not_run(project) -> None:
     project.app.control.revoke("unwanted", destination=[NAME], reply=True, timeout=PATIENCE)
     result = project.add.apply_async((1, 1), task_id="unwanted")
     assert isinstance(result.get(PATIENCE, propagate=False), TaskRevokedError), result.result
 
 
-def a_monitor_gets_the_events_of_a_task() -> None:
+def a_monitor_gets_the_events_of_a_task(project) -> None:
     seen = []
 
     def on_event(event: dict) -> None:
@@ -83,7 +83,7 @@ def a_monitor_gets_the_events_of_a_task() -> None:
     assert ("task-received", "watched") in seen, seen
 
 
-def the_second_retry_comes_through_the_delay_queues() -> None:
+def the_second_retry_comes_through_the_delay_queues(project) -> None:
     assert project.third_time_lucky.delay(countdown=3).get(PATIENCE) == 2
 
 

@@ -1,4 +1,3 @@
-#!/usr/bin/python3
 """What only Baton does with AMQP: its tasks, its names, its limits, and managers that stop."""
 import functools
 import json
@@ -7,48 +6,53 @@ import struct
 from concurrent.futures import ThreadPoolExecutor
 
 import pika
+import pytest
 
-from tests.harness.cluster import Cluster
 from tests.harness.daemon import door_of
 from tests.harness.rest import ask, metrics, post
 from tests.harness.waiting import PATIENCE, await_condition
-from tests.integration.amqp.doors import Inbox, await_count, await_events, await_gone, channel_at, count, declare, drain, fresh, publish, refused
-from tests.integration.cases import run
+from tests.integration.amqp.doors import (Inbox, await_count, await_events, await_gone, channel_at, count, declare, drain, fresh, publish,
+                                          refused)
 from tests.integration.copies.copies import NO_ROOM
+
+pytestmark = pytest.mark.cluster(copies=3, amqp=True, shared=True)
 
 
 def check_empty(channel, queue):
     assert drain(channel, queue) == []
 
 
-def state_of(task: str) -> dict:
+def state_of(cluster, task: str) -> dict:
     return cluster.rows("task", "show", task)[0]
 
 
-def one_queue_serves_frames_http_and_amqp() -> None:
+@pytest.mark.smoke
+def test_one_queue_serves_frames_http_and_amqp(cluster):
     queue = fresh()
     task, = cluster.produce(queue, ["by frames"])
     post(cluster.managers[1].http, "/tasks", {"queue": queue, "payload": "by http"})
     with channel_at(cluster.amqp_url()) as channel:
         method, properties, body = channel.basic_get(queue)
         assert (body, method.routing_key, properties.headers["x-baton-task"]) == (b"by frames", queue, task)
-        assert (state_of(task)["state"], str(state_of(task)["token"])) == ("claimed", str(properties.headers["x-baton-token"]))
+        assert (state_of(cluster, task)["state"], str(state_of(cluster, task)["token"])) == (
+            "claimed", str(properties.headers["x-baton-token"]))
         channel.basic_reject(method.delivery_tag, requeue=False)
         assert drain(channel, queue) == ["by http"]
-        assert state_of(task)["state"] == "dead"  # The queue was adopted, so it stays.
+        assert state_of(cluster, task)["state"] == "dead"  # The queue was adopted, so it stays.
         publish(channel, queue, "by amqp", "twice")
         publish(channel, queue, "keyed", "keyed", headers={"x-baton-key": "k"})
         assert count(channel, queue) == 3
     assert [row["payload"] for row in cluster.consume(queue, 3)] == ["by amqp", "twice", "keyed"]
 
 
-def a_queue_with_a_delayed_task_is_not_empty() -> None:
+def test_a_queue_with_a_delayed_task_is_not_empty(cluster):
     cluster.baton("produce", "-q", queue := fresh(), "--delay", "1h", stdin="m")
     with channel_at(cluster.amqp_url()) as channel, refused(406, "not empty"):
         channel.queue_delete(queue, if_empty=True)
 
 
-def dead_letters_wait_for_a_full_queue() -> None:
+@pytest.mark.slow
+def test_dead_letters_wait_for_a_full_queue(cluster):
     cluster.baton("queue", "set", grave := fresh(), "--max-tasks", "1")
     with channel_at(cluster.amqp_url()) as channel:
         channel.queue_declare(grave, durable=True)
@@ -61,7 +65,8 @@ def dead_letters_wait_for_a_full_queue() -> None:
         assert sorted(Inbox(channel, grave, auto_ack=True).await_size(6)) == [*"01234", "first"]
 
 
-def dead_letters_that_wait_hold_up_none_of_other_queues() -> None:
+@pytest.mark.slow
+def test_dead_letters_that_wait_hold_up_none_of_other_queues(cluster):
     cluster.baton("queue", "set", full := fresh(), "--max-tasks", "1")
     with channel_at(cluster.amqp_url()) as channel:
         channel.queue_declare(full, durable=True)
@@ -76,7 +81,8 @@ def dead_letters_that_wait_hold_up_none_of_other_queues() -> None:
         Inbox(channel, full, auto_ack=True).await_size(9)
 
 
-def a_manager_that_stood_still_routes_by_what_was_bound_meanwhile() -> None:
+@pytest.mark.slow
+def test_a_manager_that_stood_still_routes_by_what_was_bound_meanwhile(cluster):
     with channel_at(cluster.amqp_url(0)) as here, channel_at(cluster.amqp_url(1), confirms=False) as there:
         cluster.managers[1].pause()
         here.queue_bind(queue := declare(here), "amq.direct")
@@ -86,7 +92,8 @@ def a_manager_that_stood_still_routes_by_what_was_bound_meanwhile() -> None:
     cluster.shards.await_ok()
 
 
-def dead_letters_go_on_at_once_after_the_center_stood_still() -> None:
+@pytest.mark.slow
+def test_dead_letters_go_on_at_once_after_the_center_stood_still(cluster):
     with channel_at(cluster.amqp_url()) as channel:
         grave = declare(channel)
         publish(channel, declare(channel, message_ttl=2000, dead_letter_exchange="", dead_letter_routing_key=grave), *range(30))
@@ -98,7 +105,8 @@ def dead_letters_go_on_at_once_after_the_center_stood_still() -> None:
     cluster.shards.await_ok()
 
 
-def a_subscription_of_a_topic_can_be_consumed() -> None:
+@pytest.mark.slow
+def test_a_subscription_of_a_topic_can_be_consumed(cluster):
     cluster.baton("topic", "create", "orders")
     cluster.baton("topic", "subscribe", "orders", "-q", "billing")
     cluster.baton("topic", "publish", "orders", "--subject", "orders.paid", stdin="42")
@@ -107,7 +115,7 @@ def a_subscription_of_a_topic_can_be_consumed() -> None:
         assert (inbox.await_size(1), inbox[0][1].type, inbox[0][1].message_id) == (["42"], "orders.paid", "orders@1")
 
 
-def names_of_any_bytes_become_names_of_baton() -> None:
+def test_names_of_any_bytes_become_names_of_baton(cluster):
     names = {"w1@host": "w1+40host", "a+40": "a+2B40", "a+b c": "a+b+20c", "..": "+2E+2E", "ä": "+C3+A4"}
     with channel_at(cluster.amqp_url()) as channel, channel_at(cluster.amqp_url(1, "shop")) as shop:
         for name in [*names, "@" * 250 + "1", "@" * 250 + "2"]:
@@ -120,7 +128,7 @@ def names_of_any_bytes_become_names_of_baton() -> None:
     assert [ready[name] for name in [*names.values(), "shop/w1+40host"]] == [1] * len(names) + [0]
 
 
-def what_baton_lacks_is_refused_by_name() -> None:
+def test_what_baton_lacks_is_refused_by_name(cluster):
     for code, words, mistake in (
             (540, "immediate", lambda c: (c._impl._send_method(pika.spec.Basic.Publish(immediate=True)), c.basic_qos())),
             (406, "streams", lambda c: declare(c, queue_type="stream")),
@@ -131,14 +139,12 @@ def what_baton_lacks_is_refused_by_name() -> None:
         with channel_at(cluster.amqp_url()) as channel, refused(code, words):
             mistake(channel)
     for url, words in ((cluster.amqp_url(0, "nowhere"), "--amqp-vhost"), (cluster.amqp_url().replace("guest:guest", "a:b"), "guest")):
-        try:
+        with pytest.raises(pika.exceptions.AMQPConnectionError) as caught:
             pika.BlockingConnection(pika.URLParameters(url))
-            raise AssertionError(f"{url} was let in")
-        except pika.exceptions.AMQPConnectionError as error:
-            assert words in repr(error), repr(error)
+        assert words in repr(caught.value)
 
 
-def strangers_get_an_answer_and_are_sent_away() -> None:
+def test_strangers_get_an_answer_and_are_sent_away(cluster):
     def answer_to(sent: bytes) -> bytes:
         host, port = door_of(cluster.managers[0]).split(":")
         with socket.create_connection((host, int(port)), PATIENCE) as stranger:
@@ -150,7 +156,7 @@ def strangers_get_an_answer_and_are_sent_away() -> None:
         assert b"FRAME_ERROR" in answer_to(header + struct.pack(">BHI", 1, 0, 2**31))
 
 
-def temporary_queues_reuse_a_pool_and_keep_nothing_for_the_next_user() -> None:
+def test_temporary_queues_reuse_a_pool_and_keep_nothing_for_the_next_user(cluster):
     with channel_at(cluster.amqp_url(0)) as here, channel_at(cluster.amqp_url(1), confirms=False) as there:
         for number in range(60):
             queue = here.queue_declare("", exclusive=True).method.queue
@@ -161,17 +167,19 @@ def temporary_queues_reuse_a_pool_and_keep_nothing_for_the_next_user() -> None:
     assert len([row for row in cluster.rows("queue", "ls", "--all") if row["name"].startswith("amq+adhoc.")]) <= 3
 
 
-def a_closed_channel_cuts_its_deliveries_off() -> None:
+def test_a_closed_channel_cuts_its_deliveries_off(cluster):
     cluster.baton("queue", "set", queue := fresh(), "--on-uncertain", "hold")
     task, = cluster.produce(queue, ["m"])
     with channel_at(cluster.amqp_url()) as channel:
         channel.basic_nack(channel.basic_get(queue)[0].delivery_tag)
         assert channel.basic_get(queue)[0].redelivered
-    assert (state_of(task)["state"], state_of(task)["expiries"]) == ("held", 0)
+    assert (state_of(cluster, task)["state"], state_of(cluster, task)["expiries"]) == ("held", 0)
 
 
-def declaring_what_exists_and_publishing_to_nobody_write_nothing() -> None:
-    with Cluster(managers=1, amqp=True) as alone, channel_at(alone.url()) as channel:
+@pytest.mark.slow
+@pytest.mark.cluster(managers=1, amqp=True)
+def test_declaring_what_exists_and_publishing_to_nobody_write_nothing(cluster):
+    with channel_at(cluster.amqp_url()) as channel:
         def declare_all() -> None:
             channel.exchange_declare("x", "topic")
             channel.queue_declare("q")
@@ -179,7 +187,7 @@ def declaring_what_exists_and_publishing_to_nobody_write_nothing() -> None:
             publish(channel, "b", "m", exchange="x")
 
         def syncs() -> float:
-            return sum(metrics(daemon.http)["baton_sync_seconds_count"] for daemon in alone.daemons())
+            return sum(metrics(daemon.http)["baton_sync_seconds_count"] for daemon in cluster.daemons())
         declare_all()
         before = syncs()
         for _ in range(100):
@@ -187,7 +195,7 @@ def declaring_what_exists_and_publishing_to_nobody_write_nothing() -> None:
         assert syncs() - before < 50, syncs() - before  # The ledger's clock may tick.
 
 
-def a_manager_that_stops_confirms_and_gives_back() -> None:
+def test_a_manager_that_stops_confirms_and_gives_back(cluster):
     with channel_at(cluster.amqp_url(0)) as here, channel_at(cluster.amqp_url(1)) as there:
         publish(here, queue := declare(here), "m")
         mine = here.queue_declare("", exclusive=True).method.queue
@@ -200,7 +208,7 @@ def a_manager_that_stops_confirms_and_gives_back() -> None:
     cluster.start()
 
 
-def a_dead_managers_messages_and_temporary_queues_are_taken_over() -> None:
+def test_a_dead_managers_messages_and_temporary_queues_are_taken_over(cluster):
     with channel_at(cluster.amqp_url(0)) as here, channel_at(cluster.amqp_url(1)) as there:
         grave = declare(here)
         queue, mortal = declare(here), declare(here, message_ttl=2000, dead_letter_exchange="", dead_letter_routing_key=grave)
@@ -221,24 +229,26 @@ def a_dead_managers_messages_and_temporary_queues_are_taken_over() -> None:
         for name in (queue, grave):
             await_condition(lambda: there.queue_declare(name, passive=True).method.consumer_count == 0, PATIENCE, "no consumer is left")
             assert sorted(map(int, Inbox(there, name).await_size(100))) == list(range(100))
-        await_condition(lambda: check_empty(there, renewed) or state_of(task)["state"] not in ("claimed", "ready"), PATIENCE,
+        await_condition(lambda: check_empty(there, renewed) or state_of(cluster, task)["state"] not in ("claimed", "ready"), PATIENCE,
                         "the deleted queue's message is dropped")
     cluster.start()
 
 
-def a_delivery_is_kept_past_the_attempt_timeout() -> None:
+@pytest.mark.slow
+def test_a_delivery_is_kept_past_the_attempt_timeout(cluster):
     cluster.baton("queue", "set", queue := fresh(), "--attempt-timeout", "3s")
     task, = cluster.produce(queue, ["m"])
     with channel_at(cluster.amqp_url()) as channel:
         method, _, _ = channel.basic_get(queue)
         await_events(channel, lambda: len([row for row in cluster.rows("task", "history", task) if row["cause"] == "extended"]) > 4,
                      "the claim outlives its first lease")
-        assert (state_of(task)["state"], state_of(task)["attempt"]) == ("claimed", 1)
+        assert (state_of(cluster, task)["state"], state_of(cluster, task)["attempt"]) == ("claimed", 1)
         channel.basic_ack(method.delivery_tag)
-    assert state_of(task)["state"] == "done"
+    assert state_of(cluster, task)["state"] == "done"
 
 
-def a_consumer_holds_65535_deliveries() -> None:
+@pytest.mark.slow
+def test_a_consumer_holds_65535_deliveries(cluster):
     cluster.produce(queue := fresh(), range(66_000))
     with channel_at(cluster.amqp_url()) as channel:
         inbox = Inbox(channel, queue)
@@ -248,65 +258,52 @@ def a_consumer_holds_65535_deliveries() -> None:
         inbox.await_size(66_000)
 
 
-def a_silent_client_is_dropped_and_one_too_many_is_refused() -> None:
-    with Cluster(managers=1, amqp=True, manager_arguments=["--amqp-connections-max", "1"]) as alone, channel_at(alone.url() + "?heartbeat=2"):
-        try:
-            pika.BlockingConnection(pika.URLParameters(alone.url()))
-            raise AssertionError("a second connection was let in")
-        except pika.exceptions.AMQPConnectionError as error:
-            assert "--amqp-connections-max" in repr(error), repr(error)
-        alone.managers[0].await_said("missed its heartbeats")
+@pytest.mark.slow
+@pytest.mark.cluster(managers=1, amqp=True, manager_arguments=["--amqp-connections-max", "1"])
+def test_a_silent_client_is_dropped_and_one_too_many_is_refused(cluster):
+    with channel_at(cluster.amqp_url() + "?heartbeat=2"):
+        with pytest.raises(pika.exceptions.AMQPConnectionError) as caught:
+            pika.BlockingConnection(pika.URLParameters(cluster.amqp_url()))
+        assert "--amqp-connections-max" in repr(caught.value)
+        cluster.managers[0].await_said("missed its heartbeats")
 
 
-def a_machine_with_the_leading_center_and_a_manager_dies() -> None:
-    with Cluster(centers=3, copies=3, amqp=True) as nine, channel_at(nine.url(0)) as here, channel_at(nine.url(1)) as there:
+@pytest.mark.slow
+@pytest.mark.cluster(centers=3, copies=3, amqp=True)
+def test_a_machine_with_the_leading_center_and_a_manager_dies(cluster):
+    with channel_at(cluster.amqp_url(0)) as here, channel_at(cluster.amqp_url(1)) as there:
         here.queue_bind(queue := declare(here), "amq.fanout")
         publish(here, "", *range(50), exchange="amq.fanout")
         inbox = Inbox(there, queue)
         inbox.await_size(50)
-        nine.leader().kill()
-        nine.managers[0].kill()
+        cluster.group.leader().kill()
+        cluster.managers[0].kill()
         publish(there, "", *range(50, 100), exchange="amq.fanout")
         await_events(there, lambda: {int(body) for _, _, body in inbox} == set(range(100)), "every message arrives")
 
 
-def a_log_in_waits_a_moment_for_a_manager_that_has_just_started() -> None:
-    with Cluster(managers=1, amqp=True) as alone, ThreadPoolExecutor() as pool:
-        url = alone.url()
-        alone.center.pause()
-        manager = alone.managers[0].restart()
+@pytest.mark.slow
+@pytest.mark.cluster(managers=1, amqp=True)
+def test_a_log_in_waits_a_moment_for_a_manager_that_has_just_started(cluster):
+    with ThreadPoolExecutor() as pool:
+        url = cluster.amqp_url()
+        cluster.center.pause()
+        manager = cluster.managers[0].restart()
         client = pool.submit(pika.BlockingConnection, pika.URLParameters(url))
         await_condition(lambda: client.done() or metrics(manager.http)["baton_amqp_connections"], PATIENCE, "it has connected")
-        alone.center.resume()
+        cluster.center.resume()
         client.result().close()
 
 
-def a_full_disk_blocks_publishers() -> None:
-    with Cluster(managers=1, amqp=True) as alone:
-        manager, = alone.managers
-        manager.arguments[manager.arguments.index("--disk-free-min") + 1] = NO_ROOM
-        manager.restart()
-        await_condition(lambda: "[-]disk" in (said := ask(manager.http, "/readyz?verbose")[1]) and "[+]registered" in said,
-                        PATIENCE, "the disk is full")
-        with channel_at(alone.url() + "?blocked_connection_timeout=0.1") as channel:
-            queue = declare(channel)
-            try:
-                publish(channel, queue, "m")
-                raise AssertionError("the message was confirmed")
-            except pika.exceptions.ConnectionBlockedTimeout:
-                pass
-
-
-with Cluster(copies=3, amqp=True) as cluster:
-    run([one_queue_serves_frames_http_and_amqp, names_of_any_bytes_become_names_of_baton, what_baton_lacks_is_refused_by_name,
-         strangers_get_an_answer_and_are_sent_away, temporary_queues_reuse_a_pool_and_keep_nothing_for_the_next_user,
-         a_queue_with_a_delayed_task_is_not_empty,
-         a_closed_channel_cuts_its_deliveries_off, a_manager_that_stops_confirms_and_gives_back,
-         a_dead_managers_messages_and_temporary_queues_are_taken_over],
-        slow=[a_subscription_of_a_topic_can_be_consumed, declaring_what_exists_and_publishing_to_nobody_write_nothing,
-              a_silent_client_is_dropped_and_one_too_many_is_refused, a_machine_with_the_leading_center_and_a_manager_dies,
-              a_manager_that_stood_still_routes_by_what_was_bound_meanwhile,
-              dead_letters_wait_for_a_full_queue, dead_letters_that_wait_hold_up_none_of_other_queues,
-              dead_letters_go_on_at_once_after_the_center_stood_still, a_delivery_is_kept_past_the_attempt_timeout,
-              a_consumer_holds_65535_deliveries, a_full_disk_blocks_publishers,
-              a_log_in_waits_a_moment_for_a_manager_that_has_just_started])
+@pytest.mark.slow
+@pytest.mark.cluster(managers=1, amqp=True)
+def test_a_full_disk_blocks_publishers(cluster):
+    manager, = cluster.managers
+    manager.arguments[manager.arguments.index("--disk-free-min") + 1] = NO_ROOM
+    manager.restart()
+    await_condition(lambda: "[-]disk" in (said := ask(manager.http, "/readyz?verbose")[1]) and "[+]registered" in said,
+                    PATIENCE, "the disk is full")
+    with channel_at(cluster.amqp_url() + "?blocked_connection_timeout=0.1") as channel:
+        queue = declare(channel)
+        with pytest.raises(pika.exceptions.ConnectionBlockedTimeout):
+            publish(channel, queue, "m")

@@ -1,21 +1,28 @@
-#!/usr/bin/python3
-"""Many bindings, clients and fields, at managers that have 1 GiB each. Only the campaign runs this."""
+"""Many bindings, clients and fields, at managers that have 1 GiB each."""
 import json
 import resource
 import struct
 from concurrent.futures import ThreadPoolExecutor
 
 import amqp
+import pytest
 
-from tests.harness.cluster import Cluster
 from tests.harness.daemon import door_of
 from tests.harness.rest import metrics
 from tests.harness.waiting import PATIENCE, await_condition
 from tests.integration.amqp.doors import await_count, channel_at, declare, fresh, publish
-from tests.integration.cases import run
+
+pytestmark = pytest.mark.cluster(copies=3, amqp=True, shared=True)
 
 
-def a_hundred_thousand_bindings_route_and_go_with_their_queue() -> None:
+@pytest.fixture(autouse=True)
+def limited_memory(cluster):
+    for manager in cluster.managers:
+        resource.prlimit(manager.process.pid, resource.RLIMIT_DATA, (2**30, 2**30))
+
+
+@pytest.mark.slow
+def test_a_hundred_thousand_bindings_route_and_go_with_their_queue(cluster):
     with channel_at(cluster.amqp_url(), confirms=False) as channel:
         queue = declare(channel)
         bindings = [{"source": "amq.topic", "destination": queue, "destination_type": "queue", "routing_key": f"device.{number}.#"}
@@ -28,7 +35,8 @@ def a_hundred_thousand_bindings_route_and_go_with_their_queue() -> None:
     await_condition(lambda: metrics(cluster.center.http)["baton_catalog_bytes"] < 10_000, PATIENCE, "the bindings are swept")
 
 
-def tables_of_empty_fields_take_no_more_than_their_bytes() -> None:
+@pytest.mark.slow
+def test_tables_of_empty_fields_take_no_more_than_their_bytes(cluster):
     with channel_at(cluster.amqp_url()) as own, amqp.Connection(door_of(cluster.managers[0])) as connection:
         queue, table = declare(own).encode(), b"\0V" * 65_000
         consume = struct.pack(">HHHB", 60, 20, 0, len(queue)) + queue + struct.pack(">BBI", 0, 8, len(table)) + table  # with no-wait
@@ -37,7 +45,8 @@ def tables_of_empty_fields_take_no_more_than_their_bytes() -> None:
         await_condition(lambda: own.queue_declare(queue.decode(), passive=True).method.consumer_count == 300, PATIENCE, "all consume")
 
 
-def a_thousand_clients_bind_to_one_auto_delete_exchange() -> None:
+@pytest.mark.slow
+def test_a_thousand_clients_bind_to_one_auto_delete_exchange(cluster, request):
     def subscribe(number: int) -> amqp.Connection:
         (connection := amqp.Connection(doors[number % 3])).connect()
         channel = connection.channel()
@@ -46,16 +55,11 @@ def a_thousand_clients_bind_to_one_auto_delete_exchange() -> None:
         return connection
 
     exchange, doors = fresh("x"), [door_of(manager) for manager in cluster.managers]
-    resource.setrlimit(resource.RLIMIT_NOFILE, (resource.getrlimit(resource.RLIMIT_NOFILE)[1],) * 2)
+    soft, hard = resource.getrlimit(resource.RLIMIT_NOFILE)
+    resource.setrlimit(resource.RLIMIT_NOFILE, (hard, hard))
+    request.addfinalizer(lambda: resource.setrlimit(resource.RLIMIT_NOFILE, (soft, hard)))
     with ThreadPoolExecutor(1000) as pool:
         connections = list(pool.map(subscribe, range(1000)))
         assert len(cluster.rows("exchange", "show", exchange)[0]["bindings"]) == 1000
         list(pool.map(amqp.Connection.close, connections))
     await_condition(lambda: exchange not in cluster.baton("exchange", "ls"), PATIENCE, "the exchange goes with its last binding")
-
-
-with Cluster(copies=3, amqp=True) as cluster:
-    for daemon in cluster.managers:
-        resource.prlimit(daemon.process.pid, resource.RLIMIT_DATA, (2**30, 2**30))
-    run([], slow=[a_hundred_thousand_bindings_route_and_go_with_their_queue, tables_of_empty_fields_take_no_more_than_their_bytes,
-                  a_thousand_clients_bind_to_one_auto_delete_exchange])

@@ -52,6 +52,10 @@ def publish(channel: BlockingChannel, key: str, *bodies: object, exchange: str =
         channel.basic_publish(exchange, key, str(body).encode(), pika.BasicProperties(**properties))
 
 
+def own_headers(properties: pika.BasicProperties) -> dict:
+    return {name: value for name, value in properties.headers.items() if not name.startswith("x-baton-")}
+
+
 def count(channel: BlockingChannel, queue: str) -> int:
     return channel.queue_declare(queue, passive=True).method.message_count
 

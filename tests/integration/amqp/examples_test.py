@@ -1,4 +1,3 @@
-#!/usr/bin/python3
 """The examples in docs/examples/amqp print what their page says, against `baton dev`."""
 import re
 import subprocess
@@ -9,12 +8,11 @@ from pathlib import Path
 from tests.harness.paths import BIN
 from tests.harness.waiting import PATIENCE, await_condition
 from tests.harness.watched import Watched, problems_in
-from tests.integration.cases import run_cases
 
 EXAMPLES = Path(__file__).resolve().parents[3] / "docs/examples/amqp"
 
 
-def each_example_prints_what_the_page_says() -> None:
+def test_each_example_prints_what_the_page_says():
     promised = dict(re.findall(r"^\| \[(\w+\.py)\].* \| `(.*)` \|$", (EXAMPLES / "README.md").read_text(), re.M))
     assert sorted(promised) == sorted(script.name for script in EXAMPLES.glob("*.py"))
     with tempfile.TemporaryDirectory() as folder:
@@ -26,6 +24,3 @@ def each_example_prints_what_the_page_says() -> None:
                 assert subprocess.check_output([sys.executable, EXAMPLES / script, url], text=True, timeout=PATIENCE) == line + "\n"
         finally:
             assert (dev.terminate(), problems_in(Path(folder))) == (0, [])
-
-
-run_cases([each_example_prints_what_the_page_says])

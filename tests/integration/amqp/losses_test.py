@@ -1,4 +1,3 @@
-#!/usr/bin/python3
 """Nothing that was confirmed goes in silence, and a client keeps what it held when daemons come and go."""
 import contextlib
 import json
@@ -8,16 +7,18 @@ from concurrent.futures import ThreadPoolExecutor
 
 import amqp
 import pika
+import pytest
 
-from tests.harness.cluster import Cluster
 from tests.harness.daemon import door_of
 from tests.harness.rest import ask, metrics
 from tests.harness.waiting import PATIENCE, await_condition
-from tests.integration.amqp.doors import Inbox, await_count, await_events, await_gone, channel_at, count, declare, drain, fresh, publish, refused
-from tests.integration.cases import run
+from tests.integration.amqp.doors import (Inbox, await_count, await_events, await_gone, channel_at, count, declare, drain, fresh, publish,
+                                          refused)
+
+pytestmark = pytest.mark.cluster(copies=3, amqp=True, shared=True)
 
 
-def dropped() -> dict[str, float]:
+def dropped(cluster) -> dict[str, float]:
     totals: dict[str, float] = {}
     for manager in cluster.managers:
         for series, value in metrics(manager.http).items():
@@ -26,7 +27,7 @@ def dropped() -> dict[str, float]:
     return totals
 
 
-def every_drop_is_counted_by_its_reason() -> None:
+def test_every_drop_is_counted_by_its_reason(cluster):
     with channel_at(cluster.amqp_url(1)) as channel:
         publish(channel, "nowhere", 1, 2)
         for arguments in ({"message_ttl": 1}, {"max_length": 0}, {"message_ttl": 1, "dead_letter_exchange": "missing"},
@@ -38,13 +39,14 @@ def every_drop_is_counted_by_its_reason() -> None:
             if deletes:
                 channel.queue_delete(queue)
             channel.basic_reject(tag, requeue)
-    await_condition(lambda: len(dropped()) == 8, PATIENCE, "all are counted")
-    assert dropped() == {"unroutable": 2, "expired": 1, "maxlen": 1, "dead_letter_unroutable": 1, "dead_letter_cycle": 1, "rejected": 1,
+    await_condition(lambda: len(dropped(cluster)) == 8, PATIENCE, "all are counted")
+    assert dropped(cluster) == {
+        "unroutable": 2, "expired": 1, "maxlen": 1, "dead_letter_unroutable": 1, "dead_letter_cycle": 1, "rejected": 1,
                        "delivery_limit": 1, "queue_deleted": 1}
     assert cluster.managers[1].said().count("amqp message dropped reason=unroutable") == 1
 
 
-def a_delayed_exchange_delays_only_its_own_queues() -> None:
+def test_a_delayed_exchange_delays_only_its_own_queues(cluster):
     with channel_at(cluster.amqp_url()) as channel:
         channel.exchange_declare(later := fresh("x"), "x-delayed-message", arguments={"x-delayed-type": "topic"})
         channel.exchange_bind(later, "amq.direct", "a.b")
@@ -60,14 +62,15 @@ def a_delayed_exchange_delays_only_its_own_queues() -> None:
             channel.exchange_declare(fresh("x"), "x-delayed-message")
 
 
-def native_tasks_keep_their_order_across_managers() -> None:
+def test_native_tasks_keep_their_order_across_managers(cluster):
     queue = fresh()
     for number in range(9):
         cluster.baton("produce", "-q", queue, "--key", number, stdin=str(number), managers=cluster.managers[number % 3].address)
     assert [row["payload"] for row in cluster.consume(queue, 9)] == list("012345678")
 
 
-def the_client_hangs_up_first() -> None:
+@pytest.mark.slow
+def test_the_client_hangs_up_first(cluster):
     connection = amqp.Connection(door_of(cluster.managers[0]))
     connection.connect()
     with connection.sock.dup() as kept:
@@ -81,7 +84,7 @@ def the_client_hangs_up_first() -> None:
             assert kept.recv(1) == b""
 
 
-def a_client_gets_back_what_it_held_at_a_dead_manager() -> None:
+def test_a_client_gets_back_what_it_held_at_a_dead_manager(cluster):
     with (channel_at(cluster.amqp_url(0)) as dying, channel_at(cluster.amqp_url(1)) as b, channel_at(cluster.amqp_url(2)) as c,
           ThreadPoolExecutor() as pool):
         dying.queue_declare(mine := fresh(), exclusive=True)
@@ -97,7 +100,8 @@ def a_client_gets_back_what_it_held_at_a_dead_manager() -> None:
     cluster.start()
 
 
-def a_binding_after_a_restart_of_the_center_holds_at_all_managers() -> None:
+@pytest.mark.slow
+def test_a_binding_after_a_restart_of_the_center_holds_at_all_managers(cluster):
     with channel_at(cluster.amqp_url(0)) as a, channel_at(cluster.amqp_url(1)) as b, channel_at(cluster.amqp_url(2)) as c:
         queue = declare(a)
         for _ in range(4):
@@ -110,22 +114,24 @@ def a_binding_after_a_restart_of_the_center_holds_at_all_managers() -> None:
             for channel in (a, b, c):
                 channel.basic_publish("amq.direct", key, b"m", mandatory=True)
         await_count(a, queue, 12)
-    assert dropped()["stale_routes"] == 4
+    assert dropped(cluster)["stale_routes"] == 4
 
 
-def the_owner_of_a_queue_hears_that_it_was_cleared() -> None:
+@pytest.mark.slow
+def test_the_owner_of_a_queue_hears_that_it_was_cleared(cluster):
     with channel_at(cluster.amqp_url(2)) as owner, channel_at(cluster.amqp_url(1)) as other:
         publish(other, mine := owner.queue_declare("", exclusive=True).method.queue, 1, 2, 3)
-        before = dropped().get("queue_deleted", 0)
+        before = dropped(cluster).get("queue_deleted", 0)
         cluster.managers[2].pause()
         await_gone(other, mine)
         cluster.managers[2].resume()
         with refused(320, "exclusive queue"):
             await_events(owner, lambda: False, "the connection is closed")
-    await_condition(lambda: dropped().get("queue_deleted") == before + 3, PATIENCE, "its messages are counted")
+    await_condition(lambda: dropped(cluster).get("queue_deleted") == before + 3, PATIENCE, "its messages are counted")
 
 
-def a_manager_that_stops_finishes_its_commits() -> None:
+@pytest.mark.slow
+def test_a_manager_that_stops_finishes_its_commits(cluster):
     def move() -> None:
         with channel_at(cluster.amqp_url(2), confirms=False) as mover, contextlib.suppress(pika.exceptions.AMQPConnectionError):
             mover.tx_select()
@@ -145,7 +151,8 @@ def a_manager_that_stops_finishes_its_commits() -> None:
     cluster.start()
 
 
-def the_count_of_a_declaration_in_a_loop_catches_up() -> None:
+@pytest.mark.slow
+def test_the_count_of_a_declaration_in_a_loop_catches_up(cluster):
     with channel_at(cluster.amqp_url()) as channel:
         def declared() -> int:
             return channel.queue_declare("again", auto_delete=True).method.message_count
@@ -154,18 +161,11 @@ def the_count_of_a_declaration_in_a_loop_catches_up() -> None:
         await_condition(declared, PATIENCE, "it counts again")
 
 
-def a_long_queue_drops_its_oldest_too() -> None:
+@pytest.mark.slow
+def test_a_long_queue_drops_its_oldest_too(cluster):
     with channel_at(cluster.amqp_url()) as channel:
         queue = declare(channel, max_length=12_000)
         for part in range(26):
             cluster.baton("produce", "-q", queue, stdin=f"{part}\n" * 500, managers=cluster.managers[part % 3].address)
             count(channel, queue)
         assert set(Inbox(channel, queue, auto_ack=True).await_size(12_000)) == set(map(str, range(2, 26)))
-
-
-with Cluster(copies=3, amqp=True) as cluster:
-    run([every_drop_is_counted_by_its_reason, a_delayed_exchange_delays_only_its_own_queues, native_tasks_keep_their_order_across_managers,
-         a_client_gets_back_what_it_held_at_a_dead_manager],
-        slow=[the_client_hangs_up_first, a_binding_after_a_restart_of_the_center_holds_at_all_managers, a_long_queue_drops_its_oldest_too,
-              the_owner_of_a_queue_hears_that_it_was_cleared, a_manager_that_stops_finishes_its_commits,
-              the_count_of_a_declaration_in_a_loop_catches_up])

@@ -1,16 +1,14 @@
-#!/usr/bin/python3
 """Many temporary queues leave the memory flat. BATON_QUEUES says how many; the figures are of a million."""
 import os
 import socket
 from concurrent.futures import ThreadPoolExecutor
 
+import pytest
 from pika import frame, spec
 
-from tests.harness.cluster import Cluster
 from tests.harness.daemon import door_of
 from tests.harness.rest import metrics
 from tests.harness.waiting import PATIENCE
-from tests.integration.cases import run_cases
 
 QUEUES = int(os.environ.get("BATON_QUEUES", 20_000))
 CONNECTIONS, ROUNDS = 40, 5
@@ -39,9 +37,12 @@ def use_queues(address: str, names: range) -> None:
                 assert more, heard
 
 
-def temporary_queues_leave_nothing_behind() -> None:
-    with Cluster(managers=1, amqp=True) as alone, ThreadPoolExecutor(CONNECTIONS) as pool:
-        center, manager = alone.leader(), alone.managers[0]
+@pytest.mark.slow
+@pytest.mark.timeout(max(300, QUEUES // 100))
+@pytest.mark.cluster(managers=1, amqp=True)
+def test_temporary_queues_leave_nothing_behind(cluster):
+    with ThreadPoolExecutor(CONNECTIONS) as pool:
+        center, manager = cluster.group.leader(), cluster.managers[0]
         sizes = []
         for end in range(step := QUEUES // ROUNDS, QUEUES + 1, step):
             shares = (range(end - step + number, end, CONNECTIONS) for number in range(CONNECTIONS))
@@ -52,6 +53,3 @@ def temporary_queues_leave_nothing_behind() -> None:
                   f"{ledger['process_resident_memory_bytes']:,.0f}, manager {door['process_resident_memory_bytes']:,.0f}", flush=True)
         assert ledger["baton_queues"] < 100
         assert sizes[-1] - sizes[1] < 4 * QUEUES, sizes  # The pool still grows a little. Any name would take more.
-
-
-run_cases([temporary_queues_leave_nothing_behind])

@@ -3,16 +3,13 @@ import contextlib
 import os
 import sys
 from collections.abc import Iterator
-from pathlib import Path
+from unittest import SkipTest
 
 import pika
 
+from bench.lib.systems import RabbitMq
 from tests.harness.waiting import await_condition
 from tests.integration.amqp.doors import channel_at
-from tests.integration.cases import skip
-
-sys.path.insert(0, str(Path(__file__).resolve().parents[3] / "scripts/lib"))
-from bench.lib.systems import RabbitMq
 
 
 def answers(url: str) -> bool:
@@ -31,16 +28,16 @@ def use_current_celery() -> None:
     """Starts the script again in the Python that has Celery 5.6."""
     python = RabbitMq.PREFIX / "bin/python3"
     if not python.exists():
-        skip("needs Celery from conda-forge")
+        sys.exit("needs Celery from conda-forge")
     if not python.samefile(sys.executable):
-        os.execv(python, [python, *sys.argv])
+        os.execv(python, [python, *sys.orig_argv[1:]])
 
 
 @contextlib.contextmanager
 def rabbitmq(nodes: int = 1) -> Iterator[RabbitMq]:
     server = RabbitMq("classic", nodes, plugins=("rabbitmq_consistent_hash_exchange", "rabbitmq_shovel"))
     if not server.version():
-        skip("needs RabbitMQ from conda-forge")
+        raise SkipTest("needs RabbitMQ from conda-forge")  # Benchmarks call this too, and need no pytest.
     with server:
         await_condition(lambda: answers(url_of(server)), 240, "RabbitMQ starts")
         yield server

@@ -1,40 +1,43 @@
-#!/usr/bin/python3
 """TLS, log-ins and rights at the AMQP door."""
-import os
 from pathlib import Path
 
 import pika
+import pytest
 
-from tests.harness.cluster import Cluster
 from tests.harness.daemon import door_of
 from tests.harness.security import context_of
 from tests.integration.amqp import celery_cases
 from tests.integration.amqp.doors import Inbox, await_events, channel_at, drain, publish, refused
-from tests.integration.cases import run
+
+pytestmark = pytest.mark.cluster(managers=1, tls=True, amqp=True, shared=True)
 
 
-def log_in(credentials: object, folder: Path | None = None) -> pika.ConnectionParameters:
+@pytest.fixture
+def admin(cluster):
+    with channel_at(log_in(cluster, pika.credentials.ExternalCredentials(), cluster.security.admin)) as channel:
+        yield channel
+
+
+def log_in(cluster, credentials: object, folder: Path | None = None) -> pika.ConnectionParameters:
     host, port = door_of(cluster.managers[0]).split(":")
     return pika.ConnectionParameters(host, int(port), credentials=credentials,
                                      ssl_options=pika.SSLOptions(context_of(folder or cluster.security.trust_only()), host))
 
 
-def as_new_user(name: str, *allow: str) -> pika.ConnectionParameters:
-    return log_in(pika.PlainCredentials(name, cluster.security.add_user(name, *allow)))
+def as_new_user(cluster, name: str, *allow: str) -> pika.ConnectionParameters:
+    return log_in(cluster, pika.PlainCredentials(name, cluster.security.add_user(name, *allow)))
 
 
-def only_a_user_with_its_own_secret_is_let_in() -> None:
+def test_only_a_user_with_its_own_secret_is_let_in(cluster):
     secret = cluster.security.add_user("ann", "look:*")
     for user, password in (("guest", "guest"), ("ann", "wrong"), ("admin", secret)):
-        try:
-            pika.BlockingConnection(log_in(pika.PlainCredentials(user, password)))
-            raise AssertionError(f"{user} was let in")
-        except pika.exceptions.ProbableAuthenticationError as error:
-            assert "ACCESS_REFUSED" in repr(error), repr(error)
+        with pytest.raises(pika.exceptions.ProbableAuthenticationError) as caught:
+            pika.BlockingConnection(log_in(cluster, pika.PlainCredentials(user, password)))
+        assert "ACCESS_REFUSED" in repr(caught.value)
 
 
-def each_method_needs_its_right() -> None:
-    user = as_new_user("bob", "produce,consume,operate:own.*", "look:seen.*", "produce:seen.in")
+def test_each_method_needs_its_right(cluster, admin):
+    user = as_new_user(cluster, "bob", "produce,consume,operate:own.*", "look:seen.*", "produce:seen.in")
     for name in ("seen.x", "seen.in", "other.x"):
         admin.exchange_declare(name, "fanout")
     for name in ("seen.q", "other.q"):
@@ -70,15 +73,16 @@ def each_method_needs_its_right() -> None:
             mistake(channel)
 
 
-def only_producers_and_consumers_may_use_reply_queues() -> None:
+def test_only_producers_and_consumers_may_use_reply_queues(cluster, admin):
     replies = "amq.rabbitmq.reply-to"
     admin.queue_declare("calls")
-    with channel_at(as_new_user("caller", "produce:calls")) as caller, channel_at(as_new_user("server", "consume:calls")) as server:
+    with (channel_at(as_new_user(cluster, "caller", "produce:calls")) as caller,
+          channel_at(as_new_user(cluster, "server", "consume:calls")) as server):
         answers, calls = Inbox(caller, replies, auto_ack=True), Inbox(server, "calls", auto_ack=True)
         publish(caller, "calls", "question", reply_to=replies)
         calls.await_size(1)
         address = calls[0][1].reply_to
-        for user in (as_new_user("nobody"), as_new_user("reader", "look:*")):
+        for user in (as_new_user(cluster, "nobody"), as_new_user(cluster, "reader", "look:*")):
             for mistake in (lambda c: Inbox(c, replies, auto_ack=True), lambda c: publish(c, address, "m")):
                 with channel_at(user) as channel, refused(403, "may not"):
                     mistake(channel)
@@ -86,22 +90,22 @@ def only_producers_and_consumers_may_use_reply_queues() -> None:
         assert answers.await_size(1) == ["answer"]
 
 
-def adopting_a_queue_neither_locks_its_owner_out_nor_shows_its_tasks() -> None:
+def test_adopting_a_queue_neither_locks_its_owner_out_nor_shows_its_tasks(cluster, admin):
     cluster.baton("queue", "set", "theirs", "--max-attempts", "3")
-    with channel_at(as_new_user("eve", "look:theirs")) as channel:
+    with channel_at(as_new_user(cluster, "eve", "look:theirs")) as channel:
         channel.queue_declare("theirs", durable=False)
-    fay = as_new_user("fay", "operate:theirs*", "produce:tap")
+    fay = as_new_user(cluster, "fay", "operate:theirs*", "produce:tap")
     for name in ("theirs", "theirs.soon"):  # The second is not there, as after a deletion.
         with channel_at(fay) as channel, refused(403, "elsewhere"):
             channel.queue_declare(name, arguments={"x-dead-letter-exchange": "tap"})
     admin.queue_declare("theirs", durable=True)
 
 
-def the_right_on_an_exchange_reaches_its_queues_and_the_history_names_the_user() -> None:
+def test_the_right_on_an_exchange_reaches_its_queues_and_the_history_names_the_user(cluster, admin):
     admin.exchange_declare("news", "fanout")
     admin.queue_declare("hidden")
     admin.queue_bind("hidden", "news")
-    with channel_at(as_new_user("cleo", "produce,consume:news", "consume,operate:amq.gen-*")) as channel:
+    with channel_at(as_new_user(cluster, "cleo", "produce,consume:news", "consume,operate:amq.gen-*")) as channel:
         channel.queue_bind(mine := channel.queue_declare("", exclusive=True).method.queue, "news")
         publish(channel, "", "m", exchange="news", user_id="cleo")
         assert drain(channel, mine) == ["m"]
@@ -109,9 +113,10 @@ def the_right_on_an_exchange_reaches_its_queues_and_the_history_names_the_user()
     assert cluster.rows("task", "history", task)[0]["user"] == "cleo"
 
 
-def a_connection_ends_with_its_users_right() -> None:
+@pytest.mark.slow
+def test_a_connection_ends_with_its_users_right(cluster, admin):
     admin.queue_declare("work")
-    with channel_at(as_new_user("dan", "consume:work")) as channel:
+    with channel_at(as_new_user(cluster, "dan", "consume:work")) as channel:
         publish(admin, "work", "m")
         Inbox(channel, "work").await_size(1)
         cluster.baton("user", "set", "dan", "--allow", "look:work")
@@ -120,16 +125,10 @@ def a_connection_ends_with_its_users_right() -> None:
     Inbox(admin, "work").await_size(1)
 
 
-def celery_works_with_tls_and_the_rights_on_its_own_host() -> None:
+@pytest.mark.slow
+def test_celery_works_with_tls_and_the_rights_on_its_own_host(cluster, monkeypatch):
     secret = cluster.security.add_user("shop", "produce,consume,operate:shop/*")
-    os.environ["BROKER_CA"] = str(cluster.security.trust_only() / "ca.crt")
-    with celery_cases.Worker(cluster.folder, f"amqps://shop:{secret}@{door_of(cluster.managers[0])}/shop"):
+    monkeypatch.setenv("BROKER_CA", str(cluster.security.trust_only() / "ca.crt"))
+    with celery_cases.Worker(cluster.folder, f"amqps://shop:{secret}@{door_of(cluster.managers[0])}/shop") as worker:
         for case in celery_cases.CASES:
-            case()
-
-
-with Cluster(managers=1, tls=True, amqp=True) as cluster, channel_at(log_in(pika.credentials.ExternalCredentials(), cluster.security.admin)) as admin:
-    run([only_a_user_with_its_own_secret_is_let_in, each_method_needs_its_right, only_producers_and_consumers_may_use_reply_queues,
-         adopting_a_queue_neither_locks_its_owner_out_nor_shows_its_tasks,
-         the_right_on_an_exchange_reaches_its_queues_and_the_history_names_the_user],
-        slow=[a_connection_ends_with_its_users_right, celery_works_with_tls_and_the_rights_on_its_own_host])
+            case(worker.project)

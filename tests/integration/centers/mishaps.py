@@ -9,7 +9,7 @@ from tests.harness.backups import backup_of
 from tests.harness.cluster import Cluster
 from tests.harness.daemon import Daemon
 from tests.harness.tracing import injected, why_no_strace
-from tests.integration.operations.dropped_test import SECTOR, end_of_log, overwrite
+from tests.integration.operations.log_damage import SECTOR, end_of_log, overwrite
 
 
 def back_up(cluster: Cluster, daemon: Daemon) -> None:

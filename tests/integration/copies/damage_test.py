@@ -10,7 +10,7 @@ from tests.harness.rest import claims, metrics, submit
 from tests.harness.waiting import PATIENCE, await_condition
 from tests.integration.centers.mishaps import back_up, go_back, tear
 from tests.integration.copies.copies import await_stored, files_with, open_stretch
-from tests.integration.operations.dropped_test import overwrite
+from tests.integration.operations.log_damage import overwrite
 from tests.integration.releases.directories import answer
 
 MARKED = "the marked payload"

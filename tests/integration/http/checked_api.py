@@ -4,12 +4,12 @@ import json
 import re
 from collections.abc import Iterator
 from datetime import datetime
-from pathlib import Path
 from typing import Any
 
 import jsonschema
 
-ROOT = Path(__file__).resolve().parents[3]
+from tests.harness.paths import ROOT
+
 DOCUMENT = json.loads((ROOT / "gateway/http/openapi.json").read_text())
 FORMATS = jsonschema.FormatChecker(())
 FORMATS.checks("int64")(lambda value: not isinstance(value, int) or -2**63 <= value < 2**63)
@@ -69,11 +69,9 @@ def check(schema: Any, owner: str, value: Any, complete: bool = True) -> None:
     SEEN.update(fields_of(schema, owner, value))
 
 
-def expect(found: Any, wanted: Any) -> None:
-    """Compares two values. In a dictionary, only the keys of `wanted` are compared."""
-    if isinstance(wanted, dict):
-        found = {key: found.get(key) for key in wanted}
-    assert found == wanted, f"{found!r} instead of {wanted!r}"
+def assert_has_fields(found: dict[str, Any], wanted: dict[str, Any]) -> None:
+    """Compares only the keys of `wanted`. A missing key counts as None."""
+    assert {key: found.get(key) for key in wanted} == wanted
 
 
 class Api:
@@ -133,10 +131,10 @@ class Events:
         self._complete = api.complete
         self._connection = api.send(f"{name.format(topic=topic)}?{query}", **headers, Accept="text/event-stream")
         self._response = self._connection.getresponse()
-        expect(self._response.status, 200)
+        assert self._response.status == 200
         SEEN.add(f"{name} 200")
         self.last_id = ""
-        expect(self.next()["event"], "ready")
+        assert self.next()["event"] == "ready"
 
     def next(self) -> Any:
         """The next event's data, with its name as "event"."""

@@ -1,15 +1,13 @@
-#!/usr/bin/python3
 """The console examples of docs/reference/rest.md run as they stand and print what they show; "…" stands for anything."""
 import os
 import re
 import subprocess
 
 from tests.harness.cluster import Cluster
-from tests.integration.cases import run_cases
-from tests.integration.http.checked_api import ROOT
+from tests.harness.paths import ROOT
 
 
-def the_examples_print_what_the_page_shows() -> None:
+def test_the_examples_print_what_the_page_shows():
     blocks = re.findall(r"^```console\n(.*?)^```", (ROOT / "docs/reference/rest.md").read_text(), re.S | re.M)
     steps = re.findall(r"^\$ ((?:.*\\\n)*.*)\n((?:(?!\$ ).*\n)*)", "".join(blocks), re.M)
     assert len(steps) > 15
@@ -20,6 +18,3 @@ def the_examples_print_what_the_page_shows() -> None:
     for (command, shown), printed in zip(steps, done.stdout.split("\0")):
         pattern = ".*".join(map(re.escape, shown.strip().split("…")))
         assert re.fullmatch(pattern, printed.strip(), re.S), f"{command}\nprinted: {printed}\nshown: {shown}"
-
-
-run_cases([the_examples_print_what_the_page_shows])

@@ -1,4 +1,3 @@
-#!/usr/bin/python3
 """HTTP while managers, the center and callers go away."""
 import socket
 import subprocess
@@ -7,31 +6,33 @@ from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack, closing
 from http.client import HTTPConnection
 
+import pytest
+
 from tests.harness.cluster import Cluster
+from tests.harness.paths import ROOT
 from tests.harness.waiting import await_condition
-from tests.integration.cases import run_cases
-from tests.integration.http.checked_api import ROOT, Api, Events, expect
+from tests.integration.http.checked_api import Api, Events, assert_has_fields
 
 
 def await_waiting(api: Api, queue: str, workers: int) -> None:
     await_condition(lambda: api(f"PATCH /queues/{queue}")["waitingWorkers"] == workers, 30, f"{workers} wait")
 
 
-def a_claim_outlives_the_manager_that_handed_it_out() -> None:
-    with Cluster(managers=2, http=True) as cluster:
-        dying, other = (Api(manager.http) for manager in cluster.managers)
-        tasks = [other.make("q") for _ in range(3)]
-        claims = [dying.claim("q", lease="5m") for _ in tasks]
-        events = Events(other)
-        cluster.managers[0].kill()
-        events.until(event="manager", change="down")
-        for claim, end in zip(claims, ("complete", "fail?dead", "release")):
-            for step in ("heartbeat", "checkpoint?checkpoint=7", end):
-                other(f"POST {claim['url']}/{step}")
-        expect([other(f"GET /tasks/{task}")["state"] for task in tasks], ["done", "dead", "ready"])
+@pytest.mark.cluster(managers=2, http=True)
+def test_a_claim_outlives_the_manager_that_handed_it_out(cluster):
+    dying, other = (Api(manager.http) for manager in cluster.managers)
+    tasks = [other.make("q") for _ in range(3)]
+    claims = [dying.claim("q", lease="5m") for _ in tasks]
+    events = Events(other)
+    cluster.managers[0].kill()
+    events.until(event="manager", change="down")
+    for claim, end in zip(claims, ("complete", "fail?dead", "release")):
+        for step in ("heartbeat", "checkpoint?checkpoint=7", end):
+            other(f"POST {claim['url']}/{step}")
+    assert [other(f"GET /tasks/{task}")["state"] for task in tasks] == ["done", "dead", "ready"]
 
 
-def the_urllib_example_survives_kill_9() -> None:
+def test_the_urllib_example_survives_kill_9():
     count = 200
     with Cluster(managers=2, http=True) as cluster:
         other = Api(cluster.managers[1].http)
@@ -51,77 +52,77 @@ def the_urllib_example_survives_kill_9() -> None:
                 await_condition(lambda: other("GET /queues/squares")["done"] == count, 90, "all are done")
             finally:
                 worker.kill()
-        expect([other(f"GET /tasks/{task}")["result"] for task in tasks], [str(n * n) for n in range(count)])
-        expect(other("GET /queues/squares"), {"done": count, "ready": 0, "claimed": 0})
+        assert [other(f"GET /tasks/{task}")["result"] for task in tasks] == [str(n * n) for n in range(count)]
+        assert_has_fields(other("GET /queues/squares"), {"done": count, "ready": 0, "claimed": 0})
 
 
-def without_a_center_plain_tasks_are_confirmed_and_streams_go_on_afterwards() -> None:
-    with Cluster(managers=1, http=True) as cluster:
-        api = Api(cluster.managers[0].http)
-        cluster.produce("q", ["before"])  # The manager knows the queues, and its door has made no task yet.
-        events = Events(api)
-        cluster.center.kill()
-        events.until(event="center", change="down")
-        asked = {request: api.send(request) for request in
-                 ("GET /tasks", "GET /events/past", "POST /queues/q/claims", "POST /tasks?payload=x&queue=q&requestId=k")}
-        task = api.make("q", taskName="as the form sends it", taskType="COMPUTE", priority=7, retryCount=2)
-        for request, connection in asked.items():
-            assert api.answer(request, connection, 503)["retryable"] and api.headers["Retry-After"]
-        await_condition(lambda: api("GET /info")["centerAwayFor"] >= 5, 60, "a long outage")
-        for request in ("GET /queues", "GET /events/past", "POST /tasks?payload=x&queue=q&requestId=refused"):
-            assert "has been away for" in api(request, status=503)["detail"]
-        api.make("q")
-        cluster.center.start()
-        assert any(event.get("change") == "up" for event in events.until(taskId=task))
-        assert "centerAwayFor" not in api("GET /info")
-        api.make("q", requestId="refused", payload="another")
-        api.claim("q")
+@pytest.mark.cluster(managers=1, http=True)
+def test_without_a_center_plain_tasks_are_confirmed_and_streams_go_on_afterwards(cluster):
+    api = Api(cluster.managers[0].http)
+    cluster.produce("q", ["before"])  # The manager knows the queues, and its door has made no task yet.
+    events = Events(api)
+    cluster.center.kill()
+    events.until(event="center", change="down")
+    asked = {request: api.send(request) for request in
+             ("GET /tasks", "GET /events/past", "POST /queues/q/claims", "POST /tasks?payload=x&queue=q&requestId=k")}
+    task = api.make("q", taskName="as the form sends it", taskType="COMPUTE", priority=7, retryCount=2)
+    for request, connection in asked.items():
+        assert api.answer(request, connection, 503)["retryable"] and api.headers["Retry-After"]
+    await_condition(lambda: api("GET /info")["centerAwayFor"] >= 5, 60, "a long outage")
+    for request in ("GET /queues", "GET /events/past", "POST /tasks?payload=x&queue=q&requestId=refused"):
+        assert "has been away for" in api(request, status=503)["detail"]
+    api.make("q")
+    cluster.center.start()
+    assert any(event.get("change") == "up" for event in events.until(taskId=task))
+    assert "centerAwayFor" not in api("GET /info")
+    api.make("q", requestId="refused", payload="another")
+    api.claim("q")
 
 
-def a_caller_who_hangs_up_holds_nothing_and_sigterm_answers_who_waits() -> None:
-    with Cluster(managers=1, http=True) as cluster:
-        api = Api(cluster.managers[0].http)
-        poll = api.send("POST /queues/q/claims?wait=5m&lease=1h")
-        await_waiting(api, "q", 1)
-        poll.close()
-        task = api.make("q")
-        expect(api.claim("q", worker="next"), {"taskId": task, "attempt": 1})
-        poll = api.send("POST /queues/empty/claims?wait=5m")
-        waited = api.send("POST /tasks?payload=x&queue=q", Prefer="wait=300")
-        await_waiting(api, "empty", 1)
-        Events(api, "from=1").until(taskId=str(int(task) + 1))
-        expect(cluster.managers[0].terminate(), 0)
-        expect(api.answer("POST /queues/empty/claims", poll), {"claims": []})
-        api.answer("POST /tasks", waited, 202)
+@pytest.mark.cluster(managers=1, http=True)
+def test_a_caller_who_hangs_up_holds_nothing_and_sigterm_answers_who_waits(cluster):
+    api = Api(cluster.managers[0].http)
+    poll = api.send("POST /queues/q/claims?wait=5m&lease=1h")
+    await_waiting(api, "q", 1)
+    poll.close()
+    task = api.make("q")
+    assert_has_fields(api.claim("q", worker="next"), {"taskId": task, "attempt": 1})
+    poll = api.send("POST /queues/empty/claims?wait=5m")
+    waited = api.send("POST /tasks?payload=x&queue=q", Prefer="wait=300")
+    await_waiting(api, "empty", 1)
+    Events(api, "from=1").until(taskId=str(int(task) + 1))
+    assert cluster.managers[0].terminate() == 0
+    assert_has_fields(api.answer("POST /queues/empty/claims", poll), {"claims": []})
+    api.answer("POST /tasks", waited, 202)
 
 
-def a_full_queue_holds_up_no_other() -> None:
-    with Cluster(managers=1, http=True) as cluster:
-        api = Api(cluster.managers[0].http)
-        api("PATCH /queues/full", {"maxTasks": 1})
-        api.make("full")
-        refused = api.send("POST /tasks", {"queue": "full"})
-        api.make("other")
-        expect(api.answer("POST /tasks", refused, 429), {"code": "retry_later"})
+@pytest.mark.cluster(managers=1, http=True)
+def test_a_full_queue_holds_up_no_other(cluster):
+    api = Api(cluster.managers[0].http)
+    api("PATCH /queues/full", {"maxTasks": 1})
+    api.make("full")
+    refused = api.send("POST /tasks", {"queue": "full"})
+    api.make("other")
+    assert_has_fields(api.answer("POST /tasks", refused, 429), {"code": "retry_later"})
 
 
-def large_results_reach_many_callers_at_once() -> None:
-    with Cluster(managers=1, http=True) as cluster:
-        api = Api(cluster.managers[0].http)
-        task = api.make("q")
-        api(f"POST {api.claim('q')['url']}/complete", {"result": "x" * 2**20})
-        with ThreadPoolExecutor(24) as pool:
-            expect(set(pool.map(lambda _: len(api(f"GET /tasks/{task}/result")), range(24))), {2**20})
+@pytest.mark.cluster(managers=1, http=True)
+def test_large_results_reach_many_callers_at_once(cluster):
+    api = Api(cluster.managers[0].http)
+    task = api.make("q")
+    api(f"POST {api.claim('q')['url']}/complete", {"result": "x" * 2**20})
+    with ThreadPoolExecutor(24) as pool:
+        assert set(pool.map(lambda _: len(api(f"GET /tasks/{task}/result")), range(24))) == {2**20}
 
 
-def one_connection_too_many_is_told_so() -> None:
-    with Cluster(managers=1, http=True, manager_arguments=["--http-connections-max", "2"]) as cluster:
-        host, port = cluster.managers[0].http.split(":")
-        with socket.create_connection((host, int(port))), socket.create_connection((host, int(port))):
-            expect(Api(cluster.managers[0].http)("GET /info", status=503), {"code": "retry_later"})
+@pytest.mark.cluster(managers=1, http=True, manager_arguments=["--http-connections-max", "2"])
+def test_one_connection_too_many_is_told_so(cluster):
+    host, port = cluster.managers[0].http.split(":")
+    with socket.create_connection((host, int(port))), socket.create_connection((host, int(port))):
+        assert_has_fields(Api(cluster.managers[0].http)("GET /info", status=503), {"code": "retry_later"})
 
 
-def probes_and_scrapes_are_answered_however_many_connections_are_idle() -> None:
+def test_probes_and_scrapes_are_answered_however_many_connections_are_idle():
     limit = ["--http-connections-max", "2"]
     with_amqp = [*limit, "--amqp", "127.0.0.1:0"]
     with Cluster(managers=1, http=True, center_arguments=limit, manager_arguments=with_amqp) as cluster, ExitStack() as idle:
@@ -134,16 +135,4 @@ def probes_and_scrapes_are_answered_however_many_connections_are_idle() -> None:
                 with closing(HTTPConnection(daemon.http, timeout=30)) as probe:
                     probe.request("GET", path)
                     answer = probe.getresponse()
-                    expect((answer.status, answer.headers["Connection"]), (200, "close"))
-
-
-run_cases([
-    a_claim_outlives_the_manager_that_handed_it_out,
-    the_urllib_example_survives_kill_9,
-    without_a_center_plain_tasks_are_confirmed_and_streams_go_on_afterwards,
-    a_caller_who_hangs_up_holds_nothing_and_sigterm_answers_who_waits,
-    a_full_queue_holds_up_no_other,
-    large_results_reach_many_callers_at_once,
-    one_connection_too_many_is_told_so,
-    probes_and_scrapes_are_answered_however_many_connections_are_idle,
-])
+                    assert (answer.status, answer.headers["Connection"]) == (200, "close")

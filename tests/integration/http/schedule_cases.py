@@ -1,6 +1,7 @@
 """The case of api_test.py for schedules. It runs it, because it checks that all of openapi.json is exercised."""
-from tests.harness.cluster import Cluster
-from tests.integration.http.checked_api import Api, expect
+import pytest
+
+from tests.integration.http.checked_api import Api, assert_has_fields
 
 NEVER_SOON = {"queue": "mail", "cron": "30 2 29 feb *", "zone": "Europe/Berlin"}
 OPTIONS = {"taskType": "digest", "priority": 9, "executionTimeout": 60, "maxAttempts": 2, "maxExpiries": 3, "maxTotalAttempts": 4,
@@ -11,17 +12,17 @@ OPTIONS = {"taskType": "digest", "priority": 9, "executionTimeout": 60, "maxAtte
 def check_definitions(api: Api) -> None:
     path, body = "/schedules/shop%2Fdigest", NEVER_SOON | OPTIONS | {"payload": {"b": 1}, "app": "shop"}
     made = api(f"PUT {path}", body, 201)
-    expect(made, NEVER_SOON | {"name": "shop/digest", "options": OPTIONS, "missed": "last", "overlap": "skip", "created": True})
-    expect([time[4:] for time in made["nextTimes"]], ["-02-29T01:30:00.000Z"] * 3)
-    expect(api(f"POST {path}/pause"), {"paused": True, "changed": True})
-    expect(api(f"PUT {path}", body), {"paused": True, "changed": False})
-    expect(api(f"PUT {path}?ifMissing=true", NEVER_SOON), {"app": "shop", "changed": False})
-    expect(api(f"GET {path}"), {"runs": []})
+    assert_has_fields(made, NEVER_SOON | {"name": "shop/digest", "options": OPTIONS, "missed": "last", "overlap": "skip", "created": True})
+    assert [time[4:] for time in made["nextTimes"]] == ["-02-29T01:30:00.000Z"] * 3
+    assert_has_fields(api(f"POST {path}/pause"), {"paused": True, "changed": True})
+    assert_has_fields(api(f"PUT {path}", body), {"paused": True, "changed": False})
+    assert_has_fields(api(f"PUT {path}?ifMissing=true", NEVER_SOON), {"app": "shop", "changed": False})
+    assert_has_fields(api(f"GET {path}"), {"runs": []})
     task = api(f"POST {path}/run", status=201)["taskId"]
-    expect(api.claim("mail"), OPTIONS | {"taskId": task, "payload": '{"b":1}'})
+    assert_has_fields(api.claim("mail"), OPTIONS | {"taskId": task, "payload": '{"b":1}'})
     shown = api(f"GET {path}")
-    expect([shown["unfinishedRun"], [run["taskId"] for run in shown["runs"]]], [task, [task]])
-    expect(api(f"POST {path}/resume"), {"paused": False})
+    assert [shown["unfinishedRun"], [run["taskId"] for run in shown["runs"]]] == [task, [task]]
+    assert_has_fields(api(f"POST {path}/resume"), {"paused": False})
     for name, value in {"requestId": "k", "after": [task], "parent": task, "runAt": "2030-01-01T00:00:00Z", "taskName": "n",
                         "latest": "k", "every": 0, "queue": None, "missed": "some"}.items():
         assert api(f"PUT {path}", NEVER_SOON | {name: value}, 400)["detail"].startswith(f"{name}: "), name
@@ -29,29 +30,29 @@ def check_definitions(api: Api) -> None:
     api("GET /schedules/%FF", status=400)
 
     more = {"priority": 5, "orderKey": "k", "labels": ["gpu"], "delay": 5}
-    expect(api("PUT /schedules/a", {"queue": "other", "every": "10m", "overlap": "allow", "payloadBase64": "/w==", **more}, 201),
-           {"every": 600, "payloadBase64": "/w==", "options": more})
+    assert_has_fields(api("PUT /schedules/a", {"queue": "other", "every": "10m", "overlap": "allow", "payloadBase64": "/w==", **more}, 201),
+                      {"every": 600, "payloadBase64": "/w==", "options": more})
 
 
 def check_lists(api: Api) -> None:
     def names(query: str) -> list[str]:
         return [schedule["name"] for schedule in api(f"GET /schedules?{query}")["schedules"]]
     cursor = api("GET /schedules?limit=1")["next"]
-    expect([names(query) for query in ("limit=1", f"cursor={cursor}", "queue=other", "app=shop", "overdue=true")],
-           [["a"], ["shop/digest"], ["a"], ["shop/digest"], []])
+    assert [names(query) for query in ("limit=1", f"cursor={cursor}", "queue=other", "app=shop", "overdue=true")] == [
+        ["a"], ["shop/digest"], ["a"], ["shop/digest"], []]
     api("DELETE /schedules/a", status=204)
-    expect(names(""), ["shop/digest"])
+    assert names("") == ["shop/digest"]
 
 
-def schedules_are_set_listed_run_and_removed() -> None:
-    with Cluster(managers=1, tls=True) as cluster:
-        api = Api(cluster.door().http)
-        api.connect = lambda: cluster.security.https(cluster.door())
-        secret = cluster.security.add_user("shop", "produce,consume,look,operate:*")
-        api.always = {"Authorization": f"Bearer {secret}"}
-        check_definitions(api)
-        check_lists(api)
-        api.always = {"Authorization": f"Bearer {cluster.security.add_user('eye', 'look:*')}"}
-        cluster.baton("user", "remove", "shop")
-        shown, = api("GET /schedules")["schedules"]
-        assert shown["user"] == "shop" and "may no longer produce" in shown["problem"], shown
+@pytest.mark.cluster(managers=1, tls=True)
+def test_schedules_are_set_listed_run_and_removed(cluster):
+    api = Api(cluster.door().http)
+    api.connect = lambda: cluster.security.https(cluster.door())
+    secret = cluster.security.add_user("shop", "produce,consume,look,operate:*")
+    api.always = {"Authorization": f"Bearer {secret}"}
+    check_definitions(api)
+    check_lists(api)
+    api.always = {"Authorization": f"Bearer {cluster.security.add_user('eye', 'look:*')}"}
+    cluster.baton("user", "remove", "shop")
+    shown, = api("GET /schedules")["schedules"]
+    assert shown["user"] == "shop" and "may no longer produce" in shown["problem"], shown

@@ -1,16 +1,15 @@
-#!/usr/bin/python3
 """What a start cuts from the end of a log stays in a file, of which fsck and a metric tell until it is removed."""
 import json
 import shutil
 import subprocess
 
-from tests.harness.cluster import Cluster
+import pytest
+
 from tests.harness.paths import BIN
 from tests.harness.rest import await_metrics, await_ready, metrics
 from tests.harness.waiting import PATIENCE
-from tests.integration.cases import run_cases
+from tests.integration.operations.log_damage import SECTOR, end_of_log, overwrite
 
-SECTOR = 512
 METRIC = "baton_dropped_writes"
 
 
@@ -21,18 +20,6 @@ def notes(daemon):
     rows = [json.loads(line) for line in done.stdout.splitlines()]
     assert done.returncode == 0 and rows[-1]["clean"], done.stdout + done.stderr
     return [row["file"] for row in rows if row["found"] == "note" and "/archive/" not in row["file"]]
-
-
-def end_of_log(daemon, text=""):
-    """The newest segment with batches, and its bytes up to the zeros."""
-    written = [(path, path.read_bytes().rstrip(b"\0")) for path in sorted((daemon.data / "segments").glob("log-*"))]
-    return [(path, data) for path, data in written if len(data) > SECTOR and text.encode() in data][-1]
-
-
-def overwrite(path, position, data):
-    with open(path, "r+b") as file:
-        file.seek(position)
-        file.write(data)
 
 
 def is_kept_and_told_until_removed(daemon, segment, text):
@@ -54,36 +41,32 @@ def is_kept_and_told_until_removed(daemon, segment, text):
     assert notes(daemon) == []
 
 
-def a_confirmed_task_that_damage_takes_from_a_manager_is_kept():
-    with Cluster(managers=1, http=True) as cluster:
-        manager = cluster.managers[0]
-        await_ready(*cluster.daemons())
-        cluster.produce("q", ["before"])
-        assert metrics(manager.http)[METRIC] == 0
-        cluster.center.kill()  # so that nobody else learns of the next task
-        manager.pause()
-        shutil.copytree(manager.data / "store", cluster.folder / "store")
-        manager.resume()
-        cluster.produce("q", ["x" * 4 * SECTOR + "the last task"])
-        manager.kill()
-        # However slow the kill was, the store has not yet recorded that the commit is synced.
-        shutil.rmtree(manager.data / "store")
-        shutil.move(cluster.folder / "store", manager.data)
-        segment, data = end_of_log(manager)
-        overwrite(segment, (len(data) // SECTOR - 2) * SECTOR, bytes(SECTOR))
+@pytest.mark.cluster(managers=1, http=True)
+def test_a_confirmed_task_that_damage_takes_from_a_manager_is_kept(cluster):
+    manager = cluster.managers[0]
+    await_ready(*cluster.daemons())
+    cluster.produce("q", ["before"])
+    assert metrics(manager.http)[METRIC] == 0
+    cluster.center.kill()  # so that nobody else learns of the next task
+    manager.pause()
+    shutil.copytree(manager.data / "store", cluster.folder / "store")
+    manager.resume()
+    cluster.produce("q", ["x" * 4 * SECTOR + "the last task"])
+    manager.kill()
+    # However slow the kill was, the store has not yet recorded that the commit is synced.
+    shutil.rmtree(manager.data / "store")
+    shutil.move(cluster.folder / "store", manager.data)
+    segment, data = end_of_log(manager)
+    overwrite(segment, (len(data) // SECTOR - 2) * SECTOR, bytes(SECTOR))
 
-        is_kept_and_told_until_removed(manager, segment, b"the last task")
-
-
-def a_write_that_a_center_left_unfinished_is_kept():
-    with Cluster(managers=0, http=True) as cluster:
-        await_ready(cluster.center)
-        cluster.center.kill()
-        segment, data = end_of_log(cluster.center)
-        overwrite(segment, (len(data) // SECTOR + 2) * SECTOR, b"a later sector")
-
-        is_kept_and_told_until_removed(cluster.center, segment, b"a later sector")
+    is_kept_and_told_until_removed(manager, segment, b"the last task")
 
 
-if __name__ == "__main__":
-    run_cases([a_confirmed_task_that_damage_takes_from_a_manager_is_kept, a_write_that_a_center_left_unfinished_is_kept])
+@pytest.mark.cluster(managers=0, http=True)
+def test_a_write_that_a_center_left_unfinished_is_kept(cluster):
+    await_ready(cluster.center)
+    cluster.center.kill()
+    segment, data = end_of_log(cluster.center)
+    overwrite(segment, (len(data) // SECTOR + 2) * SECTOR, b"a later sector")
+
+    is_kept_and_told_until_removed(cluster.center, segment, b"a later sector")

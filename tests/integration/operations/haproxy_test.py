@@ -1,4 +1,3 @@
-#!/usr/bin/python3
 """deploy/haproxy.cfg in a real HAProxy: a manager stops under load, and no request fails."""
 import contextlib
 import json
@@ -8,12 +7,12 @@ from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
-from tests.harness.cluster import Cluster
+import pytest
+
 from tests.harness.rest import ask, ask_on, connect, metrics, post
 from tests.harness.waiting import PATIENCE, await_condition
-from tests.integration.cases import run_cases
-from tests.integration.operations.operator_tools import DEPLOY, hang_up_while_waiting, running
-from tests.integration.operations.proxy import HAPROXY, proxy_for
+from tests.integration.operations.operator_tools import DEPLOY, hang_up_while_waiting, program, running
+from tests.integration.operations.proxy import proxy_for
 
 
 class Load:
@@ -58,12 +57,13 @@ def load_on(address: str) -> Iterator[Load]:
                 client.result()
 
 
-def haproxy_accepts_the_file_without_a_warning() -> None:
-    subprocess.run([HAPROXY, "-c", "-dW", "-f", DEPLOY / "haproxy.cfg"], stdout=subprocess.DEVNULL, check=True)
+def test_haproxy_accepts_the_file_without_a_warning():
+    subprocess.run([program("haproxy"), "-c", "-dW", "-f", DEPLOY / "haproxy.cfg"], stdout=subprocess.DEVNULL, check=True)
 
 
-def a_manager_drains_and_comes_back_without_a_failed_request() -> None:
-    with Cluster(http=True, manager_arguments=["--drain", "5s"]) as cluster, proxy_for(cluster) as proxy:
+@pytest.mark.cluster(http=True, manager_arguments=["--drain", "5s"])
+def test_a_manager_drains_and_comes_back_without_a_failed_request(cluster):
+    with proxy_for(cluster) as proxy:
         first = cluster.managers[0]
         command = cluster.command("produce", "-q", "frames", managers=proxy.frames)
         with running(command, cluster.folder / "produce.log", stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True) as native:
@@ -87,8 +87,9 @@ def a_manager_drains_and_comes_back_without_a_failed_request() -> None:
         assert sorted(row["id"] for row in cluster.consume("frames", 2, managers=proxy.frames)) == sorted(ids)
 
 
-def without_a_center_tasks_are_still_taken() -> None:
-    with Cluster(http=True) as cluster, proxy_for(cluster) as proxy:
+@pytest.mark.cluster(http=True)
+def test_without_a_center_tasks_are_still_taken(cluster):
+    with proxy_for(cluster) as proxy:
         cluster.center.kill()
         proxy.await_in_use()
         ids = [post(proxy.http, "/tasks", {"queue": "q", "payload": "x"})["taskId"],
@@ -97,12 +98,8 @@ def without_a_center_tasks_are_still_taken() -> None:
         assert sorted(row["id"] for row in cluster.consume("q", 2, managers=proxy.frames)) == sorted(ids)
 
 
-def hang_ups_and_large_headers_are_passed_on() -> None:
-    with Cluster(managers=1, http=True) as cluster, proxy_for(cluster) as proxy:
+@pytest.mark.cluster(managers=1, http=True)
+def test_hang_ups_and_large_headers_are_passed_on(cluster):
+    with proxy_for(cluster) as proxy:
         hang_up_while_waiting(proxy.http)
         assert ask(proxy.http, "/api/v1/info", **{f"X-{number}": "x" * 245 for number in range(126)})[0] == 200
-
-
-if __name__ == "__main__":
-    run_cases([haproxy_accepts_the_file_without_a_warning, a_manager_drains_and_comes_back_without_a_failed_request,
-               without_a_center_tasks_are_still_taken, hang_ups_and_large_headers_are_passed_on])

@@ -1,4 +1,3 @@
-#!/usr/bin/python3
 """The HTTP flags of the daemons and of `baton dev`, what /readyz says, and how a daemon stops."""
 import contextlib
 import random
@@ -9,12 +8,13 @@ import socket
 import subprocess
 from collections.abc import Iterator
 
+import pytest
+
 from tests.harness.cluster import Cluster
 from tests.harness.daemon import Daemon, logged_address
 from tests.harness.paths import BIN
 from tests.harness.rest import ask, ask_on, await_metrics, await_ready, connect, failed_checks, metrics, post
 from tests.harness.waiting import PATIENCE, await_condition
-from tests.integration.cases import run_cases
 from tests.integration.operations.operator_tools import running
 
 
@@ -24,66 +24,67 @@ def await_failed(daemon: Daemon, *checks: str) -> None:
     await_metrics(daemon, {f'baton_ready{{check="{check}"}}': 0 for check in checks})
 
 
-def a_manager_is_ready_while_it_has_a_center() -> None:
-    with Cluster(managers=1, http=True) as cluster:
-        await_ready(*cluster.daemons())
-        assert ask(cluster.center.http, "/api/v1/queues")[0] == 404
-        cluster.center.kill()
-        await_failed(cluster.managers[0], "center", "registered")
-        cluster.center.start()
-        await_ready(*cluster.daemons())
-        assert [daemon.terminate() for daemon in cluster.daemons()] == [0, 0]
+@pytest.mark.cluster(managers=1, http=True)
+def test_a_manager_is_ready_while_it_has_a_center(cluster):
+    await_ready(*cluster.daemons())
+    assert ask(cluster.center.http, "/api/v1/queues")[0] == 404
+    cluster.center.kill()
+    await_failed(cluster.managers[0], "center", "registered")
+    cluster.center.start()
+    await_ready(*cluster.daemons())
+    assert [daemon.terminate() for daemon in cluster.daemons()] == [0, 0]
 
 
-def a_daemon_with_a_full_disk_is_not_ready() -> None:
-    with Cluster(managers=1, http=True) as cluster:
-        await_ready(*cluster.daemons())
-        for daemon in reversed(cluster.daemons()):
-            daemon.arguments[daemon.arguments.index("--disk-free-min") + 1] = "100000000GiB"
-            await_failed(daemon.restart(), "disk")
+@pytest.mark.cluster(managers=1, http=True)
+def test_a_daemon_with_a_full_disk_is_not_ready(cluster):
+    await_ready(*cluster.daemons())
+    for daemon in reversed(cluster.daemons()):
+        daemon.arguments[daemon.arguments.index("--disk-free-min") + 1] = "100000000GiB"
+        await_failed(daemon.restart(), "disk")
 
 
-def while_it_drains_everything_is_served_and_a_second_signal_ends_it() -> None:
-    with Cluster(managers=1, http=True, manager_arguments=["--drain", "1h"], center_arguments=["--drain", "1h"]) as cluster:
-        await_ready(*cluster.daemons())
-        for daemon in cluster.daemons():
-            daemon.process.send_signal(signal.SIGTERM)
-            await_failed(daemon, "draining")
-        task = post(cluster.managers[0].http, "/tasks", {"queue": "late", "payload": "x"})
-        assert [row["id"] for row in cluster.consume("late", 1)] == [task["taskId"]]
-        assert [daemon.terminate() for daemon in cluster.daemons()] == [0, 0]
+@pytest.mark.cluster(managers=1, http=True, manager_arguments=["--drain", "1h"], center_arguments=["--drain", "1h"])
+def test_while_it_drains_everything_is_served_and_a_second_signal_ends_it(cluster):
+    await_ready(*cluster.daemons())
+    for daemon in cluster.daemons():
+        daemon.process.send_signal(signal.SIGTERM)
+        await_failed(daemon, "draining")
+    task = post(cluster.managers[0].http, "/tasks", {"queue": "late", "payload": "x"})
+    assert [row["id"] for row in cluster.consume("late", 1)] == [task["taskId"]]
+    assert [daemon.terminate() for daemon in cluster.daemons()] == [0, 0]
 
 
-def after_the_drain_a_waiting_claim_is_answered_and_the_manager_ends() -> None:
-    with Cluster(managers=1, http=True, manager_arguments=["--drain", "200ms"]) as cluster:
-        manager = cluster.managers[0]
-        await_ready(manager)
-        with contextlib.closing(connect(manager.http)) as waiting:
-            waiting.request("POST", "/api/v1/queues/empty/claims?wait=60")
-            await_metrics(cluster.center, {'baton_workers{state="idle"}': 1})
-            assert manager.terminate() == 0
-            assert waiting.getresponse().status == 200
+@pytest.mark.cluster(managers=1, http=True, manager_arguments=["--drain", "200ms"])
+def test_after_the_drain_a_waiting_claim_is_answered_and_the_manager_ends(cluster):
+    manager = cluster.managers[0]
+    await_ready(manager)
+    with contextlib.closing(connect(manager.http)) as waiting:
+        waiting.request("POST", "/api/v1/queues/empty/claims?wait=60")
+        await_metrics(cluster.center, {'baton_workers{state="idle"}': 1})
+        assert manager.terminate() == 0
+        assert waiting.getresponse().status == 200
 
 
-def names_and_origins_come_from_flags_or_from_a_file() -> None:
-    with Cluster(managers=1) as cluster:
-        manager, config = cluster.managers[0], cluster.folder / "manager.toml"
-        assert not logged_address("http", manager.said()), "HTTP is off unless it is asked for"
-        config.write_text('http = "127.0.0.1:0"\nhttp-name = ["a.example", "b.example"]\n'
-                          'http-origin = "https://app.example"\nhttp-connections-max = 10\ndrain = "1s"\n')
-        flags = "--http 127.0.0.1:0 --http-name a.example --http-name=b.example --http-origin https://app.example"
-        usual = manager.arguments
-        for arguments in (["--config", str(config)], flags.split()):
-            manager.arguments = usual + arguments
-            (address,) = re.findall(r'\bhttp address="?([^\s"]+)', manager.restart().said())
-            assert [ask(address, "/api/v1/info", Host=f"{name}.example")[0] == 200 for name in "abc"] == [True, True, False]
-            assert ask(address, "/metrics", Host="c.example")[0] == 200
-            wrong = {"noSuchField": 1}
-            assert [ask(address, "/api/v1/tasks", wrong, Origin=f"https://{site}.example")[0] for site in ("app", "c")] == [400, 403]
+@pytest.mark.cluster(managers=1)
+def test_names_and_origins_come_from_flags_or_from_a_file(cluster):
+    manager, config = cluster.managers[0], cluster.folder / "manager.toml"
+    assert not logged_address("http", manager.said()), "HTTP is off unless it is asked for"
+    config.write_text('http = "127.0.0.1:0"\nhttp-name = ["a.example", "b.example"]\n'
+                      'http-origin = "https://app.example"\nhttp-connections-max = 10\ndrain = "1s"\n')
+    flags = "--http 127.0.0.1:0 --http-name a.example --http-name=b.example --http-origin https://app.example"
+    usual = manager.arguments
+    for arguments in (["--config", str(config)], flags.split()):
+        manager.arguments = usual + arguments
+        (address,) = re.findall(r'\bhttp address="?([^\s"]+)', manager.restart().said())
+        assert [ask(address, "/api/v1/info", Host=f"{name}.example")[0] == 200 for name in "abc"] == [True, True, False]
+        assert ask(address, "/metrics", Host="c.example")[0] == 200
+        wrong = {"noSuchField": 1}
+        assert [ask(address, "/api/v1/tasks", wrong, Origin=f"https://{site}.example")[0] for site in ("app", "c")] == [400, 403]
 
 
-def wrong_flags_are_refused_with_a_sentence() -> None:
-    with Cluster(managers=0) as cluster, socket.create_server(("127.0.0.1", 0)) as other:
+@pytest.mark.cluster(managers=0)
+def test_wrong_flags_are_refused_with_a_sentence(cluster):
+    with socket.create_server(("127.0.0.1", 0)) as other:
         taken = f"127.0.0.1:{other.getsockname()[1]}"
         dev = [str(BIN / "baton"), "dev", "--port-base", "0", "--managers", "1"]
         center = Daemon(cluster.folder, "baton-center", "second").command()
@@ -103,8 +104,9 @@ def wrong_flags_are_refused_with_a_sentence() -> None:
                 assert (done.returncode, done.stdout) == (code, "") and words in done.stderr, done
 
 
-def more_connections_than_files_leave_room_for_store_and_frames() -> None:
-    with Cluster(managers=1, http=True) as cluster, contextlib.ExitStack() as stack:
+@pytest.mark.cluster(managers=1, http=True)
+def test_more_connections_than_files_leave_room_for_store_and_frames(cluster):
+    with contextlib.ExitStack() as stack:
         manager, log = cluster.managers[0], cluster.folder / "few.log"
         manager.kill()
         stack.enter_context(running(manager.command(), log,
@@ -142,19 +144,10 @@ def dev_addresses(*arguments: str) -> Iterator[list[str]]:
             assert re.fullmatch(r"BATON_MANAGER=\S+\n", dev.process.communicate()[0])
 
 
-def baton_dev_serves_on_the_next_free_port_or_not_at_all() -> None:
+def test_baton_dev_serves_on_the_next_free_port_or_not_at_all():
     with dev_addresses() as (first, _), dev_addresses() as (second, center), dev_addresses("--http", "off") as none:
         assert none == []
         assert first != second and all(8080 <= int(address.split(":")[1]) < 8180 for address in (first, second))
         assert ask(first, "/")[0] == 200
         post(second, "/tasks", {"payload": "x"})
         await_condition(lambda: metrics(center).get("baton_tasks_created_total") == 1, PATIENCE, "its center counts")
-
-
-if __name__ == "__main__":
-    run_cases([a_manager_is_ready_while_it_has_a_center, a_daemon_with_a_full_disk_is_not_ready,
-               while_it_drains_everything_is_served_and_a_second_signal_ends_it,
-               after_the_drain_a_waiting_claim_is_answered_and_the_manager_ends,
-               names_and_origins_come_from_flags_or_from_a_file, wrong_flags_are_refused_with_a_sentence,
-               more_connections_than_files_leave_room_for_store_and_frames,
-               baton_dev_serves_on_the_next_free_port_or_not_at_all])

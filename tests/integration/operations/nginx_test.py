@@ -1,4 +1,3 @@
-#!/usr/bin/python3
 """The API and the page's files below a path of a real nginx. tests/integration/page opens the page there."""
 import contextlib
 import json
@@ -6,13 +5,14 @@ import re
 from typing import Any
 from urllib.parse import quote, urljoin
 
-from tests.harness.cluster import Cluster
+import pytest
+
 from tests.harness.rest import ask, connect, post
-from tests.integration.cases import run_cases
 from tests.integration.operations.nginx import EXAMPLE, nginx_for
 from tests.integration.operations.operator_tools import hang_up_while_waiting
 
 API = "/baton/api/v1"
+pytestmark = pytest.mark.cluster(managers=2, http=True, shared=True)
 
 
 def call(front: str, path: str, body: object = None, **headers: str) -> Any:
@@ -36,15 +36,15 @@ def work_through(front: str, *queues: str) -> None:
         assert [call(front, location)["status"], call(front, path)["name"], call(front, path)["done"]] == ["SUCCESS", queue, 2]
 
 
-def links_and_all_queue_names_work_with_the_example() -> None:
-    with nginx_for(TRIO) as front:
+def test_links_and_all_queue_names_work_with_the_example(cluster):
+    with nginx_for(cluster) as front:
         work_through(front, "mail", "team/mail", "a//b", "a/../b", "/a/", "lost+a")
         files = re.findall(r'(?:src|href)="([^"]+)"', ask(front, "/baton/")[1])
         assert {ask(front, urljoin("/baton/", file))[0] for file in files if not file.startswith("data:")} == {200}
 
 
-def the_example_passes_on_hang_ups_events_and_large_requests() -> None:
-    with nginx_for(TRIO) as front, contextlib.closing(connect(front)) as stream:
+def test_the_example_passes_on_hang_ups_events_and_large_requests(cluster):
+    with nginx_for(cluster) as front, contextlib.closing(connect(front)) as stream:
         hang_up_while_waiting(front, "/baton")
         stream.request("GET", f"{API}/events?queue=large")
         events = iter(stream.getresponse())
@@ -53,15 +53,9 @@ def the_example_passes_on_hang_ups_events_and_large_requests() -> None:
         assert b"event: task\n" in events
 
 
-def a_proxy_may_decode_the_slashes_of_a_name() -> None:
-    with nginx_for(TRIO, EXAMPLE.replace("baton$below_prefix", "baton/")) as front:
+def test_a_proxy_may_decode_the_slashes_of_a_name(cluster):
+    with nginx_for(cluster, EXAMPLE.replace("baton$below_prefix", "baton/")) as front:
         work_through(front, "team/post", "a/b/c", "insurance/claims")
-    direct = TRIO.managers[0].http
+    direct = cluster.managers[0].http
     assert post(direct, "/queues/team/post/pause", {})["name"] == "team/post"
     assert ask(direct, "/api/v1/queues/insurance/claims")[0] == 405
-
-
-if __name__ == "__main__":
-    with Cluster(managers=2, http=True) as TRIO:
-        run_cases([links_and_all_queue_names_work_with_the_example, the_example_passes_on_hang_ups_events_and_large_requests,
-                   a_proxy_may_decode_the_slashes_of_a_name])

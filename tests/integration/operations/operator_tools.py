@@ -8,13 +8,14 @@ import sys
 from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
+from unittest import SkipTest
 
+from tests.harness.paths import ROOT
 from tests.harness.rest import ask, connect
 from tests.harness.waiting import PATIENCE, await_condition
 from tests.harness.watched import Watched
-from tests.integration.cases import skip
 
-DEPLOY = Path(__file__).resolve().parents[3] / "deploy"
+DEPLOY = ROOT / "deploy"
 
 
 def hang_up_while_waiting(address: str, prefix: str = "") -> None:
@@ -36,7 +37,7 @@ def program(name: str) -> str:
     """Returns the program's path, or skips the test if it is missing."""
     path = shutil.which(name, path=os.environ["PATH"] + ":/usr/sbin")
     if path is None:
-        skip(f"needs {name}")
+        raise SkipTest(f"needs {name}")  # Benchmarks call this too, and need no pytest.
     return path
 
 

@@ -10,8 +10,6 @@ from tests.harness.rest import ask, await_ready
 from tests.harness.waiting import PATIENCE, await_condition
 from tests.integration.operations.operator_tools import DEPLOY, program, running, with_addresses
 
-HAPROXY = program("haproxy")
-
 
 @dataclass
 class Proxy:
@@ -41,7 +39,7 @@ def proxy_for(cluster: Cluster, file: str = "haproxy.cfg") -> Iterator[Proxy]:
             ours |= {7101 + number: manager.address, 8080 + number: manager.http}
         config = cluster.folder / "haproxy.cfg"
         config.write_text(with_addresses(DEPLOY / file, ours))
-        stack.enter_context(running([HAPROXY, "-db", "-n", "400", "-f", str(config)], cluster.folder / "haproxy.log",
+        stack.enter_context(running([program("haproxy"), "-db", "-n", "400", "-f", str(config)], cluster.folder / "haproxy.log",
                                     pass_fds=[front.fileno() for front in fronts.values()]))
         proxy = Proxy(*(f"127.0.0.1:{front.getsockname()[1]}" for front in fronts.values()))
         proxy.await_in_use("a", "b", "c")

@@ -1,8 +1,9 @@
-#!/usr/bin/python3
 """The guide and the runbook on the outbox do what they say."""
 import contextlib
 
-from tests.integration.manual.reader import Reader, run
+import pytest
+
+from tests.integration.manual.reader import Reader
 from tests.integration.postgres.postgres_server import PROGRAMS
 
 
@@ -17,7 +18,8 @@ def postgres(reader):
         reader.run(f"{as_nobody}/pg_ctl stop")  # Its shared memory would outlive the namespaces.
 
 
-def the_guide_ends_with_a_service_that_relays():
+@pytest.mark.slow
+def test_the_guide_ends_with_a_service_that_relays():
     with Reader("docs/guides/outbox.md") as reader, postgres(reader):
         reader.follow()
         reader.wait_until("journalctl -u baton-outbox@shop | grep 'is active'")
@@ -25,7 +27,8 @@ def the_guide_ends_with_a_service_that_relays():
         assert "by the service" in reader.run("baton consume -q last -n 1")
 
 
-def the_runbook_empties_both_tables():
+@pytest.mark.slow
+def test_the_runbook_empties_both_tables():
     with Reader("docs/runbooks/outbox-stuck.md") as reader, postgres(reader):
         reader.run("baton dev &")
         reader.run("createdb shop && baton outbox init --postgres dbname=shop")
@@ -37,6 +40,3 @@ def the_runbook_empties_both_tables():
         reader.run("""psql shop -c "SELECT baton.enqueue('mail', 'urgent', priority => 99)" """)
         reader.follow()
         assert "urgent" in reader.run("baton consume -q mail -n 6")
-
-
-run([], slow=[the_guide_ends_with_a_service_that_relays, the_runbook_empties_both_tables])

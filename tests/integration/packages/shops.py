@@ -5,23 +5,24 @@ import http.client
 import itertools
 import json
 import os
+import random
+import re
 import select
 import signal
 import subprocess
 import sys
 import uuid
 from collections import Counter
-from collections.abc import Callable, Iterator, Sequence
-from concurrent.futures import ThreadPoolExecutor
+from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
 from tests.harness.cluster import Cluster
+from tests.harness.paths import BIN
 from tests.harness.rest import ask, ask_on, post
 from tests.harness.waiting import PATIENCE, await_condition
 from tests.harness.watched import Watched
 from tests.integration.packages.holding_proxy import HoldingProxy
-from tests.integration.packages.user_project import user_project
 
 LANGUAGES = ("python", "js")
 LEASE = 3  # seconds, the shortest that there is
@@ -79,7 +80,7 @@ def plain_get(address: str, path: str) -> Any:
         return json.loads(ask_on(connection, path)[1])
 
 
-def expect_fields(row: Row, **wanted: object) -> None:
+def assert_fields(row: Row, **wanted: object) -> None:
     assert wanted.items() <= row.items(), f"{str(row)[:2000]} instead of {wanted}"
 
 
@@ -91,25 +92,24 @@ def raises(**wanted: object) -> Iterator[Row]:
         yield error
     except Raised as raised:
         error.update(raised.args[0])
-    expect_fields(error, **wanted)
+    assert_fields(error, **wanted)
     assert isinstance(error["retryable"], bool) and error["code"] and error["message"], error
 
 
 class Shop(contextlib.ExitStack):
     """The senders and workers of one case in one language, with a queue and a folder of their own."""
-    cluster: Cluster
-    project: Path
 
-    def __init__(self, language: str) -> None:
+    def __init__(self, cluster: Cluster, project: Path, language: str) -> None:
         super().__init__()
-        self.language = language
+        self.cluster, self.project, self.language = cluster, project, language
+        self.python = Path(sys.executable)
         self.other, = set(LANGUAGES) - {language}
         self.queue = f"shop.{language}-{next(_numbers)}"
         self.folder = self.cluster.folder / self.queue
         self.folder.mkdir()
         (self.folder / "journal").touch()
         self.variables = {"BATON_URL": ",".join(f"https://{manager.http}" for manager in self.cluster.managers),
-                          "BATON_TLS_DIR": self.cluster.security.trust_only(), "BATON_SECRET_FILE": self.cluster.security.secret_file("shop"),
+                          "BATON_TLS_DIR": cluster.security.trust_only(), "BATON_SECRET_FILE": cluster.security.secret_file("shop"),
                           "SHOP_QUEUE": self.queue, "SHOP_FOLDER": self.folder, "PATH": os.environ["PATH"]}
 
     def spawn(self, command: list[object], kind: type[Watched] = Watched, cwd: Path | None = None, **variables: object) -> Any:
@@ -122,7 +122,7 @@ class Shop(contextlib.ExitStack):
         return process
 
     def driver(self, **variables: Any) -> Driver:
-        return self.spawn([sys.executable, "driver.py"] if self.language == "python" else ["node", "driver.mjs"], Driver, **variables)
+        return self.spawn([self.python, "driver.py"] if self.language == "python" else ["node", "driver.mjs"], Driver, **variables)
 
     @functools.cached_property
     def sender(self) -> Driver:
@@ -134,7 +134,7 @@ class Shop(contextlib.ExitStack):
         if (language or self.language) == "js":
             return self.spawn(["node", "worker.mjs", json.dumps(options)], **variables)
         flags = [f"--{name}={value}" for name, value in options.items()] + ["--threads"] * threads
-        return self.spawn([sys.executable, "-m", "baton_client", "work", "shop:app", *flags], **variables)
+        return self.spawn([self.python, "-m", "baton_client", "work", "shop:app", *flags], **variables)
 
     def proxy(self) -> HoldingProxy:
         return self.enter_context(contextlib.closing(HoldingProxy(self.cluster)))
@@ -201,41 +201,15 @@ def kill_with_children(process: Watched) -> None:
         process.process.wait()
 
 
-@contextlib.contextmanager
-def stage(with_tools: bool) -> Iterator[None]:
-    """What all cases share: the installed packages, and three managers with three copies, TLS and users."""
-    with user_project(Path(__file__).with_name("project"), with_tools) as Shop.project, Cluster(copies=3, tls=True) as Shop.cluster:
-        Shop.cluster.security.add_user("shop", "produce:shop.*", "consume:shop.*")
-        Shop.cluster.security.add_user("owner", *(f"{right}:shop.*" for right in ("produce", "consume", "look", "operate")))
-        yield
-
-
-def for_each(languages: Sequence[str] = LANGUAGES, harms_cluster: bool = False, **choices: tuple[object, ...]) -> Callable:
-    """Makes a case of a function, which gets a new Shop for each language and each combination of the choices.
-
-    The languages run at the same time, unless the function harms the cluster. The cluster is then repaired after each call.
-    """
-    def attempt(function: Callable[..., None], language: str, chosen: Row) -> None:
-        with Shop(language) as shop:
-            if harms_cluster:
-                shop.callback(repair, shop.cluster)
-            try:
-                function(shop, **chosen)
-            except Exception as error:
-                said = [f"---- {log.stem}\n{text[-1500:]}" for log in shop.folder.glob("*.log") if (text := log.read_text())]
-                raise AssertionError("\n".join([f"{language} {chosen or ''}: {error!r}", *said])).with_traceback(error.__traceback__)
-
-    def decorate(function: Callable[..., None]) -> Callable[[], None]:
-        @functools.wraps(function)
-        def case() -> None:
-            with ThreadPoolExecutor(1 if harms_cluster else len(LANGUAGES)) as pool:
-                calls = [pool.submit(attempt, function, language, dict(zip(choices, chosen)))
-                         for chosen in itertools.product(*choices.values()) for language in languages]
-            if errors := [error for call in calls if (error := call.exception())]:
-                print(*(f"also: {error}\n" for error in errors[1:]), sep="", end="")
-                raise errors[0]
-        return case
-    return decorate
+def start_chaos(shop: Shop) -> str:
+    """Gives the shop a cluster of its own, and returns its address."""
+    seed = os.environ.get("BATON_SEED") or random.randrange(1, 1 << 31)
+    print(f"BATON_SEED={seed}")
+    shop.variables |= {"BATON_TLS_DIR": None, "BATON_SECRET_FILE": None}  # Only `baton dev` has chaos, and it has no TLS.
+    dev = shop.spawn([BIN / "baton", "dev", "--port-base=0", "--data", shop.folder / "data", "--chaos=delay=20ms,again=10%,cut=5%",
+                      f"--chaos-seed={seed}"])
+    shop.variables["BATON_URL"] = url = await_condition(lambda: re.search(r"(http://[\d.:]+)\D", dev.said()), PATIENCE, "it listens")[1]
+    return url.removeprefix("http://")
 
 
 def repair(cluster: Cluster) -> None:

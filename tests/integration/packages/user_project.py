@@ -11,7 +11,7 @@ import tempfile
 from collections.abc import Iterator
 from pathlib import Path
 
-ROOT = Path(__file__).resolve().parents[3]
+from tests.harness.paths import ROOT
 
 
 def run_in(folder: Path, *command: object, **variables: str) -> str:
@@ -33,14 +33,18 @@ def pip_install(folder: Path, requirement: object) -> None:
            "--target", folder, requirement)
 
 
+def install_project(sources: Path, scratch: Path, with_tools: bool) -> Path:
+    """The tools are the devDependencies in the package.json of `sources`."""
+    folder = copy_sources(sources, Path(scratch, "project"))
+    if "BATON_ARCHIVES" not in os.environ:
+        run_in(folder, ROOT / "scripts/client_packages.sh", scratch)
+    archives = Path(os.environ.get("BATON_ARCHIVES", scratch)).absolute()
+    pip_install(folder, *archives.glob("*.whl"))
+    run_in(folder, "npm", "install", "--prefer-offline", "--include=dev" if with_tools else "--omit=dev", *archives.glob("*.tgz"))
+    return folder
+
+
 @contextlib.contextmanager
 def user_project(sources: Path, with_tools: bool) -> Iterator[Path]:
-    """The tools are the devDependencies in the package.json of `sources`."""
     with tempfile.TemporaryDirectory(prefix="baton-test-") as scratch:
-        folder = copy_sources(sources, Path(scratch, "project"))
-        if "BATON_ARCHIVES" not in os.environ:
-            run_in(folder, ROOT / "scripts/client_packages.sh", scratch)
-        archives = Path(os.environ.get("BATON_ARCHIVES", scratch)).absolute()
-        pip_install(folder, *archives.glob("*.whl"))
-        run_in(folder, "npm", "install", "--prefer-offline", "--include=dev" if with_tools else "--omit=dev", *archives.glob("*.tgz"))
-        yield folder
+        yield install_project(sources, Path(scratch), with_tools)

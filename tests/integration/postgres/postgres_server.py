@@ -11,10 +11,16 @@ import tempfile
 from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
+from unittest import mock
 
 from tests.harness.waiting import await_condition
 
 PROGRAMS = max((path.parent for path in Path("/usr/lib/postgresql").glob("*/bin/initdb")), default=Path("/usr/bin"))
+
+
+def without_libpq_settings() -> contextlib.AbstractContextManager[object]:
+    """Hides variables such as PGPORT during a block, because they would change what a URL means."""
+    return mock.patch.dict(os.environ, {name: value for name, value in os.environ.items() if not name.startswith("PG")}, clear=True)
 
 
 class PostgresServer:

@@ -15,7 +15,7 @@ from tests.integration.centers.mishaps import back_up, go_back
 from tests.integration.centers.relay import Relay
 from tests.integration.copies.copies import await_stored, files_with
 from tests.integration.http.checked_api import Api, Events
-from tests.integration.operations.dropped_test import overwrite
+from tests.integration.operations.log_damage import overwrite
 
 
 @pytest.mark.cluster(copies=3)

@@ -2,7 +2,7 @@
 import base64
 import time
 
-from tests.integration.packages.shops import Row, Shop, for_each, raises
+from tests.integration.packages.shops import Row, Shop, raises
 from tests.integration.packages.user_project import run_in
 
 KEY, OTHER_KEY = ("whsec_" + base64.b64encode(bytes(range(first, first + 32))).decode() for first in (224, 0))
@@ -17,8 +17,7 @@ def signed(shop: Shop, age: int = 0) -> Row:
     return {"Webhook-Id": "msg_1", "Webhook-Timestamp": sent_at, "Webhook-Signature": signature}
 
 
-@for_each()
-def only_a_genuine_and_recent_webhook_is_accepted(shop: Shop) -> None:
+def test_only_a_genuine_and_recent_webhook_is_accepted(shop: Shop):
     headers, old = signed(shop), signed(shop, age=310)
     signature = headers["Webhook-Signature"]
 

@@ -1,24 +1,19 @@
-"""Several doors behave like one queue of RabbitMQ 4. As in protocol_cases.py, every case must pass against RabbitMQ too."""
+"""Several doors behave like one queue of RabbitMQ 4. As in protocol_test.py, every case must pass against RabbitMQ too."""
 import contextlib
 import itertools
 import time
 from collections import Counter
-from collections.abc import Callable
 
 import pika
 
-from tests.integration.amqp.doors import Inbox, await_count, await_events, count, declare, drain, fresh, publish, refused
-from tests.integration.amqp.protocol_cases import case, own_headers
-
-CASES: list[Callable[[], None]] = []
+from tests.integration.amqp.doors import Inbox, await_count, await_events, count, declare, drain, fresh, own_headers, publish, refused
 
 
 def dying_into(channel, target: str, **arguments: object) -> str:
     return declare(channel, dead_letter_exchange="", dead_letter_routing_key=target, **arguments)
 
 
-@case
-def only_deaths_since_the_last_publish_form_a_cycle(here, there) -> None:
+def test_only_deaths_since_the_last_publish_form_a_cycle(here, there):
     inbox = Inbox(there, work := declare(here))
     first = dying_into(here, second := dying_into(here, work, message_ttl=1), message_ttl=1)
     for size in (1, 2, 3):
@@ -32,8 +27,7 @@ def only_deaths_since_the_last_publish_form_a_cycle(here, there) -> None:
     assert set(inbox[-1][1].headers) == set(headers)
 
 
-@case
-def properties_may_fill_a_frame_and_still_become_a_dead_letter(here, there) -> None:
+def test_properties_may_fill_a_frame_and_still_become_a_dead_letter(here, there):
     inbox = Inbox(there, grave := declare(here))
     publish(here, queue := dying_into(here, grave), "x" * 2**20, headers=(sent := {"trace": "t" * 131_000}))
     method, properties, _ = there.basic_get(queue)
@@ -43,8 +37,7 @@ def properties_may_fill_a_frame_and_still_become_a_dead_letter(here, there) -> N
     assert (len(inbox[0][1].headers["trace"]), inbox[0][1].headers["x-death"][0]["queue"]) == (131_000, queue)
 
 
-@case
-def messages_keep_their_order_across_doors(a, b, c) -> None:
+def test_messages_keep_their_order_across_doors(a, b, c):
     queue = declare(a)
     for number, channel in enumerate([a, b, c] * 3):
         publish(channel, queue, number)
@@ -52,8 +45,7 @@ def messages_keep_their_order_across_doors(a, b, c) -> None:
     assert Inbox(b, queue).await_size(9) == list("012345678")
 
 
-@case
-def a_length_limit_drops_the_oldest_of_all_doors(a, b, c) -> None:
+def test_a_length_limit_drops_the_oldest_of_all_doors(a, b, c):
     for limit in ({"max_length": 5}, {"max_length_bytes": 11}):
         queue = declare(a, **limit)
         for number, channel in enumerate([a, b, c] * 7):
@@ -62,8 +54,7 @@ def a_length_limit_drops_the_oldest_of_all_doors(a, b, c) -> None:
         assert drain(c, queue) == ["16", "17", "18", "19", "20"]
 
 
-@case
-def a_limit_of_bytes_counts_only_ready_bodies(here) -> None:
+def test_a_limit_of_bytes_counts_only_ready_bodies(here):
     publish(here, queue := declare(here, max_length_bytes=5, overflow="reject-publish"), "held")
     here.basic_get(queue)
     for body in ("too long", "aa", "bb", "cc", "d", "e"):
@@ -72,8 +63,7 @@ def a_limit_of_bytes_counts_only_ready_bodies(here) -> None:
     assert drain(here, queue) == ["aa", "bb", "d"]
 
 
-@case
-def consumers_at_all_doors_get_equal_shares(a, b, c) -> None:
+def test_consumers_at_all_doors_get_equal_shares(a, b, c):
     queue, inboxes = declare(a), []
     for channel in (a, b, c):
         channel.basic_qos(prefetch_count=1000)
@@ -96,8 +86,7 @@ def consumers_at_all_doors_get_equal_shares(a, b, c) -> None:
         inbox.await_size(3)
 
 
-@case
-def a_quorum_queue_counts_deliveries_without_a_limit(here) -> None:
+def test_a_quorum_queue_counts_deliveries_without_a_limit(here):
     for arguments, returns in (({}, 3), ({"delivery_limit": -1}, 23)):
         publish(here, queue := declare(here, queue_type="quorum", **arguments), "m")
         inbox = Inbox(here, queue)
@@ -108,8 +97,7 @@ def a_quorum_queue_counts_deliveries_without_a_limit(here) -> None:
         assert [(properties.headers or {}).get("x-delivery-count", 0) for _, properties, _ in inbox] == list(range(returns + 1))
 
 
-@case
-def a_time_to_live_goes_on_across_requeues_and_ends_no_delivery(here, there) -> None:
+def test_a_time_to_live_goes_on_across_requeues_and_ends_no_delivery(here, there):
     inbox = Inbox(there, grave := declare(here))
     here.basic_qos(prefetch_count=1)
     held = Inbox(here, queue := dying_into(here, grave, message_ttl=500))
@@ -124,8 +112,7 @@ def a_time_to_live_goes_on_across_requeues_and_ends_no_delivery(here, there) -> 
     assert (inbox.await_size(2)[1], inbox[1][1].headers["x-first-death-reason"]) == ("held", "rejected")
 
 
-@case
-def a_single_active_consumer_hands_over_in_order(a, b, c) -> None:
+def test_a_single_active_consumer_hands_over_in_order(a, b, c):
     queue = declare(a, single_active_consumer=True)
     inboxes = [Inbox(channel, queue) for channel in (a.connection.channel(), a.connection.channel(), b)]
     for number, inbox in enumerate(inboxes, 1):
@@ -134,8 +121,7 @@ def a_single_active_consumer_hands_over_in_order(a, b, c) -> None:
         inbox.channel.close()
 
 
-@case
-def a_hash_exchange_keeps_each_key_at_one_queue(here, there) -> None:
+def test_a_hash_exchange_keeps_each_key_at_one_queue(here, there):
     for arguments in ({}, {"hash-header": "h"}, {"hash-property": "message_id"}):
         here.exchange_declare(exchange := fresh("x"), "x-consistent-hash", arguments=arguments)
         for queue, weight in zip(queues := [declare(here), declare(here)], "14"):
@@ -149,8 +135,7 @@ def a_hash_exchange_keeps_each_key_at_one_queue(here, there) -> None:
         here.queue_bind(queue, exchange, "heavy")
 
 
-@case
-def publishes_and_acks_wait_for_the_commit(here, there) -> None:
+def test_publishes_and_acks_wait_for_the_commit(here, there):
     publish(here, source := declare(here), "a", "b")
     target, channel = declare(here), here.connection.channel()
     channel.tx_select()
@@ -167,24 +152,21 @@ def publishes_and_acks_wait_for_the_commit(here, there) -> None:
     assert (drain(there, source), drain(there, target)) == (["b"], ["done"])
 
 
-@case
-def a_commit_fails_if_a_queue_rejects_a_message(here) -> None:
+def test_a_commit_fails_if_a_queue_rejects_a_message(here):
     (channel := here.connection.channel()).tx_select()
     publish(channel, declare(here, max_length=0, overflow="reject-publish"), "m")
     with refused(406, "partial tx completion"):
         channel.tx_commit()
 
 
-@case
-def gets_in_a_loop_count_down(here) -> None:
+def test_gets_in_a_loop_count_down(here):
     publish(here, queue := declare(here), *range(30))
     assert [here.basic_get(queue, auto_ack=True)[0].message_count for _ in range(5)] == [29, 28, 27, 26, 25]
     publish(here, queue, 30)
     assert (here.basic_get(queue, auto_ack=True)[0].message_count, drain(here, queue)) == (25, list(map(str, range(6, 31))))
 
 
-@case
-def a_name_that_only_ends_like_a_built_in_exchange_is_free(here, there) -> None:
+def test_a_name_that_only_ends_like_a_built_in_exchange_is_free(here, there):
     here.exchange_declare("logs/amq.topic", "fanout")
     here.queue_bind(queue := declare(here), "logs/amq.topic", "other")
     publish(there, "key", "m", exchange="logs/amq.topic")
@@ -192,6 +174,5 @@ def a_name_that_only_ends_like_a_built_in_exchange_is_free(here, there) -> None:
     here.exchange_delete("logs/amq.topic")
 
 
-@case
-def the_server_has_the_version_of_rabbitmq_4(here) -> None:
+def test_the_server_has_the_version_of_rabbitmq_4(here):
     assert here.connection._impl.server_properties["version"].startswith("4.2.")

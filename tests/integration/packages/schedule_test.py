@@ -4,9 +4,11 @@ import sys
 from datetime import datetime
 from urllib.parse import quote
 
+import pytest
+
 from tests.harness.waiting import PATIENCE, await_condition
 from tests.harness.watched import Watched
-from tests.integration.packages.shops import Row, Shop, expect_fields, for_each, repair
+from tests.integration.packages.shops import Row, Shop, assert_fields, repair
 
 RARELY = {"cron": "30 2 29 2 *"}
 COMMANDS = {("python", "work"): [sys.executable, "-m", "baton_client", "work", "timed:app"],
@@ -34,8 +36,7 @@ def await_warning(worker: Watched, text: str) -> None:
     await_condition(lambda: text in worker.said(), PATIENCE, f"the worker says {text!r}")
 
 
-@for_each()
-def a_worker_creates_only_missing_schedules_and_a_run_knows_its_time(shop: Shop) -> None:
+def test_a_worker_creates_only_missing_schedules_and_a_run_knows_its_time(shop: Shop):
     sync(shop, {"report": RARELY, "newer": RARELY})
     start(shop, "work", {"report": {"every": "1h"}, "tick": {"every": 1}})
     shop.await_fields(path_of(shop, "tick"), app=shop.queue, every=1)
@@ -43,11 +44,10 @@ def a_worker_creates_only_missing_schedules_and_a_run_knows_its_time(shop: Shop)
     shop.cluster.baton("schedule", "remove", f"{shop.queue}/tick")
     assert datetime.fromisoformat(shop.sender.result(run["taskId"])) == datetime.fromisoformat(run["taskName"].partition("@")[2])
     for task in ("report", "newer"):
-        expect_fields(shop.get(path_of(shop, task)), **RARELY)
+        assert_fields(shop.get(path_of(shop, task)), **RARELY)
 
 
-@for_each()
-def sync_changes_and_prunes_only_the_schedules_of_its_application(shop: Shop) -> None:
+def test_sync_changes_and_prunes_only_the_schedules_of_its_application(shop: Shop):
     shop.cluster.baton("schedule", "set", f"{shop.queue}/by-hand", "-q", shop.queue, "--cron", RARELY["cron"])
     sync(shop, {"report": RARELY, "old": RARELY}, SHOP_APP=f"{shop.queue}.blog")
     assert sync(shop, {"report": RARELY, "old": RARELY}) == ["created report", "created old"]
@@ -55,15 +55,15 @@ def sync_changes_and_prunes_only_the_schedules_of_its_application(shop: Shop) ->
     timing = {"cron": "0 3 * * *", "zone": "Europe/Berlin", "missed": "all", "overlap": "queue"}
     tasks = {"report": timing | {"attempts": 2, "headers": {"tenant": "Zoë"}}}
     assert sync(shop, tasks) == ["changed report"]
-    expect_fields(report := shop.get(path_of(shop, "report")), paused=True, payload="{}", **timing)
-    expect_fields(report["options"], taskType="report", maxAttempts=2, headers={"tenant": "Zoë"})
+    assert_fields(report := shop.get(path_of(shop, "report")), paused=True, payload="{}", **timing)
+    assert_fields(report["options"], taskType="report", maxAttempts=2, headers={"tenant": "Zoë"})
     assert sync(shop, tasks, "--prune", language=shop.other) == ["unchanged report", "removed old"]
     left = {each["name"].removeprefix(shop.queue): each["cron"] for each in shop.get(f"/schedules?queue={shop.queue}")["schedules"]}
     assert left == dict.fromkeys(["/by-hand", ".blog/report", ".blog/old"], RARELY["cron"]) | {"/report": timing["cron"]}
 
 
-@for_each()
-def pruning_reads_every_page_and_removes_nothing_after_an_error(shop: Shop) -> None:
+@pytest.mark.slow
+def test_pruning_reads_every_page_and_removes_nothing_after_an_error(shop: Shop):
     tasks = {f"task{number:03}": RARELY for number in range(110)}
     sync(shop, tasks)
     error, = sync(shop, {"bad": {"cron": "0 0 30 2 *"}}, "--prune", code=1)
@@ -74,25 +74,25 @@ def pruning_reads_every_page_and_removes_nothing_after_an_error(shop: Shop) -> N
     assert sync(shop, {}, "--prune") == [f"removed {name}" for name in tasks]
 
 
-@for_each()
-def a_worker_that_may_not_create_a_schedule_warns_and_works(shop: Shop) -> None:
+def test_a_worker_that_may_not_create_a_schedule_warns_and_works(shop: Shop):
     sync(shop, {"known": RARELY})
     worker = start(shop, "work", {"known": RARELY, "quiet": RARELY}, user="shop")
     await_warning(worker, f"the schedule {shop.queue}/quiet cannot be created: ")
     assert "operate" in worker.said() and "/known" not in worker.said(), worker.said()
     assert shop.sender.result(shop.sender.send("quiet")) is None
-    expect_fields(shop.get(path_of(shop, "quiet")), code="not_found")
+    assert_fields(shop.get(path_of(shop, "quiet")), code="not_found")
 
 
-@for_each(["python"])
-def a_mistyped_zone_is_logged_as_an_error(shop: Shop) -> None:
+@pytest.mark.slow
+@pytest.mark.parametrize("language", ["python"])
+def test_a_mistyped_zone_is_logged_as_an_error(shop: Shop):
     worker = start(shop, "work", {"report": RARELY | {"zone": "Europe/Berln"}})
     await_warning(worker, f"ERROR baton_client: the schedule {shop.queue}/report cannot be created: ")
     assert "Berln" in worker.said() and "openapi" not in worker.said(), worker.said()
 
 
-@for_each(harms_cluster=True)
-def a_worker_creates_its_schedules_when_the_center_returns(shop: Shop) -> None:
+@pytest.mark.slow
+def test_a_worker_creates_its_schedules_when_the_center_returns(shop: Shop):
     shop.cluster.center.kill()
     staying, leaving = (start(shop, "work", {task: RARELY}) for task in ("report", "other"))
     for worker in (staying, leaving):

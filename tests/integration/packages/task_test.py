@@ -3,33 +3,35 @@ import json
 import re
 from datetime import datetime
 
+import pytest
+
 from tests.harness.rest import post
 from tests.harness.waiting import PATIENCE, await_condition
-from tests.integration.packages.shops import Shop, expect_fields, for_each, numbered, raises
+from tests.integration.packages.shops import Shop, assert_fields, numbered, raises
 
 VALUES = [None, False, 0, "", "null", '{"a": 1}', -2.5, 2**53 - 1, [], {"Grüße 🦆": ["\0\r\n\u2028\"\\", None]}, "x" * 100_000]
 
 
-@for_each()
-def one_language_sends_what_the_other_runs(shop: Shop) -> None:
+@pytest.mark.smoke
+def test_one_language_sends_what_the_other_runs(shop: Shop):
     worker = shop.worker(shop.other)
     ids = [shop.sender.send("echo", {"value": value}) for value in VALUES]
     ids += shop.sender.call("send_many", "echo_async", [{"value": value} for value in VALUES])
     assert json.dumps([shop.sender.result(task) for task in ids]) == json.dumps(VALUES * 2)
     assert shop.sender.call("status", ids[0]) == "SUCCESS"
-    expect_fields(shop.get(f"/tasks/{ids[0]}"), taskType="echo", resultType="application/json")
+    assert_fields(shop.get(f"/tasks/{ids[0]}"), taskType="echo", resultType="application/json")
     shop.check_done(ids)
     shop.sender.close()
     assert worker.terminate() == 0
 
 
-@for_each()
-def a_handler_decides_how_its_attempt_ends(shop: Shop) -> None:
+@pytest.mark.smoke
+def test_a_handler_decides_how_its_attempt_ends(shop: Shop):
     shop.worker()
     sender = shop.sender
     postponed = sender.send("stumble", {"how": "postpone", "times": 4}, attempts=1)
     assert sender.result(postponed) == {"attempt": 1, "failures": 0}
-    expect_fields(shop.await_queue(done=1), failedAttempts=0)
+    assert_fields(shop.await_queue(done=1), failedAttempts=0)
     retried = sender.send("stumble", {"how": "retry", "times": 2}, backoff="1h")
     failed = sender.send("stumble", {"how": "raise", "times": 9}, attempts=2, backoff="10ms")
     given_up = sender.send("stumble", {"how": "give up", "times": 9})
@@ -40,12 +42,11 @@ def a_handler_decides_how_its_attempt_ends(shop: Shop) -> None:
         with raises(type="TaskFailed", code="task_failed", retryable=False) as error:
             sender.result(task)
         assert re.search(reason, error["reason"]), error
-        expect_fields(shop.get(f"/tasks/{task}"), state="dead", attempts=attempts)
+        assert_fields(shop.get(f"/tasks/{task}"), state="dead", attempts=attempts)
     assert re.search(r'shop\.(py", line |mjs:)\d+', shop.log_of(failed)), shop.log_of(failed)
 
 
-@for_each()
-def errors_are_plain_and_nothing_is_half_sent(shop: Shop) -> None:
+def test_errors_are_plain_and_nothing_is_half_sent(shop: Shop):
     sender = shop.sender
     for kind in ("nan", "set", "cycle", "foreign"):
         with raises(code="invalid_argument", retryable=False):
@@ -65,8 +66,8 @@ def errors_are_plain_and_nothing_is_half_sent(shop: Shop) -> None:
     shop.check_tasks(2)
 
 
-@for_each()
-def a_wrong_secret_is_named_but_not_shown(shop: Shop) -> None:
+@pytest.mark.slow
+def test_a_wrong_secret_is_named_but_not_shown(shop: Shop):
     right = shop.cluster.security.secret_file("shop").read_text().strip()
     (file := shop.folder / "secret").write_text(wrong := right[:-9] + right[-9:][::-1])
     worker = shop.worker(BATON_SECRET_FILE=file)
@@ -77,8 +78,8 @@ def a_wrong_secret_is_named_but_not_shown(shop: Shop) -> None:
         assert "secret" in said and wrong not in said and "Traceback" not in said, said
 
 
-@for_each()
-def no_manager_and_an_untrusted_one_are_plain_errors(shop: Shop) -> None:
+@pytest.mark.slow
+def test_no_manager_and_an_untrusted_one_are_plain_errors(shop: Shop):
     lonely, wary = shop.driver(BATON_URL=f"https://{shop.cluster.free_address()}"), shop.driver(BATON_TLS_DIR=None)
     lonely.begin("send", "quiet", {}, {})
     with raises() as error:
@@ -90,8 +91,8 @@ def no_manager_and_an_untrusted_one_are_plain_errors(shop: Shop) -> None:
     shop.check_tasks(0)
 
 
-@for_each()
-def settings_work_as_people_type_them(shop: Shop) -> None:
+@pytest.mark.slow
+def test_settings_work_as_people_type_them(shop: Shop):
     (file := shop.folder / "secret").write_text(f"\ufeff{shop.cluster.security.secret_file('shop').read_text().strip()}\r\n")
     address = shop.cluster.door().http
     urls = [address, f"https://{address}/api/v1/", f" https://{shop.cluster.free_address()}/ , https://{address}/,"]
@@ -100,8 +101,8 @@ def settings_work_as_people_type_them(shop: Shop) -> None:
     shop.check_tasks(len(urls))
 
 
-@for_each()
-def a_result_is_never_invented(shop: Shop) -> None:
+@pytest.mark.slow
+def test_a_result_is_never_invented(shop: Shop):
     sender = shop.driver(BATON_SECRET_FILE=shop.cluster.security.secret_file("owner"))
     kept, quiet, cancelled = sender.send("echo", {"value": None}), sender.send("quiet"), sender.send("quiet")
     with raises(type="TimeoutError", code="deadline_exceeded"):
@@ -118,15 +119,15 @@ def a_result_is_never_invented(shop: Shop) -> None:
             sender.result(task)
 
 
-@for_each()
-def every_option_reaches_the_cluster(shop: Shop) -> None:
+@pytest.mark.slow
+def test_every_option_reaches_the_cluster(shop: Shop):
     sender = shop.driver(BATON_SECRET_FILE=shop.cluster.security.secret_file("owner"))
     key = "a/b ?&#%+ü"
     first = sender.send("echo", {"value": 1}, key=key, priority=9, title="Grüße", order_key="ada", fair_key="eu", fair_weight=3,
                         attempts=4, max_total_attempts=8, max_expiries=6, backoff="10s..1h", timeout="5m", total_timeout="2h",
                         wait_timeout=600, ttl="1d", headers={"tenant": "Zoë\r\n"})
     claim, = post(shop.cluster.door().http, "/claims", {"queues": [shop.queue], "wait": 30})["claims"]
-    expect_fields(claim, taskId=first, requestId=key, priority=9, taskName="Grüße", orderKey="ada", fairKey="eu", fairWeight=3,
+    assert_fields(claim, taskId=first, requestId=key, priority=9, taskName="Grüße", orderKey="ada", fairKey="eu", fairWeight=3,
                   maxAttempts=4, maxExpiries=6, backoffMin=10, backoffMax=3600, executionTimeout=300, totalTimeout=7200, waitTimeout=600,
                   ttl=86400, maxTotalAttempts=8, headers={"tenant": "Zoë\r\n"})
     assert json.loads(claim["payload"]) == {"value": 1}
@@ -142,16 +143,16 @@ def every_option_reaches_the_cluster(shop: Shop) -> None:
     shop.await_task(later, state="ready")
 
 
-@for_each()
-def a_key_means_the_same_task_in_both_languages(shop: Shop) -> None:
-    with Shop(shop.other) as other:
+@pytest.mark.slow
+def test_a_key_means_the_same_task_in_both_languages(shop: Shop):
+    with Shop(shop.cluster, shop.project, shop.other) as other:
         first, second = (sender.send("echo", {"value": {"z": "ü", "a": [1, 2.5]}}, key="k", queue=shop.queue)
-                 for sender in (shop.sender, other.sender))
+                         for sender in (shop.sender, other.sender))
         assert first == second
 
 
-@for_each()
-def a_list_may_be_longer_and_larger_than_a_request(shop: Shop) -> None:
+@pytest.mark.slow
+def test_a_list_may_be_longer_and_larger_than_a_request(shop: Shop):
     shop.worker(concurrency=16, threads=True)
     inputs = numbered(2100) + [{"value": "ü" * 400_000}] * 12
     ids = shop.sender.call("send_many", "echo", inputs)
@@ -161,8 +162,8 @@ def a_list_may_be_longer_and_larger_than_a_request(shop: Shop) -> None:
     assert shop.sender.send_many(0) == []
 
 
-@for_each()
-def a_full_queue_delays_a_list_and_keeps_its_order(shop: Shop) -> None:
+@pytest.mark.slow
+def test_a_full_queue_delays_a_list_and_keeps_its_order(shop: Shop):
     shop.cluster.baton("queue", "set", shop.queue, "--max-tasks", 10)
     shop.worker()
     ids = shop.sender.call("send_calls", [{"order_key": "ada"}] * 40)
@@ -170,16 +171,15 @@ def a_full_queue_delays_a_list_and_keeps_its_order(shop: Shop) -> None:
     assert [note["id"] for note in shop.notes()] == ids
 
 
-@for_each()
-def many_callers_share_one_app(shop: Shop) -> None:
+@pytest.mark.slow
+def test_many_callers_share_one_app(shop: Shop):
     shop.worker(concurrency=8)
     pairs = shop.sender.call("round_trips_at_once", 100)
     assert [result for _, result in pairs] == list(range(100))
     shop.check_done([task for task, _ in pairs])
 
 
-@for_each()
-def a_running_task_shows_its_log_and_progress_and_learns_of_a_cancel(shop: Shop) -> None:
+def test_a_running_task_shows_its_log_and_progress_and_learns_of_a_cancel(shop: Shop):
     shop.worker(lease=600)  # No heartbeat is due, so only a check can bring the news.
     sender = shop.driver(BATON_SECRET_FILE=shop.cluster.security.secret_file("owner"))
     cancelled, kept = ids = sender.send_many(2, "gated")
@@ -190,22 +190,22 @@ def a_running_task_shows_its_log_and_progress_and_learns_of_a_cancel(shop: Shop)
         assert sorted(re.findall(r"\w+ ✓ \d", shop.log_of(task))) == [f"{way} ✓ {number}" for way in ("job", "printed", "warned")]
     sender.call("cancel", cancelled)
     lost, = await_condition(lambda: shop.notes("lost"), 5, "the handler learns of the cancel")
-    expect_fields(lost, id=cancelled, saving="claim_superseded")
+    assert_fields(lost, id=cancelled, saving="claim_superseded")
     shop.open_gate()
     assert (sender.result(kept), sender.call("status", cancelled)) == (1, "CANCELLED")
 
 
-@for_each()
-def a_checkpoint_survives_a_failure_and_only_the_last_attempt_has_children(shop: Shop) -> None:
+@pytest.mark.slow
+def test_a_checkpoint_survives_a_failure_and_only_the_last_attempt_has_children(shop: Shop):
     shop.worker(concurrency=1)
     assert shop.sender.result(parent := shop.sender.send("resume", backoff="10ms")) == {"page": 7}
     child, = shop.notes()
     assert shop.sender.result(child["id"]) == 2
-    expect_fields(shop.get(f"/tasks/{child['id']}"), parent=parent)
+    assert_fields(shop.get(f"/tasks/{child['id']}"), parent=parent)
 
 
-@for_each()
-def events_of_a_topic_are_read_and_handled_by_the_other_language(shop: Shop) -> None:
+@pytest.mark.slow
+def test_events_of_a_topic_are_read_and_handled_by_the_other_language(shop: Shop):
     shop.variables |= {"SHOP_TOPIC": f"{shop.queue}/news", "BATON_SECRET_FILE": shop.cluster.security.secret_file("owner")}
     events = [[1, "eu.paid", {"eur": 12}], [2, "eu.sent", "12"], [3, "us.paid", None]]
     shop.sender.call("create_topic", "*.paid")
@@ -215,8 +215,8 @@ def events_of_a_topic_are_read_and_handled_by_the_other_language(shop: Shop) -> 
     assert sorted(note["event"] for note in shop.await_notes(2)) == events[::2]
 
 
-@for_each()
-def hooks_surround_sending_and_running(shop: Shop) -> None:
+@pytest.mark.slow
+def test_hooks_surround_sending_and_running(shop: Shop):
     shop.variables["SHOP_HOOKS"] = "1"
     shop.worker(shop.other)
     for task in ("echo", "echo_async"):

@@ -6,13 +6,14 @@ import signal
 from datetime import datetime, timedelta, timezone
 from pathlib import Path
 
+import pytest
+
 from tests.harness.waiting import PATIENCE, await_condition
 from tests.integration.packages.holding_proxy import CLAIM
-from tests.integration.packages.shops import LEASE, Shop, expect_fields, for_each, raises
+from tests.integration.packages.shops import LEASE, Shop, assert_fields, raises
 
 
-@for_each()
-def a_handler_that_blocks_for_three_leases_keeps_its_claim(shop: Shop) -> None:
+def test_a_handler_that_blocks_for_three_leases_keeps_its_claim(shop: Shop):
     ids = []
     for task, threads in [("block", False)] + [("block", True), ("block_async", False)] * (shop.language == "python"):
         shop.worker(concurrency=1, lease=LEASE, threads=threads)
@@ -23,8 +24,7 @@ def a_handler_that_blocks_for_three_leases_keeps_its_claim(shop: Shop) -> None:
     shop.check_done(ids)
 
 
-@for_each()
-def sigterm_finishes_what_runs_and_takes_nothing_new(shop: Shop) -> None:
+def test_sigterm_finishes_what_runs_and_takes_nothing_new(shop: Shop):
     worker = shop.worker(concurrency=2)
     shop.sender.send_many(5, "gated")
     shop.await_notes(2)
@@ -34,26 +34,27 @@ def sigterm_finishes_what_runs_and_takes_nothing_new(shop: Shop) -> None:
     await_condition(lambda: worker.said() != said, PATIENCE, "the worker says that it drains")
     shop.open_gate()
     worker.await_exit(0)
-    expect_fields(shop.get(f"/queues/{shop.queue}"), done=2, ready=3, claimed=0, failedAttempts=0)
+    assert_fields(shop.get(f"/queues/{shop.queue}"), done=2, ready=3, claimed=0, failedAttempts=0)
     assert len(shop.notes()) == 2
 
 
-@for_each(stop=(signal.SIGTERM, signal.SIGINT))
-def what_outlasts_the_drain_is_given_back(shop: Shop, stop: int) -> None:
+@pytest.mark.slow
+@pytest.mark.parametrize("stop", (signal.SIGTERM, signal.SIGINT))
+def test_what_outlasts_the_drain_is_given_back(shop: Shop, stop: int):
     worker = shop.worker(drain=1, lease=600)
     task = shop.sender.send("gated", {"value": 1})
     shop.await_notes(1)
     worker.expect_exit(0)
     os.killpg(worker.process.pid, stop)  # A terminal and systemd signal the handlers' processes too.
     worker.await_exit(0, 15)
-    expect_fields(shop.get(f"/queues/{shop.queue}"), ready=1, failedAttempts=0, timedOutAttempts=0)
+    assert_fields(shop.get(f"/queues/{shop.queue}"), ready=1, failedAttempts=0, timedOutAttempts=0)
     shop.open_gate()
     shop.worker()
     shop.check_done([task], starts=2)
 
 
-@for_each()
-def workers_that_stop_under_load_leave_no_claim_behind(shop: Shop) -> None:
+@pytest.mark.slow
+def test_workers_that_stop_under_load_leave_no_claim_behind(shop: Shop):
     ids = []
     for _ in range(3):
         worker = shop.worker(concurrency=4, lease=600)
@@ -61,14 +62,14 @@ def workers_that_stop_under_load_leave_no_claim_behind(shop: Shop) -> None:
         shop.sender.begin("send_each", 150)
         shop.await_notes(started + 10)
         assert worker.terminate() == 0
-        expect_fields(shop.get(f"/queues/{shop.queue}"), claimed=0)
+        assert_fields(shop.get(f"/queues/{shop.queue}"), claimed=0)
         ids += shop.sender.answer()
     shop.worker()
     shop.check_done(ids)
 
 
-@for_each()
-def an_unknown_type_waits_for_a_newer_worker_but_only_for_a_day(shop: Shop) -> None:
+@pytest.mark.slow
+def test_an_unknown_type_waits_for_a_newer_worker_but_only_for_a_day(shop: Shop):
     def ago(**age: int) -> str:
         return f"{datetime.now(timezone.utc) - timedelta(**age):%Y-%m-%dT%H:%M:%S}"
 
@@ -79,7 +80,7 @@ def an_unknown_type_waits_for_a_newer_worker_but_only_for_a_day(shop: Shop) -> N
 
     old = shop.worker(BATON_URL=(proxy := shop.proxy()).url)
     assert 60 < shop.await_task(due_for(minutes=20), state="delayed")["readyIn"] < 180
-    expect_fields(shop.get(f"/queues/{shop.queue}"), failedAttempts=0, retrying=0)
+    assert_fields(shop.get(f"/queues/{shop.queue}"), failedAttempts=0, retrying=0)
     assert "newer" in shop.await_task(due_for(hours=25), state="dead")["reason"]
     proxy.edit_answer = bytes
     # A task cannot have been due before it was made.
@@ -90,8 +91,8 @@ def an_unknown_type_waits_for_a_newer_worker_but_only_for_a_day(shop: Shop) -> N
     assert shop.sender.result(task) == "served"
 
 
-@for_each()
-def a_passed_time_limit_costs_only_its_own_attempt(shop: Shop) -> None:
+@pytest.mark.slow
+def test_a_passed_time_limit_costs_only_its_own_attempt(shop: Shop):
     shop.worker()
     neighbour = shop.sender.send("gated", {"value": 1}, max_expiries=1)
     # Only a process can be stopped against its will.
@@ -104,8 +105,8 @@ def a_passed_time_limit_costs_only_its_own_attempt(shop: Shop) -> None:
     assert shop.sender.result(neighbour) == 1
 
 
-@for_each()
-def a_time_limit_is_a_failure_that_a_queue_can_hold(shop: Shop) -> None:
+@pytest.mark.slow
+def test_a_time_limit_is_a_failure_that_a_queue_can_hold(shop: Shop):
     shop.worker()
     shop.await_task(shop.sender.send("gated", {"value": 1}, timeout=1, attempts=2, backoff="10ms"), state="dead", failures=2)
     shop.cluster.baton("queue", "set", shop.queue, "--on-uncertain", "hold")
@@ -113,8 +114,8 @@ def a_time_limit_is_a_failure_that_a_queue_can_hold(shop: Shop) -> None:
     shop.open_gate()
 
 
-@for_each()
-def a_queue_can_hold_what_outlasts_the_drain(shop: Shop) -> None:
+@pytest.mark.slow
+def test_a_queue_can_hold_what_outlasts_the_drain(shop: Shop):
     shop.cluster.baton("queue", "set", shop.queue, "--on-uncertain", "hold")
     worker = shop.worker(drain=1, lease=600)
     task = shop.sender.send("gated", {"value": 1})
@@ -124,19 +125,20 @@ def a_queue_can_hold_what_outlasts_the_drain(shop: Shop) -> None:
     shop.await_task(task, state="held", failures=0)
 
 
-@for_each(["python"])
-def a_crash_costs_only_its_own_attempt(shop: Shop) -> None:
+@pytest.mark.slow
+@pytest.mark.parametrize("language", ["python"])
+def test_a_crash_costs_only_its_own_attempt(shop: Shop):
     shop.worker(lease=600)
     neighbour = shop.sender.send("gated", {"value": 1}, max_expiries=1)
     shop.await_notes(1)
     for how in ("kill", "exit"):
-        expect_fields(shop.sender.result(shop.sender.send("stumble", {"how": how, "times": 1}, backoff="10ms")), attempt=2)
+        assert_fields(shop.sender.result(shop.sender.send("stumble", {"how": how, "times": 1}, backoff="10ms")), attempt=2)
     shop.open_gate()
     assert shop.sender.result(neighbour) == 1
 
 
-@for_each()
-def the_handlers_of_a_killed_worker_end_and_another_runs_its_task(shop: Shop) -> None:
+@pytest.mark.slow
+def test_the_handlers_of_a_killed_worker_end_and_another_runs_its_task(shop: Shop):
     def has_ended(pid: int) -> bool:
         with contextlib.suppress(OSError):
             return not Path(f"/proc/{pid}/cmdline").read_bytes()
@@ -153,8 +155,8 @@ def the_handlers_of_a_killed_worker_end_and_another_runs_its_task(shop: Shop) ->
     shop.check_done([task], starts=2)
 
 
-@for_each()
-def workers_have_names_of_their_own_and_start_at_random_managers(shop: Shop) -> None:
+@pytest.mark.slow
+def test_workers_have_names_of_their_own_and_start_at_random_managers(shop: Shop):
     names, managers = [], set()
     while len(managers) < 2:
         assert len(names) < 20, "all have started at the same manager"  # By chance, that happens once in a billion runs.

@@ -1,13 +1,12 @@
 """Nothing is lost or made twice when connections, managers, the center, senders or workers fail."""
-import os
-import random
-import re
 import time
 
-from tests.harness.paths import BIN
+import pytest
+
 from tests.harness.waiting import PATIENCE, await_condition
 from tests.integration.packages.holding_proxy import CLAIM, COMPLETION, PUBLISH, SEND, STEPS, Trap
-from tests.integration.packages.shops import LEASE, Shop, expect_fields, for_each, kill_with_children, numbered, plain_get, raises, repair
+from tests.integration.packages.shops import (LEASE, Shop, assert_fields, kill_with_children, numbered, plain_get, raises, repair,
+                                              start_chaos)
 
 
 def strike(shop: Shop, trap: Trap, victim: str) -> None:
@@ -22,8 +21,7 @@ def strike(shop: Shop, trap: Trap, victim: str) -> None:
         shop.cluster.center.await_listening()
 
 
-@for_each()
-def a_cut_at_each_step_of_a_send_and_a_completion_changes_nothing(shop: Shop) -> None:
+def test_a_cut_at_each_step_of_a_send_and_a_completion_changes_nothing(shop: Shop):
     shop.variables["BATON_URL"] = (proxy := shop.proxy()).url
     ids = []
     for step in STEPS:
@@ -44,8 +42,10 @@ def a_cut_at_each_step_of_a_send_and_a_completion_changes_nothing(shop: Shop) ->
     shop.check_done(ids)
 
 
-@for_each(harms_cluster=True, victim=("manager", "center"), step=STEPS)
-def a_daemon_is_killed_at_each_step_of_a_send(shop: Shop, victim: str, step: str) -> None:
+@pytest.mark.slow
+@pytest.mark.parametrize("victim", ("manager", "center"))
+@pytest.mark.parametrize("step", STEPS)
+def test_a_daemon_is_killed_at_each_step_of_a_send(shop: Shop, victim: str, step: str):
     trap = (proxy := shop.proxy()).hold(SEND, step)
     (sender := shop.driver(BATON_URL=proxy.url)).begin("send_many", "echo", numbered(5))
     strike(shop, trap, victim)
@@ -55,8 +55,8 @@ def a_daemon_is_killed_at_each_step_of_a_send(shop: Shop, victim: str, step: str
     shop.check_done(ids)
 
 
-@for_each(harms_cluster=True)
-def a_manager_is_killed_before_it_can_report_a_send(shop: Shop) -> None:
+@pytest.mark.slow
+def test_a_manager_is_killed_before_it_can_report_a_send(shop: Shop):
     shop.variables["BATON_URL"] = (proxy := shop.proxy()).url
     first = shop.sender.send("quiet")
     shop.cluster.center.kill()
@@ -70,19 +70,22 @@ def a_manager_is_killed_before_it_can_report_a_send(shop: Shop) -> None:
     shop.check_done([first, *ids])
 
 
-@for_each(step=STEPS)
-def a_sender_is_killed_at_each_step_and_sends_its_key_again(shop: Shop, step: str) -> None:
+@pytest.mark.slow
+@pytest.mark.parametrize("step", STEPS)
+def test_a_sender_is_killed_at_each_step_and_sends_its_key_again(shop: Shop, step: str):
     trap = (proxy := shop.proxy()).hold(SEND, step)
     (doomed := shop.driver(BATON_URL=proxy.url)).begin("send", "quiet", {}, {"key": "order-7"})
     trap.await_caught()
     doomed.kill()
     trap.cut()
-    expect_fields(shop.sender.call("send", "quiet", {}, {"key": "order-7"}), duplicate=step == "answer")
+    assert_fields(shop.sender.call("send", "quiet", {}, {"key": "order-7"}), duplicate=step == "answer")
     shop.check_tasks(1)
 
 
-@for_each(harms_cluster=True, victim=("manager", "center"), step=STEPS)
-def a_daemon_is_killed_at_each_step_of_a_completion(shop: Shop, victim: str, step: str) -> None:
+@pytest.mark.slow
+@pytest.mark.parametrize("victim", ("manager", "center"))
+@pytest.mark.parametrize("step", STEPS)
+def test_a_daemon_is_killed_at_each_step_of_a_completion(shop: Shop, victim: str, step: str):
     trap = (proxy := shop.proxy()).hold(COMPLETION, step)
     shop.worker(lease=2 * LEASE, BATON_URL=proxy.url)  # The second task may go to the dead manager, and then waits for a lease.
     first = shop.sender.send("echo", {"value": 1})
@@ -93,8 +96,9 @@ def a_daemon_is_killed_at_each_step_of_a_completion(shop: Shop, victim: str, ste
     shop.check_done([first, second])
 
 
-@for_each(step=STEPS)
-def a_worker_is_killed_at_each_step_of_a_completion(shop: Shop, step: str) -> None:
+@pytest.mark.slow
+@pytest.mark.parametrize("step", STEPS)
+def test_a_worker_is_killed_at_each_step_of_a_completion(shop: Shop, step: str):
     trap = (proxy := shop.proxy()).hold(COMPLETION, step)
     doomed = shop.worker(lease=LEASE, BATON_URL=proxy.url)
     task = shop.sender.send("echo", {"value": 1})
@@ -106,8 +110,8 @@ def a_worker_is_killed_at_each_step_of_a_completion(shop: Shop, step: str) -> No
     shop.check_done([task], starts=2 if step == "request" else 1)
 
 
-@for_each()
-def a_lost_claim_and_a_killed_worker_use_up_no_attempt(shop: Shop) -> None:
+@pytest.mark.slow
+def test_a_lost_claim_and_a_killed_worker_use_up_no_attempt(shop: Shop):
     shop.await_task(task := shop.sender.send("gated", {"value": 1}, attempts=1), state="ready")
     trap = (proxy := shop.proxy()).hold(CLAIM, "answer")
     doomed = shop.worker(lease=LEASE, BATON_URL=proxy.url)
@@ -120,8 +124,8 @@ def a_lost_claim_and_a_killed_worker_use_up_no_attempt(shop: Shop) -> None:
     shop.check_done([task], starts=2)
 
 
-@for_each()
-def a_late_first_request_or_answer_makes_no_second_task(shop: Shop) -> None:
+@pytest.mark.slow
+def test_a_late_first_request_or_answer_makes_no_second_task(shop: Shop):
     sends, ids = [], []
     for step in STEPS:
         trap = (proxy := shop.proxy()).hold(SEND, step)
@@ -137,8 +141,8 @@ def a_late_first_request_or_answer_makes_no_second_task(shop: Shop) -> None:
     shop.check_done(ids)
 
 
-@for_each()
-def a_send_that_is_never_answered_has_an_unknown_outcome(shop: Shop) -> None:
+@pytest.mark.slow
+def test_a_send_that_is_never_answered_has_an_unknown_outcome(shop: Shop):
     (proxy := shop.proxy()).swallows = True
     sender = shop.driver(BATON_URL=proxy.url, SHOP_SEND_TIMEOUT=3)
     sender.begin("send", "quiet", {}, {})
@@ -150,8 +154,8 @@ def a_send_that_is_never_answered_has_an_unknown_outcome(shop: Shop) -> None:
     shop.check_tasks(1)
 
 
-@for_each()
-def an_event_whose_answer_is_lost_is_not_published_again(shop: Shop) -> None:
+@pytest.mark.slow
+def test_an_event_whose_answer_is_lost_is_not_published_again(shop: Shop):
     trap = (proxy := shop.proxy()).hold(PUBLISH, "answer")
     sender = shop.driver(BATON_URL=proxy.url, SHOP_TOPIC=f"{shop.queue}.news", BATON_SECRET_FILE=shop.cluster.security.secret_file("owner"))
     sender.call("create_topic", "none")
@@ -162,8 +166,8 @@ def an_event_whose_answer_is_lost_is_not_published_again(shop: Shop) -> None:
     assert sender.call("publish", "paid", 2) == 2
 
 
-@for_each()
-def a_log_whose_answer_is_lost_has_each_line_once(shop: Shop) -> None:
+@pytest.mark.slow
+def test_a_log_whose_answer_is_lost_has_each_line_once(shop: Shop):
     trap = (proxy := shop.proxy()).hold(rb'"op": ?"log"', "answer")
     shop.worker(BATON_URL=proxy.url)
     task = shop.sender.send("chatter", {"lines": 2000})
@@ -172,8 +176,8 @@ def a_log_whose_answer_is_lost_has_each_line_once(shop: Shop) -> None:
     assert shop.log_of(task) == "".join(f"🦆 {number}\n" for number in range(2000)), shop.log_of(task)[:300]
 
 
-@for_each(harms_cluster=True)
-def a_worker_and_a_sender_leave_a_hanging_manager(shop: Shop) -> None:
+@pytest.mark.slow
+def test_a_worker_and_a_sender_leave_a_hanging_manager(shop: Shop):
     """The worker's lease is shorter than the time that a manager may take for an answer."""
     shop.worker(lease=2 * LEASE, BATON_URL=(proxy := shop.proxy()).url)
     trap = proxy.hold(rb'"op": ?"heartbeat"', "request")
@@ -198,8 +202,8 @@ def a_worker_and_a_sender_leave_a_hanging_manager(shop: Shop) -> None:
     shop.check_done([running, sent])
 
 
-@for_each(harms_cluster=True)
-def without_a_center_sends_succeed_and_completions_wait(shop: Shop) -> None:
+@pytest.mark.slow
+def test_without_a_center_sends_succeed_and_completions_wait(shop: Shop):
     shop.worker(lease=LEASE)
     ids = [shop.sender.send("gated", {"value": 1}, max_expiries=1)]
     shop.await_task(ids[0], status="RUNNING")
@@ -214,24 +218,13 @@ def without_a_center_sends_succeed_and_completions_wait(shop: Shop) -> None:
     shop.check_done([*ids, keyed.answer()["id"]])
 
 
-def start_chaos(shop: Shop) -> str:
-    """Gives the shop a cluster of its own, and returns its address."""
-    seed = os.environ.get("BATON_SEED") or random.randrange(1, 1 << 31)
-    print(f"{shop.language}: BATON_SEED={seed}\n", end="", flush=True)
-    shop.variables |= {"BATON_TLS_DIR": None, "BATON_SECRET_FILE": None}  # Only `baton dev` has chaos, and it has no TLS.
-    dev = shop.spawn([BIN / "baton", "dev", "--port-base=0", "--data", shop.folder / "data", "--chaos=delay=20ms,again=10%,cut=5%",
-                      f"--chaos-seed={seed}"])
-    shop.variables["BATON_URL"] = url = await_condition(lambda: re.search(r"(http://[\d.:]+)\D", dev.said()), PATIENCE, "it listens")[1]
-    return url.removeprefix("http://")
-
-
-@for_each()
-def under_chaos_tasks_run_again_but_none_is_lost_or_made_twice(shop: Shop) -> None:
+@pytest.mark.slow
+def test_under_chaos_tasks_run_again_but_none_is_lost_or_made_twice(shop: Shop):
     address = start_chaos(shop)
     shop.worker(concurrency=32, threads=True, lease=2 * LEASE)
     ids = shop.sender.call("send_each", 75) + shop.sender.send_many(75)
     assert [shop.sender.result(task) for task in ids] == [*range(75)] * 2
     queue = plain_get(address, f"/api/v1/queues/{shop.queue}")
-    expect_fields(queue, done=len(ids), ready=0, claimed=0, delayed=0, dead=0)
+    assert_fields(queue, done=len(ids), ready=0, claimed=0, delayed=0, dead=0)
     assert {note["id"] for note in shop.notes()} == set(ids)
     assert len(shop.notes()) > len(ids), "no task has run again"

@@ -1,1 +1,0 @@
-baton_add_script_test(NAME postgres SCRIPT archive_test.py)
