@@ -66,8 +66,8 @@ def files(patterns: str) -> list[str]:
     return sorted(str(file.relative_to(ROOT)) for file in found)
 
 
-def pytest(paths: Sequence[str], options: str = "", variables: str = "", workers: int = 2) -> Check:
-    return Check(f'{variables} {PYTHON} -m pytest -qq --no-skips -n{workers} --junitxml="$REPORT" {options} {" ".join(paths)}'.strip())
+def pytest(paths: Sequence[str], options: str = "", variables: str = "", workers: int = 2, python: str = PYTHON) -> Check:
+    return Check(f'{variables} {python} -m pytest -qq --no-skips -n{workers} --junitxml="$REPORT" {options} {" ".join(paths)}'.strip())
 
 
 def ctest(programs: str, labels: str) -> Check:

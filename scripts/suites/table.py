@@ -31,20 +31,21 @@ NOT_SANITIZED = "-amqp/crowds -amqp/pool -security/crowd -topics/memory -page/bu
 
 
 def integration(name: str, minutes: float, about: str, patterns: str, covers: str, *builds: Build, packages: str = "",
-                variables: str = "", options: str = "", workers: int = 2) -> Suite:
+                variables: str = "", options: str = "", workers: int = 2, python: str = PYTHON) -> Suite:
     """A suite of the Python tests that `patterns` names. It also covers their folders."""
     folders = sorted({str(Path(file).parent) for file in files(patterns)})
-    return Suite(name, minutes, about, [pytest(files(patterns), options, variables, workers)], [PRODUCT, NODE, *builds],
+    return Suite(name, minutes, about, [pytest(files(patterns), options, variables, workers, python)], [PRODUCT, NODE, *builds],
                  f"smoke test rig {packages}", " ".join([covers, "tests/harness", *folders]))
 
 
 def daemons(name: str, minutes: float, about: str, patterns: str, covers: str, *builds: Build, packages: str = "",
-            workers: int = 2) -> list[Suite]:
+            workers: int = 2, python: str = PYTHON) -> list[Suite]:
     """Like integration(), and adds asan/NAME and tsan/NAME, which run the same cases with sanitized programs."""
-    plain = integration(name, minutes, about, patterns, covers, *builds, packages=packages, workers=workers)
-    with_asan = pytest(files(f"{patterns} {NOT_SANITIZED}"), "-k 'not under_full_load'", f"BATON_BIN={ASAN}", workers)
+    plain = integration(name, minutes, about, patterns, covers, *builds, packages=packages, workers=workers, python=python)
+    with_asan = pytest(files(f"{patterns} {NOT_SANITIZED}"), "-k 'not under_full_load'", f"BATON_BIN={ASAN}", workers, python)
     # A fence ends its wait in flock() with a signal, which TSan holds back.
-    with_tsan = pytest(files(f"{patterns} {NOT_SANITIZED} -fencing/fence"), "-m 'not slow'", f"BATON_BIN={TSAN} {TSAN_OPTIONS}", workers)
+    with_tsan = pytest(files(f"{patterns} {NOT_SANITIZED} -fencing/fence"), "-m 'not slow'", f"BATON_BIN={TSAN} {TSAN_OPTIONS}", workers,
+                       python)
     return [plain,
             replace(plain, name=f"asan/{name}", about="The same cases under ASan and UBSan.", minutes=1.5 * minutes, covers="",
                     checks=[with_asan], builds=[ASAN_PRODUCT, NODE, *builds]),
@@ -85,7 +86,8 @@ SIMULATIONS = [
     *(Suite(name, 10, f"Simulated clusters with {kind}.",
             simulate(kind, (550, f"--{kind}"), (150, f"--{kind} --centers 3"), (150, f"--{kind} --replicas 3"),
                      (150, f"--{kind} --centers 3 --replicas 3")),
-            [PRODUCT, SIMULATOR], covers=f"{CORE} tests/sim") for name, kind in (("workflows", "workflows"), ("schedule-sim", "schedules"))),
+            [PRODUCT, SIMULATOR], covers=f"{CORE} tests/sim") for name,
+      kind in (("workflows", "workflows"), ("schedule-sim", "schedules"))),
     Suite("move-sim/seeds", 14, "Simulated clusters that drain, repair and add managers.",
           simulate("moves", *((200, f"--moves {shape}")
                               for shape in ("", "--topics", "--replicas 3", "--replicas 3 --topics", "--centers 3 --replicas 3"))),
@@ -137,13 +139,15 @@ REAL_DAEMONS = [
     *daemons("agents", 4, "Agents, their logs and fences.", "agent logs fencing", "agent"),
     *daemons("restarts", 5, "Restarts, failing and full disks, and file limits.", "restart disk_errors disk_room file_limits", CORE),
     *daemons("protocol", 3, "The native protocol, events and bad input.", "python_client bad_input events", CORE),
-    *daemons("exactly-once", 5, "No task is lost or done twice under kills and faults.", "exactly_once ../rig", f"{CORE} client", workers=0),
+    *daemons("exactly-once", 5, "No task is lost or done twice under kills and faults.", "exactly_once ../rig", f"{CORE} client",
+             workers=0),
     *daemons("http", 3, "The REST API against its OpenAPI document.", "http", "gateway"),
     *daemons("page", 10, "The page in Chromium.", "page", "web gateway", workers=0),
     *daemons("operations", 5, "Health, metrics, proxies and the archive in PostgreSQL.", "operations postgres", f"{CORE} deploy"),
     *daemons("demo", 5, "The main job, the demonstration and the tutorial.", "main_job demo", "scripts docs/guides"),
     *daemons("centers", 6, "Several centers.", "centers", "center common"),
-    *daemons("copies/faults", 10, "Three copies with bad disks and links.", "copies/degraded copies/disks copies/links copies/sickness", CORE),
+    *daemons("copies/faults", 10, "Three copies with bad disks and links.", "copies/degraded copies/disks copies/links copies/sickness",
+             CORE),
     *daemons("copies/rest", 10, "Three copies: commands, failover, loss and growth.",
              "copies -copies/degraded -copies/disks -copies/links -copies/sickness -copies/scripts", CORE, OLD_RELEASES),
     integration("copies/scripts", 8, "Short runs of the scripts for three copies.", "copies/scripts", "bench", LOAD),
@@ -155,33 +159,44 @@ REAL_DAEMONS = [
     *daemons("schedules", 4, "Schedules and time zones.", "schedules", "center common"),
     *daemons("push", 3, "Tasks that are sent to web services.", "push", "programs"),
     *daemons("outbox", 6, "The outbox in a real PostgreSQL.", "outbox", "programs packages", RUNTIMES),
-    *daemons("amqp/baton", 10, "AMQP with pika and Celery.", "amqp -amqp/clients -amqp/rabbitmq", "gateway client", RABBITMQ),
-    integration("amqp/rabbitmq", 8, "AMQP clients get the same answers from Baton and RabbitMQ.", "amqp/clients amqp/rabbitmq", "gateway",
+    *daemons("amqp/baton", 10, "AMQP with pika and Celery.", "amqp -amqp/clients -amqp/current_celery", "gateway client", RABBITMQ),
+    integration("amqp/rabbitmq", 8, "AMQP clients get the same answers from Baton and RabbitMQ.", "amqp/clients amqp/current_celery",
+                "gateway",
                 RABBITMQ, packages="amqp"),
-    *daemons("packages/system", 10, "Both client packages on this machine's runtimes.", "packages", "packages gateway", RUNTIMES, packages="lint"),
-    *daemons("django", 5, "A Django project and its guide.", "django_tasks", "packages/python", DJANGO),
+    *daemons("packages/system", 10, "Both client packages on this machine's runtimes.", "packages", "packages gateway", RUNTIMES,
+             packages="lint"),
+    *(integration(f"packages/{name}", 10, f"Both client packages on the {name} runtimes.", "packages", "packages", RUNTIMES,
+                  packages="lint", variables=f'PATH={CONDA}/{folder}/bin:"$PATH"', python=python)
+      for name, folder, python in (("oldest", "oldest-node", PYTHON), ("newest", "newest-runtimes", "python3"))),
+    *daemons("django", 5, "A Django project and its guide.", "django_tasks", "packages/python", DJANGO,
+             python=f"{CONDA}/django/bin/python3"),
     *daemons("manual/applications", 10, "The README and the guides for programmers, typed as printed.",
-             "manual -manual/cluster -manual/deploy -manual/upgrading", "README.md docs/guides docs/runbooks", RABBITMQ, packages="archive package"),
-    *daemons("manual/operations", 12, "The guides and runbooks for operators, typed as printed.", "manual/cluster manual/deploy manual/upgrading",
+             "manual -manual/cluster -manual/deploy -manual/upgrading", "README.md docs/guides docs/runbooks", RABBITMQ,
+             packages="archive package"),
+    *daemons("manual/operations", 12, "The guides and runbooks for operators, typed as printed.",
+             "manual/cluster manual/deploy manual/upgrading",
              "docs/guides docs/runbooks deploy", OLD_RELEASES, KUBERNETES, packages="image archive package"),
     *daemons("deployment", 10, "Units, images, Compose and Kubernetes.", "deployment", "deploy", KUBERNETES, packages="image"),
     *daemons("releases", 8, "The data, clients and commands of earlier releases.", "releases -releases/go_back", f"{CORE} client programs"),
     Suite("go-back", 8, "The real programs of each release take their data back.", [Check("scripts/dev go-back", "^Going back to ")],
           [PRODUCT, OLD_RELEASES], "smoke test", CORE),
     Suite("upgrade", 10, "An upgrade under load from each release, back and forth.",
-          [Check(f"scripts/dev upgrade {old.version}", r"^[1-9][\d,]* tasks: ") for old in RELEASES], [PRODUCT, OLD_RELEASES], "smoke test", CORE),
+          [Check(f"scripts/dev upgrade {old.version}", r"^[1-9][\d,]* tasks: ") for old in RELEASES], [PRODUCT, OLD_RELEASES], "smoke test",
+          CORE),
     Suite("systemd", 10, "An upgrade of the Debian package under systemd.", [Check("scripts/dev rehearse systemd")],
           [PRODUCT, OLD_RELEASES], "smoke rig guest package", "deploy"),
     Suite("rollout", 10, "An upgrade of the manifests under Kubernetes' controllers.", [Check("scripts/dev rehearse rollout")],
           [PRODUCT, OLD_RELEASES, KUBERNETES], "smoke test rig image", "deploy"),
     Suite("real-kernel", 15, "Power cuts, and faults of processes, networks and disks.",
-          [Check(f"scripts/dev {verb} --seconds 360 --seed {SMALL_SEED}") for verb in ("power-cut", "faults")], [PRODUCT], "rig", "tests/rig"),
+          [Check(f"scripts/dev {verb} --seconds 360 --seed {SMALL_SEED}") for verb in ("power-cut", "faults")], [PRODUCT], "rig",
+          "tests/rig"),
 ]
 
 TOOLS_AND_SYSTEMS = [
     Suite("reference", 0.2, "The generated parts of the reference match the programs.", [Check("scripts/dev reference --check")],
           [PRODUCT], "test", f"{CORE} programs gateway deploy docs/reference"),
-    integration("checks", 4, "The scripts, the linters and the test harness find what they should.", "checks harness", "scripts cmake docs .ci",
+    integration("checks", 4, "The scripts, the linters and the test harness find what they should.", "checks harness",
+                "scripts cmake docs .ci",
                 release("base_test baton_sim", 3), packages="lint sanitizers"),
     integration("bench", 5, "Short runs of the benchmarks.", "bench", "bench", LOAD),
     Suite("instructions", 8, "The hot paths need no more instructions than the kept counts.", [Check("scripts/dev bench instructions")],
