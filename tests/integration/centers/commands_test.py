@@ -10,7 +10,7 @@ from tests.harness.load import Load
 from tests.harness.paths import BIN
 from tests.harness.rest import ask, await_metrics, metrics
 from tests.harness.waiting import PATIENCE, await_condition
-from tests.integration.cli.dev_test import Dev
+from tests.integration.cli.dev_process import Dev
 from tests.integration.releases.directories import answer
 
 

@@ -14,7 +14,7 @@ from tests.harness.waiting import PATIENCE, await_condition
 from tests.harness.worker import Worker
 from tests.integration.centers.machine import own_machine
 from tests.integration.releases.directories import answer
-from tests.integration.restart.restore_test import claim, complete
+from tests.integration.restart.claiming import claim, complete
 
 
 @pytest.mark.cluster(centers=3, managers=1)

@@ -14,7 +14,7 @@ from tests.harness.waiting import PATIENCE
 from tests.integration.centers.centers import check_no_leader, start_on_data_of
 from tests.integration.centers.manual import PROCEDURES, commands, follow
 from tests.integration.releases.directories import SNAPSHOTS, answer
-from tests.integration.restart.restore_test import claim, complete
+from tests.integration.restart.claiming import claim, complete
 
 
 def test_the_flags_of_each_center_are_accepted_with_addresses_beyond_loopback():

@@ -12,7 +12,7 @@ from tests.harness.rest import ask, await_metrics
 from tests.harness.shards import copies_of
 from tests.harness.waiting import PATIENCE, await_condition
 from tests.integration.centers.manual import commands, follow, type_in
-from tests.integration.cli.dev_test import Dev
+from tests.integration.cli.dev_process import Dev
 from tests.integration.releases.directories import answer
 
 NAMES = ["m1", "m2", "m3"]

@@ -13,7 +13,7 @@ from tests.harness.waiting import PATIENCE, await_condition
 from tests.harness.worker import Worker
 from tests.integration.centers.mishaps import stalled
 from tests.integration.copies.copies import NO_ROOM, await_stored, check_refuses, files_with
-from tests.integration.disk_room.disk_room_test import MIB, ROOM, room_of
+from tests.integration.disk_room.room import MIB, ROOM, room_of
 
 
 def check_no_disk_grows(cluster: Cluster, *managers: Daemon) -> None:
