@@ -4,6 +4,13 @@ configure_file(install.cmake.in install.cmake @ONLY)
 install(SCRIPT "${CMAKE_CURRENT_BINARY_DIR}/install.cmake" COMPONENT service)
 install(PROGRAMS "${PROJECT_SOURCE_DIR}/scripts/lib/main_job.py" DESTINATION "${CMAKE_INSTALL_DOCDIR}/examples"
   COMPONENT service)
+# The modules that main_job.py imports.
+foreach(module harness/__init__ harness/background harness/cluster harness/daemon harness/group harness/network harness/paths
+    harness/processes harness/rest harness/security harness/shards harness/topics harness/waiting harness/watched rig/disk rig/netns)
+  cmake_path(GET module PARENT_PATH folder)
+  install(FILES "${PROJECT_SOURCE_DIR}/tests/${module}.py" DESTINATION "${CMAKE_INSTALL_DOCDIR}/examples/tests/${folder}"
+    COMPONENT service)
+endforeach()
 install(FILES "${PROJECT_SOURCE_DIR}/client/example/count_letters.cc" "${PROJECT_SOURCE_DIR}/client/example/CMakeLists.txt"
   DESTINATION "${CMAKE_INSTALL_DOCDIR}/examples/client" COMPONENT client)
 install(DIRECTORY "${PROJECT_SOURCE_DIR}/docs" DESTINATION "${CMAKE_INSTALL_DOCDIR}" COMPONENT service

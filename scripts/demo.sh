@@ -25,10 +25,9 @@
 #   BATON_DEMO_SECONDS   how long a task takes, also a calculation without "seconds"; default 20
 #   BATON_BIN            a folder of binaries to use instead of building
 set -euo pipefail
-if [[ $# == 0 || "$1" == help || " $* " == *" -h "* || " $* " == *" --help "* ]]; then
-  sed -n '2,/^[^#]/{s/^# \{0,1\}//p}' "$0"
-  exit 0
-fi
+[[ $# != 0 && "$1" != help && " $* " != *" -h "* && " $* " != *" --help "* ]] || set -- --help
+# shellcheck source=scripts/lib/help.sh
+source "$(dirname "$0")/lib/help.sh"
 root="$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)"
 if [[ "${1,,}" == start && -z "${BATON_BIN:-}" ]]; then
   pushd "$root" > /dev/null
@@ -38,4 +37,4 @@ if [[ "${1,,}" == start && -z "${BATON_BIN:-}" ]]; then
   install_packages demo || echo "Going on without curl and jq, which only the tutorial needs." >&2
   popd > /dev/null
 fi
-PYTHONDONTWRITEBYTECODE=1 exec "$root/scripts/lib/demo.py" "$@"
+PYTHONDONTWRITEBYTECODE=1 PYTHONPATH="$root${PYTHONPATH:+:$PYTHONPATH}" exec /usr/bin/python3 "$root/scripts/lib/demo.py" "$@"

@@ -24,7 +24,7 @@ if [[ $# != 0 ]]; then
   # shellcheck source=scripts/lib/packages.sh
   source scripts/lib/packages.sh
   [[ -x /usr/bin/python3 ]] || install_packages run
-  scripts/lib/main_job.py --check "$@"
+  /usr/bin/python3 -m scripts.lib.main_job --check "$@"
 fi
 use_release_binaries
-exec scripts/lib/main_job.py "$@"
+exec /usr/bin/python3 -m scripts.lib.main_job "$@"

@@ -1,4 +1,3 @@
-#!/usr/bin/python3
 """The commands of scripts/demo.sh."""
 import argparse
 import os
@@ -8,12 +7,13 @@ import sys
 from collections.abc import Callable
 from pathlib import Path
 
-from demo_cluster import CENTERS, MANAGERS, PROCESSES, WORKERS, Cluster, DemoError, number_from, wait_until
-from demo_scenario import Scenario
-from demo_tasks import create, kinds
+from scripts.lib.demo_cluster import CENTERS, MANAGERS, PROCESSES, WORKERS, Demo, DemoError, number_from
+from scripts.lib.demo_scenario import Scenario
+from scripts.lib.demo_tasks import create, kinds
+from tests.harness.waiting import wait_until
 
 
-def start(cluster: Cluster) -> None:
+def start(cluster: Demo) -> None:
     port = number_from("BATON_DEMO_PORT", 8080, 65535)
     with cluster.locked():
         if (cluster.folder / "center").exists():
@@ -41,14 +41,14 @@ def start(cluster: Cluster) -> None:
     print("Try `scripts/demo.sh demo-scenario`, or follow docs/guides/tutorial.md. `scripts/demo.sh stop` ends it.")
 
 
-def stop(cluster: Cluster) -> None:
+def stop(cluster: Demo) -> None:
     with cluster.locked():
         running = cluster.running()
         cluster.remove()
     print("Stopped." if running else "The demonstration is not running.")
 
 
-def create_task(cluster: Cluster, kind: str, count: int, priority: int | None) -> None:
+def create_task(cluster: Demo, kind: str, count: int, priority: int | None) -> None:
     with cluster.locked():
         priorities = [priority or (cluster.state["created"] + n) % 10 + 1 for n in range(count)]
         cluster.state["created"] += 0 if priority else count
@@ -58,14 +58,14 @@ def create_task(cluster: Cluster, kind: str, count: int, priority: int | None) -
         print(f"{task}  {kind}, priority {its_priority}" if sys.stdout.isatty() else task)
 
 
-def fail_worker(cluster: Cluster, worker: str) -> None:
+def fail_worker(cluster: Demo, worker: str) -> None:
     with cluster.locked():
         pid = cluster.pid(worker)
         cluster.end(worker, signal.SIGKILL)
     print(f"Killed {worker}. The center will notice within 6 s." if pid else f"{worker} is already down.")
 
 
-def recover_worker(cluster: Cluster, worker: str) -> None:
+def recover_worker(cluster: Demo, worker: str) -> None:
     with cluster.locked():
         if cluster.pid(worker):
             cluster.ask("agent", "recover", worker)
@@ -74,14 +74,14 @@ def recover_worker(cluster: Cluster, worker: str) -> None:
     print(f"{worker} takes tasks again.")
 
 
-def overload_worker(cluster: Cluster, worker: str) -> None:
+def overload_worker(cluster: Demo, worker: str) -> None:
     if not cluster.pid(worker):
         raise DemoError(f"{worker} is down; `scripts/demo.sh recover-worker {worker[-1]}` starts it")
     cluster.ask("agent", "overload", worker)
     print(f"{worker} is overloaded. It gets nothing new, and its tasks of priority 5 and below migrate.")
 
 
-def fail_center(cluster: Cluster, center: str | None) -> None:
+def fail_center(cluster: Demo, center: str | None) -> None:
     if not center:
         require_service(cluster)
     name = center or cluster.ask("center", "status")[0]["name"]
@@ -92,7 +92,7 @@ def fail_center(cluster: Cluster, center: str | None) -> None:
     print(f"Killed {name}{'' if center else ', the leader'}. {rest}" if pid else f"{name} is already down.")
 
 
-def fail_manager(cluster: Cluster, manager: str) -> None:
+def fail_manager(cluster: Demo, manager: str) -> None:
     with cluster.locked():
         pid, page = cluster.pid(manager), cluster.page()
         cluster.end(manager, signal.SIGKILL)
@@ -102,15 +102,15 @@ def fail_manager(cluster: Cluster, manager: str) -> None:
         print(f"It served the page. Another one is at {cluster.page()}/")
 
 
-def recover_center(cluster: Cluster, center: str | None) -> None:
+def recover_center(cluster: Demo, center: str | None) -> None:
     recover(cluster, center, CENTERS, "center")
 
 
-def recover_manager(cluster: Cluster, manager: str | None) -> None:
+def recover_manager(cluster: Demo, manager: str | None) -> None:
     recover(cluster, manager, MANAGERS, "manager")
 
 
-def recover(cluster: Cluster, one: str | None, names: tuple[str, ...], kind: str) -> None:
+def recover(cluster: Demo, one: str | None, names: tuple[str, ...], kind: str) -> None:
     with cluster.locked():
         missing = [name for name in ([one] if one else names) if not cluster.pid(name)]
         for name in missing:
@@ -118,7 +118,7 @@ def recover(cluster: Cluster, one: str | None, names: tuple[str, ...], kind: str
     print(f"Started {', '.join(missing)}." if missing else f"{one or f'Every {kind}'} is already running.")
 
 
-def demo_scenario(cluster: Cluster) -> None:
+def demo_scenario(cluster: Demo) -> None:
     states = {row["name"]: row["state"] for row in cluster.ask("agent", "ls")}
     for worker in WORKERS:
         if not cluster.pid(worker) or states.get(worker) not in ("idle", "busy"):
@@ -126,7 +126,7 @@ def demo_scenario(cluster: Cluster) -> None:
     Scenario(cluster).run()
 
 
-def status(cluster: Cluster) -> None:
+def status(cluster: Demo) -> None:
     details = dict(cluster.state["address"])
     if cluster.has_majority() and any(map(cluster.pid, MANAGERS)):
         details |= {row["name"]: f"{row['state'].upper()}, {row['running']} of {row['slots']} slots" for row in cluster.ask("agent", "ls")}
@@ -140,11 +140,11 @@ def status(cluster: Cluster) -> None:
     print(f"page {cluster.page()}/\nmetrics", *(f"http://{cluster.state['http'][name]}/metrics" for name in CENTERS if cluster.pid(name)))
 
 
-def env(cluster: Cluster) -> None:
+def env(cluster: Demo) -> None:
     print(f'export PATH={shlex.quote(cluster.state["bin"])}:"$PATH" BATON_MANAGER={cluster.managers()} API={cluster.page()}/api/v1')
 
 
-def require_service(cluster: Cluster) -> None:
+def require_service(cluster: Demo) -> None:
     if not cluster.has_majority():
         raise DemoError("no center leads, since most are down; `scripts/demo.sh recover-center` brings them back")
     if not any(map(cluster.pid, MANAGERS)):
@@ -189,7 +189,7 @@ def main() -> None:
             verb.add_argument("--count", type=up_to(10000), default=1)
             verb.add_argument("--priority", type=up_to(10))
     arguments = vars(parser.parse_args([word.lower() for word in sys.argv[1:]]))
-    run, cluster = arguments.pop("run"), Cluster()
+    run, cluster = arguments.pop("run"), Demo()
     if run not in (start, stop) and not cluster.running():
         raise DemoError("the demonstration is not running; `scripts/demo.sh start` starts it")
     if run in (recover_worker, overload_worker, demo_scenario):

@@ -8,11 +8,16 @@ import shutil
 import signal
 import socket
 import subprocess
-import time
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 from contextlib import ExitStack, contextmanager, suppress
 from pathlib import Path
 from typing import Any
+
+from tests.harness.cluster import Cluster
+from tests.harness.daemon import Daemon
+from tests.harness.processes import birth_of, uninterrupted
+from tests.harness.waiting import wait_until
+from tests.harness.watched import Watched
 
 CENTERS = ("c1", "c2", "c3")
 MANAGERS = ("A", "B", "C")
@@ -21,20 +26,11 @@ PROCESSES = (*CENTERS, *MANAGERS, *WORKERS)
 SLOTS = 5  # two workers have room for the ten tasks of an exercise, so those of the third can move
 # For tasks that bring no program: three steps to watch, and the payload as the result.
 PRETEND_WORK = 'for n in 1 2 3; do echo "$((n * 25)) step $n of 3" > "$BATON_PROGRESS_FILE"; sleep 1; done; cat'
-PATIENCE = 60  # seconds
+READY = re.compile(r" (?:ready name|listening address)=.*\n")
 
 
 class DemoError(Exception):
     """An error whose message is shown to the user."""
-
-
-def wait_until(condition: Callable[[], object], seconds: float = PATIENCE) -> bool:
-    deadline = time.monotonic() + seconds
-    while not condition():
-        if time.monotonic() > deadline:
-            return False
-        time.sleep(0.05)
-    return True
 
 
 def number_from(variable: str, default: int, highest: int) -> int:
@@ -46,17 +42,6 @@ def number_from(variable: str, default: int, highest: int) -> int:
 
 def task_seconds() -> int:
     return number_from("BATON_DEMO_SECONDS", 20, 3600)
-
-
-def birth_of(pid: int) -> str | None:
-    """Identifies a running process although pids are reused: boot id and start time."""
-    try:
-        fields = Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split()
-    except OSError:
-        return None
-    if fields[0] == "Z" and fields[17] == "1":  # its last thread has ended, so its files are closed
-        return None
-    return Path("/proc/sys/kernel/random/boot_id").read_text().strip() + "/" + fields[19]
 
 
 def listen_from(port: int) -> socket.socket:
@@ -83,7 +68,7 @@ def free_address(port: int) -> str:
     return free_addresses(port, 1)[0] if port else "127.0.0.1:0"
 
 
-class Cluster:
+class Demo:
     def __init__(self) -> None:
         states = os.environ.get("XDG_STATE_HOME") or "~/.local/state"
         self.home = Path(os.environ.get("BATON_DEMO_DIR") or f"{states}/baton-demo").expanduser().resolve()
@@ -135,48 +120,52 @@ class Cluster:
             raise DemoError(done.stderr.strip().removeprefix("error: "))
         return [json.loads(line) for line in done.stdout.split("\n") if line]
 
-    def command_of(self, name: str) -> list[str]:
-        data = str(self.folder / name)
-        if name in WORKERS:
-            return self.command("agent", "--name", name, "--slots", SLOTS, "--work-dir", data, "--drain", "1s",
-                                "--exec", PRETEND_WORK, "--exec-type", "mail", "--compute-time", f"{task_seconds()}s",
-                                first=WORKERS.index(name))
+    def daemon(self, name: str, popen: dict[str, Any]) -> Daemon:
+        """Returns this center or manager, which does not run yet, with the addresses that it should have."""
         page_port = number_from("BATON_DEMO_PORT", 8080, 65535)
         center_port, metrics_port, manager_port = (10000, 10100, 7101) if page_port == 8080 else (unassigned_port(), 0, 0)
         addresses = self.state["address"]
         if CENTERS[0] not in addresses:  # the first center must know where the others will be
             addresses.update(zip(CENTERS, free_addresses(center_port, len(CENTERS))))
+        cluster = Cluster(centers=3, copies=3, folder=self.folder, programs=Path(self.state["bin"]), popen=popen,
+                          disk_floor=("--disk-free-min", "64MiB"))
+        for center in cluster.centers:
+            center.peers = {one: addresses[one] for one in CENTERS}
+        daemon = cluster.centers[CENTERS.index(name)] if name in CENTERS else cluster.add_manager(name)
+        cluster.tell_managers(*cluster.center.peers.values())
         # A restarted daemon keeps its address, because the others know it.
-        listen = addresses.get(name) or free_address(manager_port)
-        http = self.state["http"].get(name) or free_address(metrics_port if name in CENTERS else page_port)
-        flags = ["--name", name, "--data", data, "--listen", listen, "--http", http, "--disk-free-min", "64MiB"]
-        if name in CENTERS:
-            return [f"{self.state['bin']}/baton-center", *flags, "--replicas", "3",
-                    "--peers", ",".join(f"{one}={addresses[one]}" for one in CENTERS)]
-        return [f"{self.state['bin']}/baton-manager", *flags, "--center", ",".join(addresses[one] for one in CENTERS)]
+        daemon.address = addresses.get(name) or free_address(manager_port)
+        daemon.http = self.state["http"].get(name) or free_address(metrics_port if name in CENTERS else page_port)
+        return daemon
 
     def launch(self, name: str) -> None:
         """Starts the process and waits until it is ready. Call it under the lock."""
         self.folder.mkdir(exist_ok=True)
-        log = self.folder / f"{name}.log"
         environment = {key: value for key, value in os.environ.items() if not key.startswith("BATON_")}
-        with open(log, "w") as out, uninterrupted():
-            process = subprocess.Popen(self.command_of(name), stdin=subprocess.DEVNULL, stdout=out, stderr=out, env=environment,
-                                       cwd=self.folder, start_new_session=True)
-            self.state["processes"][name] = (process.pid, birth_of(process.pid))
+        popen = {"env": environment, "cwd": self.folder, "start_new_session": True}
+        one = Watched(name, self.folder / f"{name}.log") if name in WORKERS else self.daemon(name, popen)
+        one.log.write_text("")
+        with uninterrupted():
+            if isinstance(one, Daemon):
+                one.launch()
+            else:
+                one.spawn(self.command("agent", "--name", name, "--slots", SLOTS, "--work-dir", self.folder / name, "--drain", "1s",
+                                       "--exec", PRETEND_WORK, "--exec-type", "mail", "--compute-time", f"{task_seconds()}s",
+                                       first=WORKERS.index(name)), **popen)
+            self.state["processes"][name] = (one.process.pid, birth_of(one.process.pid))
             try:
                 self.save()
             except OSError:
-                process.kill()
+                one.kill()
                 raise
-        ready = re.compile(r" (?:ready name|listening address)=.*\n")
-        wait_until(lambda: ready.search(log.read_text()) or process.poll() is not None)
-        if not ready.search(log.read_text()):
-            self.end(name, signal.SIGKILL)
-            raise DemoError(f"{name} did not start:\n{log.read_text()[-1000:]}")
-        for key, value in re.findall(r" (listening|http) address=(\S+)", log.read_text()):
-            self.state["http" if key == "http" else "address"][name] = value
-        self.save()
+        wait_until(lambda: READY.search(one.said()) or not one.alive())
+        if not READY.search(one.said()):
+            one.kill()
+            raise DemoError(f"{name} did not start:\n{one.said()[-1000:]}")
+        if isinstance(one, Daemon):
+            one.await_listening()
+            self.state["address"][name], self.state["http"][name] = one.address, one.http
+            self.save()
 
     def end(self, name: str, how: signal.Signals = signal.SIGTERM) -> None:
         """Returns when the process is gone."""
@@ -192,17 +181,3 @@ class Cluster:
             for name in reversed(self.state["processes"]):  # also those that an earlier version started
                 self.end(name)
             shutil.rmtree(self.folder, ignore_errors=True)
-
-
-@contextmanager
-def uninterrupted() -> Iterator[None]:
-    """Delays Ctrl-C, so that no process is left behind unrecorded."""
-    came = []
-    before = {number: signal.signal(number, lambda *_: came.append(True)) for number in (signal.SIGINT, signal.SIGTERM)}
-    try:
-        yield
-    finally:
-        for number, handler in before.items():
-            signal.signal(number, handler)
-    if came:
-        raise KeyboardInterrupt

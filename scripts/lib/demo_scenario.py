@@ -4,15 +4,15 @@ import time
 from collections.abc import Callable
 from typing import Any
 
-from demo_cluster import WORKERS, Cluster, DemoError
-from demo_tasks import create
+from scripts.lib.demo_cluster import WORKERS, Demo, DemoError
+from scripts.lib.demo_tasks import create
 
 PRIORITIES = [2, 10, 4, 8, 6]
 SILENCE_MAX = 300  # seconds without any event in the cluster
 
 
 class Scenario:
-    def __init__(self, cluster: Cluster) -> None:
+    def __init__(self, cluster: Demo) -> None:
         self.cluster = cluster
         self.began = time.monotonic()
         self.cursor = str(cluster.ask("center", "status")[0]["index"] + 1)

@@ -1,7 +1,7 @@
 """The kinds of tasks that the demonstration creates."""
 import json
 
-from demo_cluster import Cluster, task_seconds
+from scripts.lib.demo_cluster import Demo, task_seconds
 
 VALUES = [10, 20, 30, 40, 50]
 SHELL = r"""step=$(cat "$BATON_CHECKPOINT_FILE" 2>/dev/null || echo 0)
@@ -41,7 +41,7 @@ def kinds() -> dict[str, tuple[str, object]]:
     }
 
 
-def create(cluster: Cluster, kind: str, priorities: list[int]) -> list[str]:
+def create(cluster: Demo, kind: str, priorities: list[int]) -> list[str]:
     """Creates one task for each priority, and returns their ids."""
     task_type, payload = kinds()[kind]
     lines = [json.dumps({"payload": json.dumps(payload), "type": task_type, "name": kind, "priority": one}) for one in priorities]

@@ -10,7 +10,7 @@ import contextlib
 import hashlib
 import json
 import os
-import re
+import shlex
 import shutil
 import signal
 import socket
@@ -19,15 +19,20 @@ import sys
 import tempfile
 import threading
 import time
+from collections.abc import Iterator
 from pathlib import Path
 
+sys.dont_write_bytecode = True  # This file is also installed as an example, with these modules beside it.
+from tests.harness.cluster import Cluster
+from tests.harness.daemon import Daemon, StartError
+from tests.harness.paths import ROOT
+from tests.harness.processes import uninterrupted
+from tests.harness.watched import REPORT, STOP_SECONDS
+
 # The programs of a build, or those that are installed.
-BIN = Path(os.environ.get("BATON_BIN") or Path(shutil.which("baton") or "/usr/bin/baton").parent)
+BIN = Path(os.environ.get("BATON_BIN") or Path(shutil.which("baton") or "/usr/bin/baton").parent).absolute()
 WAIT_SECONDS = 5  # consumers exit after this long without a task
-LISTENING = re.compile(r"\blistening\b.*\baddress=\"?([^\s\"]+)")
-REPORT = re.compile(r"(?:ERROR|WARNING|FATAL): \w+Sanitizer|: runtime error: |: check failed: |\baudit violation\b")
 KEPT_PORTS = {"center": 10000, "A": 7101, "B": 7102, "C": 7103}
-HTTP = re.compile(r"\bhttp address=\"?([^\s\"]+)")
 HTTP_PORTS = {"center": 8180, "A": 8080, "B": 8081, "C": 8082}  # or the next free ones
 KEPT_FOLDER = Path(os.environ.get("XDG_STATE_HOME", Path.home() / ".local/state")) / "baton"
 
@@ -50,107 +55,63 @@ def free_port_from(first):
     return next((port for port in range(first, first + 100) if not taken([port])), 0)
 
 
-class Cluster:
-    """A center and three managers as processes; stopped by pid when the `with` block ends, unless kept."""
+@uninterrupted()
+def stop(processes: list[subprocess.Popen]) -> None:
+    for process in reversed(processes):
+        process.terminate()
+    for process in processes:
+        with contextlib.suppress(subprocess.TimeoutExpired):
+            process.wait(STOP_SECONDS)
+        process.kill()
+        process.wait()
 
-    def __init__(self, keep):
-        self.keep = keep
-        self.folder = KEPT_FOLDER if keep else Path(tempfile.mkdtemp(prefix="baton-run-"))
-        # Use a new queue to avoid tasks left by an earlier kept run.
-        self.queue = time.strftime("headers-%Y%m%d-%H%M%S-") + os.urandom(3).hex() if keep else "headers"
-        self.processes = {}
-        self.addresses = {}
-        self.urls = {}  # of a kept one
-        self._lock = threading.Lock()  # consumers come and go on threads of their own
-        self._stopping = False
 
-    def __enter__(self):
-        if self.keep and (ports := taken(KEPT_PORTS.values())):
-            sys.exit(f"error: something listens on {', '.join(map(str, ports))} already, and --keep needs the default ports "
-                     f"(a cluster that was left running?): stop it, or run without --keep")
-        self.folder.mkdir(parents=True, exist_ok=True)
+def start(daemon: Daemon, keep: bool) -> None:
+    if keep:
+        daemon.address = f"127.0.0.1:{KEPT_PORTS[daemon.name]}"
+        daemon.http = f"127.0.0.1:{free_port_from(HTTP_PORTS[daemon.name])}"
+        daemon.log.unlink(missing_ok=True)
+    try:
+        daemon.start()
+    except (StartError, AssertionError):
+        sys.exit(f"error: {daemon.name} did not start:\n{daemon.said()[-2000:].rstrip()}")
+    daemon.log.with_suffix(".pid").write_text(f"{daemon.process.pid}\n")
+
+
+def check(daemon: Daemon, has_ended: bool) -> None:
+    said = daemon.said()
+    if (report := REPORT.search(said)) or has_ended:
+        words = said[said.rfind("\n", 0, report.start()) + 1:][:2000] if report else said[-2000:]
+        sys.exit(f"error: {daemon.name} has failed:\n{words.rstrip()}")
+
+
+@contextlib.contextmanager
+def running_cluster(keep: bool) -> Iterator[Cluster]:
+    """Runs a center and the managers A, B and C. With `keep`, they stay after a block that ends without an error."""
+    if keep and (ports := taken(KEPT_PORTS.values())):
+        sys.exit(f"error: something listens on {', '.join(map(str, ports))} already, and --keep needs the default ports "
+                 f"(a cluster that was left running?): stop it, or run without --keep")
+    with tempfile.TemporaryDirectory(prefix="baton-run-") as temporary:
+        folder = KEPT_FOLDER if keep else Path(temporary)
+        folder.mkdir(parents=True, exist_ok=True)
+        # Each process has its own session, so that Ctrl-C reaches only this script, which stops them in order.
+        cluster = Cluster(folder=folder, programs=BIN, disk_floor=(), popen={"start_new_session": True})
+        started, stays = [], False
         try:
-            self._start("center", ["baton-center"])
+            start(cluster.center, keep)
             for name in "ABC":
-                self._start(name, ["baton-manager", "--name", name, "--center", self.addresses["center"]])
-        except BaseException:
-            self.stop()
-            raise
-        return self
-
-    def __exit__(self, kind, *_):
-        ended = [name for name in KEPT_PORTS if self.processes[name].poll() is not None]
-        with contextlib.ExitStack() as stack:
-            logs = {name: stack.enter_context(open(self.log(name), errors="replace")) for name in KEPT_PORTS}  # stop deletes them
-            if kind is not None or not self.keep:
-                self.stop()
-            for name, log in logs.items():
-                said = log.read()
-                report = REPORT.search(said)
-                if report or name in ended:
-                    words = said[said.rfind("\n", 0, report.start()) + 1:][:2000] if report else said[-2000:]
-                    sys.exit(f"error: {name} has failed:\n{words.rstrip()}")
-
-    def spawn(self, name, command, **streams):
-        """Starts a process that stop() will end. Returns None if already stopping."""
-        with self._lock:
-            if self._stopping:
-                return None
-            # Use a new session, so that Ctrl-C reaches only this script, which stops the processes
-            # in order.
-            self.processes[name] = subprocess.Popen(command, start_new_session=True, **streams)
-            return self.processes[name]
-
-    def forget(self, name):
-        with self._lock:
-            self.processes.pop(name)
-
-    def stop(self):
-        signal.signal(signal.SIGINT, signal.SIG_IGN)  # a second Ctrl-C must not leave half of them running
-        with self._lock:
-            self._stopping = True
-            consumers = [process for name, process in self.processes.items() if name not in KEPT_PORTS]
-            daemons = [process for name, process in self.processes.items() if name in KEPT_PORTS]
-        for processes in (consumers, daemons):  # consumers need the daemons to give their tasks back
-            for process in reversed(processes):
-                process.terminate()
-            for process in processes:
-                try:
-                    process.wait(15)
-                except subprocess.TimeoutExpired:
-                    process.kill()
-                    process.wait()
-        if not self.keep:
-            shutil.rmtree(self.folder, ignore_errors=True)
-        for name in KEPT_PORTS:
-            self.pid_file(name).unlink(missing_ok=True)
-
-    def log(self, name):
-        return self.folder / f"{name}.log"
-
-    def pid_file(self, name):
-        return self.folder / f"{name}.pid"
-
-    def _start(self, name, command):
-        port = KEPT_PORTS[name] if self.keep else 0
-        flags = ["--listen", f"127.0.0.1:{port}", "--data", str(self.folder / name)]
-        if self.keep:
-            flags += ["--http", f"127.0.0.1:{free_port_from(HTTP_PORTS[name])}"]
-        with open(self.log(name), "wb") as log:
-            self.spawn(name, [str(BIN / command[0]), *command[1:], *flags], stdout=log, stderr=log,
-                       stdin=subprocess.DEVNULL)
-        deadline = time.monotonic() + 30
-        while True:
-            text = self.log(name).read_text(errors="replace")
-            if found := LISTENING.search(text):
-                self.addresses[name] = found.group(1)
-                if http := HTTP.search(text):
-                    self.urls[name] = f"http://{http.group(1)}/"
-                self.pid_file(name).write_text(f"{self.processes[name].pid}\n")
-                return
-            if self.processes[name].poll() is not None or time.monotonic() > deadline:
-                sys.exit(f"error: {name} did not start:\n{text[-2000:].rstrip()}")
-            time.sleep(0.02)
+                start(cluster.add_manager(name), keep)
+            started = cluster.daemons()
+            yield cluster
+            stays = keep
+        finally:
+            ended = [daemon for daemon in started if not daemon.alive()]
+            if not stays:
+                stop([daemon.process for daemon in cluster.daemons() if daemon.process])
+                for name in KEPT_PORTS:
+                    (folder / f"{name}.pid").unlink(missing_ok=True)
+            for daemon in started:
+                check(daemon, daemon in ended)
 
 
 class Progress:
@@ -182,44 +143,39 @@ def headers(limit):
     return found[:limit] if limit else found
 
 
-def baton(cluster, manager, *arguments):
-    return [str(BIN / "baton"), *arguments, "--manager", cluster.addresses[manager]]
-
-
-def push(cluster, paths):
+def push(cluster, queue, paths):
     """The tasks' ids, in the order of the paths."""
-    produced = subprocess.run(baton(cluster, "A", "produce", "-q", cluster.queue), input="\n".join(paths) + "\n",
+    produced = subprocess.run(cluster.command("produce", "-q", queue, managers=cluster.named("A").address), input="\n".join(paths) + "\n",
                               stdout=subprocess.PIPE, text=True, check=False, start_new_session=True)
     if produced.returncode != 0:
         sys.exit(f"error: baton produce ended with {produced.returncode}")
     return produced.stdout.split()
 
 
-def consume(cluster, manager, outcomes, progress):
-    """Runs a consumer until it is idle, appending (id, outcome, result) to `outcomes`."""
-    command = baton(cluster, manager, "consume", "-q", cluster.queue, "-j", "2", "--wait", f"{WAIT_SECONDS}s",
-                    "-o", "jsonl", "--exec", 'sha256sum "$(cat)"')
-    name = f"consumer at {manager}"
-    process = cluster.spawn(name, command, stdout=subprocess.PIPE, text=True)
-    if process is None:
-        return
-    for line in process.stdout:
-        row = json.loads(line)
+def collect(consumer, outcomes, progress):
+    """Appends (id, outcome, result) to `outcomes` until the consumer ends."""
+    for row in map(json.loads, consumer.stdout):
         outcomes.append((row["id"], row["outcome"], row.get("result")))
         progress.add()
-    process.wait()
-    cluster.forget(name)
 
 
-def work(cluster, total):
+def work(cluster, queue, total):
     """Runs the consumers at B and C. Returns {manager: [(id, outcome, result)]}."""
     progress = Progress(total)
     outcomes: dict[str, list] = {"B": [], "C": []}
-    threads = [threading.Thread(target=consume, args=(cluster, name, outcomes[name], progress)) for name in outcomes]
-    for thread in threads:
-        thread.start()
-    for thread in threads:
-        thread.join()
+    consumers, threads = [], []
+    try:
+        for name in outcomes:
+            command = cluster.command("consume", "-q", queue, "-j", 2, "--wait", f"{WAIT_SECONDS}s", "-o", "jsonl",
+                                      "--exec", 'sha256sum "$(cat)"', managers=cluster.named(name).address)
+            with uninterrupted():
+                consumers.append(subprocess.Popen(command, stdout=subprocess.PIPE, text=True, start_new_session=True))
+            threads.append(threading.Thread(target=collect, args=(consumers[-1], outcomes[name], progress)))
+            threads[-1].start()
+        for thread in threads:
+            thread.join()
+    finally:
+        stop(consumers)  # They need the daemons to give their tasks back.
     return outcomes
 
 
@@ -247,15 +203,27 @@ def report(paths, ids, outcomes, push_seconds, work_seconds):
     return good
 
 
+def tell_what_to_try() -> None:
+    print("\nNext, send a task of your own through a development cluster:\n"
+          f'  export PATH={shlex.quote(str(BIN))}:"$PATH"\n'
+          "  baton dev &\n"
+          "  echo hello | baton produce -q mail\n"
+          "  baton consume -q mail -n 1\n"
+          "  kill $!")
+    if (demo := ROOT / "scripts/demo.sh").exists():
+        print(f"Or start the cluster of docs/guides/tutorial.md, with workers and a web page:\n  {shlex.quote(str(demo))} start")
+
+
 def tell_how_to_go_on(cluster):
+    baton = shlex.quote(str(BIN / "baton"))
     print(f"\nThe cluster is left running; its data and logs are in {cluster.folder}. Talk to it:\n"
-          f"  {BIN / 'baton'} queue ls\n"
-          f"  {BIN / 'baton'} manager ls\n"
-          f"  echo hello | {BIN / 'baton'} produce -q mail\n"
-          f"  {BIN / 'baton'} consume -q mail -n 1\n"
+          f"  {baton} queue ls\n"
+          f"  {baton} manager ls\n"
+          f"  echo hello | {baton} produce -q mail\n"
+          f"  {baton} consume -q mail -n 1\n"
           f"Stop it:\n"
-          f"  kill $(cat {cluster.folder}/*.pid)", flush=True)
-    print(f"Page and REST API: {cluster.urls['A']}\nMetrics of the cluster: {cluster.urls['center']}metrics",
+          f"  kill $(cat {shlex.quote(str(cluster.folder))}/*.pid)", flush=True)
+    print(f"Page and REST API: http://{cluster.named('A').http}/\nMetrics of the cluster: http://{cluster.center.http}/metrics",
           file=sys.stderr)
 
 
@@ -275,17 +243,21 @@ def main():
     paths = headers(options.limit)
     if not paths:
         sys.exit("error: there is no header under /usr/include")
-    with Cluster(options.keep) as cluster:
+    # A new queue has no tasks that an earlier kept run has left.
+    queue = time.strftime("headers-%Y%m%d-%H%M%S-") + os.urandom(3).hex() if options.keep else "headers"
+    with running_cluster(options.keep) as cluster:
         print(f"A center and managers A, B, C are up. Pushing {len(paths)} tasks to A ...", file=sys.stderr)
         began = time.monotonic()
-        ids = push(cluster, paths)
+        ids = push(cluster, queue, paths)
         pushed = time.monotonic()
         print("Consumers at B and C run sha256sum on each ...", file=sys.stderr)
-        outcomes = work(cluster, len(paths))
+        outcomes = work(cluster, queue, len(paths))
         work_seconds = max(0.001, time.monotonic() - pushed - WAIT_SECONDS)  # exclude the final idle wait
         good = report(paths, ids, outcomes, pushed - began, work_seconds)
         if options.keep:
             tell_how_to_go_on(cluster)
+    if good and not options.keep:
+        tell_what_to_try()
     return 0 if good else 1
 
 

@@ -22,6 +22,16 @@ def await_condition(condition, seconds, what):
         time.sleep(max(0.03, min(5 * (now - asked), (now - began) / 2, 0.5)))
 
 
+def wait_until(condition: Callable[[], object], seconds: float = PATIENCE) -> bool:
+    """Like await_condition, but returns whether the condition held in time."""
+    deadline = time.monotonic() + seconds
+    while not condition():
+        if time.monotonic() > deadline:
+            return False
+        time.sleep(0.05)
+    return True
+
+
 def await_fields(look: Callable[[], Row], wanted: Row) -> Row:
     seen: Row = {}
     await_condition(lambda: seen.update(look()) or all(seen[name] == wanted[name] for name in wanted), PATIENCE, (wanted, "but", seen))

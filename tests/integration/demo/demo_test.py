@@ -1,4 +1,3 @@
-#!/usr/bin/python3
 """scripts/demo.sh survives use in a classroom. The tutorial's test covers the scenario and 50 tasks at once."""
 import json
 import os
@@ -9,10 +8,10 @@ import subprocess
 import urllib.request
 from typing import Any
 
+from scripts.lib.demo_cluster import Demo
 from tests.harness.paths import BIN
 from tests.harness.waiting import await_condition
-from tests.integration.cases import run_cases
-from tests.integration.demo.own_demo import ALL, DEMO, Cluster, demo, own_demo, processes_in, step
+from tests.integration.demo.own_demo import ALL, DEMO, demo, own_demo, processes_in, step
 
 
 def rows(*arguments: str) -> list[dict[str, Any]]:
@@ -26,7 +25,7 @@ def results_of(tasks: list[str]) -> list[str]:
     return [found[task] for task in tasks]
 
 
-def fifteen_tasks_outlive_all_three_workers() -> None:
+def test_fifteen_tasks_outlive_all_three_workers():
     with own_demo(seconds=8) as folder:
         demo("start")
         tasks = demo("create-task", "--count", 15).split()
@@ -44,7 +43,7 @@ def fifteen_tasks_outlive_all_three_workers() -> None:
         await_condition(lambda: not processes_in(folder), 20, "nothing is left running")
 
 
-def centers_are_failed_and_recovered_by_name_and_outlive_a_restart_on_other_ports() -> None:
+def test_centers_are_failed_and_recovered_by_name_and_outlive_a_restart_on_other_ports():
     with own_demo(seconds=0):
         demo("start")
         assert "already running" in demo("recover-center")
@@ -57,7 +56,7 @@ def centers_are_failed_and_recovered_by_name_and_outlive_a_restart_on_other_port
         assert "Started c1." in demo("recover-center", 1)
         assert results_of([task]) == ["150"]
         assert re.search(r"^center c2 +down .*, voter, down$", demo("status"), re.M)
-        cluster = Cluster()
+        cluster = Demo()
         with step(ends=ALL - 1):
             for name in cluster.running():
                 cluster.end(name, signal.SIGKILL)
@@ -66,7 +65,7 @@ def centers_are_failed_and_recovered_by_name_and_outlive_a_restart_on_other_port
         assert results_of([task]) == ["150"]
 
 
-def the_tasks_of_a_failed_manager_go_on() -> None:
+def test_the_tasks_of_a_failed_manager_go_on():
     with own_demo(seconds=0):
         demo("start")
         assert "already running" in demo("recover-manager")
@@ -82,7 +81,7 @@ def the_tasks_of_a_failed_manager_go_on() -> None:
         await_condition(lambda: [row["state"] for row in rows("shard", "ls")] == ["ok"] * 3, 60, "all shards are ok")
 
 
-def ten_tasks_leave_room_for_the_low_priorities_of_an_overloaded_worker() -> None:
+def test_ten_tasks_leave_room_for_the_low_priorities_of_an_overloaded_worker():
     def priorities_on(worker: str) -> list[int]:
         held = next(agent["tasks"] for agent in rows("agent", "ls") if agent["name"] == worker)
         return sorted(priority_of[task] for task in held)
@@ -101,7 +100,7 @@ def ten_tasks_leave_room_for_the_low_priorities_of_an_overloaded_worker() -> Non
         assert sorted(sum(map(priorities_on, ("worker-1", "worker-2", "worker-3")), [])) == [*range(1, 11)]
 
 
-def two_starts_at_a_taken_port_make_one_cluster_that_runs_every_kind() -> None:
+def test_two_starts_at_a_taken_port_make_one_cluster_that_runs_every_kind():
     with own_demo(seconds=0), socket.create_server(("127.0.0.1", 0)) as taken:
         os.environ["BATON_DEMO_PORT"] = str(taken.getsockname()[1])
         with subprocess.Popen([DEMO, "start"], stdout=subprocess.PIPE, text=True) as other:
@@ -111,7 +110,7 @@ def two_starts_at_a_taken_port_make_one_cluster_that_runs_every_kind() -> None:
         assert results_of(tasks) == ["12000000", "30", "counted to 5", "[1, 4, 9, 16, 25]"]
 
 
-def ctrl_c_leaves_no_half_cluster_and_no_dead_worker() -> None:
+def test_ctrl_c_leaves_no_half_cluster_and_no_dead_worker():
     with own_demo(seconds=10) as folder:
         with subprocess.Popen([DEMO, "start"], stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL) as start:
             await_condition(lambda: list(folder.glob("*/c1.log")), 60, "the start has begun")
@@ -128,7 +127,7 @@ def ctrl_c_leaves_no_half_cluster_and_no_dead_worker() -> None:
         await_condition(lambda: not processes_in(folder), 20, "nothing is left running")
 
 
-def mistakes_are_named_and_a_reused_pid_is_left_alone() -> None:
+def test_mistakes_are_named_and_a_reused_pid_is_left_alone():
     with own_demo(seconds=0) as folder, subprocess.Popen(["cat"], stdin=subprocess.PIPE) as stranger:
         assert "not running" in demo("status", code=1)
         assert "use 1, 2 or 3" in demo("fail-worker", 4, code=2)
@@ -137,9 +136,3 @@ def mistakes_are_named_and_a_reused_pid_is_left_alone() -> None:
         (folder / "baton-demo-cluster").mkdir()
         (folder / "baton-demo-cluster/state.json").write_text(json.dumps({"processes": {"center": [stranger.pid, "an earlier boot/1"]}}))
         assert "not running" in demo("stop") and stranger.poll() is None
-
-
-run_cases([fifteen_tasks_outlive_all_three_workers, ten_tasks_leave_room_for_the_low_priorities_of_an_overloaded_worker,
-           centers_are_failed_and_recovered_by_name_and_outlive_a_restart_on_other_ports, the_tasks_of_a_failed_manager_go_on,
-           two_starts_at_a_taken_port_make_one_cluster_that_runs_every_kind,
-           ctrl_c_leaves_no_half_cluster_and_no_dead_worker, mistakes_are_named_and_a_reused_pid_is_left_alone])

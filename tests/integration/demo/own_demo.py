@@ -1,27 +1,24 @@
 """A demonstration in a temporary folder, on free ports, with short tasks."""
 import os
 import subprocess
-import sys
 import tempfile
 from collections.abc import Iterator
 from contextlib import ExitStack, contextmanager, suppress
 from pathlib import Path
+from unittest import mock
 
+from scripts.lib.demo_cluster import PROCESSES, Demo
+from tests.harness.paths import ROOT
 from tests.harness.waiting import await_condition
 from tests.harness.watched import check_log
 
-ROOT = Path(__file__).resolve().parents[3]
 DEMO = ROOT / "scripts/demo.sh"
-sys.path.insert(0, str(ROOT / "scripts/lib"))
-
-from demo_cluster import PROCESSES, Cluster
-
 ALL = len(PROCESSES)
 _running: set[tuple[str, int]] = set()  # at the last look
 
 
 def ended_since_last_look() -> list[str]:
-    cluster, before = Cluster(), set(_running)
+    cluster, before = Demo(), set(_running)
     _running.clear()
     _running.update((name, pid) for name in PROCESSES if (pid := cluster.pid(name)))
     return sorted(name for name, _ in before - _running)
@@ -31,7 +28,7 @@ def ended_since_last_look() -> list[str]:
 def step(ends: int = 0) -> Iterator[None]:
     """What happens inside ends `ends` processes of the demonstration. No other has ended, and none has logged a report."""
     with ExitStack() as stack:
-        logs = [stack.enter_context(open(log, errors="replace")) for log in Cluster().folder.glob("*.log")]  # stop deletes them
+        logs = [stack.enter_context(open(log, errors="replace")) for log in Demo().folder.glob("*.log")]  # stop deletes them
         unasked = ended_since_last_look()
         try:
             yield
@@ -62,7 +59,7 @@ def processes_in(folder: Path) -> list[str]:
 
 @contextmanager
 def own_demo(seconds: int) -> Iterator[Path]:
-    with tempfile.TemporaryDirectory(prefix="baton demo ") as folder:
+    with tempfile.TemporaryDirectory(prefix="baton demo ") as folder, mock.patch.dict(os.environ):
         os.environ.update(BATON_DEMO_DIR=folder, BATON_DEMO_PORT="0", BATON_DEMO_SECONDS=str(seconds), no_proxy="*")
         _running.clear()
         try:
@@ -72,4 +69,4 @@ def own_demo(seconds: int) -> Iterator[Path]:
                 print(f"---- {log.name}\n{log.read_text()[-2000:]}")
             raise
         finally:
-            demo("stop", ends=len(Cluster().running()))
+            demo("stop", ends=len(Demo().running()))

@@ -1,10 +1,8 @@
-#!/usr/bin/python3
 """Every command of the tutorial runs, in order and in one shell, and prints what the page shows."""
 import re
 import subprocess
 import time
 
-from tests.integration.cases import run_cases
 from tests.integration.demo.own_demo import ALL, ROOT, own_demo, step
 
 # The tutorial tells its reader to repeat these until the output appears.
@@ -30,11 +28,11 @@ def type_into(shell: subprocess.Popen[str], command: str) -> tuple[int, str]:
     raise AssertionError(f"the shell ended at {command}: {printed}")
 
 
-def both_languages_have_the_same_commands() -> None:
+def test_both_languages_have_the_same_commands():
     assert steps_of("tutorial.md") == steps_of("tutorial.de.md")
 
 
-def the_commands_print_what_the_tutorial_shows() -> None:
+def test_the_commands_print_what_the_tutorial_shows():
     steps = steps_of("tutorial.md")
     assert len(steps) > 40
     with own_demo(seconds=1), subprocess.Popen(["bash", "-u"], cwd=ROOT, text=True, stdin=subprocess.PIPE, stdout=subprocess.PIPE,
@@ -51,6 +49,3 @@ def the_commands_print_what_the_tutorial_shows() -> None:
                     break
                 assert ONLY_LOOKS.match(command) and time.monotonic() < deadline, f"{command}\nexit {code}: {printed}\nshown: {shown}"
                 time.sleep(0.5)
-
-
-run_cases([both_languages_have_the_same_commands, the_commands_print_what_the_tutorial_shows])

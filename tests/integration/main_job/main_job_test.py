@@ -1,4 +1,3 @@
-#!/usr/bin/python3
 """The main job of scripts/run.sh succeeds, can be interrupted, cleans up, and supports --keep."""
 import os
 import re
@@ -11,15 +10,16 @@ import tempfile
 import urllib.request
 from pathlib import Path
 
-from tests.harness.paths import BIN
+import pytest
+
+from tests.harness.paths import BIN, ROOT
 from tests.harness.waiting import await_condition
 from tests.harness.watched import fail_with, reports_in
-from tests.integration.cases import run_cases
 
-SCRIPTS = Path(__file__).resolve().parents[3] / "scripts"
+MAIN_JOB = (sys.executable, "-m", "scripts.lib.main_job")
 # With --keep, but on free ports, since the default ones may be somebody else's.
 # The clock stands still, as if every run began in the same second.
-KEPT = ("import sys, time, main_job; time.strftime = lambda form: form.replace('%', ''); "
+KEPT = ("import sys, time; from scripts.lib import main_job; time.strftime = lambda form: form.replace('%', ''); "
         "main_job.KEPT_PORTS.update(center={0}, A={0}, B={0}, C={0}); "
         "main_job.HTTP_PORTS.update(center=0, A={1}, B=0, C=0); sys.exit(main_job.run())")
 
@@ -47,10 +47,10 @@ class Job:
 
     def start(self):
         environment = {**os.environ, "BATON_BIN": str(BIN), "TMPDIR": self.scratch.name, "PYTHONDONTWRITEBYTECODE": "1",
-                       "XDG_STATE_HOME": f"{self.scratch.name}/state", "PYTHONPATH": str(SCRIPTS / "lib")}
-        # Use a new process group, as an interactive shell would.
-        self.process = subprocess.Popen([str(word) for word in self.command], stdout=subprocess.PIPE, stderr=subprocess.PIPE,
-                                        text=True, env=environment, start_new_session=True)
+                       "XDG_STATE_HOME": f"{self.scratch.name}/state"}
+        # Use a new process group, as an interactive shell would. A job in the background of a script would inherit an ignored SIGINT.
+        self.process = subprocess.Popen(["env", "--default-signal=INT", *map(str, self.command)], stdout=subprocess.PIPE,
+                                        stderr=subprocess.PIPE, text=True, env=environment, start_new_session=True)
         return self
 
     def finish(self, code):
@@ -96,8 +96,8 @@ def parent(pid):
         return 0
 
 
-def forty_headers_are_all_there_and_none_twice():
-    with Job(SCRIPTS / "lib/main_job.py", "--limit", 40) as job:
+def test_forty_headers_are_all_there_and_none_twice():
+    with Job(*MAIN_JOB, "--limit", 40) as job:
         out, _ = job.start().finish(0)
         assert re.search(r"^tasks pushed to A +40 ", out, re.M) and re.search(r"^together +40 ", out, re.M), out
         for what in ("missing", "done twice", "wrong results"):
@@ -106,9 +106,29 @@ def forty_headers_are_all_there_and_none_twice():
         assert (job.daemons(), job.left_over()) == ([], [])
 
 
-def broken_off_at_work_it_leaves_nothing():
+@pytest.mark.rig  # The commands use the default ports.
+def test_the_output_is_short_and_ends_with_commands_that_work_as_typed(tmp_path):
+    with Job(*MAIN_JOB, "--limit", 1) as job:
+        out, err = job.start().finish(0)
+    assert len((out + err).splitlines()) <= 25, out + err
+    commands = re.findall(r"^  (.*)", out, re.M)
+    assert out.endswith(f"{commands[-1]}\n"), out
+    script = "\n".join([f"trap '{ROOT}/scripts/demo.sh stop; wait' EXIT", *commands])
+    with open(tmp_path / "printed", "w") as printed:
+        subprocess.run(["bash", "-ec", script], stdout=printed, cwd=tmp_path, timeout=120, check=True,
+                       env={"PATH": "/usr/bin:/bin", "HOME": str(tmp_path), "BATON_BIN": str(BIN)})
+    assert re.search(r"^hello$.*^Started c1", (tmp_path / "printed").read_text(), re.M | re.S)
+
+
+def test_the_example_is_installed_with_exactly_the_modules_that_it_imports():
+    loaded = subprocess.check_output([sys.executable, "-Sc", "import sys, scripts.lib.main_job; print(*sys.modules)"], text=True)
+    installed = re.findall(r"\b(harness|rig)/([a-z]\w+)", (ROOT / "deploy/CMakeLists.txt").read_text())
+    assert sorted(re.findall(r"\btests\.(\w+)\.(\w+)", loaded)) == installed
+
+
+def test_broken_off_at_work_it_leaves_nothing():
     for number, code, flags in ((signal.SIGINT, 130, []), (signal.SIGTERM, 143, ["--all"])):
-        with Job(SCRIPTS / "lib/main_job.py", *flags) as job:
+        with Job(*MAIN_JOB, *flags) as job:
             job.start().await_consumers().process.send_signal(number)
             _, err = job.finish(code)
             tasks = int(re.search(r"Pushing (\d+) tasks", err)[1])
@@ -117,23 +137,23 @@ def broken_off_at_work_it_leaves_nothing():
             job.await_nothing_left()
 
 
-def ctrl_c_in_a_shell_ends_run_sh_and_leaves_nothing():
-    with Job(SCRIPTS / "run.sh") as job:
+def test_ctrl_c_in_a_shell_ends_run_sh_and_leaves_nothing():
+    with Job(ROOT / "scripts/run.sh") as job:
         os.killpg(job.start().await_consumers().process.pid, signal.SIGINT)
         _, err = job.finish(130)
         assert "Traceback" not in err, err
         job.await_nothing_left()
 
 
-def a_daemon_that_ends_or_logs_a_report_fails_the_job():
-    with Job(SCRIPTS / "lib/main_job.py") as job:
+def test_a_daemon_that_ends_or_logs_a_report_fails_the_job():
+    with Job(*MAIN_JOB) as job:
         job.start().await_consumers()
         log, = Path(job.scratch.name).glob("*/center.log")
         with open(log, "a") as file:
             print("\n" * 100_000 + "ERROR audit violation index=7", file=file)  # beyond where the center goes on writing
         job.process.send_signal(signal.SIGINT)
         assert "center has failed:\nERROR audit violation" in job.finish(1)[1]
-    with Job(SCRIPTS / "lib/main_job.py") as job:
+    with Job(*MAIN_JOB) as job:
         job.start().await_consumers()
         manager = os.pidfd_open(int(next(Path(job.scratch.name).glob("*/A.pid")).read_text()))
         signal.pidfd_send_signal(manager, signal.SIGKILL)
@@ -142,7 +162,7 @@ def a_daemon_that_ends_or_logs_a_report_fails_the_job():
         assert "A has failed" in job.finish(1)[1]
 
 
-def what_a_broken_off_kept_run_left_does_not_disturb_the_next():
+def test_what_a_broken_off_kept_run_left_does_not_disturb_the_next():
     other = socket.create_server(("127.0.0.1", 0))  # has the port of the page
     with other, Job(sys.executable, "-c", KEPT.format(0, other.getsockname()[1]), "--keep", "--limit", 300) as job:
         job.start().await_consumers().process.send_signal(signal.SIGINT)
@@ -160,18 +180,10 @@ def what_a_broken_off_kept_run_left_does_not_disturb_the_next():
         await_condition(lambda: not job.daemons(), 30, "that stops it")
 
 
-def taken_ports_are_named_in_one_sentence():
+def test_taken_ports_are_named_in_one_sentence():
     with socket.create_server(("127.0.0.1", 0)) as other:
         port = other.getsockname()[1]
         with Job(sys.executable, "-c", KEPT.format(port, 0), "--keep", "--limit", 1) as job:
             out, err = job.start().finish(1)
             assert (out, len(err.splitlines())) == ("", 1)
             assert f"listens on {port}" in err, err
-
-
-if __name__ == "__main__":
-    # Where SIGINT is ignored (a job in the background of a script) our children would ignore it, too.
-    signal.signal(signal.SIGINT, signal.default_int_handler)
-    run_cases([forty_headers_are_all_there_and_none_twice, broken_off_at_work_it_leaves_nothing,
-               ctrl_c_in_a_shell_ends_run_sh_and_leaves_nothing, a_daemon_that_ends_or_logs_a_report_fails_the_job,
-               what_a_broken_off_kept_run_left_does_not_disturb_the_next, taken_ports_are_named_in_one_sentence])
