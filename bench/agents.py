@@ -1,19 +1,30 @@
-#!/usr/bin/python3
-"""The measurements of scripts/bench_agents.sh."""
+"""Measures agents on a new cluster of a center and three managers.
+
+  scripts/dev bench agents [PART...]      default: all parts, about five minutes
+
+  failover     from kill -9 of an agent to the start of its task on another one
+  migration    from `baton task migrate` to the start on the other agent, with a checkpoint of 1 MiB
+  starts       tasks per second of one agent with four slots that runs `true`, beside GNU parallel
+  lines        lines per second from a task's output to `baton task logs -f` at another manager
+  heartbeats   what 1,000 idle agents cost the center
+
+Prints medians and ranges.
+"""
+import argparse
 import os
 import random
-import statistics
 import subprocess
-import sys
 import time
-from collections import defaultdict
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack
 from pathlib import Path
 
+from bench.lib.command_line import Parser
+from bench.lib.report import print_medians
 from tests.harness.agent_process import AgentProcess
 from tests.harness.cluster import Cluster
+from tests.harness.processes import cpu_seconds_of
 from tests.harness.waiting import await_condition
 
 Figures = Iterator[tuple[str, float]]
@@ -24,8 +35,8 @@ MOVABLE = ('''trap 'head -c 1048576 /dev/urandom > next; mv next "$BATON_CHECKPO
            "date +%s.%N >> {starts}; while :; do sleep 100 & wait; done")
 
 
-def run_script(trio: Cluster, queue: str, script: str) -> str:
-    return trio.baton("produce", "-q", queue, "--type", "SHELL", stdin=script).strip()
+def run_script(cluster: Cluster, queue: str, script: str) -> str:
+    return cluster.baton("produce", "-q", queue, "--type", "SHELL", stdin=script).strip()
 
 
 def await_start(starts: Path, number: int) -> float:
@@ -34,13 +45,13 @@ def await_start(starts: Path, number: int) -> float:
     return float(starts.read_text().split()[number - 1])
 
 
-def failover(trio: Cluster) -> Figures:
+def failover(cluster: Cluster) -> Figures:
     def once(run: int) -> float:
-        queue, starts = f"q{run}", trio.folder / f"starts{run}"
-        with AgentProcess(trio, f"first{run}", "-q", queue) as first:
-            run_script(trio, queue, MOVABLE.format(starts=starts))
+        queue, starts = f"q{run}", cluster.folder / f"starts{run}"
+        with AgentProcess(cluster, f"first{run}", "-q", queue) as first:
+            run_script(cluster, queue, MOVABLE.format(starts=starts))
             await_start(starts, 1)
-            with AgentProcess(trio, f"second{run}", "-q", queue, managers=trio.addresses(1)):
+            with AgentProcess(cluster, f"second{run}", "-q", queue, managers=cluster.addresses(1)):
                 time.sleep(random.Random(run).uniform(2, 4))  # anywhere between two heartbeats
                 killed = time.time()
                 first.kill()
@@ -51,39 +62,39 @@ def failover(trio: Cluster) -> Figures:
             yield "kill -9 to running elsewhere, s (the lease is 6 s)", seconds
 
 
-def migration(trio: Cluster) -> Figures:
-    starts = trio.folder / "starts"
-    with AgentProcess(trio, "one"), AgentProcess(trio, "two", managers=trio.addresses(1)):
-        task = run_script(trio, "default", MOVABLE.format(starts=starts))
+def migration(cluster: Cluster) -> Figures:
+    starts = cluster.folder / "starts"
+    with AgentProcess(cluster, "one"), AgentProcess(cluster, "two", managers=cluster.addresses(1)):
+        task = run_script(cluster, "default", MOVABLE.format(starts=starts))
         await_start(starts, 1)
         for move in range(MOVES):
             asked = time.time()
-            trio.baton("task", "migrate", task)
+            cluster.baton("task", "migrate", task)
             yield "migration with 1 MiB, ms", 1000 * (await_start(starts, move + 2) - asked)
-        assert trio.rows("task", "show", task)[0]["checkpoint_bytes"] == 1 << 20
+        assert cluster.rows("task", "show", task)[0]["checkpoint_bytes"] == 1 << 20
 
 
-def starts(trio: Cluster) -> Figures:
+def starts(cluster: Cluster) -> Figures:
     count = 2000
-    with AgentProcess(trio, "one", "--slots", 4, "--exec", "true"):
+    with AgentProcess(cluster, "one", "--slots", 4, "--exec", "true"):
         for run in range(1, RUNS + 1):
             began = time.monotonic()
-            tasks = trio.produce("default", range(count))
-            trio.baton("task", "wait", tasks[-1])
-            await_condition(lambda: trio.queue("default")["done"] == run * count, 60, "all tasks are done")
+            tasks = cluster.produce("default", range(count))
+            cluster.baton("task", "wait", tasks[-1])
+            await_condition(lambda: cluster.queue("default")["done"] == run * count, 60, "all tasks are done")
             yield "agent, tasks/s", count / (time.monotonic() - began)
             began = time.monotonic()
             subprocess.run(["parallel", "-j4", "true"], input=b"x\n" * count, capture_output=True, check=True,
-                           env={**os.environ, "PARALLEL_HOME": str(trio.folder), "PARALLEL_SHELL": "/bin/sh"})
+                           env={**os.environ, "PARALLEL_HOME": str(cluster.folder), "PARALLEL_SHELL": "/bin/sh"})
             yield "GNU parallel, tasks/s", count / (time.monotonic() - began)
 
 
-def lines(trio: Cluster) -> Figures:
+def lines(cluster: Cluster) -> Figures:
     count = 1_000_000
-    with AgentProcess(trio, "one"):
+    with AgentProcess(cluster, "one"):
         for _ in range(RUNS):
-            task = run_script(trio, "default", f"sleep 1; yes {79 * 'x'} | head -n {count}")
-            with subprocess.Popen(trio.command("task", "logs", task, "-f", managers=trio.addresses(1)),
+            task = run_script(cluster, "default", f"sleep 1; yes {79 * 'x'} | head -n {count}")
+            with subprocess.Popen(cluster.command("task", "logs", task, "-f", managers=cluster.addresses(1)),
                                   stdout=subprocess.PIPE, stderr=subprocess.DEVNULL) as follower:
                 assert follower.stdout
                 follower.stdout.readline()
@@ -93,10 +104,9 @@ def lines(trio: Cluster) -> Figures:
             yield "of the lines written, % delivered", 100 * seen / count
 
 
-def cost_of_center(trio: Cluster, name: str) -> Figures:
+def cost_of_center(cluster: Cluster, name: str) -> Figures:
     def used() -> tuple[float, int]:
-        fields = Path(f"/proc/{trio.center.process.pid}/stat").read_text().rpartition(")")[2].split()
-        return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK"), trio.rows("center", "status")[0]["index"]
+        return cpu_seconds_of(cluster.center.process.pid), cluster.rows("center", "status")[0]["index"]
 
     for _ in range(RUNS):
         began, before = time.monotonic(), used()
@@ -106,32 +116,27 @@ def cost_of_center(trio: Cluster, name: str) -> Figures:
         yield f"center with {name}: entries/s", (after[1] - before[1]) / seconds
 
 
-def heartbeats(trio: Cluster) -> Figures:
-    yield from cost_of_center(trio, "no agent")
+def heartbeats(cluster: Cluster) -> Figures:
+    yield from cost_of_center(cluster, "no agent")
     with ExitStack() as stack:
         for number in range(1000):
-            agent = AgentProcess(trio, f"agent{number}", "--slots", 1, managers=trio.addresses(number % 3))
+            agent = AgentProcess(cluster, f"agent{number}", "--slots", 1, managers=cluster.addresses(number % 3))
             agent.launch()
             stack.callback(agent.kill)
             if number % 20 == 19:
                 agent.await_said(" ready name=")
-        yield from cost_of_center(trio, "1,000 agents")
-        assert sum(row["state"].upper() == "IDLE" for row in trio.rows("agent", "ls")) == 1000
+        yield from cost_of_center(cluster, "1,000 agents")
+        assert sum(row["state"].upper() == "IDLE" for row in cluster.rows("agent", "ls")) == 1000
 
 
-def main(names: list[str]) -> None:
-    parts = {part.__name__: part for part in (failover, migration, starts, lines, heartbeats)}
-    if unknown := set(names) - set(parts):
-        sys.exit(f"error: no part is called {min(unknown)}; choose from {', '.join(parts)}")
-    for name in names or parts:
-        figures = defaultdict(list)
-        with Cluster() as trio:
-            for figure, value in parts[name](trio):
-                figures[figure].append(value)
-        for figure, values in figures.items():
-            print(f"{figure:52} {statistics.median(values):12,.1f}  ({min(values):,.1f} to {max(values):,.1f}, {len(values)} runs)",
-                  flush=True)
+PARTS = {part.__name__: part for part in (failover, migration, starts, lines, heartbeats)}
 
 
-if __name__ == "__main__":
-    main(sys.argv[1:])
+def parse(parser: Parser) -> argparse.Namespace:
+    return parser.flags(PARTS)
+
+
+def main(flags: argparse.Namespace) -> None:
+    for part in flags.parts:
+        with Cluster() as cluster:
+            print_medians(part, PARTS[part](cluster))

@@ -1,13 +1,21 @@
-#!/usr/bin/python3
-"""The speed of baton archive; run by scripts/bench_archive.sh. Prints one JSON line for each build and workload."""
+"""Measures how many finished tasks a second `baton archive` writes into a PostgreSQL on this machine.
+
+  scripts/dev bench archive [SECONDS RATE [BEFORE]]      default: 10 20000
+
+`backlog` starts the archiver after SECONDS x RATE tasks have finished, and gives it at most SECONDS. `live` runs it
+beside a load of RATE tasks a second, and counts the tasks that it is behind at the end. Each runs without and with
+results of 256 bytes, and prints one JSON line. BEFORE names a folder with the daemons and `baton` of another build
+to measure too.
+"""
+import argparse
 import contextlib
 import json
 import subprocess
-import sys
 import time
 from collections.abc import Iterator
 from pathlib import Path
 
+from bench.lib.command_line import Parser, program_folder
 from tests.harness.cluster import Cluster
 from tests.harness.paths import BIN
 from tests.harness.watched import Watched
@@ -15,22 +23,18 @@ from tests.integration.postgres.postgres_server import PostgresServer
 
 
 @contextlib.contextmanager
-def cluster(programs: Path, server: PostgresServer) -> Iterator[Cluster]:
+def new_cluster(programs: Path, server: PostgresServer) -> Iterator[Cluster]:
     server.run("SET client_min_messages = error; DROP SCHEMA IF EXISTS baton CASCADE")
     server.run("CHECKPOINT")
-    with Cluster(managers=0, start=False) as trio:
-        trio.center.program = str(programs / "baton-center")
-        trio.center.start()
-        manager = trio.add_manager("m1")
-        manager.program = str(programs / "baton-manager")
-        manager.start()
-        trio.baton("queue", "set", "q", "--keep-count", 1_000_000)
-        yield trio
+    with Cluster(managers=1, programs=programs) as cluster:
+        cluster.programs = BIN  # Both builds get the same load.
+        cluster.baton("queue", "set", "q", "--keep-count", 1_000_000)
+        yield cluster
 
 
-def start_archiver(trio: Cluster, programs: Path, server: PostgresServer, *flags: str) -> Watched:
-    archiver = Watched("baton archive", trio.folder / "notes")
-    archiver.spawn([programs / "baton", *trio.command("archive", "--postgres", server.url(), *flags)[1:]])
+def start_archiver(cluster: Cluster, programs: Path, server: PostgresServer, *flags: str) -> Watched:
+    archiver = Watched("baton archive", cluster.folder / "notes")
+    archiver.spawn([str(programs / "baton"), *cluster.command("archive", "--postgres", server.url(), *flags)[1:]])
     return archiver
 
 
@@ -38,16 +42,16 @@ def written(server: PostgresServer) -> int:
     return int(server.run("SELECT count(*) FROM baton.tasks WHERE state = 'done'"))
 
 
-def load(trio: Cluster, seconds: int, rate: int, flags: list[str]) -> dict[str, float]:
-    report, = trio.rows("bench", "paced", "-q", "q", "--rate", rate, "--duration", f"{seconds}s", *flags, timeout=3600)
+def load(cluster: Cluster, seconds: int, rate: int, flags: list[str]) -> dict[str, float]:
+    report, = cluster.rows("bench", "paced", "-q", "q", "--rate", rate, "--duration", f"{seconds}s", *flags, timeout=3600)
     return dict(report)
 
 
 def backlog(programs: Path, server: PostgresServer, seconds: int, rate: int, flags: list[str]) -> dict[str, float]:
-    with cluster(programs, server) as trio:
-        load(trio, seconds, rate, flags)
+    with new_cluster(programs, server) as cluster:
+        load(cluster, seconds, rate, flags)
         began = time.monotonic()
-        archiver = start_archiver(trio, programs, server, "--once")
+        archiver = start_archiver(cluster, programs, server, "--once")
         with contextlib.suppress(subprocess.TimeoutExpired):
             archiver.process.wait(seconds)
             archiver.await_exit(0)
@@ -57,27 +61,28 @@ def backlog(programs: Path, server: PostgresServer, seconds: int, rate: int, fla
 
 
 def live(programs: Path, server: PostgresServer, seconds: int, rate: int, flags: list[str]) -> dict[str, float]:
-    with cluster(programs, server) as trio:
-        start_archiver(trio, programs, server)
+    with new_cluster(programs, server) as cluster:
+        start_archiver(cluster, programs, server)
         began = time.monotonic()
-        report = load(trio, seconds, rate, flags)
+        report = load(cluster, seconds, rate, flags)
         took, done = time.monotonic() - began, written(server)
         return {"load_per_second": report["tasks_per_second"], "tasks_per_second": round(done / took),
                 "behind": report["completed"] - done}
 
 
-def main() -> None:
-    seconds, rate = int(sys.argv[1]), int(sys.argv[2])
+def parse(parser: Parser) -> argparse.Namespace:
+    parser.add_positional_counts(seconds=10, rate=20_000)
+    parser.add_argument("before", type=program_folder, nargs="*")
+    return parser.flags()
+
+
+def main(flags: argparse.Namespace) -> None:
     with contextlib.closing(PostgresServer()) as server:
         server.create()
         server.start("--fsync=on", "--shared_buffers=128MB")  # PostgreSQL's defaults
         for workload in (backlog, live):
             for results in (False, True):
-                for programs in (*map(Path, sys.argv[3:]), BIN):
-                    figures = workload(programs, server, seconds, rate, ["--results"] if results else [])
+                for programs in (*flags.before, BIN):
+                    figures = workload(programs, server, flags.seconds, flags.rate, ["--results"] if results else [])
                     print(json.dumps({"workload": workload.__name__, "results": results, "programs": str(programs),
                                       **figures}), flush=True)
-
-
-if __name__ == "__main__":
-    main()

@@ -1,37 +1,44 @@
-#!/usr/bin/python3
-"""Speed of baton audit verify and of a lookup in the archive; run by scripts/bench_audit.sh. Prints one JSON line."""
+"""Measures how long `baton audit verify` takes per million entries.
+
+  scripts/dev bench audit [SECONDS]      default: 20
+
+Runs `baton bench cycle` on three managers for the given time, stops the center, verifies the
+history and looks up one task. Prints one JSON line.
+"""
+import argparse
 import json
-import subprocess
-import sys
 import time
 
+from bench.lib.command_line import Parser
 from tests.harness.cluster import Cluster
-from tests.harness.paths import BIN
+from tests.harness.daemon import examine
 
 QUEUE = "audit"
 
 
-def timed(trio, *arguments):
+def timed(cluster, *arguments):
     began = time.monotonic()
-    trio.baton(*arguments)
+    cluster.baton(*arguments)
     return time.monotonic() - began
 
 
-def main():
-    seconds = int(sys.argv[1])
-    with Cluster() as trio:
-        task, = trio.produce("first", ["x"])
-        trio.consume("first", 1)
-        worked = trio.rows("bench", "cycle", "--duration", f"{seconds}s", "-q", QUEUE, timeout=3600)[0]
-        status = trio.rows("audit", "status")[0]
+def parse(parser: Parser) -> argparse.Namespace:
+    parser.add_positional_counts(seconds=20)
+    return parser.flags()
+
+
+def main(flags: argparse.Namespace) -> None:
+    with Cluster() as cluster:
+        task, = cluster.produce("first", ["x"])
+        cluster.consume("first", 1)
+        worked = cluster.rows("bench", "cycle", "--duration", f"{flags.seconds}s", "-q", QUEUE, timeout=3600)[0]
+        status = cluster.rows("audit", "status")[0]
         assert status["violations"] == 0, status
         # Subtract the cost of a query that reads no file.
-        shown = min(timed(trio, "task", "show", task) for _ in range(3))
-        lookup = min(timed(trio, "task", "history", task) for _ in range(3))
-        trio.center.terminate()
-        done = subprocess.run([str(BIN / "baton"), "audit", "verify", "--data", str(trio.center.data), "-o", "json"],
-                              capture_output=True, text=True, check=False)
-        report = json.loads(done.stdout)
+        shown = min(timed(cluster, "task", "show", task) for _ in range(3))
+        lookup = min(timed(cluster, "task", "history", task) for _ in range(3))
+        cluster.center.terminate()
+        report = json.loads(examine(cluster.center, "audit verify -o json"))
         assert report["ok"], report
         print(json.dumps({
             "tasks_per_second": worked["tasks_per_second"], "entries": report["entries"], "tasks": report["tasks"],
@@ -39,7 +46,3 @@ def main():
             "seconds_per_million_entries": round(report["seconds_per_million_entries"], 2),
             "seconds_per_million_tasks": round(report["seconds"] / report["tasks"] * 1e6, 2),
             "history_ms": round((lookup - shown) * 1000, 1)}))
-
-
-if __name__ == "__main__":
-    main()

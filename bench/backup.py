@@ -1,10 +1,17 @@
-#!/usr/bin/python3
-"""The figures of scripts/bench_backup.sh."""
+"""Measures `baton backup`, with one center and three managers.
+
+  scripts/dev bench backup [--tasks 1000000 10000000] [--bytes 256] [--replicas 1] [--seconds 5] [--rate SIZE]
+
+For each number of waiting tasks, it prints one line of JSON. That has the MB/s and the peak memory of `create`, `verify`,
+`restore` and `create --since`, and each daemon's memory before and during `create`. It also has the tasks a second of
+`baton bench cycle` over --seconds: first alone, and then while full backups follow each other without a pause.
+--rate is given to those backups only.
+The data is in TMPDIR.
+"""
 import argparse
 import base64
 import json
 import random
-import re
 import shutil
 import subprocess
 import time
@@ -12,17 +19,13 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from typing import Any
 
+from bench.lib.command_line import Parser, count
 from tests.harness.cluster import Cluster
 from tests.harness.daemon import Daemon
 from tests.harness.paths import BIN
+from tests.harness.processes import memory_of
 
 LINES_AT_ONCE = 1000
-
-
-def positive(text: str) -> int:
-    if int(text) <= 0:
-        raise ValueError(text)
-    return int(text)
 
 
 def fill(cluster: Cluster, manager: Daemon, tasks: int, size: int) -> None:
@@ -40,9 +43,8 @@ def peaks_mb(cluster: Cluster) -> dict[str, int]:
     """Returns each daemon's peak memory since the last call."""
     peaks = {}
     for daemon in cluster.daemons():
-        process = Path(f"/proc/{daemon.process.pid}")
-        peaks[daemon.name] = int(re.findall(r"VmHWM:\s*(\d+)", (process / "status").read_text())[0]) * 1024 // 10**6
-        (process / "clear_refs").write_text("5")
+        peaks[daemon.name] = memory_of(daemon.process.pid, "VmHWM") // 10**6
+        Path(f"/proc/{daemon.process.pid}/clear_refs").write_text("5")
     return peaks
 
 
@@ -83,14 +85,14 @@ def measure_cycle(cluster: Cluster, scratch: Path, flags: argparse.Namespace) ->
     return {"before": before, "during": during.result(), "ratio": round(during.result() / before, 2), "backups": backups}
 
 
-def main() -> None:
-    parser = argparse.ArgumentParser("scripts/bench_backup.sh")
-    parser.add_argument("--tasks", type=positive, nargs="+", default=[10**6, 10**7])
-    parser.add_argument("--bytes", type=positive, default=256)
+def parse(parser: Parser) -> argparse.Namespace:
+    parser.add_argument("--tasks", type=count, nargs="+", default=[10**6, 10**7])
     parser.add_argument("--replicas", type=int, choices=(1, 3), default=1)
-    parser.add_argument("--seconds", type=positive, default=5)
     parser.add_argument("--rate")
-    flags = parser.parse_args()
+    return parser.flags(bytes=256, seconds=5)
+
+
+def main(flags: argparse.Namespace) -> None:
     with Cluster(copies=flags.replicas) as cluster:
         waiting = 0
         for tasks in sorted(flags.tasks):
@@ -101,7 +103,3 @@ def main() -> None:
             figures = {"tasks": tasks, **measure_verbs(cluster, scratch), "cycle": measure_cycle(cluster, scratch, flags)}
             print(json.dumps(figures), flush=True)
             shutil.rmtree(scratch)
-
-
-if __name__ == "__main__":
-    main()

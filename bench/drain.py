@@ -1,24 +1,31 @@
-#!/usr/bin/python3
-"""The figures of scripts/bench_drain.sh."""
+"""Measures `baton manager drain`, with one center and four managers.
+
+  scripts/dev bench drain [--megabytes 1000] [--replicas 3] [--rate 2000] [--seconds 5] [--move-rate SIZE]
+
+The first manager gets --megabytes of waiting tasks, and is drained. Two producers send --rate tasks a second between them:
+one begins at that manager, and one at another. Prints one line of JSON with the time of the drain, and with each producer's
+time from when a task was due until it was confirmed: in the --seconds before the drain, and during it.
+The data is in TMPDIR.
+"""
 import argparse
 import json
 import time
 from contextlib import ExitStack
 
-from bench.backup import fill, positive
+from bench.backup import fill
+from bench.lib.command_line import Parser
+from bench.lib.failover_copies import FILL_BYTES, Producer, p99_ms
 from tests.harness.cluster import Cluster
 from tests.harness.paths import BIN
-from bench.lib.failover_copies import FILL_BYTES, Producer, p99_ms
 
 
-def main() -> None:
-    parser = argparse.ArgumentParser("scripts/bench_drain.sh")
-    parser.add_argument("--megabytes", type=positive, default=1000)
+def parse(parser: Parser) -> argparse.Namespace:
     parser.add_argument("--replicas", type=int, choices=(1, 3), default=3)
-    parser.add_argument("--rate", type=positive, default=2000)
-    parser.add_argument("--seconds", type=positive, default=5)
     parser.add_argument("--move-rate")
-    flags = parser.parse_args()
+    return parser.flags(megabytes=1000, rate=2000, seconds=5)
+
+
+def main(flags: argparse.Namespace) -> None:
     arguments = ["--move-rate", flags.move_rate] if flags.move_rate else []
     with Cluster(managers=4, copies=flags.replicas, manager_arguments=arguments) as cluster, ExitStack() as cleanup:
         leaving, tasks = cluster.managers[0], flags.megabytes * 10**6 // FILL_BYTES
@@ -49,7 +56,3 @@ def main() -> None:
                              "p99_meanwhile_ms": round(p99_ms(meanwhile), 1), "worst_ms": round(1000 * max(meanwhile), 1)}
         cluster.await_known("backlog", tasks)
         print(json.dumps(figures))
-
-
-if __name__ == "__main__":
-    main()

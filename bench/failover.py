@@ -1,20 +1,48 @@
-#!/usr/bin/python3
-"""Takes a center or a manager away under load, again and again; run by scripts/failover.sh, which explains the flags."""
+"""Measures the gaps when a center, a manager or a whole machine fails or is sick.
+
+  scripts/dev bench failover [kill] [pause] [transfer] [--count 30] [--rate 2000]      the default; under 2 minutes
+  scripts/dev bench failover [manager] [machine] [catch-up] [restart] [--megabytes 1000] [--backlog 1000000]
+  scripts/dev bench failover sick                                                      2 minutes; needs root, or exits with 77
+
+With kill, pause and transfer, the leader of three centers is killed, is paused or hands over.
+Each fault strikes a run of --rate evenly spaced tasks a second through three managers. Its gap is the longest time from
+when a task was due until a consumer had it. The old leader comes back during another run, whose gap is shown as `return`.
+
+The next four have three centers and three copies, and `baton produce` sends --rate tasks a second:
+
+  manager    kills the producer's manager, --count times. `producers` is the longest time from when a task was due until it was
+             confirmed. `tasks` lasts from the kill until a worker has a task that waited at that manager
+  machine    the same, and kills the leading center at the same moment
+  catch-up   a manager returns after --megabytes were stored without it: MB/s, and the producers' p99 before and meanwhile
+  restart    with --backlog tasks waiting: the time until a killed manager leads again, and from a start of all to the first task
+
+`sick` stands for the next five. Each strikes one of three machines, the one whose center leads, once and for 15 s. A producer
+begins at that machine with 50 tasks a second, and a consumer at the next; both know all addresses. The figures are the longest
+gap in deliveries, and the median time from produce to delivery of the tasks that are due from 8 to 12 s after the fault began.
+
+  sick-full-disk     its disk has less free space than --disk-free-min
+  sick-slow-disk     its syncs take 0.7 s
+  sick-broken-link   it is cut off from the consumer's machine
+  sick-narrow-link   its manager can send 2 MB/s to each other one, and gets 3 MB for each of 12 topics that it leads
+  sick-wrong-clock   its clock jumps a year ahead
+
+Ends with a table and one line of JSON. The data is in TMPDIR. Exits 1 if a task was lost, doubled or corrupted.
+"""
 import argparse
 import json
-import signal
 import subprocess
 import sys
 import time
 from collections import Counter, defaultdict
 from collections.abc import Callable
 
+from bench.lib.baton import Baton
+from bench.lib.command_line import Parser, chosen
 from bench.lib.failover_copies import KINDS, Copies, settled, summary
-from bench.lib.command_line import chosen, count, run
-from bench.lib.measure import FAULTS, PROGRAMS, Figures, load
-from bench.peers.results import hardware, number_text, rounded
-from bench.lib.server import HOST, BenchError
-from bench.lib.systems import Baton
+from bench.lib.measure import FAULTS, Figures, load
+from bench.lib.report import number_text, rounded, setting
+from bench.lib.server import BenchError
+from tests.harness.paths import BIN, ROOT
 
 # For how long each run produces, in seconds. It then goes on until all its tasks are done.
 LENGTHS = {"kill": 0.2, "pause": 0.8, "transfer": 0.2, "return": 0.15}
@@ -48,15 +76,13 @@ class Trial:
 
     def strike(self, kind: str) -> None:
         server = self.server
-        leader = server.await_up(*server.centers)
-        process = server.daemons[leader]
-        act, undo = {"kill": (lambda: server.kill(leader), lambda: server.start_center(leader)),
-                     "pause": (lambda: process.send_signal(signal.SIGSTOP), lambda: process.send_signal(signal.SIGCONT)),
+        leader = server.leader()
+        act, undo = {"kill": (leader.kill, leader.launch), "pause": (leader.pause, leader.resume),
                      "transfer": (lambda: server.baton("center", "transfer"), None)}[kind]
         gap, in_time = self.under_load(kind, act)
         if undo:
             self.gaps["return"].append(self.under_load("return", undo)[0])
-        print(f"{kind} of {leader}: {gap:.3f} s{'' if in_time else ', not counted: the run ended first'}", file=sys.stderr)
+        print(f"{kind} of {leader.name}: {gap:.3f} s{'' if in_time else ', not counted: the run ended first'}", file=sys.stderr)
         if in_time:
             self.gaps[kind].append(gap)
         else:
@@ -66,7 +92,7 @@ class Trial:
 def strike_centers(kinds: list[str], flags: argparse.Namespace, totals: Counter[str]) -> Figures:
     if not kinds:
         return {}
-    with Baton(PROGRAMS, managers=3, centers=3) as server:
+    with Baton(BIN, managers=3, centers=3) as server:
         trial = Trial(server, flags.rate)
         trial.under_load("return", lambda: None)  # warms up
         for kind in kinds:
@@ -78,8 +104,8 @@ def strike_centers(kinds: list[str], flags: argparse.Namespace, totals: Counter[
 
 def measure_sickness(kind: str, totals: Counter[str]) -> Figures:
     """Runs in a process of its own, which enters a network of its own."""
-    done = subprocess.run(["bench/sickness.py", kind.removeprefix("sick-")], capture_output=True, text=True,
-                          check=False)
+    done = subprocess.run([sys.executable, "-m", "bench.lib.sickness", kind.removeprefix("sick-")], capture_output=True, text=True,
+                          cwd=ROOT, check=False)
     if done.returncode:
         raise BenchError(f"{kind}: {done.stdout}{done.stderr[-3000:]}")
     row = json.loads(done.stdout)
@@ -96,24 +122,21 @@ def print_sicknesses(figures: Figures) -> None:
         print(f"{kind:<20}{gap:>16}{before:>19}{after:>23}")
 
 
-def main() -> int:
-    parser = argparse.ArgumentParser("scripts/failover.sh", usage=argparse.SUPPRESS, add_help=False)
+def parse(parser: Parser) -> argparse.Namespace:
     parser.add_argument("kinds", nargs="*")
-    parser.add_argument("--count", type=count, default=30)
-    parser.add_argument("--rate", type=count, default=2000)
-    parser.add_argument("--megabytes", type=count, default=1000)
-    parser.add_argument("--backlog", type=count, default=1_000_000)
-    parser.add_argument("--check", action="store_true")  # only checks the flags
-    flags = parser.parse_intermixed_args()
-    kinds = chosen("fault", ",".join(flags.kinds or OF_CENTERS), (*OF_CENTERS, *KINDS, *SICKNESSES))
+    flags = parser.flags(count=30, rate=2000, megabytes=1000, backlog=1_000_000)
+    flags.kinds = chosen("fault", ",".join(flags.kinds or OF_CENTERS), (*OF_CENTERS, *KINDS, *SICKNESSES))
     if flags.rate < 100:
         parser.error("--rate must be at least 100, or the tasks are further apart than a short gap")
-    if flags.check:
-        return 0
+    return flags
+
+
+def main(flags: argparse.Namespace) -> int:
+    kinds = flags.kinds
     totals: Counter[str] = Counter()
     figures = strike_centers([kind for kind in kinds if kind in OF_CENTERS], flags, totals)
     for kind in filter(KINDS.__contains__, kinds):
-        with Baton(PROGRAMS, managers=3, centers=3, replicas=3, flags=("--http", f"{HOST}:0")) as server:
+        with Baton(BIN, managers=3, centers=3, replicas=3) as server:
             figures |= Copies(server, flags, totals).measure(kind)
     sicknesses = {kind: measure_sickness(kind, totals) for kind in kinds if kind in SICKNESSES}
     if figures:
@@ -128,9 +151,5 @@ def main() -> int:
         figures |= sicknesses
     sums = {key: totals[key] for key in ("tasks", *FAULTS)}
     print(", ".join(f"{value:,} {key}" for key, value in sums.items()))
-    print(json.dumps({"version": Baton(PROGRAMS).version(), "hardware": hardware(), **sums, **rounded(figures)}, ensure_ascii=False))
+    print(json.dumps({**setting(), **sums, **rounded(figures)}, ensure_ascii=False))
     return 1 if any(sums[fault] for fault in FAULTS) else 0
-
-
-if __name__ == "__main__":
-    run(main)

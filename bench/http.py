@@ -1,28 +1,35 @@
-#!/usr/bin/python3
-"""The measurements of scripts/bench_http.sh. Each run has a new cluster; payloads have 256 bytes."""
+"""Measures the cost of HTTP against baselines from the same run.
+
+  scripts/dev bench http [--runs N] [--seconds N] [PART...]      default: 5 runs of 3 s, all parts
+
+  direct    produce, batches of 100 and claim + complete by wrk with 64 connections, beside the native client
+  proxy     the same through HAProxy with one, two and three managers
+  reads     a read that needs no center, beside nginx with the same body
+  watched   the cycle of `baton bench` alone, with the requests of an open page, and with 100 event streams besides
+  stalls    how long the costliest requests within the limits keep a manager from answering others
+
+Each run has a new cluster, and payloads have 256 bytes. Prints medians and ranges.
+"""
 import argparse
 import contextlib
 import json
-import socket
 import statistics
 import subprocess
 import threading
-from collections import defaultdict
 from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
+from bench.lib.command_line import Parser
+from bench.lib.nginx import nginx
+from bench.lib.report import print_medians
 from bench.lib.stalls import stalls
 from tests.harness.cluster import Cluster
 from tests.harness.rest import ask, await_ready, connect
 from tests.harness.waiting import await_condition
-from tests.integration.operations.operator_tools import program, running
 from tests.integration.operations.proxy import proxy_for
 
 Figure = tuple[str, float]
-NGINX = """daemon off; master_process off; pid nginx.pid; events {}
-http { access_log off; keepalive_requests 100000000; server { listen %s; return 200 '%s'; } }"""
-
 PAGE_POLLS = ["info", "center", "managers", "workers?limit=100", "queues?limit=1000", "past", "tasks?state=ready,delayed&limit=50",
               "tasks?limit=50&preview=120"]
 
@@ -53,17 +60,17 @@ def queue_at(address: str) -> Any:
     return json.loads(ask(address, "/api/v1/queues/q")[1])
 
 
-def native(trio: Cluster, flags: str) -> Any:
-    return trio.rows("bench", *flags.split())[0]
+def native(cluster: Cluster, flags: str) -> Any:
+    return cluster.rows("bench", *flags.split())[0]
 
 
 def direct(seconds: int) -> Iterator[Figure]:
-    with Cluster(managers=1, http=True) as trio:
-        await_ready(*trio.daemons())
-        http = dict(over_http("HTTP", trio.managers[0].http, seconds))
-    with Cluster(managers=1) as trio:
-        few = native(trio, f"backlog --producers 1 --consumers 1 --window 64 --tasks {seconds * 50_000}")
-        many = native(trio, f"backlog --no-drain --producers 8 --window 800 --tasks {seconds * 250_000}")
+    with Cluster(managers=1, http=True) as cluster:
+        await_ready(*cluster.daemons())
+        http = dict(over_http("HTTP", cluster.managers[0].http, seconds))
+    with Cluster(managers=1) as cluster:
+        few = native(cluster, f"backlog --producers 1 --consumers 1 --window 64 --tasks {seconds * 50_000}")
+        many = native(cluster, f"backlog --no-drain --producers 8 --window 800 --tasks {seconds * 250_000}")
     yield from http.items()
     for name, tasks_a_request, rate in (("produce", 1, few["fill_per_second"]), ("batch of 100", 100, many["fill_per_second"]),
                                         ("claim + complete", 0.5, few["drain_per_second"]),
@@ -74,17 +81,14 @@ def direct(seconds: int) -> Iterator[Figure]:
 
 def proxy(seconds: int) -> Iterator[Figure]:
     for managers in (1, 2, 3):
-        with Cluster(managers=managers, http=True) as trio, proxy_for(trio) as front:
+        with Cluster(managers=managers, http=True) as cluster, proxy_for(cluster) as front:
             yield from over_http(f"HAProxy with {managers},", front.http, seconds)
 
 
 def reads(seconds: int) -> Iterator[Figure]:
-    with Cluster(managers=1, http=True) as trio:
-        with socket.create_server(("127.0.0.1", 0)) as probe:
-            address = f"127.0.0.1:{probe.getsockname()[1]}"
-        (trio.folder / "nginx.conf").write_text(NGINX % (address, ask(trio.managers[0].http, "/api/v1/info")[1]))
-        with running([program("nginx"), "-p", str(trio.folder), "-c", "nginx.conf", "-e", "stderr"], trio.folder / "nginx.log"):
-            ours = wrk("GET /api/v1/info", f"{trio.managers[0].http}/api/v1/info", seconds)[1]
+    with Cluster(managers=1, http=True) as cluster:
+        with nginx(cluster, ask(cluster.managers[0].http, "/api/v1/info")[1]) as address:
+            ours = wrk("GET /api/v1/info", f"{cluster.managers[0].http}/api/v1/info", seconds)[1]
             theirs = wrk("nginx", address, seconds)[1]
     yield from ours + theirs
     yield "GET /api/v1/info: % of nginx", 100 * ours[0][1] / theirs[0][1]
@@ -123,36 +127,27 @@ def watched(seconds: int) -> Iterator[Figure]:
     """Three clusters take turns of a second, because the disk's speed drifts by more than what is measured."""
     rates: dict[str, list[float]] = {"alone": [], "with a page": [], "watched": []}
     with contextlib.ExitStack() as stack:
-        trios = {name: stack.enter_context(Cluster(http=True)) for name in rates}
-        for name, trio in trios.items():
-            tasks = trio.produce("followed", range(100))
+        clusters = {name: stack.enter_context(Cluster(http=True)) for name in rates}
+        for name, cluster in clusters.items():
+            tasks = cluster.produce("followed", range(100))
             if name != "alone":
-                stack.enter_context(watching(trio.managers[0].http, tasks if name == "watched" else []))
+                stack.enter_context(watching(cluster.managers[0].http, tasks if name == "watched" else []))
         for turn in range(seconds):
             for name in sorted(rates, reverse=turn % 2 == 1):
-                rates[name].append(native(trios[name], "cycle --duration 1s")["tasks_per_second"])
+                rates[name].append(native(clusters[name], "cycle --duration 1s")["tasks_per_second"])
     for name, all_turns in rates.items():
         yield f"cycle {name}: tasks/s", statistics.median(all_turns)
         if name != "alone":
             yield f"cycle {name}: % of alone", statistics.median(100 * a / b for a, b in zip(all_turns, rates["alone"]))
 
 
-def main() -> None:
-    parts = {part.__name__: part for part in (direct, proxy, reads, watched, stalls)}
-    parser = argparse.ArgumentParser("scripts/bench_http.sh")
-    parser.add_argument("--runs", type=int, default=5)
-    parser.add_argument("--seconds", type=int, default=3)
-    parser.add_argument("part", nargs="*")
-    flags = parser.parse_args()
-    if not set(flags.part) <= set(parts):
-        parser.error(f"the parts are {', '.join(parts)}")
-    for part in flags.part or parts:
-        figures = defaultdict(list)
-        for _ in range(flags.runs):
-            for name, value in parts[part](flags.seconds):
-                figures[name].append(value)
-        for name, values in figures.items():
-            print(f"{name:50}{statistics.median(values):12,.1f}   ({min(values):,.1f} to {max(values):,.1f})", flush=True)
+PARTS = {part.__name__: part for part in (direct, proxy, reads, watched, stalls)}
 
 
-main()
+def parse(parser: Parser) -> argparse.Namespace:
+    return parser.flags(PARTS, runs=5, seconds=3)
+
+
+def main(flags: argparse.Namespace) -> None:
+    for part in flags.parts:
+        print_medians(part, (figure for _ in range(flags.runs) for figure in PARTS[part](flags.seconds)))

@@ -1,5 +1,14 @@
-#!/usr/bin/python3
-"""Counts the instructions and allocations of the hot paths and compares them with the kept counts. See scripts/instructions.sh."""
+"""Counts the instructions and allocations on the hot paths with callgrind.
+
+It compares them with docs/benchmarks/instructions.json. Unlike times, the counts hardly depend on what else the machine does.
+
+  scripts/dev bench instructions [--update] [--profiles DIR]
+
+  --update         write the new counts into the file, after a change that is worth its cost
+  --profiles DIR   keep the profiles, for callgrind_annotate
+
+Exits 1 if a count has grown by more than 10 %.
+"""
 import argparse
 import json
 import platform
@@ -10,12 +19,14 @@ import tempfile
 from pathlib import Path
 from typing import Any
 
-from bench.lib.command_line import run
-from bench.lib.measure import FAULTS, PROGRAMS, connected_load
+from bench.lib.baton import Baton
+from bench.lib.command_line import Parser
+from bench.lib.measure import FAULTS, connected_load
 from bench.lib.server import BenchError
-from bench.lib.systems import Baton
+from tests.harness.daemon import Daemon
+from tests.harness.paths import BIN, ROOT
 
-KEPT = Path(__file__).resolve().parents[2] / "docs/benchmarks/instructions.json"
+KEPT = ROOT / "docs/benchmarks/instructions.json"
 TOLERANCE = 0.10
 CALLGRIND = ("valgrind", "-q", "--tool=callgrind", "--fair-sched=yes")
 # One client at a time, so that the size of a step does not depend on timing.
@@ -29,14 +40,13 @@ ALLOCATIONS = ": allocations per 1,000"
 Counts = dict[str, int]
 
 
-class CountedBaton(Baton):
-    def spawn(self, *command: object, variables: dict[str, str] | None = None, **options: Any) -> subprocess.Popen[bytes]:
-        return super().spawn(*CALLGRIND, "--callgrind-out-file=profile.%p", f"--vgdb-prefix={self.folder}/vgdb", *command,
-                             variables=variables, **options)
+def under_callgrind(daemon: Daemon) -> None:
+    daemon.prefix = [*CALLGRIND, "--callgrind-out-file=profile.%p", f"--vgdb-prefix={daemon.folder}/vgdb"]
 
-    def tell_callgrind(self, order: str) -> None:
-        for process in self.processes:
-            call("vgdb", f"--vgdb-prefix={self.folder}/vgdb", f"--pid={process.pid}", order)
+
+def tell_callgrind(server: Baton, order: str) -> None:
+    for process in server.running():
+        call("vgdb", f"--vgdb-prefix={server.folder}/vgdb", f"--pid={process.pid}", order)
 
 
 def call(*command: object) -> None:
@@ -58,16 +68,16 @@ def counts_in(profile: Path, name: str, tasks: int) -> Counts:
 
 def count_daemons(profiles: Path) -> Counts:
     counts: Counts = {}
-    with (server := CountedBaton(PROGRAMS)):
+    with Baton(adjust=under_callgrind) as server:
         with connected_load(server, "single", queue="warm-up", tasks=100):
             pass
         for dump, (path, (kind, flags)) in enumerate(PATHS.items(), 1):
-            server.tell_callgrind("zero")
+            tell_callgrind(server, "zero")
             with connected_load(server, kind, **flags) as figures:
-                server.tell_callgrind("dump")
+                tell_callgrind(server, "dump")
             if any(figures[fault] for fault in FAULTS):
                 raise BenchError(f"{path}: tasks were lost, doubled or corrupted")
-            for daemon, process in zip(("center", "manager"), server.processes):
+            for daemon, process in zip(("center", "manager"), server.running()):
                 profile = shutil.copyfile(server.folder / f"profile.{process.pid}.{dump}", profiles / f"{daemon}-{kind}")
                 counts |= counts_in(profile, f"{path}, {daemon}", figures["tasks"])
     return counts
@@ -75,8 +85,8 @@ def count_daemons(profiles: Path) -> Counts:
 
 def count_library(profiles: Path) -> Counts:
     profile = profiles / "library-cycle"
-    with Baton(PROGRAMS) as server:
-        call(*CALLGRIND, f"--callgrind-out-file={profile}", PROGRAMS / "baton_library_bench", server.address, LIBRARY_TASKS, "callbacks")
+    with Baton(BIN) as server:
+        call(*CALLGRIND, f"--callgrind-out-file={profile}", BIN / "baton_library_bench", server.address, LIBRARY_TASKS, "callbacks")
     return counts_in(profile, "cycle, library", LIBRARY_TASKS)
 
 
@@ -94,25 +104,23 @@ def compare(kept: Counts, now: Counts) -> tuple[str, bool]:
     return "\n".join(lines), passed
 
 
-def main() -> int:
-    parser = argparse.ArgumentParser(prog="scripts/instructions.sh")
+def parse(parser: Parser) -> argparse.Namespace:
     parser.add_argument("--update", action="store_true")
     parser.add_argument("--profiles", type=Path, metavar="DIR")
-    options = parser.parse_args()
+    return parser.flags()
+
+
+def main(flags: argparse.Namespace) -> int:
     kept = json.loads(KEPT.read_text())
     machine = platform.machine()
-    if machine not in kept and not options.update:
+    if machine not in kept and not flags.update:
         raise BenchError(f"no counts are kept for {machine}: run with --update before your change")
     with tempfile.TemporaryDirectory(prefix="baton-profiles-") as scratch:
-        profiles = options.profiles or Path(scratch)
+        profiles = flags.profiles or Path(scratch)
         profiles.mkdir(parents=True, exist_ok=True)
         now = count_daemons(profiles) | count_library(profiles)
     table, passed = compare(kept.get(machine, {}), now)
     print(table)
-    if options.update:
+    if flags.update:
         KEPT.write_text(json.dumps(kept | {machine: now}, indent=2) + "\n")
-    return 0 if passed or options.update else 1
-
-
-if __name__ == "__main__":
-    run(main)
+    return 0 if passed or flags.update else 1

@@ -1,12 +1,26 @@
-#!/usr/bin/python3
-"""Measures a reconnecting herd and a surge of tasks on real daemons. See scripts/overload.sh."""
+"""Checks that an overloaded cluster recovers by itself and that no consumer loses a claim.
+
+  scripts/dev bench overload [--consumers N] [--seconds N] [herd] [surge] [flood] [limit]      default: all, 5000, 60
+
+herd:  N consumers hold a task each; the only manager is killed and started again, and all reconnect at once.
+       Goal: 99 of 100 are back within 10 s, and no claim is lost.
+surge: offers twice the sustainable rate for --seconds, then 80 % of it. Like the library, producers hold
+       back what does not fit into their windows.
+       Goals: completions stay at 90 % of the sustainable rate; no ack is refused; within 10 s after the surge, 95 %
+       of the lower rate is confirmed and completed.
+flood: the same with producers that hold nothing back, so that the manager refuses the surplus.
+       Further goal: 99 of 100 refusals arrive within 20 ms.
+limit: like surge, on a queue whose max_tasks is a second of work. The goals are those of flood.
+
+Real daemons on loopback; prints one JSON line each. Exit 1 when a goal is missed.
+"""
 import argparse
 import json
 import subprocess
-import sys
 from statistics import mean
 from typing import Any, Callable
 
+from bench.lib.command_line import Parser, allow_many_files
 from tests.harness.cluster import Cluster
 from tests.harness.paths import BIN
 
@@ -24,12 +38,12 @@ Figures = dict[str, Any]
 
 def herd(options: argparse.Namespace) -> Figures:
     """Measures how long consumers take to reconnect after their manager is killed."""
-    with Cluster(managers=1) as trio:
-        command = [str(BIN / "herd"), trio.addresses(), str(options.consumers), "120"]
+    with Cluster(managers=1) as cluster:
+        command = [str(BIN / "herd"), cluster.addresses(), str(options.consumers), "120"]
         with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True) as program:
             assert program.stdin and program.stdout
             assert program.stdout.readline() == "holding\n", "not every consumer got a task"
-            manager = trio.managers[0]
+            manager = cluster.managers[0]
             manager.kill()
             manager.launch()
             program.stdin.write("go\n")
@@ -40,9 +54,9 @@ def herd(options: argparse.Namespace) -> Figures:
     return figures
 
 
-def offer(trio: Cluster, queue: str, in_flight: int, *phases: int) -> list[Figures]:
+def offer(cluster: Cluster, queue: str, in_flight: int, *phases: int) -> list[Figures]:
     """Offers tasks at a rate for some seconds, then at the next. Returns the counts of each second."""
-    command = [str(BIN / "surge"), trio.addresses(), queue, str(in_flight), *map(str, phases)]
+    command = [str(BIN / "surge"), cluster.addresses(), queue, str(in_flight), *map(str, phases)]
     return [json.loads(line) for line in subprocess.check_output(command, text=True).splitlines()]
 
 
@@ -61,13 +75,13 @@ def back_after(seconds: list[Figures], usual: int) -> int | None:
 
 def surge(options: argparse.Namespace, in_flight: int = PATIENT, limited: bool = False) -> Figures:
     """Measures goodput and refusals during an overload, and the recovery after it."""
-    with Cluster(managers=1) as trio:
-        trio.produce("ready", ["the manager is registered"])
-        sustainable = rate(offer(trio, "steady", PATIENT, 0, 1 + min(options.seconds, 20))[1:], "completed")
+    with Cluster(managers=1) as cluster:
+        cluster.produce("ready", ["the manager is registered"])
+        sustainable = rate(offer(cluster, "steady", PATIENT, 0, 1 + min(options.seconds, 20))[1:], "completed")
         usual = round(0.8 * sustainable)
         if limited:
-            trio.baton("queue", "set", "surge", "--max-tasks", str(sustainable))
-        seconds = offer(trio, "surge", in_flight, 2 * sustainable, options.seconds, usual, RECOVERY_SECONDS_MAX + WINDOW_SECONDS)
+            cluster.baton("queue", "set", "surge", "--max-tasks", str(sustainable))
+        seconds = offer(cluster, "surge", in_flight, 2 * sustainable, options.seconds, usual, RECOVERY_SECONDS_MAX + WINDOW_SECONDS)
     during = seconds[:options.seconds]
     refusals = sorted(ms for second in during for ms in second["refusal_ms"])
     figures: Figures = {"sustainable_per_second": sustainable, "seconds": options.seconds}
@@ -91,22 +105,18 @@ def limit(options: argparse.Namespace) -> Figures:
     return surge(options, limited=True)
 
 
-def main() -> None:
-    parser = argparse.ArgumentParser(prog="scripts/overload.sh")
-    parser.add_argument("--consumers", type=int, default=5000)
-    parser.add_argument("--seconds", type=int, default=60)
-    parser.add_argument("parts", nargs="*", metavar="PART", help="herd, surge, flood or limit; all when none is named")
-    options = parser.parse_args()
-    parts: dict[str, Callable[[argparse.Namespace], Figures]] = {"herd": herd, "surge": surge, "flood": flood, "limit": limit}
-    if unknown := [name for name in options.parts if name not in parts]:
-        parser.error(f"no part is called {unknown[0]}")
+PARTS: dict[str, Callable[[argparse.Namespace], Figures]] = {"herd": herd, "surge": surge, "flood": flood, "limit": limit}
+
+
+def parse(parser: Parser) -> argparse.Namespace:
+    return parser.flags(PARTS, consumers=5000, seconds=60)
+
+
+def main(flags: argparse.Namespace) -> int:
+    allow_many_files()
     ok = True
-    for name in options.parts or parts:
-        figures = parts[name](options)
+    for name in flags.parts:
+        figures = PARTS[name](flags)
         print(json.dumps({name: figures}), flush=True)
         ok = ok and figures["ok"]
-    sys.exit(0 if ok else 1)
-
-
-if __name__ == "__main__":
-    main()
+    return 0 if ok else 1

@@ -1,26 +1,51 @@
-#!/usr/bin/python3
-"""Measures how Baton scales with the work; run by scripts/bench_scale.sh, which explains the parts and flags."""
+"""Measures how Baton scales with the work.
+
+  scripts/dev bench scale [drain] [steady] [crowd] [elections] [grow] [--managers 1] [--centers 1|3] [--replicas 1|3] [FLAGS]
+
+It checks every task and prints lines of JSON.
+
+Without a part it runs all, in about half an hour. The part grow always has one copy.
+
+  drain    fills and drains backlogs: rates, and memory and disk per waiting task
+           --backlogs 100000,1000000,10000000  --runs 3
+  steady   an even load that passes snapshots and collection: p99.9, maximum, and every stall over 50 ms,
+           with the share of processor time that the host of a virtual machine withheld in that second.
+           A probe syncs a small file beside the daemons. A stall is `with` the `disk` if one such sync took half as long,
+           with the `machine` if the probe woke that late, and else with `nothing`, which points at Baton or at too high a rate
+           --seconds 600  --rate 50000
+  crowd    consumers wait, each on its own connection, and get four tasks each at 5,000 a second: latency, memory and
+           idle CPU. Unlike the library, they send no pings
+           --consumers 10000  --queues 1000  --idle-seconds 3
+  elections  three centers and three managers under full load: by how much the term rose, and how often a center
+           missed its leader
+           --seconds 600
+  grow     adds two centers to one with the largest of --backlogs waiting: the time until the second is `up`, and then
+           until the third votes. The third then leads while the backlog is drained
+
+The data is in TMPDIR. Exits 1 if a task was lost, doubled or corrupted, or one of the crowd got none.
+"""
 import argparse
 import json
-import resource
 import statistics
 import time
 from collections import Counter
 from collections.abc import Iterator
 
-from scripts.lib.demo_cluster import wait_until
-from bench.lib.command_line import chosen, count, run, seconds
+from bench.lib.baton import Baton
+from bench.lib.command_line import Parser, allow_many_files, count, seconds
 from bench.lib.disk_probe import DiskProbe
-from bench.lib.measure import FAULTS, PROGRAMS, Figures, backlog, connected_load, load
-from bench.peers.results import hardware, rounded
+from bench.lib.measure import FAULTS, Figures, backlog, connected_load, load
+from bench.lib.report import rounded, setting
 from bench.lib.server import BenchError
-from bench.lib.systems import Baton
+from tests.harness.paths import BIN
+from tests.harness.waiting import wait_until
 
 SLICE_SECONDS = 5  # of a long cycle; what has piled up is drained after each, so the disk does not fill
 
 
 def cluster(flags: argparse.Namespace, *manager_flags: str) -> Baton:
-    return Baton(PROGRAMS, max(flags.managers or 1, flags.replicas), flags=manager_flags, centers=flags.centers, replicas=flags.replicas)
+    return Baton(BIN, max(flags.managers or 1, flags.replicas), flags=manager_flags, replicas=flags.replicas,
+                 centers=3 if flags.centers == 3 else None)
 
 
 def drain(flags: argparse.Namespace) -> Iterator[Figures]:
@@ -72,10 +97,9 @@ def steady(flags: argparse.Namespace) -> Iterator[Figures]:
 
 
 def crowd(flags: argparse.Namespace) -> Iterator[Figures]:
-    files, allowed = flags.consumers * 5 // 4 + 100, resource.getrlimit(resource.RLIMIT_NOFILE)[1]
+    files, allowed = flags.consumers * 5 // 4 + 100, allow_many_files()
     if allowed < files:
         raise BenchError(f"{flags.consumers} consumers need about {files} open files, but `ulimit -Hn` allows {allowed}")
-    resource.setrlimit(resource.RLIMIT_NOFILE, (allowed, allowed))
     with cluster(flags, "--connections-max", str(flags.consumers + 10)) as server:
         load(server, "single", tasks=1)
         empty, began, connected = server.memory_bytes(), time.monotonic(), []
@@ -92,33 +116,45 @@ def crowd(flags: argparse.Namespace) -> Iterator[Figures]:
 
 
 def elections(flags: argparse.Namespace) -> Iterator[Figures]:
-    with Baton(PROGRAMS, max(flags.managers or 3, flags.replicas), centers=3, replicas=flags.replicas) as server:
-        term, said, ticks = server.status()["term"], len(server.output()), processor_ticks()
+    with Baton(BIN, max(flags.managers or 3, flags.replicas), centers=3, replicas=flags.replicas) as server:
+        term, missed, ticks = server.status()["term"], server.output().count(" no leader"), processor_ticks()
         runs: list[Figures] = []
         while sum(figures["seconds"] for figures in runs) < flags.seconds:
             runs.append(load(server, "cycle", window=256, seconds=min(flags.seconds, SLICE_SECONDS)))
         total = {key: sum(figures[key] for figures in runs) for key in ("tasks", "seconds", *FAULTS)}
-        yield {"elections": server.status()["term"] - term, "leader_missed": server.output()[said:].count(" no leader"), **total,
+        yield {"elections": server.status()["term"] - term, "leader_missed": server.output().count(" no leader") - missed, **total,
                "rate": total["tasks"] / total["seconds"], "confirm_max_ms": max(figures["confirm_max_ms"] for figures in runs),
                "stolen_percent": stolen_percent([ticks, processor_ticks()])}
 
 
+def add_center(server: Baton, name: str, must_vote: bool) -> float:
+    """Returns the seconds until the new center is `up` and has the entries so far."""
+    def has_joined() -> bool:
+        server.check()
+        row = server.cluster.group.members().get(name)
+        return bool(row and row["state"] == "up" and int(row["index"]) >= index and not (must_vote and row["role"] == "standby"))
+
+    center, index, began = server.cluster.new_center(name), server.status()["index"], time.monotonic()
+    server.baton("center", "add", name, center.address)
+    center.start()
+    if not wait_until(has_joined, 600):
+        raise BenchError(f"{name} has not joined after 600 s\n{center.last_words()}")
+    return time.monotonic() - began
+
+
 def grow(flags: argparse.Namespace) -> Iterator[Figures]:
-    with Baton(PROGRAMS, flags.managers or 1) as server:
+    with Baton(BIN, flags.managers or 1, centers=1) as server:
         with connected_load(server, "fill", queue="backlog", tasks=max(flags.backlogs)) as fill:
             # The center learns of the last tasks after their confirms.
             if not wait_until(lambda: server.status()["tasks_waiting"] == fill["tasks"]):
                 raise BenchError(f"{fill['tasks']} tasks were confirmed, but the center says {server.status()}")
         figures = {"tasks": fill["tasks"], **server.backlog_figures()}
-        for name, figure in zip(server.CENTERS[1:], ("second_center_seconds", "third_center_seconds")):
-            index, began = server.status()["index"], time.monotonic()
-            server.baton("center", "add", name, server.listening[name])
-            server.start_center(name)
-            server.await_up(name, voting=name == server.CENTERS[-1], index=index, seconds=600)
-            figures[figure] = time.monotonic() - began
+        for name, figure in (("c2", "second_center_seconds"), ("c3", "third_center_seconds")):
+            figures[figure] = add_center(server, name, must_vote=name == "c3")
         # Only a center that has got everything can hand it all out.
-        server.await_up(*server.CENTERS)
-        server.baton("center", "transfer", server.CENTERS[-1])
+        server.cluster.await_up()
+        server.cluster.group.await_voters(3)
+        server.baton("center", "transfer", "c3")
         with connected_load(server, "drain", queue="backlog", tasks=fill["tasks"]) as drained:
             yield figures | {"drain_rate": drained["rate"], **{fault: drained[fault] for fault in FAULTS}}
 
@@ -126,34 +162,26 @@ def grow(flags: argparse.Namespace) -> Iterator[Figures]:
 PARTS = {"drain": drain, "steady": steady, "crowd": crowd, "elections": elections, "grow": grow}
 
 
-def main() -> int:
-    parser = argparse.ArgumentParser("scripts/bench_scale.sh", usage=argparse.SUPPRESS, add_help=False)
-    parser.add_argument("parts", nargs="*")
+def parse(parser: Parser) -> argparse.Namespace:
     parser.add_argument("--backlogs", type=lambda text: list(map(count, text.split(","))), default=[10**5, 10**6, 10**7])
-    for name, default in (("managers", None), ("runs", 3), ("rate", 50_000), ("consumers", 10_000), ("queues", 1_000)):
-        parser.add_argument(f"--{name}", type=count, default=default)
     parser.add_argument("--centers", type=int, choices=(1, 3), default=1)
     parser.add_argument("--replicas", type=int, choices=(1, 3), default=1)
     parser.add_argument("--seconds", type=seconds, default=600)
     parser.add_argument("--idle-seconds", type=seconds, default=3)
-    parser.add_argument("--check", action="store_true")  # only checks the flags
-    flags = parser.parse_intermixed_args()
-    parts = chosen("part", ",".join(flags.parts) or None, PARTS)
+    flags = parser.flags(PARTS, managers=None, runs=3, rate=50_000, consumers=10_000, queues=1_000)
     if flags.queues > flags.consumers:
         parser.error(f"each of the {flags.queues} --queues needs one of the --consumers")
     if flags.managers and flags.managers > 4:
         parser.error("the load has clients for at most 4 --managers")
-    if flags.check:
-        return 0
-    print(json.dumps({"version": Baton(PROGRAMS).version(), "hardware": hardware()}, ensure_ascii=False), flush=True)
+    return flags
+
+
+def main(flags: argparse.Namespace) -> int:
+    print(json.dumps(setting(), ensure_ascii=False), flush=True)
     faults = 0
-    for part in parts:
+    for part in flags.parts:
         for figures in PARTS[part](flags):
             figures.pop("first_task_at", None)
             print(json.dumps({"part": part, **rounded(figures)}), flush=True)
             faults += sum(figures.get(fault, 0) for fault in (*FAULTS, "unserved"))
     return 1 if faults else 0
-
-
-if __name__ == "__main__":
-    run(main)

@@ -1,5 +1,26 @@
-#!/usr/bin/python3
-"""The measurements of scripts/bench_schedules.sh. Times are milliseconds since 1970."""
+"""Measures schedules, and prints lines of JSON.
+
+  scripts/dev bench schedules [PART...] [FLAGS]
+
+The part kills takes about three minutes, and the others together under two.
+
+Without a part it runs all. Lateness is the time from when a run is due until `baton consume` has printed it.
+
+  lateness  with one schedule that is due every second, and with many that are due in the same millisecond every 3 s.
+            There is one center and one manager
+            --due 10000  --seconds 12
+  failover  the lateness of the runs that are due in the 2 s after the leading center is killed, or a manager. The daemon
+            stays down until they have arrived. There are three centers, and three managers with three copies
+            --rounds 3 of each kind
+  kills     the runs that are doubled or lost in the same cluster, while 50 schedules are due about once a second.
+            Each kill hits the leading center, a manager, or both
+            --kills 100  --seed N
+  restart   from the start of a killed manager or center until it is ready, and until a run arrives that became due while
+            it was down. There is one center and one manager, without and with many other schedules
+            --schedules 100000
+
+The data is in TMPDIR. Exits 1 if a run was doubled, lost or early.
+"""
 import argparse
 import json
 import math
@@ -7,16 +28,16 @@ import queue
 import random
 import signal
 import subprocess
-import sys
 import threading
 import time
 from collections import defaultdict
 from collections.abc import Iterator
 from contextlib import ExitStack, closing, suppress
 from datetime import datetime
-from pathlib import Path
 
+from bench.lib.command_line import Parser
 from tests.harness.cluster import Cluster
+from tests.harness.processes import memory_of
 from tests.harness.rest import connect, failed_checks
 from tests.harness.waiting import PATIENCE
 from tests.harness.watched import Watched
@@ -32,6 +53,7 @@ SPREAD = {f"s{number}": 1000 + number for number in range(50)}
 
 
 def now() -> float:
+    """All times are milliseconds since 1970."""
     return time.time() * 1000
 
 
@@ -142,7 +164,9 @@ def kills(flags: argparse.Namespace) -> Iterator[Figures]:
             for victim in victims:
                 victim.kill()
             time.sleep(dice.uniform(0, 1))
-            Cluster.start(cluster)  # The next kill does not wait until each shard is back with its owner.
+            for victim in victims:
+                victim.start()
+            cluster.await_up()  # The next kill does not wait until each shard is back with its owner.
         # The runs of a schedule arrive in order, so a doubled run arrives before these last ones.
         yield {"kills": flags.kills, "seed": flags.seed, **consumer.figures(due_between(SPREAD, start, now() + 3000))}
 
@@ -165,29 +189,24 @@ def restart(flags: argparse.Namespace) -> Iterator[Figures]:
                     time.sleep(0.01)
                 ready = now()
                 consumer.await_runs({run})
-                status = Path(f"/proc/{daemon.process.pid}/status").read_text().split()
                 yield {"restarted": kind, "schedules": count, "ready_ms": round(ready - start),
-                       "run_ms": round(consumer.arrivals[run] - start), "memory_mib": int(status[status.index("RssAnon:") + 1]) // 1024}
+                       "run_ms": round(consumer.arrivals[run] - start), "memory_mib": memory_of(daemon.process.pid) >> 20}
                 consumer.expect_exit(128 + signal.SIGTERM)
                 consumer.terminate()
 
 
-def main() -> int:
-    parts = {part.__name__: part for part in (lateness, failover, kills, restart)}
-    parser = argparse.ArgumentParser("scripts/bench_schedules.sh")
-    parser.add_argument("parts", nargs="*", metavar="PART")
-    for name, default in dict(due=10_000, seconds=12, rounds=3, kills=100, schedules=100_000, seed=random.randrange(2**32)).items():
-        parser.add_argument(f"--{name}", type=int, default=default)
-    flags = parser.parse_intermixed_args()
-    if set(flags.parts) - set(parts):
-        parser.error(f"the parts are {', '.join(parts)}")
+PARTS = {part.__name__: part for part in (lateness, failover, kills, restart)}
+
+
+def parse(parser: Parser) -> argparse.Namespace:
+    parser.add_argument("--seed", type=int, default=random.randrange(2**32))
+    return parser.flags(PARTS, due=10_000, seconds=12, rounds=3, kills=100, schedules=100_000)
+
+
+def main(flags: argparse.Namespace) -> int:
     failed = False
-    for name in flags.parts or parts:
-        for figures in parts[name](flags):
+    for name in flags.parts:
+        for figures in PARTS[name](flags):
             print(json.dumps({"part": name, **figures}), flush=True)
             failed |= any(figures.get(fault) for fault in ("doubled", "lost", "early"))
     return int(failed)
-
-
-if __name__ == "__main__":
-    sys.exit(main())

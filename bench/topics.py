@@ -1,10 +1,32 @@
-#!/usr/bin/python3
-"""Measures topics; run by scripts/bench_topics.sh, which explains the parts and flags."""
+"""Measures topics.
+
+  scripts/dev bench topics [PART...] [--runs 5] [--seconds 1] [--replicas 1,3] [--no-nats] [FLAGS]
+
+It reads every event back, checks it, and prints lines of JSON with the medians of the runs.
+
+Without a part it runs all. There is one center, and a manager for each replica. Events have 256 bytes.
+
+  publish   four publishers with 256 events in flight each, in turns with NATS JetStream, which does not sync
+  replay    one reader after a restart, with the topic's files out of the page cache, and then a second time
+            --events 1000000
+  deliver   from a publish to its task's arrival, through a subscription: for a lone event, and at 2,000 a second
+  fan-out   tasks a second while events are published and acked, with 1 and 10 subscriptions
+            --tasks 200000 in all
+  ledger    the center's memory while one topic grows by events of 32 bytes. One run with one replica
+            --ledger-events 50000000
+  entities  the disk of an entity topic whose values are rewritten, each time in another order. One run with one replica
+            --entities 1000000  --rewrites 10  --idle-seconds 10
+  idle      processor, memory, disk and open files of the daemons without and with many topics of one event. With three
+            replicas it then kills the manager that leads most, and times a waiting `baton topic publish` for each topic
+            --topics 256  --idle-seconds 10
+
+The data is in TMPDIR. Exits 1 if an event was lost, doubled or corrupted. Installs the systems of the benchmark `peers` if
+it needs NATS and that is missing.
+"""
 import argparse
 import json
 import math
 import os
-import re
 import statistics
 import subprocess
 import threading
@@ -16,16 +38,20 @@ from contextlib import ExitStack, suppress
 from pathlib import Path
 from typing import Any
 
-from scripts.lib.demo_cluster import wait_until
-from bench.lib.command_line import chosen, count, run, seconds
-from bench.lib.measure import FAULTS, PROGRAMS, QUEUES, Figures, connected_load
-from bench.peers.results import hardware, rounded
+from bench.lib.baton import Baton
+from bench.lib.command_line import Parser, chosen, seconds
+from bench.lib.measure import FAULTS, QUEUES, Figures, connected_load
+from bench.lib.report import rounded, setting
 from bench.lib.server import BenchError, Server
-from bench.lib.systems import Baton, Nats
+from bench.lib.systems import Nats
+from tests.harness.daemon import Daemon
+from tests.harness.paths import BIN
+from tests.harness.processes import memory_of
+from tests.harness.waiting import wait_until
 
 
 def cluster(replicas: int) -> Baton:
-    return Baton(PROGRAMS, replicas, replicas=replicas)
+    return Baton(BIN, replicas, replicas=replicas)
 
 
 def checked(server: Server, adapter: str, kind: str, topic: str, window: int = 256, **flags: Any) -> Figures:
@@ -44,14 +70,10 @@ def medians(runs: list[Figures], *keys: str) -> Figures:
     return {key: statistics.median(figures[key] for figures in runs) for key in keys} | {"runs": [figures[keys[0]] for figures in runs]}
 
 
-def rows(server: Baton, *words: str) -> list[Figures]:
-    return list(map(json.loads, server.baton(*words, "-o", "jsonl").splitlines()))
-
-
 def await_topics(server: Baton) -> None:
     def all_ok() -> bool:
         server.check()
-        return all(row["state"] == "ok" and row["leader"] for row in rows(server, "shard", "ls"))
+        return all(row["state"] == "ok" and row["leader"] for row in server.cluster.rows("shard", "ls"))
 
     if not wait_until(all_ok, 120):
         raise BenchError(f"not all shards are ok after 120 s\n{server.output()[-1000:]}")
@@ -148,9 +170,8 @@ def fan_out(flags: argparse.Namespace) -> Iterator[Figures]:
                 yield {"replicas": replicas, "subscriptions": subscriptions, **medians(runs, "rate")}
 
 
-def resident_mb(server: Baton, name: str) -> float:
-    status = Path(f"/proc/{server.daemons[name].pid}/status").read_text()
-    return 1024 * int(re.findall(r"RssAnon:\s*(\d+)", status)[0]) / 1e6
+def resident_mb(daemon: Daemon) -> float:
+    return memory_of(daemon.process.pid) / 1e6
 
 
 def ledger(flags: argparse.Namespace) -> Iterator[Figures]:
@@ -160,7 +181,7 @@ def ledger(flags: argparse.Namespace) -> Iterator[Figures]:
         def sample(events: int) -> None:
             status = server.status()
             samples.append({"events": events, "ledger_bytes": status["memory_bytes"], "ledger_entries": status["index"],
-                            "center_mb": resident_mb(server, "center"), "manager_mb": resident_mb(server, "m0"),
+                            "center_mb": resident_mb(server.cluster.center), "manager_mb": resident_mb(server.cluster.managers[0]),
                             "disk_mb": server.disk_bytes() / 1e6})
 
         checked(server, "topic", "fill", topic, tasks=flags.ledger_events, bytes=32, window=1024,
@@ -185,7 +206,7 @@ def entities(flags: argparse.Namespace) -> Iterator[Figures]:
             # Only the last values have the size that the reader expects, so that it takes an older one for corrupted.
             figures = checked(server, "topic", "fill", topic, tasks=flags.entities, entities=flags.entities, stride=stride,
                               bytes=256 if rewrite == flags.rewrites else 255)
-            yield {"rewrite": rewrite, "disk_mb": server.disk_bytes() / 1e6, "manager_mb": resident_mb(server, "m0"),
+            yield {"rewrite": rewrite, "disk_mb": server.disk_bytes() / 1e6, "manager_mb": resident_mb(server.cluster.managers[0]),
                    **{key: figures[key] for key in ("rate", "confirm_max_ms", "server_cpu_us")}}
         await_steady(server.disk_bytes, flags.idle_seconds)
         yield {"entities": flags.entities, "values_mb": flags.entities * 256 / 1e6, "disk_mb_at_rest": server.disk_bytes() / 1e6,
@@ -199,14 +220,14 @@ def at_rest(server: Baton, span: float) -> Figures:
     time.sleep(span)
     return {"cpu_percent": 100 * (server.cpu_seconds() - cpu) / span, "memory_mb": server.memory_bytes() / 1e6,
             "disk_mb": server.disk_bytes() / 1e6,
-            "open_files_of_a_manager": max(len(os.listdir(f"/proc/{server.daemons[name].pid}/fd")) for name in server.managers)}
+            "open_files_of_a_manager": max(len(os.listdir(f"/proc/{one.process.pid}/fd")) for one in server.cluster.managers)}
 
 
 def fail_over(server: Baton, topics: list[str], turn: int) -> Figures:
     """Publishes one event to each topic before the kill, and one after it."""
-    victim, leads = Counter(row["leader"] for row in rows(server, "topic", "ls")).most_common(1)[0]
+    victim, leads = Counter(row["leader"] for row in server.cluster.rows("topic", "ls")).most_common(1)[0]
     with ExitStack() as stack:
-        publishers = [stack.enter_context(subprocess.Popen([PROGRAMS / "baton", "topic", "publish", topic, "--manager", server.address],
+        publishers = [stack.enter_context(subprocess.Popen([BIN / "baton", "topic", "publish", topic, "--manager", server.address],
                                                            stdin=subprocess.PIPE, stdout=subprocess.PIPE, bufsize=0)) for topic in topics]
 
         def publish_to_all(offset: int) -> None:
@@ -218,10 +239,10 @@ def fail_over(server: Baton, topics: list[str], turn: int) -> Figures:
 
         publish_to_all(2 * turn + 2)
         began = time.monotonic()
-        server.kill(victim)
+        server.cluster.named(victim).kill()
         publish_to_all(2 * turn + 3)
         took = time.monotonic() - began
-    server.start_manager(victim)
+    server.cluster.named(victim).launch()
     await_topics(server)
     return {"fail_over_seconds": took, "leads_lost": leads}
 
@@ -239,7 +260,7 @@ def idle(flags: argparse.Namespace) -> Iterator[Figures]:
             figures = at_rest(server, flags.idle_seconds)
             runs = [fail_over(server, topics, turn) for turn in range(flags.runs if replicas > 1 else 0)]
             for topic in topics:
-                events = [row["payload"] for row in rows(server, "topic", "read", topic)]
+                events = [row["payload"] for row in server.cluster.rows("topic", "read", topic)]
                 if events != [str(offset) for offset in range(1, 2 * len(runs) + 2)]:
                     raise BenchError(f"topic {topic} has the events {events}")
             yield {"replicas": replicas, "topics": flags.topics, **figures, **(medians(runs, *runs[0]) if runs else {})}
@@ -248,28 +269,17 @@ def idle(flags: argparse.Namespace) -> Iterator[Figures]:
 PARTS = {"publish": publish, "replay": replay, "deliver": deliver, "fan-out": fan_out, "ledger": ledger, "entities": entities, "idle": idle}
 
 
-def main() -> int:
-    parser = argparse.ArgumentParser("scripts/bench_topics.sh", usage=argparse.SUPPRESS, add_help=False)
-    parser.add_argument("parts", nargs="*")
-    for name, default in (("runs", 5), ("events", 10**6), ("tasks", 200_000), ("ledger-events", 50 * 10**6), ("entities", 10**6),
-                          ("rewrites", 10), ("topics", 256)):
-        parser.add_argument(f"--{name}", type=count, default=default)
+def parse(parser: Parser) -> argparse.Namespace:
     parser.add_argument("--replicas", type=lambda text: list(map(int, chosen("number of replicas", text, "13"))), default=[1, 3])
     parser.add_argument("--seconds", type=seconds, default=1)
     parser.add_argument("--idle-seconds", type=seconds, default=10)
     parser.add_argument("--no-nats", action="store_true")
-    parser.add_argument("--check", action="store_true")  # only checks the flags, and prints the peer's program if it is needed
-    flags = parser.parse_intermixed_args()
-    parts = chosen("part", ",".join(flags.parts) or None, PARTS)
-    if flags.check:
-        print(Nats.package if "publish" in parts and not flags.no_nats else "")
-        return 0
-    print(json.dumps({"version": Baton(PROGRAMS).version(), "hardware": hardware()}, ensure_ascii=False), flush=True)
-    for part in parts:
+    return parser.flags(PARTS, runs=5, events=10**6, tasks=200_000, ledger_events=50 * 10**6, entities=10**6, rewrites=10, topics=256)
+
+
+def main(flags: argparse.Namespace) -> int:
+    print(json.dumps(setting(), ensure_ascii=False), flush=True)
+    for part in flags.parts:
         for figures in PARTS[part](flags):
             print(json.dumps({"part": part, **rounded(figures)}), flush=True)
     return 0
-
-
-if __name__ == "__main__":
-    run(main)

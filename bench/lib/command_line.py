@@ -1,12 +1,15 @@
 """Types of flags, and the frame that turns errors and signals into an orderly end."""
 import os
+import resource
 import signal
 import sys
-from argparse import ArgumentTypeError
+from argparse import ArgumentParser, ArgumentTypeError, Namespace
 from collections.abc import Callable, Iterable
 from contextlib import suppress
+from pathlib import Path
 
-from bench.lib.server import BenchError, family_of
+from bench.lib.server import BenchError
+from tests.harness.processes import family_of
 
 
 def count(text: str) -> int:
@@ -30,6 +33,13 @@ def milliseconds(text: str) -> float:
     raise ArgumentTypeError(f"must be a number of milliseconds from 0 to 50, not {text!r}")
 
 
+def program_folder(text: str) -> Path:
+    folder = Path(text).expanduser().resolve()
+    if not (folder / "baton-manager").is_file():
+        raise ArgumentTypeError(f"there is no baton-manager in {text!r}")
+    return folder
+
+
 def chosen(what: str, text: str | None, names: Iterable[str]) -> list[str]:
     """The names in a list with commas, or all of them. `paced` stands for every `paced-…` unless it is a name itself."""
     names = list(names)
@@ -42,6 +52,36 @@ def chosen(what: str, text: str | None, names: Iterable[str]) -> list[str]:
     return [name for name in names if name in found]
 
 
+class Parser(ArgumentParser):
+    """Parses the arguments after a benchmark's name. The help is that benchmark's docstring."""
+
+    def __init__(self, name: str, arguments: list[str]) -> None:
+        super().__init__(f"scripts/dev bench {name}", usage="%(prog)s --help", add_help=False)
+        self.arguments = arguments
+
+    def add_positional_counts(self, **defaults: int) -> None:
+        for name, default in defaults.items():
+            self.add_argument(name, type=count, nargs="?", default=default, metavar=name.upper())
+
+    def flags(self, parts: Iterable[str] = (), **counts: int | None) -> Namespace:
+        """Adds a flag for each of `counts` with that default, and parses. The result's `parts` are those that were named, or all."""
+        for name, default in counts.items():
+            self.add_argument("--" + name.replace("_", "-"), type=count, default=default)
+        if parts:
+            self.add_argument("parts", nargs="*")
+        flags = self.parse_intermixed_args(self.arguments)
+        if parts:
+            flags.parts = chosen("part", ",".join(flags.parts) or None, parts)
+        return flags
+
+
+def allow_many_files() -> int:
+    """Raises the limit of open files as far as possible, also for new processes, and returns it."""
+    allowed = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
+    resource.setrlimit(resource.RLIMIT_NOFILE, (allowed, allowed))
+    return allowed
+
+
 def end_strays() -> None:
     """A signal that arrives inside Popen() leaves a process that nobody has a handle of."""
     for pid in family_of(os.getpid())[1:]:
@@ -50,7 +90,7 @@ def end_strays() -> None:
             os.waitpid(pid, 0)
 
 
-def run(main: Callable[[], int]) -> None:
+def run(main: Callable[[], int | None]) -> None:
     for number in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP):
         if signal.getsignal(number) != signal.SIG_IGN:
             signal.signal(number, signal.default_int_handler)

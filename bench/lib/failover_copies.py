@@ -1,7 +1,5 @@
-"""The figures of scripts/failover.sh for three copies. baton_load does not fail over, so its clients are `baton` and HTTP."""
+"""The figures of scripts/dev bench failover for three copies. baton_load does not fail over, so its clients are `baton` and HTTP."""
 import argparse
-import http.client
-import json
 import statistics
 import subprocess
 import sys
@@ -9,17 +7,19 @@ import threading
 import time
 from collections import Counter
 from collections.abc import Iterator
-from contextlib import closing, contextmanager, suppress
+from contextlib import contextmanager, suppress
 from pathlib import Path
-from typing import Any
 
-from scripts.lib.demo_cluster import wait_until
+from bench.lib.baton import Baton, kill_together
 from bench.lib.measure import FAULTS, QUEUES, Figures, connected_load
 from bench.lib.server import BenchError
-from bench.lib.systems import Baton
+from tests.harness.daemon import Daemon
+from tests.harness.rest import post
+from tests.harness.waiting import wait_until
 
 KINDS = ("manager", "machine", "catch-up", "restart")
 FILL_BYTES = 4000
+RECOVERY_SECONDS_MAX = 300
 
 
 def summary(gaps: list[float]) -> Figures:
@@ -32,19 +32,10 @@ def p99_ms(waits: list[float]) -> float:
 
 def settled(server: Baton, totals: Counter[str]) -> Counter[str]:
     """A task that came back after its run had ended still waits, so it counts as doubled."""
-    server.await_up(*server.centers)
+    server.cluster.await_up(*server.cluster.centers)
     status = server.status()
     surplus = status["completions"] + status["tasks_waiting"] + status["tasks_claimed"] - totals["tasks"]
     return totals | Counter(duplicated=surplus, lost=-surplus)
-
-
-def post(address: str, path: str) -> Any:
-    with closing(http.client.HTTPConnection(address, timeout=60)) as connection:
-        connection.request("POST", f"/api/v1{path}")
-        response = connection.getresponse()
-        if response.status != 200:
-            raise BenchError(f"{path}: {response.status} {response.read().decode()}")
-        return json.load(response)
 
 
 class Producer:
@@ -122,10 +113,9 @@ class Copies:
 
     def strike(self, turn: int, with_center: bool) -> tuple[float, float]:
         server = self.server
-        victim, *others = server.managers[turn % 3:] + server.managers[:turn % 3]
-        leader = server.await_up(*server.centers)
-        door = next(row["page"] for row in map(json.loads, server.baton("manager", "ls", "-o", "jsonl").splitlines())
-                    if row["name"] == others[0])
+        victim, *others = server.cluster.managers[turn % 3:] + server.cluster.managers[:turn % 3]
+        leader = server.leader()
+        door = others[0].http
         dead = [victim, leader] if with_center else [victim]
         server.aim_at(victim, *others)
         server.baton("produce", "-q", "waiting", stdin="x")
@@ -133,33 +123,31 @@ class Copies:
         with self.producing() as producer:
             steady = producer.await_confirms(0.3)
             struck = time.monotonic()
-            server.kill(*dead)
-            claims = post(door, "/queues/waiting/claims?wait=30")["claims"]
+            kill_together(*dead)
+            claims = post(door, "/queues/waiting/claims?wait=30", {})["claims"]
             until_run = time.monotonic() - struck
             self.own.update(lost=1 - len(claims))
             for claim in claims:
-                post(door, f"/tasks/{claim['taskId']}/claims/{claim['token']}/complete")
+                post(door, f"/tasks/{claim['taskId']}/claims/{claim['token']}/complete", {})
             producer.await_confirms(0.1)
         gap = max(producer.waits[steady:])
-        print(f"kill of {' and '.join(dead)}: producers {gap:.3f} s, tasks {until_run:.3f} s", file=sys.stderr)
-        if with_center:
-            server.start_center(leader)
-        server.start_manager(victim)
-        server.await_shards()
+        print(f"kill of {' and '.join(one.name for one in dead)}: producers {gap:.3f} s, tasks {until_run:.3f} s", file=sys.stderr)
+        server.cluster.start()
         return gap, until_run
 
-    def take_away(self) -> str:
+    def take_away(self) -> Daemon:
         """Kills the last manager, and waits until all know."""
-        *others, away = self.server.managers
+        *others, away = self.server.cluster.managers
         self.server.aim_at(*others)
-        self.server.kill(away)
-        self.server.await_shards(lambda row: row["state"] == "degraded")
+        away.kill()
+        self.server.cluster.shards.await_rows(lambda shards: all(row["leader"] and row["state"] == "degraded" for row in shards.values()),
+                                              "all are degraded", RECOVERY_SECONDS_MAX)
         return away
 
-    def bring_back(self, manager: str) -> float:
+    def bring_back(self, manager: Daemon) -> float:
         began = time.monotonic()
-        self.server.start_manager(manager)
-        self.server.await_shards()
+        manager.launch()
+        self.server.cluster.shards.await_ok(RECOVERY_SECONDS_MAX)
         return time.monotonic() - began
 
     def fill(self, tasks: int, size: int) -> None:
@@ -179,6 +167,7 @@ class Copies:
     def restart(self) -> Figures:
         self.fill(self.flags.backlog, 256)
         one = self.bring_back(self.take_away())
+        self.server.aim_at(*self.server.cluster.managers)
         self.server.crash()
         launched = time.monotonic()
         self.server.launch()

@@ -6,8 +6,9 @@ from pathlib import Path
 from typing import NamedTuple
 
 from bench.lib.server import HOST, BenchError, Server
+from tests.harness.paths import ROOT
 
-SOURCES = Path(__file__).resolve().parents[3] / "bench/preload"
+SOURCES = ROOT / "bench/preload"
 
 
 def compiled(name: str, folder: Path, *flags: str) -> Path:
@@ -25,28 +26,29 @@ def preloading(name: str, folder: Path) -> dict[str, str]:
     return {"LD_PRELOAD": compiled(name, folder, "-shared", "-fPIC").name, "LD_LIBRARY_PATH": str(folder)}
 
 
-class Machines(NamedTuple):
+class Delays(NamedTuple):
     sync_ms: float = 1
     round_trip_ms: float = 0.5
 
     def __str__(self) -> str:
         return f"3 emulated machines, sync {self.sync_ms:g} ms, round trip {self.round_trip_ms:g} ms"
 
-    def connect(self, server: Server, ports: list[list[int]]) -> list[dict[str, str]]:
-        """Starts the network between machines that will listen on these ports. Returns the variables for the processes of each."""
-        with ExitStack() as stack:
-            for port in server.ports:  # Keeps the relay from getting one of them.
-                stack.enter_context(socket.create_server((HOST, port)))
-            listeners = {port: stack.enter_context(socket.create_server((HOST, 0))) for own in ports for port in own}
-            detours = {port: listener.getsockname()[1] for port, listener in listeners.items()}
-            server.relay = server.spawn(compiled("delay_relay", server.folder), round(self.round_trip_ms * 1e6 / 2),
-                                        *(word for port, listener in listeners.items() for word in (listener.fileno(), port)),
-                                        pass_fds=[listener.fileno() for listener in listeners.values()]).pid
-        common = preloading("own_machine", server.folder) | {"MACHINE_SYNC_NS": str(round(self.sync_ms * 1e6))}
-        variables = []
-        for number, own in enumerate(ports):
-            disk = server.folder / f"disk{number}"
-            disk.write_bytes(bytes(8))
-            remote = "".join(f" {port}:{detour}" for port, detour in detours.items() if port not in own)
-            variables.append(common | {"MACHINE_DISK": str(disk), "MACHINE_DETOURS": remote})
-        return variables
+
+def emulate_machines(delays: Delays, server: Server, ports: list[list[int]]) -> list[dict[str, str]]:
+    """Starts the network between machines that will listen on these ports. Returns the variables for the processes of each."""
+    with ExitStack() as stack:
+        for port in server.ports:  # Keeps the relay from getting one of them.
+            stack.enter_context(socket.create_server((HOST, port)))
+        listeners = {port: stack.enter_context(socket.create_server((HOST, 0))) for own in ports for port in own}
+        detours = {port: listener.getsockname()[1] for port, listener in listeners.items()}
+        server.relay = server.spawn(compiled("delay_relay", server.folder), round(delays.round_trip_ms * 1e6 / 2),
+                                    *(word for port, listener in listeners.items() for word in (listener.fileno(), port)),
+                                    pass_fds=[listener.fileno() for listener in listeners.values()]).pid
+    common = preloading("own_machine", server.folder) | {"MACHINE_SYNC_NS": str(round(delays.sync_ms * 1e6))}
+    variables = []
+    for number, own in enumerate(ports):
+        disk = server.folder / f"disk{number}"
+        disk.write_bytes(bytes(8))
+        remote = "".join(f" {port}:{detour}" for port, detour in detours.items() if port not in own)
+        variables.append(common | {"MACHINE_DISK": str(disk), "MACHINE_DETOURS": remote})
+    return variables

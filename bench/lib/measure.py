@@ -11,10 +11,10 @@ from pathlib import Path
 from typing import Any
 
 from bench.lib.server import BenchError, Server
+from tests.harness.paths import BIN
 
 Figures = dict[str, Any]
-PROGRAMS = Path(os.environ.get("BATON_BIN", "build/release/bin")).resolve()
-LOAD = Path(os.environ.get("BATON_LOAD") or PROGRAMS / "baton_load")
+LOAD = Path(os.environ.get("BATON_LOAD") or BIN / "baton_load")
 FAULTS = ("lost", "duplicated", "corrupted")
 QUEUES = (f"q{number}" for number in itertools.count())
 

@@ -1,6 +1,5 @@
 """A server under test: its processes, its temporary folder, and what they use."""
 import os
-import re
 import shutil
 import signal
 import socket
@@ -11,7 +10,9 @@ from contextlib import ExitStack, suppress
 from pathlib import Path
 from typing import Any, Self
 
-from scripts.lib.demo_cluster import birth_of, uninterrupted, wait_until
+from tests.harness.processes import birth_of, cpu_seconds_of, family_of, memory_of, uninterrupted
+from tests.harness.waiting import wait_until
+
 
 HOST = "127.0.0.1"
 
@@ -24,26 +25,6 @@ def free_ports(count: int) -> list[int]:
     with ExitStack() as stack:
         ports = [stack.enter_context(socket.create_server((HOST, 0))).getsockname()[1] for _ in range(count)]
     return ports
-
-
-def family_of(pid: int) -> list[int]:
-    """The process and its descendants."""
-    family = [pid]
-    with suppress(OSError):
-        for thread in os.listdir(f"/proc/{pid}/task"):
-            for child in Path(f"/proc/{pid}/task/{thread}/children").read_text().split():
-                family += family_of(int(child))
-    return family
-
-
-def cpu_seconds_of(pid: int) -> float:
-    """Includes children that have ended."""
-    try:
-        fields = Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split()
-        own = time.clock_gettime(~pid << 3 | 2)  # what clock_getcpuclockid() returns; finer than the ticks of /proc
-    except OSError:
-        return 0
-    return own + (int(fields[13]) + int(fields[14])) / os.sysconf("SC_CLK_TCK")
 
 
 class Server:
@@ -64,6 +45,7 @@ class Server:
         self.ports = free_ports(7)
         self.address = f"{HOST}:{self.ports[0]}"
         self.folder = Path(tempfile.mkdtemp(prefix="baton-bench-"))
+        self.cleanup = ExitStack()
         try:
             self.prepare()
             self.launch()
@@ -75,6 +57,7 @@ class Server:
     def __exit__(self, *_: object) -> None:
         with uninterrupted():
             self.crash()
+            self.cleanup.close()
             shutil.rmtree(self.folder, ignore_errors=True)
 
     def prepare(self) -> None:
@@ -97,18 +80,25 @@ class Server:
     def version(self) -> str:
         return subprocess.run(["dpkg-query", "-W", "-f", "${Version}", self.package], capture_output=True, text=True, check=False).stdout
 
-    def spawn(self, *command: object, variables: dict[str, str] | None = None, **options: Any) -> subprocess.Popen[bytes]:
+    def popen(self, variables: dict[str, str] | None = None) -> dict[str, Any]:
+        """The arguments of Popen that keep the user's environment and Ctrl-C away from a process."""
         environment = {"PATH": "/usr/sbin:/usr/bin:/bin", "LC_ALL": "C.UTF-8", "HOME": str(self.folder), **(variables or {})}
+        return {"cwd": self.folder, "env": environment, "start_new_session": True}
+
+    def spawn(self, *command: object, variables: dict[str, str] | None = None, **options: Any) -> subprocess.Popen[bytes]:
         with open(self.folder / "output", "ab") as log, uninterrupted():
             self.processes.append(subprocess.Popen(list(map(str, command)), stdin=subprocess.DEVNULL, stdout=log, stderr=log,
-                                                   cwd=self.folder, env=environment, start_new_session=True, **options))
+                                                   **self.popen(variables), **options))
         return self.processes[-1]
 
     def output(self) -> str:
         return (self.folder / "output").read_text(errors="replace")
 
+    def running(self) -> list[subprocess.Popen[bytes]]:
+        return [process for process in self.processes if process.poll() is None]
+
     def pids(self) -> list[int]:
-        return [pid for process in self.processes if process.poll() is None for pid in family_of(process.pid)]
+        return [pid for process in self.running() for pid in family_of(process.pid)]
 
     def crash(self) -> None:
         """Ends all processes without letting them save anything."""
@@ -130,8 +120,7 @@ class Server:
 
     def memory_bytes(self) -> int:
         """Resident memory without files and shared buffers. A forked child would count the same pages again."""
-        status = "".join(Path(f"/proc/{process.pid}/status").read_text() for process in self.processes if process.poll() is None)
-        return 1024 * sum(map(int, re.findall(r"RssAnon:\s*(\d+)", status)))
+        return sum(memory_of(process.pid) for process in self.running())
 
     def disk_bytes(self) -> int:
         total = 0

@@ -1,4 +1,4 @@
-"""The part `stalls` of scripts/bench_http.sh: the costliest requests within the limits, alone and 24 at once.
+"""The part `stalls` of scripts/dev bench http: the costliest requests within the limits, alone and 24 at once.
 
 The stall is the longest time that the manager takes meanwhile to answer the end of a connection at its other port.
 """
@@ -81,10 +81,10 @@ def longest_stall(address: str, over: threading.Event) -> float:
 
 
 def stalls(_seconds: int) -> Iterator[tuple[str, float]]:
-    with Cluster(managers=1, http=True) as trio, ThreadPoolExecutor(25) as pool:
-        await_ready(*trio.daemons())
-        manager = trio.managers[0]
-        since = trio.rows("manager", "ls")[0]["since"]
+    with Cluster(managers=1, http=True) as cluster, ThreadPoolExecutor(25) as pool:
+        await_ready(*cluster.daemons())
+        manager = cluster.managers[0]
+        since = cluster.rows("manager", "ls")[0]["since"]
         for name, data in costly_requests(manager.http):
             for callers in (1, 24):
                 over = threading.Event()
@@ -94,4 +94,4 @@ def stalls(_seconds: int) -> Iterator[tuple[str, float]]:
                 finally:
                     over.set()
                 yield f"{callers} x {name}: ms", 1000 * stall.result()
-        assert trio.rows("manager", "ls")[0]["since"] == since, "the manager was declared offline"
+        assert cluster.rows("manager", "ls")[0]["since"] == since, "the manager was declared offline"

@@ -1,165 +1,18 @@
 """How each system is set up. Settings are the defaults, except for addresses, size limits, syncing and what `usage` says."""
-import json
 import os
 import pwd
-import re
 import secrets
 import signal
 import socket
 import subprocess
-from collections.abc import Callable
 from contextlib import suppress
 from pathlib import Path
 from typing import Any
 
-from scripts.lib.demo_cluster import wait_until
-from scripts.lib.main_job import REPORT
-from bench.lib.machines import Machines
+from bench.lib.baton import Baton
+from bench.lib.machines import Delays, emulate_machines
 from bench.lib.server import HOST, BenchError, Server
-
-
-class Baton(Server):
-    """The managers m0, m1, … and up to three centers. The first has the name that a center has by default."""
-
-    adapter = "baton"
-    confirmed = "synced; so are each delivery and each ack"
-    usage = "the wire protocol, with deduplication; each ack asks for the next task"
-    CENTERS = ("center", "center2", "center3")
-    scratch = ("ballast",)
-
-    def __init__(self, programs: Path, managers: int = 1, name: str = "Baton", flags: tuple[str, ...] = (), centers: int = 1,
-                 replicas: int = 1) -> None:
-        self.programs = programs
-        self.managers = [f"m{number}" for number in range(managers)]
-        self.replicas = replicas
-        self.centers = self.CENTERS[:centers]
-        self.flags = flags
-        self.title = name if managers == 1 else f"{name}, {managers} managers"
-        if centers > 1:
-            self.title += f", {centers} centers"
-            self.confirmed = "synced; each delivery and each ack is synced on a majority of the centers"
-        if replicas > 1:
-            self.title = f"{name}, {centers} centers, {replicas} copies"
-            self.confirmed = f"synced on two of {managers} managers; each delivery and each ack is synced on a majority of the centers"
-
-    def version(self) -> str:
-        return subprocess.check_output([self.programs / "baton-manager", "--version"], text=True).partition(" ")[2].strip()
-
-    def baton(self, *words: str, stdin: str = "") -> str:
-        done = subprocess.run([self.programs / "baton", *words, "--manager", self.address], input=stdin, capture_output=True, text=True,
-                              check=False)
-        if done.returncode:
-            raise BenchError(f"baton {' '.join(words)}: {done.stderr}\n{self.output()[-1000:]}")
-        return done.stdout
-
-    def status(self) -> dict[str, Any]:
-        return json.loads(self.baton("center", "status", "-o", "jsonl"))
-
-    def await_up(self, *centers: str, voting: bool = True, index: int = 0, seconds: float = 60) -> str:
-        """Waits until these centers are `up` and have reached `index`. Returns the leader's name."""
-        rows: list[dict[str, Any]] = []
-
-        def all_up() -> bool:
-            self.check()
-            with suppress(BenchError):  # there is no leader yet
-                rows[:] = map(json.loads, self.baton("center", "ls", "-o", "jsonl").splitlines())
-            return set(centers) <= {row["name"] for row in rows
-                                    if row["state"] == "up" and row["index"] >= index and not (voting and row["role"] == "standby")}
-
-        if not wait_until(all_up, seconds):
-            raise BenchError(f"the centers are not up after {seconds} s: {rows}\n{self.output()[-1000:]}")
-        return next(row["name"] for row in rows if row["role"] == "leader")
-
-    def await_shards(
-            self, condition: Callable[[dict[str, Any]], object] = lambda row: row["state"] == "ok" and not row.get("moving_from")) -> None:
-        """Waits until every manager owns a shard that has a leader and meets the condition. An `ok` one must be led by its owner."""
-        rows: list[dict[str, Any]] = []
-
-        def all_there() -> bool:
-            self.check()
-            with suppress(BenchError):  # there is no leader yet
-                rows[:] = map(json.loads, self.baton("shard", "ls", "-o", "jsonl").splitlines())
-            return set(self.managers) == {row["owner"] for row in rows if row["leader"] and condition(row)
-                                          and (row["state"] != "ok" or row["leader"] == row["owner"])}
-
-        if not wait_until(all_there, 300):
-            raise BenchError(f"the shards are not as expected after 300 s: {rows}\n{self.output()[-1000:]}")
-
-    def aim_at(self, *managers: str) -> None:
-        """Later clients use these managers, in this order."""
-        self.address = ",".join(self.listening[name] for name in managers)
-
-    def backlog_figures(self) -> dict[str, float]:
-        return {"ledger_mb": int(self.status()["memory_bytes"]) / 1e6}
-
-    def prepare(self) -> None:
-        (self.folder / "output").touch()
-        self.daemons: dict[str, subprocess.Popen[bytes]] = {}
-        self.variables: dict[str, dict[str, str]] = {}  # of each daemon
-        self.listening = {name: f"{HOST}:{port}" for name, port in zip(self.CENTERS, self.ports)}
-
-    def launch(self) -> None:
-        first = not self.daemons
-        for name in self.centers:
-            self.start_center(name, alone=len(self.centers) == 1)
-        for name in self.managers:
-            self.start_manager(name)
-        self.aim_at(*self.managers)
-        if first and len(self.centers) > 1:
-            self.await_up(*self.centers)
-        if first and self.replicas > 1:
-            self.await_shards()
-
-    def check(self) -> None:
-        report = REPORT.search(self.output())
-        if report or any(process.poll() is not None for process in self.processes):
-            raise BenchError(f"a daemon has failed\n{self.output()[report.start() if report else -1000:][:2000]}")
-
-    def start_center(self, name: str, alone: bool = False) -> None:
-        """A center that is alone gets only flags that every release knows."""
-        peers = ",".join(f"{peer}={self.listening[peer]}" for peer in self.CENTERS)
-        self.start_daemon(name, "baton-center", *(() if alone else ("--name", name, "--peers", peers)),
-                          *([f"--replicas={self.replicas}"] if self.replicas > 1 else []))
-
-    def start_manager(self, name: str) -> None:
-        centers = ",".join(self.listening[center] for center in self.centers)
-        self.start_daemon(name, "baton-manager", "--name", name, "--center", centers, *self.flags)
-
-    def start_daemon(self, name: str, program: str, *flags: str) -> None:
-        """Waits only at the first start, until it listens."""
-        first, said = name not in self.daemons, len(self.output())
-        self.daemons[name] = process = self.spawn(self.programs / program, "--data", name, "--disk-free-min", "64MiB", *flags,
-                                                  "--listen", self.listening.get(name, f"{HOST}:0"), variables=self.variables.get(name))
-
-        def listens() -> bool:
-            if found := re.search(r" listening address=(\S+)\s", self.output()[said:]):
-                self.listening[name] = found[1]
-            return bool(found)
-
-        if first and not (wait_until(lambda: listens() or process.poll() is not None) and listens()):
-            raise BenchError(f"{program} did not start:\n{self.output()[-1000:]}")
-
-    def kill(self, *names: str) -> None:
-        for name in names:
-            self.daemons[name].kill()
-        for name in names:
-            self.daemons[name].wait()
-            self.processes.remove(self.daemons[name])
-
-
-class BatonOnMachines(Baton):
-    """Each machine has a center and a manager."""
-
-    def __init__(self, programs: Path, name: str, machines: Machines) -> None:
-        super().__init__(programs, 3, name, centers=3, replicas=3)
-        self.machines = machines
-        self.title = f"{name}, {machines}"
-
-    def launch(self) -> None:
-        names = (*self.centers, *self.managers)
-        self.listening = {name: f"{HOST}:{port}" for name, port in zip(names, self.ports)}
-        self.variables = dict(zip(names, 2 * self.machines.connect(self, [self.ports[number:6:3] for number in range(3)])))
-        super().launch()
+from tests.harness.waiting import wait_until
 
 
 class Redis(Server):
@@ -214,8 +67,8 @@ class RabbitMq(Server):
     confirmed = "synced, or already acked: a task may be delivered before its sync; acks are not answered"
     usage = "persistent messages, publisher confirms, prefetch, one ack for many"
 
-    def __init__(self, kind: str, nodes: int = 1, plugins: tuple[str, ...] = ()) -> None:
-        self.plugins = plugins
+    def __init__(self, kind: str, nodes: int = 1, plugins: tuple[str, ...] = (), delays: Delays | None = None) -> None:
+        self.plugins, self.delays = plugins, delays
         self.variables: list[dict[str, str]] = [{}] * nodes
         self.adapter = f"rabbitmq-{kind}"
         self.title = f"RabbitMQ {kind}"
@@ -223,7 +76,7 @@ class RabbitMq(Server):
         if kind == "quorum":
             self.confirmed = f"synced{' on a majority' if nodes > 1 else ''}; acks are not answered, so nobody waits for their sync"
         if nodes > 1:
-            self.title += f", {nodes} nodes"
+            self.title = f"RabbitMQ, {delays}" if delays else f"{self.title}, {nodes} nodes"
             self.usage += "; all clients are at the node that leads the queue"
 
     def version(self) -> str:
@@ -242,6 +95,8 @@ class RabbitMq(Server):
         (self.folder / ".erlang.cookie").chmod(0o400)
 
     def launch(self) -> None:
+        if self.delays:
+            self.variables = emulate_machines(self.delays, self, [[port] for port in self.ports[1:6:2]])
         founds = len(self.nodes) > 1 and not (self.folder / "data").exists()
         # Erlang would start an epmd that outlives it, and listen on every interface.
         self.spawn(self.PREFIX / "bin/epmd", "-address", HOST, "-port", self.ports[-1])
@@ -281,31 +136,6 @@ class RabbitMq(Server):
             raise BenchError(f"{self.nodes[number]} has not joined the cluster:\n{self.output()[-1000:]}")
 
 
-class RabbitMqOnMachines(RabbitMq):
-    def __init__(self, machines: Machines) -> None:
-        super().__init__("quorum", nodes=3)
-        self.machines = machines
-        self.title = f"RabbitMQ, {machines}"
-
-    def launch(self) -> None:
-        self.variables = self.machines.connect(self, [[port] for port in self.ports[1:6:2]])
-        super().launch()
-
-
-class BatonByAmqp(Baton):
-    """RabbitMQ's client at the door of the first manager."""
-    adapter = "baton-amqp"
-    usage = RabbitMq.usage
-
-    def start_manager(self, name: str) -> None:
-        self.flags = ("--amqp", f"{HOST}:{self.ports[-1]}") if name == self.managers[0] else ()
-        super().start_manager(name)
-
-    def launch(self) -> None:
-        super().launch()
-        self.address = f"{HOST}:{self.ports[-1]}"
-
-
 class Postgres(Server):
     adapter = "postgres"
     title = "PostgreSQL"
@@ -340,16 +170,17 @@ class Postgres(Server):
         self.complete("psql", "-X", f"postgresql://load@{self.address}/postgres", sql=f'DROP TABLE "{queue}"')
 
 
-def all_systems(builds: dict[str, Path], machines: Machines = Machines()) -> dict[str, Server]:
+def all_systems(builds: dict[str, Path], delays: Delays = Delays()) -> dict[str, Server]:
     systems: dict[str, Server] = {}
     for name, programs in builds.items():
         title = "Baton" if name == "baton" else f"Baton {name}"
-        for managers, centers, replicas, suffix in ((1, 1, 1, ""), (2, 1, 1, "-2"), (3, 1, 1, "-3"), (3, 3, 1, "-3x3"),
+        for managers, centers, replicas, suffix in ((1, None, 1, ""), (2, None, 1, "-2"), (3, None, 1, "-3"), (3, 3, 1, "-3x3"),
                                                     (3, 3, 3, "-3x3x3")):
             systems[name + suffix] = Baton(programs, managers, title, centers=centers, replicas=replicas)
-        systems[f"{name}-machines"] = BatonOnMachines(programs, title, machines)
-    systems["amqp"] = BatonByAmqp(builds["baton"], name="Baton by AMQP")
-    systems["amqp-3x3x3"] = BatonByAmqp(builds["baton"], 3, "Baton by AMQP", centers=3, replicas=3)
+        systems[f"{name}-machines"] = Baton(programs, 3, title, centers=3, replicas=3, delays=delays)
+    systems["amqp"] = Baton(builds["baton"], name="Baton by AMQP", amqp=True)
+    systems["amqp-3x3x3"] = Baton(builds["baton"], 3, "Baton by AMQP", centers=3, replicas=3, amqp=True)
+    systems["amqp"].usage = systems["amqp-3x3x3"].usage = RabbitMq.usage
     peers = (Redis(), Postgres(), RabbitMq("quorum"), RabbitMq("classic"), Beanstalkd(), Nats())
-    clusters = {"rabbitmq-quorum-3": RabbitMq("quorum", nodes=3), "rabbitmq-machines": RabbitMqOnMachines(machines)}
+    clusters = {"rabbitmq-quorum-3": RabbitMq("quorum", nodes=3), "rabbitmq-machines": RabbitMq("quorum", nodes=3, delays=delays)}
     return systems | {peer.adapter: peer for peer in peers} | clusters

@@ -1,7 +1,7 @@
 // baton_load: drives Baton or another queue with one workload and prints a line of JSON.
 //
 // Exits 1 if the system failed or a task was lost, doubled or corrupted, and 2 for a wrong flag.
-// Run by scripts/bench_peers.sh, scripts/bench_scale.sh and scripts/bench_topics.sh.
+// Run by bench/lib/measure.py.
 #include <chrono>
 #include <exception>
 #include <iostream>

@@ -2,7 +2,8 @@
 from collections.abc import Iterator
 from html import escape
 
-from bench.peers.results import Results, number_text
+from bench.lib.report import number_text
+from bench.peers.results import Results
 from bench.peers.workloads import CHARTED, METRICS, WORKLOADS
 
 MARGIN, PANEL_WIDTH, LABEL_WIDTH, BAR_WIDTH, HEAD, ROW = 20, 460, 190, 190, 48, 21

@@ -1,47 +1,13 @@
 """The figures of all runs, as they are kept in JSON: runs[workload][system][metric] has one value for each run."""
 import json
-import os
-import platform
-import re
 import statistics
-import subprocess
-import tempfile
-import timeit
 from pathlib import Path
 from typing import Any
 
 from bench.lib.measure import FAULTS, Figures
+from bench.lib.report import rounded
 from bench.lib.server import BenchError
 from bench.peers.workloads import WORKLOADS
-
-
-def rounded(value: Any) -> Any:
-    if isinstance(value, dict):
-        return {key: rounded(item) for key, item in value.items()}
-    if isinstance(value, list):
-        return list(map(rounded, value))
-    return float(f"{value:.4g}") if isinstance(value, float) else value
-
-
-def number_text(value: float) -> str:
-    """At most three significant digits."""
-    return f"{float(f'{value:.3g}'):,.0f}" if abs(value) >= 100 else f"{round(value, 3):.3g}"
-
-
-def hardware() -> str:
-    model = re.search(r"model name\s*: (.*)", Path("/proc/cpuinfo").read_text())
-    memory = os.sysconf("SC_PHYS_PAGES") * os.sysconf("SC_PAGE_SIZE") / 2**30
-    files = subprocess.check_output(["df", "--output=fstype", tempfile.gettempdir()], text=True).split()[-1]
-    return (f"{len(os.sched_getaffinity(0))} cores of {model[1] if model else platform.machine()}, {memory:.0f} GiB, "
-            f"Linux {platform.release().partition('-')[0]}, {files}; appending and syncing 4 KiB takes {sync_microseconds():.0f} µs")
-
-
-def sync_microseconds() -> float:
-    with tempfile.TemporaryFile(buffering=0) as file:
-        def append() -> None:
-            file.write(b"x" * 4096)
-            os.fdatasync(file)
-        return statistics.median(timeit.repeat(append, number=1, repeat=50)) * 1e6
 
 
 class Results:

@@ -3,12 +3,13 @@ import re
 from collections.abc import Iterable, Iterator
 
 from bench.lib.measure import FAULTS
-from bench.peers.results import Results, number_text
+from bench.lib.report import number_text
+from bench.peers.results import Results
 from bench.peers.workloads import COLUMNS, METRICS, WORKLOADS
 
 INTRODUCTION = """# Baton and its peers
 
-Written by `scripts/bench_peers.sh`; [peers.json](peers.json) has every run. A figure is the median of its runs, with their range
+Written by `scripts/dev bench peers`; [peers.json](peers.json) has every run. A figure is the median of its runs, with their range
 in brackets. The systems take turns, on one machine that also runs the load. A Baton with 3 centers replicates its
 ledger, and with 3 copies its payloads too. So does RabbitMQ on 3 nodes; the other systems keep one copy.
 

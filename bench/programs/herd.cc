@@ -6,7 +6,7 @@
 // Gives each consumer a task, prints "holding", and waits for a line on stdin, which says that their
 // managers were killed and come back. Each then renews its claim; the time until the ledger has
 // answered is how long that consumer was away. Ends with a line of JSON, at the latest after so many
-// SECONDS. Run by scripts/overload.sh.
+// SECONDS. Run by scripts/dev bench overload.
 #include <algorithm>
 #include <charconv>
 #include <chrono>

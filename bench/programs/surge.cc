@@ -4,7 +4,7 @@
 //
 // RATE 0 offers tasks as fast as they are completed. A refused task is not offered again, and one
 // that finds WINDOW tasks unanswered is counted as held back. Prints a line of JSON each second. Run
-// by scripts/overload.sh.
+// by scripts/dev bench overload.
 #include <algorithm>
 #include <cstdlib>
 #include <iostream>

@@ -1,29 +1,16 @@
 """Reads what bench/preload/timeline.c has recorded, and cuts the bytes of each connection into frames."""
-import importlib
 import struct
-import subprocess
-import sys
-import tempfile
 from collections import defaultdict
 from collections.abc import Iterator
 from dataclasses import dataclass, field
-from functools import cache
 from pathlib import Path
-from types import ModuleType
 from typing import NamedTuple
 
-ROOT = Path(__file__).resolve().parents[3]
+from tests.harness.protocol import broker
+
 EVENT = struct.Struct("<qqIIHHI")
 FRAME_HEADER = struct.Struct("<4xH2xQII4x")
 KINDS = ("", "sends", "receives", "writes", "syncs", "wakes", "hands over")
-
-
-@cache
-def protocol() -> dict[str, ModuleType]:
-    with tempfile.TemporaryDirectory() as folder:
-        subprocess.run(["protoc", f"-I{ROOT}", f"--python_out={folder}", *ROOT.glob("proto/*.proto")], check=True)
-        sys.path.insert(0, folder)
-        return {name: importlib.import_module(f"proto.{name}_pb2") for name in ("broker", "center")}
 
 
 class Frame(NamedTuple):
@@ -52,7 +39,7 @@ def take_frames(stream: bytearray) -> Iterator[Frame]:
         end = middle + payload_size
         if len(stream) < end:
             return
-        yield Frame(protocol()["broker"].FrameType.Name(number), request, bytes(stream[FRAME_HEADER.size:middle]),
+        yield Frame(broker.FrameType.Name(number), request, bytes(stream[FRAME_HEADER.size:middle]),
                     bytes(stream[middle:end]))
         del stream[:end]
 

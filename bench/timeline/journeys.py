@@ -2,7 +2,8 @@
 from collections import defaultdict
 from collections.abc import Iterator
 
-from bench.timeline.events import Event, Frame, protocol
+from bench.timeline.events import Event, Frame
+from tests.harness.protocol import broker, center
 
 OFFSET_BITS = 44
 # A step ends when a process sends or receives the first such frame for the task.
@@ -19,7 +20,6 @@ STEPS = {
 
 
 def tasks_named(frame: Frame) -> Iterator[int]:
-    broker, center = protocol()["broker"], protocol()["center"]
     runs = []
     if frame.type == "PRODUCED":
         runs = [(run.first_task, run.count) for run in broker.Produced.FromString(frame.metadata).run]

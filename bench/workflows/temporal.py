@@ -3,8 +3,8 @@ import json
 import os
 from pathlib import Path
 
-from scripts.lib.demo_cluster import wait_until
 from bench.lib.server import HOST, BenchError, Server
+from tests.harness.waiting import wait_until
 
 RATE_LIMITS = ("frontend.rps", "frontend.namespaceRPS", "history.rps", "matching.rps",
                "frontend.persistenceMaxQPS", "history.persistenceMaxQPS", "matching.persistenceMaxQPS",

@@ -198,7 +198,7 @@ TOOLS_AND_SYSTEMS = [
     integration("checks", 4, "The scripts, the linters and the test harness find what they should.", "checks harness",
                 "scripts cmake docs .ci",
                 release("base_test baton_sim", 3), packages="lint sanitizers"),
-    integration("bench", 5, "Short runs of the benchmarks.", "bench", "bench", LOAD),
+    integration("bench", 5, "Short runs of the benchmarks.", "bench", "bench", LOAD, packages="bench-python timeline"),
     Suite("instructions", 8, "The hot paths need no more instructions than the kept counts.", [Check("scripts/dev bench instructions")],
           [PRODUCT, ALL_TESTS], "profile", f"{CORE} client"),
     replace(integration("install", 6, "The Debian package, the archive, a clone and the installed library.", "package installed_client",

@@ -4,4 +4,6 @@
 #   scripts/dev bench [NAME [ARGUMENT...]]
 #   scripts/dev bench NAME --help
 
-exec_python bench "$@"
+install_packages run
+cd "$CALLED_IN" || exit  # Paths in the arguments are relative to it.
+exec /usr/bin/python3 -P -m bench "$@"

@@ -1,4 +1,4 @@
-// A sender or a worker of scripts/bench_packages.sh, for Baton or BullMQ. A sender prints its figure.
+// A sender or a worker of scripts/dev bench packages, for Baton or BullMQ. A sender prints its figure.
 const { BENCH_SYSTEM: system, BENCH_URL: url, BENCH_QUEUE: queue } = process.env;
 const [role, amount] = [process.argv[2], Number(process.argv[3])];
 const LIST = 1000;

@@ -1,4 +1,4 @@
-"""A sender or a worker of scripts/bench_packages.sh, for Baton or Celery. A sender prints its figure.
+"""A sender or a worker of scripts/dev bench packages, for Baton or Celery. A sender prints its figure.
 
 Both workers have a process for each slot. Celery keeps its default prefetch of four tasks for each slot, and has no call that sends a list.
 """

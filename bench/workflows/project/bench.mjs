@@ -1,4 +1,4 @@
-// The workflows of scripts/bench_workflows.sh, for Baton or Temporal. Prints its figures as JSON.
+// The workflows of scripts/dev bench workflows, for Baton or Temporal. Prints its figures as JSON.
 // One process is both sender and worker, because Temporal's eager start needs that.
 import assert from "node:assert/strict";
 import { randomUUID } from "node:crypto";

@@ -1,4 +1,4 @@
-"""The workflows of scripts/bench_workflows.sh in Python. As a program it is their sender, and prints its figures as JSON."""
+"""The workflows of scripts/dev bench workflows in Python. As a program it is their sender, and prints its figures as JSON."""
 import json
 import sys
 import time

@@ -1,7 +1,5 @@
 """RabbitMQ 4.2, with which the tests compare Baton."""
 import contextlib
-import os
-import sys
 from collections.abc import Iterator
 from unittest import SkipTest
 
@@ -22,15 +20,6 @@ def answers(url: str) -> bool:
 
 def url_of(server: RabbitMq, node: int = 0) -> str:
     return f"amqp://guest:guest@127.0.0.1:{server.ports[2 * node]}/%2F"
-
-
-def use_current_celery() -> None:
-    """Starts the script again in the Python that has Celery 5.6."""
-    python = RabbitMq.PREFIX / "bin/python3"
-    if not python.exists():
-        sys.exit("needs Celery from conda-forge")
-    if not python.samefile(sys.executable):
-        os.execv(python, [python, *sys.orig_argv[1:]])
 
 
 @contextlib.contextmanager

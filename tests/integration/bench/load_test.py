@@ -1,4 +1,3 @@
-#!/usr/bin/python3
 """baton_load notices what a queue does wrong. The queue is a stand-in for beanstalkd that mistreats its third task."""
 import itertools
 import json
@@ -7,7 +6,6 @@ import socketserver
 import subprocess
 import threading
 import time
-import unittest
 from collections.abc import Callable
 from typing import Any
 
@@ -51,44 +49,44 @@ def load(fault: Fault, kind: str = "cycle", *flags: str) -> tuple[int, dict[str,
     return done.returncode, json.loads(done.stdout)
 
 
-class Checks(unittest.TestCase):
-    def expect(self, fault: Fault, *flags: str, **faults: int) -> None:
-        code, figures = load(fault, "cycle", *flags)
-        self.assertEqual({key: figures[key] for key in ("lost", "duplicated", "corrupted") if figures[key]}, faults)
-        self.assertEqual((code, figures["tasks"]), (1 if faults else 0, 10))
-
-    def test_an_honest_queue_passes_even_if_a_task_takes_several_reads(self) -> None:
-        self.expect(lambda payload: [payload], "--bytes=1048576")
-
-    def test_a_lost_task_is_counted(self) -> None:
-        self.expect(lambda _: [], "--patience=3", lost=1)
-
-    def test_a_doubled_task_is_counted(self) -> None:
-        self.expect(lambda payload: [payload, payload], duplicated=1)
-
-    def test_every_changed_byte_and_every_other_size_is_counted(self) -> None:
-        def damage(payload: bytes) -> list[bytes]:
-            changed = [payload[:at] + bytes([payload[at] ^ 1]) + payload[at + 1:] for at in range(len(payload))]
-            return [*changed, b"", payload[:-1], payload + b"x", payload]
-        self.expect(damage, "--bytes=32", corrupted=35)
-
-    def test_a_stall_also_counts_for_the_tasks_that_it_held_back(self) -> None:
-        def stall(payload: bytes) -> list[bytes]:
-            time.sleep(0.2)
-            return [payload]
-        _, figures = load(stall, "paced", "--rate=1000")
-        self.assertGreater(figures["confirm_p50_ms"], 150)
-        self.assertEqual(len(figures["stalls"]), 1)
-
-    def test_bad_flags_are_refused_with_the_cause(self) -> None:
-        for line, cause in (("kafka cycle x", "kafka"), ("baton paced x", "--rate"), ("baton drain x", "--tasks"),
-                            ("baton cycle x --bytes=8", "--bytes"), ("baton cycle x --tasks=-1", "--tasks"),
-                            ("redis cycle x --queues=2", "needs baton"), ("baton cycle x", "an address looks like")):
-            with self.subTest(line):
-                done = run(*line.split())
-                self.assertNotEqual(done.returncode, 0)
-                self.assertIn(cause, done.stderr)
+def check_counts(fault: Fault, *flags: str, **faults: int) -> None:
+    code, figures = load(fault, "cycle", *flags)
+    assert {key: figures[key] for key in ("lost", "duplicated", "corrupted") if figures[key]} == faults
+    assert (code, figures["tasks"]) == (1 if faults else 0, 10)
 
 
-if __name__ == "__main__":
-    unittest.main()
+def test_an_honest_queue_passes_even_if_a_task_takes_several_reads() -> None:
+    check_counts(lambda payload: [payload], "--bytes=1048576")
+
+
+def test_a_lost_task_is_counted() -> None:
+    check_counts(lambda _: [], "--patience=3", lost=1)
+
+
+def test_a_doubled_task_is_counted() -> None:
+    check_counts(lambda payload: [payload, payload], duplicated=1)
+
+
+def test_every_changed_byte_and_every_other_size_is_counted() -> None:
+    def damage(payload: bytes) -> list[bytes]:
+        changed = [payload[:at] + bytes([payload[at] ^ 1]) + payload[at + 1:] for at in range(len(payload))]
+        return [*changed, b"", payload[:-1], payload + b"x", payload]
+    check_counts(damage, "--bytes=32", corrupted=35)
+
+
+def test_a_stall_also_counts_for_the_tasks_that_it_held_back() -> None:
+    def stall(payload: bytes) -> list[bytes]:
+        time.sleep(0.2)
+        return [payload]
+    _, figures = load(stall, "paced", "--rate=1000")
+    assert figures["confirm_p50_ms"] > 150
+    assert len(figures["stalls"]) == 1
+
+
+def test_bad_flags_are_refused_with_the_cause() -> None:
+    for line, cause in (("kafka cycle x", "kafka"), ("baton paced x", "--rate"), ("baton drain x", "--tasks"),
+                        ("baton cycle x --bytes=8", "--bytes"), ("baton cycle x --tasks=-1", "--tasks"),
+                        ("redis cycle x --queues=2", "needs baton"), ("baton cycle x", "an address looks like")):
+        done = run(*line.split())
+        assert done.returncode != 0
+        assert cause in done.stderr

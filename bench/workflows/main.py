@@ -1,5 +1,24 @@
-#!/usr/bin/python3
-"""The measurements of scripts/bench_workflows.sh. The workflows are in bench/workflows/project."""
+"""Measures workflows beside Temporal's development server, and the accuracy of rate limits.
+
+  scripts/dev bench workflows [--runs 3] [--seconds 4] [--slots 64] [--sleepers 1000000] [--keys 10000] [--window 60] [PART...]
+
+It takes about six minutes.
+
+  steps    steps a second with --slots workflows of ten steps at a time, and the time of a lone one from send to result
+  memory   the daemons' anonymous memory with --sleepers workflows that have saved three steps and sleep for a week
+  signal   the time from sending a signal to the line after `wait` in a suspended workflow
+  rates    the claims of five rate-limited queues with --keys fairness keys each, in the same --window seconds after the first burst
+
+The default is all parts. steps and signal run in turns, each time on a new server, and print medians and ranges.
+Too many workflows at a time can slow a server, so JavaScript also tries an eighth of --slots, and the better rate counts.
+
+Both servers keep one copy, and sync before they confirm. Temporal has an SQLite file in WAL mode, lifted rate limits, eager
+starts and eager activities. Like a step of Baton, an ordinary activity is saved before the next begins. Local activities are
+saved together at the end of a workflow task, so a crash repeats all ten. The development server has one history shard, and
+does not show what a production cluster of Temporal can do.
+
+The data is in TMPDIR, which should be on a disk. Temporal needs micromamba, and Node.js 20.3 or later.
+"""
 import argparse
 import contextlib
 import json
@@ -16,14 +35,18 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
-from bench.packages.__main__ import Figures, Worker, baton, count_at, in_turns, print_medians
+from bench.lib.clients import Figures, Worker, baton, count_at, in_turns
+from bench.lib.command_line import Parser
+from bench.lib.report import print_medians
+from bench.workflows.temporal import Temporal
 from tests.harness.daemon import Daemon
+from tests.harness.paths import ROOT
+from tests.harness.processes import memory_of
 from tests.harness.rest import ask_on, connect, post
 from tests.harness.waiting import PATIENCE, await_condition
-from tests.integration.packages.user_project import ROOT, run_in, user_project
-from bench.workflows.temporal import Temporal
+from tests.integration.packages.user_project import run_in, user_project
 
-PROGRAMS = ROOT / "bench/workflows/project"
+PROJECT = ROOT / "bench/workflows/project"
 LIST = 512  # tasks in one request; a worker may hold two such lists
 WEEK = 7 * 24 * 3600
 WARM_UP = 2  # seconds in which a rate's first burst passes
@@ -44,12 +67,12 @@ class Programs:
         return json.loads(re.findall(r"^figures: (.*)", said, re.MULTILINE)[0])
 
     def js(self, part: str) -> Json:
-        with baton() as trio:
-            return self.run("node", "bench.mjs", part, trio.managers[0].http)
+        with baton() as cluster:
+            return self.run("node", "bench.mjs", part, cluster.managers[0].http)
 
     def python(self, part: str) -> Json:
-        with baton() as trio:
-            variables = {"BATON_URL": f"http://{trio.managers[0].http}", "PYTHONPATH": str(self.project)}
+        with baton() as cluster:
+            variables = {"BATON_URL": f"http://{cluster.managers[0].http}", "PYTHONPATH": str(self.project)}
             with Worker([sys.executable, "-m", "baton_client", "work", "bench:app", "--concurrency", self.slots], variables):
                 return self.run(sys.executable, "bench.py", part, **variables)
 
@@ -65,7 +88,7 @@ def steps(flags: argparse.Namespace) -> Iterator[Figures]:
     if not Temporal.PROGRAM.exists():
         sys.exit("error: Temporal is not installed. The part `steps` gets it with micromamba.")
     print(run_in(ROOT, Temporal.PROGRAM, "--version").strip(), flush=True)
-    with user_project(PROGRAMS, with_tools=True) as project:
+    with user_project(PROJECT, with_tools=True) as project:
         programs = Programs(project, flags.seconds, flags.slots)
         sides = {"Baton": lambda: programs.js("steps"),
                  "Temporal, local": lambda: programs.temporal("local-activities"),
@@ -77,7 +100,7 @@ def steps(flags: argparse.Namespace) -> Iterator[Figures]:
 
 
 def signal(flags: argparse.Namespace) -> Iterator[Figures]:
-    with user_project(PROGRAMS, with_tools=False) as project:
+    with user_project(PROJECT, with_tools=False) as project:
         programs = Programs(project, flags.seconds, slots=1)
         for _ in range(flags.runs):
             for name, measure in (("JavaScript", programs.js), ("Python", programs.python)):
@@ -106,8 +129,7 @@ def work(address: str, queue: str, operation: Callable[[], Json]) -> Iterator[li
 
 
 def megabytes_of(daemon: Daemon, field: str) -> float:
-    status = Path(f"/proc/{daemon.process.pid}/status").read_text()
-    return 1024 * int(re.findall(rf"{field}:\s*(\d+)", status)[0]) / 1e6
+    return memory_of(daemon.process.pid, field) / 1e6
 
 
 def memory(flags: argparse.Namespace) -> Iterator[Figures]:
@@ -120,14 +142,14 @@ def memory(flags: argparse.Namespace) -> Iterator[Figures]:
     def suspend() -> Json:
         return {"op": "release", "delay": WEEK, "step": True, "checkpoint": checkpoint.replace("CHARGE", uuid.uuid4().hex)}
 
-    with baton() as trio:
-        address, daemons = trio.managers[0].http, {"center": trio.center, "manager": trio.managers[0]}
+    with baton() as cluster:
+        address, daemons = cluster.managers[0].http, {"center": cluster.center, "manager": cluster.managers[0]}
         empty = {name: megabytes_of(daemon, "RssAnon") for name, daemon in daemons.items()}
         send(address, "orders", flags.sleepers, lambda number: {"taskType": "fulfil", "payload": {"order": number}})
         for claims in work(address, "orders", suspend):
-            if not claims and count_at(trio, "orders", "ready") == 0:
+            if not claims and count_at(cluster, "orders", "ready") == 0:
                 break
-        await_condition(lambda: count_at(trio, "orders", "delayed") == flags.sleepers, PATIENCE, "all workflows sleep")
+        await_condition(lambda: count_at(cluster, "orders", "delayed") == flags.sleepers, PATIENCE, "all workflows sleep")
         time.sleep(flags.seconds)  # A snapshot may be under way.
         yield {"sleeping workflows": flags.sleepers, "bytes of a checkpoint": len(suspend()["checkpoint"])}
         for name, daemon in daemons.items():
@@ -169,35 +191,26 @@ class Rate:
 
 def rates(flags: argparse.Namespace) -> Iterator[Figures]:
     limits = [Rate(100, "min"), Rate(5000, "h"), Rate(7, "s"), Rate(1000, "s"), Rate(20, "min", per_key=True)]
-    with baton() as trio, ProcessPoolExecutor(len(limits)) as workers:
-        address = trio.managers[0].http
+    with baton() as cluster, ProcessPoolExecutor(len(limits)) as workers:
+        address = cluster.managers[0].http
         for rate in limits:
             flag = "--max-rate-per-fair-key" if rate.per_key else "--max-rate"
-            trio.baton("queue", "set", rate.queue, flag, f"{rate.count}/{rate.period}")
+            cluster.baton("queue", "set", rate.queue, flag, f"{rate.count}/{rate.period}")
             needed = math.ceil(1.2 * rate.allowed_in(WARM_UP + flags.window)) + 1  # The surplus lets an excess show.
             backlog = needed * flags.keys if rate.per_key else needed + flags.keys
             send(address, rate.queue, backlog, lambda number: {"payload": "{}", "fairKey": f"customer-{number % flags.keys}"})
-            await_condition(lambda: count_at(trio, rate.queue, "ready") == backlog, PATIENCE, "all tasks wait")
+            await_condition(lambda: count_at(cluster, rate.queue, "ready") == backlog, PATIENCE, "all tasks wait")
         for measuring in [workers.submit(rate.measure, address, flags.keys, flags.window) for rate in limits]:
             yield measuring.result()
 
 
-def main() -> None:
-    parts = {part.__name__: part for part in (steps, memory, signal, rates)}
-    sizes = {"runs": 3, "seconds": 4, "slots": 64, "sleepers": 1_000_000, "keys": 10_000, "window": 60}
-    parser = argparse.ArgumentParser("scripts/bench_workflows.sh")
-    for name, default in sizes.items():
-        parser.add_argument(f"--{name}", type=int, default=default)
-    parser.add_argument("part", nargs="*")
-    flags = parser.parse_intermixed_args()
-    if not set(flags.part) <= set(parts):
-        parser.error(f"the parts are {', '.join(parts)}")
-    for name in sizes:
-        if getattr(flags, name) < 1:
-            parser.error(f"--{name} must be at least 1")
-    for part in flags.part or parts:
-        print_medians(part, parts[part](flags))
+PARTS = {part.__name__: part for part in (steps, memory, signal, rates)}
 
 
-if __name__ == "__main__":
-    main()
+def parse(parser: Parser) -> argparse.Namespace:
+    return parser.flags(PARTS, runs=3, seconds=4, slots=64, sleepers=1_000_000, keys=10_000, window=60)
+
+
+def main(flags: argparse.Namespace) -> None:
+    for part in flags.parts:
+        print_medians(part, (figure for found in PARTS[part](flags) for figure in found.items()))

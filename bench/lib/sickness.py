@@ -1,5 +1,4 @@
-#!/usr/bin/python3
-"""Measures one kind of sickness, and prints a line of JSON. Run by scripts/failover.sh, which explains the figures."""
+"""Measures one kind of sickness, and prints a line of JSON. Run by scripts/dev bench failover, which explains the figures."""
 import contextlib
 import itertools
 import json

@@ -1,41 +1,43 @@
-#!/usr/bin/python3
-"""The measurements of scripts/bench_packages.sh. The senders and workers are in bench/packages/project."""
+"""Measures the client packages beside BullMQ and Celery, in turns.
+
+  scripts/dev bench packages [--runs N] [--seconds N] [PART...]      default: 3 runs of 2 s, all parts
+
+It takes a few minutes.
+
+  js          the JavaScript package beside BullMQ on Redis with `appendfsync always`
+  python      the Python package, without and with prefetch, beside Celery on a quorum queue of RabbitMQ,
+              with publisher confirms and late acks
+  cycle       the cycle over REST with lists beside the native one: 4 producers and 4 consumers, 64 tasks of 256 bytes at a time
+  producers   sends that each come from a new producer, over 64 connections
+
+js and python measure how fast one worker with 1 or 64 slots works off a backlog of tasks that do nothing and keep no result,
+how fast one process sends, and the time from a send to its result. Every server keeps one copy, and syncs before it confirms.
+Baton and Redis also sync each claim and each completion before they answer. Celery does not wait for the sync of an ack.
+
+Prints medians and ranges. The data is in TMPDIR, which should be on a disk. RabbitMQ and Celery need micromamba.
+"""
 import argparse
-import contextlib
-import json
-import statistics
 import subprocess
 import time
 import uuid
-from collections import defaultdict
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass, replace
 from pathlib import Path
-from typing import Any
 
 import redis  # type: ignore[import]
 
-from tests.harness.cluster import Cluster
-from tests.harness.rest import ask, await_ready
+from bench.lib.clients import Figures, Worker, baton, count_at, in_turns
+from bench.lib.command_line import Parser
+from bench.lib.report import print_medians
+from bench.lib.server import HOST
+from bench.lib.systems import RabbitMq, Redis
+from tests.harness.paths import ROOT
 from tests.harness.waiting import PATIENCE, await_condition
 from tests.integration.amqp.doors import channel_at
 from tests.integration.amqp.rabbitmq import rabbitmq, url_of
-from tests.integration.packages.user_project import ROOT, run_in, user_project
-from bench.lib.server import HOST, Server
-from bench.lib.systems import RabbitMq, Redis
+from tests.integration.packages.user_project import run_in, user_project
 
-PROGRAMS = ROOT / "bench/packages/project"
-Figures = dict[str, float]
-
-
-class Worker(Server):
-    """A worker that is ended together with the processes of its slots."""
-
-    def __init__(self, command: list[object], variables: dict[str, str]) -> None:
-        self.command, self.variables = command, variables
-
-    def launch(self) -> None:
-        self.spawn(*self.command, variables=self.variables)
+PROJECT = ROOT / "bench/packages/project"  # the senders and workers
 
 
 @dataclass
@@ -82,32 +84,10 @@ class System:
             return {"sending one by one, tasks/s": sending, "from send to result, ms": self.client(queue, "round-trip", seconds / 2)}
 
 
-@contextlib.contextmanager
-def baton() -> Iterator[Cluster]:
-    with Cluster(managers=1, http=True) as trio:
-        await_ready(*trio.daemons())
-        yield trio
-
-
-def count_at(trio: Cluster, queue: str, field: str) -> int:
-    return json.loads(ask(trio.managers[0].http, f"/api/v1/queues/{queue}")[1]).get(field, 0)
-
-
-def in_turns(run: int, sides: dict[str, Any], measure: Callable[[Any], Figures]) -> Figures:
-    """Measures the sides, and the ratio of each to the last. Every other run reverses their order."""
-    found = {name: measure(sides[name]) for name in sorted(sides, reverse=run % 2 == 1)}
-    *ours, theirs = sides
-    figures: Figures = {}
-    for title in found[theirs]:
-        figures |= {f"{title}: {name}": found[name][title] for name in sides}
-        figures |= {f"{title}: {name} / {theirs}": found[name][title] / found[theirs][title] for name in ours}
-    return figures
-
-
 def beside(peer: System, backlogs: dict[int, int], runs: int, seconds: int, prefetch: int = 0) -> Iterator[Figures]:
-    with baton() as trio:
-        ours = System("Baton", peer.runtime, peer.program, f"http://{trio.managers[0].http}",
-                      lambda queue: count_at(trio, queue, "ready"), backlogs)
+    with baton() as cluster:
+        ours = System("Baton", peer.runtime, peer.program, f"http://{cluster.managers[0].http}",
+                      lambda queue: count_at(cluster, queue, "ready"), backlogs)
         sides = {system.name: system for system in (ours, peer)}
         ahead = replace(ours, worker_flags=(f"--prefetch={prefetch}",), backlogs=dict.fromkeys(backlogs, max(backlogs.values())))
         workers = {f"Baton, prefetch {prefetch}": ahead, **sides} if prefetch else sides
@@ -118,7 +98,7 @@ def beside(peer: System, backlogs: dict[int, int], runs: int, seconds: int, pref
 
 
 def js(runs: int, seconds: int) -> Iterator[Figures]:
-    with user_project(PROGRAMS, with_tools=True) as project, Redis() as server, redis.Redis(HOST, server.ports[0]) as connection:
+    with user_project(PROJECT, with_tools=True) as project, Redis() as server, redis.Redis(HOST, server.ports[0]) as connection:
         await_condition(lambda: "Ready to accept" in server.output(), PATIENCE, "Redis starts")
         node = run_in(project, "node", "--print", "process.execPath").strip()
         peer = System("BullMQ", node, project / "bench.mjs", f"redis://{server.address}",
@@ -127,7 +107,7 @@ def js(runs: int, seconds: int) -> Iterator[Figures]:
 
 
 def python(runs: int, seconds: int) -> Iterator[Figures]:
-    with rabbitmq() as server, user_project(PROGRAMS, with_tools=False) as project, channel_at(f"{url_of(server)}?heartbeat=0") as channel:
+    with rabbitmq() as server, user_project(PROJECT, with_tools=False) as project, channel_at(f"{url_of(server)}?heartbeat=0") as channel:
         peer = System("Celery", RabbitMq.PREFIX / "bin/python3", project / "bench.py", url_of(server),
                       lambda queue: channel.queue_declare(queue, passive=True).method.message_count, {1: 600, 64: 1200})
         yield from beside(peer, {1: 2000, 64: 10_000}, runs, seconds, prefetch=256)
@@ -135,20 +115,20 @@ def python(runs: int, seconds: int) -> Iterator[Figures]:
 
 def rate_under_wrk(field: str, seconds: int, shape: str, *loads: str) -> float:
     """How fast a count of the queue grows in a new cluster. No request may fail."""
-    with baton() as trio:
-        command = ["wrk", *shape.split(), f"-d{seconds}", "--timeout=10", "-s", str(Path(__file__).with_suffix(".lua")),
-                   f"http://{trio.managers[0].http}", "--"]
+    with baton() as cluster:
+        command = ["wrk", *shape.split(), f"-d{seconds}", "--timeout=10", "-s", str(Path(__file__).with_name("wrk.lua")),
+                   f"http://{cluster.managers[0].http}", "--"]
         began = time.monotonic()
         for process in [subprocess.Popen([*command, load], stdout=subprocess.PIPE, text=True) for load in loads]:
             said = process.communicate(timeout=seconds + PATIENCE)[0]
             assert said.endswith("\n0\n"), f"requests have failed:\n{said}"
-        return count_at(trio, "q", field) / (time.monotonic() - began)
+        return count_at(cluster, "q", field) / (time.monotonic() - began)
 
 
 def cycle(runs: int, seconds: int) -> Iterator[Figures]:
     def native() -> float:
-        with baton() as trio:
-            return trio.rows("bench", "cycle", "--duration", f"{seconds}s")[0]["tasks_per_second"]
+        with baton() as cluster:
+            return cluster.rows("bench", "cycle", "--duration", f"{seconds}s")[0]["tasks_per_second"]
 
     sides = {"REST": lambda: rate_under_wrk("done", seconds, "-t4 -c4", "produce", "work"), "native": native}
     for run in range(runs):
@@ -160,30 +140,13 @@ def producers(runs: int, seconds: int) -> Iterator[Figures]:
         yield {"new producers/s": rate_under_wrk("created", seconds, "-t1 -c64", "newcomers")}
 
 
-def print_medians(part: str, measurements: Iterator[Figures]) -> None:
-    figures = defaultdict(list)
-    for found in measurements:
-        for name, value in found.items():
-            figures[name].append(value)
-    for name, values in figures.items():
-        spread = f"   ({min(values):,.2f} to {max(values):,.2f})" if len(values) > 1 else ""
-        print(f"{part:11}{name:56}{statistics.median(values):12,.2f}{spread}", flush=True)
+PARTS = {part.__name__: part for part in (js, python, cycle, producers)}
 
 
-def main() -> None:
-    parts = {part.__name__: part for part in (js, python, cycle, producers)}
-    parser = argparse.ArgumentParser("scripts/bench_packages.sh")
-    parser.add_argument("--runs", type=int, default=3)
-    parser.add_argument("--seconds", type=int, default=2)
-    parser.add_argument("part", nargs="*")
-    flags = parser.parse_intermixed_args()
-    if not set(flags.part) <= set(parts):
-        parser.error(f"the parts are {', '.join(parts)}")
-    if min(flags.runs, flags.seconds) < 1:
-        parser.error("--runs and --seconds must be at least 1")
-    for part in flags.part or parts:
-        print_medians(part, parts[part](flags.runs, flags.seconds))
+def parse(parser: Parser) -> argparse.Namespace:
+    return parser.flags(PARTS, runs=3, seconds=2)
 
 
-if __name__ == "__main__":
-    main()
+def main(flags: argparse.Namespace) -> None:
+    for part in flags.parts:
+        print_medians(part, (figure for found in PARTS[part](flags.runs, flags.seconds) for figure in found.items()))
