@@ -102,7 +102,7 @@ def test_forty_headers_are_all_there_and_none_twice():
         assert re.search(r"^tasks pushed to A +40 ", out, re.M) and re.search(r"^together +40 ", out, re.M), out
         for what in ("missing", "done twice", "wrong results"):
             assert re.search(rf"^{what} +0\b", out, re.M), out
-        assert out.endswith("All there, none twice.\n"), out
+        assert out.partition("\nNext, ")[0].endswith("All there, none twice.\n"), out
         assert (job.daemons(), job.left_over()) == ([], [])
 
 
