@@ -94,5 +94,5 @@ def test_the_highest_of_concurrent_saves_is_kept(cluster):
                      for number in range(highest, highest - 16, -1)]
             assert {save.result() for save in saves} == {200}
             assert cluster.baton("task", "checkpoint", claim["taskId"]) == str(highest)
-        assert (metrics(cluster.group.leader().http)['baton_queue_steps_total{queue="q"}'] >= 10) is True
+        assert metrics(cluster.group.leader().http)['baton_queue_steps_total{queue="q"}'] >= 10
         cluster.stop_and_verify()
