@@ -24,7 +24,7 @@ from tests.harness.cluster import Cluster
 from tests.harness.paths import BIN
 from tests.harness.processes import cpu_seconds_of
 from tests.harness.security import AUTH, context_of
-from tests.integration.security.crowd_test import CLIENTS, crowd
+from tests.integration.security.crowd import CLIENTS, crowd
 
 
 def measure(secure: bool, programs: Path) -> tuple[float, float]:

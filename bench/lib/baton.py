@@ -88,9 +88,15 @@ class Baton(Server):
     def status(self) -> dict[str, Any]:
         return self.cluster.rows("center", "status")[0]
 
-    def leader(self) -> Daemon:
-        """Waits until all centers are up, and returns the one that leads."""
+    def await_up(self) -> None:
+        """Waits for all daemons, also for those that were only just launched."""
+        self.check()
+        for daemon in self.cluster.daemons():
+            daemon.await_listening()
         self.cluster.await_up(*self.cluster.centers)
+
+    def leader(self) -> Daemon:
+        self.await_up()
         return self.cluster.group.leader()
 
     def version(self) -> str:

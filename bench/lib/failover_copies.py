@@ -32,7 +32,7 @@ def p99_ms(waits: list[float]) -> float:
 
 def settled(server: Baton, totals: Counter[str]) -> Counter[str]:
     """A task that came back after its run had ended still waits, so it counts as doubled."""
-    server.cluster.await_up(*server.cluster.centers)
+    server.await_up()
     status = server.status()
     surplus = status["completions"] + status["tasks_waiting"] + status["tasks_claimed"] - totals["tasks"]
     return totals | Counter(duplicated=surplus, lost=-surplus)
