@@ -241,18 +241,22 @@ def test_a_refusal_counts_even_if_its_body_breaks_off(cluster):
 
 
 def test_requests_run_at_once_on_connections_that_are_kept(cluster):
+    """With 100 requests open, each answer frees one connection for the next task. The consumer drops a connection after an idle second."""
     tasks = cluster.produce("left", range(100)) + cluster.produce("right", range(100, 200))
-    ports, arrived = set(), []
+    later, reused = [], 0
     with Receiver() as receiver:
-        worker = posting(cluster, receiver.url, "left", "-q", "right", "-j", 100, "-n", 200, "--result-type", "text/csv")
-        for _ in range(2):
-            requests = [receiver.take() for _ in range(100)]
-            arrived.append(time.monotonic())
-            for request in reversed(requests):
-                ports.add(request.answer(200, request.body, content_type="text/html").port)
+        worker = posting(cluster, receiver.url, "left", "-q", "right", "-j", 100, "-n", 200, "--result-type", "text/csv",
+                         "--post-timeout", "1h")
+        for request in reversed([receiver.take() for _ in range(100)]):
+            freed = time.monotonic()
+            request.answer(200, request.body, content_type="text/html")
+            later.append(receiver.take())
+            reused += later[-1].port == request.port
+            assert later[-1].port == request.port or time.monotonic() - freed > 1
+        for request in reversed(later):
+            request.answer(200, request.body, content_type="text/html")
         assert {row["id"]: row["result"] for row in worker.finish(0)[0]} == dict(zip(tasks, map(str, range(200))))
-    # On a slow machine, some connections may be idle for too long to be reused.
-    assert len(ports) == 100 or arrived[1] - arrived[0] > 1, len(ports)
+    assert reused >= 90  # A slow run is no excuse, because a stall costs only the one connection that is idle.
     assert cluster.rows("task", "result", tasks[0])[0]["content_type"] == "text/csv"
 
 
