@@ -42,7 +42,7 @@ def test_every_drop_is_counted_by_its_reason(cluster):
     await_condition(lambda: len(dropped(cluster)) == 8, PATIENCE, "all are counted")
     assert dropped(cluster) == {
         "unroutable": 2, "expired": 1, "maxlen": 1, "dead_letter_unroutable": 1, "dead_letter_cycle": 1, "rejected": 1,
-                       "delivery_limit": 1, "queue_deleted": 1}
+        "delivery_limit": 1, "queue_deleted": 1}
     assert cluster.managers[1].said().count("amqp message dropped reason=unroutable") == 1
 
 

@@ -3,7 +3,6 @@ from collections import Counter
 
 import pytest
 
-from tests.harness.cluster import Cluster
 from tests.harness.waiting import await_condition
 from tests.integration.http.checked_api import Api, assert_has_fields
 

@@ -37,7 +37,7 @@ def install_project(sources: Path, scratch: Path, with_tools: bool) -> Path:
     """The tools are the devDependencies in the package.json of `sources`."""
     folder = copy_sources(sources, Path(scratch, "project"))
     if "BATON_ARCHIVES" not in os.environ:
-        run_in(folder, ROOT / "scripts/client_packages.sh", scratch)
+        run_in(folder, ROOT / "scripts/dev", "client-packages", scratch)
     archives = Path(os.environ.get("BATON_ARCHIVES", scratch)).absolute()
     pip_install(folder, *archives.glob("*.whl"))
     run_in(folder, "npm", "install", "--prefer-offline", "--include=dev" if with_tools else "--omit=dev", *archives.glob("*.tgz"))
