@@ -1,6 +1,6 @@
 # shellcheck shell=bash
 # Test tools from conda-forge, which Debian lacks or has only in old versions. Without micromamba these functions do
-# nothing, and the tests that need the tools say that they were skipped.
+# nothing, and the tests that need the tools are skipped, which fails their suite.
 
 # install_from_conda FOLDER PROGRAM PACKAGE...: installs the packages into the cache, unless the program is there.
 install_from_conda() {

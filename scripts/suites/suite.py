@@ -66,13 +66,13 @@ def files(patterns: str) -> list[str]:
     return sorted(str(file.relative_to(ROOT)) for file in found)
 
 
-def pytest(paths: Sequence[str], options: str = "", variables: str = "", workers: int = 2, python: str = PYTHON) -> Check:
-    return Check(f'{variables} {python} -m pytest -qq --no-skips -n{workers} --junitxml="$REPORT" {options} {" ".join(paths)}'.strip())
+def pytest(paths: Sequence[str], options: str = "-n2", python: str = PYTHON) -> Check:
+    return Check(f'{python} -m pytest -qq --no-skips --junitxml="$REPORT" {options} {" ".join(paths)}')
 
 
-def ctest(programs: str, labels: str) -> Check:
+def ctest(programs: str, labels: str, options: str = "") -> Check:
     # The report has to keep the whole output of a program, which may say that it has skipped a case.
-    return Check(f"ctest --test-dir {programs}/.. -L '^({labels})$' -j$(nproc) --output-on-failure "
+    return Check(f"ctest --test-dir {programs}/.. -L '^({labels})$' {options} -j$(nproc) --output-on-failure "
                  '--test-output-size-passed 10000000 --output-junit "$REPORT"')
 
 

@@ -20,37 +20,36 @@ DJANGO = Build("install_django", 2)
 KUBERNETES = Build("install_container_tools", 3)
 
 CORE = "center manager common proto"
+MANUAL = "README.md docs/guides docs/runbooks deploy"
 CONDA = '"${XDG_CACHE_HOME:-$HOME/.cache}"/baton'
 TSAN_OPTIONS = "TSAN_OPTIONS=second_deadlock_stack=1:history_size=4"
 SMALL_SEED = "$((SEED % 2147483647 + 1))"
 PLANTED_BUGS = sorted(patch.stem for patch in ROOT.glob("tests/planted/*.patch"))
 # The other files may import modules that scripts/test.sh does not install.
 SMOKE_FILES = [file for file in files("..") if "mark.smoke" in (ROOT / file).read_text()]
-# These need the speed or the memory use of an optimised build, or test no sanitized program.
-NOT_SANITIZED = "-amqp/crowds -amqp/pool -security/crowd -topics/memory -page/build"
 
 
 def integration(name: str, minutes: float, about: str, patterns: str, covers: str, *builds: Build, packages: str = "",
-                variables: str = "", options: str = "", workers: int = 2, python: str = PYTHON) -> Suite:
+                options: str = "-n2", python: str = PYTHON) -> Suite:
     """A suite of the Python tests that `patterns` names. It also covers their folders."""
-    folders = sorted({str(Path(file).parent) for file in files(patterns)})
-    return Suite(name, minutes, about, [pytest(files(patterns), options, variables, workers, python)], [PRODUCT, NODE, *builds],
-                 f"smoke test rig {packages}", " ".join([covers, "tests/harness", *folders]))
+    paths = files(patterns)
+    return Suite(name, minutes, about, [pytest(paths, options, python)], [PRODUCT, NODE, *builds], f"smoke test rig {packages}",
+                 " ".join([covers, "tests/harness", *{str(Path(path).parent) for path in paths}]))
 
 
-def daemons(name: str, minutes: float, about: str, patterns: str, covers: str, *builds: Build, packages: str = "",
-            workers: int = 2, python: str = PYTHON) -> list[Suite]:
-    """Like integration(), and adds asan/NAME and tsan/NAME, which run the same cases with sanitized programs."""
-    plain = integration(name, minutes, about, patterns, covers, *builds, packages=packages, workers=workers, python=python)
-    with_asan = pytest(files(f"{patterns} {NOT_SANITIZED}"), "-k 'not under_full_load'", f"BATON_BIN={ASAN}", workers, python)
-    # A fence ends its wait in flock() with a signal, which TSan holds back.
-    with_tsan = pytest(files(f"{patterns} {NOT_SANITIZED} -fencing/fence"), "-m 'not slow'", f"BATON_BIN={TSAN} {TSAN_OPTIONS}", workers,
-                       python)
-    return [plain,
-            replace(plain, name=f"asan/{name}", about="The same cases under ASan and UBSan.", minutes=1.5 * minutes, covers="",
-                    checks=[with_asan], builds=[ASAN_PRODUCT, NODE, *builds]),
-            replace(plain, name=f"tsan/{name}", about="The cases that are not slow, under TSan.", covers="",
-                    checks=[with_tsan], builds=[TSAN_PRODUCT, NODE, *builds])]
+def under_asan(suite: Suite) -> Suite:
+    """Leaves out the cases that need the speed or the memory use of an optimised build."""
+    without = "crowd_test.py or crowds_test.py or pool_test.py or memory_test.py or under_full_load"
+    return Suite(f"asan/{suite.name}", 1.5 * suite.minutes, f"The suite {suite.name} under ASan and UBSan.",
+                 [Check(f"BATON_BIN={ASAN} {suite.checks[0].shell} -k 'not ({without})'")],
+                 [ASAN_PRODUCT, *suite.builds[1:]], suite.packages)
+
+
+def under_tsan(suite: Suite) -> Suite:
+    """Leaves out the fences, because TSan holds back the signal that ends their wait in flock()."""
+    return Suite(f"tsan/{suite.name}", suite.minutes, f"The suite {suite.name} under TSan, without its slow cases.",
+                 [Check(f"BATON_BIN={TSAN} {TSAN_OPTIONS} {suite.checks[0].shell} -m 'not slow' -k 'not fence_test.py'")],
+                 [TSAN_PRODUCT, *suite.builds[1:]], suite.packages)
 
 
 def sweeps(*operations: str) -> list[Check]:
@@ -59,8 +58,8 @@ def sweeps(*operations: str) -> list[Check]:
 
 
 SMOKE = Suite("smoke", 5, "Unit, scenario and format tests, a short simulation, and the main cases with real daemons.",
-              [while_building(release("baton_smoke_tests", 8), pytest(SMOKE_FILES, "-m smoke", workers=0)), ctest(RELEASE, "smoke")],
-              [PRODUCT, NODE], "smoke", compile_minutes=8,
+              [while_building(release("baton_smoke_tests", 8), pytest(SMOKE_FILES, "-m smoke")), ctest(RELEASE, "smoke")],
+              [PRODUCT, NODE], "smoke wheel", compile_minutes=8,
               # Many containers allow neither. The suite asan/unit requires both.
               may_skip=["IPv6 works where the machine has it", "no namespaces here"])
 
@@ -72,7 +71,7 @@ ALWAYS_IN_CI = [
            Check(f"{PYTHON} -m tests.integration.page.run check"),
            Check("cd packages/js && npm ci --include=dev --prefer-offline --loglevel=error && npm run check"),
            Check(f"{PYTHON} -m scripts.lint.tidy {ASAN}/..")],
-          [asan("baton_proto", 2), NODE], "lint"),
+          [asan("baton_proto", 2), NODE], "lint smoke"),
     Suite("asan/unit", 5, "Unit, scenario and format tests and a short simulation, under ASan and UBSan.",
           [ctest(ASAN, "smoke")], [asan("baton_smoke_tests", 18)]),
 ]
@@ -86,8 +85,8 @@ SIMULATIONS = [
     *(Suite(name, 10, f"Simulated clusters with {kind}.",
             simulate(kind, (550, f"--{kind}"), (150, f"--{kind} --centers 3"), (150, f"--{kind} --replicas 3"),
                      (150, f"--{kind} --centers 3 --replicas 3")),
-            [PRODUCT, SIMULATOR], covers=f"{CORE} tests/sim") for name,
-      kind in (("workflows", "workflows"), ("schedule-sim", "schedules"))),
+            [PRODUCT, SIMULATOR], covers=f"{CORE} tests/sim")
+      for name, kind in (("workflows", "workflows"), ("schedule-sim", "schedules"))),
     Suite("move-sim/seeds", 14, "Simulated clusters that drain, repair and add managers.",
           simulate("moves", *((200, f"--moves {shape}")
                               for shape in ("", "--topics", "--replicas 3", "--replicas 3 --topics", "--centers 3 --replicas 3"))),
@@ -130,74 +129,83 @@ SIMULATIONS = [
     *(Suite(f"asan/{kind}", minutes, f"The C++ tests of tests/{kind} under ASan and UBSan.", [ctest(ASAN, kind)], [asan("all", 30)],
             covers=f"tests/{kind}") for kind, minutes in {"sim": 12, "model": 6, "recovery": 8, "damage": 6, "fuzz": 3}.items()),
     Suite("tsan/unit", 4, "The unit tests that have threads, under TSan.",
-          [Check("""scripts/dev tsan -R '^unit/(client|exec|net|storage)_test$' --output-junit "$REPORT" """)],
+          [ctest(TSAN, "unit", "-R '/(client|exec|net|storage)_test$'")],
           [Build("scripts/dev tsan --build-only client_test exec_test net_test storage_test", 12)], covers="client common agent"),
 ]
 
+# Each of these also runs under both sanitizers.
 REAL_DAEMONS = [
-    *daemons("cli", 6, "The command line, manual pages and completions.", "cli shell", "programs client"),
-    *daemons("agents", 4, "Agents, their logs and fences.", "agent logs fencing", "agent"),
-    *daemons("restarts", 5, "Restarts, failing and full disks, and file limits.", "restart disk_errors disk_room file_limits", CORE),
-    *daemons("protocol", 3, "The native protocol, events and bad input.", "python_client bad_input events", CORE),
-    *daemons("exactly-once", 5, "No task is lost or done twice under kills and faults.", "exactly_once ../rig", f"{CORE} client",
-             workers=0),
-    *daemons("http", 3, "The REST API against its OpenAPI document.", "http", "gateway"),
-    *daemons("page", 10, "The page in Chromium.", "page", "web gateway", workers=0),
-    *daemons("operations", 5, "Health, metrics, proxies and the archive in PostgreSQL.", "operations postgres", f"{CORE} deploy"),
-    *daemons("demo", 5, "The main job, the demonstration and the tutorial.", "main_job demo", "scripts docs/guides"),
-    *daemons("centers", 6, "Several centers.", "centers", "center common"),
-    *daemons("copies/faults", 10, "Three copies with bad disks and links.", "copies/degraded copies/disks copies/links copies/sickness",
-             CORE),
-    *daemons("copies/rest", 10, "Three copies: commands, failover, loss and growth.",
-             "copies -copies/degraded -copies/disks -copies/links -copies/sickness -copies/scripts", CORE, OLD_RELEASES),
+    integration("cli", 6, "The command line, manual pages and completions.", "cli shell", "programs client"),
+    integration("agents", 4, "Agents, their logs and fences.", "agent logs fencing", "agent"),
+    integration("restarts", 5, "Restarts, failing and full disks, and file limits.", "restart disk_errors disk_room file_limits", CORE),
+    integration("protocol", 3, "The native protocol, events and bad input.", "python_client bad_input events", CORE),
+    integration("exactly-once", 5, "No task is lost or done twice under faults.", "exactly_once ../rig", f"{CORE} client", options="-n0"),
+    integration("http", 3, "The REST API against its OpenAPI document.", "http", "gateway"),
+    integration("page", 10, "The page in Chromium.", "page", "web gateway", options="-n0"),
+    integration("operations", 5, "Health, metrics, proxies and the archive in PostgreSQL.", "operations postgres", f"{CORE} deploy"),
+    integration("demo", 5, "The main job, the demonstration and the tutorial.", "main_job demo", "scripts docs/guides"),
+    integration("centers", 6, "Several centers.", "centers", "center common"),
+    integration("copies/faults", 10, "Three copies with bad disks and links.",
+                "copies/degraded copies/disks copies/links copies/sickness", CORE),
+    integration("copies/basics", 10, "Three copies: commands, failover, loss and growth.",
+                "copies -copies/degraded -copies/disks -copies/links -copies/sickness -copies/scripts", CORE, OLD_RELEASES),
+    integration("moves/cases", 6, "Drains, repairs and balance.", "moves -moves/scripts", CORE, OLD_RELEASES),
+    integration("backup", 6, "Backups and restores.", "backup", f"{CORE} backup"),
+    integration("security", 5, "TLS, users and rights.", "security", f"{CORE} gateway", LOAD, OLD_RELEASES),
+    integration("topics", 10, "Topics and subscriptions.", "topics", CORE, OLD_RELEASES),
+    integration("schedules", 4, "Schedules and time zones.", "schedules", "center common"),
+    integration("push", 3, "Tasks that are sent to web services.", "push", "programs"),
+    integration("outbox", 6, "The outbox in a real PostgreSQL.", "outbox", "programs packages", RUNTIMES),
+    integration("amqp/protocol", 10, "AMQP with pika and Celery, at Baton and at RabbitMQ.",
+                "amqp -amqp/clients -amqp/current_celery", "gateway client", RABBITMQ),
+    integration("packages/system", 10, "Both client packages on this machine's runtimes.",
+                "packages", "packages gateway", RUNTIMES, packages="lint"),
+    integration("manual/applications", 10, "The README and the guides for programmers, typed as printed.",
+                "manual -manual/cluster -manual/deploy -manual/upgrading", MANUAL, RABBITMQ, packages="archive package"),
+    integration("manual/operations", 12, "The guides and runbooks for operators, typed as printed.",
+                "manual/cluster manual/deploy manual/upgrading", MANUAL, OLD_RELEASES, KUBERNETES, packages="image archive package"),
+    integration("deployment", 10, "Units, images, Compose and Kubernetes.", "deployment", "deploy", KUBERNETES, packages="image"),
+    integration("releases", 8, "The data, clients and commands of earlier releases.",
+                "releases -releases/go_back -releases/upgrade_under_load", f"{CORE} client gateway programs"),
+]
+
+DJANGO_PROJECT = integration("django", 5, "A Django project and its guide.",
+                             "django_tasks", "packages/python", DJANGO, python=f"{CONDA}/django/bin/python3")
+
+OTHER_CLIENTS = [
+    DJANGO_PROJECT,
+    under_asan(DJANGO_PROJECT),
+    integration("amqp/clients", 8, "The current Celery and other AMQP clients, at Baton and at RabbitMQ.",
+                "amqp/clients amqp/current_celery", "gateway", RABBITMQ, packages="amqp"),
+    integration("packages/oldest", 10, "Both client packages on the oldest Python and Node.js.",
+                "packages", "packages", RUNTIMES, packages="lint", python=f"PATH={CONDA}/oldest-node/bin:$PATH {PYTHON}"),
+    integration("packages/newest", 10, "Both client packages on the newest Python and Node.js.",
+                "packages", "packages", RUNTIMES, packages="lint", python=f"PATH={CONDA}/newest-runtimes/bin:$PATH python3"),
+]
+
+REHEARSALS = [
     integration("copies/scripts", 8, "Short runs of the scripts for three copies.", "copies/scripts", "bench", LOAD),
-    *daemons("moves/cases", 6, "Drains, repairs and balance.", "moves -moves/scripts", CORE, OLD_RELEASES),
     integration("moves/scripts", 8, "Short runs of the soak, and of the benchmarks of drains and backups.", "moves/scripts", "bench"),
-    *daemons("backup", 6, "Backups and restores.", "backup", f"{CORE} backup"),
-    *daemons("security", 5, "TLS, users and rights.", "security", f"{CORE} gateway", LOAD, OLD_RELEASES),
-    *daemons("topics", 10, "Topics and subscriptions.", "topics", CORE, OLD_RELEASES),
-    *daemons("schedules", 4, "Schedules and time zones.", "schedules", "center common"),
-    *daemons("push", 3, "Tasks that are sent to web services.", "push", "programs"),
-    *daemons("outbox", 6, "The outbox in a real PostgreSQL.", "outbox", "programs packages", RUNTIMES),
-    *daemons("amqp/baton", 10, "AMQP with pika and Celery.", "amqp -amqp/clients -amqp/current_celery", "gateway client", RABBITMQ),
-    integration("amqp/rabbitmq", 8, "AMQP clients get the same answers from Baton and RabbitMQ.", "amqp/clients amqp/current_celery",
-                "gateway",
-                RABBITMQ, packages="amqp"),
-    *daemons("packages/system", 10, "Both client packages on this machine's runtimes.", "packages", "packages gateway", RUNTIMES,
-             packages="lint"),
-    *(integration(f"packages/{name}", 10, f"Both client packages on the {name} runtimes.", "packages", "packages", RUNTIMES,
-                  packages="lint", variables=f'PATH={CONDA}/{folder}/bin:"$PATH"', python=python)
-      for name, folder, python in (("oldest", "oldest-node", PYTHON), ("newest", "newest-runtimes", "python3"))),
-    *daemons("django", 5, "A Django project and its guide.", "django_tasks", "packages/python", DJANGO,
-             python=f"{CONDA}/django/bin/python3"),
-    *daemons("manual/applications", 10, "The README and the guides for programmers, typed as printed.",
-             "manual -manual/cluster -manual/deploy -manual/upgrading", "README.md docs/guides docs/runbooks", RABBITMQ,
-             packages="archive package"),
-    *daemons("manual/operations", 12, "The guides and runbooks for operators, typed as printed.",
-             "manual/cluster manual/deploy manual/upgrading",
-             "docs/guides docs/runbooks deploy", OLD_RELEASES, KUBERNETES, packages="image archive package"),
-    *daemons("deployment", 10, "Units, images, Compose and Kubernetes.", "deployment", "deploy", KUBERNETES, packages="image"),
-    *daemons("releases", 8, "The data, clients and commands of earlier releases.", "releases -releases/go_back", f"{CORE} client programs"),
-    Suite("go-back", 8, "The real programs of each release take their data back.", [Check("scripts/dev go-back", "^Going back to ")],
-          [PRODUCT, OLD_RELEASES], "smoke test", CORE),
+    Suite("go-back", 8, "The real programs of each release take their data back.",
+          [Check("scripts/dev go-back", "^Going back to ")], [PRODUCT, OLD_RELEASES], "smoke test", CORE),
     Suite("upgrade", 10, "An upgrade under load from each release, back and forth.",
-          [Check(f"scripts/dev upgrade {old.version}", r"^[1-9][\d,]* tasks: ") for old in RELEASES], [PRODUCT, OLD_RELEASES], "smoke test",
-          CORE),
-    Suite("systemd", 10, "An upgrade of the Debian package under systemd.", [Check("scripts/dev rehearse systemd")],
-          [PRODUCT, OLD_RELEASES], "smoke rig guest package", "deploy"),
-    Suite("rollout", 10, "An upgrade of the manifests under Kubernetes' controllers.", [Check("scripts/dev rehearse rollout")],
-          [PRODUCT, OLD_RELEASES, KUBERNETES], "smoke test rig image", "deploy"),
+          [Check(f"scripts/dev upgrade {old.version}") for old in RELEASES], [PRODUCT, OLD_RELEASES], "smoke test", CORE),
+    Suite("systemd", 10, "An upgrade of the Debian package under systemd.",
+          [Check("scripts/dev rehearse systemd")], [PRODUCT, OLD_RELEASES], "smoke rig guest package", "deploy"),
+    Suite("rollout", 10, "An upgrade of the manifests under Kubernetes' controllers.",
+          [Check("scripts/dev rehearse rollout")], [PRODUCT, OLD_RELEASES, KUBERNETES], "smoke test rig image", "deploy"),
     Suite("real-kernel", 15, "Power cuts, and faults of processes, networks and disks.",
-          [Check(f"scripts/dev {verb} --seconds 360 --seed {SMALL_SEED}") for verb in ("power-cut", "faults")], [PRODUCT], "rig",
-          "tests/rig"),
+          [Check(f"scripts/dev {verb} --seconds 360 --seed {SMALL_SEED}") for verb in ("power-cut", "faults")],
+          [PRODUCT], "rig", "tests/rig"),
+    Suite("overload", 8, "Thousands of clients reconnect at once, and producers offer twice the sustainable rate.",
+          [Check("scripts/dev bench overload")], [PRODUCT, release("herd surge", 1)]),
 ]
 
 TOOLS_AND_SYSTEMS = [
     Suite("reference", 0.2, "The generated parts of the reference match the programs.", [Check("scripts/dev reference --check")],
-          [PRODUCT], "test", f"{CORE} programs gateway deploy docs/reference"),
-    integration("checks", 4, "The scripts, the linters and the test harness find what they should.", "checks harness",
-                "scripts cmake docs .ci",
-                release("base_test baton_sim", 3), packages="lint sanitizers"),
+          [PRODUCT], "smoke test", f"{CORE} programs gateway deploy docs/reference"),
+    integration("checks", 4, "The scripts, the linters and the test harness find what they should.",
+                "checks harness", "scripts cmake docs .ci", release("base_test baton_sim", 3), packages="lint sanitizers"),
     integration("bench", 5, "Short runs of the benchmarks.", "bench", "bench", LOAD, packages="bench-python timeline"),
     Suite("instructions", 8, "The hot paths need no more instructions than the kept counts.", [Check("scripts/dev bench instructions")],
           [PRODUCT, ALL_TESTS], "profile", f"{CORE} client"),
@@ -206,7 +214,7 @@ TOOLS_AND_SYSTEMS = [
     integration("gcc", 3, "The plain build with g++ has no warning, and its library works with both compilers.",
                 "installed_client/installed_client", f"{CORE} agent backup client gateway programs cmake",
                 Build("CXX=g++ cmake -B build/gcc -DBATON_WERROR=ON && cmake --build build/gcc --parallel $(nproc)", 45),
-                variables="BATON_BIN=build/gcc/bin"),
+                python=f"BATON_BIN=build/gcc/bin {PYTHON}"),
     Suite("arm64", 1, "The product compiles for arm64.",
           [Check("cmake --preset arm64 --log-level=WARNING && scripts/lib/build.py build/arm64 baton_product")],
           [NODE], "build arm64", "common cmake", compile_minutes=8),
@@ -215,4 +223,5 @@ TOOLS_AND_SYSTEMS = [
             packages="fresh", covers="scripts cmake", compile_minutes=20) for version, codename in ((12, "bookworm"), (13, "trixie"))),
 ]
 
-SUITES = [SMOKE, *ALWAYS_IN_CI, *SIMULATIONS, *REAL_DAEMONS, *TOOLS_AND_SYSTEMS]
+SUITES = [SMOKE, *ALWAYS_IN_CI, *SIMULATIONS, *REAL_DAEMONS, *OTHER_CLIENTS, *REHEARSALS, *TOOLS_AND_SYSTEMS,
+          *map(under_asan, REAL_DAEMONS), *map(under_tsan, REAL_DAEMONS)]

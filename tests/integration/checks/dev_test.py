@@ -227,4 +227,4 @@ def test_a_failure_and_a_name_that_matches_nothing_are_errors(project):
 
 def test_the_times_of_steps_tests_and_cases_are_kept(project):
     run("scripts/dev test 'one|two'")
-    assert re.search(r"one\.made\n(.*\n)*2 tests, (.*\n)*2 cases .*, 3 s together\n +1\.5 s  unit/\w+: a case", run("scripts/dev times"))
+    assert re.search(r"(?s)2 build steps.*one\.made.*2 tests.*unit/two.*1\.5 s  unit/one: a case", run("scripts/dev times"))
