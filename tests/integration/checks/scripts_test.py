@@ -98,13 +98,13 @@ def test_sections_do_not_mix(machine):
     assert run == ["python3"]
     assert "clang-19" in build
     assert "clang-19" not in test
-    assert "spin" in test
-    assert "spin" not in build
+    assert "chromium" in test
+    assert "chromium" not in build
 
 
 def test_every_script_that_configures_installs_what_a_build_needs_first(machine):
     scripts = [path for path in SCRIPTS.rglob("*.sh") if "cmake --preset" in path.read_text()]
-    assert "test.sh" in [path.name for path in scripts]
+    assert {"release.sh", "build.sh"} <= {path.name for path in scripts}
     for path in scripts:
         before, after = path.read_text().split("cmake --preset ", 1)
         assert ("install_packages build" if after.startswith("release") else "install_packages build build-tests") in before, path
