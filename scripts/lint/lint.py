@@ -31,7 +31,7 @@ def checks_for(root: Path, name: str) -> list[str]:
     if file.suffix in (".h", ".c", ".cc"):
         return ["c++"]
     if file.suffix == ".py":
-        if name.startswith(("tests/", "packages/python/tests/")):
+        if name.startswith(("tests/", "packages/python/tests/")) and not name.startswith("tests/harness/"):
             return ["python"]
         return ["python", "strict types" if name.startswith("packages/") else "types"]
     if file.suffix in (".sh", ".bash") or (not file.suffix and SHELL_SCRIPT.match(file.read_bytes())):

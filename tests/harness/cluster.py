@@ -132,7 +132,10 @@ class Cluster:
 
     def stop_and_verify(self) -> None:
         """Stops all daemons, and checks the data of the centers. With `copies`, it also checks the data of the managers."""
-        (self.shards if self._copies else self.group).stop_and_verify()
+        if self._copies:
+            self.shards.stop_and_verify()
+        else:
+            self.group.stop_and_verify()
 
     def new_center(self, name: str) -> Center:
         """Adds a center whose --peers names all centers so far. It neither runs nor is a member yet."""

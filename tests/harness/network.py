@@ -16,7 +16,7 @@ PORT, HTTP_PORT = 7000, 7001  # Each daemon has an address of its own.
 def enter_rig() -> None:
     """Starts this program anew with a network of its own, or exits with 77. A test uses the marker `rig` instead."""
     if "RIG_FOLDER" not in os.environ:
-        enter = ROOT / "tests/rig/enter.py"
+        enter = str(ROOT / "tests/rig/enter.py")
         os.execv(enter, [enter, *sys.orig_argv])
 
 

@@ -67,7 +67,7 @@ def await_metrics(daemon: Daemon, wanted: dict[str, float]) -> None:
 
 def submit(manager: Daemon, queue: str, payload: str = "x", **options: object) -> dict[str, str]:
     """Produces at this manager and no other. Returns {id: payload}."""
-    return {post(manager.http, "/tasks", {"queue": queue, "payload": payload, **options})["taskId"]: payload}
+    return {post(manager.http, "/tasks", dict(options, queue=queue, payload=payload))["taskId"]: payload}
 
 
 def claims(manager: Daemon, queue: str, wait: int = 30) -> list[Row]:

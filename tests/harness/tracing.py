@@ -11,6 +11,7 @@ def injected(daemon, call, fault):
     tracer = subprocess.Popen(["strace", "-f", "-o", "/dev/null", "-e", f"trace={call}",
                                "-e", f"inject={call}:{fault}", "-p", str(daemon.process.pid)],
                               stderr=subprocess.PIPE, text=True)
+    assert tracer.stderr
     try:
         line = tracer.stderr.readline()
         assert "attached" in line, f"strace: {line}"
@@ -29,6 +30,7 @@ def why_no_strace():
     with subprocess.Popen(["cat"], stdin=subprocess.PIPE) as victim, \
             subprocess.Popen(["strace", "-o", "/dev/null", "-e", "inject=fsync:error=EIO", "-p", str(victim.pid)],
                              stderr=subprocess.PIPE, text=True) as tracer:
+        assert tracer.stderr
         said = tracer.stderr.readline()
         victim.kill()
     return None if "attached" in said else f"strace may not trace here: {said.strip()}"

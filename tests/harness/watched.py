@@ -64,7 +64,8 @@ class Watched:
         assert not self.alive(), f"{self.name} runs already"
         with open(self.log, "ab") as log:
             self._log_start = log.tell()
-            process = subprocess.Popen(command, **{"stdin": subprocess.DEVNULL, "stdout": log, "stderr": log, **options})
+            options = {"stdin": subprocess.DEVNULL, "stdout": log, "stderr": log, **options}
+            process = subprocess.Popen(command, **options)
         if self not in _watched:
             self._log_judged = self._log_start
             _watched.append(self)
