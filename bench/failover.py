@@ -77,8 +77,9 @@ class Trial:
     def strike(self, kind: str) -> None:
         server = self.server
         leader = server.leader()
-        act, undo = {"kill": (leader.kill, leader.launch), "pause": (leader.pause, leader.resume),
-                     "transfer": (lambda: server.baton("center", "transfer"), None)}[kind]
+        faults: dict[str, Callable[[], object]] = {"kill": leader.kill, "pause": leader.pause,
+                                                   "transfer": lambda: server.baton("center", "transfer")}
+        act, undo = faults[kind], {"kill": leader.launch, "pause": leader.resume}.get(kind)
         gap, in_time = self.under_load(kind, act)
         if undo:
             self.gaps["return"].append(self.under_load("return", undo)[0])

@@ -5,20 +5,24 @@
 Prints the largest daemon of each kind: idle, with plain tasks waiting, and with tasks that have a key and a time to live.
 """
 import argparse
+from collections.abc import Sequence
 
 from bench.lib.command_line import Parser
 from tests.harness.cluster import Cluster
+from tests.harness.daemon import Daemon
 from tests.harness.processes import memory_of
 from tests.harness.rest import post
 
 BATCH, PAYLOAD = 1000, "x" * 100
 
 
+def largest(daemons: Sequence[Daemon]) -> str:
+    now, peak = (max(memory_of(daemon.process.pid, field) for daemon in daemons) >> 20 for field in ("VmRSS", "VmHWM"))
+    return f"{now} MiB, at most {peak}"
+
+
 def show(cluster: Cluster, what: str) -> None:
-    def most(daemons: list, field: str) -> int:
-        return max(memory_of(one.process.pid, field) for one in daemons) >> 20
-    print(what, *(f"{role} {most(daemons, 'VmRSS')} MiB, at most {most(daemons, 'VmHWM')}"
-                  for role, daemons in (("center", cluster.centers), ("manager", cluster.managers))), sep="; ", flush=True)
+    print(f"{what}; center {largest(cluster.centers)}; manager {largest(cluster.managers)}", flush=True)
 
 
 def parse(parser: Parser) -> argparse.Namespace:

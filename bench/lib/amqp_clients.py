@@ -106,7 +106,10 @@ def pause(system: str, *flags: str) -> float:
         worker.flags += flags
         with worker:
             await_events(channel, lambda: len(answered) >= 100, "the worker is at work")
-            (baton.managers[2] if system == "Baton" else rabbit.processes[-1]).kill()
+            if system == "Baton":
+                baton.managers[2].kill()
+            else:
+                rabbit.processes[-1].kill()
             await_events(channel, lambda: len(answered) >= 500 or time.monotonic() > max(answered.values()) + PAUSE_MAX, "it goes on")
             answered["the end"] = time.monotonic()
             if system == "RabbitMQ" and not worker.alive():  # At Baton, this fails the run.
@@ -128,9 +131,10 @@ def pauses() -> None:
     del os.environ["CELERY_EXCLUSIVE"]
 
 
-PARTS = {"get": lambda: compare("basic.get and ack a second, quorum queue", gets_per_second), "celery": celery,
-         "ttl": lambda: compare("ms by which the latest of ten dead letters misses a TTL of 100 ms", worst_lateness),
-         "pause": pauses, "routing": routing}
+PARTS: dict[str, Callable[[], None]] = {
+    "get": lambda: compare("basic.get and ack a second, quorum queue", gets_per_second), "celery": celery,
+    "ttl": lambda: compare("ms by which the latest of ten dead letters misses a TTL of 100 ms", worst_lateness),
+    "pause": pauses, "routing": routing}
 
 with rabbitmq(nodes=3) as rabbit, Cluster(centers=3, copies=3, amqp=True) as baton:
     urls = {"Baton": [baton.amqp_url(door) for door in range(3)], "RabbitMQ": [url_of(rabbit, node) for node in range(3)]}

@@ -8,7 +8,7 @@ import subprocess
 import sys
 import threading
 import time
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 
 from tests.harness.background import Background
 from tests.harness.cluster import Cluster
@@ -88,8 +88,9 @@ def measure(kind: str) -> Row:
     with Cluster(**THREE_MACHINES, namespaces=True) as cluster:
         sick, other, _ = machines_of(cluster)
         topics = create_topics_led_by(cluster, sick.manager, 12) if kind == "narrow-link" else []
-        faults = {"full-disk": sick.full_disk, "slow-disk": sick.slow_disk, "wrong-clock": sick.wrong_clock,
-                  "broken-link": lambda: cut(sick.daemons, other.daemons), "narrow-link": lambda: busy_narrow_link(cluster, topics)}
+        faults: dict[str, Callable[[], contextlib.AbstractContextManager]] = {
+            "full-disk": sick.full_disk, "slow-disk": sick.slow_disk, "wrong-clock": sick.wrong_clock,
+            "broken-link": lambda: cut(sick.daemons, other.daemons), "narrow-link": lambda: busy_narrow_link(cluster, topics)}
         cluster.baton("center", "transfer", sick.center.name)
         load = TimedLoad(cluster)
         time.sleep(2.5)

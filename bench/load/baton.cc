@@ -5,9 +5,9 @@
 #include <memory>
 #include <string>
 
+#include "bench/load/frame_client.h"
 #include "common/base/features.h"
 #include "common/net/frame.h"
-#include "bench/load/frame_client.h"
 
 namespace baton::load {
 namespace {

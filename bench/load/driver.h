@@ -8,9 +8,9 @@
 #include <string>
 #include <vector>
 
+#include "bench/load/client.h"
 #include "common/base/time.h"
 #include "programs/baton/bench/latency_histogram.h"
-#include "bench/load/client.h"
 
 namespace baton::load {
 

@@ -6,8 +6,8 @@
 #include <string>
 #include <string_view>
 
-#include "common/net/frame.h"
 #include "bench/load/socket_client.h"
+#include "common/net/frame.h"
 
 namespace baton::load {
 

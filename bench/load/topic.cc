@@ -7,9 +7,9 @@
 
 #include "proto/topics.pb.h"
 
-#include "common/base/features.h"
 #include "bench/load/checker.h"
 #include "bench/load/frame_client.h"
+#include "common/base/features.h"
 
 namespace baton::load {
 namespace {

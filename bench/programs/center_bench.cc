@@ -13,13 +13,13 @@
 #include <string>
 #include <vector>
 
+#include "bench/programs/ledger_feed.h"
 #include "center/service/entry_recorder.h"
 #include "center/service/snapshot_schedule.h"
 #include "center/storage/command_codec.h"
 #include "center/storage/entry_codec.h"
 #include "common/base/check.h"
 #include "common/base/wire/wire_ledger.h"
-#include "bench/programs/ledger_feed.h"
 #include "tests/support/manual_loop.h"
 #include "tests/support/temp_directory.h"
 

@@ -10,8 +10,8 @@
 #include <utility>
 #include <vector>
 
-#include "common/base/hashes/hash64.h"
 #include "bench/programs/ledger_feed.h"
+#include "common/base/hashes/hash64.h"
 
 namespace baton::center {
 namespace {
