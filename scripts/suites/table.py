@@ -203,7 +203,7 @@ REHEARSALS = [
 
 TOOLS_AND_SYSTEMS = [
     Suite("reference", 0.2, "The generated parts of the reference match the programs.", [Check("scripts/dev reference --check")],
-          [PRODUCT], "smoke test", f"{CORE} programs gateway deploy docs/reference"),
+          [PRODUCT], covers=f"{CORE} programs gateway deploy docs/reference"),
     integration("checks", 4, "The scripts, the linters and the test harness find what they should.",
                 "checks harness", "scripts cmake docs .ci", release("base_test baton_sim", 3), packages="lint sanitizers"),
     integration("bench", 5, "Short runs of the benchmarks.", "bench", "bench", LOAD, packages="bench-python timeline"),

@@ -21,7 +21,7 @@ if [[ " ${RELEASES[*]} " != *" $old "* ]]; then
     echo "error: '$1' is neither a commit nor one of the releases ${RELEASES[*]}" >&2
     exit 2
   fi
-  RELEASE_COMMITS[$old]="$old"
+  RELEASE_COMMITS["$old"]="$old"
   for release in "${RELEASES[@]}"; do
     [[ "$old" != "${RELEASE_COMMITS[$release]}"* ]] || old="$release"
   done
