@@ -17,11 +17,11 @@ for version in "${versions[@]}"; do
 done
 [[ $build_only == no ]] || exit 0
 
-install_packages postgres
+install_packages smoke test
 use_release_binaries
 code=0
 for version in "${versions[@]}"; do
   echo "Going back to $version"
-  BATON_OLD_BIN="$(programs_of "$version")" tests/integration/releases/go_back_test.py || code=1
+  /usr/bin/python3 -m pytest --no-skips -v tests/integration/releases/go_back_test.py -k "$version" || code=1
 done
 exit $code

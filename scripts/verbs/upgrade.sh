@@ -27,5 +27,6 @@ if [[ " ${RELEASES[*]} " != *" $old "* ]]; then
   done
 fi
 build_programs_of "$old"
+install_packages smoke
 use_release_binaries
-BATON_OLD_BIN="$(programs_of "$old")" exec tests/integration/releases/upgrade_under_load.py
+BATON_OLD_BIN="$(programs_of "$old")" exec_python pytest -sv tests/integration/releases/upgrade_under_load_test.py

@@ -1,7 +1,6 @@
-#!/usr/bin/python3
 """Makes the data directories of a small cluster in which there is a bit of everything, for later releases to open.
 
-    BATON_BIN=<folder of a release's programs> make_directories.py 0.2.0 [--from 0.1.0 [--finalize] | --three-machines]
+    BATON_BIN=<folder of a release's programs> /usr/bin/python3 -m tests.formats.directories.make_directories VERSION [FLAG...]
 
 writes a folder with directories.tar.xz (center, m1, m2, m3) and told.json: what the cluster said of it all, before it
 ended. Run once for a release, with its own programs; tests/integration/releases opens the directories.
@@ -59,152 +58,152 @@ TIMES = re.compile(r"_ms$|_seconds$|^(created|time|since|not_before)$")
 Row = dict[str, Any]
 
 
-def set_queues(trio: Cluster) -> None:
-    trio.baton("queue", "set", "mail", *KEPT, "--weight", "3", "--ageing", "7")
-    trio.baton("queue", "set", "careful", *KEPT, "--on-uncertain", "hold", "--lease", "3s")
-    trio.baton("queue", "set", "stubborn", *KEPT, "--max-attempts", "2", "--backoff", "1ms..2ms", "--on-dead", "hold")
-    trio.baton("queue", "set", "limited", *KEPT, "--max-in-flight", "2", "--max-tasks", "50", "--max-bytes", "1MiB",
+def set_queues(cluster: Cluster) -> None:
+    cluster.baton("queue", "set", "mail", *KEPT, "--weight", "3", "--ageing", "7")
+    cluster.baton("queue", "set", "careful", *KEPT, "--on-uncertain", "hold", "--lease", "3s")
+    cluster.baton("queue", "set", "stubborn", *KEPT, "--max-attempts", "2", "--backoff", "1ms..2ms", "--on-dead", "hold")
+    cluster.baton("queue", "set", "limited", *KEPT, "--max-in-flight", "2", "--max-tasks", "50", "--max-bytes", "1MiB",
                "--max-per-fair-key", "1", "--max-rate", "100")
-    trio.baton("queue", "set", "line", *KEPT, "--ordered", "true")
-    trio.baton("queue", "set", "asleep", *KEPT, "--total-timeout", FOREVER)
-    trio.baton("queue", "pause", "asleep")
+    cluster.baton("queue", "set", "line", *KEPT, "--ordered", "true")
+    cluster.baton("queue", "set", "asleep", *KEPT, "--total-timeout", FOREVER)
+    cluster.baton("queue", "pause", "asleep")
 
 
-def produce(trio: Cluster, queue: str, *lines: Any, manager: int = 0, flags: Sequence[str] = ()) -> list[str]:
+def produce(cluster: Cluster, queue: str, *lines: Any, manager: int = 0, flags: Sequence[str] = ()) -> list[str]:
     """One task a line of JSON, or of text; their ids."""
     as_json = bool(lines) and isinstance(lines[0], dict)
     text = "".join((json.dumps(line) if as_json else line) + "\n" for line in lines)
-    return trio.baton("produce", "-q", queue, *(("--json-lines",) if as_json else ()), *flags, stdin=text,
-                      managers=trio.managers[manager].address).split()
+    return cluster.baton("produce", "-q", queue, *(("--json-lines",) if as_json else ()), *flags, stdin=text,
+                      managers=cluster.managers[manager].address).split()
 
 
-def run(trio: Cluster, queue: str, command: str, count: int, *flags: str, manager: int = 1) -> None:
-    trio.baton("consume", "-q", queue, "-n", count, "--wait", "20s", "--exec", command, *flags,
-               managers=trio.managers[manager].address)
+def run(cluster: Cluster, queue: str, command: str, count: int, *flags: str, manager: int = 1) -> None:
+    cluster.baton("consume", "-q", queue, "-n", count, "--wait", "20s", "--exec", command, *flags,
+               managers=cluster.managers[manager].address)
 
 
-def finish_some(trio: Cluster) -> None:
+def finish_some(cluster: Cluster) -> None:
     """Done with results of two kinds, and without; each through another manager than the one it lies on."""
-    produce(trio, "mail", "an old letter", "", "a letter\twith a tab", manager=0)
-    run(trio, "mail", "tr a-z A-Z", 3, manager=2)
-    produce(trio, "mail", {"payload_base64": "AP8AgQ==", "type": "picture", "priority": 9}, manager=1)
-    run(trio, "mail", "echo '{\"width\": 3}'", 1, "--result-type", "application/json", manager=0)
+    produce(cluster, "mail", "an old letter", "", "a letter\twith a tab", manager=0)
+    run(cluster, "mail", "tr a-z A-Z", 3, manager=2)
+    produce(cluster, "mail", {"payload_base64": "AP8AgQ==", "type": "picture", "priority": 9}, manager=1)
+    run(cluster, "mail", "echo '{\"width\": 3}'", 1, "--result-type", "application/json", manager=0)
 
 
-def fail_some(trio: Cluster) -> None:
+def fail_some(cluster: Cluster) -> None:
     """Dead at once, dead after two attempts, cancelled, purged, and one whose next attempt finds a checkpoint."""
-    produce(trio, "stubborn", "refused", "tried twice", manager=0)
-    run(trio, "stubborn", 'read word; test "$word" = refused && { echo reason no such person > "$BATON_NACK_FILE"; '
+    produce(cluster, "stubborn", "refused", "tried twice", manager=0)
+    run(cluster, "stubborn", 'read word; test "$word" = refused && { echo reason no such person > "$BATON_NACK_FILE"; '
         'exit 65; }; exit 1', 3, "--dead-on", "65")
-    cancelled = produce(trio, "mail", "not sent after all", manager=2, flags=("--delay", "1h"))
-    trio.baton("task", "cancel", *cancelled, "--reason", "a change of mind")
-    produce(trio, "swept", "one", "two", manager=1)
-    trio.baton("queue", "purge", "swept", "--yes")
-    produce(trio, "books", "a long book", manager=0)
-    run(trio, "books", 'echo 40 page 4 > "$BATON_PROGRESS_FILE"; printf "page 4" > "$BATON_CHECKPOINT_FILE.new"; '
+    cancelled = produce(cluster, "mail", "not sent after all", manager=2, flags=("--delay", "1h"))
+    cluster.baton("task", "cancel", *cancelled, "--reason", "a change of mind")
+    produce(cluster, "swept", "one", "two", manager=1)
+    cluster.baton("queue", "purge", "swept", "--yes")
+    produce(cluster, "books", "a long book", manager=0)
+    run(cluster, "books", 'echo 40 page 4 > "$BATON_PROGRESS_FILE"; printf "page 4" > "$BATON_CHECKPOINT_FILE.new"; '
         'mv "$BATON_CHECKPOINT_FILE.new" "$BATON_CHECKPOINT_FILE"; '
         'printf "reason tired\\ndelay 1ms\\n" > "$BATON_NACK_FILE"; exit 1', 1)
 
 
-def relate_some(trio: Cluster) -> None:
+def relate_some(cluster: Cluster) -> None:
     """Keys, lines, shares, tasks after others, a parent that waits for its child."""
-    produce(trio, "mail", {"payload": "42 EUR", "key": "order-4711"}, {"payload": "43 EUR", "key": "order-4712"})
-    run(trio, "mail", "cat", 1)
-    produce(trio, "line", "first", "second", "third", manager=1)
-    produce(trio, "limited", *({"payload": f"call {n}", "fair_key": f"customer-{n % 2}", "fair_weight": 1 + n % 2}
+    produce(cluster, "mail", {"payload": "42 EUR", "key": "order-4711"}, {"payload": "43 EUR", "key": "order-4712"})
+    run(cluster, "mail", "cat", 1)
+    produce(cluster, "line", "first", "second", "third", manager=1)
+    produce(cluster, "limited", *({"payload": f"call {n}", "fair_key": f"customer-{n % 2}", "fair_weight": 1 + n % 2}
                                for n in range(4)), manager=2)
-    later = produce(trio, "mail", "next century's letter", manager=1, flags=("--delay", FOREVER))
-    produce(trio, "reports", {"payload": "when that is sent", "after": later, "on_failed": "ignore"}, manager=2)
-    produce(trio, "chapters", {"payload": "alice 1", "order_key": "alice"}, {"payload": "alice 2", "order_key": "alice"})
-    produce(trio, "families", "a parent", manager=0)
-    run(trio, "families", "echo a child | baton produce -q children --child > /dev/null", 1)
-    produce(trio, "asleep", "sleeps", manager=0, flags=("--ttl", FOREVER, "--max-attempts", "9"))
+    later = produce(cluster, "mail", "next century's letter", manager=1, flags=("--delay", FOREVER))
+    produce(cluster, "reports", {"payload": "when that is sent", "after": later, "on_failed": "ignore"}, manager=2)
+    produce(cluster, "chapters", {"payload": "alice 1", "order_key": "alice"}, {"payload": "alice 2", "order_key": "alice"})
+    produce(cluster, "families", "a parent", manager=0)
+    run(cluster, "families", "echo a child | baton produce -q children --child > /dev/null", 1)
+    produce(cluster, "asleep", "sleeps", manager=0, flags=("--ttl", FOREVER, "--max-attempts", "9"))
 
 
-def fill_a_stretch(trio: Cluster) -> None:
+def fill_a_stretch(cluster: Cluster) -> None:
     """Large payloads that are done with: their stretch of m2's log is collected, but for the one that lives on."""
-    trio.baton("queue", "set", "bulk", "--keep", "none")
-    produce(trio, "mail", "one that survives its stretch", manager=1, flags=("--delay", FOREVER))
-    file = trio.folder / "large"
+    cluster.baton("queue", "set", "bulk", "--keep", "none")
+    produce(cluster, "mail", "one that survives its stretch", manager=1, flags=("--delay", FOREVER))
+    file = cluster.folder / "large"
     file.write_bytes(b"baton " * 170_000)
-    trio.baton("produce", "-q", "bulk", "--file-per-task", *[file] * 6, managers=trio.managers[1].address)
-    trio.baton("consume", "-q", "bulk", "-n", "6", "--wait", "20s")
+    cluster.baton("produce", "-q", "bulk", "--file-per-task", *[file] * 6, managers=cluster.managers[1].address)
+    cluster.baton("consume", "-q", "bulk", "-n", "6", "--wait", "20s")
     file.unlink()
 
 
-def hold_one(trio: Cluster) -> None:
+def hold_one(cluster: Cluster) -> None:
     """An attempt that was cut off in a queue that wants a person to look."""
-    produce(trio, "careful", "had it been done?", manager=0)
-    worker = Worker(trio, "careful", command="exec sleep 600").await_begun()
+    produce(cluster, "careful", "had it been done?", manager=0)
+    worker = Worker(cluster, "careful", command="exec sleep 600").await_begun()
     leave(worker)
-    await_condition(lambda: trio.queue("careful")["held"] == 1, 60, "the task is held")
+    await_condition(lambda: cluster.queue("careful")["held"] == 1, 60, "the task is held")
 
 
-def lose_a_manager(trio: Cluster) -> None:
+def lose_a_manager(cluster: Cluster) -> None:
     """A manager is removed with two tasks on it, which are quarantined. One of them is discarded."""
-    lost = trio.add_manager("m4").start()
-    tasks = produce(trio, "mail", "its disk is gone", "and given up", manager=3, flags=("--delay", "1h"))
-    await_condition(lambda: manager_row(trio, "m4")["lag"] == 0, 30, "the task is in the ledger")
+    lost = cluster.add_manager("m4").start()
+    tasks = produce(cluster, "mail", "its disk is gone", "and given up", manager=3, flags=("--delay", "1h"))
+    await_condition(lambda: manager_row(cluster, "m4")["lag"] == 0, 30, "the task is in the ledger")
     lost.kill()
-    trio.managers.remove(lost)
-    await_condition(lambda: manager_row(trio, "m4")["state"] == "down", 30, "m4 is down")
-    trio.baton("manager", "remove", "m4")
-    await_condition(lambda: trio.queue("mail")["quarantined"] == 2, 30, "its tasks are quarantined")
-    trio.baton("task", "discard", tasks[1])
+    cluster.managers.remove(lost)
+    await_condition(lambda: manager_row(cluster, "m4")["state"] == "down", 30, "m4 is down")
+    cluster.baton("manager", "remove", "m4")
+    await_condition(lambda: cluster.queue("mail")["quarantined"] == 2, 30, "its tasks are quarantined")
+    cluster.baton("task", "discard", tasks[1])
 
 
-def name_some(trio: Cluster) -> None:
+def name_some(cluster: Cluster) -> None:
     """Names, bounds of attempts, a key that its dead task has freed, a timed pause, and a queue that is removed."""
-    trio.baton("queue", "set", "printer", *KEPT, "--cut-off", "finish", "--failed-keys", "free", "--output-bytes", "1KiB",
+    cluster.baton("queue", "set", "printer", *KEPT, "--cut-off", "finish", "--failed-keys", "free", "--output-bytes", "1KiB",
                "--strategy", "random")
     report = {"payload": '{"pages": 3}', "name": "Zoë's report", "type": "pdf", "key": "report", "max_total_attempts": 1}
-    produce(trio, "printer", report)
-    run(trio, "printer", 'echo reason no paper > "$BATON_NACK_FILE"; exit 1', 1)
-    produce(trio, "printer", {**report, "max_expiries": 2, "priority": 7}, manager=1)
-    run(trio, "printer", "cat", 1, "--result-type", "application/json", manager=2)
-    produce(trio, "printer", {"payload_base64": "//4="})
-    run(trio, "printer", "cat", 1, "-o", "jsonl")
-    trio.baton("queue", "pause", "asleep", "--until", f"+{FOREVER}")
-    trio.baton("queue", "set", "gone", "--weight", "2")
-    trio.baton("queue", "remove", "gone", "--yes")
+    produce(cluster, "printer", report)
+    run(cluster, "printer", 'echo reason no paper > "$BATON_NACK_FILE"; exit 1', 1)
+    produce(cluster, "printer", {**report, "max_expiries": 2, "priority": 7}, manager=1)
+    run(cluster, "printer", "cat", 1, "--result-type", "application/json", manager=2)
+    produce(cluster, "printer", {"payload_base64": "//4="})
+    run(cluster, "printer", "cat", 1, "-o", "jsonl")
+    cluster.baton("queue", "pause", "asleep", "--until", f"+{FOREVER}")
+    cluster.baton("queue", "set", "gone", "--weight", "2")
+    cluster.baton("queue", "remove", "gone", "--yes")
 
 
-def shown(trio: Cluster, task: str) -> Row:
-    return json.loads(trio.baton("task", "show", task, "-o", "json"))
+def shown(cluster: Cluster, task: str) -> Row:
+    return json.loads(cluster.baton("task", "show", task, "-o", "json"))
 
 
-def agent(trio: Cluster, name: str, label: str, manager: int) -> AgentProcess:
-    return AgentProcess(trio, name, "-q", "scripts", "--slots", 2, "--label", label, "--allow", "shell",
-                        managers=trio.managers[manager].address)
+def agent(cluster: Cluster, name: str, label: str, manager: int) -> AgentProcess:
+    return AgentProcess(cluster, name, "-q", "scripts", "--slots", 2, "--label", label, "--allow", "shell",
+                        managers=cluster.managers[manager].address)
 
 
-def begin_script(trio: Cluster, name: str, label: str) -> str:
-    [task] = produce(trio, "scripts", {"payload": ENDS_NEXT_TIME, "type": "SHELL", "name": name, "labels": [label]})
-    await_condition(lambda: shown(trio, task).get("checkpoint_bytes") and trio.rows("task", "logs", task), 60, name)
+def begin_script(cluster: Cluster, name: str, label: str) -> str:
+    [task] = produce(cluster, "scripts", {"payload": ENDS_NEXT_TIME, "type": "SHELL", "name": name, "labels": [label]})
+    await_condition(lambda: shown(cluster, task).get("checkpoint_bytes") and cluster.rows("task", "logs", task), 60, name)
     return task
 
 
-def employ_agents(trio: Cluster) -> None:
+def employ_agents(cluster: Cluster) -> None:
     """A log without its middle, a task that has migrated, an agent that has left, and one that was lost with its task."""
-    trio.baton("queue", "set", "scripts", *KEPT, "--strategy", "least-load", "--log-bytes", "64")
-    with agent(trio, "ada", "gpu", 0):
-        produce(trio, "scripts", "seq 100; echo warned >&2", flags=("--type", "SHELL", "--wait", "60s"))
-        moved = begin_script(trio, "moved", "gpu")
-        with agent(trio, "bob", "gpu", 1) as bob:
-            await_condition(lambda: all(row["queues"] for row in trio.rows("agent", "ls")), 60, "both ask for tasks")
-            trio.baton("task", "migrate", moved, "--to", "bob", "--wait", "60s")
-            trio.baton("task", "wait", moved, "--timeout", "60s")
+    cluster.baton("queue", "set", "scripts", *KEPT, "--strategy", "least-load", "--log-bytes", "64")
+    with agent(cluster, "ada", "gpu", 0):
+        produce(cluster, "scripts", "seq 100; echo warned >&2", flags=("--type", "SHELL", "--wait", "60s"))
+        moved = begin_script(cluster, "moved", "gpu")
+        with agent(cluster, "bob", "gpu", 1) as bob:
+            await_condition(lambda: all(row["queues"] for row in cluster.rows("agent", "ls")), 60, "both ask for tasks")
+            cluster.baton("task", "migrate", moved, "--to", "bob", "--wait", "60s")
+            cluster.baton("task", "wait", moved, "--timeout", "60s")
             for verb in ("overload", "recover", "drain"):
-                trio.baton("agent", verb, "bob")
+                cluster.baton("agent", verb, "bob")
             assert bob.terminate() == 0
-        lost = begin_script(trio, "lost", "gpu")
-    await_condition(lambda: shown(trio, lost)["state"] == "ready", 60, "the task is back")
+        lost = begin_script(cluster, "lost", "gpu")
+    await_condition(lambda: shown(cluster, lost)["state"] == "ready", 60, "the task is back")
 
 
-def claim_over_http(trio: Cluster) -> list[str]:
+def claim_over_http(cluster: Cluster) -> list[str]:
     """A claim that anybody with its URL can complete."""
-    trio.baton("queue", "set", "web", *KEPT, "--attempt-timeout", "12h")
-    door = trio.managers[0].http
+    cluster.baton("queue", "set", "web", *KEPT, "--attempt-timeout", "12h")
+    door = cluster.managers[0].http
     post(door, "/tasks", {"queue": "web", "payload": "by HTTP", "taskName": "borne", "retryCount": 3})
     [claim] = post(door, "/queues/web/claims?wait=60&lease=12h&worker=browser", {})["claims"]
     path = f"/tasks/{claim['taskId']}/claims/{claim['token']}"
@@ -212,12 +211,12 @@ def claim_over_http(trio: Cluster) -> list[str]:
     return [path]
 
 
-def dump_tables(trio: Cluster) -> str:
+def dump_tables(cluster: Cluster) -> str:
     """The schema that `baton archive` makes, with an index and a view of its user."""
     with closing(PostgresServer()) as server:
         server.create()
         server.start()
-        trio.baton("archive", "--once", "--postgres", server.url())
+        cluster.baton("archive", "--once", "--postgres", server.url())
         server.run("CREATE INDEX by_queue ON baton.tasks (queue, state);"
                    "CREATE VIEW baton.answers AS SELECT * FROM baton.tasks JOIN baton.results USING (task)")
         dump = subprocess.check_output([PROGRAMS / "pg_dump", "--schema=baton", "--no-owner", "--rows-per-insert=1000",
@@ -226,25 +225,25 @@ def dump_tables(trio: Cluster) -> str:
     return re.sub(r";\n{3,}", ";\n\n", statements).strip() + "\n"
 
 
-def manager_row(trio: Cluster, name: str) -> Row:
-    return next(row for row in trio.rows("manager", "ls") if row["name"] == name)
+def manager_row(cluster: Cluster, name: str) -> Row:
+    return next(row for row in cluster.rows("manager", "ls") if row["name"] == name)
 
 
-def await_snapshot(trio: Cluster) -> None:
+def await_snapshot(cluster: Cluster) -> None:
     """Until all that was done so far is in a snapshot, and the center's archive keeps one that was replaced."""
-    [before] = trio.rows("center", "status")
+    [before] = cluster.rows("center", "status")
 
     def is_saved() -> bool:
-        trio.baton("produce", "-q", "bulk", stdin="more\n" * 20)
-        trio.baton("consume", "-q", "bulk", "-n", "20", "--wait", "20s")
-        [now] = trio.rows("center", "status")
-        return now["snapshot_index"] > before["index"] and any(trio.center.data.glob("archive/snapshot-*"))
+        cluster.baton("produce", "-q", "bulk", stdin="more\n" * 20)
+        cluster.baton("consume", "-q", "bulk", "-n", "20", "--wait", "20s")
+        [now] = cluster.rows("center", "status")
+        return now["snapshot_index"] > before["index"] and any(cluster.center.data.glob("archive/snapshot-*"))
     await_condition(is_saved, 300, "a snapshot in the archive")
 
 
-def has_collected(trio: Cluster, manager: Daemon) -> bool:
+def has_collected(cluster: Cluster, manager: Daemon) -> bool:
     """As `baton fsck` finds it, which wants a directory that nobody uses: a copy, as a crash would leave it."""
-    copy = trio.folder / "copy"
+    copy = cluster.folder / "copy"
     shutil.copytree(manager.data, copy)
     found = subprocess.run([BIN / "baton", "fsck", "--data", copy, "-o", "jsonl"], capture_output=True, text=True,
                            check=False)
@@ -257,35 +256,35 @@ def untimed(row: Row) -> Row:
     return {key: value for key, value in row.items() if not TIMES.search(key)}
 
 
-def what_is_told(trio: Cluster) -> Row:
-    queues = [row["name"] for row in trio.rows("queue", "ls", "--all")]
-    tasks = [row for queue in queues for row in trio.rows("task", "ls", "-q", queue, "--all")]
-    settings = [json.loads(trio.baton("queue", "show", queue, "-o", "json")) for queue in queues]
+def what_is_told(cluster: Cluster) -> Row:
+    queues = [row["name"] for row in cluster.rows("queue", "ls", "--all")]
+    tasks = [row for queue in queues for row in cluster.rows("task", "ls", "-q", queue, "--all")]
+    settings = [json.loads(cluster.baton("queue", "show", queue, "-o", "json")) for queue in queues]
     for row in settings:
         del row["settings"]["paused_until"]
     told: Row = {"queues": [untimed(row) for row in settings], "tasks": []}
     for row in sorted(tasks, key=lambda row: int(row["id"])):
         task = row["id"]
-        said = {"show": untimed(shown(trio, task)),
-                "history": [untimed(event) for event in trio.rows("task", "history", task)]}
-        payload = trio.baton("task", "payload", task, "-o", "json", code=None)
+        said = {"show": untimed(shown(cluster, task)),
+                "history": [untimed(event) for event in cluster.rows("task", "history", task)]}
+        payload = cluster.baton("task", "payload", task, "-o", "json", code=None)
         if payload:
             said["payload"] = payload
         if row["queue"] == "scripts":
-            said["log"] = trio.rows("task", "logs", task)
+            said["log"] = cluster.rows("task", "logs", task)
         told["tasks"].append(said)
-    told["center"] = [{"feature_level": row["feature_level"]} for row in trio.rows("center", "status")]
+    told["center"] = [{"feature_level": row["feature_level"]} for row in cluster.rows("center", "status")]
     if "scripts" in queues:
-        told["agents"] = [untimed(row) for row in trio.rows("agent", "ls")]
-    told["events"] = [row for row in trio.rows("events")
+        told["agents"] = [untimed(row) for row in cluster.rows("agent", "ls")]
+    told["events"] = [row for row in cluster.rows("events")
                       if row["kind"] not in ("task", "consumer") or row.get("queue") in ("scripts", "printer", "web")]
     return told
 
 
-def claim_some(trio: Cluster) -> Worker:
+def claim_some(cluster: Cluster) -> Worker:
     """A consumer with two tasks, one of which has a child that nobody sees until it is done; it never ends by itself."""
-    produce(trio, "families", "claimed, with a child to come", "claimed", manager=2)
-    return Worker(trio, "families", "-j", "2", managers=trio.managers[2].address,
+    produce(cluster, "families", "claimed, with a child to come", "claimed", manager=2)
+    return Worker(cluster, "families", "-j", "2", managers=cluster.managers[2].address,
                   command="read word; case $word in *child*) echo unborn | "
                           "baton produce -q children --child --with-completion;; esac; exec sleep 600").await_begun(2)
 
@@ -298,12 +297,12 @@ def leave(worker: Worker) -> None:
     worker.process.communicate()
 
 
-def pack(trio: Cluster, file: Path) -> None:
+def pack(cluster: Cluster, file: Path) -> None:
     """All directories, the same bytes for the same files."""
     with lzma.open(file, "wb", preset=9 | lzma.PRESET_EXTREME) as xz, tarfile.open(fileobj=xz, mode="w") as tar:
-        for daemon in trio.daemons():
+        for daemon in cluster.daemons():
             for path in sorted(daemon.data.rglob("*")):
-                entry = tar.gettarinfo(path, path.relative_to(trio.folder))
+                entry = tar.gettarinfo(path, path.relative_to(cluster.folder))
                 entry.mtime = entry.uid = entry.gid = 0
                 entry.uname = entry.gname = ""
                 with open(path, "rb") if path.is_file() else io.BytesIO() as content:
@@ -316,74 +315,74 @@ def in_lines(told: Row) -> str:
     return "{\n" + ",\n".join(lists) + "\n}\n"
 
 
-def save(trio: Cluster, told: Row, name: str) -> None:
+def save(cluster: Cluster, told: Row, name: str) -> None:
     (HERE / name).mkdir()
-    pack(trio, HERE / name / "directories.tar.xz")
+    pack(cluster, HERE / name / "directories.tar.xz")
     (HERE / name / "told.json").write_text(in_lines(told))
 
 
 def record_new(release: str) -> None:
-    with Cluster(center_arguments=CENTER, http=True) as trio:
-        stopped, killed, alone = trio.managers
-        set_queues(trio)
-        fill_a_stretch(trio)
-        finish_some(trio)
-        fail_some(trio)
-        relate_some(trio)
-        name_some(trio)
-        employ_agents(trio)
-        bearer_claims = claim_over_http(trio)
-        tables = dump_tables(trio)
-        hold_one(trio)
-        lose_a_manager(trio)
-        await_condition(lambda: has_collected(trio, killed), 120, "a collected stretch")
-        await_snapshot(trio)
-        worker = claim_some(trio)
-        told = what_is_told(trio) | {"bearer_claims": bearer_claims}
-        with agent(trio, "cleo", "arm", 1):
-            told["running"] = [begin_script(trio, "running", "arm")]
+    with Cluster(center_arguments=CENTER, http=True) as cluster:
+        stopped, killed, alone = cluster.managers
+        set_queues(cluster)
+        fill_a_stretch(cluster)
+        finish_some(cluster)
+        fail_some(cluster)
+        relate_some(cluster)
+        name_some(cluster)
+        employ_agents(cluster)
+        bearer_claims = claim_over_http(cluster)
+        tables = dump_tables(cluster)
+        hold_one(cluster)
+        lose_a_manager(cluster)
+        await_condition(lambda: has_collected(cluster, killed), 120, "a collected stretch")
+        await_snapshot(cluster)
+        worker = claim_some(cluster)
+        told = what_is_told(cluster) | {"bearer_claims": bearer_claims}
+        with agent(cluster, "cleo", "arm", 1):
+            told["running"] = [begin_script(cluster, "running", "arm")]
             leave(worker)
             assert stopped.terminate() == 0
             killed.kill()
-            trio.center.kill()
-        told["unreported"] = produce(trio, "mail", "nobody has heard", "of these", manager=2)
+            cluster.center.kill()
+        told["unreported"] = produce(cluster, "mail", "nobody has heard", "of these", manager=2)
         alone.kill()
-        save(trio, told, release)
+        save(cluster, told, release)
         (HERE / release / "tables.sql").write_text(tables, encoding="utf-8")
 
 
-def work_after_upgrade(trio: Cluster, queue: str) -> None:
+def work_after_upgrade(cluster: Cluster, queue: str) -> None:
     """On each manager a task that is done, one that is ready, and one that is delayed."""
-    trio.baton("queue", "set", queue, *KEPT)
+    cluster.baton("queue", "set", queue, *KEPT)
     for manager in range(3):
-        produce(trio, queue, {"payload": "done", "type": "letter", "key": f"m{manager + 1}", "priority": 9}, {"payload": "ready"},
+        produce(cluster, queue, {"payload": "done", "type": "letter", "key": f"m{manager + 1}", "priority": 9}, {"payload": "ready"},
                 {"payload": "delayed", "delay": FOREVER}, manager=manager)
-        run(trio, queue, "tr a-z A-Z", 1, manager=manager)
+        run(cluster, queue, "tr a-z A-Z", 1, manager=manager)
 
 
 def record_upgraded(release: str, earlier: str, finalize: bool) -> None:
-    with opened(HERE / earlier, UPGRADED_CENTER) as (trio, before):
-        old_identity = identity_version(trio.center)
-        await_condition(lambda: not any(row["claimed"] for row in trio.rows("queue", "ls") if row["name"] != "web"), 120,
+    with opened(HERE / earlier, UPGRADED_CENTER) as (cluster, before):
+        old_identity = identity_version(cluster.center)
+        await_condition(lambda: not any(row["claimed"] for row in cluster.rows("queue", "ls") if row["name"] != "web"), 120,
                         "the old claims have expired, except the long one over HTTP")
-        work_after_upgrade(trio, "upgraded")
-        await_snapshot(trio)
+        work_after_upgrade(cluster, "upgraded")
+        await_snapshot(cluster)
         if finalize:
-            trio.baton("center", "finalize", "--yes")
-            await_condition(lambda: old_identity not in map(identity_version, trio.daemons()), 60, "all daemons are finalized")
+            cluster.baton("center", "finalize", "--yes")
+            await_condition(lambda: old_identity not in map(identity_version, cluster.daemons()), 60, "all daemons are finalized")
             if "agents" in before:
-                add_topics(trio)
+                add_topics(cluster)
             else:
-                name_some(trio)
-                employ_agents(trio)
-            await_snapshot(trio)
-        work_after_upgrade(trio, "lately")
-        told = what_is_told(trio) | {"bearer_claims": before.get("bearer_claims", [])}
+                name_some(cluster)
+                employ_agents(cluster)
+            await_snapshot(cluster)
+        work_after_upgrade(cluster, "lately")
+        told = what_is_told(cluster) | {"bearer_claims": before.get("bearer_claims", [])}
         if finalize:
-            trio.managers[1].kill()
-        for daemon in reversed(trio.daemons()):
+            cluster.managers[1].kill()
+        for daemon in reversed(cluster.daemons()):
             assert not daemon.alive() or daemon.terminate() == 0
-        save(trio, told, f"{release}-from-{earlier}" + ("-finalized" if finalize else ""))
+        save(cluster, told, f"{release}-from-{earlier}" + ("-finalized" if finalize else ""))
 
 
 def record_three_machines(release: str) -> None:

@@ -1,19 +1,12 @@
-#!/usr/bin/python3
-"""A program that was written against the library of a release is built against today's, and does the same.
-
-Usage: library_test.py VERSION BUILD COMPILER SANITIZERS.
-"""
+"""A program that was written against the library of a release is built against today's, and does the same."""
 import re
-import sys
-import tempfile
 from pathlib import Path
 
-HERE = Path(__file__).resolve().parent
-from tests.harness.cluster import Cluster
-from tests.harness.installed import build_program, install, run
+import pytest
 
-VERSION, BUILD, COMPILER, SANITIZERS = [*sys.argv, ""][1:5]  # CMake drops an empty argument.
-RELEASE = VERSION.replace(".", "_")
+from tests.harness.installed import build_program, install, run
+from tests.harness.paths import BUILD, build_setting
+from tests.integration.releases.levels import VERSIONS, folder_of
 
 
 def call_it_later(prefix: Path) -> None:
@@ -24,14 +17,11 @@ def call_it_later(prefix: Path) -> None:
     file.write_text(text.replace(version, f"{version.split('.')[0]}.99.0"))
 
 
-def main() -> None:
-    with tempfile.TemporaryDirectory(prefix="baton-releases-") as temporary, Cluster(managers=2) as cluster:
-        prefix = Path(temporary) / "prefix"
-        install(BUILD, prefix)
-        call_it_later(prefix)
-        build_program(HERE / f"library_{RELEASE}", Path(temporary) / "build", prefix, COMPILER, SANITIZERS)
-        run(Path(temporary) / f"build/user_of_{RELEASE}", cluster.addresses(), timeout=120)
-    print("it does what it did")
-
-
-main()
+@pytest.mark.cluster(managers=2)
+@pytest.mark.parametrize("version", VERSIONS)
+def test_the_program_does_what_it_did(cluster, tmp_path, version):
+    prefix, build = tmp_path / "prefix", tmp_path / "build"
+    install(BUILD, prefix)
+    call_it_later(prefix)
+    build_program(folder_of("library", version), build, prefix, build_setting("CMAKE_CXX_COMPILER"), build_setting("BATON_SANITIZE"))
+    run(build / f"user_of_{version.replace('.', '_')}", cluster.addresses(), timeout=120)

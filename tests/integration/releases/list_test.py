@@ -1,10 +1,14 @@
-#!/usr/bin/python3
 """The fixtures, the project's version, the feature levels and the changelog agree with scripts/releases.txt."""
 import re
 from collections.abc import Iterator
 
-from tests.integration.cases import run_cases
-from tests.integration.releases.levels import FORMATS, NEWEST_LEVEL, RELEASES, ROOT, Release
+import pytest
+
+from scripts.lib.releases import RELEASES, Release
+from tests.harness.paths import ROOT
+from tests.integration.releases.levels import FORMATS, NEWEST_LEVEL
+
+pytestmark = pytest.mark.smoke
 
 
 def numbers(version: str) -> list[int]:
@@ -27,26 +31,26 @@ def fixtures_of(release: Release, previous: Release | None) -> Iterator[str]:
     yield f"tests/formats/replay/{release.version}/uses.txt"
 
 
-def every_release_has_its_fixtures() -> None:
+def test_every_release_has_its_fixtures():
     missing = [name for release, previous in zip(RELEASES, [None, *RELEASES]) for name in fixtures_of(release, previous)
                if not (ROOT / name).is_file()]
     assert not missing, f"docs/internals/releasing.md says how to record {missing}"
 
 
-def versions_rise_and_the_project_has_the_next_one() -> None:
+def test_versions_rise_and_the_project_has_the_next_one():
     [current] = re.findall(r"project\(baton VERSION (\S+)", (ROOT / "CMakeLists.txt").read_text())
     for earlier, later in zip(RELEASES, [*(release.version for release in RELEASES[1:]), current]):
         assert numbers(earlier.version) < numbers(later), f"{later} must be higher than the released {earlier.version}"
 
 
-def each_release_has_its_level_and_one_more_is_open() -> None:
+def test_each_release_has_its_level_and_one_more_is_open():
     named = re.findall(r"^ +k\d+ = (\d+), +// ([\d.]*)", (ROOT / "common/compat/feature_level.h").read_text(), re.MULTILINE)
     wanted = [*((str(release.level), release.version) for release in RELEASES), (str(NEWEST_LEVEL), "")]
     assert named == wanted, f"feature_level.h has {named} instead of {wanted}"
     assert list(FORMATS) == [int(level) for level, _ in wanted], f"formats.h has the levels {list(FORMATS)}"
 
 
-def the_changelog_opens_each_release_with_its_commit_and_headlines() -> None:
+def test_the_changelog_opens_each_release_with_its_commit_and_headlines():
     sections = (ROOT / "CHANGELOG.md").read_text().split("\n## ")[1:]
     titles = [section.split()[0] for section in sections]
     assert titles == ["Unreleased", *(release.version for release in reversed(RELEASES))], titles
@@ -54,7 +58,3 @@ def the_changelog_opens_each_release_with_its_commit_and_headlines() -> None:
         opening = section.partition("\n### ")[0]
         assert f"(commit {release.commit}, feature level {release.level})" in opening, f"{release} is described as: {opening}"
         assert 1 <= opening.count("\n- ") <= 6, f"{release.version} must open with one to six headlines"
-
-
-run_cases([every_release_has_its_fixtures, versions_rise_and_the_project_has_the_next_one, each_release_has_its_level_and_one_more_is_open,
-           the_changelog_opens_each_release_with_its_commit_and_headlines])

@@ -1,22 +1,18 @@
-#!/usr/bin/python3
-"""Today's programs open a release's data directories, find the recorded state and finish the work.
-
-Usage: old_directories_test.py RECORDING [case ...], where RECORDING is a folder in tests/formats/directories.
-"""
+"""Today's programs open a release's data directories, find the recorded state and finish the work."""
 import json
-import sys
-from pathlib import Path
 from typing import Any
 
-HERE = Path(__file__).resolve().parent
+import pytest
+
 from tests.harness.agent_process import AgentProcess
 from tests.harness.cluster import Cluster
 from tests.harness.rest import post
 from tests.harness.waiting import await_condition
-from tests.integration.cases import run_cases
-from tests.integration.releases.directories import DIRECTORIES, Told, answer, check_queues_and_events, check_same, check_tasks, opened, stop_and_check
+from tests.integration.releases.directories import (DIRECTORIES, Told, answer, check_queues_and_events, check_same, check_tasks, opened,
+                                                    stop_and_check)
+from tests.integration.releases.levels import VERSIONS
 
-RECORDING = DIRECTORIES / sys.argv.pop(1)
+RECORDINGS = VERSIONS + [f"{later}-from-{earlier}{end}" for earlier, later in zip(VERSIONS, VERSIONS[1:]) for end in ("", "-finalized")]
 
 
 def in_state(told: Told, *states: str) -> list[str]:
@@ -27,8 +23,9 @@ def of_queue(told: Told, queue: str) -> list[str]:
     return [task["show"]["id"] for task in told["tasks"] if task["show"]["queue"] == queue]
 
 
-def all_is_as_it_was_told() -> None:
-    with opened(RECORDING) as (cluster, told):
+@pytest.mark.parametrize("recording", [pytest.param(name, marks=pytest.mark.smoke if name == VERSIONS[-1] else ()) for name in RECORDINGS])
+def test_all_is_as_it_was_told(recording):
+    with opened(DIRECTORIES / recording) as (cluster, told):
         check_tasks(cluster, told["tasks"])
         for kind, verb in (("center", "center status"), ("agents", "agent ls")):
             if kind in told:
@@ -36,8 +33,9 @@ def all_is_as_it_was_told() -> None:
         check_queues_and_events(cluster, told)
 
 
-def work_goes_on() -> None:
-    with opened(RECORDING) as (cluster, told):
+@pytest.mark.parametrize("recording", RECORDINGS)
+def test_work_goes_on(recording):
+    with opened(DIRECTORIES / recording) as (cluster, told):
         newest = max(int(event["token"] or 0) for task in told["tasks"] for event in task["history"])
         check_keys(cluster, told)
         decide(cluster, told)
@@ -108,6 +106,3 @@ def check_what_was_left(cluster: Cluster, told: Told, done: dict[str, dict[str, 
     assert done[book]["result"] == "a long bookpage 4", done[book]
     line = [int(done[task]["token"]) for task in of_queue(told, "line")]
     assert line == sorted(line), f"out of order: {line}"
-
-
-run_cases([all_is_as_it_was_told, work_goes_on])

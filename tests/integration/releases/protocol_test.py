@@ -1,229 +1,32 @@
-#!/usr/bin/python3
 """A client that uses the whole protocol of a release works with today's managers.
 
-Usage: protocol_test.py VERSION PROTOC ROOT [case ...]. protocol_0_1_0 is what an author of another client had in 0.1.0: its
-.proto files, and the client that was written from its page. A later release has its .proto files, and says in
-additions.py what is new in them. PROTOC compiles them, and today's in ROOT.
+protocol_0_1_0 is what an author of another client had in 0.1.0: its .proto files, and the client that was written from its page.
+A later release has its .proto files, and uses what is new in them in additions.py.
 """
-import importlib
-import runpy
+import os
 import subprocess
 import sys
 import tempfile
-from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
-VERSION, PROTOC, ROOT = sys.argv.pop(1), sys.argv.pop(1), Path(sys.argv.pop(1))
-HERE = Path(__file__).resolve().parent
-RELEASE = HERE / f"protocol_{VERSION.replace('.', '_')}"
-FILES = [f"proto/{file.name}" for file in RELEASE.glob("proto/*.proto")]
-try:
-    from google.protobuf import descriptor_pb2
-except ImportError:
-    print("skipped: python3-protobuf is not installed")
-    sys.exit(77)
+import pytest
+from google.protobuf import descriptor_pb2
 
-generated = tempfile.TemporaryDirectory(prefix="baton-protocol-")
-subprocess.run([PROTOC, "--python_out", generated.name, "-I", RELEASE, *FILES], check=True)
-sys.path[:0] = [generated.name, str(HERE / "protocol_0_1_0"), str(HERE.parent)]
-import baton_client as client  # noqa: E402  (the paths must be set first)
-from baton_client import Claim, Connection, Consumer, Producer  # noqa: E402
-from proto import broker_pb2 as broker  # noqa: E402
-from proto import error_pb2 as error  # noqa: E402
-from tests.harness.cluster import Cluster
-from tests.harness.waiting import await_condition
-from tests.integration.cases import run_cases  # noqa: E402
+from tests.harness.paths import ROOT
+from tests.integration.releases.levels import VERSIONS, folder_of
 
-REQUESTS = [broker.Hello, broker.Ping, broker.Produce, broker.ProducerResolved, broker.Attach, broker.Demand,
-            broker.EndWait, broker.Operations, broker.Heartbeat, broker.Act, broker.Query]
-if "proto/events.proto" in FILES:
-    REQUESTS.append(importlib.import_module("proto.events_pb2").Follow)
-if "proto/topics.proto" in FILES:
-    REQUESTS.append(importlib.import_module("proto.topics_pb2").TopicRequest)
-# Fields that only daemons send, or that are unused.
-NOT_A_CLIENTS = {f"Hello.{name}" for name in ("feature", "credentials_kind", "credentials", "cluster", "cluster.hi",
-                                              "cluster.lo", "name", "store", "store.hi", "store.lo", "generation_seen",
-                                              "index_seen", "page", "life", "life.hi", "life.lo", "to", "protection",
-                                              "protection.tls", "protection.tls_optional", "protection.auth")}
+pytestmark = pytest.mark.parametrize("release", [folder_of("protocol", version) for version in VERSIONS], ids=VERSIONS)
 
 
-def all_fields(descriptor: Any, path: str) -> Iterator[str]:
-    for field in descriptor.fields:
-        yield f"{path}.{field.name}"
-        if field.message_type:
-            yield from all_fields(field.message_type, f"{path}.{field.name}")
+def files_of(release: Path) -> list[str]:
+    return [f"proto/{file.name}" for file in release.glob("proto/*.proto")]
 
 
-def set_fields(message: Any, path: str) -> Iterator[str]:
-    for field, value in message.ListFields():
-        yield f"{path}.{field.name}"
-        if field.message_type:
-            for one in value if field.label == field.LABEL_REPEATED else [value]:
-                yield from set_fields(one, f"{path}.{field.name}")
-
-
-class Used:
-    """Notes every field that the client sends."""
-
-    def __init__(self) -> None:
-        self.fields: set[str] = set()
-        self._encode = client.encode
-
-    def encode(self, frame_type: int, request_id: int, message: Any, payload: bytes = b"") -> bytes:
-        self.fields.update(set_fields(message, message.DESCRIPTOR.name))
-        return self._encode(frame_type, request_id, message, payload)
-
-
-def connect(address: str) -> Connection:
-    def try_once() -> Connection | None:
-        connection = Connection(address)
-        if connection.hello.shard:
-            return connection
-        connection.close()
-        return None
-    return await_condition(try_once, 60, "the manager stores tasks")
-
-
-def confirmed(items: list[Any]) -> list[int]:
-    assert all(item.code == error.OK for item in items), items
-    return [item.first_task for item in items]
-
-
-def produce(a: Connection, b: Connection) -> dict[str, int]:
-    """Produces tasks that use every option. Returns them by payload."""
-    a.ask(broker.PING, broker.Ping(sent=7), broker.PONG, broker.Ping)
-    producer = Producer(a)
-    [plain] = producer.produce("all", [b"plain"])
-    options = broker.TaskOptions(priority=9, delay_ms=1, time_to_live_ms=3600000, wait_timeout_ms=3600000,
-                                 attempt_timeout_ms=3600000, total_timeout_ms=3600000, max_attempts=9, key=b"key",
-                                 order_key="order", fair_key="fair", fair_weight=2, type="type", after=[plain],
-                                 on_failed=broker.IGNORE)
-    [asks] = confirmed(producer.produce_with("all", [b"asks"], [options]))
-    [same] = producer.produce_with("all", [b"asks"], [options])
-    assert same.duplicate and same.first_task == asks and same.state in (broker.DELAYED, broker.BLOCKED), same
-    [later] = confirmed(producer.produce_with("all", [b"later"], [broker.TaskOptions(not_before_wall_ms=1790000000000)]))
-
-    # The answer was lost, and another manager is asked: the same task.
-    request = producer.request("all", [b"moved"], producer.resolved_below)
-    [first] = producer.send_request(request, [b"moved"])
-    a.query(task_show=broker.TaskShow(task=first))  # The ledger keeps the copy that it hears of first.
-    producer.connection = b
-    moved = producer.request("all", [b"moved"], producer.resolved_below, moved=True, maybe_at=[a.hello.shard])
-    assert producer.send_request(moved, [b"moved"]) == [first]
-    b.send(broker.PRODUCER_RESOLVED, broker.ProducerResolved(producer=producer.id, resolved_below=producer.resolved_below + 1))
-    return {"plain": plain, "asks": asks, "later": later, "moved": first}
-
-
-def take(consumer: Consumer, task: int) -> Claim:
-    """Claims this specific task."""
-    consumer._line += 1
-    consumer.connection.send(broker.DEMAND, broker.Demand(line=consumer._line, queue="all", total=len(consumer._seen) + 1,
-                                                          lease_ms=30000, task=task))
-    claim = consumer.claim()
-    assert claim and claim.task == task, claim
-    return claim
-
-
-def work(a: Connection, b: Connection, tasks: dict[str, int]) -> None:
-    """Exercises every operation with all its fields."""
-    consumer = Consumer("all", window=0)
-    consumer.attach(a)
-    claim = take(consumer, tasks["plain"])
-    assert claim.payload == b"plain" and claim.attempt == 1
-    consumer.extend(claim, 40000)
-    consumer.save(claim, b"half", percent=50, progress="page 4")
-    assert consumer.heartbeat() == []
-    # The session moves to another manager and keeps its claims.
-    a.close()
-    assert consumer.attach(b) == []
-    consumer.nack(claim, b"again", delay_ms=1)
-    claim = take(consumer, tasks["plain"])
-    assert claim.checkpoint == b"half" and claim.attempt == 2
-    consumer.release(claim, started=True)
-    claim = take(consumer, tasks["plain"])
-    [child] = confirmed(Producer(b).produce_with("children", [b"child"], [broker.TaskOptions(
-        parent=claim.task, parent_token=claim.token, with_completion=True)]))
-    consumer.ack(claim, b"result", content_type="text/plain", on_failed_child=broker.IGNORE, wants_next=True)
-    assert show(b, child).state == broker.READY
-    assert b.act(broker.KILL, [child], b"not needed") == [(error.OK, "", broker.DEAD)]
-    assert show(b, claim.task).state == broker.DONE
-
-    claim = take(consumer, tasks["asks"])
-    assert claim.options.type == "type" and claim.options.key == b"key" and claim.options.priority == 9
-    consumer.nack(claim, b"never", dead=True)
-    consumer.ack(take(consumer, tasks["later"]))
-    consumer.ack(take(consumer, tasks["moved"]))
-    b.ask(broker.END_WAIT, broker.EndWait(line=consumer._line), broker.WAIT_ENDED, broker.WaitEnded)
-
-
-def show(connection: Connection, task: int) -> Any:
-    return connection.query(task_show=broker.TaskShow(task=task))[0].task
-
-
-def look(connection: Connection, tasks: dict[str, int]) -> None:
-    """Sends every query and checks the answer fields of 0.1.0."""
-    ask = lambda **what: connection.query(**what)[0]  # noqa: E731
-    plain, dead = tasks["plain"], tasks["asks"]
-    listed = ask(task_list=broker.TaskList(queue="all", state=broker.DEAD, limit=10, reason_has=b"never", attempts_min=1,
-                                           order_key="order", fair_key="fair", created_before_wall_ms=1 << 42)).tasks.task
-    assert [task.task for task in listed] == [dead]
-    first = ask(task_list=broker.TaskList(queue="all", limit=1)).tasks
-    assert first.next and ask(task_list=broker.TaskList(queue="all", limit=9, cursor=first.next)).tasks.task
-    answer, payload = connection.query(task_result=broker.TaskResult(task=plain))
-    assert payload == b"result" and answer.result.content_type == "text/plain"
-    assert connection.query(task_payload=broker.TaskPayload(task=plain))[1] == b"plain"
-    assert ask(task_wait=broker.TaskWait(task=plain)).task.state == broker.DONE
-    assert ask(task_explain=broker.TaskExplain(task=dead)).explanation.because == broker.EXPLAIN_DEAD
-    history = ask(task_history=broker.TaskHistory(task=plain, limit=1)).history
-    assert history.event[0].cause == "created" and history.next
-    rest = ask(task_history=broker.TaskHistory(task=plain, limit=100, cursor=history.next)).history.event
-    assert {"granted", "saved", "nack", "released", "ack"} <= {event.cause for event in rest}
-    assert ask(queue_list=broker.QueueList(prefix="al", limit=5)).queues.queue[0].done == 3
-    assert not ask(queue_list=broker.QueueList(limit=5, cursor="zz")).queues.queue
-    managers = ask(manager_list=broker.ManagerList()).managers.manager
-    assert [manager.name for manager in managers if manager.up] == ["m1", "m2"]
-    removal = broker.Query(timeout_ms=5000, manager_remove=broker.ManagerRemove(name="m1"))
-    assert connection.ask(broker.QUERY, removal, broker.ANSWER, broker.Answer).code == error.CONFLICT
-    assert ask(center_status=broker.CenterStatus()).center.leader
-    assert ask(audit_status=broker.AuditStatus()).audit.violations == 0
-    copy = broker.TaskOptions(retry_of=dead)
-    [copied] = confirmed(Producer(connection).produce_with("all", [b""], [copy]))
-    assert show(connection, copied).retry_of == dead
-    assert ask(queue_purge=broker.QueuePurge(queue="all")).purge.tasks == 1
-
-
-def set_queue(connection: Connection) -> None:
-    """Sends every setting of 0.1.0, changing only one."""
-    connection.query(queue_set=broker.QueueSet(queue="all", settings=broker.QueueSettings(keep=broker.KEEP_ALL)))
-    settings = connection.query(queue_show=broker.QueueShow(queue="all"))[0].queue.settings
-    assert settings.keep == broker.KEEP_ALL
-    settings.weight = 3
-    connection.query(queue_set=broker.QueueSet(queue="all", settings=settings))
-    assert connection.query(queue_show=broker.QueueShow(queue="all"))[0].queue.settings == settings
-
-
-def everything_that_a_client_can_say_is_understood() -> None:
-    used = Used()
-    client.encode = used.encode
-    with Cluster(managers=2) as cluster:
-        a, b = (connect(manager.address) for manager in cluster.managers)
-        set_queue(a)
-        tasks = produce(a, b)
-        work(a, b, tasks)
-        look(b, tasks)
-        for additions in sorted(HERE.glob("protocol_*/additions.py")):
-            if additions.parent.name <= RELEASE.name:
-                runpy.run_path(str(additions))["say_all"](*(manager.address for manager in cluster.managers))
-    wanted = {field for request in REQUESTS for field in all_fields(request.DESCRIPTOR, request.DESCRIPTOR.name)}
-    missing = wanted - NOT_A_CLIENTS - used.fields
-    assert not missing, f"never sent: {sorted(missing)}"
-
-
-def described(folder: Path) -> dict[str, Any]:
+def described(folder: Path, release: Path) -> dict[str, Any]:
     """Every field as it is on the wire, and every number of an enumeration, by its name."""
     with tempfile.NamedTemporaryFile() as file:
-        subprocess.run([PROTOC, "--descriptor_set_out", file.name, "-I", folder, *FILES], check=True)
+        subprocess.run(["protoc", "--descriptor_set_out", file.name, "-I", ".", *files_of(release)], cwd=folder, check=True)
         files = descriptor_pb2.FileDescriptorSet.FromString(Path(file.name).read_bytes()).file
     names: dict[str, Any] = {}
     for one in files:
@@ -235,11 +38,15 @@ def described(folder: Path) -> dict[str, Any]:
     return names
 
 
-def no_field_and_no_number_has_changed() -> None:
-    was, now = described(RELEASE), described(ROOT)
+def test_no_field_and_no_number_has_changed(release):
+    was, now = described(release, release), described(ROOT, release)
     assert len(was) > 400, len(was)
     changed = {name: (value, now.get(name)) for name, value in was.items() if now.get(name) != value}
     assert not changed, f"was, and is: {changed}"
 
 
-run_cases([no_field_and_no_number_has_changed, everything_that_a_client_can_say_is_understood])
+@pytest.mark.cluster(managers=2)
+def test_everything_that_a_client_can_say_is_understood(cluster, tmp_path, release):
+    subprocess.run(["protoc", "--python_out", tmp_path, "-I", ".", *files_of(release)], cwd=release, check=True)
+    subprocess.run([sys.executable, "-m", "tests.integration.releases.protocol_client", release, *cluster.addresses().split(",")],
+                   env=os.environ | {"PYTHONPATH": f"{tmp_path}:{folder_of('protocol', '0.1.0')}:{ROOT}"}, check=True)

@@ -1,15 +1,17 @@
-#!/usr/bin/python3
 """Records the flags, the output and the metrics of a release, once, with its own programs.
 
-    BATON_BIN=<folder of the release's programs> record.py 0.2.0
+    BATON_BIN=<folder of the release's programs> /usr/bin/python3 -m tests.integration.releases.record VERSION
 
 Write the lines of its session.txt first. This adds what they print.
 """
 import re
+import sys
+from pathlib import Path
 
 from tests.harness.paths import BIN
-from tests.integration.releases.command_line_test import PROGRAMS, RELEASE, printed, run_session, session
-from tests.integration.releases.rest_and_metrics_test import series_by_daemon
+from tests.integration.releases.command_lines import PROGRAMS, printed, run_session, session
+from tests.integration.releases.levels import folder_of
+from tests.integration.releases.metric_series import series_by_daemon
 from tests.integration.shell.command_tree import FLAG_LINE, Command
 
 
@@ -21,23 +23,23 @@ def flags() -> str:
     return "\n".join(lines) + "\n"
 
 
-def session_with_output() -> str:
+def session_with_output(release: Path) -> str:
     outputs = []
-    for (code, _, _), done in zip(session(), run_session(), strict=True):
+    for (code, _, _), done in zip(session(release), run_session(release), strict=True):
         assert done.returncode == code, done
         keys = printed(done.stdout)
         outputs.append(" ".join(key for key in keys if not any(re.match(re.escape(key) + r"[:.\[]", other) for other in keys)))
     return re.sub(r"^\d+ .*", lambda line: f"{line[0]}\n> {outputs.pop(0)}".removesuffix("\n> "),
-                  (RELEASE / "session.txt").read_text(), flags=re.MULTILINE)
+                  (release / "session.txt").read_text(), flags=re.MULTILINE)
 
 
-def main() -> None:
-    metrics = RELEASE.with_name(RELEASE.name.replace("command_line", "metrics"))
-    files = {RELEASE / "session.txt": session_with_output(), RELEASE / "flags.txt": flags()}
+def main(version: str) -> None:
+    release, metrics = folder_of("command_line", version), folder_of("metrics", version)
+    files = {release / "session.txt": session_with_output(release), release / "flags.txt": flags()}
     files |= {metrics / f"{name}.txt": "\n".join(dict.fromkeys(lines)) + "\n" for name, lines in series_by_daemon().items()}
     metrics.mkdir()  # Fails for a release that is recorded already.
     for file, text in files.items():
         file.write_text(text)
 
 
-main()
+main(*sys.argv[1:])

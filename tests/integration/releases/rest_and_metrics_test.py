@@ -1,4 +1,3 @@
-#!/usr/bin/python3
 """Programs that were written for a release's REST API, and dashboards for its metrics, work with today's daemons.
 
 rest_* has a release's openapi.json, and requests for the operations that it added. metrics_* has its series by daemon.
@@ -10,23 +9,21 @@ from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
-HERE = Path(__file__).resolve().parent
+import pytest
+
 from tests.harness.agent_process import AgentProcess
-from tests.harness.cluster import Cluster
 from tests.harness.rest import ask, await_ready
 from tests.harness.waiting import await_condition
-from tests.integration.cases import run_cases
 from tests.integration.http.checked_api import SEEN, Api, Events, operations_of
-from tests.integration.releases.levels import RELEASES
+from tests.integration.releases.levels import VERSIONS, folder_of
+from tests.integration.releases.metric_series import series_by_daemon
 
-# Labels whose values are the cluster's own.
-OWN_VALUES = re.compile(r'\b(queue|manager|version|commit)="[^"]*"')
 PROSE = {"description", "summary", "title", "$comment"}
 
 
 def recorded(kind: str) -> list[Path]:
     """The folders of all releases but the first, which had no HTTP."""
-    return [HERE / f"{kind}_{release.version.replace('.', '_')}" for release in RELEASES[1:]]
+    return [folder_of(kind, version) for version in VERSIONS[1:]]
 
 
 def breaks(was: Any, now: Any, path: str, in_request: bool = False) -> Iterator[str]:
@@ -54,49 +51,35 @@ def breaks(was: Any, now: Any, path: str, in_request: bool = False) -> Iterator[
             yield from breaks(value, now[key], here, in_request or key in ("parameters", "requestBody"))
 
 
-def all_that_was_described_still_is() -> None:
-    with Cluster(managers=1, http=True) as cluster:
-        today = operations_of(json.loads(ask(cluster.managers[0].http, "/api/v1/openapi.json")[1]))
+@pytest.mark.cluster(managers=1, http=True)
+def test_all_that_was_described_still_is(cluster):
+    today = operations_of(json.loads(ask(cluster.managers[0].http, "/api/v1/openapi.json")[1]))
     for release in recorded("rest"):
         found = list(breaks(operations_of(json.loads((release / "openapi.json").read_text())), today, release.name))
         assert not found, "\n".join(found)
 
 
-def every_request_is_answered_as_it_was() -> None:
-    for number, release in enumerate(recorded("rest"), 1):
-        operations = operations_of(json.loads((release / "openapi.json").read_text()))
-        if release.name == "rest_0_2_0":  # Its own answer to `Prefer: wait` matched two of these choices.
-            choices = operations["POST /tasks"]["responses"]["200"]["content"]["application/json"]["schema"]
-            choices["anyOf"] = choices.pop("oneOf")
-        SEEN.clear()
-        flags = ("--label", "gpu", "--allow", "shell")
-        with Cluster(managers=2, http=True) as cluster, AgentProcess(cluster, "ada", *flags), AgentProcess(cluster, "bob", *flags):
-            await_ready(*cluster.daemons())
-            a, b = (Api(manager.http, operations) for manager in cluster.managers)
-            for folder in recorded("rest")[:number]:
-                use_all = runpy.run_path(str(folder / "usage.py"))["use_all"]
-                use_all(a, b, Events, lambda condition: await_condition(condition, 60, folder.name))
-        unused = operations.keys() - {seen.rpartition(" ")[0] for seen in SEEN}
-        assert not unused, f"never asked: {unused}"
-
-
-def series_by_daemon() -> dict[str, list[str]]:
-    """The types and series, without values, of a cluster that has completed a task."""
-    with Cluster(managers=1, http=True) as cluster:
+@pytest.mark.cluster(managers=2, http=True)
+@pytest.mark.parametrize("number, release", enumerate(recorded("rest"), 1), ids=VERSIONS[1:])
+def test_every_request_is_answered_as_it_was(cluster, number, release):
+    operations = operations_of(json.loads((release / "openapi.json").read_text()))
+    if release.name == "rest_0_2_0":  # Its own answer to `Prefer: wait` matched two of these choices.
+        choices = operations["POST /tasks"]["responses"]["200"]["content"]["application/json"]["schema"]
+        choices["anyOf"] = choices.pop("oneOf")
+    SEEN.clear()
+    flags = ("--label", "gpu", "--allow", "shell")
+    with AgentProcess(cluster, "ada", *flags), AgentProcess(cluster, "bob", *flags):
         await_ready(*cluster.daemons())
-        cluster.consume("mail", len(cluster.produce("mail", ["x"])))
-        assert [ask(daemon.http, "/livez")[0] for daemon in cluster.daemons()] == [200, 200]
-        texts = {name: ask(daemon.http, "/metrics")[1] for name, daemon in zip(("center", "manager"), cluster.daemons())}
-    return {name: re.findall(r"^(# TYPE .*|\w+(?:{.*})?(?= ))", OWN_VALUES.sub(r"\1", text), re.MULTILINE)
-            for name, text in texts.items()}
+        a, b = (Api(manager.http, operations) for manager in cluster.managers)
+        for folder in recorded("rest")[:number]:
+            use_all = runpy.run_path(str(folder / "usage.py"))["use_all"]
+            use_all(a, b, Events, lambda condition: await_condition(condition, 60, folder.name))
+    unused = operations.keys() - {seen.rpartition(" ")[0] for seen in SEEN}
+    assert not unused, f"never asked: {unused}"
 
 
-def every_series_is_there_with_its_type_and_labels() -> None:
+def test_every_series_is_there_with_its_type_and_labels():
     for name, today in series_by_daemon().items():
         for release in recorded("metrics"):
             missing = [line for line in (release / f"{name}.txt").read_text().splitlines() if line not in today]
             assert not missing, f"the {name} has no {missing}"
-
-
-if __name__ == "__main__":
-    run_cases([all_that_was_described_still_is, every_request_is_answered_as_it_was, every_series_is_there_with_its_type_and_labels])

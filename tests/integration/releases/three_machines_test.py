@@ -1,20 +1,15 @@
-#!/usr/bin/python3
-"""Today's programs serve what three machines of a release have stored, before and after `baton center finalize`.
-
-Usage: three_machines_test.py VERSION.
-"""
-import sys
+"""Today's programs serve what three machines of a release have stored, before and after `baton center finalize`."""
+import pytest
 
 from tests.harness.cluster import Cluster
 from tests.harness.daemon import run_program
 from tests.harness.waiting import PATIENCE, await_condition
 from tests.integration.amqp.doors import Inbox
-from tests.integration.cases import run_cases
 from tests.integration.releases.directories import answer, check_same, identity_version
-from tests.integration.releases.levels import FORMATS, NEWEST_LEVEL
+from tests.integration.releases.levels import FORMATS, NEWEST_LEVEL, WITH_COPIES
 from tests.integration.releases.three_machines import PROPERTIES, amqp_channel, check_recorded_state, opened_machines, send
 
-VERSION = sys.argv.pop(1)
+pytestmark = pytest.mark.parametrize("version", WITH_COPIES)
 
 
 def check_level(cluster: Cluster, level: int) -> None:
@@ -36,8 +31,8 @@ def check_arrivals(cluster: Cluster, texts: list[str]) -> None:
                 check_same(PROPERTIES, vars(properties), queue)  # A delivery adds headers of its own.
 
 
-def all_is_served_before_and_after_finalize_and_without_one_machine() -> None:
-    with opened_machines(VERSION) as (cluster, told):
+def test_all_is_served_before_and_after_finalize_and_without_one_machine(version):
+    with opened_machines(version) as (cluster, told):
         check_recorded_state(cluster, told)
         check_level(cluster, told["center"][0]["feature_level"])
         if told["center"][0]["feature_level"] < 7:  # Older daemons could not read such a user.
@@ -59,11 +54,8 @@ def all_is_served_before_and_after_finalize_and_without_one_machine() -> None:
         cluster.stop_and_verify()
 
 
-def subscriptions_and_bindings_work_before_finalize() -> None:
-    with opened_machines(VERSION) as (cluster, told):
+def test_subscriptions_and_bindings_work_before_finalize(version):
+    with opened_machines(version) as (cluster, told):
         send(cluster, "today")
         check_arrivals(cluster, [*told["sent"], "today"])
         check_level(cluster, told["center"][0]["feature_level"])
-
-
-run_cases([all_is_served_before_and_after_finalize_and_without_one_machine, subscriptions_and_bindings_work_before_finalize])
