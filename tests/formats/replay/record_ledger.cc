@@ -4,6 +4,8 @@
 // Run once for a release, by its own code. `simulated-SEED` is the log of a simulated cluster;
 // `modelled-SEED` one that the generator of the ledger's model made, for what is too rare there.
 // `replicated-SEED` simulates three centers and three copies, and `topics-SEED` adds topics to that.
+// Likewise `moves` and `backups`, while `workflows` and `schedules` have one center and one copy.
+// `modelled_workflows` and `modelled_moves` let the generator use those commands too.
 //
 //   baton_record_ledger DIR NAME...
 //       records each to DIR/NAME.gz, and to DIR/uses.txt what they make use of
@@ -68,9 +70,10 @@ Entries simulate(std::uint64_t seed, sim::SimShape shape) {
   return entries;
 }
 
-Entries model(std::uint64_t seed) {
+Entries model(std::uint64_t seed, const std::vector<void (model::Generator::*)()>& uses) {
   model::Oracle oracle;
   model::Generator generator(seed, oracle);
+  for (const auto use : uses) (generator.*use)();
   Entries entries;
   while (entries.size() < kModelledEntries) {
     const Lsn index(entries.size() + 1);
@@ -118,7 +121,17 @@ Entries entries_of(std::string_view name) {
   if (right && kind == "simulated") return simulate(seed, {});
   if (right && (kind == "replicated" || kind == "topics"))
     return simulate(seed, {.centers = 3, .replicas = 3, .topics = kind == "topics"});
-  if (right && kind == "modelled") return model(seed);
+  if (right && kind == "moves") return simulate(seed, {.centers = 3, .replicas = 3, .moves = true});
+  if (right && kind == "backups")
+    return simulate(seed, {.centers = 3, .replicas = 3, .backups = true});
+  if (right && kind == "workflows") return simulate(seed, {.workflows = true});
+  if (right && kind == "schedules") return simulate(seed, {.schedules = true});
+  using model::Generator;
+  if (right && kind == "modelled") return model(seed, {});
+  if (right && kind == "modelled_workflows")
+    return model(seed, {&Generator::use_workflows, &Generator::use_marks});
+  if (right && kind == "modelled_moves")
+    return model(seed, {&Generator::use_copies, &Generator::use_moves, &Generator::use_restores});
   throw std::runtime_error("not a name such as simulated-17: " + std::string(name));
 }
 
@@ -148,7 +161,8 @@ int main(int argc, char** argv) {
   const std::vector<std::string> names(argv + std::min(argc, 2), argv + argc);
   if (names.empty()) {
     std::cerr << "usage: baton_record_ledger DIR|--look KIND-SEED...\n"
-                 "KIND is simulated, replicated, topics or modelled.\n";
+                 "KIND is simulated, replicated, topics, moves, backups, workflows, schedules,\n"
+                 "modelled, modelled_workflows or modelled_moves.\n";
     return 2;
   }
   try {
