@@ -12,6 +12,8 @@ ended. Run once for a release, with its own programs; tests/integration/releases
 0.2.0-from-0.1.0-finalized   The same after `baton center finalize` and yet more work. m2 is killed, the others are stopped.
 0.3.0-three-machines         Three centers (c1, c2, c3) and three copies, with topics, users and AMQP. c3 and m3 are killed and
                              miss the last work. Then c1 and m1 are stopped, and c2 and m2 are killed.
+0.4.0-applications           Suspended workflows of both packages, and schedules. backup.tar.xz is a backup of that cluster, and
+                             outbox.sql an outbox whose relay was killed. The packages come from this tree, or from BATON_ARCHIVES.
 """
 import argparse
 import io
@@ -28,18 +30,22 @@ from contextlib import closing
 from pathlib import Path
 from typing import Any
 
-HERE = Path(__file__).resolve().parent
 from tests.harness.agent_process import AgentProcess
+from tests.harness.background import Background
 from tests.harness.cluster import Cluster
-from tests.harness.daemon import Daemon
+from tests.harness.daemon import Daemon, run_program
 from tests.harness.paths import BIN
 from tests.harness.rest import post
 from tests.harness.waiting import await_condition
 from tests.harness.worker import Worker
+from tests.integration.packages.user_project import user_project
 from tests.integration.postgres.postgres_server import PROGRAMS, PostgresServer
-from tests.integration.releases.directories import identity_version, opened
+from tests.integration.releases.applications import PACKAGES, schedules, send_workflows, working
+from tests.integration.releases.directories import identity_version, opened, stop_and_check
+from tests.integration.releases.levels import folder_of
 from tests.integration.releases.three_machines import add_exchanges, add_topics, add_users, answers, await_sent, send, three_machines
 
+HERE = Path(__file__).resolve().parent
 # Nothing that is to be found again may be over by then.
 FOREVER = "3600d"
 # So small that the archive has a finished segment and a snapshot that was replaced.
@@ -219,9 +225,13 @@ def dump_tables(cluster: Cluster) -> str:
         cluster.baton("archive", "--once", "--postgres", server.url())
         server.run("CREATE INDEX by_queue ON baton.tasks (queue, state);"
                    "CREATE VIEW baton.answers AS SELECT * FROM baton.tasks JOIN baton.results USING (task)")
-        dump = subprocess.check_output([PROGRAMS / "pg_dump", "--schema=baton", "--no-owner", "--rows-per-insert=1000",
-                                        server.url()], encoding="utf-8")
-    statements = re.sub(r"^(--|SET |SELECT pg_catalog|\\(un)?restrict).*", "", dump, flags=re.MULTILINE)
+        return dump_schema(server)
+
+
+def dump_schema(server: PostgresServer) -> str:
+    dump = subprocess.check_output([PROGRAMS / "pg_dump", "--schema=baton", "--no-owner", "--rows-per-insert=1000", server.url()],
+                                   encoding="utf-8")
+    statements = re.sub(r"^(--|SET |SELECT pg_catalog.set_config|\\(un)?restrict).*", "", dump, flags=re.MULTILINE)
     return re.sub(r";\n{3,}", ";\n\n", statements).strip() + "\n"
 
 
@@ -297,12 +307,12 @@ def leave(worker: Worker) -> None:
     worker.process.communicate()
 
 
-def pack(cluster: Cluster, file: Path) -> None:
+def pack(directories: Sequence[Path], file: Path) -> None:
     """All directories, the same bytes for the same files."""
     with lzma.open(file, "wb", preset=9 | lzma.PRESET_EXTREME) as xz, tarfile.open(fileobj=xz, mode="w") as tar:
-        for daemon in cluster.daemons():
-            for path in sorted(daemon.data.rglob("*")):
-                entry = tar.gettarinfo(path, path.relative_to(cluster.folder))
+        for directory in directories:
+            for path in sorted(directory.rglob("*")):
+                entry = tar.gettarinfo(path, path.relative_to(directory.parent))
                 entry.mtime = entry.uid = entry.gid = 0
                 entry.uname = entry.gname = ""
                 with open(path, "rb") if path.is_file() else io.BytesIO() as content:
@@ -317,7 +327,7 @@ def in_lines(told: Row) -> str:
 
 def save(cluster: Cluster, told: Row, name: str) -> None:
     (HERE / name).mkdir()
-    pack(cluster, HERE / name / "directories.tar.xz")
+    pack([daemon.data for daemon in cluster.daemons()], HERE / name / "directories.tar.xz")
     (HERE / name / "told.json").write_text(in_lines(told))
 
 
@@ -410,16 +420,79 @@ def record_three_machines(release: str) -> None:
         save(cluster, told, f"{release}-three-machines")
 
 
+def suspend_workflows(cluster: Cluster, project: Path, package: str, release: str) -> dict[str, str]:
+    """The sleeping task has already received its signal. The limit on the children splits the gather into two rounds."""
+    cluster.baton("queue", "set", package, *KEPT)
+    cluster.baton("queue", "set", f"{package}-labels", *KEPT, "--max-tasks", 4)
+    tasks = send_workflows(cluster, project, package)
+    with working(cluster, project, package, release, package):
+        await_condition(lambda: all(shown(cluster, task)["state"] in ("delayed", "blocked") for task in tasks.values()), 60, "all wait")
+    cluster.baton("task", "signal", tasks["time"], "approved", '"early"')
+    return tasks
+
+
+def set_schedules(cluster: Cluster) -> None:
+    """One is paused. The other skips its times for as long as its first run is unfinished."""
+    cluster.baton("schedule", "set", "report", "-q", "reports", "--cron", "30 2 1 jan *", "--zone", "Europe/Berlin", "--missed", "all",
+                  "--overlap", "queue", "--app", "shop", "--type", "pdf", "--priority", 7)
+    cluster.baton("schedule", "pause", "report")
+    cluster.baton("schedule", "set", "sweep", "-q", "chores", "--every", "1s", "--payload", "uploads")
+    cluster.await_known("chores", 1)
+
+
+def dump_outbox(cluster: Cluster, release: str) -> str:
+    """A refused row, a row that was sent but not deleted, and rows that no relay has seen."""
+    cluster.baton("queue", "set", "unconfirmed", *KEPT)
+    with closing(PostgresServer()) as server:
+        server.create()
+        server.start()
+        run_program("baton", "outbox", "init", "--postgres", server.url())
+        relay = Background(cluster.folder, "relay", cluster.command("outbox", "run", "--postgres", server.url()))
+        server.run("SELECT baton.enqueue('refused', 'x', priority => 99)")
+        await_condition(lambda: server.rows("SELECT id FROM baton.outbox_refused"), 60, "the row is refused")
+        server.run("CREATE FUNCTION hang() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN PERFORM pg_sleep(600); END';"
+                   "CREATE TRIGGER hang BEFORE DELETE ON baton.outbox FOR EACH ROW EXECUTE FUNCTION hang();"
+                   "SELECT baton.enqueue('unconfirmed', 'x')")
+        cluster.await_known("unconfirmed", 1)
+        relay.kill()
+        server.crash()
+        server.start()
+        server.run("DROP FUNCTION hang CASCADE;" + (folder_of("sql", release) / "enqueue.sql").read_text(encoding="utf-8"))
+        return dump_schema(server)
+
+
+def record_applications(release: str) -> None:
+    name = f"{release}-applications"
+    with user_project(folder_of("workflows", release), with_tools=False) as project, Cluster(http=True) as cluster:
+        set_queues(cluster)
+        fill_a_stretch(cluster)
+        finish_some(cluster)
+        add_topics(cluster)
+        told: Row = {f"{package} workflows": [suspend_workflows(cluster, project, package, release)] for package in PACKAGES}
+        set_schedules(cluster)
+        outbox = dump_outbox(cluster, release)
+        await_condition(lambda: has_collected(cluster, cluster.managers[1]), 120, "a collected stretch")
+        told |= what_is_told(cluster) | {"schedules": schedules(cluster), "prices": cluster.rows("topic", "read", "prices")}
+        cluster.baton("backup", "create", cluster.folder / "backup")
+        stop_and_check(cluster)
+        save(cluster, told, name)
+        pack([cluster.folder / "backup"], HERE / name / "backup.tar.xz")
+        (HERE / name / "outbox.sql").write_text(outbox, encoding="utf-8")
+
+
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("release")
     parser.add_argument("--from", dest="earlier")
     parser.add_argument("--finalize", action="store_true")
     parser.add_argument("--three-machines", action="store_true")
+    parser.add_argument("--applications", action="store_true")
     arguments = parser.parse_args()
     os.environ["PATH"] = f"{BIN}:{os.environ['PATH']}"  # for the commands of consumers
     if arguments.three_machines:
         record_three_machines(arguments.release)
+    elif arguments.applications:
+        record_applications(arguments.release)
     elif arguments.earlier:
         record_upgraded(arguments.release, arguments.earlier, arguments.finalize)
     else:
