@@ -26,6 +26,10 @@ def fixtures_of(release: Release, previous: Release | None) -> Iterator[str]:
         yield f"tests/formats/directories/{release.version}/tables.sql"
     if release.level >= 6:
         directories.append(f"{release.version}-three-machines")
+    if release.level >= 7:
+        directories.append(f"{release.version}-applications")
+        users += ["workflows_{}/orders.py", "workflows_{}/orders.mjs", "sql_{}/enqueue.sql"]
+        yield from (f"tests/formats/directories/{directories[-1]}/{file}" for file in ("backup.tar.xz", "outbox.sql"))
     yield from (f"tests/formats/directories/{folder}/{file}" for folder in directories for file in ("directories.tar.xz", "told.json"))
     yield from ("tests/integration/releases/" + user.format(release.version.replace(".", "_")) for user in users)
     yield f"tests/formats/replay/{release.version}/uses.txt"
