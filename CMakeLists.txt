@@ -1,6 +1,6 @@
 cmake_minimum_required(VERSION 3.25)
 # The next release's version, so that a build between releases is newer than the last one.
-project(baton VERSION 0.4.0 DESCRIPTION "A distributed task broker" LANGUAGES CXX)
+project(baton VERSION 0.5.0 DESCRIPTION "A distributed task broker" LANGUAGES CXX)
 
 list(APPEND CMAKE_MODULE_PATH "${PROJECT_SOURCE_DIR}/cmake")
 include(BatonOptions)

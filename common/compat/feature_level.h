@@ -14,9 +14,10 @@ enum class FeatureLevel : std::uint8_t {
   k1 = 1,  // 0.1.0
   k5 = 5,  // 0.2.0
   k6 = 6,  // 0.3.0
-  k7 = 7,  // all that comes before the next release
+  k7 = 7,  // 0.4.0
+  k8 = 8,  // all that comes before the next release
 };
-inline constexpr FeatureLevel kFeatureLevelNewest = FeatureLevel::k7;
+inline constexpr FeatureLevel kFeatureLevelNewest = FeatureLevel::k8;
 inline constexpr char kFinalizeAdvice[] =
     "new features wait for `baton center finalize`, after which there is no way back";
 

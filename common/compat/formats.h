@@ -32,6 +32,8 @@ inline constexpr std::array kFormats{
         .level = FeatureLevel::k6, .identity = 3, .entry = 6, .snapshot = 7, .archive_segment = 4},
     Formats{
         .level = FeatureLevel::k7, .identity = 4, .entry = 7, .snapshot = 8, .archive_segment = 4},
+    Formats{
+        .level = FeatureLevel::k8, .identity = 5, .entry = 8, .snapshot = 9, .archive_segment = 4},
 };
 static_assert(kFormats.back().level == kFeatureLevelNewest);
 

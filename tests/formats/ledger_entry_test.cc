@@ -131,6 +131,14 @@ TEST_CASE("the commands for moves and restores have the bytes of version 7") {
   CHECK_FALSE(decode_entry(Lsn(9), encode_entry(wire, Rules::k6)).ok());
 }
 
+TEST_CASE("an entry of version 8 differs from version 7 only in its first byte") {
+  const v1::LedgerEntry wire = entry_in_words("ledger_entry_v7_moves");
+  std::string bytes = from_hex_lines(read("ledger_entry_v7_moves.hex"));
+  bytes[0] = 8;
+  CHECK(encode_entry(wire, Rules::k8) == bytes);
+  check_reads_as(bytes, wire, Rules::k8);
+}
+
 TEST_CASE("entries of the versions 2 to 4 are refused by name") {
   const int version = GENERATE(2, 3, 4);
   std::string bytes = from_hex_lines(read("ledger_entry_v1.hex"));

@@ -88,11 +88,12 @@ TEST_CASE("a snapshot with a page of another level is damaged") {
              Catch::StartsWith("data_loss") && Catch::Contains("its version"));
 }
 
-TEST_CASE("titles and bearers have the bytes of the versions 6 to 8") {
+TEST_CASE("titles and bearers have the bytes of the versions 6 to 9") {
   const auto [rules, file] =
       GENERATE(table<Rules, std::string>({{Rules::k5, "ledger_snapshot_v6_titles.hex"},
                                           {Rules::k6, "ledger_snapshot_v7.hex"},
-                                          {Rules::k7, "ledger_snapshot_v8.hex"}}));
+                                          {Rules::k7, "ledger_snapshot_v8.hex"},
+                                          {Rules::k8, "ledger_snapshot_v9.hex"}}));
   test::LedgerDriver world(rules);
   const test::TestManager m = world.manager(1);
   const TaskId task = world.add(m, {.type = "mail", .name = "welcome", .max_total_attempts = 4});
@@ -113,7 +114,7 @@ TEST_CASE("titles and bearers have the bytes of the versions 6 to 8") {
 }
 
 TEST_CASE("workflows, replacements and rates have the bytes of version 8") {
-  test::FlowWorld world;
+  test::FlowWorld world(Rules::k7);
   REQUIRE(
       world.set({.max_rate_per_fair_key = 3, .max_rate_per_fair_key_period = Millis(60'000)}).ok());
   const Grant parent = world.run({.fair_key = "a"});
@@ -227,16 +228,17 @@ TEST_CASE("a snapshot has the bytes of version 6") {
         }) == 513);
 }
 
-TEST_CASE("a snapshot has version 8 from the first entry of level 7 on") {
-  const Rules first = GENERATE(Rules::k5, Rules::k6);
+TEST_CASE("a snapshot has version 9 from the first entry of level 8 on") {
+  const auto [first, version] =
+      GENERATE(table<Rules, int>({{Rules::k5, 6}, {Rules::k6, 7}, {Rules::k7, 8}}));
   test::LedgerDriver world(first);
   const TaskId task = world.add(world.manager(1), {.name = "welcome"});
-  CHECK(pages_of(world.ledger()).at(0).at(4) == (first == Rules::k5 ? 6 : 7));
+  CHECK(pages_of(world.ledger()).at(0).at(4) == version);
   world.upgrade();
   world.tick(Millis(1));
 
   const Ledger ledger = restored(pages_of(world.ledger()));
-  CHECK(pages_of(ledger).at(0).at(4) == 8);
-  CHECK(ledger.rules() == Rules::k7);
+  CHECK(pages_of(ledger).at(0).at(4) == 9);
+  CHECK(ledger.rules() == Rules::k8);
   CHECK(ledger.find(task).value().name == "welcome");
 }

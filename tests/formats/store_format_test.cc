@@ -293,6 +293,8 @@ TEST_CASE("identity versions 1 to 4 are read and written as ever") {
   CHECK(decode_identity(golden("identity_v3", encode_identity(identity))).value() == identity);
   identity.level = FeatureLevel::k7;
   CHECK(decode_identity(golden("identity_v4", encode_identity(identity))).value() == identity);
+  identity.level = FeatureLevel::k8;
+  CHECK(decode_identity(golden("identity_v5", encode_identity(identity))).value() == identity);
 }
 
 TEST_CASE("an identity of a newer version is refused as such, not as damaged") {

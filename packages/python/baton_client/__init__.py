@@ -11,7 +11,7 @@ from .task import Call, Options, Task
 from .topic import Event, Topic
 from .webhooks import verify_webhook
 
-__version__ = "0.4.0"
+__version__ = "0.5.0"
 __all__ = ["App", "BatonError", "Call", "ChildFailed", "ClaimLost", "Event", "GiveUp", "Job", "Options", "OutcomeUnknown", "Postpone",
            "Recorder", "ResultExpired", "Retry", "Run", "SendManyError", "Suspended", "Task", "TaskCancelled", "TaskFailed", "TimeoutError",
            "Topic", "current_job", "verify_webhook"]

@@ -82,11 +82,11 @@ def test_a_newer_format_is_refused_and_left_alone(cluster):
     for daemon in cluster.daemons():
         daemon.kill()
         file, now = identity_of(daemon)
-        assert struct.unpack_from("<I", now, 8) == (4,) and struct.pack("<I", crc32c(now[:-4])) == now[-4:], now
-        newer = now[:8] + struct.pack("<I", 5) + now[12:-4]
+        assert struct.unpack_from("<I", now, 8) == (5,) and struct.pack("<I", crc32c(now[:-4])) == now[-4:], now
+        newer = now[:8] + struct.pack("<I", 6) + now[12:-4]
         file.write_bytes(newer + struct.pack("<I", crc32c(newer)))
         before = contents(daemon.data)
-        check_refused(daemon, r"it has format 5, this Baton knows formats up to 4")
+        check_refused(daemon, r"it has format 6, this Baton knows formats up to 5")
         assert contents(daemon.data) == before, "something was changed in a directory that was refused"
         file.write_bytes(now)
         daemon.start()

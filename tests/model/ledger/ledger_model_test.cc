@@ -151,7 +151,7 @@ void check_runs(Rules rules, std::uint64_t all_runs, Uses uses = {}) {
 TEST_CASE("the ledger does what the oracle does, through crashes") { check_runs(kRulesNewest, 16); }
 
 TEST_CASE("the ledger does what the oracle does, at an older level and after finalize") {
-  check_runs(GENERATE(Rules::k1, Rules::k5, Rules::k6), 3);
+  check_runs(GENERATE(Rules::k1, Rules::k5, Rules::k6, Rules::k7), 3);
 }
 
 TEST_CASE("the ledger does what the oracle does, through restores") {

@@ -152,13 +152,14 @@ TEST_CASE(
   CHECK(missing_copy_events(sometimes, kCopyRunsForOften) == std::vector<std::string>{});
 }
 
-TEST_CASE("three centers with three copies keep every promise while they leave level 6") {
+TEST_CASE("three centers with three copies keep every promise while they leave level 6 or 7") {
+  const FeatureLevel first = GENERATE(FeatureLevel::k6, FeatureLevel::k7);
   SimRunOptions options;
   options.shape = {.centers = 3, .replicas = 3};
-  options.adjust = [](SimPlan& plan) {
+  options.adjust = [first](SimPlan& plan) {
     make_eventful_for_copies(plan);
     plan.fault_phase = 10s;
-    plan.first_level = FeatureLevel::k6;
+    plan.first_level = first;
     plan.finalize_after = 4s;
   };
   CHECK(run_seed(1, options).violations == std::vector<std::string>{});

@@ -36,14 +36,14 @@ void draw_agents(std::uint64_t seed, SimPlan& plan) {
   if (agents.labels > 0) plan.life.copies = 0;
 }
 
-// Starts every fourth run at feature level 1 or 5, and every eighth run of a campaign at level 6.
+// Starts every fourth run at feature level 1 or 5, and another fourth of fresh seeds at 6 or 7.
 void draw_upgrade(std::uint64_t seed, SimPlan& plan) {
-  const bool from_level_6 = seed >= kFirstFreshSeed && seed % 8 == 3;
-  if (!from_level_6 && (seed < kFirstAgentSeed || seed % 4 != 1)) return;
+  const bool from_6_or_7 = seed >= kFirstFreshSeed && seed % 4 == 3;
+  if (!from_6_or_7 && (seed < kFirstAgentSeed || seed % 4 != 1)) return;
   Random random(seed ^ 0x1e7e1U);
   plan.finalize_after = below(random, plan.fault_phase);
-  if (from_level_6) {
-    plan.first_level = FeatureLevel::k6;
+  if (from_6_or_7) {
+    plan.first_level = seed % 8 == 3 ? FeatureLevel::k6 : FeatureLevel::k7;
     return;
   }
   plan.first_level = plan.agents.on() || random.one_in(3) ? FeatureLevel::k5 : FeatureLevel::k1;

@@ -57,6 +57,7 @@ void TestManager::start(const Address& center) {
     if (level > FeatureLevel::k1) hello.add_feature(std::string(kFeatureLevels));
     if (level >= FeatureLevel::k6) hello.add_feature("level_6");
     if (level >= FeatureLevel::k7) hello.add_feature("level_7");
+    if (level >= FeatureLevel::k8) hello.add_feature("level_8");
   };
   events.on_open = [](const v1::HelloOk&) { return Status(); };
   events.on_frame = [this](const Frame& frame) { on_frame(frame); };

@@ -55,7 +55,8 @@ TEST_CASE("a new cluster has the newest level and log segments", "[level]") {
 }
 
 TEST_CASE("a restart keeps the level, unless it is told to finalize", "[level]") {
-  const FeatureLevel first = GENERATE(FeatureLevel::k1, FeatureLevel::k5, FeatureLevel::k6);
+  const FeatureLevel first =
+      GENERATE(FeatureLevel::k1, FeatureLevel::k5, FeatureLevel::k6, FeatureLevel::k7);
   LevelWorld world(first);
   world.restart_center();
   CHECK(world.level() == first);
@@ -69,10 +70,11 @@ TEST_CASE("a restart keeps the level, unless it is told to finalize", "[level]")
 }
 
 TEST_CASE("finalize names a connected older manager, which may still join later", "[level]") {
-  const FeatureLevel first = GENERATE(FeatureLevel::k1, FeatureLevel::k5, FeatureLevel::k6);
+  const FeatureLevel first =
+      GENERATE(FeatureLevel::k1, FeatureLevel::k5, FeatureLevel::k6, FeatureLevel::k7);
   LevelWorld world(first);
   TestManager& old = world.join_manager("old");
-  old.level = GENERATE(FeatureLevel::k1, FeatureLevel::k5, FeatureLevel::k6);
+  old.level = GENERATE(FeatureLevel::k1, FeatureLevel::k5, FeatureLevel::k6, FeatureLevel::k7);
   world.reconnect(old);
   old.register_again();
   const v1::ChannelAnswer refused = world.manager->ask(finalize_query());
@@ -104,7 +106,8 @@ TEST_CASE("finalize names a center that is older, or down", "[level]") {
     follower.set_state(state);
     return check_center_versions(page);
   };
-  CHECK(with_follower(6, v1::CENTER_UP).to_string() ==
+  const std::uint32_t older = GENERATE(6U, 7U);
+  CHECK(with_follower(older, v1::CENTER_UP).to_string() ==
         "conflict: upgrade these older centers first: c2");
   CHECK(with_follower(0, v1::CENTER_BEHIND).code() == ErrorCode::kRetryLater);
   CHECK_THAT(with_follower(0, v1::CENTER_DOWN).to_string(),
@@ -113,7 +116,8 @@ TEST_CASE("finalize names a center that is older, or down", "[level]") {
 }
 
 TEST_CASE("a power cut at any step of finalize leaves one level and all tasks", "[level]") {
-  const FeatureLevel first = GENERATE(FeatureLevel::k1, FeatureLevel::k5, FeatureLevel::k6);
+  const FeatureLevel first =
+      GENERATE(FeatureLevel::k1, FeatureLevel::k5, FeatureLevel::k6, FeatureLevel::k7);
   bool was_cut = true;
   for (std::uint64_t step = 1; was_cut; ++step) {
     CAPTURE(step);
