@@ -2,8 +2,9 @@
 import subprocess
 from pathlib import Path
 
+import pytest
+
 from tests.harness.paths import INTEGRATION
-from tests.integration.cases import skip
 
 
 def programs_of(release: str) -> Path:
@@ -11,5 +12,5 @@ def programs_of(release: str) -> Path:
     programs = Path(subprocess.check_output(["bash", "-c", f"source scripts/lib/old_programs.sh; programs_of {release}"], text=True,
                                             cwd=INTEGRATION.parents[1]).strip())
     if not programs.exists():
-        skip(f"needs the programs that `scripts/go_back.sh --build-only {release}` builds")
+        pytest.skip(f"needs the programs that `scripts/dev go-back --build-only {release}` builds")
     return programs
