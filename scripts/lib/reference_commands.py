@@ -1,4 +1,4 @@
-"""The usage, flags and examples of every command and daemon, for scripts/reference.py.
+"""The usage, flags and examples of every command and daemon, for scripts/dev reference.
 
 They are read from the manual pages that the programs write, which depend on nothing but the parser."""
 import os

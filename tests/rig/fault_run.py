@@ -1,4 +1,4 @@
-"""Real processes in network namespaces under a seeded mix of faults (scripts/faults.sh); runs inside enter.py."""
+"""Real processes in network namespaces under a seeded mix of faults (scripts/dev faults); runs inside enter.py."""
 import argparse
 import json
 import os

@@ -1,4 +1,4 @@
-"""Power cuts of running daemons (scripts/power_cut.sh); runs inside tests/rig/enter.py."""
+"""Power cuts of running daemons (scripts/dev power-cut); runs inside tests/rig/enter.py."""
 import argparse
 import json
 import os

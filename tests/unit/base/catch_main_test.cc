@@ -1,4 +1,4 @@
-// A case that only checks/catch_main runs, to see what the program then exits with.
+// A case that only catch_main_test.py runs, to see what the program then exits with.
 #include <catch2/catch.hpp>
 
 TEST_CASE("as many assertions fail as the exit code of a skip", "[.][77]") {
