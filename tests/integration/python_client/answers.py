@@ -1,4 +1,5 @@
 """Helpers for testing single answers, which return refusals instead of raising them. `link` is a connection to a manager."""
+import itertools
 from contextlib import contextmanager, suppress
 
 from tests.harness.protocol import broker, error
@@ -6,6 +7,7 @@ from tests.harness.waiting import await_condition
 from tests.integration.python_client.baton_client import BatonError, Connection, ConnectionLost, Consumer, Producer
 
 Options = broker.TaskOptions
+_manager_numbers = itertools.count(2)
 
 
 def connect(manager):
@@ -75,7 +77,8 @@ def task_to_come(link):
 
 def task_of_a_removed_manager(cluster, link):
     """Returns a task of a removed manager. Later ids of its shard can never exist."""
-    manager = cluster.add_manager(f"m{len(cluster.managers) + 1}").start()
+    manager = cluster.add_manager(f"m{next(_manager_numbers)}").start()
+    cluster.managers.remove(manager)  # It must not be started again for the next case.
     one, = Producer(connect(manager)).produce("removed", [b"x"])
     assert state_of(link, one) == "READY"  # the ledger has heard of it
     manager.kill()
