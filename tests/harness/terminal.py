@@ -26,7 +26,8 @@ class Terminal:
     @staticmethod
     def _lead() -> None:
         fcntl.ioctl(0, termios.TIOCSCTTY, 0)
-        signal.signal(signal.SIGHUP, signal.SIG_DFL)  # whatever the test itself was started with
+        for number in (signal.SIGHUP, signal.SIGINT, signal.SIGTSTP):
+            signal.signal(number, signal.SIG_DFL)  # whatever the test itself was started with
 
     def __enter__(self) -> "Terminal":
         return self
