@@ -10,8 +10,9 @@ from pathlib import Path
 from typing import Any
 from unittest import SkipTest
 
+from tests.harness import rest
 from tests.harness.paths import ROOT
-from tests.harness.rest import ask, connect
+from tests.harness.rest import ask
 from tests.harness.waiting import PATIENCE, await_condition
 from tests.harness.watched import Watched
 
@@ -25,7 +26,7 @@ def hang_up_while_waiting(address: str, prefix: str = "") -> None:
     def await_waiting(workers: int) -> None:
         await_condition(lambda: json.loads(ask(address, queue)[1]).get("waitingWorkers", 0) == workers, PATIENCE, f"{workers} wait")
 
-    with contextlib.closing(connect(address)) as worker:
+    with contextlib.closing(rest.connect(address)) as worker:  # A cluster with TLS replaces this function.
         worker.request("POST", f"{queue}/claims?wait=5m&lease=1h")
         await_waiting(1)
     await_waiting(0)
