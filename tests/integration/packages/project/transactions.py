@@ -3,7 +3,6 @@ import asyncio
 import contextlib
 import os
 import sqlite3
-import unittest
 
 import django.conf
 import django.db.transaction
@@ -17,8 +16,18 @@ from shop import echo
 
 TEXT = "'); -- %s :tasks $1 \\u0000 \" Zoë"
 VALUE = [TEXT, "\0", 1e100]
-raises = unittest.TestCase().assertRaisesRegex
 committed = []
+
+
+@contextlib.contextmanager
+def raises(kind, words):
+    """The environment of this project has no pytest."""
+    try:
+        yield
+    except kind as error:
+        assert words in str(error), error
+    else:
+        raise AssertionError(f"no {kind.__name__} was raised")
 
 
 def roll_back_and_commit(tx, begin=None):
