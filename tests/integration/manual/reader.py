@@ -104,12 +104,13 @@ class Reader:
     def _type_command(self, block: Block, host: str, command: str, shown: str) -> str:
         must_fail = bool(re.search(r"^error:|^Job for ", shown, re.M))
         deadline = time.monotonic() + PATIENCE
+        print(f"{host}$ {command}", end="", flush=True)
         while True:
             code, printed = self.machines.attempt(command, host)
-            print(f"{host}$ {command}{printed}", end="", flush=True)
             if not STILL_TRYING.search(shown):
                 printed = STILL_TRYING.sub("", printed)
             if bool(code) == must_fail and (agrees(shown, printed) if shown.strip() else not re.search("^error: ", printed, re.M)):
+                print(printed, end="", flush=True)
                 return printed
             assert ONLY_LOOKS.match(command) and time.monotonic() < deadline, (
                 f"{self.page}:{block.line}: on {host}: {command}exits with {code}, and prints:\n{printed}The page shows:\n{shown}")
