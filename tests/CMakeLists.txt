@@ -1,4 +1,4 @@
-find_package(Catch2 2.13 REQUIRED)
+find_package(Catch2 REQUIRED)  # 2.13 or 3; see support/catch.h
 add_compile_definitions(CATCH_CONFIG_FAST_COMPILE)  # an exception ends its case, instead of only its assertion
 
 # Catch's own main takes seconds to compile: once for all test programs.
@@ -13,7 +13,7 @@ if(BATON_SANITIZE MATCHES "undefined")
 endif()
 # Most test code runs so briefly that optimising it would cost more than it saves.
 set(BATON_CHEAP_FLAGS $<$<CONFIG:Debug>:-O0>)
-set(headers ${BATON_STANDARD_HEADERS} <filesystem> <fstream> <future> <sstream> <thread> <catch2/catch.hpp>
+set(headers ${BATON_STANDARD_HEADERS} <filesystem> <fstream> <future> <sstream> <thread> <tests/support/catch.h>
   <proto/broker.pb.h> <proto/center.pb.h> <proto/peer.pb.h>)
 baton_share_headers(baton_test_headers HEADERS ${headers} LIBRARIES baton::proto OPTIONS ${BATON_CHEAP_FLAGS})
 baton_share_headers(baton_test_flag_headers HEADERS ${headers} <CLI/CLI.hpp> <nlohmann/json.hpp>

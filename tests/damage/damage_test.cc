@@ -7,11 +7,10 @@
 #include <string>
 #include <vector>
 
-#include <catch2/catch.hpp>
-
 #include "tests/damage/center_subject.h"
 #include "tests/damage/manager_subject.h"
 #include "tests/damage/sweep.h"
+#include "tests/support/catch.h"
 
 // Limit allocations to catch a reader that trusts a damaged length.
 #if defined(__has_feature)

@@ -3,12 +3,11 @@
 #include <string>
 #include <vector>
 
-#include <catch2/catch.hpp>
-
 #include "common/storage/fsck/examined_dir.h"
 #include "common/storage/segments/segment_format.h"
 #include "manager/storage/examine_shards.h"
 #include "tests/damage/manager_subject.h"
+#include "tests/support/catch.h"
 #include "tests/support/sim_env.h"
 
 namespace baton::damage::examine_test {

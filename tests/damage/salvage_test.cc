@@ -2,9 +2,8 @@
 #include <string>
 #include <string_view>
 
-#include <catch2/catch.hpp>
-
 #include "manager/storage/records/task_batch.h"
+#include "tests/support/catch.h"
 
 namespace baton::manager::salvage_test {
 namespace {

@@ -5,7 +5,6 @@
 #include <set>
 #include <sstream>
 
-#include <catch2/catch.hpp>
 #include <google/protobuf/text_format.h>
 
 #include "center/storage/archive/archive_segment.h"
@@ -14,6 +13,7 @@
 #include "center/storage/entry_codec.h"
 #include "center/storage/entry_level.h"
 #include "tests/formats/hex_lines.h"
+#include "tests/support/catch.h"
 #include "tests/support/sim_env.h"
 
 using namespace baton;

@@ -3,12 +3,11 @@
 #include <fstream>
 #include <sstream>
 
-#include <catch2/catch.hpp>
-
 #include "center/core/ledger.h"
 #include "common/base/bytes.h"
 #include "common/base/hashes/crc32c.h"
 #include "tests/formats/hex_lines.h"
+#include "tests/support/catch.h"
 #include "tests/unit/center/agent_world.h"
 #include "tests/unit/center/copies_world.h"
 #include "tests/unit/center/flow_world.h"

@@ -8,8 +8,6 @@
 #include <string_view>
 #include <vector>
 
-#include <catch2/catch.hpp>
-
 #include "common/base/bytes.h"
 #include "common/base/hashes/crc32c.h"
 #include "common/raft/group_records.h"
@@ -27,6 +25,7 @@
 #include "manager/storage/stretch.h"
 #include "manager/storage/topics/entity_index.h"
 #include "tests/formats/hex_lines.h"
+#include "tests/support/catch.h"
 #include "tests/support/payload_log_rig.h"
 
 namespace baton::manager {

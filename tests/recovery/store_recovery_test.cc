@@ -5,12 +5,11 @@
 #include <string>
 #include <vector>
 
-#include <catch2/catch.hpp>
-
 #include "tests/recovery/ledger_scenarios.h"
 #include "tests/recovery/log_machine.h"
 #include "tests/recovery/payload_scenarios.h"
 #include "tests/recovery/sweep.h"
+#include "tests/support/catch.h"
 
 namespace baton::recovery {
 namespace {

@@ -8,12 +8,11 @@
 #include <string>
 #include <vector>
 
-#include <catch2/catch.hpp>
-
 #include "tests/recovery/error_kinds.h"
 #include "tests/recovery/figures.h"
 #include "tests/recovery/points.h"
 #include "tests/recovery/trio_scenarios.h"
+#include "tests/support/catch.h"
 
 namespace baton::recovery {
 namespace {

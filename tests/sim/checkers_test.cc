@@ -4,9 +4,8 @@
 #include <string>
 #include <vector>
 
-#include <catch2/catch.hpp>
-
 #include "tests/sim/history_story.h"
+#include "tests/support/catch.h"
 
 namespace baton::check {
 namespace {

@@ -5,10 +5,9 @@
 #include <string>
 #include <vector>
 
-#include <catch2/catch.hpp>
-
 #include "common/history/judge.h"
 #include "tests/sim/history_story.h"
+#include "tests/support/catch.h"
 
 namespace baton::check {
 namespace {

@@ -1,10 +1,9 @@
 // Tests that C5 rejects exactly the histories that no order of events can explain.
 #include <string>
 
-#include <catch2/catch.hpp>
-
 #include "common/history/checkers.h"
 #include "tests/sim/history_story.h"
+#include "tests/support/catch.h"
 
 namespace baton::check {
 namespace {

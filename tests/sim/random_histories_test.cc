@@ -10,10 +10,9 @@
 #include <tuple>
 #include <vector>
 
-#include <catch2/catch.hpp>
-
 #include "common/base/random.h"
 #include "common/history/checkers.h"
+#include "tests/support/catch.h"
 #include "tests/support/environment.h"
 
 namespace baton::check {

@@ -1,10 +1,9 @@
 // C9: capped resources stay within their caps, and the others level off.
 #include <string>
 
-#include <catch2/catch.hpp>
-
 #include "common/history/checkers.h"
 #include "tests/sim/history_story.h"
+#include "tests/support/catch.h"
 
 namespace baton::check {
 namespace {

@@ -4,9 +4,8 @@
 #include <string>
 #include <vector>
 
-#include <catch2/catch.hpp>
-
 #include "proto/broker.pb.h"
+#include "tests/support/catch.h"
 
 namespace baton::sim {
 namespace {

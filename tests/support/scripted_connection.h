@@ -7,9 +7,8 @@
 #include <string>
 #include <string_view>
 
-#include <catch2/catch.hpp>
-
 #include "proto/broker.pb.h"
+#include "tests/support/catch.h"
 
 #include "common/net/frame.h"
 #include "tests/support/sim_loop.h"

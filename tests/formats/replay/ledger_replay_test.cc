@@ -11,13 +11,12 @@
 #include <set>
 #include <sstream>
 
-#include <catch2/catch.hpp>
-
 #include "center/core/ledger.h"
 #include "center/storage/entry_codec.h"
 #include "tests/formats/replay/coverage.h"
 #include "tests/formats/replay/effects_text.h"
 #include "tests/formats/replay/recording.h"
+#include "tests/support/catch.h"
 
 namespace baton::center {
 namespace {

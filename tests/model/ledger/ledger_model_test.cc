@@ -4,12 +4,11 @@
 #include <map>
 #include <set>
 
-#include <catch2/catch.hpp>
-
 #include "center/core/audit/auditor.h"
 #include "tests/model/ledger/checks.h"
 #include "tests/model/ledger/entry_bytes.h"
 #include "tests/model/ledger/generator.h"
+#include "tests/support/catch.h"
 #include "tests/support/environment.h"
 
 namespace baton::center::model {

@@ -4,11 +4,10 @@
 #include <utility>
 #include <vector>
 
-#include <catch2/catch.hpp>
-
 #include "common/base/random.h"
 #include "tests/model/ledger/checks.h"
 #include "tests/model/ledger/oracle.h"
+#include "tests/support/catch.h"
 #include "tests/unit/center/ledger_driver.h"
 
 namespace baton::center::model {

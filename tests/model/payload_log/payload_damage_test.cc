@@ -6,11 +6,10 @@
 #include <string>
 #include <vector>
 
-#include <catch2/catch.hpp>
-
 #include "common/base/random.h"
 #include "common/storage/compat/batch_key.h"
 #include "common/storage/log/batch_reader.h"
+#include "tests/support/catch.h"
 #include "tests/support/payload_log_rig.h"
 
 namespace baton::manager {

@@ -1,9 +1,8 @@
 #include <exception>
 #include <string>
 
-#include <catch2/catch.hpp>
-
 #include "tests/model/payload_log/payload_model.h"
+#include "tests/support/catch.h"
 #include "tests/support/environment.h"
 
 namespace baton::manager::model {

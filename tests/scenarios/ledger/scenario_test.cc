@@ -8,9 +8,8 @@
 #include <iterator>
 #include <sstream>
 
-#include <catch2/catch.hpp>
-
 #include "tests/scenarios/ledger/conversation.h"
+#include "tests/support/catch.h"
 
 namespace baton::center::scenario {
 namespace {

@@ -4,10 +4,9 @@
 #include <utility>
 #include <vector>
 
-#include <catch2/catch.hpp>
-
 #include "tests/sim/cluster/sim_faults.h"
 #include "tests/sim/cluster/sim_run.h"
+#include "tests/support/catch.h"
 #include "tests/support/environment.h"
 
 namespace baton::sim {

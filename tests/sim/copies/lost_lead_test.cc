@@ -8,10 +8,9 @@
 #include <string>
 #include <string_view>
 
-#include <catch2/catch.hpp>
-
 #include "manager/service/manager_parts.h"
 #include "tests/sim/copies/sim_managers.h"
+#include "tests/support/catch.h"
 #include "tests/support/scripted_connection.h"
 
 namespace baton::sim::lost_lead_test {

@@ -3,11 +3,10 @@
 #include <set>
 #include <string>
 
-#include <catch2/catch.hpp>
-
 #include "manager/service/manager_parts.h"
 #include "tests/sim/door/door_cluster.h"
 #include "tests/support/amqp_caller.h"
+#include "tests/support/catch.h"
 #include "tests/support/draw.h"
 #include "tests/support/environment.h"
 

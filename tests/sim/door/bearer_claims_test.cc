@@ -4,9 +4,8 @@
 #include <deque>
 #include <optional>
 
-#include <catch2/catch.hpp>
-
 #include "tests/sim/door/door_cluster.h"
+#include "tests/support/catch.h"
 
 namespace baton::sim {
 namespace {

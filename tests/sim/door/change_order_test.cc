@@ -1,10 +1,9 @@
 // An operator's requests against a real center and real managers, when a copy of one comes late.
 #include <optional>
 
-#include <catch2/catch.hpp>
-
 #include "client/embedded.h"
 #include "tests/sim/door/door_cluster.h"
+#include "tests/support/catch.h"
 
 namespace baton::sim::change_order_test {
 namespace {

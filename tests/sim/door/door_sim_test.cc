@@ -4,9 +4,8 @@
 #include <string>
 #include <vector>
 
-#include <catch2/catch.hpp>
-
 #include "tests/sim/door/http_callers.h"
+#include "tests/support/catch.h"
 #include "tests/support/draw.h"
 #include "tests/support/environment.h"
 

@@ -6,12 +6,11 @@
 #include <string>
 #include <vector>
 
-#include <catch2/catch.hpp>
-
 #include "center/core/ledger.h"
 #include "center/service/center_node.h"
 #include "manager/service/manager_parts.h"
 #include "tests/sim/door/http_callers.h"
+#include "tests/support/catch.h"
 #include "tests/support/draw.h"
 #include "tests/support/environment.h"
 #include "tests/support/with_auth.h"

@@ -4,9 +4,8 @@
 #include <string>
 #include <utility>
 
-#include <catch2/catch.hpp>
-
 #include "tests/sim/life/life_story.h"
+#include "tests/support/catch.h"
 
 namespace baton::check {
 namespace {

@@ -4,10 +4,9 @@
 #include <string>
 #include <vector>
 
-#include <catch2/catch.hpp>
-
 #include "tests/sim/life/life_checkers.h"
 #include "tests/sim/life/life_story.h"
+#include "tests/support/catch.h"
 
 namespace baton::check {
 

@@ -3,10 +3,9 @@
 #include <string>
 #include <vector>
 
-#include <catch2/catch.hpp>
-
 #include "tests/sim/cluster/sim_run.h"
 #include "tests/sim/moves/capacity.h"
+#include "tests/support/catch.h"
 #include "tests/support/environment.h"
 
 namespace baton::sim::moves_sim_test {

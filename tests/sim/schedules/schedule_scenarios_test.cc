@@ -5,11 +5,10 @@
 #include <string>
 #include <vector>
 
-#include <catch2/catch.hpp>
-
 #include "tests/sim/copies/sim_managers.h"
 #include "tests/sim/schedules/schedule_checkers.h"
 #include "tests/sim/schedules/sim_schedule_client.h"
+#include "tests/support/catch.h"
 
 namespace baton::sim::schedule_scenarios_test {
 namespace {

@@ -1,7 +1,7 @@
 // Patterns, and what a set of rights covers.
 #include "common/access/rights.h"
 
-#include <catch2/catch.hpp>
+#include "tests/support/catch.h"
 
 namespace baton::rights_test {
 namespace {

@@ -1,9 +1,8 @@
 // What a change of a user writes into the catalog.
 #include "manager/service/access/user_changes.h"
 
-#include <catch2/catch.hpp>
-
 #include "common/net/tls/secret.h"
+#include "tests/support/catch.h"
 
 namespace baton::manager::user_changes_test {
 namespace {

@@ -1,9 +1,8 @@
 // Tests how executors are chosen, and what they make of payloads.
-#include <catch2/catch.hpp>
-
 #include "agent/executors/calculation.h"
 #include "agent/executors/script.h"
 #include "agent/executors/table.h"
+#include "tests/support/catch.h"
 
 namespace baton::agent {
 namespace {

@@ -4,7 +4,6 @@
 #include <csignal>
 #include <filesystem>
 
-#include <catch2/catch.hpp>
 #include <spawn.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -18,6 +17,7 @@
 #include "agent/host/small_files.h"
 #include "agent/host/work_directory.h"
 #include "common/net/asio_loop.h"
+#include "tests/support/catch.h"
 #include "tests/unit/client/fake_manager.h"
 
 namespace baton::agent {

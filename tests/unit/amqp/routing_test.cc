@@ -1,11 +1,10 @@
 // Names, arguments, plans and dead letters: what no single client can provoke or see.
-#include <catch2/catch.hpp>
-
 #include "common/base/random.h"
 #include "common/base/text/subject_pattern.h"
 #include "gateway/amqp/routing/dead_letter.h"
 #include "gateway/amqp/routing/names.h"
 #include "gateway/amqp/routing/plans.h"
+#include "tests/support/catch.h"
 
 namespace baton::amqp::routing_test {
 namespace {

@@ -3,11 +3,11 @@
 
 #include <amqp.h>
 #include <amqp_framing.h>
-#include <catch2/catch.hpp>
 
 #include "common/base/random.h"
 #include "gateway/amqp/wire/frames.h"
 #include "gateway/amqp/wire/message.h"
+#include "tests/support/catch.h"
 
 namespace baton::amqp::wire_test {
 namespace {

@@ -1,5 +1,5 @@
 // A case that only catch_main_test.py runs, to see what the program then exits with.
-#include <catch2/catch.hpp>
+#include "tests/support/catch.h"
 
 TEST_CASE("as many assertions fail as the exit code of a skip", "[.][77]") {
   for (int i = 0; i < 77; ++i) CHECK(i < 0);

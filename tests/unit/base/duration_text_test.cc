@@ -1,6 +1,6 @@
 #include "common/base/text/duration_text.h"
 
-#include <catch2/catch.hpp>
+#include "tests/support/catch.h"
 
 namespace baton {
 namespace {

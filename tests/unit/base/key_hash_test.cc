@@ -2,7 +2,7 @@
 
 #include <string_view>
 
-#include <catch2/catch.hpp>
+#include "tests/support/catch.h"
 
 namespace baton {
 namespace {

@@ -1,6 +1,6 @@
 #include "common/base/limits.h"
 
-#include <catch2/catch.hpp>
+#include "tests/support/catch.h"
 
 using namespace baton;
 

@@ -1,8 +1,7 @@
 #include "common/base/status.h"
 
-#include <catch2/catch.hpp>
-
 #include "proto/error.pb.h"
+#include "tests/support/catch.h"
 
 using namespace baton;
 

@@ -1,10 +1,9 @@
 // Subjects and their patterns.
 #include "common/base/text/subject_pattern.h"
 
-#include <catch2/catch.hpp>
-
 #include "common/base/random.h"
 #include "common/base/topic_rules.h"
+#include "tests/support/catch.h"
 
 namespace baton::subject_pattern_test {
 namespace {

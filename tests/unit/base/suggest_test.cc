@@ -1,6 +1,6 @@
 #include "common/base/text/suggest.h"
 
-#include <catch2/catch.hpp>
+#include "tests/support/catch.h"
 
 using baton::suggest;
 

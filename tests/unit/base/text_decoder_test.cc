@@ -1,6 +1,6 @@
 #include "common/base/text/text_decoder.h"
 
-#include <catch2/catch.hpp>
+#include "tests/support/catch.h"
 
 using namespace baton;
 using namespace std::string_literals;

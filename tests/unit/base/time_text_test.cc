@@ -1,6 +1,6 @@
 #include "common/base/text/time_text.h"
 
-#include <catch2/catch.hpp>
+#include "tests/support/catch.h"
 
 using namespace baton;
 

@@ -2,9 +2,8 @@
 
 #include <string>
 
-#include <catch2/catch.hpp>
-
 #include "common/base/text/visible.h"
+#include "tests/support/catch.h"
 
 using namespace baton;
 using namespace std::string_literals;

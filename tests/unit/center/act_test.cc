@@ -1,6 +1,5 @@
 // Operators' actions, checkpoints and progress, and explain.
-#include <catch2/catch.hpp>
-
+#include "tests/support/catch.h"
 #include "tests/unit/center/ledger_driver.h"
 
 namespace act_test {

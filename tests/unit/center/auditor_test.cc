@@ -1,9 +1,8 @@
 // The auditor detects every kind of broken history, and accepts a correct one.
 #include "center/core/audit/auditor.h"
 
-#include <catch2/catch.hpp>
-
 #include "center/core/audit/transition_rules.h"
+#include "tests/support/catch.h"
 #include "tests/unit/center/ledger_driver.h"
 
 namespace auditor_test {

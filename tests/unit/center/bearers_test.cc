@@ -1,7 +1,6 @@
 // Bearer sessions, presence, and the counting and timing of attempts.
-#include <catch2/catch.hpp>
-
 #include "center/core/audit/transition_rules.h"
+#include "tests/support/catch.h"
 #include "tests/unit/center/ledger_driver.h"
 
 namespace bearers_test {

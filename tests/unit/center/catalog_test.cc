@@ -1,6 +1,5 @@
 // The catalog: versions, writes of several items, its limit, and pages.
-#include <catch2/catch.hpp>
-
+#include "tests/support/catch.h"
 #include "tests/unit/center/ledger_driver.h"
 
 namespace baton::center::test::catalog_test {

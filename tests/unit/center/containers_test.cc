@@ -4,8 +4,6 @@
 #include <set>
 #include <vector>
 
-#include <catch2/catch.hpp>
-
 #include "center/core/tables/lease_table.h"
 #include "center/core/tables/slot_index.h"
 #include "common/base/containers/deadline_heap.h"
@@ -14,6 +12,7 @@
 #include "common/base/containers/run_set.h"
 #include "common/base/hashes/hash64.h"
 #include "common/base/random.h"
+#include "tests/support/catch.h"
 
 namespace containers_test {
 

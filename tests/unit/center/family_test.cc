@@ -1,6 +1,5 @@
 // Parents, children and dependencies.
-#include <catch2/catch.hpp>
-
+#include "tests/support/catch.h"
 #include "tests/unit/center/ledger_driver.h"
 
 namespace family_test {

@@ -1,6 +1,5 @@
 // A grant is made in the same entry that makes it possible.
-#include <catch2/catch.hpp>
-
+#include "tests/support/catch.h"
 #include "tests/unit/center/ledger_driver.h"
 
 namespace grants_test {

@@ -1,9 +1,8 @@
 // Which idempotency keys go when the cluster's table is full.
 #include "center/core/tables/key_table.h"
 
-#include <catch2/catch.hpp>
-
 #include "center/core/tasks/task_keys.h"
+#include "tests/support/catch.h"
 
 namespace baton::center::key_table_test {
 namespace {

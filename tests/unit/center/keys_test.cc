@@ -2,9 +2,8 @@
 #include <cstdlib>
 #include <map>
 
-#include <catch2/catch.hpp>
-
 #include "common/base/schedule_values.h"
+#include "tests/support/catch.h"
 #include "tests/unit/center/ledger_driver.h"
 
 namespace keys_test {

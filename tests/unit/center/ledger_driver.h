@@ -5,11 +5,10 @@
 #include <utility>
 #include <vector>
 
-#include <catch2/catch.hpp>
-
 #include "center/core/audit/auditor.h"
 #include "center/core/ledger.h"
 #include "common/base/hashes/hash64.h"
+#include "tests/support/catch.h"
 
 namespace baton::center::test {
 

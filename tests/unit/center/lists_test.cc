@@ -1,6 +1,5 @@
 // Queries: paged lists, lookups and live offsets.
-#include <catch2/catch.hpp>
-
+#include "tests/support/catch.h"
 #include "tests/unit/center/ledger_driver.h"
 
 namespace lists_test {

@@ -1,6 +1,5 @@
 // Enrolling, registering, sealing and removing managers and shards.
-#include <catch2/catch.hpp>
-
+#include "tests/support/catch.h"
 #include "tests/unit/center/ledger_driver.h"
 
 namespace members_test {

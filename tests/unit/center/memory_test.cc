@@ -1,7 +1,7 @@
 // The ledger stays within the memory that docs/internals/rules.md allows for a task, and counts it truly.
-#include <catch2/catch.hpp>
 #include <malloc.h>
 
+#include "tests/support/catch.h"
 #include "tests/support/environment.h"
 #include "tests/unit/center/ledger_driver.h"
 

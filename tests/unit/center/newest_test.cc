@@ -1,6 +1,5 @@
 // The list of tasks over all queues, newest first, and the age of the oldest.
-#include <catch2/catch.hpp>
-
+#include "tests/support/catch.h"
 #include "tests/unit/center/ledger_driver.h"
 
 namespace newest_test {

@@ -1,6 +1,5 @@
 // The order of grants: which line gets which task.
-#include <catch2/catch.hpp>
-
+#include "tests/support/catch.h"
 #include "tests/unit/center/ledger_driver.h"
 
 namespace order_test {

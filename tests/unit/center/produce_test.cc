@@ -1,7 +1,6 @@
 // Creating tasks, and deduplicating them by producer number.
-#include <catch2/catch.hpp>
-
 #include "center/core/tables/producer_table.h"
+#include "tests/support/catch.h"
 #include "tests/unit/center/ledger_driver.h"
 
 namespace produce_test {

@@ -1,12 +1,11 @@
 // Removing queues, and running out of queue ids.
 #include "center/core/commands/queue_removal.h"
 
-#include <catch2/catch.hpp>
-
 #include "center/core/commands/apply_created.h"
 #include "center/core/commands/apply_members.h"
 #include "center/core/commands/apply_queues.h"
 #include "center/core/commands/apply_sessions.h"
+#include "tests/support/catch.h"
 #include "tests/unit/center/ledger_driver.h"
 
 namespace queue_removal_test {

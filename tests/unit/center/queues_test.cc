@@ -1,6 +1,5 @@
 // Queue settings and their effects: pauses, limits, retention, purges and weights.
-#include <catch2/catch.hpp>
-
+#include "tests/support/catch.h"
 #include "tests/unit/center/ledger_driver.h"
 
 namespace queues_test {

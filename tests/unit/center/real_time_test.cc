@@ -1,7 +1,6 @@
 // Delays, backoffs and pauses last as long as requested, regardless of wall clocks, ticks and
 // outages of the center.
-#include <catch2/catch.hpp>
-
+#include "tests/support/catch.h"
 #include "tests/unit/center/ledger_driver.h"
 
 namespace real_time_test {

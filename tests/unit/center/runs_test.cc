@@ -1,8 +1,7 @@
 // Grants form runs of consecutive tasks and tokens, and stay as fair as single ones.
 #include <string>
 
-#include <catch2/catch.hpp>
-
+#include "tests/support/catch.h"
 #include "tests/unit/center/ledger_driver.h"
 
 namespace runs_test {

@@ -1,6 +1,5 @@
 // Sessions, credit and operations.
-#include <catch2/catch.hpp>
-
+#include "tests/support/catch.h"
 #include "tests/unit/center/ledger_driver.h"
 
 namespace sessions_test {

@@ -1,7 +1,6 @@
 // Writing and restoring snapshots, and detecting damage to them.
-#include <catch2/catch.hpp>
-
 #include "common/base/hashes/crc32c.h"
+#include "tests/support/catch.h"
 #include "tests/unit/center/ledger_driver.h"
 
 namespace snapshot_test {

@@ -1,7 +1,7 @@
 // TaskValue and TaskPages: the compact storage of tasks.
 #include "center/core/tables/task_pages.h"
 
-#include <catch2/catch.hpp>
+#include "tests/support/catch.h"
 
 namespace task_pages_test {
 

@@ -1,6 +1,5 @@
 // Lease time: leases, backoffs, ticks, retention and idle sessions.
-#include <catch2/catch.hpp>
-
+#include "tests/support/catch.h"
 #include "tests/unit/center/ledger_driver.h"
 
 namespace time_test {

@@ -1,6 +1,5 @@
 // Types and names of tasks, their use in transitions, and retention in the default queue.
-#include <catch2/catch.hpp>
-
+#include "tests/support/catch.h"
 #include "tests/unit/center/ledger_driver.h"
 
 namespace titles_test {

@@ -1,7 +1,6 @@
 // What the ledger does for topics: marks, and shards that belong to items of the catalog.
-#include <catch2/catch.hpp>
-
 #include "common/base/generations.h"
+#include "tests/support/catch.h"
 #include "tests/unit/center/ledger_driver.h"
 
 namespace baton::center::test::topics_test {

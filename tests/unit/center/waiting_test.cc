@@ -1,6 +1,5 @@
 // Delays, times to live, timeouts and limits on attempts.
-#include <catch2/catch.hpp>
-
+#include "tests/support/catch.h"
 #include "tests/unit/center/ledger_driver.h"
 
 namespace waiting_test {

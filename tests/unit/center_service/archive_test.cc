@@ -1,7 +1,6 @@
 #include "center/storage/archive/archive.h"
 
-#include <catch2/catch.hpp>
-
+#include "tests/support/catch.h"
 #include "tests/support/manual_loop.h"
 #include "tests/support/sim_env.h"
 

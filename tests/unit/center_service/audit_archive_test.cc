@@ -4,14 +4,13 @@
 
 #include <algorithm>
 
-#include <catch2/catch.hpp>
-
 #include "center/storage/archive/archive.h"
 #include "center/storage/archive/archive_segment.h"
 #include "common/base/bytes.h"
 #include "common/base/hashes/crc32c.h"
 #include "common/log/snapshot_file.h"
 #include "common/log/snapshot_place.h"
+#include "tests/support/catch.h"
 #include "tests/unit/center_service/center_fixture.h"
 
 namespace audit_archive_test {

@@ -1,7 +1,6 @@
 // What wrong wall clocks do to a whole center, on a simulated network and disk.
-#include <catch2/catch.hpp>
-
 #include "center/core/ledger.h"
+#include "tests/support/catch.h"
 #include "tests/unit/center_service/center_fixture.h"
 
 namespace calendar_test {

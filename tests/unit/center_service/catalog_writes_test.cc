@@ -1,6 +1,5 @@
 // Tests how long the center holds back the answer to a write of the catalog.
-#include <catch2/catch.hpp>
-
+#include "tests/support/catch.h"
 #include "tests/unit/center_service/center_fixture.h"
 
 namespace baton::center::testing::catalog_writes_test {

@@ -2,8 +2,7 @@
 #include <cstdlib>
 #include <set>
 
-#include <catch2/catch.hpp>
-
+#include "tests/support/catch.h"
 #include "tests/unit/center_service/center_fixture.h"
 
 namespace center_crash_test {

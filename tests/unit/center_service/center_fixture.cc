@@ -2,10 +2,9 @@
 
 #include <algorithm>
 
-#include <catch2/catch.hpp>
-
 #include "center/storage/wire_values.h"
 #include "common/base/features.h"
+#include "tests/support/catch.h"
 
 namespace baton::center::testing {
 

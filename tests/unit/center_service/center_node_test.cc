@@ -1,8 +1,7 @@
 // Tests a whole center from the managers' side, on a simulated network and disk.
-#include <catch2/catch.hpp>
-
 #include "center/core/ledger.h"
 #include "center/storage/wire_values.h"
+#include "tests/support/catch.h"
 #include "tests/unit/center_service/center_fixture.h"
 
 namespace center_node_test {

@@ -1,7 +1,6 @@
 // Runs of grants, acks and outcomes at a real center, at the levels with and without runs in entries.
-#include <catch2/catch.hpp>
-
 #include "common/base/wire/wire_ledger.h"
+#include "tests/support/catch.h"
 #include "tests/unit/center_service/center_fixture.h"
 
 namespace baton::center::testing::center_runs_test {

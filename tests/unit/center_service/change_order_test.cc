@@ -1,7 +1,7 @@
 // Which copies of an operator's requests ChangeOrder admits.
 #include "center/service/change_order.h"
 
-#include <catch2/catch.hpp>
+#include "tests/support/catch.h"
 
 namespace baton::center::change_order_test {
 namespace {

@@ -1,12 +1,11 @@
 // Drives the center's services with typed requests, without a server or a network.
 #include "center/service/channel_service.h"
 
-#include <catch2/catch.hpp>
-
 #include "center/storage/wire_values.h"
 #include "common/log/group_log.h"
 #include "common/storage/data_dir.h"
 #include "common/storage/files/durable_env.h"
+#include "tests/support/catch.h"
 #include "tests/support/fake_outbox.h"
 #include "tests/unit/center_service/center_fixture.h"
 

@@ -1,8 +1,7 @@
 // The limits on what all users share.
 #include "center/service/cluster_room.h"
 
-#include <catch2/catch.hpp>
-
+#include "tests/support/catch.h"
 #include "tests/support/manual_loop.h"
 #include "tests/unit/center/ledger_driver.h"
 

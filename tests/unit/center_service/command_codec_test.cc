@@ -2,13 +2,13 @@
 
 #include <functional>
 
-#include <catch2/catch.hpp>
 #include <google/protobuf/message.h>
 #include <google/protobuf/stubs/logging.h>
 
 #include "center/storage/entry_codec.h"
 #include "center/storage/outcome_codec.h"
 #include "common/base/limits.h"
+#include "tests/support/catch.h"
 #include "tests/unit/center_service/random_commands.h"
 
 namespace command_codec_test {

@@ -1,8 +1,7 @@
 #include "center/service/command_queue.h"
 
-#include <catch2/catch.hpp>
-
 #include "common/base/limits.h"
+#include "tests/support/catch.h"
 #include "tests/support/fake_outbox.h"
 
 namespace command_queue_test {

@@ -2,9 +2,8 @@
 
 #include <string_view>
 
-#include <catch2/catch.hpp>
-
 #include "common/base/limits.h"
+#include "tests/support/catch.h"
 
 using namespace baton;
 using namespace baton::center;

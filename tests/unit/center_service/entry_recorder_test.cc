@@ -1,9 +1,8 @@
 // Entries are recorded after their answers, with the same bytes, and snapshots follow the work.
 #include "center/service/entry_recorder.h"
 
-#include <catch2/catch.hpp>
-
 #include "center/service/snapshot_schedule.h"
+#include "tests/support/catch.h"
 #include "tests/support/manual_loop.h"
 #include "tests/unit/center/ledger_driver.h"
 #include "tests/unit/center_service/center_fixture.h"

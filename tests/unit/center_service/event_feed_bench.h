@@ -3,10 +3,9 @@
 
 #include <algorithm>
 
-#include <catch2/catch.hpp>
-
 #include "center/service/event_feed.h"
 #include "common/base/random.h"
+#include "tests/support/catch.h"
 #include "tests/support/manual_loop.h"
 #include "tests/support/sim_env.h"
 

@@ -1,6 +1,5 @@
 // Tests reading the feed backwards.
-#include <catch2/catch.hpp>
-
+#include "tests/support/catch.h"
 #include "tests/unit/center_service/event_feed_bench.h"
 
 namespace event_feed_test {

@@ -1,9 +1,8 @@
 // Tests the library's event readers against real managers and a real center in simulated time.
 #include <algorithm>
 
-#include <catch2/catch.hpp>
-
 #include "proto/events.pb.h"
+#include "tests/support/catch.h"
 
 #include "client/embedded.h"
 #include "common/base/features.h"

@@ -1,14 +1,13 @@
 // A center keeps its feature level until it is finalized.
 #include "common/compat/feature_level.h"
 
-#include <catch2/catch.hpp>
-
 #include "center/core/ledger.h"
 #include "center/service/finalizer.h"
 #include "center/storage/command_codec.h"
 #include "center/storage/entry_codec.h"
 #include "center/storage/entry_level.h"
 #include "common/storage/identity.h"
+#include "tests/support/catch.h"
 #include "tests/unit/center_service/center_fixture.h"
 
 namespace baton::center::testing::feature_level_test {

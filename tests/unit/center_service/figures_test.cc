@@ -1,8 +1,7 @@
 // Tests the figures that the center keeps outside the ledger.
-#include <catch2/catch.hpp>
-
 #include "center/service/figures/ledger_figures.h"
 #include "center/service/ready_times.h"
+#include "tests/support/catch.h"
 #include "tests/unit/center/ledger_driver.h"
 
 namespace figures_test {

@@ -1,9 +1,8 @@
 // Queries about many tasks must see every task that was confirmed before them.
 #include "center/service/queries/fresh_view.h"
 
-#include <catch2/catch.hpp>
-
 #include "center/service/time/manager_liveness.h"
+#include "tests/support/catch.h"
 #include "tests/unit/center_service/center_fixture.h"
 
 namespace fresh_view_test {

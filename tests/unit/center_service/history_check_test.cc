@@ -1,6 +1,6 @@
 #include "center/service/replicas/history_check.h"
 
-#include <catch2/catch.hpp>
+#include "tests/support/catch.h"
 
 using namespace baton;
 using namespace baton::center;

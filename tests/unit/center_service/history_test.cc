@@ -1,13 +1,12 @@
 // Tests task histories, read through the indexes of finished segments and of the open one.
 #include <algorithm>
 
-#include <catch2/catch.hpp>
-
 #include "center/storage/archive/archive.h"
 #include "center/storage/archive/history_lookups.h"
 #include "center/storage/command_codec.h"
 #include "center/storage/entry_codec.h"
 #include "common/storage/files/stored_files.h"
+#include "tests/support/catch.h"
 #include "tests/support/manual_loop.h"
 #include "tests/support/sim_env.h"
 

@@ -1,8 +1,7 @@
 // Tests the lists of tasks across queues and of consumers, as a manager requests them.
-#include <catch2/catch.hpp>
-
 #include "center/storage/command_codec.h"
 #include "common/base/limits.h"
+#include "tests/support/catch.h"
 #include "tests/unit/center_service/center_fixture.h"
 
 namespace lists_test {

@@ -2,9 +2,8 @@
 
 #include <algorithm>
 
-#include <catch2/catch.hpp>
-
 #include "center/service/time/clock_watch.h"
+#include "tests/support/catch.h"
 #include "tests/support/manual_loop.h"
 
 namespace manager_liveness_test {

@@ -1,8 +1,7 @@
 #include "center/service/replicas/outage_clock.h"
 
-#include <catch2/catch.hpp>
-
 #include "common/storage/segments/store.h"
+#include "tests/support/catch.h"
 #include "tests/unit/center_service/center_fixture.h"
 
 namespace baton::center::outage_clock_test {

@@ -6,10 +6,9 @@
 #include <optional>
 #include <set>
 
-#include <catch2/catch.hpp>
-
 #include "client/embedded.h"
 #include "manager/service/manager_node.h"
+#include "tests/support/catch.h"
 #include "tests/support/environment.h"
 #include "tests/unit/center_service/center_fixture.h"
 

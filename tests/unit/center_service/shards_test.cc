@@ -2,9 +2,8 @@
 #include <list>
 #include <string_view>
 
-#include <catch2/catch.hpp>
-
 #include "center/service/shards/copy_plan.h"
+#include "tests/support/catch.h"
 
 namespace shards_test {
 

@@ -1,7 +1,6 @@
 // Tests signals and suspended tasks as a manager sees them at the center.
-#include <catch2/catch.hpp>
-
 #include "center/storage/command_codec.h"
+#include "tests/support/catch.h"
 #include "tests/unit/center_service/center_fixture.h"
 
 namespace signals_test {

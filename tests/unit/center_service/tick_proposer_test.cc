@@ -1,7 +1,6 @@
 #include "center/service/time/tick_proposer.h"
 
-#include <catch2/catch.hpp>
-
+#include "tests/support/catch.h"
 #include "tests/support/manual_loop.h"
 
 namespace tick_proposer_test {

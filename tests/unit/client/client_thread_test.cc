@@ -8,9 +8,8 @@
 #include <thread>
 #include <vector>
 
-#include <catch2/catch.hpp>
-
 #include "proto/broker.pb.h"
+#include "tests/support/catch.h"
 
 #include "client/baton.h"
 #include "common/net/asio_loop.h"

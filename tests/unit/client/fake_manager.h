@@ -9,9 +9,8 @@
 #include <string>
 #include <vector>
 
-#include <catch2/catch.hpp>
-
 #include "proto/broker.pb.h"
+#include "tests/support/catch.h"
 
 #include "client/embedded.h"
 #include "common/net/frame.h"

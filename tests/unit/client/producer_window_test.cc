@@ -4,7 +4,7 @@
 #include <numeric>
 #include <vector>
 
-#include <catch2/catch.hpp>
+#include "tests/support/catch.h"
 
 namespace baton::client {
 namespace {

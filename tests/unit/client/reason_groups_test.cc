@@ -1,7 +1,7 @@
 // Tests which reasons count as the same error.
 #include "client/admin/reason_groups.h"
 
-#include <catch2/catch.hpp>
+#include "tests/support/catch.h"
 
 namespace baton::client::reason_groups_test {
 namespace {

@@ -1,8 +1,6 @@
 // Tests the parts of a session that do no I/O.
 #include <chrono>
 
-#include <catch2/catch.hpp>
-
 #include "client/consumer/credit.h"
 #include "client/consumer/lease_table.h"
 #include "client/consumer/number_set.h"
@@ -10,6 +8,7 @@
 #include "client/consumer/operation_sender.h"
 #include "client/consumer/session_lines.h"
 #include "common/base/limits.h"
+#include "tests/support/catch.h"
 
 namespace baton::client {
 namespace {

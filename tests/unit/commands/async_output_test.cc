@@ -4,8 +4,9 @@
 #include <csignal>
 #include <cstdio>
 
-#include <catch2/catch.hpp>
 #include <unistd.h>
+
+#include "tests/support/catch.h"
 
 using namespace baton;
 using namespace baton::commands;

@@ -1,6 +1,6 @@
 #include "programs/baton/bench/bench_history.h"
 
-#include <catch2/catch.hpp>
+#include "tests/support/catch.h"
 
 using namespace baton;
 using namespace baton::commands;

@@ -1,6 +1,6 @@
 #include "programs/baton/bench/bench_workload.h"
 
-#include <catch2/catch.hpp>
+#include "tests/support/catch.h"
 
 namespace bench_workload_test {
 

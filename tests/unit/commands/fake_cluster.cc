@@ -3,10 +3,10 @@
 #include <cstdio>
 #include <iostream>
 
-#include <catch2/catch.hpp>
 #include <unistd.h>
 
 #include "programs/baton/kit/program.h"
+#include "tests/support/catch.h"
 
 namespace baton::commands {
 namespace {

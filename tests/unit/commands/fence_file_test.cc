@@ -7,13 +7,13 @@
 #include <optional>
 #include <sstream>
 
-#include <catch2/catch.hpp>
 #include <fcntl.h>
 #include <sched.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 #include "programs/baton/fence/fence_holder.h"
+#include "tests/support/catch.h"
 
 namespace fence_file_test {
 

@@ -4,11 +4,11 @@
 #include <fstream>
 #include <optional>
 
-#include <catch2/catch.hpp>
 #include <fcntl.h>
 #include <unistd.h>
 
 #include "agent/exec/temporary_folder.h"
+#include "tests/support/catch.h"
 
 namespace input_reader_test {
 

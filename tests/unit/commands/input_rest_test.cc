@@ -4,9 +4,8 @@
 #include <string>
 #include <vector>
 
-#include <catch2/catch.hpp>
-
 #include "common/daemon/arguments.h"
+#include "tests/support/catch.h"
 
 using namespace baton;
 using namespace baton::commands;

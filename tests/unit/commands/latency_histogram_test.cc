@@ -3,9 +3,8 @@
 #include <algorithm>
 #include <vector>
 
-#include <catch2/catch.hpp>
-
 #include "common/base/random.h"
+#include "tests/support/catch.h"
 
 using namespace baton;
 using namespace baton::commands;

@@ -1,10 +1,9 @@
 // Operator commands against a fake manager: dry runs, unknown names, dead tasks and lists.
-#include <catch2/catch.hpp>
-
 #include "client/client.h"
 #include "common/base/wire/wire_options.h"
 #include "programs/baton/kit/output.h"
 #include "programs/baton/task/dead_show.h"
+#include "tests/support/catch.h"
 #include "tests/unit/commands/fake_answers.h"
 #include "tests/unit/commands/fake_cluster.h"
 #include "tests/unit/commands/printed_text.h"

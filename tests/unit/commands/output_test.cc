@@ -5,9 +5,8 @@
 #include <cstdlib>
 #include <string>
 
-#include <catch2/catch.hpp>
-
 #include "common/base/text/time_text.h"
+#include "tests/support/catch.h"
 
 using namespace baton::commands;
 

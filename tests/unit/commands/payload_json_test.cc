@@ -1,10 +1,9 @@
 #include "programs/baton/kit/payload_json.h"
 
-#include <catch2/catch.hpp>
-
 #include "common/base/random.h"
 #include "common/base/text/base64.h"
 #include "common/base/text/utf8.h"
+#include "tests/support/catch.h"
 
 using namespace baton;
 using namespace baton::commands;

@@ -3,9 +3,8 @@
 #include <sstream>
 #include <utility>
 
-#include <catch2/catch.hpp>
-
 #include "agent/exec/temporary_folder.h"
+#include "tests/support/catch.h"
 #include "tests/unit/commands/fake_cluster.h"
 #include "tests/unit/commands/printed_text.h"
 

@@ -6,9 +6,8 @@
 #include <optional>
 #include <string>
 
-#include <catch2/catch.hpp>
-
 #include "agent/exec/temporary_folder.h"
+#include "tests/support/catch.h"
 
 using namespace baton;
 using namespace baton::commands;

@@ -1,9 +1,8 @@
 // `baton queue` against a fake manager.
 
-#include <catch2/catch.hpp>
-
 #include "common/base/wire/wire_options.h"
 #include "programs/baton/kit/output.h"
+#include "tests/support/catch.h"
 #include "tests/unit/commands/fake_cluster.h"
 #include "tests/unit/commands/printed_text.h"
 

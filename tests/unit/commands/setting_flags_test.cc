@@ -2,9 +2,8 @@
 
 #include <set>
 
-#include <catch2/catch.hpp>
-
 #include "programs/baton/kit/output.h"
+#include "tests/support/catch.h"
 
 using namespace baton;
 using namespace baton::commands;

@@ -1,7 +1,6 @@
 // The verbs about copies against a fake manager.
-#include <catch2/catch.hpp>
-
 #include "common/base/features.h"
+#include "tests/support/catch.h"
 #include "tests/unit/commands/fake_cluster.h"
 #include "tests/unit/commands/printed_text.h"
 

@@ -1,8 +1,7 @@
 // The commands that act on tasks, against a fake manager.
 
-#include <catch2/catch.hpp>
-
 #include "programs/baton/kit/output.h"
+#include "tests/support/catch.h"
 #include "tests/unit/commands/fake_answers.h"
 #include "tests/unit/commands/fake_cluster.h"
 #include "tests/unit/commands/printed_text.h"

@@ -2,7 +2,7 @@
 
 #include <set>
 
-#include <catch2/catch.hpp>
+#include "tests/support/catch.h"
 
 namespace task_flags_test {
 

@@ -4,9 +4,8 @@
 #include <optional>
 #include <utility>
 
-#include <catch2/catch.hpp>
-
 #include "agent/exec/temporary_folder.h"
+#include "tests/support/catch.h"
 
 using namespace baton;
 using namespace baton::commands;

@@ -3,8 +3,7 @@
 #include <string>
 #include <vector>
 
-#include <catch2/catch.hpp>
-
+#include "tests/support/catch.h"
 #include "tests/unit/commands/fake_cluster.h"
 
 namespace baton::commands::wrong_flags_test {

@@ -5,7 +5,8 @@
 #include <vector>
 
 #include <CLI/CLI.hpp>
-#include <catch2/catch.hpp>
+
+#include "tests/support/catch.h"
 
 using namespace baton;
 

@@ -2,9 +2,8 @@
 
 #include <sstream>
 
-#include <catch2/catch.hpp>
-
 #include "common/daemon/arguments.h"
+#include "tests/support/catch.h"
 
 using namespace baton;
 using namespace std::string_literals;

@@ -9,11 +9,12 @@
 #include <string>
 #include <vector>
 
-#include <catch2/catch.hpp>
 #include <poll.h>
 #include <spawn.h>
 #include <sys/wait.h>
 #include <unistd.h>
+
+#include "tests/support/catch.h"
 
 extern char** environ;  // NOLINT: POSIX declares it so
 

@@ -1,6 +1,6 @@
 #include "common/daemon/file_budget.h"
 
-#include <catch2/catch.hpp>
+#include "tests/support/catch.h"
 
 namespace baton {
 namespace {

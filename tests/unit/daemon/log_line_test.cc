@@ -1,6 +1,6 @@
 #include "common/daemon/log_line.h"
 
-#include <catch2/catch.hpp>
+#include "tests/support/catch.h"
 
 namespace baton {
 namespace {

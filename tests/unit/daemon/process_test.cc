@@ -1,9 +1,10 @@
 #include "common/daemon/process.h"
 
-#include <catch2/catch.hpp>
 #include <fcntl.h>
 #include <sys/wait.h>
 #include <unistd.h>
+
+#include "tests/support/catch.h"
 
 TEST_CASE("what is opened never gets the number of a standard file that was closed") {
   const pid_t child = ::fork();

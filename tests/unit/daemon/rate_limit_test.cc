@@ -1,6 +1,6 @@
 #include "common/daemon/rate_limit.h"
 
-#include <catch2/catch.hpp>
+#include "tests/support/catch.h"
 
 namespace baton {
 namespace {

@@ -1,11 +1,11 @@
 #include "common/daemon/shell/shell_files.h"
 
 #include <CLI/CLI.hpp>
-#include <catch2/catch.hpp>
 
 #include "common/daemon/shell/command_shape.h"
 #include "common/daemon/shell/completion.h"
 #include "common/daemon/shell/manual_page.h"
+#include "tests/support/catch.h"
 
 using namespace baton;
 

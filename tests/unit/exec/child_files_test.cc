@@ -5,13 +5,13 @@
 #include <filesystem>
 #include <fstream>
 
-#include <catch2/catch.hpp>
 #include <fcntl.h>
 #include <sys/file.h>
 #include <sys/resource.h>
 #include <sys/stat.h>
 
 #include "common/base/limits.h"
+#include "tests/support/catch.h"
 
 using namespace baton;
 using namespace baton::exec;

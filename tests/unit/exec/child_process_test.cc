@@ -9,7 +9,6 @@
 #include <string>
 #include <vector>
 
-#include <catch2/catch.hpp>
 #include <fcntl.h>
 #include <signal.h>
 #include <sys/resource.h>
@@ -18,6 +17,7 @@
 
 #include "agent/exec/process_table.h"
 #include "agent/exec/temporary_folder.h"
+#include "tests/support/catch.h"
 
 using namespace baton;
 using namespace baton::exec;

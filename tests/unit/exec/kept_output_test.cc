@@ -3,10 +3,9 @@
 #include <algorithm>
 #include <string>
 
-#include <catch2/catch.hpp>
-
 #include "agent/exec/last_line.h"
 #include "common/base/text/utf8.h"
+#include "tests/support/catch.h"
 
 using namespace baton;
 using namespace baton::exec;

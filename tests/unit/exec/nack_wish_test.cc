@@ -1,8 +1,7 @@
 #include "agent/exec/nack_wish.h"
 
-#include <catch2/catch.hpp>
-
 #include "common/base/limits.h"
+#include "tests/support/catch.h"
 
 using namespace baton;
 using namespace baton::exec;

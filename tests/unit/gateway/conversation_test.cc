@@ -3,8 +3,7 @@
 #include <array>
 #include <vector>
 
-#include <catch2/catch.hpp>
-
+#include "tests/support/catch.h"
 #include "tests/support/manual_loop.h"
 #include "tests/support/memory_stream.h"
 

@@ -1,6 +1,6 @@
 #include "gateway/http/guard.h"
 
-#include <catch2/catch.hpp>
+#include "tests/support/catch.h"
 
 namespace baton::http {
 namespace {

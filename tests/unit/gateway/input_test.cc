@@ -1,9 +1,8 @@
 #include "gateway/http/api/input.h"
 
-#include <catch2/catch.hpp>
-
 #include "gateway/http/api/task_fields.h"
 #include "gateway/http/json_writer.h"
+#include "tests/support/catch.h"
 
 namespace baton::http {
 namespace {

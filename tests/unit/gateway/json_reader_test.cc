@@ -1,10 +1,10 @@
 #include "gateway/http/api/json_reader.h"
 
-#include <catch2/catch.hpp>
 #include <nlohmann/json.hpp>
 
 #include "common/base/random.h"
 #include "gateway/http/json_writer.h"
+#include "tests/support/catch.h"
 
 namespace baton::http::json_reader_test {
 namespace {

@@ -1,7 +1,6 @@
 #include "common/net/local_transport.h"
 
-#include <catch2/catch.hpp>
-
+#include "tests/support/catch.h"
 #include "tests/support/manual_loop.h"
 
 namespace baton {

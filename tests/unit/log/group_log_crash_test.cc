@@ -1,8 +1,7 @@
 // Random runs with crashes. Every acknowledged entry must survive, exactly once and in order.
 #include <cstdlib>
 
-#include <catch2/catch.hpp>
-
+#include "tests/support/catch.h"
 #include "tests/unit/log/log_fixture.h"
 
 using namespace baton;

@@ -1,6 +1,5 @@
-#include <catch2/catch.hpp>
-
 #include "common/storage/compat/batch_key.h"
+#include "tests/support/catch.h"
 #include "tests/unit/log/log_fixture.h"
 
 using namespace baton;

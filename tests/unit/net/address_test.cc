@@ -1,6 +1,5 @@
-#include <catch2/catch.hpp>
-
 #include "common/net/transport.h"
+#include "tests/support/catch.h"
 
 namespace baton::address_test {
 namespace {

@@ -5,9 +5,8 @@
 #include <mutex>
 #include <optional>
 
-#include <catch2/catch.hpp>
-
 #include "common/net/asio_lookup.h"
+#include "tests/support/catch.h"
 #include "tests/unit/net/test_world.h"
 
 namespace baton::asio_dial_test {

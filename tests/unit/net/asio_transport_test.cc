@@ -4,9 +4,9 @@
 #include <cstdio>
 
 #include <boost/system/error_code.hpp>
-#include <catch2/catch.hpp>
 #include <sys/resource.h>
 
+#include "tests/support/catch.h"
 #include "tests/unit/net/test_world.h"
 
 namespace baton::asio_transport_test {

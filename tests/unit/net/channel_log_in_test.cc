@@ -4,8 +4,7 @@
 #include <utility>
 #include <vector>
 
-#include <catch2/catch.hpp>
-
+#include "tests/support/catch.h"
 #include "tests/unit/net/channel_world.h"
 
 namespace baton::channel_log_in_test {

@@ -1,8 +1,7 @@
 #include "common/net/channel.h"
 
-#include <catch2/catch.hpp>
-
 #include "common/net/server.h"
+#include "tests/support/catch.h"
 #include "tests/unit/net/channel_world.h"
 #include "tests/unit/net/fake_transport.h"
 

@@ -6,10 +6,9 @@
 #include <utility>
 #include <vector>
 
-#include <catch2/catch.hpp>
-
 #include "common/net/channel.h"
 #include "common/net/server.h"
+#include "tests/support/catch.h"
 #include "tests/support/manual_loop.h"
 #include "tests/unit/net/fake_transport.h"
 

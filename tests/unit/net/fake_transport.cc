@@ -1,6 +1,6 @@
 #include "tests/unit/net/fake_transport.h"
 
-#include <catch2/catch.hpp>
+#include "tests/support/catch.h"
 
 namespace baton::testing {
 

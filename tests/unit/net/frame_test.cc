@@ -3,9 +3,8 @@
 #include <string>
 #include <vector>
 
-#include <catch2/catch.hpp>
-
 #include "common/base/random.h"
+#include "tests/support/catch.h"
 
 namespace baton::frame_test {
 namespace {

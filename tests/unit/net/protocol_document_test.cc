@@ -6,13 +6,13 @@
 #include <string>
 #include <vector>
 
-#include <catch2/catch.hpp>
 #include <google/protobuf/descriptor.h>
 
 #include "proto/broker.pb.h"
 #include "proto/error.pb.h"
 #include "proto/events.pb.h"
 #include "proto/topics.pb.h"
+#include "tests/support/catch.h"
 
 #include "common/net/frame.h"
 

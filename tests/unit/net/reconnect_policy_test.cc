@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <set>
 
-#include <catch2/catch.hpp>
+#include "tests/support/catch.h"
 
 namespace baton::reconnect_policy_test {
 namespace {

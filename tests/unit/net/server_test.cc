@@ -2,9 +2,8 @@
 // every row of the bad-input table in docs/reference/protocol-fields.md.
 #include "common/net/server.h"
 
-#include <catch2/catch.hpp>
-
 #include "common/net/frame.h"
+#include "tests/support/catch.h"
 #include "tests/unit/net/test_world.h"
 
 namespace baton::server_test {

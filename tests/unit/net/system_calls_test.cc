@@ -1,10 +1,10 @@
 // Counts the system calls of AsioTransport. The linker sends them here first (see CMakeLists.txt).
 #include <atomic>
 
-#include <catch2/catch.hpp>
 #include <sys/epoll.h>
 #include <sys/socket.h>
 
+#include "tests/support/catch.h"
 #include "tests/unit/net/test_world.h"
 
 namespace {

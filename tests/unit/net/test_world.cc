@@ -1,12 +1,12 @@
 #include "tests/unit/net/test_world.h"
 
 #include <arpa/inet.h>
-#include <catch2/catch.hpp>
 #include <netinet/in.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
 #include "common/net/server.h"
+#include "tests/support/catch.h"
 
 namespace baton::testing {
 

@@ -1,6 +1,6 @@
 #include "programs/node/metric_list.h"
 
-#include <catch2/catch.hpp>
+#include "tests/support/catch.h"
 
 namespace baton::node {
 namespace {

@@ -1,8 +1,7 @@
 #include "programs/node/top_queues.h"
 
-#include <catch2/catch.hpp>
-
 #include "common/base/limits.h"
+#include "tests/support/catch.h"
 
 namespace baton::node {
 namespace {

@@ -1,8 +1,7 @@
 // The voters that a commit does not need get their entries later, and elections that need not wait.
 #include <algorithm>
 
-#include <catch2/catch.hpp>
-
+#include "tests/support/catch.h"
 #include "tests/unit/raft/raft_world.h"
 
 namespace baton::testing::deferred_test {

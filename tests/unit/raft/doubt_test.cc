@@ -1,6 +1,5 @@
 // A member that may have lost entries which it had acknowledged.
-#include <catch2/catch.hpp>
-
+#include "tests/support/catch.h"
 #include "tests/unit/raft/raft_world.h"
 
 using namespace baton;

@@ -1,6 +1,5 @@
 // What must be on the disk before a member says so.
-#include <catch2/catch.hpp>
-
+#include "tests/support/catch.h"
 #include "tests/unit/raft/raft_world.h"
 
 using namespace baton;

@@ -1,7 +1,7 @@
 // Tests the bound on what a leader sends to a learner.
 #include "common/raft/fill_budget.h"
 
-#include <catch2/catch.hpp>
+#include "tests/support/catch.h"
 
 namespace fill_budget_test {
 

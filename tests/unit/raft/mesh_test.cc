@@ -1,8 +1,7 @@
 // What the groups of a daemon share.
 #include <algorithm>
 
-#include <catch2/catch.hpp>
-
+#include "tests/support/catch.h"
 #include "tests/unit/raft/raft_world.h"
 
 using namespace baton;

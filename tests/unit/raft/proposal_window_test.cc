@@ -1,6 +1,6 @@
 #include "common/raft/proposal_window.h"
 
-#include <catch2/catch.hpp>
+#include "tests/support/catch.h"
 
 namespace proposal_window_test {
 

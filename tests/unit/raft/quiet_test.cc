@@ -1,6 +1,5 @@
 // An idle group of managers relies on the heartbeats of its links, and still notices every failure.
-#include <catch2/catch.hpp>
-
+#include "tests/support/catch.h"
 #include "tests/unit/raft/raft_world.h"
 
 namespace baton::testing::quiet_test {

@@ -2,8 +2,7 @@
 // recovers. BATON_SEED is the first seed, and BATON_RUNS their number.
 #include <algorithm>
 
-#include <catch2/catch.hpp>
-
+#include "tests/support/catch.h"
 #include "tests/support/draw.h"
 #include "tests/support/environment.h"
 #include "tests/unit/raft/raft_world.h"

@@ -1,6 +1,5 @@
 // A member that is restored, and goes on without the others.
-#include <catch2/catch.hpp>
-
+#include "tests/support/catch.h"
 #include "tests/unit/raft/raft_world.h"
 
 using namespace baton;

@@ -1,8 +1,7 @@
 // What C-Raft would get wrong without the driver.
 #include <set>
 
-#include <catch2/catch.hpp>
-
+#include "tests/support/catch.h"
 #include "tests/unit/raft/raft_world.h"
 
 using namespace baton;

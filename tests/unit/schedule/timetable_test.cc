@@ -4,9 +4,8 @@
 #include <string>
 #include <vector>
 
-#include <catch2/catch.hpp>
-
 #include "common/base/text/time_text.h"
+#include "tests/support/catch.h"
 
 namespace timetable_test {
 

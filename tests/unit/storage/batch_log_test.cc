@@ -5,9 +5,8 @@
 #include <utility>
 #include <vector>
 
-#include <catch2/catch.hpp>
-
 #include "common/storage/compat/batch_key.h"
+#include "tests/support/catch.h"
 #include "tests/unit/storage/log_rig.h"
 
 namespace baton::batch_log_test {

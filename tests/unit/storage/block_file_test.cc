@@ -8,9 +8,8 @@
 #include <utility>
 #include <vector>
 
-#include <catch2/catch.hpp>
-
 #include "common/storage/files/overlay_env.h"
+#include "tests/support/catch.h"
 #include "tests/support/sim_env.h"
 #include "tests/support/temp_directory.h"
 

@@ -3,11 +3,10 @@
 #include <limits>
 #include <string>
 
-#include <catch2/catch.hpp>
-
 #include "common/base/hashes/content_hash.h"
 #include "common/base/hashes/crc32c.h"
 #include "common/base/random.h"
+#include "tests/support/catch.h"
 
 namespace baton::bytes_test {
 namespace {

@@ -10,9 +10,8 @@
 #include <string>
 #include <thread>
 
-#include <catch2/catch.hpp>
-
 #include "common/storage/segments/store.h"
+#include "tests/support/catch.h"
 
 namespace baton::compaction_test {
 namespace {

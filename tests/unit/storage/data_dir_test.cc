@@ -3,8 +3,7 @@
 #include <memory>
 #include <string>
 
-#include <catch2/catch.hpp>
-
+#include "tests/support/catch.h"
 #include "tests/support/sim_env.h"
 #include "tests/support/temp_directory.h"
 

@@ -2,7 +2,7 @@
 
 #include <limits>
 
-#include <catch2/catch.hpp>
+#include "tests/support/catch.h"
 
 namespace baton::disk_room_test {
 namespace {

@@ -7,8 +7,7 @@
 #include <string>
 #include <vector>
 
-#include <catch2/catch.hpp>
-
+#include "tests/support/catch.h"
 #include "tests/unit/storage/segment_rig.h"
 
 namespace baton::dropped_writes_test {

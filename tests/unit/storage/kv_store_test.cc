@@ -3,9 +3,8 @@
 #include <string>
 #include <vector>
 
-#include <catch2/catch.hpp>
-
 #include "common/base/random.h"
+#include "tests/support/catch.h"
 #include "tests/unit/storage/store_rig.h"
 
 namespace baton::kv_store_test {

@@ -9,10 +9,9 @@
 #include <utility>
 #include <vector>
 
-#include <catch2/catch.hpp>
-
 #include "common/storage/compat/batch_key.h"
 #include "common/storage/log/batch_log.h"
+#include "tests/support/catch.h"
 #include "tests/support/manual_loop.h"
 #include "tests/unit/storage/store_rig.h"
 

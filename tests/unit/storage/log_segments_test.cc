@@ -5,10 +5,9 @@
 #include <string>
 #include <vector>
 
-#include <catch2/catch.hpp>
-
 #include "common/storage/compat/batch_key.h"
 #include "common/storage/segments/segment_preparer.h"
+#include "tests/support/catch.h"
 #include "tests/unit/storage/segment_rig.h"
 
 namespace baton::log_segments_test {

@@ -2,10 +2,9 @@
 #include <string>
 #include <vector>
 
-#include <catch2/catch.hpp>
-
 #include "common/storage/log/batch_log_meta.h"
 #include "manager/storage/records/payload_keys.h"
+#include "tests/support/catch.h"
 #include "tests/support/payload_log_rig.h"
 
 namespace baton::manager::payload_copy_test {

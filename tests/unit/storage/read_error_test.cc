@@ -4,12 +4,11 @@
 #include <string>
 #include <vector>
 
-#include <catch2/catch.hpp>
-
 #include "common/storage/files/small_record.h"
 #include "manager/storage/record_finder.h"
 #include "manager/storage/records/payload_keys.h"
 #include "manager/storage/stretch_table.h"
+#include "tests/support/catch.h"
 #include "tests/support/payload_log_rig.h"
 #include "tests/unit/storage/log_rig.h"
 

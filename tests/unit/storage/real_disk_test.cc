@@ -7,11 +7,10 @@
 #include <string>
 #include <vector>
 
-#include <catch2/catch.hpp>
-
 #include "common/net/asio_loop.h"
 #include "common/storage/data_dir.h"
 #include "manager/storage/payload_log.h"
+#include "tests/support/catch.h"
 #include "tests/support/manual_loop.h"
 #include "tests/support/temp_directory.h"
 

@@ -4,9 +4,8 @@
 #include <string>
 #include <vector>
 
-#include <catch2/catch.hpp>
-
 #include "common/storage/files/table_format.h"
+#include "tests/support/catch.h"
 #include "tests/unit/storage/store_rig.h"
 
 namespace baton::table_file_test {

@@ -6,10 +6,9 @@
 #include <utility>
 #include <vector>
 
-#include <catch2/catch.hpp>
-
 #include "manager/storage/records/payload_keys.h"
 #include "manager/storage/topics/entity_index.h"
+#include "tests/support/catch.h"
 #include "tests/support/payload_log_rig.h"
 
 namespace baton::manager::topic_log_test {

@@ -4,8 +4,7 @@
 #include <set>
 #include <string>
 
-#include <catch2/catch.hpp>
-
+#include "tests/support/catch.h"
 #include "tests/unit/storage/store_rig.h"
 
 namespace baton::wal_check_test {

@@ -1,7 +1,6 @@
 #include "common/net/tls/admission.h"
 
-#include <catch2/catch.hpp>
-
+#include "tests/support/catch.h"
 #include "tests/unit/tls/issuer.h"
 
 namespace baton::admission_test {

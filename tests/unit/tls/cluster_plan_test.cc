@@ -1,6 +1,6 @@
 #include "programs/baton/cert/cluster_plan.h"
 
-#include <catch2/catch.hpp>
+#include "tests/support/catch.h"
 
 namespace baton::cert::cluster_plan_test {
 namespace {

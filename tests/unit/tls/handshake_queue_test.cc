@@ -3,7 +3,7 @@
 #include <deque>
 #include <string>
 
-#include <catch2/catch.hpp>
+#include "tests/support/catch.h"
 
 namespace baton::handshake_queue_test {
 namespace {

@@ -2,10 +2,10 @@
 
 #include <regex>
 
-#include <catch2/catch.hpp>
 #include <openssl/ssl.h>
 #include <sys/stat.h>
 
+#include "tests/support/catch.h"
 #include "tests/support/temp_directory.h"
 #include "tests/unit/tls/issuer.h"
 

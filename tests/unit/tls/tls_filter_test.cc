@@ -1,7 +1,6 @@
 #include "common/net/tls/tls_filter.h"
 
-#include <catch2/catch.hpp>
-
+#include "tests/support/catch.h"
 #include "tests/unit/tls/filter_pair.h"
 #include "tests/unit/tls/issuer.h"
 

@@ -1,8 +1,7 @@
 #include <deque>
 
-#include <catch2/catch.hpp>
-
 #include "common/net/tls/tls.h"
+#include "tests/support/catch.h"
 #include "tests/support/temp_directory.h"
 #include "tests/unit/net/test_world.h"
 #include "tests/unit/tls/issuer.h"

@@ -1,8 +1,7 @@
 #include "manager/core/created_reporter.h"
 
-#include <catch2/catch.hpp>
-
 #include "common/base/random.h"
+#include "tests/support/catch.h"
 
 namespace baton::manager::created_reporter_test {
 namespace {

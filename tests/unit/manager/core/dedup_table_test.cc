@@ -2,11 +2,10 @@
 
 #include <map>
 
-#include <catch2/catch.hpp>
-
 #include "common/base/limits.h"
 #include "common/base/random.h"
 #include "manager/core/produce_admission.h"
+#include "tests/support/catch.h"
 
 namespace baton::manager::dedup_table_test {
 namespace {

@@ -1,8 +1,7 @@
 #include "manager/core/delivery_table.h"
 
-#include <catch2/catch.hpp>
-
 #include "manager/core/result_watch.h"
+#include "tests/support/catch.h"
 
 namespace baton::manager::delivery_table_test {
 namespace {

@@ -3,10 +3,9 @@
 
 #include <vector>
 
-#include <catch2/catch.hpp>
-
 #include "common/base/limits.h"
 #include "common/base/log_chunk.h"
+#include "tests/support/catch.h"
 
 namespace baton::manager::log_text_test {
 namespace {

@@ -1,6 +1,6 @@
 #include "manager/core/order_gate.h"
 
-#include <catch2/catch.hpp>
+#include "tests/support/catch.h"
 
 namespace baton::manager::order_gate_test {
 namespace {

@@ -3,7 +3,7 @@
 #include <array>
 #include <vector>
 
-#include <catch2/catch.hpp>
+#include "tests/support/catch.h"
 
 namespace baton::manager::publisher_table_test {
 namespace {

@@ -3,9 +3,8 @@
 #include <algorithm>
 #include <optional>
 
-#include <catch2/catch.hpp>
-
 #include "common/base/random.h"
+#include "tests/support/catch.h"
 
 namespace baton::manager::queue_credit_test {
 namespace {

@@ -1,6 +1,6 @@
 #include "manager/core/registration.h"
 
-#include <catch2/catch.hpp>
+#include "tests/support/catch.h"
 
 namespace baton::manager::registration_test {
 namespace {

@@ -6,9 +6,8 @@
 #include <variant>
 #include <vector>
 
-#include <catch2/catch.hpp>
-
 #include "manager/core/session_relay.h"
+#include "tests/support/catch.h"
 
 namespace baton::manager::session_relay_test {
 

@@ -1,6 +1,6 @@
 #include "manager/core/result_watch.h"
 
-#include <catch2/catch.hpp>
+#include "tests/support/catch.h"
 
 namespace baton::manager::result_watch_test {
 namespace {

@@ -1,6 +1,6 @@
 #include "manager/core/surplus_pacer.h"
 
-#include <catch2/catch.hpp>
+#include "tests/support/catch.h"
 
 namespace baton::manager::surplus_pacer_test {
 namespace {

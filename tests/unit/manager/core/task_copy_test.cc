@@ -1,6 +1,6 @@
 #include "manager/core/task_copy.h"
 
-#include <catch2/catch.hpp>
+#include "tests/support/catch.h"
 
 namespace baton::manager::task_copy_test {
 namespace {

@@ -10,11 +10,10 @@
 #include <string>
 #include <vector>
 
-#include <catch2/catch.hpp>
-
 #include "center/service/center_node.h"
 #include "manager/service/manager_node.h"
 #include "manager/service/manager_parts.h"
+#include "tests/support/catch.h"
 #include "tests/support/sim_env.h"
 #include "tests/support/sim_loop.h"
 #include "tests/support/sim_network.h"

@@ -5,10 +5,9 @@
 #include <memory>
 #include <vector>
 
-#include <catch2/catch.hpp>
-
 #include "common/net/frame.h"
 #include "common/net/server.h"
+#include "tests/support/catch.h"
 #include "tests/support/fake_outbox.h"
 #include "tests/support/sim_network.h"
 #include "tests/unit/manager/service/line_logger.h"

@@ -1,6 +1,5 @@
 // Tests of ACT, and of queries about single tasks and queues.
-#include <catch2/catch.hpp>
-
+#include "tests/support/catch.h"
 #include "tests/unit/manager/service/node_world.h"
 
 namespace baton::manager {

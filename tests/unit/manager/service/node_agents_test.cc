@@ -1,9 +1,9 @@
 // What a manager passes on between agents, operators and the center, and what it refuses.
-#include <catch2/catch.hpp>
 #include <google/protobuf/text_format.h>
 
 #include "common/base/wire/wire_features.h"
 #include "common/storage/identity.h"
+#include "tests/support/catch.h"
 #include "tests/unit/manager/service/node_world.h"
 
 namespace baton::manager {

@@ -1,6 +1,5 @@
 // Tests of ordered and limited queues at a manager.
-#include <catch2/catch.hpp>
-
+#include "tests/support/catch.h"
 #include "tests/unit/manager/service/node_world.h"
 
 namespace baton::manager {

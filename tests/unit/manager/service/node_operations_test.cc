@@ -1,9 +1,8 @@
 // Tests of a consumer's operations, and of the contents of a delivery.
 #include <set>
 
-#include <catch2/catch.hpp>
-
 #include "common/base/log_chunk.h"
+#include "tests/support/catch.h"
 #include "tests/unit/manager/service/node_world.h"
 
 namespace baton::manager {

@@ -1,8 +1,7 @@
 // Tests of PRODUCE with options: storing, reporting, waiting for the ledger, and refusals.
-#include <catch2/catch.hpp>
-
 #include "common/base/hashes/content_hash.h"
 #include "common/base/hashes/key_hash.h"
+#include "tests/support/catch.h"
 #include "tests/unit/manager/service/node_world.h"
 
 namespace baton::manager {

@@ -7,10 +7,9 @@
 #include <string>
 #include <vector>
 
-#include <catch2/catch.hpp>
-
 #include "proto/broker.pb.h"
 #include "proto/peer.pb.h"
+#include "tests/support/catch.h"
 
 #include "common/net/frame.h"
 #include "manager/service/manager_node.h"

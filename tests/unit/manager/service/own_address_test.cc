@@ -1,7 +1,7 @@
 // Tests of how a manager chooses its own address.
 #include "manager/service/own_address.h"
 
-#include <catch2/catch.hpp>
+#include "tests/support/catch.h"
 
 namespace baton::manager {
 namespace {

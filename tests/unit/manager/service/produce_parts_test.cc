@@ -5,11 +5,10 @@
 #include <utility>
 #include <vector>
 
-#include <catch2/catch.hpp>
-
 #include "manager/service/produce/ledger_waits.h"
 #include "manager/service/produce/pending_copies.h"
 #include "manager/service/produce/produce_request.h"
+#include "tests/support/catch.h"
 #include "tests/support/fake_outbox.h"
 #include "tests/unit/manager/service/node_world.h"
 

@@ -1,10 +1,9 @@
 // Runs: folding and unfolding them, their bytes, and who gets them from a manager.
-#include <catch2/catch.hpp>
-
 #include "common/base/wire/wire_ledger.h"
 #include "manager/service/consume/tasks_frame.h"
 #include "manager/service/peers/fetched_frame.h"
 #include "tests/formats/hex_lines.h"
+#include "tests/support/catch.h"
 #include "tests/support/fake_outbox.h"
 #include "tests/unit/manager/service/node_world.h"
 

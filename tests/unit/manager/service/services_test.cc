@@ -2,9 +2,8 @@
 #include <memory>
 #include <string>
 
-#include <catch2/catch.hpp>
-
 #include "proto/events.pb.h"
+#include "tests/support/catch.h"
 
 #include "manager/service/event_relay.h"
 #include "manager/service/peers/peer_service.h"

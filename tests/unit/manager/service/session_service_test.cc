@@ -1,9 +1,8 @@
 // SessionService and Courier without a server, a center or frames. The test answers for the ledger.
 #include "manager/service/consume/session_service.h"
 
-#include <catch2/catch.hpp>
-
 #include "common/base/wire/wire_ledger.h"
+#include "tests/support/catch.h"
 #include "tests/support/fake_outbox.h"
 #include "tests/unit/manager/service/node_world.h"
 

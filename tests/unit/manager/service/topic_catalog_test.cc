@@ -3,9 +3,8 @@
 
 #include <string>
 
-#include <catch2/catch.hpp>
-
 #include "common/base/topic_rules.h"
+#include "tests/support/catch.h"
 
 namespace baton::manager::topic_catalog_test {
 namespace {
