@@ -222,6 +222,7 @@ void Session::flush() {
     if (!going_ && !ending_) state_credit();
     if (!going_) send_operations();
     if (!going_ && !ending_) open_lines();
+    if (demand_ticket_ && !going_) send_heartbeat_behind_demand();
     ending_ |= once_ && lines_.any_open();
     if (ending_) end_lines();
   }

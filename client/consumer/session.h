@@ -95,6 +95,10 @@ class Session : public std::enable_shared_from_this<Session> {
   // Requests tasks again, of these queues and under this name. With `once`, it takes only what is
   // ready, and then ends the wait by itself. REQUIRES: !may_come(), and no callback is running.
   void wait_on(const std::vector<std::string>& queues, const std::string& name, bool once);
+  // Keeps `ticket` until the center has received the demand for the current queues and window. A
+  // demand has no answer, so the session sends a heartbeat behind it. The ticket is also released
+  // if a heartbeat fails, or by the next call.
+  void confirm_demand(std::shared_ptr<void> ticket);
   [[nodiscard]] bool has_ended_wait() const { return ending_ && !may_come(); }
 
   [[nodiscard]] bool attached() const { return attached_; }
@@ -145,6 +149,7 @@ class Session : public std::enable_shared_from_this<Session> {
   // ---- getting tasks (session_demand.cc) -------------------------------------------------------
   void state_credit();
   void open_lines();
+  void send_heartbeat_behind_demand();
   std::uint64_t send_demand(const Line& line, std::uint64_t total);
   void demand_refused(std::uint64_t request, const Status& status);
   Status on_tasks(const Frame& frame);
@@ -196,6 +201,9 @@ class Session : public std::enable_shared_from_this<Session> {
   bool once_ = false;
   bool ending_ = false;
   bool unseen_ = false;  // the ledger may have grants that we do not hold
+
+  std::shared_ptr<void> demand_ticket_;  // see confirm_demand()
+  bool demand_heartbeat_sent_ = false;   // the answer to the latest heartbeat releases that ticket
 
   // State of the current connection.
   std::string manager_;  // the manager's name

@@ -156,6 +156,7 @@ Status Session::on_heartbeat_done(const Frame& frame) {
     if (leases_.lose(Token(token), {})) events_.on_lost(Token(token), {});
   }
   heartbeats_.succeeded();
+  if (demand_heartbeat_sent_) demand_ticket_.reset();
   if (options_.agent) {
     events_.on_orders(agent_orders_from_wire(done.orders()));
     arm(heartbeats_.send_due());
@@ -164,6 +165,7 @@ Status Session::on_heartbeat_done(const Frame& frame) {
 }
 
 void Session::heartbeat_failed(const Status& status) {
+  demand_ticket_.reset();
   arm(heartbeats_.failed(env_.loop.now()));
   // Attach again: another manager may still reach the center, or the ledger forgot the session.
   if (env_.has_other_managers() || !may_repeat(status.code())) move_on(status);

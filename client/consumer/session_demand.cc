@@ -30,6 +30,19 @@ void Session::open_lines() {
   if (const MonoTime next = lines_.next_try(now); next != MonoTime::max()) arm(next);
 }
 
+void Session::confirm_demand(std::shared_ptr<void> ticket) {
+  demand_ticket_ = std::move(ticket);
+  demand_heartbeat_sent_ = false;
+  schedule_flush();
+}
+
+void Session::send_heartbeat_behind_demand() {
+  if (heartbeats_.in_flight()) return;  // Its answer causes another flush.
+  demand_heartbeat_sent_ = true;
+  send_heartbeat(env_.loop.now());
+  arm(heartbeats_.answer_due());
+}
+
 std::uint64_t Session::send_demand(const Line& line, std::uint64_t total) {
   unseen_ = true;
   operations_.forget_anticipation();

@@ -54,6 +54,11 @@ void Receiver::set_limit(std::size_t limit) {
   if (std::exchange(limit_, limit) != limit && waiting_ != nullptr) on_change(*waiting_);
 }
 
+void Receiver::confirm_demand(Ticket ticket) {
+  demand_ticket_ = std::move(ticket);
+  turns_.soon();
+}
+
 void Receiver::take(std::string queue, std::size_t count, Closure done) {
   take_ = Take{std::move(queue), std::min(count, kLaneClaimsMax / 2), std::move(done)};
   turns_.soon();
@@ -192,7 +197,10 @@ void Receiver::turn() {
     tickets_.clear();
     if (take_ || !queues_.empty()) start_waiting();
   }
-  if (waiting_ != nullptr) waiting_->session->set_window(window_of(*waiting_));
+  if (waiting_ != nullptr) {
+    waiting_->session->set_window(window_of(*waiting_));
+    if (demand_ticket_) waiting_->session->confirm_demand(std::exchange(demand_ticket_, {}));
+  }
   std::erase_if(lanes_, [this](Lane* lane) {
     const bool is_spare = lane->claims == 0 && lane != waiting_ && lane != stopping_;
     if (is_spare) pool_.give_back(*lane);

@@ -49,6 +49,8 @@ class Receiver final : private SessionPool::Borrower {
   void set_queues(std::vector<std::string> queues, Ticket ticket = {});
   // Sets how many claims it may have, counting those that next() has yet to return.
   void set_limit(std::size_t limit);
+  // Keeps `ticket` until the center knows the current queues and limit. See Session::confirm_demand.
+  void confirm_demand(Ticket ticket);
   // Claims up to `count` tasks, at most 500, that are ready in `queue`, without waiting for any.
   // They are in next() when `done` runs. REQUIRES: it has no queues, and no earlier take is open.
   void take(std::string queue, std::size_t count, Closure done);
@@ -104,6 +106,7 @@ class Receiver final : private SessionPool::Borrower {
   // Shared with the releases of unseen tasks, which must be answered before the next wait.
   const std::shared_ptr<Closure> giving_back_;
   std::vector<Ticket> tickets_;
+  Ticket demand_ticket_;  // until a session waits for tasks
 
   std::map<Token, Held> claims_;
   MonoTime extend_at_ = MonoTime::max();  // the earliest of them

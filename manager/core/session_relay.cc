@@ -176,6 +176,8 @@ void SessionRelay::heartbeat(ConnectionId connection, std::uint64_t request,
   if (session == nullptr) return tell(TellError{connection, request, not_attached()});
   if (!up_) return tell(TellHeartbeatDone{connection, request, {center_away()}});
   if (!session->agent) load.reset();
+  // Keep the client's order, so that the answer also confirms the demand that came before.
+  if (session->lines_dirty) flush_lines();
   commands_.add({SessionHeartbeat{session_of(connection), std::move(tokens), load, session->user},
                  connection, request});
 }

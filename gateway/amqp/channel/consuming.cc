@@ -105,16 +105,44 @@ Refusal Consuming::consume(const BasicConsume& method, const std::string& tag,
       id,
       {method.no_ack ? std::uint16_t{0} : consumer_prefetch_, method.no_ack, queue->is_pooled()}};
   ++channel_.broker.counts.consumers;
-  const auto begin = channel_.then([=, this, &consumers](const Refusal& refusal) -> Refusal {
-    if (refusal || !consumers_.contains(tag)) return refusal;  // The door may be closing.
-    if (!channel_.broker.topology().current(*queue))
-      return {Code::kNotFound, "no " + quoted("queue", queue->stored.name())};
-    consumers_.at(tag).has_begun = true;
-    if (Refusal no = set_active(consumers_.at(tag), consumers.is_active(*queue, id))) return no;
-    return channel_.answer(method.no_wait, BasicConsumeOk{tag});
+  const auto recorded = channel_.then([=, this](const Refusal& refusal) {
+    return refusal ? refusal : join_turns(tag, method.no_wait);
   });
-  channel_.broker.maintenance.trim(queue, [=, &consumers] { consumers.record(queue, begin); });
+  channel_.broker.maintenance.trim(queue, [=, &consumers] { consumers.record(queue, recorded); });
   return {};
+}
+
+// The center must know the consumer's demand before the client gets its consume-ok. Otherwise the
+// consumer could miss its turn at a message that is published right afterwards.
+Refusal Consuming::join_turns(const std::string& tag, bool no_wait) {
+  if (!consumers_.contains(tag)) return {};  // The door is closing.
+  Consumer& consumer = consumers_.at(tag);
+  if (Refusal no = follow_queue(consumer)) return no;
+  if (consumer.feed == nullptr) return begin(tag, no_wait);
+  joining_ = consumer.feed;
+  deliver();  // sets the receiver's limit
+  Pending demand(channel_.broker.loop);
+  joining_->receiver->confirm_demand(demand.ticket());
+  demand.then(channel_.then([=, this] { return begin(tag, no_wait); }));
+  return {};
+}
+
+Refusal Consuming::begin(const std::string& tag, bool no_wait) {
+  joining_ = nullptr;
+  turns_.soon();
+  if (!consumers_.contains(tag)) return {};  // The door is closing.
+  Consumer& consumer = consumers_.at(tag);
+  if (Refusal no = follow_queue(consumer)) return no;
+  consumer.has_begun = true;
+  return channel_.answer(no_wait, BasicConsumeOk{tag});
+}
+
+// Applies the changes of the queue, which on_change() ignores until the consumer has begun.
+Refusal Consuming::follow_queue(Consumer& consumer) {
+  const Queue& queue = *consumer.queue;
+  if (!channel_.broker.topology().current(queue))
+    return {Code::kNotFound, "no " + quoted("queue", queue.stored.name())};
+  return set_active(consumer, channel_.broker.consumers.is_active(queue, consumer.id));
 }
 
 Refusal Consuming::on(const BasicCancel& method) {
@@ -208,7 +236,7 @@ void Consuming::deliver() {
   std::size_t open = 0;
   for (const Feed& feed : feeds_) open += feed.kind.gets ? 0 : feed.receiver->open();
   for (Feed& feed : feeds_) {
-    while (!feed.turns.empty() && room_of(feed, open) > 0) {
+    while (&feed != joining_ && !feed.turns.empty() && room_of(feed, open) > 0) {
       std::optional<client::Delivery> task = feed.receiver->next();
       if (!task) break;
       std::deque<Consumer*>& turns = feed.turns.at(task->queue);

@@ -80,6 +80,9 @@ class Consuming {
   Refusal consume_replies(const BasicConsume& method, const std::string& tag);
   Refusal consume(const BasicConsume& method, const std::string& tag, const QueuePtr& queue);
   void remove(const std::string& tag);
+  Refusal join_turns(const std::string& tag, bool no_wait);
+  Refusal begin(const std::string& tag, bool no_wait);
+  Refusal follow_queue(Consumer& consumer);
   void on_change(const std::string& tag, bool is_gone);
   Refusal set_active(Consumer& consumer, bool is_active);
   Feed* feed_for(const Kind& kind);  // Returns null if the door has too many.
@@ -94,6 +97,7 @@ class Consuming {
   std::uint16_t channel_prefetch_ = 0;  // 0 means no limit
   std::uint16_t consumer_prefetch_ = 0;
   std::list<Feed> feeds_;
+  Feed* joining_ = nullptr;  // delivers nothing until its new consumer has been sent consume-ok
   std::map<std::string, Consumer> consumers_;
   Backlog backlog_;
   Deliveries deliveries_;

@@ -175,6 +175,38 @@ TEST_CASE("over AMQP no confirmed message and no dead letter is lost or doubled,
   if (runs >= kRuns) CHECK(seen == std::set<std::string>{"redelivered", "temporary queue"});
 }
 
+TEST_CASE("a consumer has its turn at messages that are published right after its consume-ok") {
+  const std::uint64_t seed = GENERATE(range(1U, 9U));
+  CAPTURE(seed);
+  SimWorld world(seed, SimPlan::draw(seed));
+  DoorCluster cluster(world);
+  world.scheduler.run_for(5s);
+  std::array<testing::AmqpCaller, 2> callers;
+  const auto consume = [&](testing::AmqpCaller& caller) {
+    cluster.amqp_door(0).lock()->accept(caller.stream());
+    caller.send(testing::amqp_opening() +
+                amqp_methods(QueueDeclare{.queue = "q"}, BasicQos{0, 10}, BasicConsume{"q", "c"}));
+    bool is_ok = false;
+    const auto hear = [&](const BasicConsumeOk&) { is_ok = true; };
+    REQUIRE(world.scheduler.run_until([&] { return caller.listen(hear) && is_ok; }, 4s));
+  };
+  const std::string message = testing::amqp_publish({.routing_key = "q", .body = "m"});
+  const auto deliveries = [&](testing::AmqpCaller& caller) {
+    world.scheduler.run_for(2s);
+    int count = 0;
+    REQUIRE(caller.listen([&](const BasicDeliver&) { ++count; }));
+    return count;
+  };
+  consume(callers[0]);
+  callers[0].send(message);  // Later messages find the door's producer connected, and are quicker.
+  REQUIRE(deliveries(callers[0]) == 1);
+
+  consume(callers[1]);
+  callers[0].send(message + message + message + message);
+
+  for (testing::AmqpCaller& caller : callers) CHECK(deliveries(caller) == 2);
+}
+
 TEST_CASE("a publisher is blocked while the disk is full, and then its message is confirmed") {
   SimWorld world(1, SimPlan::draw(1));
   DoorCluster cluster(world);

@@ -383,6 +383,16 @@ TEST_CASE_METHOD(RelayTest, "requests of a connection without a session are refu
   for (const TellError& error : errors) CHECK(error.status.code() == ErrorCode::kInvalidArgument);
 }
 
+TEST_CASE_METHOD(RelayTest, "a heartbeat does not overtake a demand") {
+  attach();
+  demand(1, 4);
+  relay.heartbeat(kConnection, 3, {});
+  const std::vector<CommandId> ids = relay.take_unsent();
+  REQUIRE(ids.size() == 2);
+  CHECK(std::holds_alternative<SessionDemand>(relay.command(ids[0])));
+  CHECK(std::holds_alternative<SessionHeartbeat>(relay.command(ids[1])));
+}
+
 TEST_CASE_METHOD(RelayTest, "an operation that was overtaken raises the credit too, once") {
   attach();
   demand(1, 2);
