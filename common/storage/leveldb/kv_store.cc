@@ -140,10 +140,15 @@ void KvStore::compact(std::string_view from, std::string_view to) {
   // The deletions may still be in the memtable. CompactRange flushes it first, but the flush is
   // skipped if LevelDB groups the request with a concurrent write. So compact an empty range until
   // a new log file shows that the flush happened.
+  //
+  // Busy writers could make every try fail. LevelDB groups the request only with a write that is
+  // still waiting in its queue, so after a failed try the writers wait outside of that queue.
   const std::uint64_t logs = files_.logs_begun();
   for (int i = 0; i < kFlushesTried && files_.logs_begun() == logs; ++i) {
-    if (!compact_range(kBehindAllKeys, kBehindAllKeys)) return;
+    serialize_writes_ = i > 0;
+    if (!compact_range(kBehindAllKeys, kBehindAllKeys)) break;
   }
+  serialize_writes_ = false;
   (void)compact_range(from, to);
 }
 
@@ -168,6 +173,8 @@ Status KvStore::write(KvBatch& batch) {
   BATON_RETURN_IF_ERROR(env_.failure());
   leveldb::WriteOptions options;
   options.sync = true;
+  std::unique_lock lock(write_mutex_, std::defer_lock);
+  if (serialize_writes_) lock.lock();
   const leveldb::Status written = db_->Write(options, &batch.batch_);
   if (!written.ok()) {
     return Status(ErrorCode::kUnavailable,

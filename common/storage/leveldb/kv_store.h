@@ -6,10 +6,12 @@
 // docs/internals/storage-format.md).
 #pragma once
 
+#include <atomic>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <mutex>
 #include <string>
 #include <string_view>
 
@@ -103,6 +105,8 @@ class KvStore {
  private:
   bool compact_range(std::string_view from, std::string_view to);
 
+  std::atomic<bool> serialize_writes_ = false;  // see compact()
+  std::mutex write_mutex_;
   StoreEnv files_{env_};
   std::unique_ptr<leveldb::Cache> cache_;
   std::unique_ptr<leveldb::Logger> silent_;
