@@ -52,8 +52,8 @@ Extend fastest() {
 
 #elif defined(__aarch64__) && defined(__linux__)
 
-__attribute__((target("crc"))) std::uint32_t extend_armv8(std::uint32_t crc,
-                                                          std::string_view data) {
+__attribute__((target("+crc"))) std::uint32_t extend_armv8(std::uint32_t crc,
+                                                           std::string_view data) {
   std::uint32_t state = ~crc;
   const char* at = data.data();
   std::size_t left = data.size();
