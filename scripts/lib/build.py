@@ -3,7 +3,7 @@
 
 scripts/lib/build.py FOLDER TARGET...
 
-FOLDER must be configured for Ninja. Progress is one updating line on a terminal, and occasional
+FOLDER must be configured for Ninja. Progress is one updating line on a terminal, and at most ten
 lines elsewhere. Compiler output is passed through, and an up-to-date build prints nothing. Exits
 with Ninja's code. CMAKE_BUILD_PARALLEL_LEVEL sets the number of compilers that run at once.
 
@@ -27,6 +27,7 @@ OUTPUT = re.compile(r"Building CXX object (\S+)")
 HEADERS, SOURCE, OTHER = 1.5, 10.0, 0.2
 GUESS_COUNTS = 20.0  # the weight of the first estimate, in seconds of building
 TERMINAL_SECONDS, PIPE_SECONDS = 0.5, 20.0
+PIPE_LINES = 10
 COMPILER_BYTES = 1500 << 20  # the memory that one of the largest units needs
 # The compiler allocates so much that huge pages and a larger cache of free blocks save it a tenth of its time.
 FAST_MALLOC = {"GLIBC_TUNABLES": "glibc.malloc.hugetlb=1:glibc.malloc.top_pad=67108864:glibc.malloc.tcache_count=1000"}
@@ -98,13 +99,16 @@ class Line:
         self.count = count
         self.terminal = sys.stderr.isatty()
         self.next = 0.0
+        self.part_shown = -1
 
     def show(self, remaining: Remaining) -> None:
-        if time.monotonic() < self.next:
+        done = self.count - len(remaining.left)
+        part = min(done, self.count - 1) * PIPE_LINES // self.count
+        if time.monotonic() < self.next or (part == self.part_shown and not self.terminal):
             return
+        self.part_shown = part
         self.next = time.monotonic() + (TERMINAL_SECONDS if self.terminal else PIPE_SECONDS)
-        text = (f"Building Baton: {self.count - len(remaining.left)} of {self.count} steps, "
-                f"about {in_words(remaining.seconds())} left")
+        text = f"Building Baton: {done} of {self.count} steps, about {in_words(remaining.seconds())} left"
         print(f"\r{text}\033[K" if self.terminal else text, end="" if self.terminal else "\n", file=sys.stderr, flush=True)
 
     def clear(self) -> None:

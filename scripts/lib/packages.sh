@@ -2,7 +2,7 @@
 # install_packages PURPOSE...: installs what is missing of these sections of scripts/packages.txt.
 #
 # Needs nothing when everything is there. Otherwise uses apt-get, through sudo when not root; removes no
-# package, starts no service, asks no question. Sourced by scripts/run.sh and scripts/test.sh.
+# package, starts no service, asks no question. The output of apt goes to a log, which is shown if apt fails.
 
 baton_packages_file="$(dirname "${BASH_SOURCE[0]}")/../packages.txt"
 baton_policy=/usr/sbin/policy-rc.d
@@ -83,7 +83,8 @@ apt_install() (
     as_root mkdir -p "$(dirname "$baton_no_database")"
     echo 'create_main_cluster = false' | as_root tee "$baton_no_database" >/dev/null
   fi
-  apt install --no-remove --no-install-recommends "$@"
+  # Without this option, dpkg waits for the disk after each of 40,000 files.
+  apt -o Dpkg::Options::=--force-unsafe-io install --no-remove --no-install-recommends "$@"
 )
 
 apt() {
@@ -102,7 +103,6 @@ update_lists() {
     echo "Another program is updating apt's package lists. Waiting for it to end."
     sleep 5
   done
-  echo "$said"
 } >&2
 
 # Prints the address from which the machine has fetched Debian's SUITE, if any. Vendors use the same names for theirs.
@@ -195,15 +195,18 @@ install_packages() {
   echo "Installing ${#missing[@]} packages: ${missing[*]}" >&2
   refuse_conflicts "${missing[@]}" || return
   forbid_services
-  local status=0
-  if ! apt_install "${missing[@]}" >&2; then
+  local status=0 log
+  log="$(mktemp --tmpdir baton-apt-XXXXXX.log)"
+  if ! apt_install "${missing[@]}" &>"$log"; then
     # Old lists name files that the mirror no longer has.
-    { update_lists && apt_install "${missing[@]}"; } >&2 || status=$?
+    { update_lists && apt_install "${missing[@]}"; } &>>"$log" || status=$?
   fi
   allow_services
   if [[ $status != 0 ]]; then
+    cat "$log" >&2
     echo "error: apt-get could not install ${missing[*]}; its own words are above. docs/guides/install.md has other ways." >&2
   fi
+  rm -f "$log"
   return $status
 }
 
