@@ -6,7 +6,7 @@ from collections import Counter
 
 import pika
 
-from tests.integration.amqp.doors import Inbox, await_count, await_events, count, declare, drain, fresh, own_headers, publish, refused
+from tests.integration.amqp.doors import Inbox, await_count, count, declare, drain, fresh, own_headers, publish, refused
 
 
 def dying_into(channel, target: str, **arguments: object) -> str:
@@ -66,21 +66,8 @@ def test_a_limit_of_bytes_counts_only_ready_bodies(here):
 def test_consumers_at_all_doors_get_equal_shares(a, b, c):
     queue, inboxes = declare(a), []
     for channel in (a, b, c):
-        channel.basic_qos(prefetch_count=1000)
+        channel.basic_qos(prefetch_count=10)
         inboxes.append(Inbox(channel, queue))
-
-    def arrived() -> int:
-        for inbox in inboxes:
-            inbox.channel.connection.process_data_events(0.01)
-        return sum(map(len, inboxes))
-    # A consumer may join the turns a moment after its consume-ok.
-    for sent in range(1, 100):
-        publish(a, queue, "early")
-        await_events(a, lambda sent=sent: arrived() == sent, f"{sent} messages arrive")
-        if all(inboxes):
-            break
-    for inbox in inboxes:
-        inbox.clear()
     publish(a, queue, *range(9))
     for inbox in inboxes:
         inbox.await_size(3)
