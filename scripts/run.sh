@@ -11,18 +11,9 @@
 #   --all       take all headers
 #   --keep      leave the cluster running on the default ports, so that `baton` needs no flags; its page is at
 #               http://127.0.0.1:8080/, or the next free port
-set -euo pipefail
-if [[ "${1:-}" == -h || "${1:-}" == --help ]]; then
-  sed -n '2,/^[^#]/{s/^# \{0,1\}//p}' "$0"
-  exit 0
-fi
-cd "$(dirname "${BASH_SOURCE[0]}")/.."
-# shellcheck source=scripts/lib/release.sh
-source scripts/lib/release.sh
+source "$(dirname "$0")/lib/start.sh"
 # A mistyped flag should not have to wait for the build.
 if [[ $# != 0 ]]; then
-  # shellcheck source=scripts/lib/packages.sh
-  source scripts/lib/packages.sh
   [[ -x /usr/bin/python3 ]] || install_packages run
   /usr/bin/python3 -m scripts.lib.main_job --check "$@"
 fi

@@ -1,5 +1,6 @@
 """scripts/lib/build.py shows the remaining time, relays compiler output, and detects an up-to-date
 build."""
+import itertools
 import os
 import pty
 import re
@@ -68,6 +69,19 @@ def test_it_says_once_how_long_a_short_build_takes(project):
     assert (done.returncode, done.stdout) == (0, "")
     assert re.search(r"^Building Baton: 0 of 2 steps, about \d+ s left\n$", done.stderr)
     assert (project.folder / "two.o").exists()
+
+
+def test_a_build_of_hours_prints_ten_lines_into_a_pipe(monkeypatch, capsys):
+    script = runpy.run_path(str(SCRIPT))
+    steps = {f"step {number}": 1.0 for number in range(100)}
+    with monkeypatch.context() as patch:
+        patch.setattr("time.monotonic", itertools.count(step=60).__next__)
+        remaining, line = script["Remaining"](steps, 2), script["Line"](len(steps))
+        for step in steps:
+            line.show(remaining)
+            remaining.finish(step)
+        line.show(remaining)
+    assert len(capsys.readouterr().err.splitlines()) == 10
 
 
 def test_a_plan_that_is_out_of_date_is_made_anew_first(project):

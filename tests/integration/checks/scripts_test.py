@@ -145,10 +145,22 @@ def test_no_service_may_start_while_packages_are_installed_and_nothing_stays_beh
 
 def test_postgresql_is_installed_without_a_server_of_its_own(machine):
     setting = machine.bin / "createcluster.d/baton.conf"
-    done = machine.shell(f"baton_no_database={setting}; apt() {{ cat {setting}; }}; install_packages test")
+    done = machine.shell(f"baton_no_database={setting}; apt() {{ cat {setting} >>$CALLS; }}; install_packages test")
     assert done.returncode == 0, done.stderr
-    assert "create_main_cluster = false" in done.stderr
+    assert "create_main_cluster = false" in machine.calls.read_text()
     assert not setting.exists()
+
+
+@pytest.mark.parametrize("status", [0, 100])
+def test_the_output_of_apt_is_shown_only_if_it_fails(machine, status):
+    done = machine.shell(f"""export TMPDIR={machine.bin}; apt() {{ echo Unpacking; echo debconf >&2; return {status}; }}
+                             install_packages run""")
+    assert (done.returncode, done.stdout) == (status, "")
+    if status:
+        assert re.search("Unpacking\ndebconf\n.*error: apt-get could not install python3", done.stderr, re.DOTALL)
+    else:
+        assert done.stderr == "Installing 1 packages: python3\n"
+    assert not list(machine.bin.glob("*.log"))
 
 
 @pytest.mark.parametrize("status", [0, 100])
