@@ -8,15 +8,15 @@
 namespace baton::center {
 namespace {
 
-constexpr std::string_view kMagic = "BtCS";
-constexpr std::uint8_t kVersion = 1;
+constexpr std::string_view kPagesMagic = "BtCS";
+constexpr std::uint8_t kPagesVersion = 1;
 
 Result<Archive::Position> read_first_page(std::string_view page, Lsn index) {
   ByteReader in(page);
-  if (in.bytes(kMagic.size()) != kMagic) {
+  if (in.bytes(kPagesMagic.size()) != kPagesMagic) {
     return Status(ErrorCode::kDataLoss, "the ledger's snapshot has no valid header");
   }
-  BATON_RETURN_IF_ERROR(check_format_version("the ledger's snapshot", in.u8(), kVersion));
+  BATON_RETURN_IF_ERROR(check_format_version("the ledger's snapshot", in.u8(), kPagesVersion));
   in.bytes(3);
   Archive::Position position{.index = Lsn(in.u64()), .hash = {}};
   const std::string_view hash = in.bytes(position.hash.size());
@@ -33,8 +33,8 @@ CenterSnapshotSource::CenterSnapshotSource(const Archive::Position& archive,
                                            std::unique_ptr<LedgerSnapshot> ledger, OnPage on_page)
     : first_page_(std::string()), ledger_(std::move(ledger)), on_page_(std::move(on_page)) {
   ByteWriter out(*first_page_);
-  out.bytes(kMagic);
-  out.u8(kVersion);
+  out.bytes(kPagesMagic);
+  out.u8(kPagesVersion);
   out.bytes(std::string_view("\0\0\0", 3));
   out.u64(archive.index.value());
   out.bytes(bytes_of(archive.hash));

@@ -7,8 +7,8 @@
 namespace baton::client {
 namespace {
 
-constexpr Duration kBackoffFirst = std::chrono::milliseconds(50);
-constexpr Duration kBackoffLast = std::chrono::seconds(10);
+constexpr Duration kResendFirst = std::chrono::milliseconds(50);
+constexpr Duration kResendLast = std::chrono::seconds(10);
 // Move to another manager after this many consecutive retry_later answers.
 constexpr int kRefusalsBeforeMove = 3;
 
@@ -130,9 +130,9 @@ void ProducerEngine::refused(const Request& request, const Status& status,
   const bool elsewhere =
       env_.has_other_managers() && channel_->is_open() &&
       (status.code() != ErrorCode::kRetryLater || refusals_ >= kRefusalsBeforeMove);
-  Duration backoff = kBackoffFirst * (1 << std::min(refusals_ - 1, 8));
+  Duration backoff = kResendFirst * (1 << std::min(refusals_ - 1, 8));
   // Keep the pause below the timeout, so that a task added during the pause is still tried.
-  backoff = std::min({backoff, kBackoffLast, std::max(options_.timeout / 4, kBackoffFirst)});
+  backoff = std::min({backoff, kResendLast, std::max(options_.timeout / 4, kResendFirst)});
   backoff = backoff / 2 + Duration(static_cast<std::int64_t>(
                               random_.below(static_cast<std::uint64_t>(backoff.count() / 2) + 1)));
   backoff = std::max<Duration>(backoff, Millis(retry_after_ms));

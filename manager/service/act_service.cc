@@ -13,12 +13,12 @@
 namespace baton::manager {
 namespace {
 
-constexpr Duration kTimeoutDefault = std::chrono::seconds(5);
-constexpr Duration kTimeoutMax = std::chrono::seconds(60);
-constexpr Duration kPauseMin = std::chrono::milliseconds(10);
-constexpr Duration kPauseMax = std::chrono::milliseconds(250);
+constexpr Duration kActTimeoutDefault = std::chrono::seconds(5);
+constexpr Duration kActTimeoutMax = std::chrono::seconds(60);
+constexpr Duration kActPauseMin = std::chrono::milliseconds(10);
+constexpr Duration kActPauseMax = std::chrono::milliseconds(250);
 
-Status invalid(const char* why) { return Status(ErrorCode::kInvalidArgument, why); }
+Status bad_act(const char* why) { return Status(ErrorCode::kInvalidArgument, why); }
 
 v1::ActedItem outcome(ErrorCode code, const std::string& message) {
   v1::ActedItem item;
@@ -47,9 +47,9 @@ Status ActService::on_act(const v1::Act& request, Reply<v1::Acted> reply) {
   acting->stamp = request.stamp();
   const std::uint32_t asked = request.timeout_ms();
   const Duration timeout =
-      asked == 0 ? kTimeoutDefault : std::min<Duration>(Millis(asked), kTimeoutMax);
+      asked == 0 ? kActTimeoutDefault : std::min<Duration>(Millis(asked), kActTimeoutMax);
   acting->deadline = context_.loop.now() + timeout;
-  acting->pause = kPauseMin;
+  acting->pause = kActPauseMin;
   acting->items.resize(acting->act.tasks.size());
   for (std::size_t i = 0; i < acting->act.tasks.size(); ++i) {
     if (acting->act.tasks[i].valid()) {
@@ -63,17 +63,17 @@ Status ActService::on_act(const v1::Act& request, Reply<v1::Acted> reply) {
 }
 
 Status ActService::check(const v1::Act& act) {
-  if (act.task_size() == 0) return invalid("an act names at least one task");
+  if (act.task_size() == 0) return bad_act("an act names at least one task");
   if (act.action() == v1::ACTION_NONE || !v1::TaskAction_IsValid(act.action())) {
-    return invalid("no such action");
+    return bad_act("no such action");
   }
-  if (act.reason().size() > kReasonBytesMax) return invalid("the reason is over 1,024 bytes");
+  if (act.reason().size() > kReasonBytesMax) return bad_act("the reason is over 1,024 bytes");
   if (act.action() == v1::SIGNAL)
     BATON_RETURN_IF_ERROR(check_signal({act.signal().name(), act.signal().value()}));
   if (act.target().empty() && act.token() == 0) return {};
   if (!is_migration(static_cast<TaskAction>(act.action())))
-    return invalid("only a migration has a target or a token");
-  if (act.token() != 0 && act.task_size() > 1) return invalid("a token belongs to one task");
+    return bad_act("only a migration has a target or a token");
+  if (act.token() != 0 && act.task_size() > 1) return bad_act("a token belongs to one task");
   return act.target().empty() ? Status() : validate_agent_name(act.target());
 }
 
@@ -127,7 +127,7 @@ void ActService::on_outcome(const ActingPtr& acting, const Status& status,
   if (acting->open.empty() || late) return answer(*acting);
   ask_peers(acting);
   context_.call_after(acting->pause, [this, acting] { act(acting); });
-  acting->pause = std::min<Duration>(acting->pause * 2, kPauseMax);
+  acting->pause = std::min<Duration>(acting->pause * 2, kActPauseMax);
 }
 
 // Answers not_found for tasks that neither the ledger nor their shard knows. A peer's answer counts

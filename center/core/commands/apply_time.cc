@@ -248,7 +248,7 @@ std::int64_t next_real_ms(const Tables& tables) {
   return next;
 }
 
-Millis left_until(std::int64_t at, std::int64_t now) {
+Millis time_until(std::int64_t at, std::int64_t now) {
   return Millis(std::max<std::int64_t>(0, at - now));
 }
 
@@ -262,12 +262,12 @@ TickPlan plan_ticks(const Tables& tables) {
   plan.needed = lease != kNever;
   if (plan.needed) {
     plan.max_gap = tables.lease_ends.empty() ? kTickCap : kTickWhileClaimed;
-    plan.next_deadline = left_until(lease, counters.lease_ms);
+    plan.next_deadline = time_until(lease, counters.lease_ms);
   }
   if (calendar != kNever) plan.calendar_deadline = WallTime{calendar};
   if (counters.rules == Rules::k1) return plan;
   if (const std::int64_t real = next_real_ms(tables); real != kNever)
-    plan.clock_deadline = Millis(counters.clock_ms) + left_until(real, counters.real_ms);
+    plan.clock_deadline = Millis(counters.clock_ms) + time_until(real, counters.real_ms);
   return plan;
 }
 

@@ -12,8 +12,8 @@
 namespace baton::center {
 namespace {
 
-constexpr std::string_view kMagic = "BtAx";
-constexpr std::uint8_t kVersion = 1;
+constexpr std::string_view kIndexMagic = "BtAx";
+constexpr std::uint8_t kIndexVersion = 1;
 constexpr std::size_t kPageBytes = 4096;
 constexpr std::size_t kPageRoom = kPageBytes - 4;
 constexpr std::size_t kFixedBytes = 4 + 4 + 8 + 8 + 8 + 32 + 4 + 4 + 4;
@@ -23,7 +23,7 @@ constexpr std::uint32_t kReach = kEntryTasksMax;
 // Postings sorted in one step, which takes a millisecond or two.
 constexpr std::size_t kChunk = std::size_t{1} << 15;
 
-Status damaged(const std::string& path, const std::string& what) {
+Status bad_index(const std::string& path, const std::string& what) {
   return Status(ErrorCode::kDataLoss, path + ": " + what);
 }
 
@@ -161,8 +161,8 @@ void IndexBuilder::encode() {
   encode_pages(postings_.sessions, pages, first_keys);
 
   ByteWriter out(bytes_);
-  out.bytes(kMagic);
-  out.u8(kVersion);
+  out.bytes(kIndexMagic);
+  out.u8(kIndexVersion);
   out.bytes(std::string_view("\0\0\0", 3));
   out.u64(segment_.first.value());
   out.u64(segment_.last.value());
@@ -192,7 +192,7 @@ Result<SegmentIndex> SegmentIndex::open(leveldb::Env& env, const std::string& pa
   leveldb::RandomAccessFile* file = nullptr;
   if (!env.FileExists(path)) return Status(ErrorCode::kNotFound, path + " is not there");
   if (!env.GetFileSize(path, &size).ok() || !env.NewRandomAccessFile(path, &file).ok()) {
-    return damaged(path, "it cannot be read");
+    return bad_index(path, "it cannot be read");
   }
   index.file_.reset(file);
   const auto read = [&](std::uint64_t offset, std::size_t bytes) {
@@ -203,7 +203,7 @@ Result<SegmentIndex> SegmentIndex::open(leveldb::Env& env, const std::string& pa
   };
   const std::string fixed = read(0, kFixedBytes);
   ByteReader in(fixed);
-  const bool ours = in.bytes(kMagic.size()) == kMagic && in.u8() == kVersion;
+  const bool ours = in.bytes(kIndexMagic.size()) == kIndexMagic && in.u8() == kIndexVersion;
   in.bytes(3);
   const bool same = Lsn(in.u64()) == segment.first && Lsn(in.u64()) == segment.last &&
                     in.u64() == segment.bytes &&
@@ -213,13 +213,13 @@ Result<SegmentIndex> SegmentIndex::open(leveldb::Env& env, const std::string& pa
   const std::uint64_t wide = in.u32();
   index.pages_at_ = kFixedBytes + 8 * pages + 16 * wide + 4;
   if (!in.at_end() || !ours || !same || index.pages_at_ + kPageBytes * pages != size) {
-    return damaged(path, "it is not the index of this segment");
+    return bad_index(path, "it is not the index of this segment");
   }
   const std::string header = read(0, static_cast<std::size_t>(index.pages_at_));
   const std::string_view covered = std::string_view(header).substr(0, header.size() - 4);
   if (header.size() != index.pages_at_ ||
       ByteReader(std::string_view(header).substr(covered.size())).u32() != crc32c(covered)) {
-    return damaged(path, "its header checksum is wrong");
+    return bad_index(path, "its header checksum is wrong");
   }
   ByteReader rest(covered.substr(kFixedBytes));
   for (std::uint64_t i = 0; i < pages; ++i) index.first_keys_.push_back(rest.u64());
@@ -239,7 +239,7 @@ Result<std::string> SegmentIndex::read_page(std::size_t page) const {
   const std::string_view bytes(data.data(), data.size());
   if (!read.ok() || bytes.size() != kPageBytes ||
       ByteReader(bytes.substr(kPageRoom)).u32() != crc32c(bytes.substr(0, kPageRoom))) {
-    return damaged(path_, "wrong checksum in page " + std::to_string(page));
+    return bad_index(path_, "wrong checksum in page " + std::to_string(page));
   }
   return std::string(bytes);
 }
@@ -263,7 +263,7 @@ Status SegmentIndex::find(std::size_t from, std::size_t to, std::uint64_t key, s
       const Posting posting{posting_key, count, static_cast<std::uint32_t>(in.varint())};
       if (in.ok() && covers(posting, key)) places.push_back(posting.place);
     }
-    if (!in.ok()) return damaged(path_, "a page is malformed");
+    if (!in.ok()) return bad_index(path_, "a page is malformed");
   }
   return Status();
 }

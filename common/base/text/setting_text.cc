@@ -23,7 +23,7 @@ constexpr std::array<std::string_view, 2> kDeadNames = {"release", "hold"};
 constexpr std::array<std::string_view, 2> kCutOffNames = {"stop", "finish"};
 constexpr std::array<std::string_view, 2> kFailedKeysNames = {"keep", "free"};
 
-Status invalid(std::string text) { return {ErrorCode::kInvalidArgument, std::move(text)}; }
+Status bad_setting(std::string text) { return {ErrorCode::kInvalidArgument, std::move(text)}; }
 
 // ---- syntax, parsing and formatting for each value type ----
 
@@ -43,7 +43,7 @@ template <class Enum>
 Status parse_name(std::string_view text, std::span<const std::string_view> names, Enum& to) {
   const auto found = std::ranges::find(names, text);
   if (found == names.end())
-    return invalid("'" + std::string(text) + "' is not one of " + joined(names, ", "));
+    return bad_setting("'" + std::string(text) + "' is not one of " + joined(names, ", "));
   to = static_cast<Enum>(found - names.begin());
   return {};
 }
@@ -78,7 +78,7 @@ Status parse_value(std::string_view, std::string_view text, bool& to) {
                                                       "false", "no",  "off", "0"};
   const auto* found = std::ranges::find(kWords, text);
   if (found == kWords.end())
-    return invalid("'" + std::string(text) + "' is neither true nor false");
+    return bad_setting("'" + std::string(text) + "' is neither true nor false");
   to = found < kWords.begin() + kWords.size() / 2;
   return {};
 }
@@ -114,7 +114,7 @@ Status parse_value(std::string_view name, std::string_view text, T& to) {
   const char* end = text.data() + text.size();
   const auto [stopped, error] = std::from_chars(text.data(), end, to);
   if (error == std::errc() && stopped == end) return {};
-  return invalid("'" + std::string(text) + "' is not a whole number, or is too large");
+  return bad_setting("'" + std::string(text) + "' is not a whole number, or is too large");
 }
 
 template <class T>
@@ -181,11 +181,11 @@ Result<Rate> parse_rate(std::string_view text) {
   const std::size_t slash = text.find('/');
   if (const Status count = parse_value({}, without_blanks(text.substr(0, slash)), rate.count);
       !count.ok())
-    return invalid(count.message() + ": write a rate like 5/s, 100/min or 5000/h");
+    return bad_setting(count.message() + ": write a rate like 5/s, 100/min or 5000/h");
   if (slash == std::string_view::npos) return rate;
   const Result<Millis> period = parse_period(without_blanks(text.substr(slash + 1)));
   if (!period.ok())
-    return invalid("the period of a rate must be s, min, h, d, or a duration such as 10s");
+    return bad_setting("the period of a rate must be s, min, h, d, or a duration such as 10s");
   if (rate.count != 0) rate.period = period.value();
   return rate;
 }
@@ -222,8 +222,8 @@ std::string rate_text(const QueueChange& change, std::string_view name) {
 Status settle_pause(QueueChange& change, WallTime now) {
   if (!change.paused_until || change.paused_until->ms == 0) return {};
   if (change.paused && !*change.paused)
-    return invalid("paused_until cannot be combined with paused=false");
-  if (*change.paused_until <= now) return invalid("paused_until is in the past");
+    return bad_setting("paused_until cannot be combined with paused=false");
+  if (*change.paused_until <= now) return bad_setting("paused_until is in the past");
   change.paused = true;
   return {};
 }
@@ -233,7 +233,7 @@ Status settle_pause(QueueChange& change, WallTime now) {
 Status set_setting(QueueChange& change, std::string_view name, std::string_view text,
                    WallTime now) {
   if (is_rate(name)) return set_rate(change, name, text);
-  Status status = invalid("no setting is called '" + std::string(name) + "'");
+  Status status = bad_setting("no setting is called '" + std::string(name) + "'");
   for_each_setting([&](const char* candidate, auto setting, auto wanted) {
     if (name != candidate) return;
     auto value = QueueSettings().*setting;

@@ -57,7 +57,7 @@ std::string positional_line(const std::string& begin, const ArgumentShape& argum
 }
 
 // A template for fill_names(). It skips words that are not verbs, such as values of flags.
-constexpr const char* kWalk = R"(
+constexpr const char* kFishWalk = R"(
 # Succeeds if the verbs typed so far equal the arguments.
 function __FUNCTION_at
     set -l at PROGRAM
@@ -91,7 +91,7 @@ std::string verbs_function(const CommandShape& program) {
 
 std::string fish_completion(const CommandShape& program) {
   std::string script = "# fish completion for " + program.name() + ", made from its definitions\n" +
-                       verbs_function(program) + fill_names(kWalk, program);
+                       verbs_function(program) + fill_names(kFishWalk, program);
   for_each_command(program, [&](const CommandShape& command) {
     const std::string begin = "complete -c " + program.name() + " -n '__" + function_name(program) +
                               "_at " + command.joined_path(" ") + "'";

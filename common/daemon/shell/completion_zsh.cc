@@ -25,7 +25,7 @@ std::string array_of_flags(const CommandShape& command) {
 }
 
 // A template for fill_names().
-constexpr const char* kWalk = R"(
+constexpr const char* kZshWalk = R"(
 _FUNCTION() {
   local cur="${words[CURRENT]}" at='PROGRAM' flag='' plain='' count=1 word i kind
   local -a verbs flags values
@@ -105,7 +105,7 @@ std::string zsh_completion(const CommandShape& program) {
     for (const std::string& word : argument.choices) words += " " + quoted(word);
     return "values=(" + words + " )";
   });
-  return script + "  esac\n}\n" + fill_names(kWalk, program);
+  return script + "  esac\n}\n" + fill_names(kZshWalk, program);
 }
 
 }  // namespace baton

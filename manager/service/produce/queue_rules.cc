@@ -10,8 +10,8 @@
 namespace baton::manager {
 namespace {
 
-constexpr Duration kQueryTimeout = std::chrono::seconds(2);
-constexpr Duration kAskAgain = std::chrono::milliseconds(200);
+constexpr Duration kRulesTimeout = std::chrono::seconds(2);
+constexpr Duration kRulesRetry = std::chrono::milliseconds(200);
 constexpr std::uint32_t kRetryAfterAskingMs = 50;
 constexpr std::uint32_t kRetryAfterMs = 500;
 
@@ -41,7 +41,7 @@ void QueueRules::ask_page(const std::string& cursor) {
   v1::ChannelQuery query;
   query.mutable_queue_rules()->set_cursor(cursor);
   link_.query(
-      query, kQueryTimeout,
+      query, kRulesTimeout,
       [this, cursor, channel = channel_](const Status& status, const v1::ChannelAnswer& answer) {
         if (channel != channel_) return;
         if (status.ok() && answer.code() == v1::OK) return on_page(answer.queue_rules());
@@ -50,7 +50,7 @@ void QueueRules::ask_page(const std::string& cursor) {
             status.code() == ErrorCode::kInvalidArgument || answer.code() == v1::INVALID_ARGUMENT;
         if (older) return on_page({});
         context_.logger.warn("queue rules not told", {kv("status", status)});
-        context_.call_after(kAskAgain, [this, cursor, channel] {
+        context_.call_after(kRulesRetry, [this, cursor, channel] {
           if (channel == channel_) ask_page(cursor);
         });
       });
@@ -82,14 +82,14 @@ Status QueueRules::check_name(const std::string& queue) {
 void QueueRules::ask_whether_exists(const std::string& queue) {
   v1::ChannelQuery query;
   query.mutable_query()->mutable_queue_show()->set_queue(queue);
-  link_.query(query, kQueryTimeout,
+  link_.query(query, kRulesTimeout,
               [this, queue](const Status& status, const v1::ChannelAnswer& answer) {
                 const auto code = answer.code() == v1::OK ? answer.answer().code() : answer.code();
                 if (status.ok() && (code == v1::OK || code == v1::NOT_FOUND)) {
                   old_names_[queue] = code == v1::OK;
                   // Another manager may still create it.
                   if (code != v1::OK)
-                    context_.call_after(kQueryTimeout, [this, queue] { old_names_.erase(queue); });
+                    context_.call_after(kRulesTimeout, [this, queue] { old_names_.erase(queue); });
                 } else {
                   old_names_.erase(queue);
                 }
