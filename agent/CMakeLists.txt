@@ -4,6 +4,7 @@ add_subdirectory(exec)
 add_library(baton_agent STATIC agent.cc attempt.cc)
 add_library(baton::agent ALIAS baton_agent)
 target_link_libraries(baton_agent PUBLIC baton::client baton::exec PRIVATE baton::warnings)
+baton_optimise_lightly(baton_agent)
 
 # Real processes for it. Start at host/host.h and executors/executor.h.
 add_library(baton_agent_host STATIC

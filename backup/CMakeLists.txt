@@ -14,3 +14,4 @@ target_include_directories(baton_backup PUBLIC "${PROJECT_SOURCE_DIR}")
 target_link_libraries(baton_backup
   PUBLIC baton::base baton::manager_storage baton::net baton::proto baton::storage
   PRIVATE baton::center_storage OpenSSL::Crypto baton::warnings)
+baton_optimise_lightly(baton_backup)

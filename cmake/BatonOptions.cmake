@@ -40,6 +40,10 @@ add_compile_definitions(BOOST_ASIO_NO_DEPRECATED BOOST_ASIO_SEPARATE_COMPILATION
 # Worktrees share one ccache, so what it hashes must not depend on the tree's place. A precompiled header does. It is
 # therefore never cached, and only its flags are hashed; the headers in it are among the dependencies of its users.
 find_program(BATON_CCACHE ccache)
+if(NOT BATON_CCACHE)
+  # Do not search again. A ccache that is installed later would change every command, and so rebuild the whole tree.
+  set(BATON_CCACHE OFF CACHE FILEPATH "The path of ccache, or OFF" FORCE)
+endif()
 if(BATON_CCACHE AND CMAKE_GENERATOR STREQUAL Ninja AND NOT CMAKE_CXX_COMPILER_LAUNCHER)
   set(CMAKE_CXX_COMPILER_LAUNCHER env "CCACHE_BASEDIR=${PROJECT_SOURCE_DIR}" CCACHE_NOHASHDIR=1 CCACHE_PCH_EXTSUM=1
     CCACHE_DEPEND=1  # saves a run of the preprocessor for each unit
@@ -54,8 +58,14 @@ function(baton_never_optimise target)
   target_compile_options(${target} PRIVATE -O0)
 endfunction()
 
-# For code that users need optimised, but that the tests run only briefly.
+# For code that runs for each task or record, but not on a task's way through the daemons.
+function(baton_optimise_lightly target)
+  target_compile_options(${target} PRIVATE $<$<CONFIG:RelWithDebInfo>:-O1>)
+endfunction()
+
+# The same, for code that the tests run only briefly.
 function(baton_optimise_only_in_release target)
+  baton_optimise_lightly(${target})
   target_compile_options(${target} PRIVATE $<$<CONFIG:Debug>:-O0>)
 endfunction()
 
@@ -68,7 +78,7 @@ function(baton_link_first program)
 endfunction()
 
 # The presets use unity builds, which halve the build time: a large unit instantiates and optimises each template once.
-# This size makes two units of the largest libraries.
+# This size makes two units of the largest libraries. Preset release makes one, which is quicker to build but slower to edit.
 if(NOT DEFINED CMAKE_UNITY_BUILD_BATCH_SIZE)
   set(CMAKE_UNITY_BUILD_BATCH_SIZE 36)
 endif()

@@ -18,3 +18,4 @@ add_library(baton_exec STATIC
   time_limit.cc)
 add_library(baton::exec ALIAS baton_exec)
 target_link_libraries(baton_exec PUBLIC baton::client PRIVATE baton::warnings)
+baton_optimise_lightly(baton_exec)

@@ -29,4 +29,3 @@ target_include_directories(baton_center_storage PUBLIC "${PROJECT_SOURCE_DIR}")
 target_link_libraries(baton_center_storage
   PUBLIC baton::center_core baton::base baton::storage baton::log baton::proto
   PRIVATE OpenSSL::Crypto baton::warnings)
-baton_compile_alone(archive/segment_index.cc snapshot_pages.cc)

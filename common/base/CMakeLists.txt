@@ -28,4 +28,3 @@ add_library(baton_base STATIC
 add_library(baton::base ALIAS baton_base)
 target_include_directories(baton_base PUBLIC "${PROJECT_SOURCE_DIR}")
 target_link_libraries(baton_base PRIVATE baton::warnings)
-baton_compile_alone(text/setting_text.cc)

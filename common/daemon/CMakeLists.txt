@@ -29,4 +29,4 @@ target_link_libraries(baton_daemon
   PUBLIC baton::base baton::net CLI11::CLI11
   PRIVATE baton::warnings baton::storage spdlog::spdlog)
 baton_never_optimise(baton_daemon)
-baton_compile_alone(shell/completion_fish.cc shell/completion_zsh.cc "${PROJECT_BINARY_DIR}/generated/commit.cc")
+baton_compile_alone("${PROJECT_BINARY_DIR}/generated/commit.cc")

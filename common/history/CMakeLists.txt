@@ -20,3 +20,4 @@ add_library(baton_history STATIC
 add_library(baton::history ALIAS baton_history)
 target_include_directories(baton_history PUBLIC "${PROJECT_SOURCE_DIR}")
 target_link_libraries(baton_history PUBLIC baton::base PRIVATE nlohmann_json::nlohmann_json baton::warnings)
+baton_optimise_lightly(baton_history)

@@ -14,3 +14,4 @@ target_link_libraries(baton_node
   PRIVATE baton::amqp baton::http baton::warnings)
 # Each daemon links only its own kind of node.
 baton_compile_alone(center_with_door.cc ledger_metrics.cc manager_with_door.cc)
+baton_optimise_lightly(baton_node)

@@ -30,6 +30,10 @@ RULES = {
     "a coroutine": (
         r"\bco_(?:await|return|yield)\b",
         r"no file$"),
+    # Preset release compiles most other code without its catch blocks (cmake/BatonHeaders.cmake).
+    "catching an exception": (
+        r"\bcatch \(",
+        r"common/(?:net|daemon)/|client/|programs/baton/(?!archive/|fence/|outbox/|push/)"),
     "sleeping": (
         r"\bsleep_(?:for|until)\b|\bu?sleep\(|\bnanosleep\b",
         r"common/daemon/"),

@@ -31,7 +31,7 @@ function(baton_add_fuzz_target name)
   if(BATON_FUZZ)
     return()
   endif()
-  baton_register_test(fuzz/${name} TIMEOUT 900 NEEDS fuzz_${name}
+  baton_register_test(fuzz/${name} TIMEOUT 900
     COMMAND fuzz_${name} "${CMAKE_CURRENT_SOURCE_DIR}/corpus/${name}")
 endfunction()
 

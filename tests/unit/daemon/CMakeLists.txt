@@ -1,6 +1,6 @@
 add_executable(test_daemon test_daemon.cc)
 target_link_libraries(test_daemon PRIVATE baton::daemon)
-baton_test_code(test_daemon FLAGS)
+baton_test_code(test_daemon BRIEF FLAGS)
 
 baton_add_test(NAME daemon_test KIND unit CODE FLAGS
   SOURCES
