@@ -23,10 +23,10 @@ def has_changed(suite: Suite) -> bool:
 
 
 def candidates() -> list[Suite]:
-    """The suites that have gone longest without a pass come first, and among those the shortest."""
+    """The suites that have gone longest without a pass come first, and among those the cheapest."""
     def order(suite: Suite) -> tuple[str, float]:
         last = results.last_pass(suite.name)
-        return last.day if last else "", suite.minutes
+        return last.day if last else "", cost(suite, {build.shell for build in SMOKE.builds})
     return sorted((suite for suite in SUITES if suite not in (SMOKE, *ALWAYS_IN_CI) and has_changed(suite)), key=order)
 
 

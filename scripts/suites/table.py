@@ -58,8 +58,8 @@ def sweeps(*operations: str) -> list[Check]:
 
 
 SMOKE = Suite("smoke", 5, "Unit, scenario and format tests, a short simulation, and the main cases with real daemons.",
-              [while_building(release("baton_smoke_tests", 8), pytest(SMOKE_FILES, "-m smoke")), ctest(RELEASE, "smoke")],
-              [PRODUCT, NODE], "smoke wheel", compile_minutes=8,
+              [while_building(release("baton_smoke_tests", 5), pytest(SMOKE_FILES, "-m smoke")), ctest(RELEASE, "smoke")],
+              [PRODUCT, NODE], "smoke wheel", compile_minutes=5,
               # Many containers allow neither. The suite asan/unit requires both.
               may_skip=["IPv6 works where the machine has it", "no namespaces here"])
 
@@ -139,10 +139,10 @@ REAL_DAEMONS = [
     integration("agents", 4, "Agents, their logs and fences.", "agent logs fencing", "agent"),
     integration("restarts", 5, "Restarts, failing and full disks, and file limits.", "restart disk_errors disk_room file_limits", CORE),
     integration("protocol", 3, "The native protocol, events and bad input.", "python_client bad_input events", CORE),
-    integration("exactly-once", 5, "No task is lost or done twice under faults.", "exactly_once ../rig", f"{CORE} client", options="-n0"),
+    integration("exactly-once", 7, "No task is lost or done twice under faults.", "exactly_once ../rig", f"{CORE} client", options="-n0"),
     integration("http", 3, "The REST API against its OpenAPI document.", "http", "gateway"),
     integration("page", 10, "The page in Chromium.", "page", "web gateway", options="-n0"),
-    integration("operations", 5, "Health, metrics, proxies and the archive in PostgreSQL.", "operations postgres", f"{CORE} deploy"),
+    integration("operations", 7, "Health, metrics, proxies and the archive in PostgreSQL.", "operations postgres", f"{CORE} deploy"),
     integration("demo", 5, "The main job, the demonstration and the tutorial.", "main_job demo", "scripts docs/guides"),
     integration("centers", 6, "Several centers.", "centers", "center common"),
     integration("copies/faults", 10, "Three copies with bad disks and links.",
@@ -151,7 +151,7 @@ REAL_DAEMONS = [
                 "copies -copies/degraded -copies/disks -copies/links -copies/sickness -copies/scripts", CORE, OLD_RELEASES),
     integration("moves/cases", 6, "Drains, repairs and balance.", "moves -moves/scripts", CORE, OLD_RELEASES),
     integration("backup", 6, "Backups and restores.", "backup", f"{CORE} backup"),
-    integration("security", 5, "TLS, users and rights.", "security", f"{CORE} gateway", LOAD, OLD_RELEASES),
+    integration("security", 9, "TLS, users and rights.", "security", f"{CORE} gateway", LOAD, OLD_RELEASES),
     integration("topics", 10, "Topics and subscriptions.", "topics", CORE, OLD_RELEASES),
     integration("schedules", 4, "Schedules and time zones.", "schedules", "center common"),
     integration("push", 3, "Tasks that are sent to web services.", "push", "programs"),
