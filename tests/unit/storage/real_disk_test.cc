@@ -232,6 +232,9 @@ TEST_CASE("space left by an earlier process is reclaimed in parts") {
                         [&](const Status& status) { durable += status.ok() ? 1 : 0; });
       REQUIRE(loop.run_until([&] { return durable == i + 1; }, kTimeout));
     }
+    // Leave LevelDB no compaction of its own for the next start. It would free a part of the space
+    // at a time of its choice, perhaps before the log has measured what is left.
+    store->compact("a", "z");
     std::size_t collected = 0;
     const std::vector<Stretch> stretches = log->closed_stretches(100);
     for (const Stretch& stretch : stretches) {
