@@ -29,8 +29,9 @@ def check_example(cluster, folder, compiler):
         assert run(folder / program, cluster.addresses(), *WORDS, timeout=120) == "".join(f"{word} {len(word)}\n" for word in WORDS)
 
 
-def test_the_example_works_with_the_compiler_of_the_library(cluster, tmp_path):
-    check_example(cluster, tmp_path, build_setting("CMAKE_CXX_COMPILER"))
+def test_the_example_works_with_clang(cluster, tmp_path):
+    compiler = build_setting("CMAKE_CXX_COMPILER")
+    check_example(cluster, tmp_path, compiler if "clang" in compiler else "clang++-19")
 
 
 def test_the_example_works_with_gcc(cluster, tmp_path):
