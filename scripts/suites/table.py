@@ -38,17 +38,18 @@ def integration(name: str, minutes: float, about: str, patterns: str, covers: st
 
 
 def under_asan(suite: Suite) -> Suite:
-    """Leaves out the cases that need the speed or the memory use of an optimised build."""
-    without = "crowd_test.py or crowds_test.py or pool_test.py or memory_test.py or under_full_load"
+    """Leaves out the cases that need the speed or the memory use of an optimised build, or a library without sanitizers."""
+    without = "crowd_test.py or crowds_test.py or pool_test.py or memory_test.py or under_full_load or works_with_gcc"
     return Suite(f"asan/{suite.name}", 1.5 * suite.minutes, f"The suite {suite.name} under ASan and UBSan.",
                  [Check(f"BATON_BIN={ASAN} {suite.checks[0].shell} -k 'not ({without})'")],
                  [ASAN_PRODUCT, *suite.builds[1:]], suite.packages)
 
 
 def under_tsan(suite: Suite) -> Suite:
-    """Leaves out the fences, because TSan holds back the signal that ends their wait in flock()."""
+    """Leaves out the fences, because TSan holds back the signal that ends their wait in flock(), and the program built with g++."""
+    without = "fence_test.py or works_with_gcc"
     return Suite(f"tsan/{suite.name}", suite.minutes, f"The suite {suite.name} under TSan, without its slow cases.",
-                 [Check(f"BATON_BIN={TSAN} {TSAN_OPTIONS} {suite.checks[0].shell} -m 'not slow' -k 'not fence_test.py'")],
+                 [Check(f"BATON_BIN={TSAN} {TSAN_OPTIONS} {suite.checks[0].shell} -m 'not slow' -k 'not ({without})'")],
                  [TSAN_PRODUCT, *suite.builds[1:]], suite.packages)
 
 
@@ -165,18 +166,22 @@ REAL_DAEMONS = [
     integration("manual/operations", 12, "The guides and runbooks for operators, typed as printed.",
                 "manual/cluster manual/deploy manual/upgrading", MANUAL, OLD_RELEASES, KUBERNETES, packages="image archive package"),
     integration("deployment", 10, "Units, images, Compose and Kubernetes.", "deployment", "deploy", KUBERNETES, packages="image"),
+    integration("library", 3, "Programs that use the installed C++ library.", "installed_client", "cmake client"),
     integration("releases", 8, "The data, clients and commands of earlier releases.",
                 "releases -releases/go_back -releases/upgrade_under_load", f"{CORE} client gateway programs"),
 ]
 
 DJANGO_PROJECT = integration("django", 5, "A Django project and its guide.",
                              "django_tasks", "packages/python", DJANGO, python=f"{CONDA}/django/bin/python3")
+CELERY = integration("amqp/celery", 4, "The current Celery, at Baton and at RabbitMQ.", "amqp/current_celery", "gateway", RABBITMQ)
 
 OTHER_CLIENTS = [
     DJANGO_PROJECT,
     under_asan(DJANGO_PROJECT),
-    integration("amqp/clients", 8, "The current Celery and other AMQP clients, at Baton and at RabbitMQ.",
-                "amqp/clients amqp/current_celery", "gateway", RABBITMQ, packages="amqp"),
+    CELERY,
+    under_asan(CELERY),
+    integration("amqp/clients", 5, "AMQP clients in other languages, at Baton and at RabbitMQ.",
+                "amqp/clients", "gateway", RABBITMQ, packages="amqp"),
     integration("packages/oldest", 10, "Both client packages on the oldest Python and Node.js.",
                 "packages", "packages", RUNTIMES, packages="lint", python=f"PATH={CONDA}/oldest-node/bin:$PATH {PYTHON}"),
     integration("packages/newest", 10, "Both client packages on the newest Python and Node.js.",
@@ -189,7 +194,8 @@ REHEARSALS = [
     Suite("go-back", 8, "The real programs of each release take their data back.",
           [Check("scripts/dev go-back", "^Going back to ")], [PRODUCT, OLD_RELEASES], "smoke test", CORE),
     Suite("upgrade", 10, "An upgrade under load from each release, back and forth.",
-          [Check(f"scripts/dev upgrade {old.version}") for old in RELEASES], [PRODUCT, OLD_RELEASES], "smoke test", CORE),
+          [Check(f"scripts/dev upgrade {old.version}", r"^[1-9][\d,]* tasks: ") for old in RELEASES],
+          [PRODUCT, OLD_RELEASES], "smoke test", CORE),
     Suite("systemd", 10, "An upgrade of the Debian package under systemd.",
           [Check("scripts/dev rehearse systemd")], [PRODUCT, OLD_RELEASES], "smoke rig guest package", "deploy"),
     Suite("rollout", 10, "An upgrade of the manifests under Kubernetes' controllers.",
@@ -209,7 +215,7 @@ TOOLS_AND_SYSTEMS = [
     integration("bench", 5, "Short runs of the benchmarks.", "bench", "bench", LOAD, packages="bench-python timeline"),
     Suite("instructions", 8, "The hot paths need no more instructions than the kept counts.", [Check("scripts/dev bench instructions")],
           [PRODUCT, ALL_TESTS], "profile", f"{CORE} client"),
-    replace(integration("install", 6, "The Debian package, the archive, a clone and the installed library.", "package installed_client",
+    replace(integration("install", 6, "The Debian package, the archive and a clone.", "package",
                         "cmake client deploy", packages="package archive"), compile_minutes=15),
     integration("gcc", 3, "The plain build with g++ has no warning, and its library works with both compilers.",
                 "installed_client/installed_client", f"{CORE} agent backup client gateway programs cmake",
