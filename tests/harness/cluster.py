@@ -224,6 +224,12 @@ class Cluster:
                                  f"stdout: {done.stdout[-1000:]}\nstderr: {done.stderr[-1000:]}")
         return done.stdout
 
+    def run(self, *arguments: object, stdin: str = "", managers: str | None = None) -> tuple[int, str, str]:
+        """Runs the program and returns its exit code, stdout and stderr."""
+        done = subprocess.run(self.command(*arguments, managers=managers), input=stdin, capture_output=True, text=True,
+                              timeout=60, check=False)
+        return done.returncode, done.stdout, done.stderr
+
     def rows(self, *arguments, **options):
         """The program's answer as a list of JSON objects."""
         return [json.loads(line) for line in self.baton(*arguments, "-o", "jsonl", **options).splitlines()]
@@ -235,6 +241,10 @@ class Cluster:
 
     def consume(self, queue, count, *arguments, **options):
         return self.rows("consume", "-q", queue, "-n", count, "--wait", "90s", *arguments, **options)
+
+    def task(self, task, **options):
+        """The answer of `task show`."""
+        return self.rows("task", "show", task, **options)[0]
 
     def queue(self, name):
         """The row of `queue ls` for one queue, or None."""

@@ -22,10 +22,6 @@ def check_empty(channel, queue):
     assert drain(channel, queue) == []
 
 
-def state_of(cluster, task: str) -> dict:
-    return cluster.rows("task", "show", task)[0]
-
-
 @pytest.mark.smoke
 def test_one_queue_serves_frames_http_and_amqp(cluster):
     queue = fresh()
@@ -34,11 +30,11 @@ def test_one_queue_serves_frames_http_and_amqp(cluster):
     with channel_at(cluster.amqp_url()) as channel:
         method, properties, body = channel.basic_get(queue)
         assert (body, method.routing_key, properties.headers["x-baton-task"]) == (b"by frames", queue, task)
-        assert (state_of(cluster, task)["state"], str(state_of(cluster, task)["token"])) == (
+        assert (cluster.task(task)["state"], str(cluster.task(task)["token"])) == (
             "claimed", str(properties.headers["x-baton-token"]))
         channel.basic_reject(method.delivery_tag, requeue=False)
         assert drain(channel, queue) == ["by http"]
-        assert state_of(cluster, task)["state"] == "dead"  # The queue was adopted, so it stays.
+        assert cluster.task(task)["state"] == "dead"  # The queue was adopted, so it stays.
         publish(channel, queue, "by amqp", "twice")
         publish(channel, queue, "keyed", "keyed", headers={"x-baton-key": "k"})
         assert count(channel, queue) == 3
@@ -173,7 +169,7 @@ def test_a_closed_channel_cuts_its_deliveries_off(cluster):
     with channel_at(cluster.amqp_url()) as channel:
         channel.basic_nack(channel.basic_get(queue)[0].delivery_tag)
         assert channel.basic_get(queue)[0].redelivered
-    assert (state_of(cluster, task)["state"], state_of(cluster, task)["expiries"]) == ("held", 0)
+    assert (cluster.task(task)["state"], cluster.task(task)["expiries"]) == ("held", 0)
 
 
 @pytest.mark.slow
@@ -229,7 +225,7 @@ def test_a_dead_managers_messages_and_temporary_queues_are_taken_over(cluster):
         for name in (queue, grave):
             await_condition(lambda: there.queue_declare(name, passive=True).method.consumer_count == 0, PATIENCE, "no consumer is left")
             assert sorted(map(int, Inbox(there, name).await_size(100))) == list(range(100))
-        await_condition(lambda: check_empty(there, renewed) or state_of(cluster, task)["state"] not in ("claimed", "ready"), PATIENCE,
+        await_condition(lambda: check_empty(there, renewed) or cluster.task(task)["state"] not in ("claimed", "ready"), PATIENCE,
                         "the deleted queue's message is dropped")
     cluster.start()
 
@@ -242,9 +238,9 @@ def test_a_delivery_is_kept_past_the_attempt_timeout(cluster):
         method, _, _ = channel.basic_get(queue)
         await_events(channel, lambda: len([row for row in cluster.rows("task", "history", task) if row["cause"] == "extended"]) > 4,
                      "the claim outlives its first lease")
-        assert (state_of(cluster, task)["state"], state_of(cluster, task)["attempt"]) == ("claimed", 1)
+        assert (cluster.task(task)["state"], cluster.task(task)["attempt"]) == ("claimed", 1)
         channel.basic_ack(method.delivery_tag)
-    assert state_of(cluster, task)["state"] == "done"
+    assert cluster.task(task)["state"] == "done"
 
 
 @pytest.mark.slow

@@ -14,17 +14,13 @@ LEASE_SECONDS = 3
 pytestmark = pytest.mark.cluster(shared=True)
 
 
-def show(cluster, task):
-    return cluster.rows("task", "show", task)[0]
-
-
 def test_an_interrupted_consumer_gives_its_task_back_at_once(cluster):
     for number, code in ((signal.SIGINT, 130), (signal.SIGTERM, 143)):
         queue = f"interrupted-{code}"
         task = cluster.produce(queue, ["x"])[0]
         consumer = Worker(cluster, queue, command="sleep 1000").await_begun()
         pid = consumer.pids()[0]
-        assert show(cluster, task)["state"] == "claimed"
+        assert cluster.task(task)["state"] == "claimed"
         consumer.signal(number)
         rows, _ = consumer.finish(code)
         assert [row["outcome"] for row in rows] == ["released"]
@@ -88,14 +84,14 @@ def test_a_killed_consumer_loses_its_task_to_the_next_after_the_lease(cluster):
     consumer.finish(-signal.SIGKILL)
     assert (again["id"], again["attempt"]) == (task, 2)
     assert time.monotonic() - began > LEASE_SECONDS * 0.6, "before its lease was over"
-    assert show(cluster, task)["state"] == "done"
+    assert cluster.task(task)["state"] == "done"
 
 
 def test_a_long_task_keeps_its_claim_far_beyond_its_lease(cluster):
     task = cluster.produce("long", ["x"])[0]
     row = cluster.consume("long", 1, "--lease", f"{LEASE_SECONDS}s", "--exec", f"sleep {LEASE_SECONDS * 2.5}; echo ok")[0]
     assert (row["outcome"], row["attempt"]) == ("done", 1)
-    assert show(cluster, task)["state"] == "done"
+    assert cluster.task(task)["state"] == "done"
 
 
 def test_nobody_holds_more_than_it_works_on(cluster):

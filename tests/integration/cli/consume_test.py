@@ -1,5 +1,4 @@
 """Tests `baton consume`: the shares of several queues, and how command failures are reported."""
-import subprocess
 import time
 
 import pytest
@@ -8,16 +7,6 @@ from tests.harness.waiting import await_condition
 from tests.harness.worker import Worker
 
 pytestmark = pytest.mark.cluster(managers=2, shared=True)
-
-
-def show(cluster, task):
-    return cluster.rows("task", "show", task)[0]
-
-
-def run(cluster, *arguments):
-    """(exit code, stdout, stderr)"""
-    done = subprocess.run(cluster.command(*arguments), capture_output=True, text=True, timeout=60, check=False)
-    return done.returncode, done.stdout, done.stderr
 
 
 def fill(cluster, queue, count):
@@ -81,7 +70,7 @@ def test_a_failed_command_says_why_and_when_its_task_runs_again(cluster):
         assert (row["id"], row["outcome"]) == (task, "nacked")
         return task
 
-    page = show(cluster, failed("30m"))  # outlasts the slowest machine
+    page = cluster.task(failed("30m"))  # outlasts the slowest machine
     assert (page["state"], page["reason"], page["failures"]) == ("delayed", "the server is away", 1)
     assert 20 * 60_000 < page["ready_in_ms"] <= 30 * 60_000, page
     began = time.monotonic()
@@ -95,20 +84,20 @@ def test_a_failed_command_says_that_its_task_is_dead(cluster):
     cluster.baton("queue", "set", "dies", "--backoff", "1h..1h")  # even on a slow machine
     task, other, usual = cluster.produce("dies", ["dead", "65", "1"])
     command = "read what; if [ $what = dead ]; then echo dead > $BATON_NACK_FILE; exit 1; fi; exit $what"
-    _, _, errors = run(cluster, "consume", "-q", "dies", "-n", 3, "--dead-on", "64,65", "--exec", command)
-    assert [(show(cluster, one)["state"], show(cluster, one)["reason"]) for one in (task, other)] == [
+    _, _, errors = cluster.run("consume", "-q", "dies", "-n", 3, "--dead-on", "64,65", "--exec", command)
+    assert [(cluster.task(one)["state"], cluster.task(one)["reason"]) for one in (task, other)] == [
         ("dead", "exit code 1"), ("dead", "exit code 65")]
-    assert show(cluster, usual)["state"] == "delayed"
+    assert cluster.task(usual)["state"] == "delayed"
     assert errors.count("it is dead") == 2
 
 
 def test_nonsense_in_the_nack_file_is_told_and_the_task_nacked_all_the_same(cluster):
     task, = cluster.produce("nonsense", ["x"])
-    code, out, errors = run(cluster, "consume", "-q", "nonsense", "-n", 1, "--exec",
+    code, out, errors = cluster.run("consume", "-q", "nonsense", "-n", 1, "--exec",
                             "printf 'reason still useful\ndelay soon\nretry\n' > $BATON_NACK_FILE; exit 3")
     assert (code, out) == (0, f"{task}\tnacked\t\n")
     assert "'delay soon'" in errors and "'retry' is not one of: reason TEXT, delay DURATION, dead" in errors, errors
-    assert show(cluster, task)["reason"] == "still useful"
+    assert cluster.task(task)["reason"] == "still useful"
 
 
 def test_the_next_attempt_finds_the_progress_of_the_one_before(cluster):

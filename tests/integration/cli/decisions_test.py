@@ -1,7 +1,6 @@
 """Tests operator actions across kill -9: dead and held tasks, cancelling and retrying."""
 import re
 import signal
-import subprocess
 import time
 
 import pytest
@@ -12,16 +11,6 @@ from tests.harness.worker import Worker, alive
 LEASE = "3s"
 
 pytestmark = pytest.mark.cluster(managers=2, shared=True)
-
-
-def show(cluster, task):
-    return cluster.rows("task", "show", task)[0]
-
-
-def run(cluster, *arguments, stdin=""):
-    """(exit code, stdout, stderr)"""
-    done = subprocess.run(cluster.command(*arguments), input=stdin, capture_output=True, text=True, timeout=60, check=False)
-    return done.returncode, done.stdout, done.stderr
 
 
 def outcomes(rows):
@@ -47,7 +36,7 @@ def test_dead_tasks_are_listed_by_filters_and_brought_back_or_dropped(cluster):
 
     would = cluster.rows("dead", "redrive", "-q", "dead", "--reason", "code 3", "--dry-run")
     assert outcomes(would) == [(three, "would be redriven", "dead")]
-    code, _, err = run(cluster, "dead", "redrive", "-q", "dead")
+    code, _, err = cluster.run("dead", "redrive", "-q", "dead")
     assert code == 2 and "--yes" in err and "--dry-run" in err, err
     assert outcomes(cluster.rows("dead", "redrive", "-q", "dead", "--reason", "code 3", "--yes")) == [(three, "redriven", "ready")]
     again, = cluster.consume("dead", 1)
@@ -58,7 +47,7 @@ def test_dead_tasks_are_listed_by_filters_and_brought_back_or_dropped(cluster):
     assert time.monotonic() - began >= 0.5, "two at two a second were done at once"
     assert outcomes(dropped) == [(four, "dropped", "cancelled"), (other, "dropped", "cancelled")]  # nothing is kept of them
     assert listed() == []
-    code, out, _ = run(cluster, "dead", "redrive", four, three)
+    code, out, _ = cluster.run("dead", "redrive", four, three)
     assert (code, out) == (2, "")  # several ids need --yes
     rows = cluster.rows("dead", "redrive", four, three, "--yes", code=4)
     assert {row["outcome"] for row in rows} == {"conflict"}
@@ -75,11 +64,11 @@ def test_cancelling_ends_what_waits_and_stops_what_runs(cluster):
     assert [row["outcome"] for row in told] == ["cancelled"]
     assert "an operator cancelled the task" in errors, errors
     assert not alive(command), "its command runs on"
-    page = show(cluster, waiting)
+    page = cluster.task(waiting)
     assert (page["state"], page["reason"]) == ("cancelled", "wrong address")
     cluster.baton("consume", "-q", "cancelled", "--wait", "300ms", code=6)
     cluster.baton("task", "cancel", running)  # repeating it succeeds
-    assert run(cluster, "task", "cancel", str((1 << 44) + 999_999))[0] == 3  # there is no such task
+    assert cluster.run("task", "cancel", str((1 << 44) + 999_999))[0] == 3  # there is no such task
 
 
 def test_held_and_cut_off_tasks_are_decided_and_a_checkpoint_goes_to_the_next_attempt(cluster):
@@ -90,7 +79,7 @@ def test_held_and_cut_off_tasks_are_decided_and_a_checkpoint_goes_to_the_next_at
     payer = Worker(cluster, "pay", "-j", "4", "--lease", LEASE, command="exec sleep 1000").await_begun(4)
     reader = Worker(cluster, "book", "--lease", LEASE,
                     command="echo page 7 > $BATON_CHECKPOINT_FILE; echo 40 page 7 > $BATON_PROGRESS_FILE; exec sleep 1000")
-    page = await_condition(lambda: (found := show(cluster, book)).get("checkpoint_bytes") and found, 30, "the checkpoint is saved")
+    page = await_condition(lambda: (found := cluster.task(book)).get("checkpoint_bytes") and found, 30, "the checkpoint is saved")
     assert (page["percent"], page["progress"], page["checkpoint_bytes"]) == (40, "page 7", 7)
     commands = payer.pids() + reader.pids()
     for worker in (payer, reader):
@@ -109,7 +98,7 @@ def test_held_and_cut_off_tasks_are_decided_and_a_checkpoint_goes_to_the_next_at
     cluster.baton("consume", "-q", "pay", "--wait", "300ms", code=6)
     assert outcomes(cluster.rows("task", "resume", pays[0])) == [(pays[0], "resumed", "ready")]
     assert outcomes(cluster.rows("task", "complete", pays[1], "--reason", "seen")) == [(pays[1], "completed", "done")]
-    assert show(cluster, pays[1]).get("reason") == "seen"
+    assert cluster.task(pays[1]).get("reason") == "seen"
     assert outcomes(cluster.rows("task", "kill", pays[2])) == [(pays[2], "killed", "dead")]
     assert outcomes(cluster.rows("task", "cancel", pays[3])) == [(pays[3], "cancelled", "cancelled")]
     assert [row["id"] for row in cluster.rows("consume", "-q", "pay", "--wait", "300ms")] == [pays[0]]
@@ -127,7 +116,7 @@ def test_a_finished_or_dead_task_is_tried_again_as_a_copy(cluster):
     assert copies["1"]["retry_of"] == dead
     gone, waits = cluster.produce("gone", ["x"]) + cluster.produce("waits", ["x"])
     cluster.consume("gone", 1)
-    assert (run(cluster, "task", "retry", gone)[0], run(cluster, "task", "retry", waits)[0]) == (3, 4)
+    assert (cluster.run("task", "retry", gone)[0], cluster.run("task", "retry", waits)[0]) == (3, 4)
 
 
 def test_a_cancelled_task_is_retried_and_no_hint_names_a_refused_command(cluster):
@@ -137,7 +126,7 @@ def test_a_cancelled_task_is_retried_and_no_hint_names_a_refused_command(cluster
         produce = ["produce", "-q", queue, "--key", "k"]
         task = cluster.baton(*produce, stdin="again\n").strip()
         cluster.baton(*(["queue", "purge", queue, "--yes"] if end == "purge" else ["task", end, task]))
-        warning = run(cluster, *produce, stdin="again\n")[2]
+        warning = cluster.run(*produce, stdin="again\n")[2]
         assert "nothing will run" in warning, warning
         assert re.findall(r"`baton (.*?)`", warning) == ([f"{hinted} {task}"] if hinted else [])
         if hinted:
@@ -162,7 +151,7 @@ def test_a_discard_by_id_stores_its_reason(cluster):
     task, = cluster.produce("reasoned", ["x"])
     cluster.baton("task", "kill", task)
     cluster.baton("task", "discard", task, "--reason", "a duplicate")
-    assert (show(cluster, task)["state"], show(cluster, task)["reason"]) == ("cancelled", "a duplicate")
+    assert (cluster.task(task)["state"], cluster.task(task)["reason"]) == ("cancelled", "a duplicate")
 
 
 def test_tasks_of_all_queues_are_listed_newest_first(cluster):

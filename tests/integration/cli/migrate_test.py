@@ -3,7 +3,6 @@ import shlex
 import subprocess
 from collections.abc import Iterator
 from contextlib import contextmanager
-from typing import Any
 
 import pytest
 
@@ -27,10 +26,6 @@ def refusal(cluster: Cluster, code: int, *arguments: str) -> str:
     return done.stderr
 
 
-def shown(cluster: Cluster, task: str) -> Any:
-    return cluster.rows("task", "show", task)[0]
-
-
 def statuses(cluster: Cluster, task: str) -> list[tuple[str, str]]:
     return [(event["cause"], event["status"]) for event in cluster.rows("events", "--task", task) if "status" in event]
 
@@ -42,8 +37,8 @@ def running_task(cluster: Cluster, file: str) -> Iterator[tuple[str, str, str]]:
     script.write_text(SAVES_WHEN_ALLOWED.format(file=cluster.folder / file))
     task, = cluster.baton("produce", "-q", "jobs", "--type", "SHELL", stdin=f". '{script}'\n").split()
     try:
-        await_condition(lambda: "progress" in shown(cluster, task), 60, "the task runs")
-        holder = shown(cluster, task)["consumer"]
+        await_condition(lambda: "progress" in cluster.task(task), 60, "the task runs")
+        holder = cluster.task(task)["consumer"]
         yield task, holder, "worker-2" if holder == "worker-1" else "worker-1"
     finally:
         cluster.baton("task", "cancel", task)
@@ -85,7 +80,7 @@ def test_without_a_terminal_a_silent_holder_leads_to_both_commands(cluster):
     with running_task(cluster, "never") as (task, holder, other):
         said = refusal(cluster, 6, "task", "migrate", task, "--to", other, "--wait", "100ms")
         assert all(f"`baton task migrate {task} --to {other} {flag}`" in said for flag in ("--now", "--wait 1m")), said
-        assert {"state": "claimed", "status": "MIGRATING", "migrating_to": other}.items() <= shown(cluster, task).items()
+        assert {"state": "claimed", "status": "MIGRATING", "migrating_to": other}.items() <= cluster.task(task).items()
         row = cluster.baton("task", "ls", "-q", "jobs", "--state", "claimed").splitlines()[1].split()
         assert (row[1], row[-1]) == ("claimed", "MIGRATING"), row
         moved, = cluster.rows("task", "migrate", task, "--now")
@@ -98,7 +93,7 @@ def test_a_terminal_asks_whether_to_wait_or_to_move(cluster):
         terminal.type(shlex.join(cluster.command("task", "migrate", task, "--wait", "100ms")))
         for answer in ("w", "maybe", " Move "):
             terminal.await_text("[W/m/q] ")
-            assert shown(cluster, task)["consumer"] == holder
+            assert cluster.task(task)["consumer"] == holder
             terminal.type(answer)
         terminal.await_text(f"migrated from {holder} to {other} and runs from the beginning")
 
@@ -106,10 +101,10 @@ def test_a_terminal_asks_whether_to_wait_or_to_move(cluster):
 def test_the_task_of_a_lost_agent_is_recovering(cluster):
     with running_agent(cluster, "lone", "lonely") as agent:
         task, = cluster.baton("produce", "-q", "lonely", "--type", "SHELL", stdin="sleep 60\n").split()
-        await_condition(lambda: shown(cluster, task)["state"] == "claimed", 60, "the task runs")
+        await_condition(lambda: cluster.task(task)["state"] == "claimed", 60, "the task runs")
         agent.kill()
-    await_condition(lambda: shown(cluster, task).get("status") == "RECOVERING", 60, "the lease expires")
-    assert shown(cluster, task)["state"] == "ready"
+    await_condition(lambda: cluster.task(task).get("status") == "RECOVERING", 60, "the lease expires")
+    assert cluster.task(task)["state"] == "ready"
     assert statuses(cluster, task) == [("expired", "RECOVERING")]
     assert [step.get("status") for step in cluster.rows("task", "history", task)] == [None, None, "RECOVERING"]
     await_condition(lambda: cluster.rows("agent", "ls")[0]["state"] == "offline", 60, "the agent is offline")

@@ -12,24 +12,13 @@ from tests.harness.worker import Worker
 pytestmark = pytest.mark.cluster(managers=2, shared=True)
 
 
-def run(cluster, *arguments, stdin="", managers=None):
-    """(exit code, stdout, stderr)"""
-    done = subprocess.run(cluster.command(*arguments, managers=managers), input=stdin, capture_output=True, text=True,
-                          timeout=60, check=False)
-    return done.returncode, done.stdout, done.stderr
-
-
-def show(cluster, task):
-    return cluster.rows("task", "show", task)[0]
-
-
 def await_state(cluster, task, state):
-    return await_condition(lambda: (page := show(cluster, task))["state"] == state and page, 30, f"{task} is {state}")
+    return await_condition(lambda: (page := cluster.task(task))["state"] == state and page, 30, f"{task} is {state}")
 
 
 def dry_run(cluster, verb, task, *flags):
     """Returns a dry run's report on one task, and its exit code."""
-    code, out, _ = run(cluster, *verb, task, *flags, "--dry-run", "-o", "jsonl")
+    code, out, _ = cluster.run(*verb, task, *flags, "--dry-run", "-o", "jsonl")
     return json.loads(out), code
 
 
@@ -37,7 +26,7 @@ def expect_word_kept(cluster, verb, task, code):
     """Checks that a dry run predicts the outcome of the real command."""
     row, foreseen = dry_run(cluster, verb, task)
     assert row["outcome"] == "would be refused" if code else row["outcome"].startswith("would be "), row
-    assert (verb, foreseen, run(cluster, *verb, task)[0]) == (verb, code, code)
+    assert (verb, foreseen, cluster.run(*verb, task)[0]) == (verb, code, code)
     return row
 
 
@@ -89,7 +78,7 @@ def test_parents_that_wait_are_not_purged_and_not_counted(cluster):
     await_state(cluster, waiting, "ready")
     assert json.loads(cluster.baton("queue", "purge", "books", "--dry-run", "-o", "json"))["would_be_cancelled"] == 1
     assert json.loads(cluster.baton("queue", "purge", "books", "--yes", "-o", "json"))["cancelled"] == 1
-    assert show(cluster, parent)["state"] == "blocked"
+    assert cluster.task(parent)["state"] == "blocked"
     row, code = dry_run(cluster, ["task", "resume"], parent)
     assert (code, row["state"]) == (4, "blocked")
     expect_word_kept(cluster, ["task", "complete"], parent, 0)
@@ -124,7 +113,7 @@ def test_what_is_forgotten_is_refused_as_a_dry_run_says(cluster):
     task, = cluster.produce("forgets", ["x"])
     await_state(cluster, task, "ready")
     cluster.baton("task", "cancel", task)
-    assert show(cluster, task)["state"] == "cancelled"  # the center remembers how it ended, and nothing else
+    assert cluster.task(task)["state"] == "cancelled"  # the center remembers how it ended, and nothing else
     for verb in ("cancel", "kill", "resume", "complete"):
         row = expect_word_kept(cluster, ["task", verb], task, 4)
         assert "nothing of it is kept" in row["message"], row
@@ -144,14 +133,14 @@ def test_a_task_that_does_not_exist_is_not_found_at_any_manager(cluster):
     task, = cluster.produce("there", ["x"], managers=cluster.managers[0].address)
     missing = int(task) + 5000
     for manager in cluster.managers:
-        code, out, err = run(cluster, "task", "cancel", str(missing), "--timeout", "20s", managers=manager.address)
+        code, out, err = cluster.run("task", "cancel", str(missing), "--timeout", "20s", managers=manager.address)
         assert code == 3 and "does not exist" in out, (code, out, err)
 
 
 def test_a_name_that_nobody_used_is_said_to_be_none_and_makes_no_queue(cluster):
     for words in (["queue", "pause"], ["queue", "resume"], ["dead", "ls", "-q"], ["dead", "redrive", "--yes", "-q"],
                   ["dead", "purge", "--yes", "-q"], ["task", "ls", "-q"]):
-        code, out, err = run(cluster, *words, "typo")
+        code, out, err = cluster.run(*words, "typo")
         assert (words, code, out) == (words, 3, "")
         assert "no queue 'typo'" in err, err
     assert cluster.queue("typo") is None
@@ -164,7 +153,7 @@ def test_a_name_that_nobody_used_is_said_to_be_none_and_makes_no_queue(cluster):
 def test_settings_are_judged_by_what_holds_and_a_time_pauses(cluster):
     cluster.baton("queue", "set", "settings", "--backoff-max", "1h")
     cluster.baton("queue", "set", "settings", "--backoff-min", "10m", "--ordered", "1")
-    code, _, err = run(cluster, "queue", "set", "settings", "--backoff-max", "1m")
+    code, _, err = cluster.run("queue", "set", "settings", "--backoff-max", "1m")
     assert code == 2 and "backoff" in err, err
     cluster.baton("queue", "set", "settings", "--paused-until", "+2s")
     assert cluster.queue("settings")["paused"] is True
@@ -199,7 +188,7 @@ def test_tasks_of_all_states_are_listed(cluster):
     wanted = {done: "done", dead: "dead", later: "delayed", ready: "ready"}
     assert {row["id"]: row["state"] for row in cluster.rows("task", "ls", "-q", "mixed")} == wanted
     assert [row["id"] for row in cluster.rows("task", "ls", "-q", "mixed", "--state", "done")] == [done]
-    code, out, err = run(cluster, "task", "history", done, "--limit", 2, "-o", "jsonl")
+    code, out, err = cluster.run("task", "history", done, "--limit", 2, "-o", "jsonl")
     assert (code, len(out.splitlines())) == (0, 2)
     assert "there is more" in err, err
 
@@ -208,6 +197,6 @@ def test_with_one_manager_away_nobody_is_told_to_start_a_cluster(cluster):
     task, = cluster.produce("away", ["x"], managers=cluster.managers[1].address)
     await_state(cluster, task, "ready")
     cluster.managers[1].kill()
-    code, _, err = run(cluster, "task", "payload", task, "--timeout", "1s")
+    code, _, err = cluster.run("task", "payload", task, "--timeout", "1s")
     assert code == 5 and "baton dev" not in err, (code, err)
     cluster.managers[1].start()

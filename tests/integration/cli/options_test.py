@@ -11,10 +11,6 @@ from tests.harness.worker import Worker
 pytestmark = pytest.mark.cluster(managers=2, shared=True)
 
 
-def show(cluster, task, **options):
-    return cluster.rows("task", "show", task, **options)[0]
-
-
 def produce(cluster, queue, *flags, stdin="x\n", **options):
     """Produces tasks and returns one JSON object per task."""
     return cluster.rows("produce", "-q", queue, *flags, stdin=stdin, **options)
@@ -31,7 +27,7 @@ def test_everything_a_task_says_reaches_its_consumer_and_its_page(cluster):
         {"payload": "low", "priority": 1},
         {"payload": "full", "type": "letter", "key": "k-1", "order_key": "alice", "fair_key": "acme", "fair_weight": 3},
         {"payload": "high", "priority": 9}, {"payload": "usual"}])
-    page = show(cluster, ids[1])
+    page = cluster.task(ids[1])
     assert [page[name] for name in ("order_key", "fair_key", "priority", "payload_bytes")] == ["alice", "acme", 5, 4]
     rows = cluster.consume("said", 4, managers=cluster.addresses(1))
     assert [row["payload"] for row in rows][0] == "high"

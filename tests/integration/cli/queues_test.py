@@ -23,13 +23,6 @@ def explain(cluster, task):
     return cluster.rows("task", "explain", task)[0]["because"]
 
 
-def run(cluster, *arguments, stdin="", managers=None):
-    """(exit code, stdout, stderr)"""
-    done = subprocess.run(cluster.command(*arguments, managers=managers), input=stdin, capture_output=True,
-                          text=True, timeout=60, check=False)
-    return done.returncode, done.stdout, done.stderr
-
-
 def test_a_list_says_how_far_back_the_keys_of_a_queue_reach(cluster):
     set_queue(cluster, "reach", "--key-count", 2, "--key-window", "1h")
     assert cluster.queue("reach")["keys_reach_back_ms"] == 3600000
@@ -51,12 +44,12 @@ def test_settings_hold_at_every_manager_and_over_a_killed_center(cluster):
               "on_uncertain": "hold", "on_dead": "hold", "time_to_live_ms": 86400000, "keep_bytes": 64 << 20, "ageing": 0}
     assert show(cluster, "set", managers=cluster.managers[1].address)["settings"] == wanted
     cluster.center.restart()
-    code, _, err = run(cluster, "queue", "set", "set", "--backoff-min", "2h", "--weight", 7)  # above the current maximum
+    code, _, err = cluster.run("queue", "set", "set", "--backoff-min", "2h", "--weight", 7)  # above the current maximum
     assert (code, "backoff" in err) == (2, True)
     assert show(cluster, "set")["settings"] == wanted
     set_queue(cluster, "set", "--max-rate", "default", "--keep", "default")
     assert show(cluster, "set")["settings"] == {**wanted, "max_rate": 0, "max_rate_count": 0, "keep": "results"}
-    assert run(cluster, "queue", "show", "nobody")[0] == 3
+    assert cluster.run("queue", "show", "nobody")[0] == 3
 
 
 def test_a_paused_queue_hands_out_nothing_until_it_is_resumed_or_the_pause_is_over(cluster):
@@ -81,7 +74,7 @@ def test_a_purge_cancels_what_waits_and_nothing_else(cluster):
     worker = Worker(cluster, "purged", "-n", "1", command="while ! test -e {ended}; do sleep 0.05; done").await_begun()
     waiting = cluster.produce("purged", ["a", "b"], managers=cluster.addresses(1))
     delayed, = cluster.baton("produce", "-q", "purged", "--delay", "1h", stdin="c\n").split()
-    code, _, err = run(cluster, "queue", "purge", "purged")
+    code, _, err = cluster.run("queue", "purge", "purged")
     assert code == 2 and "--yes" in err, err
     assert json.loads(cluster.baton("queue", "purge", "purged", "--dry-run", "-o", "json"))["would_be_cancelled"] == 3
     assert json.loads(cluster.baton("queue", "purge", "purged", "--yes", "-o", "json"))["cancelled"] == 3
@@ -96,11 +89,11 @@ def test_a_purge_cancels_what_waits_and_nothing_else(cluster):
 
 def test_what_a_limited_queue_cannot_take_waits_for_room_and_is_said(cluster):
     set_queue(cluster, "limited", "--max-tasks", 2)
-    code, out, err = run(cluster, "produce", "-q", "limited", "--timeout", "1s", stdin="1\n2\n3\n")
+    code, out, err = cluster.run("produce", "-q", "limited", "--timeout", "1s", stdin="1\n2\n3\n")
     assert (code, len(out.split())) == (8, 2)
     assert "limited" in err and "max_tasks" in err, err
     # The limit applies to the whole cluster, not to each manager.
-    assert run(cluster, "produce", "-q", "limited", "--timeout", "500ms", stdin="x\n", managers=cluster.managers[1].address)[0] == 5
+    assert cluster.run("produce", "-q", "limited", "--timeout", "500ms", stdin="x\n", managers=cluster.managers[1].address)[0] == 5
     producer = subprocess.Popen(cluster.command("produce", "-q", "limited"), stdin=subprocess.PIPE, stdout=subprocess.PIPE,
                                 text=True)
     producer.stdin.write("waits\n")
@@ -112,7 +105,7 @@ def test_what_a_limited_queue_cannot_take_waits_for_room_and_is_said(cluster):
 def test_a_payload_that_no_limit_of_the_queue_will_ever_take_is_refused_for_good(cluster):
     set_queue(cluster, "narrow", "--max-bytes", "10B")
     began = time.monotonic()
-    code, _, err = run(cluster, "produce", "-q", "narrow", stdin="much longer than ten bytes\n")
+    code, _, err = cluster.run("produce", "-q", "narrow", stdin="much longer than ten bytes\n")
     assert code == 1
     assert "max_bytes" in err and "10" in err, err
     assert time.monotonic() - began < 20, "it was repeated until the time was over"

@@ -9,10 +9,6 @@ from tests.harness.worker import Worker
 pytestmark = pytest.mark.cluster(managers=2, shared=True)
 
 
-def show(cluster, task):
-    return cluster.rows("task", "show", task)[0]
-
-
 def explain(cluster, task):
     row, = cluster.rows("task", "explain", task)
     return row["state"], row["because"], row.get("other")
@@ -60,7 +56,7 @@ def test_children_come_with_the_completion_of_their_parent_or_not_at_all(cluster
                     command=spawn("chapters", "--with-completion", after="; test $BATON_ATTEMPT = 2"))
     assert [row["outcome"] for row in worker.finish(0)[0]] == ["nacked", "done"]
     cluster.center.restart()
-    page = show(cluster, book)
+    page = cluster.task(book)
     assert (page["state"], page["children_open"], explain(cluster, book)) == ("blocked", 2, ("blocked", "children", None))
     rows = cluster.consume("chapters", 2)
     assert sorted((row["payload"], row["parent"]) for row in rows) == [("one", book), ("two", book)]
@@ -81,7 +77,7 @@ def test_children_that_fail_do_with_their_parent_what_its_policy_says(cluster):
     assert [end["outcome"] for end in ends] == ["dead", "done"]
     assert explain(cluster, parents["wait"])[:2] == ("blocked", "decision")
     cluster.baton("task", "complete", parents["wait"])
-    assert show(cluster, parents["wait"])["state"] == "done"
+    assert cluster.task(parents["wait"])["state"] == "done"
     dead = cluster.rows("dead", "ls", "-q", "failing")
     assert len(dead) == 3
 

@@ -2,7 +2,6 @@
 removed."""
 import json
 import subprocess
-from typing import Any
 
 import pytest
 
@@ -11,12 +10,6 @@ from tests.harness.waiting import await_condition
 from tests.integration.releases.directories import DIRECTORIES, opened
 
 pytestmark = pytest.mark.cluster(shared=True)
-
-
-def run(cluster: Cluster, *arguments: Any, stdin: str = "") -> tuple[int, str, str]:
-    """(exit code, stdout, stderr)"""
-    done = subprocess.run(cluster.command(*arguments), input=stdin, capture_output=True, text=True, timeout=60, check=False)
-    return done.returncode, done.stdout, done.stderr
 
 
 def produce(cluster: Cluster, queue: str, key: str, payload: str = "x") -> str:
@@ -58,23 +51,23 @@ def test_a_redriven_task_counts_its_attempts_anew_for_everybody(cluster):
 
 
 def test_a_queue_is_removed_when_nothing_is_in_it(cluster):
-    assert run(cluster, "queue", "remove", "gone", "--yes")[0] == 3
-    assert json.loads(run(cluster, "queue", "remove", "gone", "--yes", "--if-exists", "-o", "json")[1]) == {
+    assert cluster.run("queue", "remove", "gone", "--yes")[0] == 3
+    assert json.loads(cluster.run("queue", "remove", "gone", "--yes", "--if-exists", "-o", "json")[1]) == {
         "name": "gone", "removed": False}
     cluster.baton("queue", "set", "gone", "--max-attempts", 1, "--backoff", "0ms..0ms")
     task, = cluster.produce("gone", ["x"])
-    code, _, err = run(cluster, "queue", "remove", "gone", "--yes")
+    code, _, err = cluster.run("queue", "remove", "gone", "--yes")
     assert code == 4 and "1 waiting task" in err, err
     cluster.consume("gone", 1, "--exec", "exit 1")
-    code, _, err = run(cluster, "queue", "remove", "gone", "--yes")
+    code, _, err = cluster.run("queue", "remove", "gone", "--yes")
     assert code == 4 and "1 dead task" in err, err
     cluster.baton("dead", "purge", task)
-    code, _, err = run(cluster, "queue", "remove", "gone")
+    code, _, err = cluster.run("queue", "remove", "gone")
     assert code == 2 and "--yes" in err and "--dry-run" not in err, err
-    assert "--dry-run" in run(cluster, "queue", "purge", "gone")[2]
-    await_condition(lambda: run(cluster, "queue", "remove", "gone", "--yes")[0] == 0, 30, "the consumer's wait is over")
+    assert "--dry-run" in cluster.run("queue", "purge", "gone")[2]
+    await_condition(lambda: cluster.run("queue", "remove", "gone", "--yes")[0] == 0, 30, "the consumer's wait is over")
     cluster.center.restart()
-    assert run(cluster, "queue", "show", "gone")[0] == 3
+    assert cluster.run("queue", "show", "gone")[0] == 3
     cluster.produce("gone", ["y"])
     queue = json.loads(cluster.baton("queue", "show", "gone", "-o", "json"))
     assert (queue["ready"], queue["created"], queue["settings"]["max_attempts"]) == (1, 1, 5)
@@ -111,7 +104,7 @@ def test_tasks_of_a_removed_manager_are_discarded(cluster):
 def test_no_new_queue_gets_a_name_that_urls_lack(cluster):
     for name in (".", ".."):
         for verb in (["produce", "-q", name], ["queue", "set", name, "--weight", 2], ["consume", "-q", name, "--wait", "5s"]):
-            code, _, err = run(cluster, *verb, stdin="x\n")
+            code, _, err = cluster.run(*verb, stdin="x\n")
             assert code == 2 and "no URL" in err, (verb, code, err)
         assert cluster.queue(name) is None
     cluster.produce("...", ["x"])

@@ -36,10 +36,6 @@ def produce(cluster, queue, payload, *flags):
     return cluster.baton("produce", "-q", queue, *flags, stdin=payload + "\n").strip()
 
 
-def show(cluster, task):
-    return cluster.rows("task", "show", task)[0]
-
-
 def outcomes(cluster, queue, count, command):
     return [row["outcome"] for row in cluster.consume(queue, count, "--exec", command)]
 
@@ -48,7 +44,7 @@ def test_a_command_saves_steps_and_waits_for_a_signal_and_its_children(cluster):
     cluster.baton("queue", "set", "labels", "--keep", "none")
     task = produce(cluster, "orders", "x")
     assert outcomes(cluster, "orders", 2, ORDER) == ["suspended"] * 2
-    shown = show(cluster, task)
+    shown = cluster.task(task)
     assert [shown[key] for key in ("state", "attempt", "has_steps", "waits_for_signal")] == ["delayed", 0, True, 'a "b"']
     assert re.search(r"WAITS_FOR\n.* signal\n", cluster.baton("task", "ls", "-q", "orders"))
     assert cluster.baton("task", "checkpoint", task) == "asked\n"
@@ -56,7 +52,7 @@ def test_a_command_saves_steps_and_waits_for_a_signal_and_its_children(cluster):
         assert words in refusal(cluster, "task", "signal", task, "x", value), value
     cluster.baton("task", "signal", task, "debt", -5)
     assert cluster.rows("task", "signal", task, 'a "b"', "\ufeff[1]")[0]["state"] == "ready"
-    assert show(cluster, task)["signals"] == {'a "b"': [1], "debt": -5}
+    assert cluster.task(task)["signals"] == {'a "b"': [1], "debt": -5}
     assert outcomes(cluster, "orders", 1, ORDER) + outcomes(cluster, "labels", 1, "cat") + outcomes(cluster, "orders", 1, ORDER) == [
         "suspended", "done", "done"]
     assert cluster.baton("task", "result", task) == 'label{"a \\"b\\"":[1],"debt":-5}\n'
@@ -103,7 +99,7 @@ def test_waiting_for_a_replaced_task_gives_the_result_of_the_last(cluster):
         assert outcomes(cluster, "index", 1, "cat") == ["done"]
         assert (waiter.communicate(timeout=60)[0], waiter.returncode) == (f"{first['id']}\tdone\tlast\n", 0)
     assert cluster.rows("task", "wait", second) == [{"id": second, "outcome": "done", "replaced_by": last, "result": "last"}]
-    assert show(cluster, second)["replaced_by"] == last
+    assert cluster.task(second)["replaced_by"] == last
     assert f"replaced by {last}" in said(cluster, "task", "result", second, code=3)
     assert "ordering key" in refusal(cluster, "produce", "-q", "index", "--latest", "a", "--order-key", "b")
     assert "latest" in refusal(cluster, "produce", "-q", "index", "--max-delay", "1s")
@@ -125,7 +121,7 @@ def test_a_workflow_is_not_woken_or_copied_by_accident(cluster):
     task, plain = sleeping(cluster, "naps", "1h"), produce(cluster, "naps", "x", "--delay", "1h")
     for words in ((task, "--dry-run"), (plain, "--yes")):
         assert f"skipped task {task}" in said(cluster, "task", "run-now", task, *words)
-    assert [show(cluster, task)["state"], show(cluster, plain)["state"]] == ["delayed", "ready"]
+    assert [cluster.task(task)["state"], cluster.task(plain)["state"]] == ["delayed", "ready"]
     assert cluster.rows("task", "run-now", task)[0]["state"] == "ready"
     cluster.baton("task", "kill", task, plain, "--yes")
     for flags in ((), ("-q", "naps")):

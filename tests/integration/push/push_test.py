@@ -55,10 +55,6 @@ def outcomes(worker, code=0):
     return [row["outcome"] for row in rows]
 
 
-def show(cluster, task):
-    return cluster.rows("task", "show", task)[0]
-
-
 def fill(cluster, queue, count, *settings):
     """A failed task of this queue does not come back while the test runs."""
     cluster.baton("queue", "set", queue, "--backoff", "5h..5h", *settings)
@@ -126,7 +122,7 @@ def test_gone_makes_a_task_dead_and_other_statuses_fail_without_a_redirect(clust
         for status in (410, 404, 502, 302, 307):
             receiver.take().answer(status, b"no\x1bway\xff\r\n", location=receiver.url)
         assert outcomes(worker) == ["nacked"] * 5
-    assert [(row["state"], row["reason"]) for row in (show(cluster, task) for task in tasks)] == [
+    assert [(row["state"], row["reason"]) for row in (cluster.task(task) for task in tasks)] == [
         ("dead", "HTTP 410: no way�"), ("delayed", "HTTP 404: no way�"), ("delayed", "HTTP 502: no way�"),
         ("delayed", "HTTP 302: redirects are not followed"), ("delayed", "HTTP 307: redirects are not followed")]
 
@@ -138,7 +134,7 @@ def test_a_busy_service_postpones_a_task_for_as_long_as_it_asks(cluster):
         for status, until in ((429, HOUR), (503, formatdate(time.time() + 2 * HOUR, usegmt=True)), (429, 2**62)):
             receiver.take().answer(status, retry_after=until)
         assert outcomes(worker) == ["postponed"] * 3
-    assert [(row["failures"], round(row["ready_in_ms"] / 1000 / HOUR)) for row in (show(cluster, task) for task in tasks)] == [
+    assert [(row["failures"], round(row["ready_in_ms"] / 1000 / HOUR)) for row in (cluster.task(task) for task in tasks)] == [
         (0, 1), (0, 2), (0, 24)]
 
 
@@ -180,7 +176,7 @@ def test_the_day_begins_when_a_task_becomes_due_or_is_redriven(cluster):
         worker = posting(cluster, receiver.url, "due", "--task", redriven)
         receiver.take().answer(410)
         assert outcomes(worker) == ["nacked"]
-        await_condition(lambda: show(cluster, delayed)["state"] == "ready", 60, "the delay is over")
+        await_condition(lambda: cluster.task(delayed)["state"] == "ready", 60, "the delay is over")
         cluster.baton("dead", "redrive", redriven)
         with clock_ahead(cluster, 24 * HOUR - 19):
             worker = posting(cluster, receiver.url, "due", "-n", 3)
@@ -196,7 +192,7 @@ def test_a_request_is_not_repeated_when_its_kept_connection_closes(cluster):
         receiver.take().answer()
         receiver.take().hang_up()
         assert outcomes(worker) == ["done", "nacked"]
-    assert show(cluster, crashing)["state"] == "held"
+    assert cluster.task(crashing)["state"] == "held"
 
 
 @pytest.mark.slow
@@ -227,7 +223,7 @@ def test_a_task_is_held_if_a_proxy_or_a_signal_ends_its_request(cluster):
         receiver.take()
         worker.signal(signal.SIGTERM)
         assert outcomes(worker, 143) == ["nacked"] * 3 + ["released"]
-    assert [show(cluster, task)["state"] for task in tasks] == ["delayed", "held", "held", "held"]
+    assert [cluster.task(task)["state"] for task in tasks] == ["delayed", "held", "held", "held"]
 
 
 def test_a_refusal_counts_even_if_its_body_breaks_off(cluster):
@@ -237,7 +233,7 @@ def test_a_refusal_counts_even_if_its_body_breaks_off(cluster):
         for status in (503, 410):
             receiver.take().answer(status, b"half", last=True, content_length=8, retry_after=HOUR).hang_up()
         assert outcomes(worker) == ["postponed", "nacked"]
-    assert show(cluster, gone)["state"] == "dead"
+    assert cluster.task(gone)["state"] == "dead"
 
 
 def test_requests_run_at_once_on_connections_that_are_kept(cluster):
@@ -268,7 +264,7 @@ def test_a_response_is_cut_to_what_the_queue_keeps_and_not_read_to_its_end(clust
             receiver.take().answer(200, b"x" * limit, content_type="\xff")
             receiver.take().answer(200, b"x" * (2 << 20), content_length=1 << 40)
             assert [len(row["result"]) for row in worker.finish(0)[0]] == [limit, limit]
-        assert [show(cluster, task).get("result_cut", False) for task in tasks] == [False, True]
+        assert [cluster.task(task).get("result_cut", False) for task in tasks] == [False, True]
 
 
 def test_a_missing_response_fails_and_is_uncertain_only_if_the_request_was_sent(cluster):
@@ -282,8 +278,8 @@ def test_a_missing_response_fails_and_is_uncertain_only_if_the_request_was_sent(
         assert outcomes(worker) == ["nacked"]
         deaf.listen()
         assert outcomes(posting(cluster, url, "missing", "--task", silent, "--post-timeout", "100ms")) == ["nacked"]
-    assert (show(cluster, refused)["state"], show(cluster, broken)["state"]) == ("delayed", "held")
-    assert "time" in (reason := show(cluster, silent)["reason"]), reason
+    assert (cluster.task(refused)["state"], cluster.task(broken)["state"]) == ("delayed", "held")
+    assert "time" in (reason := cluster.task(silent)["reason"]), reason
 
 
 def test_a_certificate_needs_a_trusted_authority_and_the_name_of_the_host(cluster):
@@ -298,7 +294,7 @@ def test_a_certificate_needs_a_trusted_authority_and_the_name_of_the_host(cluste
         worker = posting(cluster, receiver.url, "tls", "-n", 1, *trust)
         receiver.take().answer()
         assert outcomes(worker) == ["done"]
-    assert "certificate problem" in show(cluster, untrusted)["reason"] and "subject name" in show(cluster, misnamed)["reason"]
+    assert "certificate problem" in cluster.task(untrusted)["reason"] and "subject name" in cluster.task(misnamed)["reason"]
 
 
 def test_a_signal_releases_open_requests_unless_they_end_within_the_drain(cluster):
@@ -310,7 +306,7 @@ def test_a_signal_releases_open_requests_unless_they_end_within_the_drain(cluste
             worker.signal(signal.SIGTERM)
             if outcome == "done":
                 worker.await_said("claiming no more tasks; 1 running")
-                await_condition(lambda: show(cluster, task).get("started"), 60, "the task counts as started")
+                await_condition(lambda: cluster.task(task).get("started"), 60, "the task counts as started")
                 request.answer()
             assert outcomes(worker, 143) == [outcome]
 
@@ -355,7 +351,7 @@ def test_a_request_is_aborted_at_the_time_limit_of_its_task(cluster):
         worker = posting(cluster, receiver.url, "limited", "-n", 1, "--post-timeout", "1h")
         receiver.take().await_abort()
         assert outcomes(worker, 4) == ["superseded"]
-    assert (show(cluster, task)["expiries"], show(cluster, task)["failures"]) == (1, 0)
+    assert (cluster.task(task)["expiries"], cluster.task(task)["failures"]) == (1, 0)
 
 
 @pytest.mark.slow
