@@ -61,7 +61,8 @@ def files(patterns: str) -> list[str]:
     found: set[Path] = set()
     for word in patterns.split():
         path = (ROOT / "tests/integration" / word.removeprefix("-")).resolve()
-        named = set(path.rglob("*_test.py")) if path.is_dir() else {path.with_name(f"{path.name}_test.py")}
+        file = path.with_name(f"{path.name}_test.py")
+        named = set(path.rglob("*_test.py")) if path.is_dir() and not file.exists() else {file}
         found = found - named if word.startswith("-") else found | named
     return sorted(str(file.relative_to(ROOT)) for file in found)
 
