@@ -77,6 +77,7 @@ def test_the_release_is_installed_and_runs(clients):
             LoadCredential=ca.crt:/etc/baton/manager/ca.crt
             LoadCredential=secret:{Path.cwd()}/agents.secret
             Environment=BATON_MANAGER={MANAGERS} BATON_TLS_DIR=%d BATON_SECRET_FILE=%d/secret""")
+    Path(f"/etc/systemd/system/{AGENTS[1]}.service.d/user.conf").write_text("[Service]\nUser=baton-agent-7\n")  # as the reference says
     sh(f"systemctl enable --now {' '.join(AGENTS)}")
     await_ready(*UNITS)
 
