@@ -8,7 +8,11 @@
 #include <string>
 #include <utility>
 
+#if __has_include(<rabbitmq-c/amqp.h>)
+#include <rabbitmq-c/amqp.h>
+#else
 #include <amqp.h>
+#endif
 
 #include "bench/load/socket_client.h"
 

@@ -1,8 +1,13 @@
 // The codec of AMQP: against librabbitmq, and with bytes that are cut or nested too deeply.
 #include <array>
 
+#if __has_include(<rabbitmq-c/amqp.h>)
+#include <rabbitmq-c/amqp.h>
+#include <rabbitmq-c/framing.h>
+#else
 #include <amqp.h>
 #include <amqp_framing.h>
+#endif
 
 #include "common/base/random.h"
 #include "gateway/amqp/wire/frames.h"
