@@ -102,7 +102,10 @@ def answers(cluster: Cluster) -> Told:
             for question in QUESTIONS}
 
 
-def check_recorded_state(cluster: Cluster, told: Told) -> None:
+def check_recorded_state(cluster: Cluster, told: Told, topic_state: str = "ok") -> None:
+    """m3 was down during the recording, so the health of the topics is compared with what it must be now."""
+    health = {"state": topic_state} | ({"problems": []} if topic_state == "ok" else {})
+    told = told | {"topic ls": [row | health for row in told["topic ls"]]}
     check_tasks(cluster, told["tasks"])
     check_queues_and_events(cluster, told)
     for question, rows in answers(cluster).items():

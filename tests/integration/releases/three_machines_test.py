@@ -43,11 +43,7 @@ def test_all_is_served_before_and_after_finalize_and_without_one_machine(version
         cluster.group.leader().kill()
         cluster.managers[2].kill()
         cluster.shards.await_rows(lambda shards: all(row["leader"] in ("m1", "m2") for row in shards.values()), "the others lead")
-        # 0.3.0 called a topic `ok` although a copy was missing.
-        for question in told:
-            if question.startswith(("topic ls", "topic show")):
-                told[question] = [row | {"state": "degraded"} for row in told[question]]
-        check_recorded_state(cluster, told)
+        check_recorded_state(cluster, told, topic_state="degraded")
         send(cluster, "today")
         check_arrivals(cluster, [*told["sent"], "today"])
         cluster.start()
