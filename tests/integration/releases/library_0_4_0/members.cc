@@ -136,11 +136,6 @@ HAS(SeekOutcome, discarded, std::uint64_t);
 HAS(SeekOutcome, dead, std::uint64_t);
 HAS(SeekOutcome, held, std::uint64_t);
 
-IS(OperationKind::kPostpone, 10);
-IS(OperationKind::kSuspend, 11);
-
-IS(GiveBackReason::kStepsLost, 4);
-
 CONSTANT(kRepairAfterDefault);
 CONSTANT(kRepairAfterMin);
 CONSTANT(kRepairAfterMax);
