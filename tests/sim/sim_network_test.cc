@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "proto/broker.pb.h"
+
 #include "tests/support/catch.h"
 
 namespace baton::sim {

@@ -8,9 +8,9 @@
 #include <string_view>
 
 #include "proto/broker.pb.h"
-#include "tests/support/catch.h"
 
 #include "common/net/frame.h"
+#include "tests/support/catch.h"
 #include "tests/support/sim_loop.h"
 #include "tests/support/sim_network.h"
 

@@ -1,6 +1,7 @@
 #include "common/base/status.h"
 
 #include "proto/error.pb.h"
+
 #include "tests/support/catch.h"
 
 using namespace baton;

@@ -2,7 +2,6 @@
 #include <algorithm>
 
 #include "proto/events.pb.h"
-#include "tests/support/catch.h"
 
 #include "client/embedded.h"
 #include "common/base/features.h"
@@ -11,6 +10,7 @@
 #include "common/net/server.h"
 #include "manager/service/event_relay.h"
 #include "manager/service/manager_node.h"
+#include "tests/support/catch.h"
 #include "tests/unit/center_service/center_fixture.h"
 
 namespace event_reader_test {

@@ -9,12 +9,12 @@
 #include <vector>
 
 #include "proto/broker.pb.h"
-#include "tests/support/catch.h"
 
 #include "client/baton.h"
 #include "common/net/asio_loop.h"
 #include "common/net/asio_transport.h"
 #include "common/net/frame.h"
+#include "tests/support/catch.h"
 
 namespace baton::client {
 namespace {

@@ -10,10 +10,10 @@
 #include <vector>
 
 #include "proto/broker.pb.h"
-#include "tests/support/catch.h"
 
 #include "client/embedded.h"
 #include "common/net/frame.h"
+#include "tests/support/catch.h"
 #include "tests/support/sim_loop.h"
 #include "tests/support/sim_network.h"
 #include "tests/support/sim_scheduler.h"

@@ -12,9 +12,9 @@
 #include "proto/error.pb.h"
 #include "proto/events.pb.h"
 #include "proto/topics.pb.h"
-#include "tests/support/catch.h"
 
 #include "common/net/frame.h"
+#include "tests/support/catch.h"
 
 namespace baton::protocol_document_test {
 namespace {

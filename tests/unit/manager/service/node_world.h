@@ -9,10 +9,10 @@
 
 #include "proto/broker.pb.h"
 #include "proto/peer.pb.h"
-#include "tests/support/catch.h"
 
 #include "common/net/frame.h"
 #include "manager/service/manager_node.h"
+#include "tests/support/catch.h"
 #include "tests/support/scripted_connection.h"
 #include "tests/support/sim_env.h"
 #include "tests/support/sim_loop.h"

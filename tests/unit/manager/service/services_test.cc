@@ -3,12 +3,12 @@
 #include <string>
 
 #include "proto/events.pb.h"
-#include "tests/support/catch.h"
 
 #include "manager/service/event_relay.h"
 #include "manager/service/peers/peer_service.h"
 #include "manager/service/produce/produce_service.h"
 #include "manager/service/query_service.h"
+#include "tests/support/catch.h"
 #include "tests/support/fake_outbox.h"
 #include "tests/unit/manager/service/node_world.h"
 
