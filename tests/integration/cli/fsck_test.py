@@ -211,7 +211,8 @@ def test_nobody_may_read_it(killed):
     folder.chmod(0)
     nobody = {"user": 65534, "group": 65534, "extra_groups": []} if os.geteuid() == 0 else {}  # root may read everything
     try:
-        code, _, err = run("--data", folder, **nobody)
+        # The folders above the program may be closed to that user.
+        code, _, err = run("--data", folder, cwd=BIN, executable="./baton", **nobody)
     except PermissionError:
         pytest.skip("the user nobody may not run this build")
     finally:

@@ -40,10 +40,10 @@ class Fence:
     def command(self, *arguments):
         return [str(BIN / "baton"), "fence", *map(str, arguments)]
 
-    def run(self, *arguments, before=(), token=None, **options):
+    def run(self, *arguments, before=(), token=None, cwd=None, **options):
         environment = {**os.environ, **({"BATON_TOKEN": token} if token is not None else {})}
         return subprocess.run([*before, *self.command(self.file, *arguments)], capture_output=True, text=True, timeout=120,
-                              check=False, env=environment, cwd=self.folder, **options)
+                              check=False, env=environment, cwd=cwd or self.folder, **options)
 
     def refused(self, code, words, *arguments, **options):
         """Expects exit `code` and one line containing `words`. The command must not run, and the file must not change."""
@@ -134,17 +134,19 @@ def test_without_permission_nothing_happens():
             os.setgid(65534)
             os.setuid(65534)
 
+    # The folders above the program may be closed to that user.
+    nobody = {"preexec_fn": as_nobody, "cwd": BIN, "executable": "./baton"}
     try:
-        subprocess.run([BIN / "baton", "--version"], preexec_fn=as_nobody, capture_output=True, check=True, timeout=60)
+        subprocess.run([BIN / "baton", "--version"], **nobody, capture_output=True, check=True, timeout=60)
     except (OSError, subprocess.SubprocessError):
         pytest.skip("nobody may not run this build")
     with Fence() as fence:
         assert fence.passes(5)
         os.chmod(fence.folder, 0o555)
         os.chmod(fence.file, 0o444)
-        fence.refused(7, ["denied", "cannot create"], 6, preexec_fn=as_nobody)
+        fence.refused(7, ["denied", "cannot create"], 6, **nobody)
         os.chmod(fence.file, 0)
-        fence.refused(7, ["denied", "cannot open"], 6, preexec_fn=as_nobody)
+        fence.refused(7, ["denied", "cannot open"], 6, **nobody)
         os.chmod(fence.folder, 0o755)
 
 
