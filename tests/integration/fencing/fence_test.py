@@ -48,7 +48,7 @@ class Fence:
     def refused(self, code, words, *arguments, **options):
         """Expects exit `code` and one line containing `words`. The command must not run, and the file must not change."""
         before = self.file.read_bytes() if self.file.is_file() else None
-        done = self.run(*arguments, "--", "touch", "ran", **options)
+        done = self.run(*arguments, "--", "touch", self.folder / "ran", **options)
         assert (done.returncode, done.stdout) == (code, "")
         for word in words:
             assert word in done.stderr.splitlines()[0], done.stderr
