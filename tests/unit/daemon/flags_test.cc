@@ -37,10 +37,11 @@ struct Flags {
 
 TEST_CASE("flags fill their variables") {
   Flags flags;
-  CHECK(flags
-            .parse("--listen [::1]:0 --center a:1,b:2 --wait 1m30s --size 64MiB --log-level debug "
-                   "--log-format json")
-            .empty());
+  CHECK(
+      flags
+          .parse("--listen '[::1]:0' --center a:1,b:2 --wait 1m30s --size 64MiB --log-level debug "
+                 "--log-format json")
+          .empty());
   CHECK(flags.listen == Address{"::1", 0});
   CHECK(flags.centers.size() == 2);
   CHECK(flags.wait == 90s);
