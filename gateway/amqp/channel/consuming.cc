@@ -118,7 +118,7 @@ Refusal Consuming::join_turns(const std::string& tag, bool no_wait) {
   if (!consumers_.contains(tag)) return {};  // The door is closing.
   Consumer& consumer = consumers_.at(tag);
   if (Refusal no = follow_queue(consumer)) return no;
-  if (consumer.feed == nullptr) return begin(tag, no_wait);
+  if (no_wait || consumer.feed == nullptr) return begin(tag, no_wait);
   joining_ = consumer.feed;
   deliver();  // sets the receiver's limit
   Pending demand(channel_.broker.loop);
