@@ -141,6 +141,17 @@ void guard(CLI::App& app) {
   for (CLI::App* verb : app.get_subcommands([](CLI::App*) { return true; })) guard(*verb);
 }
 
+// Newer versions of CLI11 write "not in range [1 - 9]" for "not in range 1 to 9".
+std::string with_plain_range(const std::string& text) {
+  const std::size_t phrase = text.rfind(" not in range [");
+  const std::size_t dash = text.find(" - ", phrase);
+  if (dash == std::string::npos || !text.ends_with(']')) return text;
+  std::string plain = text.substr(0, text.size() - 1);
+  plain.replace(dash, 3, " to ");
+  plain.erase(plain.find('[', phrase), 1);
+  return plain;
+}
+
 }  // namespace
 
 void parse_arguments(CLI::App& app, int argc, char** argv) {
@@ -151,9 +162,9 @@ void parse_arguments(CLI::App& app, int argc, char** argv) {
   try {
     app.parse(std::move(words));
   } catch (const CLI::ParseError& error) {
-    const std::string text = error.what();
-    if (text == without_marks(text)) throw;
-    throw CLI::ParseError(without_marks(text), error.get_exit_code());
+    const std::string text = with_plain_range(without_marks(error.what()));
+    if (text == error.what()) throw;
+    throw CLI::ParseError(text, error.get_exit_code());
   }
 }
 
