@@ -55,7 +55,7 @@ __attribute__((constructor)) static void begin(void) {
   const char* file = getenv("RIG_CLOCK");
   const int fd = file ? open(file, O_RDONLY | O_CLOEXEC) : -1;
   if (fd >= 0) {
-    const long at = syscall(SYS_mmap, NULL, sizeof(int64_t), PROT_READ, MAP_SHARED, fd, 0);
+    const long at = syscall(SYS_mmap, NULL, sizeof(int64_t), PROT_READ, MAP_SHARED, fd, 0L);
     if (at != -1) wall_offset = (volatile int64_t*)at;
     close(fd);
   }
@@ -111,5 +111,5 @@ int timerfd_settime(int fd, int flags, const struct itimerspec* wanted, struct i
 int epoll_wait(int fd, struct epoll_event* events, int room, int milliseconds) {
   begin();
   const int scaled_wait = milliseconds > 0 ? (int)(milliseconds / rate) : milliseconds;
-  return (int)syscall(SYS_epoll_pwait, fd, events, room, scaled_wait, NULL, 0);
+  return (int)syscall(SYS_epoll_pwait, fd, events, room, scaled_wait, NULL, 0L);
 }
