@@ -72,7 +72,7 @@ ALWAYS_IN_CI = [
            Check(f"{PYTHON} -m tests.integration.page.run check"),
            Check("cd packages/js && npm ci --include=dev --prefer-offline --loglevel=error && npm run check"),
            Check(f"{PYTHON} -m scripts.lint.tidy {ASAN}/..")],
-          [asan("baton_proto", 2), NODE], "lint smoke"),
+          [asan("baton_proto baton_amqp_wire", 2), NODE], "lint smoke"),
     Suite("asan/unit", 5, "Unit, scenario and format tests and a short simulation, under ASan and UBSan.",
           [ctest(ASAN, "smoke")], [asan("baton_smoke_tests", 18)]),
 ]

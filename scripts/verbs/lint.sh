@@ -5,5 +5,5 @@
 
 [[ $# != 0 ]] || exec scripts/dev suite lint
 install_packages lint
-scripts/dev build baton_proto
+scripts/dev build baton_proto baton_amqp_wire
 exec_python scripts.lint.tidy build/ci "$@"
