@@ -45,6 +45,13 @@ void SimMoveOperator::drain(const SimDaemon& manager) {
   });
 }
 
+void SimMoveOperator::drain_until_accepted(const SimDaemon& manager) {
+  const auto repeat_if_refused = [this, &manager](const Status& status) {
+    if (status.code() == ErrorCode::kConflict) drain_until_accepted(manager);
+  };
+  ask("drains " + manager.host(), drain_request(manager, false), repeat_if_refused);
+}
+
 void SimMoveOperator::cancel(const SimDaemon& manager) {
   ask("cancels the drain of " + manager.host(), drain_request(manager, true));
 }

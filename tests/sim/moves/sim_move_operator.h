@@ -19,9 +19,11 @@ class SimMoveOperator final : public SimClient {
       : SimClient(world, "move-operator", std::move(managers)) {}
   ~SimMoveOperator() override { shut_down(); }
 
-  // Returns "" if it is idle, which the next three REQUIRE.
+  // Returns "" if it is idle, which the next four REQUIRE.
   [[nodiscard]] const std::string& doing() const { return doing_; }
   void drain(const SimDaemon& manager);
+  // Also repeats a drain that is refused, as it is while all other managers are down.
+  void drain_until_accepted(const SimDaemon& manager);
   void cancel(const SimDaemon& manager);
   // Removes a drained manager, waits for its exit, and starts it with an empty disk.
   void replace(SimDaemon& manager);

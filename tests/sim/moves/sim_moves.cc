@@ -106,7 +106,7 @@ void SimMoves::run_once(Swept operation) {
   const std::uint64_t moves_before = check_.moves();
   SimDaemon& manager = check_.busiest();
   world_.counts_steps = true;
-  if (operation == Swept::kDrain) operator_.drain(manager);
+  if (operation == Swept::kDrain) operator_.drain_until_accepted(manager);
   if (operation == Swept::kRepair) {
     manager.cut_power(2 * kRestLimit);
     // A repair never recovers a shard. If the crash tears a write of a second voter, the operator must act.
