@@ -20,6 +20,7 @@ DJANGO = Build("install_django", 2)
 KUBERNETES = Build("install_container_tools", 3)
 
 CORE = "center manager common proto"
+CMAKE = "cmake CMakeLists.txt CMakePresets.json"
 MANUAL = "README.md docs/guides docs/runbooks deploy"
 CONDA = '"${XDG_CACHE_HOME:-$HOME/.cache}"/baton'
 TSAN_OPTIONS = "TSAN_OPTIONS=second_deadlock_stack=1:history_size=4"
@@ -128,7 +129,8 @@ SIMULATIONS = [
                    + " ".join(PLANTED_BUGS[shard::6]), ": found by ")],
             [PRODUCT, ALL_TESTS], covers="tests/planted") for shard in range(6)),
     *(Suite(f"asan/{kind}", minutes, f"The C++ tests of tests/{kind} under ASan and UBSan.", [ctest(ASAN, kind)], [asan("all", 30)],
-            covers=f"tests/{kind}") for kind, minutes in {"sim": 12, "model": 6, "recovery": 8, "damage": 6, "fuzz": 3}.items()),
+            covers=f"{CORE} gateway client tests/support tests/{kind}")
+      for kind, minutes in {"sim": 12, "model": 6, "recovery": 8, "damage": 6, "fuzz": 3}.items()),
     Suite("tsan/unit", 4, "The unit tests that have threads, under TSan.",
           [ctest(TSAN, "unit", "-R '/(client|exec|net|storage)_test$'")],
           [Build("scripts/dev tsan --build-only client_test exec_test net_test storage_test", 12)], covers="client common agent"),
@@ -168,7 +170,7 @@ REAL_DAEMONS = [
     integration("deployment", 10, "Units, images, Compose and Kubernetes.", "deployment", "deploy", KUBERNETES, packages="image"),
     integration("library", 3, "Programs that use the installed C++ library.", "installed_client", "cmake client"),
     integration("releases", 8, "The data, clients and commands of earlier releases.",
-                "releases -releases/go_back -releases/upgrade_under_load", f"{CORE} client gateway programs"),
+                "releases -releases/go_back -releases/upgrade_under_load", f"{CORE} client gateway programs tests/formats"),
 ]
 
 DJANGO_PROJECT = integration("django", 5, "A Django project and its guide.",
@@ -211,22 +213,24 @@ TOOLS_AND_SYSTEMS = [
     Suite("reference", 0.2, "The generated parts of the reference match the programs.", [Check("scripts/dev reference --check")],
           [PRODUCT], covers=f"{CORE} programs gateway deploy docs/reference"),
     integration("checks", 4, "The scripts, the linters and the test harness find what they should.",
-                "checks harness", "scripts cmake docs .ci", release("base_test baton_sim", 3), packages="lint sanitizers"),
+                "checks harness", f"scripts docs .ci conftest.py pytest.ini {CMAKE}", release("base_test baton_sim", 3),
+                packages="lint sanitizers"),
     integration("bench", 5, "Short runs of the benchmarks.", "bench", "bench", LOAD, packages="bench-python timeline"),
     Suite("instructions", 8, "The hot paths need no more instructions than the kept counts.", [Check("scripts/dev bench instructions")],
           [PRODUCT, ALL_TESTS], "profile", f"{CORE} client"),
     replace(integration("install", 6, "The Debian package, the archive and a clone.", "package",
                         "cmake client deploy", packages="package archive"), compile_minutes=15),
     integration("gcc", 3, "The plain build with g++ has no warning, and its library works with both compilers.",
-                "installed_client/installed_client", f"{CORE} agent backup client gateway programs cmake",
+                "installed_client/installed_client", f"{CORE} agent backup client gateway programs {CMAKE}",
                 Build("CXX=g++ cmake -B build/gcc -DBATON_WERROR=ON && cmake --build build/gcc --parallel $(nproc)", 45),
                 python=f"BATON_BIN=build/gcc/bin {PYTHON}"),
     Suite("arm64", 1, "The product compiles for arm64.",
           [Check("cmake --preset arm64 --log-level=WARNING && scripts/lib/build.py build/arm64 baton_product")],
-          [NODE], "build arm64", "common cmake", compile_minutes=8),
+          [NODE], "build arm64", f"common {CMAKE}", compile_minutes=8),
     *(Suite(f"debian-{version}", 6, f"Both commands of the README on a bare Debian {version}.",
             [Check(f"SUITE={codename} scripts/dev fresh 'scripts/run.sh && scripts/test.sh'")],
-            packages="fresh", covers="scripts cmake", compile_minutes=20) for version, codename in ((12, "bookworm"), (13, "trixie"))),
+            packages="fresh", covers=f"scripts {CMAKE}", compile_minutes=20)
+      for version, codename in ((12, "bookworm"), (13, "trixie"))),
 ]
 
 SUITES = [SMOKE, *ALWAYS_IN_CI, *SIMULATIONS, *REAL_DAEMONS, *OTHER_CLIENTS, *REHEARSALS, *TOOLS_AND_SYSTEMS,
