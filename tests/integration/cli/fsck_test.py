@@ -9,14 +9,10 @@ import pytest
 
 from tests.harness.cluster import Cluster
 from tests.harness.crc32c import crc32c
-from tests.harness.paths import BIN
+from tests.harness.paths import BIN, contents
 from tests.harness.waiting import await_condition
 
 FIRST_SEGMENT = "log-*-*001"
-
-
-def contents(folder):
-    return {str(path.relative_to(folder)): path.read_bytes() for path in folder.rglob("*") if path.is_file()}
 
 
 def run(*arguments, **options):

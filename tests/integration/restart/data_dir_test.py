@@ -8,7 +8,7 @@ import pytest
 
 from tests.harness.crc32c import crc32c
 from tests.harness.daemon import Daemon
-from tests.harness.paths import BIN
+from tests.harness.paths import BIN, contents
 from tests.harness.waiting import await_condition
 
 
@@ -70,10 +70,6 @@ def identity_of(daemon):
     """The file and what it holds: 8 bytes magic, the format's version (u32, little-endian), ..., CRC32C."""
     file = daemon.data / "identity"
     return file, file.read_bytes()
-
-
-def contents(folder):
-    return {str(path.relative_to(folder)): path.read_bytes() for path in folder.rglob("*") if path.is_file()}
 
 
 @pytest.mark.cluster(managers=1)

@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 
 from tests.harness.daemon import run_program
-from tests.harness.paths import BIN
+from tests.harness.paths import BIN, contents
 from tests.harness.security import cert, issue, openssl
 from tests.harness.waiting import PATIENCE
 from tests.integration.operations.operator_tools import running
@@ -25,10 +25,6 @@ def scratch(tmp_path):
 def made(scratch: Path, name: str) -> Path:
     cert("init", "--center", "h1,h2,10.0.0.3", "--manager", "h1,h2,10.0.0.3", "--also", "lb.example", "--out", scratch / name)
     return scratch / name
-
-
-def contents(folder: Path) -> dict[str, bytes]:
-    return {str(file.relative_to(folder)): file.read_bytes() for file in folder.rglob("*") if file.is_file()}
 
 
 def test_init_makes_a_folder_for_each_host_that_openssl_accepts(scratch):
