@@ -63,11 +63,10 @@ def run(minutes: float, smoke_seconds: float) -> int:
         runner.outcomes[0].count_cases(report)
     left_out = []
     for suite in [*ALWAYS_IN_CI, *candidates()]:
-        seconds_left = deadline - time.monotonic()
         if suite in ALWAYS_IN_CI:
             runner.run(suite)
-        elif fits(suite, runner.built, seconds_left / 60):
-            runner.run(suite, seconds_left)
+        elif fits(suite, runner.built, (deadline - time.monotonic()) / 60):
+            runner.run(suite, deadline=deadline)
         else:
             left_out.append(suite.name)
     return runner.summarize(left_out, "Changed, but did not fit")

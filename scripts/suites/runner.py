@@ -16,6 +16,7 @@ from scripts.suites import results, shell
 from scripts.suites.suite import MINUTES_MAX, Check, Suite
 
 LOGS = Path("build/suites")
+UNFINISHED = "unfinished when the time was over"
 BUILD_SECONDS_MAX = 3 * 3600
 COMPILE_MARGIN = 6  # A check may compile for this many times as long as expected, as on a single slow core.
 
@@ -52,7 +53,7 @@ class Outcome:
         has_worked = self.count_cases(log.with_suffix(".xml")) if has_report else re.search(check.proof, output, re.MULTILINE)
         self.count_skips(output)
         if code is None:
-            self.failures.append(f"unfinished when the time was over: {brief(check.shell)}")
+            self.failures.append(f"{UNFINISHED}: {brief(check.shell)}")
         elif len(self.failures) > earlier_failures:
             return
         elif code:
@@ -91,7 +92,8 @@ class Runner:
             if number != signal.SIGHUP or signal.getsignal(number) != signal.SIG_IGN:  # nohup ignores SIGHUP.
                 signal.signal(number, signal.default_int_handler)
 
-    def run(self, suite: Suite, seconds_max: float = math.inf) -> None:
+    def run(self, suite: Suite, seconds_max: float = math.inf, deadline: float = math.inf) -> None:
+        """The checks may take `seconds_max`. Builds and checks alike end when time.monotonic() reaches `deadline`."""
         if self.interrupted:
             return
         print(f"\n== {suite.name}: {suite.about}", flush=True)
@@ -101,8 +103,9 @@ class Runner:
         logs.mkdir(parents=True)
         self.watch_tree()
         try:
-            if self.build(outcome, logs):
-                self.check(outcome, logs, min(seconds_max, 60 * (MINUTES_MAX + COMPILE_MARGIN * suite.compile_minutes)))
+            if self.build(outcome, logs, deadline):
+                own_limit = 60 * (MINUTES_MAX + COMPILE_MARGIN * suite.compile_minutes)
+                self.check(outcome, logs, min(seconds_max, own_limit, deadline - time.monotonic()))
         except KeyboardInterrupt:
             self.interrupted = True
             outcome.failures.append("interrupted")
@@ -117,13 +120,13 @@ class Runner:
     def watch_tree(self) -> None:
         self.why_unrecorded = self.why_unrecorded or results.why_not_of(self.commit)
 
-    def build(self, outcome: Outcome, logs: Path) -> bool:
+    def build(self, outcome: Outcome, logs: Path, deadline: float) -> bool:
         for number, command in enumerate([f"install_packages {outcome.suite.packages}", *(build.shell for build in outcome.suite.builds)]):
             if command not in self.built:
-                code = shell.run(command, {}, logs / f"build-{number}.txt", time.monotonic() + BUILD_SECONDS_MAX)
+                code = shell.run(command, {}, logs / f"build-{number}.txt", min(deadline, time.monotonic() + BUILD_SECONDS_MAX))
                 self.watch_tree()
                 if code != 0:
-                    outcome.failures.append(f"could not prepare: {brief(command)}")
+                    outcome.failures.append(f"{UNFINISHED if code is None else 'could not prepare'}: {brief(command)}")
                     return False
                 self.built.add(command)
         return True

@@ -188,8 +188,9 @@ def test_ci_runs_the_changed_suites_that_fit_and_names_the_others():
     assert started(run("rm -rf .git; .ci/run")) == ["smoke", "lint", "same", "new"]
 
 
-def test_ci_ends_a_changed_suite_when_its_hour_is_over():
-    define("'smoke', 'true'", "'lint', 'true'", "'hangs', 'sleep 600', minutes=0, covers='scripts'")
+@pytest.mark.parametrize("hanging", ["'sleep 600'", "'true', builds=[Build('sleep 600', 0)]"], ids=["check", "build"])
+def test_ci_ends_a_changed_suite_when_its_hour_is_over(hanging):
+    define("'smoke', 'true'", "'lint', 'true'", f"'hangs', {hanging}, minutes=0, covers='scripts'")
     stop_the_clock = "from scripts.suites import ci; ci.time = type('Clock', (), dict(monotonic=lambda: 0))"
     output = run(f'/usr/bin/python3 -c "{stop_the_clock}; exit(ci.run(minutes=60, smoke_seconds=3599.9))"', 1)
     assert "unfinished when the time was over: sleep 600" in output
