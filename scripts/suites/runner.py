@@ -121,7 +121,7 @@ class Runner:
         self.why_unrecorded = self.why_unrecorded or results.why_not_of(self.commit)
 
     def build(self, outcome: Outcome, logs: Path, deadline: float) -> bool:
-        for number, command in enumerate([f"install_packages {outcome.suite.packages}", *(build.shell for build in outcome.suite.builds)]):
+        for number, command in enumerate([f"install_servers {outcome.suite.packages}", *(build.shell for build in outcome.suite.builds)]):
             if command not in self.built:
                 code = shell.run(command, {}, logs / f"build-{number}.txt", min(deadline, time.monotonic() + BUILD_SECONDS_MAX))
                 self.watch_tree()

@@ -17,7 +17,7 @@ for version in "${versions[@]}"; do
 done
 [[ $build_only == no ]] || exit 0
 
-install_packages smoke test
+install_servers smoke test
 use_release_binaries
 code=0
 for version in "${versions[@]}"; do

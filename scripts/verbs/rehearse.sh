@@ -15,7 +15,7 @@ fi
 require_rig
 install_packages smoke
 if [[ "$1" == rollout ]]; then
-  install_packages test image
+  install_servers test image
   install_container_tools
 elif ! install_packages guest package; then
   echo "skipped: the packages of section [guest] of scripts/packages.txt cannot be installed"

@@ -25,7 +25,7 @@ def main() -> int:
         for suite in chosen or SUITES:
             print(f"{suite.name:<24} {suite.minutes:2.0f} min  {suite.about}")
             if options.show:
-                print(f"  install_packages {suite.packages}", *(build.shell for build in suite.builds),
+                print(f"  install_servers {suite.packages}", *(build.shell for build in suite.builds),
                       *(check.shell for check in suite.checks), sep="\n  ")
         return 0
     runner = Runner(options.seed)
