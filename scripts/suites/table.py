@@ -228,9 +228,9 @@ TOOLS_AND_SYSTEMS = [
           [Check("cmake --preset arm64 --log-level=WARNING && scripts/lib/build.py build/arm64 baton_product")],
           [NODE], "build arm64", f"common {CMAKE}", compile_minutes=8),
     *(Suite(f"debian-{version}", 6, f"Both commands of the README on a bare Debian {version}.",
-            [Check(f"SUITE={codename} scripts/dev fresh 'scripts/run.sh && scripts/test.sh'")],
+            [Check(f"SUITE={codename} scripts/dev fresh {user} 'scripts/run.sh && scripts/test.sh'")],
             packages="fresh", covers=f"scripts {CMAKE}", compile_minutes=20)
-      for version, codename in ((12, "bookworm"), (13, "trixie"))),
+      for version, codename, user in ((12, "bookworm", ""), (13, "trixie", "--sudo"))),
 ]
 
 SUITES = [SMOKE, *ALWAYS_IN_CI, *SIMULATIONS, *REAL_DAEMONS, *OTHER_CLIENTS, *REHEARSALS, *TOOLS_AND_SYSTEMS,

@@ -3,6 +3,7 @@
 #
 #   scripts/dev fresh scripts/run.sh                    on Debian 12
 #   SUITE=trixie scripts/dev fresh scripts/run.sh       on Debian 13
+#   scripts/dev fresh --sudo scripts/run.sh             as a user who is not root but may use sudo
 #   scripts/dev fresh 'scripts/run.sh && scripts/test.sh'
 #
 # That system sees none of this machine's packages, caches or builds. It shares the network, and uses the same sources
@@ -10,6 +11,17 @@
 #
 # Exits with the command's code, or with 77 and "skipped: why" if this machine cannot do it. It needs root.
 
+as_user=()
+if [[ "${1:-}" == --sudo ]]; then
+  as_user=(/bin/bash -ec '{ apt-get update && apt-get -y install sudo; } >/dev/null
+    rm -r /var/lib/apt/lists/*
+    useradd --create-home tester
+    echo "tester ALL=(ALL) NOPASSWD: ALL" >/etc/sudoers.d/tester
+    chown -R tester: .
+    HOME=/home/tester PATH=/usr/bin:/bin setpriv --reuid tester --regid tester --init-groups "$@"
+    exit' as_user)
+  shift
+fi
 [[ $# == 1 ]] || usage_error "give one command, in quotes if it has several words"
 suite="${SUITE:-bookworm}"
 base="${XDG_CACHE_HOME:-$HOME/.cache}/baton/fresh/$suite.tar"
@@ -59,6 +71,6 @@ registry="$(npm config get registry 2>/dev/null || true)"
 SECONDS=0 code=0
 export -f enter
 unshare --mount --pid --fork --kill-child bash -ec 'enter "$@"' enter "$root" \
-  NODE_EXTRA_CA_CERTS=/etc/ssl/host.crt ${registry:+"npm_config_registry=$registry"} /bin/bash -c "$1" || code=$?
+  NODE_EXTRA_CA_CERTS=/etc/ssl/host.crt ${registry:+"npm_config_registry=$registry"} "${as_user[@]}" /bin/bash -c "$1" || code=$?
 echo "On a bare Debian $suite, '$1' ended with $code after $SECONDS s"
 exit $code
