@@ -217,7 +217,7 @@ TOOLS_AND_SYSTEMS = [
                 packages="lint sanitizers"),
     integration("bench", 5, "Short runs of the benchmarks.", "bench", "bench", LOAD, packages="bench-python timeline"),
     Suite("instructions", 8, "The hot paths need no more instructions than the kept counts.", [Check("scripts/dev bench instructions")],
-          [PRODUCT, ALL_TESTS], "profile", f"{CORE} client"),
+          [PRODUCT, LOAD, release("baton_library_bench", 1)], "profile", f"{CORE} client"),
     replace(integration("install", 6, "The Debian package, the archive and a clone.", "package",
                         "cmake client deploy", packages="package archive"), compile_minutes=15),
     integration("gcc", 3, "The plain build with g++ has no warning, and its library works with both compilers.",
