@@ -128,7 +128,11 @@ def test_certificates_are_renewed_fixed_and_replaced():
         reader.run("mv certs/admin stolen")
         reader.follow("Replace a lost admin key")
         reader.run("baton whoami --tls-dir stolen")
-        reader.follow("Replace the certificate authority", "Check that it worked")
+        for block in reader.section("Replace the certificate authority"):
+            reader.type(block)
+            # The page says to go on only when the daemons have loaded the files.
+            reader.wait_until(" && ".join(f"baton whoami --manager {host}:7101" for host in HOSTS))
+        reader.follow("Check that it worked")
         reader.run("cp both.crt stolen/ca.crt")
         reader.wait_until("! baton whoami --tls-dir stolen")
         check_each_manager_works(reader)
