@@ -79,13 +79,13 @@ function(baton_add_test)
     list(APPEND ARG_CODE BRIEF)
   endif()
   baton_test_code(${ARG_NAME} ${ARG_CODE})
-  # Only unit tests meet real time. The others give way to the tests that wait for daemons, and a failure in them
-  # repeats, so ASan need not remember a deep stack for each allocation: run the program by hand for that.
+  # Only unit tests meet real time. A failure in the others repeats, so ASan need not remember a deep stack for each
+  # allocation: run the program by hand for that.
   if(NOT ARG_KIND STREQUAL unit)
-    set(politely nice env ASAN_OPTIONS=malloc_context_size=4)
+    set(short_stacks env ASAN_OPTIONS=malloc_context_size=4)
   endif()
   baton_register_test(${ARG_KIND}/${ARG_NAME} ${smoke} TIMEOUT 1800
-    COMMAND ${politely} $<TARGET_FILE:${ARG_NAME}> --durations yes ${ARG_ARGUMENTS})
+    COMMAND ${short_stacks} $<TARGET_FILE:${ARG_NAME}> --durations yes ${ARG_ARGUMENTS})
 endfunction()
 
 # Each folder lists its own tests.

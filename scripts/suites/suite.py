@@ -85,9 +85,13 @@ def asan(targets: str, minutes: float) -> Build:
     return Build(f'[[ -n "${{BATON_ASAN_BIN:-}}" ]] || scripts/dev build {targets}', minutes)
 
 
-def while_building(build: Build, check: Check) -> Check:
-    """Gives the compiler the processor time that a check leaves unused while it waits for daemons."""
-    return Check(f"(renice -n 19 $BASHPID >/dev/null; {build.shell}) & code=0; {check.shell} || code=$?; wait $!; exit $code")
+def while_building(build: Build, first: Check, second: Check) -> list[Check]:
+    """Builds for the second check in the processor time that the first leaves unused while it waits for daemons.
+
+    The runner ends that build with the first check. The rest is built at normal priority, so that it gets its share of a busy machine.
+    """
+    return [Check(f"(trap - INT; renice -n 19 $BASHPID; {build.shell}) &>/dev/null & {first.shell}", first.proof),
+            Check(f"{build.shell}; {second.shell}", second.proof)]
 
 
 def simulate(kinds: str, *shapes: tuple[int, str]) -> list[Check]:

@@ -60,7 +60,7 @@ def sweeps(*operations: str) -> list[Check]:
 
 
 SMOKE = Suite("smoke", 5, "Unit, scenario and format tests, a short simulation, and the main cases with real daemons.",
-              [while_building(release("baton_smoke_tests", 5), pytest(SMOKE_FILES, "-m smoke")), ctest(RELEASE, "smoke")],
+              while_building(release("baton_smoke_tests", 5), pytest(SMOKE_FILES, "-m smoke"), ctest(RELEASE, "smoke")),
               [PRODUCT, NODE], "smoke wheel", compile_minutes=5,
               # Many containers allow neither. The suite asan/unit requires both.
               may_skip=["IPv6 works where the machine has it", "no namespaces here"])

@@ -106,8 +106,8 @@ def test_a_run_of_anything_but_the_whole_commit_records_no_pass(before, check, r
     ("'exit 77'", "exit code 77"), ("'echo skipped: no spin'", "skipped: no spin"),
     ("ctest('build/bin', 'good|skips')", "skipped: skips"), ("ctest('build/bin', 'partly')", "skipped: no IPv6"),
     ("ctest('build/bin', 'good|bad')", "failure: bad"), ("'true', builds=[Build('false', 1)]", "could not prepare"),
-    ("while_building(Build('false', 1), ctest('build/bin', 'good'))", "exit code 1"),
-    ("while_building(Build('true', 1), Check('exit 3'))", "exit code 3"),
+    ("*while_building(Build('false', 1), Check('true'), ctest('build/bin', 'good'))", "exit code 1"),
+    ("*while_building(Build('true', 1), Check('exit 3'), Check('true'))", "exit code 3"),
 ])
 def test_a_suite_that_is_empty_skips_or_breaks_has_failed(checks, reason):
     define(f"'a', {checks}")
@@ -186,6 +186,11 @@ def test_ci_runs_the_changed_suites_that_fit_and_names_the_others():
     assert started(output) == ["smoke", "lint", "new"] and output.endswith("did not fit: costly\n3 passed, 0 failed\n")
     assert started(run(".ci/run")) == ["smoke", "lint"]
     assert started(run("rm -rf .git; .ci/run")) == ["smoke", "lint", "same", "new"]
+
+
+def test_a_build_that_starves_beside_a_check_is_finished_at_normal_priority():
+    define("'a', *while_building(Build('[ $BASHPID = $$ ] || sleep 600; echo built at $(nice)', 1), Check('true'), Check('true'))")
+    assert f"built at {os.nice(0)}\n" in run("scripts/dev suite a")
 
 
 @pytest.mark.parametrize("hanging", ["'sleep 600'", "'true', builds=[Build('sleep 600', 0)]"], ids=["check", "build"])

@@ -69,7 +69,7 @@ baton_test_code(baton_sim_free_lists HOT)
 if(NOT BATON_SANITIZE)
   target_link_libraries(baton_sim PRIVATE baton_sim_free_lists)
 endif()
-baton_register_test(sim/baton_sim SMOKE TIMEOUT 1800 COMMAND nice $<TARGET_FILE:baton_sim> --seeds 1..20)
+baton_register_test(sim/baton_sim SMOKE TIMEOUT 1800 COMMAND $<TARGET_FILE:baton_sim> --seeds 1..20)
 
 baton_add_test(NAME cluster_sim_test KIND sim
   SOURCES ../copies/lost_lead_test.cc ../moves/moves_sim_test.cc ../schedules/schedule_scenarios_test.cc
