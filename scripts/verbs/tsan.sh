@@ -5,9 +5,10 @@
 #   scripts/dev tsan --build-only TARGET...
 #
 # Nothing is suppressed. Debian's libraries are not instrumented, but their locks are still seen. That is not enough for LevelDB,
-# so its source is fetched from the machine's own Debian mirror and compiled. Two cases cannot run under ThreadSanitizer:
+# so its source is fetched from the machine's own Debian mirror and compiled. Three cases cannot run under ThreadSanitizer:
 #   "nobody passes while a fence is held"                  ThreadSanitizer holds back the signal that ends a wait in flock()
 #   "a command that the system does not start says why"    vfork() becomes fork(), and errno is lost
+#   "terminate reaches a command that is only just starting"   after fork(), the signal can come before setsid()
 
 leveldb="$PWD/build/tsan/leveldb"  # the preset's programs look here before they take Debian's
 

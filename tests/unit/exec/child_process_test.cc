@@ -163,15 +163,24 @@ TEST_CASE("a command that the system does not start says why", "[vfork]") {
 }
 
 TEST_CASE("terminate reaches everything that the command has started") {
+  Place place;
+  Child child("sleep 1000 & echo $! > " + place.file("pids") + "; exec sleep 1000");
+  place.pids(child.loop, 1);
+  child.process->terminate(5s);
+  CHECK(child.wait().signal == SIGTERM);
+}
+
+TEST_CASE("terminate reaches a command that is only just starting", "[vfork]") {
   Child child("sleep 1000 & sleep 1000");
   child.process->terminate(5s);
   CHECK(child.wait().signal == SIGTERM);
 }
 
 TEST_CASE("a command that ignores SIGTERM is killed after the grace") {
-  Child child("trap '' TERM; echo ready; while :; do sleep 0.05; done");
+  Place place;
+  Child child("trap '' TERM; echo $$ > " + place.file("pids") + "; while :; do sleep 0.05; done");
   // Wait until the trap is set; otherwise SIGTERM would be enough.
-  child.loop.run_until([] { return false; }, 300ms);
+  place.pids(child.loop, 1);
   child.process->terminate(200ms);
   CHECK(child.wait().signal == SIGKILL);
 }
