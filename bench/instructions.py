@@ -1,6 +1,6 @@
 """Counts the instructions and allocations on the hot paths with callgrind.
 
-It compares them with docs/benchmarks/instructions.json. Unlike times, the counts hardly depend on what else the machine does.
+It compares them with docs/benchmarks/instructions.json. Other work on the machine raises the counts.
 
   scripts/dev bench instructions [--update] [--profiles DIR]
 
