@@ -16,6 +16,8 @@ ONLY_LOOKS = re.compile(r"(?!.*(xargs|\| baton ))"
                         r"|(journalctl|cat|psql) |curl(?!.* (-d|--data\S*|--json|-X) ))", re.S)
 # Commands say this on a slow machine. It is no part of their result.
 STILL_TRYING = re.compile(r"^.*still trying.*\n", re.M)
+# This loop exists to outlast refusals, and ends only with a try that succeeds.
+WAITS_TO_STOP = re.compile(r"until baton \w+ can-stop [^;]*; do sleep 1; done\n")
 # One interpreter runs all `pycon` blocks of a page. It reads each from a pipe, and writes the differences to another.
 PYTHON_SESSION = """
 import doctest
@@ -109,6 +111,8 @@ class Reader:
             code, printed = self.machines.attempt(command, host)
             if not STILL_TRYING.search(shown):
                 printed = STILL_TRYING.sub("", printed)
+            if WAITS_TO_STOP.fullmatch(command):
+                printed = re.sub(r"(?m)^error: conflict: .*\n", "", printed)
             if bool(code) == must_fail and (agrees(shown, printed) if shown.strip() else not re.search("^error: ", printed, re.M)):
                 print(printed, end="", flush=True)
                 return printed
