@@ -9,6 +9,8 @@ baton_policy=/usr/sbin/policy-rc.d
 baton_policy_ours=no
 baton_backports=/etc/apt/sources.list.d/baton-backports.list
 baton_no_database=/etc/postgresql-common/createcluster.d/baton.conf
+# Their services look after the system and listen on no port, so install_servers leaves them enabled.
+baton_system_packages='^(systemd|dbus|procps|kmod|x11-common|e2fsprogs|xfsprogs|man-db|php-common)'
 
 packages_for() {
   local wanted=" $* " section="" line
@@ -232,7 +234,7 @@ install_servers() (
   before="$(installed_packages)"
   # shellcheck disable=SC2317  # the trap calls it
   disable_new() {
-    mapfile -t new < <(comm -13 <(echo "$before") <(installed_packages))
+    mapfile -t new < <(comm -13 <(echo "$before") <(installed_packages) | grep -vE "$baton_system_packages")
     [[ ${#new[@]} == 0 ]] || disable_services "${new[@]}" >&2
   }
   trap disable_new EXIT

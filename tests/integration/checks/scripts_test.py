@@ -165,7 +165,7 @@ def test_the_output_of_apt_is_shown_only_if_it_fails(machine, status):
 
 @pytest.mark.parametrize("status", [0, 100])
 def test_only_the_services_of_newly_installed_servers_are_disabled(machine, status):
-    done = machine.shell("""installed_packages() { if [[ -s $CALLS ]]; then echo new; fi; echo old; }
+    done = machine.shell("""installed_packages() { if [[ -s $CALLS ]]; then echo kmod; echo new; fi; echo old; }
                          disable_services() { echo "disabled $*."; }; install_servers run""", apt_status=status)
     assert done.returncode == status, done.stderr
     assert "disabled new." in done.stderr
