@@ -123,7 +123,8 @@ class Runner:
     def build(self, outcome: Outcome, logs: Path, deadline: float) -> bool:
         for number, command in enumerate([f"install_servers {outcome.suite.packages}", *(build.shell for build in outcome.suite.builds)]):
             if command not in self.built:
-                code = shell.run(command, {}, logs / f"build-{number}.txt", min(deadline, time.monotonic() + BUILD_SECONDS_MAX))
+                end = deadline if number else math.inf  # An interrupted dpkg would fail every later install.
+                code = shell.run(command, {}, logs / f"build-{number}.txt", min(end, time.monotonic() + BUILD_SECONDS_MAX))
                 self.watch_tree()
                 if code != 0:
                     outcome.failures.append(f"{UNFINISHED if code is None else 'could not prepare'}: {brief(command)}")
