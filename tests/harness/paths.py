@@ -1,4 +1,4 @@
-"""Where the sources and the programs under test are."""
+"""Where the sources and the programs under test are, and what a folder contains."""
 import os
 from pathlib import Path
 
