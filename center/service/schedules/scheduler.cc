@@ -285,7 +285,10 @@ std::size_t Scheduler::add_runs(Entries::reference named, Incarnation manager, W
   };
   if (plan.skipped() > 0) {
     v1::MovePosition& skip = *due.add_skip();
-    mark_up_to(plan.last_skipped, skip.mutable_mark());
+    // An earlier attempt may still store a run for a skipped time. That must void the runs of this
+    // plan too, so they begin at a position at which no run ends.
+    mark_up_to(plan.runs.empty() ? plan.last_skipped : WallTime{plan.runs.front().ms - 1},
+               skip.mutable_mark());
     skip.set_lost(plan.skipped());
     logger_.warn(
         "schedule skips times",

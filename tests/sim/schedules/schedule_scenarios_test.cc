@@ -111,6 +111,32 @@ TEST_CASE("another manager stores a run within 2 s", "[schedules]") {
   CHECK(longest_ms < 2000);
 }
 
+TEST_CASE("a run that is stored late stops the run that was to replace it", "[schedules]") {
+  std::int64_t longest_ms = 0;
+  for (const unsigned index : {0U, 1U, 2U}) {
+    CAPTURE(index);
+    ScheduleWorld cluster;
+    cluster.change(kSet, {.name = "job",
+                          .queue = "reports",
+                          .timing = {.every = 1s},
+                          .overlap = OverlapPolicy::kSkip});
+    cluster.run_to(3950ms);
+    SimDaemon* slow = cluster.managers.all().at(index);
+    slow->slow_every_sync(1050ms, 100ms);
+    // Another manager is told to skip second 4 and to run second 5, but the slow one gets there first.
+    cluster.run_to(4950ms);
+    for (SimDaemon* other : cluster.managers.all()) {
+      if (other != slow) other->pause(300ms);
+    }
+    cluster.run_to(7500ms);
+    CHECK(cluster.checked_runs("job") == Seconds{4});
+    CHECK(cluster.skipped("job") == 3);
+    longest_ms = std::max(longest_ms, cluster.longest_delay_ms());
+  }
+
+  CHECK(longest_ms > 1000);  // One of the three had been given the run.
+}
+
 TEST_CASE_METHOD(ScheduleWorld, "runs stay with the manager that has a limited queue's credit",
                  "[schedules]") {
   user.client().admin().set_queue("reports", {.max_tasks = 300}, 2s,
