@@ -38,6 +38,14 @@ bool is_overdue(WallTime next, WallTime now) {
   return Millis(now.ms - next.ms) > Scheduler::kOverdueAfter;
 }
 
+// An earlier attempt may still store a run for the last skipped time, and this plan's first run must
+// not queue behind that one. So it begins a little later, at a position that only the skip leads to.
+WallTime end_of_skip(const RunPlan& plan) {
+  constexpr Millis kStep{1000};  // Positions in local time count whole seconds.
+  if (plan.runs.empty()) return plan.last_skipped;
+  return {std::min(plan.last_skipped.ms + kStep.count(), plan.runs.front().ms - 1)};
+}
+
 }  // namespace
 
 bool Scheduler::Entry::is_overdue_at(WallTime now) const {
@@ -285,10 +293,7 @@ std::size_t Scheduler::add_runs(Entries::reference named, Incarnation manager, W
   };
   if (plan.skipped() > 0) {
     v1::MovePosition& skip = *due.add_skip();
-    // An earlier attempt may still store a run for a skipped time. That must void the runs of this
-    // plan too, so they begin at a position at which no run ends.
-    mark_up_to(plan.runs.empty() ? plan.last_skipped : WallTime{plan.runs.front().ms - 1},
-               skip.mutable_mark());
+    mark_up_to(end_of_skip(plan), skip.mutable_mark());
     skip.set_lost(plan.skipped());
     logger_.warn(
         "schedule skips times",

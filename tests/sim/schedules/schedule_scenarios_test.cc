@@ -130,7 +130,7 @@ TEST_CASE("a run that is stored late stops the run that was to replace it", "[sc
     }
     cluster.run_to(7500ms);
     CHECK(cluster.checked_runs("job") == Seconds{4});
-    CHECK(cluster.skipped("job") == 3);
+    CHECK(cluster.skipped("job") == 3);  // Seconds 5 to 7, because no worker ends the run.
     longest_ms = std::max(longest_ms, cluster.longest_delay_ms());
   }
 
