@@ -37,6 +37,11 @@ const RaftMesh::Link* RaftMesh::find(const std::string& name) const {
   return found == links_.end() ? nullptr : &found->second;
 }
 
+bool RaftMesh::answers(const std::string& name) const {
+  const Link* link = find(name);
+  return link != nullptr && link->is_dialled();
+}
+
 bool RaftMesh::reaches(const std::string& name) const {
   const Link* link = find(name);
   return link != nullptr && link->is_dialled() && link->dialled_member;
@@ -202,7 +207,10 @@ Status RaftMesh::on_dialled(const std::string& name, const v1::HelloOk& answer) 
   if (answer.name() != name) return {ErrorCode::kConflict, "another daemon has this address"};
   Link& link = links_.at(name);
   const Uuid life = from_wire(answer.life());
-  if (std::exchange(link.life, life) != life) drop_accepted(link, "another process has this name");
+  if (std::exchange(link.life, life) != life) {
+    drop_accepted(link, "another process has this name");
+    events_.on_new_process(name);
+  }
   link.heard_at = now();
   link.dialled_member = cluster_ && ClusterId(from_wire(answer.cluster())) == cluster_;
   link.missed.reset();
@@ -268,7 +276,7 @@ Result<v1::HelloOk> RaftMesh::on_hello(ConnectionId id, const v1::Hello& hello,
   link.accepted_member = cluster_ && hello.has_cluster();
   // That daemon has just started, so the pause before the next attempt would be wasted.
   if (life != link.life && link.channel && link.missed) dial(hello.name(), link);
-  link.life = life;
+  if (std::exchange(link.life, life) != life) events_.on_new_process(hello.name());
   link.heard_at = now();
   arm();
 

@@ -62,6 +62,8 @@ class RaftMesh {
       return Status();
     };
     std::function<void(const std::string& name)> on_reached = [](auto&&) {};
+    // The next frames of that name come from a new process. Must not change the mesh.
+    std::function<void(const std::string& name)> on_new_process = [](auto&&) {};
     Closure on_heartbeat = [] {};
     // The others keep hearing another process of this name.
     std::function<void(const Status&)> on_replaced = [](auto&&) {};
@@ -95,6 +97,8 @@ class RaftMesh {
   // The time for elections. It stands still while this process does, so that a pause of its own is not
   // taken for the silence of others.
   [[nodiscard]] MonoTime now() const;
+  // Returns true if that daemon answers at its address, even if it has no cluster yet.
+  [[nodiscard]] bool answers(const std::string& name) const;
   // Returns true if requests of groups get through.
   [[nodiscard]] bool reaches(const std::string& name) const;
   // Returns when the last heartbeat of that daemon's link came. Only managers send those.

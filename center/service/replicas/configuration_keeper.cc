@@ -70,7 +70,8 @@ ConfigurationFacts ConfigurationKeeper::facts() const {
   for (const Member& member : facts.configuration.members) {
     if (state_of(member) == MemberState::kUp) facts.up.insert(member.id);
     const v1::CenterReport* report = fellows_.report_of(member.name);
-    if (report != nullptr && !report->has_cluster())
+    // After a power cut, a center's connection to this one lingers, and so does its last report.
+    if (report != nullptr && !report->has_cluster() && fellows_.mesh().answers(member.name))
       facts.empty[member.name] = StoreId(from_wire(report->store()));
     if (seen_host.empty()) seen_host = fellows_.mesh().host_seen_by(member.name);
   }

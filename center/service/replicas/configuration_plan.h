@@ -18,7 +18,7 @@ namespace baton::center {
 struct ConfigurationFacts {
   Configuration configuration;             // with the version that the next one gets
   std::set<MemberId> up;                   // includes the leader
-  std::map<std::string, StoreId> empty{};  // the linked centers whose directories are empty
+  std::map<std::string, StoreId> empty{};  // the centers that answer, with empty directories
   Peers peers{};
 
   [[nodiscard]] std::size_t voters_up() const;

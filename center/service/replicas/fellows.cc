@@ -41,6 +41,7 @@ Fellows::Fellows(const NodeContext& context, Outbox& outbox, CenterDirectory& di
             {options_.name, options_.election_timeout},
             {.on_frame = std::bind_front(&Fellows::on_report, this),
              .on_reached = std::bind_front(&Fellows::report_to, this),
+             .on_new_process = [this](const std::string& name) { reports_.erase(name); },
              .on_heartbeat =
                  [this] {
                    if (++beats_ % kBeatsPerReport == 0) {

@@ -73,5 +73,5 @@ baton_register_test(sim/baton_sim SMOKE TIMEOUT 1800 COMMAND $<TARGET_FILE:baton
 
 baton_add_test(NAME cluster_sim_test KIND sim
   SOURCES ../copies/lost_lead_test.cc ../moves/moves_sim_test.cc ../schedules/schedule_scenarios_test.cc
-          cluster_sim_test.cc
+          added_center_test.cc cluster_sim_test.cc
   LIBRARIES baton_sim_cluster baton::scripted_connection)
