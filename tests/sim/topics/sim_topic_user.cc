@@ -203,6 +203,8 @@ void SimTopicUser::on_refused(std::list<Reader>::iterator reader, const Status& 
   BookedTopic& topic = reader->topic;
   world_.trace(reader->reading.reader + " of " + topic.name + " is refused: " + why.to_string());
   readers_.erase(reader);
+  // A reader that was paused may learn of the removal only during the last reads.
+  if (topic.removed && why.code() == ErrorCode::kNotFound) return;
   const auto is_tombstone = [](const Published& one) { return one.event.deleted; };
   if (why.code() != ErrorCode::kConflict || std::ranges::none_of(topic.published, is_tombstone))
     return expect_passing(topic, "a read", why);
