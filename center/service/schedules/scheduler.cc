@@ -39,7 +39,8 @@ bool is_overdue(WallTime next, WallTime now) {
 }
 
 // An earlier attempt may still store a run for the last skipped time, and this plan's first run must
-// not queue behind that one. So it begins a little later, at a position that only the skip leads to.
+// not queue behind that one. So the skip ends between the two times, where no run does. It ends soon
+// after the first, because a later position could lie in a gap of another center's local time.
 WallTime end_of_skip(const RunPlan& plan) {
   constexpr Millis kStep{1000};  // Positions in local time count whole seconds.
   if (plan.runs.empty()) return plan.last_skipped;
