@@ -20,6 +20,15 @@ const v1::CenterSeat* seat_of(const v1::CenterReport& report, const std::string&
   return seat == report.seat().end() ? nullptr : &*seat;
 }
 
+// `seat` is the one with this center's name, if there is any. `add` is the command that adds it.
+std::string hint_for_joining(const v1::CenterSeat* seat, const std::string& add) {
+  if (seat == nullptr) return add;
+  const std::string again = "baton center remove " + seat->name() + ", then " + add;
+  if (seat->has_store()) return "another directory has this name; to replace it: " + again;
+  return "the leader has not reached this center at " + seat->address() +
+         " yet; if that address is wrong: " + again;
+}
+
 std::string names_of(const Configuration& configuration, bool voters) {
   std::string names;
   for (const Member& member : configuration.members) {
@@ -261,14 +270,7 @@ Status Fellows::found_or_join() {
       return take(ClusterId(from_wire(report.cluster())), MemberId(seat->id()), {},
                   "joined the cluster");
     if (report.seat().empty()) leaderless = sender;
-    if (report.founding() || report.seat().empty() || (seat != nullptr && !seat->has_store()))
-      continue;
-    hint = seat == nullptr
-               ? add
-               : std::string("another directory has this name; to replace it: baton center remove ")
-                     .append(name)
-                     .append(", then ")
-                     .append(add);
+    if (!report.founding() && !report.seat().empty()) hint = hint_for_joining(seat, add);
   }
   if (hint) tell_waiting("waiting to be added", *hint);
   if (!hint && leaderless) {

@@ -102,6 +102,10 @@ def while_one_voter_is_down_no_other_may_go(cluster: Cluster) -> None:
 def a_fourth_center_stays_a_standby_and_a_fifth_makes_both_vote(cluster: Cluster) -> None:
     fourth = cluster.new_center("c4")
     fourth.start().await_said("waiting to be added")
+    wrong = cluster.free_address()
+    cluster.baton("center", "add", "c4", wrong)
+    fourth.await_said(f"the leader has not reached this center at {wrong}")
+    cluster.baton("center", "remove", "c4")
     for _ in range(2):
         cluster.baton("center", "add", "c4", fourth.address)
     cluster.baton("center", "add", "c4", cluster.free_address(), code=4)
