@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "client/consumer/session_wire.h"
+#include "client/environment.h"
 #include "common/base/limits.h"
 #include "common/base/wire/wire_ledger.h"
 
