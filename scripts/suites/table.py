@@ -79,23 +79,23 @@ ALWAYS_IN_CI = [
 ]
 
 SIMULATIONS = [
-    Suite("simulation", 12, "Simulated clusters with 1, 3 and 5 centers, 1 or 3 copies, and topics.",
+    Suite("simulation", 8, "Simulated clusters with 1, 3 and 5 centers, 1 or 3 copies, and topics.",
           simulate("agents centers copies topics machines", (800, ""), (800, ""), (800, ""), (150, "--centers 3"), (150, "--centers 5"),
                    (150, "--replicas 3"), (150, "--centers 3 --replicas 3"), (150, "--topics"), (150, "--replicas 3 --topics"),
                    (150, "--centers 3 --replicas 3 --topics")),
           [PRODUCT, SIMULATOR], covers=f"{CORE} agent client tests/sim"),
-    *(Suite(name, 10, f"Simulated clusters with {kind}.",
+    *(Suite(name, 3, f"Simulated clusters with {kind}.",
             simulate(kind, (550, f"--{kind}"), (150, f"--{kind} --centers 3"), (150, f"--{kind} --replicas 3"),
                      (150, f"--{kind} --centers 3 --replicas 3")),
             [PRODUCT, SIMULATOR], covers=f"{CORE} tests/sim")
       for name, kind in (("workflows", "workflows"), ("schedule-sim", "schedules"))),
-    Suite("move-sim/seeds", 14, "Simulated clusters that drain, repair and add managers.",
+    Suite("move-sim/seeds", 6, "Simulated clusters that drain, repair and add managers.",
           simulate("moves", *((200, f"--moves {shape}")
                               for shape in ("", "--topics", "--replicas 3", "--replicas 3 --topics", "--centers 3 --replicas 3"))),
           [PRODUCT, SIMULATOR], covers=f"{CORE} tests/sim"),
     Suite("move-sim/steps", 2, "A crash at the steps of a drain, a repair and a balance.",
           sweeps("drain", "drain --replicas 3", "drain --topics", "repair", "balance"), [PRODUCT, SIMULATOR], covers=f"{CORE} tests/sim"),
-    Suite("backup-sim/seeds", 14, "Simulated clusters that are backed up and restored.",
+    Suite("backup-sim/seeds", 6, "Simulated clusters that are backed up and restored.",
           simulate("backups", *((250, f"--backups {shape}")
                                 for shape in ("", "--centers 3 --replicas 3", "--topics --moves", "--replicas 3 --topics --moves"))),
           [PRODUCT, SIMULATOR], covers=f"{CORE} backup tests/sim"),
@@ -106,7 +106,7 @@ SIMULATIONS = [
           [Check(f"BATON_SEED={SMALL_SEED} {RELEASE}/{command}", "All tests passed")
            for command in ("ledger_model_test '*through restores'", "center_service_test 'restores repeat no*'")],
           [PRODUCT, release("ledger_model_test center_service_test", 4)], covers="center tests/model"),
-    *(Suite(f"long-random/{name}", 10, f"{program} with its full number of seeds.",
+    *(Suite(f"long-random/{name}", 1, f"{program} with its full number of seeds.",
             [Check(f"BATON_SLOW=1 {RELEASE}/{program}", "All tests passed")], [PRODUCT, release(program, 4)], covers=covers)
       for name, program, covers in (("cluster", "cluster_sim_test", f"{CORE} tests/sim"), ("ledger", "ledger_model_test", "center"))),
     Suite("every-step", 10, "A crash or an I/O error at a sample of all file operations.",
