@@ -8,6 +8,7 @@
 #include <system_error>
 #include <utility>
 
+#include "common/base/messages.h"
 #include "common/base/text/text_decoder.h"
 #include "programs/baton/exchange/rabbitmq_definitions.h"
 #include "programs/baton/kit/query.h"
