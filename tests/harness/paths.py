@@ -1,4 +1,4 @@
-"""Where the sources and the programs under test are, and what a folder contains."""
+"""Where the sources and the programs under test are."""
 import os
 from pathlib import Path
 
@@ -13,7 +13,3 @@ def build_setting(name: str) -> str:
     """Returns a CMake variable of the tree that built the programs, such as BATON_SANITIZE."""
     lines = (BUILD / "CMakeCache.txt").read_text().splitlines()
     return next(line.partition("=")[2] for line in lines if line.startswith(f"{name}:"))
-
-
-def contents(folder: Path) -> dict[str, bytes]:
-    return {str(file.relative_to(folder)): file.read_bytes() for file in folder.rglob("*") if file.is_file()}

@@ -9,7 +9,8 @@ import pytest
 
 from tests.harness.cluster import Cluster
 from tests.harness.crc32c import crc32c
-from tests.harness.paths import BIN, contents
+from tests.harness.folders import contents
+from tests.harness.paths import BIN
 from tests.harness.waiting import await_condition
 
 FIRST_SEGMENT = "log-*-*001"

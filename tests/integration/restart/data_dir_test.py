@@ -8,7 +8,8 @@ import pytest
 
 from tests.harness.crc32c import crc32c
 from tests.harness.daemon import Daemon
-from tests.harness.paths import BIN, contents
+from tests.harness.folders import contents
+from tests.harness.paths import BIN
 from tests.harness.waiting import await_condition
 
 

@@ -8,7 +8,8 @@ from pathlib import Path
 import pytest
 
 from tests.harness.daemon import run_program
-from tests.harness.paths import BIN, contents
+from tests.harness.folders import contents
+from tests.harness.paths import BIN
 from tests.harness.security import cert, issue, openssl
 from tests.harness.waiting import PATIENCE
 from tests.integration.operations.operator_tools import running
