@@ -1,7 +1,7 @@
 """Restarts the daemons of a rig, unless a fault is keeping them down.
 
 A daemon may end by itself only where a fault excuses it (a disk that is full or fails), and then with an exit
-code other than 0 and a line that says ERROR. Anything else is a finding.
+code other than 0 and a reason: a log line that says ERROR, or its refusal to start. Anything else is a finding.
 """
 import threading
 import time
@@ -61,7 +61,7 @@ class Keeper(threading.Thread):
         daemon = kept.daemon
         code = daemon.process.returncode
         said = daemon.said()
-        errors = [line for line in said.splitlines() if " ERROR " in line or line.startswith("error:")]
+        errors = [line for line in said.splitlines() if " ERROR " in line or line.startswith(f"{daemon.program}: ")]
         if time.monotonic() > kept.excused_until:
             self.findings.append(f"{daemon.name} ended by itself, code {code}: {said[-800:]}")
         elif code <= 0:

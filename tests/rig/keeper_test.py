@@ -11,6 +11,7 @@ class FakeDaemon:
     """A process that reads a line and exits as that line instructs."""
 
     name = "m1"
+    program = "baton-manager"
 
     def __init__(self):
         self.process = None
@@ -78,9 +79,10 @@ def test_an_end_without_an_excuse_is_found(keeper, daemon):
     assert "ended by itself" in keeper.findings[0]
 
 
-def test_an_excused_end_is_none(keeper, daemon):
+@pytest.mark.parametrize("reason", ["x ERROR y", "baton-manager: IO error"], ids=["while running", "while starting"])
+def test_an_excused_end_is_none(keeper, daemon, reason):
     keeper.excuse("m1", "io_error", 1)
-    daemon.end(1, "x ERROR y")
+    daemon.end(1, reason)
     look(keeper)
     assert keeper.findings == []
     assert keeper.counts["ended_of_io_error"] == 1
