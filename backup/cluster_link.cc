@@ -62,7 +62,8 @@ void ClusterLink::send(const std::shared_ptr<Question>& question) {
     const Status parsed = status.ok() ? parse_metadata(frame.metadata, answer.head) : status;
     parsed.ok() ? finish(*question, std::move(answer)) : on_error(question, parsed);
   };
-  channel_.ask(v1::BACKUP_REQUEST, question->request, {}, question->timeout, on_frame);
+  channel_.ask(v1::BACKUP_REQUEST, v1::BACKUP_ANSWER, question->request, {}, question->timeout,
+               on_frame);
 }
 
 void ClusterLink::on_error(const std::shared_ptr<Question>& question, const Status& error) {

@@ -104,7 +104,7 @@ void TopicEngine::send(std::uint64_t id) {
   const Duration patience = std::min(question.deadline - env_.loop.now(), env_.answer_timeout);
   request.set_timeout_ms(static_cast<std::uint32_t>(
       1 + std::chrono::duration_cast<Millis>(patience * 9 / 10).count()));
-  channel_->ask(v1::TOPIC_REQUEST, request, question.payload, patience,
+  channel_->ask(v1::TOPIC_REQUEST, v1::TOPIC_ANSWER, request, question.payload, patience,
                 std::bind_front(&TopicEngine::on_answer, this, id));
 }
 

@@ -32,23 +32,28 @@ RequestChannel::~RequestChannel() {
   loop_.post([gone = std::move(channel_)] {});
 }
 
-void RequestChannel::ask(v1::FrameType type, const google::protobuf::MessageLite& request,
-                         std::string_view payload, Duration timeout, Done done) {
+void RequestChannel::ask(v1::FrameType type, v1::FrameType answer_type,
+                         const google::protobuf::MessageLite& request, std::string_view payload,
+                         Duration timeout, Done done) {
   const std::uint64_t id = channel_->next_request_id();
   const std::size_t bytes = request.ByteSizeLong() + payload.size();
   const bool fits = bytes <= channel_->frame_bytes_max();
   const Status late = fits ? Status(ErrorCode::kUnavailable, "no answer in time")
                            : Status(ErrorCode::kTooLarge, "a request of " + std::to_string(bytes) +
                                                               " bytes is over the manager's limit");
-  pending_[id] = {std::move(done), loop_.call_after(fits ? timeout : Duration(0),
-                                                    [this, id, late] { finish(id, late); })};
+  pending_[id] = {
+      answer_type, std::move(done),
+      loop_.call_after(fits ? timeout : Duration(0), [this, id, late] { finish(id, late); })};
   if (!fits) return;
   channel_->set_outstanding(true);
   channel_->send(type, id, request, {&payload, 1});
 }
 
 void RequestChannel::on_frame(const Frame& frame) {
-  if (frame.type != v1::ERROR) return finish(frame.request_id, {}, frame);
+  const auto pending = pending_.find(frame.request_id);
+  if (pending == pending_.end()) return;
+  if (frame.type == pending->second.answer_type) return finish(frame.request_id, {}, frame);
+  if (frame.type != v1::ERROR) return;
   v1::Error error;
   const Status read = parse_metadata(frame.metadata, error);
   finish(frame.request_id, read.ok() ? from_error(error) : read);

@@ -28,12 +28,15 @@ class RequestChannel {
   [[nodiscard]] Channel& channel() const { return *channel_; }
   // Returns false also once the daemon has said goodbye.
   [[nodiscard]] bool is_open() const { return channel_->is_open() && !leaving_; }
-  // Calls `done` once, and later. REQUIRES: is_open().
-  void ask(v1::FrameType type, const google::protobuf::MessageLite& request,
-           std::string_view payload, Duration timeout, Done done);
+  // Calls `done` once, and later. Ignores frames that are neither `answer_type` nor ERROR.
+  // REQUIRES: is_open().
+  void ask(v1::FrameType type, v1::FrameType answer_type,
+           const google::protobuf::MessageLite& request, std::string_view payload, Duration timeout,
+           Done done);
 
  private:
   struct Pending {
+    v1::FrameType answer_type = v1::FRAME_NONE;
     Done done;
     Loop::TimerId timer = 0;
   };

@@ -78,7 +78,7 @@ Status BackupService::forward(const v1::BackupRequest& request, const Call& call
   RequestChannel* channel = channels_.to(request.manager());
   if (channel == nullptr || !channel->is_open())
     return {ErrorCode::kUnavailable, "manager " + logs_.identity().name + " cannot reach it"};
-  channel->ask(v1::BACKUP_REQUEST, request, {}, kBackupRequestTimeout, pass_on);
+  channel->ask(v1::BACKUP_REQUEST, v1::BACKUP_ANSWER, request, {}, kBackupRequestTimeout, pass_on);
   return {};
 }
 

@@ -90,7 +90,7 @@ void TopicRouter::forward(const RoutingPtr& routing, const std::string& name) {
   };
   std::optional<v1::TopicRequest> relayed;
   if (routing->asks_for_relay) relayed.emplace(call.request).mutable_route()->set_relay(true);
-  channel->ask(v1::TOPIC_REQUEST, relayed ? *relayed : call.request, call.payload,
+  channel->ask(v1::TOPIC_REQUEST, v1::TOPIC_ANSWER, relayed ? *relayed : call.request, call.payload,
                Millis(call.request.timeout_ms()), on_answer);
 }
 

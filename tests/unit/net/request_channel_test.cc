@@ -27,7 +27,7 @@ class Requests {
 
   // Returns the id of the last frame that was sent.
   std::uint64_t ask(const std::string& name, std::string_view payload = {}) {
-    channel->ask(v1::QUERY, v1::Query(), payload, Millis(100),
+    channel->ask(v1::QUERY, v1::ANSWER, v1::Query(), payload, Millis(100),
                  [this, name](const Status& status, const Frame&) {
                    log += name + ":" + std::string(to_string(status.code())) + " ";
                    if (name == "last") channel.reset();
@@ -52,6 +52,15 @@ TEST_CASE("answers find their requests in any order, and a late one is dropped")
   requests.loop.advance(Millis(100));
   requests.daemon->deliver(v1::ANSWER, late, v1::Answer());
   CHECK(requests.log == "answered:ok refused:denied late:unavailable ");
+}
+
+TEST_CASE("a frame of another type is not taken for the answer") {
+  Requests requests;
+  const std::uint64_t id = requests.ask("query");
+  requests.daemon->deliver(v1::ATTACHED, id, v1::Attached());
+  CHECK(requests.log.empty());
+  requests.daemon->deliver(v1::ANSWER, id, v1::Answer());
+  CHECK(requests.log == "query:ok ");
 }
 
 TEST_CASE("a request that cannot fit into a frame fails later, and is not sent") {
