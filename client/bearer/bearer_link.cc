@@ -85,7 +85,8 @@ void BearerLink::attach() {
 void BearerLink::on_frame(const Frame& frame) {
   if (attached_) {
     if (Status status = events_.on_frame(frame); !status.ok()) reconnect(std::move(status));
-  } else if (attach_request_ != 0 && frame.request_id == attach_request_) {
+  } else if (attach_request_ != 0 && frame.request_id == attach_request_ &&
+             (frame.type == v1::ATTACHED || frame.type == v1::ERROR)) {
     on_attach_answer(attach_status(frame));
   }
 }

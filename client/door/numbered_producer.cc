@@ -186,7 +186,7 @@ class NumberedEngine final : public NumberedProducer {
 
   void on_frame(const Frame& frame) {
     const auto found = sent_.find(frame.request_id);
-    if (found == sent_.end()) return;
+    if (found == sent_.end() || (frame.type != v1::PRODUCED && frame.type != v1::ERROR)) return;
     const NumberedRequest request = take(found);
     turns_.soon();
     if (frame.type == v1::PRODUCED) return on_produced(request, frame);

@@ -99,6 +99,8 @@ void CatchUpReceiver::on_frame(const Frame& frame) {
     return why.code() == ErrorCode::kNotFound && !attempt_->wanted.empty() ? on_damaged(why)
                                                                            : give_up(why);
   }
+  if (frame.type != v1::CATCH_UP_PART)
+    return give_up({ErrorCode::kBadFrame, "the answer is not a part of a snapshot"});
   if (!attempt_->files.empty()) return on_part(frame.payload);
   v1::CatchUpPart offer;
   const Status parsed = parse_metadata(frame.metadata, offer);

@@ -72,7 +72,7 @@ Status BackupService::forward(const v1::BackupRequest& request, const Call& call
   if (request.manager().empty()) {
     if (!link_.is_open()) return {ErrorCode::kUnavailable, "the center cannot be reached"};
     BATON_RETURN_IF_ERROR(link_.require_program(needs::kBackup));
-    link_.forward(v1::BACKUP_REQUEST, request, pass_on);
+    link_.forward(v1::BACKUP_REQUEST, v1::BACKUP_ANSWER, request, pass_on);
     return {};
   }
   RequestChannel* channel = channels_.to(request.manager());

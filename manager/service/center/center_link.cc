@@ -290,16 +290,20 @@ void CenterLink::finish_query(std::uint64_t request, const Status& status,
 }
 
 std::uint64_t CenterLink::follow(const v1::Follow& question, EventsDone done) {
-  return forward(v1::FOLLOW, question,
+  return forward(v1::FOLLOW, v1::EVENTS, question,
                  [done = std::move(done)](const Status& status, const Frame& answer) {
                    done(status, answer.metadata);
                  });
 }
 
-std::uint64_t CenterLink::forward(v1::FrameType type, const google::protobuf::MessageLite& request,
-                                  FrameDone done) {
+std::uint64_t CenterLink::forward(v1::FrameType type, v1::FrameType answer_type,
+                                  const google::protobuf::MessageLite& request, FrameDone done) {
   const std::uint64_t id = channel().next_request_id();
-  forwarded_.emplace(id, std::move(done));
+  forwarded_[id] = [answer_type, done = std::move(done)](const Status& status,
+                                                         const Frame& answer) {
+    if (!status.ok() || answer.type == answer_type) return done(status, answer);
+    done({ErrorCode::kUnavailable, "the center answered with a frame of the wrong type"}, {});
+  };
   channel().send(type, id, request);
   return id;
 }

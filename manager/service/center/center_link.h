@@ -88,8 +88,8 @@ class CenterLink {
   // Passes a client's request on. `done` receives ok and the answer, the center's refusal, or
   // unavailable. REQUIRES: is_open().
   using FrameDone = std::function<void(const Status&, const Frame&)>;
-  std::uint64_t forward(v1::FrameType type, const google::protobuf::MessageLite& request,
-                        FrameDone done);
+  std::uint64_t forward(v1::FrameType type, v1::FrameType answer_type,
+                        const google::protobuf::MessageLite& request, FrameDone done);
 
   void send_beat(const v1::ChannelBeat& beat);
 

@@ -16,6 +16,8 @@ Result<CopyLinks::Answer> read_answer(const Frame& frame) {
     BATON_RETURN_IF_ERROR(parse_metadata(frame.metadata, error));
     return from_error(error);
   }
+  if (frame.type != v1::COPY_PART)
+    return Status(ErrorCode::kBadFrame, "the answer is not a part of a copy");
   CopyLinks::Answer answer;
   v1::CopyPart& head = answer.head;
   BATON_RETURN_IF_ERROR(parse_metadata(frame.metadata, head));
