@@ -119,7 +119,7 @@ SIMULATIONS = [
     Suite("fuzz", 12, "libFuzzer on every target.",
           [Check(f"BATON_FUZZ_FLAGS=-seed={SMALL_SEED} scripts/dev fuzz --no-build all 40", r" [1-9]\d* executions")],
           [Build("scripts/dev fuzz --build-only all", 25)], covers=f"{CORE} gateway client tests/fuzz"),
-    Suite("raft-asserts", 8, "The Raft driver and the simulation, against C-Raft with its asserts.",
+    Suite("raft-asserts", 6, "The Raft driver and the simulation, against C-Raft with its asserts.",
           [Check("scripts/dev raft-asserts --no-build --seeds $SEED..$((SEED + 19))")],
           [Build("scripts/dev raft-asserts --build-only", 20)], covers="common/raft"),
     Suite("models", 8, "Spin checks the models, and finds the mistakes planted in them.", [Check("scripts/dev models")],
@@ -130,7 +130,7 @@ SIMULATIONS = [
             [PRODUCT, ALL_TESTS], covers="tests/planted") for shard in range(6)),
     *(Suite(f"asan/{kind}", minutes, f"The C++ tests of tests/{kind} under ASan and UBSan.", [ctest(ASAN, kind)], [asan("all", 30)],
             covers=f"{CORE} gateway client tests/support tests/{kind}")
-      for kind, minutes in {"sim": 12, "model": 6, "recovery": 8, "damage": 6, "fuzz": 3}.items()),
+      for kind, minutes in {"sim": 6, "model": 2, "recovery": 3, "damage": 1, "fuzz": 1}.items()),
     Suite("tsan/unit", 2, "The unit tests that have threads, under TSan.",
           [ctest(TSAN, "unit", "-R '/(client|exec|net|storage)_test$'")],
           [Build("scripts/dev tsan --build-only client_test exec_test net_test storage_test", 12)], covers="client common agent"),
@@ -205,7 +205,7 @@ REHEARSALS = [
     Suite("real-kernel", 15, "Power cuts, and faults of processes, networks and disks.",
           [Check(f"scripts/dev {verb} --seconds 360 --seed {SMALL_SEED}") for verb in ("power-cut", "faults")],
           [PRODUCT], "rig", "tests/rig"),
-    Suite("overload", 8, "Thousands of clients reconnect at once, and producers offer twice the sustainable rate.",
+    Suite("overload", 6, "Thousands of clients reconnect at once, and producers offer twice the sustainable rate.",
           [Check("scripts/dev bench overload")], [PRODUCT, release("herd surge", 1)]),
 ]
 
