@@ -54,9 +54,17 @@ class Logger {
 
   using Fields = std::initializer_list<LogField>;
   void debug(std::string_view event, Fields fields = {}) { log(LogLevel::kDebug, event, fields); }
-  void info(std::string_view event, Fields fields = {}) { log(LogLevel::kInfo, event, fields); }
-  void warn(std::string_view event, Fields fields = {}) { log(LogLevel::kWarn, event, fields); }
-  void error(std::string_view event, Fields fields = {}) { log(LogLevel::kError, event, fields); }
+  // Lines of the higher levels are rare. The attribute keeps the compiler from inlining the code
+  // that builds their fields.
+  [[gnu::cold]] void info(std::string_view event, Fields fields = {}) {
+    log(LogLevel::kInfo, event, fields);
+  }
+  [[gnu::cold]] void warn(std::string_view event, Fields fields = {}) {
+    log(LogLevel::kWarn, event, fields);
+  }
+  [[gnu::cold]] void error(std::string_view event, Fields fields = {}) {
+    log(LogLevel::kError, event, fields);
+  }
 
  private:
   void log(LogLevel level, std::string_view event, Fields fields) {

@@ -53,6 +53,8 @@ bool is_retriable(ErrorCode code) { return facts(code).retriable; }
 
 int exit_code(ErrorCode code) { return facts(code).exit_code; }
 
+Status::Status(ErrorCode code, std::string message) : code_(code), message_(std::move(message)) {}
+
 std::string Status::to_string() const {
   std::string text(baton::to_string(code_));
   if (!message_.empty()) text.append(": ").append(message_);

@@ -5,10 +5,13 @@
 #pragma once
 
 #include <cstdint>
+#include <memory>
+#include <new>
 #include <string>
 #include <string_view>
+#include <type_traits>
 #include <utility>
-#include <variant>
+#include <variant>  // Users' programs may rely on getting it from here.
 
 #include "common/base/check.h"
 
@@ -48,7 +51,8 @@ int exit_code(ErrorCode code);
 class [[nodiscard]] Status {
  public:
   Status() = default;
-  Status(ErrorCode code, std::string message) : code_(code), message_(std::move(message)) {}
+  // Errors are rare. The attribute keeps the compiler from inlining the code that builds a message.
+  [[gnu::cold]] Status(ErrorCode code, std::string message);
 
   [[nodiscard]] bool ok() const { return code_ == ErrorCode::kOk; }
   [[nodiscard]] ErrorCode code() const { return code_; }
@@ -63,37 +67,92 @@ class [[nodiscard]] Status {
   std::string message_;
 };
 
+// Holds a value, or the Status that says why there is none.
+//
+// It is a plain union because it is instantiated hundreds of times, and each std::variant would
+// bring dozens of functions to compile.
 template <class T>
 class [[nodiscard]] Result {
  public:
-  Result(T value) : state_(std::in_place_index<0>, std::move(value)) {}
-  Result(Status status) : state_(std::in_place_index<1>, std::move(status)) {
-    if (std::get<1>(state_).ok()) [[unlikely]]
+  Result(T value) : value_(std::move(value)), ok_(true) {}
+  Result(Status status) : status_(std::move(status)), ok_(false) {
+    if (status_.ok()) [[unlikely]]
       check_failed(__FILE__, __LINE__, "a Result of an ok Status has no value");
   }
+  Result(const Result& other)
+    requires std::is_copy_constructible_v<T>
+  {
+    construct_from(other);
+  }
+  Result(Result&& other) noexcept(std::is_nothrow_move_constructible_v<T>) {
+    construct_from(std::move(other));
+  }
+  Result& operator=(const Result& other)
+    requires std::is_copy_constructible_v<T>
+  {
+    if (this != &other) replace_with(other);
+    return *this;
+  }
+  Result& operator=(Result&& other) noexcept(std::is_nothrow_move_constructible_v<T>) {
+    replace_with(std::move(other));
+    return *this;
+  }
+  ~Result() { destroy(); }
 
-  [[nodiscard]] bool ok() const { return state_.index() == 0; }
+  [[nodiscard]] bool ok() const { return ok_; }
   [[nodiscard]] T& value() & {
     check_ok();
-    return std::get<0>(state_);
+    return value_;
   }
   [[nodiscard]] const T& value() const& {
     check_ok();
-    return std::get<0>(state_);
+    return value_;
   }
   [[nodiscard]] T value() && {
     check_ok();
-    return std::get<0>(std::move(state_));
+    return std::move(value_);
   }
-  [[nodiscard]] Status status() const { return ok() ? Status{} : std::get<1>(state_); }
+  [[nodiscard]] Status status() const {
+    // Unlike the copy constructor, this one tells the compiler that errors are rare.
+    return ok_ ? Status{} : Status(status_.code(), status_.message());
+  }
 
  private:
   void check_ok() const {
-    if (!ok()) [[unlikely]]
+    if (!ok_) [[unlikely]]
       check_failed(__FILE__, __LINE__, "ok()");
   }
 
-  std::variant<T, Status> state_;
+  template <class Other>
+  void construct_from(Other&& other) {
+    ok_ = other.ok_;
+    if (ok_) {
+      ::new (std::addressof(value_)) T(std::forward<Other>(other).value_);
+    } else {
+      ::new (&status_) Status(std::forward<Other>(other).status_);
+    }
+  }
+
+  // If moving the value throws, this is left with an error.
+  void replace_with(Result other) {
+    struct Guard {
+      ~Guard() {
+        if (empty != nullptr) empty->construct_from(Result(Status(ErrorCode::kInternal, {})));
+      }
+      Result* empty;
+    } guard{this};
+    destroy();
+    construct_from(std::move(other));
+    guard.empty = nullptr;
+  }
+
+  void destroy() { ok_ ? value_.~T() : status_.~Status(); }
+
+  union {
+    std::remove_const_t<T> value_;
+    Status status_;
+  };
+  bool ok_;
 };
 
 }  // namespace baton

@@ -1,5 +1,9 @@
 #include "common/base/status.h"
 
+#include <memory>
+#include <stdexcept>
+#include <type_traits>
+
 #include "proto/error.pb.h"
 
 #include "tests/support/catch.h"
@@ -22,4 +26,56 @@ TEST_CASE("every error code has the name and the number of the protocol") {
 TEST_CASE("a status prints its code and its message") {
   CHECK(Status().to_string() == "ok");
   CHECK(Status(ErrorCode::kRetryLater, "disk is full").to_string() == "retry_later: disk is full");
+}
+
+TEST_CASE("a result keeps its value or its error through copies, moves and assignments") {
+  using Shared = Result<std::shared_ptr<int>>;
+  const auto value = std::make_shared<int>(7);
+  const Status error(ErrorCode::kNotFound, "a message that is long enough to be on the heap");
+  const bool source_ok = GENERATE(true, false);
+  const bool target_ok = GENERATE(true, false);
+  {
+    const Shared source = source_ok ? Shared(value) : Shared(error);
+    Shared copied = target_ok ? Shared(value) : Shared(Status(ErrorCode::kDenied, error.message()));
+    Shared moved = copied;
+
+    copied = source;
+    copied = std::as_const(copied);
+    moved = Shared(source);
+
+    for (const Shared* result : {&copied, &moved}) {
+      CHECK(result->status() == (source_ok ? Status() : error));
+      if (source_ok) CHECK(result->value() == value);
+    }
+    CHECK(value.use_count() == (source_ok ? 4 : 1));
+  }
+  CHECK(value.use_count() == 1);
+}
+
+TEST_CASE("a result can be copied only if its value can") {
+  struct Unique {
+    Result<std::unique_ptr<int>> result;
+  };
+  STATIC_REQUIRE(!std::is_copy_constructible_v<Unique>);
+  STATIC_REQUIRE(!std::is_copy_assignable_v<Unique>);
+  STATIC_REQUIRE(std::is_nothrow_move_constructible_v<Unique>);
+  STATIC_REQUIRE(std::is_nothrow_move_assignable_v<Unique>);
+}
+
+TEST_CASE("a result has an error after an assignment that threw halfway") {
+  struct Fragile {
+    explicit Fragile(int* left) : copies_left(left) {}
+    Fragile(const Fragile& other) : copies_left(other.copies_left) {
+      if (--*copies_left < 0) throw std::runtime_error("no more copies");
+    }
+    int* copies_left;
+  };
+  int copies_left = 10;
+  const Result<Fragile> source = Fragile(&copies_left);
+  Result<Fragile> target = source;
+
+  copies_left = 1;
+  CHECK_THROWS_AS(target = source, std::runtime_error);
+
+  CHECK(target.status().code() == ErrorCode::kInternal);
 }
