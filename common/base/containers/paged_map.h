@@ -79,7 +79,7 @@ class PagedMap {
   void insert(const K& key, V value) {
     ++size_;
     if (leaves_.empty()) {
-      leaves_.emplace_back(Leaf{Item(key, std::move(value))});
+      leaves_.emplace_back(Leaf()).edit().push_back(Item(key, std::move(value)));
       return;
     }
     std::size_t leaf = leaf_of(key);
@@ -128,6 +128,14 @@ class PagedMap {
     return items[place_in(items, key)].second;
   }
 
+  // Moves all but the first `keep` items to the end of `to`. The range operations of std::vector
+  // would do the same, but take long to compile for each of the ledger's many maps.
+  static void move_tail(Leaf& from, std::size_t keep, Leaf& to) {
+    to.reserve(to.size() + from.size() - keep);
+    for (std::size_t at = keep; at < from.size(); ++at) to.push_back(std::move(from[at]));
+    while (from.size() > keep) from.pop_back();
+  }
+
   // Splits a full leaf and returns the leaf where `key` belongs. An append splits at the end, so
   // ascending keys produce full leaves.
   std::size_t split(std::size_t leaf, const K& key) {
@@ -135,9 +143,7 @@ class PagedMap {
     Leaf& items = leaves_[leaf].edit();
     const bool at_end = leaf + 1 == leaves_.size() && items.back().first < key;
     const std::size_t keep = at_end ? items.size() - 1 : items.size() / 2;
-    upper.assign(std::make_move_iterator(items.begin() + static_cast<std::ptrdiff_t>(keep)),
-                 std::make_move_iterator(items.end()));
-    items.erase(items.begin() + static_cast<std::ptrdiff_t>(keep), items.end());
+    move_tail(items, keep, upper);
     const bool above = !(key < upper.front().first);
     leaves_.emplace(leaves_.begin() + static_cast<std::ptrdiff_t>(leaf) + 1, std::move(upper));
     return above ? leaf + 1 : leaf;
@@ -158,9 +164,7 @@ class PagedMap {
     if (leaf + 1 >= leaves_.size() ||
         leaves_[leaf]->size() + leaves_[leaf + 1]->size() > kLeafItems / 2)
       return false;
-    const Leaf next = *leaves_[leaf + 1];
-    Leaf& items = leaves_[leaf].edit();
-    items.insert(items.end(), next.begin(), next.end());
+    move_tail(leaves_[leaf + 1].edit(), 0, leaves_[leaf].edit());
     leaves_.erase(leaves_.begin() + static_cast<std::ptrdiff_t>(leaf) + 1);
     return true;
   }
