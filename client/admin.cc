@@ -8,13 +8,25 @@
 namespace baton::client {
 namespace {
 
+// All results pass through one type of promise, because each further type takes long to compile.
+struct AnyResult {
+  virtual ~AnyResult() = default;
+};
+template <class T>
+struct TypedResult final : AnyResult {
+  explicit TypedResult(Result<T>&& given) : result(std::move(given)) {}
+  Result<T> result;
+};
+
 // Starts an asynchronous call and blocks until its callback has run.
 template <class T, class Ask>
 Result<T> wait_for(Ask ask) {
-  auto promise = std::make_shared<std::promise<Result<T>>>();
+  auto promise = std::make_shared<std::promise<std::unique_ptr<AnyResult>>>();
   auto future = promise->get_future();
-  ask([promise](Result<T> result) { promise->set_value(std::move(result)); });
-  return future.get();
+  ask([promise](Result<T> result) {
+    promise->set_value(std::unique_ptr<AnyResult>(new TypedResult<T>(std::move(result))));
+  });
+  return std::move(static_cast<TypedResult<T>&>(*future.get()).result);
 }
 
 template <class Ask>

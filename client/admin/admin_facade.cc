@@ -39,29 +39,32 @@ AdminFacade::~AdminFacade() {
   home_->run([this] { engine_->shutdown(); });
 }
 
-template <class T, class Read>
-void AdminFacade::ask(v1::Query query, Duration timeout, Callback<T> done, Read read) {
-  QueryEngine::Answered answered = [done = std::move(done), read = std::move(read)](
-                                       const Status& status, const v1::Answer& answer,
-                                       std::string_view payload) {
-    if (!status.ok()) {
-      done(status);
-    } else {
-      done(read(answer, payload));
-    }
-  };
+void AdminFacade::send(v1::Query query, Duration timeout, QueryEngine::Answered answered) {
   home_->post([engine = engine_, query = std::move(query), timeout,
                answered = std::move(answered)]() mutable {
     engine->ask(std::move(query), timeout, std::move(answered));
   });
 }
 
+template <class T, class Read>
+void AdminFacade::ask(v1::Query query, Duration timeout, Callback<T> done, Read read) {
+  send(std::move(query), timeout,
+       [done = std::move(done), read = std::move(read)](
+           const Status& status, const v1::Answer& answer, std::string_view payload) {
+         if (!status.ok()) {
+           done(status);
+         } else {
+           done(read(answer, payload));
+         }
+       });
+}
+
 void AdminFacade::ask_for_ok(v1::Query query, Duration timeout,
                              std::function<void(const Status&)> done) {
-  ask<bool>(
-      std::move(query), timeout,
-      [done = std::move(done)](const Result<bool>& result) { done(result.status()); },
-      [](const v1::Answer&, std::string_view) { return true; });
+  send(std::move(query), timeout,
+       [done = std::move(done)](const Status& status, const v1::Answer&, std::string_view) {
+         done(status);
+       });
 }
 
 void AdminFacade::task(TaskId task, Duration timeout, Callback<TaskInfo> done) {

@@ -105,6 +105,7 @@ class AdminFacade final : public Admin {
   void look_and_change(std::function<Result<v1::CenterChange>(const Centers&)> plan,
                        Duration timeout, Callback<Centers> done);
   void send_act(const ActOn& request, Duration timeout, Callback<std::vector<ActOutcome>> done);
+  void send(v1::Query query, Duration timeout, QueryEngine::Answered answered);
   void ask_for_ok(v1::Query query, Duration timeout, std::function<void(const Status&)> done);
   template <class T, class Read>
   void ask(v1::Query query, Duration timeout, Callback<T> done, Read read);
