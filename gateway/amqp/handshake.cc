@@ -18,6 +18,10 @@ Refusal login_refused(const std::string& why) {
   return {Code::kAccessRefused, "Login was refused: " + why};
 }
 
+[[gnu::cold]] Refusal out_of_order(std::string_view method) {
+  return {Code::kCommandInvalid, std::string(method) + " does not belong here"};
+}
+
 }  // namespace
 
 void Handshake::begin() {
@@ -46,7 +50,7 @@ Refusal Handshake::on_method(std::string_view payload) {
     if constexpr (requires { on(method); }) {
       if (method.kId == expected_) return on(method);
     }
-    return {Code::kCommandInvalid, std::string(method.kName) + " does not belong here"};
+    return out_of_order(method.kName);
   });
 }
 

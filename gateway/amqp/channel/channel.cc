@@ -9,6 +9,10 @@ namespace {
 constexpr Duration kMethodPatience = std::chrono::seconds(45);
 constexpr std::size_t kBacklogEntryBytes = 64;  // so that empty frames count too
 
+[[gnu::cold]] Refusal not_for_clients(std::string_view method) {
+  return {Code::kCommandInvalid, "a client cannot send " + std::string(method) + " here"};
+}
+
 }  // namespace
 
 Channel::Channel(ConnectionState& connection, std::uint16_t number)
@@ -61,7 +65,7 @@ Refusal Channel::dispatch(const Method& method) {
   } else if (Method::kId == ChannelOpen::kId) {
     return {Code::kChannelError, "second 'channel.open' seen"};
   } else {
-    return {Code::kCommandInvalid, "a client cannot send " + std::string(Method::kName) + " here"};
+    return not_for_clients(Method::kName);
   }
 }
 

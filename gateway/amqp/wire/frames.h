@@ -36,14 +36,17 @@ template <class Handle>
 Refusal read_method(std::string_view payload, Handle handle) {
   Reader in(payload);
   Refusal outcome{Code::kFrameError};
+  std::string_view unreadable;  // the name of a method that is malformed
   const bool is_known = with_method(in.u32(), [&](auto method) {
     method.read(in);
     if (in.at_end()) {
       outcome = handle(method);
     } else {
-      outcome.why = "cannot read " + std::string(method.kName) + ", or a table in it";
+      unreadable = method.kName;
     }
   });
+  if (!unreadable.empty())
+    outcome.why = "cannot read " + std::string(unreadable) + ", or a table in it";
   return is_known ? outcome : Refusal{Code::kFrameError, "there is no such method"};
 }
 
