@@ -97,7 +97,7 @@ Json to_json(const client::TaskInfo& task) {
 
 void put_signals(Json& object, const std::vector<Signal>& signals) {
   for (const Signal& signal : signals)
-    object["signals"][signal.name] = Json::parse(signal.value, nullptr, false);
+    object["signals"][signal.name] = Json::parse(std::string_view(signal.value), nullptr, false);
 }
 
 void put_result(Json& object, const client::TaskResult& result) {

@@ -317,7 +317,8 @@ std::string written_payload(std::string_view line) {
       if (c == '\\') text += line[++at];
       in_string = c != '"';
     } else if (depth == 0 && c == ':') {
-      is_payload = Json::parse(std::exchange(text, {})) == "payload";
+      is_payload = Json::parse(std::string_view(text)) == "payload";
+      text.clear();
     } else if (depth == 0 && (c == ',' || c == '}')) {
       if (is_payload) payload = text;
       if (c == '}') break;
