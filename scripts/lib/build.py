@@ -38,7 +38,7 @@ def source_bytes(file: Path) -> int:
     try:
         text = file.read_text(errors="replace")
         if "Unity" in file.parts:
-            return sum(Path(name).stat().st_size for name in re.findall(r'#include "([^"]+)"', text))
+            return sum(source_bytes(Path(name)) for name in re.findall(r'#include "([^"]+)"', text))
     except OSError:
         return 0
     return 0 if "generated" in file.parts else len(text)

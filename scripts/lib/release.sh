@@ -19,7 +19,8 @@ build_release() {
   }
   # Debian's npm is hundreds of packages, which apt unpacks on one core. The other cores can compile meanwhile, and the
   # build below reports any error of theirs.
-  command -v npm >/dev/null || scripts/lib/build.py build/release baton_proto >/dev/null 2>&1 &
+  command -v npm >/dev/null ||
+    scripts/lib/build.py build/release baton_proto baton_base baton_{standard,flag,server,protocol}_headers >/dev/null 2>&1 &
   local compiling=$!
   install_node || echo "Going on without npm: everything works but the page." >&2
   wait $compiling || true
