@@ -61,6 +61,11 @@ endfunction()
 # For code that runs for each task or record, but not on a task's way through the daemons.
 function(baton_optimise_lightly target)
   target_compile_options(${target} PRIVATE $<$<CONFIG:RelWithDebInfo>:-O1>)
+  if(CMAKE_CXX_COMPILER_ID STREQUAL Clang)
+    # At -O1, clang still inlines as much as at -O2. With these limits it inlines only small functions.
+    target_compile_options(${target} PRIVATE
+      "$<$<CONFIG:RelWithDebInfo>:SHELL:-mllvm -inline-threshold=50 -mllvm -inlinehint-threshold=50>")
+  endif()
 endfunction()
 
 # The same, for code that the tests run only briefly.
