@@ -51,11 +51,14 @@ endfunction()
 
 # String literals, which compile far quicker than lists of numbers.
 function(write_source folder)
+  find_program(OD od PATHS /usr/bin /bin REQUIRED)
   file(GLOB_RECURSE names RELATIVE "${folder}" "${folder}/*")
   foreach(name IN LISTS names)
     file(SIZE "${folder}/${name}" size)
-    file(READ "${folder}/${name}" bytes HEX)
-    string(REGEX REPLACE ".." "\\\\x\\0" bytes "${bytes}")
+    # od prints each byte as a space and three octal digits. CMake's regular expressions would take seconds for that.
+    execute_process(COMMAND "${OD}" -An -v -to1 "${folder}/${name}" OUTPUT_VARIABLE bytes COMMAND_ERROR_IS_FATAL ANY)
+    string(REPLACE "\n" "" bytes "${bytes}")
+    string(REPLACE " " "\\" bytes "${bytes}")
     string(APPEND files "      {\"/${name}\", {\"${bytes}\", ${size}}},\n")
   endforeach()
   configure_file("${SOURCE}/page_files.cc.in" "${OUTPUT}" @ONLY NO_SOURCE_PERMISSIONS)
