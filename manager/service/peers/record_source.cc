@@ -12,6 +12,12 @@ namespace {
 constexpr Duration kSearchAgain = std::chrono::milliseconds(20);
 constexpr Duration kSearchMax = std::chrono::milliseconds(500);
 
+std::vector<Offset> offsets_of(const std::vector<TaskId>& tasks) {
+  std::vector<Offset> offsets(tasks.size());
+  std::ranges::transform(tasks, offsets.begin(), &TaskId::offset);
+  return offsets;
+}
+
 template <class Record>
 bool counts(const Result<Record>& answer, bool from_leader) {
   return answer.ok() || (from_leader && answer.status().code() != ErrorCode::kUnavailable);
@@ -69,6 +75,9 @@ void RecordSource::ask_next(const std::shared_ptr<Search>& search) {
 
 void RecordSource::fetch_tasks(ShardId shard, std::vector<TaskId> tasks, std::size_t bytes_max,
                                std::function<void(LogStore::Tasks)> done) {
+  // Most deliveries come from a shard that this manager leads. They need not allocate a search.
+  if (LogStore* led = logs_.find(shard); led != nullptr)
+    return led->read_tasks(offsets_of(tasks), bytes_max, context_.guarded(std::move(done)));
   auto ask = [this, shard, tasks = std::move(tasks), bytes_max, done = std::move(done)](
                  LogStore* log, const std::string& holder, Closure try_next) {
     auto on_answer = [done, from_leader = holder.empty(),
@@ -80,9 +89,7 @@ void RecordSource::fetch_tasks(ShardId shard, std::vector<TaskId> tasks, std::si
       done(std::move(found));
     };
     if (log == nullptr) return peers_.fetch_tasks(shard, holder, tasks, std::move(on_answer));
-    std::vector<Offset> offsets(tasks.size());
-    std::ranges::transform(tasks, offsets.begin(), &TaskId::offset);
-    log->read_tasks(std::move(offsets), bytes_max, context_.guarded(std::move(on_answer)));
+    log->read_tasks(offsets_of(tasks), bytes_max, context_.guarded(std::move(on_answer)));
   };
   ask_next(std::make_shared<Search>(Search{shard, std::move(ask)}));
 }
