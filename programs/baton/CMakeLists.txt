@@ -3,14 +3,15 @@ add_subdirectory(archive)
 add_subdirectory(cert)
 add_subdirectory(fence)
 add_subdirectory(push)
-# The part of the verbs that runs once for each task or event, and is therefore optimised.
+# The part of the verbs that runs once for each task or event, and is therefore optimised. It does not include CLI11,
+# which takes long to optimise.
 add_library(baton_commands_hot STATIC
   agent/agent_command.cc
   bench/bench_history.cc
   bench/bench_run.cc
   bench/bench_workload.cc
   consume/consume_command.cc
-  events.cc
+  events/event_printer.cc
   kit/async_output.cc
   kit/info_json.cc
   kit/input_reader.cc
@@ -20,9 +21,9 @@ add_library(baton_commands_hot STATIC
   produce/produce_run.cc
   produce/result_waiter.cc
   produce/task_source.cc
-  topic/topic_publish.cc
-  topic/topic_read.cc
-  produce/task_flags.cc)
+  topic/publish_run.cc
+  topic/topic_printer.cc
+  produce/task_option_text.cc)
 target_link_libraries(baton_commands_hot PRIVATE baton_commands baton::amqp_wire baton::push baton::warnings)
 target_compile_options(baton_commands_hot PRIVATE $<$<CONFIG:Debug>:-O0>)  # The tests run it only briefly.
 
@@ -40,6 +41,7 @@ add_library(baton_commands STATIC
   consume/consume.cc
   task/dead.cc
   task/dead_show.cc
+  events/events.cc
   fence/fence.cc
   fence/fence_keeper.cc
   produce/input_rest.cc
@@ -52,6 +54,7 @@ add_library(baton_commands STATIC
   user.cc
   bench/own_trio.cc
   produce/produce.cc
+  produce/task_flags.cc
   kit/program.cc
   kit/progress.cc
   queue.cc
@@ -67,6 +70,8 @@ add_library(baton_commands STATIC
   task/task_retry.cc
   task/task_signal.cc
   topic/topic.cc
+  topic/topic_publish.cc
+  topic/topic_read.cc
   topic/topic_seek.cc
   topic/topic_set.cc
   exchange/exchange.cc
@@ -95,4 +100,4 @@ if(TARGET baton::center_service AND TARGET baton::manager_service)
   install(TARGETS baton RUNTIME)
   baton_shell_files(baton)
 endif()
-baton_compile_alone(exchange/rabbitmq_definitions.cc fence/fence_keeper.cc fsck.cc)
+baton_compile_alone(fsck.cc)

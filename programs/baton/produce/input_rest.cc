@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <string_view>
 
+#include <CLI/CLI.hpp>
+
 #include "common/base/text/visible.h"
 #include "common/daemon/shell/completion_writers.h"
 #include "programs/baton/kit/count_check.h"

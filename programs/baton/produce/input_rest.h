@@ -8,9 +8,12 @@
 #include <string>
 #include <vector>
 
-#include <CLI/CLI.hpp>
-
 #include "programs/baton/produce/task_source.h"
+
+namespace CLI {
+class App;
+class Option;
+}  // namespace CLI
 
 namespace baton::commands {
 

@@ -110,6 +110,7 @@ void add_produce(Program& program) {
       [options](CommonOptions common) {
         const Status together = check_together(*options);
         if (!together.ok()) return usage_error("produce", together.message());
+        options->waits = options->command->count("--wait") > 0;
         return run_produce(std::move(common), *options);
       });
   command.add_option("-q,--queue", options->queue, "the queue; it need not exist yet")
@@ -133,10 +134,9 @@ void add_produce(Program& program) {
       ->excludes(whole);
   add_line_flags(command, options->input, *whole);
   options->command = &command;
-  options->wait_flag =
-      add_duration_flag(command, "--wait", options->wait,
-                        "wait this long for each task to finish, and print ID, outcome and result")
-          ->default_str("");
+  add_duration_flag(command, "--wait", options->wait,
+                    "wait this long for each task to finish, and print ID, outcome and result")
+      ->default_str("");
   add_task_flags(command, options->task);
   CLI::Option* child = command.add_flag(
       "--child", options->child,

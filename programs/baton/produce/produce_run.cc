@@ -57,7 +57,7 @@ class ProduceCommand {
     std::optional<TaskEnd> end;  // Only with --wait.
   };
 
-  [[nodiscard]] bool waits() const { return options_.wait_flag->count() > 0; }
+  [[nodiscard]] bool waits() const { return options_.waits; }
 
   // Does nothing if a read is pending, as it may be when an outcome arrives.
   void read_more() {

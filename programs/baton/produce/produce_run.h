@@ -3,10 +3,12 @@
 
 #include <string>
 
-#include <CLI/CLI.hpp>
-
 #include "programs/baton/kit/runtime.h"
 #include "programs/baton/produce/task_source.h"
+
+namespace CLI {
+class App;
+}  // namespace CLI
 
 namespace baton::commands {
 
@@ -19,7 +21,7 @@ struct ProduceOptions {
   TaskOptions task;  // Applied to every task.
   bool child = false;
   Millis wait{0};
-  const CLI::Option* wait_flag = nullptr;  // Results are awaited only if this flag is given.
+  bool waits = false;  // Whether --wait is given.
   const CLI::App* command = nullptr;
 };
 

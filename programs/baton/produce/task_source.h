@@ -10,7 +10,7 @@
 
 #include "common/base/status.h"
 #include "programs/baton/kit/input_reader.h"
-#include "programs/baton/produce/task_flags.h"
+#include "programs/baton/produce/task_option_text.h"
 
 namespace baton::commands {
 

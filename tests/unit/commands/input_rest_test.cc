@@ -4,6 +4,8 @@
 #include <string>
 #include <vector>
 
+#include <CLI/CLI.hpp>
+
 #include "common/daemon/arguments.h"
 #include "tests/support/catch.h"
 
