@@ -13,7 +13,7 @@ function(baton_share_headers name)
   target_include_directories(${name} PRIVATE "${PROJECT_SOURCE_DIR}")
   target_compile_options(${name} PRIVATE ${ARG_OPTIONS})
   target_precompile_headers(${name} PRIVATE ${ARG_HEADERS})
-  set_target_properties(${name} PROPERTIES CXX_COMPILER_LAUNCHER "")
+  set_target_properties(${name} PROPERTIES CXX_COMPILER_LAUNCHER "${baton_preload_malloc}")  # without ccache
   file(GENERATE OUTPUT "CMakeFiles/${name}.dir/cmake_pch.hxx.pch.sum" CONTENT  # what ccache hashes in its place
     "${name} $<TARGET_PROPERTY:${name},COMPILE_DEFINITIONS> ${ARG_OPTIONS}\n")
   set_target_properties(${name} PROPERTIES BATON_OPTIONS "-fPIC;${ARG_OPTIONS}")

@@ -52,6 +52,18 @@ if(BATON_CCACHE AND CMAKE_GENERATOR STREQUAL Ninja AND NOT CMAKE_CXX_COMPILER_LA
     bash "${CMAKE_CURRENT_LIST_DIR}/relative_unit.sh" "${PROJECT_SOURCE_DIR}" "${BATON_CCACHE}")
 endif()
 
+# Clang allocates so much that it runs faster with mimalloc. Baton itself does not use that library.
+if(PROJECT_IS_TOP_LEVEL AND CMAKE_CXX_COMPILER_ID STREQUAL Clang AND NOT CMAKE_CROSSCOMPILING)
+  find_library(BATON_COMPILER_MALLOC NAMES libmimalloc.so.3 libmimalloc.so.2)
+endif()
+if(EXISTS "${BATON_COMPILER_MALLOC}")
+  set(baton_preload_malloc env "LD_PRELOAD=${BATON_COMPILER_MALLOC}" MIMALLOC_LARGE_OS_PAGES=1)
+  list(PREPEND CMAKE_CXX_COMPILER_LAUNCHER ${baton_preload_malloc})
+else()
+  # As for ccache, do not search again.
+  set(BATON_COMPILER_MALLOC OFF CACHE FILEPATH "The allocator that is preloaded into the compiler, or OFF" FORCE)
+endif()
+
 # For code that parses flags, sets a program up or prints a table. Optimising the templates of CLI11 and nlohmann-json
 # there takes minutes and gains nothing.
 function(baton_never_optimise target)

@@ -29,7 +29,7 @@ GUESS_COUNTS = 20.0  # the weight of the first estimate, in seconds of building
 TERMINAL_SECONDS, PIPE_SECONDS = 0.5, 20.0
 PIPE_LINES = 10
 COMPILER_BYTES = 1500 << 20  # the memory that one of the largest units needs
-# The compiler allocates so much that huge pages and a larger cache of free blocks save it a tenth of its time.
+# Where the compiler runs without mimalloc, huge pages and a larger cache of free blocks save it a tenth of its time.
 FAST_MALLOC = {"GLIBC_TUNABLES": "glibc.malloc.hugetlb=1:glibc.malloc.top_pad=67108864:glibc.malloc.tcache_count=1000"}
 
 
