@@ -226,8 +226,9 @@ Result<Command> decode(const v1::Created& wire) {
   for (const v1::CreatedRun& run : wire.run()) {
     tasks += run.count();
     BATON_RETURN_IF_ERROR(check(tasks <= kCreatedTasksMax, "created: more than 4096 tasks"));
-    BATON_ASSIGN_OR_RETURN(CreatedRun decoded, decode_run(run));
-    created.runs.push_back(std::move(decoded));
+    Result<CreatedRun> decoded = decode_run(run);
+    if (!decoded.ok()) return decoded.status();
+    created.runs.push_back(std::move(decoded.value()));
   }
   BATON_RETURN_IF_ERROR(
       check(wire.from() + tasks <= kOffsetMax + 1, "created: offsets out of range"));

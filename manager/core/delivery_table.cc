@@ -97,7 +97,7 @@ std::vector<DeliveryTable::Item> DeliveryTable::finish(std::uint64_t fetch,
   items.reserve(codes.size());
   std::vector<Deliver> again;
   for (std::size_t i = 0; i < codes.size(); ++i) {
-    items.push_back({std::move(done.deliveries[i]), fate_of(codes[i], progress)});
+    items.emplace_back(std::move(done.deliveries[i]), fate_of(codes[i], progress));
     if (items.back().fate == Fate::kAgain) again.push_back(items.back().delivery);
   }
   put_first(queue, again);

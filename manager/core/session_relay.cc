@@ -347,7 +347,7 @@ void SessionRelay::receive(Session& session, const Grant& grant) {
   } else if (const auto ending = session.ending.find(grant.line); ending != session.ending.end()) {
     ++ending->second.undelivered;
   }
-  tell(Deliver{session.connection, grant});
+  effects_.emplace_back(std::in_place_type<Deliver>, session.connection, grant);
 }
 
 void SessionRelay::announce_died(const Session& session, std::vector<GrantNumber> numbers) {

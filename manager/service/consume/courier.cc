@@ -92,7 +92,8 @@ void Courier::pack(DeliveryTable::Item& item, Result<StoredTask>& task, bool loc
       if (!local) ++context_.metrics.claims_delivered_from_peers;
       if (delivery.grant.checkpoint)
         return fetch_checkpoint({std::move(delivery), task.value().detached()});
-      return parcels_.push_back({std::move(delivery), std::move(task.value())});
+      parcels_.emplace_back(std::move(delivery), std::move(task.value()));
+      return;
     case DeliveryTable::Fate::kDamaged:
       // The claim may be lost without our knowing. So a missing payload is an error only once the
       // ledger has quarantined its task, and RelayChannel logs that.
