@@ -70,6 +70,15 @@ function(baton_never_optimise target)
   target_compile_options(${target} PRIVATE -O0)
 endfunction()
 
+# For large libraries on a task's way whose code mostly handles rare requests and errors. They keep -O2. With its default
+# limits of 225 and 325, clang would inline the code that builds a string into every caller, and optimise each copy.
+function(baton_inline_less target)
+  if(CMAKE_CXX_COMPILER_ID STREQUAL Clang)
+    target_compile_options(${target} PRIVATE
+      "$<$<CONFIG:RelWithDebInfo>:SHELL:-mllvm -inlinedefault-threshold=170 -mllvm -inlinehint-threshold=170>")
+  endif()
+endfunction()
+
 # For code that runs for each task or record, but not on a task's way through the daemons.
 function(baton_optimise_lightly target)
   target_compile_options(${target} PRIVATE $<$<CONFIG:RelWithDebInfo>:-O1>)

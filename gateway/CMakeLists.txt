@@ -47,6 +47,7 @@ add_library(baton::http ALIAS baton_http)
 target_link_libraries(baton_http
   PUBLIC baton::access baton::client
   PRIVATE baton::amqp_wire baton_page ZLIB::ZLIB baton::warnings)
+baton_inline_less(baton_http)
 
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS http/openapi.json)
 file(READ http/openapi.json openapi)
@@ -97,3 +98,4 @@ add_library(baton_amqp STATIC
   amqp/wire/refusal.cc)
 add_library(baton::amqp ALIAS baton_amqp)
 target_link_libraries(baton_amqp PUBLIC baton::access baton::amqp_wire baton::client PRIVATE baton::warnings)
+baton_inline_less(baton_amqp)

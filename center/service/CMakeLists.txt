@@ -66,3 +66,4 @@ target_include_directories(baton_center_service PUBLIC "${PROJECT_SOURCE_DIR}")
 target_link_libraries(baton_center_service
   PUBLIC baton::access baton::center_core baton::center_storage baton::base baton::log baton::net baton::proto baton::schedule
   PRIVATE baton::storage baton::warnings)
+baton_inline_less(baton_center_service)

@@ -78,4 +78,5 @@ if(TARGET baton::manager_storage)
   target_link_libraries(baton_manager_service
     PUBLIC baton::access baton::manager_core baton::manager_storage baton::net baton::raft baton::storage baton::proto baton::base
     PRIVATE nlohmann_json::nlohmann_json baton::warnings)
+  baton_inline_less(baton_manager_service)
 endif()

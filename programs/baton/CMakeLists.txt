@@ -25,6 +25,7 @@ add_library(baton_commands_hot STATIC
   topic/topic_printer.cc
   produce/task_option_text.cc)
 target_link_libraries(baton_commands_hot PRIVATE baton_commands baton::amqp_wire baton::push baton::warnings)
+baton_inline_less(baton_commands_hot)
 target_compile_options(baton_commands_hot PRIVATE $<$<CONFIG:Debug>:-O0>)  # The tests run it only briefly.
 
 add_library(baton_commands STATIC
