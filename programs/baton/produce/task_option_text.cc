@@ -23,9 +23,8 @@ Status invalid(std::string text) { return {ErrorCode::kInvalidArgument, std::mov
 template <class T>
 Status set_number(T& to, std::string_view text, T min, T max) {
   T value{};
-  const char* end = text.data() + text.size();
-  const auto [stopped, error] = std::from_chars(text.data(), end, value);
-  if (error != std::errc() || stopped != end || value < min || value > max) {
+  const auto [stopped, error] = std::from_chars(text.data(), text.data() + text.size(), value);
+  if (error != std::errc() || stopped != text.data() + text.size() || value < min || value > max) {
     return invalid("'" + std::string(text) + "' is not a number from " + std::to_string(min) +
                    " to " + std::to_string(max));
   }
@@ -276,7 +275,7 @@ Status set_from_json(TaskOptions& options, const std::string& key, const Json& v
 
 // Explains why a line is not a JSON object, with hints for common mistakes.
 std::string why_no_object(std::string_view line) {
-  const std::string wanted = "expected an object with \"payload\" or \"payload_base64\"";
+  std::string wanted = "expected an object with \"payload\" or \"payload_base64\"";
   if (line.empty()) return wanted;
   if (line.find('\0') != std::string_view::npos)
     return "contains zero bytes, like UTF-16 without a byte order mark: save it as UTF-8";
