@@ -210,8 +210,11 @@ class Story {
     }
     if (client == nullptr || keeper == nullptr || give_back_ > 0) {
       if (give_back_ > 0) --give_back_;
-      return relay.undeliverable(
-          grant, client == nullptr ? GiveBackReason::kUndelivered : GiveBackReason::kUnreachable);
+      if (client != nullptr) return relay.undeliverable(grant, GiveBackReason::kUnreachable);
+      relay.undeliverable(grant, GiveBackReason::kUndelivered);
+      // A real manager also hears that the connection has closed. Without that, the ledger would
+      // grant the task to this session again until its credit is spent.
+      return relay.closed(what.connection);
     }
     const auto payload = keeper->manager().read(grant.task.offset());
     if (!payload.ok()) {
@@ -411,7 +414,7 @@ class Story {
   void hear(const manager::TellClose& told) {
     if (Client* client = client_of(told.connection)) hang_up(*client);
   }
-  // The manager has restarted and does not know the connection.
+  // The client leaves after any error. Its manager notices that only at the next delivery.
   void hear(const manager::TellError& told) {
     if (Client* client = client_of(told.connection)) client->connection = 0;
   }
