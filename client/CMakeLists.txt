@@ -33,6 +33,7 @@ add_library(baton_client STATIC
   consumer/operation_sender.cc
   consumer/operations.cc
   events/output_events.cc
+  producer/produced_answer.cc
   producer/producer_engine.cc
   producer/producer_outcomes.cc
   producer/producer_sending.cc

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "client/consumer/session_wire.h"
+#include "client/producer/produced_answer.h"
 #include "client/turn_timer.h"
 #include "common/base/limits.h"
 #include "common/base/wire/wire_lists.h"
@@ -197,10 +198,7 @@ class NumberedEngine final : public NumberedProducer {
 
   static void on_produced(const NumberedRequest& request, const Frame& frame) {
     v1::Produced produced;
-    const bool readable = parse_metadata(frame.metadata, produced).ok();
-    std::uint64_t count = 0;
-    for (const v1::ProducedRun& run : produced.run()) count += run.count();
-    if (!readable || count != request.done.size())
+    if (!read_produced(frame, request.done.size(), produced).ok())
       return request.fail(ProduceState::kUnknown,
                           {ErrorCode::kInternal, "the manager's answer is malformed"});
     auto done = request.done.begin();

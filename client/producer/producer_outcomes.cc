@@ -1,6 +1,7 @@
 // The part of ProducerEngine that turns answers into outcomes and retries.
 #include <algorithm>
 
+#include "client/producer/produced_answer.h"
 #include "client/producer/producer_engine.h"
 #include "common/base/limits.h"
 
@@ -35,12 +36,7 @@ void ProducerEngine::on_produced(const Frame& frame) {
   const auto found = in_flight_.find(frame.request_id);
   if (found == in_flight_.end()) return;
   v1::Produced produced;
-  Status parsed = parse_metadata(frame.metadata, produced);
-  std::uint64_t count = 0;
-  for (const v1::ProducedRun& run : produced.run()) count += run.count();
-  if (parsed.ok() && count != found->second.count) {
-    parsed = Status(ErrorCode::kBadFrame, "PRODUCED has the wrong number of items");
-  }
+  const Status parsed = read_produced(frame, found->second.count, produced);
   if (!parsed.ok()) {  // the request stays in flight, so on_closed() resends it
     channel_->reconnect(parsed);
     return;

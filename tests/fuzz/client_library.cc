@@ -426,6 +426,7 @@ class Story {
                            ++outcomes_;
                            FUZZ_CHECK(outcomes_ <= produced_, "an outcome too many");
                            if (!outcome.confirmed()) return;
+                           FUZZ_CHECK(outcome.task, "confirmed without an id");
                            FUZZ_CHECK(said_.confirmed[payload].contains(outcome.task.value()),
                                       "confirmed, but no manager said so");
                          });
