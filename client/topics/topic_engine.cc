@@ -151,6 +151,7 @@ void TopicEngine::finish(std::uint64_t id, Answer answer) {
   if (std::erase(changes_, id) > 0 && !changes_.empty() && questions_.at(changes_.front()).waits)
     try_at(changes_.front(), env_.loop.now());
   answer.uncertain = question.uncertain;
+  if (!answer.status.ok()) answer.head.Clear();
   question.answered(answer);
 }
 

@@ -21,8 +21,8 @@ class TopicEngine : public std::enable_shared_from_this<TopicEngine> {
  public:
   struct Answer {
     Status status;
-    bool uncertain = false;  // A try that got no answer may have taken effect, or may yet.
-    v1::TopicAnswer head{};
+    bool uncertain = false;      // A try that got no answer may have taken effect, or may yet.
+    v1::TopicAnswer head{};      // empty unless `status` is ok
     std::string_view payload{};  // valid during the call
   };
   using Answered = std::function<void(const Answer&)>;

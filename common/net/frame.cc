@@ -99,6 +99,7 @@ void append_frame(std::string& out, v1::FrameType type, std::uint64_t request_id
 
 Status parse_metadata(std::string_view metadata, google::protobuf::MessageLite& message) {
   const auto bad = [&] {
+    message.Clear();
     return Status(ErrorCode::kInvalidArgument, "metadata is not a valid " + message.GetTypeName());
   };
   if (metadata.size() > kFrameBytesHardMax) return bad();

@@ -45,6 +45,7 @@ void append_frame(std::string& out, v1::FrameType type, std::uint64_t request_id
 
 // Parses a frame's metadata, ignoring unknown fields. Returns invalid_argument if it is malformed
 // or truncated, has trailing bytes, nests deeper than 16, or contains invalid UTF-8.
+// A failure leaves `message` empty.
 Status parse_metadata(std::string_view metadata, google::protobuf::MessageLite& message);
 
 // Returns invalid_argument if a repeated field has more than `max` items.

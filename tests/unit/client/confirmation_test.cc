@@ -1,4 +1,4 @@
-// Tests that the library confirms nothing when the manager's answer lacks its id or offset.
+// Tests that the library confirms nothing on the strength of a malformed answer.
 #include <cstdint>
 #include <vector>
 
@@ -70,6 +70,29 @@ TEST_CASE("the outcome of events is unknown if their confirmation lacks an offse
   world.run_until([&] { return states.size() == 3; });
   CHECK(states ==
         std::vector{ProduceState::kConfirmed, ProduceState::kUnknown, ProduceState::kUnknown});
+}
+
+TEST_CASE("an event is not confirmed by an answer that ends in garbage or reports an error") {
+  ClientWorld world;
+  world.manager().announce(kTopicFrames);
+  const auto topics = world.client().open_topics({}).value();
+  std::vector<ProduceState> states;
+  topics->publish("orders", {.payload = "a"},
+                  [&](const PublishOutcome& outcome) { states.push_back(outcome.state); });
+  v1::TopicAnswer answer;
+  v1::PublishedRun& run = *answer.add_published();
+  run.set_count(1);
+  run.set_offset(5);
+  const bool is_unreadable = GENERATE(true, false);
+  if (is_unreadable) {
+    answer.set_next("\xff");  // Parsing fails at this last field, which is not UTF-8.
+  } else {
+    answer.set_code(v1::DENIED);
+  }
+  world.manager().expect(v1::TOPIC_REQUEST).answer(v1::TOPIC_ANSWER, answer);
+
+  world.run_until([&] { return !states.empty(); });
+  CHECK(states == std::vector{is_unreadable ? ProduceState::kUnknown : ProduceState::kFailed});
 }
 
 }  // namespace baton::client::confirmation_test

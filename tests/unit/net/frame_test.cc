@@ -296,6 +296,12 @@ TEST_CASE("malformed metadata is refused") {
         ErrorCode::kInvalidArgument);
 }
 
+TEST_CASE("nothing of malformed metadata is kept") {
+  v1::Goodbye message;
+  REQUIRE_FALSE(parse_metadata(goodbye("read first").SerializeAsString() + "\xff", message).ok());
+  CHECK(message.reason().empty());
+}
+
 TEST_CASE("nesting deeper than any message of ours is refused") {
   v1::Goodbye message;
   // Field 2 (unknown) as groups inside each other.
