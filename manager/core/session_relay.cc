@@ -43,8 +43,10 @@ void SessionRelay::attach(ConnectionId connection, std::uint64_t request, Attach
   }
   if (draining_) return refuse(stopping());
   if (!up_) return refuse(center_away());
+  std::optional<SessionClosed> replaced;
   if (existing != sessions_.end()) {
     const ConnectionId old = existing->second.connection;
+    replaced = {attach.session, existing->second.conn_epoch};
     end_session(attach.session);
     tell(TellClose{old, Status(ErrorCode::kConflict, "a later connection attached this session")});
   }
@@ -57,6 +59,9 @@ void SessionRelay::attach(ConnectionId connection, std::uint64_t request, Attach
   count_claims(session, {.at_work = attach.held.size()});
   connections_[connection] = attach.session;
   commands_.add({std::move(attach), connection, request});
+  // If the attach is refused or lost, the ledger would go on granting to the old connection. After
+  // an accepted attach, the ledger ignores this command.
+  if (replaced) commands_.add({*replaced});
 }
 
 void SessionRelay::leave(ConnectionId connection, std::uint64_t request, AttachSession attach) {

@@ -98,6 +98,20 @@ TEST_CASE_METHOD(RelayTest,
   CHECK_FALSE(relay.session_of(kConnection));
 }
 
+TEST_CASE_METHOD(RelayTest, "a replaced connection is reported closed after the new attach") {
+  attach(1);
+  relay.attach(71, 5, AttachSession{kSession, ConnEpoch(2), {}, ""});
+  const std::vector<CommandId> ids = relay.take_unsent();
+  REQUIRE(ids.size() == 2);
+  CHECK(std::holds_alternative<AttachSession>(relay.command(ids[0])));
+  CHECK(std::get<SessionClosed>(relay.command(ids[1])).conn_epoch == ConnEpoch(1));
+
+  // The attach is lost with the channel, but the report is sent again.
+  relay.channel_down();
+  relay.channel_up();
+  CHECK(relay.take_unsent() == std::vector{ids[1]});
+}
+
 TEST_CASE_METHOD(RelayTest, "a leaving client reports its claims, even when the center is away") {
   attach();
   const AttachSession leave{kSession, ConnEpoch(2), {Token(101)}, "test"};
