@@ -3,11 +3,11 @@
 #include <algorithm>
 #include <utility>
 
+#include "common/base/task_reasons.h"
+
 namespace baton::client {
 namespace {
 
-// The reason that the ledger stores when a parent dies because of a child.
-constexpr char kDeadOfChildren[] = "one of its children failed";
 constexpr char kAnotherFailed[] = "a task that it waits for has failed";
 
 Status refused(const std::string& why) { return {ErrorCode::kConflict, why}; }
@@ -153,7 +153,7 @@ void Foresight::look_at_payload(const DeadPtr& dead) {
 void Foresight::look_at_parent(const DeadPtr& dead) {
   const TaskInfo& task = dead->task;
   if (task.children_failed > 0) {
-    if (task.reason == kDeadOfChildren)
+    if (task.reason == kChildFailedReason)
       return end(dead, refused("it is dead because of its children: redrive those first"));
     add_condition(dead->only_if, "a failed child was not the cause of its death");
   }

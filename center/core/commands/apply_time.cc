@@ -19,6 +19,7 @@
 #include "center/core/tasks/rates.h"
 #include "center/core/tasks/task_logs.h"
 #include "center/core/tasks/transition.h"
+#include "common/base/task_reasons.h"
 
 namespace baton::center {
 namespace {
@@ -69,7 +70,7 @@ void end_waiting(Work& work) {
   const bool mortal = options == nullptr ||
                       (options->time_to_live_at_ms != 0 && options->time_to_live_at_ms <= now);
   if (mortal) return cancel(work, task, Cause::kTimeToLive, kTimeToLiveReason);
-  kill(work, task, Cause::kWaitTimeout, "wait timeout: it waited too long for a consumer");
+  kill(work, task, Cause::kWaitTimeout, kWaitTimeoutReason);
 }
 
 // Runs all due deadlines and unfinished jobs, within the budget.

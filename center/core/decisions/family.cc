@@ -8,6 +8,7 @@
 #include "center/core/tasks/task_keys.h"
 #include "center/core/tasks/task_view.h"
 #include "center/core/tasks/transition.h"
+#include "common/base/task_reasons.h"
 
 namespace baton::center {
 namespace {
@@ -317,7 +318,7 @@ void judge_parent(Work& work, TaskId parent) {
   const FailurePolicy policy = policy_of_parent(tables, parent, facts);
   const bool failed = family->failed > 0;
   if (failed && policy == FailurePolicy::kFail) {
-    kill(work, parent, Cause::kChildFailed, "one of its children failed");
+    kill(work, parent, Cause::kChildFailed, kChildFailedReason);
   } else if (family->open + family->pending == 0 && (!failed || policy == FailurePolicy::kIgnore)) {
     finish(work, facts.row, Cause::kChildrenDone);
   }

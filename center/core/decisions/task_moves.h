@@ -7,12 +7,9 @@
 #include "center/core/tables/work.h"
 #include "center/core/tasks/task_facts.h"
 #include "center/core/tasks/transition.h"
+#include "common/base/task_reasons.h"
 
 namespace baton::center {
-
-inline constexpr std::string_view kTimeToLiveReason = "its time to live was over";
-inline constexpr std::string_view kTotalTimeoutReason =
-    "total timeout: the time for the whole task was over";
 
 // Returns true if the task's total timeout, which runs from its creation, has passed.
 bool total_is_over(const Tables& tables, const TaskFacts& facts);

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "common/base/task_reasons.h"
+
 namespace baton::amqp {
 namespace {
 
@@ -51,8 +53,7 @@ Message message_of(const Queue& queue, const TaskOptions& options, std::string p
 std::string_view death_reason(std::string_view reason) {
   if (reason == kMaxLength) return kMaxLength;
   if (reason == kDeliveryLimit) return kDeliveryLimit;
-  return reason.starts_with("wait timeout") || reason.starts_with("total timeout") ? kExpired
-                                                                                   : kRejected;
+  return reason == kWaitTimeoutReason || reason == kTotalTimeoutReason ? kExpired : kRejected;
 }
 
 void make_dead_letter(Message& message, const Queue& queue, std::string_view reason, WallTime now) {

@@ -142,6 +142,12 @@ TEST_CASE("an auto-delete queue goes with its last consumer, at whichever door t
   CHECK(w.queue("q") == nullptr);
 }
 
+TEST_CASE("only the ledger's own timeouts make a dead letter expired") {
+  CHECK(death_reason("wait timeout: it waited too long for a consumer") == kExpired);
+  CHECK(death_reason("total timeout: the time for the whole task was over") == kExpired);
+  CHECK(death_reason("total timeout of the payment provider") == kRejected);
+}
+
 TEST_CASE("a dead letter that would circle without a consumer is dropped") {
   World w;
   const QueuePtr queue = w.declare("q", false, {{{"x-dead-letter-exchange", Value::of_text("")}}});
