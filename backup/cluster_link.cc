@@ -53,7 +53,8 @@ void ClusterLink::send(const std::shared_ptr<Question>& question) {
     const Status& why = channel_.channel().last_error();
     return on_error(question,
                     {ErrorCode::kUnavailable,
-                     "no manager answers" + (why.ok() ? "" : " (" + why.to_string() + ")")});
+                     "no manager answers" + (why.ok() ? "" : " (" + why.to_string() + ")"),
+                     why.cause() == ErrorCause::kOther ? ErrorCause::kNoManager : why.cause()});
   }
   const auto on_frame = [this, question, watch = JobGate::Watch(*gate_)](const Status& status,
                                                                          const Frame& frame) {
@@ -74,9 +75,7 @@ void ClusterLink::on_error(const std::shared_ptr<Question>& question, const Stat
     return;
   }
   const std::string& manager = question->request.manager();
-  finish(*question, manager.empty()
-                        ? error
-                        : Status(error.code(), "manager " + manager + ": " + error.message()));
+  finish(*question, manager.empty() ? error : error.with_prefix("manager " + manager + ": "));
 }
 
 void ClusterLink::finish(const Question& question, Result<Answer> answer) {

@@ -5,7 +5,6 @@
 #include <cstdint>
 #include <limits>
 #include <string>
-#include <system_error>
 
 #include "common/storage/files/durable_env.h"
 
@@ -17,11 +16,6 @@ inline std::uint64_t disk_reserve(const DurableEnv& env, const std::string& dire
   const std::uint64_t total = env.total_bytes(directory);
   if (total == std::numeric_limits<std::uint64_t>::max()) return 0;
   return std::min(std::uint64_t{1} << 30, total / 8) / 4 * 5;
-}
-
-// LevelDB keeps only the text of a system error.
-inline bool is_system_error(const Status& status, std::errc error) {
-  return status.message().ends_with(std::make_error_code(error).message());
 }
 
 }  // namespace baton::backup

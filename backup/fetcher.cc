@@ -160,7 +160,7 @@ void Steps::on_ledger_error(const Status& error) {
   const bool is_forgotten = error.code() == ErrorCode::kNotFound;
   if (is_forgotten && snapshots_ < kSnapshotsMax) return hold();
   fail({is_forgotten ? ErrorCode::kUnavailable : error.code(),
-        "the ledger cannot be read: " + error.message()});
+        "the ledger cannot be read: " + error.message(), error.cause()});
 }
 
 void Steps::fetch_shards_from(int index) {

@@ -6,6 +6,7 @@
 #include "backup/checksum.h"
 #include "backup/disk.h"
 #include "common/base/bytes.h"
+#include "common/base/system_errors.h"
 #include "common/storage/leveldb/wal_check.h"
 #include "common/storage/log/batch_reader.h"
 #include "manager/storage/records/payload_keys.h"

@@ -6,7 +6,8 @@ namespace baton::backup {
 
 Status unreadable(const v1::BackupShard& shard, const Status& why) {
   return {why.code() == ErrorCode::kNotFound ? ErrorCode::kUnavailable : why.code(),
-          "shard " + std::to_string(shard.shard()) + " cannot be read: " + why.message()};
+          "shard " + std::to_string(shard.shard()) + " cannot be read: " + why.message(),
+          why.cause()};
 }
 
 ShardFetch::ShardFetch(const Download::Shared& shared, Holds& holds, v1::BackupShard& shard,

@@ -4,6 +4,7 @@
 
 #include "backup/disk.h"
 #include "center/storage/archive/archive_segment.h"
+#include "common/base/system_errors.h"
 #include "common/base/wire/wire_uuid.h"
 
 namespace baton::backup {

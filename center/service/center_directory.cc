@@ -16,11 +16,12 @@ Result<std::unique_ptr<CenterDirectory>> CenterDirectory::open(DurableEnv& env,
   if (directory->identity().name.empty() || !env.FileExists(directory->differs_file()))
     return directory;
   return Status(ErrorCode::kDataLoss,
-                std::string(kHistoryDiffers) + ": the file " + directory->differs_file() +
+                "history differs: the file " + directory->differs_file() +
                     " records that this center disagreed with the others. Replace it with `baton "
                     "center remove`, `baton center add` and an empty directory, but keep the old "
                     "directory. Only if no other "
-                    "center is left, delete that file and use --restored");
+                    "center is left, delete that file and use --restored",
+                ErrorCause::kHistoryDiffers);
 }
 
 CenterDirectory::~CenterDirectory() = default;

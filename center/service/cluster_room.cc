@@ -53,7 +53,7 @@ Status ClusterRoom::check_queue(const v1::Command& command) {
       name = item.name().substr(item.name().find(' ') + 1);
   }
   if (name.empty() || ledger_.find_queue(name).ok() || summary().no_new_queue().empty()) return {};
-  return {ErrorCode::kTooLarge, no_new_queue()};
+  return {ErrorCode::kTooLarge, no_new_queue(), ErrorCause::kTooManyQueues};
 }
 
 Result<std::size_t> ClusterRoom::reserve_catalog(const v1::WriteCatalog& write) {

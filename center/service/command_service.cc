@@ -108,7 +108,7 @@ Status CommandService::admit(const ManagerConnection& connection, Incarnation in
     BATON_RETURN_IF_ERROR(check_level(ledger_.rules(), need_of_command(command)));
   if (command.has_created() && !disk_low_.empty()) {
     ++metrics_.created_postponed;
-    return Status(ErrorCode::kRetryLater, disk_low_);
+    return Status(ErrorCode::kRetryLater, disk_low_, ErrorCause::kDiskFull);
   }
   if (command.has_demand()) BATON_RETURN_IF_ERROR(room_.check_queue(command));
   return check_command(command);

@@ -24,18 +24,21 @@ Status check_cluster(const v1::Hello& hello, ClusterId own) {
   }
   const ClusterId cluster(from_wire(hello.cluster()));
   if (!cluster || cluster == own) return Status();
-  return Status(ErrorCode::kConflict, "foreign cluster: manager " + hello.name() +
-                                          " belongs to cluster " + to_string(cluster) +
-                                          ", this center to cluster " + to_string(own) +
-                                          ": one of the data directories is new or foreign");
+  return Status(ErrorCode::kConflict,
+                "foreign cluster: manager " + hello.name() + " belongs to cluster " +
+                    to_string(cluster) + ", this center to cluster " + to_string(own) +
+                    ": one of the data directories is new or foreign",
+                ErrorCause::kForeignCluster);
 }
 
 Status check_owner(const v1::Hello& hello, const std::vector<ManagerView>& managers) {
   const auto owner =
       std::ranges::find(managers, StoreId(from_wire(hello.store())), &ManagerView::store);
   if (owner == managers.end() || owner->name == hello.name()) return Status();
-  return Status(ErrorCode::kUnauthenticated, "the certificate is for manager " + hello.name() +
-                                                 ", but the store belongs to " + owner->name);
+  return Status(ErrorCode::kUnauthenticated,
+                "the certificate is for manager " + hello.name() + ", but the store belongs to " +
+                    owner->name,
+                ErrorCause::kWrongName);
 }
 
 Status check_hello(const v1::Hello& hello, const LedgerPosition& ledger) {
@@ -53,7 +56,8 @@ Status check_hello(const v1::Hello& hello, const LedgerPosition& ledger) {
                     (tell || ledger.index ? position(ledger.index.value(), generation, tell)
                                           : "none of that generation") +
                     "; to accept the loss, start the center with --restored " +
-                    std::to_string(seen + 1) + ", or higher if an earlier restore had that number");
+                    std::to_string(seen + 1) + ", or higher if an earlier restore had that number",
+                ErrorCause::kLedgerWentBack);
 }
 
 }  // namespace baton::center

@@ -48,7 +48,8 @@ Status ManagerConnections::check_and_bind(ConnectionId id, Incarnation incarnati
     return Status(ErrorCode::kDenied, "this incarnation has ended: register again");
   }
   if (manager->store != at(id).store) {
-    return Status(ErrorCode::kDenied, "this incarnation belongs to another store");
+    return Status(ErrorCode::kDenied, "this incarnation belongs to another store",
+                  ErrorCause::kNameTaken);
   }
   bind(id, incarnation);
   return Status();

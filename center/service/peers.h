@@ -11,9 +11,6 @@
 
 namespace baton::center {
 
-// How the reason begins with which a center ends that is no member any more.
-inline constexpr std::string_view kRemovedFromCluster = "removed from the cluster";
-
 using Peers = std::map<std::string, Address>;
 
 // Parses items of the form NAME=HOST:PORT. Fails with invalid_argument, also for a name or an address

@@ -63,7 +63,7 @@ void Withheld::take_from(v1::SessionOperations& wire, const Ledger& ledger, Gate
                               ? check_holder(caller, queue, gate)
                               : gate.check(caller, permit, operation.task, queue);
     if (status.ok()) allowed = queue;
-    if (!status.ok()) operations_.push_back({operation.seq, status.code(), status.message()});
+    if (!status.ok()) operations_.push_back(refused_operation(operation.seq, status));
     return !status.ok();
   });
   if (operations_.empty()) return;

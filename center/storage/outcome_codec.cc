@@ -122,7 +122,7 @@ void encode_refusal(const v1::Command& command, const Status& status, v1::Outcom
       const auto& operations = command.operations().operation();
       const bool counts_valid = count_operations(operations).ok();
       for (const v1::LedgerOperation& operation : operations) {
-        unfold_run(OperationOutcome{OpSeq(operation.seq()), status.code(), status.message()},
+        unfold_run(refused_operation(OpSeq(operation.seq()), status),
                    counts_valid ? run_size(operation) : 1, outcome.outcomes);
       }
       return encode(outcome, wire);

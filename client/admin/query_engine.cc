@@ -6,6 +6,7 @@
 
 #include "common/base/limits.h"
 #include "common/base/protocol_enums.h"
+#include "common/base/wire/wire_status.h"
 
 namespace baton::client {
 namespace {
@@ -203,9 +204,7 @@ void QueryEngine::on_answer(Questions::iterator question, const Frame& frame) {
   v1::Answer answer;
   Status status = parse_metadata(frame.metadata, answer);
   if (status.ok() && answer.revision() != 0) return restamp(question->second, answer.revision());
-  if (status.ok() && answer.code() != v1::OK) {
-    status = Status(error_code_from_wire(answer.code()), answer.message());
-  }
+  if (status.ok()) status = status_from_wire(answer);
   if (!status.ok()) return on_error(question, std::move(status));
   failures_ = 0;
   finish(question, status, answer, frame.payload);
@@ -235,8 +234,7 @@ void QueryEngine::on_acted(Questions::iterator found, const Frame& frame) {
     return is_retriable(error_code_from_wire(outcome.code()));
   };
   if (!outcomes.empty() && std::all_of(outcomes.begin(), outcomes.end(), may_be_repeated)) {
-    const v1::ActedRun& first = outcomes.front();
-    return retry(question, Status(error_code_from_wire(first.code()), first.message()));
+    return retry(question, status_from_wire(outcomes.front()));
   }
   failures_ = 0;
   for (v1::ActedRun& outcome : outcomes) {

@@ -4,7 +4,9 @@
 #include <utility>
 
 #include "client/consumer/session_wire.h"
+#include "common/base/usual_errors.h"
 #include "common/base/wire/wire_ledger.h"
+#include "common/base/wire/wire_status.h"
 
 namespace baton::client {
 namespace {
@@ -152,8 +154,8 @@ Status BearerSession::on_answer(const Frame& frame) {
   question_ = 0;
   v1::Answer said;
   BATON_RETURN_IF_ERROR(parse_metadata(frame.metadata, said));
-  if (const ErrorCode code = error_code_from_wire(said.code()); is_retriable(code)) {
-    pause(Status(code, said.message()));
+  if (const Status status = status_from_wire(said); is_retriable(status.code())) {
+    pause(status);
     return {};
   }
   trouble_ = Status();
@@ -228,7 +230,7 @@ void BearerSession::give_up(MonoTime now) {
     } else if (trouble_.code() == ErrorCode::kRetryLater) {
       at = answer(at, trouble_);
     } else {
-      at = answer(at, Status(ErrorCode::kUnavailable, "the center cannot be reached"));
+      at = answer(at, center_unreachable());
     }
   }
 }

@@ -12,6 +12,7 @@
 #include "common/base/limits.h"
 #include "common/base/wire/wire_lists.h"
 #include "common/base/wire/wire_options.h"
+#include "common/base/wire/wire_status.h"
 #include "common/base/wire/wire_uuid.h"
 #include "common/net/channel.h"
 
@@ -211,7 +212,7 @@ class NumberedEngine final : public NumberedProducer {
                    run.duplicate(), task_state_from_wire(run.state())});
         } else {
           (*done)({is_open ? ProduceState::kUnknown : request.doubted(ProduceState::kFailed),
-                   TaskId(), Status(code, run.message())});
+                   TaskId(), status_from_wire(run)});
         }
       }
     }

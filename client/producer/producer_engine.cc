@@ -134,7 +134,8 @@ Status ProducerEngine::on_open(const v1::HelloOk& hello) {
                  "manager " + hello.name() +
                      " cannot store tasks yet: it lacks the center, or other copies of its shard; "
                      "or its disk is full or slow, or was within the last minute; "
-                     "or it is being drained, and no other manager can take them"};
+                     "or it is being drained, and no other manager can take them",
+                 ErrorCause::kCannotStore};
     no_shard_until_ = env_.loop.now() + kNoShardToldFor;
     return no_shard_;
   }

@@ -4,6 +4,7 @@
 #include "client/producer/produced_answer.h"
 #include "client/producer/producer_engine.h"
 #include "common/base/limits.h"
+#include "common/base/wire/wire_status.h"
 
 namespace baton::client {
 namespace {
@@ -56,7 +57,7 @@ void ProducerEngine::on_produced(const Frame& frame) {
     const ErrorCode code = error_code_from_wire(run.code());
     if (code == ErrorCode::kOk) refusals_ = 0;
     if (code != ErrorCode::kOk && !is_refusal(code)) {
-      refused(request, Status(code, run.message()), run.retry_after_ms());
+      refused(request, status_from_wire(run), run.retry_after_ms());
     }
   }
 }
@@ -68,8 +69,7 @@ void ProducerEngine::on_error(const Frame& frame) {
   v1::ProducedRun run;
   run.set_code(v1::INTERNAL);
   if (parse_metadata(frame.metadata, error).ok() && error.code() != v1::OK) {
-    run.set_code(error.code());
-    run.set_message(error.message());
+    set_status(from_error(error), &run);
     run.set_retry_after_ms(error.retry_after_ms());
   }
   const Request request = found->second;
@@ -79,7 +79,7 @@ void ProducerEngine::on_error(const Frame& frame) {
     if (Item* item = window_.find(seq)) answered(*item, run, 0, false);
   }
   const ErrorCode code = error_code_from_wire(run.code());
-  if (!is_refusal(code)) refused(request, Status(code, run.message()), run.retry_after_ms());
+  if (!is_refusal(code)) refused(request, status_from_wire(run), run.retry_after_ms());
 }
 
 // For a task that waits for the ledger, these errors prove that no try created it: its key belongs
@@ -98,11 +98,11 @@ void ProducerEngine::answered(Item& item, const v1::ProducedRun& run, std::uint3
     return;
   }
   if (per_item && decided_by_ledger(item, code)) {
-    settle(item, {ProduceState::kFailed, TaskId(), Status(code, run.message())});
+    settle(item, {ProduceState::kFailed, TaskId(), status_from_wire(run)});
     return;
   }
   if (is_refusal(code)) {
-    give_up(item, Status(code, run.message()));
+    give_up(item, status_from_wire(run));
     return;
   }
   // Only retry_later guarantees that nothing was stored. Even unavailable does not: in an ordered
@@ -111,7 +111,7 @@ void ProducerEngine::answered(Item& item, const v1::ProducedRun& run, std::uint3
       std::ranges::find(item.maybe_at, shard_) == item.maybe_at.end()) {
     item.maybe_at.push_back(shard_);
   }
-  item.last_error = Status(code, run.message());
+  item.last_error = status_from_wire(run);
   window_.mark_for_resend(item.seq);
 }
 

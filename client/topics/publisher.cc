@@ -8,6 +8,7 @@
 #include "common/base/text/subject_pattern.h"
 #include "common/base/topic_rules.h"
 #include "common/base/wire/wire_runs.h"
+#include "common/base/wire/wire_status.h"
 #include "common/base/wire/wire_uuid.h"
 
 namespace baton::client {
@@ -95,7 +96,7 @@ void Publisher::on_answer(const std::string& topic, std::vector<Publishing>& sen
   send(topic);
   auto next = sent.begin();
   for (const v1::PublishedRun& run : answer.head.published()) {
-    const Status status(error_code_from_wire(run.code()), run.message());
+    const Status status = status_from_wire(run);
     // A confirmation without offsets is malformed, so the outcomes are unknown from here on.
     if (status.ok() && run.count() > 0 && !run_fits(run.offset(), run.count())) break;
     for (std::uint32_t i = 0; i < run.count() && next != sent.end(); ++i, ++next) {

@@ -69,8 +69,7 @@ class Replay : public std::enable_shared_from_this<Replay> {
   }
 
   void fail_after_seek(const Status& why) {
-    done_(
-        Status(why.code(), "the subscription was moved, but old tasks are left: " + why.message()));
+    done_(why.with_prefix("the subscription was moved, but old tasks are left: "));
   }
 
   void on_counted(const Result<QueueDetail>& shown) {

@@ -85,9 +85,12 @@ Result<Caller> Gate::identify(const Shown& shown) {
   const bool by_secret = !shown.secret_hash.empty();
   const std::string& user = shown.certified.empty() ? options_.anonymous : shown.certified;
   if (!by_secret && user.empty())
-    return not_logged_in("nobody is let in without a secret or a user's certificate");
+    return Status(ErrorCode::kUnauthenticated,
+                  "nobody is let in without a secret or a user's certificate",
+                  ErrorCause::kNoCredentials);
   if ((by_secret || user != kAdminUser) && !catalog_.version())
-    return Status(ErrorCode::kUnavailable, "the center cannot be reached to learn the users");
+    return Status(ErrorCode::kUnavailable, "the center cannot be reached to learn the users",
+                  ErrorCause::kCenterUnreachable);
   if (by_secret) return identify_secret(shown);
   if (auto rights = rights_of(user)) return Caller{user, std::move(rights), shown};
   if (shown.certified.empty())
@@ -168,7 +171,7 @@ Status Gate::refuse(const Caller& caller, const Permit& permit, const std::strin
   ++counts_.denied;
   logger_.warn("request denied", {kv("user", caller.user), kv("reason", sentence),
                                   kv("hint", "to grant the right, see docs/guides/users.md")});
-  if (unseen.empty()) return {ErrorCode::kDenied, sentence};
+  if (unseen.empty()) return {ErrorCode::kDenied, sentence, permit.denial};
   return {ErrorCode::kNotFound,
           "there is no " + unseen + " that user '" + caller.user + "' may see"};
 }

@@ -131,7 +131,11 @@ Permit permit_for(v1::TaskAction action) {
 }
 
 Permit permit_for(v1::TaskLink link) {
-  if (link == v1::LINK_AFTER) return {"run a task after this one", kLook, kTask};
+  if (link == v1::LINK_AFTER)
+    return {.what = "run a task after this one",
+            .any_of = kLook,
+            .on = kTask,
+            .denial = ErrorCause::kDependencyDenied};
   if (link == v1::LINK_PARENT) return {"give this task children", kConsume, kTask};
   if (link == v1::LINK_RETRY_OF) return {"copy this task", kOperate, kTask};
   return kUnknownRequest;

@@ -36,6 +36,7 @@ struct Permit {
   std::string_view queue = {};  // Points into the request.
   bool reads = false;           // So a queue on which the caller has no right at all is not_found.
   bool is_topic = false;        // The name is a topic's. Rights are given on those as on queues.
+  ErrorCause denial = ErrorCause::kOther;  // The cause of the error if the right is missing.
 };
 
 // Any of these rights shows a task's result, and its signals.

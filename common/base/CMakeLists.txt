@@ -4,6 +4,7 @@ add_library(baton_base STATIC
   text/base64.cc
   hashes/crc32c.cc
   text/duration_text.cc
+  error_cause.cc
   ids.cc
   labels.cc
   limits.cc

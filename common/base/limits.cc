@@ -32,11 +32,13 @@ Status validate_queue_name(std::string_view name) {
   return validate_name("queue name", name, kQueueNameBytesMax);
 }
 
-Status validate_new_queue_name(std::string_view name) {
-  if (name != "." && name != "..") return validate_queue_name(name);
+Status validate_new_name(const std::string& noun, std::string_view name) {
+  if (name != "." && name != "..") return validate_name(noun + " name", name, kQueueNameBytesMax);
   return {ErrorCode::kInvalidArgument,
-          "a new queue cannot be called . or .., which no URL can name"};
+          "a new " + noun + " cannot be called . or .., which no URL can name"};
 }
+
+Status validate_new_queue_name(std::string_view name) { return validate_new_name("queue", name); }
 
 Status validate_manager_name(std::string_view name) {
   return validate_name("manager name", name, kManagerNameBytesMax);

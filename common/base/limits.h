@@ -7,6 +7,7 @@
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
+#include <string>
 #include <string_view>
 
 #include "common/base/status.h"
@@ -120,6 +121,8 @@ bool is_name_byte(char c);
 Status validate_queue_name(std::string_view name);
 // Also refuses "." and "..", which no URL can name. Older queues with these names go on working.
 Status validate_new_queue_name(std::string_view name);
+// Applies the rule for new queues to a "topic" or a "schedule".
+Status validate_new_name(const std::string& noun, std::string_view name);
 // Applies the same rule, which admits a manager's default name: its listen address.
 Status validate_manager_name(std::string_view name);
 Status validate_zone_name(std::string_view name);

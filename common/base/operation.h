@@ -110,6 +110,11 @@ struct OperationOutcome {
   ErrorCode code = ErrorCode::kOk;
   std::string message{};
   bool finished_unknown = false;  // The task has finished, but the ledger cannot tell by whom.
+  ErrorCause cause = ErrorCause::kOther;
 };
+
+inline OperationOutcome refused_operation(OpSeq seq, const Status& error) {
+  return {.seq = seq, .code = error.code(), .message = error.message(), .cause = error.cause()};
+}
 
 }  // namespace baton

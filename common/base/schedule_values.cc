@@ -23,11 +23,7 @@ std::string option_refused_for_runs(const TaskOptions& options) {
 Status validate_schedule_name(std::string_view name) {
   if (name.empty() || name.size() > kScheduleNameBytesMax)
     return {ErrorCode::kInvalidArgument, "the name of a schedule has 1 to 160 bytes"};
-  const Status status = validate_new_queue_name(name);
-  std::string message = status.message();
-  if (const std::size_t at = message.find("queue"); at != std::string::npos)
-    message.replace(at, std::string_view("queue").size(), "schedule");
-  return {status.code(), message};
+  return validate_new_name("schedule", name);
 }
 
 Status validate_schedule(const Schedule& schedule) {

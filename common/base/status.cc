@@ -55,6 +55,15 @@ int exit_code(ErrorCode code) { return facts(code).exit_code; }
 
 Status::Status(ErrorCode code, std::string message) : code_(code), message_(std::move(message)) {}
 
+Status::Status(ErrorCode code, std::string message, ErrorCause cause)
+    : code_(code), cause_(cause), message_(std::move(message)) {}
+
+Status Status::with_prefix(const std::string& prefix) const {
+  return {code_, prefix + message_, cause_};
+}
+
+Status Status::with_code(ErrorCode code) const { return {code, message_, cause_}; }
+
 std::string Status::to_string() const {
   std::string text(baton::to_string(code_));
   if (!message_.empty()) text.append(": ").append(message_);

@@ -1,7 +1,7 @@
 // Status and Result<T>: how every fallible call reports failure.
 //
-// A Status is an error code plus a human-readable message. Callers act on the code and only log or
-// display the message. The codes match those of proto/error.proto.
+// A Status is an error code, a cause and a human-readable message. Callers act on the code and the
+// cause, and only log or display the message. The codes match those of proto/error.proto.
 #pragma once
 
 #include <cstdint>
@@ -14,6 +14,7 @@
 #include <variant>  // Users' programs may rely on getting it from here.
 
 #include "common/base/check.h"
+#include "common/base/error_cause.h"
 
 namespace baton {
 
@@ -53,17 +54,26 @@ class [[nodiscard]] Status {
   Status() = default;
   // Errors are rare. The attribute keeps the compiler from inlining the code that builds a message.
   [[gnu::cold]] Status(ErrorCode code, std::string message);
+  [[gnu::cold]] Status(ErrorCode code, std::string message, ErrorCause cause);
 
   [[nodiscard]] bool ok() const { return code_ == ErrorCode::kOk; }
   [[nodiscard]] ErrorCode code() const { return code_; }
+  [[nodiscard]] ErrorCause cause() const { return cause_; }
   [[nodiscard]] const std::string& message() const { return message_; }
+  // These return a copy with the same cause. Use them to pass an error on.
+  [[nodiscard]] Status with_prefix(const std::string& prefix) const;
+  [[nodiscard]] Status with_code(ErrorCode code) const;
   // Returns text such as "claim_superseded: task 42 was claimed again", or "ok".
   [[nodiscard]] std::string to_string() const;
 
-  friend bool operator==(const Status&, const Status&) = default;
+  // Ignores the cause, so that an error equals the Status that a program builds from code and message.
+  friend bool operator==(const Status& a, const Status& b) {
+    return a.code_ == b.code_ && a.message_ == b.message_;
+  }
 
  private:
   ErrorCode code_ = ErrorCode::kOk;
+  ErrorCause cause_ = ErrorCause::kOther;
   std::string message_;
 };
 
@@ -114,7 +124,7 @@ class [[nodiscard]] Result {
   }
   [[nodiscard]] Status status() const {
     // Unlike the copy constructor, this one tells the compiler that errors are rare.
-    return ok_ ? Status{} : Status(status_.code(), status_.message());
+    return ok_ ? Status{} : Status(status_.code(), status_.message(), status_.cause());
   }
 
  private:

@@ -7,13 +7,7 @@
 
 namespace baton {
 
-Status validate_topic_name(std::string_view name) {
-  const Status status = validate_new_queue_name(name);
-  std::string message = status.message();
-  if (const std::size_t at = message.find("queue"); at != std::string::npos)
-    message.replace(at, std::string_view("queue").size(), "topic");
-  return {status.code(), message};
-}
+Status validate_topic_name(std::string_view name) { return validate_new_name("topic", name); }
 
 Status validate_entity(std::string_view entity) {
   if (entity.size() > kTaskTextBytesMax)

@@ -179,7 +179,7 @@ Status check_flags(const CommonFlags& flags) {
 }
 
 Status with_step(const Status& failure, const std::string& step) {
-  return {failure.code(), failure.message() + ". Next step: " + step};
+  return {failure.code(), failure.message() + ". Next step: " + step, failure.cause()};
 }
 
 // Prints a start-up error as one plain line, not as a log event, and returns the exit code.
@@ -314,7 +314,8 @@ class DaemonRun {
   // A start finds these mistakes when it opens the ports and the data.
   [[nodiscard]] Status check_ports_and_data() const {
     if (::access((flags_.daemon.data + "/.").c_str(), F_OK) != 0 && errno == ENOTDIR)
-      return {ErrorCode::kInvalidArgument, "--data: " + flags_.daemon.data + " is not a directory"};
+      return {ErrorCode::kInvalidArgument, "--data: " + flags_.daemon.data + " is not a directory",
+              ErrorCause::kWrongDirectory};
     const std::vector<Address> all = own_addresses();
     for (const Address& one : all) {
       const auto collides = [&one](const Address& other) {

@@ -155,7 +155,8 @@ Result<tcp::endpoint> resolve_now(AsioLoop& loop, const Address& address) {
   const auto results = resolver.resolve(address.host, std::to_string(address.port), error);
   if (!error && !results.empty()) return results.begin()->endpoint();
   return Status(ErrorCode::kUnavailable,
-                "cannot listen on " + address.to_string() + ": " + error.message());
+                "cannot listen on " + address.to_string() + ": " + error.message(),
+                ErrorCause::kCannotListen);
 }
 
 // Stops at the first step that fails and returns its error.
@@ -184,7 +185,8 @@ Result<std::unique_ptr<Listener>> accept_sockets(const std::shared_ptr<AsioShare
   auto accept_loop = std::make_shared<AcceptLoop>(shared, std::move(on_accept));
   if (const error_code error = bind_to(accept_loop->acceptor, endpoint)) {
     return Status(ErrorCode::kUnavailable,
-                  "cannot listen on " + address.to_string() + ": " + error.message());
+                  "cannot listen on " + address.to_string() + ": " + error.message(),
+                  ErrorCause::kCannotListen);
   }
   const Address bound{address.host, accept_loop->acceptor.local_endpoint().port()};
   accept_loop->accept_next();

@@ -111,7 +111,8 @@ void AsioDial::shake_hands(std::size_t at, AsioSocketPtr socket) {
         if (!protection.tls_optional || protection.auth)
           return fail(
               "it does not answer TLS: it may be stopping, or down behind a proxy; does it run "
-              "with --tls-dir?");
+              "with --tls-dir?",
+              ErrorCode::kUnavailable, ErrorCause::kTlsMismatch);
         stays_plain_ = true;
         next_ = at;
         try_next();
@@ -127,8 +128,8 @@ void AsioDial::succeed(AsioSocketPtr socket) {
   finish(ConnectionPtr(std::make_shared<AsioConnection>(stream)));
 }
 
-void AsioDial::fail(const std::string& why, ErrorCode code) {
-  finish(Status(code, "cannot connect to " + address_.to_string() + ": " + why));
+void AsioDial::fail(const std::string& why, ErrorCode code, ErrorCause cause) {
+  finish(Status(code, "cannot connect to " + address_.to_string() + ": " + why, cause));
 }
 
 void AsioDial::finish(Result<ConnectionPtr> result) {

@@ -36,7 +36,8 @@ class AsioDial : public std::enable_shared_from_this<AsioDial> {
   void stop_trying();
   void shake_hands(std::size_t at, AsioSocketPtr socket);
   void succeed(AsioSocketPtr socket);
-  void fail(const std::string& why, ErrorCode code = ErrorCode::kUnavailable);
+  void fail(const std::string& why, ErrorCode code = ErrorCode::kUnavailable,
+            ErrorCause cause = ErrorCause::kOther);
   void finish(Result<ConnectionPtr> result);
 
   const std::shared_ptr<AsioShared> shared_;

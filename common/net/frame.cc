@@ -10,6 +10,7 @@
 #include "common/base/check.h"
 #include "common/base/hashes/crc32c.h"
 #include "common/base/text/visible.h"
+#include "common/base/wire/wire_status.h"
 
 namespace baton {
 namespace {
@@ -157,15 +158,15 @@ std::string_view to_string(FrameFault fault) {
 }
 
 bool is_foreign_protocol(const Status& status) {
-  return status.code() == ErrorCode::kBadFrame &&
-         (status.message() == to_string(FrameFault::kBadMagic) ||
-          status.message() == to_string(FrameFault::kHttp) ||
-          status.message() == to_string(FrameFault::kTls));
+  return status.cause() == ErrorCause::kForeignProtocol;
 }
 
 Status FrameDecoder::fail(FrameFault fault, ErrorCode code, std::string message) {
+  const bool is_foreign =
+      fault == FrameFault::kBadMagic || fault == FrameFault::kHttp || fault == FrameFault::kTls;
   fault_ = fault;
-  failure_ = Status(code, std::move(message));
+  failure_ = Status(code, std::move(message),
+                    is_foreign ? ErrorCause::kForeignProtocol : ErrorCause::kOther);
   buffer_ = {};
   return failure_;
 }
@@ -292,15 +293,15 @@ std::string fault_answer(FrameFault fault, const Status& failure, std::size_t fr
 
 v1::Error to_error(const Status& status) {
   v1::Error error;
-  error.set_code(static_cast<v1::ErrorCode>(status.code()));
+  set_status(status, &error);
   error.set_message(visible(status.message()));  // It may quote a path that is not UTF-8.
   return error;
 }
 
 Status from_error(const v1::Error& error) {
-  const ErrorCode code = error_code_from_wire(error.code());
   // An ERROR frame always means failure, even if a faulty sender uses code 0.
-  return Status(code == ErrorCode::kOk ? ErrorCode::kInternal : code, error.message());
+  if (error.code() == v1::OK) return {ErrorCode::kInternal, error.message()};
+  return status_from_wire(error);
 }
 
 }  // namespace baton

@@ -6,8 +6,9 @@
 namespace baton {
 
 inline Status removal() {
-  return {ErrorCode::kDenied, "this manager was drained, and then removed from the cluster"};
+  return {ErrorCode::kDenied, "this manager was drained, and then removed from the cluster",
+          ErrorCause::kDrained};
 }
-inline bool is_removal(const Status& reason) { return reason == removal(); }
+inline bool is_removal(const Status& reason) { return reason.cause() == ErrorCause::kDrained; }
 
 }  // namespace baton

@@ -63,7 +63,7 @@ void RequestChannel::on_closed(const Status& why) {
   leaving_ = false;
   const std::shared_ptr<const int> callbacks = callbacks_;
   while (*callbacks >= 0 && !pending_.empty())
-    finish(pending_.begin()->first, {ErrorCode::kUnavailable, why.message()});
+    finish(pending_.begin()->first, why.with_code(ErrorCode::kUnavailable));
 }
 
 void RequestChannel::finish(std::uint64_t id, const Status& status, const Frame& frame) {

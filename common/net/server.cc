@@ -264,9 +264,8 @@ Status Server::serve(ServerConnection& connection, const Frame& frame) {
       options_.client_metadata_bytes_max +
       (frame.type == v1::PRODUCE ? options_.headers_bytes_max : 0);
   if (connection.role() == v1::ROLE_CLIENT && frame.metadata.size() > metadata_bytes_max) {
-    v1::Error error;
-    error.set_code(v1::TOO_LARGE);
-    error.set_message("metadata of " + std::to_string(frame.metadata.size()) + " bytes");
+    v1::Error error = to_error(
+        {ErrorCode::kTooLarge, "metadata of " + std::to_string(frame.metadata.size()) + " bytes"});
     error.set_limit(metadata_bytes_max);
     connection.send(v1::ERROR, frame.request_id, error);
     return {};

@@ -29,9 +29,6 @@
 
 namespace baton {
 
-// Begins the message of the failure of a member whose committed entries are not the leader's.
-inline constexpr char kHistoryDiffers[] = "history differs";
-
 class RaftGroup final : private RaftMesh::Group {
  public:
   struct Options {

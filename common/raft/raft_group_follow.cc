@@ -110,8 +110,9 @@ void RaftGroup::store_entries(std::span<const BatchPtr> batches) {
 }
 
 void RaftGroup::fail_for_history(Lsn index) {
-  fail({ErrorCode::kDataLoss, std::string(kHistoryDiffers) + ": the leader has another entry " +
-                                  std::to_string(index.value())});
+  fail({ErrorCode::kDataLoss,
+        "history differs: the leader has another entry " + std::to_string(index.value()),
+        ErrorCause::kHistoryDiffers});
 }
 
 void RaftGroup::send(MemberId to, const RaftCore::Ack& ack) {

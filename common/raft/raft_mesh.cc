@@ -252,10 +252,11 @@ Status RaftMesh::check(const v1::Hello& hello) const {
     return {ErrorCode::kConflict, "the " + noun() + " at this address is named " + options_.name};
   const ClusterId cluster(from_wire(hello.cluster()));
   if (!cluster || !cluster_ || cluster == cluster_) return {};
-  return {ErrorCode::kConflict, "foreign cluster: center " + hello.name() + " belongs to cluster " +
-                                    to_string(cluster) + ", center " + options_.name +
-                                    " to cluster " + to_string(cluster_) +
-                                    "; a center joins only with an empty directory and --peers"};
+  return {ErrorCode::kConflict,
+          "foreign cluster: center " + hello.name() + " belongs to cluster " + to_string(cluster) +
+              ", center " + options_.name + " to cluster " + to_string(cluster_) +
+              "; a center joins only with an empty directory and --peers",
+          ErrorCause::kForeignCluster};
 }
 
 Result<v1::HelloOk> RaftMesh::on_hello(ConnectionId id, const v1::Hello& hello,
@@ -265,7 +266,8 @@ Result<v1::HelloOk> RaftMesh::on_hello(ConnectionId id, const v1::Hello& hello,
   const Uuid life = from_wire(hello.life());
   if (life != link.life && (link.accepted != 0 || link.is_dialled())) {
     const Status in_use(ErrorCode::kDenied,
-                        "another process runs as " + noun() + " " + hello.name());
+                        "another process runs as " + noun() + " " + hello.name(),
+                        ErrorCause::kDuplicateDaemon);
     if (now() - link.heard_at < dead_after()) return in_use;
     if (link.channel)
       link.channel->reconnect({ErrorCode::kUnavailable, "the " + noun() + " has restarted"});

@@ -31,8 +31,9 @@ std::uint64_t ballast_bytes(std::uint64_t disk_bytes) {
   return std::uint64_t{disk_bytes < kSmallDisk ? 16U : 64U} << 20;
 }
 
-Status refuse(ErrorCode code, const std::string& path, const std::string& why) {
-  return Status(code, "the data directory " + path + " " + why);
+Status refuse(ErrorCode code, const std::string& path, const std::string& why,
+              ErrorCause cause = ErrorCause::kOther) {
+  return Status(code, "the data directory " + path + " " + why, cause);
 }
 
 std::string uuid_bytes(const Uuid& uuid) {
@@ -113,7 +114,8 @@ void DataDir::keep_ballast(const DiskFacts& disk) {
 Status DataDir::check_present(const DiskFacts& disk) const {
   if (disk.total != 0 || env_.FileExists(file(kIdentity))) return {};
   return {ErrorCode::kDataLoss,
-          "the data directory " + path_ + " was deleted, moved or unmounted while it was in use"};
+          "the data directory " + path_ + " was deleted, moved or unmounted while it was in use",
+          ErrorCause::kDirectoryGone};
 }
 
 DataDir::~DataDir() {
@@ -126,15 +128,18 @@ Status DataDir::lock() {
     if (!env_.FileExists(path_)) {
       const leveldb::Status made = create_directories(env_, path_);
       if (!made.ok()) {
-        return refuse(ErrorCode::kInvalidArgument, path_, "cannot be created: " + made.ToString());
+        return refuse(ErrorCode::kInvalidArgument, path_, "cannot be created: " + made.ToString(),
+                      ErrorCause::kWrongDirectory);
       }
     } else {
       return refuse(ErrorCode::kInvalidArgument, path_,
-                    "is not a directory or cannot be read: " + listed.ToString());
+                    "is not a directory or cannot be read: " + listed.ToString(),
+                    ErrorCause::kWrongDirectory);
     }
   }
   if (std::ranges::count(names, kUnfinishedRestoreFile) > 0) {
-    return refuse(ErrorCode::kInvalidArgument, path_, "is part of a restore that has not finished");
+    return refuse(ErrorCode::kInvalidArgument, path_, "is part of a restore that has not finished",
+                  ErrorCause::kRestoreUnfinished);
   }
   const bool ours = std::find(names.begin(), names.end(), kIdentity) != names.end() ||
                     std::find(names.begin(), names.end(), kStore) != names.end();
@@ -144,7 +149,8 @@ Status DataDir::lock() {
         names.size() == 1 ? "" : " and " + std::to_string(names.size() - 1) + " more";
     return refuse(ErrorCode::kInvalidArgument, path_,
                   "is not empty and is not a Baton data directory: it has '" +
-                      std::ranges::min(names) + "'" + more + "; use an empty or new directory");
+                      std::ranges::min(names) + "'" + more + "; use an empty or new directory",
+                  ErrorCause::kWrongDirectory);
   }
   const leveldb::Status locked = env_.LockFile(file(kLock), &lock_);
   if (locked.ok()) return {};
@@ -153,7 +159,8 @@ Status DataDir::lock() {
   if (locked.ToString().starts_with("IO error: " + file(kLock)))
     return refuse(ErrorCode::kUnavailable, path_, "cannot be written: " + locked.ToString());
   return refuse(ErrorCode::kUnavailable, path_,
-                "cannot be locked, another process may be using it (" + locked.ToString() + ")");
+                "cannot be locked, another process may be using it (" + locked.ToString() + ")",
+                ErrorCause::kDirectoryLocked);
 }
 
 Status DataDir::read_identity(StoreKind kind) {
@@ -178,7 +185,8 @@ Status DataDir::read_identity(StoreKind kind) {
   if (identity.value().kind != kind) {
     return refuse(ErrorCode::kConflict, path_,
                   "belongs to a " + std::string(to_string(identity.value().kind)) + ", not to a " +
-                      std::string(to_string(kind)));
+                      std::string(to_string(kind)),
+                  ErrorCause::kWrongDirectory);
   }
   identity_ = std::move(identity).value();
   return {};

@@ -63,6 +63,7 @@ JsonWriter& Problem::write(JsonWriter& json) const {
       .text("title", reason_phrase(told))
       .number("status", static_cast<std::uint64_t>(told))
       .text("code", to_string(error.code()))
+      .text("cause", to_string(error.cause()))
       .text("detail", utf8_cut(error.message(), kDetailBytesMax))
       .text("hint", hint.empty() ? usual.hint : hint)
       .flag("retryable", is_retriable(error.code()));

@@ -99,7 +99,8 @@ Registration::Step Registration::answered(const RegisterAnswer& answer, MonoTime
         return Failed{Status(ErrorCode::kDataLoss,
                              "the center registered this store although it knows tasks up to " +
                                  std::to_string(answer.created_hi.value()) +
-                                 ", more than are stored here")};
+                                 ", more than are stored here",
+                             ErrorCause::kLedgerWentBack)};
       }
       state_ = State::kRegistered;
       refused_at_.reset();
@@ -125,7 +126,8 @@ Registration::Step Registration::answered(const RegisterAnswer& answer, MonoTime
   state_ = State::kFailed;
   return Failed{Status(ErrorCode::kDenied,
                        "the center does not know shard " + std::to_string(facts_.shard.value()) +
-                           " of this store: it was removed, or the ledger went back")};
+                           " of this store: it was removed, or the ledger went back",
+                       ErrorCause::kUnknownShard)};
 }
 
 Registration::Step Registration::fail_unproven() {
@@ -160,7 +162,7 @@ Registration::Step Registration::wait_or_fail(MonoTime now, const char* what) {
   refused_at_ = now;
   if (refused_for_ >= kRefusedMax) {
     state_ = State::kFailed;
-    return Failed{Status(ErrorCode::kConflict, what)};
+    return Failed{Status(ErrorCode::kConflict, what, ErrorCause::kDuplicateDaemon)};
   }
   state_ = State::kWaiting;
   return RetryAt{now + kRetryAfter};

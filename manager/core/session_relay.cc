@@ -5,11 +5,11 @@
 #include <utility>
 
 #include "common/base/limits.h"
+#include "common/base/usual_errors.h"
 
 namespace baton::manager {
 namespace {
 
-Status center_away() { return Status(ErrorCode::kUnavailable, "the center cannot be reached"); }
 Status stopping() { return Status(ErrorCode::kUnavailable, "the manager is stopping"); }
 Status not_attached() {
   return Status(ErrorCode::kInvalidArgument, "this connection has not attached a session");
@@ -42,7 +42,7 @@ void SessionRelay::attach(ConnectionId connection, std::uint64_t request, Attach
                   existing->second.conn_epoch);
   }
   if (draining_) return refuse(stopping());
-  if (!up_) return refuse(center_away());
+  if (!up_) return refuse(center_unreachable());
   std::optional<SessionClosed> replaced;
   if (existing != sessions_.end()) {
     const ConnectionId old = existing->second.connection;
@@ -106,7 +106,7 @@ void SessionRelay::demand(ConnectionId connection, std::uint64_t request, Sessio
   } else {
     if (demand.line <= session->highest_line) return;  // The line has ended.
     if (draining_) return tell(TellError{connection, request, stopping()});
-    if (!up_) return tell(TellError{connection, request, center_away()});
+    if (!up_) return tell(TellError{connection, request, center_unreachable()});
     if (session->lines.size() >= kSessionLinesMax) {
       return tell(TellError{
           connection, request,
@@ -179,7 +179,7 @@ void SessionRelay::heartbeat(ConnectionId connection, std::uint64_t request,
                              std::vector<Token> tokens, std::optional<AgentLoad> load) {
   const Session* session = find(connection);
   if (session == nullptr) return tell(TellError{connection, request, not_attached()});
-  if (!up_) return tell(TellHeartbeatDone{connection, request, {center_away()}});
+  if (!up_) return tell(TellHeartbeatDone{connection, request, {center_unreachable()}});
   if (!session->agent) load.reset();
   // Keep the client's order, so that the answer also confirms the demand that came before.
   if (session->lines_dirty) flush_lines();
@@ -240,12 +240,12 @@ void SessionRelay::channel_down() {
   std::vector<SessionId> attaching;
   commands_.remove_if([&](const UnansweredCommands::Entry& pending) {
     if (std::holds_alternative<SessionHeartbeat>(pending.command)) {
-      tell(TellHeartbeatDone{pending.connection, pending.request, {center_away()}});
+      tell(TellHeartbeatDone{pending.connection, pending.request, {center_unreachable()}});
       return true;
     }
     const auto* attach = std::get_if<AttachSession>(&pending.command);
     if (attach != nullptr && !pending.leaving) {
-      tell(TellAttached{pending.connection, pending.request, {center_away()}});
+      tell(TellAttached{pending.connection, pending.request, {center_unreachable()}});
       attaching.push_back(attach->session);
       return true;
     }

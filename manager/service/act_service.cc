@@ -6,6 +6,7 @@
 
 #include "common/base/agent_rules.h"
 #include "common/base/limits.h"
+#include "common/base/usual_errors.h"
 #include "common/net/frame.h"
 #include "manager/service/signal_check.h"
 #include "manager/service/wire.h"
@@ -20,10 +21,9 @@ constexpr Duration kActPauseMax = std::chrono::milliseconds(250);
 
 Status bad_act(const char* why) { return Status(ErrorCode::kInvalidArgument, why); }
 
-v1::ActedItem outcome(ErrorCode code, const std::string& message) {
+v1::ActedItem outcome(const Status& status) {
   v1::ActedItem item;
-  item.set_code(to_wire(code));
-  item.set_message(message);
+  set_status(status, &item);
   return item;
 }
 
@@ -55,7 +55,7 @@ Status ActService::on_act(const v1::Act& request, Reply<v1::Acted> reply) {
     if (acting->act.tasks[i].valid()) {
       acting->open.push_back(i);
     } else {
-      acting->items[i] = outcome(ErrorCode::kNotFound, "no task has that id");
+      acting->items[i] = outcome({ErrorCode::kNotFound, "no task has that id"});
     }
   }
   act(acting);
@@ -78,10 +78,10 @@ Status ActService::check(const v1::Act& act) {
 }
 
 void ActService::act(const ActingPtr& acting) {
-  if (draining_) fail_open(*acting, ErrorCode::kUnavailable, "the manager is stopping");
-  if (!registered_()) fail_open(*acting, ErrorCode::kUnavailable, "the center cannot be reached");
+  if (draining_) fail_open(*acting, {ErrorCode::kUnavailable, "the manager is stopping"});
+  if (!registered_()) fail_open(*acting, center_unreachable());
   if (const Status possible = link_.require(need_of(acting->act.action)); !possible.ok())
-    fail_open(*acting, possible.code(), possible.message());
+    fail_open(*acting, possible);
   if (acting->open.empty()) return answer(*acting);
   acting->judged = acting->missing;
   ActOn remaining = acting->act;
@@ -100,15 +100,16 @@ void ActService::on_outcome(const ActingPtr& acting, const Status& status,
                             const v1::ChannelOutcomes& outcomes) {
   if (status.ok() && outcomes.revision() != 0) {
     acting->revision = outcomes.revision();
-    fail_open(*acting, ErrorCode::kRetryLater, "another change may have overtaken this one");
+    fail_open(*acting, {ErrorCode::kRetryLater, "another change may have overtaken this one"});
     return answer(*acting);
   }
   const bool fits = outcomes.outcome_size() == 1 && outcomes.outcome(0).has_act() &&
                     outcomes.outcome(0).act().item_size() == static_cast<int>(acting->open.size());
   if (!status.ok() || !fits) {
     // The act may have been applied, but the client can safely repeat it.
-    fail_open(*acting, ErrorCode::kUnavailable,
-              status.ok() ? "the center did not report the outcome" : status.message());
+    fail_open(*acting,
+              status.ok() ? Status(ErrorCode::kUnavailable, "the center did not report the outcome")
+                          : status.with_code(ErrorCode::kUnavailable));
     return answer(*acting);
   }
   std::vector<std::size_t> again;
@@ -139,7 +140,8 @@ void ActService::settle_missing(Acting& acting) const {
     LogStore* log = logs_.find(task.shard());
     const bool none = log == nullptr ? acting.judged.contains(task) : log->never_had(task.offset());
     if (!none) return false;
-    acting.items[i] = outcome(ErrorCode::kNotFound, "task " + to_string(task) + " does not exist");
+    acting.items[i] =
+        outcome({ErrorCode::kNotFound, "task " + to_string(task) + " does not exist"});
     return true;
   });
 }
@@ -160,9 +162,9 @@ void ActService::ask_peers(const ActingPtr& acting) {
   }
 }
 
-void ActService::fail_open(Acting& acting, ErrorCode code, const std::string& why) {
+void ActService::fail_open(Acting& acting, const Status& why) {
   for (const std::size_t i : std::exchange(acting.open, {})) {
-    acting.items[i] = outcome(code, why);
+    acting.items[i] = outcome(why);
   }
 }
 
@@ -178,6 +180,7 @@ void ActService::answer(const Acting& acting) {
     v1::ActedRun& run = *acted.add_run();
     run.set_count(1);
     run.set_code(item.code());
+    run.set_cause(item.cause());
     run.set_message(item.message());
     run.set_state(item.state());
   }

@@ -62,7 +62,7 @@ class ActService {
                   const v1::ChannelOutcomes& outcomes);
   void settle_missing(Acting& acting) const;
   void ask_peers(const ActingPtr& acting);
-  static void fail_open(Acting& acting, ErrorCode code, const std::string& why);
+  static void fail_open(Acting& acting, const Status& why);
   static void answer(const Acting& acting);
 
   ServiceContext& context_;

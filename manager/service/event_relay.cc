@@ -2,6 +2,7 @@
 
 #include "proto/events.pb.h"
 
+#include "common/base/usual_errors.h"
 #include "common/net/frame.h"
 #include "manager/service/wire.h"
 
@@ -41,7 +42,7 @@ Status EventRelay::on_follow(const v1::Follow& follow, Reply<v1::Events> reply) 
 
 Status EventRelay::admit(const Key& key, const v1::Follow& follow) const {
   if (draining_) return relay_stopping();
-  if (!link_.is_open()) return Status(ErrorCode::kUnavailable, "the center cannot be reached");
+  if (!link_.is_open()) return center_unreachable();
   BATON_RETURN_IF_ERROR(link_.require_program(need_of_follow(follow)));
   if (questions_.contains(key))
     return Status(ErrorCode::kInvalidArgument, "a FOLLOW with this request id is not answered yet");

@@ -11,6 +11,7 @@
 
 #include "common/access/gate.h"
 #include "common/base/limits.h"
+#include "common/base/usual_errors.h"
 #include "manager/service/wire.h"
 
 namespace baton::manager {
@@ -197,7 +198,7 @@ Result<v1::ExchangeChanged> plan_exchange_change(const CatalogCopy& catalog, con
 Status ExchangeService::on_query(const v1::Query& query, Reply<v1::Answer> reply) {
   Status status;
   if (!catalog_.follows()) {
-    status = {ErrorCode::kUnavailable, "the center cannot be reached"};
+    status = center_unreachable();
   } else if (counting_ >= kCountingMax) {
     status = {ErrorCode::kRetryLater, "too many requests about exchanges wait for the center"};
   } else if (query.has_exchange_import()) {
@@ -251,7 +252,7 @@ Status ExchangeService::change(const v1::Query& query, Reply<v1::Answer> reply) 
     if (status.ok() && told.answer().revision() != 0) return reply(told.answer());
     const Status outcome = status.ok() ? status_from_wire(told) : status;
     if (outcome.code() == ErrorCode::kConflict)
-      return reply.fail({ErrorCode::kRetryLater, outcome.message()});
+      return reply.fail(outcome.with_code(ErrorCode::kRetryLater));
     if (!outcome.ok()) return reply.fail(outcome);
     const bool is_gone = asked.remove() && answer.exchange_changed().next().empty();
     context_.logger.info(is_gone ? "exchange removed" : "bindings removed",

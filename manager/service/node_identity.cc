@@ -59,7 +59,8 @@ Status NodeIdentity::settle_address(const AddressFacts& facts) {
 Status NodeIdentity::fix_name() {
   const std::string& kept = logs_.identity().name;
   if (!name_.empty() && !kept.empty() && name_ != kept) {
-    return Status(ErrorCode::kConflict, "this data directory belongs to the manager named " + kept);
+    return Status(ErrorCode::kConflict, "this data directory belongs to the manager named " + kept,
+                  ErrorCause::kWrongName);
   }
   const std::optional<Address>& self = members_.self();
   const std::string name = name_.empty() && self ? default_name(*self) : name_;

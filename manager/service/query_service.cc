@@ -9,6 +9,7 @@
 #include "common/base/limits.h"
 #include "common/base/text/setting_text.h"
 #include "common/base/text/visible.h"
+#include "common/base/usual_errors.h"
 #include "manager/service/peers/log_fetch.h"
 #include "manager/service/wire.h"
 
@@ -237,7 +238,7 @@ void QueryService::ask(const QuestionPtr& question) {
     return send(*question, answer);
   }
   if (!link_.is_open()) {
-    return fail(*question, Status(ErrorCode::kUnavailable, "the center cannot be reached"));
+    return fail(*question, center_unreachable());
   }
   if (const Status known = link_.require_program(need_of_query(question->query)); !known.ok())
     return fail(*question, known);
@@ -397,7 +398,7 @@ void QueryService::send_result(Question& question, const v1::ChannelAnswer& loca
 
 void QueryService::fail(Question& question, const Status& status) {
   v1::Answer answer;
-  answer.set_code(to_wire(status.code()));
+  set_status(status, &answer);
   answer.set_message(visible(status.message()));  // It may quote a path that is not UTF-8.
   send(question, answer);
 }

@@ -5,6 +5,7 @@
 
 #include "common/base/wire/wire_catalog.h"
 #include "common/base/wire/wire_options.h"
+#include "common/base/wire/wire_status.h"
 
 namespace baton::manager {
 namespace {
@@ -64,8 +65,7 @@ void ScheduledRuns::store(std::vector<v1::DueRun> runs, MonoTime deadline) {
          ++i) {
       v1::RefusedRun& refused = *next_query_.add_refused();
       refused.set_item(runs[i].mark().item());
-      refused.set_code(static_cast<v1::ErrorCode>(stored.status().code()));
-      refused.set_message(stored.status().message());
+      set_status(stored.status(), &refused);
     }
   };
   Duration pause = kRetryRunsAfter;

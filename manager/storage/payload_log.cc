@@ -102,7 +102,7 @@ Result<std::shared_ptr<const TaskBatch>> PayloadLog::index_batch(const BatchPtr&
   }
   Result<std::shared_ptr<const TaskBatch>> decoded = TaskBatch::decode(options_.shard, stored);
   if (!decoded.ok()) {
-    return Status(decoded.status().code(), name() + ": " + decoded.status().message());
+    return decoded.status().with_prefix(name() + ": ");
   }
   const TaskBatch& batch = *decoded.value();
   if (batch.has_offsets() && batch.first() != open_.end()) {

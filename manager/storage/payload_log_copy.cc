@@ -9,9 +9,10 @@ namespace baton::manager {
 namespace {
 
 Status differs(ShardId shard, Lsn lsn) {
-  return {ErrorCode::kDataLoss, "history differs: another copy of shard " +
-                                    std::to_string(shard.value()) + " has another batch " +
-                                    std::to_string(lsn.value())};
+  return {ErrorCode::kDataLoss,
+          "history differs: another copy of shard " + std::to_string(shard.value()) +
+              " has another batch " + std::to_string(lsn.value()),
+          ErrorCause::kHistoryDiffers};
 }
 
 }  // namespace

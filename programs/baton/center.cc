@@ -65,8 +65,7 @@ void print_centers(Query& query, const client::Centers& centers) {
 
 // Prints what the centers know without a leader. The command still fails, as scripts expect.
 void survey_and_fail(Query& query, const Status& why) {
-  if (why.message().find("the center cannot be reached") == std::string::npos)
-    return query.fail(why);
+  if (why.cause() != ErrorCause::kCenterUnreachable) return query.fail(why);
   constexpr Duration kTimeout = std::chrono::seconds(3);  // longer than the client's backoff
   query.admin().survey_centers(kTimeout, [&query, why](const Result<client::Centers>& centers) {
     if (!centers.ok() || centers.value().empty()) return query.fail(why);

@@ -8,6 +8,7 @@
 
 #include <leveldb/env.h>
 
+#include "common/net/removal.h"
 #include "programs/node/center_with_door.h"
 
 namespace baton::commands {
@@ -69,7 +70,7 @@ LogOptions log_options(const std::string& name, LogLevel level) {
 }
 
 Status named(const std::string& name, const Status& status) {
-  return {status.code(), name + ": " + status.message()};
+  return status.with_prefix(name + ": ");
 }
 
 }  // namespace
@@ -156,7 +157,7 @@ Status DevCluster::open_centers(const DevOptions& options,
     if (options.serves_http)
       door = door_at(center_http_of(options), /*or_next_port=*/true, /*eighths=*/1);
     const auto on_center_failed = [part = centers_[at].get(), on_failed](const Status& why) {
-      if (!why.message().starts_with(center::kRemovedFromCluster)) return on_failed(why);
+      if (why.cause() != ErrorCause::kRemoved) return on_failed(why);
       part->logger.warn("the node cannot go on", {kv("reason", why)});
       RunningNode gone{nullptr, part->node.address, [](const Closure& done) { done(); }};
       std::swap(part->node, gone);  // `gone` now owns this lambda, so nothing may follow.
@@ -193,7 +194,7 @@ Status DevCluster::open_manager(const DevOptions& options, std::size_t number,
         share.listen, options.amqp.vhosts, share.connections_max, share.sockets_max, &loop_, {}};
   }
   const auto on_manager_failed = [this, part = part.get(), on_failed](const Status& why) {
-    if (!why.message().ends_with(center::kRemovedFromCluster)) return on_failed(why);
+    if (why.cause() != ErrorCause::kRemoved && !is_removal(why)) return on_failed(why);
     part->logger.warn("the node cannot go on", {kv("reason", why)});
     loop_.post([part] {
       part->node = {.node = nullptr,

@@ -162,7 +162,7 @@ OwnManager own_manager(ManagerParts& parts, const manager::ManagerOptions& optio
 Status open_amqp_port(ManagerParts& parts, Logger& logger, const AmqpFlags& flags) {
   auto port = open_port(*flags.loop, logger, flags.listen, flags.sockets_max, flags.tls,
                         std::bind_front(&amqp::Door::accept, parts.amqp.get()));
-  if (!port.ok()) return {port.status().code(), "--amqp: " + port.status().message()};
+  if (!port.ok()) return port.status().with_prefix("--amqp: ");
   parts.amqp_port = std::move(port).value();
   return {};
 }

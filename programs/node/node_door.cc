@@ -100,7 +100,7 @@ Status NodeDoor::listen(Logger& logger, const DoorFlags& flags) {
       return {};
     }
     if (!flags.or_next_port || address.port == 0) {
-      return {port.status().code(), "--http: " + port.status().message()};
+      return port.status().with_prefix("--http: ");
     }
     address.port = static_cast<std::uint16_t>(tried < kNextPortsTried ? address.port + 1 : 0);
   }

@@ -75,7 +75,7 @@ void TrioDaemon::start() {
 
 void TrioDaemon::end(Life& life, const Status& why) {
   life.ended = true;
-  if (awaits_removal_ && why.message().starts_with(center::kRemovedFromCluster)) {
+  if (awaits_removal_ && why.message().starts_with("removed from the cluster")) {
     life.removed = true;
   } else {
     said_.push_back(why);

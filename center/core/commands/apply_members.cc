@@ -38,9 +38,10 @@ Status check_enroll(const Tables& tables, const Enroll& command) {
   const std::uint32_t of_name = tables.members.find_by_name(command.name);
   if (of_name != MemberTable::kNoManager &&
       tables.members.manager(of_name).store != command.store) {
-    return conflict(
-        "manager name '" + command.name +
-        "' belongs to another store; if that is gone for good, see `baton manager remove`");
+    return {ErrorCode::kConflict,
+            "manager name '" + command.name +
+                "' belongs to another store; if that is gone for good, see `baton manager remove`",
+            ErrorCause::kNameTaken};
   }
   const std::uint32_t of_store = tables.members.find_by_store(command.store);
   if (of_store == MemberTable::kNoManager) {
@@ -49,9 +50,11 @@ Status check_enroll(const Tables& tables, const Enroll& command) {
     return {};
   }
   const Manager& known = tables.members.manager(of_store);
-  if (known.removed) return {ErrorCode::kDenied, "this store was removed from the cluster"};
+  if (known.removed)
+    return {ErrorCode::kDenied, "this store was removed from the cluster", ErrorCause::kRemoved};
   if (known.name != command.name)
-    return conflict("this store belongs to manager '" + known.name + "'");
+    return {ErrorCode::kConflict, "this store belongs to manager '" + known.name + "'",
+            ErrorCause::kWrongName};
   return {};
 }
 
@@ -371,7 +374,8 @@ SimpleOutcome apply_remove(Work& work, const Remove& command) {
   if (slot == MemberTable::kNoManager) return {not_found("no manager '" + command.name + "'")};
   Manager& manager = tables.members.manager(slot);
   if (manager.online && !is_drained(tables, manager))
-    return {conflict("manager '" + command.name + "' is online")};
+    return {Status(ErrorCode::kConflict, "manager '" + command.name + "' is online",
+                   ErrorCause::kManagerOnline)};
   if (manager.online) set_online(work, tables.members.current_shard(manager), false);
   end_connections(work, slot);
   tables.lent.forget_manager(slot);

@@ -8,6 +8,7 @@
 #include "center/service/queries/manager_queries.h"
 #include "center/storage/command_codec.h"
 #include "common/base/generations.h"
+#include "common/base/wire/wire_status.h"
 #include "common/compat/needs.h"
 
 namespace baton::center {
@@ -160,8 +161,7 @@ void QueryService::read_or_change(const v1::Query& query, QueryReply reply, cons
   } else if (change.kind_case() == v1::Command::KIND_NOT_SET) {
     lists_.fill(query, caller, *answer.mutable_answer());
     shards_.amend(*answer.mutable_answer());
-    answer.set_code(answer.answer().code());
-    answer.set_message(answer.answer().message());
+    set_status(status_from_wire(answer.answer()), &answer);
   } else {
     // Use the decoder of replay, so that the log never gets a command that cannot be read back.
     const Result<Command> command = decode_command(change);

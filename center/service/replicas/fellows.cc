@@ -307,16 +307,18 @@ Status Fellows::check_membership() {
   };
   if (group_->committed_configuration().has_removed(self) ||
       std::ranges::any_of(reports_, has_removed_this)) {
-    return {ErrorCode::kConflict, std::string(kRemovedFromCluster) + ": to let center " +
-                                      options_.name +
-                                      " join again, add it, and give it an empty directory. Keep "
-                                      "this one until `baton center remove` has succeeded"};
+    return {ErrorCode::kConflict,
+            "removed from the cluster: to let center " + options_.name +
+                " join again, add it, and give it an empty directory. Keep "
+                "this one until `baton center remove` has succeeded",
+            ErrorCause::kRemoved};
   }
   history_.forget_all_but(group_->configuration());
   if (const Lsn index = history_.outvoted_at(group_->configuration(), self)) {
-    return {ErrorCode::kDataLoss, std::string(kHistoryDiffers) +
-                                      ": a majority has another ledger after entry " +
-                                      std::to_string(index.value())};
+    return {ErrorCode::kDataLoss,
+            "history differs: a majority has another ledger after entry " +
+                std::to_string(index.value()),
+            ErrorCause::kHistoryDiffers};
   }
   return group_->is_sole_voter() ? ask_before_leading() : Status();
 }
@@ -330,8 +332,8 @@ Status Fellows::ask_before_leading() {
   });
   if (outgrown && !group_->waits())
     return {ErrorCode::kDataLoss,
-            std::string(kHistoryDiffers) +
-                ": this center has led alone, but the cluster has grown without it"};
+            "history differs: this center has led alone, but the cluster has grown without it",
+            ErrorCause::kHistoryDiffers};
   if (outgrown && !std::exchange(outgrown_, true)) {
     BATON_RETURN_IF_ERROR(directory_.become_known(options_.name));
     group_->doubt_configuration();

@@ -83,9 +83,10 @@ Status Replica::check_name(const RaftGroup& group, bool restores) {
   if (restores || (group.is_sole_voter() && group.configuration().members.size() == 1 &&
                    group.configuration().founders.empty()))
     return directory_.become_known(options_.fellows.name);
-  return {ErrorCode::kConflict, "the data directory " + directory_.path() +
-                                    " belongs to the center named " + known +
-                                    ", and --name can change only while it is the sole member"};
+  return {ErrorCode::kConflict,
+          "the data directory " + directory_.path() + " belongs to the center named " + known +
+              ", and --name can change only while it is the sole member",
+          ErrorCause::kWrongName};
 }
 
 Status Replica::open_host(std::optional<LedgerHost::Loaded> loaded) {
@@ -201,7 +202,7 @@ void Replica::stop(const Status& why) {
   fellows_->stop();
   if (keeper_) keeper_->stop();
   // A service manager starts the center again, and it could vote before it has compared anything.
-  if (why.message().starts_with(kHistoryDiffers) &&
+  if (why.cause() == ErrorCause::kHistoryDiffers &&
       directory_.become_known(options_.fellows.name).ok())
     static_cast<void>(directory_.condemn(why.message()));
 }

@@ -14,6 +14,7 @@
 #include "common/base/wire/wire_agent.h"
 #include "common/base/wire/wire_operation.h"
 #include "common/base/wire/wire_signal.h"
+#include "common/base/wire/wire_status.h"
 #include "common/base/wire/wire_uuid.h"
 
 namespace baton {
@@ -32,20 +33,6 @@ template <class Id, class Repeated>
 void ids_to_wire(const std::vector<Id>& ids, Repeated* out) {
   out->Reserve(static_cast<int>(ids.size()));
   for (const Id id : ids) out->Add(id.value());
-}
-
-// Reads the fields `code` and `message`.
-template <class Message>
-Status status_from_wire(const Message& wire) {
-  if (wire.code() == 0) return {};
-  return {error_code_from_wire(wire.code()), wire.message()};
-}
-
-// Writes the fields `code` and `message`.
-template <class Message>
-void set_status(const Status& status, Message* out) {
-  out->set_code(static_cast<decltype(out->code())>(status.code()));
-  if (!status.ok()) out->set_message(status.message());
 }
 
 // Only the center's messages have a user, because a client's connection implies one.

@@ -13,6 +13,7 @@
 #include "common/base/operation.h"
 #include "common/base/wire/wire_options.h"
 #include "common/base/wire/wire_runs.h"
+#include "common/base/wire/wire_status.h"
 
 namespace baton {
 
@@ -91,15 +92,18 @@ void to_wire(const Operation& operation, Message* out) {
 
 template <class Message>
 OperationOutcome operation_outcome_from_wire(const Message& wire) {
-  return {OpSeq(wire.seq()), error_code_from_wire(wire.code()), wire.message(),
-          wire.finished_unknown()};
+  if (wire.code() != 0) return refused_operation(OpSeq(wire.seq()), status_from_wire(wire));
+  return {OpSeq(wire.seq()), ErrorCode::kOk, wire.message(), wire.finished_unknown()};
 }
 
 template <class Message>
 void to_wire(const OperationOutcome& outcome, Message* out) {
   out->set_seq(outcome.seq.value());
   out->set_code(static_cast<decltype(out->code())>(outcome.code));
-  if (!outcome.message.empty()) out->set_message(outcome.message);
+  if (!outcome.message.empty()) {
+    set_cause(outcome.cause, out);
+    out->set_message(outcome.message);
+  }
   out->set_finished_unknown(outcome.finished_unknown);
 }
 

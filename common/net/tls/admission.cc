@@ -30,8 +30,9 @@ Status admit(const Protection& protection, const std::string& cluster, const Pro
              v1::Role role, std::optional<std::string_view> name) {
   if (!protection.tls) return {};
   if (!proof.encrypted && !protection.tls_optional)
-    return not_admitted(
-        "this port takes only TLS: connect with --tls-dir, or by https:// or amqps://");
+    return {ErrorCode::kUnauthenticated,
+            "this port takes only TLS: connect with --tls-dir, or by https:// or amqps://",
+            ErrorCause::kTlsMismatch};
   if (role == v1::ROLE_CLIENT || (!proof.encrypted && !protection.auth)) return {};
   return admit_daemon(cluster, proof, role, name);
 }

@@ -13,6 +13,8 @@
 #include <sys/uio.h>
 #include <unistd.h>
 
+#include "common/base/system_errors.h"
+
 namespace baton {
 namespace {
 
@@ -119,11 +121,8 @@ Status write_zeros(BlockFile& file, std::uint64_t offset, std::uint64_t bytes) {
   return {};
 }
 
-// By its words, because the errors of a leveldb::Env carry no number.
 bool is_lack_of_room(const Status& status) {
-  return std::ranges::any_of(std::array{ENOSPC, EDQUOT, EFBIG}, [&](int error) {
-    return status.message().ends_with(std::strerror(error));
-  });
+  return is_lack_of_space(status) || is_system_error(status, std::errc::file_too_large);
 }
 
 }  // namespace baton

@@ -176,7 +176,7 @@ void ExaminedStore::examine_and_open(const OnFinding& tell, const OnProgress& pr
   const Status opened = open();
   if (opened.ok()) return;
   store_.reset();
-  const bool in_segments = opened.message().starts_with(segments_directory_);
+  const bool in_segments = opened.cause() == ErrorCause::kUnusableSegments;
   Finding finding = damage(in_segments ? segments_directory_ : directory_, opened.message());
   if (opened.code() == ErrorCode::kUnsupportedVersion) {
     finding.kind = Finding::Kind::kNewer;

@@ -242,7 +242,7 @@ void BatchLog::finish_commit(const Commit& commit, Duration took) {
 
 void BatchLog::stop(const Status& failure) {
   if (!failure_.ok()) return;
-  failure_ = Status(ErrorCode::kUnavailable, failure.message());
+  failure_ = failure.with_code(ErrorCode::kUnavailable);
   const JobGate::Watch watch(gate_);
   const auto on_failed = std::exchange(on_failed_, nullptr);
   release(std::exchange(waiters_, {}), failure_);

@@ -35,10 +35,7 @@ Result<StoredBatch> check_stored(const LogSegments& segments, std::uint32_t log,
 
 Result<StoredBatch> check_batch(std::uint32_t log, Lsn lsn, std::string bytes) {
   Result<OpenedBatch> opened = open_batch(bytes);
-  if (!opened.ok()) {
-    const Status why = opened.status();
-    return Status(why.code(), batch_name(log, lsn) + " is damaged: " + why.message());
-  }
+  if (!opened.ok()) return opened.status().with_prefix(batch_name(log, lsn) + " is damaged: ");
   const BatchHeader header = opened.value().header;
   if (header.log != log || header.lsn != lsn) {
     return lost(log, lsn, "is damaged: " + batch_name(header.log, header.lsn) + " is in its place");

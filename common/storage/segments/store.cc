@@ -10,8 +10,10 @@ Result<std::unique_ptr<Store>> Store::open(DurableEnv& env, const std::string& d
   store->uses_segments_ = options.segments;
   store->dropped_.before_keeping(options.before_drop);
   BATON_RETURN_IF_ERROR(store->open_keys(options.keys, store->dropped_));
-  BATON_RETURN_IF_ERROR(
-      store->segments_.recover(options.segments, store->dropped_, options.has_others));
+  const Status recovered =
+      store->segments_.recover(options.segments, store->dropped_, options.has_others);
+  if (!recovered.ok())
+    return Status(recovered.code(), recovered.message(), ErrorCause::kUnusableSegments);
   BATON_RETURN_IF_ERROR(store->dropped_.tidy());
   return store;
 }

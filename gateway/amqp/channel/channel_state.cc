@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "common/base/usual_errors.h"
+
 namespace baton::amqp {
 
 Refusal ChannelState::change(Registry::Planner plan, std::function<Refusal()> step) {
@@ -51,7 +53,7 @@ Refusal ChannelState::count(const QueuePtr& queue,
   };
   connection.pending.then(then([this, queue, on_count] {
     if (broker.options.manager.center_away_for().value_or(Duration(0)) > kAskTimeout)
-      return on_count(Status(ErrorCode::kUnavailable, "the center cannot be reached"));
+      return on_count(center_unreachable());
     broker.maintenance.trim(queue, [&own = *broker.own, queue, counted = then(on_count)] {
       own.show_queue(queue->tasks, counted);
     });

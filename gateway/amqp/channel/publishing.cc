@@ -217,7 +217,7 @@ void Publishing::on_outcome(std::uint64_t number, const Status& status) {
     outcomes_[number - confirmed_ - 1] = status.ok() ? Outcome::kAck : Outcome::kNack;
     turns_.soon();
   } else if (!status.ok() && status.code() != ErrorCode::kConflict) {
-    channel_.refuse(Refusal::of({status.code(), "a message was not stored: " + status.message()}));
+    channel_.refuse(Refusal::of(status.with_prefix("a message was not stored: ")));
   }
 }
 

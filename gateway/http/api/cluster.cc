@@ -55,8 +55,10 @@ Result<std::unique_ptr<Cluster>> Cluster::open(Loop& loop, Logger& logger,
 Status Cluster::check_center() const {
   const Duration away = manager.center_away_for().value_or(Duration(0));
   if (away < kAskTimeout) return {};
-  return {ErrorCode::kUnavailable, "the center cannot be reached; it has been away for " +
-                                       to_text(std::chrono::floor<std::chrono::seconds>(away))};
+  return {ErrorCode::kUnavailable,
+          "the center cannot be reached; it has been away for " +
+              to_text(std::chrono::floor<std::chrono::seconds>(away)),
+          ErrorCause::kCenterUnreachable};
 }
 
 void Cluster::produce(NewTask task, client::ProduceCallback done) {

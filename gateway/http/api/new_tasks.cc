@@ -52,7 +52,8 @@ TaskState first_state_of(const TaskOptions& options, WallTime now) {
 Problem problem_of(const ProduceOutcome& outcome) {
   if (outcome.state == client::ProduceState::kFailed) return {outcome.status};
   return {.error = {ErrorCode::kUnavailable,
-                    "the task may or may not exist: " + outcome.status.message()},
+                    "the task may or may not exist: " + outcome.status.message(),
+                    outcome.status.cause()},
           .hint =
               "Send it again with the same requestId, or with the same producer and seq and "
               "repeat=true, here or at another manager. Without them, sending it again may create "
@@ -81,7 +82,8 @@ bool refuse_without_shard(const Reply& reply) {
   reply.exchange->refuse(
       {{ErrorCode::kUnavailable,
         "this manager cannot store tasks: it lacks the center, or its shard lacks copies or has "
-        "another leader; or its disk is full or slow, or was within the last minute"},
+        "another leader; or its disk is full or slow, or was within the last minute",
+        ErrorCause::kCannotStore},
        "This request has stored nothing. Send it to another manager. `baton manager ls` shows a "
        "full or slow disk."});
   return true;

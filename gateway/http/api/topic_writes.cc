@@ -38,7 +38,8 @@ Result<NewEvent> read_new_event(Fields& fields) {
 Problem problem_of(const PublishOutcome& outcome) {
   if (outcome.state != client::ProduceState::kFailed) {
     return {.error = {ErrorCode::kUnavailable,
-                      "the event may or may not exist: " + outcome.status.message()},
+                      "the event may or may not exist: " + outcome.status.message(),
+                      outcome.status.cause()},
             .hint =
                 "Read the topic to see whether the event was stored. Without ifOffset, sending it "
                 "again may make a second "

@@ -87,7 +87,7 @@ void LinkChecks::ask(const std::shared_ptr<Held>& held) {
         if (verdict.code() == ErrorCode::kDenied || verdict.code() == ErrorCode::kNotFound) {
           held->verdicts.refused.emplace(link, verdict);
         } else if (!verdict.ok()) {
-          held->verdicts.undecided = {ErrorCode::kUnavailable, verdict.message()};
+          held->verdicts.undecided = verdict.with_code(ErrorCode::kUnavailable);
           held->unasked.clear();
         }
         --held->asked;

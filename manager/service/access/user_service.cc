@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "common/base/usual_errors.h"
 #include "manager/service/access/user_changes.h"
 #include "manager/service/wire.h"
 
@@ -11,8 +12,6 @@ namespace {
 
 constexpr Millis kChangeTimeoutDefault = std::chrono::seconds(5);
 constexpr Millis kChangeTimeoutMax = std::chrono::seconds(60);
-
-Status catalog_away() { return {ErrorCode::kUnavailable, "the center cannot be reached"}; }
 
 // Says what was done, for the log.
 std::string text_of(const v1::UserChange& change) {
@@ -42,7 +41,8 @@ Status UserService::on_query(const v1::Query& query, Reply<v1::Answer> reply) {
   if (query.has_who_am_i()) {
     *page.value().add_user() = caller.info();
   } else {
-    page = catalog_.version() ? list_users(catalog_.entries(), query.user_list()) : catalog_away();
+    page = catalog_.version() ? list_users(catalog_.entries(), query.user_list())
+                              : center_unreachable();
   }
   v1::Answer answer;
   if (page.ok()) answer.mutable_users()->Swap(&page.value());
@@ -51,7 +51,7 @@ Status UserService::on_query(const v1::Query& query, Reply<v1::Answer> reply) {
 }
 
 Status UserService::write(const std::shared_ptr<Change>& change) {
-  if (!catalog_.follows()) return catalog_away();
+  if (!catalog_.follows()) return center_unreachable();
   BATON_RETURN_IF_ERROR(link_.require(needs::kCatalog));
   const auto& allow = change->query.user_change().allow();
   const Result<Rights> rights = Rights::parse(std::vector(allow.begin(), allow.end()));

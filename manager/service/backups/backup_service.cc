@@ -5,6 +5,7 @@
 #include <utility>
 #include <vector>
 
+#include "common/base/usual_errors.h"
 #include "common/net/backup_limits.h"
 #include "common/net/frame.h"
 
@@ -70,7 +71,7 @@ Status BackupService::forward(const v1::BackupRequest& request, const Call& call
     parsed.ok() ? call.reply(answer, {&frame.payload, 1}) : call.reply.fail(parsed);
   };
   if (request.manager().empty()) {
-    if (!link_.is_open()) return {ErrorCode::kUnavailable, "the center cannot be reached"};
+    if (!link_.is_open()) return center_unreachable();
     BATON_RETURN_IF_ERROR(link_.require_program(needs::kBackup));
     link_.forward(v1::BACKUP_REQUEST, v1::BACKUP_ANSWER, request, pass_on);
     return {};

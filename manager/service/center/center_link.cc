@@ -7,6 +7,7 @@
 
 #include "common/base/features.h"
 #include "common/base/generations.h"
+#include "common/base/usual_errors.h"
 #include "common/compat/formats.h"
 #include "common/net/frame.h"
 #include "manager/service/wire.h"
@@ -30,8 +31,6 @@ std::string frame_type_text(v1::FrameType type) {
   const std::string& name = v1::FrameType_Name(type);
   return name.empty() ? std::to_string(type) : name;
 }
-
-Status closed_status() { return Status(ErrorCode::kUnavailable, "the center cannot be reached"); }
 
 }  // namespace
 
@@ -104,16 +103,20 @@ Status CenterLink::on_hello_ok(const v1::HelloOk& hello) {
   if (!cluster) return Status(ErrorCode::kUnavailable, "the center has no cluster yet");
   const Identity& identity = logs_.identity();
   if (identity.cluster && identity.cluster != cluster) {
-    return Status(ErrorCode::kConflict, "foreign cluster: the data directory belongs to cluster " +
-                                            baton::to_string(identity.cluster) +
-                                            ", the center to " + baton::to_string(cluster));
+    return Status(ErrorCode::kConflict,
+                  "foreign cluster: the data directory belongs to cluster " +
+                      baton::to_string(identity.cluster) + ", the center to " +
+                      baton::to_string(cluster),
+                  ErrorCause::kForeignCluster);
   }
   const Generation generation(hello.generation());
   const Lsn index(hello.index());
   if (identity.cluster && std::tie(generation, index) < std::tie(generation_, index_)) {
-    return Status(ErrorCode::kDataLoss, "ledger went back: this manager has seen position " +
-                                            position(generation_, index_) + ", the center is at " +
-                                            position(generation, index) + "; " + kRestoreAdvice);
+    return Status(ErrorCode::kDataLoss,
+                  "ledger went back: this manager has seen position " +
+                      position(generation_, index_) + ", the center is at " +
+                      position(generation, index) + "; " + kRestoreAdvice,
+                  ErrorCause::kLedgerWentBack);
   }
   if (Status status = logs_.set_cluster(cluster); !status.ok()) return status;
   note_position(generation, index);
@@ -242,9 +245,9 @@ void CenterLink::on_channel_closed(const Status& reason) {
     context_.logger.warn("center lost", {kv("reason", reason)});
   const auto commands = std::exchange(commands_, {});
   const v1::ChannelOutcomes nothing;
-  for (const auto& [request, done] : commands) done(closed_status(), nothing);
-  while (!queries_.empty()) finish_query(queries_.begin()->first, closed_status(), {});
-  while (!forwarded_.empty()) finish_forwarded(forwarded_.begin()->first, closed_status());
+  for (const auto& [request, done] : commands) done(center_unreachable(), nothing);
+  while (!queries_.empty()) finish_query(queries_.begin()->first, center_unreachable(), {});
+  while (!forwarded_.empty()) finish_forwarded(forwarded_.begin()->first, center_unreachable());
   events_.on_closed();
 }
 
@@ -255,7 +258,7 @@ void CenterLink::send(v1::ChannelCommands& commands, OutcomesDone done) {
 
 void CenterLink::send_before_registration(v1::ChannelCommands& commands, OutcomesDone done) {
   if (!is_open()) {
-    context_.post([done = std::move(done)] { done(closed_status(), {}); });
+    context_.post([done = std::move(done)] { done(center_unreachable(), {}); });
     return;
   }
   const std::uint64_t request = channel().next_request_id();
@@ -265,7 +268,7 @@ void CenterLink::send_before_registration(v1::ChannelCommands& commands, Outcome
 
 void CenterLink::query(v1::ChannelQuery& query, Duration timeout, AnswerDone done) {
   if (!is_open()) {
-    context_.post([done = std::move(done)] { done(closed_status(), {}); });
+    context_.post([done = std::move(done)] { done(center_unreachable(), {}); });
     return;
   }
   query.set_timeout_ms(

@@ -38,8 +38,7 @@ void OperationIntake::submit(Request request, const v1::Operations& wire,
       const Status refusal = operation.status();
       if (refusal.code() == ErrorCode::kUnavailable && !request.unstored)
         request.unstored = Token(one.token());
-      unfold_run(OperationOutcome{OpSeq(one.seq()), refusal.code(), refusal.message()},
-                 run_size(one), request.refused);
+      unfold_run(refused_operation(OpSeq(one.seq()), refusal), run_size(one), request.refused);
     }
   }
   if (last_lsn || must_wait(request)) {

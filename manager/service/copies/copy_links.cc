@@ -90,7 +90,7 @@ void CopyLinks::on_frame(const Frame& frame) {
 }
 
 void CopyLinks::drop(const std::string& name, const Status& why) {
-  const Status reason(ErrorCode::kUnavailable, why.message());
+  const Status reason = why.with_code(ErrorCode::kUnavailable);
   // This may be the channel's own callback.
   if (auto channel = channels_.extract(name))
     context_.post([gone = std::shared_ptr<Channel>(std::move(channel.mapped()))] {});

@@ -14,7 +14,8 @@ constexpr Duration kAwaitThirdCopy = std::chrono::milliseconds(500);
 Status topic_is_sealed() {
   return {ErrorCode::kDataLoss,
           "the topic is sealed, because it has lost events whose offsets must not be given out "
-          "again: read what it has, and publish to a new one"};
+          "again: read what it has, and publish to a new one",
+          ErrorCause::kTopicSealed};
 }
 
 bool TopicPolicy::is_placed() const {

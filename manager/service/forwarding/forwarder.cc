@@ -201,7 +201,8 @@ void Forwarder::on_tunnel_changed(ConnectionId client, const Status& status) {
     context_.logger.info("forwarded connection ended",
                          {kv("manager", tunnel.peer()), kv("reason", status)});
     server_.close(client, {ErrorCode::kUnavailable,
-                           "forwarding to manager " + tunnel.peer() + ": " + status.message()});
+                           "forwarding to manager " + tunnel.peer() + ": " + status.message(),
+                           status.cause()});
   } else {
     pause(tunnel.peer(), status);
     on_closed(client);

@@ -36,8 +36,7 @@ Status Tunnel::on_connected(const Result<ConnectionPtr>& connected) {
     if (self && !self->is_closed_) self->end_unless_ok(self->on_frame(frame));
   };
   events.on_closed = [weak = weak_from_this()](const Status& why) {
-    if (const auto self = weak.lock())
-      self->end_unless_ok({ErrorCode::kUnavailable, why.message()});
+    if (const auto self = weak.lock()) self->end_unless_ok(why.with_code(ErrorCode::kUnavailable));
   };
   wire_->start(std::move(events));
   BATON_RETURN_IF_ERROR(wire_->admit(v1::ROLE_MANAGER, peer()));
@@ -49,7 +48,8 @@ Status Tunnel::on_hello_answer(const Frame& frame) {
   if (frame.type != v1::HELLO_OK) return {ErrorCode::kBadFrame, "the first frame was not HELLO_OK"};
   v1::HelloOk answer;
   BATON_RETURN_IF_ERROR(parse_metadata(frame.metadata, answer));
-  if (answer.shard() == 0) return {ErrorCode::kRetryLater, "it cannot store tasks now"};
+  if (answer.shard() == 0)
+    return {ErrorCode::kRetryLater, "it cannot store tasks now", ErrorCause::kCannotStore};
   answer_ = std::move(answer);
   on_change_({});
   return {};

@@ -17,6 +17,10 @@ constexpr std::uint64_t kSmallResultFloor = std::uint64_t{32} << 20;
 constexpr Duration kCountEvery = std::chrono::seconds(1);
 constexpr Duration kCountManyEvery = std::chrono::seconds(10);
 
+Status disk_full(const std::string& message) {
+  return {ErrorCode::kRetryLater, message, ErrorCause::kDiskFull};
+}
+
 }  // namespace
 
 void DiskWatch::look() {
@@ -64,8 +68,8 @@ Status DiskWatch::admit_events(std::uint64_t bytes, const std::string& copies_wi
                               ? "the disk of manager " + logs_.identity().name +
                                     " is nearly full: " + disk_text(folder_, disk_, floor_)
                               : "the disks of its copies are nearly full at " + copies_without_room;
-  return {ErrorCode::kRetryLater,
-          "the topic takes no events, " + why + "; let topics keep less, or " + kDiskAdvice};
+  return disk_full("the topic takes no events, " + why + "; let topics keep less, or " +
+                   kDiskAdvice);
 }
 
 Status DiskWatch::admit_result(std::uint64_t bytes) {
@@ -83,29 +87,25 @@ Status DiskWatch::admit_result(std::uint64_t bytes) {
                          {kv("folder", folder_), kv("free_bytes", disk_.free),
                           kv("hint", std::string(kAdvice) + "; see docs/runbooks/disk-full.md")});
   }
-  return {ErrorCode::kRetryLater, "manager " + logs_.identity().name +
-                                      " takes no results, checkpoints or logs, its disk is full: " +
-                                      disk_text(folder_, disk_, floor) + "; " + kAdvice};
+  return disk_full("manager " + logs_.identity().name +
+                   " takes no results, checkpoints or logs, its disk is full: " +
+                   disk_text(folder_, disk_, floor) + "; " + kAdvice);
 }
 
 Status DiskWatch::admit(std::uint64_t bytes) {
   if (state_ == State::kRoom && !copies_without_room_.empty()) {
-    return {ErrorCode::kRetryLater,
-            "manager " + logs_.identity().name +
-                " takes no new tasks, the disks of its copies are nearly full at " +
-                copies_without_room_ + "; consume tasks to free space, or " + kDiskAdvice};
+    return disk_full("manager " + logs_.identity().name +
+                     " takes no new tasks, the disks of its copies are nearly full at " +
+                     copies_without_room_ + "; consume tasks to free space, or " + kDiskAdvice);
   }
   if (take(bytes)) return {};
   const std::string why =
       "manager " + logs_.identity().name +
       " takes no new tasks, its disk is nearly full: " + disk_text(folder_, disk_, floor_) + "; ";
-  if (state_ != State::kFull) {
-    return Status(ErrorCode::kRetryLater, why + "consume tasks to free space, or " + kDiskAdvice);
-  }
-  if (room_elsewhere_) {
-    return Status(ErrorCode::kRetryLater, why + "go to another manager, or " + kDiskAdvice);
-  }
-  return Status(ErrorCode::kDenied, why + kDiskAdvice);
+  if (state_ != State::kFull)
+    return disk_full(why + "consume tasks to free space, or " + kDiskAdvice);
+  if (room_elsewhere_) return disk_full(why + "go to another manager, or " + kDiskAdvice);
+  return disk_full(why + kDiskAdvice).with_code(ErrorCode::kDenied);
 }
 
 }  // namespace baton::manager

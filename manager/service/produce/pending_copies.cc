@@ -57,8 +57,7 @@ void PendingCopies::on_fetched(const std::shared_ptr<Copying>& copying, std::siz
                              "too many bytes are being copied at once on this manager",
                              kProduceRetryAfterMs};
   } else {
-    request.refused[item] = {1, task.status().code(), TaskId(), task.status().message(),
-                             is_retriable(task.status().code()) ? kProduceRetryAfterMs : 0};
+    request.refused[item] = refused_item(task.status(), kProduceRetryAfterMs);
   }
   fetch_more(copying);
 }

@@ -2,6 +2,7 @@
 
 #include <chrono>
 
+#include "common/base/wire/wire_status.h"
 #include "manager/service/wire.h"
 
 namespace baton::manager {
@@ -53,7 +54,10 @@ void ProduceAnswers::send_now(const ProduceCaller& caller, std::span<const Produ
     out.set_count(static_cast<std::uint32_t>(run.count));
     out.set_code(to_wire(run.code));
     out.set_first_task(run.first.value());
-    if (!run.message.empty()) out.set_message(run.message);
+    if (!run.message.empty()) {
+      set_cause(run.cause, &out);
+      out.set_message(run.message);
+    }
     out.set_retry_after_ms(run.retry_after_ms);
     out.set_duplicate(run.duplicate);
     out.set_state(run.state);

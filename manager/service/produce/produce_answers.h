@@ -29,7 +29,17 @@ struct ProduceOutcome {
   bool waits = false;  // The items are stored, but the ledger has yet to decide on them.
   bool duplicate = false;
   v1::TaskState state = v1::STATE_NONE;
+  ErrorCause cause = ErrorCause::kOther;
 };
+
+// Returns the outcome of one item that is refused. `retry_after_ms` applies if a retry can help.
+inline ProduceOutcome refused_item(const Status& error, std::uint32_t retry_after_ms = 0) {
+  return {.count = 1,
+          .code = error.code(),
+          .message = error.message(),
+          .retry_after_ms = is_retriable(error.code()) ? retry_after_ms : 0,
+          .cause = error.cause()};
+}
 
 // Where the answer to a PRODUCE goes, and when the request arrived.
 struct ProduceCaller {

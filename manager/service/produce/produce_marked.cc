@@ -17,14 +17,14 @@ Result<std::size_t> ProduceService::store_marked(const std::string& queue, const
   for (const MarkedTask& task : tasks) request.payloads.push_back(task.payload);
   read_rule(request);
   if (const ProduceOutcome refused = refusal(request); refused.code != ErrorCode::kOk)
-    return Status(refused.code, refused.message);
+    return Status(refused.code, refused.message, refused.cause);
   if (request.queue_limited) {
     if (!rules_.may_ever_take(queue, tasks.front().payload.size()))
       return Status(ErrorCode::kTooLarge, rules_.final_refusal(queue));
     std::size_t count = 0;
     while (count < tasks.size() && rules_.take(queue, tasks[count].payload.size())) ++count;
     tasks = tasks.first(count);
-    if (tasks.empty()) return Status(ErrorCode::kRetryLater, rules_.refusal(queue));
+    if (tasks.empty()) return rules_.refusal(queue);
   }
   WhenDurable stored{.caller = request.caller,
                      .shard = log_->shard(),

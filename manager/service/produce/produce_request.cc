@@ -47,7 +47,7 @@ Status read_options(const v1::Produce& wire, ProduceRequest& request) {
 void refuse_invalid_items(const OptionsCheck& check, ProduceRequest& request) {
   request.refused.clear();
   const auto refuse = [&request](std::size_t item, const Status& status) {
-    request.refused[item] = {1, status.code(), TaskId(), status.message()};
+    request.refused[item] = refused_item(status);
   };
   const std::size_t items = request.payloads.size();
   for (std::size_t i = 0; i < request.options.size(); ++i) {

@@ -67,7 +67,7 @@ Status ProduceService::on_produce(const v1::Produce& produce, std::string_view p
     reply.fail(status);
   } else if (!links.undecided.ok()) {
     read_rule(request_);
-    refuse_all(request_, {.code = links.undecided.code(), .message = links.undecided.message()});
+    refuse_all(request_, refused_item(links.undecided));
   } else if (!request_.has_copies()) {
     handle(request_);
   } else if (request_.options.size() == 1 &&
@@ -142,12 +142,12 @@ ProduceOutcome ProduceService::refusal(const ProduceRequest& request) {
   if (draining_) return {.code = ErrorCode::kUnavailable, .message = "the manager is stopping"};
   if (log_ == nullptr || !may_append_()) {
     // A full disk makes a manager give up its shard.
-    if (disk_.is_low())
-      return {.code = ErrorCode::kUnavailable, .message = disk_.admit(0).message()};
+    if (disk_.is_low()) return refused_item(disk_.admit(0).with_code(ErrorCode::kUnavailable));
     return {.code = ErrorCode::kUnavailable,
             .message =
                 "this manager is not registered with the center yet, or does not lead its shard, "
-                "as for a minute after its disk was full or slow"};
+                "as for a minute after its disk was full or slow",
+            .cause = ErrorCause::kCannotStore};
   }
   if (log_->is_stalled()) return {.code = ErrorCode::kUnavailable, .message = kShardStalled};
   if (!rules_.known()) {
@@ -160,11 +160,8 @@ ProduceOutcome ProduceService::refusal(const ProduceRequest& request) {
   const bool exists =
       request.is_marked || (!rules_.has_room_for_queues() && sender_.reporter() != nullptr &&
                             sender_.reporter()->find_queue(request.queue));
-  if (const Status name = exists ? Status() : rules_.check_name(request.queue); !name.ok()) {
-    return {.code = name.code(),
-            .message = name.message(),
-            .retry_after_ms = is_retriable(name.code()) ? kProduceRetryAfterMs / 10 : 0};
-  }
+  if (const Status name = exists ? Status() : rules_.check_name(request.queue); !name.ok())
+    return refused_item(name, kProduceRetryAfterMs / 10);
   std::size_t waits = 0;
   if (!request.is_plain()) {
     for (std::size_t item = 0; item < request.payloads.size(); ++item) {
@@ -186,11 +183,8 @@ ProduceOutcome ProduceService::refusal(const ProduceRequest& request) {
             .message = "this manager is overloaded: more tasks would only slow its consumers",
             .retry_after_ms = kProduceRetryAfterMs / 10};
   }
-  if (const Status room = disk_.admit(request.bytes()); !room.ok()) {
-    return {.code = room.code(),
-            .message = room.message(),
-            .retry_after_ms = is_retriable(room.code()) ? kProduceRetryAfterMs : 0};
-  }
+  if (const Status room = disk_.admit(request.bytes()); !room.ok())
+    return refused_item(room, kProduceRetryAfterMs);
   return {};
 }
 
@@ -341,8 +335,8 @@ ProduceOutcome ProduceService::judge(const ProduceRequest& request, std::size_t 
     return {1, ErrorCode::kTooLarge, TaskId(), rules_.final_refusal(attributes_.queue)};
   }
   if (request.queue_limited && !rules_.take(attributes_.queue, bytes)) {
-    return {1, ErrorCode::kRetryLater, TaskId(), rules_.refusal(attributes_.queue),
-            rules_.retry_after_ms(attributes_.queue)};
+    return refused_item(rules_.refusal(attributes_.queue),
+                        rules_.retry_after_ms(attributes_.queue));
   }
   order_.decided(request.connection(), attributes_.producer, request.seq_of(item), 1);
   return {1};

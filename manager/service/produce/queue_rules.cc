@@ -72,7 +72,8 @@ void QueueRules::set_room(const v1::ClusterRoom& room) {
 Status QueueRules::check_name(const std::string& queue) {
   Status as_new = queue.starts_with('.') ? validate_new_queue_name(queue) : Status();
   if (as_new.ok() && has_room_for_queues()) return {};
-  if (as_new.ok()) as_new = {ErrorCode::kTooLarge, room_.no_new_queue()};
+  if (as_new.ok())
+    as_new = {ErrorCode::kTooLarge, room_.no_new_queue(), ErrorCause::kTooManyQueues};
   const auto [known, is_first] = old_names_.try_emplace(queue);
   if (const std::optional<bool> exists = known->second) return *exists ? Status() : as_new;
   if (is_first) ask_whether_exists(queue);
@@ -125,13 +126,15 @@ std::string QueueRules::final_refusal(const std::string& queue) const {
          std::to_string(rule == nullptr ? 0 : rule->max_bytes);
 }
 
-std::string QueueRules::refusal(const std::string& queue) const {
+Status QueueRules::refusal(const std::string& queue) const {
   const QueueRule* rule = credit_.find_rule(queue);
   const bool both = rule != nullptr && rule->limits_tasks && rule->limits_bytes();
   const bool bytes = rule != nullptr && rule->limits_bytes();
   const char* limit = both ? "max_tasks or max_bytes" : bytes ? "max_bytes" : "max_tasks";
-  return "queue " + queue + " has a limit (" + limit +
-         "), and is full, or other managers have reserved the remaining room";
+  return {ErrorCode::kRetryLater,
+          "queue " + queue + " has a limit (" + limit +
+              "), and is full, or other managers have reserved the remaining room",
+          ErrorCause::kQueueHasLimit};
 }
 
 std::uint32_t QueueRules::retry_after_ms(std::string_view queue) const {

@@ -51,7 +51,7 @@ class QueueRules {
     credit_.stored(queue, end, amount);
   }
   // The error message and the retry delay for a task that take() refused.
-  [[nodiscard]] std::string refusal(const std::string& queue) const;
+  [[nodiscard]] Status refusal(const std::string& queue) const;
   [[nodiscard]] std::uint32_t retry_after_ms(std::string_view queue) const;
   // Returns false if the payload alone exceeds the queue's max_bytes.
   [[nodiscard]] bool may_ever_take(std::string_view queue, std::uint64_t payload_bytes) const;

@@ -8,6 +8,7 @@
 #include "proto/topics.pb.h"
 
 #include "common/base/status.h"
+#include "common/base/wire/wire_status.h"
 
 namespace baton::manager {
 
@@ -21,8 +22,7 @@ struct TopicReply {
   TopicReply() = default;
   // `uncertain` says that the request may have taken effect all the same.
   TopicReply(const Status& status, bool uncertain = false) {
-    head.set_code(static_cast<v1::ErrorCode>(status.code()));
-    head.set_message(status.message());
+    set_status(status, &head);
     head.set_uncertain(uncertain);
   }
 

@@ -5,6 +5,7 @@
 
 #include "common/base/generations.h"
 #include "common/base/topic_rules.h"
+#include "common/base/usual_errors.h"
 #include "manager/service/wire.h"
 
 namespace baton::manager {
@@ -152,8 +153,7 @@ void TopicService::route(const Topic& topic, TopicCall call, Duration patience, 
 // ---- changes ----
 
 void TopicService::change(const std::shared_ptr<Change>& change) {
-  if (!catalog_.follows())
-    return change->done(Status(ErrorCode::kUnavailable, "the center cannot be reached"));
+  if (!catalog_.follows()) return change->done(center_unreachable());
   const auto left = std::chrono::duration_cast<Millis>(change->deadline - context_.loop.now());
   if (left < Millis(1))
     return change->done(

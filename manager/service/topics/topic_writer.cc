@@ -44,8 +44,7 @@ void add_outcome(v1::TopicAnswer& answer, std::size_t count, const Status& statu
     return last->set_count(last->count() + static_cast<std::uint32_t>(count));
   v1::PublishedRun& run = *answer.add_published();
   run.set_count(static_cast<std::uint32_t>(count));
-  run.set_code(to_wire(status.code()));
-  run.set_message(status.message());
+  set_status(status, &run);
   run.set_offset(offset.value());
 }
 

@@ -37,7 +37,7 @@ struct AgentFlags : AgentSetup {
 };
 
 Status of_flag(const std::string& flag, const Status& status) {
-  return {status.code(), flag + ": " + status.message()};
+  return status.with_prefix(flag + ": ");
 }
 
 // The same in every run, so that the agent finds what it left behind.

@@ -64,6 +64,11 @@ ErrorCode code_of_sqlstate(std::string_view state) {
   return state == "42501" ? ErrorCode::kDenied : ErrorCode::kInternal;
 }
 
+ErrorCause cause_of_sqlstate(std::string_view state) {
+  // An undefined table, or an invalid schema name.
+  return state == "42P01" || state == "3F000" ? ErrorCause::kMissingTable : ErrorCause::kOther;
+}
+
 void append_rows(const PGresult& result, std::vector<Postgres::Row>& rows) {
   const Libpq& pq = libpq();
   const int columns = pq.columns(&result);
@@ -159,7 +164,7 @@ Result<std::vector<Postgres::Row>> Postgres::exchange(const char* statement,
       const char* const state = pq.error_field(result.get(), PG_DIAG_SQLSTATE);
       const char* const message = pq.error_field(result.get(), PG_DIAG_MESSAGE_PRIMARY);
       if (state == nullptr || message == nullptr) return connection_error();
-      return postgres_error(code_of_sqlstate(state), message);
+      return Status(code_of_sqlstate(state), from_postgres(message), cause_of_sqlstate(state));
     }
     append_rows(*result, rows);
   }

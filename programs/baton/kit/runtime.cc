@@ -23,9 +23,9 @@ LogOptions log_options(bool verbose) {
   return options;
 }
 
-std::string_view hint_to_log_in(std::string_view refusal) {
-  const bool showed_nothing = refusal.find("without a secret") != std::string_view::npos;
-  const bool was_plain = refusal.find("takes only TLS") != std::string_view::npos;
+std::string_view hint_to_log_in(ErrorCause cause) {
+  const bool showed_nothing = cause == ErrorCause::kNoCredentials;
+  const bool was_plain = cause == ErrorCause::kTlsMismatch;
   if ((showed_nothing || was_plain) && std::getenv("BATON_TASK_DIR") != nullptr)
     return "an agent's tasks get its credentials only if the agent runs with --share-secret";
   if (!showed_nothing) return "";
@@ -34,18 +34,19 @@ std::string_view hint_to_log_in(std::string_view refusal) {
 
 // Returns a hint for the user, or an empty string if the error message is enough.
 std::string_view next_step(const Status& status, bool reached) {
-  if (status.to_string().find("bad_frame: bad magic") != std::string::npos)
+  const ErrorCause cause = status.cause();
+  if (cause == ErrorCause::kForeignProtocol)
     return "--manager needs a manager's --listen port, usually 7101, and not its HTTP or AMQP port";
   switch (status.code()) {
     case ErrorCode::kUnavailable:
     case ErrorCode::kDeadlineExceeded:
-      if (status.message().find("the center cannot be reached") != std::string::npos)
+      if (cause == ErrorCause::kCenterUnreachable)
         return "the center must be running, or a majority if there are several; check the centers' "
                "logs";
-      if (status.message().find("cannot store tasks") != std::string::npos)
+      if (cause == ErrorCause::kCannotStore)
         return "see `baton center status` and `baton shard ls`; with three copies, a new shard "
                "needs three managers; `baton manager ls` shows a full or slow disk";
-      if (status.message().find("--tls-dir") != std::string::npos) return "";
+      if (cause == ErrorCause::kTlsMismatch) return "";
       if (reached)
         return "part of the cluster is unreachable: `baton manager ls` shows which managers are up";
       return "is the cluster running? `baton dev` starts one here; --manager HOST:PORT selects "
@@ -58,10 +59,10 @@ std::string_view next_step(const Status& status, bool reached) {
     case ErrorCode::kUnsupportedVersion:
       return "compare `baton --version` with `baton center status`";
     case ErrorCode::kDataLoss:
-      if (status.message().find("the topic is sealed") != std::string::npos) return "";
+      if (cause == ErrorCause::kTopicSealed) return "";
       return "if a record is damaged, its manager's log names it";
     case ErrorCode::kUnauthenticated:
-      return hint_to_log_in(status.message());
+      return hint_to_log_in(cause);
     case ErrorCode::kOk:
     case ErrorCode::kInvalidArgument:
     case ErrorCode::kNotFound:

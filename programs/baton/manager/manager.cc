@@ -74,7 +74,7 @@ void remove_and_warn(Query& query, const std::string& name,
       name, query.timeout(), [&query, name, left, replicas](const Status& status) {
         if (!status.ok()) {
           query.fail(status);
-          if (status.message().ends_with("' is online"))
+          if (status.cause() == ErrorCause::kManagerOnline)
             print_message("hint: move its data to the other managers first: baton manager drain " +
                           name + " --wait");
           return;

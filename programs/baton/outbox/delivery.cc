@@ -8,14 +8,11 @@ constexpr std::size_t kLastRows = 768;
 
 // Rows wait if the error concerns their whole queue, such as a missing right or the limit of queues.
 // A row that is refused alone cannot wait, because later rows have overtaken it. Two codes are used
-// for both cases, so their messages decide.
+// for both cases, so the cause decides.
 bool is_fault_of_row(const Status& error) {
   const ErrorCode code = error.code();
-  const auto says = [&](const char* words) {
-    return error.message().find(words) != std::string::npos;
-  };
-  if (code == ErrorCode::kTooLarge) return !says("raise --queues-max");
-  if (code == ErrorCode::kDenied) return says("may not run a task after");
+  if (code == ErrorCode::kTooLarge) return error.cause() != ErrorCause::kTooManyQueues;
+  if (code == ErrorCode::kDenied) return error.cause() == ErrorCause::kDependencyDenied;
   return code == ErrorCode::kInvalidArgument || code == ErrorCode::kConflict ||
          code == ErrorCode::kNotFound || code == ErrorCode::kUnsupportedVersion;
 }

@@ -30,8 +30,7 @@ struct OutboxFlags {
 int report_outbox_end(const Status& status) {
   if (status.ok()) return 0;
   print_error(status.message());
-  if (status.code() == ErrorCode::kInternal &&
-      status.message().find("baton.outbox") != std::string::npos)
+  if (status.cause() == ErrorCause::kMissingTable)
     print_message("hint: `baton outbox init` creates the tables");
   return exit_code_of_request(status);
 }

@@ -211,7 +211,7 @@ void SimDaemon::ended(const char* how, const Status& why) {
   if (may_be_removed_ && why.message() == "this store was removed from the cluster" &&
       life_->running.manager != nullptr && !life_->running.manager->members.is_draining())
     return world_.sometimes.happened("removed manager refused at its start");
-  was_removed_ = may_be_removed_ && why.message().starts_with(center::kRemovedFromCluster);
+  was_removed_ = may_be_removed_ && why.message().starts_with("removed from the cluster");
   if (was_removed_) return world_.sometimes.happened("center exited as removed");
   if (!has_an_excuse()) {
     world_.fail(host_ + " " + how + ": " + why.to_string());

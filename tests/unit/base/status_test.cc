@@ -6,6 +6,7 @@
 
 #include "proto/error.pb.h"
 
+#include "common/base/wire/wire_status.h"
 #include "tests/support/catch.h"
 
 using namespace baton;
@@ -78,4 +79,44 @@ TEST_CASE("a result has an error after an assignment that threw halfway") {
   CHECK_THROWS_AS(target = source, std::runtime_error);
 
   CHECK(target.status().code() == ErrorCode::kInternal);
+}
+
+TEST_CASE("every cause that a daemon sends has the name and the number of the protocol") {
+  const auto* names = v1::ErrorCause_descriptor();
+
+  for (int i = 1; i < names->value_count(); ++i) {
+    const ErrorCause cause = error_cause_from_wire(names->value(i)->number(), "");
+    std::string name = "CAUSE_" + std::string(to_string(cause));
+    for (char& c : name) c = static_cast<char>(std::toupper(c));
+    CHECK(name == names->value(i)->name());
+  }
+}
+
+TEST_CASE("a cause is derived from the message only if an older daemon has sent none") {
+  const Status misleading(ErrorCode::kInvalidArgument, "'nearly full' is not a duration");
+  v1::Error sent;
+  set_status(misleading, &sent);
+  CHECK(status_from_wire(sent).cause() == ErrorCause::kOther);
+
+  sent.clear_cause();
+  CHECK(status_from_wire(sent).cause() == ErrorCause::kDiskFull);
+  CHECK(error_cause_from_wire(0, "no such task") == ErrorCause::kOther);
+}
+
+TEST_CASE("a cause of a newer release, or of the sender's own process, arrives as 'other'") {
+  CHECK(error_cause_from_wire(99, "nearly full") == ErrorCause::kOther);
+
+  v1::Error sent;
+  set_status({ErrorCode::kDenied, "drained", ErrorCause::kDrained}, &sent);
+  CHECK(sent.cause() == v1::CAUSE_OTHER);
+  CHECK(to_string(ErrorCause::kDrained) == "other");
+}
+
+TEST_CASE("an error keeps its cause while it is passed on") {
+  const Status full(ErrorCode::kRetryLater, "no room", ErrorCause::kDiskFull);
+  const Status passed =
+      Result<int>(full).status().with_prefix("manager a: ").with_code(ErrorCode::kUnavailable);
+
+  CHECK(passed.to_string() == "unavailable: manager a: no room");
+  CHECK(passed.cause() == ErrorCause::kDiskFull);
 }

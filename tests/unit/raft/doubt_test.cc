@@ -240,7 +240,8 @@ TEST_CASE("a sole voter with a damaged tail leads, and a learner that used the e
   w.commit("other");
 
   REQUIRE(w.soon([&] { return !w.b.process->failure.ok(); }));
-  CHECK(w.b.process->failure.message().starts_with(kHistoryDiffers));
+  CHECK(w.b.process->failure.message().starts_with("history differs"));
+  CHECK(w.b.process->failure.cause() == ErrorCause::kHistoryDiffers);
 
   // A restart makes it forget that the entry was committed.
   w.b.history = w.a.history;
