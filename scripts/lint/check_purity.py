@@ -34,6 +34,10 @@ RULES = {
     "catching an exception": (
         r"\bcatch \(",
         r"common/(?:net|daemon)/|client/|programs/baton/(?!archive/|fence/|outbox/|push/)"),
+    # Decide by the code and the cause of a Status. LevelDB's errors have only words.
+    "searching the message of an error": (
+        r"(?:message|to_string)\(\)\.(?:r?find|contains|starts_with|ends_with)\(",
+        r"common/base/system_errors\.h|backup/writer\.cc"),
     "sleeping": (
         r"\bsleep_(?:for|until)\b|\bu?sleep\(|\bnanosleep\b",
         r"common/daemon/"),

@@ -129,7 +129,8 @@ def test_a_clock_at_home(tree):
 def test_randomness_fsync_threads_and_sleeping(tree):
     for text, what in (("std::random_device d;", "randomness"), ("fdatasync(fd);", "fsync"),
                        ("std::thread t;", "threads"), ("usleep(5);", "sleeping"),
-                       ('std::fprintf(stderr, "%s", name);', "printing"), ("} catch (...) {", "catching")):
+                       ('std::fprintf(stderr, "%s", name);', "printing"), ("} catch (...) {", "catching"),
+                       ('if (status.message().ends_with("full")) return;', "searching the message")):
         tree.write("manager/service/a.cc", text + "\n")
         tree.assert_found("purity", f"manager/service/a.cc:1: {what}")
 
