@@ -368,7 +368,7 @@ def test_a_full_disk_postpones_a_gather(app, echo, drained):
     @app.around_send
     def refuse(calls):
         if calls[0].name == "echo":
-            raise BatonError("the manager takes no new tasks, its disk is nearly full", code="denied")
+            raise BatonError("the manager takes no new tasks, its disk is nearly full", code="denied", cause="disk_full")
         yield
 
     info = drained(lambda job: job.gather("all", [echo.call(1)])).info()
