@@ -158,7 +158,7 @@ class App:
                 # Sending the whole list again is safe only if none of it was stored.
                 retryable = len(errors) == len(calls) and all(error.retryable for error in errors)
                 raise SendManyError(f"{len(errors)} of {len(calls)} tasks were not confirmed, the first because: {errors[0]}",
-                                    code=errors[0].code, retryable=retryable, outcomes=outcomes)
+                                    code=errors[0].code, cause=errors[0].cause, retryable=retryable, outcomes=outcomes)
             if errors:
                 raise errors[0]
         return [each for each in outcomes if isinstance(each, Run)]

@@ -40,8 +40,9 @@ class _Item:
 
     def settle(self, outcome: Object | BatonError) -> None:
         self.maybe_stored |= isinstance(outcome, OutcomeUnknown)
-        unknown = self.maybe_stored and isinstance(outcome, BatonError) and outcome.code not in _ALWAYS_REFUSED
-        self.outcome = OutcomeUnknown(f"the task may or may not exist: {outcome}") if unknown else outcome
+        if self.maybe_stored and isinstance(outcome, BatonError) and outcome.code not in _ALWAYS_REFUSED:
+            outcome = OutcomeUnknown(f"the task may or may not exist: {outcome}", cause=outcome.cause)
+        self.outcome = outcome
 
 
 def _batches(items: list[_Item]) -> Iterator[list[_Item]]:
@@ -95,13 +96,13 @@ class Backend:
                 item.settle(outcome)
                 if isinstance(outcome, BatonError) and is_transient(outcome):
                     pending.append(item)
-                    cause = outcome
+                    last_error = outcome
             if not pending:
                 return True
             if any(isinstance(outcome, dict) for outcome in outcomes) and not any(item.maybe_stored for item in pending):
                 tries = Tries(self.cluster, waiter)  # A bounded queue takes a list bit by bit, for however long.
             try:
-                await tries.prepare_next(cause)
+                await tries.prepare_next(last_error)
             except BatonError as error:
                 for item in pending:
                     item.settle(error)

@@ -34,7 +34,7 @@ def postponed(job: Job, gather: Object, why: str) -> Postpone:
 
 def _is_outage(error: BatonError) -> bool:
     """The codes do not tell a full disk from a missing right, or an outage from a queue that may never have room."""
-    return "nearly full" in str(error) or (is_transient(error) and "has a limit" not in str(error))
+    return error.cause == "disk_full" or (is_transient(error) and error.cause != "queue_has_limit")
 
 
 async def send_round(waiter: Waiter, job: Job, gather: Object, calls: Sequence[Call[Any]]) -> None:

@@ -23,6 +23,7 @@ _CONNECT_TIMEOUT = 3.0
 _UNREACHABLE_TIMEOUT = 5.0
 _SEARCH_TIMEOUT = 0.5
 _SEARCH_EVERY = 60.0
+_CERTIFICATE_REFUSED = re.compile("ALERT.*(CERTIFICATE|UNKNOWN_CA|DECRYPT_ERROR)")  # Among the reason codes of OpenSSL.
 _random = random.SystemRandom()  # It leaves the application's seed alone, and differs after a fork.
 
 
@@ -124,7 +125,7 @@ class Cluster:
         except BaseException as error:
             connection.close()
             # In TLS 1.3, a client learns only by reading that its handshake has failed.
-            if isinstance(error, ssl.SSLError) and re.search("ALERT.*(CERTIFICATE|UNKNOWN_CA|DECRYPT_ERROR)", str(error)):
+            if isinstance(error, ssl.SSLError) and _CERTIFICATE_REFUSED.search(getattr(error, "reason", None) or ""):
                 raise Unreachable(f"{manager} refuses this client's certificate: {error}") from None
             if isinstance(error, (OSError, ValueError)):
                 why = " (it has failed, or this is not its HTTP port, usually 8080)" if isinstance(error, ConnectionError) else ""
@@ -160,7 +161,7 @@ class Cluster:
                         raise
                     if not (repeatable or isinstance(error, Unreachable) or error.code == "retry_later"):
                         self.leave(tries.manager)
-                        raise OutcomeUnknown(str(error)) from None
+                        raise OutcomeUnknown(str(error), cause=error.cause) from None
                     await tries.prepare_next(error)
 
 
@@ -191,7 +192,9 @@ class Tries:
         tried_all = self._failures >= len(self._cluster.managers) and monotonic() + pause > self._start + _UNREACHABLE_TIMEOUT
         if not self._connected and (late or tried_all):
             raise Unreachable(f"no manager can be reached ({error}). Start one with `baton dev`, or set BATON_URL") from None
+        if late and isinstance(error, OutcomeUnknown):
+            raise BatonError(str(error), code="unavailable", cause=error.cause, retryable=True)
         if late:
-            raise BatonError(str(error), code="unavailable", retryable=True) if isinstance(error, OutcomeUnknown) else error
+            raise error
         await self._waiter.sleep(pause)
         self.manager = self._cluster.current

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import builtins
+from collections.abc import Mapping
 from typing import TYPE_CHECKING, Any
 
 if TYPE_CHECKING:
@@ -10,8 +11,13 @@ if TYPE_CHECKING:
 
 
 class BatonError(Exception):
-    """The base of all errors. `code` is a stable word, and `retryable` says whether the same call may succeed later."""
+    """The base of all errors. `code` is a stable word, and `retryable` says whether the same call may succeed later.
+
+    An error from the server has its message without the hint in `detail`. It may have a `cause`, which is more exact than the code.
+    """
     code = "internal"
+    cause: str | None = None
+    detail = ""
     retryable = False
 
     def __init__(self, message: str, **attributes: Any) -> None:
@@ -74,13 +80,20 @@ def invalid(message: str) -> BatonError:
     return BatonError(message, code="invalid_argument")
 
 
-def from_problem(problem: dict[str, Any]) -> BatonError:
+def _cause_of(problem: Mapping[str, Any]) -> str | None:
+    """Daemons up to 0.4.0 send no cause. Only this function may read the words of their messages."""
+    phrases = {"disk_full": "nearly full", "queue_has_limit": "has a limit"}
+    return problem.get("cause") or next((cause for cause, phrase in phrases.items() if phrase in problem["detail"]), None)
+
+
+def from_problem(problem: Mapping[str, Any]) -> BatonError:
     """Converts a problem object of the REST API."""
+    detail, cause = problem["detail"], _cause_of(problem)
     if problem.get("outcomeUnknown"):
-        return OutcomeUnknown(problem["detail"])
+        return OutcomeUnknown(detail, detail=detail, cause=cause)
     kind = ClaimLost if problem["code"] == ClaimLost.code else BatonError
-    message = ". ".join(filter(None, [problem["detail"], problem.get("hint")]))
-    return kind(message, code=problem["code"], retryable=problem.get("retryable", False))
+    message = ". ".join(filter(None, [detail, problem.get("hint")]))
+    return kind(message, code=problem["code"], retryable=problem.get("retryable", False), detail=detail, cause=cause)
 
 
 def is_transient(error: BatonError) -> bool:

@@ -63,7 +63,7 @@ async def create_missing(cluster: Cluster, schedules: Mapping[str, Object]) -> N
                 break
             except BatonError as error:
                 level = logging.ERROR if error.code == "invalid_argument" else logging.WARNING
-                reason = str(error).partition(". Correct the request.")[0]  # That hint is for those who use REST directly.
+                reason = error.detail if level == logging.ERROR and error.detail else str(error)  # The hint is for direct users of REST.
                 logger.log(level, "the schedule %s cannot be created%s: %r", name, " yet" if is_transient(error) else "", reason)
                 if not is_transient(error):
                     break
@@ -93,7 +93,7 @@ def _change(backend: Backend, method: str, name: str, schedule: Object | None = 
     except BatonError as error:
         if method == "DELETE" and error.code == "not_found":  # An earlier try or another process has removed it.
             return {}
-        raise BatonError(f"the schedule {name}: {error}", code=error.code, retryable=error.retryable) from None
+        raise BatonError(f"the schedule {name}: {error}", code=error.code, cause=error.cause, retryable=error.retryable) from None
 
 
 def _names_of(backend: Backend, app: str) -> Iterator[str]:

@@ -6,6 +6,7 @@ from contextlib import suppress
 from typing import Any
 
 from .endings import GiveUp, Postpone, Retry, summary_of
+from .errors import BatonError
 from .steps import Steps, wall_ms
 from .values import Object
 
@@ -71,12 +72,14 @@ class StepErrors:
 
 
 def _describe(error: Exception) -> Object:
-    """Other texts than the message and the code are left out, since they may hold a request with its secrets."""
+    """Other texts than the message, the code and the server's cause are left out, since they may hold a request with its secrets."""
     fields = dict(vars(error), errno=error.errno) if isinstance(error, OSError) else vars(error)
-    kept = {name: value for name, value in fields.items()
-            if value is None or isinstance(value, int) or (isinstance(value, float) and math.isfinite(value))}
+    kept: Object = {name: value for name, value in fields.items()
+                    if value is None or isinstance(value, int) or (isinstance(value, float) and math.isfinite(value))}
     if isinstance(fields.get("code"), str):
         kept["code"] = fields["code"][:_TEXT_MAX]
+    if isinstance(error, BatonError) and isinstance(error.cause, str):
+        kept["cause"] = error.cause[:_TEXT_MAX]
     classes = [f"{kind.__module__}:{kind.__qualname__}" for kind in type(error).__mro__ if kind not in Exception.__mro__]
     return {"name": type(error).__name__, "message": str(error)[:_TEXT_MAX], "classes": classes, "fields": kept}
 
