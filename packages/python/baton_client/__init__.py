@@ -1,17 +1,26 @@
 """Send and run the tasks of Baton. Only the names below, `baton_client.testing` and `baton_client.django` are public."""
 
+import sys
+
 from .app import App
 from .endings import GiveUp, Postpone, Retry, Suspended
 from .errors import (BatonError, ChildFailed, ClaimLost, OutcomeUnknown, ResultExpired, SendManyError, TaskCancelled, TaskFailed,
                      TimeoutError)
-from .job import Job, current_job
 from .recorder import Recorder
-from .run import Run
-from .task import Call, Options, Task
+from .sending.call import Call
+from .sending.run import Run
+from .sending.task import Options, Task
 from .topic import Event, Topic
 from .webhooks import verify_webhook
+from .workflows.job import Job, current_job
 
 __version__ = "0.5.0"
 __all__ = ["App", "BatonError", "Call", "ChildFailed", "ClaimLost", "Event", "GiveUp", "Job", "Options", "OutcomeUnknown", "Postpone",
            "Recorder", "ResultExpired", "Retry", "Run", "SendManyError", "Suspended", "Task", "TaskCancelled", "TaskFailed", "TimeoutError",
            "Topic", "current_job", "verify_webhook"]
+
+# Up to 0.4.0 these modules were in no folder. Imports and pickles from that time name them so.
+for _path in ("transport.cluster", "transport.connection", "transport.settings", "transport.waiting", "sending.backend", "sending.run",
+              "sending.task", "workflows.job"):
+    _name = _path.partition(".")[2]
+    globals()[_name] = sys.modules[f"{__name__}.{_name}"] = sys.modules[f"{__name__}.{_path}"]

@@ -3,10 +3,10 @@
 import argparse
 import sys
 
-from . import schedules
 from .errors import BatonError
+from .runner import import_app
+from .sending import schedules
 from .worker.command import add_flags, check_flags, run_worker
-from .worker.runner import import_app
 
 parser = argparse.ArgumentParser(prog="python -m baton_client")
 commands = parser.add_subparsers(dest="command", required=True)
@@ -17,20 +17,14 @@ for command in (work, sync):
     command.add_argument("app", metavar="MODULE:APP", help="the module and the name of its App, such as shop:app")
 add_flags(work)
 
-
-def run_work(flags: argparse.Namespace) -> None:
-    check_flags(work, flags)
-    run_worker(flags.app, flags)
-
-
-def run_sync(flags: argparse.Namespace) -> None:
-    app = import_app(flags.app)
-    for name, change in schedules.sync(app._backend, app.name, app._schedules, flags.prune):
-        print(change, name, flush=True)
-
-
-given = parser.parse_args()
+flags = parser.parse_args()
 try:
-    {"work": run_work, "sync": run_sync}[given.command](given)
+    if flags.command == "work":
+        check_flags(work, flags)
+        run_worker(flags.app, flags)
+    else:
+        app = import_app(flags.app)
+        for name, change in schedules.sync(app.internals.sender.backend, app.name, app.internals.schedules, flags.prune):
+            print(change, name, flush=True)
 except BatonError as error:
     sys.exit(f"error: {error.code}: {error}")

@@ -8,20 +8,22 @@ from collections.abc import Callable, Coroutine, Iterable, Iterator, Mapping, Se
 from contextlib import contextmanager, suppress
 from typing import Any, Literal, Unpack, overload
 
-from .backend import Backend
-from .cluster import Cluster
-from .errors import BatonError, SendManyError, invalid
-from .hooks import Hooks, Tracing
-from .job import Handler, Job, arguments_of
-from .outbox import for_outbox, transaction_of
+from .errors import invalid
+from .internals import Internals
 from .recorder import Recorder
-from .run import R, Run
-from .schedules import SCHEDULE_OPTIONS, define, sync
-from .settings import Settings
-from .task import Call, Options, P, Task, merge
+from .running.handler import Handler, arguments_of
+from .sending.backend import Backend
+from .sending.call import Call, R
+from .sending.run import Run
+from .sending.schedules import SCHEDULE_OPTIONS, define, sync
+from .sending.sender import Sender
+from .sending.task import Options, P, Task, merge
 from .topic import Topic
-from .values import Duration, Object, seconds, utf8
-from .waiting import ASYNC, BLOCKING, Waiter, block
+from .tracing import Tracing
+from .transport.cluster import Cluster
+from .transport.settings import Settings
+from .transport.waiting import ASYNC, BLOCKING, block
+from .values import Duration, seconds, utf8
 
 
 class TaskDecorator:
@@ -51,11 +53,11 @@ class TaskDecorator:
         if options.get("tx") is not None:
             raise invalid("tx is an option of one send, not of a definition: write task.options(tx=connection).send(...)")
         timing = {option: value for option in SCHEDULE_OPTIONS if (value := options.pop(option, None)) is not None}
-        task: Task[..., Any] = Task(self._app, function, name, options)
+        task: Task[..., Any] = Task(self._app.internals.sender, function, name, options)
         schedule = define(self._app.name, task, timing) if timing else {}
         handler = Handler.of(function, lambda claim: function(**arguments_of(claim)), options.get("queue") or "default", keeps_result)
-        self._app._register(name, handler if self._served else None)
-        self._app._schedules.update(schedule)
+        self._app.internals.register(name, handler if self._served else None)
+        self._app.internals.schedules.update(schedule)
         return task
 
 
@@ -78,19 +80,16 @@ class App:
         urls = url if isinstance(url, str) else ",".join(url or ())
         settings = Settings(urls or os.environ.get("BATON_URL", ""), secret, _path(secret_file, "BATON_SECRET_FILE"),
                             _path(tls_dir, "BATON_TLS_DIR"), os.environ.get("BATON_SPREAD") == "1" if spread is None else spread)
-        self._backend = Backend(Cluster(settings, seconds(send_timeout)))
+        self._sender = Sender(Backend(Cluster(settings, seconds(send_timeout))))
+        self.internals = Internals(self._sender)
+        """Only for the package's own modules. It may change in any release."""
         self.task = TaskDecorator(self, served=True, options={})
         """Decorates a function that this app can send, and that its workers run."""
         self.declare = TaskDecorator(self, served=False, options={})
         """Decorates the signature of a task that this app can send, and that another program runs."""
-        self._names: set[str] = set()
-        self._handlers: dict[str, Handler] = {}
-        self._schedules: dict[str, Object] = {}
-        self._send_hooks: Hooks[Sequence[Call[Any]]] = Hooks()
-        self._run_hooks: Hooks[Job] = Hooks()
-        self.around_send = self._send_hooks.add
+        self.around_send = self._sender.hooks.add
         """Decorates a generator that gets the calls of each send. They are sent at its `yield`."""
-        self.around_run = self._run_hooks.add
+        self.around_run = self.internals.run_hooks.add
         """Decorates a generator that gets the job of each attempt. The handler runs at its `yield`."""
         with suppress(ImportError):
             tracing = Tracing()
@@ -99,66 +98,37 @@ class App:
 
     def send_many(self, calls: Iterable[Call[R]]) -> list[Run[R]]:
         """Sends any number of calls in few requests. Raises SendManyError unless all of them are confirmed."""
-        return block(self._send(BLOCKING, [call._copy() for call in calls], many=True))
+        return block(self._sender.send_many(BLOCKING, calls))
 
     async def send_many_async(self, calls: Iterable[Call[R]]) -> list[Run[R]]:
-        return await self._send(ASYNC, [call._copy() for call in calls], many=True)
+        return await self._sender.send_many(ASYNC, calls)
 
     def run(self, id: str | int) -> Run[Any]:
         """Returns the run with this id, without asking the cluster."""
         text = str(id).strip()
         if not (text.isascii() and text.isdigit()):
             raise invalid(f"{id!r} is not the id of a task, which has only digits")
-        return Run(self._backend, text)
+        return Run(self._sender.backend, text)
 
     def find(self, queue: str, key: str) -> Run[Any] | None:
         """Returns the task that was sent with this key, for as long as the queue remembers the key."""
-        found = block(self._backend.find(BLOCKING, queue, key))
+        found = block(self._sender.backend.find(BLOCKING, queue, key))
         return self.run(found) if found else None
 
     def sync_schedules(self, *, prune: bool = False) -> dict[str, str]:
         """Sets the app's schedules, and with `prune` removes its others. Returns created, changed, unchanged or removed for each name."""
-        return dict(sync(self._backend, self.name, self._schedules, prune))
+        return dict(sync(self._sender.backend, self.name, self.internals.schedules, prune))
 
     def topic(self, name: str) -> Topic:
-        return Topic(self, name)
+        return Topic(self.internals, name)
 
     @contextmanager
     def testing(self) -> Iterator[Recorder]:
         """Within this context the app uses no server. It records what is sent, and runs it on `drain()`."""
-        real, recorder = self._backend, Recorder(self)
-        self._backend = recorder
-        try:
+        recorder = Recorder(self.internals)
+        with self._sender.using(recorder):
             yield recorder
-        finally:
-            self._backend = real
 
     def close(self) -> None:
         """Closes the idle connections. The app opens new ones if it is used again."""
-        self._backend.cluster.close()
-
-    def _register(self, name: str, handler: Handler | None) -> None:
-        if name in self._names:
-            raise invalid(f"the app already has a task named {name!r}")
-        self._names.add(name)
-        if handler:
-            self._handlers[name] = handler
-
-    async def _send(self, waiter: Waiter, calls: list[Call[R]], many: bool = False) -> list[Run[R]]:
-        if not calls:
-            return []
-        with self._send_hooks.around(tuple(calls)):
-            if (tx := transaction_of(calls)) is not None:
-                await self._backend.enqueue(waiter, tx, rows := [for_outbox(call) for call in calls])
-                return [Run(self._backend, None, queue=row.queue, key=row.options["key"]) for row in rows]
-            outcomes = [each if isinstance(each, BatonError) else Run(self._backend, each["taskId"], each.get("duplicate", False))
-                        for each in await self._backend.send(waiter, calls)]
-            errors = [each for each in outcomes if isinstance(each, BatonError)]
-            if errors and many:
-                # Sending the whole list again is safe only if none of it was stored.
-                retryable = len(errors) == len(calls) and all(error.retryable for error in errors)
-                raise SendManyError(f"{len(errors)} of {len(calls)} tasks were not confirmed, the first because: {errors[0]}",
-                                    code=errors[0].code, cause=errors[0].cause, retryable=retryable, outcomes=outcomes)
-            if errors:
-                raise errors[0]
-        return [each for each in outcomes if isinstance(each, Run)]
+        self._sender.backend.cluster.close()

@@ -1,13 +1,17 @@
 """The errors that the package raises."""
 
-from __future__ import annotations
-
 import builtins
-from collections.abc import Mapping
-from typing import TYPE_CHECKING, Any
+from typing import Any, Required, TypedDict
 
-if TYPE_CHECKING:
-    from .run import Run
+
+class Problem(TypedDict, total=False):
+    """An error as the REST API reports it."""
+    code: Required[str]
+    detail: Required[str]
+    cause: str
+    hint: str
+    retryable: bool
+    outcomeUnknown: bool
 
 
 class BatonError(Exception):
@@ -67,7 +71,7 @@ class TimeoutError(BatonError, builtins.TimeoutError):
 
 class SendManyError(BatonError):
     """Some tasks of a list were not confirmed. `outcomes` has a run or an error for each task, and `code` is that of the first error."""
-    outcomes: list[Run[Any] | BatonError]
+    outcomes: list[Any | BatonError]
 
 
 class Unreachable(BatonError):
@@ -80,14 +84,13 @@ def invalid(message: str) -> BatonError:
     return BatonError(message, code="invalid_argument")
 
 
-def _cause_of(problem: Mapping[str, Any]) -> str | None:
+def _cause_of(problem: Problem) -> str | None:
     """Daemons up to 0.4.0 send no cause. Only this function may read the words of their messages."""
     phrases = {"disk_full": "nearly full", "queue_has_limit": "has a limit"}
     return problem.get("cause") or next((cause for cause, phrase in phrases.items() if phrase in problem["detail"]), None)
 
 
-def from_problem(problem: Mapping[str, Any]) -> BatonError:
-    """Converts a problem object of the REST API."""
+def from_problem(problem: Problem) -> BatonError:
     detail, cause = problem["detail"], _cause_of(problem)
     if problem.get("outcomeUnknown"):
         return OutcomeUnknown(detail, detail=detail, cause=cause)

@@ -1,7 +1,5 @@
 """The stand-in for a cluster under `app.testing()`."""
 
-from __future__ import annotations
-
 import asyncio
 import itertools
 import json
@@ -9,18 +7,18 @@ import math
 from collections.abc import Iterator, Sequence
 from concurrent.futures import Future
 from contextlib import closing
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
-from .backend import ENDED, Backend
 from .errors import BatonError, TimeoutError, invalid
-from .job import Handler, Job
-from .task import Call
+from .internals import Internals
+from .running.claim import Claim, Operation, to_claim
+from .running.handler import Handler
+from .sending.backend import ENDED, Backend
+from .sending.call import Call
 from .topic import Event, to_event
+from .transport.waiting import Waiter, block
 from .values import Object
-from .waiting import Waiter, block
-
-if TYPE_CHECKING:
-    from .app import App
+from .workflows.job import Execution
 
 _SIGNALS_MAX = 32
 _ROUNDS_MAX = 2000
@@ -30,8 +28,8 @@ _DEFAULT_FAILURES_MAX = 5
 class Recorder(Backend):
     """`sent` has the calls that have made a task, and `published` has the events."""
 
-    def __init__(self, app: App) -> None:
-        super().__init__(app._backend.cluster)
+    def __init__(self, app: Internals) -> None:
+        super().__init__(app.sender.backend.cluster)
         self.sent: list[Call[Any]] = []
         self.published: list[Event] = []
         self._app = app
@@ -44,26 +42,30 @@ class Recorder(Backend):
         A postponed task waits for the next drain. So does a wait for a signal, which then reaches its timeout if it has one.
         """
         with closing(asyncio.Runner(loop_factory=asyncio.new_event_loop)) as loop:
-            for handler, job in self._attempts():
-                self._end(job, loop.run(handler.run(job)) if handler.is_async else block(handler.run(job)))
+            for handler, claim in self._attempts():
+                self._end(claim, loop.run(self._run(handler, claim)) if handler.is_async else block(self._run(handler, claim)))
 
     async def drain_async(self) -> None:
-        for handler, job in self._attempts():
-            self._end(job, await (handler.run(job) if handler.is_async else asyncio.to_thread(lambda: block(handler.run(job)))))
+        for handler, claim in self._attempts():
+            running = self._run(handler, claim)
+            self._end(claim, await (running if handler.is_async else asyncio.to_thread(lambda: block(running))))
 
-    def _attempts(self) -> Iterator[tuple[Handler, Job]]:
+    async def _run(self, handler: Handler, claim: Claim) -> Object:
+        return dict(await Execution(claim, self, self._app.sender).run(handler, self._app.run_hooks))
+
+    def _attempts(self) -> Iterator[tuple[Handler, Claim]]:
         for task in self._tasks.values():
             if task["status"] == "SCHEDULED" and "delay" in task["waitsFor"]:
                 task["status"] = "PENDING"
         for _ in range(_ROUNDS_MAX):
-            tasks = [task for task in self._tasks.values() if self._is_due(task) and task["taskType"] in self._app._handlers]
+            tasks = [task for task in self._tasks.values() if self._is_due(task) and task["taskType"] in self._app.handlers]
             if not tasks:
                 return
             for task in tasks:
                 if self._is_due(task):  # An earlier handler may have cancelled it.
                     task.update(status="RUNNING", token=next(self._numbers))
                     task.pop("waitsFor", None)
-                    yield self._app._handlers[task["taskType"]], Job(self._app, dict(task), self)
+                    yield self._app.handlers[task["taskType"]], to_claim(task)
         raise invalid(f"the tasks still send new tasks or sleep after {_ROUNDS_MAX} rounds of drain()")
 
     def _is_due(self, task: Object) -> bool:
@@ -73,8 +75,8 @@ class Recorder(Backend):
             return all(child["status"] in ENDED for child in self._tasks.values() if child.get("parent") == task["taskId"])
         return task["waitsFor"].get("signal") in task.get("signals", {})
 
-    def _end(self, job: Job, ending: Object) -> None:
-        task, operation = self._tasks[job.id], ending.pop("op")
+    def _end(self, claim: Claim, ending: Object) -> None:
+        task, operation = self._tasks[claim.task_id], ending.pop("op")
         if operation == "complete":
             task.update(ending, status="SUCCESS")
             return
@@ -84,7 +86,7 @@ class Recorder(Backend):
             task.update(waitsFor=ending, status="SCHEDULED" if "signal" in ending or "children" in ending else "PENDING")
             return
         for child in self._tasks.values():
-            if child.get("withCompletion") and child.get("parentToken") == job.token:
+            if child.get("withCompletion") and child.get("parentToken") == claim.token:
                 child["status"] = "CANCELLED"
         if operation == "release":
             task.update(waitsFor=ending, status="SCHEDULED")
@@ -121,7 +123,7 @@ class Recorder(Backend):
 
     async def send(self, waiter: Waiter, calls: Sequence[Call[Any]]) -> list[Object | BatonError]:
         outcomes: list[Object | BatonError] = []
-        for call, task in [(call, dict(json.loads(call._encode()), queue=call.queue)) for call in calls]:
+        for call, task in [(call, dict(json.loads(call.encode()), queue=call.queue)) for call in calls]:
             if refusal := self._refusal_of(task):
                 outcomes.append(invalid(refusal))
             elif not (known := "requestId" in task and await self.find(waiter, call.queue, task["requestId"])):
@@ -181,16 +183,16 @@ class Recorder(Backend):
 
     # What a job reports.
 
-    def log(self, job: Job, text: str) -> None:
-        self._tasks[job.id]["logs"] += text.splitlines()
+    def log(self, claim: Claim, text: str) -> None:
+        self._tasks[claim.task_id]["logs"] += text.splitlines()
 
-    def progress(self, job: Job, progress: Object) -> None:
-        self._tasks[job.id]["progress"] = progress
+    def progress(self, claim: Claim, operation: Operation) -> None:
+        self._tasks[claim.task_id]["progress"] = {"percent": operation["percent"], "text": operation["text"]}
 
-    def save(self, job: Job, fields: Object) -> Future[None]:
-        self._tasks[job.id]["checkpoint"] = fields["checkpoint"]
-        if fields.get("step"):
-            self._tasks[job.id]["failures"] = 0
+    def save(self, claim: Claim, operation: Operation) -> Future[None]:
+        self._tasks[claim.task_id]["checkpoint"] = operation["checkpoint"]
+        if operation.get("step"):
+            self._tasks[claim.task_id]["failures"] = 0
         saved: Future[None] = Future()
         saved.set_result(None)
         return saved

@@ -10,10 +10,10 @@ from contextlib import ExitStack, contextmanager
 from typing import NamedTuple
 
 from .app import App
-from .backend import Backend
-from .cluster import Cluster
 from .errors import BatonError
-from .settings import Settings
+from .sending.backend import Backend
+from .transport.cluster import Cluster
+from .transport.settings import Settings
 
 _TIMEOUT = 30
 
@@ -37,9 +37,9 @@ def dev_cluster(chaos: bool | str = False, *, app: App | None = None) -> Iterato
         cleanup.callback(process.kill)  # Its data is thrown away anyway.
         url = _wait_for_url(process, output.fileno())
         if app:
-            cleanup.callback(setattr, app, "_backend", app._backend)
+            sender = app.internals.sender
+            cleanup.enter_context(sender.using(Backend(Cluster(Settings(url), sender.backend.cluster.timeout))))
             cleanup.callback(app.close)
-            app._backend = Backend(Cluster(Settings(url), app._backend.cluster.timeout))
         yield DevCluster(url)
 
 

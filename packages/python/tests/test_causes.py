@@ -9,6 +9,7 @@ from unittest import mock
 import pytest
 
 from baton_client import App, BatonError, current_job
+from baton_client.transport import cluster
 
 DENIED = {"code": "denied", "detail": "no", "hint": "Ask.", "retryable": False}
 LATER = {"code": "retry_later", "detail": "not now", "retryable": True}
@@ -28,7 +29,7 @@ def send_refused(request):
         server.problem = problem
         app.send_many([task.call()])
 
-    with http.server.HTTPServer(("127.0.0.1", 0), Refuser) as server, mock.patch("baton_client.cluster.pause_after", return_value=3600):
+    with http.server.HTTPServer(("127.0.0.1", 0), Refuser) as server, mock.patch.object(cluster, "pause_after", return_value=3600):
         server.in_list = request.param != "request"
         threading.Thread(target=server.serve_forever, args=[0.01]).start()
         with contextlib.closing(App(f"127.0.0.1:{server.server_port}")) as app:

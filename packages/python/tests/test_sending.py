@@ -14,7 +14,7 @@ import pytest
 
 from baton_client import App, BatonError
 from baton_client.testing import dev_cluster
-from baton_client.waiting import ASYNC, BLOCKING, block
+from baton_client.transport.waiting import ASYNC, BLOCKING, block
 from support import PATIENCE, raises
 
 FORKING = """
@@ -112,13 +112,13 @@ def test_a_wait_leaves_a_silent_manager_in_time(cluster_url, tasks, cleanup):
     with socket.create_server(("127.0.0.1", 0)) as silent, raises("task_cancelled"):
         app = App([f"127.0.0.1:{silent.getsockname()[1]}", cluster_url])
         cleanup.callback(app.close)
-        app._backend.cluster.current = app._backend.cluster.managers[0]
+        app.internals.sender.backend.cluster.current = app.internals.sender.backend.cluster.managers[0]
         app.run(run.id).wait(8)
 
 
 def test_a_sender_leaves_a_manager_without_a_center_only_for_one_that_has_it(cluster_url, tasks):
     for other, moves in [({}, True), ({"centerAwayFor": 9}, False), (BatonError("silent", code="unavailable"), False)]:
-        cluster = (app := App([cluster_url] * 2))._backend.cluster
+        cluster = (app := App([cluster_url] * 2)).internals.sender.backend.cluster
         first = cluster.current
         with mock.patch.object(cluster, "try_once", side_effect=[{"tasks": [{"taskId": "1"}], "centerAway": True}, other]):
             app.send_many([tasks.echo.call(1)])
@@ -128,8 +128,8 @@ def test_a_sender_leaves_a_manager_without_a_center_only_for_one_that_has_it(clu
 def test_a_list_may_take_any_time_while_it_makes_progress(tasks):
     full = {"error": {"code": "retry_later", "detail": "the queue is full", "retryable": True}}
     answers = [{"tasks": [{"taskId": "1"}] + [full] * left} for left in (2, 1, 0)]
-    with mock.patch.object(tasks.app._backend.cluster, "try_once", side_effect=answers) as tries:
-        with mock.patch("baton_client.cluster.monotonic", lambda: 50 * tries.call_count):
+    with mock.patch.object(tasks.app.internals.sender.backend.cluster, "try_once", side_effect=answers) as tries:
+        with mock.patch("baton_client.transport.cluster.monotonic", lambda: 50 * tries.call_count):
             assert len(tasks.echo.send_many([{"value": 1}] * 3)) == 3
 
 
@@ -153,8 +153,8 @@ def test_a_topic_is_read_beyond_one_page(tasks, queue):
 @pytest.mark.slow
 def test_a_dev_cluster_can_have_chaos_and_ends_with_its_context(tasks):
     with dev_cluster(chaos=True, app=tasks.app):
-        assert "chaos" in block(tasks.app._backend.request(BLOCKING, "GET", "/info"))
-    assert "chaos" not in block(tasks.app._backend.request(BLOCKING, "GET", "/info"))
+        assert "chaos" in block(tasks.app.internals.sender.backend.request(BLOCKING, "GET", "/info"))
+    assert "chaos" not in block(tasks.app.internals.sender.backend.request(BLOCKING, "GET", "/info"))
 
 
 def test_a_dev_cluster_says_why_it_does_not_start(tmp_path, cleanup):

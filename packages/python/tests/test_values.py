@@ -4,8 +4,9 @@ import pickle
 from datetime import datetime, timedelta, timezone
 
 from baton_client import App, TaskFailed, TimeoutError
-from baton_client.settings import Settings
-from baton_client.task import to_fields
+from baton_client.running.claim import Claim
+from baton_client.sending.task import to_fields
+from baton_client.transport.settings import Settings
 from baton_client.values import seconds
 from baton_client.worker.attempt import Attempt, Log
 from baton_client.worker.supervisor import unknown_type_ending
@@ -80,13 +81,13 @@ def test_errors_can_pass_between_processes():
 
 
 def test_an_unknown_type_is_postponed_ever_longer_and_fails_after_a_day(caplog):
-    claim = {"taskId": "1", "taskType": "new", "createdAt": "1970-01-01T00:00:00Z", "delay": 100}
+    claim = Claim(task_id="1", task_type="new", created_at="1970-01-01T00:00:00Z", delay=100)
     log = Log()
     with logs_warning(caplog):
         assert [unknown_type_ending(claim, now, log)["delay"] for now in (100, 700, 86499)] == [1, 60, 300]
     assert unknown_type_ending(claim, 86500, log)["dead"]
     with logs_warning(caplog):
-        assert unknown_type_ending(dict(claim, checkpoint='{"batonSteps":1,"steps":[]}'), 86500, log)["op"] == "release"
+        assert unknown_type_ending(claim._replace(checkpoint='{"batonSteps":1,"steps":[]}'), 86500, log)["op"] == "release"
     assert "unknown type 'new'" in log.chunk()["text"]
 
 

@@ -21,11 +21,11 @@ from django.utils.json import normalize_json
 
 from ..app import App
 from ..errors import BatonError
-from ..task import Task as BatonTask
+from ..sending.task import Task as BatonTask
 from ..values import Object, utf8
 from .discovery import find_task
 from .options import Options
-from .results import add_outcome, error_without_exception, local_time, new_result, read, read_pages, update
+from .results import add_outcome, error_without_exception, local_time, new_result, update
 
 _QUEUE = r"[A-Za-z0-9_.:/+-]{1,200}"
 _QUEUE_RULE = "the name of a queue must have 1 to 200 of the characters A-Z a-z 0-9 - _ . : / +"
@@ -49,14 +49,14 @@ class Backend(BaseTaskBackend):  # type: ignore[misc]
     supports_defer = supports_async_task = supports_get_result = supports_priority = True
 
     @cached_property
-    def _options(self) -> Options:
+    def checked_options(self) -> Options:
         key = self.alias, repr(self.options)
         return _shared.get(key) or _shared.setdefault(key, Options(self.options))
 
     @property
     def app(self) -> App:
         """The app that sends and runs the tasks."""
-        return self._options.app
+        return self.checked_options.app
 
     def check(self, **kwargs: Any) -> list[checks.CheckMessage]:
         where = f"TASKS[{self.alias!r}]"
@@ -78,15 +78,15 @@ class Backend(BaseTaskBackend):  # type: ignore[misc]
     def enqueue(self, task: Task, args: Sequence[object], kwargs: Mapping[str, object]) -> TaskResult:
         self.validate_task(task)
         payload = normalize_json({"args": args, "kwargs": kwargs, "priority": task.priority})
-        options: Object = {**self._options.of_tasks, "queue": task.queue_name, "priority": _priority(task.priority)}
+        options: Object = {**self.checked_options.of_tasks, "queue": task.queue_name, "priority": _priority(task.priority)}
         if time := task.run_after:
             time = time if timezone.is_aware(time) else timezone.make_aware(time, timezone.get_default_timezone())
             payload["run_after"] = time.isoformat()
             options["at"] = time.astimezone(timezone.get_fixed_timezone(0)) + timedelta(microseconds=999)  # It is cut to milliseconds.
-        if outbox := self._options.outbox:
+        if outbox := self.checked_options.outbox:
             key = str(uuid.uuid4())
             options.update(tx=connections[outbox], key=key, title=f"{task.name[:40]} {key}")
-        sender: BatonTask[..., Any] = BatonTask(self.app, lambda **payload: None, task.module_path, options)
+        sender: BatonTask[..., Any] = BatonTask(self.app.internals.sender, lambda **payload: None, task.module_path, options)
         try:
             run = sender.send(**payload)
         except ProgrammingError as error:
@@ -113,15 +113,16 @@ class Backend(BaseTaskBackend):  # type: ignore[misc]
         return result
 
     def _by_id(self, result_id: str, task_id: str) -> TaskResult | None:
-        if not 0 < int(task_id) < 2**64 or "queue" not in (info := read(self.app, f"/tasks/{task_id}", logs="false")):
+        cluster = self.app.internals.sender.backend
+        if not 0 < int(task_id) < 2**64 or "queue" not in (info := cluster.read(f"/tasks/{task_id}", logs="false")):
             return None
         task = self._task_of(result_id, info.get("taskType", ""))
         if not info["payloadKept"]:
             raise TaskResultDoesNotExist(f"the arguments of task {result_id} were not kept. For later tasks, run "
                                          f"`baton queue set {info['queue']} --keep all`")
-        payload = read(self.app, f"/tasks/{task_id}/payload") if info["payloadBytes"] else {}
+        payload = cluster.read(f"/tasks/{task_id}/payload") if info["payloadBytes"] else {}
         result = self._new_result(task, result_id, info["queue"], payload, info.get("createdAt"))
-        add_outcome(result, self.app, info)
+        add_outcome(result, cluster, info)
         return result
 
     def _by_key(self, result_id: str) -> TaskResult | None:
@@ -134,14 +135,14 @@ class Backend(BaseTaskBackend):  # type: ignore[misc]
         key, _, queue = result_id.rpartition("@")
         if not re.fullmatch("[0-9a-f-]{36}", key):
             return None
-        named = read_pages(self.app, "/tasks", "tasks", pages_max=_SEARCH_PAGES_MAX, queue=queue, name=key)
+        named = self.app.internals.sender.backend.read_pages("/tasks", "tasks", _SEARCH_PAGES_MAX, queue=queue, name=key)
         return next((self._by_id(result_id, task["taskId"]) for task in named if "retryOf" not in task), None)
 
     def _in_outbox(self, result_id: str) -> TaskResult | None:
-        if not self._options.outbox:
+        if not self.checked_options.outbox:
             return None
         key, _, queue = result_id.rpartition("@")
-        with connections[self._options.outbox].cursor() as cursor:
+        with connections[self.checked_options.outbox].cursor() as cursor:
             cursor.execute(_ROW_OF_OUTBOX, {"key": key, "queue": queue})
             if not (row := cursor.fetchone()):
                 return None
@@ -152,7 +153,7 @@ class Backend(BaseTaskBackend):  # type: ignore[misc]
         return result
 
     def _task_of(self, result_id: str, path: str) -> Task:
-        if task := find_task(path, self._options.imports):
+        if task := find_task(path, self.checked_options.imports):
             return task
         raise TaskResultDoesNotExist(f"task {result_id} has the type {path!r}, which is not a task of this project")
 

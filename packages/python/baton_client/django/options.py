@@ -8,7 +8,7 @@ from django.db import connections
 
 from ..app import App
 from ..errors import BatonError
-from ..task import to_fields
+from ..sending.task import to_fields
 
 _OF_APP = ("url", "secret", "secret_file", "tls_dir", "send_timeout", "spread")
 _OF_TASKS = ("attempts", "max_expiries", "backoff", "timeout")

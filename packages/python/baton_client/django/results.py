@@ -1,22 +1,19 @@
 """Converts between Django's TaskResult and a task's payload, history and log."""
 
 import re
-from collections.abc import Iterator
 from datetime import datetime
 from itertools import groupby
 from typing import Any
-from urllib.parse import urlencode
 
 from django.conf import settings
 from django.tasks import Task, TaskResult, TaskResultStatus
 from django.tasks.base import TaskError
 from django.utils import timezone
 
-from ..app import App
 from ..errors import from_problem
-from ..run import result_of
+from ..sending.backend import Backend
+from ..sending.run import result_of
 from ..values import Object
-from ..waiting import BLOCKING, block
 
 _PAGES_MAX = 64
 _TASK_FAILED, _TASK_CANCELLED = "baton_client.TaskFailed", "baton_client.TaskCancelled"
@@ -56,33 +53,20 @@ def error_without_exception(reason: str, state: str = "dead") -> TaskError:
     return TaskError(exception_class_path=path, traceback=f"{path}: {reason}\n")
 
 
-def read(app: App, path: str, **query: object) -> Object:
-    return block(app._backend.request(BLOCKING, "GET", f"{path}?{urlencode(query)}"))
-
-
-def read_pages(app: App, path: str, items: str, pages_max: int = _PAGES_MAX, **query: object) -> Iterator[Object]:
-    for _ in range(pages_max):
-        page = read(app, path, **query)
-        yield from page[items]
-        query["cursor"] = page["cursor"] if page.get("more") else page.get("next")
-        if not query["cursor"]:
-            break
-
-
-def _logged_errors(app: App, task_id: str) -> dict[str, TaskError]:
+def _logged_errors(cluster: Backend, task_id: str) -> dict[str, TaskError]:
     """Returns the exceptions by the tokens of their claims."""
     errors = {}
-    for _, pieces in groupby(read_pages(app, f"/tasks/{task_id}/logs", "pieces"), lambda piece: piece.get("attempt")):
+    for _, pieces in groupby(cluster.read_pages(f"/tasks/{task_id}/logs", "pieces", _PAGES_MAX), lambda piece: piece.get("attempt")):
         parts = _ERROR_MARKS.split("".join(piece.get("text", "") for piece in pieces))
         for token, path, traceback in zip(parts[1::3], parts[2::3], parts[3::3]):
             errors[token] = TaskError(exception_class_path=path, traceback=traceback)
     return errors
 
 
-def add_history(result: TaskResult, app: App, task_id: str) -> None:
+def add_history(result: TaskResult, cluster: Backend, task_id: str) -> None:
     """Fills in the times, the errors, and the names in `worker_ids`, which must already have an item for each attempt."""
     failures: list[Object] = []
-    for change in read_pages(app, f"/tasks/{task_id}/history", "events", limit=1000):
+    for change in cluster.read_pages(f"/tasks/{task_id}/history", "events", _PAGES_MAX, limit=1000):
         time = local_time(change.get("time"))
         if change["cause"] == "redriven":  # The attempts count from 1 again.
             failures.clear()
@@ -96,18 +80,18 @@ def add_history(result: TaskResult, app: App, task_id: str) -> None:
             failures.append(change)
         if result.is_finished and _STATUSES.get(change.get("to", "")) == result.status:
             update(result, finished_at=time)
-    logged = _logged_errors(app, task_id) if failures else {}
+    logged = _logged_errors(cluster, task_id) if failures else {}
     result.errors.extend(logged.pop(each.get("token", ""), None) or error_without_exception(each.get("reason", each["cause"]), each["to"])
                          for each in failures)
 
 
-def add_outcome(result: TaskResult, app: App, info: Object) -> None:
+def add_outcome(result: TaskResult, cluster: Backend, info: Object) -> None:
     """`info` is the task as the REST API shows it."""
     if "resultError" in info:
         raise from_problem(info["resultError"])
     update(result, status=_STATUSES.get(info["state"], TaskResultStatus.READY), worker_ids=[""] * info["attempts"],
            _return_value=result_of(info))
     if result.attempts or result.is_finished:
-        add_history(result, app, info["taskId"])
+        add_history(result, cluster, info["taskId"])
     if result.status == TaskResultStatus.FAILED and not result.errors:  # The history is no longer kept.
         result.errors.append(error_without_exception(info.get("reason", info["state"]), info["state"]))

@@ -16,9 +16,11 @@ from django.utils.json import normalize_json
 
 from ..endings import GiveUp, Postpone, Suspended, decisive
 from ..errors import BatonError
-from ..job import Handler, arguments_of, current_job
-from ..task import to_fields
-from ..values import MIB, Object, encode
+from ..running.claim import Claim
+from ..running.handler import Handler, arguments_of
+from ..sending.task import to_fields
+from ..values import MIB, encode
+from ..workflows.job import current_job
 from .discovery import discover_tasks
 from .results import ERROR_MARK, add_history, local_time, new_result, update
 
@@ -27,16 +29,16 @@ backend = task_backends[os.environ["BATON_DJANGO_BACKEND"]]
 app = backend.app
 
 
-def _running_result(task: Task, claim: Object) -> TaskResult:
-    result_id = f"{claim['requestId']}@{claim['queue']}" if "requestId" in claim else claim["taskId"]
+def _running_result(task: Task, claim: Claim) -> TaskResult:
+    result_id = f"{claim.request_id}@{claim.queue}" if claim.request_id else claim.task_id
     try:
-        result = new_result(task, backend.alias, result_id, claim["queue"], arguments_of(claim), local_time(claim.get("createdAt")))
+        result = new_result(task, backend.alias, result_id, claim.queue, arguments_of(claim), local_time(claim.created_at))
     except (ValueError, TypeError, InvalidTask) as error:
         raise GiveUp(str(error)) from None
-    update(result, status=TaskResultStatus.RUNNING, worker_ids=[""] * claim["attempt"])
-    if claim["attempt"] > 1:
+    update(result, status=TaskResultStatus.RUNNING, worker_ids=[""] * claim.attempt)
+    if claim.attempt > 1:
         with suppress(BatonError):  # A worker need not have the right `look`.
-            add_history(result, app, claim["taskId"])
+            add_history(result, app.internals.sender.backend, claim.task_id)
     result.worker_ids[-1], now = os.environ["BATON_DJANGO_WORKER"], timezone.now()
     update(result, started_at=result.started_at or now, last_attempted_at=now)
     return result
@@ -71,7 +73,7 @@ def _call(result: TaskResult) -> object:
     return value
 
 
-def _run(task: Task, claim: Object) -> object:
+def _run(task: Task, claim: Claim) -> object:
     """Treats the database connections as Django does around a request."""
     db.reset_queries()
     db.close_old_connections()
@@ -82,7 +84,7 @@ def _run(task: Task, claim: Object) -> object:
 
 
 # An async task gets a process or thread too. Django runs its queries there, so that no two tasks share a connection.
-for name, found in discover_tasks(backend._options.imports).items():
-    app._register(name, Handler(partial(_run, found), found.queue_name, is_async=False, keeps_result=True,
-                                defaults=to_fields(backend._options.of_tasks)))
+for name, found in discover_tasks(backend.checked_options.imports).items():
+    app.internals.register(name, Handler(partial(_run, found), found.queue_name, is_async=False, keeps_result=True,
+                                         defaults=to_fields(backend.checked_options.of_tasks)))
 db.connections.close_all()

@@ -3,12 +3,13 @@
 import math
 from time import monotonic
 
-from ..errors import ClaimLost
-from ..values import MIB, Object, utf8
-from . import logger
+from ..errors import ClaimLost, Problem
+from ..running.claim import Operation, to_claim
+from ..values import MIB, Object, logger, utf8
+from .messages import Lost, Message, Save, Saved
 from .pool import Process
 
-CLAIM_LOST = {"code": ClaimLost.code, "detail": "this attempt no longer holds its task: it was cancelled, or its time has run out"}
+CLAIM_LOST = Problem(code=ClaimLost.code, detail="this attempt no longer holds its task: it was cancelled, or its time has run out")
 _CHECK_INTERVAL = 0.5
 _CHUNK_MIN, _CHUNK_MAX = 4096, 128 * 1024
 
@@ -33,13 +34,13 @@ class Log:
     def fits_one_chunk(self) -> bool:
         return len(self._data) <= _CHUNK_MAX
 
-    def chunk(self) -> Object:
+    def chunk(self) -> Operation:
         return {"op": "log", "offset": self._offset, "text": self._data[:_CHUNK_MAX].decode(errors="ignore")}
 
     def drop(self) -> None:
         self._offset, self._data, self._stored = self._offset + len(self._data), bytearray(), 0
 
-    def confirm(self, chunk: Object) -> None:
+    def confirm(self, chunk: Operation) -> None:
         self._stored = len(utf8(chunk["text"]))
         if self._stored >= _CHUNK_MIN:
             del self._data[:self._stored]
@@ -49,41 +50,40 @@ class Log:
 class Attempt:
     """Nothing is forgotten before the cluster has answered it, so a request that fails needs no undoing."""
 
-    def __init__(self, claim: Object) -> None:
-        now = monotonic()
-        self.claim, self.came_at = claim, now
-        self.id: str = claim["taskId"]
-        self.token: str = claim["token"]
-        self.lease: float = claim["lease"]
-        self.time_limit: float = claim.get("timeLimit", math.inf)
+    def __init__(self, members: Object) -> None:
+        """`members` is a claim as REST sends it."""
+        self.claim, self._member_names, self.came_at = to_claim(members), members.keys(), monotonic()
+        self.id, self.token = self.claim.task_id, self.claim.token
+        self.time_limit = math.inf if self.claim.time_limit is None else self.claim.time_limit
         self.stop_at = self.evict_at = math.inf
         self.handler = ""
         self.defaults: Object = {}
-        self._failures: int = claim.get("failures", 0)
+        self._failures = self.claim.failures
         self.started = False
         self.process: Process | None = None
         self.log = Log()
         self._log_refusals = 0
-        self.progress: Object | None = None
-        self.saves: list[tuple[int, Object]] = []
-        self.ending: Object | None = None
+        self.progress: Operation | None = None
+        self.saves: list[Save] = []
+        self.ending: Operation | None = None
         self.held = True
         self.in_flight = False  # At most one request has its operations, which keeps them in order.
-        self._heartbeat_at = self._check_at = now + _CHECK_INTERVAL
+        self._heartbeat_at = self._check_at = self.came_at + _CHECK_INTERVAL
 
     def adopt(self, defaults: Object) -> None:
         """Takes the handler's options where the task has none of its own. The cluster does not know them, and keeps its queue's limits."""
-        own = {*self.claim, *(("maxAttempts", "maxExpiries") if "maxTotalAttempts" in self.claim else ())}
+        own = {*self._member_names, *(("maxAttempts", "maxExpiries") if self.claim.max_total_attempts else ())}
         self.defaults = {name: value for name, value in defaults.items() if name not in own}
         self.time_limit = min(self.time_limit, self.defaults.get("executionTimeout") or math.inf)
 
-    def with_defaults(self, ending: Object) -> Object:
+    def with_defaults(self, ending: Operation) -> Operation:
         if ending["op"] != "fail" or ending.get("dead"):
             return ending
+        ending = ending.copy()
         if self._failures + 1 >= self.defaults.get("maxAttempts", math.inf):
-            return {**ending, "dead": True, "delay": None}
-        if ending.get("delay") is None and self.defaults.keys() >= {"backoffMin", "backoffMax"}:
-            return {**ending, "delay": min(self.defaults["backoffMin"] * 2**self._failures, self.defaults["backoffMax"])}
+            ending["dead"], ending["delay"] = True, None
+        elif ending.get("delay") is None and self.defaults.keys() >= {"backoffMin", "backoffMax"}:
+            ending["delay"] = min(self.defaults["backoffMin"] * 2**self._failures, self.defaults["backoffMax"])
         return ending
 
     def is_urgent(self) -> bool:
@@ -92,19 +92,19 @@ class Attempt:
     def is_due(self, now: float) -> bool:
         return now >= min(self._heartbeat_at, self._check_at) or bool(self.progress) or self.log.has_news() or self.is_urgent()
 
-    def operations(self, now: float) -> list[Object]:
-        operations: list[Object] = [{"op": "heartbeat"}] if now >= self._heartbeat_at else []
+    def operations(self, now: float) -> list[Operation]:
+        operations: list[Operation] = [{"op": "heartbeat"}] if now >= self._heartbeat_at else []
         if self.log.has_news():
             operations.append(self.log.chunk())
         if self.saves:
-            operations.append({"op": "checkpoint", **self.saves[0][1]})
+            operations.append(self.saves[0].operation)
         if self.progress:
             operations.append(self.progress)
         if self.ending and len(self.saves) <= 1 and self.log.fits_one_chunk():
             operations.append(self.ending)
         return operations or [{"op": "check"}]
 
-    def settle(self, operation: Object, problem: Object | None, sent_at: float) -> None:
+    def settle(self, operation: Operation, problem: Problem | None, sent_at: float) -> None:
         """Takes the final answer to an operation."""
         if not self.held:
             return
@@ -117,14 +117,14 @@ class Attempt:
         if problem:
             logger.warning("task %s: the operation %s was refused: %r", self.id, kind, problem["detail"])
         if kind == "heartbeat":
-            self._heartbeat_at = sent_at + self.lease / 3
+            self._heartbeat_at = sent_at + self.claim.lease / 3
         elif kind == "log":
             self.log.confirm(operation)
             self._log_refusals = 0
         elif kind == "checkpoint":
             if operation.get("step") and not problem:
                 self._failures = 0
-            self._tell("saved", self.saves.pop(0)[0], problem)
+            self._tell(Saved(self.saves.pop(0).number, problem))
         elif kind == "complete" and problem and problem["code"] == "too_large":
             self.ending = {"op": "fail", "reason": f"the result was refused: {problem['detail']}", "dead": True}
         elif kind == "release" and problem and "checkpoint" in operation:
@@ -143,10 +143,10 @@ class Attempt:
 
     def _lose(self) -> None:
         self.held = False
-        self._tell("lost", self.token, False)
-        for number, _ in self.saves:
-            self._tell("saved", number, CLAIM_LOST)
+        self._tell(Lost(self.token, cancel=False))
+        for save in self.saves:
+            self._tell(Saved(save.number, CLAIM_LOST))
 
-    def _tell(self, *message: object) -> None:
+    def _tell(self, message: Message) -> None:
         if self.process:
-            self.process.tell(*message)
+            self.process.tell(message)

@@ -3,14 +3,12 @@
 import logging
 import sys
 
-from . import LOG_FORMAT
-
 
 def log_to_stderr(level: int | None) -> None:
     """Does nothing if the application has given the root logger a handler."""
     handler = logging.StreamHandler(sys.__stderr__)
     handler.addFilter(_is_unprinted)
-    logging.basicConfig(level=level, format=LOG_FORMAT, handlers=[handler])
+    logging.basicConfig(level=level, format="%(asctime)s %(levelname)s %(name)s: %(message)s", handlers=[handler])
 
 
 def _is_unprinted(record: logging.LogRecord) -> bool:

@@ -7,7 +7,7 @@ import time
 from contextvars import ContextVar
 from typing import Any, TextIO
 
-from ..job import running_job
+from ..running.context import running_context
 from .console import log_to_stderr
 
 _copied_at = ContextVar("baton_copied_at", default=0.0)
@@ -19,8 +19,8 @@ class _Tee:
 
     def write(self, text: str) -> int:
         written = self._stream.write(text)
-        if job := running_job.get():
-            job._reporter.log(job, text)
+        if context := running_context.get():
+            context.reporter.log(context.claim, text)
             _copied_at.set(time.time())
         return written
 
@@ -31,9 +31,9 @@ class _Tee:
 class _TaskLog(logging.Handler):
     def emit(self, record: logging.LogRecord) -> None:
         """This handler comes last. Output since the record was made means that another has printed it, and so copied it."""
-        if (job := running_job.get()) and _copied_at.get() < record.created:
+        if (context := running_context.get()) and _copied_at.get() < record.created:
             try:
-                job.log(f"{record.levelname} {record.name}: {self.format(record)}")
+                context.log(f"{record.levelname} {record.name}: {self.format(record)}")
             except Exception:
                 self.handleError(record)
 

@@ -1,7 +1,6 @@
 """The runners' processes, as the supervisor sees them: starting, reaching, killing and replacing them."""
 
 import asyncio
-import json
 import os
 import signal
 import socket
@@ -10,10 +9,10 @@ import sys
 from collections.abc import Callable
 from contextlib import suppress
 from time import monotonic
-from typing import Any
 
-from ..values import MIB, Object, encode
+from ..values import MIB
 from . import EXIT_TIMEOUT
+from .messages import Assign, Begin, Message, Ready, from_line, to_line
 
 _STARTS_AT_ONCE = 2 * (os.cpu_count() or 1)
 
@@ -28,8 +27,8 @@ class _Channel:
         self._watched = False
         self.unread = False  # The runner has ended without reading the last message.
 
-    def send(self, message: object) -> None:
-        self._unsent += encode(message) + b"\n"
+    def send(self, message: Message) -> None:
+        self._unsent += to_line(message)
         self._flush()
 
     def _flush(self) -> None:
@@ -57,7 +56,7 @@ class _Channel:
 class Process:
     """One runner. Nothing here waits for it, because it may be stuck."""
 
-    def __init__(self, target: str, on_message: Callable[["Process", Any], None]) -> None:
+    def __init__(self, target: str, on_message: Callable[["Process", Message], None]) -> None:
         self._on_message = on_message
         self._work, self._control = _Channel(), _Channel()
         self._received = bytearray()
@@ -66,17 +65,17 @@ class Process:
         with self._work.other_end as work, self._control.other_end as control, lifeline:
             ends = [work.fileno(), control.fileno(), lifeline.fileno()]
             # In a session of its own, it gets no Ctrl-C from the terminal, and can be killed together with what it has started.
-            self._child = subprocess.Popen([sys.executable, "-m", f"{__package__}.runner", target, *map(str, ends)],
+            self._child = subprocess.Popen([sys.executable, "-m", "baton_client.runner", target, *map(str, ends)],
                                            stdin=subprocess.DEVNULL, pass_fds=ends, start_new_session=True)
         asyncio.get_running_loop().add_reader(self._work.socket, self._receive)
 
     def begin(self, shared_slots: int) -> None:
         self._shared = shared_slots > 0
-        self._work.send(shared_slots)
+        self._work.send(Begin(shared_slots))
 
-    def run(self, handler: str, claim: Object, start_by: float) -> None:
+    def run(self, task: Assign) -> None:
         self.has_worked = True
-        (self._control if self._shared else self._work).send(("run", handler, claim, min(start_by, sys.float_info.max)))
+        (self._control if self._shared else self._work).send(task)
 
     def missed_its_task(self) -> bool:
         return self._work.unread
@@ -85,7 +84,7 @@ class Process:
         """Delivers what the runner has written so far, which its socket's buffer bounds."""
         self._receive(16 * MIB)
 
-    def tell(self, *message: object) -> None:
+    def tell(self, message: Message) -> None:
         self._control.send(message)
 
     def hang_up(self) -> None:
@@ -121,15 +120,15 @@ class Process:
         elif b"\n" in data:
             *lines, self._received = self._received.split(b"\n")
             for line in lines:
-                self._on_message(self, json.loads(line.decode()))
+                self._on_message(self, from_line(line))
 
 
 class RunnerPool:
     """Keeps a runner for each slot if the app has `def` handlers, and a shared one for the other handlers."""
 
-    def __init__(self, target: str, slots: int, threads: bool, on_message: Callable[[Process, Any], None],
+    def __init__(self, target: str, slots: int, threads: bool, on_message: Callable[[Process, Message], None],
                  on_exit: Callable[[Process, str], None]) -> None:
-        self.app: Object = {}  # What the first runner has told about the app.
+        self.app: Ready | None = None  # What the first runner has told about the app.
         self.shares: dict[str, bool] = {}  # For each handler, whether it runs in the shared process.
         self.shared: Process | None = None
         self.failure = ""  # Why no more runners can be started.
@@ -203,15 +202,15 @@ class RunnerPool:
     def _start_failed(self, fate: str) -> None:
         self.failure = self.failure or f"the app {self._target!r} does not start: its process {fate}"
 
-    def _receive(self, process: Process, message: Any) -> None:
+    def _receive(self, process: Process, message: Message) -> None:
         if process not in self._starting:
             return self._on_message(process, message)
-        _, app = message
+        assert isinstance(message, Ready)
         if not self.app:
-            self.app = app
-            self.shares = {name: self._threads or handler["async"] for name, handler in app["handlers"].items()}
+            self.app = message
+            self.shares = {name: self._threads or handler.is_async for name, handler in message.handlers.items()}
             self._needs_shared, self._needs_single = any(self.shares.values()), not all(self.shares.values())
-        if any(app["handlers"].get(name) != handler for name, handler in self.app["handlers"].items()):
+        if any(message.handlers.get(name) != handler for name, handler in self.app.handlers.items()):
             self.failure = "tasks of the app were removed or redefined since this worker has started: restart it"
             return process.kill()
         self._starting.remove(process)

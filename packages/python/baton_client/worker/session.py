@@ -9,12 +9,12 @@ from collections.abc import Callable
 from contextlib import suppress
 from time import monotonic
 
-from ..cluster import ANSWER_TIMEOUT, Cluster, pause_after
 from ..errors import BatonError, from_problem, is_transient
-from ..settings import Manager
-from ..values import MIB, Object, encode
-from ..waiting import ASYNC
-from . import logger
+from ..running.claim import Operation
+from ..transport.cluster import ANSWER_TIMEOUT, Cluster, pause_after
+from ..transport.settings import Manager
+from ..transport.waiting import ASYNC
+from ..values import MIB, Object, encode, logger
 from .attempt import Attempt
 
 _REPORTS_AT_ONCE = 4
@@ -90,8 +90,8 @@ class Session:
         self._asked += slots
         return slots
 
-    def _next_batch(self) -> list[tuple[Attempt, Object]]:
-        batch: list[tuple[Attempt, Object]] = []
+    def _next_batch(self) -> list[tuple[Attempt, Operation]]:
+        batch: list[tuple[Attempt, Operation]] = []
         now, size = monotonic(), 0
         for attempt in list(self._due):
             if len(batch) >= _BATCH_OPERATIONS or size >= _BATCH_CHARACTERS:
@@ -103,11 +103,11 @@ class Session:
                 size += sum(len(value) for value in operation.values() if isinstance(value, str))
         return batch
 
-    async def _report(self, batch: list[tuple[Attempt, Object]], slots: int) -> None:
+    async def _report(self, batch: list[tuple[Attempt, Operation]], slots: int) -> None:
         operations = [dict(operation, taskId=attempt.id, token=attempt.token) for attempt, operation in batch]
         # A silent manager is left while another can still renew the leases. If all are silent, they may only be slow.
         rounds = self._failures // len(self._cluster.managers)
-        timeout = min(min(_PATIENCE, *(attempt.lease / 3 for attempt, _ in batch)) * (1 + rounds), ANSWER_TIMEOUT)
+        timeout = min(min(_PATIENCE, *(attempt.claim.lease / 3 for attempt, _ in batch)) * (1 + rounds), ANSWER_TIMEOUT)
         manager, sent_at, failure = self._cluster.current, monotonic(), None
         answer: Object = {}
         try:

@@ -7,17 +7,16 @@ import time
 from collections import deque
 from datetime import datetime
 from time import monotonic
-from typing import Any
 
-from ..cluster import ANSWER_TIMEOUT, Cluster
 from ..errors import invalid
-from ..job import choose_handler
-from ..schedules import create_missing
-from ..settings import Settings
-from ..steps import has_steps
-from ..values import Object
-from . import EXIT_TIMEOUT, UNSTARTED, logger
+from ..running.claim import Claim, Operation
+from ..running.handler import choose_handler
+from ..sending.schedules import create_missing
+from ..transport.cluster import ANSWER_TIMEOUT, Cluster
+from ..values import logger
+from . import EXIT_TIMEOUT, UNSTARTED
 from .attempt import CLAIM_LOST, Attempt, Log
+from .messages import Assign, Blocked, Lost, Message, Ready, Report, Save, Saved, Started
 from .pool import Process, RunnerPool
 from .session import Session
 
@@ -29,16 +28,16 @@ _WAIT_MAX = 0.3  # For a slot. It is well within the second that the cluster add
 _DAY = 86400
 
 
-def unknown_type_ending(claim: Object, now: float, log: Log) -> Object:
+def unknown_type_ending(claim: Claim, now: float, log: Log) -> Operation:
     """During a rolling deployment, a newer worker may know the type. The longer none has come, the longer the task is postponed."""
-    due = datetime.fromisoformat(claim["createdAt"]).timestamp() + claim.get("delay", 0)
-    if "runAt" in claim:
-        due = max(due, datetime.fromisoformat(claim["runAt"]).timestamp())
-    problem = f"no handler for the unknown type {claim.get('taskType', '')!r}"
-    if now - due >= _DAY and not has_steps(claim):  # A workflow may have slept for most of that time.
+    due = datetime.fromisoformat(claim.created_at).timestamp() + claim.delay
+    if claim.run_at:
+        due = max(due, datetime.fromisoformat(claim.run_at).timestamp())
+    problem = f"no handler for the unknown type {claim.task_type!r}"
+    if now - due >= _DAY and not claim.has_steps():  # A workflow may have slept for most of that time.
         return {"op": "fail", "reason": f"for a day, there was {problem}", "dead": True}
     delay = round(min(max((now - due) / 10, 1), 300), 1)
-    logger.warning("task %s is postponed by %g s: this worker has %s", claim["taskId"], delay, problem)
+    logger.warning("task %s is postponed by %g s: this worker has %s", claim.task_id, delay, problem)
     log.append(f"[baton: postponed by {delay:g} s, because the worker has {problem}]\n")
     return {"op": "release", "delay": delay}
 
@@ -69,23 +68,25 @@ class Supervisor:
                     raise invalid(self._pool.failure)
             loop.add_signal_handler(signal.SIGCHLD, self._pool.reap)
             self._pool.reap()
-            await self._work()
+            assert self._pool.app
+            await self._work(self._pool.app)
         except ExceptionGroup as failures:
             raise failures.exceptions[0] from None
         finally:
             loop.remove_signal_handler(signal.SIGCHLD)
             await self._pool.close()
 
-    async def _work(self) -> None:
-        queues = list(dict.fromkeys(self._queues or [handler["queue"] for handler in self._pool.app["handlers"].values()]))
+    async def _work(self, app: Ready) -> None:
+        self._handlers = app.handlers
+        queues = list(dict.fromkeys(self._queues or [handler.queue for handler in app.handlers.values()]))
         if not self._pool.shares:
             raise invalid("the app has no handlers: its module must import the modules that define its tasks")
-        cluster = Cluster(Settings(**self._pool.app["settings"]))
+        cluster = Cluster(app.settings)
         wish = {"queues": queues, "worker": self._name, "lease": self._lease}
         self._session = Session(cluster, wish, self._free_slots, self._on_claim)
         logger.info("worker %r serves the queues %r at %s, with concurrency %d", self._name, queues, cluster.current, self._concurrency)
         # With a Cluster of its own, its retries do not move the session to another manager.
-        creating = asyncio.create_task(create_missing(Cluster(cluster.settings, ANSWER_TIMEOUT), self._pool.app["schedules"]))
+        creating = asyncio.create_task(create_missing(Cluster(cluster.settings, ANSWER_TIMEOUT), app.schedules))
         requests, failure = asyncio.create_task(self._session.run()), ""
         while not requests.done() or (self._running and not requests.exception()):
             if monotonic() > self._drain_until + EXIT_TIMEOUT:
@@ -129,7 +130,7 @@ class Supervisor:
                 self._time_out(attempt)
         # A hung coroutine may block all others. A hung thread takes only its slot, so a few of them are borne.
         hung = [each for each in self._running.values() if each.process is self._pool.shared and now > each.evict_at]
-        if 2 * len(hung) >= self._concurrency or any(self._pool.app["handlers"][each.handler]["async"] for each in hung):
+        if 2 * len(hung) >= self._concurrency or any(self._handlers[each.handler].is_async for each in hung):
             logger.warning("task %s does not stop: the shared process is replaced, and its other tasks are given back", hung[0].id)
             self._evict(self._pool.shared)
 
@@ -138,7 +139,7 @@ class Supervisor:
         attempt.stop_at = math.inf
         if attempt.process is self._pool.shared:
             attempt.process.catch_up()
-            attempt.process.tell("lost", attempt.token, attempt.started)
+            attempt.process.tell(Lost(attempt.token, cancel=attempt.started))
             attempt.evict_at = monotonic() + _GRACE if attempt.started else math.inf
         else:
             self._pool.kill(attempt.process)
@@ -148,7 +149,7 @@ class Supervisor:
         assert process
         self._pool.kill(process)
         for attempt in self._take_attempts(process):
-            if attempt.claim["attempt"] < attempt.claim.get("maxTotalAttempts", math.inf):
+            if attempt.claim.attempt < (attempt.claim.max_total_attempts or math.inf):
                 self._end(attempt, {"op": "release", "started": attempt.started, "cutOff": attempt.started})
             else:  # A released task would run again, even beyond that limit.
                 self._cut_off(attempt, "the worker has stopped the handler's process")
@@ -156,9 +157,9 @@ class Supervisor:
     def _on_claim(self, attempt: Attempt) -> None:
         if handler := choose_handler(attempt.claim, self._pool.shares):
             attempt.handler = handler
-            if defaults := self._pool.app["handlers"][handler]["defaults"]:
+            if defaults := self._handlers[handler].defaults:
                 attempt.adopt(defaults)
-                if attempt.claim["expiries"] >= attempt.defaults.get("maxExpiries", math.inf):
+                if attempt.claim.expiries >= attempt.defaults.get("maxExpiries", math.inf):
                     return self._end(attempt, {"op": "fail", "reason": "too many attempts were interrupted", "dead": True})
             self._waiting.append(attempt)
             self._start_waiting()
@@ -174,34 +175,36 @@ class Supervisor:
                 attempt.process, attempt.stop_at = process, now + attempt.time_limit
                 attempt.started = process is not self._pool.shared
                 self._running[attempt.token] = attempt
-                process.run(attempt.handler, attempt.claim, now + max(attempt.time_limit / 10, 0.1))
+                process.run(Assign(attempt.handler, attempt.claim, start_by=now + max(attempt.time_limit / 10, 0.1)))
             else:
                 return
             self._waiting.popleft()
 
-    def _on_message(self, process: Process, message: Any) -> None:
-        kind, token, *values = message
-        attempt = None if kind == "ready" else self._running.get(token)  # A runner may have died just after it became ready.
-        if attempt and kind == "end":
-            del self._running[token]
-            self._pool.give_back(process)
-            self._start_waiting()
-            self._finished_at.append(monotonic())
-            self._end(attempt, values[0])
-        elif attempt and kind == "start":
-            attempt.started = True
-        elif attempt and kind == "blocked":  # Another handler keeps it from taking its cancel, so it is not hung. Look again later.
-            attempt.stop_at, attempt.evict_at = monotonic() + _GRACE, math.inf
-        elif not attempt or not attempt.held or attempt.ending:
-            if kind == "save":
-                process.tell("saved", values[0], CLAIM_LOST)
-        elif kind == "log":
-            attempt.log.append(values[0])
-        elif kind == "progress":
-            attempt.progress = dict(values[0], op="progress")
-        elif kind == "save":
-            attempt.saves.append((values[0], values[1]))
-            self._session.report(attempt)
+    def _on_message(self, process: Process, message: Message) -> None:
+        # Ready comes here if the runner has died just after it.
+        attempt = self._running.get(message.token) if isinstance(message, (Started, Blocked, Report, Save)) else None
+        is_open = attempt and attempt.held and not attempt.ending
+        match message:
+            case Report(operation=operation) if attempt and operation["op"] in ("complete", "fail", "release"):
+                del self._running[attempt.token]
+                self._pool.give_back(process)
+                self._start_waiting()
+                self._finished_at.append(monotonic())
+                self._end(attempt, operation)
+            case Started() if attempt:
+                attempt.started = True
+            case Blocked() if attempt:  # The attempt is not hung. Look again later.
+                attempt.stop_at, attempt.evict_at = monotonic() + _GRACE, math.inf
+            case Report(operation=operation) if attempt and is_open:
+                if operation["op"] == "log":
+                    attempt.log.append(operation["text"])
+                else:
+                    attempt.progress = operation
+            case Save() if attempt and is_open:
+                attempt.saves.append(message)
+                self._session.report(attempt)
+            case Save(number=number):
+                process.tell(Saved(number, CLAIM_LOST))
 
     def _on_exit(self, process: Process, fate: str) -> None:
         for attempt in self._take_attempts(process):
@@ -214,7 +217,7 @@ class Supervisor:
         started = attempt.started and attempt.process and not attempt.process.missed_its_task()
         self._end(attempt, {"op": "fail", "reason": reason, "cutOff": True} if started else UNSTARTED)
 
-    def _end(self, attempt: Attempt, ending: Object) -> None:
+    def _end(self, attempt: Attempt, ending: Operation) -> None:
         """The first ending of an attempt stands."""
         if attempt.held and not attempt.ending:
             attempt.ending = attempt.with_defaults(ending)

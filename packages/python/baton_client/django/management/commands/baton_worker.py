@@ -12,7 +12,7 @@ from django.db import connections
 from django.tasks import task_backends
 
 from ....errors import BatonError
-from ....waiting import BLOCKING, block
+from ....transport.waiting import BLOCKING, block
 from ....worker.command import add_flags, check_flags, run_worker
 from ...backend import Backend
 from ...discovery import discover_tasks
@@ -31,7 +31,7 @@ class Command(BaseCommand):  # type: ignore[misc]
         check_flags(self._parser, flags)
         if flags.backend not in task_backends or not isinstance(backend := task_backends[flags.backend], Backend):
             raise CommandError(f"TASKS[{flags.backend!r}] must have the BACKEND 'baton_client.django.Backend'")
-        if not (tasks := discover_tasks(backend._options.imports)):
+        if not (tasks := discover_tasks(backend.checked_options.imports)):
             raise CommandError("the project has no tasks: put them into an application's tasks.py, or use the option imports")
         if backend.queues and (unknown := set(flags.queue) - backend.queues):
             raise CommandError(f"the queue {min(unknown)!r} is not in the back end's QUEUES")
@@ -51,7 +51,7 @@ class Command(BaseCommand):  # type: ignore[misc]
 
 
 def _keeps_all(backend: Backend, queue: str) -> bool:
-    cluster = backend.app._backend.cluster
+    cluster = backend.app.internals.sender.backend.cluster
     try:
         shown = block(cluster.try_once(BLOCKING, cluster.current, "GET", f"/queues/{quote(queue, safe='')}", b"", timeout=5))
     except BatonError as error:

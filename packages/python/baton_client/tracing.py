@@ -1,48 +1,13 @@
-"""Hooks around sending and running. Each is a context manager, so that one hook serves both blocking and async code."""
+"""Spans for OpenTelemetry."""
 
-import inspect
-from collections.abc import Callable, Iterator, Sequence
-from contextlib import AbstractContextManager, contextmanager, nullcontext
+from collections.abc import Iterator, Sequence
 from importlib import import_module
-from typing import Any, Generic, TypeAlias, cast
+from typing import Any
 
 from .endings import Postpone
-from .errors import invalid
-from .job import Job
-from .steps import has_steps
-from .task import Call
-from .waiting import T
-
-Hook: TypeAlias = Callable[[T], Iterator[None] | AbstractContextManager[Any]]
-
-
-class Hooks(Generic[T]):
-    """The first hook is the outermost. A hook sees an exception and may raise another, but cannot turn it into a success."""
-
-    def __init__(self) -> None:
-        self._hooks: list[Any] = []
-
-    def add(self, hook: Hook[T]) -> Hook[T]:
-        if inspect.iscoroutinefunction(hook) or inspect.isasyncgenfunction(hook):
-            raise invalid("a hook must be a plain `def` with one `yield`; it then serves async code too")
-        self._hooks.append(contextmanager(cast(Any, hook)) if inspect.isgeneratorfunction(hook) else hook)
-        return hook
-
-    def around(self, subject: T, depth: int = 0) -> AbstractContextManager[None]:
-        return self._nested(subject, depth) if depth < len(self._hooks) else nullcontext()
-
-    @contextmanager
-    def _nested(self, subject: T, depth: int) -> Iterator[None]:
-        failure = None
-        with self._hooks[depth](subject):
-            try:
-                with self.around(subject, depth + 1):
-                    yield
-            except BaseException as error:
-                failure = error
-                raise
-        if failure is not None:
-            raise failure
+from .running.context import running_context
+from .sending.call import Call
+from .workflows.job import Job
 
 
 class Tracing:
@@ -66,8 +31,10 @@ class Tracing:
     def around_run(self, job: Job) -> Iterator[None]:
         parent, links = self._propagator.extract(job.headers), []
         sender = self._trace.get_current_span(parent).get_span_context()
+        context = running_context.get()
+        assert context
         # What runs much later begins a trace of its own, or the sender's trace would seem to last for hours.
-        if sender.is_valid and (job.attempt > 1 or job._claim.get("delay") or job._claim.get("runAt") or has_steps(job._claim)):
+        if sender.is_valid and (job.attempt > 1 or context.claim.delay or context.claim.run_at or context.claim.has_steps()):
             parent, links = self._context.Context(), [self._trace.Link(sender)]
         attributes = {"messaging.system": "baton", "messaging.destination.name": job.queue, "messaging.message.id": job.id}
         with self._tracer.start_as_current_span(f"run {job.name}", parent, self._trace.SpanKind.CONSUMER, attributes, links) as span:

@@ -5,10 +5,10 @@ import sys
 from contextlib import suppress
 from typing import Any
 
-from .endings import GiveUp, Postpone, Retry, summary_of
-from .errors import BatonError
+from ..endings import GiveUp, Postpone, Retry, summary_of
+from ..errors import BatonError
+from ..values import Object
 from .steps import Steps, wall_ms
-from .values import Object
 
 _TEXT_MAX = 500
 

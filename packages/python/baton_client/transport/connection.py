@@ -10,9 +10,9 @@ from contextlib import suppress
 from time import monotonic
 from typing import Any
 
-from .errors import invalid
+from ..errors import invalid
+from ..values import MIB
 from .settings import Manager, Settings
-from .values import MIB
 from .waiting import T, Waiter, is_ready
 
 _IDLE_MAX = 45  # Managers close an idle connection after 75 s, and many proxies after 60 s.
@@ -39,14 +39,14 @@ class Connection:
         for family, kind, protocol, _, address in await waiter.resolve(manager.host, manager.port):
             try:
                 connection = cls(socket.socket(family, kind, protocol), manager, waiter, timeout)
-                await connection._connect(address, settings)
+                await connection.connect(address, settings)
                 return connection
             except OSError as error:
                 if not isinstance(failure, ssl.SSLError):  # That says more than a refusal at the host's other address.
                     failure = error.with_traceback(None)
         raise failure
 
-    async def _connect(self, address: Any, settings: Settings) -> None:
+    async def connect(self, address: Any, settings: Settings) -> None:
         tls = settings.read_tls() if self._manager.tls else None
         if secret := settings.read_secret():
             if not tls and not ipaddress.ip_address(address[0]).is_loopback:

@@ -5,14 +5,14 @@ import json
 import math
 from dataclasses import dataclass, field
 from time import monotonic
-from typing import Any, Generic, TypeVar, cast
+from typing import Any, Generic, cast
 
+from ..errors import BatonError, ResultExpired, TaskCancelled, TaskFailed, TimeoutError, Unreachable, from_problem, invalid
+from ..transport.waiting import ASYNC, BLOCKING, Waiter, block
+from ..values import Duration, Object, check_name, encode, seconds
 from .backend import Backend
-from .errors import BatonError, ResultExpired, TaskCancelled, TaskFailed, TimeoutError, Unreachable, from_problem, invalid
-from .values import Duration, Object, check_name, encode, seconds
-from .waiting import ASYNC, BLOCKING, Waiter, block
+from .call import R
 
-R = TypeVar("R", covariant=True)
 _SIGNAL_BYTES_MAX = 1024
 _LOOKS_PER_SECOND = 250  # Shared by the waits of one event loop that get no long poll.
 

@@ -1,22 +1,18 @@
 """The children of a gather: sending the next round of them, and reading what has become of a round."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from contextlib import suppress
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
-from .backend import ENDED, Backend
-from .endings import GiveUp, Postpone
-from .errors import BatonError, from_problem, is_transient
-from .run import result_of
+from ..endings import GiveUp, Postpone
+from ..errors import BatonError, from_problem, is_transient
+from ..running.context import Context
+from ..sending.backend import ENDED, Backend
+from ..sending.call import Call, Parent
+from ..sending.run import result_of
+from ..transport.waiting import Waiter
+from ..values import MIB, Object, digest_of, encode
 from .steps import outgrown
-from .values import MIB, Object, digest_of, encode
-from .waiting import Waiter
-
-if TYPE_CHECKING:
-    from .job import Job
-    from .task import Call
 
 _PAUSE = 5
 _ROUND = 1000
@@ -27,8 +23,8 @@ _REASONS_MAX = 100
 _REASON_LENGTH_MAX = 500
 
 
-def postponed(job: Job, gather: Object, why: str) -> Postpone:
-    job.log(f"[baton: postponed, because the children of {gather['name']!r} {why}]")
+def postponed(context: Context, gather: Object, why: str) -> Postpone:
+    context.log(f"[baton: postponed, because the children of {gather['name']!r} {why}]")
     return Postpone(_PAUSE)
 
 
@@ -37,33 +33,31 @@ def _is_outage(error: BatonError) -> bool:
     return error.cause == "disk_full" or (is_transient(error) and error.cause != "queue_has_limit")
 
 
-async def send_round(waiter: Waiter, job: Job, gather: Object, calls: Sequence[Call[Any]]) -> None:
+async def send_round(waiter: Waiter, context: Context, parent: Parent, gather: Object, calls: Sequence[Call[Any]]) -> None:
     """The children start only if this attempt ends by suspending. After an error it must fail or be postponed, which discards them."""
     batch = calls[len(gather["value"]):][:_ROUND]
-    batch = batch[:await _room_for(waiter, job, batch)]
+    batch = batch[:await _room_for(waiter, context, batch)]
     if "digest" in gather or len(batch) < gather["total"]:
         digest = digest_of(text for call in calls for text in (call.name, call.payload))
         if gather.setdefault("digest", digest) != digest:
             raise GiveUp(f"the list of the gather {gather['name']!r} has changed since its first children ran: build it from a step")
-    children = [call._copy(parent=job, with_completion=True) for call in batch]
-    for child in children:
-        child._fields["awaited"] = True
+    children = [call.as_child(parent, with_completion=True, awaited=True) for call in batch]
     try:
-        gather["children"] = [run.id for run in await job._app._send(waiter, children)]
+        gather["children"] = [run.id for run in await context.sender.send(waiter, children)]
     except BatonError as error:
         if error.code in ("invalid_argument", "too_large"):
             raise GiveUp(f"a child of the gather {gather['name']!r} was refused: {error}") from None
         if _is_outage(error):
-            raise postponed(job, gather, f"cannot be sent: {error}") from None
+            raise postponed(context, gather, f"cannot be sent: {error}") from None
         raise
 
 
-async def _room_for(waiter: Waiter, job: Job, calls: Sequence[Call[Any]]) -> int:
+async def _room_for(waiter: Waiter, context: Context, calls: Sequence[Call[Any]]) -> int:
     """No child starts before its whole round is stored. If a limit cannot be read, the send reports it."""
-    backend, room = job._app._backend, len(calls)
+    backend, room = context.sender.backend, len(calls)
     with suppress(BatonError):
         if room > _SMALL_ROUND:
-            room = min(room, _UNFINISHED_CHILDREN_MAX - (await backend.outcome(waiter, job.id)).get("childrenOpen", 0))
+            room = min(room, _UNFINISHED_CHILDREN_MAX - (await backend.outcome(waiter, context.claim.task_id)).get("childrenOpen", 0))
     for queue in {call.queue for call in calls}:
         with suppress(BatonError):
             if room > 1 and (limit := await backend.max_tasks(waiter, queue)):
@@ -89,12 +83,12 @@ async def read_round(waiter: Waiter, backend: Backend, gather: Object) -> bool:
     return True
 
 
-async def reread_failed(waiter: Waiter, job: Job, gather: Object) -> None:
+async def reread_failed(waiter: Waiter, context: Context, gather: Object) -> None:
     """Takes in the results of failed children that have been redriven since."""
     for failure in gather.pop("failed"):
-        task = await job._app._backend.outcome(waiter, failure["id"])
+        task = await context.sender.backend.outcome(waiter, failure["id"])
         if task["status"] not in ENDED:
-            raise postponed(job, gather, "are running again")
+            raise postponed(context, gather, "are running again")
         gather["value"][failure["index"]], reason = _outcome_of(task)
         if reason is not None:
             _add_failure(gather, failure["index"], failure["id"], reason)

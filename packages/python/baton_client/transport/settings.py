@@ -6,7 +6,7 @@ import ssl
 from dataclasses import dataclass, field
 from urllib.parse import quote, urlsplit
 
-from .errors import invalid
+from ..errors import invalid
 
 _LOOPBACK = re.compile(r"127\.[\d.]+|::1|localhost")
 

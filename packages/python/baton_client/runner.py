@@ -5,7 +5,6 @@ import fcntl
 import functools
 import importlib
 import itertools
-import json
 import os
 import selectors
 import signal
@@ -15,15 +14,18 @@ import threading
 from concurrent.futures import Future, ThreadPoolExecutor
 from contextlib import suppress
 from time import monotonic
-from typing import Any
 
-from ..app import App
-from ..errors import from_problem
-from ..job import Handler, Job, running_job
-from ..values import Object, encode
-from ..waiting import block
-from . import UNSTARTED
-from .output import capture_logging, capture_streams
+from .app import App
+from .errors import from_problem
+from .internals import Internals
+from .running.claim import Claim, Operation
+from .running.context import running_context
+from .running.handler import Handler
+from .transport.waiting import block
+from .worker import UNSTARTED
+from .worker.messages import Assign, Begin, Blocked, HandlerInfo, Lost, Message, Ready, Report, Save, Saved, Started, from_line, to_line
+from .worker.output import capture_logging, capture_streams
+from .workflows.job import Execution, running_job
 
 _IMPORT_TIMEOUT = 300
 _LOG_PIECE = 16384
@@ -32,29 +34,29 @@ _LOG_PIECE = 16384
 class Runner:
     """A thread listens on `control`. Tasks for the main thread come on `work`, which saves a switch of threads for each."""
 
-    def __init__(self, app: App, work: socket.socket, control: socket.socket) -> None:
+    def __init__(self, app: Internals, work: socket.socket, control: socket.socket) -> None:
         self._app, self._work, self._control = app, work, control
         self._sending = threading.RLock()
-        self._jobs: dict[str, Job] = {}
+        self._executions: dict[str, Execution] = {}
         self._coroutines: dict[str, asyncio.Task[None]] = {}
         self._saves: dict[int, Future[None]] = {}
         self._save_numbers = itertools.count()
 
     def serve(self) -> None:
         """Returns when the supervisor hangs up."""
-        handlers = {name: {"queue": handler.queue, "async": handler.is_async, "defaults": handler.defaults}
-                    for name, handler in self._app._handlers.items()}
-        settings = vars(self._app._backend.cluster.settings)
-        self._send("ready", {"handlers": handlers, "schedules": self._app._schedules, "settings": settings})
+        handlers = {name: HandlerInfo(handler.queue, handler.is_async, handler.defaults) for name, handler in self._app.handlers.items()}
+        self._send(Ready(handlers, self._app.schedules, self._app.sender.backend.cluster.settings))
         with self._work.makefile("rb") as lines:
-            if shared_slots := int(lines.readline() or 0):
-                return asyncio.run(self._serve_shared(shared_slots))
+            messages = map(from_line, lines)
+            begin = next(messages, None)
+            if isinstance(begin, Begin) and begin.shared_slots:
+                return asyncio.run(self._serve_shared(begin.shared_slots))
             threading.Thread(target=self._listen, daemon=True).start()
             next_task = selectors.DefaultSelector()
             next_task.register(self._work, selectors.EVENT_READ)
-            for line in lines:
-                _, name, claim, _ = json.loads(line.decode())
-                block(self._attempt(*self._accept(name, claim)))
+            for task in messages:
+                assert isinstance(task, Assign)
+                block(self._attempt(*self._accept(task)))
                 next_task.select()  # Linux would also wake a blocked read when the supervisor takes what was written.
 
     async def _serve_shared(self, slots: int) -> None:
@@ -68,66 +70,66 @@ class Runner:
     def _listen(self) -> None:
         with suppress(ConnectionError), self._control.makefile("rb") as lines:
             for line in lines:
-                self._obey(json.loads(line.decode()))
-        if self._jobs:  # The supervisor has died, on a system where _die_with_supervisor() does nothing.
+                self._obey(from_line(line))
+        if self._executions:  # The supervisor has died, on a system where _die_with_supervisor() does nothing.
             os.killpg(os.getpid(), signal.SIGKILL)
 
-    def _obey(self, message: Any) -> None:
+    def _obey(self, message: Message) -> None:
         match message:
-            case ["run", name, claim, start_by]:
-                handler, job = self._accept(name, claim)
+            case Assign(start_by=start_by):
+                handler, execution = self._accept(message)
                 if handler.is_async:
-                    self._loop.call_soon_threadsafe(self._start, handler, job, start_by)
+                    self._loop.call_soon_threadsafe(self._start, handler, execution, start_by)
                 else:
-                    self._threads.submit(lambda: block(self._attempt(handler, job, start_by)))
-            case ["lost", token, cancel]:
-                if lost := self._jobs.get(token):
+                    self._threads.submit(lambda: block(self._attempt(handler, execution, start_by)))
+            case Lost(token=token, cancel=cancel):
+                if lost := self._executions.get(token):
                     lost.lost = True
                 if cancel and (coroutine := self._coroutines.get(token)):
                     self._loop.call_soon_threadsafe(coroutine.cancel)
                     if (running := asyncio.current_task(self._loop)) is not coroutine and running in list(self._coroutines.values()):
-                        self._send("blocked", token)
-            case ["saved", number, None]:
-                self._saves.pop(number).set_result(None)
-            case ["saved", number, problem]:
+                        self._send(Blocked(token))
+            case Saved(number=number, problem=problem) if problem:
                 self._saves.pop(number).set_exception(from_problem(problem))
+            case Saved(number=number):
+                self._saves.pop(number).set_result(None)
 
-    def _accept(self, name: str, claim: Object) -> tuple[Handler, Job]:
-        job = self._jobs[claim["token"]] = Job(self._app, claim, self)
-        return self._app._handlers[name], job
+    def _accept(self, task: Assign) -> tuple[Handler, Execution]:
+        execution = self._executions[task.claim.token] = Execution(task.claim, self, self._app.sender)
+        return self._app.handlers[task.handler], execution
 
-    def _start(self, handler: Handler, job: Job, start_by: float) -> None:
-        self._coroutines[job.token] = self._loop.create_task(self._attempt(handler, job, start_by))
+    def _start(self, handler: Handler, execution: Execution, start_by: float) -> None:
+        self._coroutines[execution.claim.token] = self._loop.create_task(self._attempt(handler, execution, start_by))
 
-    async def _attempt(self, handler: Handler, job: Job, start_by: float | None = None) -> None:
-        ending = UNSTARTED
+    async def _attempt(self, handler: Handler, execution: Execution, start_by: float | None = None) -> None:
+        token, ending = execution.claim.token, UNSTARTED
         if start_by:
-            self._send("start", job.token)
-        if not job.lost and (not start_by or monotonic() < start_by):  # Another handler may have blocked the loop.
+            self._send(Started(token))
+        if not execution.lost and (not start_by or monotonic() < start_by):  # Another handler may have blocked the loop.
             ending = {"op": "fail", "reason": "the handler was interrupted"}
             with suppress(KeyboardInterrupt, asyncio.CancelledError):
-                ending = await handler.run(job)
-        del self._jobs[job.token]
-        self._coroutines.pop(job.token, None)
-        self._send("end", job.token, ending)
+                ending = await execution.run(handler, self._app.run_hooks)
+        del self._executions[token]
+        self._coroutines.pop(token, None)
+        self._send(Report(token, ending))
 
-    def _send(self, *message: object) -> None:
-        line = encode(message) + b"\n"
+    def _send(self, message: Message) -> None:
+        line = to_line(message)
         with self._sending, suppress(ConnectionError):
             self._work.sendall(line)
 
-    def log(self, job: Job, text: str) -> None:
+    def log(self, claim: Claim, text: str) -> None:
         for start in range(0, len(text), _LOG_PIECE):
-            self._send("log", job.token, text[start:start + _LOG_PIECE])
+            self._send(Report(claim.token, {"op": "log", "text": text[start:start + _LOG_PIECE]}))
 
-    def progress(self, job: Job, progress: Object) -> None:
-        self._send("progress", job.token, progress)
+    def progress(self, claim: Claim, operation: Operation) -> None:
+        self._send(Report(claim.token, operation))
 
-    def save(self, job: Job, fields: Object) -> Future[None]:
+    def save(self, claim: Claim, operation: Operation) -> Future[None]:
         number = next(self._save_numbers)
         saved = self._saves[number] = Future[None]()
         saved.set_running_or_notify_cancel()  # From here on it cannot be cancelled, and so takes its answer in any case.
-        self._send("save", job.token, number, fields)
+        self._send(Save(claim.token, number, operation))
         return saved
 
 
@@ -166,7 +168,8 @@ def main() -> None:
         os.set_inheritable(descriptor, False)
     _die_with_supervisor(lifeline)
     _leave_signals_to_supervisor()
-    os.register_at_fork(after_in_child=lambda: running_job.set(None))  # What a handler forks must not write to the supervisor.
+    # What a handler forks must not write to the supervisor.
+    os.register_at_fork(after_in_child=lambda: (running_job.set(None), running_context.set(None)))
     capture_streams()
     signal.alarm(_IMPORT_TIMEOUT)
     app = import_app(sys.argv[1])
@@ -176,7 +179,7 @@ def main() -> None:
     with socket.socket(fileno=work) as work_socket, socket.socket(fileno=control) as control_socket:
         work_socket.settimeout(None)
         control_socket.settimeout(None)
-        Runner(app, work_socket, control_socket).serve()
+        Runner(app.internals, work_socket, control_socket).serve()
 
 
 if __name__ == "__main__":

@@ -4,12 +4,9 @@ A wait enters the checkpoint only with the operation that suspends the task, and
 wait is over. So an open wait in a claim has ended, and no clock is needed to tell.
 """
 
-from __future__ import annotations
-
 import asyncio
 import inspect
 import json
-import logging
 import sys
 import threading
 import traceback
@@ -17,25 +14,29 @@ from collections.abc import Callable, Coroutine, Iterator, Sequence
 from concurrent.futures import Future
 from contextlib import contextmanager, suppress
 from contextvars import ContextVar
-from typing import TYPE_CHECKING, Any, NoReturn
+from typing import Any, NamedTuple, NoReturn
 
+from ..endings import GiveUp, Suspended, decisive
+from ..errors import BatonError, ChildFailed, ClaimLost, invalid
+from ..running.claim import Operation
+from ..running.context import Context
+from ..sending.call import Call, Parent
+from ..transport.waiting import ASYNC, Waiter
+from ..values import Duration, Object, check_name, logger, seconds_left
 from .children import postponed, read_round, reread_failed, send_round
-from .endings import GiveUp, Suspended, decisive
-from .errors import BatonError, ChildFailed, ClaimLost, invalid
 from .step_errors import StepErrors
 from .steps import Steps, wall_ms
-from .values import Duration, Object, check_name, seconds_left
-from .waiting import ASYNC, Waiter
-
-if TYPE_CHECKING:
-    from .job import Job
-    from .task import Call
 
 EXCLUSIVE = "a task can use either steps, or job.save() and job.checkpoint, but not both"
 _NO_RACE = "a wait cannot be cancelled or raced, as by asyncio.wait_for(): use job.wait() with a timeout"
 _LOOK_INTERVAL = 0.005
 # Within a step's function, this is what was appended to the step's name: "", "#2" and so on.
 step_suffix: ContextVar[str | None] = ContextVar("baton_step", default=None)
+
+
+class _Wait(NamedTuple):
+    step: Object
+    release: Operation  # It says what the task waits for.
 
 
 def _current_branch() -> object:
@@ -52,9 +53,8 @@ def _has_left_wait_for(error: BaseException) -> bool:
 class Workflow:
     """Threads and coroutines may share it. The lock is never held while waiting."""
 
-    def __init__(self, job: Job) -> None:
-        self._job, self._steps = job, Steps(job._claim)
-        self._signals: Object = job._claim.get("signals", {})
+    def __init__(self, context: Context) -> None:
+        self._context, self._steps, self._signals = context, Steps(context.claim), context.claim.signals
         self._lock = threading.RLock()
         self._errors = StepErrors(self._steps)
         self._running: dict[str, str] = {}  # The suffix of each running step.
@@ -63,8 +63,8 @@ class Workflow:
         self._resuming = False
         self._waiting: str | None = None
         self._last_save: tuple[int, Future[None]] | None = None
-        # The error that fails the attempt, or the open step and what it waits for. The first verdict stands.
-        self._verdict: BaseException | tuple[Object, Object] | None = None
+        # The error that fails the attempt, or the wait that suspends it. The first verdict stands.
+        self._verdict: BaseException | _Wait | None = None
         self._finished = False
 
     async def resume(self, waiter: Waiter) -> None:
@@ -81,8 +81,8 @@ class Workflow:
 
     async def _resume_gather(self, waiter: Waiter, step: Object) -> None:
         try:
-            if not await read_round(waiter, self._job._app._backend, step):  # A dead child was redriven.
-                self._stop((step, {"children": True}))
+            if not await read_round(waiter, self._context.sender.backend, step):  # A dead child was redriven.
+                self._stop(_Wait(step, {"op": "release", "children": True}))
             if len(step["value"]) == step["total"]:
                 step["end"] = wall_ms()
             self._steps.put(step)
@@ -93,10 +93,10 @@ class Workflow:
         except BatonError as error:
             if not error.retryable:
                 raise
-            raise postponed(self._job, step, f"cannot be read: {error}") from None
+            raise postponed(self._context, step, f"cannot be read: {error}") from None
         await self._save(waiter, step)
 
-    async def finish(self, waiter: Waiter, failure: BaseException | None) -> Object | None:
+    async def finish(self, waiter: Waiter, failure: BaseException | None) -> Operation | None:
         """Call it after the handler. It returns the operation that suspends the task, or raises, if that overrules the handler."""
         with self._lock:
             if failure is None and self._waiting and not self._verdict:
@@ -105,23 +105,23 @@ class Workflow:
         await self._await_steps(waiter)
         if isinstance(self._verdict, asyncio.CancelledError):
             if failure is None or isinstance(decisive(failure), Suspended):
-                raise self._verdict if self._job.lost else GiveUp(_NO_RACE)
+                raise self._verdict if self._context.lost else GiveUp(_NO_RACE)
             self._verdict = None  # A TaskGroup has cancelled a gather because of this failure.
         if isinstance(self._verdict, BaseException):
             raise self._verdict
-        if not self._job.lost and (failed := self._errors.behind(failure)):  # It also overrules a wait beside the failed step.
+        if not self._context.lost and (failed := self._errors.behind(failure)):  # It also overrules a wait beside the failed step.
             if self._errors.forget(failed, self._last_save[0] if self._last_save else 0):
-                await waiter.result(self._job._reporter.save(self._job, self._steps.to_fields()))
+                await waiter.result(self._context.save(self._steps.saved_by({"op": "checkpoint"})))
             return None
         if not self._verdict:
             return None
-        step, wait = self._verdict
+        step = self._verdict.step
         if failure is not None and _has_left_wait_for(decisive(failure)):
             raise GiveUp(f"the time limit around {step['name']!r} would have no effect; {_NO_RACE}")
         with self._lock:
             self._errors.keep()
             self._steps.put(step)
-            return {"op": "release", **wait, **self._steps.to_fields()}
+            return self._steps.saved_by(self._verdict.release)
 
     def reason_prefix(self, failure: BaseException) -> str:
         with self._lock:
@@ -129,7 +129,7 @@ class Workflow:
         return f"step {min(names)!r}: " if names and not isinstance(failure, ChildFailed) else ""
 
     def check_active(self) -> None:
-        if self._job.lost:
+        if self._context.lost:
             self._stop(ClaimLost("this attempt no longer holds its task"))
         if self._verdict or self._finished:
             raise Suspended
@@ -159,9 +159,9 @@ class Workflow:
         return self._run_step(waiter, step, step["name"].removeprefix(name), function)
 
     def _check_in_time(self, name: str) -> None:
-        if isinstance(self._verdict, tuple) and not isinstance(sys.exception(), Suspended):  # A `finally` block is not late.
-            logging.getLogger("baton_client").warning("task %s: the step %r was reached after the task began to wait for %r, "
-                                                      "and cannot run until that is over", self._job.id, name, self._verdict[0]["name"])
+        if isinstance(self._verdict, _Wait) and not isinstance(sys.exception(), Suspended):  # A `finally` block is not late.
+            logger.warning("task %s: the step %r was reached after the task began to wait for %r, and cannot run until that is over",
+                           self._context.claim.task_id, name, self._verdict.step["name"])
         self.check_active()
 
     async def _run_step(self, waiter: Waiter, step: Object, suffix: str, function: Callable[[], Any]) -> Any:
@@ -194,7 +194,7 @@ class Workflow:
         delay = seconds_left(duration)
         if "end" not in (step := self._begin(name, "sleep")):
             with self._only_wait(step):
-                await self._suspend(waiter, step, {}, delay)
+                await self._suspend(waiter, step, {"op": "release"}, delay)
 
     async def wait(self, waiter: Waiter, name: str, timeout: Duration | None) -> Any:
         delay = None if timeout is None else seconds_left(timeout)
@@ -202,17 +202,17 @@ class Workflow:
             with self._only_wait(step):
                 step["signal"] = name
                 if name not in self._signals:
-                    await self._suspend(waiter, step, {"signal": name}, delay)
+                    await self._suspend(waiter, step, {"op": "release", "signal": name}, delay)
                 step = await self._end(waiter, dict(step, value=self._signals[name]))
         return step["value"]
 
-    async def gather(self, waiter: Waiter, name: str, calls: Sequence[Call[Any]]) -> list[Any]:
+    async def gather(self, waiter: Waiter, parent: Parent, name: str, calls: Sequence[Call[Any]]) -> list[Any]:
         if "end" not in (step := self._begin(name, "gather")):
             with self._only_wait(step), self._fatal_errors():
                 step.setdefault("value", [])
                 if step.setdefault("total", len(calls)) > 0:
-                    await send_round(waiter, self._job, step, calls)
-                    await self._suspend(waiter, step, {"children": True})
+                    await send_round(waiter, self._context, parent, step, calls)
+                    await self._suspend(waiter, step, {"op": "release", "children": True})
                 await self._end(waiter, step)
         if step.pop("reread", False):
             await self._reread(waiter, step)
@@ -229,7 +229,7 @@ class Workflow:
     async def _reread(self, waiter: Waiter, gather: Object) -> None:
         failed_before = len(gather["failed"])
         with self._fatal_errors():
-            await reread_failed(waiter, self._job, gather)
+            await reread_failed(waiter, self._context, gather)
             with self._lock:
                 self._steps.put(gather)
         if len(gather.get("failed", [])) < failed_before:  # A save resets the count of failures, so it needs progress.
@@ -238,7 +238,7 @@ class Workflow:
     def _begin(self, name: str, kind: str) -> Object:
         self.check_active()
         with self._lock, self._fatal_errors():
-            if self._job._has_own_checkpoint:
+            if self._context.has_own_checkpoint:
                 raise GiveUp(EXCLUSIVE)
             if step_suffix.get() is not None:
                 raise GiveUp(f"the {kind} {name!r} is inside a step, which a replay skips: move it out of the step's function")
@@ -258,8 +258,8 @@ class Workflow:
             with self._lock:
                 if not self._last_save or (self._last_save[0] < needed and self._last_save[1].done()):
                     # A step resets the count of failures. One whose name differs in each attempt must not do so for ever.
-                    fields = dict(self._steps.to_fields(), step=self._resuming or self._steps.has_advanced())
-                    self._last_save = self._steps.version, self._job._reporter.save(self._job, fields)
+                    operation = self._steps.saved_by({"op": "checkpoint", "step": self._resuming or self._steps.has_advanced()})
+                    self._last_save = self._steps.version, self._context.save(operation)
                 saved, answer = self._last_save
             try:
                 await waiter.result(answer)
@@ -267,22 +267,22 @@ class Workflow:
                 self._stop(GiveUp(f"the step {step['name']!r} cannot be saved: {error}") if error.code == "too_large" else error)
         return stored
 
-    async def _suspend(self, waiter: Waiter, step: Object, wait: Object, delay: float | None = None) -> NoReturn:
+    async def _suspend(self, waiter: Waiter, step: Object, release: Operation, delay: float | None = None) -> NoReturn:
         if waiter is ASYNC:  # Coroutines that were started with this one get to run their steps, which a TaskGroup would cancel.
             await waiter.sleep(0)
             await self._await_steps(waiter)
         if delay is not None:
-            wait["delay"] = max(delay, 0.001)
+            release["delay"] = max(delay, 0.001)
             step["until"] = wall_ms() + round(delay * 1000)
         with self._lock:
             self.check_active()
-            self._stop((step, wait))
+            self._stop(_Wait(step, release))
 
     async def _await_steps(self, waiter: Waiter) -> None:
-        while self._running and not self._job.lost:
+        while self._running and not self._context.lost:
             await waiter.sleep(_LOOK_INTERVAL)
 
-    def _stop(self, verdict: BaseException | tuple[Object, Object]) -> NoReturn:
+    def _stop(self, verdict: BaseException | _Wait) -> NoReturn:
         with self._lock:
             self._verdict = self._verdict or verdict
         raise Suspended from None

@@ -4,20 +4,16 @@ Drivers are recognised by their attributes, so the package depends on none, and 
 errors are passed on unchanged, because applications rely on them to retry a transaction.
 """
 
-from __future__ import annotations
-
 import inspect
 import re
 import uuid
 from collections.abc import Sequence
 from importlib import import_module
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
-from .errors import invalid
-from .waiting import BLOCKING, Waiter
-
-if TYPE_CHECKING:
-    from .task import Call
+from ..errors import invalid
+from ..transport.waiting import BLOCKING, Waiter
+from .call import Call
 
 # One statement takes the whole list. The payload stays a string within the JSON, which keeps its bytes.
 _ENQUEUE = ("SELECT count(baton.enqueue(task->>'queue', task->>'payload', options => task - 'queue' - 'payload')) "
@@ -35,16 +31,17 @@ def transaction_of(calls: Sequence[Call[Any]]) -> object:
 
 def for_outbox(call: Call[Any]) -> Call[Any]:
     """Returns the call with a queue and a key. A key that is made here need not be read from rows whose form the application chooses."""
-    if "parent" in call._fields or call._fields.get("withCompletion"):
+    if call.options.get("parent") or call.options.get("with_completion"):
         raise invalid("a child cannot be sent with tx, because its parent's attempt may be over when the transaction commits")
-    if _UNSTORABLE.search(call._encode().replace(b"\\\\", b"")):
+    if _UNSTORABLE.search(call.encode().replace(b"\\\\", b"")):
         raise invalid("with tx, an option cannot contain a NUL or half of a surrogate pair, which PostgreSQL does not store")
-    return call._copy(queue=call.queue, key=call.options.get("key") or str(uuid.uuid4()))
+    key = call.options.get("key") or str(uuid.uuid4())
+    return call.copy({"queue": call.queue, "key": key}, queue=call.queue, requestId=key)
 
 
 async def enqueue(waiter: Waiter, tx: Any, calls: Sequence[Call[Any]]) -> None:
     """Neither commits nor rolls back."""
-    outcome = _execute(tx, (b"[%b]" % b",".join(call._encode() for call in calls)).decode())
+    outcome = _execute(tx, (b"[%b]" % b",".join(call.encode() for call in calls)).decode())
     if inspect.iscoroutine(outcome):
         if waiter is BLOCKING:
             outcome.close()

@@ -4,24 +4,21 @@ Each task is sent with a producer's id and a number. The cluster recognises a re
 was lost can be repeated without making a second task.
 """
 
-from __future__ import annotations
-
 import math
 import os
+import sys
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from time import monotonic
-from typing import TYPE_CHECKING, Any
+from typing import Any
 from urllib.parse import quote, urlencode
 
-from .cluster import Cluster, Pool, Tries
-from .errors import BatonError, OutcomeUnknown, from_problem, is_transient
+from ..errors import BatonError, OutcomeUnknown, from_problem, is_transient
+from ..transport.cluster import Cluster, Pool, Tries
+from ..transport.waiting import BLOCKING, Waiter, block
+from ..values import MIB, Object
+from .call import Call
 from .outbox import enqueue
-from .values import MIB, Object
-from .waiting import Waiter
-
-if TYPE_CHECKING:
-    from .task import Call
 
 ENDED = ("SUCCESS", "FAILED", "CANCELLED")
 _BATCH_TASKS = 1024
@@ -63,7 +60,7 @@ class Backend:
     async def send(self, waiter: Waiter, calls: Sequence[Call[Any]]) -> list[Object | BatonError]:
         """Returns a confirmation or an error for each call."""
         unsent = BatonError("the task was not sent, because sending failed earlier in its list", code="unavailable", retryable=True)
-        items = [_Item(call._encode(), unsent) for call in calls]
+        items = [_Item(call.encode(), unsent) for call in calls]
         async with waiter.turn(self.cluster.timeout):
             for batch in _batches(items):
                 producer, first = self._producers.take() or (os.urandom(16).hex(), 1)
@@ -142,3 +139,15 @@ class Backend:
 
     async def request(self, waiter: Waiter, method: str, path: str, body: Object | None = None) -> Object:
         return await self.cluster.request(waiter, method, path, body)
+
+    def read(self, path: str, **query: object) -> Object:
+        return block(self.request(BLOCKING, "GET", f"{path}?{urlencode(query, doseq=True)}"))
+
+    def read_pages(self, path: str, items: str, pages_max: int = sys.maxsize, **query: object) -> Iterator[Object]:
+        """Yields what the member `items` of each page lists."""
+        for _ in range(pages_max):
+            page = self.read(path, **query)
+            yield from page[items]
+            query["cursor"] = page["cursor"] if page.get("more") else page.get("next")
+            if not query["cursor"]:
+                break

@@ -1,5 +1,5 @@
 # mypy: enable-incomplete-feature=Unpack
-"""A function that can be sent as a task, its options, and one call of it."""
+"""A function that can be sent as a task, and its options."""
 
 from __future__ import annotations
 
@@ -9,18 +9,15 @@ import inspect
 import json
 import re
 from collections.abc import Callable, Iterable, Mapping, Sequence
-from dataclasses import dataclass, field
 from datetime import datetime
-from typing import TYPE_CHECKING, Any, Generic, Literal, ParamSpec, TypedDict, Unpack
+from typing import Any, Generic, Literal, ParamSpec, TypedDict, Unpack
 
-from .errors import invalid
-from .job import Job
-from .run import R, Run
-from .values import Duration, Object, encode, seconds, timestamp
-from .waiting import ASYNC, BLOCKING, block
-
-if TYPE_CHECKING:
-    from .app import App
+from ..errors import invalid
+from ..transport.waiting import ASYNC, BLOCKING, block
+from ..values import Duration, Object, encode, seconds, timestamp
+from .call import Call, Parent, R
+from .run import Run
+from .sender import Sender
 
 P = ParamSpec("P")
 
@@ -50,7 +47,7 @@ class Options(TypedDict, total=False):
     headers: Mapping[str, str] | None
     after: Sequence[Run[Any] | str] | None
     on_failed: Literal["fail", "ignore", "wait"] | None
-    parent: Job | None
+    parent: Parent | None
     with_completion: bool | None
     tx: object
 
@@ -97,7 +94,7 @@ def to_fields(options: Mapping[str, Any]) -> Object:
             fields["after"] = [run.id if isinstance(run, Run) else str(run) for run in runs]
             if None in fields["after"]:
                 raise invalid("the option after needs ids, and a run that was sent with tx has no id until it is found by its key")
-        elif name == "parent" and isinstance(value, Job):
+        elif name == "parent" and isinstance(value, Parent):
             fields.update(parent=value.id, parentToken=value.token)
         else:
             expected = {"headers": "a dictionary of strings", "parent": "a job"}
@@ -105,39 +102,14 @@ def to_fields(options: Mapping[str, Any]) -> Object:
     return fields
 
 
-@dataclass
-class Call(Generic[R]):
-    """A task with its arguments, ready to be sent. A hook may change its `headers`."""
-    name: str
-    payload: str
-    options: Mapping[str, Any]
-    headers: dict[str, str]
-    _fields: Object = field(repr=False)
-
-    @property
-    def queue(self) -> str:
-        return str(self._fields.get("queue", "default"))
-
-    @property
-    def arguments(self) -> Object:
-        return dict(json.loads(self.payload))
-
-    def _copy(self, **options: Any) -> Call[R]:
-        return Call(self.name, self.payload, {**self.options, **options}, dict(self.headers), self._fields | to_fields(options))
-
-    def _encode(self) -> bytes:
-        fields = {**self._fields, "taskType": self.name, "payload": self.payload, "headers": self.headers or None}
-        return encode(fields, "the options of the task")
-
-
 class Task(Generic[P, R]):
     """What `@app.task` and `@app.declare` make of a function."""
 
-    def __init__(self, app: App, function: Callable[..., Any], name: str, options: Mapping[str, Any]) -> None:
+    def __init__(self, sender: Sender, function: Callable[..., Any], name: str, options: Mapping[str, Any]) -> None:
         functools.update_wrapper(self, function, updated=())
         self.name = name
-        self._app, self._function = app, function
-        self._options, self._fields = options, to_fields(options)
+        self._sender, self._function = sender, function
+        self.given_options, self.rest_fields = options, to_fields(options)
         self._signature = inspect.signature(function)
         names = {parameter.kind: name for name, parameter in self._signature.parameters.items()}
         if inspect.Parameter.POSITIONAL_ONLY in names or inspect.Parameter.VAR_POSITIONAL in names:
@@ -150,10 +122,10 @@ class Task(Generic[P, R]):
 
     def options(self, **options: Unpack[Options]) -> Task[P, R]:
         """Returns a copy of the task with these options over its own. Headers are merged."""
-        task, merged = copy.copy(self), merge(self._options, options)
-        task._options, task._fields = merged, to_fields(merged)
-        if "headers" in task._fields:
-            merged["headers"] = task._fields["headers"] = self._fields.get("headers", {}) | task._fields["headers"]
+        task, merged = copy.copy(self), merge(self.given_options, options)
+        task.given_options, task.rest_fields = merged, to_fields(merged)
+        if "headers" in task.rest_fields:
+            merged["headers"] = task.rest_fields["headers"] = self.rest_fields.get("headers", {}) | task.rest_fields["headers"]
         return task
 
     def call(self, /, *args: P.args, **kwargs: P.kwargs) -> Call[R]:
@@ -162,17 +134,17 @@ class Task(Generic[P, R]):
 
     def send(self, /, *args: P.args, **kwargs: P.kwargs) -> Run[R]:
         """Returns when the task is on the cluster's disk, or with the option `tx`, when its row is written in that transaction."""
-        return block(self._app._send(BLOCKING, [self._bind(args, kwargs)]))[0]
+        return block(self._sender.send(BLOCKING, [self._bind(args, kwargs)]))[0]
 
     async def send_async(self, /, *args: P.args, **kwargs: P.kwargs) -> Run[R]:
-        return (await self._app._send(ASYNC, [self._bind(args, kwargs)]))[0]
+        return (await self._sender.send(ASYNC, [self._bind(args, kwargs)]))[0]
 
     def send_many(self, arguments: Iterable[Mapping[str, Any]]) -> list[Run[R]]:
         """Sends a task for each dictionary of arguments, as `app.send_many()` does."""
-        return self._app.send_many(self._bind((), each) for each in arguments)
+        return block(self._sender.send(BLOCKING, [self._bind((), each) for each in arguments], many=True))
 
     async def send_many_async(self, arguments: Iterable[Mapping[str, Any]]) -> list[Run[R]]:
-        return await self._app.send_many_async(self._bind((), each) for each in arguments)
+        return await self._sender.send(ASYNC, [self._bind((), each) for each in arguments], many=True)
 
     def _bind(self, args: Iterable[object], kwargs: Mapping[str, object]) -> Call[R]:
         try:
@@ -181,6 +153,6 @@ class Task(Generic[P, R]):
             raise invalid(f"the arguments do not fit {self.name}{self._signature}: {error}") from None
         arguments.update(arguments.pop(self._other_keywords, {}))
         payload = encode(arguments, f"the arguments of {self.name!r}").decode()
-        if "requestId" in self._fields:  # The cluster compares the payloads of one key byte by byte.
+        if "requestId" in self.rest_fields:  # The cluster compares the payloads of one key byte by byte.
             payload = encode(json.loads(payload, object_hook=_sort_fields)).decode()
-        return Call(self.name, payload, self._options, dict(self._fields.get("headers", {})), self._fields)
+        return Call(self.name, payload, self.given_options, dict(self.rest_fields.get("headers", {})), self.rest_fields)

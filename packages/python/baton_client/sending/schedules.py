@@ -5,15 +5,14 @@ import logging
 import re
 from collections.abc import Iterator, Mapping
 from typing import Any
-from urllib.parse import quote, urlencode
+from urllib.parse import quote
 
+from ..errors import BatonError, invalid, is_transient
+from ..transport.cluster import Cluster
+from ..transport.waiting import ASYNC, BLOCKING, block
+from ..values import Object, logger, seconds
 from .backend import Backend
-from .cluster import Cluster
-from .errors import BatonError, invalid, is_transient
 from .task import Task
-from .values import Object, seconds
-from .waiting import ASYNC, BLOCKING, block
-from .worker import logger
 
 SCHEDULE_OPTIONS = ("cron", "zone", "every", "missed", "overlap")
 _NOT_FOR_RUNS = ("key", "after", "parent", "at", "title", "latest")
@@ -46,7 +45,7 @@ def define(app: str | None, task: Task[..., Any], timing: Object) -> dict[str, O
     for option in _NOT_FOR_RUNS:
         if call.options.get(option) is not None:
             raise invalid(f"the runs of the schedule {name} cannot have the option {option}")
-    return {name: {**call._fields, **timing, "queue": call.queue, "taskType": call.name, "payload": call.payload, "app": app}}
+    return {name: {**task.rest_fields, **timing, "queue": call.queue, "taskType": call.name, "payload": call.payload, "app": app}}
 
 
 def _path_of(name: str) -> str:
@@ -79,7 +78,7 @@ def sync(backend: Backend, app: str | None, schedules: Mapping[str, Object], pru
         yield name, "created" if answer["created"] else "changed" if answer["changed"] else "unchanged"
     if not prune:
         return
-    listed = set(_names_of(backend, app))
+    listed = {row["name"] for row in backend.read_pages("/schedules", "schedules", app=app) if row.get("app") == app}
     if hidden := schedules.keys() - listed:
         raise BatonError(f"pruning needs the right look, and this user cannot see the schedule {min(hidden)}", code="denied")
     for name in sorted(listed - schedules.keys()):
@@ -94,13 +93,3 @@ def _change(backend: Backend, method: str, name: str, schedule: Object | None = 
         if method == "DELETE" and error.code == "not_found":  # An earlier try or another process has removed it.
             return {}
         raise BatonError(f"the schedule {name}: {error}", code=error.code, cause=error.cause, retryable=error.retryable) from None
-
-
-def _names_of(backend: Backend, app: str) -> Iterator[str]:
-    query = {"app": app}
-    while True:
-        page = block(backend.request(BLOCKING, "GET", f"/schedules?{urlencode(query)}"))
-        yield from (schedule["name"] for schedule in page["schedules"] if schedule.get("app") == app)
-        if not page.get("next"):
-            return
-        query["cursor"] = page["next"]

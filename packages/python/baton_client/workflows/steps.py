@@ -4,15 +4,12 @@ import json
 import re
 import time
 
-from .endings import GiveUp
-from .errors import BatonError
-from .values import MIB, Object, encode
+from ..endings import GiveUp
+from ..errors import BatonError
+from ..running.claim import Claim, Operation
+from ..values import MIB, Object, encode
 
 _FRAME = b'{"batonSteps":1,"steps":[%b]}'
-
-
-def has_steps(claim: Object) -> bool:
-    return "checkpoint" in claim and str(claim["checkpoint"]).startswith('{"batonSteps":')
 
 
 def wall_ms() -> int:
@@ -26,8 +23,8 @@ def outgrown(name: str, size: int) -> GiveUp:
 class Steps:
     """`earlier` has the steps of earlier attempts by name. Threads must take turns at using this class."""
 
-    def __init__(self, claim: Object) -> None:
-        saved = json.loads(claim["checkpoint"] if has_steps(claim) else _FRAME % b"")
+    def __init__(self, claim: Claim) -> None:
+        saved = json.loads(claim.checkpoint if claim.has_steps() else _FRAME % b"")
         if saved["batonSteps"] != 1:
             raise BatonError("the task's steps were saved by a newer version of this package", code="unsupported_version")
         self.earlier: dict[str, Object] = {step["name"]: step for step in saved["steps"] if "retry" not in step}
@@ -79,6 +76,8 @@ class Steps:
         name = re.sub(r"#\d+$", "", unique)
         return f"{name}#{self._uses.get(name, 0) + 1}" in self.earlier
 
-    def to_fields(self) -> Object:
-        """The fields of an operation that saves the steps."""
-        return {"checkpoint": (_FRAME % b",".join(filter(None, self._encoded.values()))).decode(), "sequence": self.version}
+    def saved_by(self, operation: Operation) -> Operation:
+        """Adds the steps to an operation, which then saves them."""
+        operation["checkpoint"] = (_FRAME % b",".join(filter(None, self._encoded.values()))).decode()
+        operation["sequence"] = self.version
+        return operation

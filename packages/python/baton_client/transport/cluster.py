@@ -10,12 +10,12 @@ from collections import deque
 from collections.abc import Callable
 from contextlib import suppress
 from time import monotonic
-from typing import Generic
+from typing import Generic, cast
 
+from ..errors import BatonError, OutcomeUnknown, Problem, Unreachable, from_problem, is_transient
+from ..values import MIB, Object, encode
 from .connection import Connection
-from .errors import BatonError, OutcomeUnknown, Unreachable, from_problem, is_transient
 from .settings import Manager, Settings
-from .values import MIB, Object, encode
 from .waiting import T, Waiter
 
 ANSWER_TIMEOUT = 15.0  # A manager that works answers within 10 s.
@@ -139,7 +139,7 @@ class Cluster:
                 case dict(answer) if status < 300:
                     return answer
                 case {"code": _, "detail": _, "retryable": _} as problem:
-                    raise from_problem(problem)
+                    raise from_problem(cast(Problem, problem))
         if status == 413:
             raise BatonError(f"a proxy at {manager} refuses a request of {len(body)} bytes as too large", code="too_large")
         raise OutcomeUnknown(f"the answer of {manager} is not Baton's: status {status}, {data[:100].decode(errors='replace')!r}")

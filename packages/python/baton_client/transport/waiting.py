@@ -14,7 +14,7 @@ from concurrent.futures import Future, ThreadPoolExecutor
 from contextlib import AbstractAsyncContextManager, asynccontextmanager, nullcontext, suppress
 from typing import Any, TypeVar, cast
 
-from .errors import BatonError
+from ..errors import BatonError
 
 T = TypeVar("T")
 _LOOKUP_TIMEOUT = 10  # A resolver turns to its second name server only after 5 s.

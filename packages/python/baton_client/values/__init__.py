@@ -2,17 +2,19 @@
 
 import hashlib
 import json
+import logging
 import math
 import re
 from collections.abc import Iterable
 from datetime import datetime, timedelta, timezone
 from typing import Any, TypeAlias
 
-from .errors import BatonError, invalid
+from ..errors import BatonError, invalid
 
 Duration: TypeAlias = float | str | timedelta
 Object: TypeAlias = dict[str, Any]
 
+logger = logging.getLogger("baton_client")
 MIB = 1024 * 1024
 _UNITS = {"ms": 0.001, "s": 1, "m": 60, "h": 3600, "d": 86400}
 _DURATION_MAX = 3650 * 86400

@@ -1,0 +1,63 @@
+"""A task that a worker has claimed, and what the worker tells the cluster about it."""
+
+import re
+from typing import Literal, NamedTuple, Required, TypedDict
+
+from ..values import Object
+
+
+class Claim(NamedTuple):
+    """The members of REST's claim that the package reads. Durations are in seconds. Nobody may change the dictionaries."""
+    task_id: str
+    token: str = ""
+    queue: str = ""
+    task_type: str = ""
+    task_name: str = ""
+    request_id: str | None = None
+    order_key: str | None = None
+    tombstone: bool = False
+    headers: dict[str, str] = {}
+    signals: Object = {}
+    payload: str = ""
+    payload_base64: str = ""
+    checkpoint: str = ""
+    checkpoint_base64: str = ""
+    created_at: str = ""
+    run_at: str = ""
+    delay: float = 0
+    lease: float = 0
+    time_limit: float | None = None
+    attempt: int = 1
+    failures: int = 0
+    expiries: int = 0
+    max_total_attempts: int | None = None
+
+    def has_steps(self) -> bool:
+        return self.checkpoint.startswith('{"batonSteps":')
+
+
+_FIELD_OF_MEMBER = {re.sub("_(.)", lambda found: found[1].upper(), name): name for name in Claim.__annotations__}
+
+
+def to_claim(members: Object) -> Claim:
+    return Claim(**{_FIELD_OF_MEMBER[member]: value for member, value in members.items() if member in _FIELD_OF_MEMBER})
+
+
+class Operation(TypedDict, total=False):
+    """An item of POST /operations, without its claim. It passes from the handler to the cluster in this form."""
+    op: Required[Literal["heartbeat", "check", "log", "progress", "checkpoint", "complete", "fail", "release"]]
+    offset: int
+    text: str
+    percent: int
+    checkpoint: str
+    sequence: int
+    step: bool
+    result: str
+    resultType: str
+    reason: str
+    dead: bool
+    delay: float | None
+    started: bool
+    cutOff: bool
+    signal: str
+    children: bool

@@ -1,0 +1,68 @@
+"""Handlers: which handler gets a claim, and how what it returns or raises ends the claim."""
+
+from __future__ import annotations
+
+import inspect
+import json
+import re
+from collections.abc import Callable, Container
+from contextlib import suppress
+from types import AsyncGeneratorType, GeneratorType
+from typing import Any, NamedTuple
+
+from ..endings import GiveUp, Retry, summary_of
+from ..errors import BatonError, ChildFailed, invalid
+from ..values import MIB, Object, encode
+from .claim import Claim, Operation
+
+_NO_GENERATORS = "a handler cannot be a generator, because calling one does not run it: remove its `yield`"
+
+
+def subscription_name(topic: str, queue: str) -> str:
+    """The name of a subscription's handler. A task's name has only the start of a very long topic."""
+    return f"{topic[:160]} in the queue {queue}"
+
+
+def choose_handler(claim: Claim, names: Container[str]) -> str | None:
+    event = re.fullmatch(r"(?P<topic>.+)@\d+( deleted)?", claim.task_name)
+    if event and (name := subscription_name(event["topic"], claim.queue)) in names:
+        return name
+    return claim.task_type if claim.task_type in names else None
+
+
+def arguments_of(claim: Claim) -> Object:
+    with suppress(ValueError):
+        if not claim.payload_base64 and isinstance(arguments := json.loads(claim.payload or "{}"), dict):
+            return arguments
+    raise GiveUp("the payload is not a JSON object of arguments")
+
+
+def failure_of(error: BaseException, prefix: str) -> Operation:
+    if isinstance(error, (GiveUp, ChildFailed)):  # Children stay failed until somebody redrives them.
+        return {"op": "fail", "reason": (prefix + str(error))[:4096], "dead": True}
+    cause = (error.__cause__ or error) if isinstance(error, Retry) else error
+    return {"op": "fail", "reason": (prefix + summary_of(cause))[:4096], "delay": error.delay if isinstance(error, Retry) else None}
+
+
+class Handler(NamedTuple):
+    invoke: Callable[[Claim], Any]  # Calls the user's function.
+    queue: str
+    is_async: bool
+    keeps_result: bool
+    defaults: Object | None = None  # Options as REST names them, which the worker applies to a task that lacks them.
+
+    @staticmethod
+    def of(function: object, invoke: Callable[[Claim], Any], queue: str, keeps_result: bool) -> Handler:
+        if inspect.isgeneratorfunction(function) or inspect.isasyncgenfunction(function):
+            raise invalid(_NO_GENERATORS)
+        return Handler(invoke, queue, inspect.iscoroutinefunction(function), keeps_result)
+
+    def completion(self, value: object) -> Operation:
+        if isinstance(value, (GeneratorType, AsyncGeneratorType)):  # A decorator has hidden it.
+            raise GiveUp(_NO_GENERATORS)
+        if not self.keeps_result:
+            return {"op": "complete"}
+        try:
+            return {"op": "complete", "result": encode(value, "the result", MIB).decode(), "resultType": "application/json"}
+        except BatonError as error:  # Another attempt would do the work again, and end in the same way.
+            raise GiveUp(str(error)) from None

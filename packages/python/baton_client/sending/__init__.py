@@ -1,0 +1,1 @@
+"""Sending tasks and following them: calls, runs, the outbox and schedules."""

@@ -1,0 +1,49 @@
+"""A task with its arguments, as it is sent."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Mapping
+from dataclasses import dataclass, field
+from typing import Any, Generic, Protocol, TypeVar, runtime_checkable
+
+from ..values import Object, encode
+
+R = TypeVar("R", covariant=True)
+
+
+@runtime_checkable
+class Parent(Protocol):
+    """The job of a running task, as far as its children need it."""
+    id: str
+    token: str
+
+
+@dataclass
+class Call(Generic[R]):
+    """A task with its arguments, ready to be sent. A hook may change its `headers`."""
+    name: str
+    payload: str
+    options: Mapping[str, Any]
+    headers: dict[str, str]
+    _fields: Object = field(repr=False)
+
+    @property
+    def queue(self) -> str:
+        return str(self._fields.get("queue", "default"))
+
+    @property
+    def arguments(self) -> Object:
+        return dict(json.loads(self.payload))
+
+    def copy(self, options: Object | None = None, **fields: object) -> Call[R]:
+        """Adds options. `fields` says the same in the terms of REST."""
+        return Call(self.name, self.payload, {**self.options, **(options or {})}, dict(self.headers), self._fields | fields)
+
+    def as_child(self, parent: Parent, with_completion: bool, **fields: object) -> Call[R]:
+        options = {"parent": parent, "with_completion": with_completion}
+        return self.copy(options, parent=parent.id, parentToken=parent.token, withCompletion=with_completion, **fields)
+
+    def encode(self) -> bytes:
+        fields = {**self._fields, "taskType": self.name, "payload": self.payload, "headers": self.headers or None}
+        return encode(fields, "the options of the task")

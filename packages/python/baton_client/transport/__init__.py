@@ -1,0 +1,1 @@
+"""Reaching the managers: addresses, connections, and repeating a request."""

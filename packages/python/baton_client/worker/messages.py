@@ -1,0 +1,88 @@
+"""What the supervisor and a runner say to each other. A message is a line of JSON: a list of its class's name and its fields."""
+
+import json
+from dataclasses import astuple
+from typing import NamedTuple, get_args
+
+from ..errors import Problem
+from ..running.claim import Claim, Operation
+from ..transport.settings import Settings
+from ..values import Object, utf8
+
+
+class HandlerInfo(NamedTuple):
+    queue: str
+    is_async: bool
+    defaults: Object | None
+
+
+class Ready(NamedTuple):
+    """The runner has imported the app."""
+    handlers: dict[str, HandlerInfo]
+    schedules: dict[str, Object]
+    settings: Settings
+
+
+class Begin(NamedTuple):
+    """The answer to Ready. A runner without shared slots runs one task at a time."""
+    shared_slots: int
+
+
+class Assign(NamedTuple):
+    """A shared runner says Started, and looks at the clock after that. So a task without Started by `start_by` will never start."""
+    handler: str
+    claim: Claim
+    start_by: float
+
+
+class Started(NamedTuple):
+    token: str
+
+
+class Lost(NamedTuple):
+    """The attempt no longer holds its task. With `cancel`, its coroutine is cancelled."""
+    token: str
+    cancel: bool
+
+
+class Blocked(NamedTuple):
+    """Another handler blocks the event loop, so the attempt cannot take its cancellation."""
+    token: str
+
+
+class Report(NamedTuple):
+    """Output, progress or the end of an attempt."""
+    token: str
+    operation: Operation
+
+
+class Save(NamedTuple):
+    token: str
+    number: int
+    operation: Operation
+
+
+class Saved(NamedTuple):
+    """The answer to the Save of this number."""
+    number: int
+    problem: Problem | None
+
+
+Message = Ready | Begin | Assign | Started | Lost | Blocked | Report | Save | Saved
+_KINDS: dict[str, type[Message]] = {kind.__name__: kind for kind in get_args(Message)}
+_ENCODER = json.JSONEncoder(ensure_ascii=False, separators=(",", ":"), default=astuple)
+
+
+def to_line(message: Message) -> bytes:
+    return utf8(_ENCODER.encode([type(message).__name__, *message])) + b"\n"
+
+
+def from_line(line: bytes) -> Message:
+    kind, *fields = json.loads(line.decode())
+    message = _KINDS[kind](*fields)
+    if isinstance(message, Assign):
+        return Assign(message.handler, Claim(*message.claim), message.start_by)
+    if isinstance(message, Ready):
+        handlers, schedules, settings = fields
+        return Ready({name: HandlerInfo(*info) for name, info in handlers.items()}, schedules, Settings(*settings))
+    return message

@@ -1,0 +1,195 @@
+"""One attempt at a task: the job that a handler sees, and running the handler with it."""
+
+from __future__ import annotations
+
+import asyncio
+import inspect
+import json
+import re
+import threading
+import traceback
+from collections.abc import Awaitable, Callable, Coroutine, Iterable
+from contextvars import ContextVar
+from datetime import datetime
+from typing import Any, cast, overload
+
+from ..endings import Postpone, decisive
+from ..errors import invalid
+from ..running.claim import Operation
+from ..running.context import Context, running_context
+from ..running.handler import Handler, failure_of
+from ..sending.call import Call, R
+from ..sending.hooks import Hooks
+from ..sending.run import Run
+from ..transport.waiting import ASYNC, BLOCKING, T, Waiter, block
+from ..values import MIB, Duration, check_name, digest_of, encode, utf8
+from .workflow import EXCLUSIVE, Workflow, step_suffix
+
+_making_workflow = threading.Lock()
+running_job: ContextVar[Job | None] = ContextVar("baton_job", default=None)
+
+
+def current_job() -> Job:
+    """Returns the job of the handler that calls it."""
+    if job := running_job.get():
+        return job
+    raise invalid("current_job() was called outside of a task. In a test, send the task within app.testing(); pass the job to a thread")
+
+
+class Job:
+    """One attempt at a task."""
+
+    def __init__(self, execution: Execution) -> None:
+        claim = execution.claim
+        self.id, self.token, self.name, self.queue = claim.task_id, claim.token, claim.task_type, claim.queue
+        self.attempt, self.failures, self.headers = claim.attempt, claim.failures, dict(claim.headers)
+        self._execution, self._claim, self._checkpoint = execution, claim, claim.checkpoint
+
+    @property
+    def lost(self) -> bool:
+        """Becomes true when the task is cancelled, or the attempt's lease or time limit has run out."""
+        return self._execution.lost
+
+    @lost.setter
+    def lost(self, lost: bool) -> None:
+        self._execution.lost = lost
+
+    @property
+    def scheduled_for(self) -> datetime | None:
+        """The time for which a schedule has made this run, in UTC, or None. It is read from the run's name, NAME@TIME."""
+        found = re.fullmatch(r".+@(\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(\.\d{3})?Z)", self._claim.task_name)
+        try:
+            return datetime.fromisoformat(found[1]) if found else None
+        except ValueError:
+            return None
+
+    @property
+    def checkpoint(self) -> Any:
+        """The value that this or an earlier attempt has saved last, or None."""
+        self._refuse_steps()
+        return json.loads(self._checkpoint or "null")
+
+    def save(self, value: object) -> None:
+        """Saves a checkpoint, and returns when it is durable. Raises ClaimLost."""
+        block(self._save(BLOCKING, value))
+
+    async def save_async(self, value: object) -> None:
+        await self._save(ASYNC, value)
+
+    def progress(self, percent: float, text: str = "") -> None:
+        """Shows how far the task is, without waiting for the cluster. The text is cut to 200 bytes."""
+        if not 0 <= percent <= 100:
+            raise invalid(f"percent must be from 0 to 100, not {percent!r}")
+        text = utf8(text)[:200].decode(errors="ignore")
+        self._execution.reporter.progress(self._claim, {"op": "progress", "percent": round(percent), "text": text})
+
+    def log(self, text: str) -> None:
+        """Adds a line to the task's log, without waiting for the cluster."""
+        self._execution.log(str(text))
+
+    def spawn(self, call: Call[R], with_completion: bool = False) -> Run[R]:
+        """Sends a child, for which this task's success then waits. With `with_completion`, it runs only if this attempt succeeds."""
+        return block(self._spawn(BLOCKING, call, with_completion))
+
+    async def spawn_async(self, call: Call[R], with_completion: bool = False) -> Run[R]:
+        return await self._spawn(ASYNC, call, with_completion)
+
+    def step(self, name: str, function: Callable[[], T]) -> T:
+        """Calls the function and saves its result as JSON, or returns the result that is saved. A step runs at least once."""
+        return cast(T, block(self._execution.as_workflow().step(BLOCKING, name, function)))
+
+    @overload
+    def step_async(self, name: str, function: Callable[[], Awaitable[T]]) -> Coroutine[Any, Any, T]: ...
+    @overload
+    def step_async(self, name: str, function: Callable[[], T]) -> Coroutine[Any, Any, T]: ...
+
+    def step_async(self, name: str, function: Callable[[], Any]) -> Any:
+        return self._execution.as_workflow().step(ASYNC, name, function)
+
+    def sleep(self, name: str, duration: Duration) -> None:
+        """Gives up the slot for this long. The handler then runs again from its start, and skips the saved steps."""
+        block(self._execution.as_workflow().sleep(BLOCKING, name, duration))
+
+    async def sleep_async(self, name: str, duration: Duration) -> None:
+        await self._execution.as_workflow().sleep(ASYNC, name, duration)
+
+    def wait(self, name: str, timeout: Duration | None = None) -> Any:
+        """Gives up the slot until the task has the signal of this name. Returns its value, or None at the timeout."""
+        return block(self._execution.as_workflow().wait(BLOCKING, name, timeout))
+
+    async def wait_async(self, name: str, timeout: Duration | None = None) -> Any:
+        return await self._execution.as_workflow().wait(ASYNC, name, timeout)
+
+    def gather(self, name: str, calls: Iterable[Call[R]]) -> list[R]:
+        """Makes a child of each call, and gives up the slot until all have ended. Returns their results in order, or raises ChildFailed."""
+        return block(self._execution.as_workflow().gather(BLOCKING, self, name, list(calls)))
+
+    async def gather_async(self, name: str, calls: Iterable[Call[R]]) -> list[R]:
+        return await self._execution.as_workflow().gather(ASYNC, self, name, list(calls))
+
+    def key(self, name: str) -> str:
+        """An idempotency key for another service, which is the same in every attempt. Each repetition of a step has its own keys."""
+        if self._execution.workflow and step_suffix.get() is None:
+            self._execution.workflow.note_outside_key(check_name(name), has_context=running_job.get() is self)
+        return digest_of([self.id, self.name, self._claim.payload, check_name(name) + (step_suffix.get() or "")])
+
+    def _refuse_steps(self) -> None:
+        if self._execution.workflow or self._claim.has_steps():
+            raise invalid(EXCLUSIVE)
+
+    async def _save(self, waiter: Waiter, value: object) -> None:
+        self._refuse_steps()
+        checkpoint = encode(value, "the checkpoint", MIB).decode()
+        self._execution.has_own_checkpoint = True
+        await waiter.result(self._execution.save({"op": "checkpoint", "checkpoint": checkpoint}))
+        self._checkpoint = checkpoint
+
+    async def _spawn(self, waiter: Waiter, call: Call[R], with_completion: bool) -> Run[R]:
+        in_step = step_suffix.get() is not None
+        if in_step and with_completion:
+            raise invalid("a step cannot spawn with_completion: a later failure would discard the child, and the step would stay saved")
+        if self._execution.workflow and not in_step:
+            self._execution.workflow.check_active()
+        return (await self._execution.sender.send(waiter, [call.as_child(self, with_completion)]))[0]
+
+
+class Execution(Context):
+    """Runs a handler once. It gets a workflow only if the task uses steps."""
+    workflow: Workflow | None = None
+
+    def as_workflow(self) -> Workflow:
+        with _making_workflow:
+            self.workflow = self.workflow or Workflow(self)
+            return self.workflow
+
+    async def run(self, handler: Handler, hooks: Hooks[Job]) -> Operation:
+        """Needs an event loop only if the handler is async. To the hooks, a suspension looks like a return."""
+        job = Job(self)
+        outer_job, outer_context = running_job.set(job), running_context.set(self)
+        waiter = ASYNC if handler.is_async else BLOCKING
+        try:
+            with hooks.around(job):
+                try:
+                    if self.claim.has_steps():
+                        await self.as_workflow().resume(waiter)
+                    value = handler.invoke(self.claim)
+                    if inspect.iscoroutine(value):  # A decorator may have hidden an `async def` in a plain function.
+                        value = await value if handler.is_async else asyncio.run(value)
+                except BaseException as failure:
+                    suspension = await self.workflow.finish(waiter, failure) if self.workflow else None
+                    if suspension:
+                        return suspension
+                    raise
+                suspension = await self.workflow.finish(waiter, None) if self.workflow else None
+                return suspension or handler.completion(value)
+        except BaseException as raised:
+            error = decisive(raised)
+            if isinstance(error, Postpone):
+                return {"op": "release", "delay": error.delay}
+            self.log("".join(traceback.format_exception(raised)))
+            if isinstance(error, (KeyboardInterrupt, asyncio.CancelledError)) and error is raised:
+                raise
+            return failure_of(error, self.workflow.reason_prefix(error) if self.workflow else "")
+        finally:
+            running_job.reset(outer_job)
+            running_context.reset(outer_context)
