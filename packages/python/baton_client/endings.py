@@ -3,14 +3,14 @@
 import traceback
 
 from .errors import ChildFailed
-from .values import Duration, seconds
+from .values import Duration, seconds_left
 
 
 class Retry(Exception):
     """Raise it to fail this attempt, and to have the next one after `delay` instead of the backoff."""
 
     def __init__(self, delay: Duration | None = None) -> None:
-        self.delay = None if delay is None else seconds(delay)
+        self.delay = None if delay is None else seconds_left(delay)
         super().__init__(*([] if delay is None else [delay]))
 
 
@@ -18,7 +18,7 @@ class Postpone(Exception):
     """Raise it to run the task again after `delay`. That counts as neither a failure nor an attempt."""
 
     def __init__(self, delay: Duration) -> None:
-        self.delay = max(seconds(delay), 0.001)
+        self.delay = max(seconds_left(delay), 0.001)
         super().__init__(delay)
 
 

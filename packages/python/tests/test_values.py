@@ -1,16 +1,22 @@
 """Values as people give them, and the errors for those that cannot work."""
 
+import json
 import pickle
 from datetime import datetime, timedelta, timezone
+from unittest import mock
 
-from baton_client import App, TaskFailed, TimeoutError
+import pytest
+
+from baton_client import App, Postpone, Retry, TaskFailed, TimeoutError
 from baton_client.running.claim import Claim
 from baton_client.sending.task import to_fields
 from baton_client.transport.settings import Settings
 from baton_client.values import seconds
 from baton_client.worker.attempt import Attempt, Log
 from baton_client.worker.supervisor import unknown_type_ending
-from support import logs_warning, raises
+from support import ROOT, logs_warning, raises
+
+GRAMMAR = json.loads((ROOT / "../../tests/support/typed_values.json").read_text())
 
 
 def test_durations_are_numbers_texts_or_timedeltas():
@@ -19,6 +25,35 @@ def test_durations_are_numbers_texts_or_timedeltas():
     for given in ("", "soon", "5 months", "-1s", "1h30", -1, True, float("nan"), float("inf")):
         with raises("invalid_argument", "not a duration"):
             seconds(given)
+
+
+@pytest.mark.parametrize("case", GRAMMAR["durations"], ids=lambda case: repr(case["text"]))
+def test_a_duration_follows_the_common_grammar(case):
+    milliseconds = case.get("python", case.get("value"))
+    if milliseconds is None:
+        with raises("invalid_argument", "could mean months" if "months" in case["refused"] else "not a duration"):
+            seconds(case["text"])
+    else:
+        assert json.dumps(seconds(case["text"])) == json.dumps(milliseconds / 1000)
+
+
+def test_the_text_of_a_time_or_size_is_left_to_the_manager(app, echo, recorder):
+    for case in GRAMMAR["times"]:
+        assert json.loads(echo.options(at=case["text"]).call(1).encode())["runAt"] == case["text"]
+    with mock.patch.object(recorder, "request") as request:
+        for case in GRAMMAR["sizes"]:
+            app.topic("orders").create(keep_bytes=case["text"])
+            assert request.call_args.args[-1]["keepBytes"] == case["text"]
+
+
+def test_a_negative_delay_means_now(tasks):
+    for delay in (-0.5, timedelta(days=-1)):
+        assert tasks.echo.options(delay=delay).send(1).status() == "PENDING"
+        assert (Retry(delay).delay, Postpone(delay).delay) == (0, Postpone(0).delay)
+        with raises("invalid_argument", "not a duration"):
+            tasks.echo.options(timeout=delay)
+    for year in (1, 2020):
+        assert tasks.echo.options(at=datetime(year, 1, 1, tzinfo=timezone(timedelta(hours=2)))).send(1).status() == "PENDING"
 
 
 def test_options_become_fields():

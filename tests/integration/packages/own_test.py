@@ -1,5 +1,6 @@
 """Runs the tests and checks that the packages bring along, in a copy, with `baton` on PATH."""
 import re
+import shutil
 import sys
 import tempfile
 from pathlib import Path
@@ -11,6 +12,7 @@ from tests.harness.watched import check_log
 from tests.integration.packages.user_project import copy_sources, run_in
 
 pytestmark = pytest.mark.timeout(900)
+TYPED_VALUES = "tests/support/typed_values.json"  # The packages' tests read this table.
 
 
 @pytest.fixture
@@ -20,6 +22,8 @@ def packages(monkeypatch):
     monkeypatch.delenv("PYTHONPATH")
     monkeypatch.delenv("PYTEST_ADDOPTS", raising=False)
     with tempfile.TemporaryDirectory(prefix="baton-test-") as folder:
+        Path(folder, TYPED_VALUES).parent.mkdir(parents=True)
+        shutil.copy(ROOT / TYPED_VALUES, Path(folder, TYPED_VALUES))
         yield copy_sources(ROOT / "packages", Path(folder, "packages"))
 
 

@@ -14,7 +14,7 @@ from typing import Any, Generic, Literal, ParamSpec, TypedDict, Unpack
 
 from ..errors import invalid
 from ..transport.waiting import ASYNC, BLOCKING, block
-from ..values import Duration, Object, encode, seconds, timestamp
+from ..values import Duration, Object, encode, seconds, seconds_left, timestamp
 from .call import Call, Parent, R
 from .run import Run
 from .sender import Sender
@@ -81,7 +81,7 @@ def to_fields(options: Mapping[str, Any]) -> Object:
         if name in _PLAIN:
             fields[_PLAIN[name]] = value
         elif name in _DURATIONS:
-            fields[_DURATIONS[name]] = seconds(value)
+            fields[_DURATIONS[name]] = seconds_left(value) if name == "delay" else seconds(value)
         elif name == "backoff":
             ends = value.split("..", 1) if isinstance(value, str) else [value]
             fields.update(backoffMin=seconds(ends[0]), backoffMax=seconds(ends[-1]))

@@ -1,4 +1,4 @@
-"""Checks and converts the values that users give: JSON, names, durations and times."""
+"""Checks and converts the values that users give: JSON, names, durations and times. Managers read the text of times and sizes."""
 
 import hashlib
 import json
@@ -16,9 +16,13 @@ Object: TypeAlias = dict[str, Any]
 
 logger = logging.getLogger("baton_client")
 MIB = 1024 * 1024
-_UNITS = {"ms": 0.001, "s": 1, "m": 60, "h": 3600, "d": 86400}
-_DURATION_MAX = 3650 * 86400
-_DURATION_PART = re.compile(r"(\d+(?:\.\d+)?) *(ms|s|m|h|d) *")
+_UNITS = {name: length for names, length in [("ms", 0.001), ("s sec secs second seconds", 1), ("m min mins minute minutes", 60),
+                                             ("h hr hrs hour hours", 3600), ("d day days", 86400), ("w week weeks", 7 * 86400),
+                                             ("y year years", 365 * 86400)] for name in names.split()}
+_DURATION_MAX = 10 * _UNITS["years"]
+_NUMBER = r"(\d+(?:\.\d*)?|\.\d+)"
+_DURATION_PART = re.compile(rf"{_NUMBER}\s*([a-z]+)\s*")
+_EPOCH = datetime.fromtimestamp(0, timezone.utc)
 _ENCODER = json.JSONEncoder(ensure_ascii=False, allow_nan=False, separators=(",", ":"))
 
 
@@ -49,17 +53,25 @@ def check_name(name: str) -> str:
     raise invalid(f"{name!r} cannot name a step, key or signal: use 1 to 200 bytes of text without control characters, other than . and ..")
 
 
+def _parse_duration(text: str) -> float:
+    """Follows the grammar that flags and REST have. Returns NaN for any other text."""
+    if text.endswith("M"):
+        raise invalid(f"{text!r} is not a duration, because M could mean months: write m for minutes, or d for days")
+    text = text.lower()
+    if re.fullmatch(rf"-?{_NUMBER}(e[+-]?\d+)?", text):
+        return float(text)
+    if not re.fullmatch(f"({_DURATION_PART.pattern})+", text):
+        return math.nan
+    return sum(float(number) * _UNITS.get(unit, math.nan) for number, unit in _DURATION_PART.findall(text))
+
+
 def seconds(duration: Duration) -> float:
     """Returns a duration in seconds, rounded up to milliseconds."""
     value = math.nan
     if isinstance(duration, timedelta):
         value = duration.total_seconds()
     elif isinstance(duration, str):
-        text = duration.strip()
-        if re.fullmatch(r"\d*\.?\d+", text):
-            value = float(text)
-        elif text and not _DURATION_PART.sub("", text):
-            value = sum(float(number) * _UNITS[unit] for number, unit in _DURATION_PART.findall(text))
+        value = _parse_duration(duration.strip())
     elif isinstance(duration, (int, float)) and not isinstance(duration, bool):
         value = duration
     if not 0 <= value <= _DURATION_MAX:
@@ -74,9 +86,9 @@ def seconds_left(duration: Duration) -> float:
 
 
 def timestamp(time: datetime | str | int) -> str:
-    """Returns a datetime in RFC 3339. Other values are left for the manager to judge."""
+    """Returns a datetime in RFC 3339, but none before 1970, which managers refuse. Other values are left for the manager to judge."""
     if not isinstance(time, datetime):
         return str(time)
     if time.utcoffset() is None:
         raise invalid(f"the time {time} has no time zone: give it a tzinfo, or call its astimezone()")
-    return time.astimezone(timezone.utc).isoformat(timespec="milliseconds")
+    return max(time, _EPOCH).astimezone(timezone.utc).isoformat(timespec="milliseconds")
