@@ -2,8 +2,12 @@
 """Checks every #include against the layer table below, which is the architecture in one screen, and that
 nothing in the product includes in a circle: neither files nor folders, at any depth.
 
+The Python package has floors instead: a file imports only from its own floor and those below, and never in a circle.
+Imports inside functions and imports of types count too. No Python object may use the private members of another.
+
 Run: scripts/check_layers.py [ROOT]. Prints file:line: problem; exits 1 when it found any.
 """
+import ast
 import re
 import sys
 from collections.abc import Iterator
@@ -77,6 +81,12 @@ ASIO_HOMES = re.compile(r"(common/net|gateway)/asio_|common/daemon/|programs/bat
 INCLUDE = re.compile(r'^\s*#\s*include\s+([<"])([^>"]+)[>"]')
 GENERATED = ("version.h", "openapi.h", "amqp_methods.h")
 
+PYTHON_PACKAGE = "packages/python/baton_client/"
+# The floor of each folder or file of a package, from the bottom. The other files of the package's own folder are on top.
+PYTHON_FLOORS = {"errors.py": 0, "endings.py": 0, "values/": 0, "transport/": 1, "sending/": 2, "running/": 3, "worker/": 3,
+                 "workflows/": 4, "django/": 6}
+TOP_FLOOR = 5
+
 
 def layer_of(path):
     """The longest layer name that is a folder prefix of `path`; None where no layer owns it."""
@@ -126,6 +136,62 @@ def circles(includes: list[tuple[str, int, str]]) -> Iterator[str]:
             yield f"{graph[circle[0]][circle[1]]}: circular dependency: {folder}{circle[0]} includes {steps}"
 
 
+def floor_problems(package: str, floors: dict[str, int], imports: list[tuple[str, int, str]]) -> Iterator[str]:
+    """Each import is a file, a line and the imported file."""
+    def floor_of(name: str) -> int | None:
+        first, slash, _ = name.removeprefix(package).partition("/")
+        return floors.get(first + slash, None if slash else TOP_FLOOR)
+
+    for name, number, target in imports:
+        own_floor, target_floor = floor_of(name), floor_of(target)
+        if own_floor is None or target_floor is None:
+            yield f"{name}:{number}: this folder or that of {target} has no floor: add it to scripts/check_layers.py"
+        elif target_floor > own_floor:
+            yield f"{name}:{number}: imports {target}, which is on a higher floor"
+    yield from circles(imports)
+
+
+def python_imports(file: Path, node: ast.AST, package: Path) -> Iterator[Path]:
+    """The files of the package that a statement imports."""
+    if isinstance(node, ast.Import):
+        paths = [package.parent.joinpath(*alias.name.split(".")) for alias in node.names]
+    elif isinstance(node, ast.ImportFrom):
+        start = file.parents[node.level - 1] if node.level else package.parent
+        paths = [start.joinpath(*(node.module or "").split("."), alias.name) for alias in node.names]
+    else:
+        return
+    for path in paths:  # Its last part is a module, or a name in a module.
+        candidates = [each for module in (path, path.parent) for each in (module / "__init__.py", module.with_suffix(".py"))]
+        found = next((each for each in candidates if each.is_file() and each.is_relative_to(package)), None)
+        if found:
+            yield found
+
+
+def foreign_private_names(node: ast.AST) -> list[str]:
+    """The private names of other objects or modules that an expression or import uses."""
+    match node:
+        case ast.Attribute(value=owner, attr=name) | ast.Call(func=ast.Name(id="getattr" | "setattr"),
+                                                              args=[owner, ast.Constant(value=str(name)), *_]):
+            names = [] if ast.unparse(owner) in ("self", "cls", "super()", "os") else [name]  # os._exit is public.
+        case ast.ImportFrom():
+            names = [alias.name for alias in node.names]
+        case _:
+            names = []
+    return [name for name in names if name.startswith("_") and not name.endswith("__")]
+
+
+def python_problems(root: Path) -> Iterator[str]:
+    imports = []
+    for file in sorted((root / PYTHON_PACKAGE).rglob("*.py")):
+        name = file.relative_to(root).as_posix()
+        for node in ast.walk(ast.parse(file.read_text(), name)):
+            for target in dict.fromkeys(python_imports(file, node, root / PYTHON_PACKAGE)):
+                imports.append((name, node.lineno, target.relative_to(root).as_posix()))
+            for private in foreign_private_names(node):
+                yield f"{name}:{node.lineno}: uses {private}, which is private to another object or module"
+    yield from floor_problems(PYTHON_PACKAGE, PYTHON_FLOORS, imports)
+
+
 def problems(root):
     ours = []
     for top in PRODUCT:
@@ -145,6 +211,7 @@ def problems(root):
                 elif found and found[1] == '"':
                     ours.append((name, number, found[2]))
     yield from circles(ours)
+    yield from python_problems(root)
 
 
 if __name__ == "__main__":

@@ -106,6 +106,43 @@ def test_a_header_is_named_by_its_path_from_the_root(tree):
     tree.assert_found("layers", "client/a.cc:1:")
 
 
+PYTHON = "packages/python/baton_client"
+
+
+@pytest.mark.parametrize("statement", [
+    "from ..sending.b import B", "from ..sending import b", "import baton_client.sending.b", "from baton_client import App",
+    "from .. import app", "def f(): from ..sending.b import B", "if TYPE_CHECKING: from ..sending.b import B"])
+def test_a_python_module_may_not_import_from_a_higher_floor(tree, statement):
+    for name in ("__init__", "app", "errors", "sending/b"):
+        tree.write(f"{PYTHON}/{name}.py", "")
+    tree.write(f"{PYTHON}/transport/a.py", f"import os.path\n{statement}\n")
+    tree.assert_found("layers", f"{PYTHON}/transport/a.py:2: imports {PYTHON}/")
+
+
+def test_python_modules_may_import_downwards_but_not_in_a_circle(tree):
+    tree.write(f"{PYTHON}/errors.py", "")
+    tree.write(f"{PYTHON}/app.py", "from .sending.a import A\n")
+    tree.write(f"{PYTHON}/sending/a.py", "from .b import B\n")
+    tree.write(f"{PYTHON}/sending/b.py", "from ..errors import E\n")
+    tree.assert_clean("layers")
+    tree.write(f"{PYTHON}/sending/b.py", "def f():\n    from . import a\n")
+    tree.assert_found("layers", f"{PYTHON}/sending/a.py:1: circular")
+
+
+def test_a_new_folder_of_a_package_must_get_a_floor(tree):
+    tree.write(f"{PYTHON}/errors.py", "")
+    tree.write(f"{PYTHON}/fancy/a.py", "from ..errors import E\n")
+    tree.assert_found("layers", f"{PYTHON}/fancy/a.py:1: this folder")
+
+
+def test_a_python_object_may_use_only_its_own_private_members(tree):
+    tree.write(f"{PYTHON}/a.py", "self._a = cls._b + job.__name__\nos._exit(1)\n")
+    tree.assert_clean("layers")
+    for code in ("job._claim", "self._job._claim = 1", "getattr(job, '_claim')", "from json import _claim"):
+        tree.write(f"{PYTHON}/a.py", f"{code}\n")
+        tree.assert_found("layers", f"{PYTHON}/a.py:1: uses _claim")
+
+
 def test_a_new_folder_must_get_a_layer(tree):
     tree.write("common/fancy/a.h", GOOD_HEADER)
     tree.assert_found("layers", "common/fancy/a.h:1:")
