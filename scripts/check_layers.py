@@ -2,12 +2,14 @@
 """Checks every #include against the layer table below, which is the architecture in one screen, and that
 nothing in the product includes in a circle: neither files nor folders, at any depth.
 
-The Python package has floors instead: a file imports only from its own floor and those below, and never in a circle.
-Imports inside functions and imports of types count too. No Python object may use the private members of another.
+The packages for Python and JavaScript have floors instead: a file imports only from its own floor and those below,
+and never in a circle. Imports inside functions and imports of types count too.
+No Python object may use the private members of another.
 
 Run: scripts/check_layers.py [ROOT]. Prints file:line: problem; exits 1 when it found any.
 """
 import ast
+import posixpath
 import re
 import sys
 from collections.abc import Iterator
@@ -82,10 +84,13 @@ INCLUDE = re.compile(r'^\s*#\s*include\s+([<"])([^>"]+)[>"]')
 GENERATED = ("version.h", "openapi.h", "amqp_methods.h")
 
 PYTHON_PACKAGE = "packages/python/baton_client/"
+JS_PACKAGE = "packages/js/src/"
 # The floor of each folder or file of a package, from the bottom. The other files of the package's own folder are on top.
 PYTHON_FLOORS = {"errors.py": 0, "endings.py": 0, "values/": 0, "transport/": 1, "sending/": 2, "running/": 3, "worker/": 3,
                  "workflows/": 4, "django/": 6}
+JS_FLOORS = {"values/": 0, "transport/": 1, "sending/": 2, "running/": 3, "workflows/": 4}
 TOP_FLOOR = 5
+JS_IMPORT = re.compile(r"""\b(?:from|import|require)\s*\(?\s*["'](\.\.?/[^"']+)["']""")
 
 
 def layer_of(path):
@@ -192,6 +197,17 @@ def python_problems(root: Path) -> Iterator[str]:
     yield from floor_problems(PYTHON_PACKAGE, PYTHON_FLOORS, imports)
 
 
+def js_problems(root: Path) -> Iterator[str]:
+    """The compiler already keeps objects from each other's private members."""
+    imports = []
+    for file in sorted((root / JS_PACKAGE).rglob("*.ts")):
+        name, text = file.relative_to(root).as_posix(), file.read_text()
+        for found in JS_IMPORT.finditer(text):
+            target = posixpath.normpath(posixpath.join(posixpath.dirname(name), found[1]))
+            imports.append((name, text.count("\n", 0, found.start()) + 1, target))
+    yield from floor_problems(JS_PACKAGE, JS_FLOORS, imports)
+
+
 def problems(root):
     ours = []
     for top in PRODUCT:
@@ -212,6 +228,7 @@ def problems(root):
                     ours.append((name, number, found[2]))
     yield from circles(ours)
     yield from python_problems(root)
+    yield from js_problems(root)
 
 
 if __name__ == "__main__":

@@ -143,6 +143,26 @@ def test_a_python_object_may_use_only_its_own_private_members(tree):
         tree.assert_found("layers", f"{PYTHON}/a.py:1: uses _claim")
 
 
+JS = "packages/js/src"
+
+
+@pytest.mark.parametrize("statement", [
+    'import { b } from "../sending/b.js";', 'import type { App } from "../app.js";', 'export * from "../running/keeper/c.js";',
+    'import "../app.js";', 'const load = () => import("../app.js");'])
+def test_a_typescript_file_may_not_import_from_a_higher_floor(tree, statement):
+    tree.write(f"{JS}/transport/a.ts", f'import net from "node:net";\n{statement}\n')
+    tree.assert_found("layers", f"{JS}/transport/a.ts:2: imports {JS}/")
+
+
+def test_typescript_files_may_import_downwards_but_not_in_a_circle(tree):
+    tree.write(f"{JS}/app.ts", 'import { a } from "./sending/a.js";\n')
+    tree.write(f"{JS}/sending/a.ts", 'import {\n  b,\n} from "./b.js";\n')
+    tree.write(f"{JS}/sending/b.ts", 'import { e } from "../values/errors.js";\n')
+    tree.assert_clean("layers")
+    tree.write(f"{JS}/sending/b.ts", 'import type { A } from "./a.js";\n')
+    tree.assert_found("layers", f"{JS}/sending/a.ts:3: circular")
+
+
 def test_a_new_folder_must_get_a_layer(tree):
     tree.write("common/fancy/a.h", GOOD_HEADER)
     tree.assert_found("layers", "common/fancy/a.h:1:")
