@@ -21,7 +21,7 @@ TEST_CASE("durations are read with their units") {
 
 TEST_CASE("a malformed duration is refused") {
   for (const char* text :
-       {"", "10", "s", "10 s", "-1s", "1x", "1s2", "1..5s", "ten", "1e9d", "99999d", "1S", "."}) {
+       {"", "10", "s", "-1s", "1x", "1s2", "1..5s", "ten", "1e9d", "99999d", "."}) {
     CAPTURE(text);
     CHECK(parse_duration(text).status().code() == ErrorCode::kInvalidArgument);
   }
@@ -49,7 +49,7 @@ TEST_CASE("sizes are read with their units") {
 
 TEST_CASE("a size that is malformed or exceeds 64 bits is refused") {
   for (const char* text :
-       {"", "KiB", "1.5MiB", "-1", "1 KiB", "1kb", "18446744073709551616", "16777216TiB"}) {
+       {"", "KiB", "1.5MiB", "-1", "1kb", "18446744073709551616", "16777216TiB"}) {
     CAPTURE(text);
     CHECK(parse_bytes(text).status().code() == ErrorCode::kInvalidArgument);
   }

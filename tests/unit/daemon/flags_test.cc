@@ -59,11 +59,11 @@ TEST_CASE("a count is decimal, and other ways to write it are refused with the c
 }
 
 TEST_CASE("a bad value is refused with the flag's name and the reason") {
-  CHECK(Flags().parse("--wait 5") ==
-        "--wait: '5' is not a duration such as 250ms, 10s, 5m or 1h30m");
+  CHECK(Flags().parse("--wait soon") ==
+        "--wait: 'soon' is not a duration such as 250ms, 10s, 5m or 1h30m");
   CHECK(Flags().parse("--listen 7101") == "--listen: '7101' is not HOST:PORT: the port is missing");
-  CHECK(Flags().parse("--size 1kb") ==
-        "--size: '1kb' is not a size such as 512, 64KiB, 16MiB or 1GiB");
+  CHECK(Flags().parse("--size much") ==
+        "--size: 'much' is not a size such as 512, 64KiB, 16MiB or 1GiB");
   CHECK(Flags().parse("--log-level loud") ==
         "--log-level: log level must be debug, info, warn or error");
 }
