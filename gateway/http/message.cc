@@ -6,8 +6,6 @@
 
 #include <boost/beast/http/status.hpp>
 
-#include "common/base/text/utf8.h"
-
 namespace baton::http {
 
 const std::string* Request::find_header(std::string_view name) const {
@@ -32,21 +30,6 @@ std::string_view reason_phrase(int status) {
   return boost::beast::http::obsolete_reason(static_cast<boost::beast::http::status>(status));
 }
 
-std::string lower_case(std::string_view text) {
-  std::string lower(text);
-  for (char& c : lower) {
-    if (c >= 'A' && c <= 'Z') c = static_cast<char>(c - 'A' + 'a');
-  }
-  return lower;
-}
-
-std::string_view trimmed(std::string_view text) {
-  const auto blank = [](char c) { return c == ' ' || c == '\t' || c == '\r' || c == '\n'; };
-  while (!text.empty() && blank(text.front())) text.remove_prefix(1);
-  while (!text.empty() && blank(text.back())) text.remove_suffix(1);
-  return text;
-}
-
 std::string_view take_until(std::string_view& text, char separator) {
   const std::string_view taken = text.substr(0, text.find(separator));
   text.remove_prefix(std::min(taken.size() + 1, text.size()));
@@ -67,11 +50,6 @@ std::string percent_decoded(std::string_view text, bool plus_is_space) {
     }
   }
   return decoded;
-}
-
-std::string in_quotes(std::string_view text) {
-  const std::string_view shown = utf8_cut(text, 80);
-  return "'" + std::string(shown) + (shown.size() < text.size() ? "...'" : "'");
 }
 
 std::string_view unquoted(std::string_view text) {

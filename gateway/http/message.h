@@ -7,6 +7,8 @@
 #include <utility>
 #include <vector>
 
+#include "common/base/text/plain_text.h"
+
 namespace baton::http {
 
 struct Request {
@@ -43,14 +45,10 @@ struct Response {
 void add_header(std::string& headers, std::string_view name, std::string_view value);
 std::string_view reason_phrase(int status);
 
-std::string lower_case(std::string_view text);
-std::string_view trimmed(std::string_view text);
 std::string_view unquoted(std::string_view text);  // The value of a header may be quoted.
 // Removes and returns the text before the first `separator`. The separator is removed too.
 std::string_view take_until(std::string_view& text, char separator);
 // A "%" without two hex digits stays as it is.
 std::string percent_decoded(std::string_view text, bool plus_is_space);
-// Quotes a user's text for a message, and shortens it if it is long.
-std::string in_quotes(std::string_view text);
 
 }  // namespace baton::http

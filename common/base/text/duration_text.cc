@@ -1,8 +1,12 @@
 #include "common/base/text/duration_text.h"
 
+#include <algorithm>
 #include <array>
 #include <charconv>
 #include <cmath>
+#include <span>
+
+#include "common/base/text/plain_text.h"
 
 namespace baton {
 namespace {
@@ -10,69 +14,67 @@ namespace {
 struct Unit {
   std::string_view name;
   std::uint64_t size;
+  std::array<std::string_view, 4> other_names = {};
 };
 
+constexpr std::uint64_t kDayMs = 86'400'000;
+constexpr double kDurationMaxMs = 10'000.0 * kDayMs;
+
 // Longest first, so that printing uses the largest unit that fits.
-constexpr std::array<Unit, 5> kDurationUnits = {
-    {{"d", 86'400'000}, {"h", 3'600'000}, {"m", 60'000}, {"s", 1000}, {"ms", 1}}};
-constexpr std::array<Unit, 4> kByteUnits = {{{"TiB", std::uint64_t{1} << 40},
-                                             {"GiB", std::uint64_t{1} << 30},
-                                             {"MiB", std::uint64_t{1} << 20},
-                                             {"KiB", std::uint64_t{1} << 10}}};
-constexpr double kDurationMaxMs = 10'000.0 * 86'400'000.0;
+constexpr std::array<Unit, 7> kDurationUnits = {{
+    {"y", 365 * kDayMs, {"year", "years"}},
+    {"w", 7 * kDayMs, {"week", "weeks"}},
+    {"d", kDayMs, {"day", "days"}},
+    {"h", 3'600'000, {"hr", "hrs", "hour", "hours"}},
+    {"m", 60'000, {"min", "mins", "minute", "minutes"}},
+    {"s", 1000, {"sec", "secs", "second", "seconds"}},
+    {"ms", 1},
+}};
+constexpr std::array<Unit, 4> kByteUnits = {{{"TiB", std::uint64_t{1} << 40, {"t", "ti", "tib"}},
+                                             {"GiB", std::uint64_t{1} << 30, {"g", "gi", "gib"}},
+                                             {"MiB", std::uint64_t{1} << 20, {"m", "mi", "mib"}},
+                                             {"KiB", std::uint64_t{1} << 10, {"k", "ki", "kib"}}}};
 
-Status bad_text(std::string_view text, std::string_view expected) {
-  return Status(ErrorCode::kInvalidArgument,
-                "'" + std::string(text.substr(0, 64)) + "' is not " + std::string(expected));
+// Returns the size of the unit with this name in lower case, or 0 if there is no such unit.
+std::uint64_t unit_size(std::span<const Unit> units, std::string_view name) {
+  const auto found = std::ranges::find_if(units, [&](const Unit& unit) {
+    return unit.name == name || std::ranges::count(unit.other_names, name) > 0;
+  });
+  return name.empty() || found == units.end() ? 0 : found->size;
 }
 
-std::size_t count_leading(std::string_view text, std::string_view characters) {
-  const std::size_t end = text.find_first_not_of(characters);
-  return end == std::string_view::npos ? text.size() : end;
-}
-
-// Returns 0 for an unknown unit.
-std::uint64_t duration_unit(std::string_view name) {
-  // These two are never printed, since programs read what earlier releases have printed.
-  if (name == "w") return 7 * kDurationUnits.front().size;
-  if (name == "y") return 365 * kDurationUnits.front().size;
-  for (const Unit& unit : kDurationUnits) {
-    if (unit.name == name) return unit.size;
-  }
-  return 0;
-}
-
-// Returns 0 for an unknown unit.
-std::uint64_t byte_unit(std::string_view name) {
-  if (name.empty() || name == "B") return 1;
-  for (const Unit& unit : kByteUnits) {
-    if (name == unit.name || name == unit.name.substr(0, 1)) return unit.size;
-  }
-  return 0;
+// Removes and returns the leading run of `characters`. Blanks after the run are removed too.
+std::string_view take_run(std::string_view& text, std::string_view characters) {
+  const std::string_view run = text.substr(0, text.find_first_not_of(characters));
+  text = trimmed(text.substr(run.size()));
+  return run;
 }
 
 }  // namespace
 
 Result<Millis> parse_duration(std::string_view text) {
-  const Status bad = bad_text(text, "a duration such as 250ms, 10s, 5m or 1h30m");
-  if (text == "0") return Millis(0);
-  if (text.empty()) return bad;
+  const auto refuse = [&](std::string_view cause = {}) {
+    return not_a(text, "duration such as 250ms, 10s, 5m or 1h30m", cause);
+  };
+  if (trimmed(text).ends_with('M'))
+    return refuse("M could mean months; write m for minutes, or d for days");
+  const std::string plain = lower_case(trimmed(text));
+  if (plain == "0") return Millis(0);
 
   double total_ms = 0;
-  for (std::string_view rest = text; !rest.empty();) {
-    const std::string_view number = rest.substr(0, count_leading(rest, "0123456789."));
-    rest.remove_prefix(number.size());
-    const std::string_view name = rest.substr(0, count_leading(rest, "abcdefghijklmnopqrstuvwxyz"));
-    rest.remove_prefix(name.size());
-
+  std::string_view rest = plain;
+  do {
+    const std::string_view number = take_run(rest, "0123456789.");
     double count = 0;
-    const auto [end, error] = std::from_chars(number.data(), number.data() + number.size(), count);
-    const std::uint64_t unit = duration_unit(name);
-    if (number.empty() || error != std::errc{} || end != number.data() + number.size() || unit == 0)
-      return bad;
+    const auto [end, error] = std::from_chars(number.begin(), number.end(), count);
+    if (error != std::errc() || end != number.end()) return refuse();
+    if (rest.empty()) return refuse("the number needs a unit");
+    const std::uint64_t unit =
+        unit_size(kDurationUnits, take_run(rest, "abcdefghijklmnopqrstuvwxyz"));
+    if (unit == 0) return refuse();
     total_ms += count * static_cast<double>(unit);
-    if (total_ms > kDurationMaxMs) return bad_text(text, "a duration of at most 10000 days");
-  }
+  } while (!rest.empty());
+  if (total_ms > kDurationMaxMs) return refuse("it is more than 10000 days");
   return Millis(std::llround(total_ms));
 }
 
@@ -82,7 +84,8 @@ std::string to_text(Millis duration) {
   std::uint64_t left = duration.count() < 0 ? 0 - static_cast<std::uint64_t>(duration.count())
                                             : static_cast<std::uint64_t>(duration.count());
   for (const Unit& unit : kDurationUnits) {
-    if (left < unit.size) continue;
+    // Weeks and years are not printed, since programs read what earlier releases have printed.
+    if (unit.size > kDayMs || left < unit.size) continue;
     text += std::to_string(left / unit.size);
     text += unit.name;
     left %= unit.size;
@@ -97,14 +100,16 @@ std::string timeout_reason(Millis limit) {
 }
 
 Result<std::uint64_t> parse_bytes(std::string_view text) {
-  const std::string_view number = text.substr(0, count_leading(text, "0123456789"));
-  const std::uint64_t unit = byte_unit(text.substr(number.size()));
+  const std::string plain = lower_case(trimmed(text));
+  std::string_view name = plain;
+  const std::string_view number = take_run(name, "0123456789");
+  const std::uint64_t unit = name.empty() || name == "b" ? 1 : unit_size(kByteUnits, name);
   std::uint64_t count = 0;
-  const auto [end, error] = std::from_chars(number.data(), number.data() + number.size(), count);
-  if (number.empty() || error != std::errc{} || unit == 0 || count > UINT64_MAX / unit) {
-    return bad_text(text, "a size such as 512, 64KiB, 16MiB or 1GiB");
-  }
-  return count * unit;
+  const auto [end, error] = std::from_chars(number.begin(), number.end(), count);
+  if (error == std::errc() && unit != 0 && count <= UINT64_MAX / unit) return count * unit;
+  const bool is_ambiguous = name == "kb" || name == "mb" || name == "gb" || name == "tb";
+  return not_a(text, "size such as 512, 64KiB, 16MiB or 1GiB",
+               is_ambiguous ? "its unit could count in powers of 1000 or 1024" : "");
 }
 
 std::string bytes_text(std::uint64_t bytes) {

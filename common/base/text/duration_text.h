@@ -1,4 +1,5 @@
 // Parses and formats durations ("250ms", "10s", "1h30m") and sizes ("512", "64KiB", "1GiB").
+// Their grammar is in docs/reference/values.md.
 #pragma once
 
 #include <cstdint>
@@ -10,8 +11,8 @@
 
 namespace baton {
 
-// Parses a sum of numbers with units (ms, s, m, h, d). Fractions are allowed ("1.5s"), and "0"
-// needs no unit. Returns invalid_argument if the text is malformed, negative or above 10,000 days.
+// Parses a sum of numbers with units: "1.5s", "1h30m", "2 weeks". Only "0" needs no unit. Returns
+// invalid_argument if the text is malformed, negative or above 10,000 days.
 Result<Millis> parse_duration(std::string_view text);
 // Returns the shortest exact form: "1h30m", "250ms", "0s".
 std::string to_text(Millis duration);

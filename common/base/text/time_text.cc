@@ -9,11 +9,12 @@
 #include <string>
 
 #include "common/base/text/duration_text.h"
+#include "common/base/text/plain_text.h"
 
 namespace baton {
 namespace {
 
-// Scans text from left to right. After any mismatch, ended_well() returns false.
+// Scans text from left to right. After any mismatch, ok() returns false.
 class Scanner {
  public:
   explicit Scanner(std::string_view text) : rest_(text) {}
@@ -22,39 +23,38 @@ class Scanner {
   int number(std::size_t digits) {
     int value = 0;
     for (std::size_t i = 0; i < digits; ++i) {
-      if (rest_.empty() || rest_.front() < '0' || rest_.front() > '9') return fail();
+      if (!sees(kDigits)) return fail();
       value = value * 10 + (rest_.front() - '0');
       rest_.remove_prefix(1);
     }
     return value;
   }
-  // Consumes and returns the next character if it is in `characters`. Otherwise returns 0.
-  char one_of(std::string_view characters) {
-    if (rest_.empty() || characters.find(rest_.front()) == std::string_view::npos) return 0;
-    const char found = rest_.front();
-    rest_.remove_prefix(1);
-    return found;
-  }
+  // Reads the next character, which must be in `characters`.
   void want(std::string_view characters) {
-    if (one_of(characters) == 0) fail();
+    if (!sees(characters)) fail();
+    if (ok_) rest_.remove_prefix(1);
+  }
+  // Reads a separator and the two digits after it.
+  int part(std::string_view separators) {
+    want(separators);
+    return number(2);
   }
   // Reads a fraction of a second, truncated to milliseconds.
   int fraction_ms() {
-    int ms = 0;
-    int unit = 100;
-    std::size_t digits = 0;
-    while (!rest_.empty() && rest_.front() >= '0' && rest_.front() <= '9') {
-      ms += (rest_.front() - '0') * unit;
-      unit /= 10;
-      rest_.remove_prefix(1);
-      ++digits;
-    }
-    if (digits == 0) fail();
+    want(".,");
+    int ms = number(1) * 100;
+    for (int unit = 10; sees(kDigits); unit /= 10) ms += number(1) * unit;
     return ms;
   }
-  [[nodiscard]] bool ended_well() const { return ok_ && rest_.empty(); }
+  [[nodiscard]] bool sees(std::string_view characters) const {
+    return !rest_.empty() && characters.find(rest_.front()) != std::string_view::npos;
+  }
+  [[nodiscard]] bool ok() const { return ok_; }
+  [[nodiscard]] std::string_view rest() const { return rest_; }
 
  private:
+  static constexpr std::string_view kDigits = "0123456789";
+
   int fail() {
     ok_ = false;
     return 0;
@@ -64,10 +64,24 @@ class Scanner {
   bool ok_ = true;
 };
 
-Status not_a_time(std::string_view text) {
-  return {ErrorCode::kInvalidArgument,
-          "'" + std::string(text) +
-              "' is not a time such as 2026-12-24T18:00:00Z or 2026-12-24T19:00:00+01:00"};
+Status not_a_time(std::string_view text, std::string_view cause = {}) {
+  return not_a(text, "time such as 2026-12-24T18:00:00Z or 2026-12-24 19:00+01:00", cause);
+}
+
+// Returns how far `zone`, the end of `text` in lower case, is ahead of UTC.
+Result<std::chrono::minutes> parse_zone(std::string_view zone, std::string_view text) {
+  if (zone == "z" || zone == "utc" || zone == "gmt") return std::chrono::minutes(0);
+  if (zone.empty())
+    return not_a_time(text, "it has no time zone; add Z for UTC, or an offset such as +01:00");
+  if (zone.front() >= 'a' && zone.front() <= 'z')
+    return not_a_time(text, "it names its time zone; write the offset from UTC instead");
+  Scanner scan(zone);
+  const int hours = scan.part("+-");
+  if (scan.sees(":")) scan.want(":");
+  const int minutes = zone.size() > 3 ? scan.number(2) : 0;
+  if (!scan.ok() || !scan.rest().empty()) return not_a_time(text);
+  if (hours > 23 || minutes > 59) return not_a_time(text, "that offset does not exist");
+  return std::chrono::minutes(hours * 60 + minutes) * (zone.front() == '+' ? 1 : -1);
 }
 
 }  // namespace
@@ -86,37 +100,23 @@ std::string rfc3339(std::int64_t wall_ms) {
 
 Result<WallTime> parse_rfc3339(std::string_view text) {
   using namespace std::chrono;
-  Scanner scan(text);
+  const std::string plain = lower_case(trimmed(text));
+  Scanner scan(plain);
   const int year_number = scan.number(4);
-  scan.want("-");
-  const int month_number = scan.number(2);
-  scan.want("-");
-  const int day_number = scan.number(2);
-  scan.want("Tt ");
-  const int hour = scan.number(2);
-  scan.want(":");
-  const int minute = scan.number(2);
-  scan.want(":");
-  const int second = scan.number(2);
-  const int ms = scan.one_of(".") != 0 ? scan.fraction_ms() : 0;
-  int offset_minutes = 0;
-  const char sign = scan.one_of("+-");
-  if (sign != 0) {
-    const int hours_off = scan.number(2);
-    scan.want(":");
-    const int minutes_off = scan.number(2);
-    if (hours_off > 23 || minutes_off > 59) return not_a_time(text);
-    offset_minutes = (hours_off * 60 + minutes_off) * (sign == '+' ? 1 : -1);
-  } else {
-    scan.want("Zz");
-  }
-  const year_month_day date(year{year_number}, month{static_cast<unsigned>(month_number)},
-                            day{static_cast<unsigned>(day_number)});
-  if (!scan.ended_well() || !date.ok() || hour > 23 || minute > 59 || second > 60) {
-    return not_a_time(text);
-  }
-  const auto since_1970 = sys_days(date).time_since_epoch() + hours(hour) +
-                          minutes(minute - offset_minutes) + seconds(second) + milliseconds(ms);
+  const auto month_number = static_cast<unsigned>(scan.part("-"));
+  const auto day_number = static_cast<unsigned>(scan.part("-"));
+  const int hour = scan.part("t ");
+  const int minute = scan.part(":");
+  const bool has_seconds = scan.sees(":");
+  const int second = has_seconds ? scan.part(":") : 0;
+  const int ms = has_seconds && scan.sees(".,") ? scan.fraction_ms() : 0;
+  if (!scan.ok()) return not_a_time(text);
+  BATON_ASSIGN_OR_RETURN(const minutes offset, parse_zone(trimmed(scan.rest()), text));
+  const year_month_day date(year{year_number}, month{month_number}, day{day_number});
+  if (!date.ok() || hour > 23 || minute > 59 || second > 60)
+    return not_a_time(text, "that day or time of day does not exist");
+  const auto since_1970 = sys_days(date).time_since_epoch() + hours(hour) + minutes(minute) +
+                          seconds(second) + milliseconds(ms) - offset;
   // An offset or a leap second can lead out of the years that have four digits.
   constexpr milliseconds kFirst = sys_days(year{0} / 1 / 1).time_since_epoch();
   constexpr milliseconds kEnd = sys_days(year{10'000} / 1 / 1).time_since_epoch();
@@ -128,10 +128,11 @@ Result<WallTime> parse_when(std::string_view text, WallTime now) {
   if (time.ok()) return time;
   if (const auto duration = parse_from_now(text)) return WallTime{now.ms + duration->count()};
   return Status(ErrorCode::kInvalidArgument,
-                time.status().message() + ", nor a duration such as +10m");
+                time.status().message() + ". A duration such as +10m is also allowed");
 }
 
 std::optional<Millis> parse_from_now(std::string_view text) {
+  text = trimmed(text);
   const auto duration = parse_duration(text.starts_with('+') ? text.substr(1) : text);
   return duration.ok() ? std::optional(duration.value()) : std::nullopt;
 }

@@ -62,41 +62,24 @@ std::optional<std::uint64_t> parse_typed_count(std::string_view text) {
 }
 
 Result<Millis> parse_typed_duration(std::string_view text) {
-  if (trimmed(text).size() > kTaskTextBytesMax) return wrong("it is too long for a duration");
-  if (const auto seconds = real_number(text, 1e12)) {
-    // Never round down to 0, which means "none".
-    return Millis(std::max(std::llround(*seconds * 1000), *seconds > 0 ? 1LL : 0LL));
-  }
-  if (trimmed(text).ends_with('M'))
-    return wrong(in_quotes(text) + " could mean months: write m for minutes, or d for days");
-  std::string plain;
-  for (const char c : lower_case(trimmed(text))) {
-    // A space between digits stays, and is refused: "1 30" is not 130.
-    if (plain.ends_with(' ') && (c >= 'a' || plain[plain.size() - 2] >= 'a')) plain.pop_back();
-    plain += c;
-  }
-  const auto duration = parse_duration(plain);
-  if (duration.ok()) return duration;
-  return wrong(in_quotes(text) + " is not a duration such as 30 (seconds), 250ms, 5m or 1h30m");
+  const auto seconds = real_number(text, 1e12);
+  if (!seconds) return parse_duration(text);
+  // Never round down to 0, which means "none".
+  return Millis(std::max(std::llround(*seconds * 1000), *seconds > 0 ? 1LL : 0LL));
+}
+
+Result<std::uint64_t> parse_typed_size(std::string_view text) {
+  const auto count = parse_typed_count(text);
+  return count ? Result(*count) : parse_bytes(text);
 }
 
 Result<WallTime> parse_typed_time(std::string_view text) {
-  const std::string all = lower_case(trimmed(text));
-  const std::size_t zone_at = std::min(all.find_first_not_of("0123456789:.", 11), all.size());
-  std::string local = all.substr(0, zone_at);
-  if (local.size() == 16) local += ":00";
-  std::string zone(trimmed(std::string_view(all).substr(zone_at)));
-  if (zone == "utc" || zone == "gmt") zone = "z";
-  // In a query a "+" that was not escaped arrives as a space.
-  if (zone.starts_with('0') || zone.starts_with('1')) zone.insert(0, "+");
-  if (zone.size() == 3) zone += ":00";
-  if (zone.size() == 5) zone.insert(3, ":");
-  const auto time = parse_rfc3339(local + zone);
-  if (time.ok()) return time;
-  if (zone.empty() && parse_rfc3339(local + "z").ok())
-    return wrong(in_quotes(text) + " has no time zone: add Z for UTC, or an offset such as +01:00");
-  return wrong(in_quotes(text) +
-               " is not a time such as 2026-12-24T18:00:00Z or 2026-12-24 19:00+01:00");
+  std::string time(trimmed(text));
+  // In a query, a "+" that was not escaped arrives as a space.
+  const std::size_t space = time.find_last_of(" \t");
+  const bool follows_clock = space != std::string::npos && space > time.find(':');
+  if (follows_clock && (time[space + 1] == '0' || time[space + 1] == '1')) time[space] = '+';
+  return parse_rfc3339(time);
 }
 
 Result<Token> parse_token(std::string_view text) {

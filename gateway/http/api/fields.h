@@ -32,9 +32,10 @@ struct Field {
 
 // "3", and what languages with only floats make of whole numbers: "3.0", "1.0E7".
 std::optional<std::uint64_t> parse_typed_count(std::string_view text);
-// "30", "1.5" (seconds), "30s", "2 H".
+// These add to the common grammar what JSON and URLs bring: a duration may be a number of seconds,
+// a size may be any count, and the "+" of a time's offset may be a space.
 Result<Millis> parse_typed_duration(std::string_view text);
-// Parses RFC 3339. Also accepts spaces, missing seconds, "UTC" and "+0100". A zone is required.
+Result<std::uint64_t> parse_typed_size(std::string_view text);
 Result<WallTime> parse_typed_time(std::string_view text);
 
 class Fields {

@@ -4,7 +4,6 @@
 
 #include <algorithm>
 
-#include "common/base/text/duration_text.h"
 #include "common/base/topic_rules.h"
 #include "gateway/http/api/call.h"
 #include "gateway/http/api/topic_values.h"
@@ -53,11 +52,8 @@ void write_topics(JsonWriter& json, const std::vector<client::TopicInfo>& topics
 
 client::TopicChange read_topic_limits(Fields& fields) {
   client::TopicChange limits{.keep_age = fields.duration("keepAge", kTaskSpanMax)};
-  if (const auto given = fields.word("keepBytes")) {
-    limits.keep_bytes = parse_typed_count(*given);
-    if (!limits.keep_bytes)
-      limits.keep_bytes = fields.judged("keepBytes", parse_bytes(trimmed(*given)));
-  }
+  if (const auto given = fields.word("keepBytes"))
+    limits.keep_bytes = fields.judged("keepBytes", parse_typed_size(*given));
   return limits;
 }
 

@@ -27,5 +27,7 @@ baton_add_test(NAME commands_test KIND unit CODE FLAGS LIBRARIES baton::commands
     task_flags_test.cc
     task_queries_test.cc
     task_source_test.cc
+    typed_values_test.cc
     usage_test.cc
     wrong_flags_test.cc)
+target_compile_definitions(commands_test PRIVATE BATON_TYPED_VALUES="${PROJECT_SOURCE_DIR}/tests/support/typed_values.json")

@@ -1,0 +1,41 @@
+// What the parsers of typed text share: they ignore letter case and surrounding blanks.
+#pragma once
+
+#include <string>
+#include <string_view>
+
+#include "common/base/status.h"
+#include "common/base/text/utf8.h"
+
+namespace baton {
+
+// Changes only the letters A to Z.
+inline std::string lower_case(std::string_view text) {
+  std::string lower(text);
+  for (char& c : lower) {
+    if (c >= 'A' && c <= 'Z') c = static_cast<char>(c - 'A' + 'a');
+  }
+  return lower;
+}
+
+inline std::string_view trimmed(std::string_view text) {
+  const auto blank = [](char c) { return c == ' ' || c == '\t' || c == '\r' || c == '\n'; };
+  while (!text.empty() && blank(text.front())) text.remove_prefix(1);
+  while (!text.empty() && blank(text.back())) text.remove_suffix(1);
+  return text;
+}
+
+// Quotes a user's text for a message, and shortens it if it is long.
+inline std::string in_quotes(std::string_view text) {
+  const std::string_view shown = utf8_cut(text, 80);
+  return "'" + std::string(shown) + (shown.size() < text.size() ? "...'" : "'");
+}
+
+// Returns invalid_argument with "'TEXT' is not a EXPECTED: CAUSE". The cause may be empty.
+inline Status not_a(std::string_view text, std::string_view expected, std::string_view cause) {
+  std::string message = in_quotes(text).append(" is not a ").append(expected);
+  if (!cause.empty()) message.append(": ").append(cause);
+  return {ErrorCode::kInvalidArgument, message};
+}
+
+}  // namespace baton
