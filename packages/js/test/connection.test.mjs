@@ -115,3 +115,26 @@ test("a log that finds no room does not hold up the completion", { ...slow, time
   await worker.stop();
   assert.ok(mock.calls.some((call) => /no manager has room/.test(call.arguments[0])));
 });
+
+/** Runs a handler on a worker whose manager hands out one claim. Returns the worker's operations, up to the claim's ending. */
+async function operationsOf(t, handler) {
+  const claims = [{ taskId: "1", token: "1", queue: "default", taskType: "task", lease: 30 }];
+  const reported = [];
+  const manager = new EventEmitter();
+  const app = await appWith(t, 1, ({ operations = [] }) => {
+    reported.push(...operations);
+    if (operations.some(({ op }) => ["complete", "fail", "release"].includes(op))) manager.emit("ending");
+    return { results: operations.map(() => ({})), claims: claims.splice(0) };
+  });
+  app.task("task", (_, job) => handler(job, app));
+  const worker = app.work();
+  await once(manager, "ending");
+  await worker.stop();
+  return reported.filter(({ op }) => op !== "heartbeat" && op !== "check");
+}
+
+test("steps that end during a save share the next", async (t) => {
+  const operations = await operationsOf(t, (job) => Promise.all(Array.from({ length: 50 }, (_, value) => job.step("part", () => value))));
+  const saved = operations.filter(({ op }) => op === "checkpoint").map(({ checkpoint }) => JSON.parse(checkpoint).steps.length);
+  assert.deepEqual(saved, [1, 50]);
+});

@@ -103,15 +103,6 @@ test("a wait and a failure let parallel steps finish", async () => {
   assert.deepEqual(await resultOf((job) => Promise.all([job.step("a", () => assert(job.attempt > 1)), job.step("b", action)])), [null, 4]);
 });
 
-test("steps that end during a save share the next", async (t) => {
-  const saved = await setUp().resultOf(async (job) => {
-    const { mock } = t.mock.method(job, "store");
-    await Promise.all(range(50).map((value) => job.step("part", () => value)));
-    return mock.calls.map((call) => JSON.parse(call.arguments[0].checkpoint).steps.length);
-  });
-  assert.deepEqual(saved, [1, 50]);
-});
-
 test("what can never work fails at once and says why", async () => {
   const { app, drained, echo, seen } = setUp();
   const broken = app.task("broken", () => assert.fail("no paper"));
