@@ -1,5 +1,7 @@
 // What tsc must accept and refuse. This file is only compiled.
+import type * as baton from "baton-client";
 import { App, type Job, type Run } from "baton-client";
+import type { DevCluster } from "baton-client/testing";
 import { z } from "zod";
 
 const app = new App({ url: process.env.URL });
@@ -38,3 +40,10 @@ measure.send({ text: 7 });
 tidy.send() satisfies Promise<Run<string>>;
 // @ts-expect-error: an input must be an object.
 app.task("double", (count: number) => 2 * count);
+
+// The types that users import, beside the classes. A name may be added here, and none may go.
+export type Sending = [baton.AppOptions, baton.Task<object, unknown>, baton.TaskOptions, baton.SendOptions, baton.Call, baton.Outgoing];
+export type Values = [baton.Duration, baton.Schema, baton.Transaction, baton.Status, baton.TaskInfo, baton.WaitOptions, baton.ChildFailure];
+export type Running = [baton.Handler<object, unknown>, baton.Hook<Job, unknown>, baton.Job, baton.Worker, baton.WorkOptions];
+export type Topics = [baton.Topic, baton.TopicEvent, baton.PublishOptions, baton.ReadOptions];
+export type Others = [baton.ScheduleOptions, baton.ScheduleChange, baton.WebhookHeaders, baton.Testing, DevCluster];
