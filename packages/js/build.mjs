@@ -12,7 +12,7 @@ const entryPoints = readdirSync("src", { recursive: true })
 for (const format of ["cjs", "esm"]) buildSync({ ...forNode, entryPoints, format, outdir: `dist/${format}` });
 writeFileSync("dist/esm/package.json", '{ "type": "module" }\n');
 
-const keeper = buildSync({ ...forNode, entryPoints: ["src/keeper/thread.ts"], bundle: true, write: false });
+const keeper = buildSync({ ...forNode, entryPoints: ["src/running/keeper/thread.ts"], bundle: true, write: false });
 const source = JSON.stringify(keeper.outputFiles[0].text);
-writeFileSync("dist/cjs/keeper-source.js", `exports.keeperSource = ${source};\n`);
-writeFileSync("dist/esm/keeper-source.js", `export const keeperSource = ${source};\n`);
+writeFileSync("dist/cjs/running/keeper-source.js", `exports.keeperSource = ${source};\n`);
+writeFileSync("dist/esm/running/keeper-source.js", `export const keeperSource = ${source};\n`);

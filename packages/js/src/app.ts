@@ -1,20 +1,32 @@
 // An app: the tasks that a program knows, and its way to a cluster.
-import { type Broker, RestBroker } from "./broker.js";
-import { CLOSED } from "./cluster.js";
-import { BatonError, errorOf, invalid, SendManyError } from "./errors.js";
+
 import { type Handler, Handlers, type Hook, through } from "./handlers.js";
-import { type Client, type Job, warn } from "./job.js";
-import { MemoryBroker, type Testing } from "./memory.js";
-import { Run } from "./run.js";
-import { type ScheduleChange, Schedules } from "./schedules.js";
-import { type AppOptions, settingsOf } from "./settings.js";
-import type { Call, NewTask, Outgoing, Schema, SendOptions, Task, TaskOptions } from "./task.js";
-import { encode, mergeOptions, validate } from "./task.js";
+import type { Job } from "./job.js";
+import { warn } from "./running/context.js";
+import { MemoryBroker, type Testing } from "./running/memory.js";
+import { traceSend } from "./running/tracing.js";
+import { Worker, type WorkOptions } from "./running/worker.js";
+import { type Broker, RestBroker } from "./sending/broker.js";
+import { Run, runInOutbox, SendManyError } from "./sending/run.js";
+import { type ScheduleChange, Schedules } from "./sending/schedules.js";
+import {
+  type Call,
+  encode,
+  mergeOptions,
+  type Outgoing,
+  type Schema,
+  type SendOptions,
+  type Task,
+  type TaskOptions,
+  validate,
+} from "./sending/task.js";
+import { forOutbox, transactionOf } from "./sending/transaction.js";
 import { Topic } from "./topic.js";
-import { traceSend } from "./tracing.js";
-import { forOutbox, transactionOf } from "./transaction.js";
-import { checkOptions } from "./values.js";
-import { Worker, type WorkOptions } from "./worker.js";
+import { CLOSED } from "./transport/cluster.js";
+import { type AppOptions, settingsOf } from "./transport/settings.js";
+import { BatonError, errorOf, invalid } from "./values/errors.js";
+import type { NewTask } from "./values/records.js";
+import { checkOptions } from "./values/values.js";
 
 type NoInput = Record<string, never>;
 type WithSchema<Input, Output> = TaskOptions & { input: Schema<Input, Output> };
@@ -25,15 +37,14 @@ export class App {
   readonly name: string | undefined;
   readonly #rest: RestBroker;
   readonly #schedules: Schedules;
-  readonly #handlers = new Handlers();
   readonly #sendHooks: Hook<readonly Outgoing[], Run[]>[] = [];
   readonly #sends = new Set<Promise<unknown>>();
   readonly #workers: Worker[] = [];
-  readonly #client: Client = {
+  readonly #handlers = new Handlers({
     send: (calls) => this.#send(calls, false),
     outcome: (id) => this.#broker.info(id, 0),
     maxTasks: (queue) => this.#broker.maxTasks(queue),
-  };
+  });
   #broker: Broker;
   #closed = false;
 
@@ -85,7 +96,7 @@ export class App {
     return changes;
   }
 
-  /** @internal */
+  /** Like `syncSchedules`, but yields each name with its change as soon as the change is made. */
   syncEachSchedule(prune: boolean): AsyncIterable<[string, ScheduleChange]> {
     return this.#schedules.sync(this.#broker.cluster, prune);
   }
@@ -107,7 +118,7 @@ export class App {
   /** Starts a worker, which runs until `stop()`, `app.close()`, SIGTERM or SIGINT. */
   work(options: WorkOptions = {}): Worker {
     if (this.#closed) throw errorOf(CLOSED);
-    const worker = new Worker(options, this.#broker.cluster.settings, this.#handlers, this.#client, this.#schedules);
+    const worker = new Worker(options, this.#broker.cluster.settings, this.#handlers, this.#schedules);
     this.#workers.push(worker);
     return worker;
   }
@@ -115,7 +126,7 @@ export class App {
   /** Until the returned object is closed, tasks are recorded instead of sent, and run on its `drain()`. */
   testing(): Testing {
     if (this.#broker !== this.#rest) throw invalid("close the previous app.testing() first");
-    const memory: MemoryBroker = new MemoryBroker(this.#handlers, this.#client, () => {
+    const memory: MemoryBroker = new MemoryBroker(this.#handlers, () => {
       if (this.#broker === memory) this.#broker = this.#rest;
     });
     this.#broker = memory;
@@ -184,7 +195,7 @@ async function store(broker: Broker, tasks: NewTask[], calls: Outgoing[], many: 
   if (tx !== undefined) {
     const rows = tasks.map(forOutbox);
     await broker.enqueue(tx, rows, calls);
-    return rows.map(({ queue, requestId }) => Run.inOutbox(broker, queue, requestId));
+    return rows.map(({ queue, requestId }) => runInOutbox(broker, queue, requestId));
   }
   const outcomes = (await broker.send(tasks, calls)).map((outcome) =>
     outcome instanceof BatonError ? outcome : new Run(broker, outcome.taskId, outcome.duplicate),

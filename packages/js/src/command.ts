@@ -3,7 +3,7 @@
 import { existsSync } from "node:fs";
 import { pathToFileURL } from "node:url";
 import type { App } from "./app.js";
-import { BatonError, invalid } from "./errors.js";
+import { BatonError, invalid } from "./values/errors.js";
 
 const USAGE = `usage: baton-client sync FILE[:APP] [--prune]
 

@@ -1,5 +1,14 @@
 // `baton-client`: all that the package offers to an application.
 export { App } from "./app.js";
+export type { Handler, Hook } from "./handlers.js";
+export { currentJob, type Job } from "./job.js";
+export type { Testing } from "./running/memory.js";
+export type { Worker, WorkOptions } from "./running/worker.js";
+export { Run, SendManyError, type WaitOptions } from "./sending/run.js";
+export type { ScheduleChange } from "./sending/schedules.js";
+export type { Call, Outgoing, ScheduleOptions, Schema, SendOptions, Task, TaskOptions, Transaction } from "./sending/task.js";
+export type { ReadOptions, Topic } from "./topic.js";
+export type { AppOptions } from "./transport/settings.js";
 export {
   BatonError,
   ChildFailed,
@@ -10,21 +19,11 @@ export {
   Postpone,
   ResultExpired,
   Retry,
-  SendManyError,
   Suspended,
   TaskCancelled,
   TaskFailed,
   TimeoutError,
-} from "./errors.js";
-export type { Handler, Hook } from "./handlers.js";
-export { currentJob, type Job } from "./job.js";
-export type { Testing } from "./memory.js";
-export { Run, type Status, type TaskInfo, type WaitOptions } from "./run.js";
-export type { ScheduleChange, ScheduleOptions } from "./schedules.js";
-export type { AppOptions } from "./settings.js";
-export type { Call, Outgoing, Schema, SendOptions, Task, TaskOptions } from "./task.js";
-export type { PublishOptions, ReadOptions, Topic, TopicEvent } from "./topic.js";
-export type { Transaction } from "./transaction.js";
-export type { Duration } from "./values.js";
-export { verifyWebhook, type WebhookHeaders } from "./webhooks.js";
-export type { Worker, WorkOptions } from "./worker.js";
+} from "./values/errors.js";
+export type { PublishOptions, Status, TaskInfo, TopicEvent } from "./values/records.js";
+export type { Duration } from "./values/values.js";
+export { verifyWebhook, type WebhookHeaders } from "./values/webhooks.js";

@@ -1,7 +1,7 @@
 // `baton-client/testing`: a real cluster for an application's own tests.
 import { spawn } from "node:child_process";
-import { BatonError } from "./errors.js";
-import { checkOptions } from "./values.js";
+import { BatonError } from "./values/errors.js";
+import { checkOptions } from "./values/values.js";
 
 const START_TIMEOUT_MS = 60_000;
 const STOP_TIMEOUT_MS = 10_000;

@@ -1,26 +1,14 @@
 // A topic: publishing and reading its events, and handling them as the tasks of a subscription.
-import type { Broker } from "./broker.js";
-import type { Request } from "./connection.js";
+
 import type { Handler, Handlers } from "./handlers.js";
-import { checkOptions, type Duration, fromStored, segment, toJson } from "./values.js";
+import type { Broker } from "./sending/broker.js";
+import type { Request } from "./transport/connection.js";
+import { decodeEvent, type PublishOptions, type StoredEvent, type TopicEvent } from "./values/records.js";
+import { checkOptions, type Duration, segment, toJson } from "./values/values.js";
 
-/** A tombstone is `deleted`, and has no payload. The event that a handler gets has no `time`. */
-export type TopicEvent<Payload = unknown> = { offset: number; subject?: string; entity?: string; time?: string } & (
-  | { deleted: false; payload: Payload }
-  | { deleted: true; payload?: undefined }
-);
-
-/** With `ifOffset`, the event is written only if the entity's value has that offset (0 for none). */
-export type PublishOptions = { subject?: string; entity?: string; ifOffset?: number };
 /** `start` is "first", "end", an offset, a time, or a duration before now such as "10m". */
 export type ReadOptions = { start?: string | number | Date; match?: string | readonly string[] };
-export type NewEvent = PublishOptions & { payload?: string; deleted?: boolean };
-type StoredEvent = NewEvent & { offset: number; payloadBase64?: string };
 type Page = { events: StoredEvent[]; cursor: string; caughtUp: boolean };
-
-export function decodeEvent<Payload>({ payload, payloadBase64, deleted = false, ...rest }: StoredEvent) {
-  return { ...rest, deleted, payload: deleted ? undefined : fromStored(payload, payloadBase64) } as TopicEvent<Payload>;
-}
 
 export class Topic<Payload = unknown> {
   readonly name: string;

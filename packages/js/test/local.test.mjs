@@ -6,8 +6,8 @@ import { test } from "node:test";
 import { App, currentJob, GiveUp, Postpone, ResultExpired, Retry, TaskCancelled, TaskFailed, verifyWebhook } from "baton-client";
 import { Webhook } from "standardwebhooks";
 import { z } from "zod";
-import { settingsOf } from "../dist/cjs/settings.js";
-import { seconds } from "../dist/cjs/values.js";
+import { settingsOf } from "../dist/cjs/transport/settings.js";
+import { seconds } from "../dist/cjs/values/values.js";
 import { manual, node, root, slow } from "./support.mjs";
 
 const refusal = (message) => ({ code: "invalid_argument", retryable: false, message });

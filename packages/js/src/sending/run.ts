@@ -1,32 +1,23 @@
-// A run: the sender's handle on a task that was sent.
-import type { Broker } from "./broker.js";
-import { BatonError, invalid, type Problem, ResultExpired, TaskCancelled, TaskFailed, TimeoutError } from "./errors.js";
-import { checkName, checkOptions, type Duration, fromStored, now, seconds, toStoredJson } from "./values.js";
+// A run: the sender's handle on a task that was sent. SendManyError is here because it holds runs.
+import { BatonError, invalid, ResultExpired, TaskCancelled, TaskFailed, TimeoutError } from "../values/errors.js";
+import type { Status, TaskInfo } from "../values/records.js";
+import { checkName, checkOptions, type Duration, fromStored, now, seconds, toStoredJson } from "../values/values.js";
 
 const SIGNAL_BYTES_MAX = 1024;
 
-type Unfinished = "PENDING" | "SCHEDULED" | "DISPATCHED" | "RUNNING" | "MIGRATING" | "RECOVERING";
-export type Status = Unfinished | "SUCCESS" | "FAILED" | "CANCELLED";
-
-/** A task as `GET /tasks/ID` shows it. One that has ended and is not kept has only the first three fields. */
-export interface TaskInfo {
-  taskId: string;
-  status: Status;
-  state: string;
-  attempts?: number;
-  failures?: number;
-  reason?: string;
-  progress?: { percent?: number; text?: string };
-  logs?: string[];
-  result?: string;
-  resultBase64?: string;
-  resultError?: Problem;
-  replacedBy?: string;
-  signals?: Record<string, unknown>;
-  [field: string]: unknown;
-}
-
 export type WaitOptions = { timeout?: Duration | undefined };
+
+/** What a run needs of a broker. */
+export interface TaskAccess {
+  /** With `wait`, even 0, the log may be left out. */
+  info(id: string, wait?: number): Promise<TaskInfo>;
+  ended(id: string, timeout: number, withResult: boolean): Promise<TaskInfo>;
+  signal(id: string, name: string, json: string): Promise<void>;
+  cancel(id: string): Promise<void>;
+  find(queue: string, key: string): Promise<string | undefined>;
+  /** Like `find`, but waits for the task to appear. */
+  found(queue: string, key: string, timeout: number): Promise<string | undefined>;
+}
 
 export class Run<Result = unknown> {
   /** After a send with `tx` this is undefined, despite its type, until one of the methods has found the task by its key. */
@@ -36,18 +27,13 @@ export class Run<Result = unknown> {
   declare readonly key?: string;
   /** True if the key was known, so that this is the run of an earlier send. */
   readonly duplicate: boolean;
-  readonly #broker: Broker;
+  readonly #broker: TaskAccess;
 
   /** @internal */
-  constructor(broker: Broker, id: string, duplicate = false) {
+  constructor(broker: TaskAccess, id: string, duplicate = false) {
     this.#broker = broker;
     this.id = id;
     this.duplicate = duplicate;
-  }
-
-  /** @internal */
-  static inOutbox(broker: Broker, queue: string, key: string): Run {
-    return Object.assign(new Run(broker, ""), { id: undefined, queue, key });
   }
 
   async info(): Promise<TaskInfo> {
@@ -122,5 +108,21 @@ export class Run<Result = unknown> {
     if (info.status === "FAILED") throw new TaskFailed(info.taskId, info.reason ?? `it is ${info.state}`);
     if (info.status === "CANCELLED") throw new TaskCancelled(info.taskId);
     return info;
+  }
+}
+
+export function runInOutbox(broker: TaskAccess, queue: string, key: string): Run {
+  return Object.assign(new Run(broker, ""), { id: undefined, queue, key });
+}
+
+/** Some items of a list were refused. `outcomes` has a run or an error for each item, and `code` is the first error's. */
+export class SendManyError extends BatonError {
+  override name = "SendManyError";
+  constructor(readonly outcomes: (Run | BatonError)[]) {
+    const errors = outcomes.filter((outcome) => outcome instanceof BatonError);
+    const first = errors[0] as BatonError;
+    const count = `${errors.length} of ${outcomes.length} tasks were not confirmed`;
+    const retryable = errors.length === outcomes.length && errors.every((error) => error.retryable);
+    super(first.code, `${count}; item ${outcomes.indexOf(first)}: ${first.message}`, retryable);
   }
 }

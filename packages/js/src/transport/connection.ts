@@ -2,8 +2,8 @@
 // request would bound the rate of a worker with few slots.
 import { connect, isIP, type Socket } from "node:net";
 import { connect as connectTls } from "node:tls";
+import { now } from "../values/values.js";
 import { readCredentials, type Settings } from "./settings.js";
-import { now } from "./values.js";
 
 const TICK = 0.25;
 const CONNECT_TIMEOUT = 2;

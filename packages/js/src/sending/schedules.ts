@@ -1,33 +1,18 @@
 // The schedules that an app defines, and how they get into the cluster. Each is named APP/TASK, and records the app's name.
 import { setTimeout as sleep } from "node:timers/promises";
 import { inspect } from "node:util";
-import { ANSWER_TIMEOUT, type Cluster } from "./cluster.js";
-import { BatonError, invalid } from "./errors.js";
-import { warn } from "./job.js";
-import { type Call, encode } from "./task.js";
-import { type Duration, seconds, segment, toJson } from "./values.js";
+import { ANSWER_TIMEOUT, type Cluster } from "../transport/cluster.js";
+import { BatonError, invalid } from "../values/errors.js";
+import { seconds, segment, toJson } from "../values/values.js";
+import { type Call, encode, type ScheduleOptions } from "./task.js";
 
 const NOT_FOR_RUNS = ["key", "after", "parent", "at", "title", "latest"] as const;
 const POLICIES = { missed: ["last", "all", "skip"], overlap: ["skip", "queue", "allow"] };
 const PAUSE_MS = 2000;
 
-export interface ScheduleOptions {
-  /** Five fields as in crontab(5), or a shorthand such as "@daily". */
-  cron?: string | undefined;
-  /** The time zone of `cron`, such as "Europe/Berlin". The default is UTC. */
-  zone?: string | undefined;
-  /** An interval of at least a second, instead of `cron`. */
-  every?: Duration | undefined;
-  /** Which of the times that passed over a minute ago get a run. The default is "last". */
-  missed?: "last" | "all" | "skip" | undefined;
-  /** What happens when a time comes while the last run is unfinished. The default is "skip". */
-  overlap?: "skip" | "queue" | "allow" | undefined;
-}
-
 export type ScheduleChange = "created" | "changed" | "unchanged" | "removed";
 type Page = { schedules: { name: string; app?: string }[]; next?: string };
 
-/** @internal */
 export class Schedules {
   readonly #app: string | undefined;
   readonly #bodies = new Map<string, string>();
@@ -53,7 +38,7 @@ export class Schedules {
   }
 
   /** Waits out an outage until the cluster is closed. It changes and removes nothing, because a worker may be older than the schedules. */
-  async createMissing(cluster: Cluster): Promise<void> {
+  async createMissing(cluster: Cluster, warn: (text: string) => void): Promise<void> {
     for (const [name, body] of this.#bodies) {
       for (; ; await sleep(PAUSE_MS, undefined, { ref: false })) {
         try {

@@ -1,13 +1,22 @@
 // The broker behind `app.testing()`. It keeps tasks in memory, and runs them through the same code as a worker.
-import { type Broker, hasEnded } from "./broker.js";
-import { BatonError, invalid, TimeoutError } from "./errors.js";
-import type { Handlers } from "./handlers.js";
-import { type Client, Job, type JobHost } from "./job.js";
-import type { Claim, Update, Wait } from "./keeper/messages.js";
-import type { TaskInfo } from "./run.js";
-import type { Outcome } from "./sender.js";
-import type { NewTask, Outgoing } from "./task.js";
-import { decodeEvent, type NewEvent, type TopicEvent } from "./topic.js";
+
+import type { Broker } from "../sending/broker.js";
+import type { Outcome } from "../sending/sender.js";
+import type { Outgoing, Transaction } from "../sending/task.js";
+import { BatonError, invalid, TimeoutError } from "../values/errors.js";
+import {
+  type Claim,
+  decodeEvent,
+  type Ending,
+  hasEnded,
+  type NewEvent,
+  type NewTask,
+  type TaskInfo,
+  type TopicEvent,
+  type Update,
+  type Wait,
+} from "../values/records.js";
+import { Attempt, type Host, type Runner } from "./attempt.js";
 
 const DEFAULT_ATTEMPTS = 5;
 const DRAIN_ATTEMPTS_MAX = 10_000;
@@ -39,13 +48,12 @@ export class MemoryBroker implements Broker, Testing {
   readonly published: Testing["published"][number][] = [];
   readonly close: () => void;
   readonly #entries = new Map<string, Entry>();
-  readonly #handlers: Handlers;
-  readonly #host: JobHost;
+  readonly #handlers: Runner;
+  readonly #host: Host = { update: (attempt, update) => this.#update(attempt, update) };
   #claims = 0;
 
-  constructor(handlers: Handlers, client: Client, close: () => void) {
+  constructor(handlers: Runner, close: () => void) {
     this.#handlers = handlers;
-    this.#host = { ...client, update: (job, update) => this.#update(job, update) };
     this.close = close;
   }
 
@@ -70,7 +78,7 @@ export class MemoryBroker implements Broker, Testing {
     });
   }
 
-  async enqueue(_tx: unknown, tasks: NewTask[], calls: readonly Outgoing[]): Promise<void> {
+  async enqueue(_tx: Transaction, tasks: NewTask[], calls: readonly Outgoing[]): Promise<void> {
     // A relay would set a refused row aside, which a test should not overlook.
     for (const outcome of await this.send(tasks, calls)) if (outcome instanceof BatonError) throw outcome;
   }
@@ -127,7 +135,7 @@ export class MemoryBroker implements Broker, Testing {
   async #runRound(): Promise<void> {
     let limit = this.#claims + this.#entries.size + DRAIN_ATTEMPTS_MAX;
     for (const entry of this.#entries.values()) {
-      const { after = [], onFailed = "fail" } = entry.task as { after?: string[]; onFailed?: string };
+      const { after = [], onFailed = "fail" } = entry.task;
       const missing = after.map((id) => this.#entry(id).info).filter(({ status }) => status !== "SUCCESS");
       if (onFailed === "fail" && missing.some(hasEnded)) finish(entry, "FAILED");
       const blocked = missing.some((info) => onFailed === "wait" || !hasEnded(info));
@@ -145,13 +153,13 @@ export class MemoryBroker implements Broker, Testing {
     return !waitsFor || Object.hasOwn(signals, waitsFor.signal ?? "");
   }
 
-  async #attempt(entry: Entry): Promise<string> {
+  async #attempt(entry: Entry): Promise<Ending["op"]> {
     const { task, info, attempt, checkpoint } = entry;
     delete info.waitsFor;
     const grant = { token: String(++this.#claims), attempt, createdAt: new Date().toISOString() };
     const claim: Claim = { ...task, ...grant, taskId: info.taskId, failures: info.failures, lease: 30, checkpoint, signals: info.signals };
     Object.assign(info, { status: "RUNNING", attempts: claim.attempt });
-    const ending = await this.#handlers.run(new Job(claim, this.#host));
+    const ending = await this.#handlers.run(new Attempt(claim, this.#host));
     if (!hasEnded(info)) info.status = "PENDING";
     if (ending.op === "complete") {
       info.result = ending.result;
@@ -177,23 +185,23 @@ export class MemoryBroker implements Broker, Testing {
     return ending.op;
   }
 
-  #update(job: Job, update: Update): void {
-    const entry = this.#entry(job.id);
+  #update(attempt: Attempt, update: Update): void {
+    const entry = this.#entry(attempt.claim.taskId);
     if (update.op === "log") entry.info.logs?.push(...update.text.slice(0, -1).split("\n"));
     else if (update.op === "progress") entry.info.progress = { percent: update.percent, text: update.text };
     else {
       entry.checkpoint = update.checkpoint;
       if (update.step) entry.info.failures = 0;
-      job.saved();
+      attempt.saved();
     }
   }
 
   #refusalOf({ queue, latest, orderKey = latest, maxDelay, parent, awaited, requestId }: NewTask): string | undefined {
     if (latest && (parent || orderKey !== latest)) return "latest excludes a parent and another ordering key";
     if (maxDelay && !latest) return "maxDelay needs the option latest";
-    if (!awaited) return undefined;
+    if (!awaited || !parent) return undefined;
     if (requestId) return "an awaited child cannot have an idempotency key";
-    const { task } = this.#entry(parent as string);
+    const { task } = this.#entry(parent);
     const inSeries = orderKey && queue === task.queue && orderKey === (task.latest ?? task.orderKey);
     return inSeries ? "the child would wait for its parent's ordering key" : undefined;
   }
@@ -206,7 +214,7 @@ export class MemoryBroker implements Broker, Testing {
     }
   }
 
-  #withKey(queue: string, key: unknown): Entry | undefined {
+  #withKey(queue: string, key: string): Entry | undefined {
     return [...this.#entries.values()].find(({ task, info }) => {
       return task.queue === queue && task.requestId === key && !(task.withCompletion && info.status === "CANCELLED");
     });

@@ -1,7 +1,7 @@
 // The steps of a workflow as its checkpoint holds them. Each step is encoded once, and a save only joins the pieces.
-import { BatonError, type ChildFailure, GiveUp } from "./errors.js";
-import type { Claim } from "./keeper/messages.js";
-import { STORED_BYTES_MAX, toJson } from "./values.js";
+import { BatonError, type ChildFailure, GiveUp } from "../values/errors.js";
+import { type Claim, hasSteps } from "../values/records.js";
+import { STORED_BYTES_MAX, toJson } from "../values/values.js";
 
 export type Raised = { name: string; message: string; classes: string[]; fields: Record<string, unknown> };
 
@@ -28,8 +28,6 @@ export interface Gather extends Step {
 }
 
 const frame = (pieces: string[]) => `{"batonSteps":1,"steps":[${pieces.join(",")}]}`;
-
-export const hasSteps = (claim: Claim) => claim.checkpoint?.startsWith('{"batonSteps":') ?? false;
 
 export function outgrown(name: string, size: number): GiveUp {
   const need = `the steps need at least ${size} bytes, and the limit is ${STORED_BYTES_MAX}`;

@@ -1,15 +1,15 @@
 // What an app needs of Baton, and how it gets that over REST. `app.testing()` puts another broker in its place.
 import { setTimeout as sleep } from "node:timers/promises";
-import { Cluster } from "./cluster.js";
-import { BatonError, errorOf, TimeoutError } from "./errors.js";
-import type { TaskInfo } from "./run.js";
+import { Cluster } from "../transport/cluster.js";
+import type { Settings } from "../transport/settings.js";
+import { Turns } from "../transport/turns.js";
+import { BatonError, errorOf, TimeoutError } from "../values/errors.js";
+import { hasEnded, type NewEvent, type NewTask, type TaskInfo } from "../values/records.js";
+import { now, segment, toJson } from "../values/values.js";
+import type { TaskAccess } from "./run.js";
 import { type Outcome, Sender } from "./sender.js";
-import type { Settings } from "./settings.js";
-import type { NewTask, Outgoing } from "./task.js";
-import type { NewEvent } from "./topic.js";
-import { enqueue, type Transaction } from "./transaction.js";
-import { Turns } from "./turns.js";
-import { now, segment, toJson } from "./values.js";
+import type { Outgoing, Transaction } from "./task.js";
+import { enqueue } from "./transaction.js";
 
 /** A wait is renewed this often, which is also how a manager that hangs is noticed. */
 const WAIT_MAX = 5;
@@ -17,24 +17,14 @@ const WAIT_MAX = 5;
 const OPEN_WAITS_MAX = 128;
 const POLLS_PER_SECOND = 2000;
 
-export interface Broker {
+export interface Broker extends TaskAccess {
   readonly cluster: Cluster;
   send(tasks: NewTask[], calls: readonly Outgoing[]): Promise<Outcome[]>;
   enqueue(tx: Transaction, tasks: NewTask[], calls: readonly Outgoing[]): Promise<void>;
-  /** With `wait`, even 0, the log may be left out. */
-  info(id: string, wait?: number): Promise<TaskInfo>;
-  ended(id: string, timeout: number, withResult: boolean): Promise<TaskInfo>;
-  signal(id: string, name: string, json: string): Promise<void>;
-  cancel(id: string): Promise<void>;
   /** Returns 0 if the queue has no limit. */
   maxTasks(queue: string): Promise<number>;
-  find(queue: string, key: string): Promise<string | undefined>;
-  /** Like `find`, but waits for the task to appear. */
-  found(queue: string, key: string, timeout: number): Promise<string | undefined>;
   publish(topic: string, event: NewEvent): Promise<number>;
 }
-
-export const hasEnded = ({ status }: TaskInfo) => status === "SUCCESS" || status === "FAILED" || status === "CANCELLED";
 
 export class RestBroker implements Broker {
   readonly cluster: Cluster;

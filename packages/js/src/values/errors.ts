@@ -1,5 +1,4 @@
 // The errors that the package throws, and those that a handler throws to choose what becomes of its task.
-import type { Run } from "./run.js";
 import type { Duration } from "./values.js";
 
 /** `code` is stable. `retryable` says that the same call is safe to repeat, and may then succeed. */
@@ -72,18 +71,6 @@ export class TimeoutError extends BatonError {
   override name = "TimeoutError";
   constructor(message: string) {
     super("deadline_exceeded", message, true);
-  }
-}
-
-/** Some items of a list were refused. `outcomes` has a run or an error for each item, and `code` is the first error's. */
-export class SendManyError extends BatonError {
-  override name = "SendManyError";
-  constructor(readonly outcomes: (Run | BatonError)[]) {
-    const errors = outcomes.filter((outcome) => outcome instanceof BatonError);
-    const first = errors[0] as BatonError;
-    const count = `${errors.length} of ${outcomes.length} tasks were not confirmed`;
-    const retryable = errors.length === outcomes.length && errors.every((error) => error.retryable);
-    super(first.code, `${count}; item ${outcomes.indexOf(first)}: ${first.message}`, retryable);
   }
 }
 

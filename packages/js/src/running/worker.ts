@@ -2,17 +2,17 @@
 import { randomBytes } from "node:crypto";
 import { hostname } from "node:os";
 import { MessageChannel, type MessagePort, receiveMessageOnPort, Worker as Thread } from "node:worker_threads";
-import { Cluster } from "./cluster.js";
-import { ClaimLost, errorOf, invalid } from "./errors.js";
-import type { Handlers } from "./handlers.js";
-import { type Client, copyConsoleToLogs, Job, type JobHost, warn } from "./job.js";
+import type { Schedules } from "../sending/schedules.js";
+import { Cluster } from "../transport/cluster.js";
+import type { Settings } from "../transport/settings.js";
+import { ClaimLost, errorOf, invalid } from "../values/errors.js";
+import type { Ending } from "../values/records.js";
+import { checkOptions, type Duration, now, seconds } from "../values/values.js";
+import { Attempt, type Host, type Runner } from "./attempt.js";
+import { copyConsoleToLogs, warn } from "./context.js";
 import { newGate, tryStart } from "./keeper/gate.js";
-import { type Ending, type FromKeeper, keyOf, type ToKeeper } from "./keeper/messages.js";
-import type { KeeperData } from "./keeper/thread.js";
+import { type FromKeeper, type KeeperData, keyOf, type ToKeeper } from "./keeper/messages.js";
 import { keeperSource } from "./keeper-source.js";
-import type { Schedules } from "./schedules.js";
-import type { Settings } from "./settings.js";
-import { checkOptions, type Duration, now, seconds } from "./values.js";
 
 export interface WorkOptions {
   /** How many handlers may run at once, from 1 (the default) to 1,024. */
@@ -31,11 +31,14 @@ export class Worker {
   readonly name: string;
   /** Resolves when the worker has stopped, and rejects if Baton refuses it at its start. */
   readonly done: Promise<void>;
-  readonly #handlers: Handlers;
-  readonly #host: JobHost;
+  readonly #handlers: Runner;
+  readonly #host: Host = {
+    update: (attempt, update) => this.#tell({ kind: "update", key: keyOf(attempt.claim), update }),
+    refresh: () => this.#refresh(),
+  };
   readonly #port: MessagePort;
   readonly #drain: number;
-  readonly #jobs = new Map<string, Job>();
+  readonly #attempts = new Map<string, Attempt>();
   readonly #gate = newGate();
   #nextNumber = 0n;
   #unstarted = 0;
@@ -43,7 +46,7 @@ export class Worker {
   #failure: Error | undefined;
 
   /** @internal */
-  constructor(options: WorkOptions, settings: Settings, handlers: Handlers, client: Client, schedules: Schedules) {
+  constructor(options: WorkOptions, settings: Settings, handlers: Runner, schedules: Schedules) {
     checkOptions(options, ["concurrency", "queues", "lease", "drain", "name"]);
     const { concurrency = 1, queues = [...handlers.queues] } = options;
     if (!Number.isInteger(concurrency) || concurrency < 1 || concurrency > 1024) {
@@ -54,17 +57,12 @@ export class Worker {
     this.name = options.name ?? `${hostname()}-${process.pid}-${randomBytes(3).toString("hex")}`;
     this.#drain = seconds(options.drain ?? 30, "drain");
     this.#handlers = handlers;
-    this.#host = {
-      ...client,
-      update: (job, update) => this.#tell({ kind: "update", key: keyOf(job.claim), update }),
-      refresh: () => this.#refresh(),
-    };
     const { port1, port2: port } = new MessageChannel();
     this.#port = port1.on("message", (message: FromKeeper) => this.#receive(message));
-    const wish = JSON.stringify({ queues, worker: this.name, lease });
+    const claimant = { queues, worker: this.name, lease };
     const cluster = new Cluster(settings);
-    this.done = this.#runKeeper({ port, gate: this.#gate, settings, concurrency, wish }).finally(() => cluster.close());
-    void schedules.createMissing(cluster);
+    this.done = this.#runKeeper({ port, gate: this.#gate, settings, concurrency, claimant }).finally(() => cluster.close());
+    void schedules.createMissing(cluster, warn);
     if (!options.queues) handlers.workers.add(this);
     copyConsoleToLogs();
   }
@@ -88,7 +86,7 @@ export class Worker {
     this.#handlers.workers.delete(this);
     if (workers.size === 0) for (const signal of SIGNALS) process.off(signal, onSignal);
     this.#refresh();
-    for (const job of this.#jobs.values()) job.lose(new ClaimLost("the worker has stopped"));
+    for (const attempt of this.#attempts.values()) attempt.lose(new ClaimLost("the worker has stopped"));
     if (this.#failure) throw this.#failure;
   }
 
@@ -101,31 +99,32 @@ export class Worker {
   #receive(message: FromKeeper): void {
     if (message.kind === "claims") {
       for (const claim of message.claims) {
-        const [key, job] = [keyOf(claim), new Job(claim, this.#host)];
-        this.#jobs.set(key, job);
+        const [key, attempt] = [keyOf(claim), new Attempt(claim, this.#host)];
+        this.#attempts.set(key, attempt);
         this.#unstarted++;
         // In a callback of its own, a quick handler reports its ending before the next one can block the event loop.
-        setImmediate(() => this.#run(key, job));
+        setImmediate(() => this.#run(key, attempt));
       }
     } else if (message.kind === "warning") {
       warn(message.text);
     } else if (message.kind === "stopped") {
       this.#failure = message.problem && errorOf(message.problem);
     } else {
-      const job = this.#jobs.get(message.key);
-      if (message.kind === "saved") job?.saved(message.problem);
-      else job?.lose(errorOf(message.problem));
-      if (message.kind === "lost" || job?.settled) this.#jobs.delete(message.key);
+      const attempt = this.#attempts.get(message.key);
+      if (message.kind === "saved") attempt?.saved(message.problem);
+      else attempt?.lose(errorOf(message.problem));
+      if (message.kind === "lost" || attempt?.settled) this.#attempts.delete(message.key);
     }
   }
 
-  async #run(key: string, job: Job): Promise<void> {
+  async #run(key: string, attempt: Attempt): Promise<void> {
     this.#unstarted--;
-    const skipped = this.#stopping || !tryStart(this.#gate, this.#nextNumber++) || job.lost;
-    const ending: Ending = skipped ? { op: "release", started: false } : await this.#handlers.run(job);
+    const skipped = this.#stopping || !tryStart(this.#gate, this.#nextNumber++) || attempt.lost;
+    const ending: Ending = skipped ? { op: "release", started: false } : await this.#handlers.run(attempt);
     this.#tell({ kind: "end", key, ending, more: this.#unstarted > 0 });
-    if (ending.op === "fail" && !job.lost) warn(`task ${job.id} (${job.name}) failed: ${ending.reason.slice(0, 500)}`);
-    if (skipped || job.settled) this.#jobs.delete(key);
+    const { taskId, taskType = "" } = attempt.claim;
+    if (ending.op === "fail" && !attempt.lost) warn(`task ${taskId} (${taskType}) failed: ${ending.reason.slice(0, 500)}`);
+    if (skipped || attempt.settled) this.#attempts.delete(key);
   }
 
   #tell(message: ToKeeper): void {

@@ -1,9 +1,9 @@
 // A task as its sender sees it: its options, its typed calls, and how a call is written for the REST API.
-import { invalid } from "./errors.js";
+
+import { invalid } from "../values/errors.js";
+import type { NewTask } from "../values/records.js";
+import { checkOptions, type Duration, isRecord, seconds, toJson } from "../values/values.js";
 import type { Run } from "./run.js";
-import type { ScheduleOptions } from "./schedules.js";
-import type { Transaction } from "./transaction.js";
-import { checkOptions, type Duration, isRecord, seconds, toJson } from "./values.js";
 
 interface Options {
   queue: string;
@@ -44,6 +44,22 @@ interface Options {
   tx: Transaction;
 }
 export type SendOptions = { [Name in keyof Options]?: Options[Name] | undefined };
+
+/** The part of a client of npm's `pg` that is used here. */
+export type Transaction = { query(text: string, values: string[]): PromiseLike<unknown> };
+
+export interface ScheduleOptions {
+  /** Five fields as in crontab(5), or a shorthand such as "@daily". */
+  cron?: string | undefined;
+  /** The time zone of `cron`, such as "Europe/Berlin". The default is UTC. */
+  zone?: string | undefined;
+  /** An interval of at least a second, instead of `cron`. */
+  every?: Duration | undefined;
+  /** Which of the times that passed over a minute ago get a run. The default is "last". */
+  missed?: "last" | "all" | "skip" | undefined;
+  /** What happens when a time comes while the last run is unfinished. The default is "skip". */
+  overlap?: "skip" | "queue" | "allow" | undefined;
+}
 
 /** With `result: false`, what the handler returns is not stored. */
 export type TaskOptions = Omit<SendOptions, "tx"> & ScheduleOptions & { result?: boolean };
@@ -86,8 +102,6 @@ export interface Task<Input, Result> {
   options(options: SendOptions): Task<Input, Result>;
 }
 
-export type NewTask = { queue: string; taskType: string; payload: string; [field: string]: unknown };
-
 const LIMITS = ["maxExpiries", "maxTotalAttempts"];
 const UNCHANGED = ["queue", "priority", "orderKey", "latest", "fairKey", "fairWeight", "labels", "onFailed", "withCompletion"];
 const DURATIONS = ["totalTimeout", "waitTimeout", "ttl", "delay", "maxDelay"];
@@ -121,7 +135,7 @@ export function mergeOptions(defaults: SendOptions, options?: SendOptions): Send
 }
 
 export function encode({ name, input, options }: Call): NewTask {
-  const task: NewTask = { queue: "default", taskType: name, payload: toJson(input, `the input of ${name}`) };
+  const task: NewTask & Record<string, unknown> = { queue: "default", taskType: name, payload: toJson(input, `the input of ${name}`) };
   if (!task.payload.startsWith("{")) throw invalid(`the input of ${name} must be an object, such as { user: 7 }`);
   if (options.key) task.payload = JSON.stringify(JSON.parse(task.payload, sortFields)); // Baton compares the payloads of a key as bytes.
   for (const [option, value] of Object.entries(options)) {

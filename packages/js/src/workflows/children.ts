@@ -1,11 +1,11 @@
 // The children of a gather: sending the next round of them, and reading what has become of a round.
-import { hasEnded } from "./broker.js";
-import { BatonError, errorOf, GiveUp, OutcomeUnknown, Postpone } from "./errors.js";
-import type { Client, Job } from "./job.js";
-import type { TaskInfo } from "./run.js";
+import type { Attempt } from "../running/attempt.js";
+import type { Run } from "../sending/run.js";
+import type { Call } from "../sending/task.js";
+import { BatonError, errorOf, GiveUp, OutcomeUnknown, Postpone } from "../values/errors.js";
+import { hasEnded, type TaskInfo } from "../values/records.js";
+import { digestOf, fromStored, STORED_BYTES_MAX } from "../values/values.js";
 import { type Gather, outgrown } from "./steps.js";
-import type { Call } from "./task.js";
-import { digestOf, fromStored, STORED_BYTES_MAX } from "./values.js";
 
 const PAUSE = 5;
 const ROUND = 1000;
@@ -17,10 +17,17 @@ const READS_AT_ONCE = 16;
 const REASONS_MAX = 100;
 const REASON_LENGTH_MAX = 500;
 
+/** What a job needs of its app, to send children and to read them. */
+export interface Client {
+  send(calls: Call[]): Promise<Run[]>;
+  outcome(id: string): Promise<TaskInfo>;
+  maxTasks(queue: string): Promise<number>;
+}
+
 type Outcome = { value?: unknown; reason?: string };
 
-export function postponed(job: Job, gather: Gather, why: string): Postpone {
-  job.log(`[baton: postponed, because the children of '${gather.name}' ${why}]`);
+export function postponed(parent: Attempt, gather: Gather, why: string): Postpone {
+  parent.log(`[baton: postponed, because the children of '${gather.name}' ${why}]`);
   return new Postpone(PAUSE);
 }
 
@@ -31,7 +38,7 @@ function isOutage(error: BatonError): boolean {
 }
 
 /** The children start only if this attempt ends by suspending. After an error it must fail or be postponed, which discards them. */
-export async function sendRound(client: Client, parent: Job, gather: Gather, calls: readonly Call[]): Promise<void> {
+export async function sendRound(client: Client, parent: Attempt, gather: Gather, calls: readonly Call[]): Promise<void> {
   const round = calls.slice(gather.value.length, gather.value.length + ROUND);
   round.splice(await roomFor(client, parent, round));
   if (gather.digest || round.length < gather.total) {
@@ -41,7 +48,8 @@ export async function sendRound(client: Client, parent: Job, gather: Gather, cal
       throw new GiveUp(`the list of the gather '${gather.name}' has changed since its first children ran: build it from a step`);
     }
   }
-  const children = round.map((call) => ({ ...call, options: { ...call.options, parent, withCompletion: true, awaited: true } }));
+  const asChild = { parent: { id: parent.claim.taskId, token: parent.claim.token }, withCompletion: true, awaited: true };
+  const children = round.map((call) => ({ ...call, options: { ...call.options, ...asChild } }));
   try {
     gather.children = (await client.send(children)).map((run) => run.id);
   } catch (error) {
@@ -52,8 +60,8 @@ export async function sendRound(client: Client, parent: Job, gather: Gather, cal
 }
 
 /** No child starts before its whole round is stored. If a limit cannot be read, the send reports it. */
-async function roomFor(client: Client, parent: Job, calls: Call[]): Promise<number> {
-  const task = calls.length > SMALL_ROUND ? await client.outcome(parent.id).catch(() => undefined) : undefined;
+async function roomFor(client: Client, parent: Attempt, calls: Call[]): Promise<number> {
+  const task = calls.length > SMALL_ROUND ? await client.outcome(parent.claim.taskId).catch(() => undefined) : undefined;
   let room = Math.min(calls.length, UNFINISHED_CHILDREN_MAX - Number(task?.childrenOpen ?? 0));
   for (const queue of new Set(calls.map(({ options }) => options.queue ?? "default"))) {
     const limit = room > 1 && (await client.maxTasks(queue).catch(() => 0));
@@ -84,7 +92,7 @@ export async function readRound(client: Client, gather: Gather): Promise<boolean
 }
 
 /** Takes in the results of failed children that have been redriven since. */
-export async function rereadFailed(client: Client, parent: Job, gather: Gather): Promise<void> {
+export async function rereadFailed(client: Client, parent: Attempt, gather: Gather): Promise<void> {
   const { failed = [] } = gather;
   delete gather.failed;
   delete gather.reread;

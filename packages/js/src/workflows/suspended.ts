@@ -1,6 +1,6 @@
 // Keeps a Suspended from ending the process when it rejects a promise that the handler does not await, or not yet.
 // A listener for "unhandledRejection" would also silence all other rejections, and test runners would still see this one.
-import { Suspended } from "./errors.js";
+import { Suspended } from "../values/errors.js";
 
 const ignored = new WeakSet<object>();
 let filter: unknown;

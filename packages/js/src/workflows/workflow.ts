@@ -4,16 +4,17 @@
 // task only when its wait is over. So an open wait in a claim has ended, and no clock is needed to tell.
 import { AsyncLocalStorage } from "node:async_hooks";
 import { setImmediate as nextTurn, setTimeout as sleep } from "node:timers/promises";
-import { postponed, readRound, rereadFailed, sendRound } from "./children.js";
-import { BatonError, ChildFailed, ClaimLost, GiveUp, invalid, Suspended } from "./errors.js";
-import type { Client, Job } from "./job.js";
-import type { Ending, Wait } from "./keeper/messages.js";
-import type { WaitOptions } from "./run.js";
+import type { Attempt } from "../running/attempt.js";
+import { warn } from "../running/context.js";
+import type { WaitOptions } from "../sending/run.js";
+import type { Call } from "../sending/task.js";
+import { BatonError, ChildFailed, ClaimLost, GiveUp, invalid, Suspended } from "../values/errors.js";
+import type { Ending, Wait } from "../values/records.js";
+import { checkName, checkOptions, type Duration, secondsLeft } from "../values/values.js";
+import { type Client, postponed, readRound, rereadFailed, sendRound } from "./children.js";
 import { StepErrors } from "./step-errors.js";
 import { type Gather, type Step, Steps } from "./steps.js";
 import { newSuspended } from "./suspended.js";
-import type { Call } from "./task.js";
-import { checkName, checkOptions, type Duration, secondsLeft } from "./values.js";
 
 export const EXCLUSIVE = "a task can use either steps, or job.save() and job.checkpoint, but not both";
 const NO_RACE = "a wait cannot be raced, as by Promise.race(): use job.wait() with a timeout";
@@ -28,10 +29,10 @@ type Batch = { alone: boolean };
 
 const inStep = new AsyncLocalStorage<{ workflow: Workflow; suffix: string }>();
 
-/** @internal */
 export class Workflow {
-  readonly #job: Job;
+  readonly #attempt: Attempt;
   readonly #client: Client;
+  readonly #hasOwnCheckpoint: boolean;
   readonly #steps: Steps;
   readonly #signals: Map<string | undefined, unknown>;
   readonly #errors: StepErrors;
@@ -51,12 +52,13 @@ export class Workflow {
   #finished = false;
   #lateCalls = 0;
 
-  constructor(job: Job, client: Client) {
-    this.#job = job;
+  constructor(attempt: Attempt, client: Client, hasOwnCheckpoint: boolean) {
+    this.#attempt = attempt;
     this.#client = client;
-    this.#steps = new Steps(job.claim);
+    this.#hasOwnCheckpoint = hasOwnCheckpoint;
+    this.#steps = new Steps(attempt.claim);
     this.#errors = new StepErrors(this.#steps);
-    this.#signals = new Map(Object.entries(job.claim.signals ?? {}));
+    this.#signals = new Map(Object.entries(attempt.claim.signals ?? {}));
   }
 
   /** Within a step's function, this is what was appended to the step's name: "", "#2" and so on. */
@@ -91,7 +93,7 @@ export class Workflow {
         return;
       }
       if (!(error instanceof BatonError && error.retryable)) throw error;
-      throw postponed(this.#job, step, `cannot be read: ${error.message}`);
+      throw postponed(this.#attempt, step, `cannot be read: ${error.message}`);
     }
     await this.#save(step);
   }
@@ -104,7 +106,7 @@ export class Workflow {
     this.#finished = true;
     await this.#awaitSteps();
     if (!this.#verdict) {
-      if (failure && this.#errors.forget(failure.error, this.#savedVersion)) await this.#job.store(this.#steps.toFields());
+      if (failure && this.#errors.forget(failure.error, this.#savedVersion)) await this.#attempt.store(this.#steps.toFields());
       return undefined;
     }
     if ("error" in this.#verdict) throw this.#verdict.error;
@@ -119,14 +121,14 @@ export class Workflow {
   }
 
   checkActive(): void {
-    if (this.#job.lost) this.#stop({ error: new ClaimLost("this attempt no longer holds its task") });
+    if (this.#attempt.lost) this.#stop({ error: new ClaimLost("this attempt no longer holds its task") });
     if (this.#verdict || this.#finished) throw newSuspended();
   }
 
   /** Makes a call for the handler, and keeps two of its mistakes from harming the worker. */
   guard<T>(call: (workflow: Workflow) => Promise<unknown>): Promise<T> {
     // A loop that catches every error would spin for ever, so at last its call never returns.
-    if ((this.#verdict || this.#finished) && ++this.#lateCalls > LATE_CALLS_MAX) return new Promise(() => this.#job.abandon?.());
+    if ((this.#verdict || this.#finished) && ++this.#lateCalls > LATE_CALLS_MAX) return new Promise(() => this.#attempt.abandon());
     const outcome = call(this);
     outcome.catch(() => {}); // A rejection that nobody awaits would end the process.
     return outcome as Promise<T>;
@@ -135,9 +137,8 @@ export class Workflow {
   async step(name: string, action: () => unknown): Promise<unknown> {
     if (typeof action !== "function") throw invalid(`the step '${name}' needs a function, such as () => pay(order)`);
     if (this.#verdict && "step" in this.#verdict) {
-      this.#job.warn(
-        `the step '${name}' was reached after the task began to wait for '${this.#verdict.step.name}', and cannot run until that is over`,
-      );
+      const late = `the step '${name}' was reached after the task began to wait for '${this.#verdict.step.name}'`;
+      warn(`task ${this.#attempt.claim.taskId}: ${late}, and cannot run until that is over`);
     }
     const step = this.#begin(name, "step");
     const suffix = step.name.slice(name.length);
@@ -215,7 +216,7 @@ export class Workflow {
         step.value ??= [];
         step.total ??= calls.length;
         if (step.total === 0) return this.#end(step);
-        await sendRound(this.#client, this.#job, step, calls).catch((error) => this.#stop({ error }));
+        await sendRound(this.#client, this.#attempt, step, calls).catch((error) => this.#stop({ error }));
         return this.#suspend(step, { children: true });
       });
     }
@@ -229,7 +230,7 @@ export class Workflow {
 
   async #reread(gather: Gather): Promise<void> {
     const failedBefore = gather.failed?.length;
-    await rereadFailed(this.#client, this.#job, gather);
+    await rereadFailed(this.#client, this.#attempt, gather);
     // A save resets the count of failures, so it needs progress.
     if (gather.failed?.length === failedBefore) this.#steps.put(gather);
     else await this.#end(gather);
@@ -238,7 +239,7 @@ export class Workflow {
   #begin(name: string, kind: Step["kind"]): Step {
     this.checkActive();
     try {
-      if (this.#job.hasOwnCheckpoint) throw new GiveUp(EXCLUSIVE);
+      if (this.#hasOwnCheckpoint) throw new GiveUp(EXCLUSIVE);
       if (this.stepSuffix !== undefined) {
         throw new GiveUp(`the ${kind} '${name}' is inside a step, which a replay skips: move it out of the step's function`);
       }
@@ -273,7 +274,7 @@ export class Workflow {
   async #saveAll(): Promise<void> {
     const fields = this.#steps.toFields();
     // A step resets the count of failures. One whose name differs in each attempt must not do so for ever.
-    await this.#job.store({ ...fields, step: this.#resuming || this.#steps.hasAdvanced() });
+    await this.#attempt.store({ ...fields, step: this.#resuming || this.#steps.hasAdvanced() });
     this.#savedVersion = fields.sequence;
     this.#saving = undefined;
   }
@@ -290,7 +291,7 @@ export class Workflow {
   }
 
   async #awaitSteps(): Promise<void> {
-    while (this.#running.size > 0 && !this.#job.lost) await sleep(LOOK_INTERVAL_MS);
+    while (this.#running.size > 0 && !this.#attempt.lost) await sleep(LOOK_INTERVAL_MS);
   }
 
   #stop(verdict: Verdict): never {

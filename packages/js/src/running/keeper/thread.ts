@@ -3,13 +3,13 @@
 // It has three kinds of request, and none waits for another. A poll waits for tasks. A report carries what handlers
 // have done, and claims tasks for the slots that they have freed. A renewal carries heartbeats and checks.
 import { write } from "node:fs";
-import { type MessagePort, workerData } from "node:worker_threads";
-import { ANSWER_TIMEOUT, Cluster, type Manager } from "../cluster.js";
-import { errorOf, type Problem } from "../errors.js";
-import type { Settings } from "../settings.js";
-import { now } from "../values.js";
-import { type Gate, nextToStart, skipTo } from "./gate.js";
-import { type Claim, type Ending, type FromKeeper, keyOf, type ToKeeper } from "./messages.js";
+import { workerData } from "node:worker_threads";
+import { ANSWER_TIMEOUT, Cluster, type Manager } from "../../transport/cluster.js";
+import { errorOf, type Problem } from "../../values/errors.js";
+import type { Claim, Ending } from "../../values/records.js";
+import { now } from "../../values/values.js";
+import { nextToStart, skipTo } from "./gate.js";
+import { type FromKeeper, type KeeperData, keyOf, type ToKeeper } from "./messages.js";
 import { type Operation, Outbox } from "./outbox.js";
 
 const TICK = 0.1;
@@ -23,15 +23,6 @@ const REPORTS_MAX = 4;
 const LIST_MAX = 1024;
 const WARNING_INTERVAL = 10;
 const BLOCKED = "baton: the event loop is blocked: until it is free, the worker gives new tasks back and cannot react to SIGTERM\n";
-
-export interface KeeperData {
-  port: MessagePort;
-  gate: Gate;
-  settings: Settings;
-  concurrency: number;
-  /** The JSON object with the fields that all requests for tasks share. */
-  wish: string;
-}
 
 interface Held {
   readonly key: string;
@@ -321,7 +312,7 @@ class Keeper {
   }
 
   #wish(max: number, wait?: number): string {
-    return `{"max":${max},${wait ? `"wait":${wait},` : ""}${this.#data.wish.slice(1)}`;
+    return JSON.stringify({ max, wait: wait || undefined, ...this.#data.claimant });
   }
 
   #exit(problem?: Problem): never {
@@ -346,6 +337,7 @@ class Keeper {
 }
 
 const meansLost = ({ code }: Problem) => code === "claim_superseded" || code === "not_found";
-const encode = ({ claim: { taskId, token } }: Held, operation: object) => JSON.stringify({ taskId, token, ...operation });
+const encode = ({ claim: { taskId, token } }: Held, operation: Operation | { op: "heartbeat" | "check" }) =>
+  JSON.stringify({ taskId, token, ...operation });
 
 new Keeper(workerData);

@@ -1,5 +1,7 @@
 // The errors of steps: what is saved of them, how a replay throws them again, and which of them a failed attempt forgets.
-import * as own from "./errors.js";
+
+import { SendManyError } from "../sending/run.js";
+import * as own from "../values/errors.js";
 import type { Raised, Step, Steps } from "./steps.js";
 
 const TEXT_MAX = 500;
@@ -10,7 +12,7 @@ const CLASSES = Object.entries({
   ResultExpired: own.ResultExpired,
   OutcomeUnknown: own.OutcomeUnknown,
   TimeoutError: own.TimeoutError,
-  SendManyError: own.SendManyError,
+  SendManyError,
   BatonError: own.BatonError,
   Retry: own.Retry,
   Postpone: own.Postpone,

@@ -1,5 +1,5 @@
 // Bounds how many actions run at once. The others wait in their order, each until its own deadline.
-import { TimeoutError } from "./errors.js";
+import { TimeoutError } from "../values/errors.js";
 
 /** Even a caller with no time left gets this long, so that a last look at a task is not lost to a short queue. */
 const PATIENCE_MIN = 0.5;
@@ -7,11 +7,14 @@ const TIMER_MS_MAX = 2 ** 31 - 1;
 
 export class Turns {
   readonly #waiting = new Map<() => void, NodeJS.Timeout>();
+  #free: number;
 
-  constructor(private free: number) {}
+  constructor(free: number) {
+    this.#free = free;
+  }
 
   async take<T>(timeout: number, action: () => Promise<T>): Promise<T> {
-    if (this.free > 0) this.free--;
+    if (this.#free > 0) this.#free--;
     else await this.#wait(Math.max(timeout, PATIENCE_MIN));
     return action().finally(() => this.#passOn());
   }
@@ -25,7 +28,7 @@ export class Turns {
 
   #passOn(): void {
     const [next] = this.#waiting.keys();
-    if (!next) return void this.free++;
+    if (!next) return void this.#free++;
     clearTimeout(this.#waiting.get(next));
     this.#waiting.delete(next);
     next();

@@ -1,9 +1,9 @@
 // Carries an OpenTelemetry trace from a sender into the handler. All copies of @opentelemetry/api 1.x share what the
 // application has registered through global symbols. Reading those needs no import, so it also works in a bundle.
-import { Postpone } from "./errors.js";
-import type { Claim } from "./keeper/messages.js";
-import { hasSteps } from "./steps.js";
-import type { Outgoing } from "./task.js";
+
+import type { Outgoing } from "../sending/task.js";
+import { Postpone } from "../values/errors.js";
+import { type Claim, hasSteps } from "../values/records.js";
 
 const API = Symbol.for("opentelemetry.js.api.1");
 const SPAN = Symbol.for("OpenTelemetry Context Key SPAN");

@@ -1,5 +1,5 @@
 // The operations of one claim that Baton has not confirmed yet, in their order. Log text is joined into chunks.
-import type { Ending, Update } from "./messages.js";
+import type { Ending, Update } from "../../values/records.js";
 
 /** The ledger keeps only about 500 chunks, so a chunk is sent again with the new text until it has this length. */
 const CHUNK_LENGTH_MIN = 4096;

@@ -1,10 +1,10 @@
 // The managers of a cluster: which one to ask, the connections to each, and when to try again.
 import { setImmediate as nextTurn, setTimeout as sleep } from "node:timers/promises";
+import { BatonError, errorOf, OutcomeUnknown, type Problem } from "../values/errors.js";
+import { fromStored, isRecord, now } from "../values/values.js";
 import { Connection, type Request } from "./connection.js";
-import { BatonError, errorOf, OutcomeUnknown, type Problem } from "./errors.js";
 import type { Settings } from "./settings.js";
 import { Turns } from "./turns.js";
-import { fromStored, isRecord, now } from "./values.js";
 
 /** A manager that works answers within 10 s, if only to say that the center is away. */
 export const ANSWER_TIMEOUT = 12;

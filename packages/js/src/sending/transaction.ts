@@ -1,11 +1,9 @@
 // Sending through the outbox: calls `baton.enqueue` on the application's own connection to PostgreSQL.
 // The driver's errors are passed on unchanged, because applications rely on them to retry a transaction.
 import { randomUUID } from "node:crypto";
-import { invalid } from "./errors.js";
-import type { Call, NewTask } from "./task.js";
-
-/** The part of a client of npm's `pg` that is used here. */
-export type Transaction = { query(text: string, values: string[]): PromiseLike<unknown> };
+import { invalid } from "../values/errors.js";
+import type { NewTask } from "../values/records.js";
+import type { Call, Transaction } from "./task.js";
 
 /** One statement takes the whole list. The payload stays a string within the JSON, which keeps its bytes. */
 const ENQUEUE =

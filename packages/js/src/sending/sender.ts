@@ -1,9 +1,9 @@
 // Sends tasks in lists, and numbers them so that a repeated try makes no second task at any manager.
 // A list has a producer id to itself until all its items are decided, so a list that is stuck holds up no other.
 import { randomBytes } from "node:crypto";
-import { type Cluster, Retries } from "./cluster.js";
-import { BatonError, errorOf, OutcomeUnknown, type Problem } from "./errors.js";
-import type { NewTask } from "./task.js";
+import { type Cluster, Retries } from "../transport/cluster.js";
+import { BatonError, errorOf, OutcomeUnknown, type Problem } from "../values/errors.js";
+import type { NewTask } from "../values/records.js";
 
 const LIST_ITEMS_MAX = 1024;
 const LIST_BYTES_MAX = 512 << 10;

@@ -1,0 +1,106 @@
+// One attempt at a task: its claim, what it reports, and whether it still counts.
+import { type BatonError, ClaimLost, errorOf, type Problem } from "../values/errors.js";
+import type { Claim, Ending, Save, Update } from "../values/records.js";
+import { type Context, inContext } from "./context.js";
+
+export type HandlerOutcome = { value: unknown } | { error: unknown };
+
+/** What starts attempts: a worker, or `app.testing()`. It answers each checkpoint with `attempt.saved()`, in their order. */
+export interface Host {
+  update(attempt: Attempt, update: Update): void;
+  /** Takes in the news of lost claims without waiting for the event loop. */
+  refresh?(): void;
+}
+
+/** What a host needs of an app's handlers. */
+export interface Runner {
+  readonly queues: ReadonlySet<string>;
+  /** The running workers that took `queues` as it was at their start. */
+  readonly workers: Set<object>;
+  serves(name: string): boolean;
+  /** Never throws. */
+  run(attempt: Attempt): Promise<Ending>;
+}
+
+export class Attempt {
+  readonly claim: Claim;
+  readonly #host: Host;
+  readonly #saves: ((error?: BatonError) => void)[] = [];
+  #abort: AbortController | undefined;
+  #context: Context | undefined;
+  #settleHandler: ((outcome: HandlerOutcome) => void) | undefined;
+  #ended = false;
+
+  constructor(claim: Claim, host: Host) {
+    this.claim = claim;
+    this.#host = host;
+  }
+
+  get lost(): boolean {
+    this.#host.refresh?.();
+    return this.#abort?.signal.aborted ?? false;
+  }
+
+  get signal(): AbortSignal {
+    this.#abort ??= new AbortController();
+    return this.#abort.signal;
+  }
+
+  /** True once the attempt has ended and all its checkpoints are answered. */
+  get settled(): boolean {
+    return this.#ended && this.#saves.length === 0;
+  }
+
+  /** Runs the action in the context, where the listeners of `signal` will run too. */
+  enter<T>(context: Context, action: () => T): T {
+    this.#context = context;
+    return inContext(context, action);
+  }
+
+  /** Returns what the handler returns or throws, unless `abandon()` comes first. */
+  call(handler: () => Promise<unknown>): Promise<HandlerOutcome> {
+    return new Promise((settle) => {
+      this.#settleHandler = settle;
+      handler().then(
+        (value) => settle({ value }),
+        (error) => settle({ error }),
+      );
+    });
+  }
+
+  /** Stops waiting for the handler. */
+  abandon(): void {
+    this.#settleHandler?.({ value: undefined });
+  }
+
+  end(): void {
+    this.#ended = true;
+  }
+
+  update(update: Update): void {
+    if (!this.#ended) this.#host.update(this, update);
+  }
+
+  log(line: string, stream?: "stderr"): void {
+    this.update({ op: "log", text: `${line}\n`, stream });
+  }
+
+  /** Returns once the checkpoint is durable. */
+  async store(save: Save): Promise<void> {
+    if (this.lost || this.#ended) throw new ClaimLost(`this attempt at task ${this.claim.taskId} has ended`);
+    await new Promise<void>((resolve, reject) => {
+      this.#saves.push((error) => (error ? reject(error) : resolve()));
+      this.update({ op: "checkpoint", ...save });
+    });
+  }
+
+  saved(problem?: Problem): void {
+    this.#saves.shift()?.(problem && errorOf(problem));
+  }
+
+  lose(reason: BatonError): void {
+    for (const settle of this.#saves.splice(0)) settle(new ClaimLost(reason.message));
+    this.#abort ??= new AbortController();
+    inContext(this.#context, () => this.#abort?.abort(reason));
+  }
+}

@@ -1,0 +1,73 @@
+// Turns what a handler returns or throws into the operation that ends its claim.
+import { inspect, types } from "node:util";
+import { ChildFailed, GiveUp, Postpone, Retry } from "../values/errors.js";
+import { type Ending, hasSteps } from "../values/records.js";
+import { seconds, toStoredJson } from "../values/values.js";
+import type { Attempt } from "./attempt.js";
+import { warn } from "./context.js";
+
+const DAY = 86400;
+const ERROR_LENGTH_MAX = 65536;
+const CAUSES_MAX = 32;
+
+export function endingOfResult(result: unknown): Ending {
+  try {
+    return { op: "complete", result: toStoredJson(result, "the result"), resultType: "application/json" };
+  } catch (error) {
+    throw new GiveUp((error as Error).message);
+  }
+}
+
+/** Returns the member of an AggregateError that decides how the attempt ends. Any other error is returned as it is. */
+function decisive(thrown: unknown): unknown {
+  if (!(thrown instanceof AggregateError && thrown.errors?.length > 0)) return thrown;
+  const errors = thrown.errors.map(decisive);
+  return errors.find(isFinal) ?? errors.find((error) => !(error instanceof Postpone)) ?? errors[0];
+}
+
+/** Children stay failed until somebody redrives them. */
+const isFinal = (error: unknown): error is Error => error instanceof GiveUp || error instanceof ChildFailed;
+
+/** `prefixOf` returns the start of the reason, which names the step that an error came from. */
+export function endingOfError(thrown: unknown, attempt: Attempt, prefixOf: (error: unknown) => string): Ending {
+  try {
+    const error = decisive(thrown);
+    if (error instanceof Postpone) return { op: "release", delay: Math.max(0.001, seconds(error.delay, "the delay")) };
+    const delay = error instanceof Retry && error.delay !== undefined ? seconds(error.delay, "the delay") : undefined;
+    const trace = stacksOf(thrown).slice(0, ERROR_LENGTH_MAX);
+    attempt.log(trace, "stderr");
+    const dead = isFinal(error);
+    const summary = error instanceof Error || types.isNativeError(error) ? String(error) : trace;
+    const reason = prefixOf(error) + ((dead && error.message) || summary);
+    return { op: "fail", reason: reason.slice(0, ERROR_LENGTH_MAX), delay, dead };
+  } catch (mistake) {
+    return { op: "fail", reason: String(mistake) };
+  }
+}
+
+/** Leaves out an error's other fields, since those of an HTTP client hold the request with its secrets. */
+function stacksOf(thrown: unknown): string {
+  const found = new Set([thrown]);
+  const stacks: string[] = [];
+  for (const error of found) {
+    const { stack, message, cause, errors } = Object(error);
+    stacks.push([stack, message].find((text) => typeof text === "string") ?? inspect(error, { depth: -1, customInspect: false }));
+    for (const inner of [cause, errors].flat()) if (inner && found.size < CAUSES_MAX) found.add(inner);
+  }
+  return stacks.join("\nCaused by: ");
+}
+
+/** During a deployment, a newer worker may soon know the type. */
+export function endingOfUnknown(attempt: Attempt): Ending {
+  const { taskId, taskType = "", runAt, createdAt, delay = 0 } = attempt.claim;
+  const dueAt = Math.max(Date.parse(runAt ?? createdAt), Date.parse(createdAt) + delay * 1000);
+  const dueFor = (Date.now() - dueAt) / 1000 || 0;
+  const reason = `the worker has no handler for the unknown type ${inspect(taskType)}`;
+  // A workflow may have slept for most of that time.
+  if (dueFor >= DAY && !hasSteps(attempt.claim)) return { op: "fail", reason: `${reason}, and the task has waited for a day`, dead: true };
+  const pause = Math.min(Math.max(Math.round(dueFor) / 10, 1), 300);
+  const warning = `${reason}, so task ${taskId} is postponed by ${pause} s`;
+  warn(warning);
+  attempt.log(warning, "stderr");
+  return { op: "release", delay: pause };
+}

@@ -1,0 +1,93 @@
+// Tasks, claims, operations and events as the REST API writes them.
+import type { Problem } from "./errors.js";
+import { fromStored } from "./values.js";
+
+/** A task to create. Options that the package only passes on are not listed. */
+export interface NewTask extends Pick<Claim, "queue" | "orderKey" | "headers"> {
+  taskType: string;
+  payload: string;
+  requestId?: string;
+  latest?: string;
+  maxDelay?: number;
+  after?: string[];
+  onFailed?: "fail" | "ignore" | "wait";
+  parent?: string;
+  parentToken?: string;
+  withCompletion?: boolean;
+  awaited?: boolean;
+}
+
+type Unfinished = "PENDING" | "SCHEDULED" | "DISPATCHED" | "RUNNING" | "MIGRATING" | "RECOVERING";
+export type Status = Unfinished | "SUCCESS" | "FAILED" | "CANCELLED";
+
+/** A task as `GET /tasks/ID` shows it. One that has ended and is not kept has only the first three fields. */
+export interface TaskInfo {
+  taskId: string;
+  status: Status;
+  state: string;
+  attempts?: number;
+  failures?: number;
+  reason?: string;
+  progress?: { percent?: number; text?: string };
+  logs?: string[];
+  result?: string;
+  resultBase64?: string;
+  resultError?: Problem;
+  replacedBy?: string;
+  signals?: Record<string, unknown>;
+  [field: string]: unknown;
+}
+
+export const hasEnded = ({ status }: TaskInfo) => status === "SUCCESS" || status === "FAILED" || status === "CANCELLED";
+
+export interface Claim {
+  taskId: string;
+  token: string;
+  queue: string;
+  attempt: number;
+  failures: number;
+  lease: number;
+  createdAt: string;
+  timeLimit?: number;
+  maxTotalAttempts?: number;
+  delay?: number;
+  runAt?: string;
+  taskType?: string;
+  taskName?: string;
+  orderKey?: string;
+  tombstone?: boolean;
+  headers?: Record<string, string>;
+  payload?: string;
+  payloadBase64?: string;
+  checkpoint?: string;
+  checkpointBase64?: string;
+  signals?: Record<string, unknown>;
+}
+
+export const hasSteps = (claim: Claim) => claim.checkpoint?.startsWith('{"batonSteps":') ?? false;
+
+export type Save = { checkpoint: string; sequence?: number; step?: boolean };
+export type Wait = { delay?: number; signal?: string; children?: boolean };
+
+export type Ending =
+  | { op: "complete"; result?: string; resultType?: string }
+  | { op: "fail"; reason: string; delay?: number; dead?: boolean; cutOff?: boolean }
+  | ({ op: "release"; started?: boolean; cutOff?: boolean } & Wait & Partial<Save>);
+
+export type Update =
+  { op: "log"; text: string; stream?: "stderr" } | { op: "progress"; percent: number; text?: string } | ({ op: "checkpoint" } & Save);
+
+/** A tombstone is `deleted`, and has no payload. The event that a handler gets has no `time`. */
+export type TopicEvent<Payload = unknown> = { offset: number; subject?: string; entity?: string; time?: string } & (
+  | { deleted: false; payload: Payload }
+  | { deleted: true; payload?: undefined }
+);
+
+/** With `ifOffset`, the event is written only if the entity's value has that offset (0 for none). */
+export type PublishOptions = { subject?: string; entity?: string; ifOffset?: number };
+export type NewEvent = PublishOptions & { payload?: string; deleted?: boolean };
+export type StoredEvent = NewEvent & { offset: number; payloadBase64?: string };
+
+export function decodeEvent<Payload>({ payload, payloadBase64, deleted = false, ...rest }: StoredEvent) {
+  return { ...rest, deleted, payload: deleted ? undefined : fromStored(payload, payloadBase64) } as TopicEvent<Payload>;
+}
