@@ -272,7 +272,7 @@ test("new code can skip a gather that did not fit", async () => {
 
 test("a full disk postpones a gather", async () => {
   const { app, drained, echo } = setUp();
-  const full = new BatonError("denied", "the manager takes no new tasks, its disk is nearly full");
+  const full = new BatonError("denied", "the manager takes no new tasks, its disk is nearly full", false, "disk_full");
   app.aroundSend(([{ name }], next) => (name === "echo" ? Promise.reject(full) : next()));
   const { waitsFor, failures } = await (await drained((job) => job.gather("all", [echo.call()]))).info();
   assert.deepEqual([waitsFor, failures], [{ delay: 5 }, 0]);
