@@ -24,7 +24,8 @@ import { forOutbox, transactionOf } from "./sending/transaction.js";
 import { Topic } from "./topic.js";
 import { CLOSED } from "./transport/cluster.js";
 import { type AppOptions, settingsOf } from "./transport/settings.js";
-import { BatonError, errorOf, invalid } from "./values/errors.js";
+import { BatonError, invalid } from "./values/errors.js";
+import { errorOf } from "./values/problems.js";
 import type { NewTask } from "./values/records.js";
 import { checkOptions } from "./values/values.js";
 

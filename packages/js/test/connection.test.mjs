@@ -117,15 +117,20 @@ test("a log that finds no room does not hold up the completion", { ...slow, time
 });
 
 /** Runs a handler on a worker whose manager hands out one claim. Returns the worker's operations, up to the claim's ending. */
-async function operationsOf(t, handler) {
+async function operationsOf(t, handler, answerToSends) {
   const claims = [{ taskId: "1", token: "1", queue: "default", taskType: "task", lease: 30 }];
   const reported = [];
   const manager = new EventEmitter();
-  const app = await appWith(t, 1, ({ operations = [] }) => {
-    reported.push(...operations);
-    if (operations.some(({ op }) => ["complete", "fail", "release"].includes(op))) manager.emit("ending");
-    return { results: operations.map(() => ({})), claims: claims.splice(0) };
-  });
+  const app = await appWith(
+    t,
+    1,
+    ({ operations = [] }) => {
+      reported.push(...operations);
+      if (operations.some(({ op }) => ["complete", "fail", "release"].includes(op))) manager.emit("ending");
+      return { results: operations.map(() => ({})), claims: claims.splice(0), ...answerToSends };
+    },
+    { sendTimeout: 0 },
+  );
   app.task("task", (_, job) => handler(job, app));
   const worker = app.work();
   await once(manager, "ending");
@@ -138,3 +143,41 @@ test("steps that end during a save share the next", async (t) => {
   const saved = operations.filter(({ op }) => op === "checkpoint").map(({ checkpoint }) => JSON.parse(checkpoint).steps.length);
   assert.deepEqual(saved, [1, 50]);
 });
+
+const DISK = "manager a takes no new tasks, its disk is nearly full";
+const LIMIT = "queue default has a limit (max_tasks), and is full";
+/** Each row has a refusal, the `causeCode` of its error, and how it ends an attempt that gathers. */
+const REFUSALS = [
+  [{ code: "denied", detail: "no room", cause: "disk_full" }, "disk_full", "release"],
+  [{ code: "retry_later", detail: "no room", cause: "queue_has_limit" }, "queue_has_limit", "fail"],
+  [{ code: "denied", detail: DISK }, "disk_full", "release"],
+  [{ code: "retry_later", detail: LIMIT }, "queue_has_limit", "fail"],
+  [{ code: "denied", detail: DISK, cause: "newer" }, "newer", "fail"],
+  [{ code: "retry_later", detail: LIMIT, cause: "newer" }, "newer", "release"],
+  [{ code: "denied", detail: "no right" }, undefined, "fail"],
+  [{ code: "invalid_argument", detail: "'nearly full' is not a queue's name" }, undefined, "fail"],
+  [{ code: "retry_later", detail: "no room", cause: "queue_has_limit", outcomeUnknown: true }, "queue_has_limit", "fail"],
+];
+
+for (const [refusal, causeCode, op] of REFUSALS) {
+  test(`a gather whose child gets ${JSON.stringify(refusal)} ends with ${op}`, async (t) => {
+    const error = { ...refusal, retryable: refusal.code === "retry_later" };
+    const gather = (job, app) => job.gather("all", [app.declare("child").call()]);
+    t.mock.method(console, "warn", () => {});
+    assert.equal((await operationsOf(t, gather, { tasks: [{ error }] })).at(-1).op, op);
+  });
+
+  test(`${JSON.stringify(refusal)} has the causeCode ${causeCode}, for a request and for an item of a list`, async (t) => {
+    const error = { ...refusal, retryable: refusal.code === "retry_later" };
+    const whole = await appThatGets(t, `HTTP/1.1 403 Forbidden\r\n\r\n${JSON.stringify(error)}`);
+    const task = (await appWith(t, 1, () => ({ tasks: [{ error }] }), { sendTimeout: 0 })).declare("task");
+    for (const request of [
+      () => whole.run("1").cancel(),
+      () => whole.topic("a").publish(1),
+      () => task.send(),
+      () => task.sendMany([{}]),
+    ]) {
+      await assert.rejects(request, (thrown) => thrown.causeCode === causeCode && !("cause" in thrown));
+    }
+  });
+}

@@ -221,6 +221,17 @@ test("an error that leaves the handler is retried, whatever was saved after it",
   }
 });
 
+test("a replayed error keeps its causeCode", async () => {
+  const handler = async (job) => {
+    const error = await job
+      .step("send", () => Promise.reject(new BatonError("denied", "no room", false, "disk_full")))
+      .catch((caught) => caught);
+    await job.sleep("nap", 1);
+    return error.causeCode;
+  };
+  assert.equal(await setUp().resultOf(handler), "disk_full");
+});
+
 test("a time that has passed is no error", async () => {
   const { drained, testing } = setUp();
   const run = await drained((job) => job.sleep("nap", -1).then(() => job.wait("go", { timeout: -0.5 })));

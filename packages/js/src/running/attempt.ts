@@ -1,5 +1,6 @@
 // One attempt at a task: its claim, what it reports, and whether it still counts.
-import { type BatonError, ClaimLost, errorOf, type Problem } from "../values/errors.js";
+import { type BatonError, ClaimLost } from "../values/errors.js";
+import { errorOf, type Problem } from "../values/problems.js";
 import type { Claim, Ending, Save, Update } from "../values/records.js";
 import { type Context, inContext } from "./context.js";
 

@@ -123,6 +123,6 @@ export class SendManyError extends BatonError {
     const first = errors[0] as BatonError;
     const count = `${errors.length} of ${outcomes.length} tasks were not confirmed`;
     const retryable = errors.length === outcomes.length && errors.every((error) => error.retryable);
-    super(first.code, `${count}; item ${outcomes.indexOf(first)}: ${first.message}`, retryable);
+    super(first.code, `${count}; item ${outcomes.indexOf(first)}: ${first.message}`, retryable, first.causeCode);
   }
 }

@@ -104,9 +104,9 @@ async function change(cluster: Cluster, method: "PUT" | "DELETE", name: string, 
   try {
     return await cluster.ask<{ created?: boolean; changed?: boolean }>({ method, path: pathOf(name), body });
   } catch (error) {
-    const { code, message, retryable } = error as BatonError;
+    const { code, message, retryable, causeCode } = error as BatonError;
     if (method === "DELETE" && code === "not_found") return {}; // An earlier try or another process has removed it.
-    throw new BatonError(code, `the schedule ${name}: ${message}`, retryable);
+    throw new BatonError(code, `the schedule ${name}: ${message}`, retryable, causeCode);
   }
 }
 

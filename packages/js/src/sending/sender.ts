@@ -2,7 +2,8 @@
 // A list has a producer id to itself until all its items are decided, so a list that is stuck holds up no other.
 import { randomBytes } from "node:crypto";
 import { type Cluster, Retries } from "../transport/cluster.js";
-import { BatonError, errorOf, OutcomeUnknown, type Problem } from "../values/errors.js";
+import { BatonError, OutcomeUnknown } from "../values/errors.js";
+import { causeOf, errorOf, type Problem } from "../values/problems.js";
 import type { NewTask } from "../values/records.js";
 
 const LIST_ITEMS_MAX = 1024;
@@ -114,7 +115,7 @@ export class Sender {
 const newProducer = (): Producer => ({ id: randomBytes(16).toString("hex"), next: 1 });
 
 function giveUp(item: Item, problem: Problem): void {
-  item.settle(item.inDoubt ? new OutcomeUnknown("the task", problem.detail) : errorOf(problem));
+  item.settle(item.inDoubt ? new OutcomeUnknown("the task", problem.detail, causeOf(problem)) : errorOf(problem));
 }
 
 function* cutIntoLists(items: Item[]): Generator<Item[]> {

@@ -1,6 +1,7 @@
 // The managers of a cluster: which one to ask, the connections to each, and when to try again.
 import { setImmediate as nextTurn, setTimeout as sleep } from "node:timers/promises";
-import { BatonError, errorOf, OutcomeUnknown, type Problem } from "../values/errors.js";
+import { BatonError, OutcomeUnknown } from "../values/errors.js";
+import { causeOf, errorOf, type Problem } from "../values/problems.js";
 import { fromStored, isRecord, now } from "../values/values.js";
 import { Connection, type Request } from "./connection.js";
 import type { Settings } from "./settings.js";
@@ -132,7 +133,7 @@ export class Cluster {
         if (!problem) return value;
         // Only numbered sends tell whether they stored anything, so any other write that broke off is in doubt.
         const inDoubt = problem.retryable && !problem.unreached && problem.code !== "retry_later";
-        if (once && (inDoubt || problem.outcomeUnknown)) throw new OutcomeUnknown(once, problem.detail);
+        if (once && (inDoubt || problem.outcomeUnknown)) throw new OutcomeUnknown(once, problem.detail, causeOf(problem));
         if (this.closed) throw errorOf(CLOSED);
         if (!problem.retryable || !(await retries.pause(problem))) throw errorOf(problem);
       }

@@ -4,12 +4,14 @@ import type { Duration } from "./values.js";
 /** `code` is stable. `retryable` says that the same call is safe to repeat, and may then succeed. */
 export class BatonError extends Error {
   override name = "BatonError";
-  readonly code: string;
-  readonly retryable: boolean;
-  constructor(code: string, message: string, retryable = false) {
+  constructor(
+    readonly code: string,
+    message: string,
+    readonly retryable = false,
+    /** The server's `cause`, such as "disk_full", which tells errors with the same code apart. Later releases may add values. */
+    readonly causeCode?: string | undefined,
+  ) {
     super(message);
-    this.code = code;
-    this.retryable = retryable;
   }
 }
 
@@ -55,22 +57,22 @@ export class ResultExpired extends BatonError {
 
 export class OutcomeUnknown extends BatonError {
   override name = "OutcomeUnknown";
-  constructor(what: string, cause: string) {
-    super("outcome_unknown", `${what} may or may not have been stored: ${cause}`);
+  constructor(what: string, reason: string, causeCode?: string) {
+    super("outcome_unknown", `${what} may or may not have been stored: ${reason}`, false, causeCode);
   }
 }
 
 export class ClaimLost extends BatonError {
   override name = "ClaimLost";
-  constructor(message: string) {
-    super("claim_superseded", message);
+  constructor(message: string, causeCode?: string) {
+    super("claim_superseded", message, false, causeCode);
   }
 }
 
 export class TimeoutError extends BatonError {
   override name = "TimeoutError";
-  constructor(message: string) {
-    super("deadline_exceeded", message, true);
+  constructor(message: string, causeCode?: string) {
+    super("deadline_exceeded", message, true, causeCode);
   }
 }
 
@@ -107,15 +109,6 @@ export class Suspended extends Error {
   constructor() {
     super("this attempt at the workflow is over: a catch block should throw this error again");
   }
-}
-
-/** An error as the REST API writes it. This package adds `unreached` if no connection could be made. */
-export type Problem = { code: string; detail: string; hint?: string; retryable?: boolean; outcomeUnknown?: boolean; unreached?: boolean };
-
-export function errorOf({ code, detail, hint, retryable }: Problem): BatonError {
-  const message = hint ? `${detail} (${hint})` : detail;
-  if (code === "deadline_exceeded") return new TimeoutError(message);
-  return code === "claim_superseded" ? new ClaimLost(message) : new BatonError(code, message, retryable);
 }
 
 export const invalid = (message: string) => new BatonError("invalid_argument", message);

@@ -1,5 +1,5 @@
 // Tasks, claims, operations and events as the REST API writes them.
-import type { Problem } from "./errors.js";
+import type { Problem } from "./problems.js";
 import { fromStored } from "./values.js";
 
 /** A task to create. Options that the package only passes on are not listed. */

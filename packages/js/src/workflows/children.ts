@@ -2,7 +2,8 @@
 import type { Attempt } from "../running/attempt.js";
 import type { Run } from "../sending/run.js";
 import type { Call } from "../sending/task.js";
-import { BatonError, errorOf, GiveUp, OutcomeUnknown, Postpone } from "../values/errors.js";
+import { BatonError, GiveUp, OutcomeUnknown, Postpone } from "../values/errors.js";
+import { errorOf } from "../values/problems.js";
 import { hasEnded, type TaskInfo } from "../values/records.js";
 import { digestOf, fromStored, STORED_BYTES_MAX } from "../values/values.js";
 import { type Gather, outgrown } from "./steps.js";
@@ -34,7 +35,7 @@ export function postponed(parent: Attempt, gather: Gather, why: string): Postpon
 /** The codes do not tell a full disk from a missing right, or an outage from a queue that may never have room. */
 function isOutage(error: BatonError): boolean {
   const isTransient = error.retryable || error instanceof OutcomeUnknown;
-  return error.message.includes("nearly full") || (isTransient && !error.message.includes("has a limit"));
+  return error.causeCode === "disk_full" || (isTransient && error.causeCode !== "queue_has_limit");
 }
 
 /** The children start only if this attempt ends by suspending. After an error it must fail or be postponed, which discards them. */

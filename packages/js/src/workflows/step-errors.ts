@@ -101,7 +101,7 @@ function describe(error: unknown): Raised {
   const fields: Raised["fields"] = {};
   for (const [field, value] of Object.entries({ ...Object(error), code })) {
     if (typeof value === "boolean" || Number.isFinite(value)) fields[field] = value;
-    if (typeof value === "string" && ["code", "delay"].includes(field)) fields[field] = value.slice(0, TEXT_MAX);
+    if (typeof value === "string" && ["code", "causeCode", "delay"].includes(field)) fields[field] = value.slice(0, TEXT_MAX);
   }
   const classes = CLASSES.filter(([, kind]) => error instanceof kind).map(([known]) => known);
   return { name: String(name), message: String(message).slice(0, TEXT_MAX), classes, fields };

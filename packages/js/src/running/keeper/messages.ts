@@ -1,7 +1,7 @@
 // The messages between a worker and its keeper.
 import type { MessagePort } from "node:worker_threads";
 import type { Settings } from "../../transport/settings.js";
-import type { Problem } from "../../values/errors.js";
+import type { Problem } from "../../values/problems.js";
 import type { Claim, Ending, Update } from "../../values/records.js";
 import type { Gate } from "./gate.js";
 

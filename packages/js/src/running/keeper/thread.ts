@@ -5,7 +5,7 @@
 import { write } from "node:fs";
 import { workerData } from "node:worker_threads";
 import { ANSWER_TIMEOUT, Cluster, type Manager } from "../../transport/cluster.js";
-import { errorOf, type Problem } from "../../values/errors.js";
+import { errorOf, type Problem } from "../../values/problems.js";
 import type { Claim, Ending } from "../../values/records.js";
 import { now } from "../../values/values.js";
 import { nextToStart, skipTo } from "./gate.js";
