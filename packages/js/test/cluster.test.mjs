@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { EventEmitter, on, once } from "node:events";
 import { connect, createServer } from "node:net";
 import { after, before, describe, it } from "node:test";
-import { App } from "baton-client";
+import { App, Postpone, Retry } from "baton-client";
 import { devCluster } from "baton-client/testing";
 import { buildSync, transformSync } from "esbuild";
 import { z } from "zod";
@@ -96,6 +96,19 @@ describe("with devCluster()", { concurrency: 4, timeout: 180_000 }, () => {
     const app = new App({ url: managers[0].address, sendTimeout: 2 });
     t.after(() => app.close());
     await assert.rejects(app.declare("lost", { queue: "lost" }).send(), /not its HTTP port/);
+  });
+
+  it("a negative delay and a time that has passed mean now", async (t) => {
+    const app = newApp(t);
+    const thrown = [new Postpone(-5), new Retry(-5)];
+    const late = app.task("late", { queue: "overdue", backoff: "2w" }, ({ throws }, job) => {
+      if (throws && thrown.length > 0) throw thrown.shift();
+      return job.failures;
+    });
+    app.work();
+    const past = [new Date(Date.now() - 5000), new Date(0)];
+    const runs = await app.sendMany([late.call({ throws: true }, { delay: -5 }), ...past.map((at) => late.call({}, { at }))]);
+    assert.deepEqual(await Promise.all(runs.map((run) => run.result(soon))), [1, 0, 0]);
   });
 
   it("a worker fails for good what its schema refuses", async (t) => {

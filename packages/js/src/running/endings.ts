@@ -2,7 +2,7 @@
 import { inspect, types } from "node:util";
 import { ChildFailed, GiveUp, Postpone, Retry } from "../values/errors.js";
 import { type Ending, hasSteps } from "../values/records.js";
-import { seconds, toStoredJson } from "../values/values.js";
+import { secondsLeft, toStoredJson } from "../values/values.js";
 import type { Attempt } from "./attempt.js";
 import { warn } from "./context.js";
 
@@ -32,8 +32,8 @@ const isFinal = (error: unknown): error is Error => error instanceof GiveUp || e
 export function endingOfError(thrown: unknown, attempt: Attempt, prefixOf: (error: unknown) => string): Ending {
   try {
     const error = decisive(thrown);
-    if (error instanceof Postpone) return { op: "release", delay: Math.max(0.001, seconds(error.delay, "the delay")) };
-    const delay = error instanceof Retry && error.delay !== undefined ? seconds(error.delay, "the delay") : undefined;
+    if (error instanceof Postpone) return { op: "release", delay: Math.max(0.001, secondsLeft(error.delay, "the delay")) };
+    const delay = error instanceof Retry && error.delay !== undefined ? secondsLeft(error.delay, "the delay") : undefined;
     const trace = stacksOf(thrown).slice(0, ERROR_LENGTH_MAX);
     attempt.log(trace, "stderr");
     const dead = isFinal(error);

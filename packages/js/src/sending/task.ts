@@ -2,7 +2,7 @@
 
 import { invalid } from "../values/errors.js";
 import type { NewTask } from "../values/records.js";
-import { checkOptions, type Duration, isRecord, seconds, toJson } from "../values/values.js";
+import { checkOptions, type Duration, isRecord, seconds, secondsLeft, toJson } from "../values/values.js";
 import type { Run } from "./run.js";
 
 interface Options {
@@ -104,7 +104,7 @@ export interface Task<Input, Result> {
 
 const LIMITS = ["maxExpiries", "maxTotalAttempts"];
 const UNCHANGED = ["queue", "priority", "orderKey", "latest", "fairKey", "fairWeight", "labels", "onFailed", "withCompletion"];
-const DURATIONS = ["totalTimeout", "waitTimeout", "ttl", "delay", "maxDelay"];
+const DURATIONS = ["totalTimeout", "waitTimeout", "ttl", "maxDelay"];
 const CONVERTED: { [Name in keyof Options]?: (value: Options[Name]) => object } = {
   attempts: (maxAttempts) => ({ maxAttempts }),
   backoff: (backoff) => {
@@ -112,6 +112,7 @@ const CONVERTED: { [Name in keyof Options]?: (value: Options[Name]) => object } 
     return { backoffMin: seconds(min, "backoff"), backoffMax: seconds(max, "backoff") };
   },
   timeout: (timeout) => ({ executionTimeout: seconds(timeout, "timeout") }),
+  delay: (delay) => ({ delay: secondsLeft(delay, "delay") }),
   at: (at) => ({ runAt: (at as Date).toJSON?.() ?? String(at) }),
   key: (requestId) => ({ requestId }),
   title: (taskName) => ({ taskName }),

@@ -3,26 +3,41 @@ import { createHash } from "node:crypto";
 import { inspect } from "node:util";
 import { BatonError, invalid } from "./errors.js";
 
-/** Seconds, or a text such as "250ms", "5m" or "1h30m". */
+/** Seconds, or a text such as "250ms", "1h30m" or "2w". */
 export type Duration = number | string;
 
-const UNITS = { ms: 0.001, s: 1, m: 60, h: 3600, d: 86400 };
+const UNITS: [names: RegExp, seconds: number][] = [
+  [/^ms$/, 0.001],
+  [/^(s|secs?|seconds?)$/, 1],
+  [/^(m|mins?|minutes?)$/, 60],
+  [/^(h|hrs?|hours?)$/, 3600],
+  [/^(d|days?)$/, 86400],
+  [/^(w|weeks?)$/, 7 * 86400],
+  [/^(y|years?)$/, 365 * 86400],
+];
+const BARE_NUMBER = /^-?(\d+(\.\d*)?|\.\d+)(e[+-]?\d+)?$/;
+const NUMBER_WITH_UNIT = /(\d+(?:\.\d*)?|\.\d+)\s*([a-z]+)\s*/gy;
 export const STORED_BYTES_MAX = 1 << 20;
 
 /** Seconds on a clock that is never set. All times in this package are seconds. */
 export const now = () => performance.now() / 1000;
 
 export function seconds(duration: Duration, what: string): number {
-  if (typeof duration === "number" && duration >= 0 && duration < Infinity) return duration;
-  const text = String(duration).trim();
-  if (/^\d+(\.\d+)?$/.test(text)) return Number(text);
+  const total = typeof duration === "number" ? duration : parseDuration(String(duration).trim(), what);
+  if (total >= 0 && total < Infinity) return total;
+  throw invalid(`${what} must be seconds or a text such as "5m", not ${inspect(duration)}`);
+}
+
+/** Reads the grammar of docs/reference/values.md. Returns NaN for any other text. */
+function parseDuration(text: string, what: string): number {
+  if (text.endsWith("M")) throw invalid(`${what} is ${inspect(text)}, which could mean months: write m for minutes, or d for days`);
+  if (BARE_NUMBER.test(text.toLowerCase())) return Number(text);
   let total = 0;
-  const rest = text.replace(/(\d+(?:\.\d+)?) *(ms|s|m|h|d) */g, (_, count: string, unit: keyof typeof UNITS) => {
-    total += Number(count) * UNITS[unit];
+  const rest = text.toLowerCase().replace(NUMBER_WITH_UNIT, (_, count: string, unit: string) => {
+    total += Number(count) * (UNITS.find(([names]) => names.test(unit))?.[1] ?? NaN);
     return "";
   });
-  if (!text || rest) throw invalid(`${what} must be seconds or a text such as "5m", not ${inspect(duration)}`);
-  return total;
+  return text && !rest ? total : NaN;
 }
 
 /** Like `seconds`, for a duration that may be computed from a time that has passed. */
