@@ -2,6 +2,7 @@
 //
 // It has three kinds of request, and none waits for another. A poll waits for tasks. A report carries what handlers
 // have done, and claims tasks for the slots that they have freed. A renewal carries heartbeats and checks.
+import assert from "node:assert";
 import { write } from "node:fs";
 import { workerData } from "node:worker_threads";
 import { ANSWER_TIMEOUT, Cluster, type Manager } from "../../transport/cluster.js";
@@ -37,6 +38,7 @@ interface Held {
   ended: boolean;
 }
 
+type Report = { senders: Held[]; operations: string[] };
 type Answered = { results?: { error?: Problem }[]; claims?: Claim[]; claimError?: Problem };
 
 class Keeper {
@@ -198,8 +200,8 @@ class Keeper {
   }
 
   /** Fills a report. A claim is in one report at a time, which keeps its operations in order. */
-  #collect(): { senders: Held[]; operations: string[] } {
-    const report = { senders: [] as Held[], operations: [] as string[] };
+  #collect(): Report {
+    const report: Report = { senders: [], operations: [] };
     const time = now();
     let length = 0;
     for (const held of this.#held) {
@@ -236,7 +238,9 @@ class Keeper {
       for (const { error } of results?.slice(next, next + count) ?? []) {
         held.outbox.refusals = error?.code === "retry_later" ? held.outbox.refusals + 1 : 0;
         if (error?.retryable) break;
-        this.#decided(held, held.outbox.operations.shift() as Operation, error);
+        const operation = held.outbox.operations.shift();
+        assert(operation, "an operation stays in the outbox while it is in flight");
+        this.#decided(held, operation, error);
         decided++;
       }
       if (held.outbox.refusals > 2 * this.#data.settings.urls.length && held.outbox.dropLog()) {
