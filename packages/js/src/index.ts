@@ -14,6 +14,7 @@ export {
   ChildFailed,
   type ChildFailure,
   ClaimLost,
+  type Duration,
   GiveUp,
   OutcomeUnknown,
   Postpone,
@@ -25,5 +26,4 @@ export {
   TimeoutError,
 } from "./values/errors.js";
 export type { PublishOptions, Status, TaskInfo, TopicEvent } from "./values/records.js";
-export type { Duration } from "./values/values.js";
 export { verifyWebhook, type WebhookHeaders } from "./values/webhooks.js";

@@ -4,8 +4,8 @@ import type { Attempt } from "./running/attempt.js";
 import { currentContext } from "./running/context.js";
 import type { Run, WaitOptions } from "./sending/run.js";
 import { type Call, mergeOptions, type SendOptions } from "./sending/task.js";
-import { invalid } from "./values/errors.js";
-import { checkName, type Duration, digestOf } from "./values/values.js";
+import { type Duration, invalid } from "./values/errors.js";
+import { checkName, digestOf } from "./values/values.js";
 import type { Client } from "./workflows/children.js";
 import type { TaskState } from "./workflows/task-state.js";
 

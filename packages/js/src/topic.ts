@@ -3,8 +3,9 @@
 import type { Handler, Handlers } from "./handlers.js";
 import type { Broker } from "./sending/broker.js";
 import type { Request } from "./transport/connection.js";
+import type { Duration } from "./values/errors.js";
 import { decodeEvent, type PublishOptions, type StoredEvent, type TopicEvent } from "./values/records.js";
-import { checkOptions, type Duration, segment, toJson } from "./values/values.js";
+import { checkOptions, segment, toJson } from "./values/values.js";
 
 /** `start` is "first", "end", an offset, a time, or a duration before now such as "10m". */
 export type ReadOptions = { start?: string | number | Date; match?: string | readonly string[] };

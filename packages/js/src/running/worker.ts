@@ -5,10 +5,10 @@ import { MessageChannel, type MessagePort, receiveMessageOnPort, Worker as Threa
 import type { Schedules } from "../sending/schedules.js";
 import { Cluster } from "../transport/cluster.js";
 import type { Settings } from "../transport/settings.js";
-import { ClaimLost, invalid } from "../values/errors.js";
+import { ClaimLost, type Duration, invalid } from "../values/errors.js";
 import { errorOf } from "../values/problems.js";
 import type { Ending } from "../values/records.js";
-import { checkOptions, type Duration, now, seconds } from "../values/values.js";
+import { checkOptions, now, seconds } from "../values/values.js";
 import { Attempt, type Host, type Runner } from "./attempt.js";
 import { copyConsoleToLogs, warn } from "./context.js";
 import { newGate, tryStart } from "./keeper/gate.js";

@@ -1,7 +1,7 @@
 // A run: the sender's handle on a task that was sent. SendManyError is here because it holds runs.
-import { BatonError, invalid, ResultExpired, TaskCancelled, TaskFailed, TimeoutError } from "../values/errors.js";
+import { BatonError, type Duration, invalid, ResultExpired, TaskCancelled, TaskFailed, TimeoutError } from "../values/errors.js";
 import type { Status, TaskInfo } from "../values/records.js";
-import { checkName, checkOptions, type Duration, fromStored, now, seconds, toStoredJson } from "../values/values.js";
+import { checkName, checkOptions, fromStored, now, seconds, toStoredJson } from "../values/values.js";
 
 const SIGNAL_BYTES_MAX = 1024;
 

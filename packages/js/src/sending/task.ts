@@ -1,8 +1,7 @@
 // A task as its sender sees it: its options, its typed calls, and how a call is written for the REST API.
-
-import { invalid } from "../values/errors.js";
+import { type Duration, invalid } from "../values/errors.js";
 import type { NewTask } from "../values/records.js";
-import { checkOptions, type Duration, isRecord, seconds, secondsLeft, toJson } from "../values/values.js";
+import { checkOptions, isRecord, seconds, secondsLeft, toJson } from "../values/values.js";
 import type { Run } from "./run.js";
 
 interface Options {

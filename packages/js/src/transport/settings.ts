@@ -1,8 +1,8 @@
 // Where the managers are and how to log in, from an app's options and the environment.
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { invalid } from "../values/errors.js";
-import { checkOptions, type Duration, seconds } from "../values/values.js";
+import { type Duration, invalid } from "../values/errors.js";
+import { checkOptions, seconds } from "../values/values.js";
 
 export interface AppOptions {
   /** An app with schedules needs a name that no other application of the cluster has. */

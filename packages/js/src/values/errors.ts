@@ -1,5 +1,7 @@
 // The errors that the package throws, and those that a handler throws to choose what becomes of its task.
-import type { Duration } from "./values.js";
+
+/** Seconds, or a text such as "250ms", "1h30m" or "2w". */
+export type Duration = number | string;
 
 /** `code` is stable. `retryable` says that the same call is safe to repeat, and may then succeed. */
 export class BatonError extends Error {

@@ -1,10 +1,7 @@
 // Checks and converts what users pass in: durations, names, JSON values and objects of options.
 import { createHash } from "node:crypto";
 import { inspect } from "node:util";
-import { BatonError, invalid } from "./errors.js";
-
-/** Seconds, or a text such as "250ms", "1h30m" or "2w". */
-export type Duration = number | string;
+import { BatonError, type Duration, invalid } from "./errors.js";
 
 const UNITS: [names: RegExp, seconds: number][] = [
   [/^ms$/, 0.001],

@@ -1,7 +1,7 @@
 // Verifies the requests of `baton consume --post`, which are signed as Standard Webhooks 1.0 says.
 import { createHmac, timingSafeEqual } from "node:crypto";
-import { BatonError, invalid } from "./errors.js";
-import { checkOptions, type Duration, seconds } from "./values.js";
+import { BatonError, type Duration, invalid } from "./errors.js";
+import { checkOptions, seconds } from "./values.js";
 
 /** The headers of a request from node:http or from the Fetch API. */
 export type WebhookHeaders = Readonly<Record<string, string | readonly string[] | undefined>> | { get(name: string): string | null };
