@@ -33,7 +33,7 @@ void Withheld::take_from(v1::ActOn& act, const Ledger& ledger, Gate& gate) {
   const Caller caller = gate.named(act.user());
   const Permit permit = permit_for(act.action());
   if (caller.has_everywhere(permit)) return;
-  const std::vector<TaskId> tasks = ids_from_wire<TaskId>(act.task());
+  const std::vector<TaskId> tasks = from_wire<std::vector<TaskId>>(act.task());
   act.clear_task();
   for (std::size_t i = 0; i < tasks.size(); ++i) {
     const std::string_view queue = ledger.queue_name(ledger.queue_of(tasks[i]));
@@ -75,7 +75,7 @@ void Withheld::take_from(v1::SessionOperations& wire, const Ledger& ledger, Gate
 void Withheld::take_from(v1::SessionHeartbeat& wire, const Ledger& ledger, Gate& gate) {
   const Caller caller = gate.named(wire.user());
   if (caller.has_everywhere(permit_for(v1::Operations::default_instance()))) return;
-  const SessionHeartbeat heartbeat = heartbeat_from_wire(wire);
+  const SessionHeartbeat heartbeat = from_wire<SessionHeartbeat>(wire);
   wire.clear_token();
   for (const Token token : heartbeat.tokens) {
     const std::string_view queue =

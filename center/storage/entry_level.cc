@@ -15,7 +15,7 @@ namespace {
 void unfold_runs(v1::SessionOperations& wire) {
   google::protobuf::RepeatedPtrField<v1::LedgerOperation> singles;
   for (const v1::LedgerOperation& run : wire.operation()) {
-    Operation operation = operation_from_wire(run);
+    Operation operation = from_wire<Operation>(run);
     for (std::uint32_t i = 0; i < run_size(run); ++i) {
       to_wire(operation, singles.Add());
       advance_in_run(operation, 1);

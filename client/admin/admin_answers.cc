@@ -90,7 +90,7 @@ std::string_view to_string(ExplainCode code) {
 
 Explanation read_explanation(const v1::Explanation& from) {
   Explanation explanation;
-  explanation.task = task_info_from_wire(from.task());
+  explanation.task = from_wire<TaskInfo>(from.task());
   explanation.sentence = from.sentence();
   const auto code = static_cast<std::size_t>(from.because());
   if (code < kExplainNames.size()) explanation.because = static_cast<ExplainCode>(code);
@@ -100,7 +100,7 @@ Explanation read_explanation(const v1::Explanation& from) {
 
 QueueDetail read_queue_detail(const v1::QueueDetail& from) {
   QueueDetail detail;
-  detail.info = queue_info_from_wire(from.info());
+  detail.info = from_wire<QueueInfo>(from.info());
   detail.settings = changed(QueueSettings(), queue_change_from_wire(from.settings()));
   detail.keys = from.keys();
   detail.order_keys = from.order_keys();
@@ -204,7 +204,7 @@ TaskResult read_task_result(const v1::ResultInfo& from, std::string_view payload
 TaskPage read_task_page(const v1::Answer& answer) {
   TaskPage page;
   for (const v1::TaskInfo& task : answer.tasks().task()) {
-    page.tasks.push_back(task_info_from_wire(task));
+    page.tasks.push_back(from_wire<TaskInfo>(task));
   }
   page.next = answer.tasks().next();
   page.index = answer.index();
@@ -214,7 +214,7 @@ TaskPage read_task_page(const v1::Answer& answer) {
 QueuePage read_queue_page(const v1::Answer& answer) {
   QueuePage page;
   for (const v1::QueueInfo& queue : answer.queues().queue()) {
-    page.queues.push_back(queue_info_from_wire(queue));
+    page.queues.push_back(from_wire<QueueInfo>(queue));
   }
   page.next = answer.queues().next();
   page.index = answer.index();
@@ -224,7 +224,7 @@ QueuePage read_queue_page(const v1::Answer& answer) {
 ConsumerPage read_consumer_page(const v1::Answer& answer) {
   ConsumerPage page;
   for (const v1::ConsumerInfo& from : answer.consumers().consumer()) {
-    page.consumers.push_back(consumer_info_from_wire(from));
+    page.consumers.push_back(from_wire<ConsumerInfo>(from));
   }
   page.next = answer.consumers().next();
   return page;

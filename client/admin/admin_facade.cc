@@ -72,7 +72,7 @@ void AdminFacade::task(TaskId task, Duration timeout, Callback<TaskInfo> done) {
   query.mutable_task_show()->set_task(task.value());
   ask<TaskInfo>(std::move(query), timeout, std::move(done),
                 [](const v1::Answer& answer, std::string_view) {
-                  return task_info_from_wire(answer.task());
+                  return from_wire<TaskInfo>(answer.task());
                 });
 }
 
@@ -140,7 +140,7 @@ void AdminFacade::wait_task(TaskId task, Duration timeout, Callback<TaskInfo> do
   query.mutable_task_wait()->set_task(task.value());
   ask<TaskInfo>(std::move(query), timeout, std::move(done),
                 [](const v1::Answer& answer, std::string_view) {
-                  return task_info_from_wire(answer.task());
+                  return from_wire<TaskInfo>(answer.task());
                 });
 }
 

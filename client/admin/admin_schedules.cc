@@ -23,7 +23,7 @@ constexpr int kRunPagesMax = 16;
 constexpr std::uint32_t kRunsOfPage = 100;
 
 ScheduleInfo read_schedule(const v1::ScheduleInfo& from) {
-  ScheduleInfo info{.schedule = schedule_from_wire(from.schedule()),
+  ScheduleInfo info{.schedule = from_wire<Schedule>(from.schedule()),
                     .user = from.user(),
                     .paused = from.paused(),
                     .overdue = from.overdue(),

@@ -158,7 +158,7 @@ Status Session::on_heartbeat_done(const Frame& frame) {
   heartbeats_.succeeded();
   if (demand_heartbeat_sent_) demand_ticket_.reset();
   if (options_.agent) {
-    events_.on_orders(agent_orders_from_wire(done.orders()));
+    events_.on_orders(from_wire<AgentOrders>(done.orders()));
     arm(heartbeats_.send_due());
   }
   return Status();

@@ -53,7 +53,7 @@ Delivery read_delivery(const v1::Delivery& from, std::uint32_t index, const std:
   payload.remove_prefix(length + from.checkpoint_length());
   if (!from.progress().empty()) delivery.progress = from.progress();
   if (from.percent() > 0) delivery.percent = std::min(from.percent(), 100U);
-  if (!from.signal().empty()) delivery.signals = signals_from_wire(from);
+  if (!from.signal().empty()) delivery.signals = from_wire<std::vector<Signal>>(from.signal());
   if (from.has_options()) delivery.options = task_options_from_wire(from.options());
   return delivery;
 }

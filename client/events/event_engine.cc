@@ -63,7 +63,7 @@ Event first_event_of(const v1::EventRun& run, const v1::Events& page) {
   event.name = run.name();
   event.priority = run.priority();
   event.agent_lost = run.agent_lost();
-  if (run.has_load()) event.load = agent_load_from_wire(run.load());
+  if (run.has_load()) event.load = from_wire<AgentLoad>(run.load());
   if (run.label() != 0) {
     const v1::EventLabel& label = page.label(static_cast<int>(run.label() - 1));
     event.queue = label.queue();

@@ -42,7 +42,7 @@ Status ActService::on_act(const v1::Act& request, Reply<v1::Acted> reply) {
   }
   auto acting = std::make_shared<Acting>();
   acting->reply = reply;
-  acting->act = act_from_wire(request);
+  acting->act = from_wire<ActOn>(request);
   acting->act.user = context_.caller_of(reply.connection()).user;
   acting->stamp = request.stamp();
   const std::uint32_t asked = request.timeout_ms();

@@ -36,7 +36,7 @@ void fill(const ReportRun& from, const CreatedReporter& reporter, const MachineT
     to.set_seq(from.seq.value());
     to.set_resolved_below(from.resolved_below.value());
   }
-  user_to_wire(from.user, &to);
+  if (!from.user.empty()) to.set_user(from.user);
   if (from.mark) to_wire(*from.mark, to.mutable_mark());
   to.set_waits(from.waits);
   to.set_only_waits(from.only_waits);

@@ -27,7 +27,7 @@ Result<TaskPage> find_tasks(const Ledger& ledger, const v1::TaskList& query, con
   if ((query.state() != v1::STATE_NONE && !is_state(query.state())) ||
       !std::all_of(query.states().begin(), query.states().end(), is_state))
     return invalid_query("there is no such task state");
-  const TaskFilter filter = task_filter_from_wire(query);
+  const TaskFilter filter = from_wire<TaskFilter>(query);
   const auto state = static_cast<TaskState>(query.state());
   const std::size_t limit = page_limit(query.limit());
   if (query.newest_first())

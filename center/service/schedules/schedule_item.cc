@@ -12,7 +12,7 @@ std::optional<ScheduleItem> ScheduleItem::find(const Ledger& ledger, std::string
   if (value == nullptr) return std::nullopt;
   v1::StoredSchedule stored;
   if (!stored.ParseFromString(*value)) stored.Clear();  // It can still be listed and removed.
-  Schedule schedule = schedule_from_wire(stored.schedule());
+  Schedule schedule = from_wire<Schedule>(stored.schedule());
   schedule.name = name;
   const Status valid = validate_schedule(schedule);
   Result<Timetable> times = valid.ok() ? Timetable::parse(schedule.timing) : valid;

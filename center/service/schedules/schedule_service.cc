@@ -156,7 +156,7 @@ Result<ScheduleService::Write> ScheduleService::plan(const v1::ScheduleChange& r
                                             "' belongs to a queue on which user '" + caller.user +
                                             "' has no rights");
     if (current && action == v1::SCHEDULE_CREATE) return Write();
-    return plan_set(schedule_from_wire(request.schedule()), current, caller);
+    return plan_set(from_wire<Schedule>(request.schedule()), current, caller);
   }
   if (!current || is_hidden) return no_schedule(name);
   const std::string& queue = current->schedule.queue;

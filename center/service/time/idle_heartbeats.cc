@@ -6,7 +6,7 @@ namespace baton::center {
 
 std::optional<HeartbeatOutcome> IdleHeartbeats::answer(const v1::Command& command) {
   if (!command.has_heartbeat() || !command.heartbeat().token().empty()) return std::nullopt;
-  const auto idle = host_.ledger().idle_agent(heartbeat_from_wire(command.heartbeat()));
+  const auto idle = host_.ledger().idle_agent(from_wire<SessionHeartbeat>(command.heartbeat()));
   if (!idle || host_.feed().wants_heartbeats()) return std::nullopt;
   heard_.insert(idle->serial);
   return HeartbeatOutcome{.status = {}, .orders = idle->orders};

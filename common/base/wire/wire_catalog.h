@@ -1,37 +1,24 @@
-// Converts the items of the catalog, and marks, to and from their messages.
+// Maps the items of the catalog, and marks, to their messages.
 #pragma once
 
 #include "common/base/catalog_values.h"
+#include "common/base/wire/wire_fields.h"
 
 namespace baton {
 
-template <class Message>
-CatalogItem catalog_item_from_wire(const Message& wire) {
-  return {wire.name(), wire.version(),
-          wire.has_value() ? std::optional(wire.value()) : std::nullopt, wire.position(),
-          ShardId(wire.shard())};
+void map_fields(auto& wire, Is<CatalogItem> auto& item) {
+  BATON_FIELD(name, item.name);
+  BATON_FIELD(version, item.version);
+  BATON_FIELD(value, item.value);
+  BATON_FIELD(position, item.position);
+  BATON_FIELD(shard, item.shard);
 }
 
-template <class Message>
-void to_wire(const CatalogItem& item, Message* out) {
-  out->set_name(item.name);
-  out->set_version(item.version);
-  if (item.value) out->set_value(*item.value);
-  out->set_position(item.position);
-  out->set_shard(item.shard.value());
-}
-
-template <class Message>
-Mark mark_from_wire(const Message& wire) {
-  return {wire.item(), wire.version(), wire.from(), wire.to()};
-}
-
-template <class Message>
-void to_wire(const Mark& mark, Message* out) {
-  out->set_item(mark.item);
-  out->set_version(mark.version);
-  out->set_from(mark.from);
-  out->set_to(mark.to);
+void map_fields(auto& wire, Is<Mark> auto& mark) {
+  BATON_FIELD(item, mark.item);
+  BATON_FIELD(version, mark.version);
+  BATON_FIELD(from, mark.from);
+  BATON_FIELD(to, mark.to);
 }
 
 }  // namespace baton

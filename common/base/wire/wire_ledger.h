@@ -1,17 +1,15 @@
-// Converts the values of ledger_values.h to and from their messages. The functions are templates so
-// that common/base does not depend on protobuf, and so that one function serves both the client's
-// message (broker.proto) and the center's (center.proto) where their fields have the same names.
-//
-// Readers do not validate. Writers expect an empty message.
+// Maps the values of ledger_values.h to their messages. One list serves both the client's message
+// (broker.proto) and the center's (center.proto) where their fields have the same names. Only the
+// center's messages have a user, because a client's connection implies the user.
 #pragma once
 
 #include <cstddef>
 #include <cstdint>
-#include <string>
 #include <vector>
 
 #include "common/base/ledger_values.h"
 #include "common/base/wire/wire_agent.h"
+#include "common/base/wire/wire_fields.h"
 #include "common/base/wire/wire_operation.h"
 #include "common/base/wire/wire_signal.h"
 #include "common/base/wire/wire_status.h"
@@ -21,120 +19,59 @@ namespace baton {
 
 // ---- fields -------------------------------------------------------------------------------------
 
-template <class Id, class Repeated>
-std::vector<Id> ids_from_wire(const Repeated& wire) {
-  std::vector<Id> ids;
-  ids.reserve(static_cast<std::size_t>(wire.size()));
-  for (const auto number : wire) ids.emplace_back(number);
-  return ids;
-}
-
-template <class Id, class Repeated>
-void ids_to_wire(const std::vector<Id>& ids, Repeated* out) {
-  out->Reserve(static_cast<int>(ids.size()));
-  for (const Id id : ids) out->Add(id.value());
-}
-
-// Only the center's messages have a user, because a client's connection implies one.
-template <class Message>
-std::string user_from_wire(const Message& wire) {
-  if constexpr (requires { wire.user(); }) return wire.user();
-  return {};
-}
-
-template <class Message>
-void user_to_wire(const std::string& user, Message* out) {
-  if constexpr (requires { out->user(); }) {
-    if (!user.empty()) out->set_user(user);
+void map_fields(auto& wire, Is<Status> auto& status) {
+  if constexpr (kIsReading<decltype(wire)>) {
+    status = status_from_wire(wire);
+  } else {
+    set_status(status, &wire);
   }
 }
 
 // ---- commands -----------------------------------------------------------------------------------
 
-template <class Message>
-AttachSession attach_from_wire(const Message& wire) {
-  AttachSession attach{SessionId(from_wire(wire.session())), ConnEpoch(wire.conn_epoch()),
-                       ids_from_wire<Token>(wire.held()), wire.consumer(), wire.bearer()};
-  if (wire.has_agent()) attach.agent = agent_profile_from_wire(wire.agent());
-  if constexpr (requires { wire.agent_leaves(); }) attach.agent_leaves = wire.agent_leaves();
-  attach.user = user_from_wire(wire);
-  return attach;
-}
-
-template <class Message>
-void to_wire(const AttachSession& attach, Message* out) {
-  to_wire(attach.session, out->mutable_session());
-  out->set_conn_epoch(attach.conn_epoch.value());
-  ids_to_wire(attach.held, out->mutable_held());
-  out->set_consumer(attach.consumer);
-  out->set_bearer(attach.bearer);
-  if (attach.agent) to_wire(*attach.agent, out->mutable_agent());
-  if constexpr (requires { out->agent_leaves(); }) out->set_agent_leaves(attach.agent_leaves);
-  user_to_wire(attach.user, out);
+void map_fields(auto& wire, Is<AttachSession> auto& attach) {
+  BATON_FIELD(session, attach.session);
+  BATON_FIELD(conn_epoch, attach.conn_epoch);
+  BATON_FIELD(held, attach.held);
+  BATON_FIELD(consumer, attach.consumer);
+  BATON_FIELD(bearer, attach.bearer);
+  BATON_FIELD(agent, attach.agent);
+  if constexpr (requires { wire.agent_leaves(); }) BATON_FIELD(agent_leaves, attach.agent_leaves);
+  if constexpr (requires { wire.user(); }) BATON_FIELD(user, attach.user);
 }
 
 // A client's v1::Demand has no session, because its connection implies one.
-template <class Message>
-SessionDemand demand_from_wire(const Message& wire) {
-  SessionDemand demand;
+void map_fields(auto& wire, Is<SessionDemand> auto& demand) {
   if constexpr (requires { wire.session(); }) {
-    demand.session = SessionId(from_wire(wire.session()));
-    demand.conn_epoch = ConnEpoch(wire.conn_epoch());
+    BATON_FIELD(session, demand.session);
+    BATON_FIELD(conn_epoch, demand.conn_epoch);
   }
-  demand.line = LineId(wire.line());
-  demand.queue = wire.queue();
-  demand.lease = Millis(wire.lease_ms());
-  demand.total = wire.total();
-  demand.task = TaskId(wire.task());
-  return demand;
+  BATON_FIELD(line, demand.line);
+  BATON_FIELD(queue, demand.queue);
+  BATON_FIELD(lease_ms, demand.lease);
+  BATON_FIELD(total, demand.total);
+  BATON_FIELD(task, demand.task);
 }
 
-template <class Message>
-void to_wire(const SessionDemand& demand, Message* out) {
-  if constexpr (requires { out->session(); }) {
-    to_wire(demand.session, out->mutable_session());
-    out->set_conn_epoch(demand.conn_epoch.value());
-  }
-  out->set_line(demand.line.value());
-  out->set_queue(demand.queue);
-  out->set_lease_ms(static_cast<std::uint32_t>(demand.lease.count()));
-  out->set_total(demand.total);
-  out->set_task(demand.task.value());
+void map_fields(auto& wire, Is<SessionEndWait> auto& end_wait) {
+  BATON_FIELD(session, end_wait.session);
+  BATON_FIELD(conn_epoch, end_wait.conn_epoch);
+  BATON_FIELD(line, end_wait.line);
 }
 
-template <class Message>
-SessionEndWait end_wait_from_wire(const Message& wire) {
-  return {SessionId(from_wire(wire.session())), ConnEpoch(wire.conn_epoch()), LineId(wire.line())};
-}
-
-template <class Message>
-void to_wire(const SessionEndWait& end_wait, Message* out) {
-  to_wire(end_wait.session, out->mutable_session());
-  out->set_conn_epoch(end_wait.conn_epoch.value());
-  out->set_line(end_wait.line.value());
-}
-
-template <class Message>
-SessionClosed session_closed_from_wire(const Message& wire) {
-  return {SessionId(from_wire(wire.session())), ConnEpoch(wire.conn_epoch())};
-}
-
-template <class Message>
-void to_wire(const SessionClosed& closed, Message* out) {
-  to_wire(closed.session, out->mutable_session());
-  out->set_conn_epoch(closed.conn_epoch.value());
+void map_fields(auto& wire, Is<SessionClosed> auto& closed) {
+  BATON_FIELD(session, closed.session);
+  BATON_FIELD(conn_epoch, closed.conn_epoch);
 }
 
 // REQUIRES: count_operations() accepts them.
 template <class Message>
 SessionOperations operations_from_wire(const Message& wire) {
-  SessionOperations batch{SessionId(from_wire(wire.session())),
-                          OpSeq(wire.answered_through()),
-                          {},
-                          user_from_wire(wire)};
+  SessionOperations batch{
+      SessionId(from_wire(wire.session())), OpSeq(wire.answered_through()), {}, wire.user()};
   batch.operations.reserve(sum_of_run_sizes(wire.operation()));
   for (const auto& one : wire.operation())
-    unfold_run(operation_from_wire(one), run_size(one), batch.operations);
+    unfold_run(from_wire<Operation>(one), run_size(one), batch.operations);
   return batch;
 }
 
@@ -143,61 +80,34 @@ void to_wire(const SessionOperations& batch, Message* out, bool runs = false) {
   to_wire(batch.session, out->mutable_session());
   out->set_answered_through(batch.answered_through.value());
   add_items(batch.operations, runs, out->mutable_operation());
-  user_to_wire(batch.user, out);
+  if (!batch.user.empty()) out->set_user(batch.user);
 }
 
-template <class Message>
-SessionHeartbeat heartbeat_from_wire(const Message& wire) {
-  SessionHeartbeat heartbeat{SessionId(from_wire(wire.session())),
-                             ids_from_wire<Token>(wire.token())};
-  if (wire.has_load()) heartbeat.load = agent_load_from_wire(wire.load());
-  heartbeat.user = user_from_wire(wire);
-  return heartbeat;
+void map_fields(auto& wire, Is<SessionHeartbeat> auto& heartbeat) {
+  BATON_FIELD(session, heartbeat.session);
+  BATON_FIELD(token, heartbeat.tokens);
+  BATON_FIELD(load, heartbeat.load);
+  BATON_FIELD(user, heartbeat.user);
 }
 
-template <class Message>
-void to_wire(const SessionHeartbeat& heartbeat, Message* out) {
-  to_wire(heartbeat.session, out->mutable_session());
-  ids_to_wire(heartbeat.tokens, out->mutable_token());
-  if (heartbeat.load) to_wire(*heartbeat.load, out->mutable_load());
-  user_to_wire(heartbeat.user, out);
+void map_fields(auto& wire, Is<GiveBack> auto& give_back) {
+  BATON_FIELD(task, give_back.task);
+  BATON_FIELD(token, give_back.token);
+  BATON_FIELD(reason, give_back.reason);
 }
 
-template <class Message>
-GiveBack give_back_from_wire(const Message& wire) {
-  return {TaskId(wire.task()), Token(wire.token()), enum_from_wire<GiveBackReason>(wire.reason())};
+void map_fields(auto& wire, Is<ActOn> auto& act) {
+  BATON_FIELD(action, act.action);
+  BATON_FIELD(task, act.tasks);
+  BATON_FIELD(reason, act.reason);
+  BATON_FIELD(target, act.target);
+  BATON_FIELD(token, act.token);
+  if constexpr (requires { wire.user(); }) BATON_FIELD(user, act.user);
+  if (kIsReading<decltype(wire)> || act.action == TaskAction::kSignal)
+    BATON_FIELD(signal, act.signal);
 }
 
-template <class Message>
-void to_wire(const GiveBack& give_back, Message* out) {
-  out->set_task(give_back.task.value());
-  out->set_token(give_back.token.value());
-  out->set_reason(static_cast<decltype(out->reason())>(give_back.reason));
-}
-
-template <class Message>
-ActOn act_from_wire(const Message& wire) {
-  return {enum_from_wire<TaskAction>(wire.action()),
-          ids_from_wire<TaskId>(wire.task()),
-          wire.reason(),
-          wire.target(),
-          Token(wire.token()),
-          user_from_wire(wire),
-          {wire.signal().name(), wire.signal().value()}};
-}
-
-template <class Message>
-void to_wire(const ActOn& act, Message* out) {
-  out->set_action(static_cast<decltype(out->action())>(act.action));
-  ids_to_wire(act.tasks, out->mutable_task());
-  out->set_reason(act.reason);
-  out->set_target(act.target);
-  out->set_token(act.token.value());
-  user_to_wire(act.user, out);
-  if (act.action == TaskAction::kSignal) to_wire(act.signal, out->mutable_signal());
-}
-
-// Selects and returns the member of a v1::Command that holds this kind of command.
+// Selects and returns the member of a v1::Command that holds this kind of session command.
 auto* command_field(const AttachSession&, auto* out) { return out->mutable_attach(); }
 auto* command_field(const SessionDemand&, auto* out) { return out->mutable_demand(); }
 auto* command_field(const SessionEndWait&, auto* out) { return out->mutable_end_wait(); }
@@ -205,20 +115,13 @@ auto* command_field(const SessionClosed&, auto* out) { return out->mutable_sessi
 auto* command_field(const SessionOperations&, auto* out) { return out->mutable_operations(); }
 auto* command_field(const SessionHeartbeat&, auto* out) { return out->mutable_heartbeat(); }
 auto* command_field(const GiveBack&, auto* out) { return out->mutable_give_back(); }
-auto* command_field(const ActOn&, auto* out) { return out->mutable_act_on(); }
 
 // ---- outcomes -----------------------------------------------------------------------------------
 
-template <class Message>
-AttachOutcome attach_outcome_from_wire(const Message& wire) {
-  return {status_from_wire(wire), ConnEpoch(wire.conn_epoch()), ids_from_wire<Token>(wire.kept())};
-}
-
-template <class Message>
-void to_wire(const AttachOutcome& outcome, Message* out) {
-  set_status(outcome.status, out);
-  out->set_conn_epoch(outcome.conn_epoch.value());
-  ids_to_wire(outcome.kept, out->mutable_kept());
+void map_fields(auto& wire, Is<AttachOutcome> auto& outcome) {
+  map_fields(wire, outcome.status);
+  BATON_FIELD(conn_epoch, outcome.conn_epoch);
+  BATON_FIELD(kept, outcome.kept);
 }
 
 // REQUIRES: count_outcomes() accepts them.
@@ -236,74 +139,47 @@ void to_wire(const OperationsOutcome& batch, Message* out, bool runs = false) {
   add_items(batch.outcomes, runs, out->mutable_outcome());
 }
 
-template <class Message>
-HeartbeatOutcome heartbeat_outcome_from_wire(const Message& wire) {
-  HeartbeatOutcome outcome{status_from_wire(wire), ids_from_wire<Token>(wire.lost())};
-  if (wire.has_orders()) outcome.orders = agent_orders_from_wire(wire.orders());
-  return outcome;
-}
-
-template <class Message>
-void to_wire(const HeartbeatOutcome& outcome, Message* out) {
-  set_status(outcome.status, out);
-  ids_to_wire(outcome.lost, out->mutable_lost());
-  if (outcome.orders) to_wire(*outcome.orders, out->mutable_orders());
+void map_fields(auto& wire, Is<HeartbeatOutcome> auto& outcome) {
+  map_fields(wire, outcome.status);
+  BATON_FIELD(lost, outcome.lost);
+  BATON_FIELD(orders, outcome.orders);
 }
 
 // ---- notifications ------------------------------------------------------------------------------
 
-template <class Message>
-Grant grant_from_wire(const Message& wire) {
-  const auto& checkpoint = wire.checkpoint();
-  return {.session = SessionId(from_wire(wire.session())),
-          .manager = {},
-          .conn_epoch = ConnEpoch(wire.conn_epoch()),
-          .number = GrantNumber(wire.number()),
-          .line = LineId(wire.line()),
-          .task = TaskId(wire.task()),
-          .token = Token(wire.token()),
-          .attempt = wire.attempt(),
-          .lease = Millis(wire.lease_ms()),
-          .expiries = wire.expiries(),
-          .checkpoint = {ShardId(checkpoint.shard()), Lsn(checkpoint.lsn()), checkpoint.length()},
-          .checkpoint_token = Token(checkpoint.token()),
-          .percent = wire.percent(),
-          .progress = wire.progress(),
-          .time_limit = millis_from_wire(wire.time_limit_ms()),
-          .failures = wire.failures(),
-          .created = WallTime{wire.created_wall_ms()},
-          .signals = signals_from_wire(wire),
-          .has_steps = wire.has_steps()};
-}
-
-// Writes a v1::Grant, or the fields that a client's v1::Delivery has in common with it.
-template <class Message>
-void to_wire(const Grant& grant, Message* out) {
-  out->set_number(grant.number.value());
-  out->set_line(grant.line.value());
-  out->set_task(grant.task.value());
-  out->set_token(grant.token.value());
-  out->set_attempt(grant.attempt);
-  out->set_lease_ms(static_cast<std::uint32_t>(grant.lease.count()));
-  out->set_expiries(grant.expiries);
-  out->set_failures(grant.failures);
-  out->set_created_wall_ms(grant.created.ms);
-  out->set_percent(grant.percent);
-  out->set_time_limit_ms(static_cast<std::uint64_t>(grant.time_limit.count()));
-  if (!grant.progress.empty()) out->set_progress(grant.progress);
-  for (const Signal& signal : grant.signals) to_wire(signal, out->add_signal());
-  if constexpr (requires { out->session(); }) {
-    to_wire(grant.session, out->mutable_session());
-    out->set_conn_epoch(grant.conn_epoch.value());
-    if (!grant.checkpoint) return;
-    out->set_has_steps(grant.has_steps);
-    auto* checkpoint = out->mutable_checkpoint();
-    checkpoint->set_task(grant.task.value());
-    checkpoint->set_token(grant.checkpoint_token.value());
-    checkpoint->set_shard(grant.checkpoint.shard.value());
-    checkpoint->set_lsn(grant.checkpoint.lsn.value());
-    checkpoint->set_length(grant.checkpoint.bytes);
-    checkpoint->set_kind(static_cast<decltype(checkpoint->kind())>(RecordKind::kCheckpoint));
+// Maps a v1::Grant, or the fields that a client's v1::Delivery has in common with it. Inlining lets a
+// reader leave out the default values of the members that it overwrites.
+[[gnu::always_inline]] inline void map_fields(auto& wire, Is<Grant> auto& grant) {
+  BATON_FIELD(number, grant.number);
+  BATON_FIELD(line, grant.line);
+  BATON_FIELD(task, grant.task);
+  BATON_FIELD(token, grant.token);
+  BATON_FIELD(attempt, grant.attempt);
+  BATON_FIELD(lease_ms, grant.lease);
+  BATON_FIELD(expiries, grant.expiries);
+  BATON_FIELD(failures, grant.failures);
+  BATON_FIELD(created_wall_ms, grant.created);
+  BATON_FIELD(percent, grant.percent);
+  BATON_FIELD(time_limit_ms, grant.time_limit);
+  BATON_FIELD(progress, grant.progress);
+  BATON_FIELD(signal, grant.signals);
+  if constexpr (requires { wire.session(); }) {
+    BATON_FIELD(session, grant.session);
+    BATON_FIELD(conn_epoch, grant.conn_epoch);
+    if (kIsReading<decltype(wire)> || grant.checkpoint) BATON_FIELD(has_steps, grant.has_steps);
+    if constexpr (kIsReading<decltype(wire)>) {
+      const auto& checkpoint = wire.checkpoint();
+      grant.checkpoint = {ShardId(checkpoint.shard()), Lsn(checkpoint.lsn()), checkpoint.length()};
+      grant.checkpoint_token = Token(checkpoint.token());
+    } else if (grant.checkpoint) {
+      auto* checkpoint = wire.mutable_checkpoint();
+      checkpoint->set_task(grant.task.value());
+      checkpoint->set_token(grant.checkpoint_token.value());
+      checkpoint->set_shard(grant.checkpoint.shard.value());
+      checkpoint->set_lsn(grant.checkpoint.lsn.value());
+      checkpoint->set_length(grant.checkpoint.bytes);
+      checkpoint->set_kind(static_cast<decltype(checkpoint->kind())>(RecordKind::kCheckpoint));
+    }
   }
 }
 
@@ -341,41 +217,24 @@ Result<std::size_t> count_grants(const Messages& grants, std::size_t tasks_max) 
   });
 }
 
-template <class Message>
-LostClaim lost_claim_from_wire(const Message& wire) {
-  return {.session = SessionId(from_wire(wire.session())),
-          .manager = {},
-          .conn_epoch = ConnEpoch(wire.conn_epoch()),
-          .task = TaskId(wire.claim().task()),
-          .token = Token(wire.claim().token()),
-          .cause = enum_from_wire<LostCause>(wire.claim().cause())};
-}
-
-// Writes a v1::SessionLostClaim, or only the v1::LostClaim inside it, which is what a client gets.
-template <class Message>
-void to_wire(const LostClaim& lost, Message* out) {
-  if constexpr (requires { out->session(); }) {
-    to_wire(lost.session, out->mutable_session());
-    out->set_conn_epoch(lost.conn_epoch.value());
-    to_wire(lost, out->mutable_claim());
+// Maps a v1::SessionLostClaim, or only the v1::LostClaim inside it, which is what a client gets.
+void map_fields(auto& wire, Is<LostClaim> auto& lost) {
+  if constexpr (requires { wire.session(); }) {
+    BATON_FIELD(session, lost.session);
+    BATON_FIELD(conn_epoch, lost.conn_epoch);
+    BATON_FIELD(claim, lost);
   } else {
-    out->set_task(lost.task.value());
-    out->set_token(lost.token.value());
-    out->set_cause(static_cast<decltype(out->cause())>(lost.cause));
+    BATON_FIELD(task, lost.task);
+    BATON_FIELD(token, lost.token);
+    BATON_FIELD(cause, lost.cause);
   }
 }
 
-template <class Message>
-QueueRule queue_rule_from_wire(const Message& wire) {
-  return {wire.queue(), wire.ordered(), wire.limits_tasks(), wire.max_bytes()};
-}
-
-template <class Message>
-void to_wire(const QueueRule& rule, Message* out) {
-  out->set_queue(rule.queue);
-  out->set_ordered(rule.ordered);
-  out->set_limits_tasks(rule.limits_tasks);
-  out->set_max_bytes(rule.max_bytes);
+void map_fields(auto& wire, Is<QueueRule> auto& rule) {
+  BATON_FIELD(queue, rule.queue);
+  BATON_FIELD(ordered, rule.ordered);
+  BATON_FIELD(limits_tasks, rule.limits_tasks);
+  BATON_FIELD(max_bytes, rule.max_bytes);
 }
 
 }  // namespace baton

@@ -7,7 +7,7 @@
 #include <string_view>
 
 #include "common/base/log_values.h"
-#include "common/base/wire/wire_options.h"
+#include "common/base/wire/wire_fields.h"
 
 namespace baton {
 
@@ -36,33 +36,27 @@ LogRequest log_request_from_wire(const Message& wire) {
           .all_attempts = wire.all_attempts()};
 }
 
-// The text of the pieces is not written: it belongs in the frame's payload.
-template <class Message>
-void to_wire(const LogPage& page, Message* out) {
-  for (const LogPiece& piece : page.pieces) {
-    auto* wire = out->add_piece();
-    wire->set_kind(static_cast<decltype(wire->kind())>(piece.kind));
-    wire->set_attempt(piece.attempt);
-    wire->set_token(piece.at.token.value());
-    wire->set_offset(piece.at.offset);
-    wire->set_length(piece.length);
-    if (!piece.manager.empty()) wire->set_manager(piece.manager);
-  }
-  out->set_more(page.more);
-  out->set_ended(page.ended);
-  out->set_running(page.running.value());
+// The text of a piece is not in the message: it belongs in the frame's payload.
+void map_fields(auto& wire, Is<LogPiece> auto& piece) {
+  BATON_FIELD(kind, piece.kind);
+  BATON_FIELD(attempt, piece.attempt);
+  BATON_FIELD(token, piece.at.token);
+  BATON_FIELD(offset, piece.at.offset);
+  BATON_FIELD(length, piece.length);
+  BATON_FIELD(manager, piece.manager);
+}
+
+void map_fields(auto& wire, Is<LogPage> auto& page) {
+  BATON_FIELD(piece, page.pieces);
+  BATON_FIELD(more, page.more);
+  BATON_FIELD(ended, page.ended);
+  BATON_FIELD(running, page.running);
 }
 
 template <class Message>
 LogPage log_page_from_wire(const Message& wire, std::string_view payload) {
-  LogPage page{{}, wire.more(), wire.ended(), Token(wire.running())};
-  for (const auto& one : wire.piece()) {
-    LogPiece& piece = page.pieces.emplace_back();
-    piece.kind = enum_from_wire<LogPiece::Kind>(one.kind());
-    piece.attempt = one.attempt();
-    piece.at = {Token(one.token()), one.offset()};
-    piece.length = one.length();
-    piece.manager = one.manager();
+  LogPage page = from_wire<LogPage>(wire);
+  for (LogPiece& piece : page.pieces) {
     if (piece.has_text()) piece.text = payload.substr(0, piece.length);
     payload.remove_prefix(piece.text.size());
   }

@@ -11,82 +11,43 @@
 
 #include "common/base/limits.h"
 #include "common/base/operation.h"
-#include "common/base/wire/wire_options.h"
+#include "common/base/wire/wire_fields.h"
 #include "common/base/wire/wire_runs.h"
 #include "common/base/wire/wire_status.h"
 
 namespace baton {
 
-template <class Message>
-concept LedgerOperationMessage = requires(const Message& message) { message.result_lsn(); };
-
-template <class Message>
-Operation operation_from_wire(const Message& wire) {
-  Operation operation;
-  operation.seq = OpSeq(wire.seq());
-  operation.kind = enum_from_wire<OperationKind>(wire.kind());
-  operation.task = TaskId(wire.task());
-  operation.token = Token(wire.token());
-  operation.wants_next = wire.wants_next();
-  operation.started = wire.started();
-  operation.lease = Millis(wire.lease_ms());
-  if (wire.has_delay_ms()) operation.delay = millis_from_wire(wire.delay_ms());
-  operation.dead = wire.dead();
-  operation.on_failed_child = enum_from_wire<FailurePolicy>(wire.on_failed_child());
-  if (wire.has_percent()) operation.percent = wire.percent();
-  operation.progress = wire.progress();
-  operation.checkpoint = wire.checkpoint();
-  operation.log_offset = wire.log_offset();
-  operation.log_length = wire.log_length();
-  operation.time_limit = millis_from_wire(wire.time_limit_ms());
-  operation.result_cut = wire.result_cut();
-  operation.writer_killed = wire.writer_killed();
-  operation.cut_off = wire.cut_off();
-  operation.step = wire.step();
-  operation.children = wire.children();
-  operation.save_number = wire.save_number();
-  if (!wire.signal().empty()) operation.signal = wire.signal();
-  if constexpr (LedgerOperationMessage<Message>) {
-    if (wire.result_lsn() != 0)
-      operation.result = {ShardId(wire.result_shard()), Lsn(wire.result_lsn()),
-                          wire.result_bytes()};
-    operation.reason = wire.reason();
-  }
-  return operation;
-}
-
-template <class Message>
-void to_wire(const Operation& operation, Message* out) {
-  out->set_seq(operation.seq.value());
-  out->set_kind(static_cast<decltype(out->kind())>(operation.kind));
-  out->set_task(operation.task.value());
-  out->set_token(operation.token.value());
-  out->set_wants_next(operation.wants_next);
-  out->set_started(operation.started);
-  out->set_lease_ms(static_cast<std::uint32_t>(operation.lease.count()));
-  if (operation.delay) out->set_delay_ms(static_cast<std::uint64_t>(operation.delay->count()));
-  out->set_dead(operation.dead);
-  out->set_on_failed_child(
-      static_cast<decltype(out->on_failed_child())>(operation.on_failed_child));
-  if (operation.percent) out->set_percent(*operation.percent);
-  // Setting a string allocates, even if it is empty.
-  if (!operation.progress.empty()) out->set_progress(operation.progress);
-  out->set_checkpoint(operation.checkpoint);
-  out->set_log_offset(operation.log_offset);
-  out->set_log_length(operation.log_length);
-  out->set_time_limit_ms(static_cast<std::uint64_t>(operation.time_limit.count()));
-  out->set_result_cut(operation.result_cut);
-  out->set_writer_killed(operation.writer_killed);
-  out->set_cut_off(operation.cut_off);
-  out->set_step(operation.step);
-  out->set_children(operation.children);
-  out->set_save_number(operation.save_number);
-  if (!operation.signal.empty()) out->set_signal(operation.signal);
-  if constexpr (LedgerOperationMessage<Message>) {
-    out->set_result_shard(operation.result.shard.value());
-    out->set_result_lsn(operation.result.lsn.value());
-    out->set_result_bytes(operation.result.bytes);
-    if (!operation.reason.empty()) out->set_reason(operation.reason);
+// Inlining lets a reader leave out the default values of the members that it overwrites.
+[[gnu::always_inline]] inline void map_fields(auto& wire, Is<Operation> auto& operation) {
+  BATON_FIELD(seq, operation.seq);
+  BATON_FIELD(kind, operation.kind);
+  BATON_FIELD(task, operation.task);
+  BATON_FIELD(token, operation.token);
+  BATON_FIELD(wants_next, operation.wants_next);
+  BATON_FIELD(started, operation.started);
+  BATON_FIELD(lease_ms, operation.lease);
+  BATON_FIELD(delay_ms, operation.delay);
+  BATON_FIELD(dead, operation.dead);
+  BATON_FIELD(on_failed_child, operation.on_failed_child);
+  BATON_FIELD(percent, operation.percent);
+  BATON_FIELD(progress, operation.progress);
+  BATON_FIELD(checkpoint, operation.checkpoint);
+  BATON_FIELD(log_offset, operation.log_offset);
+  BATON_FIELD(log_length, operation.log_length);
+  BATON_FIELD(time_limit_ms, operation.time_limit);
+  BATON_FIELD(result_cut, operation.result_cut);
+  BATON_FIELD(writer_killed, operation.writer_killed);
+  BATON_FIELD(cut_off, operation.cut_off);
+  BATON_FIELD(step, operation.step);
+  BATON_FIELD(children, operation.children);
+  BATON_FIELD(save_number, operation.save_number);
+  BATON_FIELD(signal, operation.signal);
+  if constexpr (requires { wire.result_lsn(); }) {
+    BATON_FIELD(reason, operation.reason);
+    if (kIsReading<decltype(wire)> && wire.result_lsn() == 0) return;
+    BATON_FIELD(result_shard, operation.result.shard);
+    BATON_FIELD(result_lsn, operation.result.lsn);
+    BATON_FIELD(result_bytes, operation.result.bytes);
   }
 }
 
@@ -137,9 +98,8 @@ inline void advance_in_run(OperationOutcome& outcome, std::uint32_t by) {
 // Checks the runs and the limit of one request, and returns the number of its operations.
 template <class Messages>
 Result<std::size_t> count_operations(const Messages& operations) {
-  using Message = typename Messages::value_type;
-  return count_items("operation", operations, kBatchItemsMax, [](const Message& run) {
-    if constexpr (LedgerOperationMessage<Message>) {
+  return count_items("operation", operations, kBatchItemsMax, [](const auto& run) {
+    if constexpr (requires { run.result_lsn(); }) {
       if (run.result_lsn() != 0 || !run.reason().empty() || !run.progress().empty()) return false;
     } else {
       if (run.length() != 0) return false;

@@ -46,7 +46,7 @@ void CatalogCopy::on_pushed(const v1::CatalogPage& page) {
   put_items(page, entries_);
   version_ = page.version();
   for (const v1::CatalogItem& item : page.item()) {
-    if (watcher_) watcher_(catalog_item_from_wire(item));
+    if (watcher_) watcher_(from_wire<CatalogItem>(item));
   }
   on_changed_();
 }

@@ -50,7 +50,7 @@ void OperationIntake::submit(Request request, const v1::Operations& wire,
 
 Result<Operation> OperationIntake::accept(const v1::Operation& wire, std::string_view payload) {
   BATON_RETURN_IF_ERROR(check_operation(wire));
-  Operation operation = operation_from_wire(wire);
+  Operation operation = from_wire<Operation>(wire);
   BATON_RETURN_IF_ERROR(link_.require(need_of_operation(wire)));
   operation.clear_unused_options();
   if (wire.kind() == v1::NACK) operation.reason = payload;

@@ -47,7 +47,7 @@ ResyncResult resync_result_from_wire(const v1::ResyncState& state) {
                       ConnEpoch(state.conn_epoch()),
                       GrantNumber(state.grants()),
                       {}};
-  for (const v1::Grant& claim : state.claim()) result.claims.push_back(grant_from_wire(claim));
+  for (const v1::Grant& claim : state.claim()) result.claims.push_back(from_wire<Grant>(claim));
   return result;
 }
 
@@ -69,12 +69,12 @@ void RelayChannel::on_grants(const v1::ChannelGrants& grants) {
     return link_.reconnect(count.status());
   grants_.clear();
   for (const v1::Grant& grant : grants.grant())
-    unfold_run(grant_from_wire(grant), run_size(grant), grants_);
+    unfold_run(from_wire<Grant>(grant), run_size(grant), grants_);
   relay_.granted(grants_);
   std::vector<LostClaim> lost;
   lost.reserve(static_cast<std::size_t>(grants.lost_size()));
   for (const v1::SessionLostClaim& claim : grants.lost())
-    lost.push_back(lost_claim_from_wire(claim));
+    lost.push_back(from_wire<LostClaim>(claim));
   relay_.lost(lost);
   for (const v1::Uuid& session : grants.wake()) relay_.wake(SessionId(from_wire(session)));
 }
@@ -158,7 +158,7 @@ void RelayChannel::on_outcomes(const std::vector<CommandId>& ids, const Status& 
 void RelayChannel::on_outcome(CommandId id, const v1::Outcome& outcome) {
   switch (outcome.kind_case()) {
     case v1::Outcome::kAttach:
-      return relay_.attach_answered(id, attach_outcome_from_wire(outcome.attach()));
+      return relay_.attach_answered(id, from_wire<AttachOutcome>(outcome.attach()));
     case v1::Outcome::kOperations:
       for (const Operation& sent : std::get<SessionOperations>(relay_.command(id)).operations) {
         if (sent.result) results_.answered(result_key_of(sent));
@@ -166,7 +166,7 @@ void RelayChannel::on_outcome(CommandId id, const v1::Outcome& outcome) {
       return relay_.operations_answered(
           id, operations_outcome_from_wire(outcome.operations()).outcomes);
     case v1::Outcome::kHeartbeat:
-      return relay_.heartbeat_answered(id, heartbeat_outcome_from_wire(outcome.heartbeat()));
+      return relay_.heartbeat_answered(id, from_wire<HeartbeatOutcome>(outcome.heartbeat()));
     default:
       if (const auto* back = std::get_if<GiveBack>(&relay_.command(id));
           back != nullptr && back->reason == GiveBackReason::kDamaged &&

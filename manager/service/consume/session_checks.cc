@@ -69,7 +69,7 @@ Status check_delay(const v1::Operation& operation) {
 }
 
 Status check_suspend(const v1::Operation& suspend) {
-  if (!operation_from_wire(suspend).has_valid_wait())
+  if (!from_wire<Operation>(suspend).has_valid_wait())
     return bad_request(
         "a suspended task must wait for a delay, a signal or both, or else for its children");
   BATON_RETURN_IF_ERROR(check_delay(suspend));
@@ -88,7 +88,7 @@ Status check_attach(const v1::Attach& attach) {
   if (!attach.has_agent()) return {};
   if (attach.bearer()) return bad_request("an agent cannot have a bearer session");
   BATON_RETURN_IF_ERROR(validate_agent_name(attach.consumer()));
-  return validate_agent_profile(agent_profile_from_wire(attach.agent()));
+  return validate_agent_profile(from_wire<AgentProfile>(attach.agent()));
 }
 
 Status check_heartbeat(const v1::Heartbeat& heartbeat) {

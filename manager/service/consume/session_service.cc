@@ -38,7 +38,7 @@ Status SessionService::on_attach(const v1::Attach& attach, Reply<v1::Attached> r
     reply.fail(status);
     return {};
   }
-  AttachSession command = attach_from_wire(attach);
+  AttachSession command = from_wire<AttachSession>(attach);
   command.user = context_.caller_of(reply.connection()).user;
   if (attach.leaving()) {
     relay_.leave(reply.connection(), reply.request(), std::move(command));
@@ -54,7 +54,7 @@ Status SessionService::on_demand(const v1::Demand& demand, Reply<v1::Tasks> repl
     reply.fail(status);
     return {};
   }
-  relay_.demand(reply.connection(), reply.request(), demand_from_wire(demand));
+  relay_.demand(reply.connection(), reply.request(), from_wire<SessionDemand>(demand));
   changed();
   return {};
 }
@@ -74,10 +74,10 @@ Status SessionService::on_heartbeat(const v1::Heartbeat& heartbeat,
     return {};
   }
   std::optional<AgentLoad> load;
-  if (heartbeat.has_load()) load = agent_load_from_wire(heartbeat.load());
+  if (heartbeat.has_load()) load = from_wire<AgentLoad>(heartbeat.load());
   ++context_.metrics.heartbeats;
-  relay_.heartbeat(reply.connection(), reply.request(), ids_from_wire<Token>(heartbeat.token()),
-                   load);
+  relay_.heartbeat(reply.connection(), reply.request(),
+                   from_wire<std::vector<Token>>(heartbeat.token()), load);
   changed();
   return {};
 }

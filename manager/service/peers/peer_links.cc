@@ -53,7 +53,7 @@ void PeerLinks::fetch_tasks(ShardId shard, const std::string& holder,
                             const std::vector<TaskId>& tasks,
                             std::function<void(LogStore::Tasks)> done) {
   v1::PeerFetch request;
-  ids_to_wire(tasks, request.mutable_task());
+  to_wire(tasks, request.mutable_task());
   auto hand_on = [items = tasks.size(), done = std::move(done)](Result<FetchedReader*> answer) {
     done(answer.ok() ? answer.value()->tasks() : LogStore::Tasks(items, answer.status()));
   };

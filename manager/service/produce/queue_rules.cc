@@ -34,7 +34,7 @@ void QueueRules::channel_closed() {
 }
 
 void QueueRules::on_rules(const v1::ChannelGrants& grants) {
-  for (const v1::QueueRule& rule : grants.rule()) credit_.set_rule(queue_rule_from_wire(rule));
+  for (const v1::QueueRule& rule : grants.rule()) credit_.set_rule(from_wire<QueueRule>(rule));
 }
 
 void QueueRules::ask_page(const std::string& cursor) {
@@ -57,7 +57,7 @@ void QueueRules::ask_page(const std::string& cursor) {
 }
 
 void QueueRules::on_page(const v1::QueueRulesAnswer& page) {
-  for (const v1::QueueRule& rule : page.rule()) credit_.set_rule(queue_rule_from_wire(rule));
+  for (const v1::QueueRule& rule : page.rule()) credit_.set_rule(from_wire<QueueRule>(rule));
   if (!page.next().empty()) return ask_page(page.next());
   credit_.end_list();
   known_ = true;
@@ -178,7 +178,7 @@ void QueueRules::on_borrowed(const std::vector<std::string>& queues, const Statu
       continue;
     }
     credit_.answered(queues[i], {borrowed.tasks(), borrowed.bytes()}, now);
-    if (!borrowed.rule().queue().empty()) credit_.set_rule(queue_rule_from_wire(borrowed.rule()));
+    if (!borrowed.rule().queue().empty()) credit_.set_rule(from_wire<QueueRule>(borrowed.rule()));
   }
 }
 

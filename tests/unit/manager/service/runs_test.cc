@@ -40,7 +40,7 @@ void check_runs_equal_singles(const std::vector<Value>& values, Value (*read)(co
 }
 
 Grant fresh_grant(std::uint64_t number) {
-  return grant_from_wire(NodeWorld::grant(number, NodeWorld::task(number)));
+  return from_wire<Grant>(NodeWorld::grant(number, NodeWorld::task(number)));
 }
 
 v1::Operations run_of_acks(std::uint32_t count) {
@@ -68,7 +68,7 @@ TEST_CASE("runs unfold to the single items that they were folded from", "[runs]"
     if (how == 5) one.token = one.token.next();
     if (how == 6) one.task = NodeWorld::task(7);
   });
-  check_runs_equal_singles(operations, operation_from_wire<v1::LedgerOperation>,
+  check_runs_equal_singles(operations, from_wire<Operation, v1::LedgerOperation>,
                            [](const auto& runs) { return count_operations(runs); });
 
   const auto outcomes =
@@ -96,7 +96,7 @@ TEST_CASE("runs unfold to the single items that they were folded from", "[runs]"
         if (how == 10) one.percent = 50;
         if (how == 11) one.progress = "half";
       });
-  check_runs_equal_singles(grants, grant_from_wire<v1::Grant>,
+  check_runs_equal_singles(grants, from_wire<Grant, v1::Grant>,
                            [](const auto& runs) { return count_grants(runs, kBatchItemsMax); });
 }
 
