@@ -88,7 +88,12 @@ std::string_view to_string(ExplainCode code) {
   return kExplainNames[static_cast<std::size_t>(code)];
 }
 
-Explanation read_explanation(const v1::Explanation& from) {
+TaskInfo read_task(const v1::Answer& answer) { return from_wire<TaskInfo>(answer.task()); }
+
+Past read_past(const v1::Answer& answer) { return past_from_wire(answer.past()); }
+
+Explanation read_explanation(const v1::Answer& answer) {
+  const v1::Explanation& from = answer.explanation();
   Explanation explanation;
   explanation.task = from_wire<TaskInfo>(from.task());
   explanation.sentence = from.sentence();
@@ -98,7 +103,8 @@ Explanation read_explanation(const v1::Explanation& from) {
   return explanation;
 }
 
-QueueDetail read_queue_detail(const v1::QueueDetail& from) {
+QueueDetail read_queue_detail(const v1::Answer& answer) {
+  const v1::QueueDetail& from = answer.queue();
   QueueDetail detail;
   detail.info = from_wire<QueueInfo>(from.info());
   detail.settings = changed(QueueSettings(), queue_change_from_wire(from.settings()));
@@ -111,7 +117,8 @@ QueueDetail read_queue_detail(const v1::QueueDetail& from) {
   return detail;
 }
 
-CenterInfo read_center(const v1::CenterInfo& from) {
+CenterInfo read_center(const v1::Answer& answer) {
+  const v1::CenterInfo& from = answer.center();
   CenterInfo info;
   info.address = from.address();
   info.version = from.version();
@@ -151,7 +158,8 @@ CenterInfo read_center(const v1::CenterInfo& from) {
   return info;
 }
 
-AuditInfo read_audit(const v1::AuditInfo& from) {
+AuditInfo read_audit(const v1::Answer& answer) {
+  const v1::AuditInfo& from = answer.audit();
   AuditInfo info;
   info.violations = from.violations();
   info.first_violation = from.first_violation();
@@ -188,7 +196,8 @@ ShardInfo read_shard(const v1::ShardInfo& from) {
   return info;
 }
 
-ShardRecovery read_recovery(const v1::ShardRecovery& from) {
+ShardRecovery read_recovery(const v1::Answer& answer) {
+  const v1::ShardRecovery& from = answer.recovery();
   return {ShardId(from.shard()),
           from.manager(),
           Offset(from.end()),
@@ -196,38 +205,25 @@ ShardRecovery read_recovery(const v1::ShardRecovery& from) {
           {from.trust_tail().begin(), from.trust_tail().end()}};
 }
 
-TaskResult read_task_result(const v1::ResultInfo& from, std::string_view payload) {
+TaskResult read_task_result(const v1::Answer& answer, std::string_view payload) {
+  const v1::ResultInfo& from = answer.result();
   return {TaskId(from.task()), Token(from.token()), std::string(payload), from.content_type(),
           from.cut()};
 }
 
 TaskPage read_task_page(const v1::Answer& answer) {
-  TaskPage page;
-  for (const v1::TaskInfo& task : answer.tasks().task()) {
-    page.tasks.push_back(from_wire<TaskInfo>(task));
-  }
-  page.next = answer.tasks().next();
-  page.index = answer.index();
-  return page;
+  const v1::TaskPage& page = answer.tasks();
+  return {from_wire<std::vector<TaskInfo>>(page.task()), page.next(), answer.index()};
 }
 
 QueuePage read_queue_page(const v1::Answer& answer) {
-  QueuePage page;
-  for (const v1::QueueInfo& queue : answer.queues().queue()) {
-    page.queues.push_back(from_wire<QueueInfo>(queue));
-  }
-  page.next = answer.queues().next();
-  page.index = answer.index();
-  return page;
+  const v1::QueuePage& page = answer.queues();
+  return {from_wire<std::vector<QueueInfo>>(page.queue()), page.next(), answer.index()};
 }
 
 ConsumerPage read_consumer_page(const v1::Answer& answer) {
-  ConsumerPage page;
-  for (const v1::ConsumerInfo& from : answer.consumers().consumer()) {
-    page.consumers.push_back(from_wire<ConsumerInfo>(from));
-  }
-  page.next = answer.consumers().next();
-  return page;
+  const v1::ConsumerPage& page = answer.consumers();
+  return {from_wire<std::vector<ConsumerInfo>>(page.consumer()), page.next()};
 }
 
 std::vector<ManagerInfo> read_managers(const v1::Answer& answer) {

@@ -11,14 +11,16 @@
 
 namespace baton::client {
 
-Explanation read_explanation(const v1::Explanation& from);
-QueueDetail read_queue_detail(const v1::QueueDetail& from);
-CenterInfo read_center(const v1::CenterInfo& from);
-AuditInfo read_audit(const v1::AuditInfo& from);
 ShardInfo read_shard(const v1::ShardInfo& from);
-ShardRecovery read_recovery(const v1::ShardRecovery& from);
-TaskResult read_task_result(const v1::ResultInfo& from, std::string_view payload);
 
+TaskInfo read_task(const v1::Answer& answer);
+Past read_past(const v1::Answer& answer);
+Explanation read_explanation(const v1::Answer& answer);
+QueueDetail read_queue_detail(const v1::Answer& answer);
+CenterInfo read_center(const v1::Answer& answer);
+AuditInfo read_audit(const v1::Answer& answer);
+ShardRecovery read_recovery(const v1::Answer& answer);
+TaskResult read_task_result(const v1::Answer& answer, std::string_view payload);
 TaskPage read_task_page(const v1::Answer& answer);
 QueuePage read_queue_page(const v1::Answer& answer);
 ConsumerPage read_consumer_page(const v1::Answer& answer);

@@ -1,6 +1,7 @@
 #include "client/admin/admin_facade.h"
 
 #include <algorithm>
+#include <type_traits>
 #include <utility>
 
 #include "client/admin/admin_answers.h"
@@ -46,6 +47,7 @@ void AdminFacade::send(v1::Query query, Duration timeout, QueryEngine::Answered 
   });
 }
 
+// `read` makes the value from the answer, or from the answer and its payload.
 template <class T, class Read>
 void AdminFacade::ask(v1::Query query, Duration timeout, Callback<T> done, Read read) {
   send(std::move(query), timeout,
@@ -53,6 +55,8 @@ void AdminFacade::ask(v1::Query query, Duration timeout, Callback<T> done, Read 
            const Status& status, const v1::Answer& answer, std::string_view payload) {
          if (!status.ok()) {
            done(status);
+         } else if constexpr (std::is_invocable_v<Read, const v1::Answer&>) {
+           done(read(answer));
          } else {
            done(read(answer, payload));
          }
@@ -70,10 +74,7 @@ void AdminFacade::ask_for_ok(v1::Query query, Duration timeout,
 void AdminFacade::task(TaskId task, Duration timeout, Callback<TaskInfo> done) {
   v1::Query query;
   query.mutable_task_show()->set_task(task.value());
-  ask<TaskInfo>(std::move(query), timeout, std::move(done),
-                [](const v1::Answer& answer, std::string_view) {
-                  return from_wire<TaskInfo>(answer.task());
-                });
+  ask<TaskInfo>(std::move(query), timeout, std::move(done), read_task);
 }
 
 void AdminFacade::find_key(std::string queue, std::string key, Duration timeout,
@@ -88,10 +89,7 @@ void AdminFacade::find_key(std::string queue, std::string key, Duration timeout,
 void AdminFacade::task_result(TaskId task, Duration timeout, Callback<TaskResult> done) {
   v1::Query query;
   query.mutable_task_result()->set_task(task.value());
-  ask<TaskResult>(std::move(query), timeout, std::move(done),
-                  [](const v1::Answer& answer, std::string_view payload) {
-                    return read_task_result(answer.result(), payload);
-                  });
+  ask<TaskResult>(std::move(query), timeout, std::move(done), read_task_result);
 }
 
 void AdminFacade::task_payload(TaskId task, Duration timeout, Callback<std::string> done) {
@@ -138,19 +136,13 @@ void AdminFacade::task_log(LogRequest request, Duration timeout, Callback<LogPag
 void AdminFacade::wait_task(TaskId task, Duration timeout, Callback<TaskInfo> done) {
   v1::Query query;
   query.mutable_task_wait()->set_task(task.value());
-  ask<TaskInfo>(std::move(query), timeout, std::move(done),
-                [](const v1::Answer& answer, std::string_view) {
-                  return from_wire<TaskInfo>(answer.task());
-                });
+  ask<TaskInfo>(std::move(query), timeout, std::move(done), read_task);
 }
 
 void AdminFacade::explain_task(TaskId task, Duration timeout, Callback<Explanation> done) {
   v1::Query query;
   query.mutable_task_explain()->set_task(task.value());
-  ask<Explanation>(std::move(query), timeout, std::move(done),
-                   [](const v1::Answer& answer, std::string_view) {
-                     return read_explanation(answer.explanation());
-                   });
+  ask<Explanation>(std::move(query), timeout, std::move(done), read_explanation);
 }
 
 void AdminFacade::act(TaskAction action, std::vector<TaskId> tasks, std::string reason,
@@ -219,9 +211,7 @@ void AdminFacade::send_act(const ActOn& request, Duration timeout,
 void AdminFacade::show_queue(std::string queue, Duration timeout, Callback<QueueDetail> done) {
   v1::Query query;
   query.mutable_queue_show()->set_queue(std::move(queue));
-  ask<QueueDetail>(
-      std::move(query), timeout, std::move(done),
-      [](const v1::Answer& answer, std::string_view) { return read_queue_detail(answer.queue()); });
+  ask<QueueDetail>(std::move(query), timeout, std::move(done), read_queue_detail);
 }
 
 void AdminFacade::set_queue(std::string queue, QueueChange change, Duration timeout,
@@ -277,9 +267,7 @@ void AdminFacade::list_queues(std::string prefix, std::uint32_t limit, std::stri
   list.set_prefix(std::move(prefix));
   list.set_limit(limit);
   list.set_cursor(std::move(cursor));
-  ask<QueuePage>(
-      std::move(query), timeout, std::move(done),
-      [](const v1::Answer& answer, std::string_view) { return read_queue_page(answer); });
+  ask<QueuePage>(std::move(query), timeout, std::move(done), read_queue_page);
 }
 
 void AdminFacade::list_consumers(std::uint32_t limit, std::string cursor, Duration timeout,
@@ -287,9 +275,7 @@ void AdminFacade::list_consumers(std::uint32_t limit, std::string cursor, Durati
   v1::Query query;
   query.mutable_consumer_list()->set_limit(limit);
   query.mutable_consumer_list()->set_cursor(std::move(cursor));
-  ask<ConsumerPage>(
-      std::move(query), timeout, std::move(done),
-      [](const v1::Answer& answer, std::string_view) { return read_consumer_page(answer); });
+  ask<ConsumerPage>(std::move(query), timeout, std::move(done), read_consumer_page);
 }
 
 void AdminFacade::list_agents(std::string name, std::uint32_t limit, std::string cursor,
@@ -300,9 +286,7 @@ void AdminFacade::list_agents(std::string name, std::uint32_t limit, std::string
   list.set_name(std::move(name));
   list.set_limit(limit);
   list.set_cursor(std::move(cursor));
-  ask<ConsumerPage>(
-      std::move(query), timeout, std::move(done),
-      [](const v1::Answer& answer, std::string_view) { return read_consumer_page(answer); });
+  ask<ConsumerPage>(std::move(query), timeout, std::move(done), read_consumer_page);
 }
 
 void AdminFacade::set_agent(std::string name, AgentAction action, Duration timeout,
@@ -316,9 +300,7 @@ void AdminFacade::set_agent(std::string name, AgentAction action, Duration timeo
 void AdminFacade::list_managers(Duration timeout, Callback<std::vector<ManagerInfo>> done) {
   v1::Query query;
   query.mutable_manager_list();
-  ask<std::vector<ManagerInfo>>(
-      std::move(query), timeout, std::move(done),
-      [](const v1::Answer& answer, std::string_view) { return read_managers(answer); });
+  ask<std::vector<ManagerInfo>>(std::move(query), timeout, std::move(done), read_managers);
 }
 
 void AdminFacade::remove_manager(std::string name, Duration timeout,
@@ -331,39 +313,32 @@ void AdminFacade::remove_manager(std::string name, Duration timeout,
 void AdminFacade::center_status(Duration timeout, Callback<CenterInfo> done) {
   v1::Query query;
   query.mutable_center_status();
-  ask<CenterInfo>(
-      std::move(query), timeout, std::move(done),
-      [](const v1::Answer& answer, std::string_view) { return read_center(answer.center()); });
+  ask<CenterInfo>(std::move(query), timeout, std::move(done), read_center);
 }
 
 void AdminFacade::finalize(Duration timeout, Callback<CenterInfo> done) {
   v1::Query query;
   query.mutable_center_finalize();
-  ask<CenterInfo>(
-      std::move(query), timeout, std::move(done),
-      [](const v1::Answer& answer, std::string_view) { return read_center(answer.center()); });
+  ask<CenterInfo>(std::move(query), timeout, std::move(done), read_center);
 }
 
 void AdminFacade::survey_centers(Duration timeout, Callback<Centers> done) {
   v1::Query query;
   query.mutable_center_list()->set_even_without_leader(true);
-  ask<Centers>(std::move(query), timeout, std::move(done),
-               [](const v1::Answer& answer, std::string_view) { return read_centers(answer); });
+  ask<Centers>(std::move(query), timeout, std::move(done), read_centers);
 }
 
 void AdminFacade::list_centers(Duration timeout, Callback<Centers> done) {
   v1::Query query;
   query.mutable_center_list();
-  ask<Centers>(std::move(query), timeout, std::move(done),
-               [](const v1::Answer& answer, std::string_view) { return read_centers(answer); });
+  ask<Centers>(std::move(query), timeout, std::move(done), read_centers);
 }
 
 void AdminFacade::change_centers(v1::CenterChange change, Duration timeout,
                                  Callback<Centers> done) {
   v1::Query query;
   *query.mutable_center_change() = std::move(change);
-  ask<Centers>(std::move(query), timeout, std::move(done),
-               [](const v1::Answer& answer, std::string_view) { return read_centers(answer); });
+  ask<Centers>(std::move(query), timeout, std::move(done), read_centers);
 }
 
 void AdminFacade::add_center(std::string name, std::string address, Duration timeout,
@@ -431,18 +406,14 @@ void AdminFacade::set_replicas(std::uint32_t replicas, Duration timeout,
                                Callback<CenterInfo> done) {
   v1::Query query;
   query.mutable_center_set()->set_replicas(replicas);
-  ask<CenterInfo>(
-      std::move(query), timeout, std::move(done),
-      [](const v1::Answer& answer, std::string_view) { return read_center(answer.center()); });
+  ask<CenterInfo>(std::move(query), timeout, std::move(done), read_center);
 }
 
 void AdminFacade::set_repair_after(Millis repair_after, Duration timeout,
                                    Callback<CenterInfo> done) {
   v1::Query query;
   query.mutable_center_set()->set_repair_after_ms(static_cast<std::uint64_t>(repair_after.count()));
-  ask<CenterInfo>(
-      std::move(query), timeout, std::move(done),
-      [](const v1::Answer& answer, std::string_view) { return read_center(answer.center()); });
+  ask<CenterInfo>(std::move(query), timeout, std::move(done), read_center);
 }
 
 void AdminFacade::drain_manager(std::string name, bool cancel, Duration timeout, Done done) {
@@ -457,9 +428,7 @@ void AdminFacade::recover_shard(ShardId shard, bool dry_run, Duration timeout,
   v1::Query query;
   query.mutable_shard_recover()->set_shard(shard.value());
   query.mutable_shard_recover()->set_dry_run(dry_run);
-  ask<ShardRecovery>(
-      std::move(query), timeout, std::move(done),
-      [](const v1::Answer& answer, std::string_view) { return read_recovery(answer.recovery()); });
+  ask<ShardRecovery>(std::move(query), timeout, std::move(done), read_recovery);
 }
 
 void AdminFacade::task_history(TaskId task, std::uint32_t limit, std::string cursor,
@@ -469,9 +438,7 @@ void AdminFacade::task_history(TaskId task, std::uint32_t limit, std::string cur
   asked->set_task(task.value());
   asked->set_limit(limit);
   asked->set_cursor(std::move(cursor));
-  ask<HistoryPage>(
-      std::move(query), timeout, std::move(done),
-      [](const v1::Answer& answer, std::string_view) { return read_history_page(answer); });
+  ask<HistoryPage>(std::move(query), timeout, std::move(done), read_history_page);
 }
 
 void AdminFacade::show_past(std::string queue, PastSpan span, Duration timeout,
@@ -479,17 +446,13 @@ void AdminFacade::show_past(std::string queue, PastSpan span, Duration timeout,
   v1::Query query;
   query.mutable_past_show()->set_queue(std::move(queue));
   query.mutable_past_show()->set_day(span == PastSpan::kDay);
-  ask<Past>(
-      std::move(query), timeout, std::move(done),
-      [](const v1::Answer& answer, std::string_view) { return past_from_wire(answer.past()); });
+  ask<Past>(std::move(query), timeout, std::move(done), read_past);
 }
 
 void AdminFacade::audit_status(Duration timeout, Callback<AuditInfo> done) {
   v1::Query query;
   query.mutable_audit_status();
-  ask<AuditInfo>(
-      std::move(query), timeout, std::move(done),
-      [](const v1::Answer& answer, std::string_view) { return read_audit(answer.audit()); });
+  ask<AuditInfo>(std::move(query), timeout, std::move(done), read_audit);
 }
 
 }  // namespace baton::client
