@@ -164,8 +164,7 @@ class RaftGroup final : private RaftMesh::Group {
   };
   // A term whose leader is not known yet.
   struct Election {
-    int failed =
-        0;  // the elections in a row that have failed before it, or -1 in a quiet leader's term
+    int next_doublings = 0;  // how often the timeout of the next election is doubled
     MonoTime since{};
     Duration timeout{};
   };

@@ -90,15 +90,17 @@ void RaftGroup::campaign_after(Duration delay) {
 // timeout, and a new term would void the votes that are on their way. So the time of this member's own
 // syncs does not count, and the wait doubles with each election that fails.
 void RaftGroup::reset_election_timer() {
-  const int failed = election_ ? std::min(election_->failed + 1, kDoublingsMax) : 0;
-  election_ = {failed, now(), randomized(election_timeout() * (1 << failed), random_)};
+  const int doublings = election_ ? election_->next_doublings : 0;
+  election_ = {std::min(doublings + 1, kDoublingsMax), now(),
+               randomized(election_timeout() * (1 << doublings), random_)};
 }
 
 void RaftGroup::campaign_if_due() {
   if (is_quiet()) return;
   // C-Raft has not heard of the link's heartbeats, so all followers would find its timer expired at once.
-  if (std::exchange(leader_.quiet_until, std::nullopt) && !election_)
-    election_ = {-1, leader_.heard_at, randomized(election_timeout(), random_)};
+  if (leader_.quiet_until && !election_)
+    election_ = {.since = leader_.heard_at, .timeout = randomized(election_timeout(), random_)};
+  leader_.quiet_until.reset();
   if (election_ && store_->is_recording()) election_->since = now();
   if (election_ && now() - election_->since < election_->timeout) return;
   if (!core_->is_candidate()) return core_->tick(now());
