@@ -145,7 +145,7 @@ bool ManagerNode::room_elsewhere() const {
 }
 
 void ManagerNode::announce_drain() {
-  parts_->shard_copies.announce_drain();
+  parts_->shard_copies.announce_stop();
   if (parts_->registrar.registered() && !parts_->members.places().empty()) parts_->duties.beat();
 }
 
@@ -171,10 +171,10 @@ void ManagerNode::drain_step() {
                       (parts_->sessions.idle() || !center_is_there);
   // The others keep their connections for two seconds after the goodbye.
   if (served || context_.loop.now() >= drain_deadline_ - kDrainMax + kHandOverAtLatest) {
-    parts_->shard_copies.drain();
+    parts_->shard_copies.shut_down();
     parts_->tell_peers();
   }
-  const bool idle = served && parts_->shard_copies.is_drained() && parts_->forwarder.idle();
+  const bool idle = served && parts_->shard_copies.has_handed_over() && parts_->forwarder.idle();
   if (!idle && context_.loop.now() < drain_deadline_) {
     context_.call_after(kDrainStep, [this] { drain_step(); });
     return;

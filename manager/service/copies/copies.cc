@@ -137,7 +137,7 @@ void Copies::reconcile(bool skips_quiet) {
   const auto skips = [&](ShardId shard) {
     return skips_quiet && is_topic_shard(shard) && mesh_->is_quiet(shard.value());
   };
-  if (shared_.follows_ledger() && !shared_.draining) {
+  if (shared_.follows_ledger() && !shared_.shuts_down) {
     for (const auto& [shard, place] : shared_.members.places()) {
       if (!stopped_ && !skips(shard)) follow_place(place);
     }
@@ -369,7 +369,7 @@ std::string Copies::voters_without_room(ShardId shard) const {
 }
 
 bool Copies::may_lead() const {
-  return !shared_.draining && !shared_.members.is_draining() &&
+  return !shared_.shuts_down && !shared_.members.is_draining() &&
          context_.loop.now() >= may_lead_from_;
 }
 
@@ -405,14 +405,14 @@ void Copies::fill(v1::ChannelBeat& beat) const {
 
 // ---- stopping ----
 
-void Copies::drain() {
-  shared_.draining = true;
+void Copies::shut_down() {
+  shared_.shuts_down = true;
   for (auto& [shard, held] : held_) held.handed_over |= held.copy->group().leads();
   reconcile();
 }
 
 // A copy that has led stays until it hears the next leader, which may need its vote.
-bool Copies::is_drained() const {
+bool Copies::has_handed_over() const {
   return std::ranges::all_of(held_, [](const auto& entry) {
     const Held& held = entry.second;
     const RaftGroup& group = held.copy->group();

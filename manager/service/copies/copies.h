@@ -59,10 +59,10 @@ class Copies {
   void fill(v1::ChannelBeat& beat) const;
 
   // From now on its copies count as down, so that no other manager is stopped meanwhile.
-  void announce_drain() { stopping_ = true; }
+  void announce_stop() { stopping_ = true; }
   // Hands over every lead, once its appends are committed.
-  void drain();
-  [[nodiscard]] bool is_drained() const;
+  void shut_down();
+  [[nodiscard]] bool has_handed_over() const;
   void stop();
 
   // The connections of ROLE_COPY, as in ServerHandler.
@@ -76,7 +76,7 @@ class Copies {
     std::unique_ptr<ShardLead> lead;
     std::unique_ptr<CatchUp> catch_up;
     bool doubtful = false;     // as last logged
-    bool handed_over = false;  // It led when the drain began.
+    bool handed_over = false;  // It led when the shutdown began.
   };
 
   Status open(ShardId shard, Generation restored = {}, Lsn restored_to = {});

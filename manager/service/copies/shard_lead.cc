@@ -31,7 +31,7 @@ ShardRole::Facts ShardLead::facts() const {
   return {.led_term = copy_.led_term(),
           .settled = copy_.is_idle() && copy_.is_settled(),
           .sole_voter = copy_.group().is_sole_voter(),
-          .leaving = !copy_.group().takes_entries() || shared_.draining,
+          .leaving = !copy_.group().takes_entries() || shared_.shuts_down,
           .closed = place.closing() || place.sealed(),
           .voters = voters_of(place),
           .awaits_copies = place.awaits_copies(),
@@ -234,7 +234,7 @@ void ShardLead::transfer_if_due() {
 
 // Returns the voter that should lead instead of this one, if there is any (rule 7).
 MemberId ShardLead::choose_transferee() const {
-  if (shared_.draining) return copy_.is_idle() ? successor() : MemberId();
+  if (shared_.shuts_down) return copy_.is_idle() ? successor() : MemberId();
   if (shared_.context.loop.now() < transfer_at_) return {};
   const Leadership& leadership = copy_.group().leadership();
   const PeerService& peers = shared_.peers;
@@ -272,7 +272,7 @@ void ShardLead::probe_slow_owner() {
 
 void ShardLead::move_configuration() {
   RaftGroup& group = copy_.group();
-  if (!group.may_change_configuration() || shared_.draining) return;
+  if (!group.may_change_configuration() || shared_.shuts_down) return;
   if (!place().settled() || place().recovers_from() != 0) return;
   Leadership& leadership = group.leadership();
   const bool is_single = shared_.members.has_single_copies();

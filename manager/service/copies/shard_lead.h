@@ -36,7 +36,7 @@ struct LeadContext {
   std::function<bool()>
       follows_ledger;              // It is registered on this channel, and `members` is current.
   const RaftMesh* mesh = nullptr;  // set before the first copy is opened
-  bool draining = false;
+  bool shuts_down = false;         // The process hands over its leads in order to exit.
   MonoTime needs_shard_until{};
 
   // Returns true while this manager wants to lead its own shard although its disk is sick.
