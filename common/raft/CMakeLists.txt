@@ -2,6 +2,7 @@
 add_library(baton_raft STATIC
   configuration.cc
   group_records.cc
+  lead_choice.cc
   leadership.cc
   raft_core.cc
   raft_group.cc

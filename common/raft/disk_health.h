@@ -1,6 +1,6 @@
 // DiskHealth: judges a daemon's disk by its free space and its syncs. It does no I/O.
 //
-// A sick disk makes its daemon give up its leads (docs/internals/replicas.md, "A sick leader").
+// A sick disk makes its daemon give up its leads (docs/internals/replicas.md, "Sick disks").
 #pragma once
 
 #include <optional>

@@ -117,7 +117,7 @@ void Leadership::on_heartbeat() {
   replicate();
 
   if (transferee_ && now >= transfer_deadline_) transferee_ = {};
-  transfer_if_sync_hangs();
+  watch_own_sync();
   send_timeout_now();
 }
 
@@ -354,18 +354,20 @@ std::uint64_t Leadership::confirmed_read_request() const {
 
 // ---- leadership transfer (thesis 3.10) ----
 
-MemberId Leadership::best_transferee(const std::function<bool(const Member&)>& may_lead) const {
-  MemberId best;
-  std::pair<bool, Lsn> best_rank;
+LeadFacts Leadership::lead_facts() const {
+  LeadFacts facts{.self = {.id = store_.self(), .stored = store_.stored()}};
   for (const auto& [id, follower] : followers_) {
     const Member& member = *configuration().find(id);
-    if (!member.voter || state_of(id) != MemberState::kUp || !follower.match) continue;
-    const std::pair rank(mesh_->is_well(member.name), follower.match);
-    if (rank <= best_rank || (may_lead && !may_lead(member))) continue;
-    best = id;
-    best_rank = rank;
+    if (!member.voter) continue;
+    const MemberState state = state_of(id);
+    facts.others.push_back({.id = id,
+                            .stored = follower.match,
+                            .is_heard = state != MemberState::kDown,
+                            .is_up = state == MemberState::kUp,
+                            .is_well = mesh_->is_well(member.name),
+                            .is_healthier = mesh_->is_healthier(member.name)});
   }
-  return best;
+  return facts;
 }
 
 void Leadership::transfer_to(MemberId transferee) {
@@ -378,15 +380,16 @@ void Leadership::transfer_to(MemberId transferee) {
   send_timeout_now();
 }
 
-// A leader whose disk hangs still sends heartbeats, so nobody would call an election.
-void Leadership::transfer_if_sync_hangs() {
+// The group's owner cannot ask for this leader, which may hang before it has applied its first entry.
+void Leadership::watch_own_sync() {
   if (store_.stored() != stored_.index || store_.is_settled() || stored_.at == MonoTime()) {
     stored_ = {store_.stored(), now()};
     return;
   }
   if (transferee_ || now() - stored_.at < kSyncHangsAfter) return;
-  const MemberId best = best_transferee();
-  if (best && match_of(best) > stored_.index) transfer_to(best);
+  LeadFacts facts = lead_facts();
+  facts.sync_hangs = true;
+  if (const MemberId next = choose_leader(facts, loop_.now()).to) transfer_to(next);
 }
 
 // Does nothing until the transferee has the whole log, since it would lose the election.

@@ -13,6 +13,7 @@
 #include <utility>
 #include <vector>
 
+#include "common/raft/lead_choice.h"
 #include "common/raft/progress.h"
 #include "common/raft/raft_mesh.h"
 #include "common/raft/raft_store.h"
@@ -50,10 +51,6 @@ class Leadership {
   std::uint64_t request_read_index();
   [[nodiscard]] std::uint64_t confirmed_read_request() const;
 
-  // Returns the other voter that is up and has stored most, if there is one that `may_lead`. One
-  // that has been sick within the last minute is the last choice.
-  [[nodiscard]] MemberId best_transferee(
-      const std::function<bool(const Member&)>& may_lead = {}) const;
   // Leadership transfer (thesis 3.10). The group takes no entries until that voter has them all and
   // leads, or three election timeouts have passed, which allows for slow syncs.
   // REQUIRES: it is another voter.
@@ -63,6 +60,8 @@ class Leadership {
   // ---- For RaftGroup ----
 
   [[nodiscard]] const std::map<MemberId, Progress>& followers() const { return followers_; }
+  // Returns what Raft knows of the voters.
+  [[nodiscard]] LeadFacts lead_facts() const;
   // Returns the first entry that is not committed, or that some follower lacks.
   [[nodiscard]] Lsn first_needed() const;
   // The same without the followers that are behind. Their entries are read from the disk.
@@ -107,7 +106,7 @@ class Leadership {
   void read_from_disk(MemberId id, Progress& follower);
   void send_append(MemberId id, Progress& follower, std::span<const BatchPtr> batches = {});
   void probe(MemberId id, Progress& follower, Lsn next);
-  void transfer_if_sync_hangs();
+  void watch_own_sync();
   void send_timeout_now();
 
   Loop& loop_;

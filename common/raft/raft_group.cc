@@ -244,20 +244,25 @@ void RaftGroup::change_configuration(const Configuration& next, bool end_mark) {
   notify_later();
 }
 
-const Member* RaftGroup::transfer_if_sick(const std::function<bool(const Member&)>& may_lead) {
-  if (!takes_entries() || mesh_ == nullptr) return nullptr;
+LeadFacts RaftGroup::lead_facts() const {
+  LeadFacts facts = leadership().lead_facts();
+  if (facts.others.empty()) return facts;
+  facts.self.is_well = mesh_->is_well(configuration().find(self())->name);
+  facts.is_sick = takes_entries() && !mesh_->sickness().empty();
+  if (sick_transfer_in_) facts.since_sick_transfer = now() - sick_transfer_at_;
   // If the term of the last attempt still lasts, that attempt has failed.
-  const Duration pause =
-      sick_transfer_in_ == term() ? kTimeoutsToRetry * election_timeout() : DiskHealth::kWellAfter;
-  if (mesh_->sickness().empty() || (sick_transfer_in_ && now() - sick_transfer_at_ < pause))
-    return nullptr;
-  const MemberId transferee = leadership_->best_transferee(
-      [&](const Member& member) { return mesh_->is_healthier(member.name) && may_lead(member); });
-  if (!transferee) return nullptr;
-  sick_transfer_in_ = term();
-  sick_transfer_at_ = now();
-  leadership_->transfer_to(transferee);
-  return configuration().find(transferee);
+  if (sick_transfer_in_ == term()) facts.retry_after = kTimeoutsToRetry * election_timeout();
+  return facts;
+}
+
+LeadChoice RaftGroup::transfer_if_due(const LeadFacts& facts) {
+  const LeadChoice choice = choose_leader(facts, loop_.now());
+  if (choice.reason == LeadReason::kSick) {
+    sick_transfer_in_ = term();
+    sick_transfer_at_ = now();
+  }
+  if (choice.to) leadership().transfer_to(choice.to);
+  return choice;
 }
 
 void RaftGroup::on_appended(MemberId from, const v1::RaftAppended& appended) {

@@ -123,9 +123,10 @@ class RaftGroup final : private RaftMesh::Group {
   }
   [[nodiscard]] bool takes_entries() const { return leads() && !leadership_->is_transferring(); }
   [[nodiscard]] bool may_change_configuration() const;
-  // If this member leads and its disk is sick, begins a transfer to a voter that is up, is well and
-  // `may_lead`, and returns that. Does so at most once a minute (replicas.md, "A sick leader").
-  const Member* transfer_if_sick(const std::function<bool(const Member&)>& may_lead);
+  // Returns what the group knows for choose_leader(). Its owner adds the rest. REQUIRES: leads().
+  [[nodiscard]] LeadFacts lead_facts() const;
+  // Begins the transfer that choose_leader() calls for, if any. REQUIRES: leads().
+  LeadChoice transfer_if_due(const LeadFacts& facts);
   // The entries up to this one are those of earlier leaders, and the empty one that commits them.
   [[nodiscard]] Lsn inherited() const { return inherited_; }
   // Returns the entry's index. REQUIRES: takes_entries(), and the entry is no configuration.
@@ -242,7 +243,7 @@ class RaftGroup final : private RaftMesh::Group {
   std::vector<std::pair<MemberId, v1::RaftMessage>> unsent_;  // until term and vote are durable
   std::unique_ptr<Leadership> leadership_;
   Lsn inherited_;
-  Term sick_transfer_in_;  // the last that transfer_if_sick() has begun
+  Term sick_transfer_in_;  // the term of the last hand-over for sickness
   MonoTime sick_transfer_at_{};
   std::optional<Election> election_;
 

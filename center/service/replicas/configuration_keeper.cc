@@ -58,9 +58,15 @@ std::string ConfigurationKeeper::address_of(const ConfigurationFacts& facts,
                                                  : fellows_.address_of(member.name);
 }
 
-MemberId ConfigurationKeeper::transferee() const {
-  return group_.leadership().best_transferee(
-      [this](const Member& member) { return !fellows_.is_stopping(member.name); });
+LeadFacts ConfigurationKeeper::lead_facts() const {
+  LeadFacts facts = group_.lead_facts();
+  for (LeadFacts::Voter& voter : facts.others) {
+    const v1::CenterReport* report =
+        fellows_.report_of(group_.configuration().find(voter.id)->name);
+    voter.is_up &= report == nullptr || !report->stopping();
+    voter.is_healthier &= report != nullptr && !report->disk_low();
+  }
+  return facts;
 }
 
 ConfigurationFacts ConfigurationKeeper::facts() const {
@@ -110,9 +116,9 @@ void ConfigurationKeeper::step() {
       heard_at_[member.id] = now;
   }
   if (left_ && has_left()) std::exchange(left_, nullptr)();
-  if (!left_ && now >= leave_by_ && fellows_.is_stopping(fellows_.options().name)) give_up_lead();
-  give_up_lead_if_unreached();
-  give_up_lead_if_sick();
+  const bool is_unreached = review_own_port();
+  transfer_if_due(!left_ && now >= leave_by_ && fellows_.is_stopping(fellows_.options().name),
+                  is_unreached);
   while (serving_since_ && group_.leads() && !requests_.empty()) {
     Outcome outcome = may_change() ? pursue(requests_.front()) : std::nullopt;
     if (requests_.empty()) return;  // A failed write has stopped the center.
@@ -164,7 +170,7 @@ ConfigurationKeeper::Outcome ConfigurationKeeper::remove(Request& request) {
   const Result<Configuration> rest = without_member(facts, name);
   if (!rest.ok()) return refuse_for_health(rest.status());
   // The request is repeated at the next leader.
-  if (member->id == group_.self()) return hand_over(transferee());
+  if (member->id == group_.self()) return hand_over(successor(lead_facts()));
   request.begun = true;
   return propose(rest);
 }
@@ -172,8 +178,9 @@ ConfigurationKeeper::Outcome ConfigurationKeeper::remove(Request& request) {
 ConfigurationKeeper::Outcome ConfigurationKeeper::transfer(const v1::CenterChange& change) {
   const std::string& own = fellows_.options().name;
   if (change.name().empty())
-    return change.from().empty() || change.from() == own ? hand_over_if_well(transferee())
-                                                         : Status();
+    return change.from().empty() || change.from() == own
+               ? hand_over_if_well(successor(lead_facts()))
+               : Status();
   if (change.name() == own) return Status();
   const Member* next = group_.configuration().find(change.name());
   if (next == nullptr || next->id == group_.self()) return no_such_center(change.name());
@@ -211,27 +218,26 @@ ConfigurationKeeper::Outcome ConfigurationKeeper::propose(
   return std::nullopt;
 }
 
-void ConfigurationKeeper::give_up_lead() {
-  const MemberId next = group_.leads() ? transferee() : MemberId();
-  if (!next) return;
+void ConfigurationKeeper::transfer_if_due(bool is_stopping, bool is_unreached) {
+  if (!group_.leads()) return;
+  LeadFacts facts = lead_facts();
+  facts.is_stopping = is_stopping;
+  facts.is_unreached = is_unreached;
+  const LeadChoice choice = group_.transfer_if_due(facts);
+  if (!choice.to) return;
+  const std::string& name = group_.configuration().find(choice.to)->name;
+  if (choice.reason == LeadReason::kSick)
+    return context_.logger.info("handing over",
+                                {kv("to", name), kv("reason", fellows_.mesh().sickness())});
+  context_.logger.info("handing over", {kv("to", name)});
   leave_by_ = context_.loop.now() +
               std::min(kLeavingMax, kTimeoutsToLeave * fellows_.options().election_timeout);
-  hand_over(next);
 }
 
-void ConfigurationKeeper::give_up_lead_if_sick() {
-  const auto may_lead = [this](const Member& member) {
-    const v1::CenterReport* report = fellows_.report_of(member.name);
-    return report != nullptr && !report->stopping() && !report->disk_low();
-  };
-  if (const Member* next = group_.transfer_if_sick(may_lead))
-    context_.logger.info("handing over",
-                         {kv("to", next->name), kv("reason", fellows_.mesh().sickness())});
-}
-
+// Returns true if it is time to hand over because no other center reaches this one.
 // Answers travel on the asker's connection, so a center whose port is closed can win an election.
 // If no other can keep the lead, it wins again, so it waits longer each time.
-void ConfigurationKeeper::give_up_lead_if_unreached() {
+bool ConfigurationKeeper::review_own_port() {
   const MonoTime now = context_.loop.now();
   if (fellows_.mesh().is_reached()) {
     unreached_pause_ = {};
@@ -239,20 +245,22 @@ void ConfigurationKeeper::give_up_lead_if_unreached() {
   }
   if (!serving_since_ || now - *serving_since_ < kUnreachedMax || now < unreached_again_ ||
       fellows_.mesh().is_reached() || !group_.leads() || group_.is_sole_voter())
-    return;
-  if (!std::exchange(told_unreached_, true) || facts().tolerates() > 0) {
+    return false;
+  if (!told_unreached_ || facts().tolerates() > 0) {
     context_.logger.warn("no other center reaches this one",
                          {kv("hint", "check --listen and the firewall")});
   }
-  if (facts().tolerates() == 0) return;
+  told_unreached_ = true;
+  if (facts().tolerates() == 0) return false;
   unreached_pause_ = std::clamp(4 * unreached_pause_, 4 * kUnreachedMax, kUnreachedPauseMax);
   unreached_again_ = now + unreached_pause_;
-  give_up_lead();
+  return true;
 }
 
 // The transferee may need this center's vote.
 void ConfigurationKeeper::leave(Closure done) {
-  if (context_.loop.now() >= leave_by_) give_up_lead();
+  if (context_.loop.now() >= leave_by_)
+    transfer_if_due(/*is_stopping=*/true, /*is_unreached=*/false);
   if (has_left()) return done();
   left_ = std::move(done);
 }

@@ -59,11 +59,9 @@ class ConfigurationKeeper final : public Centers {
   [[nodiscard]] ConfigurationFacts facts() const;
   [[nodiscard]] MemberState state_of(const Member& member) const;
   [[nodiscard]] std::string address_of(const ConfigurationFacts& facts, const Member& member) const;
-  // Returns the best voter to hand over to, if one is up.
-  [[nodiscard]] MemberId transferee() const;
-  void give_up_lead();
-  void give_up_lead_if_unreached();
-  void give_up_lead_if_sick();
+  [[nodiscard]] LeadFacts lead_facts() const;
+  void transfer_if_due(bool is_stopping, bool is_unreached);
+  bool review_own_port();
   [[nodiscard]] bool has_left() const;
   Outcome pursue(Request& request);
   Outcome add(const v1::CenterChange& change);

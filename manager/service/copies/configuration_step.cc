@@ -63,7 +63,7 @@ ConfigurationStep next_configuration_step(const Configuration& configuration, Me
   const MemberId leaving = *std::ranges::min_element(unwanted, {}, is_up);
   const auto is_ready = [&](MemberId id) { return id == leaving || is_up(id); };
   if (!std::ranges::all_of(configuration.voters(), is_ready)) return {};
-  return leaving == leader ? ConfigurationStep{.hand_over = true} : without(leaving);
+  return {leaving == leader ? std::nullopt : without(leaving).next, leaving};
 }
 
 }  // namespace baton::manager

@@ -13,7 +13,8 @@ namespace baton::manager {
 
 struct ConfigurationStep {
   std::optional<Configuration> next{};  // without a version, and without addresses for new members
-  bool hand_over = false;               // The leader itself has to leave.
+  MemberId
+      leaving{};  // a voter that runs, and whose turn it is. The leader has to hand over first.
 };
 
 // `is_up` returns true for a member that has caught up, and `is_down` for one that is not heard.

@@ -13,9 +13,6 @@ namespace baton::manager {
 namespace {
 
 constexpr Duration kGrowAgain = std::chrono::milliseconds(5);
-constexpr Duration kStuckAfter = std::chrono::seconds(1);
-// A slow leader delays other clients too. So wait longer than the HTTP door repeats a request by itself.
-constexpr Duration kStuckAfterIfSlow = std::chrono::seconds(12);
 constexpr Duration kLeadDespiteSickness = std::chrono::minutes(1);
 constexpr Duration kRestAfterStall = std::chrono::seconds(3);
 // A little longer than the list of members takes to come again, which reconciles too.
@@ -171,7 +168,7 @@ void Copies::advance(ShardId shard, Held& held) {
   held.catch_up->advance();
 }
 
-// Hands one topic to a voter that leads at least two fewer. The pause lets the center announce the new leader.
+// Hands over at most one topic. The pause lets the center announce the new leader.
 void Copies::spread_topic_leads() {
   if (!shared_.follows_ledger() || context_.loop.now() < spread_at_) return;
   spread_at_ = context_.loop.now() + kSpreadLeadsEvery;
@@ -180,13 +177,12 @@ void Copies::spread_topic_leads() {
     const Members::Place* leader = shared_.members.find(shard);
     if (is_topic_shard(shard) && leader != nullptr) ++led[leader->name];
   }
-  const auto leads_fewer = [&, own = led[logs_.identity().name]](const std::string& name) {
-    return led[name] + 2 <= own;
+  const auto leads_fewer = [&, own = led[logs_.identity().name]](const auto& peer) {
+    return is_worth_spreading(own, led[peer.first]);
   };
-  if (std::ranges::none_of(peers_, [&](const auto& peer) { return leads_fewer(peer.first); }))
-    return;
+  if (std::ranges::none_of(peers_, leads_fewer)) return;
   for (auto& [shard, held] : held_) {
-    if (is_topic_shard(shard) && held.lead->share_lead(leads_fewer)) return;
+    if (is_topic_shard(shard) && held.lead->spread(led)) return;
   }
 }
 
@@ -326,14 +322,19 @@ void Copies::lead_for_stuck_result(ShardId own, Duration refused_for) {
   if (!held_.contains(own)) return;
   const bool leads = held_.at(own).copy->group().leads();
   // A disk that is too slow to keep the lead would otherwise be given it again and again.
-  if (std::exchange(led_own_, leads) && !leads && needs_shard()) {
+  if (led_own_ && !leads && needs_shard()) {
     shared_.needs_shard_until = {};
     may_ask_from_ = context_.loop.now() + kStuckAfterIfSlow;
   }
-  if (leads || refused_for < kStuckAfter || context_.loop.now() < may_ask_from_) return;
-  if (refused_for < kStuckAfterIfSlow && mesh_->health().disk_slow()) return;
-  if (!may_lead() || !shared_.follows_ledger()) return;
-  if (needs_shard() || !was_sick()) return;
+  led_own_ = leads;
+  if (leads) return;
+  LeadFacts facts{.self = {.is_well = !was_sick(), .asks_for_lead = needs_shard()},
+                  .leads = false,
+                  .paused_until = may_ask_from_,
+                  .result_refused_for = refused_for,
+                  .disk_is_slow = mesh_->health().disk_slow()};
+  if (!may_lead() || !shared_.follows_ledger()) facts.self.ready_since.reset();
+  if (choose_leader(facts, context_.loop.now()).reason != LeadReason::kStuckResult) return;
   shared_.needs_shard_until = context_.loop.now() + kLeadDespiteSickness;
   context_.logger.warn(
       "taking the shard back",
@@ -416,7 +417,7 @@ bool Copies::has_handed_over() const {
   return std::ranges::all_of(held_, [](const auto& entry) {
     const Held& held = entry.second;
     const RaftGroup& group = held.copy->group();
-    return group.leads() ? !held.lead->successor() : !held.handed_over || group.leader();
+    return group.leads() ? !successor(group.lead_facts()) : !held.handed_over || group.leader();
   });
 }
 

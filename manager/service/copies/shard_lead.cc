@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "manager/service/copies/configuration_step.h"
 #include "manager/service/wire.h"
 
 namespace baton::manager {
@@ -13,8 +12,6 @@ constexpr Duration kReportLeadAgain = std::chrono::milliseconds(500);
 // A new keeper needs a moment to hear whether the owner is stopping.
 constexpr Duration kKeepAtLeast = std::chrono::milliseconds(300);
 constexpr Duration kTransferAgain = std::chrono::seconds(2);
-// So that a manager which keeps restarting is given no topic.
-constexpr Duration kUpBeforeSharing = std::chrono::seconds(5);
 constexpr Duration kProbeDiskEvery = std::chrono::seconds(2);
 constexpr Duration kCollectPauseFirst = std::chrono::seconds(1);
 constexpr Duration kCollectPauseMax = std::chrono::seconds(10);
@@ -88,7 +85,7 @@ void ShardLead::reconcile() {
   configuration_seen_ = group.committed_configuration().version;
   copy_.log().set_knows_end(knows_end());
 
-  if (group.takes_entries()) transfer_if_due();
+  if (group.takes_entries()) transfer_if_due(lead_facts());
   if (!group.takes_entries() || !shared_.follows_ledger()) return;
   const ShardPolicy::Report report = policy_.plan_report(place());
   if (report == ShardPolicy::Report::kNever) return;
@@ -181,7 +178,7 @@ std::string ShardLead::voters_without_room() const {
   std::string names;
   std::size_t with_room = 0;
   for (const MemberId id : voters) {
-    const std::string& name = group.configuration().find(id)->name;
+    const std::string& name = name_of(id);
     if (shared_.peers.is_low(name)) {
       names += (names.empty() ? "" : ", ") + name;
     } else if (group.leadership().state_of(id) != MemberState::kDown) {
@@ -191,71 +188,55 @@ std::string ShardLead::voters_without_room() const {
   return 2 * with_room > voters.size() ? "" : names;
 }
 
-MemberId ShardLead::successor() const {
-  const Leadership& leadership = copy_.group().leadership();
-  const MemberId registered = leadership.best_transferee(
-      [this](const Member& member) { return shared_.peers.may_lead(member.name, Duration(0)); });
-  return registered ? registered : leadership.best_transferee();
+bool ShardLead::is_wanted(MemberId id) const {
+  const auto copy = std::ranges::find(place().copy(), id.value(), &v1::PlacedCopy::id);
+  return copy != place().copy().end() && copy->wanted();
 }
 
-bool ShardLead::share_lead(const std::function<bool(const std::string&)>& should_lead) {
-  const MonoTime now = shared_.context.loop.now();
-  if (!accepted_ || !copy_.group().takes_entries() || now < transfer_at_) return false;
-  Leadership& leadership = copy_.group().leadership();
-  const MemberId next = leadership.best_transferee([&](const Member& member) {
-    const auto copy = std::ranges::find(place().copy(), member.id.value(), &v1::PlacedCopy::id);
-    return copy != place().copy().end() && copy->wanted() && should_lead(member.name) &&
-           shared_.peers.may_lead(member.name, kUpBeforeSharing) &&
-           shared_.mesh->is_well(member.name);
-  });
-  if (!next) return false;
-  transfer_at_ = now + kTransferAgain;
-  shared_.context.logger.info(
-      "spreading topic leads",
-      {kv("shard", copy_.shard()), kv("to", copy_.group().configuration().find(next)->name)});
-  leadership.transfer_to(next);
-  return true;
-}
-
-void ShardLead::transfer_if_due() {
-  if (const MemberId transferee = choose_transferee()) {
-    transfer_at_ = shared_.context.loop.now() + kTransferAgain;
-    return copy_.group().leadership().transfer_to(transferee);
+LeadFacts ShardLead::lead_facts() const {
+  LeadFacts facts = copy_.group().lead_facts();
+  const MemberId leaving = next_step().leaving;
+  for (LeadFacts::Voter& voter : facts.others) {
+    const std::string& name = name_of(voter.id);
+    voter.is_healthier &= !shared_.peers.is_low(name);
+    voter.ready_since = shared_.peers.may_lead_since(name);
+    voter.is_drained = shared_.members.is_draining(name);
+    voter.is_wanted = is_wanted(voter.id);
+    voter.is_leaving = voter.id == leaving;
+    voter.asks_for_lead = shared_.peers.needs_shard(name);
   }
-  if (role_.owns() && shared_.needs_shard()) return;
-  const auto may_lead = [this](const Member& member) {
-    return shared_.peers.may_lead(member.name, Duration(0)) && !shared_.peers.is_low(member.name);
-  };
-  if (const Member* next = copy_.group().transfer_if_sick(may_lead)) {
-    shared_.context.logger.info("handing over", {kv("shard", copy_.shard()), kv("to", next->name),
-                                                 kv("reason", shared_.mesh->sickness())});
-  }
-}
-
-// Returns the voter that should lead instead of this one, if there is any (rule 7).
-MemberId ShardLead::choose_transferee() const {
-  if (shared_.shuts_down) return copy_.is_idle() ? successor() : MemberId();
-  if (shared_.context.loop.now() < transfer_at_) return {};
-  const Leadership& leadership = copy_.group().leadership();
-  const PeerService& peers = shared_.peers;
-  if (shared_.link.away_for() >= kCenterMissed || (shared_.members.is_draining() && accepted_)) {
-    return leadership.best_transferee(
-        [&](const Member& member) { return peers.may_lead(member.name, kCenterMissed); });
-  }
-  // The owner is the group's founder. It gets an open shard back once the ledger has judged this lead.
+  facts.self.is_drained = shared_.members.is_draining();
+  facts.self.asks_for_lead = role_.owns() && shared_.needs_shard();
+  facts.paused_until = transfer_at_;
+  facts.is_stopping = shared_.shuts_down;
+  facts.has_appends = !copy_.is_idle();
+  facts.lacks_center = shared_.link.away_for() >= kCenterMissed;
+  facts.is_accepted = accepted_.has_value();
   const bool is_judged = accepted_ || role_.is_refused();
-  if (place().sealed() || place().closing() || !is_judged) return {};
-  const auto is_well = [this](const Member& member) { return shared_.mesh->is_well(member.name); };
-  const auto is_well_voter = [&](const Member& member) {
-    return member.voter && is_well(member) && leadership.state_of(member.id) != MemberState::kDown;
-  };
-  // A sick owner gets it only if it asks, or if no voter is well. With all disks full, no manager could
-  // otherwise store the results of the tasks whose end frees the disks.
-  return leadership.best_transferee([&](const Member& member) {
-    if (member.id != kFounder || !peers.may_lead(member.name, Duration(0))) return false;
-    return is_well(member) || peers.needs_shard(member.name) ||
-           std::ranges::none_of(copy_.group().configuration().members, is_well_voter);
-  });
+  if (is_judged && !place().sealed() && !place().closing()) facts.owner = kFounder;
+  return facts;
+}
+
+bool ShardLead::spread(std::map<std::string, int>& topics_led) {
+  if (!accepted_ || !copy_.group().takes_entries()) return false;
+  LeadFacts facts = lead_facts();
+  facts.self.topics_led = topics_led[name_of(facts.self.id)];
+  for (LeadFacts::Voter& voter : facts.others) voter.topics_led = topics_led[name_of(voter.id)];
+  return transfer_if_due(facts) == LeadReason::kSpread;
+}
+
+LeadReason ShardLead::transfer_if_due(const LeadFacts& facts) {
+  const auto [reason, to] = copy_.group().transfer_if_due(facts);
+  Logger& logger = shared_.context.logger;
+  if (reason == LeadReason::kSick) {
+    logger.info("handing over", {kv("shard", copy_.shard()), kv("to", name_of(to)),
+                                 kv("reason", shared_.mesh->sickness())});
+  } else if (to && reason != LeadReason::kLeaving) {
+    transfer_at_ = shared_.context.loop.now() + kTransferAgain;
+  }
+  if (reason == LeadReason::kSpread)
+    logger.info("spreading topic leads", {kv("shard", copy_.shard()), kv("to", name_of(to))});
+  return reason;
 }
 
 // Only a sync shows whether the owner's disk is still slow, and an idle cluster has none.
@@ -270,18 +251,27 @@ void ShardLead::probe_slow_owner() {
   if (has_synced_all) copy_.append_barrier_after(kProbeDiskEvery);
 }
 
-void ShardLead::move_configuration() {
-  RaftGroup& group = copy_.group();
-  if (!group.may_change_configuration() || shared_.shuts_down) return;
-  if (!place().settled() || place().recovers_from() != 0) return;
-  Leadership& leadership = group.leadership();
+ConfigurationStep ShardLead::next_step() const {
+  const RaftGroup& group = copy_.group();
+  if (!group.may_change_configuration() || shared_.shuts_down) return {};
+  if (!place().settled() || place().recovers_from() != 0) return {};
+  const Leadership& leadership = group.leadership();
   const bool is_single = shared_.members.has_single_copies();
-  ConfigurationStep step = next_configuration_step(
+  return next_configuration_step(
       group.configuration(), group.self(), place(),
       [&](MemberId id) { return leadership.state_of(id) == MemberState::kUp; },
       [&](MemberId id) { return leadership.state_of(id) == MemberState::kDown; },
       is_single ? 2 : policy_.enough_voters(place()), is_single ? 1 : kCopiesOfShard);
-  if (step.hand_over && successor()) leadership.transfer_to(successor());
+}
+
+// A leader leaves only here, after it has told the ledger what it has to tell.
+void ShardLead::move_configuration() {
+  ConfigurationStep step = next_step();
+  if (step.leaving == copy_.group().self()) {
+    LeadFacts facts = lead_facts();
+    facts.self.is_leaving = true;
+    transfer_if_due(facts);
+  }
   if (!step.next) return;
   std::string names;
   for (Member& member : step.next->members) {

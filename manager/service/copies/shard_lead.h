@@ -5,12 +5,14 @@
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <optional>
 #include <string>
 
 #include "common/base/generations.h"
 #include "manager/core/shard_role.h"
 #include "manager/service/center/center_link.h"
+#include "manager/service/copies/configuration_step.h"
 #include "manager/service/copies/shard_copy.h"
 #include "manager/service/copies/shard_policy.h"
 #include "manager/service/members.h"
@@ -57,8 +59,8 @@ class ShardLead {
   void end() { perform(role_.end_lead()); }
   // Has the lead reported again, as each new channel to the center needs.
   void forget_acceptance();
-  // If it leads, hands that to a voter that `should_lead` and has been well for a while. Returns true if it did.
-  bool share_lead(const std::function<bool(const std::string&)>& should_lead);
+  // `topics_led` counts the topics of each manager. Returns true if it hands this topic to a less busy one.
+  bool spread(std::map<std::string, int>& topics_led);
 
   [[nodiscard]] ShardCopy& copy() const { return copy_; }
   [[nodiscard]] ShardRole& role() const { return role_; }
@@ -68,8 +70,6 @@ class ShardLead {
   [[nodiscard]] ShardRole::Facts facts() const;
   // Returns the names of the others whose disks are low, if it leads and those leave no majority.
   [[nodiscard]] std::string voters_without_room() const;
-  // Returns the voter that gets the lead if this copy has to leave. REQUIRES: its group leads.
-  [[nodiscard]] MemberId successor() const;
 
  private:
   // The parts of a `lead` command whose change calls for another one.
@@ -85,8 +85,13 @@ class ShardLead {
   void report_lead(bool even_if_unchanged);
   void on_outcome(const Reported& reported, const Status& status,
                   const v1::ChannelOutcomes& outcomes);
-  void transfer_if_due();
-  [[nodiscard]] MemberId choose_transferee() const;
+  [[nodiscard]] const std::string& name_of(MemberId id) const {
+    return copy_.group().configuration().find(id)->name;
+  }
+  [[nodiscard]] bool is_wanted(MemberId id) const;
+  [[nodiscard]] ConfigurationStep next_step() const;
+  [[nodiscard]] LeadFacts lead_facts() const;
+  LeadReason transfer_if_due(const LeadFacts& facts);
   void probe_slow_owner();
   void move_configuration();
   void collect_last_records();

@@ -125,11 +125,6 @@ bool PeerService::is_full(const std::string& name) const { return told_by(name).
 
 bool PeerService::is_low(const std::string& name) const { return told_by(name).low; }
 
-bool PeerService::may_lead(const std::string& name, Duration since) const {
-  const std::optional<MonoTime> from = told_by(name).may_lead_since;
-  return from && context_.loop.now() - *from >= since;
-}
-
 void PeerService::on_beat(const v1::PeerBeat& beat, ConnectionId connection,
                           const std::string& peer_name) {
   Told& told = told_[connection];

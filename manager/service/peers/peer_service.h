@@ -37,8 +37,10 @@ class PeerService {
   [[nodiscard]] bool needs_shard(const std::string& name) const {
     return told_by(name).needs_shard;
   }
-  // Likewise, that it is registered and not stopping, and has been so for that long.
-  [[nodiscard]] bool may_lead(const std::string& name, Duration since) const;
+  // Returns since when it has reported that it is registered and not stopping, if it does.
+  [[nodiscard]] std::optional<MonoTime> may_lead_since(const std::string& name) const {
+    return told_by(name).may_lead_since;
+  }
 
   // Returns the highest durable end that any peer reported for each shard. The center needs these
   // to detect a store that was rolled back.

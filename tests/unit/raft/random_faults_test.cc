@@ -60,8 +60,9 @@ void disturb(RaftWorld& w, RaftMachine& machine) {
     case 9:
       return process.compact(random.one_in(2));
     case 10:
-      if (machine.leads() && machine.group().leadership().best_transferee())
-        machine.group().leadership().transfer_to(machine.group().leadership().best_transferee());
+      if (!machine.leads()) return;
+      if (const MemberId next = successor(machine.group().lead_facts()))
+        machine.group().leadership().transfer_to(next);
       return;
     case 11:
     case 12:

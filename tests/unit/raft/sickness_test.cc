@@ -15,7 +15,7 @@ using namespace baton::testing;
 void work_for(RaftWorld& w, Duration length) {
   for (; length > 0s; length -= 100ms) {
     RaftMachine* leader = w.leader();
-    if (leader != nullptr) leader->group().transfer_if_sick([](const Member&) { return true; });
+    if (leader != nullptr) leader->group().transfer_if_due(leader->group().lead_facts());
     if (leader != nullptr && leader->group().takes_entries()) w.append("work");
     w.run_for(100ms);
   }
@@ -165,7 +165,9 @@ TEST_CASE("a hand-over that fails is tried again within seconds") {
   w.run_for(1s);
   w.cut_power(w.b);
   w.a.process->mesh.set_disk_full(true);
-  REQUIRE(w.a.group().transfer_if_sick([](const Member& member) { return member.name == "b"; }));
+  LeadFacts facts = w.a.group().lead_facts();
+  std::erase_if(facts.others, [&](const LeadFacts::Voter& voter) { return voter.id != w.b.id; });
+  REQUIRE(w.a.group().transfer_if_due(facts).to == w.b.id);
 
   work_for(w, 3s);
 

@@ -36,7 +36,7 @@ std::string step(const std::string& members, const std::string& ledger,
   const auto is_down = [&](MemberId id) { return !is_up(id) && members[id.value() - 1] != 'b'; };
   const ConfigurationStep next = next_configuration_step(configuration, MemberId(1), place, is_up,
                                                          is_down, enough_voters, copies);
-  if (!next.next) return next.hand_over ? "hand over" : "stay";
+  if (!next.next) return next.leaving ? "hand over" : "stay";
   std::string text(members.size(), '-');
   for (const Member& member : next.next->members)
     text[member.id.value() - 1] = member.voter ? 'V' : 'S';
