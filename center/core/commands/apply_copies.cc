@@ -7,6 +7,7 @@
 #include "center/core/commands/apply_members.h"
 #include "center/core/decisions/grant_matching.h"
 #include "common/base/generations.h"
+#include "common/base/move_end.h"
 
 namespace baton::center {
 namespace {
@@ -49,12 +50,9 @@ Status judge_seat(const Tables& tables, const Shard& shard, Sender sender, const
   }
   const bool is_alone = std::ranges::count(command.seats, true, &LeadSeat::voter) == 1;
   if (!is_alone || adopts || !group.has_rivals()) return {};
-  // The move of a single copy ends when its source leaves. An old directory has an older roster.
-  const bool ends_move = tables.counters.rules >= Rules::k7 && copy->voter &&
-                         group.count(&Copy::voter) == 2 &&
-                         command.roster_version > group.roster_version &&
-                         command.roster_version >> kIndexBits == group.roster_version >> kIndexBits;
-  return ends_move ? Status() : refused("other copies vote too");
+  const KnownVoters known{group.count(&Copy::voter), group.roster_version, copy->voter};
+  if (tables.counters.rules >= Rules::k7 && ends_move(known, command.roster_version)) return {};
+  return refused("other copies vote too");
 }
 
 Status went_back() {

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "common/base/generations.h"
+#include "common/base/move_end.h"
 #include "common/net/frame.h"
 #include "manager/service/copies/task_policy.h"
 #include "manager/service/wire.h"
@@ -276,13 +277,14 @@ void Copies::check_against_ledger(ShardId shard) {
 
   // This copy takes itself for the sole voter, but its directory may be an old one. So it leads only
   // if the ledger knows of no other voter. A restored ledger may also miss a leader that the copy hears.
-  const bool is_listed =
-      std::ranges::count(place.copy(), group.self().value(), &v1::PlacedCopy::id) > 0;
+  const auto own = std::ranges::find(place.copy(), group.self().value(), &v1::PlacedCopy::id);
+  const bool is_listed = own != place.copy().end();
   const bool has_left = !is_listed && place.settled();
-  // The source of a single copy's move has left, and this copy has restarted before it could report that.
-  const bool ends_move = voters_of(place) == 2 && place.roster_version() != 0 &&
-                         group.configuration().version > place.roster_version();
-  const bool others_vote = (voters_of(place) > 1 && !ends_move) || group.leader();
+  // This copy may have restarted before it could report the end of its move. Below level 7 the version is 0.
+  const KnownVoters known{voters_of(place), place.roster_version(), is_listed && own->voter(),
+                          !place.settled()};
+  const bool has_moved = known.version != 0 && ends_move(known, group.configuration().version);
+  const bool others_vote = (known.count > 1 && !has_moved) || group.leader();
   if (recovers || (!others_vote && !has_left)) return group.stop_waiting();
   group.doubt_configuration();
 }

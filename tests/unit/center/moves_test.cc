@@ -1,4 +1,5 @@
 // Tests the ledger's part in drains, repairs and the moves of single copies.
+#include "common/base/move_end.h"
 #include "tests/unit/center/copies_world.h"
 
 namespace moves_test {
@@ -31,6 +32,19 @@ struct Moves : CopiesWorld {
   }
   ManagerView view_of_a() { return ledger().managers().at(0); }
 };
+
+TEST_CASE(
+    "a move ends with a newer configuration at one of two voters, unless a restore has hidden "
+    "that") {
+  const std::uint64_t recovered = public_index(Generation(2), Lsn(8));
+  CHECK(ends_move({2, 7, true}, 8));
+  CHECK_FALSE(ends_move({2, 7, true}, 7));
+  CHECK_FALSE(ends_move({3, 7, true}, 8));
+  CHECK_FALSE(ends_move({2, 7, false}, 8));
+  CHECK_FALSE(ends_move({2, 7, true}, recovered));
+  CHECK(ends_move({2, 7, false, /*are_from_backup=*/true}, recovered));
+  CHECK_FALSE(ends_move({2, 7, true, /*are_from_backup=*/true}, 6));
+}
 
 TEST_CASE("a new cluster repairs after half an hour, and an upgraded one only once it is told to") {
   CHECK(LedgerDriver().ledger().repair_after() == 30min);
