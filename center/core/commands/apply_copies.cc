@@ -1,6 +1,8 @@
 #include "center/core/commands/apply_copies.h"
 
 #include <algorithm>
+#include <cstddef>
+#include <cstdint>
 #include <utility>
 #include <vector>
 
@@ -125,7 +127,39 @@ bool may_retire(const Tables& tables, const Shard& shard) {
          (owner.removed || owner.shards.back() != shard.id);
 }
 
-// A topic's leader appends without asking, so a log that went back can only be sealed afterwards.
+// What the ledger knows of a topic, and what a `lead` shows of its sender's log.
+enum class TopicState : std::uint8_t {
+  kSeveralVoters,
+  kSoleVoter,
+  kSoleVoterWithLearners,
+  kRecovering
+};
+enum class TopicLog : std::uint8_t { kWhole, kShort, kOfOldTerm, kWentBack };
+enum class TopicVerdict : std::uint8_t { kAccept, kSeal, kDeposed, kTooOld };
+
+// A topic's leader appends without asking, so a log that went back can only be sealed afterwards. But
+// among several voters an old term is only a deposed leader's, and a learner may have what a sole voter has lost.
+TopicVerdict judge_topic(TopicState state, TopicLog log) {
+  using enum TopicVerdict;
+  // clang-format off
+  constexpr TopicVerdict kVerdicts[4][4] = {
+      // whole  short    old term  went back
+      {kAccept, kSeal,   kDeposed, kSeal},    // several voters
+      {kAccept, kSeal,   kSeal,    kSeal},    // sole voter
+      {kAccept, kTooOld, kTooOld,  kTooOld},  // sole voter with learners
+      {kSeal,   kSeal,   kSeal,    kSeal}};   // recovering
+  // clang-format on
+  return kVerdicts[static_cast<std::size_t>(state)][static_cast<std::size_t>(log)];
+}
+
+// Learners do not count if the ledger knows them only from before its restore, or if the topic is sealed anyway.
+TopicState state_of_topic(const Shard& shard, bool adopts) {
+  if (shard.group.recovers_from != 0) return TopicState::kRecovering;
+  if (shard.group.has_rivals()) return TopicState::kSeveralVoters;
+  const bool has_learners = shard.group.count(&Copy::member) > 1 && !adopts && !shard.sealed;
+  return has_learners ? TopicState::kSoleVoterWithLearners : TopicState::kSoleVoter;
+}
+
 Status lead_topic(Work& work, Shard& shard, Sender sender, const Lead& command) {
   const Tables& tables = work.tables;
   ShardGroup& group = shard.group;
@@ -135,16 +169,16 @@ Status lead_topic(Work& work, Shard& shard, Sender sender, const Lead& command) 
   const bool recovers = group.recovers_from != 0;
   const bool repeats =
       group.led_by && command.term == shard.epoch && group.leader == sender.manager;
-  const bool is_old = !repeats && command.term <= shard.epoch;
-  if (is_old && group.has_rivals() && !command.went_back && !recovers)
-    return refused("a later term has begun");
   const bool is_short = repeats ? group.led_by != life && command.end < shard.durable_end
                                 : command.began < shard.durable_end;
-  const bool seals = is_old || is_short || command.went_back || recovers;
-  // A standby may have what the only voter has lost.
-  if (seals && !recovers && !adopts && !group.has_rivals() && group.count(&Copy::member) > 1 &&
-      !shard.sealed)
-    return went_back();
+  TopicLog log = is_short ? TopicLog::kShort : TopicLog::kWhole;
+  if (!repeats && command.term <= shard.epoch) log = TopicLog::kOfOldTerm;
+  if (command.went_back) log = TopicLog::kWentBack;
+  const TopicVerdict verdict = judge_topic(state_of_topic(shard, adopts), log);
+  if (verdict == TopicVerdict::kDeposed) return refused("a later term has begun");
+  if (verdict == TopicVerdict::kTooOld) return went_back();
+
+  const bool seals = verdict == TopicVerdict::kSeal;
   work.effects.shards_changed |= !repeats || adopts || group.led_by != life ||
                                  group.roster_version != command.roster_version ||
                                  (seals && !shard.sealed) || recovers;

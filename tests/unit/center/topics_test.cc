@@ -162,6 +162,36 @@ TEST_CASE("an only voter that went back is refused while a standby may have more
   CHECK(w.leads(w.a, 3, 40, 40, /*voters=*/1) == ErrorCode::kDataLoss);
 }
 
+TEST_CASE("each state of a topic has its verdict on each kind of log") {
+  const auto [state, expected] = GENERATE(table<std::string, std::string>({
+      {"several voters", "accepted sealed conflict sealed "},
+      {"sole voter", "accepted sealed sealed sealed "},
+      {"sole voter with learners", "accepted data_loss data_loss data_loss "},
+      {"recovering", "sealed sealed sealed sealed "},
+  }));
+  CAPTURE(state);
+  struct Log {
+    std::uint64_t term;
+    std::uint64_t end;
+    bool went_back = false;
+  };
+  std::string verdicts;
+  // Whole, short, of an old term, and known to have gone back.
+  for (const Log log : {Log{5, 50}, Log{5, 40}, Log{3, 50}, Log{5, 50, true}}) {
+    TopicWorld w(state == "sole voter" || state == "recovering" ? 1 : 3);
+    const std::size_t voters = state == "several voters" ? 3 : 1;
+    REQUIRE(w.leads(w.a, 4, 1, 50, voters) == ErrorCode::kOk);
+    if (state == "recovering")
+      REQUIRE(w.tell({}, RecoverShard{TopicWorld::kFirst, w.a.store, Offset(50)}).ok());
+    const ErrorCode code = w.leads(w.a, log.term, log.end, log.end, voters, log.went_back);
+    if (code == ErrorCode::kOk && !w.topic().view.sealed) verdicts += "accepted ";
+    if (w.topic().view.sealed) verdicts += "sealed ";
+    if (code == ErrorCode::kConflict) verdicts += "conflict ";
+    if (code == ErrorCode::kDataLoss) verdicts += "data_loss ";
+  }
+  CHECK(verdicts == expected);
+}
+
 TEST_CASE("a topic that still awaits its copies is lost with a voter, but not with a standby") {
   const bool is_voter = GENERATE(false, true);
   TopicWorld w(3);
