@@ -178,6 +178,8 @@ void Server::on_first_frame(ServerConnection& connection, const Frame& frame) {
     return connection.close_for(CloseCause::kBeforeHello,
                                 Status(ErrorCode::kUnauthenticated, "HELLO must come first"));
   }
+  if (connection.deferred_)
+    return connection.close_for(CloseCause::kSecondHello, {ErrorCode::kBadFrame, "a second HELLO"});
   v1::Hello hello;
   Status status = parse_metadata(frame.metadata, hello);
   if (status.ok()) status = check_role(hello.role());

@@ -24,6 +24,7 @@ class EchoHandler final : public ServerHandler {
   Result<v1::HelloOk> on_hello(ServerConnection& connection, const v1::Hello& hello) override {
     REQUIRE(connection.role() == hello.role());  // The role is set before on_hello().
     if (hello.name() == "refused") return Status(ErrorCode::kDenied, "not you");
+    if (defers) connection.defer_hello();
     connection.set_data(std::make_unique<Name>(hello.name()));
     v1::HelloOk answer;
     answer.set_name("echo");
@@ -64,6 +65,7 @@ class EchoHandler final : public ServerHandler {
     explicit Name(std::string in) : text(std::move(in)) {}
     std::string text;
   };
+  bool defers = false;
   std::size_t flood = 0;
   std::size_t queued = 0;  // Bytes queued right after the flood was sent.
   bool behind = false;
@@ -368,6 +370,16 @@ TEST_CASE("a second HELLO closes the connection") {
   client->write(hello_bytes());
   REQUIRE(world.wait_closed(*client));
   CHECK(last_error(*client).code() == v1::BAD_FRAME);
+  CHECK(world.counters().closed_second_hello == 1);
+}
+
+TEST_CASE("a second HELLO also closes a connection whose first is not answered yet") {
+  ServerWorld world;
+  world.handler.defers = true;
+  RawClient client(world.port());
+  client.write(hello_bytes() + hello_bytes());
+  REQUIRE(world.wait_closed(client));
+  CHECK(last_error(client).code() == v1::BAD_FRAME);
   CHECK(world.counters().closed_second_hello == 1);
 }
 
