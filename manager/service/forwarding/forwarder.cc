@@ -11,7 +11,6 @@
 namespace baton::manager {
 namespace {
 
-constexpr Duration kShardChangeMax = std::chrono::seconds(5);
 constexpr Duration kHelloWaitMax = std::chrono::seconds(4);  // Clients wait for 5 s.
 constexpr Duration kLeaveWithin = std::chrono::seconds(3);   // Clients take up to 2 s.
 constexpr Duration kTargetPauseFirst = std::chrono::milliseconds(250);
@@ -62,18 +61,28 @@ void Forwarder::review(bool can_store, bool was_sick) {
   // Below this level, the other managers may be too old to take a forwarded connection.
   if (logs_.active() == nullptr || logs_.identity().level < FeatureLevel::k7) return;
   const ShardId own = logs_.active()->shard();
-  if (members_.place_of(own).closing() && std::exchange(closed_shard_, own) != own) {
-    changes_until_ = context_.loop.now() + kShardChangeMax;
+  const v1::ShardPlace& place = members_.place_of(own);
+  const MonoTime now = context_.loop.now();
+  const bool has_closed = state_.advance({.shard = own,
+                                          .is_closing = place.closing(),
+                                          .is_drained = members_.is_draining(),
+                                          .disk_is_low = is_low_(logs_.identity().name),
+                                          .was_sick = was_sick,
+                                          .can_store = can_store},
+                                         now);
+  if (has_closed) {
     // Clients repeat what is unanswered, whereas a door would pass a refusal on to its caller.
     server_.for_each([this](ServerConnection& client) {
       if (needs_shard(client) && tunnel_of(client.id()) == nullptr)
         client.close({ErrorCode::kUnavailable, kConnectAgain});
     });
   }
-  room_ = own_room(can_store, was_sick);
-  choose_targets(room_);
+  const bool stores = state_.at(now) == ForwarderState::State::kStoring;
+  room_ = stores ? room_of_copies(place, is_low_) : Room::kNone;
+  choose_targets();
   // Only HELLO_OK tells a client of the drain, and of the other managers.
-  const bool drain_began = !std::exchange(was_draining_, members_.is_draining()) && was_draining_;
+  const bool drain_began = members_.is_draining() && !was_draining_;
+  was_draining_ = members_.is_draining();
   if (!drain_began && !has_targets() && tunnels_.empty()) return;
   server_.for_each([&](ServerConnection& client) {
     if (client.role() == v1::ROLE_CLIENT &&
@@ -82,26 +91,17 @@ void Forwarder::review(bool can_store, bool was_sick) {
   });
 }
 
-// A manager that has only lost its lead or its center forwards nothing: it may be the one that is cut off.
-Room Forwarder::own_room(bool can_store, bool was_sick) {
-  const ShardId own = logs_.active()->shard();
-  lacks_shard_ = members_.is_draining() || own == closed_shard_ || is_low_(logs_.identity().name) ||
-                 ((lacks_shard_ || was_sick) && !can_store);
-  if (lacks_shard_) return Room::kNone;
-  changes_until_ = {};
-  return room_of_copies(members_.place_of(own), is_low_);
-}
-
-void Forwarder::choose_targets(Room own) {
+void Forwarder::choose_targets() {
   const bool had_targets = has_targets();
   targets_.clear();
-  if (own == Room::kAtAllCopies) pauses_.clear();
-  if (own != Room::kAtAllCopies && can_vouch(transport_.protection())) {
-    Room best = own;
+  if (room_ == Room::kAtAllCopies) pauses_.clear();
+  if (room_ != Room::kAtAllCopies && can_vouch(transport_.protection())) {
+    Room best = room_;
     for (const Members::Peer& peer : members_.peers()) {
       const Room room = room_of_peer(members_, peer.name, is_low_);
-      if (room <= own || room < best || context_.loop.now() < pauses_[peer.name].until) continue;
-      if (std::exchange(best, room) < room) targets_.clear();
+      if (room <= room_ || room < best || context_.loop.now() < pauses_[peer.name].until) continue;
+      if (room > best) targets_.clear();
+      best = room;
       targets_.push_back(peer);
     }
   }
@@ -217,7 +217,7 @@ void Forwarder::pause(const std::string& peer, const Status& why) {
   pause.until = context_.loop.now() + pause.length;
   context_.logger.info("a manager takes no forwarded clients",
                        {kv("manager", peer), kv("reason", why)});
-  choose_targets(room_);
+  choose_targets();
 }
 
 void Forwarder::complete(const ServerConnection& client, v1::HelloOk& answer) const {

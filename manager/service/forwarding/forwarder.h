@@ -12,6 +12,7 @@
 #include <string>
 #include <vector>
 
+#include "manager/core/forwarder_state.h"
 #include "manager/service/forwarding/shard_room.h"
 #include "manager/service/forwarding/tunnel.h"
 #include "manager/service/service_context.h"
@@ -33,7 +34,9 @@ class Forwarder {
   void tick();
   [[nodiscard]] bool has_targets() const { return !targets_.empty(); }
   // Returns true for the first seconds after its shard was closed, until it can store in the next.
-  [[nodiscard]] bool changes_shard() const { return context_.loop.now() < changes_until_; }
+  [[nodiscard]] bool changes_shard() const {
+    return state_.at(context_.loop.now()) == ForwarderState::State::kChanging;
+  }
   [[nodiscard]] bool idle() const { return tunnels_.empty(); }
 
   // ---- the connections of clients ----
@@ -54,8 +57,7 @@ class Forwarder {
     MonoTime until{};
   };
 
-  Room own_room(bool can_store, bool was_sick);
-  void choose_targets(Room own);
+  void choose_targets();
   [[nodiscard]] bool is_misplaced(const ServerConnection& client) const;
   void send_away(ServerConnection& client);
   [[nodiscard]] v1::Hello hello_for(const ServerConnection& client, const Caller& caller) const;
@@ -69,9 +71,7 @@ class Forwarder {
   const Members& members_;
   const IsLow is_low_;
 
-  ShardId closed_shard_;  // the last of its own
-  MonoTime changes_until_{};
-  bool lacks_shard_ = false;  // since a drain, a sick disk or the end of a shard
+  ForwarderState state_;
   bool was_draining_ = false;
   Room room_ = Room::kAtAllCopies;
   std::vector<Members::Peer> targets_;

@@ -4,6 +4,7 @@ baton_add_test(NAME manager_core_test KIND unit
     core/created_reporter_test.cc
     core/dedup_table_test.cc
     core/delivery_table_test.cc
+    core/forwarder_state_test.cc
     core/log_text_test.cc
     core/order_gate_test.cc
     core/publisher_table_test.cc
