@@ -52,7 +52,9 @@ Status ManagerNode::start(const NodeContext& context, const ManagerOptions& opti
   PayloadLog::Options log_options;
   log_options.sync_mode = options.sync_mode;
   log_options.stretch_bytes = options.stretch_bytes;
-  BATON_ASSIGN_OR_RETURN(logs_, ShardLogs::open(context, options.data, random_, log_options));
+  log_options.is_held = [this] { return context_.holds_for_backup(); };
+  BATON_ASSIGN_OR_RETURN(logs_,
+                         ShardLogs::open(context, options.data, random_, std::move(log_options)));
   const auto fail = [this](const Status& status) {
     if (const auto on_failed = std::exchange(on_failed_, nullptr)) on_failed(status);
   };

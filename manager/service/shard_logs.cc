@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "common/base/bytes.h"
+#include "common/base/check.h"
 #include "common/base/generations.h"
 #include "common/raft/group_records.h"
 #include "common/storage/files/small_record.h"
@@ -45,7 +46,7 @@ Status put_doubt(const KvStore& store, std::uint32_t log, KvBatch& changes) {
 Result<std::unique_ptr<ShardLogs>> ShardLogs::open(NodeContext context, const std::string& path,
                                                    Random& random,
                                                    PayloadLog::Options log_options) {
-  std::unique_ptr<ShardLogs> logs(new ShardLogs(context, random, log_options));
+  std::unique_ptr<ShardLogs> logs(new ShardLogs(context, random, std::move(log_options)));
   BATON_ASSIGN_OR_RETURN(logs->data_dir_,
                          DataDir::open(logs->env_, path, StoreKind::kManager, random));
   BATON_RETURN_IF_ERROR(logs->open_store());
@@ -244,6 +245,7 @@ Status ShardLogs::found_copy(ShardId shard, MemberId id, const std::string& addr
 
 // After a crash the copy is still there, perhaps with fewer records, and is erased again.
 Status ShardLogs::erase(ShardId shard) {
+  BATON_CHECK(!log_options_.is_held());
   Identity identity = data_dir_->identity();
   if (std::erase_if(identity.shards,
                     [shard](const Identity::Shard& own) { return own.id == shard; }) > 0)
@@ -330,7 +332,7 @@ Status ShardLogs::open_log(ShardId shard, bool sealed, bool copy) {
   options.workers = context_.log_workers;
   BATON_ASSIGN_OR_RETURN(
       std::unique_ptr<PayloadLog> log,
-      PayloadLog::open(context_.loop, context_.worker, *store_, random_, options));
+      PayloadLog::open(context_.loop, context_.worker, *store_, random_, std::move(options)));
   logs_[shard] = std::move(log);
   const auto alone = sealed ? ShardRole::State::kSealed : ShardRole::State::kSole;
   roles_.try_emplace(shard, shard, copy ? ShardRole::State::kFollower : alone);

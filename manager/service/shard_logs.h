@@ -11,6 +11,7 @@
 #include <memory>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "common/base/ids.h"
@@ -115,7 +116,10 @@ class ShardLogs {
  private:
   void reclaim(ShardId erased);
   ShardLogs(NodeContext context, Random& random, PayloadLog::Options log_options)
-      : context_(context), random_(random), log_options_(log_options), env_(context.env) {}
+      : context_(context),
+        random_(random),
+        log_options_(std::move(log_options)),
+        env_(context.env) {}
   Status open_store();
   Status open_logs();
   Status check_all_listed(const std::set<ShardId>& copies) const;

@@ -14,17 +14,17 @@ PayloadLog::PayloadLog(Loop& loop, Worker& worker, Store& store, Options options
     : loop_(loop),
       worker_(worker),
       store_(store),
-      options_(options),
-      finder_(store, options.shard),
+      options_(std::move(options)),
+      finder_(store, options_.shard),
       table_(std::move(table)),
       open_(table_.end_lsn(), table_.end_offset()),
-      cache_(options.cache_bytes) {
+      cache_(options_.cache_bytes) {
   for (const StretchRecord& stretch : table_.all()) {
     if (!stretch.results.empty()) newest_result_ = stretch.results.back();
   }
-  if (options.background == nullptr) return;
+  if (options_.background == nullptr) return;
   reclaimer_.emplace(
-      loop, *options.background,
+      loop, *options_.background,
       [&store](const std::string& from, const std::string& to) { store.compact(from, to); });
   // Reclaim the space that an earlier process collected but did not compact.
   for (const StretchRecord& stretch : table_.all()) {
@@ -41,7 +41,8 @@ Result<std::unique_ptr<PayloadLog>> PayloadLog::open(Loop& loop, Worker& worker,
     BATON_RETURN_IF_ERROR(
         store.segments().check_recorded(options.shard.value(), stretch.first, stretch.last));
   }
-  std::unique_ptr<PayloadLog> log(new PayloadLog(loop, worker, store, options, std::move(table)));
+  std::unique_ptr<PayloadLog> log(
+      new PayloadLog(loop, worker, store, std::move(options), std::move(table)));
   BATON_RETURN_IF_ERROR(log->recover(random));
   log->verifier_.schedule_step();
   return log;

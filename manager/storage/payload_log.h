@@ -51,6 +51,8 @@ class PayloadLog final : public LocalLog {
     Worker* background = nullptr;  // reclaims disk space; if null, that is left to LevelDB
     LogWorkers workers{};
     bool copy = false;  // It is one of several, and begins at its last closed stretch.
+    // Returns true while a backup forbids deleting. Whoever collects or erases must have asked before.
+    std::function<bool()> is_held = [] { return false; };
   };
 
   // Opens the shard, which is empty if it was never written. Verifies the batches after the last

@@ -1,6 +1,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "common/base/check.h"
 #include "common/storage/compat/batch_key.h"
 #include "common/storage/segments/log_segments.h"
 #include "manager/storage/payload_log.h"
@@ -103,6 +104,7 @@ std::vector<Stretch> PayloadLog::closed_stretches(std::size_t max) const {
 void PayloadLog::collect(const Stretch& stretch, std::vector<Offset> live,
                          std::vector<ResultRecordId> live_results,
                          std::function<void(Status)> done) {
+  BATON_CHECK(!options_.is_held());
   std::sort(live.begin(), live.end());
   live.erase(std::unique(live.begin(), live.end()), live.end());
   collections_.push_back(

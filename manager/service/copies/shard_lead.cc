@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "common/base/check.h"
 #include "manager/service/wire.h"
 
 namespace baton::manager {
@@ -273,6 +274,12 @@ void ShardLead::move_configuration() {
     transfer_if_due(facts);
   }
   if (!step.next) return;
+  // A move never removes a copy that the ledger wants, and gives a vote to no other.
+  const Configuration& before = copy_.group().configuration();
+  for (const Member& member : before.members)
+    BATON_CHECK(step.next->find(member.id) != nullptr || !is_wanted(member.id));
+  for (const MemberId voter : step.next->voters())
+    BATON_CHECK(before.votes(voter) || (before.find(voter) != nullptr && is_wanted(voter)));
   std::string names;
   for (Member& member : step.next->members) {
     if (const auto address = shared_.members.address_of(member.name))

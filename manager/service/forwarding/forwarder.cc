@@ -1,9 +1,11 @@
 #include "manager/service/forwarding/forwarder.h"
 
 #include <algorithm>
+#include <optional>
 #include <utility>
 
 #include "common/access/gate.h"
+#include "common/base/check.h"
 #include "common/base/wire/wire_features.h"
 #include "common/net/forwarding.h"
 #include "manager/service/wire.h"
@@ -152,6 +154,8 @@ Result<Shown> Forwarder::shown_by(const ServerConnection& client) const {
 }
 
 v1::Hello Forwarder::hello_for(const ServerConnection& client, const Caller& caller) const {
+  // No connection is forwarded twice, and none without a proof of who vouches for it.
+  BATON_CHECK(!is_forwarded(client.hello()) && can_vouch(transport_.protection()));
   Shown shown = caller.shown;
   // The other manager may have another --anonymous.
   if (shown.secret_hash.empty()) shown.certified = caller.user;
@@ -224,7 +228,9 @@ void Forwarder::complete(const ServerConnection& client, v1::HelloOk& answer) co
   if (is_door(client)) answer.set_draining(false);  // It could not log in anywhere else.
   const Tunnel* tunnel = tunnel_of(client.id());
   if (tunnel == nullptr) return;
-  v1::HelloOk other = tunnel->answer().value_or(answer);
+  const std::optional<v1::HelloOk>& answered = tunnel->answer();
+  BATON_CHECK(answered.has_value());  // The client's HELLO was deferred until then.
+  v1::HelloOk other = *answered;
   other.set_draining(answer.draining());
   *other.mutable_manager() = answer.manager();
   other.set_payload_bytes_max(std::min(other.payload_bytes_max(), answer.payload_bytes_max()));

@@ -1,5 +1,6 @@
 #include "manager/service/forwarding/tunnel.h"
 
+#include "common/base/check.h"
 #include "common/base/limits.h"
 
 namespace baton::manager {
@@ -73,6 +74,7 @@ Status Tunnel::on_frame(const Frame& frame) {
 }
 
 void Tunnel::send(const Frame& frame) {
+  BATON_CHECK(answer_.has_value());
   if (is_closed_) return;
   AnyMetadata metadata;
   Status status = parse_metadata(frame.metadata, metadata);
