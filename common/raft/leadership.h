@@ -20,6 +20,7 @@
 
 namespace baton {
 
+// The values are those of CenterState in the protocol.
 enum class MemberState : std::uint8_t { kDown, kDoubtful, kBehind, kUp };
 
 class Leadership {

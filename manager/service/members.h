@@ -23,6 +23,12 @@ inline std::size_t voters_of(const v1::ShardPlace& place) {
   return static_cast<std::size_t>(std::ranges::count(place.copy(), true, &v1::PlacedCopy::voter));
 }
 
+// Returns the ledger's record of a copy. If there is none, the result has the id 0 and no flag set.
+inline const v1::PlacedCopy& copy_in(const v1::ShardPlace& place, std::uint64_t id) {
+  const auto copy = std::ranges::find(place.copy(), id, &v1::PlacedCopy::id);
+  return copy == place.copy().end() ? v1::PlacedCopy::default_instance() : *copy;
+}
+
 class Members {
  public:
   // The address at which others reach this manager. It is unset at first if the manager listens on

@@ -20,20 +20,6 @@ constexpr Duration kRestAfterStall = std::chrono::seconds(3);
 constexpr Duration kReconcileQuietEvery = std::chrono::milliseconds(1100);
 constexpr Duration kSpreadLeadsEvery = std::chrono::milliseconds(500);
 
-v1::CenterState state_to_wire(MemberState state) {
-  switch (state) {
-    case MemberState::kUp:
-      return v1::CENTER_UP;
-    case MemberState::kBehind:
-      return v1::CENTER_BEHIND;
-    case MemberState::kDoubtful:
-      return v1::CENTER_DOUBTFUL;
-    case MemberState::kDown:
-      break;
-  }
-  return v1::CENTER_DOWN;
-}
-
 }  // namespace
 
 Copies::Copies(LeadContext shared, Transport& transport, Outbox& outbox, ShardLogs& logs,
@@ -277,12 +263,10 @@ void Copies::check_against_ledger(ShardId shard) {
 
   // This copy takes itself for the sole voter, but its directory may be an old one. So it leads only
   // if the ledger knows of no other voter. A restored ledger may also miss a leader that the copy hears.
-  const auto own = std::ranges::find(place.copy(), group.self().value(), &v1::PlacedCopy::id);
-  const bool is_listed = own != place.copy().end();
-  const bool has_left = !is_listed && place.settled();
+  const v1::PlacedCopy& own = copy_in(place, group.self().value());
+  const bool has_left = own.id() == 0 && place.settled();
   // This copy may have restarted before it could report the end of its move. Below level 7 the version is 0.
-  const KnownVoters known{voters_of(place), place.roster_version(), is_listed && own->voter(),
-                          !place.settled()};
+  const KnownVoters known{voters_of(place), place.roster_version(), own.voter(), !place.settled()};
   const bool has_moved = known.version != 0 && ends_move(known, group.configuration().version);
   const bool others_vote = (known.count > 1 && !has_moved) || group.leader();
   if (recovers || (!others_vote && !has_left)) return group.stop_waiting();
@@ -399,7 +383,7 @@ void Copies::fill(v1::ChannelBeat& beat) const {
     for (const Member& member : group.configuration().members) {
       v1::CopyProgress& told = *copy.add_progress();
       told.set_id(member.id.value());
-      told.set_state(state_to_wire(group.leadership().state_of(member.id)));
+      told.set_state(static_cast<v1::CenterState>(group.leadership().state_of(member.id)));
       told.set_lag(group.committed().value() -
                    std::min(group.leadership().match_of(member.id), group.committed()).value());
     }

@@ -104,9 +104,7 @@ void ShardLead::reconcile() {
 bool ShardLead::knows_end() const {
   if (!role_.is_accepted() || !(role_.owns() || place().sealed())) return false;
   const Members::Place* leader = shared_.members.find(copy_.shard());
-  return leader == nullptr || std::ranges::any_of(place().copy(), [&](const v1::PlacedCopy& copy) {
-           return copy.id() == copy_.group().self().value() && copy.name() == leader->name;
-         });
+  return leader == nullptr || copy_in(place(), copy_.group().self().value()).name() == leader->name;
 }
 
 // ---- the ledger (rule 3) ----
@@ -187,11 +185,6 @@ std::string ShardLead::voters_without_room() const {
     }
   }
   return 2 * with_room > voters.size() ? "" : names;
-}
-
-bool ShardLead::is_wanted(MemberId id) const {
-  const auto copy = std::ranges::find(place().copy(), id.value(), &v1::PlacedCopy::id);
-  return copy != place().copy().end() && copy->wanted();
 }
 
 LeadFacts ShardLead::lead_facts() const {

@@ -88,7 +88,7 @@ class ShardLead {
   [[nodiscard]] const std::string& name_of(MemberId id) const {
     return copy_.group().configuration().find(id)->name;
   }
-  [[nodiscard]] bool is_wanted(MemberId id) const;
+  [[nodiscard]] bool is_wanted(MemberId id) const { return copy_in(place(), id.value()).wanted(); }
   [[nodiscard]] ConfigurationStep next_step() const;
   [[nodiscard]] LeadFacts lead_facts() const;
   LeadReason transfer_if_due(const LeadFacts& facts);

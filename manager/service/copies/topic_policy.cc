@@ -19,8 +19,7 @@ Status topic_is_sealed() {
 }
 
 bool TopicPolicy::is_placed() const {
-  return std::ranges::count(lead_->place().copy(), copy().group().self().value(),
-                            &v1::PlacedCopy::id) > 0;
+  return copy_in(lead_->place(), copy().group().self().value()).id() != 0;
 }
 
 Status TopicPolicy::check_serves() const {
