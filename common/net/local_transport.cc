@@ -116,6 +116,7 @@ class LocalConnection final : public Connection {
   void set_frame_bytes_max(std::size_t bytes) override { inbox_->frame_bytes_max = bytes; }
   [[nodiscard]] std::string remote_address() const override { return "local:0"; }
   [[nodiscard]] Shown shown() const override { return shown_; }
+  [[nodiscard]] bool is_in_process() const override { return true; }
 
  private:
   const std::shared_ptr<Inbox> inbox_;

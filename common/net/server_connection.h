@@ -62,6 +62,7 @@ class ServerConnection {
   [[nodiscard]] Shown shown() const;
   // Returns HOST:PORT of the other end.
   [[nodiscard]] std::string address() const { return address_; }
+  [[nodiscard]] bool is_in_process() const { return wire_->is_in_process(); }
   [[nodiscard]] MonoTime accepted_at() const { return accepted_at_; }
   [[nodiscard]] std::size_t bytes_queued() const { return wire_->bytes_queued(); }
   // Returns true from the moment unread output exceeds the soft limit until on_drained().

@@ -119,6 +119,8 @@ class Connection {
   [[nodiscard]] virtual bool is_encrypted() const { return false; }
   // Returns what the link itself shows of a client, without its HELLO.
   [[nodiscard]] virtual Shown shown() const { return {}; }
+  // Returns true if the other end is in this process, as a gateway is.
+  [[nodiscard]] virtual bool is_in_process() const { return false; }
 };
 using ConnectionPtr = std::shared_ptr<Connection>;
 

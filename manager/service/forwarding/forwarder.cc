@@ -27,8 +27,6 @@ bool may_forward(const ServerConnection& client) {
   return needs_shard(client) && !is_forwarded(client.hello());
 }
 
-bool is_door(const ServerConnection& client) { return client.address() == "local:0"; }
-
 // Without TLS no manager can prove that it is one, so anybody could vouch for any user.
 bool can_vouch(const Protection& protection) { return protection.tls || !protection.auth; }
 
@@ -88,7 +86,7 @@ void Forwarder::review(bool can_store, bool was_sick) {
   if (!drain_began && !has_targets() && tunnels_.empty()) return;
   server_.for_each([&](ServerConnection& client) {
     if (client.role() == v1::ROLE_CLIENT &&
-        ((drain_began && !is_door(client)) || is_misplaced(client)))
+        ((drain_began && !client.is_in_process()) || is_misplaced(client)))
       send_away(client);
   });
 }
@@ -185,7 +183,7 @@ bool Forwarder::defers(ServerConnection& client, const Caller& caller) {
         server_, id, std::move(hello),
         context_.guarded([this, id](const Status& status) { on_tunnel_changed(id, status); }));
     tunnels_[id]->open(transport_, target.address);
-  } else if (changes_shard() || (members_.is_draining() && is_door(client))) {
+  } else if (changes_shard() || (members_.is_draining() && client.is_in_process())) {
     waiting_.push_back(id);
   } else {
     return false;
@@ -225,7 +223,7 @@ void Forwarder::pause(const std::string& peer, const Status& why) {
 }
 
 void Forwarder::complete(const ServerConnection& client, v1::HelloOk& answer) const {
-  if (is_door(client)) answer.set_draining(false);  // It could not log in anywhere else.
+  if (client.is_in_process()) answer.set_draining(false);  // A door could not log in elsewhere.
   const Tunnel* tunnel = tunnel_of(client.id());
   if (tunnel == nullptr) return;
   const std::optional<v1::HelloOk>& answered = tunnel->answer();

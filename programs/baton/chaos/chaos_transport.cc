@@ -89,6 +89,7 @@ class ChaosConnection final : public Connection,
   void resume_reading() override { inner_->resume_reading(); }
   void set_frame_bytes_max(std::size_t bytes) override { inner_->set_frame_bytes_max(bytes); }
   [[nodiscard]] std::string remote_address() const override { return inner_->remote_address(); }
+  [[nodiscard]] bool is_in_process() const override { return inner_->is_in_process(); }
   [[nodiscard]] Shown shown() const override { return inner_->shown(); }
 
  private:

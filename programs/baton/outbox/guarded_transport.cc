@@ -31,6 +31,7 @@ class GuardedConnection : public Connection {
   void resume_reading() override { inner_->resume_reading(); }
   void set_frame_bytes_max(std::size_t bytes) override { inner_->set_frame_bytes_max(bytes); }
   [[nodiscard]] std::string remote_address() const override { return inner_->remote_address(); }
+  [[nodiscard]] bool is_in_process() const override { return inner_->is_in_process(); }
   Status admit(v1::Role role, std::optional<std::string_view> name) override {
     return inner_->admit(role, name);
   }

@@ -108,6 +108,7 @@ class WatchedConnection final : public Connection {
   void resume_reading() override { inner_->resume_reading(); }
   void set_frame_bytes_max(std::size_t bytes) override { inner_->set_frame_bytes_max(bytes); }
   [[nodiscard]] std::string remote_address() const override { return inner_->remote_address(); }
+  [[nodiscard]] bool is_in_process() const override { return inner_->is_in_process(); }
 
  private:
   const ConnectionPtr inner_;

@@ -50,6 +50,7 @@ TEST_CASE("local frames arrive in a later turn, in order, and before the end") {
   pair.send("a ");
   pair.send("b ");
   pair.client.reset();
+  CHECK(pair.server->is_in_process());
   CHECK(pair.heard.empty());
   CHECK(pair.hear() == "a b unavailable");
 }
