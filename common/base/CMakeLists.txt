@@ -10,6 +10,7 @@ add_library(baton_base STATIC
   limits.cc
   log_chunk.cc
   messages.cc
+  options/value_type.cc
   queue_settings.cc
   containers/run_set.cc
   schedule_values.cc
