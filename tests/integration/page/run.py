@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 """Runs a TypeScript program of this folder, or checks the page's sources, and leaves nothing in the source tree.
 
-  run.py check            tsc and Biome over web/ and this folder
+  run.py check            generates the REST API's types, then runs tsc and Biome over web/ and this folder
   run.py NAME [ARGUMENT]  runs NAME.ts, for example `live.test` or `measure http://127.0.0.1:8080`
 
 Exits 77, skipped, if it needs npm, chromium or mkdocs and that is missing.
@@ -49,6 +49,9 @@ def check(scratch: Path) -> None:
     """Works on a copy, since tsc looks for packages only above the sources."""
     for folder in ("web", TESTS):
         shutil.copytree(ROOT / folder, scratch / folder, ignore=shutil.ignore_patterns("node_modules", "dist"))
+    (scratch / "gateway").symlink_to(ROOT / "gateway")
+    subprocess.run([need("npm"), "run", "--silent", "types"], cwd=scratch / "web", check=True)
+    for folder in ("web", TESTS):
         subprocess.run(["node_modules/.bin/tsc", "--project", folder], cwd=scratch, check=True)
     subprocess.run(["../node_modules/.bin/biome", "ci", "--error-on-warnings", "--colors=off", "--config-path=.", ".",
                     scratch / TESTS], cwd=scratch / "web", check=True)

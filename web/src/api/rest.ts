@@ -4,31 +4,27 @@ import type {
   Action,
   Agent,
   AgentOrder,
+  Answers,
   Audit,
   Caller,
   Center,
-  CenterMember,
   DeadGroup,
   EventPage,
   Exchange,
   Explanation,
   Info,
   LogPage,
-  Manager,
   Outcome,
   Past,
   Problem,
   Queue,
   Schedule,
   Settings,
-  Shard,
   Span,
-  Step,
   Task,
   TaskPage,
   Topic,
   TopicEvent,
-  Worker,
 } from "./types";
 
 const DEADLINE_MS = 15_000;
@@ -116,14 +112,14 @@ export const api = {
   past: (queue: string | undefined, span: Span) => get<Past>("/past", { queue, span }),
   center: () => get<Center>("/center"),
   centers: async (evenWithoutLeader?: "true") =>
-    (await get<{ centers: CenterMember[] }>("/centers", { evenWithoutLeader })).centers,
+    (await get<Answers["/centers"]>("/centers", { evenWithoutLeader })).centers,
   audit: () => get<Audit>("/audit"),
-  managers: async () => (await get<{ managers: Manager[] }>("/managers")).managers,
-  shards: async () => (await get<{ shards: Shard[] }>("/shards")).shards,
-  workers: (query: Query) => get<{ workers: Worker[]; next?: string }>("/workers", query),
+  managers: async () => (await get<Answers["/managers"]>("/managers")).managers,
+  shards: async () => (await get<Answers["/shards"]>("/shards")).shards,
+  workers: (query: Query) => get<Answers["/workers"]>("/workers", query),
   orderAgent: (name: string, order: AgentOrder) => post<Agent>(`/workers/${encodeURIComponent(name)}/${order}`),
 
-  queues: (query: Query) => get<{ queues: Queue[]; next?: string }>("/queues", query),
+  queues: (query: Query) => get<Answers["/queues"]>("/queues", query),
   queue: (name: string) => get<Queue & { settings: Settings }>(queue(name)),
   setSettings: (name: string, changes: Settings) => send<Queue>("PATCH", queue(name), changes),
   setPaused: (name: string, paused: boolean) => post<Queue>(`${queue(name)}/${paused ? "pause" : "resume"}`),
@@ -131,14 +127,13 @@ export const api = {
   purge: async (name: string, dryRun: boolean) =>
     (await post<{ tasks: number }>(`${queue(name)}/purge`, { dryRun })).tasks,
 
-  topics: async () => (await get<{ topics: Topic[] }>("/topics")).topics,
+  topics: async () => (await get<Answers["/topics"]>("/topics")).topics,
   topic: (name: string) => get<Topic>(topic(name)),
   createTopic: (fields: object) => post<Topic>("/topics", fields),
   setTopic: (name: string, changes: Settings) => send<Topic>("PATCH", topic(name), changes),
   removeTopic: (name: string) => request(apiUrl(topic(name)), { method: "DELETE" }),
   publish: (name: string, event: object) => post<{ offset: number }>(`${topic(name)}/events`, event),
-  readTopic: (name: string, query: Query) =>
-    get<{ events: TopicEvent[]; next: number }>(`${topic(name)}/events`, query),
+  readTopic: (name: string, query: Query) => get<Answers["/topics/{topic}/events"]>(`${topic(name)}/events`, query),
   entity: (name: string, id: string) => get<TopicEvent>(`${topic(name)}/entities/${inTopic(id)}`),
   subscribe: (name: string, queue: string, how: object) => send<Topic>("PUT", subscription(name, queue), how),
   unsubscribe: (name: string, queue: string) => request(apiUrl(subscription(name, queue)), { method: "DELETE" }),
@@ -150,19 +145,19 @@ export const api = {
   runSchedule: (name: string) => post<{ taskId: string }>(`${schedule(name)}/run`),
   removeSchedule: (name: string) => request(apiUrl(schedule(name)), { method: "DELETE" }),
 
-  exchanges: async () => (await get<{ exchanges: Exchange[] }>("/exchanges")).exchanges,
+  exchanges: async () => (await get<Answers["/exchanges"]>("/exchanges")).exchanges,
   exchange: (name: string) => get<Exchange>(`/exchanges/${encodeURIComponent(name)}`),
 
   create: (fields: object) => post<{ taskId: string }>("/tasks", fields),
   task: async (id: string) => parseExactly(await (await request(apiUrl(task(id)))).text()) as Task,
   signal: (id: string, name: string, json: string) => send("POST", `${task(id)}/signals/${segment(name)}`, json),
   explain: (id: string) => get<Explanation>(`${task(id)}/explain`),
-  history: (id: string) => get<{ events: Step[]; next?: string }>(`${task(id)}/history`, { limit: LIMIT_MAX }),
+  history: (id: string) => get<Answers["/tasks/{id}/history"]>(`${task(id)}/history`, { limit: LIMIT_MAX }),
   retry: (id: string, repeatSteps?: boolean) => post<{ newTaskId: string }>(`${task(id)}/retry`, { repeatSteps }),
   migrate: (id: string, how: { to?: string; token?: string; now?: boolean }) => post<Task>(`${task(id)}/migrate`, how),
   logs: (id: string, cursor?: string) => get<LogPage>(`${task(id)}/logs`, { cursor }),
 
-  deadGroups: () => get<{ reasons: DeadGroup[]; more: boolean }>("/dead/reasons", { similar: "true" }),
+  deadGroups: () => get<Answers["/dead/reasons"]>("/dead/reasons", { similar: "true" }),
 };
 
 type Search = [filter: Query, wanted: number, requests: number, cursor?: string];

@@ -20,11 +20,9 @@ export function useSteadyRows(fresh: TaskPage | undefined) {
   useLayoutEffect(() => setShown((old) => updated(old, fresh)), [fresh]);
   useNews((news) => {
     if (news.kind !== "task" || !news.state || news.state === news.from || !isShown(news.taskId)) return;
-    const { taskId, state, status = "" } = news;
-    setShown(
-      (old) =>
-        old && { ...old, tasks: old.tasks.map((row) => (row.taskId === taskId ? { ...row, state, status } : row)) },
-    );
+    const { taskId, state, status } = news;
+    const withNews = (row: Row) => (row.taskId === taskId ? { ...row, state, status: status ?? row.status } : row);
+    setShown((old) => old && { ...old, tasks: old.tasks.map(withNews) });
   });
 
   return {
