@@ -11,10 +11,12 @@ add_library(baton_base STATIC
   log_chunk.cc
   messages.cc
   options/value_type.cc
+  options/setting_checks.cc
+  options/setting_rows.cc
+  options/setting_text.cc
   queue_settings.cc
   containers/run_set.cc
   schedule_values.cc
-  text/setting_text.cc
   status.cc
   strategies.cc
   text/subject_pattern.cc

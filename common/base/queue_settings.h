@@ -1,6 +1,6 @@
-// QueueSettings: how a queue treats its tasks. Client, manager and ledger share this struct.
+// The settings of a queue: their table, and the structs that client, manager and ledger share.
 //
-// A queue is created with these defaults on first use. docs/reference/settings.md explains each setting.
+// A queue is created with the defaults on first use. docs/reference/settings.md is for users.
 #pragma once
 
 #include <cstdint>
@@ -42,100 +42,137 @@ enum class Strategy : std::uint8_t {
   kLeastLoad = 2,
 };
 
+// The table of queue settings. Each row is
+//
+//   ROW(name, C++ type, default, valid values, feature level and daemon's feature, explanation)
+//
+// The name is that of the member in both structs below. The row `keep_age` also gives the flag
+// --keep-age, REST's keepAge, and the field keep_age_ms in proto/broker.proto. A CHANGE_ONLY row is
+// a member of QueueChange, but not a setting. options/setting_rows.h has the rows as values.
+//
+// Snapshots store the settings in this order, and programs initialise the structs in it, so add a
+// new row at the end.
+// clang-format off
+#define BATON_QUEUE_SETTINGS(ROW, CHANGE_ONLY)                                                     \
+  /* Claims and retries */                                                                         \
+  ROW(lease, Millis, kLeaseDefault, duration(kLeaseMin, kLeaseMax), since(1),                      \
+      "how long a claim lasts without a heartbeat, unless the worker sets its own lease")          \
+  ROW(max_attempts, std::uint32_t, kMaxAttemptsDefault, count(1, kMaxAttemptsMax), since(1),       \
+      "a task is dead after this many failures")                                                   \
+  ROW(max_expiries, std::uint32_t, kMaxExpiriesDefault, count(1, kMaxAttemptsMax), since(1),       \
+      "a task is dead after this many interrupted attempts, such as expired leases")               \
+  ROW(backoff_min, Millis, kBackoffMin, duration(), since(1),                                      \
+      "delay before the second attempt")                                                           \
+  ROW(backoff_max, Millis, kBackoffMax, duration(), since(1),                                      \
+      "longest delay between attempts")                                                            \
+  ROW(backoff_factor_percent, std::uint32_t, 200, count(100, 1000), since(1),                      \
+      "growth of the delay per attempt; 200 doubles it")                                           \
+  ROW(backoff_jitter_percent, std::uint32_t, 50, count(0, 100), since(1),                          \
+      "each delay is shortened at random by up to this percentage")                                \
+                                                                                                   \
+  /* Finished tasks */                                                                             \
+  ROW(keep, KeepFinished, KeepFinished::kResults, choice(kKeepWords), since(1),                    \
+      "which finished tasks to keep: none, those with results, or all with their payload")         \
+  ROW(keep_age, Millis, kKeepAgeDefault, duration(), since(1),                                     \
+      "keep finished tasks for at most this long")                                                 \
+  ROW(keep_count, std::uint64_t, kKeepCountDefault, count(0, kKeepCountMax), since(1),             \
+      "keep at most this many finished tasks")                                                     \
+  ROW(keep_bytes, std::uint64_t, 0, size(), since(1),                                              \
+      "keep at most this many bytes of finished tasks; 0: no limit")                               \
+                                                                                                   \
+  /* Limits */                                                                                     \
+  ROW(max_tasks, std::uint64_t, 0, any_count(), since(1),                                          \
+      "maximum number of unfinished tasks; 0: no limit")                                           \
+  ROW(max_bytes, std::uint64_t, 0, size(), since(1),                                               \
+      "maximum total payload size of unfinished tasks; 0: no limit")                               \
+  ROW(max_in_flight, std::uint32_t, 0, any_count(), since(1),                                      \
+      "maximum concurrent claims; 0: no limit")                                                    \
+  ROW(max_per_fair_key, std::uint32_t, 0, any_count(), since(1),                                   \
+      "maximum concurrent claims per fairness key; 0: no limit")                                   \
+  /* The member holds claims per second, rounded up. The exact rate is in later rows. */           \
+  ROW(max_rate, std::uint32_t, 0, rate_count("max_rate"), since(1),                                \
+      "maximum rate of new claims, such as 50/s, 100/min or 5000/h; 0: no limit")                  \
+                                                                                                   \
+  /* Which task runs next */                                                                       \
+  ROW(ordered, bool, false, kBoolean, since(1),                                                    \
+      "run one task at a time, in order")                                                          \
+  ROW(paused, bool, false, kBoolean, since(1),                                                     \
+      "hand out no tasks")                                                                         \
+  ROW(paused_until, WallTime, WallTime(), kTime, since(1),                                         \
+      "pause until this time or for this duration; 0: until the queue is resumed")                 \
+  ROW(weight, std::uint32_t, 1, count(1, kWeightMax), since(1),                                    \
+      "this queue's share when a worker takes tasks from several queues")                          \
+  ROW(ageing, std::uint32_t, kAgeingDefault, count(0, kAgeingMax), since(1),                       \
+      "a lower priority gets a turn after this many tasks per level of difference; 0: never")      \
+                                                                                                   \
+  /* Running once, and running in order */                                                         \
+  ROW(key_window, Millis, kKeyWindowDefault, duration(kKeyWindowMin), since(1),                    \
+      "how long an idempotency key is remembered")                                                 \
+  ROW(key_count, std::uint64_t, kKeysPerQueueMax, count(1, kKeysPerQueueMax), since(1),            \
+      "maximum number of idempotency keys remembered")                                             \
+  ROW(on_uncertain, OnUncertain, OnUncertain::kRetry, choice(kOnUncertainWords), since(1),         \
+      "after an interrupted attempt: retry the task, or hold it for an operator")                  \
+  ROW(on_dead, OnDead, OnDead::kReleaseKey, choice(kOnDeadWords), since(1),                        \
+      "when a task with an ordering key dies: run the key's next task, or wait for an operator")   \
+                                                                                                   \
+  /* Timeouts */                                                                                   \
+  ROW(time_to_live, Millis, Millis(0), duration(), since(1),                                       \
+      "cancel a task not claimed within this time, unless it sets its own; 0: never")              \
+  ROW(wait_timeout, Millis, Millis(0), duration(), since(1),                                       \
+      "a task is dead after being ready this long, unless it sets its own; 0: never")              \
+  ROW(attempt_timeout, Millis, kAttemptTimeoutDefault, duration(Millis(1)), since(1),              \
+      "time limit of one attempt, unless the task sets its own")                                   \
+  ROW(total_timeout, Millis, Millis(0), duration(), since(1),                                      \
+      "a task is dead if unfinished after this long, unless it sets its own; 0: never")            \
+                                                                                                   \
+  /* Workers and agents */                                                                         \
+  ROW(output_bytes, std::uint64_t, kResultBytesMax, size(kResultBytesMax), since(5),               \
+      "how much of a command's output to keep as its result")                                      \
+  ROW(cut_off, CutOff, CutOff::kStop, choice(kCutOffWords), since(5),                              \
+      "whether `baton consume` and C++ workers stop or finish a task when the cluster is "         \
+      "unreachable for longer than the lease")                                                     \
+  ROW(failed_keys, FailedKeys, FailedKeys::kKeep, choice(kFailedKeysWords), since(5),              \
+      "whether a dead, cancelled or quarantined task keeps its idempotency key or frees it")       \
+  CHANGE_ONLY(paused_for, Millis, Millis(0), duration(), since(5),                                 \
+      "pause for this long from when the ledger applies the change; overrides paused_until")       \
+  ROW(strategy, Strategy, Strategy::kRoundRobin, choice(strategy_words()), since(5, kAgents),      \
+      "which of several waiting agents or workers gets a task")                                    \
+  ROW(log_bytes, std::uint64_t, kLogBytesDefault, size(kLogBytesMax), since(5, kAgents),           \
+      "how much of an attempt's log to keep; beyond that, the middle is left out")                 \
+                                                                                                   \
+  /* Exact rates. changed() keeps max_rate in step with the first two rows. */                     \
+  ROW(max_rate_count, std::uint32_t, 0, rate_count("max_rate"), since(7, kWorkflows),              \
+      "maximum number of new claims in each max_rate_period; 0: no limit")                         \
+  ROW(max_rate_period, Millis, kRatePeriodMin, rate_period("max_rate"), since(7, kWorkflows),      \
+      "the period of max_rate_count")                                                              \
+  ROW(max_rate_per_fair_key, std::uint32_t, 0, rate_count("max_rate_per_fair_key"),                \
+      since(7, kWorkflows),                                                                        \
+      "maximum rate of new claims per fairness key, such as 5/s; 0: no limit")                     \
+  ROW(max_rate_per_fair_key_period, Millis, kRatePeriodMin, rate_period("max_rate_per_fair_key"),  \
+      since(7, kWorkflows),                                                                        \
+      "the period of max_rate_per_fair_key")
+// clang-format on
+
+// The second argument of BATON_QUEUE_SETTINGS, for code that wants only the settings.
+#define BATON_SKIP_ROW(...)
+
+// NOLINTBEGIN(bugprone-macro-parentheses): the arguments are names and types
 struct QueueSettings {
-  Millis lease = kLeaseDefault;                      // used unless the consumer sets one
-  std::uint32_t max_attempts = kMaxAttemptsDefault;  // failures until a task is dead
-  std::uint32_t max_expiries = kMaxExpiriesDefault;  // expiries until a task is dead
-  // The delay before the nth retry is min * (factor / 100)^(n-1), capped at max, and then reduced
-  // at random by up to `jitter` percent.
-  Millis backoff_min = kBackoffMin;
-  Millis backoff_max = kBackoffMax;
-  std::uint32_t backoff_factor_percent = 200;
-  std::uint32_t backoff_jitter_percent = 50;
-  // Which finished tasks are kept, and the limits on their age, number and total size.
-  KeepFinished keep = KeepFinished::kResults;
-  Millis keep_age = kKeepAgeDefault;
-  std::uint64_t keep_count = kKeepCountDefault;
-  std::uint64_t keep_bytes = 0;
-  // Limits; 0 means unlimited. The first two count unfinished tasks, the others count claims.
-  std::uint64_t max_tasks = 0;
-  std::uint64_t max_bytes = 0;
-  std::uint32_t max_in_flight = 0;
-  std::uint32_t max_per_fair_key = 0;
-  std::uint32_t max_rate = 0;  // new claims per second, rounded up; see max_rate_count
-  bool ordered = false;        // all tasks without an ordering key form one series
-  bool paused = false;
-  WallTime paused_until{};   // 0: until it is resumed
-  std::uint32_t weight = 1;  // share relative to a consumer's other queues
-  // A waiting priority gets a turn after this many grants per level above it. 0 disables ageing.
-  std::uint32_t ageing = kAgeingDefault;
-  Millis key_window = kKeyWindowDefault;  // how long an idempotency key is remembered
-  std::uint64_t key_count = kKeysPerQueueMax;
-  OnUncertain on_uncertain = OnUncertain::kRetry;
-  OnDead on_dead = OnDead::kReleaseKey;
-  // Defaults for tasks that set no value of their own; 0 means no limit.
-  Millis time_to_live{0};
-  Millis wait_timeout{0};
-  Millis attempt_timeout = kAttemptTimeoutDefault;
-  Millis total_timeout{0};
-  std::uint64_t output_bytes = kResultBytesMax;  // command output kept as the result
-  CutOff cut_off = CutOff::kStop;
-  FailedKeys failed_keys = FailedKeys::kKeep;
-  Strategy strategy = Strategy::kRoundRobin;
-  std::uint64_t log_bytes = kLogBytesDefault;  // how much of an attempt's log is kept
-  // The exact rates, as claims in each period. changed() keeps max_rate in step with the first two.
-  std::uint32_t max_rate_count = 0;
-  Millis max_rate_period = kRatePeriodMin;
-  std::uint32_t max_rate_per_fair_key = 0;
-  Millis max_rate_per_fair_key_period = kRatePeriodMin;
+#define BATON_MEMBER(name, Type, default_value, ...) Type name = default_value;
+  BATON_QUEUE_SETTINGS(BATON_MEMBER, BATON_SKIP_ROW)
+#undef BATON_MEMBER
 
   friend bool operator==(const QueueSettings&, const QueueSettings&) = default;
 };
 
-// A partial update of QueueSettings. Unset fields stay unchanged.
+// A partial update of QueueSettings. Unset members leave their settings unchanged.
+//
+// paused_until and paused_for imply `paused`, unless that is given. max_rate_count and
+// max_rate_period are ignored if max_rate is set too, and is not their rate per second, rounded up.
 struct QueueChange {
-  std::optional<Millis> lease = {};
-  std::optional<std::uint32_t> max_attempts = {};
-  std::optional<std::uint32_t> max_expiries = {};
-  std::optional<Millis> backoff_min = {};
-  std::optional<Millis> backoff_max = {};
-  std::optional<std::uint32_t> backoff_factor_percent = {};
-  std::optional<std::uint32_t> backoff_jitter_percent = {};
-  std::optional<KeepFinished> keep = {};
-  std::optional<Millis> keep_age = {};
-  std::optional<std::uint64_t> keep_count = {};
-  std::optional<std::uint64_t> keep_bytes = {};
-  std::optional<std::uint64_t> max_tasks = {};
-  std::optional<std::uint64_t> max_bytes = {};
-  std::optional<std::uint32_t> max_in_flight = {};
-  std::optional<std::uint32_t> max_per_fair_key = {};
-  std::optional<std::uint32_t> max_rate = {};
-  std::optional<bool> ordered = {};
-  std::optional<bool> paused = {};
-  std::optional<WallTime> paused_until = {};
-  std::optional<std::uint32_t> weight = {};
-  std::optional<std::uint32_t> ageing = {};
-  std::optional<Millis> key_window = {};
-  std::optional<std::uint64_t> key_count = {};
-  std::optional<OnUncertain> on_uncertain = {};
-  std::optional<OnDead> on_dead = {};
-  std::optional<Millis> time_to_live = {};
-  std::optional<Millis> wait_timeout = {};
-  std::optional<Millis> attempt_timeout = {};
-  std::optional<Millis> total_timeout = {};
-  std::optional<std::uint64_t> output_bytes = {};
-  std::optional<CutOff> cut_off = {};
-  std::optional<FailedKeys> failed_keys = {};
-  // Pauses the queue for this long, starting when the ledger applies the change. It overrides
-  // paused_until and is not a setting itself. Either implies `paused`, unless that is given.
-  std::optional<Millis> paused_for = {};
-  std::optional<Strategy> strategy = {};
-  std::optional<std::uint64_t> log_bytes = {};
-  // The next two are ignored if `max_rate` is set too, and is not their rate per second, rounded up.
-  std::optional<std::uint32_t> max_rate_count = {};
-  std::optional<Millis> max_rate_period = {};
-  std::optional<std::uint32_t> max_rate_per_fair_key = {};
-  std::optional<Millis> max_rate_per_fair_key_period = {};
+#define BATON_MEMBER(name, Type, ...) std::optional<Type> name = {};
+  BATON_QUEUE_SETTINGS(BATON_MEMBER, BATON_MEMBER)
+#undef BATON_MEMBER
 
   friend bool operator==(const QueueChange&, const QueueChange&) = default;
 
@@ -143,53 +180,13 @@ struct QueueChange {
   [[nodiscard]] bool needs_agents() const { return strategy || log_bytes; }
 };
 
-// Calls visit(name, QueueSettings member, QueueChange member) for each setting, in the order of
-// proto/broker.proto. All code that iterates over the settings uses this list.
+// Calls visit(name, QueueSettings member, QueueChange member) for each setting, in the table's order.
 template <class Visit>
-void for_each_setting(Visit&& visit) {
-  visit("lease", &QueueSettings::lease, &QueueChange::lease);
-  visit("max_attempts", &QueueSettings::max_attempts, &QueueChange::max_attempts);
-  visit("max_expiries", &QueueSettings::max_expiries, &QueueChange::max_expiries);
-  visit("backoff_min", &QueueSettings::backoff_min, &QueueChange::backoff_min);
-  visit("backoff_max", &QueueSettings::backoff_max, &QueueChange::backoff_max);
-  visit("backoff_factor_percent", &QueueSettings::backoff_factor_percent,
-        &QueueChange::backoff_factor_percent);
-  visit("backoff_jitter_percent", &QueueSettings::backoff_jitter_percent,
-        &QueueChange::backoff_jitter_percent);
-  visit("keep", &QueueSettings::keep, &QueueChange::keep);
-  visit("keep_age", &QueueSettings::keep_age, &QueueChange::keep_age);
-  visit("keep_count", &QueueSettings::keep_count, &QueueChange::keep_count);
-  visit("keep_bytes", &QueueSettings::keep_bytes, &QueueChange::keep_bytes);
-  visit("max_tasks", &QueueSettings::max_tasks, &QueueChange::max_tasks);
-  visit("max_bytes", &QueueSettings::max_bytes, &QueueChange::max_bytes);
-  visit("max_in_flight", &QueueSettings::max_in_flight, &QueueChange::max_in_flight);
-  visit("max_per_fair_key", &QueueSettings::max_per_fair_key, &QueueChange::max_per_fair_key);
-  visit("max_rate", &QueueSettings::max_rate, &QueueChange::max_rate);
-  visit("ordered", &QueueSettings::ordered, &QueueChange::ordered);
-  visit("paused", &QueueSettings::paused, &QueueChange::paused);
-  visit("paused_until", &QueueSettings::paused_until, &QueueChange::paused_until);
-  visit("weight", &QueueSettings::weight, &QueueChange::weight);
-  visit("ageing", &QueueSettings::ageing, &QueueChange::ageing);
-  visit("key_window", &QueueSettings::key_window, &QueueChange::key_window);
-  visit("key_count", &QueueSettings::key_count, &QueueChange::key_count);
-  visit("on_uncertain", &QueueSettings::on_uncertain, &QueueChange::on_uncertain);
-  visit("on_dead", &QueueSettings::on_dead, &QueueChange::on_dead);
-  visit("time_to_live", &QueueSettings::time_to_live, &QueueChange::time_to_live);
-  visit("wait_timeout", &QueueSettings::wait_timeout, &QueueChange::wait_timeout);
-  visit("attempt_timeout", &QueueSettings::attempt_timeout, &QueueChange::attempt_timeout);
-  visit("total_timeout", &QueueSettings::total_timeout, &QueueChange::total_timeout);
-  visit("output_bytes", &QueueSettings::output_bytes, &QueueChange::output_bytes);
-  visit("cut_off", &QueueSettings::cut_off, &QueueChange::cut_off);
-  visit("failed_keys", &QueueSettings::failed_keys, &QueueChange::failed_keys);
-  visit("strategy", &QueueSettings::strategy, &QueueChange::strategy);
-  visit("log_bytes", &QueueSettings::log_bytes, &QueueChange::log_bytes);
-  visit("max_rate_count", &QueueSettings::max_rate_count, &QueueChange::max_rate_count);
-  visit("max_rate_period", &QueueSettings::max_rate_period, &QueueChange::max_rate_period);
-  visit("max_rate_per_fair_key", &QueueSettings::max_rate_per_fair_key,
-        &QueueChange::max_rate_per_fair_key);
-  visit("max_rate_per_fair_key_period", &QueueSettings::max_rate_per_fair_key_period,
-        &QueueChange::max_rate_per_fair_key_period);
-}
+void for_each_setting(Visit&& visit){
+#define BATON_VISIT(name, ...) visit(#name, &QueueSettings::name, &QueueChange::name);
+    BATON_QUEUE_SETTINGS(BATON_VISIT, BATON_SKIP_ROW)
+#undef BATON_VISIT
+}  // NOLINTEND(bugprone-macro-parentheses)
 
 // Returns `count` claims in each `period` as claims per second, rounded up.
 std::uint32_t rate_per_second(std::uint32_t count, Millis period);

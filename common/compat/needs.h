@@ -8,9 +8,11 @@
 #include <set>
 #include <string>
 #include <string_view>
+#include <utility>
 
 #include "common/base/features.h"
 #include "common/base/ledger_enums.h"
+#include "common/base/options/setting_rows.h"
 #include "common/base/protocol_enums.h"
 #include "common/base/status.h"
 #include "common/base/task_options.h"
@@ -58,11 +60,6 @@ inline constexpr Need kRealDelays      {"delays that ignore wall clocks",       
 inline constexpr Need kMaxExpiries     {"the option max_expiries",               k5};
 inline constexpr Need kTitles          {"the options name and max_total_attempts", k5, kTaskSearch};
 inline constexpr Need kLabels          {"labels",                                k5, kAgents};
-inline constexpr Need kOutputBytes     {"the setting output_bytes",              k5};
-inline constexpr Need kCutOff          {"the setting cut_off",                   k5};
-inline constexpr Need kFailedKeys      {"the setting failed_keys",               k5};
-inline constexpr Need kStrategy        {"the setting strategy",                  k5, kAgents};
-inline constexpr Need kLogBytes        {"the setting log_bytes",                 k5, kAgents};
 inline constexpr Need kQueueRemoval    {"removing queues",                       k5};
 inline constexpr Need kDiscardAny      {"discarding quarantined tasks",          k5};
 inline constexpr Need kBearers         {"bearer claims",                         k5, kBearerClaims};
@@ -185,18 +182,30 @@ const Need& need_of_attach(const Attach& attach) {
   return attach.bearer() ? needs::kBearers : needs::kNothing;
 }
 
+// Returns the highest need that the table of queue settings gives for `change`, leaving out rates.
+inline const Need& need_of_rows(const QueueChange& change) {
+#define BATON_NEED(name, Type, default_value, values, first, help) \
+  Need{"the setting " #name, FeatureLevel{(first).level}, (first).feature},
+  static constexpr Need kNeeds[] = {BATON_QUEUE_SETTINGS(BATON_NEED, BATON_SKIP_ROW)};
+#undef BATON_NEED
+  const auto rank = [](const Need& need) { return std::pair(need.level, !need.feature.empty()); };
+  const Need* highest = &needs::kNothing;
+  for (std::size_t i = 0; i < std::size(kNeeds); ++i) {
+    const SettingRow& row = setting_rows()[i];
+    if (row.rate.empty() && row.get(change) && rank(kNeeds[i]) > rank(*highest))
+      highest = &kNeeds[i];
+  }
+  return *highest;
+}
+
 template <class Settings>
 const Need& need_of_settings(const Settings& settings) {
+  const Need& need = need_of_rows(queue_change_from_wire(settings));
   // An older daemon needs a rate per second as max_rate, and can then ignore the count.
-  if (settings.max_rate_per_fair_key() != 0 ||
-      millis_from_wire(settings.max_rate_period_ms()) > kRatePeriodMin ||
-      (settings.has_max_rate_count() && !settings.has_max_rate()))
-    return needs::kRates;
-  if (settings.has_strategy()) return needs::kStrategy;
-  if (settings.has_log_bytes()) return needs::kLogBytes;
-  if (settings.has_output_bytes()) return needs::kOutputBytes;
-  if (settings.has_cut_off()) return needs::kCutOff;
-  return settings.has_failed_keys() ? needs::kFailedKeys : needs::kNothing;
+  const bool has_exact_rate = settings.max_rate_per_fair_key() != 0 ||
+                              millis_from_wire(settings.max_rate_period_ms()) > kRatePeriodMin ||
+                              (settings.has_max_rate_count() && !settings.has_max_rate());
+  return has_exact_rate && need.level <= needs::kRates.level ? needs::kRates : need;
 }
 
 template <class List>

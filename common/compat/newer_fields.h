@@ -5,6 +5,7 @@
 // functions are templates so that this layer does not depend on protobuf.
 #pragma once
 
+#include "common/base/wire/wire_options.h"
 #include "common/compat/feature_level.h"
 
 namespace baton {
@@ -25,14 +26,6 @@ void clear_fields_of_level_5(Command& command) {
   } else if (command.has_operations()) {
     for (auto& operation : *command.mutable_operations()->mutable_operation())
       operation.clear_count();
-  } else if (command.set_queue().has_settings()) {
-    auto& settings = *command.mutable_set_queue()->mutable_settings();
-    settings.clear_paused_for_ms();
-    settings.clear_output_bytes();
-    settings.clear_cut_off();
-    settings.clear_failed_keys();
-    settings.clear_strategy();
-    settings.clear_log_bytes();
   } else if (command.has_created()) {
     for (auto& run : *command.mutable_created()->mutable_run()) {
       run.clear_wall_ms();
@@ -82,14 +75,14 @@ void clear_fields_of_level_6(Command& command) {
   if (command.has_tick()) command.mutable_tick()->clear_heard();
 }
 
-template <class SetQueue>
-void clear_settings_of_level_7(SetQueue& command) {
-  if (!command.has_settings()) return;
-  auto& settings = *command.mutable_settings();
-  settings.clear_max_rate_count();
-  settings.clear_max_rate_period_ms();
-  settings.clear_max_rate_per_fair_key();
-  settings.clear_max_rate_per_fair_key_period_ms();
+template <class Command>
+void clear_newer_settings(Command& command, FeatureLevel level) {
+  const auto clear = [level](auto* set_queue) {
+    clear_settings_after(level_number(level), *set_queue->mutable_settings());
+  };
+  if (command.set_queue().has_settings()) clear(command.mutable_set_queue());
+  if (command.write_catalog().set_queue().has_settings())
+    clear(command.mutable_write_catalog()->mutable_set_queue());
 }
 
 template <class Command>
@@ -97,9 +90,6 @@ void clear_fields_of_level_7(Command& command) {
   if (command.has_tick()) command.mutable_tick()->clear_sets_back();
   if (command.has_set_replicas()) command.mutable_set_replicas()->clear_repair_after_ms();
   if (command.has_act_on()) command.mutable_act_on()->clear_signal();
-  if (command.has_set_queue()) clear_settings_of_level_7(*command.mutable_set_queue());
-  if (command.write_catalog().has_set_queue())
-    clear_settings_of_level_7(*command.mutable_write_catalog()->mutable_set_queue());
   if (command.has_operations()) {
     for (auto& operation : *command.mutable_operations()->mutable_operation()) {
       operation.clear_signal();
@@ -131,6 +121,7 @@ void clear_newer_fields(Entry& entry, FeatureLevel level) {
       clear_fields_of_level_7(command);
       if (level < FeatureLevel::k6) clear_fields_of_level_6(command);
       if (before_5) clear_fields_of_level_5(command);
+      clear_newer_settings(command, level);
     }
   }
 }

@@ -7,7 +7,7 @@
 #include "common/base/agent_rules.h"
 #include "common/base/generations.h"
 #include "common/base/limits.h"
-#include "common/base/text/setting_text.h"
+#include "common/base/options/setting_text.h"
 #include "common/base/text/visible.h"
 #include "common/base/usual_errors.h"
 #include "manager/service/peers/log_fetch.h"
@@ -86,14 +86,7 @@ Status check_list(const v1::TaskList& list) {
 // settings.
 Status check_queue_set(const v1::QueueSet& set) {
   BATON_RETURN_IF_ERROR(validate_queue_name(set.queue()));
-  const QueueChange change = queue_change_from_wire(set.settings());
-  QueueSettings settings = changed(QueueSettings(), change);
-  // If only one backoff bound is given, the ledger compares it with the other.
-  if (!change.backoff_max)
-    settings.backoff_max = std::max(settings.backoff_max, settings.backoff_min);
-  if (!change.backoff_min)
-    settings.backoff_min = std::min(settings.backoff_min, settings.backoff_max);
-  return validate_queue_settings(settings);
+  return validate_change(queue_change_from_wire(set.settings()));
 }
 
 // The history of tasks does not tell who has changed their queue, so the log does.
@@ -105,13 +98,11 @@ void log_queue_change(Logger& logger, const v1::Query& query, const std::string&
   if (!query.has_queue_set()) return;
   const QueueChange change = queue_change_from_wire(query.queue_set().settings());
   std::string settings;
-  for_each_setting([&](const char* name, auto, auto wanted) {
-    if (!(change.*wanted)) return;
-    settings.append(settings.empty() ? "" : " ")
-        .append(name)
-        .append("=")
-        .append(setting_text(change, name));
-  });
+  for (const SettingRow& row : setting_rows()) {
+    if (!row.get(change)) continue;
+    if (!settings.empty()) settings += ' ';
+    settings += std::string(row.name) + "=" + setting_text(change, row);
+  }
   if (settings.empty()) return;
   logger.info("queue changed",
               {kv("queue", query.queue_set().queue()), kv("change", settings), kv("by", user)});

@@ -10,7 +10,7 @@
 
 #include "client/admin/foresight.h"
 #include "common/base/messages.h"
-#include "common/base/text/setting_text.h"
+#include "common/base/options/setting_text.h"
 #include "common/base/text/time_text.h"
 #include "common/daemon/arguments.h"
 #include "programs/baton/kit/confirm.h"
@@ -189,7 +189,8 @@ void set_queue(Query& query, const std::string& name, const QueueChange& change)
         const QueueSettings before = queue.ok() ? queue.value().settings : QueueSettings();
         const bool stays =
             change.max_rate == before.max_rate && before.max_rate_period != kRatePeriodMin;
-        const std::string kept_rate = stays ? setting_text(change_to(before), "max_rate") : "";
+        const std::string kept_rate =
+            stays ? settings_text(change_to(before)).value("max_rate", "") : "";
         change_queue(query, name, change, settings_sentences(name, change, kept_rate));
       });
 }

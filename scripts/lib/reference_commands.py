@@ -10,7 +10,6 @@ from collections.abc import Iterable
 from pathlib import Path
 from typing import NamedTuple
 
-ROOT = Path(__file__).resolve().parents[2]
 ROFF = {r"\-": "-", r"\(aq": "'", r"\(dq": '"', r"\(ga": "`", r"\(ha": "^", r"\(ti": "~", r"\e": "\\"}
 DEFAULT = re.compile(r" Default: (\S+)\.| \(default:? ([^()]+)\)|; (?:by default|default:) (.+)(?=\.$)")
 # What is code already, or should be: a flag, a variable, JSON, or a word with a sign that Markdown might interpret.
@@ -106,15 +105,13 @@ def described(command: Command, listed_elsewhere: Iterable[str]) -> str:
 
 
 def settings_table(flags: dict[str, Flag]) -> str:
-    """The parser does not know the ranges of numbers, so they are taken from the errors of the checks."""
-    ranges = dict(re.findall(r'outside\("(\w+)",\s+"([^"]* to [^"]*)"\)', (ROOT / "common/base/queue_settings.cc").read_text()))
-    assert ranges, "queue_settings.cc states its ranges in another way now"
-    ranges["lease"], = re.findall(r'"lease of "[^;]* is outside ([^"]+)"', (ROOT / "common/base/limits.cc").read_text())
     rows = []
     for flag_name, flag in flags.items():
         name, form = flag_name[2:].replace("-", "_"), flag.usage.split()[-1]
-        values = ranges.get(name) or {"N": "any number", "SIZE": "any size"}.get(form) or alternatives(form)
-        rows.append([f"`{name}`", value(flag.default), prose(values), prose(flag.help.split(" Cannot be combined")[0])])
+        text = flag.help.split(" Cannot be combined")[0].removesuffix(".")
+        meaning, _, limits = text.partition("; range: ")
+        values = limits or {"N": "any number", "SIZE": "any size"}.get(form) or alternatives(form)
+        rows.append([f"`{name}`", value(flag.default), prose(values), prose(meaning + ".")])
     return table(["Setting", "Default", "Values", "Meaning"], rows)
 
 

@@ -6,6 +6,7 @@
 
 #include "center/core/snapshot/snapshot_archive.h"
 #include "center/core/tables/tables.h"
+#include "common/base/options/setting_rows.h"
 
 namespace baton::center {
 
@@ -116,14 +117,10 @@ void fields(Archive& ar, TaskPageItem& item, TaskPages::Page& page) {
 
 template <class Archive>
 void fields(Archive& ar, QueueSettings& settings) {
-  // Newer settings come last, so level 1 stores the first so many.
-  constexpr int kOfLevel1 = 29;
-  constexpr int kOfLevel5 = 34;
-  int number = 0;
+  auto row = setting_rows().begin();
   for_each_setting([&](const char*, auto setting, auto) {
-    ++number;
-    if (number <= kOfLevel1 || ar.since(number <= kOfLevel5 ? Rules::k5 : Rules::k7))
-      ar(settings.*setting);
+    if (ar.since(FeatureLevel{row->since.level})) ar(settings.*setting);
+    ++row;
   });
   if (Archive::kReads && !ar.since(Rules::k7)) settings.max_rate_count = settings.max_rate;
 }

@@ -9,6 +9,7 @@
 #include <string>
 #include <type_traits>
 
+#include "common/base/options/setting_rows.h"
 #include "common/base/queue_settings.h"
 #include "common/base/task_options.h"
 
@@ -98,112 +99,62 @@ void to_wire(const TaskOptions& options, Message* out) {
   if (!options.headers.empty()) out->set_headers(options.headers);
 }
 
+template <class T, class Field>
+T setting_from_wire(Field field) {
+  if constexpr (std::is_same_v<T, Millis>) {
+    return millis_from_wire(field);
+  } else if constexpr (std::is_enum_v<T>) {
+    return enum_from_wire<T>(field);
+  } else {
+    return T{field};
+  }
+}
+
+// NOLINTBEGIN(bugprone-macro-parentheses): the arguments are names and types
+
+// Expands to USE(field, name, ...) with the field of `wire` that holds a row of the table of queue
+// settings. The field has the row's name, followed by _ms for a duration and _wall_ms for a time.
+#define BATON_WITH_FIELD(USE, name, ...)                      \
+  if constexpr (requires { wire.name##_ms(); }) {             \
+    USE(name##_ms, name, __VA_ARGS__);                        \
+  } else if constexpr (requires { wire.name##_wall_ms(); }) { \
+    USE(name##_wall_ms, name, __VA_ARGS__);                   \
+  } else {                                                    \
+    USE(name, name, __VA_ARGS__);                             \
+  }
+#define BATON_ROW(...) BATON_WITH_FIELD(BATON_USE, __VA_ARGS__)
+
 // Returns the settings that are present in `wire`.
 template <class Message>
 QueueChange queue_change_from_wire(const Message& wire) {
   QueueChange change;
-  if (wire.has_lease_ms()) change.lease = Millis(wire.lease_ms());
-  if (wire.has_max_attempts()) change.max_attempts = wire.max_attempts();
-  if (wire.has_max_expiries()) change.max_expiries = wire.max_expiries();
-  if (wire.has_backoff_min_ms()) change.backoff_min = millis_from_wire(wire.backoff_min_ms());
-  if (wire.has_backoff_max_ms()) change.backoff_max = millis_from_wire(wire.backoff_max_ms());
-  if (wire.has_backoff_factor_percent())
-    change.backoff_factor_percent = wire.backoff_factor_percent();
-  if (wire.has_backoff_jitter_percent())
-    change.backoff_jitter_percent = wire.backoff_jitter_percent();
-  if (wire.has_keep()) change.keep = enum_from_wire<KeepFinished>(wire.keep());
-  if (wire.has_keep_age_ms()) change.keep_age = millis_from_wire(wire.keep_age_ms());
-  if (wire.has_keep_count()) change.keep_count = wire.keep_count();
-  if (wire.has_keep_bytes()) change.keep_bytes = wire.keep_bytes();
-  if (wire.has_max_tasks()) change.max_tasks = wire.max_tasks();
-  if (wire.has_max_bytes()) change.max_bytes = wire.max_bytes();
-  if (wire.has_max_in_flight()) change.max_in_flight = wire.max_in_flight();
-  if (wire.has_max_per_fair_key()) change.max_per_fair_key = wire.max_per_fair_key();
-  if (wire.has_max_rate()) change.max_rate = wire.max_rate();
-  if (wire.has_ordered()) change.ordered = wire.ordered();
-  if (wire.has_paused()) change.paused = wire.paused();
-  if (wire.has_paused_until_wall_ms()) change.paused_until = WallTime{wire.paused_until_wall_ms()};
-  if (wire.has_weight()) change.weight = wire.weight();
-  if (wire.has_ageing()) change.ageing = wire.ageing();
-  if (wire.has_key_window_ms()) change.key_window = millis_from_wire(wire.key_window_ms());
-  if (wire.has_key_count()) change.key_count = wire.key_count();
-  if (wire.has_on_uncertain())
-    change.on_uncertain = enum_from_wire<OnUncertain>(wire.on_uncertain());
-  if (wire.has_on_dead()) change.on_dead = enum_from_wire<OnDead>(wire.on_dead());
-  if (wire.has_time_to_live_ms()) change.time_to_live = millis_from_wire(wire.time_to_live_ms());
-  if (wire.has_wait_timeout_ms()) change.wait_timeout = millis_from_wire(wire.wait_timeout_ms());
-  if (wire.has_attempt_timeout_ms())
-    change.attempt_timeout = millis_from_wire(wire.attempt_timeout_ms());
-  if (wire.has_total_timeout_ms()) change.total_timeout = millis_from_wire(wire.total_timeout_ms());
-  if (wire.has_output_bytes()) change.output_bytes = wire.output_bytes();
-  if (wire.has_cut_off()) change.cut_off = enum_from_wire<CutOff>(wire.cut_off());
-  if (wire.has_failed_keys()) change.failed_keys = enum_from_wire<FailedKeys>(wire.failed_keys());
-  if (wire.has_paused_for_ms()) change.paused_for = millis_from_wire(wire.paused_for_ms());
-  if (wire.has_strategy()) change.strategy = enum_from_wire<Strategy>(wire.strategy());
-  if (wire.has_log_bytes()) change.log_bytes = wire.log_bytes();
-  if (wire.has_max_rate_count()) change.max_rate_count = wire.max_rate_count();
-  if (wire.has_max_rate_period_ms())
-    change.max_rate_period = millis_from_wire(wire.max_rate_period_ms());
-  if (wire.has_max_rate_per_fair_key()) change.max_rate_per_fair_key = wire.max_rate_per_fair_key();
-  if (wire.has_max_rate_per_fair_key_period_ms())
-    change.max_rate_per_fair_key_period = millis_from_wire(wire.max_rate_per_fair_key_period_ms());
+#define BATON_USE(field, name, Type, ...) \
+  if (wire.has_##field()) change.name = setting_from_wire<Type>(wire.field())
+  BATON_QUEUE_SETTINGS(BATON_ROW, BATON_ROW)
+#undef BATON_USE
   return change;
 }
 
 template <class Message>
 void to_wire(const QueueChange& change, Message* out) {
-  const auto ms = [](Millis span) { return static_cast<std::uint64_t>(span.count()); };
-  if (change.lease) out->set_lease_ms(static_cast<std::uint32_t>(change.lease->count()));
-  if (change.max_attempts) out->set_max_attempts(*change.max_attempts);
-  if (change.max_expiries) out->set_max_expiries(*change.max_expiries);
-  if (change.backoff_min) out->set_backoff_min_ms(ms(*change.backoff_min));
-  if (change.backoff_max) out->set_backoff_max_ms(ms(*change.backoff_max));
-  if (change.backoff_factor_percent)
-    out->set_backoff_factor_percent(*change.backoff_factor_percent);
-  if (change.backoff_jitter_percent)
-    out->set_backoff_jitter_percent(*change.backoff_jitter_percent);
-  if (change.keep)
-    out->set_keep(static_cast<std::remove_cvref_t<decltype(out->keep())>>(*change.keep));
-  if (change.keep_age) out->set_keep_age_ms(ms(*change.keep_age));
-  if (change.keep_count) out->set_keep_count(*change.keep_count);
-  if (change.keep_bytes) out->set_keep_bytes(*change.keep_bytes);
-  if (change.max_tasks) out->set_max_tasks(*change.max_tasks);
-  if (change.max_bytes) out->set_max_bytes(*change.max_bytes);
-  if (change.max_in_flight) out->set_max_in_flight(*change.max_in_flight);
-  if (change.max_per_fair_key) out->set_max_per_fair_key(*change.max_per_fair_key);
-  if (change.max_rate) out->set_max_rate(*change.max_rate);
-  if (change.ordered) out->set_ordered(*change.ordered);
-  if (change.paused) out->set_paused(*change.paused);
-  if (change.paused_until) out->set_paused_until_wall_ms(change.paused_until->ms);
-  if (change.weight) out->set_weight(*change.weight);
-  if (change.ageing) out->set_ageing(*change.ageing);
-  if (change.key_window) out->set_key_window_ms(ms(*change.key_window));
-  if (change.key_count) out->set_key_count(*change.key_count);
-  if (change.on_uncertain)
-    out->set_on_uncertain(
-        static_cast<std::remove_cvref_t<decltype(out->on_uncertain())>>(*change.on_uncertain));
-  if (change.on_dead)
-    out->set_on_dead(static_cast<std::remove_cvref_t<decltype(out->on_dead())>>(*change.on_dead));
-  if (change.time_to_live) out->set_time_to_live_ms(ms(*change.time_to_live));
-  if (change.wait_timeout) out->set_wait_timeout_ms(ms(*change.wait_timeout));
-  if (change.attempt_timeout) out->set_attempt_timeout_ms(ms(*change.attempt_timeout));
-  if (change.total_timeout) out->set_total_timeout_ms(ms(*change.total_timeout));
-  if (change.output_bytes) out->set_output_bytes(*change.output_bytes);
-  if (change.cut_off)
-    out->set_cut_off(static_cast<std::remove_cvref_t<decltype(out->cut_off())>>(*change.cut_off));
-  if (change.failed_keys)
-    out->set_failed_keys(
-        static_cast<std::remove_cvref_t<decltype(out->failed_keys())>>(*change.failed_keys));
-  if (change.paused_for) out->set_paused_for_ms(ms(*change.paused_for));
-  if (change.strategy)
-    out->set_strategy(
-        static_cast<std::remove_cvref_t<decltype(out->strategy())>>(*change.strategy));
-  if (change.log_bytes) out->set_log_bytes(*change.log_bytes);
-  if (change.max_rate_count) out->set_max_rate_count(*change.max_rate_count);
-  if (change.max_rate_period) out->set_max_rate_period_ms(ms(*change.max_rate_period));
-  if (change.max_rate_per_fair_key) out->set_max_rate_per_fair_key(*change.max_rate_per_fair_key);
-  if (change.max_rate_per_fair_key_period)
-    out->set_max_rate_per_fair_key_period_ms(ms(*change.max_rate_per_fair_key_period));
+  Message& wire = *out;
+#define BATON_USE(field, name, ...) \
+  if (change.name) wire.set_##field(static_cast<decltype(wire.field())>(to_scalar(*change.name)))
+  BATON_QUEUE_SETTINGS(BATON_ROW, BATON_ROW)
+#undef BATON_USE
 }
+
+// Clears the settings that came after the feature level.
+template <class Message>
+void clear_settings_after(std::uint32_t level, Message& wire) {
+#define BATON_USE(field, name, Type, default_value, values, first, help) \
+  if (first.level > level) wire.clear_##field()
+  BATON_QUEUE_SETTINGS(BATON_ROW, BATON_ROW)
+#undef BATON_USE
+}
+
+#undef BATON_ROW
+#undef BATON_WITH_FIELD
+// NOLINTEND(bugprone-macro-parentheses)
 
 }  // namespace baton

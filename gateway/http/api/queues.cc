@@ -1,13 +1,13 @@
 // Queues: their counts, past and settings, pauses, purges.
 
 #include <algorithm>
-#include <type_traits>
 #include <utility>
 #include <vector>
 
 #include "client/admin/foresight.h"
+#include "common/base/options/setting_rows.h"
+#include "common/base/options/setting_text.h"
 #include "common/base/text/duration_text.h"
-#include "common/base/text/setting_text.h"
 #include "common/base/text/time_text.h"
 #include "gateway/http/api/call.h"
 #include "gateway/http/api/task_fields.h"
@@ -15,44 +15,18 @@
 namespace baton::http {
 namespace {
 
-struct Setting {
-  std::string name;  // "max_attempts"
-  std::string key;   // "maxAttempts"
-  bool is_duration;
-  bool is_time;
-};
-
-std::string camel_case(std::string name) {
-  for (std::size_t at = 0; (at = name.find('_', at)) != std::string::npos;) {
-    name.replace(at, 2, 1, static_cast<char>(name[at + 1] - 'a' + 'A'));
-  }
-  return name;
-}
-
-const std::vector<Setting>& all_settings() {
-  static const std::vector<Setting> kSettings = [] {
-    std::vector<Setting> settings;
-    for_each_setting([&]<class T>(const char* name, T QueueSettings::*, auto) {
-      settings.push_back(
-          {name, camel_case(name), std::is_same_v<T, Millis>, std::is_same_v<T, WallTime>});
-    });
-    return settings;
-  }();
-  return kSettings;
-}
-
-Status read_setting(const Setting& setting, std::string_view given, WallTime now,
+Status read_setting(const SettingRow& setting, std::string_view given, WallTime now,
                     QueueChange& change) {
   std::string text = lower_case(trimmed(given));
-  if (text != "default" && setting.is_duration) {
+  if (text != "default" && setting.type.kind == ValueKind::kDuration) {
     BATON_ASSIGN_OR_RETURN(const Millis duration, parse_typed_duration(given));
     text = to_text(duration);
-  } else if (text != "default" && setting.is_time) {
+  } else if (text != "default" && setting.type.kind == ValueKind::kTime) {
     BATON_ASSIGN_OR_RETURN(const WallTime time, parse_typed_time(given));
     text = rfc3339(time.ms);
   } else if (const auto count = parse_typed_count(given)) {
     text = std::to_string(*count);
-  } else if (text != "default" && setting.name.ends_with("_bytes")) {
+  } else if (text != "default" && setting.type.kind == ValueKind::kSize) {
     text = trimmed(given);  // "64MiB" keeps its capitals
   }
   BATON_RETURN_IF_ERROR(set_setting(change, setting.name, text, now));
@@ -110,21 +84,21 @@ void write_queue_page(JsonWriter& json, const client::QueuePage& page) {
 void write_queue_detail(JsonWriter& json, const client::QueueDetail& queue) {
   write_queue(json, queue.info).object("settings");
   const QueueChange all = change_to(queue.settings);
-  for_each_setting([&]<class T>(const char* name, T QueueSettings::* member, auto) {
-    const std::string key = camel_case(name);
-    const T& value = queue.settings.*member;
-    if constexpr (std::is_same_v<T, Millis>) {
-      json.seconds(key, value);
-    } else if constexpr (std::is_same_v<T, WallTime>) {
-      json.time(key, value);
-    } else if constexpr (std::is_same_v<T, bool>) {
-      json.flag(key, value);
-    } else if constexpr (std::is_enum_v<T>) {
-      json.text(key, setting_text(all, name));
+  for (const SettingRow& row : setting_rows()) {
+    const std::uint64_t number = row.get(all).value_or(0);
+    if (row.type.kind == ValueKind::kDuration) {
+      json.seconds(row.rest, from_scalar<Millis>(number));
+    } else if (row.type.kind == ValueKind::kTime) {
+      json.time(row.rest, from_scalar<WallTime>(number));
+    } else if (row.type.kind == ValueKind::kBoolean) {
+      json.flag(row.rest, number != 0);
+    } else if (row.type.kind == ValueKind::kChoice) {
+      json.text(row.rest, scalar_text(row.type, number));
     } else {
-      json.number(key, std::min<std::uint64_t>(value, INT64_MAX));  // the API's integers are signed
+      json.number(row.rest,
+                  std::min<std::uint64_t>(number, INT64_MAX));  // the API's integers are signed
     }
-  });
+  }
 }
 
 void write_past(JsonWriter& json, const client::Past& past) {
@@ -189,9 +163,9 @@ Status show_past(Call& call) {
 
 Status set_queue(Call& call) {
   QueueChange change;
-  std::vector<std::pair<const Setting*, std::string>> values;
-  for (const Setting& setting : all_settings()) {
-    if (auto given = call.fields.word(setting.key))
+  std::vector<std::pair<const SettingRow*, std::string>> values;
+  for (const SettingRow& setting : setting_rows()) {
+    if (auto given = call.fields.word(setting.rest))
       values.emplace_back(&setting, std::move(*given));
   }
   // A rate such as "100/min" goes last, to replace the count and period that a caller writes back.
@@ -199,7 +173,7 @@ Status set_queue(Call& call) {
     return std::pair(value.second.find('/') != std::string::npos, value.first);
   });
   for (const auto& [setting, given] : values)
-    call.fields.judge(setting->key, read_setting(*setting, given, call.now(), change));
+    call.fields.judge(setting->rest, read_setting(*setting, given, call.now(), change));
   BATON_RETURN_IF_ERROR(call.fields.check());
   BATON_RETURN_IF_ERROR(settle_change(change, call.now()));
   change_and_show(call.reply, call.name, change);

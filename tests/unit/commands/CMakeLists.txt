@@ -22,6 +22,7 @@ baton_add_test(NAME commands_test KIND unit CODE FLAGS LIBRARIES baton::commands
     program_test.cc
     queue_test.cc
     setting_flags_test.cc
+    setting_table_test.cc
     shard_test.cc
     task_actions_test.cc
     task_flags_test.cc
@@ -31,3 +32,4 @@ baton_add_test(NAME commands_test KIND unit CODE FLAGS LIBRARIES baton::commands
     usage_test.cc
     wrong_flags_test.cc)
 target_compile_definitions(commands_test PRIVATE BATON_TYPED_VALUES="${PROJECT_SOURCE_DIR}/tests/support/typed_values.json")
+target_compile_definitions(commands_test PRIVATE "BATON_SOURCE_DIR=\"${PROJECT_SOURCE_DIR}\"")

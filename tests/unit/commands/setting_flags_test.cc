@@ -38,7 +38,7 @@ TEST_CASE("every setting has a flag, a sentence of help, and a text that is read
     INFO(name);
     if (parts_of_rates.contains(name)) return;
     ++settings;
-    CHECK_FALSE(setting_help(name).empty());
+    CHECK_FALSE(find_setting(name)->help.empty());
     REQUIRE(text.contains(name));
     QueueChange change;
     CHECK(set_setting(change, name, text[name].get<std::string>(), kNow).ok());
