@@ -10,6 +10,7 @@ add_library(baton_base STATIC
   limits.cc
   log_chunk.cc
   messages.cc
+  options/task_option_checks.cc
   options/value_type.cc
   options/setting_checks.cc
   options/setting_rows.cc

@@ -1,24 +1,11 @@
 #include "common/base/schedule_values.h"
 
 #include "common/base/limits.h"
+#include "common/base/options/task_option_table.h"
 #include "common/base/text/time_text.h"
 #include "common/base/text/utf8.h"
 
 namespace baton {
-namespace {
-
-// Returns the name of an option that a run cannot have, or nothing.
-std::string option_refused_for_runs(const TaskOptions& options) {
-  if (!options.key.empty()) return "key";
-  if (!options.after.empty()) return "after";
-  if (options.parent) return "parent";
-  if (options.not_before.ms != 0) return "not_before";
-  if (!options.name.empty()) return "name";
-  if (options.latest) return "latest";
-  return options.retry_of ? "retry_of" : "";
-}
-
-}  // namespace
 
 Status validate_schedule_name(std::string_view name) {
   if (name.empty() || name.size() > kScheduleNameBytesMax)
@@ -34,8 +21,11 @@ Status validate_schedule(const Schedule& schedule) {
   if (schedule.overlap > OverlapPolicy::kAllow) return {kInvalid, "overlap is not a valid policy"};
   if (schedule.app.size() > kTaskTextBytesMax || !is_utf8(schedule.app))
     return {kInvalid, "the name of an application has at most 200 bytes of UTF-8"};
-  if (const std::string option = option_refused_for_runs(schedule.options); !option.empty())
-    return {kInvalid, "the runs of a schedule cannot have the option " + option};
+  for (const TaskOption& option : kTaskOptions) {
+    if (!option.not_for_runs.empty() && option.is_set_in(schedule.options))
+      return {kInvalid,
+              "the runs of a schedule cannot have the option " + std::string(option.name)};
+  }
   if (!schedule.options.order_key.empty() && schedule.overlap != OverlapPolicy::kAllow)
     return {kInvalid,
             "the runs already share an ordering key; to choose your own, set overlap to allow"};

@@ -1,8 +1,8 @@
 // TaskOptions: the options that a producer can set on a task. Client, manager and ledger share this
 // struct.
 //
-// A zero or empty field is unset, and the queue's setting applies if there is one. docs/reference/settings.md
-// explains each option.
+// A zero or empty field is unset, and the queue's setting applies if there is one. Each member has a row
+// in common/base/options/task_option_table.h, which docs/reference/settings.md shows.
 #pragma once
 
 #include <cstdint>
@@ -26,28 +26,29 @@ enum class FailurePolicy : std::uint8_t {
 };
 
 struct TaskOptions {
-  std::uint32_t priority = kPriorityDefault;
-  Millis delay{0};        // starts when the manager accepts the task; ignores the wall clock
-  WallTime not_before{};  // 0: at once
-  Millis time_to_live{0};
-  Millis wait_timeout{0};
-  Millis attempt_timeout{0};
-  Millis total_timeout{0};
-  std::uint32_t max_attempts = 0;
-  std::string key{};  // idempotency key
-  std::string order_key{};
-  std::string fair_key{};
-  std::uint32_t fair_weight = 0;  // 0 counts as 1
-  std::string type{};
-  std::vector<TaskId> after{};
-  FailurePolicy on_failed = FailurePolicy::kDefault;
-  TaskId parent{};
-  Token parent_token{};
-  bool with_completion = false;  // hidden until the parent's claim is acked or suspended
-  TaskId retry_of{};
-  std::uint32_t max_expiries = 0;
-  std::string name{};                    // display name
-  std::uint32_t max_total_attempts = 0;  // limit on failures plus expiries
+  std::uint32_t priority = kPriorityDefault;  // 1 to 10. Higher runs first.
+  Millis delay{0};         // Counts from when the manager accepts the task, in real time.
+  WallTime not_before{};   // The task becomes ready at this time. Excludes `delay`.
+  Millis time_to_live{0};  // The task is cancelled if it is still or again waiting after this long.
+  Millis wait_timeout{0};  // The task is dead after being ready this long without a claim.
+  Millis attempt_timeout{0};       // The time limit of one attempt.
+  Millis total_timeout{0};         // The task is dead if it is unfinished after this long.
+  std::uint32_t max_attempts = 0;  // The task is dead after this many failures.
+  std::string key{};               // Idempotency key: repeating it creates no second task.
+  std::string order_key{};         // Tasks with the same ordering key run one at a time, in order.
+  std::string fair_key{};          // Fairness keys, such as tenants, share the queue fairly.
+  std::uint32_t fair_weight = 0;   // The share of the fairness key. 0 counts as 1.
+  std::string type{};              // Tells the worker what kind of task this is.
+  std::vector<TaskId> after{};     // The tasks that must finish first.
+  FailurePolicy on_failed = FailurePolicy::kDefault;  // Applies to `after` and to children.
+  TaskId parent{};                                    // The running task that spawns this task.
+  Token parent_token{};                               // The token of the parent's claim.
+  bool with_completion =
+      false;          // The task is hidden until the parent's claim is acked or suspended.
+  TaskId retry_of{};  // Copies the payload and the unset options of this ended task.
+  std::uint32_t max_expiries = 0;        // The task is dead after this many interrupted attempts.
+  std::string name{};                    // A name for people to read.
+  std::uint32_t max_total_attempts = 0;  // The limit on failures plus expiries.
   std::vector<std::string> labels{};     // Only an agent with all of these gets the task.
   std::string headers{};  // Opaque bytes that travel with the payload. The ledger never sees them.
   // The total timeout then ends no running attempt. The task dies if it waits or comes back after it.

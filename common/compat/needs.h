@@ -13,6 +13,7 @@
 #include "common/base/features.h"
 #include "common/base/ledger_enums.h"
 #include "common/base/options/setting_rows.h"
+#include "common/base/options/task_option_table.h"
 #include "common/base/protocol_enums.h"
 #include "common/base/status.h"
 #include "common/base/task_options.h"
@@ -30,6 +31,10 @@ struct Need {
   explicit operator bool() const { return !what.empty(); }
   [[nodiscard]] bool is_met_at(FeatureLevel reached) const { return reached >= level; }
 };
+
+constexpr Need need_since(const Since& since) {
+  return {since.what, FeatureLevel{since.level}, since.feature};
+}
 
 namespace needs {
 
@@ -57,9 +62,6 @@ inline constexpr Need kClaimCheck      {"checks of claims",                     
 inline constexpr Need kScheduleList    {"schedules",                             k1, kSchedules};
 inline constexpr Need kCheckpointRead  {"reading a checkpoint",                  k1, kWorkflows};
 inline constexpr Need kRealDelays      {"delays that ignore wall clocks",        k5};
-inline constexpr Need kMaxExpiries     {"the option max_expiries",               k5};
-inline constexpr Need kTitles          {"the options name and max_total_attempts", k5, kTaskSearch};
-inline constexpr Need kLabels          {"labels",                                k5, kAgents};
 inline constexpr Need kQueueRemoval    {"removing queues",                       k5};
 inline constexpr Need kDiscardAny      {"discarding quarantined tasks",          k5};
 inline constexpr Need kBearers         {"bearer claims",                         k5, kBearerClaims};
@@ -79,25 +81,29 @@ inline constexpr Need kMoreCenters     {"several centers",                      
 inline constexpr Need kMoreCopies      {"copies of payloads",                    k6, kCopies};
 inline constexpr Need kCatalog         {"users",                                 k6, kUsers};
 inline constexpr Need kTopics          {"topics",                                k6, kTopicFrames};
-inline constexpr Need kHeaders         {"headers, and so AMQP",                  k6, kTaskHeaders};
 
 inline constexpr Need kMetricsRight    {"the right metrics",                     k7};
 inline constexpr Need kExchangeImport  {"imports",                               k7, kExchangeChanges};
 inline constexpr Need kLargeHeaders    {"headers above 16 KiB",                  k7, kTaskHeaders};
-inline constexpr Need kSoftTimeout     {"the option soft_total_timeout",         k7, kSoftTimeouts};
 inline constexpr Need kPostpone        {"postponing a task",                     k7, kPostponing};
-inline constexpr Need kOwnBackoff      {"a task's own backoff",                  k7, kPostponing};
 inline constexpr Need kSuspend         {"suspending a task",                     k7, kWorkflows};
 inline constexpr Need kSteps           {"steps and numbered saves",              k7, kWorkflows};
 inline constexpr Need kSignals         {"signals",                               k7, kWorkflows};
-inline constexpr Need kLatest          {"the option latest",                     k7, kWorkflows};
-inline constexpr Need kAwaited         {"the option awaited",                    k7, kWorkflows};
 inline constexpr Need kRates           {"rates with a period or by key",         k7, kWorkflows};
 inline constexpr Need kScheduleChange  {"schedules",                             k7, kSchedules};
 inline constexpr Need kDrain           {"draining a manager",                    k7, kMoves};
 inline constexpr Need kRepair          {"the setting repair_after",              k7, kMoves};
 inline constexpr Need kBackup          {"backups",                               k7, kBackups};
 // clang-format on
+
+// The need of each task option, in the order of kTaskOptions.
+inline constexpr auto kOfTaskOption = [] {
+  std::array<Need, kTaskOptions.size()> all;
+  std::ranges::transform(kTaskOptions, all.begin(), need_since, &TaskOption::since);
+  return all;
+}();
+inline constexpr Need kTitles = need_since(task_option_table::kSinceTitles);
+inline constexpr Need kHeaders = need_since(task_option_table::kSinceHeaders);
 
 // Every feature that the list above names.
 inline constexpr std::array kFeatures{kFeatureLevels,   kTaskSearch,   kAgents,      kEventFeed,
@@ -140,16 +146,17 @@ class PeerFeatures {
 
 // ---- The need of each kind of request. Where several apply, the one that implies the others. ----
 
+// A newer option has a higher tag, so the last need implies the others.
 inline const Need& need_of(const TaskOptions& options) {
-  if (options.latest) return needs::kLatest;
-  if (options.awaited) return needs::kAwaited;
-  if (options.has_backoff()) return needs::kOwnBackoff;
-  if (options.soft_total_timeout) return needs::kSoftTimeout;
-  if (options.headers.size() > kHeadersBytesMaxAtLevel6) return needs::kLargeHeaders;
-  if (!options.headers.empty()) return needs::kHeaders;
-  if (!options.labels.empty()) return needs::kLabels;
-  if (!options.name.empty() || options.max_total_attempts != 0) return needs::kTitles;
-  return options.max_expiries != 0 ? needs::kMaxExpiries : needs::kNothing;
+  const Need* newest = &needs::kNothing;
+  for_each_set_option(options, [&newest](const TaskOption& option, const auto&) {
+    const Need& need =
+        needs::kOfTaskOption[static_cast<std::size_t>(&option - kTaskOptions.data())];
+    if (need) newest = &need;
+  });
+  const bool has_large_headers = options.headers.size() > kHeadersBytesMaxAtLevel6;
+  return has_large_headers && newest->level < needs::kLargeHeaders.level ? needs::kLargeHeaders
+                                                                         : *newest;
 }
 
 inline const Need& need_of(OperationKind kind) {

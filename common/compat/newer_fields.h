@@ -30,13 +30,8 @@ void clear_fields_of_level_5(Command& command) {
     for (auto& run : *command.mutable_created()->mutable_run()) {
       run.clear_wall_ms();
       if (!run.has_options()) continue;
-      auto& options = *run.mutable_options();
-      options.clear_delay_ms();
-      options.clear_type();
-      options.clear_name();
-      options.clear_label();
-      options.clear_max_expiries();
-      options.clear_max_total_attempts();
+      run.mutable_options()->clear_delay_ms();
+      run.mutable_options()->clear_type();
     }
   }
 }
@@ -98,27 +93,26 @@ void clear_fields_of_level_7(Command& command) {
       operation.clear_step();
     }
   }
+}
+
+template <class Command>
+void clear_newer_task_options(Command& command, FeatureLevel level) {
   if (!command.has_created()) return;
   for (auto& run : *command.mutable_created()->mutable_run()) {
-    if (!run.has_options()) continue;
-    run.mutable_options()->clear_soft_total_timeout();
-    run.mutable_options()->clear_backoff_min_ms();
-    run.mutable_options()->clear_backoff_max_ms();
-    run.mutable_options()->clear_latest();
-    run.mutable_options()->clear_max_delay_ms();
-    run.mutable_options()->clear_awaited();
+    if (run.has_options()) clear_task_options_after(level_number(level), *run.mutable_options());
   }
 }
 
 // Clears every field of a v1::LedgerEntry that came after `level`.
 template <class Entry>
 void clear_newer_fields(Entry& entry, FeatureLevel level) {
-  if (level >= FeatureLevel::k7) return;
+  if (level >= kFeatureLevelNewest) return;
   const bool before_5 = level < FeatureLevel::k5;
   if (before_5) entry.clear_clock_ms();
   for (auto& batch : *entry.mutable_batch()) {
     for (auto& command : *batch.mutable_command()) {
-      clear_fields_of_level_7(command);
+      clear_newer_task_options(command, level);
+      if (level < FeatureLevel::k7) clear_fields_of_level_7(command);
       if (level < FeatureLevel::k6) clear_fields_of_level_6(command);
       if (before_5) clear_fields_of_level_5(command);
       clear_newer_settings(command, level);

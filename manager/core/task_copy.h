@@ -1,41 +1,24 @@
-// Computes the options for a copy of an ended task. The copy inherits the stored options, except
-// for the idempotency key, the start time and relations to other tasks. Nor does it inherit `latest`,
-// with which its old payload would replace a newer one. Given options take precedence.
+// Computes the options for a copy of an ended task. Given options take precedence over the stored
+// options that the table marks as inherited. `latest` is not among those, because the copy's old
+// payload would replace a newer one.
 #pragma once
 
-#include <utility>
+#include <variant>
 
-#include "common/base/task_options.h"
+#include "common/base/options/task_option_table.h"
 
 namespace baton::manager {
 
 inline TaskOptions copy_options(const TaskOptions& stored, const TaskOptions& given) {
   TaskOptions copy = given;
-  const TaskOptions nothing;
-  const auto inherit = [&](auto TaskOptions::* option) {
-    if (given.*option == nothing.*option) copy.*option = stored.*option;
-  };
-  inherit(&TaskOptions::priority);
-  inherit(&TaskOptions::time_to_live);
-  inherit(&TaskOptions::wait_timeout);
-  inherit(&TaskOptions::attempt_timeout);
-  inherit(&TaskOptions::total_timeout);
-  inherit(&TaskOptions::soft_total_timeout);
-  if (!given.has_backoff()) {  // The two bounds must fit each other.
-    inherit(&TaskOptions::backoff_min);
-    inherit(&TaskOptions::backoff_max);
+  for (const TaskOption& option : kTaskOptions) {
+    if (!option.is_inherited || option.is_set_in(given)) continue;
+    std::visit([&](auto member) { copy.*member = stored.*member; }, option.member);
   }
-  inherit(&TaskOptions::max_attempts);
-  inherit(&TaskOptions::max_expiries);
-  inherit(&TaskOptions::max_total_attempts);
-  inherit(&TaskOptions::order_key);
-  inherit(&TaskOptions::fair_key);
-  inherit(&TaskOptions::fair_weight);
-  inherit(&TaskOptions::type);
-  inherit(&TaskOptions::name);
-  inherit(&TaskOptions::labels);
-  inherit(&TaskOptions::headers);
-  inherit(&TaskOptions::on_failed);
+  if (given.has_backoff()) {  // The two bounds must fit each other.
+    copy.backoff_min = given.backoff_min;
+    copy.backoff_max = given.backoff_max;
+  }
   return copy;
 }
 

@@ -10,6 +10,7 @@
 #include <type_traits>
 
 #include "common/base/options/setting_rows.h"
+#include "common/base/options/task_option_table.h"
 #include "common/base/queue_settings.h"
 #include "common/base/task_options.h"
 
@@ -27,77 +28,99 @@ Enum enum_from_wire(int number) {
   return static_cast<Enum>(number < 0 || number > 255 ? 255 : number);
 }
 
+// The member of TaskOptions for each field of the message. LIST is for a repeated field.
+// NOLINTBEGIN(bugprone-macro-parentheses): the arguments are names, not expressions.
+#define BATON_TASK_OPTION_FIELDS(FIELD, LIST)   \
+  FIELD(priority, priority)                     \
+  FIELD(delay, delay_ms)                        \
+  FIELD(not_before, not_before_wall_ms)         \
+  FIELD(time_to_live, time_to_live_ms)          \
+  FIELD(wait_timeout, wait_timeout_ms)          \
+  FIELD(attempt_timeout, attempt_timeout_ms)    \
+  FIELD(total_timeout, total_timeout_ms)        \
+  FIELD(max_attempts, max_attempts)             \
+  FIELD(key, key)                               \
+  FIELD(order_key, order_key)                   \
+  FIELD(fair_key, fair_key)                     \
+  FIELD(fair_weight, fair_weight)               \
+  FIELD(type, type)                             \
+  LIST(after, after)                            \
+  FIELD(on_failed, on_failed)                   \
+  FIELD(parent, parent)                         \
+  FIELD(parent_token, parent_token)             \
+  FIELD(with_completion, with_completion)       \
+  FIELD(retry_of, retry_of)                     \
+  FIELD(max_expiries, max_expiries)             \
+  FIELD(name, name)                             \
+  FIELD(max_total_attempts, max_total_attempts) \
+  LIST(labels, label)                           \
+  FIELD(headers, headers)                       \
+  FIELD(soft_total_timeout, soft_total_timeout) \
+  FIELD(backoff_min, backoff_min_ms)            \
+  FIELD(backoff_max, backoff_max_ms)            \
+  FIELD(latest, latest)                         \
+  FIELD(max_delay, max_delay_ms)                \
+  FIELD(awaited, awaited)
+
+template <class Value, class Wire>
+void option_from_wire(const Wire& wire, Value& value) {
+  if constexpr (std::is_same_v<Value, Millis>) {
+    value = millis_from_wire(wire);
+  } else if constexpr (std::is_enum_v<Value>) {
+    value = enum_from_wire<Value>(wire);
+  } else if constexpr (std::is_same_v<Value, Wire>) {
+    value = wire;
+  } else {
+    value = Value{wire};
+  }
+}
+
+// Returns what the setter of a field takes. `Wire` is what its getter returns.
+template <class Wire, class Value>
+Wire option_to_wire(const Value& value) {
+  if constexpr (std::is_same_v<Value, std::string>) {
+    return value;
+  } else {
+    return static_cast<Wire>(to_scalar(value));
+  }
+}
+
 template <class Message>
 TaskOptions task_options_from_wire(const Message& wire) {
   TaskOptions options;
-  if (wire.priority() != 0) options.priority = wire.priority();
-  options.delay = millis_from_wire(wire.delay_ms());
-  options.not_before = WallTime{wire.not_before_wall_ms()};
-  options.time_to_live = millis_from_wire(wire.time_to_live_ms());
-  options.wait_timeout = millis_from_wire(wire.wait_timeout_ms());
-  options.attempt_timeout = millis_from_wire(wire.attempt_timeout_ms());
-  options.total_timeout = millis_from_wire(wire.total_timeout_ms());
-  options.max_attempts = wire.max_attempts();
-  options.key = wire.key();
-  options.order_key = wire.order_key();
-  options.fair_key = wire.fair_key();
-  options.fair_weight = wire.fair_weight();
-  options.type = wire.type();
-  for (const std::uint64_t task : wire.after()) options.after.emplace_back(task);
-  options.on_failed = enum_from_wire<FailurePolicy>(wire.on_failed());
-  options.parent = TaskId(wire.parent());
-  options.parent_token = Token(wire.parent_token());
-  options.with_completion = wire.with_completion();
-  options.retry_of = TaskId(wire.retry_of());
-  options.max_expiries = wire.max_expiries();
-  options.name = wire.name();
-  options.max_total_attempts = wire.max_total_attempts();
-  options.labels.assign(wire.label().begin(), wire.label().end());
-  options.headers = wire.headers();
-  options.soft_total_timeout = wire.soft_total_timeout();
-  options.backoff_min = millis_from_wire(wire.backoff_min_ms());
-  options.backoff_max = millis_from_wire(wire.backoff_max_ms());
-  options.latest = wire.latest();
-  options.max_delay = millis_from_wire(wire.max_delay_ms());
-  options.awaited = wire.awaited();
+#define BATON_READ(member, field) option_from_wire(wire.field(), options.member);
+#define BATON_READ_LIST(member, field) \
+  for (const auto& item : wire.field()) options.member.emplace_back(item);
+  BATON_TASK_OPTION_FIELDS(BATON_READ, BATON_READ_LIST)
+#undef BATON_READ
+#undef BATON_READ_LIST
+  if (options.priority == 0) options.priority = kPriorityDefault;
   return options;
 }
 
-// Fields with default values take no space on the wire.
+// Options with default values take no space on the wire. REQUIRES: `out` is empty.
 template <class Message>
 void to_wire(const TaskOptions& options, Message* out) {
-  using Policy = std::remove_cvref_t<decltype(out->on_failed())>;
-  if (options.priority != kPriorityDefault) out->set_priority(options.priority);
-  out->set_delay_ms(static_cast<std::uint64_t>(options.delay.count()));
-  out->set_not_before_wall_ms(options.not_before.ms);
-  out->set_time_to_live_ms(static_cast<std::uint64_t>(options.time_to_live.count()));
-  out->set_wait_timeout_ms(static_cast<std::uint64_t>(options.wait_timeout.count()));
-  out->set_attempt_timeout_ms(static_cast<std::uint64_t>(options.attempt_timeout.count()));
-  out->set_total_timeout_ms(static_cast<std::uint64_t>(options.total_timeout.count()));
-  out->set_max_attempts(options.max_attempts);
-  out->set_key(options.key);
-  out->set_order_key(options.order_key);
-  out->set_fair_key(options.fair_key);
-  out->set_fair_weight(options.fair_weight);
-  out->set_type(options.type);
-  for (const TaskId task : options.after) out->add_after(task.value());
-  out->set_on_failed(static_cast<Policy>(options.on_failed));
-  out->set_parent(options.parent.value());
-  out->set_parent_token(options.parent_token.value());
-  out->set_with_completion(options.with_completion);
-  out->set_retry_of(options.retry_of.value());
-  out->set_max_expiries(options.max_expiries);
-  if (!options.name.empty()) out->set_name(options.name);
-  out->set_max_total_attempts(options.max_total_attempts);
-  for (const std::string& label : options.labels) out->add_label(label);
-  out->set_soft_total_timeout(options.soft_total_timeout);
-  out->set_backoff_min_ms(static_cast<std::uint64_t>(options.backoff_min.count()));
-  out->set_backoff_max_ms(static_cast<std::uint64_t>(options.backoff_max.count()));
-  out->set_latest(options.latest);
-  out->set_max_delay_ms(static_cast<std::uint64_t>(options.max_delay.count()));
-  out->set_awaited(options.awaited);
-  if (!options.headers.empty()) out->set_headers(options.headers);
+#define BATON_WRITE(member, field)                                     \
+  if (!kTaskOptionOf<&TaskOptions::member>.is_default(options.member)) \
+    out->set_##field(option_to_wire<decltype(out->field())>(options.member));
+#define BATON_WRITE_LIST(member, field)   \
+  for (const auto& item : options.member) \
+    out->add_##field(option_to_wire<decltype(out->field(0))>(item));
+  BATON_TASK_OPTION_FIELDS(BATON_WRITE, BATON_WRITE_LIST)
+#undef BATON_WRITE
+#undef BATON_WRITE_LIST
 }
+
+// Clears the options that came after the feature level.
+template <class Message>
+void clear_task_options_after(std::uint32_t level, Message& wire) {
+#define BATON_CLEAR(member, field) \
+  if (kTaskOptionOf<&TaskOptions::member>.since.level > level) wire.clear_##field();
+  BATON_TASK_OPTION_FIELDS(BATON_CLEAR, BATON_CLEAR)
+#undef BATON_CLEAR
+}
+// NOLINTEND(bugprone-macro-parentheses)
 
 template <class T, class Field>
 T setting_from_wire(Field field) {

@@ -5,6 +5,7 @@
 // unknown field.
 #pragma once
 
+#include <algorithm>
 #include <array>
 #include <cstddef>
 #include <cstdint>
@@ -47,6 +48,12 @@ class Fields {
 
   Fields() = default;
   explicit Fields(std::vector<Field> fields) : fields_(std::move(fields)) {}
+
+  [[nodiscard]] bool has(Name name) const {
+    return std::ranges::find(fields_, name, &Field::name) != fields_.end();
+  }
+  // Lists a missing field among the known ones, as reading it would.
+  void allow(Name name) { known_.at(known_count_++) = name; }
 
   // These return null or nullopt if the field is missing or null.
   Field* find(Name name, bool as_list = false);

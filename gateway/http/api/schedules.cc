@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "client/admin/schedule_words.h"
+#include "common/base/options/task_option_table.h"
 #include "gateway/http/api/call.h"
 #include "gateway/http/api/task_fields.h"
 #include "gateway/http/api/task_json.h"
@@ -25,13 +26,7 @@ void write_definition(JsonWriter& json, const Schedule& schedule) {
       .text("overlap", client::policy_word(schedule.overlap))
       .text_if_any("app", schedule.app)
       .bytes("payload", schedule.payload);
-  write_task_options(json.object("options"), schedule.options);
-  if (!schedule.options.labels.empty()) {
-    json.list("labels");
-    for (const std::string& label : schedule.options.labels) json.text({}, label);
-    json.end();
-  }
-  json.end();
+  write_task_options(json.object("options"), schedule.options).end();
 }
 
 JsonWriter& write_schedule(JsonWriter& json, const client::ScheduleInfo& info) {
@@ -58,9 +53,10 @@ Response schedules_response(const client::SchedulePage& page) {
 
 TaskOptions read_run_options(Fields& fields) {
   TaskOptions options = read_task_options(fields);
-  for (const Fields::Name name : {"requestId", "taskName", "runAt", "after", "parent",
-                                  "parentToken", "withCompletion", "awaited", "latest", "maxDelay"})
-    fields.withdraw(name, "the runs of a schedule cannot have this option");
+  for (const TaskOption& option : kTaskOptions) {
+    if (!option.not_for_runs.empty() && !option.rest.empty())
+      fields.withdraw(option.rest, "the runs of a schedule cannot have this option");
+  }
   return options;
 }
 

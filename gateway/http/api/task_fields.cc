@@ -1,8 +1,9 @@
 #include "gateway/http/api/task_fields.h"
 
 #include <algorithm>
+#include <vector>
 
-#include "common/base/labels.h"
+#include "common/base/options/task_option_table.h"
 #include "common/base/text/utf8.h"
 #include "gateway/http/api/task_headers.h"
 #include "gateway/http/problem.h"
@@ -10,7 +11,87 @@
 namespace baton::http {
 namespace {
 
-constexpr std::string_view kPolicyWords[] = {"fail", "ignore", "wait"};
+// Returns nullopt if the field is missing, null or malformed.
+std::optional<std::uint64_t> read_scalar(Fields& fields, Fields::Name name, const ValueType& type) {
+  if (type.kind == ValueKind::kBoolean) return fields.flag(name);
+  if (type.kind == ValueKind::kTask) return fields.task(name).value();
+  if (type.kind == ValueKind::kDuration) {
+    const auto given = fields.duration(name, from_scalar<Millis>(type.max));
+    // In the options 0 means "as the queue has it", so a backoff of 0 becomes the shortest one.
+    return given ? std::optional(std::max(to_scalar(*given), type.min)) : std::nullopt;
+  }
+  if (type.kind == ValueKind::kTime) {
+    const std::uint64_t time = to_scalar(fields.time(name).value_or(WallTime()));
+    if (!type.admits(time)) fields.judge(name, wrong("it is outside " + range_text(type)));
+    return time;
+  }
+  if (type.kind == ValueKind::kChoice) {
+    const auto index = fields.choice(name, type.words);
+    return index ? std::optional(type.min + *index) : std::nullopt;
+  }
+  return fields.long_number(name, type.min, type.max);
+}
+
+template <class Scalar>
+void read_field(Fields& fields, const TaskOption& option, Scalar& value) {
+  if (const auto number = read_scalar(fields, option.rest, option.type))
+    value = from_scalar<Scalar>(*number);
+}
+void read_field(Fields& fields, const TaskOption& option, Token& token) {
+  if (const auto given = fields.word(option.rest))
+    token = fields.judged(option.rest, parse_token(*given)).value_or(Token());
+}
+void read_field(Fields& fields, const TaskOption& option, std::string& text) {
+  const Fields::Name name = option.rest;
+  text =
+      option.is(&TaskOptions::headers)
+          ? read_text_headers(fields)
+          : checked_text(fields, name, option.type.min > 0 ? fields.word(name) : fields.text(name));
+}
+void read_field(Fields& fields, const TaskOption& option, std::vector<TaskId>& tasks) {
+  tasks = fields.tasks(option.rest, option.type.max);
+}
+void read_field(Fields& fields, const TaskOption& option, std::vector<std::string>& labels) {
+  labels = fields.list(option.rest, option.type.max);
+  fields.judge(option.rest, validate_labels(labels, option.type.max));
+}
+
+// REQUIRES: orderKey has been read.
+void read_latest(Fields& fields, TaskOptions& options) {
+  const std::string key = checked_text(fields, "latest", fields.word("latest"));
+  if (key.empty()) return;
+  fields.require(options.order_key.empty() || options.order_key == key,
+                 "latest is the task's ordering key, so it excludes another orderKey");
+  options.order_key = key;
+  options.latest = true;
+}
+
+template <class Scalar>
+void write_field(JsonWriter& json, const TaskOption& option, const Scalar& value) {
+  const ValueType& type = option.type;
+  const std::uint64_t number = to_scalar(value);
+  if (type.kind == ValueKind::kBoolean) json.flag(option.rest, true);
+  if (type.kind == ValueKind::kCount) json.number(option.rest, number);
+  if (type.kind == ValueKind::kDuration) json.seconds(option.rest, from_scalar<Millis>(number));
+  if (type.kind == ValueKind::kTime) json.time(option.rest, from_scalar<WallTime>(number));
+  if (type.kind == ValueKind::kTask) json.id(option.rest, number);
+  if (type.kind == ValueKind::kChoice && type.admits(number))
+    json.text(option.rest, scalar_text(type, number));
+}
+void write_field(JsonWriter& json, const TaskOption& option, const std::string& text) {
+  option.is(&TaskOptions::headers) ? write_text_headers(json, text) : json.text(option.rest, text);
+}
+void write_field(JsonWriter& json, const TaskOption& option, const std::vector<TaskId>& tasks) {
+  json.list(option.rest);
+  for (const TaskId task : tasks) json.id({}, task.value());
+  json.end();
+}
+void write_field(JsonWriter& json, const TaskOption& option,
+                 const std::vector<std::string>& labels) {
+  json.list(option.rest);
+  for (const std::string& label : labels) json.text({}, label);
+  json.end();
+}
 
 }  // namespace
 
@@ -23,112 +104,41 @@ std::string checked_text(Fields& fields, Fields::Name name, std::optional<std::s
 }
 
 FailurePolicy read_policy(Fields& fields, Fields::Name name) {
-  const auto chosen = fields.choice(name, kPolicyWords);
-  return chosen ? static_cast<FailurePolicy>(*chosen + 1) : FailurePolicy::kDefault;
+  return from_scalar<FailurePolicy>(
+      read_scalar(fields, name, task_option_table::kPolicy).value_or(0));
 }
 
 TaskOptions read_task_options(Fields& fields) {
-  const auto short_text = [&](Fields::Name name) {
-    return checked_text(fields, name, fields.text(name));
-  };
-  const auto key = [&](Fields::Name name) { return checked_text(fields, name, fields.word(name)); };
-  const auto span = [&](Fields::Name name) {
-    return fields.duration(name, kTaskSpanMax).value_or(Millis(0));
-  };
-  // In the options 0 means "as the queue has it", so the shortest backoff is a millisecond.
-  const auto backoff = [&](Fields::Name name) {
-    const auto given = fields.duration(name, kTaskSpanMax);
-    return given ? std::max(*given, Millis(1)) : Millis(0);
-  };
-
   TaskOptions options;
-  options.name = short_text("taskName");
-  options.type = short_text("taskType");
-  options.labels = fields.list("labels", kTaskLabelsMax);
-  fields.judge("labels", validate_labels(options.labels, kTaskLabelsMax));
-  options.key = key("requestId");
-  options.priority =
-      fields.number("priority", kPriorityMin, kPriorityMax).value_or(kPriorityDefault);
-  options.attempt_timeout = span("executionTimeout");
   if (const auto retries = fields.number("retryCount", 0, kMaxAttemptsMax - 1)) {
     // Set all three limits, or a lower limit of the queue would end the task sooner.
     options.max_total_attempts = options.max_attempts = options.max_expiries = *retries + 1;
   }
-  for (const auto& [name, limit] : {std::pair("maxAttempts", &options.max_attempts),
-                                    std::pair("maxExpiries", &options.max_expiries),
-                                    std::pair("maxTotalAttempts", &options.max_total_attempts)})
-    *limit = fields.number(name, 1, kMaxAttemptsMax).value_or(*limit);
-  options.delay = span("delay");
-  options.not_before = fields.time("runAt").value_or(WallTime());
+  for (const TaskOption& option : kTaskOptions) {
+    if (option.rest.empty()) continue;
+    if (!fields.has(option.rest)) {
+      fields.allow(option.rest);
+    } else if (option.is(&TaskOptions::latest)) {
+      read_latest(fields, options);
+    } else {
+      option.with_value(options, [&](auto& value) { read_field(fields, option, value); });
+    }
+  }
   if (options.delay > Millis(0) && options.not_before.ms != 0)
     fields.judge("runAt", wrong("give either this field or delay, not both"));
-  if (options.not_before.ms < 0 || options.not_before > kNotBeforeMax)
-    fields.judge("runAt", wrong("it is outside the years 1970 to 2200"));
-  options.time_to_live = span("ttl");
-  options.wait_timeout = span("waitTimeout");
-  options.total_timeout = span("totalTimeout");
-  options.backoff_min = backoff("backoffMin");
-  options.backoff_max = backoff("backoffMax");
-  options.headers = read_text_headers(fields);
-  options.order_key = key("orderKey");
-  if (const std::string latest = key("latest"); !latest.empty()) {
-    fields.require(options.order_key.empty() || options.order_key == latest,
-                   "latest is the task's ordering key, so it excludes another orderKey");
-    options.order_key = latest;
-    options.latest = true;
-  }
-  options.max_delay = span("maxDelay");
-  options.fair_key = key("fairKey");
-  options.fair_weight = fields.number("fairWeight", 1, kWeightMax).value_or(0);
-  options.after = fields.tasks("after", kAfterMax);
-  options.on_failed = read_policy(fields, "onFailed");
-  options.parent = fields.task("parent");
-  if (const auto token = fields.word("parentToken"))
-    options.parent_token = fields.judged("parentToken", parse_token(*token)).value_or(Token());
-  options.with_completion = fields.flag("withCompletion").value_or(false);
-  options.awaited = fields.flag("awaited").value_or(false);
   return options;
 }
 
 JsonWriter& write_task_options(JsonWriter& json, const TaskOptions& options) {
-  const auto count = [&](JsonWriter::Key key, std::uint32_t value) {
-    if (value != 0) json.number(key, value);
-  };
-  const auto span = [&](JsonWriter::Key key, Millis value) {
-    if (value != Millis(0)) json.seconds(key, value);
-  };
-  json.text_if_any("taskName", options.name)
-      .text_if_any("orderKey", options.order_key)
-      .text_if_any("taskType", options.type)
-      .text_if_any("requestId", options.key)
-      .text_if_any("fairKey", options.fair_key)
-      .time("runAt", options.not_before)
-      .id("parent", options.parent.value())
-      .id("retryOf", options.retry_of.value())
-      .number("priority", options.priority);
-  count("maxAttempts", options.max_attempts);
-  count("maxExpiries", options.max_expiries);
-  count("maxTotalAttempts", options.max_total_attempts);
-  count("fairWeight", options.fair_weight);
-  span("executionTimeout", options.attempt_timeout);
-  span("delay", options.delay);
-  span("maxDelay", options.max_delay);
-  span("ttl", options.time_to_live);
-  span("waitTimeout", options.wait_timeout);
-  span("totalTimeout", options.total_timeout);
-  span("backoffMin", options.backoff_min);
-  span("backoffMax", options.backoff_max);
-  if (!options.after.empty()) {
-    json.list("after");
-    for (const TaskId task : options.after) json.id({}, task.value());
-    json.end();
-  }
-  if (options.on_failed != FailurePolicy::kDefault && options.on_failed <= FailurePolicy::kWait)
-    json.text("onFailed", kPolicyWords[static_cast<std::size_t>(options.on_failed) - 1]);
-  if (options.with_completion) json.flag("withCompletion", true);
-  if (options.awaited) json.flag("awaited", true);
-  if (options.latest) json.text("latest", options.order_key);
-  return write_text_headers(json, options.headers);
+  if (options.priority == kPriorityDefault) json.number("priority", options.priority);
+  for_each_set_option(options, [&](const TaskOption& option, const auto& value) {
+    if (option.is(&TaskOptions::latest)) {
+      json.text(option.rest, options.order_key);
+    } else if (!option.rest.empty()) {
+      write_field(json, option, value);
+    }
+  });
+  return json.id("retryOf", options.retry_of.value());
 }
 
 }  // namespace baton::http

@@ -18,9 +18,12 @@ enum Tag : std::uint8_t {
   kProducer = 3,
   kFlags = 4,
   kMaybeAt = 5,
-  kDelay = kDelayTag,
+  // The last field: a CRC32C (u32) of the preceding bytes, since no record CRC covers the block.
+  kBlockCrcTag = 21,
+  kDelay = 23,
   kUser = 27,
   kMark = 28,
+  // Never use 29, into which one flipped bit turns the tag of the CRC.
 };
 
 constexpr std::uint64_t kFlagWaits = 1;
@@ -162,12 +165,7 @@ Status read_field(std::uint8_t tag, std::string_view value, TaskAttributes& attr
       attributes.taken.wall.ms = read_millis(in).count();
       break;
     default:
-      if (is_option_tag(tag)) {
-        BATON_RETURN_IF_ERROR(read_option(tag, in, attributes.options));
-        break;
-      }
-      return Status(ErrorCode::kUnsupportedVersion,
-                    "a task has attributes of a newer Baton (tag " + std::to_string(tag) + ")");
+      BATON_RETURN_IF_ERROR(read_option(tag, in, attributes.options));
   }
   return in.at_end() ? Status() : malformed();
 }

@@ -28,11 +28,8 @@ Status take_parent(TaskOptions& options) {
             "--child is for commands that `baton consume --exec` runs: BATON_TASK_ID and "
             "BATON_TOKEN are not set"};
   }
-  for (const TaskOptionSpec& spec : task_option_specs()) {
-    if (spec.name == "parent") BATON_RETURN_IF_ERROR(spec.set(options, task));
-    if (spec.name == "token") BATON_RETURN_IF_ERROR(spec.set(options, token));
-  }
-  return {};
+  BATON_RETURN_IF_ERROR(set_task_option(options, kTaskOptionOf<&TaskOptions::parent>, task));
+  return set_task_option(options, kTaskOptionOf<&TaskOptions::parent_token>, token);
 }
 
 // --resume identifies a task by file name and line, so no file may be given twice.

@@ -1,15 +1,11 @@
 #include "programs/baton/produce/task_option_text.h"
 
 #include <algorithm>
-#include <array>
-#include <charconv>
+#include <type_traits>
 #include <utility>
 #include <vector>
 
-#include "common/base/labels.h"
-#include "common/base/text/duration_text.h"
 #include "common/base/text/suggest.h"
-#include "common/base/text/time_text.h"
 #include "common/base/text/utf8.h"
 #include "programs/baton/kit/json_numbers.h"
 #include "programs/baton/kit/payload_json.h"
@@ -19,56 +15,38 @@ namespace {
 
 Status invalid(std::string text) { return {ErrorCode::kInvalidArgument, std::move(text)}; }
 
-// Parses a whole number between `min` and `max`.
-template <class T>
-Status set_number(T& to, std::string_view text, T min, T max) {
-  T value{};
-  const auto [stopped, error] = std::from_chars(text.data(), text.data() + text.size(), value);
-  if (error != std::errc() || stopped != text.data() + text.size() || value < min || value > max) {
-    return invalid("'" + std::string(text) + "' is not a number from " + std::to_string(min) +
-                   " to " + std::to_string(max));
+Result<std::uint64_t> parse_in_range(const ValueType& type, std::string_view text) {
+  if (type.kind == ValueKind::kBoolean && text != "true" && text != "false")
+    return invalid("expected true or false");
+  Result<std::uint64_t> number = parse_scalar(type, text);
+  if (type.kind == ValueKind::kCount || type.kind == ValueKind::kToken) {
+    if (number.ok() && type.admits(number.value())) return number;
+    return invalid("'" + std::string(text) + "' is not a number from " + std::to_string(type.min) +
+                   " to " + std::to_string(type.max));
   }
-  to = value;
+  if (!number.ok()) return number;
+  if (type.kind == ValueKind::kDuration && number.value() > type.max)
+    return invalid("at most 10 years");
+  if (type.kind == ValueKind::kTime && (number.value() == 0 || number.value() > type.max))
+    return invalid("the year is outside 1970 to 2200");
+  return number;
+}
+
+template <class Scalar>
+Status parse_into(const ValueType& type, std::string_view text, Scalar& value) {
+  BATON_ASSIGN_OR_RETURN(const std::uint64_t number, parse_in_range(type, text));
+  value = from_scalar<Scalar>(number);
   return {};
 }
 
-Status set_duration(Millis& to, std::string_view text) {
-  BATON_ASSIGN_OR_RETURN(const Millis duration, parse_duration(text));
-  if (duration > kTaskSpanMax) return invalid("at most 10 years");
-  to = duration;
-  return {};
-}
-
-Status set_delay(TaskOptions& options, std::string_view text) {
-  BATON_RETURN_IF_ERROR(set_duration(options.delay, text));
-  options.not_before = WallTime();
-  return {};
-}
-
-// "+10m" becomes a delay, so that the manager's clock measures it.
-Status set_at(TaskOptions& options, std::string_view text) {
-  if (text.starts_with('+')) return set_delay(options, text.substr(1));
-  BATON_ASSIGN_OR_RETURN(const WallTime time, parse_rfc3339(text));
-  if (time.ms <= 0 || time > kNotBeforeMax) return invalid("the year is outside 1970 to 2200");
-  options.not_before = time;
-  options.delay = Millis(0);
-  return {};
-}
-
-Status set_text(std::string& to, std::string_view text) {
+Status parse_into(const ValueType& type, std::string_view text, std::string& value) {
   if (text.empty()) return invalid("must not be empty");
-  if (text.size() > kTaskTextBytesMax) return invalid("at most 200 bytes");
-  to = text;
+  if (text.size() > type.max) return invalid("at most " + std::to_string(type.max) + " bytes");
+  value = text;
   return {};
 }
 
-Status set_task(TaskId& to, std::string_view text) {
-  BATON_ASSIGN_OR_RETURN(to, parse_task_id(text));
-  return {};
-}
-
-Status set_after(TaskOptions& options, std::string_view text) {
-  if (text.empty()) return invalid("expected 1 to 16 tasks");
+Status parse_into(const ValueType& type, std::string_view text, std::vector<TaskId>& value) {
   std::vector<TaskId> tasks;
   while (!text.empty()) {
     const std::size_t comma = std::min(text.find(','), text.size());
@@ -76,12 +54,12 @@ Status set_after(TaskOptions& options, std::string_view text) {
     tasks.push_back(task);
     text.remove_prefix(std::min(comma + 1, text.size()));
   }
-  if (tasks.size() > kAfterMax) return invalid("expected 1 to 16 tasks");
-  options.after = std::move(tasks);
+  if (!type.admits(tasks.size())) return invalid("expected " + range_text(type) + " tasks");
+  value = std::move(tasks);
   return {};
 }
 
-Status set_labels(TaskOptions& options, std::string_view text) {
+Status parse_into(const ValueType& type, std::string_view text, std::vector<std::string>& value) {
   constexpr std::string_view kWhiteSpace = " \t\n\v\f\r";
   std::vector<std::string> labels;
   for (std::size_t begin = 0; begin <= text.size();) {
@@ -91,28 +69,8 @@ Status set_labels(TaskOptions& options, std::string_view text) {
     label.erase(0, label.find_first_not_of(kWhiteSpace));
     begin = comma + 1;
   }
-  BATON_RETURN_IF_ERROR(validate_labels(labels, kTaskLabelsMax));
-  options.labels = std::move(labels);
-  return {};
-}
-
-Status set_on_failed(TaskOptions& options, std::string_view text) {
-  if (text == "fail") {
-    options.on_failed = FailurePolicy::kFail;
-  } else if (text == "ignore") {
-    options.on_failed = FailurePolicy::kIgnore;
-  } else if (text == "wait") {
-    options.on_failed = FailurePolicy::kWait;
-  } else {
-    return invalid("'" + std::string(text) + "' is not one of fail, ignore, wait");
-  }
-  return {};
-}
-
-Status set_token(TaskOptions& options, std::string_view text) {
-  std::uint64_t token = 0;
-  BATON_RETURN_IF_ERROR(set_number(token, text, std::uint64_t{1}, ~std::uint64_t{0}));
-  options.parent_token = Token(token);
+  BATON_RETURN_IF_ERROR(validate_labels(labels, type.max));
+  value = std::move(labels);
   return {};
 }
 
@@ -120,121 +78,24 @@ Status set_token(TaskOptions& options, std::string_view text) {
 Status set_order_key(TaskOptions& options, std::string_view text, bool latest) {
   if (options.latest != latest && !options.order_key.empty() && options.order_key != text)
     return invalid("latest is the task's ordering key, so it excludes another order_key");
-  BATON_RETURN_IF_ERROR(set_text(options.order_key, text));
+  BATON_RETURN_IF_ERROR(parse_into(task_option_table::kKey, text, options.order_key));
   options.latest = options.latest || latest;
   return {};
 }
 
-Status set_boolean(bool& to, std::string_view text) {
-  if (text != "true" && text != "false") return invalid("expected true or false");
-  to = text == "true";
-  return {};
-}
-
-constexpr std::array kSpecs = {
-    TaskOptionSpec{"priority", "1-10", "higher runs first (default 5)",
-                   [](TaskOptions& o, std::string_view text) {
-                     return set_number(o.priority, text, kPriorityMin, kPriorityMax);
-                   }},
-    TaskOptionSpec{"delay", "DURATION", "make the task ready this long after it is produced",
-                   set_delay},
-    TaskOptionSpec{"at", "TIME|+DURATION",
-                   "make the task ready at this time: 2026-12-24T18:00:00Z, or +10m", set_at},
-    TaskOptionSpec{
-        "ttl", "DURATION", "cancel the task if it is not claimed within this time (time to live)",
-        [](TaskOptions& o, std::string_view text) { return set_duration(o.time_to_live, text); }},
-    TaskOptionSpec{
-        "wait_timeout", "DURATION", "the task is dead after being ready this long without a claim",
-        [](TaskOptions& o, std::string_view text) { return set_duration(o.wait_timeout, text); }},
-    TaskOptionSpec{"attempt_timeout", "DURATION", "time limit of one attempt",
-                   [](TaskOptions& o, std::string_view text) {
-                     return set_duration(o.attempt_timeout, text);
-                   }},
-    TaskOptionSpec{
-        "total_timeout", "DURATION", "the task is dead if unfinished after this long",
-        [](TaskOptions& o, std::string_view text) { return set_duration(o.total_timeout, text); }},
-    TaskOptionSpec{"max_attempts", "1-1000", "the task is dead after this many failures",
-                   [](TaskOptions& o, std::string_view text) {
-                     return set_number(o.max_attempts, text, 1U, kMaxAttemptsMax);
-                   }},
-    TaskOptionSpec{"max_expiries", "1-1000",
-                   "the task is dead after this many interrupted attempts, such as expired leases",
-                   [](TaskOptions& o, std::string_view text) {
-                     return set_number(o.max_expiries, text, 1U, kMaxAttemptsMax);
-                   }},
-    TaskOptionSpec{"max_total_attempts", "1-1000",
-                   "the task is dead after this many attempts, failed or interrupted",
-                   [](TaskOptions& o, std::string_view text) {
-                     return set_number(o.max_total_attempts, text, 1U, kMaxAttemptsMax);
-                   }},
-    TaskOptionSpec{
-        "backoff_min", "DURATION", "the wait after the first failure, instead of the queue's",
-        [](TaskOptions& o, std::string_view text) { return set_duration(o.backoff_min, text); }},
-    TaskOptionSpec{
-        "backoff_max", "DURATION", "the longest wait after a failure, instead of the queue's",
-        [](TaskOptions& o, std::string_view text) { return set_duration(o.backoff_max, text); }},
-    TaskOptionSpec{"key", "TEXT", "idempotency key: repeating it creates no second task",
-                   [](TaskOptions& o, std::string_view text) { return set_text(o.key, text); }},
-    TaskOptionSpec{"order_key", "TEXT",
-                   "tasks with the same ordering key run one at a time, in order",
-                   [](TaskOptions& o, std::string_view text) {
-                     return set_order_key(o, text, /*latest=*/false);
-                   }},
-    TaskOptionSpec{
-        "latest", "KEY",
-        "an ordering key that also cancels the key's earlier task, unless that has begun",
-        [](TaskOptions& o, std::string_view text) {
-          return set_order_key(o, text, /*latest=*/true);
-        }},
-    TaskOptionSpec{
-        "max_delay", "DURATION",
-        "with --latest: end the delay at most this long after the first replaced task",
-        [](TaskOptions& o, std::string_view text) { return set_duration(o.max_delay, text); }},
-    TaskOptionSpec{
-        "fair_key", "TEXT", "fairness key, such as a tenant or user; keys share the queue fairly",
-        [](TaskOptions& o, std::string_view text) { return set_text(o.fair_key, text); }},
-    TaskOptionSpec{"fair_weight", "1-100", "share of this fairness key relative to the others",
-                   [](TaskOptions& o, std::string_view text) {
-                     return set_number(o.fair_weight, text, 1U, kWeightMax);
-                   }},
-    TaskOptionSpec{
-        "type", "TEXT",
-        "the kind of task; it is passed to the worker, and selects the agents that can run it",
-        [](TaskOptions& o, std::string_view text) { return set_text(o.type, text); }},
-    TaskOptionSpec{"name", "TEXT", "a human-readable name for the task",
-                   [](TaskOptions& o, std::string_view text) { return set_text(o.name, text); }},
-    TaskOptionSpec{"label", "LABEL[,LABEL...]",
-                   "only an agent with all these labels gets the task, such as gpu or zone=eu",
-                   set_labels},
-    TaskOptionSpec{"after", "ID[,ID...]", "run after these tasks have finished; at most 16",
-                   set_after},
-    TaskOptionSpec{"on_failed", "fail|ignore|wait",
-                   "what this task does if one of its --after tasks or children fails",
-                   set_on_failed},
-    TaskOptionSpec{"parent", "ID", "make the task a child of this running task; requires --token",
-                   [](TaskOptions& o, std::string_view text) { return set_task(o.parent, text); }},
-    TaskOptionSpec{"token", "N", "the token of the parent's claim", set_token},
-    TaskOptionSpec{
-        "with_completion", "",
-        "hide the task until the parent's claim is acked or suspended; otherwise drop it",
-        [](TaskOptions& o, std::string_view text) { return set_boolean(o.with_completion, text); }},
-    TaskOptionSpec{
-        "awaited", "",
-        "keep this child's outcome for its parent, which does not fail if the child does",
-        [](TaskOptions& o, std::string_view text) { return set_boolean(o.awaited, text); }},
-};
-
 // ---- JSON -------------------------------------------------------------------------------------
 
-const TaskOptionSpec* find_spec(std::string_view name) {
-  if (name == "labels") name = "label";  // as `task show` and REST call it
-  const auto* found = std::ranges::find(kSpecs, name, &TaskOptionSpec::name);
-  return found == kSpecs.end() ? nullptr : found;
+const TaskOption* find_option(std::string_view key) {
+  if (key == "labels") key = "label";  // as `task show` and REST call it
+  const auto* found = std::ranges::find(kTaskOptions, key, &TaskOption::key);
+  return key.empty() || found == kTaskOptions.end() ? nullptr : found;
 }
 
 Status unknown_key(const std::string& key) {
   std::vector<std::string> known{"payload", "payload_base64"};
-  for (const TaskOptionSpec& spec : kSpecs) known.emplace_back(spec.name);
+  for (const TaskOption& option : kTaskOptions) {
+    if (!option.key.empty()) known.emplace_back(option.key);
+  }
   const std::string meant = suggest(key, known);
   return invalid("unknown key \"" + key + "\"" +
                  (meant.empty() ? "" : "; did you mean \"" + meant + "\"?"));
@@ -256,21 +117,35 @@ std::optional<std::string> flag_text(const Json& value) {
 }
 
 Status set_from_json(TaskOptions& options, const std::string& key, const Json& value) {
-  const TaskOptionSpec* spec = find_spec(key);
-  if (spec == nullptr) return unknown_key(key);
+  const TaskOption* option = find_option(key);
+  if (option == nullptr) return unknown_key(key);
   if (value.is_null()) return {};
   const auto text = flag_text(value);
-  const bool is_list = spec->takes_list();
+  const bool is_list = takes_list(*option);
   if (is_list && value.is_array() && value.empty()) {
     key == "after" ? options.after.clear() : options.labels.clear();
     return {};
   }
-  if (!text || (value.is_array() && !is_list) || (value.is_boolean() != spec->value.empty())) {
+  const bool is_switch =
+      option->type.kind == ValueKind::kBoolean && !option->is(&TaskOptions::latest);
+  if (!text || (value.is_array() && !is_list) || value.is_boolean() != is_switch)
     return invalid("\"" + key + "\" must be " +
-                   (spec->value.empty() ? "true or false" : std::string(spec->value)));
-  }
-  const Status set = spec->set(options, *text);
+                   (is_switch ? "true or false" : value_name_of(*option)));
+  const Status set = set_task_option(options, *option, *text);
   return set.ok() ? set : invalid("\"" + key + "\": " + set.message());
+}
+
+template <class Value>
+Json value_json(const ValueType& type, const Value& value) {
+  if constexpr (std::is_same_v<Value, std::vector<TaskId>>) {
+    Json ids = Json::array();
+    for (const TaskId task : value) ids.push_back(to_string(task));
+    return ids;
+  } else if constexpr (std::is_integral_v<Value> || requires { value.empty(); }) {
+    return value;
+  } else {
+    return scalar_text(type, to_scalar(value));
+  }
 }
 
 // Explains why a line is not a JSON object, with hints for common mistakes.
@@ -353,13 +228,47 @@ Result<std::string> take_payload(Json& object) {
   return take_bytes(bytes, "payload");
 }
 
-std::string TaskOptionSpec::flag() const {
-  std::string text = "--" + std::string(name);
+std::string flag_of(const TaskOption& option) {
+  std::string text = "--" + std::string(option.key);
   std::ranges::replace(text, '_', '-');
   return text;
 }
 
-std::span<const TaskOptionSpec> task_option_specs() { return kSpecs; }
+std::string value_name_of(const TaskOption& option) {
+  const ValueType& type = option.type;
+  if (option.is(&TaskOptions::latest)) return "KEY";
+  if (type.kind == ValueKind::kCount)
+    return std::to_string(type.min) + "-" + std::to_string(type.max);
+  return type.kind == ValueKind::kBoolean ? "" : form_text(type);
+}
+
+bool takes_list(const TaskOption& option) {
+  return option.type.kind == ValueKind::kTasks || option.type.kind == ValueKind::kLabels;
+}
+
+Status set_task_option(TaskOptions& options, const TaskOption& option, std::string_view text) {
+  if (option.is(&TaskOptions::latest) || option.is(&TaskOptions::order_key))
+    return set_order_key(options, text, option.is(&TaskOptions::latest));
+  // "+10m" becomes a delay, so that the manager's clock measures it.
+  if (option.is(&TaskOptions::not_before) && text.starts_with('+'))
+    return set_task_option(options, kTaskOptionOf<&TaskOptions::delay>, text.substr(1));
+  BATON_RETURN_IF_ERROR(option.with_value(
+      options, [&](auto& value) { return parse_into(option.type, text, value); }));
+  // Either start in a JSON line replaces the start that a flag gave.
+  if (option.is(&TaskOptions::delay)) options.not_before = WallTime();
+  if (option.is(&TaskOptions::not_before)) options.delay = Millis(0);
+  return {};
+}
+
+Json task_options_json(const TaskOptions& options) {
+  Json json{{"priority", options.priority}};
+  for (const TaskOption& option : kTaskOptions) {
+    if (option.key.empty() || !option.is_set_in(options)) continue;
+    json[std::string(option.key)] = option.with_value(
+        options, [&](const auto& value) { return value_json(option.type, value); });
+  }
+  return json;
+}
 
 Status check_task_options(const TaskOptions& options) {
   BATON_RETURN_IF_ERROR(validate_task_options(options));

@@ -1,33 +1,30 @@
-// Task options on the command line. One table defines the flags of `baton produce` and `baton task
-// retry`, and the keys of --json-lines.
+// Task options as text: the values of flags, and the members of --json-lines.
 #pragma once
 
 #include <compare>
 #include <cstddef>
 #include <cstdint>
 #include <memory>
-#include <span>
 #include <string>
 #include <string_view>
 
-#include "common/base/task_options.h"
+#include "common/base/options/task_option_table.h"
 #include "programs/baton/kit/payload_json.h"
 
 namespace baton::commands {
 
-struct TaskOptionSpec {
-  std::string_view name;   // The JSON key. The flag has - instead of _.
-  std::string_view value;  // The value's name in --help; empty for a boolean.
-  std::string_view help;
-  // Parses `text` into `options`. On error, changes nothing and returns invalid_argument with the
-  // expected form or range.
-  Status (*set)(TaskOptions& options, std::string_view text);
+// Returns "--order-key". REQUIRES: the option has a key.
+std::string flag_of(const TaskOption& option);
+// Returns the name of the flag's value in --help, or an empty string if the flag takes no value.
+std::string value_name_of(const TaskOption& option);
+bool takes_list(const TaskOption& option);
 
-  [[nodiscard]] std::string flag() const;
-  [[nodiscard]] bool takes_list() const { return value.ends_with("...]"); }
-};
+// Parses `text` into `options`. On error, changes nothing and returns invalid_argument with the
+// expected form or range.
+Status set_task_option(TaskOptions& options, const TaskOption& option, std::string_view text);
 
-std::span<const TaskOptionSpec> task_option_specs();
+// Returns the priority and the options that are set, under their keys.
+Json task_options_json(const TaskOptions& options);
 
 // Returns invalid_argument if options conflict or one requires another that is missing. Do not use
 // it for a copy, which also inherits options from its original.

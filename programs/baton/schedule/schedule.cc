@@ -1,7 +1,6 @@
 // baton schedule set | ls | show | pause | resume | run | remove | next
 
 #include <algorithm>
-#include <array>
 #include <cstdint>
 #include <memory>
 #include <string>
@@ -27,21 +26,6 @@ using client::ScheduleAction;
 constexpr std::uint64_t kSchedulesOfPage = 1000;
 // 9999-12-31T00:00:00Z. RFC 3339 has no later years.
 constexpr WallTime kLastPrintableTime{253'402'214'400'000};
-
-constexpr const char* kRunHasNoParent = "a run belongs to no other task";
-constexpr const char* kRunReplacesNone = "--overlap decides what happens while a run is unfinished";
-// The flags of `baton produce` that a run cannot have, with the reasons.
-constexpr std::array kRefusedForRuns{
-    std::pair("--key", "each time gets exactly one run without an idempotency key"),
-    std::pair("--after", "a run cannot wait for other tasks"),
-    std::pair("--at", "--cron or --every says when a run starts, and --delay postpones it"),
-    std::pair("--name", "a run is named NAME@TIME"),
-    std::pair("--latest", kRunReplacesNone),
-    std::pair("--max-delay", kRunReplacesNone),
-    std::pair("--parent", kRunHasNoParent),
-    std::pair("--token", kRunHasNoParent),
-    std::pair("--with-completion", kRunHasNoParent),
-    std::pair("--awaited", kRunHasNoParent)};
 
 struct ScheduleFlags {
   Schedule schedule;
@@ -199,13 +183,14 @@ void add_definition_flags(CLI::App& verb, Schedule& schedule) {
                   "what happens to a time while the last run is unfinished (default skip)");
   verb.add_option("--app", schedule.app, "the application that the schedule belongs to");
   add_task_flags(verb, schedule.options);
-  for (const auto& refused : kRefusedForRuns) {
-    const auto refuse = [refused](const std::string&) {
-      throw CLI::ValidationError(
-          refused.first, std::string("a schedule cannot have this option: ") + refused.second);
+  for (const TaskOption& option : kTaskOptions) {
+    if (option.not_for_runs.empty() || option.key.empty()) continue;
+    const std::string flag = flag_of(option);
+    const auto refuse = [flag, reason = std::string(option.not_for_runs)](const std::string&) {
+      throw CLI::ValidationError(flag, "a schedule cannot have this option: " + reason);
     };
-    verb.remove_option(verb.get_option(refused.first));
-    verb.add_option_function<std::string>(refused.first, refuse)->expected(0, 1)->group("");
+    verb.remove_option(verb.get_option(flag));
+    verb.add_option_function<std::string>(flag, refuse)->expected(0, 1)->group("");
   }
 }
 

@@ -1,7 +1,5 @@
 #include "programs/baton/schedule/schedule_output.h"
 
-#include <array>
-#include <cstddef>
 #include <string>
 
 #include "client/admin/schedule_words.h"
@@ -9,39 +7,10 @@
 #include "common/base/text/time_text.h"
 #include "common/schedule/timetable.h"
 #include "programs/baton/kit/info_json.h"
+#include "programs/baton/produce/task_option_text.h"
 
 namespace baton::commands {
 namespace {
-
-// Returns the options that are set, under the names of `baton produce --json-lines`.
-Json run_options_json(const TaskOptions& options) {
-  Json json{{"priority", options.priority}};
-  const auto put = [&]<class T>(const char* key, const T& value) {
-    if (value != T()) json[key] = value;
-  };
-  const auto put_span = [&](const char* key, Millis span) {
-    if (span != Millis(0)) json[key] = to_text(span);
-  };
-  put("type", options.type);
-  put_span("delay", options.delay);
-  put_span("ttl", options.time_to_live);
-  put_span("wait_timeout", options.wait_timeout);
-  put_span("attempt_timeout", options.attempt_timeout);
-  put_span("total_timeout", options.total_timeout);
-  put("max_attempts", options.max_attempts);
-  put("max_expiries", options.max_expiries);
-  put("max_total_attempts", options.max_total_attempts);
-  put_span("backoff_min", options.backoff_min);
-  put_span("backoff_max", options.backoff_max);
-  put("order_key", options.order_key);
-  put("fair_key", options.fair_key);
-  put("fair_weight", options.fair_weight);
-  put("label", options.labels);
-  constexpr std::array kOnFailed{"", "fail", "ignore", "wait"};
-  if (options.on_failed <= FailurePolicy::kWait)
-    put("on_failed", std::string(kOnFailed.at(static_cast<std::size_t>(options.on_failed))));
-  return json;
-}
 
 // This machine may lack a zone that the center knows. The times are then in UTC.
 Json next_times_json(const client::ScheduleInfo& info, OutputFormat format) {
@@ -72,7 +41,7 @@ Json schedule_json(const client::ScheduleInfo& info, OutputFormat format) {
     json["zone"] = schedule.timing.zone;
   }
   put_bytes(json, "payload", schedule.payload);
-  json.update(Json{{"options", run_options_json(schedule.options)},
+  json.update(Json{{"options", task_options_json(schedule.options)},
                    {"missed", client::policy_word(schedule.missed)},
                    {"overlap", client::policy_word(schedule.overlap)},
                    {"app", text_or_null(schedule.app)},

@@ -12,16 +12,10 @@ using namespace std::chrono_literals;
 
 namespace {
 
-const TaskOptionSpec& spec(std::string_view name) {
-  for (const TaskOptionSpec& candidate : task_option_specs()) {
-    if (candidate.name == name) return candidate;
-  }
-  FAIL("no option is called " << name);
-  return task_option_specs().front();
-}
-
-Status set(TaskOptions& options, std::string_view name, std::string_view text) {
-  return spec(name).set(options, text);
+Status set(TaskOptions& options, std::string_view key, std::string_view text) {
+  const auto* option = std::ranges::find(kTaskOptions, key, &TaskOption::key);
+  REQUIRE(option != kTaskOptions.end());
+  return set_task_option(options, *option, text);
 }
 
 // Parses `words` as task flags.
@@ -185,7 +179,8 @@ TEST_CASE("every wrong value is refused with a sentence, and changes nothing") {
       CHECK(options == TaskOptions());
     }
   }
-  CHECK(tested.size() == task_option_specs().size());  // Every option is covered.
+  for (const TaskOption& option : kTaskOptions)  // Every flag is covered.
+    CHECK((option.key.empty() || tested.contains(std::string(option.key))));
 }
 
 TEST_CASE("more tasks than a task may run after are refused") {
