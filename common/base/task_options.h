@@ -25,6 +25,13 @@ enum class FailurePolicy : std::uint8_t {
   kWait = 3,     // the task stays blocked until an operator decides
 };
 
+// Whether a task stands for an event that deletes its entity.
+enum class TombstoneFlag : std::uint8_t {
+  kByName = 0,  // is_tombstone_name() gives the answer for a stored task
+  kYes = 1,
+  kNo = 2,
+};
+
 struct TaskOptions {
   std::uint32_t priority = kPriorityDefault;  // 1 to 10. Higher runs first.
   Millis delay{0};         // Counts from when the manager accepts the task, in real time.
@@ -61,6 +68,9 @@ struct TaskOptions {
   // The parent reads this child's outcome itself. The child is kept until a later claim of the parent
   // saves a step, and its failure does not fail the parent.
   bool awaited = false;
+  // From feature level 8, the manager sets this where the name would mislead. A new task is a tombstone
+  // only if it copies a tombstone, or if its producer sets kYes.
+  TombstoneFlag tombstone = TombstoneFlag::kByName;
 
   friend bool operator==(const TaskOptions&, const TaskOptions&) = default;
 

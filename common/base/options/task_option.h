@@ -15,8 +15,9 @@ namespace baton {
 struct TaskOption {
   template <class... T>
   using MemberOfType = std::variant<T TaskOptions::*...>;
-  using Member = MemberOfType<bool, std::uint32_t, Millis, WallTime, FailurePolicy, TaskId, Token,
-                              std::string, std::vector<TaskId>, std::vector<std::string>>;
+  using Member =
+      MemberOfType<bool, std::uint32_t, Millis, WallTime, FailurePolicy, TombstoneFlag, TaskId,
+                   Token, std::string, std::vector<TaskId>, std::vector<std::string>>;
 
   Member member;
   std::string_view name;  // The member's name, which the messages of validation use.

@@ -69,6 +69,8 @@ const char* broken_rule(const TaskOptions& options) {
     return "backoff_min is longer than backoff_max";
   if (options.delay > Millis(0) && options.not_before.ms != 0)
     return "a task has a delay or a not_before, not both";
+  if (options.tombstone != TombstoneFlag::kByName && options.name.empty())
+    return "tombstone needs a name";
 
   if (options.latest && options.order_key.empty()) return "latest needs a key";
   if (options.latest && options.parent) return "a child cannot have the option latest";

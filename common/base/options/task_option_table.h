@@ -22,6 +22,7 @@ using namespace value_types;
 using O = TaskOptions;
 
 inline constexpr std::array<std::string_view, 3> kPolicyWords = {"fail", "ignore", "wait"};
+inline constexpr std::array<std::string_view, 2> kTombstoneWords = {"yes", "no"};
 inline constexpr ValueType kPolicy = choice(kPolicyWords, to_scalar(FailurePolicy::kFail));
 inline constexpr ValueType kAttempts = count(1, kMaxAttemptsMax);
 inline constexpr ValueType kText{ValueKind::kText, 0, kTaskTextBytesMax};
@@ -107,6 +108,9 @@ inline constexpr auto kRows = std::to_array<TaskOption>({
   {.member = &O::headers, .name = "headers", .key = "", .rest = "headers", .tag = 30,
    .type = {ValueKind::kBytes, 0, kHeadersBytesMax}, .help = "up to 192 KiB that travel with the payload, such as AMQP's properties",
    .since = kSinceHeaders},
+  {.member = &O::tombstone, .name = "tombstone", .key = "", .rest = "", .tag = 37,
+   .type = choice(kTombstoneWords, 1), .help = "whether the task is a tombstone; the manager sets it where the name would mislead",
+   .since = {8, {}, "the option tombstone"}, .is_inherited = false, .not_for_runs = "a run deletes no entity"},
 
   // Relations to other tasks.
   {.member = &O::after, .name = "after", .key = "after", .rest = "after", .tag = 17,

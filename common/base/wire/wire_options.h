@@ -60,7 +60,8 @@ Enum enum_from_wire(int number) {
   FIELD(backoff_max, backoff_max_ms)            \
   FIELD(latest, latest)                         \
   FIELD(max_delay, max_delay_ms)                \
-  FIELD(awaited, awaited)
+  FIELD(awaited, awaited)                       \
+  FIELD(tombstone, tombstone)
 
 template <class Value, class Wire>
 void option_from_wire(const Wire& wire, Value& value) {

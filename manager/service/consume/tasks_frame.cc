@@ -13,7 +13,8 @@ namespace {
 bool look_alike(const Grant& grant, const TaskOptions& a, const TaskOptions& b) {
   const auto shown = [](const TaskOptions& options) {
     return std::tie(options.priority, options.type, options.name, options.key, options.order_key,
-                    options.fair_key, options.parent, options.retry_of, options.headers);
+                    options.fair_key, options.parent, options.retry_of, options.headers,
+                    options.tombstone);
   };
   return &a == &b || (grant.is_detailed() ? a == b : shown(a) == shown(b));
 }
@@ -33,6 +34,7 @@ void write_shown_options(const Grant& grant, const TaskOptions& options, v1::Tas
   if (!options.headers.empty()) out.set_headers(options.headers);
   out.set_parent(options.parent.value());
   out.set_retry_of(options.retry_of.value());
+  out.set_tombstone(static_cast<v1::TombstoneFlag>(options.tombstone));
 }
 
 // Returns the size in a frame, without the fixed overhead of a delivery.

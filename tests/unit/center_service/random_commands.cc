@@ -47,6 +47,7 @@ TaskOptions RandomCommands::options() {
   options.labels.assign(number(3), "zone=eu");
   options.type = name();
   options.name = name();
+  options.tombstone = TombstoneFlag::kNo;
   options.order_key = name();
   options.fair_key = name();
   options.fair_weight = static_cast<std::uint32_t>(number(kWeightMax));
