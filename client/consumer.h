@@ -37,7 +37,8 @@ struct Delivery {
   Millis lease{0};
   std::string payload;
   std::string manager;  // the name of the manager that delivered the task
-  // The producer's options. Only priority, type, name, keys, parent, retry_of and headers are filled in.
+  // The producer's options. Only priority, type, name, keys, parent, retry_of, headers and tombstone are
+  // filled in.
   TaskOptions options;
   // The number of earlier attempts that expired. They may have done some or all of the work.
   std::uint32_t expiries = 0;
@@ -55,7 +56,9 @@ struct Delivery {
   std::vector<Signal> signals{};
 
   // Returns true if a subscription has made the task of an event that deletes its entity.
-  [[nodiscard]] bool is_tombstone() const { return is_tombstone_name(options.name); }
+  [[nodiscard]] bool is_tombstone() const {
+    return is_tombstone_task(options.tombstone, options.name);
+  }
 };
 
 // Options for Claim::nack(). By default the task is retried after the queue's backoff.

@@ -9,6 +9,7 @@
 
 #include "common/base/agent_values.h"
 #include "common/base/ids.h"
+#include "common/base/task_options.h"
 #include "common/base/task_signal.h"
 #include "common/base/task_state.h"
 #include "common/base/time.h"
@@ -70,6 +71,10 @@ struct TaskInfo {
       {};                   // Those that it has received, until it finishes. Lists omit them.
   TaskId replaced_by = {};  // A later task with the option `latest` that has taken its place.
   bool has_steps = false;   // Its checkpoint was saved as a step, or by a suspend.
+  TombstoneFlag tombstone = TombstoneFlag::kByName;
+
+  // Returns true if the task stands for an event that deletes its entity.
+  [[nodiscard]] bool is_tombstone() const { return is_tombstone_task(tombstone, name); }
 };
 
 // Selects the tasks of a list. A field that is empty or 0 matches every task.

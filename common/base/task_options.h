@@ -88,6 +88,10 @@ struct TaskOptions {
 
 // Returns true for the name that a subscription gives the task of a tombstone: "TOPIC@OFFSET deleted".
 bool is_tombstone_name(std::string_view name);
+// Returns true if a stored task with this flag and this name is a tombstone.
+inline bool is_tombstone_task(TombstoneFlag flag, std::string_view name) {
+  return flag == TombstoneFlag::kByName ? is_tombstone_name(name) : flag == TombstoneFlag::kYes;
+}
 
 // Returns invalid_argument, naming the option and its range, if an option is invalid. A manager
 // calls this before it stores a task, so the ledger never has to reject a confirmed one.

@@ -19,6 +19,8 @@ inline TaskOptions copy_options(const TaskOptions& stored, const TaskOptions& gi
     copy.backoff_min = given.backoff_min;
     copy.backoff_max = given.backoff_max;
   }
+  if (given.tombstone == TombstoneFlag::kByName && is_tombstone_task(stored.tombstone, stored.name))
+    copy.tombstone = TombstoneFlag::kYes;
   return copy;
 }
 

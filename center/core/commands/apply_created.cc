@@ -60,8 +60,10 @@ Offset end_of(const Created& command) {
 
 // Returns true if tasks with these options are plain, so that they can be stored as a run.
 bool asks_for_nothing(const Tables& tables, QueueId queue, const TaskOptions& options) {
-  const TaskOptions only_title{
-      .type = options.type, .name = options.name, .labels = options.labels};
+  const TaskOptions only_title{.type = options.type,
+                               .name = options.name,
+                               .labels = options.labels,
+                               .tombstone = options.tombstone};
   const QueueSettings& settings = tables.queues[queue].settings;
   return options == only_title && !settings.ordered && settings.time_to_live == Millis(0) &&
          settings.wait_timeout == Millis(0) && settings.total_timeout == Millis(0);

@@ -305,6 +305,7 @@ template <class Archive>
 void fields(Archive& ar, std::uint32_t& number, Title& title, std::vector<std::string>& labels) {
   ar(number), ar(title.type), ar(title.name);
   ar.list(labels, [](auto& a, std::string& label) { a(label); });
+  if (ar.since(Rules::k8)) ar(title.tombstone);
 }
 
 // The titles of one page. Entries for finished or future tasks are meaningless.

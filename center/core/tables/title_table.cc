@@ -9,7 +9,8 @@ std::uint32_t TitleTable::intern(const TaskOptions& options, std::uint32_t neigh
   const std::uint32_t needs = needs_.use(options.type, options.labels);
   const Title& last = (*this)[neighbour];
   const std::uint32_t* known = nullptr;
-  if (last.needs == needs && last.type == options.type && last.name == options.name) {
+  if (last.needs == needs && last.type == options.type && last.name == options.name &&
+      last.tombstone == options.tombstone) {
     known = &neighbour;
   } else if (options.name.empty()) {
     known = nameless_.find({options.type, needs});
@@ -18,7 +19,8 @@ std::uint32_t TitleTable::intern(const TaskOptions& options, std::uint32_t neigh
     needs_.release(needs);  // that title already has a reference
     return *known;
   }
-  const std::uint32_t number = titles_.add({options.type, options.name, needs, 0}) + 1;
+  const std::uint32_t number =
+      titles_.add({options.type, options.name, needs, options.tombstone, 0}) + 1;
   enter(number);
   return number;
 }
@@ -43,6 +45,8 @@ bool TitleTable::restore(std::uint32_t number, Title title,
                          const std::vector<std::string>& labels) {
   title.needs = needs_.use(title.type, labels);
   const bool twice = title.name.empty() && nameless_.find({title.type, title.needs}) != nullptr;
+  if (title.tombstone > (title.name.empty() ? TombstoneFlag::kByName : TombstoneFlag::kNo))
+    return false;
   if (number <= last() || number > TaskValue::kRowMax || !title.in_use() || twice) return false;
   titles_.restore(number - 1, std::move(title));
   enter(number);

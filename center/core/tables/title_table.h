@@ -19,7 +19,8 @@ namespace baton::center {
 struct Title {
   std::string type;
   std::string name;
-  std::uint32_t needs = NeedsTable::kNone;  // has the labels
+  std::uint32_t needs = NeedsTable::kNone;           // has the labels
+  TombstoneFlag tombstone = TombstoneFlag::kByName;  // Only a title with a name has another value.
   std::uint64_t tasks = 0;
 
   [[nodiscard]] bool in_use() const { return needs != NeedsTable::kNone || !name.empty(); }

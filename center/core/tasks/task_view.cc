@@ -166,6 +166,7 @@ TaskView task_view(const Tables& tables, TaskId task) {
   const Title& title = title_of(tables, task);
   view.type = title.type;
   view.name = title.name;
+  view.tombstone = title.tombstone;
   view.labels = tables.titles.needs()[title.needs].labels;
   const Origin origin = origin_of(tables, task, facts);
   view.parent = origin.parent;

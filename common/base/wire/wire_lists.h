@@ -83,6 +83,7 @@ void map_fields(auto& wire, Is<TaskInfo> auto& info) {
   BATON_FIELD(signal, info.signals);
   BATON_FIELD(replaced_by, info.replaced_by);
   BATON_FIELD(has_steps, info.has_steps);
+  BATON_FIELD(tombstone, info.tombstone);
 }
 
 void map_fields(auto& wire, Is<QueueInfo> auto& info) {

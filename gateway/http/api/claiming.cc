@@ -25,7 +25,7 @@ void write_claims(JsonWriter& json, const std::vector<client::Delivery>& deliver
         .number("failures", claim.failures)
         .time("createdAt", claim.created);
     write_task_options(json, claim.options).bytes("payload", claim.payload);
-    if (is_tombstone_name(claim.options.name)) json.flag("tombstone", true);
+    if (claim.is_tombstone()) json.flag("tombstone", true);
     if (claim.time_limit > Millis(0)) json.seconds("timeLimit", claim.time_limit);
     if (!claim.checkpoint.empty()) json.bytes("checkpoint", claim.checkpoint);
     write_signals(json, claim.signals);

@@ -1,7 +1,6 @@
 #include "gateway/http/api/task_json.h"
 
 #include "client/admin/migration.h"
-#include "common/base/task_options.h"
 #include "gateway/http/api/json_reader.h"
 
 namespace baton::http {
@@ -121,7 +120,7 @@ JsonWriter& write_task(JsonWriter& json, const client::TaskInfo& task, WallTime 
       .number("childrenOpen", task.children_open)
       .number("childrenFailed", task.children_failed)
       .number("blockedOn", task.blocked_on);
-  if (is_tombstone_name(task.name)) json.flag("tombstone", true);
+  if (task.is_tombstone()) json.flag("tombstone", true);
   if (!task.labels.empty()) {
     json.list("labels");
     for (const std::string& label : task.labels) json.text({}, label);

@@ -65,6 +65,10 @@ class CreatedSender {
   [[nodiscard]] Status check_options(const TaskOptions& options) const;
   // Returns false if a delay must be stored and reported as its end on the wall clock.
   [[nodiscard]] bool takes_delays() const { return needs::kRealDelays.is_met_at(link_.level()); }
+  // Returns false if a record must not have the option tombstone, so that its name has to decide.
+  [[nodiscard]] bool takes_tombstone_flags() const {
+    return need_since(kTaskOptionOf<&TaskOptions::tombstone>.since).is_met_at(link_.level());
+  }
   // Returns false if a record must not name its user, because older versions may yet read it.
   [[nodiscard]] bool takes_users() const { return needs::kCatalog.is_met_at(link_.level()); }
 

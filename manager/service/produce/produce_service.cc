@@ -9,6 +9,17 @@
 #include "manager/service/center/report_run.h"
 
 namespace baton::manager {
+namespace {
+
+// A produced task is a tombstone only if its options say so. It needs the flag only if its name would
+// give the other answer.
+TombstoneFlag flag_to_store(const TaskOptions& options) {
+  const bool is_tombstone = options.tombstone == TombstoneFlag::kYes;
+  if (is_tombstone == is_tombstone_name(options.name)) return TombstoneFlag::kByName;
+  return is_tombstone ? TombstoneFlag::kYes : TombstoneFlag::kNo;
+}
+
+}  // namespace
 
 ProduceService::ProduceService(ServiceContext& context, CreatedSender& sender, QueueRules& rules,
                                PendingCopies::Fetch fetch_original, DiskWatch& disk,
@@ -365,6 +376,9 @@ void ProduceService::append_run(const ProduceRequest& request, std::size_t begin
     attributes_.options.not_before =
         WallTime{request.taken.wall.ms + std::exchange(delay, Millis(0)).count()};
   attributes_.taken = attributes_.options.delay > Millis(0) ? request.taken : MachineTime();
+  if (TaskOptions& options = attributes_.options; !options.name.empty())
+    options.tombstone =
+        sender_.takes_tombstone_flags() ? flag_to_store(options) : TombstoneFlag::kByName;
   attributes_.waits = request.waits(begin);
   const std::span payloads(request.payloads.data() + begin, end - begin);
   const auto appended = log_->append_tasks(attributes_, payloads);

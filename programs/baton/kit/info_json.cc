@@ -4,7 +4,6 @@
 #include <cstdio>
 
 #include "client/admin/migration.h"
-#include "common/base/task_options.h"
 #include "common/base/text/time_text.h"
 
 namespace baton::commands {
@@ -47,7 +46,7 @@ void put_more(Json& json, const client::TaskInfo& task) {
   put_task(json, "retry_of", task.retry_of);
   put_if(json, "type", task.type);
   put_if(json, "name", task.name);
-  if (is_tombstone_name(task.name)) json["tombstone"] = true;
+  if (task.is_tombstone()) json["tombstone"] = true;
   put_if(json, "labels", task.labels);
   put_if(json, "started", task.started);
   put_if(json, "status", std::string(client::migration_status(task)));
