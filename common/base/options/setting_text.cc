@@ -7,6 +7,7 @@
 
 #include "common/base/strategies.h"
 #include "common/base/text/duration_text.h"
+#include "common/base/text/plain_text.h"
 #include "common/base/text/time_text.h"
 
 namespace baton {
@@ -47,33 +48,23 @@ struct Rate {
   std::optional<Millis> period;
 };
 
-std::string_view without_blanks(std::string_view text) {
-  constexpr std::string_view kBlanks = " \t\r\n";
-  text.remove_prefix(std::min(text.find_first_not_of(kBlanks), text.size()));
-  return text.substr(0, text.find_last_not_of(kBlanks) + 1);
-}
-
 // Parses a unit such as "min", or a duration such as "10s" or "15 minutes".
 Result<Millis> parse_period(std::string_view text) {
-  constexpr std::string_view kLongUnits[] = {"sec",     "second", "seconds", "min",   "minute",
-                                             "minutes", "hr",     "hour",    "hours", "day"};
-  const std::string_view number = text.substr(0, text.find_first_not_of("0123456789."));
-  std::string_view unit = without_blanks(text.substr(number.size()));
-  if (std::ranges::count(kLongUnits, unit) > 0) unit = unit.substr(0, 1);
-  return parse_duration(std::string(number.empty() ? "1" : number).append(unit));
+  const bool has_number = text.find_first_of("0123456789.") == 0;
+  return parse_duration(std::string(has_number ? "" : "1").append(text));
 }
 
 Result<Rate> parse_rate(const SettingRow& row, std::string_view text) {
   Rate rate;
   if (text == "default") return rate;
   const std::size_t slash = text.find('/');
-  const std::string_view count_text = without_blanks(text.substr(0, slash));
+  const std::string_view count_text = trimmed(text.substr(0, slash));
   const Result<std::uint64_t> count = parse_setting(row, count_text);
   if (!count.ok())
     return bad_setting(count.status().message() + ": write a rate like 5/s, 100/min or 5000/h");
   rate.count = from_scalar<std::uint32_t>(count.value());
   if (slash == std::string_view::npos) return rate;
-  const Result<Millis> period = parse_period(without_blanks(text.substr(slash + 1)));
+  const Result<Millis> period = parse_period(trimmed(text.substr(slash + 1)));
   if (!period.ok())
     return bad_setting("the period of a rate must be s, min, h, d, or a duration such as 10s");
   if (rate.count != 0) rate.period = period.value();
