@@ -121,20 +121,6 @@ void clear_task_options_after(std::uint32_t level, Message& wire) {
   BATON_TASK_OPTION_FIELDS(BATON_CLEAR, BATON_CLEAR)
 #undef BATON_CLEAR
 }
-// NOLINTEND(bugprone-macro-parentheses)
-
-template <class T, class Field>
-T setting_from_wire(Field field) {
-  if constexpr (std::is_same_v<T, Millis>) {
-    return millis_from_wire(field);
-  } else if constexpr (std::is_enum_v<T>) {
-    return enum_from_wire<T>(field);
-  } else {
-    return T{field};
-  }
-}
-
-// NOLINTBEGIN(bugprone-macro-parentheses): the arguments are names and types
 
 // Expands to USE(field, name, ...) with the field of `wire` that holds a row of the table of queue
 // settings. The field has the row's name, followed by _ms for a duration and _wall_ms for a time.
@@ -152,8 +138,8 @@ T setting_from_wire(Field field) {
 template <class Message>
 QueueChange queue_change_from_wire(const Message& wire) {
   QueueChange change;
-#define BATON_USE(field, name, Type, ...) \
-  if (wire.has_##field()) change.name = setting_from_wire<Type>(wire.field())
+#define BATON_USE(field, name, ...) \
+  if (wire.has_##field()) option_from_wire(wire.field(), change.name.emplace())
   BATON_QUEUE_SETTINGS(BATON_ROW, BATON_ROW)
 #undef BATON_USE
   return change;
