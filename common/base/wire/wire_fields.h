@@ -50,9 +50,11 @@
 
 namespace baton {
 
-// Matches `Struct` and the structs derived from it, whether they are const or not.
+// Matches `Struct` and the structs derived from it, whether they are const or not. Each call of
+// map_fields() tests every list, so std::is_base_of would make the compiler instantiate thousands of
+// classes; the builtin behind it instantiates none.
 template <class Value, class Struct>
-concept Is = std::is_base_of_v<Struct, Value>;
+concept Is = __is_base_of(Struct, Value);
 
 // Tells a list its direction: a const message is read, and any other message is written.
 template <class Wire>
