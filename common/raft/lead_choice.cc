@@ -29,9 +29,10 @@ const Voter* best_voter(const LeadFacts& facts, const Qualifies& qualifies) {
   return best;
 }
 
-const Voter* ready_voter_or(const LeadFacts& facts, bool Voter::* second_choice) {
+template <class Qualifies>
+const Voter* ready_voter_or(const LeadFacts& facts, const Qualifies& second_choice) {
   const Voter* ready = best_voter(facts, [](const Voter& voter) { return voter.ready_since; });
-  return ready != nullptr ? ready : best_voter(facts, std::mem_fn(second_choice));
+  return ready != nullptr ? ready : best_voter(facts, second_choice);
 }
 
 // A leader whose disk hangs still sends heartbeats, so nobody would call an election.
@@ -41,11 +42,12 @@ const Voter* if_sync_hangs(const LeadFacts& facts, MonoTime) {
 }
 
 const Voter* if_stopping(const LeadFacts& facts, MonoTime) {
-  return facts.is_stopping && !facts.has_appends ? ready_voter_or(facts, &Voter::is_up) : nullptr;
+  return facts.is_stopping && !facts.has_appends ? ready_voter_or(facts, std::mem_fn(&Voter::is_up))
+                                                 : nullptr;
 }
 
 const Voter* if_unreached(const LeadFacts& facts, MonoTime) {
-  return facts.is_unreached ? ready_voter_or(facts, &Voter::is_up) : nullptr;
+  return facts.is_unreached ? ready_voter_or(facts, std::mem_fn(&Voter::is_up)) : nullptr;
 }
 
 bool cannot_serve(const LeadFacts& facts) {
@@ -55,7 +57,7 @@ bool cannot_serve(const LeadFacts& facts) {
 const Voter* if_cannot_serve(const LeadFacts& facts, MonoTime now) {
   if (!cannot_serve(facts) || facts.is_stopping || now < facts.paused_until) return nullptr;
   return best_voter(facts, [&](const Voter& voter) {
-    const bool would_hand_back = voter.is_leaving && facts.self.is_drained;
+    const bool would_hand_back = voter.is_leaving && !facts.lacks_center;
     return voter.ready_since && now - *voter.ready_since >= kReadyBeforeServing && !would_hand_back;
   });
 }
@@ -83,7 +85,8 @@ const Voter* if_sick(const LeadFacts& facts, MonoTime) {
 
 // The next leader has to remove this voter. A drained manager can do that, but one without a center cannot.
 const Voter* if_leaving(const LeadFacts& facts, MonoTime) {
-  return facts.self.is_leaving ? ready_voter_or(facts, &Voter::is_drained) : nullptr;
+  const auto can_remove = [](const Voter& voter) { return voter.is_drained && voter.is_online; };
+  return facts.self.is_leaving ? ready_voter_or(facts, can_remove) : nullptr;
 }
 
 const Voter* if_topics_are_uneven(const LeadFacts& facts, MonoTime now) {
@@ -121,7 +124,7 @@ LeadChoice choose_leader(const LeadFacts& facts, MonoTime now) {
 }
 
 MemberId successor(const LeadFacts& facts) {
-  const Voter* next = ready_voter_or(facts, &Voter::is_up);
+  const Voter* next = ready_voter_or(facts, std::mem_fn(&Voter::is_up));
   return next == nullptr ? MemberId() : next->id;
 }
 

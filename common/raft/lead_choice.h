@@ -25,6 +25,7 @@ struct LeadFacts {
     // A manager is ready while it is registered, and is not stopping, drained or stalled by its disk.
     std::optional<MonoTime> ready_since = MonoTime();
     bool is_drained = false;     // An operator has its manager emptied.
+    bool is_online = true;       // The ledger counts its manager as up.
     bool is_wanted = true;       // The ledger wants this copy.
     bool is_leaving = false;     // The next change of the configuration removes it.
     bool asks_for_lead = false;  // It is the owner, and has a stuck result.

@@ -383,6 +383,7 @@ void Copies::fill(v1::ChannelBeat& beat) const {
     for (const Member& member : group.configuration().members) {
       v1::CopyProgress& told = *copy.add_progress();
       told.set_id(member.id.value());
+      static_assert(static_cast<int>(MemberState::kUp) == v1::CENTER_UP);
       told.set_state(static_cast<v1::CenterState>(group.leadership().state_of(member.id)));
       told.set_lag(group.committed().value() -
                    std::min(group.leadership().match_of(member.id), group.committed()).value());

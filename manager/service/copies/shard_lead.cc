@@ -195,6 +195,7 @@ LeadFacts ShardLead::lead_facts() const {
     voter.is_healthier &= !shared_.peers.is_low(name);
     voter.ready_since = shared_.peers.may_lead_since(name);
     voter.is_drained = shared_.members.is_draining(name);
+    voter.is_online = std::ranges::count(shared_.members.peers(), name, &Members::Peer::name) > 0;
     voter.is_wanted = is_wanted(voter.id);
     voter.is_leaving = voter.id == leaving;
     voter.asks_for_lead = shared_.peers.needs_shard(name);

@@ -1,6 +1,7 @@
 // Tests the order of the rules on who should lead, and that they never pass the lead in a circle.
 #include "common/raft/lead_choice.h"
 
+#include <algorithm>
 #include <array>
 #include <cstddef>
 #include <set>
@@ -94,6 +95,8 @@ TEST_CASE_METHOD(
   CHECK(choice().reason == kStays);
   shorter.is_drained = true;
   CHECK(choice().to == shorter.id);
+  shorter.is_online = false;
+  CHECK(choice().reason == kStays);
 }
 
 TEST_CASE_METHOD(Trio,
@@ -121,8 +124,8 @@ TEST_CASE("an owner asks for the lead after a second of a stuck result, or 12 s 
 
 // ---- every combination ----
 
-constexpr std::size_t kVoters = 3;
-constexpr std::size_t kNobody = kVoters;
+constexpr std::size_t kVotersMax = 4;  // Three copies, and the one that replaces a copy in a move.
+constexpr std::size_t kNobody = kVotersMax;
 
 enum class State {
   kReady,
@@ -142,11 +145,10 @@ struct Machine {
   Disk disk;
 };
 
-std::vector<Machine> all_machines() {
+std::vector<Machine> machines_of(const std::vector<State>& states, const std::vector<Disk>& disks) {
   std::vector<Machine> machines;
-  for (int state = 0; state <= static_cast<int>(State::kDown); ++state) {
-    for (const Disk disk : {Disk::kWell, Disk::kRecovering, Disk::kBad})
-      machines.push_back({static_cast<State>(state), disk});
+  for (const State state : states) {
+    for (const Disk disk : disks) machines.push_back({state, disk});
   }
   return machines;
 }
@@ -156,7 +158,7 @@ struct Kind {
   bool has_owner = false;  // It is the first voter.
   bool has_stuck_result = false;
   bool is_topic = false;
-  std::array<int, kVoters> other_topics{};
+  std::array<int, kVotersMax> other_topics{};
 };
 // A topic needs each order of the counts only once, because the machines come in every order.
 constexpr Kind kKinds[] = {{},
@@ -168,7 +170,7 @@ constexpr Kind kKinds[] = {{},
 
 // What stays the same while the lead moves.
 struct World {
-  std::array<Machine, kVoters> machines;
+  std::vector<Machine> machines;
   Kind kind;
   std::size_t leaving;
 };
@@ -183,6 +185,7 @@ Voter voter_of(const World& world, std::size_t index) {
               .is_healthier = disk == Disk::kWell,
               .ready_since = std::nullopt,
               .is_drained = state == State::kDrained || state == State::kDrainedAndCutOff,
+              .is_online = state != State::kCutOff && state != State::kDrainedAndCutOff,
               .is_wanted = index != world.leaving,
               .is_leaving = index == world.leaving,
               .topics_led = world.kind.other_topics[index]};
@@ -195,19 +198,29 @@ Voter voter_of(const World& world, std::size_t index) {
   return voter;
 }
 
+std::string describe(const World& world) {
+  std::string text = "leaving " + std::to_string(world.leaving) + "; states and disks";
+  for (const auto [state, disk] : world.machines)
+    text += " " + std::to_string(static_cast<int>(state)) + "/" +
+            std::to_string(static_cast<int>(disk));
+  return text;
+}
+
 class Search {
  public:
   // Returns true if the lead can return to a voter that has handed it over.
   bool finds_circle(const World& world) {
-    for (std::size_t i = 0; i < kVoters; ++i) voters_[i] = voter_of(world, i);
-    std::array<unsigned, kVoters> reaches{};  // one bit for each voter
-    for (std::size_t i = 0; i < kVoters; ++i) reaches[i] = next_leaders(world, i);
-    for (std::size_t via = 0; via < kVoters; ++via) {
+    const std::size_t count = world.machines.size();
+    facts_.others.resize(count - 1);
+    for (std::size_t i = 0; i < count; ++i) voters_[i] = voter_of(world, i);
+    std::array<unsigned, kVotersMax> reaches{};  // one bit for each voter
+    for (std::size_t i = 0; i < count; ++i) reaches[i] = next_leaders(world, i);
+    for (std::size_t via = 0; via < count; ++via) {
       for (unsigned& reached : reaches) {
         if ((reached >> via & 1U) != 0) reached |= reaches[via];
       }
     }
-    for (std::size_t i = 0; i < kVoters; ++i) {
+    for (std::size_t i = 0; i < count; ++i) {
       if ((reaches[i] >> i & 1U) != 0) return true;
     }
     return false;
@@ -216,14 +229,16 @@ class Search {
   std::set<LeadReason> reasons;  // all that have been given
 
  private:
-  // Asks from this leader's view, at each stage of its term and with either voter ahead. The pause
+  // Asks from this leader's view, at each stage of its term and with the first other voter ahead or behind. The pause
   // between two hand-overs for sickness is left out, so that it cannot be what ends a circle.
   unsigned next_leaders(const World& world, std::size_t leader) {
     const auto [state, disk] = world.machines[leader];
     facts_.self = voters_[leader];
     facts_.self.topics_led += world.kind.is_topic ? 1 : 0;
-    facts_.others[0] = voters_[(leader + 1) % kVoters];
-    facts_.others[1] = voters_[(leader + 2) % kVoters];
+    for (std::size_t i = 0; i < facts_.others.size(); ++i) {
+      facts_.others[i] = voters_[(leader + 1 + i) % world.machines.size()];
+      facts_.others[i].stored = Lsn(2 + i);
+    }
     facts_.sync_hangs = state == State::kHangs;
     facts_.is_stopping = state == State::kStops;
     facts_.is_unreached = state == State::kDown;
@@ -233,45 +248,57 @@ class Search {
     for (unsigned stage = 0; stage < 8; ++stage) {
       facts_.paused_until = (stage & 1U) != 0 ? kNow + 1s : kNow;
       facts_.is_accepted = (stage & 2U) != 0;
-      facts_.others[0].stored = Lsn((stage & 4U) != 0 ? 3 : 1);
-      facts_.others[1].stored = Lsn(2);
+      facts_.others[0].stored = Lsn((stage & 4U) != 0 ? 9 : 1);
       facts_.owner = world.kind.has_owner && facts_.is_accepted ? kFounder : MemberId();
       facts_.self.is_leaving = leader == world.leaving && facts_.is_accepted;
       const LeadChoice choice = choose_leader(facts_, kNow);
       if (choice.reason != last_reason_) reasons.insert(choice.reason);
       last_reason_ = choice.reason;
+      if (!choice.to && should_not_rest_here())
+        FAIL("it rests without a center: " << describe(world));
       if (choice.to) next |= 1U << (choice.to.value() - 1);
     }
     // A leader that stops exits once it has handed over. That leads to a world in which it is down.
     return facts_.is_stopping ? 0 : next;
   }
 
-  std::array<Voter, kVoters> voters_;
-  LeadFacts facts_{.others = {{}, {}}};
+  // A leader without a center serves nobody, so it must not keep the lead from a voter that can serve.
+  [[nodiscard]] bool should_not_rest_here() const {
+    const auto can_serve = [](const Voter& voter) { return voter.ready_since == kNow - 1min; };
+    return facts_.lacks_center && facts_.paused_until <= kNow &&
+           std::ranges::any_of(facts_.others, can_serve);
+  }
+
+  std::array<Voter, kVotersMax> voters_;
+  LeadFacts facts_;
   LeadReason last_reason_ = kStuckResult;
 };
 
-std::string describe(const World& world) {
-  std::string text = "leaving " + std::to_string(world.leaving) + "; states and disks";
-  for (const auto [state, disk] : world.machines)
-    text += " " + std::to_string(static_cast<int>(state)) + "/" +
-            std::to_string(static_cast<int>(disk));
-  return text;
+// Tries each of the `choices` for each of the world's machines from `index` on.
+void search_all(Search& search, World& world, const std::vector<Machine>& choices,
+                std::size_t index = 0) {
+  if (index == world.machines.size()) {
+    if (search.finds_circle(world)) FAIL(describe(world));
+    return;
+  }
+  for (const Machine machine : choices) {
+    world.machines[index] = machine;
+    search_all(search, world, choices, index + 1);
+  }
 }
 
-TEST_CASE("the lead comes to rest in every combination of the states of three voters") {
+TEST_CASE("the lead comes to rest in every combination of the states of two or three voters") {
+  using enum State;
   const std::size_t kind = GENERATE(range(std::size_t{0}, std::size(kKinds)));
   CAPTURE(kind);
-  const std::vector<Machine> machines = all_machines();
+  const std::vector<Machine> machines = machines_of(
+      {kReady, kJustReady, kStalled, kCutOff, kDrained, kDrainedAndCutOff, kStops, kHangs, kDown},
+      {Disk::kWell, Disk::kRecovering, Disk::kBad});
   Search search;
-  for (const Machine first : machines) {
-    for (const Machine second : machines) {
-      for (const Machine third : machines) {
-        for (std::size_t leaving = 0; leaving <= kNobody; ++leaving) {
-          const World world{{first, second, third}, kKinds[kind], leaving};
-          if (search.finds_circle(world)) FAIL(describe(world));
-        }
-      }
+  for (const std::size_t voters : {2U, 3U}) {
+    for (std::size_t leaving = 0; leaving <= voters; ++leaving) {
+      World world{std::vector<Machine>(voters), kKinds[kind], leaving < voters ? leaving : kNobody};
+      search_all(search, world, machines);
     }
   }
 
@@ -280,6 +307,19 @@ TEST_CASE("the lead comes to rest in every combination of the states of three vo
   if (kKinds[kind].has_owner) expected.insert(kOwner);
   if (kKinds[kind].is_topic) expected.insert(kSpread);
   CHECK(search.reasons == expected);
+}
+
+// It leaves out the voters that stop, hang or are down, because no rule gives them the lead twice.
+TEST_CASE("the lead comes to rest among the four voters of a move") {
+  using enum State;
+  const std::size_t kind = GENERATE(range(std::size_t{0}, std::size(kKinds)));
+  CAPTURE(kind);
+  Search search;
+  World world{std::vector<Machine>(kVotersMax), kKinds[kind], kVotersMax - 1};
+  search_all(search, world,
+             machines_of({kReady, kJustReady, kCutOff, kDrained, kDrainedAndCutOff},
+                         {Disk::kWell, Disk::kRecovering, Disk::kBad}));
+  CHECK(search.reasons.contains(kLeaving));
 }
 
 }  // namespace lead_choice_test
