@@ -22,9 +22,9 @@ Status validate_schedule(const Schedule& schedule) {
   if (schedule.app.size() > kTaskTextBytesMax || !is_utf8(schedule.app))
     return {kInvalid, "the name of an application has at most 200 bytes of UTF-8"};
   for (const TaskOption& option : kTaskOptions) {
-    if (!option.not_for_runs.empty() && option.is_set_in(schedule.options))
-      return {kInvalid,
-              "the runs of a schedule cannot have the option " + std::string(option.name)};
+    if (option.not_for_runs.empty() || !option.is_set_in(schedule.options)) continue;
+    return {kInvalid, "the runs of a schedule cannot have the option " + std::string(option.name) +
+                          ": " + std::string(option.not_for_runs)};
   }
   if (!schedule.options.order_key.empty() && schedule.overlap != OverlapPolicy::kAllow)
     return {kInvalid,

@@ -50,11 +50,10 @@ struct TaskOptions {
   FailurePolicy on_failed = FailurePolicy::kDefault;  // Applies to `after` and to children.
   TaskId parent{};                                    // The running task that spawns this task.
   Token parent_token{};                               // The token of the parent's claim.
-  bool with_completion =
-      false;          // The task is hidden until the parent's claim is acked or suspended.
-  TaskId retry_of{};  // Copies the payload and the unset options of this ended task.
-  std::uint32_t max_expiries = 0;        // The task is dead after this many interrupted attempts.
-  std::string name{};                    // A name for people to read.
+  bool with_completion = false;    // Hidden until the parent's claim is acked or suspended.
+  TaskId retry_of{};               // Copies the payload and the unset options of this ended task.
+  std::uint32_t max_expiries = 0;  // The task is dead after this many interrupted attempts.
+  std::string name{};              // A name for people to read.
   std::uint32_t max_total_attempts = 0;  // The limit on failures plus expiries.
   std::vector<std::string> labels{};     // Only an agent with all of these gets the task.
   std::string headers{};  // Opaque bytes that travel with the payload. The ledger never sees them.

@@ -112,6 +112,18 @@ TEST_CASE("titles and bearers have the bytes of the versions 6 to 9") {
   CHECK(ledger.outcome_totals() == OutcomeTotals{.created = 3, .dead = 1, .cancelled = 1});
 }
 
+TEST_CASE("a snapshot keeps which of two neighbours with one name is a tombstone") {
+  test::LedgerDriver world;
+  const test::TestManager m = world.manager(1);
+  const TaskId by_name = world.add(m, {.name = "t@1 deleted"});
+  const TaskId flagged = world.add(m, {.name = "t@1 deleted", .tombstone = TombstoneFlag::kNo});
+  const TaskId renamed = world.add(m, {.name = "copy", .tombstone = TombstoneFlag::kYes});
+  const Ledger ledger = restored(pages_of(world.ledger()));
+  CHECK(ledger.find(by_name).value().is_tombstone());
+  CHECK_FALSE(ledger.find(flagged).value().is_tombstone());
+  CHECK(ledger.find(renamed).value().is_tombstone());
+}
+
 TEST_CASE("workflows, replacements and rates have the bytes of version 8") {
   test::FlowWorld world(Rules::k7);
   REQUIRE(

@@ -34,7 +34,8 @@ inline constexpr Since kSinceHeaders{6, kTaskHeaders, "headers, and so AMQP"};
 inline constexpr Since kSinceBackoff{7, kPostponing, "a task's own backoff"};
 inline constexpr Since kSinceLatest{7, kWorkflows, "the option latest"};
 
-inline constexpr std::string_view kRunHasNoParent = "a run belongs to no other task";
+inline constexpr std::string_view kRunHasNoParent =
+    "a run belongs to no other task, so it has no parent";
 inline constexpr std::string_view kRunReplacesNone =
     "--overlap decides what happens while a run is unfinished";
 

@@ -6,7 +6,7 @@ import pytest
 
 from tests.harness.cluster import Cluster
 from tests.harness.old_programs import programs_of
-from tests.harness.rest import await_metrics, post
+from tests.harness.rest import ask, await_metrics, claims, operate, post
 from tests.harness.terminal import Terminal
 from tests.harness.topics import column, span
 from tests.harness.waiting import PATIENCE, Row, await_condition
@@ -180,6 +180,41 @@ def test_the_task_of_a_tombstone_says_so_to_every_kind_of_worker(cluster):
     assert sorted(seen.read_text().split()) == ["a1", "b"]
     claim, = post(cluster.door().http, "/queues/gone.http/claims", {"wait": 20})["claims"]
     assert (claim["orderKey"], claim["tombstone"]) == ("a", True)
+
+
+def test_a_name_makes_no_tombstone_and_a_renamed_copy_stays_one(cluster):
+    def check(queue: str, *wanted: bool | None) -> None:
+        """The tasks that are ready in the queue are listed, shown and delivered as tombstones or not."""
+        cluster.await_known(queue, len(wanted))
+        listed = cluster.rows("task", "ls", "-q", queue, "--state", "ready")
+        shown = [json.loads(ask(cluster.door().http, f"/api/v1/tasks/{task['id']}")[1]) for task in listed]
+        for tasks in (listed, shown, cluster.consume(queue, len(wanted))):
+            assert tuple(task.get("tombstone") for task in tasks) == wanted
+
+    misleading = "invoice@2026 deleted"
+    for queue in ("named.plain", "named.real"):
+        cluster.baton("queue", "set", queue, "--keep", "all")
+    plain = cluster.baton("produce", "-q", "named.plain", "--name", misleading, stdin="x\n").strip()
+    cluster.topics.run("create named --compact")
+    cluster.topics.run("subscribe named -q named.real")
+    cluster.topics.publish("named", [{"entity": "a", "deleted": True}])
+    cluster.await_known("named.real", 1)
+    real, = column(cluster.rows("task", "ls", "-q", "named.real"), "id")
+
+    claim, = claims(cluster.door(), "named.plain")
+    assert claim["taskName"] == misleading and "tombstone" not in claim
+    assert operate(cluster.door(), claim, "fail", dead=True) == 200
+    cluster.baton("dead", "redrive", plain)
+    check("named.plain", None)
+    check("named.real", True)
+
+    for task, queue in ((plain, "named.plain"), (real, "named.real")):
+        for flags in ([], ["--name", "another name"], ["--name", "other@1 deleted"]):
+            cluster.baton("task", "retry", task, "-q", queue, *flags)
+    check("named.plain", None, None, None)
+    cluster.await_known("named.real", 1)  # The copies share an ordering key.
+    assert column(cluster.consume("named.real", 3), "name", "tombstone") == [
+        ("named@1 deleted", True), ("another name", True), ("other@1 deleted", True)]
 
 
 def test_a_seek_warns_of_a_dead_task_and_can_discard_it(cluster):

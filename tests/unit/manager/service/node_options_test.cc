@@ -183,6 +183,30 @@ TEST_CASE_METHOD(OptionsWorld, "latest and awaited are stored, and their refusal
   }
 }
 
+TEST_CASE("from level 8, a name that looks like a tombstone's is flagged, also after a crash") {
+  const auto [level, flag] = GENERATE(
+      table<std::uint32_t, v1::TombstoneFlag>({{7, v1::TOMBSTONE_BY_NAME}, {8, v1::TOMBSTONE_NO}}));
+  NodeWorld world;
+  world.center.feature_level = level;
+  world.center.start();
+  world.start_registered();
+  std::vector<v1::TaskOptions> options(2);
+  options[0].set_name("invoice@2026 deleted");
+  options[1].set_name("invoice");
+  const auto producer = world.client();
+  world.center.stop();
+  const v1::Produced produced =
+      world.produce(*producer, OptionsWorld::request(1, {"a", "b"}, options), {"a", "b"});
+  INFO(produced.DebugString());
+  REQUIRE(produced.run(0).code() == v1::OK);
+  world.cut_power();
+  world.center.start();
+  world.start_registered();
+  world.until([&] { return world.center.created_hi == 3; });
+  CHECK(world.created_runs().at(1).options().tombstone() == flag);
+  CHECK(world.created_runs().at(2).options().tombstone() == v1::TOMBSTONE_BY_NAME);
+}
+
 TEST_CASE_METHOD(OptionsWorld, "a named task that came before the center did is not overtaken") {
   center.stop();
   kill();
