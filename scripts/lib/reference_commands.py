@@ -10,6 +10,8 @@ from collections.abc import Iterable
 from pathlib import Path
 from typing import NamedTuple
 
+from scripts.lib.task_option_table import task_options
+
 ROFF = {r"\-": "-", r"\(aq": "'", r"\(dq": '"', r"\(ga": "`", r"\(ha": "^", r"\(ti": "~", r"\e": "\\"}
 DEFAULT = re.compile(r" Default: (\S+)\.| \(default:? ([^()]+)\)|; (?:by default|default:) (.+)(?=\.$)")
 # What is code already, or should be: a flag, a variable, JSON, or a word with a sign that Markdown might interpret.
@@ -115,6 +117,15 @@ def settings_table(flags: dict[str, Flag]) -> str:
     return table(["Setting", "Default", "Values", "Meaning"], rows)
 
 
+def options_table(flags: dict[str, Flag]) -> str:
+    rows = []
+    for option in task_options():
+        flag = flags[option.flag] if option.key else Flag("", "", option.help + ".")
+        rows.append([alternatives(flag.usage) if flag.usage else "", value(option.rest), value(option.name), value(flag.default),
+                     str(option.level) if option.level > 1 else "", prose(flag.help)])
+    return table(["Flag", "REST", "C++", "Default", "Level", "Meaning"], rows)
+
+
 def shared_flags(one: Command, other: Command) -> dict[str, Flag]:
     return {name: flag for name, flag in one.flags.items() if other.flags.get(name) == flag}
 
@@ -135,4 +146,4 @@ def sections() -> dict[str, str]:
         "common flags": table(["Flag", "Meaning"], ([alternatives(flag.usage), prose(flag.help)] for flag in common.values())),
         "flags of both daemons": flag_table(daemons.values()),
         "queue settings": settings_table(settings),
-        "task options": flag_table(options.values())}
+        "task options": options_table(options)}
