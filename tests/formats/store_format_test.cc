@@ -27,6 +27,7 @@
 #include "tests/formats/hex_lines.h"
 #include "tests/support/catch.h"
 #include "tests/support/payload_log_rig.h"
+#include "tests/support/sample_options.h"
 
 namespace baton::manager {
 namespace {
@@ -200,6 +201,35 @@ TEST_CASE("the options of a task are read and written as ever") {
 
   CHECK(decode_attributes(bytes).value() == all_options());
   CHECK(decode_options(bytes).value() == all_options().options);
+}
+
+TEST_CASE("the options of the levels 5 to 7 are read and written as ever") {
+  TaskAttributes attributes = all_options();
+  TaskOptions& options = attributes.options;
+  options.max_expiries = 2;
+  options.name = "May";
+  options.max_total_attempts = 4;
+  options.labels = {"gpu", "zone=eu"};
+  options.headers = "\xff opaque";
+  options.backoff_min = Millis(250);
+  options.backoff_max = Millis(9000);
+  options.max_delay = Millis(60'000);
+  options.soft_total_timeout = options.latest = options.awaited = true;
+  const std::string bytes = golden("options_level_7", encode_attributes(attributes));
+
+  CHECK(decode_attributes(bytes).value() == attributes);
+}
+
+TEST_CASE("the flag of a tombstone is the attribute 37") {
+  TaskAttributes attributes;
+  attributes.options.tombstone = TombstoneFlag::kNo;
+  CHECK_THAT(encode_attributes(attributes), Catch::Contains("\x25\x01\x02\x15\x04"));
+}
+
+TEST_CASE("every option of the table is stored") {
+  TaskAttributes attributes;
+  for (const TaskOption& option : kTaskOptions) test::set_sample(attributes.options, option);
+  CHECK(decode_options(encode_attributes(attributes)).value() == attributes.options);
 }
 
 TEST_CASE("a delay is written with the moment at which it began") {
