@@ -9,7 +9,7 @@
 namespace baton::commands {
 namespace {
 
-std::string flag_of(const SettingRow& row) {
+std::string setting_flag(const SettingRow& row) {
   std::string flag = "--" + std::string(row.name);
   std::ranges::replace(flag, '_', '-');
   return row.name == "time_to_live" ? flag + ",--ttl" : flag;
@@ -43,9 +43,9 @@ void add_setting_flags(CLI::App& command, QueueChange& change, std::function<Wal
   for (const SettingRow& row : setting_rows()) {
     if (row.is_part_of_rate()) continue;
     const auto set = [&change, &row, clock](const std::string& text) {
-      throw_unless_ok(flag_of(row), set_setting(change, row.name, text, clock()));
+      throw_unless_ok(setting_flag(row), set_setting(change, row.name, text, clock()));
     };
-    command.add_option_function<std::string>(flag_of(row), set, help_of(row))
+    command.add_option_function<std::string>(setting_flag(row), set, help_of(row))
         ->type_name(row.is_rate() ? "RATE" : form_text(row.type));
   }
   command
