@@ -63,7 +63,12 @@ std::optional<std::uint64_t> parse_typed_count(std::string_view text) {
 
 Result<Millis> parse_typed_duration(std::string_view text) {
   const auto seconds = real_number(text, 1e12);
-  if (!seconds) return parse_duration(text);
+  if (!seconds) {
+    Result<Millis> duration = parse_duration(text);
+    if (duration.ok()) return duration;
+    return Status(ErrorCode::kInvalidArgument,
+                  duration.status().message() + "; a number without a unit is seconds");
+  }
   // Never round down to 0, which means "none".
   return Millis(std::max(std::llround(*seconds * 1000), *seconds > 0 ? 1LL : 0LL));
 }

@@ -26,6 +26,8 @@ Status read_setting(const SettingRow& setting, std::string_view given, WallTime 
     text = rfc3339(time.ms);
   } else if (const auto count = parse_typed_count(given)) {
     text = std::to_string(*count);
+  } else if (text != "default" && setting.type.kind == ValueKind::kSize) {
+    text = trimmed(given);  // A refusal quotes the size as it was written.
   }
   BATON_RETURN_IF_ERROR(set_setting(change, setting.name, text, now));
   // As in answers, a number is only the count.
