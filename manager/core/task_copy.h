@@ -3,13 +3,15 @@
 // payload would replace a newer one.
 #pragma once
 
+#include <string_view>
 #include <variant>
 
 #include "common/base/options/task_option_table.h"
 
 namespace baton::manager {
 
-inline TaskOptions copy_options(const TaskOptions& stored, const TaskOptions& given) {
+inline TaskOptions copy_options(const TaskOptions& stored, const TaskOptions& given,
+                                std::string_view payload = {}) {
   TaskOptions copy = given;
   for (const TaskOption& option : kTaskOptions) {
     if (!option.is_inherited || option.is_set_in(given)) continue;
@@ -19,7 +21,9 @@ inline TaskOptions copy_options(const TaskOptions& stored, const TaskOptions& gi
     copy.backoff_min = given.backoff_min;
     copy.backoff_max = given.backoff_max;
   }
-  if (given.tombstone == TombstoneFlag::kByName && is_tombstone_task(stored.tombstone, stored.name))
+  // A tombstone has no payload. A task from before level 8 may have only the name of a tombstone.
+  const bool is_tombstone = payload.empty() && is_tombstone_task(stored.tombstone, stored.name);
+  if (is_tombstone && given.tombstone == TombstoneFlag::kByName)
     copy.tombstone = TombstoneFlag::kYes;
   return copy;
 }

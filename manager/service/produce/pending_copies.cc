@@ -50,7 +50,8 @@ void PendingCopies::on_fetched(const std::shared_ptr<Copying>& copying, std::siz
   if (task.ok() && !too_many) {
     copying->bytes += bytes;
     copying_bytes_ += bytes;
-    request.options[item] = copy_options(task.value().options(), request.options[item]);
+    request.options[item] =
+        copy_options(task.value().options(), request.options[item], task.value().payload());
     request.payloads[item] = copying->payloads.emplace_back(task.value().payload());
   } else if (task.ok()) {
     request.refused[item] = {1, ErrorCode::kRetryLater, TaskId(),

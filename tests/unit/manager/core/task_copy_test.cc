@@ -28,6 +28,12 @@ TaskOptions stored_options() {
   return stored;
 }
 
+TEST_CASE("a copy of an old task with a tombstone's name is a tombstone only without a payload") {
+  const TaskOptions old{.name = "invoice@2026 deleted"};
+  CHECK(copy_options(old, {}, "").tombstone == TombstoneFlag::kYes);
+  CHECK(copy_options(old, {}, "x").tombstone == TombstoneFlag::kByName);
+}
+
 TEST_CASE("a copy inherits the task's options except for relations, key and start time") {
   TaskOptions given;
   given.retry_of = TaskId(ShardId(1), Offset(4));
