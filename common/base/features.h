@@ -49,6 +49,8 @@ inline constexpr std::string_view kSchedules = "schedules";
 inline constexpr std::string_view kMoves = "moves";
 // The frames BACKUP_REQUEST and BACKUP_ANSWER (proto/backup.proto).
 inline constexpr std::string_view kBackups = "backups";
+// The option `tombstone` of a task.
+inline constexpr std::string_view kTombstones = "tombstones";
 // The sender can read runs of deliveries, grants, acks, outcomes and payloads (wire_runs.h).
 inline constexpr std::string_view kRuns = "runs";
 

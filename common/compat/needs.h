@@ -106,11 +106,11 @@ inline constexpr Need kTitles = need_since(task_option_table::kSinceTitles);
 inline constexpr Need kHeaders = need_since(task_option_table::kSinceHeaders);
 
 // Every feature that the list above names.
-inline constexpr std::array kFeatures{kFeatureLevels,   kTaskSearch,   kAgents,      kEventFeed,
-                                      kBearerClaims,    kInsight,      kCenters,     kCopies,
-                                      kUsers,           kTopicFrames,  kTaskHeaders, kExchangeLists,
-                                      kExchangeChanges, kSoftTimeouts, kPostponing,  kLookups,
-                                      kWorkflows,       kSchedules,    kMoves,       kBackups};
+inline constexpr std::array kFeatures{
+    kFeatureLevels,   kTaskSearch,   kAgents,     kEventFeed,   kBearerClaims, kInsight,
+    kCenters,         kCopies,       kUsers,      kTopicFrames, kTaskHeaders,  kExchangeLists,
+    kExchangeChanges, kSoftTimeouts, kPostponing, kLookups,     kWorkflows,    kSchedules,
+    kMoves,           kBackups,      kTombstones};
 
 }  // namespace needs
 

@@ -111,7 +111,7 @@ inline constexpr auto kRows = std::to_array<TaskOption>({
    .since = kSinceHeaders},
   {.member = &O::tombstone, .name = "tombstone", .key = "", .rest = "", .tag = 37,
    .type = choice(kTombstoneWords, 1), .help = "whether the task is a tombstone; the manager sets it where the name would mislead",
-   .since = {8, {}, "the option tombstone"}, .is_inherited = false, .not_for_runs = "a run deletes no entity"},
+   .since = {8, kTombstones, "the option tombstone"}, .is_inherited = false, .not_for_runs = "a run deletes no entity"},
 
   // Relations to other tasks.
   {.member = &O::after, .name = "after", .key = "after", .rest = "after", .tag = 17,

@@ -50,6 +50,7 @@ TEST_CASE("two task options need the higher of their levels") {
       test::set_sample(options, second);
       const Need& need = need_of(options);
       CHECK(level_number(need.level) == std::max(first.since.level, second.since.level));
+      if (!first.since.feature.empty()) CHECK_FALSE(need.feature.empty());
       if (!need.feature.empty()) CHECK(std::ranges::count(needs::kFeatures, need.feature) == 1);
     }
   }
