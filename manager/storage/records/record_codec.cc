@@ -1,5 +1,6 @@
 #include "manager/storage/records/record_codec.h"
 
+#include <algorithm>
 #include <array>
 #include <utility>
 
@@ -7,6 +8,7 @@
 #include "common/base/hashes/content_hash.h"
 #include "common/base/hashes/crc32c.h"
 #include "common/base/limits.h"
+#include "common/base/options/task_option_table.h"
 #include "manager/storage/records/option_codec.h"
 
 namespace baton::manager {
@@ -25,6 +27,14 @@ enum Tag : std::uint8_t {
   kMark = 28,
   // Never use 29, into which one flipped bit turns the tag of the CRC.
 };
+
+constexpr bool has_reserved_tag(const TaskOption& option) {
+  constexpr auto kTaken = std::to_array<int>(
+      {kQueue, kPriority, kProducer, kFlags, kMaybeAt, kBlockCrcTag, kDelay, kUser, kMark, 29});
+  return std::ranges::find(kTaken, option.tag) != kTaken.end();
+}
+static_assert(std::ranges::none_of(kTaskOptions, has_reserved_tag),
+              "an option has a tag that the record itself uses");
 
 constexpr std::uint64_t kFlagWaits = 1;
 constexpr std::uint64_t kFlagWithCompletion = 2;
