@@ -61,6 +61,7 @@ enum class Strategy : std::uint8_t {
       "a task is dead after this many failures")                                                   \
   ROW(max_expiries, std::uint32_t, kMaxExpiriesDefault, count(1, kMaxAttemptsMax), since(1),       \
       "a task is dead after this many interrupted attempts, such as expired leases")               \
+  /* The nth retry waits min * (factor / 100)^(n-1), at most max, less the jitter. */              \
   ROW(backoff_min, Millis, kBackoffMin, duration(), since(1),                                      \
       "delay before the second attempt")                                                           \
   ROW(backoff_max, Millis, kBackoffMax, duration(), since(1),                                      \
@@ -94,6 +95,7 @@ enum class Strategy : std::uint8_t {
       "maximum rate of new claims, such as 50/s, 100/min or 5000/h; 0: no limit")                  \
                                                                                                    \
   /* Which task runs next */                                                                       \
+  /* In an ordered queue, all tasks without an ordering key form one series. */                    \
   ROW(ordered, bool, false, kBoolean, since(1),                                                    \
       "run one task at a time, in order")                                                          \
   ROW(paused, bool, false, kBoolean, since(1),                                                     \
@@ -182,11 +184,12 @@ struct QueueChange {
 
 // Calls visit(name, QueueSettings member, QueueChange member) for each setting, in the table's order.
 template <class Visit>
-void for_each_setting(Visit&& visit){
+void for_each_setting(Visit&& visit) {
 #define BATON_VISIT(name, ...) visit(#name, &QueueSettings::name, &QueueChange::name);
-    BATON_QUEUE_SETTINGS(BATON_VISIT, BATON_SKIP_ROW)
+  BATON_QUEUE_SETTINGS(BATON_VISIT, BATON_SKIP_ROW);
 #undef BATON_VISIT
-}  // NOLINTEND(bugprone-macro-parentheses)
+}
+// NOLINTEND(bugprone-macro-parentheses)
 
 // Returns `count` claims in each `period` as claims per second, rounded up.
 std::uint32_t rate_per_second(std::uint32_t count, Millis period);
