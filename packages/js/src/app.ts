@@ -97,7 +97,7 @@ export class App {
     return changes;
   }
 
-  /** Like `syncSchedules`, but yields each name with its change as soon as the change is made. */
+  /** @internal Like `syncSchedules`, but yields each name with its change as soon as the change is made. */
   syncEachSchedule(prune: boolean): AsyncIterable<[string, ScheduleChange]> {
     return this.#schedules.sync(this.#broker.cluster, prune);
   }

@@ -4,11 +4,10 @@ import sys
 
 from .app import App
 from .endings import GiveUp, Postpone, Retry, Suspended
-from .errors import (BatonError, ChildFailed, ClaimLost, OutcomeUnknown, ResultExpired, SendManyError, TaskCancelled, TaskFailed,
-                     TimeoutError)
+from .errors import BatonError, ChildFailed, ClaimLost, OutcomeUnknown, ResultExpired, TaskCancelled, TaskFailed, TimeoutError
 from .recorder import Recorder
 from .sending.call import Call
-from .sending.run import Run
+from .sending.run import Run, SendManyError
 from .sending.task import Options, Task
 from .topic import Event, Topic
 from .webhooks import verify_webhook
@@ -24,3 +23,4 @@ for _path in ("transport.cluster", "transport.connection", "transport.settings",
               "sending.task", "workflows.job"):
     _name = _path.partition(".")[2]
     globals()[_name] = sys.modules[f"{__name__}.{_name}"] = sys.modules[f"{__name__}.{_path}"]
+vars(sys.modules[SendManyError.__module__])["SendManyError"] = SendManyError

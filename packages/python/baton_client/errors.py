@@ -69,11 +69,6 @@ class TimeoutError(BatonError, builtins.TimeoutError):
     retryable = True
 
 
-class SendManyError(BatonError):
-    """Some tasks of a list were not confirmed. `outcomes` has a run or an error for each task, and `code` is that of the first error."""
-    outcomes: list[Any | BatonError]
-
-
 class Unreachable(BatonError):
     """No connection could be made, so nothing was sent."""
     code = "unavailable"

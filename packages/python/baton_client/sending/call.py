@@ -36,6 +36,8 @@ class Call(Generic[R]):
     def arguments(self) -> Object:
         return dict(json.loads(self.payload))
 
+    # The following methods are not public.
+
     def copy(self, options: Object | None = None, **fields: object) -> Call[R]:
         """Adds options. `fields` says the same in the terms of REST."""
         return Call(self.name, self.payload, {**self.options, **(options or {})}, dict(self.headers), self._fields | fields)

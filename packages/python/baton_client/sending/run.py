@@ -155,3 +155,9 @@ def result_of(task: Object) -> Any:
     if "resultBase64" in task:
         return base64.b64decode(task["resultBase64"])
     return json.loads(task["result"]) if task.get("resultType") == "application/json" else task.get("result")
+
+
+class SendManyError(BatonError):
+    """Some tasks of a list were not confirmed. `outcomes` has a run or an error for each task, and `code` is that of the first error."""
+    __module__ = "baton_client.errors"  # Saved steps and pickles name the class so.
+    outcomes: list[Run[Any] | BatonError]

@@ -4,13 +4,13 @@ from collections.abc import Iterable, Iterator, Sequence
 from contextlib import contextmanager
 from typing import Any
 
-from ..errors import BatonError, SendManyError
+from ..errors import BatonError
 from ..transport.waiting import Waiter
 from .backend import Backend
 from .call import Call, R
 from .hooks import Hooks
 from .outbox import for_outbox, transaction_of
-from .run import Run
+from .run import Run, SendManyError
 
 
 class Sender:

@@ -109,7 +109,7 @@ class Task(Generic[P, R]):
         functools.update_wrapper(self, function, updated=())
         self.name = name
         self._sender, self._function = sender, function
-        self.given_options, self.rest_fields = options, to_fields(options)
+        self.given_options, self.rest_fields = options, to_fields(options)  # These two are not public.
         self._signature = inspect.signature(function)
         names = {parameter.kind: name for name, parameter in self._signature.parameters.items()}
         if inspect.Parameter.POSITIONAL_ONLY in names or inspect.Parameter.VAR_POSITIONAL in names:
