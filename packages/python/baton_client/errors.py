@@ -82,7 +82,9 @@ def invalid(message: str) -> BatonError:
 def _cause_of(problem: Problem) -> str | None:
     """Daemons up to 0.4.0 send no cause. Only this function may read the words of their messages."""
     phrases = {"disk_full": "nearly full", "queue_has_limit": "has a limit"}
-    return problem.get("cause") or next((cause for cause, phrase in phrases.items() if phrase in problem["detail"]), None)
+    if "cause" in problem or not (problem.get("retryable") or problem["code"] == "denied"):
+        return problem.get("cause")  # Other errors may quote a user's text.
+    return next((cause for cause, phrase in phrases.items() if phrase in problem["detail"]), None)
 
 
 def from_problem(problem: Problem) -> BatonError:

@@ -43,6 +43,7 @@ def send_refused(request):
     (DENIED | {"detail": "its disk is nearly full"}, "disk_full", "SCHEDULED"),
     (DENIED | {"detail": "its disk is nearly full", "cause": "invented_later"}, "invented_later", "FAILED"),
     (DENIED, None, "FAILED"),
+    (DENIED | {"code": "invalid_argument", "detail": "'nearly full' is not a duration"}, None, "FAILED"),
     (LATER | {"cause": "queue_has_limit"}, "queue_has_limit", "FAILED"),
     (LATER | {"cause": "queue_has_limit", "outcomeUnknown": True}, "queue_has_limit", "FAILED"),
     (LATER | {"detail": "queue q has a limit (max_tasks)"}, "queue_has_limit", "FAILED"),
