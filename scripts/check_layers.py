@@ -168,6 +168,8 @@ def python_imports(file: Path, node: ast.AST, package: Path) -> Iterator[Path]:
     for path in paths:  # Its last part is a module, or a name in a module.
         candidates = [each for module in (path, path.parent) for each in (module / "__init__.py", module.with_suffix(".py"))]
         found = next((each for each in candidates if each.is_file() and each.is_relative_to(package)), None)
+        if not found and path.is_relative_to(package):  # Such as an old path, for which the package's __init__.py has an alias.
+            found = package / "__init__.py"
         if found:
             yield found
 

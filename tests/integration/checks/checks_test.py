@@ -119,6 +119,12 @@ def test_a_python_module_may_not_import_from_a_higher_floor(tree, statement):
     tree.assert_found("layers", f"{PYTHON}/transport/a.py:2: imports {PYTHON}/")
 
 
+def test_a_python_module_may_not_import_by_the_alias_of_an_old_path(tree):
+    tree.write(f"{PYTHON}/__init__.py", "")
+    tree.write(f"{PYTHON}/transport/a.py", "def f():\n    from ..job import Job\n")
+    tree.assert_found("layers", f"{PYTHON}/transport/a.py:2: imports {PYTHON}/__init__.py")
+
+
 def test_python_modules_may_import_downwards_but_not_in_a_circle(tree):
     tree.write(f"{PYTHON}/errors.py", "")
     tree.write(f"{PYTHON}/app.py", "from .sending.a import A\n")
