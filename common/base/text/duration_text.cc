@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <cctype>
 #include <charconv>
 #include <cmath>
 #include <span>
@@ -28,7 +29,7 @@ constexpr std::array<Unit, 7> kDurationUnits = {{
     {"h", 3'600'000, {"hr", "hrs", "hour", "hours"}},
     {"m", 60'000, {"min", "mins", "minute", "minutes"}},
     {"s", 1000, {"sec", "secs", "second", "seconds"}},
-    {"ms", 1},
+    {"ms", 1, {"msec", "millisecond", "milliseconds"}},
 }};
 constexpr std::array<Unit, 4> kByteUnits = {{{"TiB", std::uint64_t{1} << 40, {"t", "ti", "tib"}},
                                              {"GiB", std::uint64_t{1} << 30, {"g", "gi", "gib"}},
@@ -50,13 +51,21 @@ std::string_view take_run(std::string_view& text, std::string_view characters) {
   return run;
 }
 
+bool has_unit_capital_m(std::string_view text) {
+  for (std::size_t at = text.find('M'); at != std::string_view::npos; at = text.find('M', at + 1)) {
+    if (at + 1 == text.size() || std::isalpha(static_cast<unsigned char>(text[at + 1])) == 0)
+      return true;
+  }
+  return false;
+}
+
 }  // namespace
 
 Result<Millis> parse_duration(std::string_view text) {
   const auto refuse = [&](std::string_view cause = {}) {
     return not_a(text, "duration such as 250ms, 10s, 5m or 1h30m", cause);
   };
-  if (trimmed(text).ends_with('M'))
+  if (has_unit_capital_m(text))
     return refuse("M could mean months; write m for minutes, or d for days");
   const std::string plain = lower_case(trimmed(text));
   if (plain == "0") return Millis(0);

@@ -62,9 +62,15 @@ std::optional<std::uint64_t> parse_typed_count(std::string_view text) {
 }
 
 Result<Millis> parse_typed_duration(std::string_view text) {
+  if (trimmed(text).size() > kTaskTextBytesMax) return wrong("it is too long for a duration");
   const auto seconds = real_number(text, 1e12);
   if (!seconds) {
     Result<Millis> duration = parse_duration(text);
+    // Released versions of this API read a capital M as minutes, except at the end.
+    if (!duration.ok() && !trimmed(text).ends_with('M')) {
+      Result<Millis> as_minutes = parse_duration(lower_case(text));
+      if (as_minutes.ok()) return as_minutes;
+    }
     if (duration.ok()) return duration;
     return Status(ErrorCode::kInvalidArgument,
                   duration.status().message() + "; a number without a unit is seconds");

@@ -4,7 +4,7 @@ import { inspect } from "node:util";
 import { BatonError, type Duration, invalid } from "./errors.js";
 
 const UNITS: [names: RegExp, seconds: number][] = [
-  [/^ms$/, 0.001],
+  [/^(ms|msec|milliseconds?)$/, 0.001],
   [/^(s|secs?|seconds?)$/, 1],
   [/^(m|mins?|minutes?)$/, 60],
   [/^(h|hrs?|hours?)$/, 3600],
@@ -27,7 +27,9 @@ export function seconds(duration: Duration, what: string): number {
 
 /** Reads the grammar of docs/reference/values.md. Returns NaN for any other text. */
 function parseDuration(text: string, what: string): number {
-  if (text.endsWith("M")) throw invalid(`${what} is ${inspect(text)}, which could mean months: write m for minutes, or d for days`);
+  if (/M(?![A-Za-z])/.test(text)) {
+    throw invalid(`${what} is ${inspect(text)}, which could mean months: write m for minutes, or d for days`);
+  }
   if (BARE_NUMBER.test(text.toLowerCase())) return Number(text);
   let total = 0;
   const rest = text.toLowerCase().replace(NUMBER_WITH_UNIT, (_, count: string, unit: string) => {

@@ -16,9 +16,9 @@ Object: TypeAlias = dict[str, Any]
 
 logger = logging.getLogger("baton_client")
 MIB = 1024 * 1024
-_UNITS = {name: length for names, length in [("ms", 0.001), ("s sec secs second seconds", 1), ("m min mins minute minutes", 60),
-                                             ("h hr hrs hour hours", 3600), ("d day days", 86400), ("w week weeks", 7 * 86400),
-                                             ("y year years", 365 * 86400)] for name in names.split()}
+_UNITS = {name: length for names, length in [("ms msec millisecond milliseconds", 0.001), ("s sec secs second seconds", 1),
+                                             ("m min mins minute minutes", 60), ("h hr hrs hour hours", 3600), ("d day days", 86400),
+                                             ("w week weeks", 7 * 86400), ("y year years", 365 * 86400)] for name in names.split()}
 _DURATION_MAX = 10 * _UNITS["years"]
 _NUMBER = r"(\d+(?:\.\d*)?|\.\d+)"
 _DURATION_PART = re.compile(rf"{_NUMBER}\s*([a-z]+)\s*")
@@ -55,7 +55,7 @@ def check_name(name: str) -> str:
 
 def _parse_duration(text: str) -> float:
     """Follows the grammar that flags and REST have. Returns NaN for any other text."""
-    if text.endswith("M"):
+    if re.search("M(?![A-Za-z])", text):
         raise invalid(f"{text!r} is not a duration, because M could mean months: write m for minutes, or d for days")
     text = text.lower()
     if re.fullmatch(rf"-?{_NUMBER}(e[+-]?\d+)?", text):
