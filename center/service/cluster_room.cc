@@ -45,7 +45,8 @@ Status ClusterRoom::check_queue(const v1::Command& command) {
     return {
         ErrorCode::kRetryLater,
         "queue '" + demanded +
-            "' does not exist yet, and consumers cannot name more queues than --queues-max allows"};
+            "' does not exist yet, and consumers cannot name more queues than --queues-max allows",
+        ErrorCause::kTooManyQueues};
   std::string name = command.has_set_queue() ? command.set_queue().queue()
                                              : command.write_catalog().set_queue().queue();
   for (const v1::CatalogItem& item : command.write_catalog().item()) {

@@ -210,7 +210,8 @@ void pause_known_queue(Query& query, const std::string& name, const QueueChange&
       [&query, name, change, otherwise](const Result<client::QueueDetail>& queue) {
         if (queue.ok()) return change_queue(query, name, change, pause_sentence(name, change));
         const bool none = queue.status().code() == ErrorCode::kNotFound;
-        query.fail({queue.status().code(), queue.status().message() + (none ? otherwise : "")});
+        query.fail({queue.status().code(), queue.status().message() + (none ? otherwise : ""),
+                    queue.status().cause()});
       });
 }
 

@@ -50,7 +50,7 @@ class QueueRules {
   void stored(std::string_view queue, Offset end, CreditAmount amount) {
     credit_.stored(queue, end, amount);
   }
-  // The error message and the retry delay for a task that take() refused.
+  // The error and the retry delay for a task that take() refused.
   [[nodiscard]] Status refusal(const std::string& queue) const;
   [[nodiscard]] std::uint32_t retry_after_ms(std::string_view queue) const;
   // Returns false if the payload alone exceeds the queue's max_bytes.

@@ -164,6 +164,7 @@ void CreateBackup::on_done(const Result<v1::BackupManifest>& manifest) {
   if (const Status why = manifest.status(); !why.ok()) {
     if (flags_.keep > 0) ::rmdir(flags_.directory.c_str());
     print_error(why.with_prefix("no backup was taken: ").to_string());
+    // Only these errors have hints that fit a backup.
     if (why.code() == ErrorCode::kUnauthenticated || why.cause() != ErrorCause::kOther)
       print_hint(why, /*reached=*/false);
     return runtime_.finish(signal_ != 0 ? 128 + signal_ : exit_code_of_request(why));

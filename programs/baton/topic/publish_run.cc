@@ -264,9 +264,7 @@ std::string published_line(const std::string& topic, Offset offset, OutputFormat
 }
 
 Status as_unknown(const Status& why) {
-  return why.code() == ErrorCode::kDeadlineExceeded
-             ? why
-             : Status(ErrorCode::kUnavailable, why.message());
+  return why.code() == ErrorCode::kDeadlineExceeded ? why : why.with_code(ErrorCode::kUnavailable);
 }
 
 }  // namespace baton::commands

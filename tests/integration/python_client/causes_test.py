@@ -112,6 +112,8 @@ def test_a_manager_without_room_or_center(cluster):
     newcomer = cluster.add_manager("m2").start()
     check_problem(ask(newcomer.http, "/api/v1/tasks", {"payload": "x"}), "cannot_store")
     check_problem(ask(newcomer.http, "/api/v1/queues"), "center_unreachable")
+    _, _, said = cluster.run("queue", "pause", "q", "--timeout", "1s", managers=newcomer.address)
+    assert "the center must be running" in said, said
 
 
 @pytest.mark.cluster(managers=1, tls=True)
