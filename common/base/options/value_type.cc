@@ -46,7 +46,7 @@ Result<std::uint64_t> parse_choice(const ValueType& type, std::string_view text)
 Result<std::uint64_t> parse_whole_number(std::string_view text) {
   std::uint64_t number = 0;
   const char* end = text.data() + text.size();
-  const auto [stopped, error] = std::from_chars(text.data(), end, number);
+  const auto [stopped, error] = std::from_chars(text.data(), text.data() + text.size(), number);
   if (error == std::errc() && stopped == end) return number;
   return malformed_value(text, "is not a whole number, or is too large");
 }

@@ -80,7 +80,7 @@ void option_from_wire(const Wire& wire, Value& value) {
 template <class Wire, class Value>
 Wire option_to_wire(const Value& value) {
   if constexpr (std::is_same_v<Value, std::string>) {
-    return value;
+    return value;  // NOLINT(bugprone-return-const-ref-from-parameter): a member outlives the call
   } else {
     return static_cast<Wire>(to_scalar(value));
   }

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <array>
 #include <cstddef>
+#include <cstdint>
 #include <set>
 #include <string>
 #include <vector>
@@ -127,7 +128,7 @@ TEST_CASE("an owner asks for the lead after a second of a stuck result, or 12 s 
 constexpr std::size_t kVotersMax = 4;  // Three copies, and the one that replaces a copy in a move.
 constexpr std::size_t kNobody = kVotersMax;
 
-enum class State {
+enum class State : std::uint8_t {
   kReady,
   kJustReady,
   kStalled,
@@ -138,7 +139,7 @@ enum class State {
   kHangs,
   kDown,  // to the others. A center whose port is closed may lead all the same.
 };
-enum class Disk { kWell, kRecovering, kBad };
+enum class Disk : std::uint8_t { kWell, kRecovering, kBad };
 
 struct Machine {
   State state;
