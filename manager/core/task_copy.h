@@ -22,7 +22,8 @@ inline TaskOptions copy_options(const TaskOptions& stored, const TaskOptions& gi
     copy.backoff_max = given.backoff_max;
   }
   // A tombstone has no payload. A task from before level 8 may have only the name of a tombstone.
-  const bool is_tombstone = payload.empty() && is_tombstone_task(stored.tombstone, stored.name);
+  const bool is_tombstone = stored.tombstone == TombstoneFlag::kYes ||
+                            (payload.empty() && is_tombstone_task(stored.tombstone, stored.name));
   if (is_tombstone && given.tombstone == TombstoneFlag::kByName)
     copy.tombstone = TombstoneFlag::kYes;
   return copy;

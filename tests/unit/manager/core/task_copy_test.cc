@@ -32,6 +32,8 @@ TEST_CASE("a copy of an old task with a tombstone's name is a tombstone only wit
   const TaskOptions old{.name = "invoice@2026 deleted"};
   CHECK(copy_options(old, {}, "").tombstone == TombstoneFlag::kYes);
   CHECK(copy_options(old, {}, "x").tombstone == TombstoneFlag::kByName);
+  CHECK(copy_options({.name = "n", .tombstone = TombstoneFlag::kYes}, {}, "x").tombstone ==
+        TombstoneFlag::kYes);
 }
 
 TEST_CASE("a copy inherits the task's options except for relations, key and start time") {
