@@ -10,7 +10,7 @@ export const DICTIONARIES = { en, de, zh };
 export const words = (): Words => DICTIONARIES[language.value];
 
 /** A task stores only its reason. The ledger and all workers give an attempt that has run out of time a reason of exactly this form. */
-export const isTimeout = (reason = "") => /^timeout after [\d.]+ s$/.test(reason);
+export const isTimeout = (reason = "") => /^timeout after [\d.e+]+ s$/.test(reason);
 
 /** A cause that a newer server has learnt is shown by its name. Only the reason tells a timeout from a lost claim. */
 export function causeText(cause: string, reason?: string): string {
