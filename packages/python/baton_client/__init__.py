@@ -23,4 +23,5 @@ for _path in ("transport.cluster", "transport.connection", "transport.settings",
               "sending.task", "workflows.job"):
     _name = _path.partition(".")[2]
     globals()[_name] = sys.modules[f"{__name__}.{_name}"] = sys.modules[f"{__name__}.{_path}"]
+# Saved steps and pickles look for this class in baton_client.errors.
 vars(sys.modules[SendManyError.__module__])["SendManyError"] = SendManyError

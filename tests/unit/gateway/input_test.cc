@@ -58,7 +58,9 @@ TEST_CASE("what is wrong with a body is said by name") {
       {R"({"payload": [NaN]})", "send null or a string"},
       {"\n\n {\"payload\" 1}", "line 3, column 13, expected ':' but found '1}'"},
       {R"({"requestId": ""})", "requestId: it is empty"},
-      {R"({"delay": -1})", "delay: '-1' is not a duration"},
+      {R"({"delay": -1})",
+       "delay: '-1' is not a duration such as 250ms, 10s, 5m or 1h30m; a number without a unit is "
+       "seconds"},
       {R"({"runAt": "2026-12-24 18:00"})", "has no time zone"},
   }));
   CHECK_THAT(payload_in(body), Catch::Contains(words));
