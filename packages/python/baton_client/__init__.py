@@ -2,6 +2,7 @@
 
 import sys
 
+from . import errors
 from .app import App
 from .endings import GiveUp, Postpone, Retry, Suspended
 from .errors import BatonError, ChildFailed, ClaimLost, OutcomeUnknown, ResultExpired, TaskCancelled, TaskFailed, TimeoutError
@@ -24,4 +25,4 @@ for _path in ("transport.cluster", "transport.connection", "transport.settings",
     _name = _path.partition(".")[2]
     globals()[_name] = sys.modules[f"{__name__}.{_name}"] = sys.modules[f"{__name__}.{_path}"]
 # Saved steps and pickles look for this class in baton_client.errors.
-vars(sys.modules[SendManyError.__module__])["SendManyError"] = SendManyError
+vars(errors)["SendManyError"] = SendManyError
