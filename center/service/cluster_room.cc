@@ -12,7 +12,7 @@ constexpr std::size_t kDeletionMarkBytes = 16;
 // for longer, because consuming from a queue adds to its item.
 std::size_t catalog_limit_for(std::string_view item, bool is_new) {
   if (item.starts_with("user/") || item.starts_with("secret/")) return kCatalogBytesMax;
-  const bool of_topic = item.starts_with("topic/") || item.starts_with("subscription/");
+  const bool of_topic = item.starts_with(kTopicItems) || item.starts_with(kSubscriptionItems);
   constexpr std::size_t kReserve = ClusterRoom::kCatalogReserveBytes;
   if (of_topic) return kCatalogBytesMax - kReserve;
   return kCatalogBytesMax - 2 * kReserve + (is_new ? 0 : kReserve / 4);
@@ -50,7 +50,7 @@ Status ClusterRoom::check_queue(const v1::Command& command) {
   std::string name = command.has_set_queue() ? command.set_queue().queue()
                                              : command.write_catalog().set_queue().queue();
   for (const v1::CatalogItem& item : command.write_catalog().item()) {
-    if (item.name().starts_with("subscription/") && item.version() == 0)
+    if (item.name().starts_with(kSubscriptionItems) && item.version() == 0)
       name = item.name().substr(item.name().find(' ') + 1);
   }
   if (name.empty() || ledger_.find_queue(name).ok() || summary().no_new_queue().empty()) return {};

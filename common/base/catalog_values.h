@@ -42,5 +42,7 @@ struct Mark {
 };
 
 inline constexpr std::string_view kTopicItems = "topic/";
+// It is followed by "TOPIC QUEUE". Neither name has a space.
+inline constexpr std::string_view kSubscriptionItems = "subscription/";
 
 }  // namespace baton

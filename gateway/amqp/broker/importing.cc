@@ -88,11 +88,10 @@ class DefinitionImport : public std::enable_shared_from_this<DefinitionImport> {
     wanted.set_arguments(QueueArguments::known_of(effective).bytes());
     wanted.set_declared_arguments(QueueArguments::known_of(declared).bytes());
     const bool is_temporary = definition_.auto_delete() || declared.find("x-expires");
-    broker_.own->show_queue(
-        name_, [=, self = shared_from_this()](const Result<client::QueueDetail>& found) mutable {
-          if (!found.ok() && found.status().code() != ErrorCode::kNotFound)
-            return self->finish(found.status().code(), found.status().message());
-          wanted.set_adopted(found.ok());
+    broker_.ask_if_queue_exists(
+        name_, [=, self = shared_from_this()](const Result<bool>& exists) mutable {
+          if (!exists.ok()) return self->finish(exists.status().code(), exists.status().message());
+          wanted.set_adopted(exists.value());
           self->write(self->broker_.queue_planner(self->name_, wanted, is_temporary));
         });
     return {};

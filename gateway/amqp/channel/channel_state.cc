@@ -27,15 +27,15 @@ Refusal ChannelState::with_queue(std::string name, const Use& use, const QueueSt
   if (broker.topology().queues().contains(own_name) || name.starts_with(kReservedPrefix))
     return use_queue();
 
-  const auto adopt = [this, name, own_name, use_queue](const Result<client::QueueDetail>& found) {
-    if (found.status().code() == ErrorCode::kNotFound) return use_queue();
-    if (!found.ok()) return Refusal::of(found.status());
+  const auto adopt = [this, name, own_name, use_queue](const Result<bool>& exists) {
+    if (!exists.ok()) return Refusal::of(exists.status());
+    if (!exists.value()) return use_queue();
     v1::StoredQueue wanted = new_queue(name);
     wanted.set_adopted(true);
     wanted.set_undeclared(true);
     return change(broker.queue_planner(own_name, wanted, /*is_temporary=*/false), use_queue);
   };
-  broker.own->show_queue(own_name, then(adopt));
+  broker.ask_if_queue_exists(own_name, then(adopt));
   return {};
 }
 

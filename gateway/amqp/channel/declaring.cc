@@ -196,14 +196,13 @@ Refusal Declaring::on(QueueDeclare method) {
     return {};
   }
 
-  const auto adopt = [this, method, wanted, arguments](const Result<client::QueueDetail>& found) {
-    if (!found.ok() && found.status().code() != ErrorCode::kNotFound)
-      return Refusal::of(found.status());
+  const auto adopt = [this, method, wanted, arguments](const Result<bool>& exists) {
+    if (!exists.ok()) return Refusal::of(exists.status());
     v1::StoredQueue queue = wanted;
-    queue.set_adopted(found.ok());
+    queue.set_adopted(exists.value());
     return declare(method, queue, arguments);
   };
-  channel_.broker.own->show_queue(name, channel_.then(adopt));
+  channel_.broker.ask_if_queue_exists(name, channel_.then(adopt));
   return {};
 }
 

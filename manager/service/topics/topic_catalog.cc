@@ -10,9 +10,8 @@
 namespace baton::manager {
 namespace {
 
-// No name has a space.
 std::string subscription_item(const std::string& topic, const std::string& queue) {
-  return "subscription/" + topic + " " + queue;
+  return std::string(kSubscriptionItems) + topic + " " + queue;
 }
 
 template <class Visit>

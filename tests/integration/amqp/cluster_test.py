@@ -111,6 +111,21 @@ def test_a_subscription_of_a_topic_can_be_consumed(cluster):
         assert (inbox.await_size(1), inbox[0][1].type, inbox[0][1].message_id) == (["42"], "orders.paid", "orders@1")
 
 
+def test_the_queue_of_a_subscription_is_adopted_before_its_first_event(cluster):
+    topic, consumed, declared = fresh(), fresh(), fresh()
+    cluster.baton("topic", "create", topic)
+    for queue in (consumed, declared):
+        cluster.baton("topic", "subscribe", topic, "-q", queue)
+    with channel_at(cluster.amqp_url()) as channel, refused(406, "cannot become a temporary one"):
+        channel.queue_declare(declared, exclusive=True)
+    with channel_at(cluster.amqp_url()) as channel, refused(404, "no queue"):
+        Inbox(channel, consumed[1:])
+    with channel_at(cluster.amqp_url(1)) as channel:
+        inbox = Inbox(channel, consumed)
+        cluster.baton("topic", "publish", topic, stdin="42")
+        assert inbox.await_size(1) == ["42"]
+
+
 def test_names_of_any_bytes_become_names_of_baton(cluster):
     names = {"w1@host": "w1+40host", "a+40": "a+2B40", "a+b c": "a+b+20c", "..": "+2E+2E", "ä": "+C3+A4"}
     with channel_at(cluster.amqp_url()) as channel, channel_at(cluster.amqp_url(1, "shop")) as shop:
