@@ -52,8 +52,6 @@ class CatalogAccess {
   [[nodiscard]] virtual bool has_level_7() const = 0;
   // Returns false while writes may be missing from the copy.
   [[nodiscard]] virtual bool is_current() const = 0;
-  // Returns true if a topic has a subscription that fills this queue.
-  [[nodiscard]] virtual bool has_subscription(const std::string& queue) const = 0;
 
   // Succeeds once every manager that is up has the change, or after up to 5 s. Fails with conflict if
   // an item has another version. After unavailable or deadline_exceeded it may have happened.

@@ -42,7 +42,7 @@ struct Mark {
 };
 
 inline constexpr std::string_view kTopicItems = "topic/";
-// It is followed by "TOPIC QUEUE". Neither name has a space.
+// The item of a subscription is named "subscription/TOPIC QUEUE". Neither name has a space.
 inline constexpr std::string_view kSubscriptionItems = "subscription/";
 
 }  // namespace baton

@@ -48,15 +48,16 @@ struct Broker {
     queue.set_name(std::move(name));
     return queue;
   }
-  // Asks whether Baton has this queue, which a declaration then adopts. The center knows a queue only
-  // from its first task or setting, but the queue of a subscription is meant to exist before that.
+  // Asks whether Baton has this queue, which AMQP then adopts. The queue of a subscription counts
+  // from the start, although the center learns of it only when it is used.
   void ask_if_queue_exists(const std::string& name, std::function<void(const Result<bool>&)> done) {
-    own->show_queue(
-        name, [this, name, done = std::move(done)](const Result<client::QueueDetail>& found) {
-          if (found.ok()) return done(true);
-          if (found.status().code() != ErrorCode::kNotFound) return done(found.status());
-          done(options.catalog.has_subscription(name));
-        });
+    own->show_queue(name,
+                    [this, name, done = std::move(done)](const Result<client::QueueDetail>& found) {
+                      if (found.ok()) return done(true);
+                      if (found.status().code() != ErrorCode::kNotFound)
+                        return done(found.status());
+                      done(topology().has_subscription(name));
+                    });
   }
   // Plans a declaration. It takes the first free slot, and if another has taken that, one of the next.
   Registry::Planner queue_planner(std::string name, v1::StoredQueue wanted, bool is_temporary) {

@@ -301,6 +301,8 @@ Plan plan_queue(const Topology& topology, const std::string& name, v1::StoredQue
     wanted.set_adopted(false);
     *wanted.mutable_earlier_use() = topology.queues().find(name)->second->stored.earlier_use();
   }
+  // The caller may have asked before this manager heard of the subscription.
+  if (topology.has_subscription(name)) wanted.set_adopted(true);
   if (wanted.adopted() && is_temporary) {
     return refuse(Code::kPreconditionFailed,
                   "Baton has a " + quoted("queue", name) + ", which cannot become a temporary one");

@@ -82,7 +82,17 @@ void Topology::apply(const CatalogItem& item, MonoTime now) {
     if (!item.value || !stored.ParseFromString(*item.value)) return;
     slots_[number] = {item.version, stored.use()};
     if (!stored.taken()) free_slots_.insert(number);
+  } else if (item.name.starts_with(kSubscriptionItems)) {
+    const std::size_t space = name.find(' ');
+    const std::pair subscription(name.substr(space + 1), name.substr(0, space));
+    subscriptions_.erase(subscription);
+    if (item.value) subscriptions_.insert(subscription);
   }
+}
+
+bool Topology::has_subscription(const std::string& queue) const {
+  const auto next = subscriptions_.lower_bound({queue, ""});
+  return next != subscriptions_.end() && next->first == queue;
 }
 
 void Topology::apply_queue(std::string name, const CatalogItem& item, MonoTime now) {

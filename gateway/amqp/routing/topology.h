@@ -11,6 +11,7 @@
 #include <set>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "proto/exchanges.pb.h"
@@ -78,6 +79,9 @@ class Topology {
   // Returns the queue as it is now, or null if it was deleted since.
   [[nodiscard]] QueuePtr current(const Queue& earlier) const;
 
+  // Returns true if a subscription of a topic fills the queue, which need not have an item here.
+  [[nodiscard]] bool has_subscription(const std::string& queue) const;
+
   // These include deleted queues and void bindings.
   [[nodiscard]] const Queues& queues() const { return queues_; }
   [[nodiscard]] const auto& bindings() const { return bindings_; }
@@ -119,6 +123,7 @@ class Topology {
   std::map<std::string, Bindings, std::less<>> to_exchange_;
   std::map<std::uint32_t, Slot> slots_;
   std::set<std::uint32_t> free_slots_;
+  std::set<std::pair<std::string, std::string>> subscriptions_;  // queue and topic
 };
 
 }  // namespace baton::amqp

@@ -107,15 +107,6 @@ Status CatalogCopy::check() const {
   return link_.require(needs::kHeaders);
 }
 
-bool CatalogCopy::has_subscription(const std::string& queue) const {
-  const std::string ending = " " + queue;
-  for (auto item = entries_.lower_bound(kSubscriptionItems);
-       item != entries_.end() && item->first.starts_with(kSubscriptionItems); ++item) {
-    if (item->first.ends_with(ending)) return true;
-  }
-  return false;
-}
-
 void CatalogCopy::write(const CatalogChange& change, std::function<void(const Status&)> done) {
   v1::ChannelQuery query;
   v1::WriteCatalog& write = *query.mutable_catalog_write()->mutable_write();

@@ -48,7 +48,6 @@ class CatalogCopy final : public CatalogAccess {
   [[nodiscard]] Status check() const override;
   [[nodiscard]] bool has_level_7() const override { return link_.level() >= FeatureLevel::k7; }
   [[nodiscard]] bool is_current() const override { return follows_; }
-  [[nodiscard]] bool has_subscription(const std::string& queue) const override;
   void write(const CatalogChange& change, std::function<void(const Status&)> done) override;
   void count(const std::vector<ItemCount>& counts) override;
   void find_surplus(const std::string& queue, std::uint64_t tasks_max, std::uint64_t bytes_max,

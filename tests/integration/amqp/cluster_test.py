@@ -119,11 +119,31 @@ def test_the_queue_of_a_subscription_is_adopted_before_its_first_event(cluster):
     with channel_at(cluster.amqp_url()) as channel, refused(406, "cannot become a temporary one"):
         channel.queue_declare(declared, exclusive=True)
     with channel_at(cluster.amqp_url()) as channel, refused(404, "no queue"):
-        Inbox(channel, consumed[1:])
+        Inbox(channel, consumed[:-1] + "x")
     with channel_at(cluster.amqp_url(1)) as channel:
         inbox = Inbox(channel, consumed)
         cluster.baton("topic", "publish", topic, stdin="42")
         assert inbox.await_size(1) == ["42"]
+
+
+def test_the_queue_of_a_subscription_is_adopted_again_after_a_deletion_until_the_subscription_ends(cluster):
+    topic, queue, left = fresh(), fresh(), fresh()
+    cluster.baton("topic", "create", topic)
+    for name in (queue, left):
+        cluster.baton("topic", "subscribe", topic, "-q", name)
+    cluster.baton("topic", "unsubscribe", topic, "-q", left)
+    with channel_at(cluster.amqp_url()) as channel:
+        channel.queue_declare(left, exclusive=True)
+        channel.queue_declare(queue, durable=True)
+        channel.queue_delete(queue)
+        channel.queue_declare(queue, durable=True)
+        cluster.baton("topic", "publish", topic, stdin="42")
+        await_count(channel, queue, 1)
+        channel.basic_reject(channel.basic_get(queue)[0].delivery_tag, requeue=False)
+        await_condition(lambda: cluster.queue(queue)["dead"] == 1, PATIENCE, "an adopted queue keeps its dead task")
+        channel.queue_delete(queue)
+        with refused(406, "cannot become a temporary one"):
+            channel.queue_declare(queue, exclusive=True)
 
 
 def test_names_of_any_bytes_become_names_of_baton(cluster):
