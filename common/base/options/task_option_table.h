@@ -3,10 +3,8 @@
 // add a row. Rules that relate several options are in task_option_checks.cc.
 #pragma once
 
-#include <algorithm>
 #include <array>
 #include <cstddef>
-#include <numeric>
 #include <string_view>
 #include <utility>
 #include <variant>
@@ -137,13 +135,23 @@ inline constexpr auto kRows = std::to_array<TaskOption>({
 });
 // clang-format on
 
-// The indexes of the rows, in the order of their tags.
+// The indexes of the rows, in the order of their tags. This file uses plain loops, because the
+// algorithms of std::ranges would add a second of compile time to each file that includes it.
 inline constexpr auto kByTag = [] {
   std::array<std::size_t, kRows.size()> indexes{};
-  std::iota(indexes.begin(), indexes.end(), 0);
-  std::ranges::sort(indexes, {}, [](std::size_t row) { return std::pair(kRows[row].tag, row); });
+  for (std::size_t tag = 0, place = 0; place < indexes.size(); ++tag) {
+    for (std::size_t row = 0; row < kRows.size(); ++row)
+      if (kRows[row].tag == tag) indexes[place++] = row;
+  }
   return indexes;
 }();
+
+template <class T>
+constexpr const TaskOption* find_row(T TaskOptions::* member) {
+  for (const TaskOption& row : kRows)
+    if (row.is(member)) return &row;
+  return nullptr;
+}
 
 template <std::size_t kIndex, class Visit>
 [[gnu::always_inline]] inline void visit_if_set(const TaskOptions& options, Visit& visit) {
@@ -158,8 +166,7 @@ inline constexpr const auto& kTaskOptions = task_option_table::kRows;
 
 // The row of a member of TaskOptions. It does not compile for a member that has no row.
 template <auto kMember>
-inline constexpr TaskOption kTaskOptionOf =
-    *std::ranges::find_if(kTaskOptions, [](const TaskOption& row) { return row.is(kMember); });
+inline constexpr TaskOption kTaskOptionOf = *task_option_table::find_row(kMember);
 
 // Calls visit(row, value) for each option that is set, in the order of the tags. The loop is unrolled,
 // so that an option that is not set costs one comparison.

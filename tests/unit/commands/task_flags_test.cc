@@ -1,5 +1,6 @@
 #include "programs/baton/produce/task_flags.h"
 
+#include <algorithm>
 #include <set>
 
 #include "tests/support/catch.h"
