@@ -40,7 +40,8 @@ endfunction()
 # These start first, in this order, so that none of them is left to run alone at the end.
 set(BATON_LONGEST_TESTS
   sim/cluster_sim_test recovery/store_recovery_test recovery/trio_recovery_test damage/damage_test
-  model/ledger_model_test sim/door_sim_test sim/small_sim_test model/payload_log_model_test sim/baton_sim)
+  model/ledger_model_test sim/door_sim_test sim/small_sim_test model/payload_log_model_test
+  unit/commands_test unit/ledger_test unit/daemon_test unit/net_test sim/baton_sim)
 
 # The programs of the tests with the label `smoke`, which scripts/test.sh runs, and the judge of its cases with real daemons.
 add_custom_target(baton_smoke_tests)

@@ -71,9 +71,9 @@ def pytest(paths: Sequence[str], options: str = "-n2", python: str = PYTHON) -> 
     return Check(f'{python} -m pytest -qq --no-skips --junitxml="$REPORT" {options} {" ".join(paths)}')
 
 
-def ctest(programs: str, labels: str, options: str = "") -> Check:
+def ctest(programs: str, labels: str, options: str = "", jobs: str = "$(nproc)") -> Check:
     # The report has to keep the whole output of a program, which may say that it has skipped a case.
-    return Check(f"ctest --test-dir {programs}/.. -L '^({labels})$' {options} -j$(nproc) --output-on-failure "
+    return Check(f"ctest --test-dir {programs}/.. -L '^({labels})$' {options} -j{jobs} --output-on-failure "
                  '--test-output-size-passed 10000000 --output-junit "$REPORT"')
 
 

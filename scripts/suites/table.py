@@ -60,7 +60,9 @@ def sweeps(*operations: str) -> list[Check]:
 
 
 SMOKE = Suite("smoke", 5, "Unit, scenario and format tests, a short simulation, and the main cases with real daemons.",
-              while_building(release("baton_smoke_tests", 5), pytest(SMOKE_FILES, "-m smoke"), ctest(RELEASE, "smoke")),
+              # Some unit tests spend most of their time waiting for a real timeout, so one more job keeps the cores busy.
+              while_building(release("baton_smoke_tests", 5), pytest(SMOKE_FILES, "-m smoke"),
+                             ctest(RELEASE, "smoke", jobs="$(($(nproc) + 1))")),
               [PRODUCT, NODE], "smoke wheel", compile_minutes=5,
               # Many containers allow neither. The suite asan/unit requires both.
               may_skip=["IPv6 works where the machine has it", "no namespaces here"])
