@@ -1,6 +1,7 @@
 """`baton outbox` with real daemons, a real PostgreSQL and PgBouncer. The cases share them, and each has its own queues."""
 import base64
 import contextlib
+import json
 import os
 import random
 import signal
@@ -8,6 +9,7 @@ import subprocess
 
 import pytest
 
+from scripts.lib.task_option_table import task_options
 from tests.harness.paths import BIN
 from tests.harness.rest import post
 from tests.harness.waiting import await_condition
@@ -133,6 +135,27 @@ def test_every_named_argument_reaches_the_task(cluster, server):
         server.run("SELECT baton.enqueue('labelled', '', labels => ARRAY['gpu'])")
         await_left(server)
         assert cluster.rows("task", "show", cluster.rows("task", "ls", "-q", "labelled")[0]["id"])[0]["labels"] == ["gpu"]
+
+
+def test_options_carries_every_option_of_the_table(cluster, server):
+    """A new option gets no named argument, so it can be passed only in `options`. A task from the outbox has no parent."""
+    [before] = cluster.produce("earlier", [1])
+    consume(cluster, "earlier", 1)
+    cases = [{"taskType": "mail", "taskName": "Zoë", "priority": 7, "ttl": 900, "waitTimeout": 800, "executionTimeout": 700,
+              "totalTimeout": 1000, "maxAttempts": 2, "maxExpiries": 3, "maxTotalAttempts": 4, "backoffMin": 1.5, "backoffMax": 60,
+              "orderKey": "o", "fairKey": "f", "fairWeight": 6, "headers": {"trace": "é"}, "after": [before], "onFailed": "ignore",
+              "runAt": "2020-01-01T00:00:00.123Z", "requestId": "order-1"},
+             {"latest": "l", "delay": 0.001, "maxDelay": 1}]
+    of_children = {"parent", "parentToken", "withCompletion", "awaited"}
+    assert {"labels"}.union(*cases) == {option.rest for option in task_options() if option.rest} - of_children
+    with relay(cluster, server):
+        for fields in cases:
+            server.run(f"SELECT baton.enqueue('carried', '', options => '{json.dumps(fields)}')")
+            [claim] = post(cluster.managers[0].http, "/queues/carried/claims", {"worker": "w", "wait": 30})["claims"]
+            assert {name: claim.get(name) for name in fields} == fields
+        server.run("""SELECT baton.enqueue('carried', '', options => '{"labels": ["gpu"]}')""")
+        await_left(server)
+    assert [task.get("labels") for task in cluster.rows("task", "ls", "-q", "carried", "--state", "ready")] == [["gpu"]]
 
 
 def test_a_refused_row_is_set_aside_and_its_ordering_key_goes_on(cluster, server):
