@@ -267,6 +267,8 @@ def test_queues_are_set_paused_purged_and_removed(a, b):
     b("DELETE /queues/q", status=409)
     assert [b(f"POST /queues/q/purge?dryRun={dry}")["tasks"] for dry in ("true", "false", "true")] == [1, 1, 0]
     assert_has_fields(a("GET /queues/q"), {"cancelled": 1})
+    a.make("second")
+    a(f"POST {a.claim('second')['url']}/complete")
     assert "next" in a("GET /queues?limit=1") and "next" in a("GET /workers?limit=1")
 
 
