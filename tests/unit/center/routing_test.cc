@@ -256,8 +256,9 @@ TEST_CASE_METHOD(RoutingWorld, "explain says why fitting agents take nothing", "
   add(m, {.type = "a"});
   const TaskId task = add(m, {.type = "a"});
   CHECK(why(task).because == ExplainCode::kNoConsumer);
-  CHECK_THAT(why(task).sentence,
-             Catch::EndsWith("room: 'a1' is full, 'a2' is draining, 'a3' is overloaded"));
+  // The page recognises this sentence by its first two words, because no code of its own says it.
+  CHECK(why(task).sentence ==
+        "no agent that serves it has room: 'a1' is full, 'a2' is draining, 'a3' is overloaded");
   REQUIRE(set({.max_in_flight = 1}).ok());
   report(3, {});
   CHECK(why(task).because == ExplainCode::kInFlightLimit);
