@@ -11,7 +11,7 @@
 namespace baton::manager {
 
 inline TaskOptions copy_options(const TaskOptions& stored, const TaskOptions& given,
-                                std::string_view payload = {}) {
+                                std::string_view payload) {
   TaskOptions copy = given;
   for (const TaskOption& option : kTaskOptions) {
     if (!option.is_inherited || option.is_set_in(given)) continue;

@@ -40,7 +40,7 @@ TEST_CASE("a copy inherits the task's options except for relations, key and star
   TaskOptions given;
   given.retry_of = TaskId(ShardId(1), Offset(4));
 
-  const TaskOptions copy = copy_options(stored_options(), given);
+  const TaskOptions copy = copy_options(stored_options(), given, "x");
 
   TaskOptions expected = stored_options();
   expected.not_before = WallTime{0};
@@ -56,7 +56,7 @@ TEST_CASE("a copy inherits the task's options except for relations, key and star
 TEST_CASE("a copy replaces no task, and nobody awaits it") {
   const TaskOptions stored{
       .order_key = "k", .latest = true, .max_delay = Millis(5), .awaited = true};
-  CHECK(copy_options(stored, {}) == TaskOptions{.order_key = "k"});
+  CHECK(copy_options(stored, {}, "x") == TaskOptions{.order_key = "k"});
 }
 
 TEST_CASE("options given for a copy override the inherited ones") {
@@ -67,7 +67,7 @@ TEST_CASE("options given for a copy override the inherited ones") {
   given.type = "thumbnail";
   given.key = "again";
 
-  const TaskOptions copy = copy_options(stored_options(), given);
+  const TaskOptions copy = copy_options(stored_options(), given, "x");
 
   CHECK(copy.priority == 2);
   CHECK(copy.not_before == WallTime{5000});
