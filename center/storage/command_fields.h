@@ -6,6 +6,7 @@
 #include "common/base/wire/wire_catalog.h"
 #include "common/base/wire/wire_fields.h"
 #include "common/base/wire/wire_ledger.h"
+#include "common/base/wire/wire_options.h"
 
 // Calls X for each kind of command with its struct, its field in v1::Command, and that field's case.
 #define BATON_FOR_EACH_COMMAND(X)                  \

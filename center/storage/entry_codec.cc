@@ -6,7 +6,7 @@
 
 #include "center/storage/command_codec.h"
 #include "center/storage/scratch_arena.h"
-#include "common/base/wire/wire_options.h"
+#include "common/base/wire/wire_fields.h"
 #include "common/compat/formats.h"
 #include "common/compat/needs.h"
 #include "common/compat/newer_fields.h"

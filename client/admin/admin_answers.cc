@@ -107,7 +107,7 @@ QueueDetail read_queue_detail(const v1::Answer& answer) {
   const v1::QueueDetail& from = answer.queue();
   QueueDetail detail;
   detail.info = from_wire<QueueInfo>(from.info());
-  detail.settings = changed(QueueSettings(), queue_change_from_wire(from.settings()));
+  detail.settings = changed(QueueSettings(), from_wire<QueueChange>(from.settings()));
   detail.keys = from.keys();
   detail.order_keys = from.order_keys();
   detail.fair_keys = from.fair_keys();

@@ -54,7 +54,7 @@ Delivery read_delivery(const v1::Delivery& from, std::uint32_t index, const std:
   if (!from.progress().empty()) delivery.progress = from.progress();
   if (from.percent() > 0) delivery.percent = std::min(from.percent(), 100U);
   if (!from.signal().empty()) delivery.signals = from_wire<std::vector<Signal>>(from.signal());
-  if (from.has_options()) delivery.options = task_options_from_wire(from.options());
+  if (from.has_options()) delivery.options = from_wire<TaskOptions>(from.options());
   return delivery;
 }
 

@@ -9,7 +9,7 @@
 #include "common/base/text/time_text.h"
 #include "common/base/text/utf8.h"
 #include "common/base/text/visible.h"
-#include "common/base/wire/wire_options.h"
+#include "common/base/wire/wire_fields.h"
 
 namespace baton::client {
 

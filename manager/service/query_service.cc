@@ -10,6 +10,7 @@
 #include "common/base/options/setting_text.h"
 #include "common/base/text/visible.h"
 #include "common/base/usual_errors.h"
+#include "common/base/wire/wire_options.h"
 #include "manager/service/peers/log_fetch.h"
 #include "manager/service/wire.h"
 
@@ -86,7 +87,7 @@ Status check_list(const v1::TaskList& list) {
 // settings.
 Status check_queue_set(const v1::QueueSet& set) {
   BATON_RETURN_IF_ERROR(validate_queue_name(set.queue()));
-  return validate_change(queue_change_from_wire(set.settings()));
+  return validate_change(from_wire<QueueChange>(set.settings()));
 }
 
 // The history of tasks does not tell who has changed their queue, so the log does.
@@ -96,7 +97,7 @@ void log_queue_change(Logger& logger, const v1::Query& query, const std::string&
   if (query.has_queue_remove())
     logger.info("queue removed", {kv("queue", query.queue_remove().queue()), kv("by", user)});
   if (!query.has_queue_set()) return;
-  const QueueChange change = queue_change_from_wire(query.queue_set().settings());
+  const QueueChange change = from_wire<QueueChange>(query.queue_set().settings());
   std::string settings;
   for (const SettingRow& row : setting_rows()) {
     if (!row.get(change)) continue;

@@ -54,7 +54,7 @@ void ScheduledRuns::store(std::vector<v1::DueRun> runs, MonoTime deadline) {
   tasks.reserve(runs.size());
   for (const v1::DueRun& run : runs)
     tasks.push_back(
-        {run.payload(), task_options_from_wire(run.options()), from_wire<Mark>(run.mark())});
+        {run.payload(), from_wire<TaskOptions>(run.options()), from_wire<Mark>(run.mark())});
   const Result<std::size_t> stored = produce_.store_marked(
       runs.front().queue(), runs.front().user(), tasks, [this](std::size_t count, bool) {
         in_flight_ -= count;

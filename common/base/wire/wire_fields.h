@@ -14,6 +14,7 @@
 // Readers do not validate. Writers expect an empty message.
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <optional>
@@ -23,7 +24,6 @@
 
 #include "common/base/ids.h"
 #include "common/base/time.h"
-#include "common/base/wire/wire_options.h"
 #include "common/base/wire/wire_uuid.h"
 
 // Copies between the field `name` of the message `wire` and `member`, in the direction of the current
@@ -60,9 +60,17 @@ concept Is = __is_base_of(Struct, Value);
 template <class Wire>
 inline constexpr bool kIsReading = std::is_const_v<std::remove_reference_t<Wire>>;
 
-// These two structs have converters of their own in wire_options.h, where to_wire() is too.
-void map_fields(const auto& wire, TaskOptions& options) { options = task_options_from_wire(wire); }
-void map_fields(const auto& wire, QueueChange& change) { change = queue_change_from_wire(wire); }
+// Larger than every limit, but small enough to rule out overflow.
+inline constexpr std::uint64_t kWireMillisMax = std::uint64_t{1} << 50;
+
+inline Millis millis_from_wire(std::uint64_t ms) {
+  return Millis(static_cast<std::int64_t>(std::min(ms, kWireMillisMax)));
+}
+// Converts to a one-byte enum. An out-of-range number becomes 255, which is never valid.
+template <class Enum>
+Enum enum_from_wire(int number) {
+  return static_cast<Enum>(number < 0 || number > 255 ? 255 : number);
+}
 
 namespace wire_detail {
 

@@ -3,6 +3,7 @@
 
 #include "common/base/schedule_values.h"
 #include "common/base/wire/wire_fields.h"
+#include "common/base/wire/wire_options.h"
 
 namespace baton {
 

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "common/base/limits.h"
+#include "common/base/wire/wire_options.h"
 #include "manager/service/wire.h"
 
 namespace baton::manager {
@@ -18,7 +19,7 @@ std::vector<TaskLink> links_to_ask(const v1::Produce& produce, const Caller& cal
     return links;
   for (const v1::TaskOptions& wire : produce.options()) {
     if (wire.after().empty() && wire.parent() == 0 && wire.retry_of() == 0) continue;
-    const TaskOptions options = task_options_from_wire(wire);
+    const TaskOptions options = from_wire<TaskOptions>(wire);
     if (!validate_task_options(options).ok()) continue;  // It is refused for that.
     for (const TaskLink& link : links_of(options)) {
       if (!caller.has_everywhere(permit_for(link.first))) links.push_back(link);

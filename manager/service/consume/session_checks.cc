@@ -7,8 +7,8 @@
 #include "common/base/task_signal.h"
 #include "common/base/text/utf8.h"
 #include "common/base/wire/wire_agent.h"
+#include "common/base/wire/wire_fields.h"
 #include "common/base/wire/wire_operation.h"
-#include "common/base/wire/wire_options.h"
 #include "common/base/wire/wire_uuid.h"
 
 namespace baton::manager {

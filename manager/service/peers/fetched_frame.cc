@@ -4,6 +4,7 @@
 #include <memory>
 #include <string>
 
+#include "common/base/wire/wire_options.h"
 #include "manager/service/wire.h"
 
 namespace baton::manager {
@@ -89,7 +90,7 @@ LogStore::Tasks FetchedReader::tasks() {
       continue;
     }
     const TaskOptions& options =
-        item.has_options() ? options_.emplace_front(task_options_from_wire(item.options()))
+        item.has_options() ? options_.emplace_front(from_wire<TaskOptions>(item.options()))
                            : StoredTask::no_options();
     const std::shared_ptr<const TaskOptions> unowned(std::shared_ptr<void>(), &options);
     for (std::uint32_t i = 0; i < run_size(item); ++i) {

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "common/base/limits.h"
+#include "common/base/wire/wire_options.h"
 #include "common/net/frame.h"
 #include "manager/service/wire.h"
 #include "manager/storage/records/record_codec.h"
@@ -38,7 +39,7 @@ Status read_options(const v1::Produce& wire, ProduceRequest& request) {
   }
   request.options.clear();
   for (const v1::TaskOptions& options : wire.options()) {
-    request.options.push_back(task_options_from_wire(options));
+    request.options.push_back(from_wire<TaskOptions>(options));
   }
   if (request.options.empty()) request.options.emplace_back();
   return {};

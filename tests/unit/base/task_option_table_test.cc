@@ -4,6 +4,7 @@
 
 #include "proto/broker.pb.h"
 
+#include "common/base/wire/wire_options.h"
 #include "common/compat/needs.h"
 #include "tests/support/catch.h"
 #include "tests/support/sample_options.h"
@@ -36,7 +37,7 @@ TEST_CASE("each task option has a field of its own on the wire, which older leve
     CHECK(fields[0]->name().starts_with(start));
 
     clear_task_options_after(option.since.level, wire);
-    CHECK(task_options_from_wire(wire) == options);
+    CHECK(from_wire<TaskOptions>(wire) == options);
     clear_task_options_after(option.since.level - 1U, wire);
     CHECK(wire.ByteSizeLong() == 0);
   }

@@ -426,7 +426,7 @@ TEST_CASE("only the settings that are named are changed") {
   const Received query = world.manager().expect(v1::QUERY);
   const auto set = query.as<v1::Query>().queue_set();
   CHECK(set.queue() == "mail");
-  CHECK(queue_change_from_wire(set.settings()) == change);
+  CHECK(from_wire<QueueChange>(set.settings()) == change);
   query.answer(v1::ANSWER, v1::Answer());
   world.run_until([&] { return status.has_value(); });
   CHECK(status->ok());

@@ -5,7 +5,6 @@
 #include "agent/exec/temporary_folder.h"
 #include "common/base/features.h"
 #include "common/base/limits.h"
-#include "common/base/wire/wire_options.h"
 #include "programs/baton/kit/output.h"
 #include "tests/support/catch.h"
 #include "tests/unit/commands/fake_cluster.h"

@@ -1,6 +1,5 @@
 // Operator commands against a fake manager: dry runs, unknown names, dead tasks and lists.
 #include "client/client.h"
-#include "common/base/wire/wire_options.h"
 #include "programs/baton/kit/output.h"
 #include "programs/baton/task/dead_show.h"
 #include "tests/support/catch.h"

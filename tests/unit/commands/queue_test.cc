@@ -23,7 +23,7 @@ TEST_CASE("queue set sends what is named, and says what was set") {
   want.backoff_max = std::chrono::hours(1);
   const v1::QueueSet set = cluster.queries().at(0).queue_set();
   CHECK(set.queue() == "mail");
-  CHECK(queue_change_from_wire(set.settings()) == want);
+  CHECK(from_wire<QueueChange>(set.settings()) == want);
 }
 
 TEST_CASE("a queue is paused for good or until a time, and resumed") {

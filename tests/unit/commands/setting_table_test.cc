@@ -14,6 +14,7 @@
 #include "proto/storage.pb.h"
 
 #include "common/base/options/setting_rows.h"
+#include "common/base/wire/wire_options.h"
 #include "common/compat/needs.h"
 #include "common/compat/newer_fields.h"
 #include "tests/support/catch.h"
@@ -43,7 +44,7 @@ v1::QueueSettings only(const SettingRow& row) {
   row.set(change, std::min(row.type.max, row.capacity));
   v1::QueueSettings wire;
   to_wire(change, &wire);
-  CHECK(queue_change_from_wire(wire) == change);
+  CHECK(from_wire<QueueChange>(wire) == change);
   return wire;
 }
 
