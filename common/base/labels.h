@@ -22,7 +22,4 @@ Status validate_labels(const std::vector<std::string>& labels, std::size_t count
 // Compares two labels, or two task types.
 bool same_ignoring_case(std::string_view a, std::string_view b);
 
-// Returns "gpu, zone=eu".
-std::string labels_text(const std::vector<std::string>& labels);
-
 }  // namespace baton

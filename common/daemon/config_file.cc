@@ -36,7 +36,7 @@ std::string_view trimmed_front(std::string_view text) {
   }
 }
 
-std::string trimmed(std::string_view text) {
+std::string without_blanks(std::string_view text) {
   text = trimmed_front(text);
   for (;;) {
     if (!text.empty() && is_space(text.back())) {
@@ -75,7 +75,7 @@ class Reader {
   // Returns false at the end of the text.
   bool next(Entry& entry) {
     for (; at_ < text_.size(); end_line()) {
-      const std::string line = trimmed(rest_of_line());
+      const std::string line = without_blanks(rest_of_line());
       const bool comment = line.starts_with('#') || line.starts_with(';');
       if (line.size() < kEntryBytesMin || comment) continue;
       entry = {"", "", line_};
@@ -112,13 +112,13 @@ class Reader {
   std::string text_until(std::string_view ends) {
     const std::string_view text = rest_of_line().substr(0, rest_of_line().find_first_of(ends));
     at_ += text.size();
-    return trimmed(text);
+    return without_blanks(text);
   }
 
   static std::string section(const std::string& line) {
-    std::string name = trimmed(line.substr(0, line.find('#')));
+    std::string name = without_blanks(line.substr(0, line.find('#')));
     while (name.starts_with('[') && name.ends_with(']')) name = name.substr(1, name.size() - 2);
-    return trimmed(name);
+    return without_blanks(name);
   }
 
   std::string name() { return without_quotes(text_until("=#")); }
@@ -128,7 +128,7 @@ class Reader {
     std::string value = is_list() ? list() : item("#");
     skip_spaces();
     if (!rest_of_line().empty() && !rest_of_line().starts_with('#')) {
-      throw mistake("'" + trimmed(rest_of_line()) +
+      throw mistake("'" + without_blanks(rest_of_line()) +
                     "' follows the value: put the whole value in one pair of quotes");
     }
     return value;

@@ -7,6 +7,7 @@
 #include "center/core/tasks/routing.h"
 #include "center/core/tasks/task_facts.h"
 #include "common/base/labels.h"
+#include "common/base/text/plain_text.h"
 
 namespace baton::center {
 namespace {
@@ -74,7 +75,7 @@ std::string nobody_serves(const Queue& queue, const std::string& type, const Nee
                      (type.empty() ? "tasks without a type" : "type '" + type + "'");
   if (!needs.labels.empty())
     text += (needs.labels.size() == 1 ? " and has the label " : " and has the labels ") +
-            labels_text(needs.labels);
+            joined(needs.labels, ", ");
   if (names_others && !survey.elsewhere.empty()) {
     return text + ": " + about_agents(survey.elsewhere, [](const Agent& agent) {
              return standing_or(agent, "does not ask this queue for tasks");

@@ -6,6 +6,7 @@
 
 #include "common/base/ids.h"
 #include "common/base/text/duration_text.h"
+#include "common/base/text/plain_text.h"
 #include "common/base/text/time_text.h"
 
 namespace baton {
@@ -13,13 +14,6 @@ namespace {
 
 Status malformed_value(std::string_view text, const std::string& problem) {
   return {ErrorCode::kInvalidArgument, "'" + std::string(text) + "' " + problem};
-}
-
-std::string joined_words(const ValueType& type, const char* separator) {
-  std::string all;
-  for (const std::string_view word : type.words)
-    all.append(all.empty() ? "" : separator).append(word);
-  return all;
 }
 
 template <class T>
@@ -39,7 +33,7 @@ Result<std::uint64_t> parse_boolean(std::string_view text) {
 Result<std::uint64_t> parse_choice(const ValueType& type, std::string_view text) {
   const auto found = std::ranges::find(type.words, text);
   if (found == type.words.end())
-    return malformed_value(text, "is not one of " + joined_words(type, ", "));
+    return malformed_value(text, "is not one of " + joined(type.words, ", "));
   return type.min + static_cast<std::uint64_t>(found - type.words.begin());
 }
 
@@ -98,12 +92,12 @@ std::string form_text(const ValueType& type) {
   constexpr std::array kForms = {"true|false",     "N",    "SIZE",       "DURATION",
                                  "TIME|+DURATION", "",     "ID",         "N",
                                  "TEXT",           "TEXT", "ID[,ID...]", "LABEL[,LABEL...]"};
-  if (type.kind == ValueKind::kChoice) return joined_words(type, "|");
+  if (type.kind == ValueKind::kChoice) return joined(type.words, "|");
   return kForms.at(static_cast<std::size_t>(type.kind));
 }
 
 std::string range_text(const ValueType& type) {
-  if (type.kind == ValueKind::kChoice) return joined_words(type, ", ");
+  if (type.kind == ValueKind::kChoice) return joined(type.words, ", ");
   if (type.kind == ValueKind::kTime) return "the years 1970 to 2200";
   return bound_text(type.kind, type.min) + " to " + bound_text(type.kind, type.max);
 }

@@ -1,4 +1,4 @@
-// What the parsers of typed text share: they ignore letter case and surrounding blanks.
+// Small operations on text that parsers and messages share.
 #pragma once
 
 #include <string>
@@ -22,6 +22,13 @@ inline std::string_view trimmed(std::string_view text) {
   const auto blank = [](char c) { return c == ' ' || c == '\t' || c == '\r' || c == '\n'; };
   while (!text.empty() && blank(text.front())) text.remove_prefix(1);
   while (!text.empty() && blank(text.back())) text.remove_suffix(1);
+  return text;
+}
+
+template <class Words>
+std::string joined(const Words& words, std::string_view separator) {
+  std::string text;
+  for (const auto& word : words) text.append(text.empty() ? "" : separator).append(word);
   return text;
 }
 

@@ -7,6 +7,8 @@
 
 #include <CLI/CLI.hpp>
 
+#include "common/base/text/plain_text.h"
+
 namespace baton {
 namespace {
 
@@ -82,10 +84,7 @@ void fill_value(const CLI::Option& option, ArgumentShape& shape) {
   if (shape.choices.empty()) return;
   shape.value = ArgumentValue::kChoice;
   if (option.get_positional()) return;
-  shape.value_name.clear();
-  for (const std::string& choice : shape.choices) {
-    shape.value_name += (shape.value_name.empty() ? "" : "|") + choice;
-  }
+  shape.value_name = joined(shape.choices, "|");
 }
 
 CommandShape shape_below(const CLI::App& app, std::vector<std::string> path) {
@@ -111,9 +110,7 @@ CommandShape shape_below(const CLI::App& app, std::vector<std::string> path) {
 }  // namespace
 
 std::string CommandShape::joined_path(const std::string& between) const {
-  std::string text;
-  for (const std::string& word : path) text += (text.empty() ? "" : between) + word;
-  return text;
+  return joined(path, between);
 }
 
 ArgumentShape shape_of(const CLI::Option& option) {

@@ -1,18 +1,13 @@
+#include "common/base/text/plain_text.h"
 #include "common/daemon/shell/completion_writers.h"
 
 namespace baton {
 namespace {
 
-std::string joined(const std::vector<std::string>& words) {
-  std::string text;
-  for (const std::string& word : words) text += (text.empty() ? "" : " ") + word;
-  return text;
-}
-
 std::string names_of_verbs(const CommandShape& command) {
   std::vector<std::string> names;
   for (const CommandShape& verb : command.verbs) names.push_back(verb.name());
-  return joined(names);
+  return joined(names, " ");
 }
 
 std::string names_of_flags(const CommandShape& command) {
@@ -20,7 +15,7 @@ std::string names_of_flags(const CommandShape& command) {
   for (const ArgumentShape& flag : command.flags) {
     names.insert(names.end(), flag.names.begin(), flag.names.end());
   }
-  return joined(names);
+  return joined(names, " ");
 }
 
 // A template for fill_names().
@@ -93,7 +88,7 @@ std::string bash_completion(const CommandShape& program) {
   script += "  esac\n}\n\n# The kind of value that a flag or Nth positional takes.\n_" + name +
             "_wants() {\n  kind='' values=''\n  case \"$1\" in\n";
   script += wanted_cases(program, [](const ArgumentShape& argument) {
-    return "values=" + quoted(joined(argument.choices));
+    return "values=" + quoted(joined(argument.choices, " "));
   });
   return script + "  esac\n}\n" + fill_names(kWalk, program);
 }

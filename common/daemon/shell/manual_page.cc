@@ -4,6 +4,8 @@
 #include <cstddef>
 #include <sstream>
 
+#include "common/base/text/plain_text.h"
+
 namespace baton {
 namespace {
 
@@ -47,12 +49,6 @@ std::string heading_of(const ArgumentShape& argument, bool positional) {
   return argument.value_name.empty() ? text : text + " " + italic(argument.value_name);
 }
 
-std::string listed(const std::vector<std::string>& words) {
-  std::string text;
-  for (const std::string& word : words) text += (text.empty() ? "" : ", ") + word;
-  return text;
-}
-
 std::string with_stop(const std::string& text) {
   return text.empty() || text.ends_with('.') ? text : text + ".";
 }
@@ -63,11 +59,12 @@ std::string facts_of(const ArgumentShape& argument, bool positional) {
   if (argument.required) text += " Required.";
   const bool command = argument.value == ArgumentValue::kCommand;
   if (positional && argument.repeated && !command) text += " May be repeated.";
-  if (positional && !argument.choices.empty()) text += " One of " + listed(argument.choices) + ".";
+  if (positional && !argument.choices.empty())
+    text += " One of " + joined(argument.choices, ", ") + ".";
   if (!argument.limits.empty()) text += " Allowed: " + argument.limits + ".";
   if (!argument.default_text.empty()) text += " Default: " + argument.default_text + ".";
   if (!argument.excludes.empty())
-    text += " Cannot be combined with " + listed(argument.excludes) + ".";
+    text += " Cannot be combined with " + joined(argument.excludes, ", ") + ".";
   return text;
 }
 
@@ -156,7 +153,7 @@ class PageWriter {
     list("ENVIRONMENT", used);
     if (used.empty()) text("This command uses no environment variables.");
     section("SEE ALSO");
-    text(roff(listed(see_also)));
+    text(roff(joined(see_also, ", ")));
     return std::move(out_);
   }
 

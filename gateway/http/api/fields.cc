@@ -7,6 +7,7 @@
 #include "common/base/limits.h"
 #include "common/base/text/base64.h"
 #include "common/base/text/duration_text.h"
+#include "common/base/text/plain_text.h"
 #include "common/base/text/suggest.h"
 #include "common/base/text/time_text.h"
 #include "common/base/text/utf8.h"
@@ -30,12 +31,6 @@ std::optional<double> real_number(std::string_view text, double max) {
   const auto [end, error] = std::from_chars(text.begin(), text.end(), value);
   const bool fits = error == std::errc() && end == text.end() && value >= 0 && value <= max;
   return fits ? std::optional(value) : std::nullopt;
-}
-
-std::string joined(std::span<const std::string_view> words) {
-  std::string all;
-  for (const std::string_view word : words) all.append(all.empty() ? "" : ", ").append(word);
-  return all;
 }
 
 // "task_name" and "TaskName" both mean "taskname".
@@ -191,7 +186,7 @@ std::optional<std::size_t> Fields::choice(Name name, std::span<const std::string
   if (!given) return std::nullopt;
   const auto found = std::ranges::find(words, lower_case(trimmed(*given)));
   if (found != words.end()) return static_cast<std::size_t>(found - words.begin());
-  judge(name, wrong(in_quotes(*given) + " is not one of " + joined(words)));
+  judge(name, wrong(in_quotes(*given) + " is not one of " + joined(words, ", ")));
   return std::nullopt;
 }
 
@@ -279,7 +274,7 @@ Status Fields::unknown(const std::string& name) const {
           ? "."
           : ": did you mean " +
                 in_quotes(known[static_cast<std::size_t>(nearest - plain.begin())]) + "?";
-  return wrong(start + guess + " Known: " + joined(known));
+  return wrong(start + guess + " Known: " + joined(known, ", "));
 }
 
 }  // namespace baton::http

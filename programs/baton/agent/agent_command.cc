@@ -9,6 +9,7 @@
 
 #include "agent/agent.h"
 #include "agent/exec/claim_words.h"
+#include "common/base/text/plain_text.h"
 #include "common/daemon/service_manager.h"
 #include "programs/baton/consume/consume_command.h"
 
@@ -28,12 +29,6 @@ std::string outcome_word(const client::Claim& claim, agent::Ending ending, const
   if (ending == agent::Ending::kTimeOut) return "timed_out";
   if (ending == agent::Ending::kSuspend) return "suspended";
   return ending == agent::Ending::kHandOver ? "migrated" : "released";
-}
-
-std::string with_commas(const std::vector<std::string>& words) {
-  std::string all;
-  for (const std::string& word : words) all += (all.empty() ? "" : ",") + word;
-  return all;
 }
 
 class AgentCommand {
@@ -89,9 +84,9 @@ class AgentCommand {
   void on_ready() {
     is_ready_ = true;
     const AgentProfile& profile = setup_.agent.profile;
-    logger_.info("ready", {kv("name", setup_.name), kv("queues", with_commas(setup_.agent.queues)),
-                           kv("slots", profile.slots), kv("types", with_commas(profile.types)),
-                           kv("labels", with_commas(profile.labels)),
+    logger_.info("ready", {kv("name", setup_.name), kv("queues", joined(setup_.agent.queues, ",")),
+                           kv("slots", profile.slots), kv("types", joined(profile.types, ",")),
+                           kv("labels", joined(profile.labels, ",")),
                            kv("work_dir", setup_.host.work_directory)});
   }
 
@@ -175,7 +170,7 @@ int run_agent(const AgentSetup& setup, CommonOptions common) {
                 {kv("hint", "see /etc/baton-agents in docs/guides/users.md")});
   }
   agent::HostOptions options = setup.host;
-  options.managers = with_commas(common.managers);
+  options.managers = joined(common.managers, ",");
   auto host = agent::Host::open(std::move(options), logger);
   if (!host.ok()) {
     print_error(host.status().message());

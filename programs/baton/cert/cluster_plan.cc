@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "common/base/limits.h"
+#include "common/base/text/plain_text.h"
 #include "programs/baton/cert/authority.h"
 
 namespace baton::cert {
@@ -53,12 +54,6 @@ Result<Address> parse_place(std::string_view text) {
   }
   BATON_ASSIGN_OR_RETURN(address.host, parse_host(address.host, /*may_be_pattern=*/false));
   return address;
-}
-
-std::string joined(const std::vector<std::string>& words, const char* between = ",") {
-  std::string text;
-  for (const std::string& word : words) text += (text.empty() ? "" : between) + word;
-  return text;
 }
 
 // A machine may not have the address by which others reach it, and its own name may mean loopback.
@@ -181,7 +176,8 @@ Status ClusterPlan::add_kubernetes(const std::string& space) {
     const std::string set = "baton-" + std::string(to_string(role));
     for (const char* number : {"-0", "-1", "-2"}) {
       const std::string pod = set + number;
-      BATON_RETURN_IF_ERROR(add_daemon(role, joined({pod, "=", pod, ".", set, domain}, "")));
+      BATON_RETURN_IF_ERROR(
+          add_daemon(role, joined(std::vector<std::string>{pod, "=", pod, ".", set, domain}, "")));
     }
   }
   return {};
@@ -227,7 +223,7 @@ std::string ClusterPlan::centers(bool with_names) const {
     if (holder.principal.role != kCenter) continue;
     all.push_back((with_names ? holder.principal.name + "=" : "") + holder.address.to_string());
   }
-  return joined(all);
+  return joined(all, ",");
 }
 
 std::string ClusterPlan::config_of(const Holder& holder) const {
@@ -251,7 +247,7 @@ std::string ClusterPlan::config_of(const Holder& holder) const {
     std::erase_if(names, [](const std::string& host) {
       return is_ip_address(host) || host == "localhost" || host.starts_with('*');
     });
-    set("http-name", joined(names));
+    set("http-name", joined(names, ","));
     set("advertise", holder.address.to_string());
     set("center", centers(/*with_names=*/false));
   }

@@ -7,6 +7,7 @@
 #include "common/base/messages.h"
 #include "common/base/status_macros.h"
 #include "common/base/text/duration_text.h"
+#include "common/base/text/plain_text.h"
 #include "programs/baton/kit/info_json.h"
 #include "programs/baton/push/post_runner.h"
 #include "programs/baton/push/webhook.h"
@@ -143,10 +144,7 @@ Status ConsumeCommand::start_posting() {
 }
 
 std::string ConsumeCommand::managers(const char* separator) const {
-  std::string all;
-  for (const std::string& address : runtime_.options().managers)
-    all += (all.empty() ? "" : separator) + address;
-  return all;
+  return joined(runtime_.options().managers, separator);
 }
 
 void ConsumeCommand::on_task(client::Claim claim) {

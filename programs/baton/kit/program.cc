@@ -9,6 +9,7 @@
 
 #include "common/base/limits.h"
 #include "common/base/messages.h"
+#include "common/base/text/plain_text.h"
 #include "common/base/text/suggest.h"
 #include "common/daemon/arguments.h"
 #include "common/daemon/flags.h"
@@ -38,10 +39,8 @@ std::vector<std::string> texts_of(const std::vector<Address>& addresses) {
 // Returns an error message if `format` is unsupported, otherwise an empty string.
 std::string refuse_format(const std::string& format, const std::vector<std::string>& formats) {
   if (std::find(formats.begin(), formats.end(), format) != formats.end()) return "";
-  std::string known;
-  for (const std::string& name : formats) known += (known.empty() ? "" : ", ") + name;
-  if (known.empty()) return "this command has only one output format";
-  return "this command prints " + known + ", not '" + format + "'";
+  if (formats.empty()) return "this command has only one output format";
+  return "this command prints " + joined(formats, ", ") + ", not '" + format + "'";
 }
 
 // Reads BATON_MANAGER. An invalid list is a usage error, like an invalid flag.
@@ -238,11 +237,9 @@ void CommonFlags::add_timeout_flag(CLI::App& app) {
 
 void CommonFlags::add_output_flag(CLI::App& app, const std::vector<std::string>& formats) {
   formats_ = formats;
-  std::string names;
-  for (const std::string& name : formats) names += (names.empty() ? "" : "|") + name;
   format_option_ =
       app.add_option("-o,--output", format_, "output format")
-          ->type_name(names)
+          ->type_name(joined(formats, "|"))
           ->check([formats](const std::string& format) { return refuse_format(format, formats); });
 }
 
