@@ -1,9 +1,8 @@
 #include "agent/exec/nack_wish.h"
 
-#include <charconv>
-
 #include "agent/exec/wish_lines.h"
 #include "common/base/limits.h"
+#include "common/base/text/plain_text.h"
 #include "common/base/text/utf8.h"
 
 namespace baton::exec {
@@ -57,10 +56,8 @@ Result<ExitCodes> parse_exit_codes(std::string_view text) {
   for (bool more = true; more;) {
     more = text.find(',') != std::string_view::npos;
     const std::string_view word = take_until(text, ',');
-    std::size_t code = 0;
-    const char* end = word.data() + word.size();
-    const auto [stopped, error] = std::from_chars(word.data(), end, code);
-    if (error != std::errc() || stopped != end || code < 1 || code > 255) {
+    const std::size_t code = parse_integer<std::size_t>(word).value_or(0);
+    if (code < 1 || code > 255) {
       return Status(ErrorCode::kInvalidArgument,
                     quoted(word) + " is not an exit code from 1 to 255; expected CODE[,CODE...]");
     }

@@ -1,12 +1,13 @@
 #include "agent/exec/process_table.h"
 
-#include <charconv>
 #include <cstdlib>
 #include <filesystem>
 #include <fstream>
 #include <optional>
 #include <sstream>
 #include <system_error>
+
+#include "common/base/text/plain_text.h"
 
 namespace baton::exec {
 namespace {
@@ -58,11 +59,9 @@ std::vector<ProcessRow> running_processes(const std::string& folder) {
   std::error_code error;
   for (std::filesystem::directory_iterator entry(folder, error), end; !error && entry != end;
        entry.increment(error)) {
-    const std::string name = entry->path().filename().string();
-    pid_t pid = 0;
-    const auto [stopped, bad] = std::from_chars(name.data(), name.data() + name.size(), pid);
-    if (bad != std::errc() || stopped != name.data() + name.size()) continue;
-    if (const auto row = row_of(folder, pid)) rows.push_back(*row);
+    const auto pid = parse_integer<pid_t>(entry->path().filename().string());
+    if (!pid) continue;
+    if (const auto row = row_of(folder, *pid)) rows.push_back(*row);
   }
   return rows;
 }

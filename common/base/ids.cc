@@ -2,6 +2,8 @@
 
 #include <charconv>
 
+#include "common/base/text/plain_text.h"
+
 namespace baton {
 
 std::string to_string(const Uuid& uuid) {
@@ -29,11 +31,8 @@ Result<Uuid> parse_uuid(std::string_view text) {
 std::string to_string(TaskId task) { return std::to_string(task.value()); }
 
 Result<TaskId> parse_task_id(std::string_view text) {
-  std::uint64_t value = 0;
-  const char* end = text.data() + text.size();
-  const auto [at, error] = std::from_chars(text.data(), end, value);
-  const TaskId task(value);
-  if (error != std::errc{} || at != end || !task.valid()) {
+  const TaskId task(parse_integer<std::uint64_t>(text).value_or(0));
+  if (!task.valid()) {
     return Status(ErrorCode::kInvalidArgument,
                   "not a task id: '" + std::string(text.substr(0, 64)) + "'");
   }

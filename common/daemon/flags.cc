@@ -1,9 +1,8 @@
 #include "common/daemon/flags.h"
 
-#include <charconv>
-
 #include "common/base/limits.h"
 #include "common/base/text/duration_text.h"
+#include "common/base/text/plain_text.h"
 #include "version.h"
 
 namespace baton {
@@ -72,10 +71,8 @@ CLI::Option* add_bytes_flag(CLI::App& app, const std::string& names, std::uint64
 CLI::Option* add_count_flag(CLI::App& app, const std::string& names, std::uint64_t& value,
                             const std::string& help) {
   const auto parse = [](const std::string& text) -> Result<std::uint64_t> {
-    std::uint32_t count = 0;
-    const char* end = text.data() + text.size();
-    const auto [stopped, error] = std::from_chars(text.data(), end, count);
-    if (error == std::errc() && stopped == end && count > 0) return std::uint64_t{count};
+    const std::uint64_t count = parse_integer<std::uint32_t>(text).value_or(0);
+    if (count > 0) return count;
     return Status(ErrorCode::kInvalidArgument,
                   "'" + text + "' is not a whole number from 1 to 4294967295 in plain digits");
   };

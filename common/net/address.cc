@@ -1,5 +1,5 @@
-#include <charconv>
 
+#include "common/base/text/plain_text.h"
 #include "common/net/transport.h"
 
 namespace baton {
@@ -50,13 +50,9 @@ Result<Address> parse_address(std::string_view text) {
       return bad_address(text, "the host contains an invalid character");
   }
 
-  const std::string_view digits = text.substr(colon + 1);
-  std::uint16_t port = 0;
-  const auto [end, error] = std::from_chars(digits.data(), digits.data() + digits.size(), port);
-  if (error != std::errc{} || end != digits.data() + digits.size()) {
-    return bad_address(text, "the port must be a number from 0 to 65535");
-  }
-  return Address{std::string(host), port};
+  const auto port = parse_integer<std::uint16_t>(text.substr(colon + 1));
+  if (!port) return bad_address(text, "the port must be a number from 0 to 65535");
+  return Address{std::string(host), *port};
 }
 
 Result<Address> parse_center_address(std::string_view text) {

@@ -2,12 +2,12 @@
 
 #include <algorithm>
 #include <array>
-#include <charconv>
 #include <optional>
 #include <span>
 #include <utility>
 #include <vector>
 
+#include "common/base/text/plain_text.h"
 #include "common/base/text/visible.h"
 
 namespace baton {
@@ -74,22 +74,17 @@ std::vector<std::string_view> split_at(char separator, std::string_view text) {
   return parts;
 }
 
-std::optional<unsigned> whole_number(std::string_view text) {
-  unsigned number = 0;
-  const auto [end, error] = std::from_chars(text.begin(), text.end(), number);
-  return error == std::errc() && end == text.end() ? std::optional(number) : std::nullopt;
-}
-
 Result<unsigned> parse_value(const Field& field, std::string_view text) {
-  if (const auto number = whole_number(text);
+  if (const auto number = parse_integer<unsigned>(text);
       number && *number >= field.min && *number <= field.max)
     return *number;
   for (unsigned i = 0; i < field.names.size(); ++i) {
     if (text.size() >= 3 && field.names[i].starts_with(text)) return field.min + i;
   }
   if (text == "?") return bad_field(field, text, "is not part of crontab(5); write * instead");
-  const bool has_l_or_w = (text.size() <= 2 || whole_number(text.substr(0, text.size() - 1))) &&
-                          (text.ends_with('l') || text.ends_with('w'));
+  const bool has_l_or_w =
+      (text.size() <= 2 || parse_integer<unsigned>(text.substr(0, text.size() - 1))) &&
+      (text.ends_with('l') || text.ends_with('w'));
   if (has_l_or_w || text.find('#') != std::string_view::npos)
     return bad_field(field, text, "is not part of crontab(5), which has no L, W or #");
   const std::string or_name =
@@ -119,7 +114,7 @@ Result<Cron::Values> parse_field(const Field& field, std::string_view text) {
     BATON_ASSIGN_OR_RETURN(const auto range, parse_range(field, item.substr(0, slash)));
     unsigned step = 1;
     if (slash != std::string_view::npos) {
-      step = whole_number(item.substr(slash + 1)).value_or(0);
+      step = parse_integer<unsigned>(item.substr(slash + 1)).value_or(0);
       // Whoever writes */90 expects 90 minutes, but would get every hour.
       if (const unsigned most = field.max - field.min + 1; step == 0 || step > most)
         return bad_field(field, item, "needs a step from 1 to " + std::to_string(most));

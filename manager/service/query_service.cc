@@ -1,13 +1,13 @@
 #include "manager/service/query_service.h"
 
 #include <algorithm>
-#include <charconv>
 #include <utility>
 
 #include "common/base/agent_rules.h"
 #include "common/base/generations.h"
 #include "common/base/limits.h"
 #include "common/base/options/setting_text.h"
+#include "common/base/text/plain_text.h"
 #include "common/base/text/visible.h"
 #include "common/base/usual_errors.h"
 #include "common/base/wire/wire_options.h"
@@ -41,10 +41,7 @@ TaskId task_of(const v1::Query& query) {
 // The cursor of a task list is a task number. The ledger would treat anything else as the end of
 // the list.
 Status check_task_cursor(const std::string& cursor) {
-  std::uint64_t number = 0;
-  const char* end = cursor.data() + cursor.size();
-  const auto [stopped, error] = std::from_chars(cursor.data(), end, number);
-  if (cursor.empty() || (error == std::errc() && stopped == end)) return {};
+  if (cursor.empty() || parse_integer<std::uint64_t>(cursor)) return {};
   return invalid("the cursor is not valid for this list");
 }
 

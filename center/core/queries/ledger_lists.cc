@@ -1,6 +1,5 @@
 // Lists tasks by queue and state, and queues by name, one page at a time.
 #include <algorithm>
-#include <charconv>
 #include <map>
 #include <optional>
 
@@ -11,6 +10,7 @@
 #include "center/core/tasks/task_keys.h"
 #include "center/core/tasks/task_sieve.h"
 #include "center/core/tasks/task_view.h"
+#include "common/base/text/plain_text.h"
 
 namespace baton::center {
 namespace {
@@ -21,10 +21,8 @@ constexpr std::uint64_t kOffsetsLookedAtMax = std::uint64_t{1} << 20;
 // The cursor of a task list is the id of the next task to examine.
 std::optional<TaskId> parse_cursor(std::string_view cursor) {
   if (cursor.empty()) return TaskId(ShardId(1), Offset(1));
-  std::uint64_t value = 0;
-  const auto [end, error] = std::from_chars(cursor.data(), cursor.data() + cursor.size(), value);
-  if (error != std::errc{} || end != cursor.data() + cursor.size()) return std::nullopt;
-  return TaskId(value);
+  const auto value = parse_integer<std::uint64_t>(cursor);
+  return value ? std::optional(TaskId(*value)) : std::nullopt;
 }
 
 class TaskLister {

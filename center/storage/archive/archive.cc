@@ -1,10 +1,10 @@
 #include "center/storage/archive/archive.h"
 
 #include <algorithm>
-#include <charconv>
 #include <functional>
 #include <utility>
 
+#include "common/base/text/plain_text.h"
 #include "common/log/snapshot_place.h"
 #include "common/storage/files/stored_files.h"
 #include "common/storage/leveldb/wal_check.h"
@@ -36,9 +36,7 @@ std::string entry_number(Lsn index) { return "entry " + std::to_string(index.val
 Lsn snapshot_index(std::string_view name) {
   if (!name.starts_with(kSnapshotFilePrefix)) return {};
   name.remove_prefix(kSnapshotFilePrefix.size());
-  std::uint64_t index = 0;
-  const auto [end, error] = std::from_chars(name.data(), name.data() + name.size(), index);
-  return error == std::errc() && end == name.data() + name.size() ? Lsn(index) : Lsn();
+  return Lsn(parse_integer<std::uint64_t>(name).value_or(0));
 }
 
 Archive::Archive(Loop& loop, Worker& worker, DurableEnv& env, Options options, Position snapshot)

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <array>
-#include <charconv>
 
 #include "common/base/ids.h"
 #include "common/base/text/duration_text.h"
@@ -38,10 +37,7 @@ Result<std::uint64_t> parse_choice(const ValueType& type, std::string_view text)
 }
 
 Result<std::uint64_t> parse_whole_number(std::string_view text) {
-  std::uint64_t number = 0;
-  const char* end = text.data() + text.size();
-  const auto [stopped, error] = std::from_chars(text.data(), text.data() + text.size(), number);
-  if (error == std::errc() && stopped == end) return number;
+  if (const auto number = parse_integer<std::uint64_t>(text)) return *number;
   return malformed_value(text, "is not a whole number, or is too large");
 }
 

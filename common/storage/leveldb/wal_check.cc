@@ -1,7 +1,6 @@
 #include "common/storage/leveldb/wal_check.h"
 
 #include <algorithm>
-#include <charconv>
 #include <cstdio>
 #include <map>
 #include <memory>
@@ -9,6 +8,7 @@
 #include <string_view>
 
 #include "common/base/bytes.h"
+#include "common/base/text/plain_text.h"
 #include "common/storage/files/durable_env.h"
 #include "common/storage/leveldb/wal_reader.h"
 
@@ -112,10 +112,7 @@ std::optional<std::uint64_t> log_file_number(std::string_view name) {
   constexpr std::string_view kSuffix = ".log";
   if (!name.ends_with(kSuffix)) return {};
   name.remove_suffix(kSuffix.size());
-  std::uint64_t number = 0;
-  const auto [end, error] = std::from_chars(name.data(), name.data() + name.size(), number);
-  if (error != std::errc{} || end != name.data() + name.size()) return {};
-  return number;
+  return parse_integer<std::uint64_t>(name);
 }
 
 class Checker {

@@ -2,7 +2,8 @@
 
 #include <algorithm>
 #include <array>
-#include <charconv>
+
+#include "common/base/text/plain_text.h"
 
 namespace baton::amqp {
 namespace {
@@ -146,10 +147,8 @@ void QueueArguments::fill(const Properties& properties, TaskOptions& options,
 }
 
 std::optional<Millis> parse_expiration(std::string_view text) {
-  std::int64_t ms = -1;
-  const auto read = std::from_chars(text.data(), text.data() + text.size(), ms);
-  const bool is_number = read.ptr == text.data() + text.size();
-  if (!is_number || ms < 0 || ms > kTaskSpanMax.count()) return std::nullopt;
+  const std::int64_t ms = parse_integer<std::int64_t>(text).value_or(-1);
+  if (ms < 0 || ms > kTaskSpanMax.count()) return std::nullopt;
   return Millis(ms);
 }
 

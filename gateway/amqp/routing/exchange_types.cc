@@ -2,12 +2,12 @@
 
 #include <algorithm>
 #include <bit>
-#include <charconv>
 #include <cmath>
 #include <initializer_list>
 
 #include "common/base/hashes/hash64.h"
 #include "common/base/limits.h"
+#include "common/base/text/plain_text.h"
 
 namespace baton::amqp {
 namespace {
@@ -23,9 +23,7 @@ bool is_routing_type(std::string_view type) {
 // Returns 0 unless the text is an integer.
 std::int64_t integer_in(std::string_view text) {
   if (text.starts_with('+')) text.remove_prefix(1);
-  std::int64_t number = 0;
-  const auto read = std::from_chars(text.data(), text.data() + text.size(), number);
-  return read.ptr == text.data() + text.size() ? number : 0;
+  return parse_integer<std::int64_t>(text).value_or(0);
 }
 
 std::string text_to_hash(const v1::StoredExchange& exchange, const Message& message) {

@@ -19,9 +19,7 @@ namespace {
 std::optional<std::uint64_t> whole_number(std::string_view text) {
   text = trimmed(text);
   if (text.ends_with(".0")) text.remove_suffix(2);  // some languages have only floats
-  std::uint64_t value = 0;
-  const auto [end, error] = std::from_chars(text.begin(), text.end(), value);
-  return error == std::errc() && end == text.end() ? std::optional(value) : std::nullopt;
+  return parse_integer<std::uint64_t>(text);
 }
 
 // Parses a JSON number between 0 and `max`.

@@ -1,10 +1,10 @@
 // A task's log: page by page, as server-sent events, or its last lines.
 
-#include <charconv>
 #include <memory>
 #include <utility>
 
 #include "client/admin/log_reader.h"
+#include "common/base/text/plain_text.h"
 #include "gateway/http/api/call.h"
 #include "gateway/http/api/server_events.h"
 
@@ -20,15 +20,11 @@ std::string log_cursor_text(LogCursor cursor) {
 }
 
 Result<LogCursor> parse_log_cursor(std::string_view text) {
-  const auto parse = [](std::string_view digits, std::uint64_t& number) {
-    const auto [end, error] = std::from_chars(digits.begin(), digits.end(), number);
-    return error == std::errc() && end == digits.end();
-  };
   if (text.ends_with(kEndMark)) text.remove_suffix(kEndMark.size());
-  std::uint64_t token = 0;
-  std::uint64_t offset = 0;
-  if (text.empty() || (parse(take_until(text, '.'), token) && parse(text, offset)))
-    return LogCursor{Token(token), offset};
+  if (text.empty()) return LogCursor{};
+  const auto token = parse_integer<std::uint64_t>(take_until(text, '.'));
+  const auto offset = parse_integer<std::uint64_t>(text);
+  if (token && offset) return LogCursor{Token(*token), *offset};
   return wrong("it is not a cursor that a log returned");
 }
 

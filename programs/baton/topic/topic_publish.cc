@@ -1,10 +1,10 @@
 // baton topic publish | delete
-#include <charconv>
 #include <memory>
 #include <string>
 #include <utility>
 
 #include "common/base/messages.h"
+#include "common/base/text/plain_text.h"
 #include "programs/baton/topic/publish_run.h"
 #include "programs/baton/topic/topic_kit.h"
 
@@ -18,11 +18,9 @@ void add_event_flags(CLI::App& command, client::NewEvent& event) {
       ->type_name("S")
       ->check([](const std::string& text) { return validate_subject(text).message(); });
   const auto set_condition = [&event](const std::string& text) {
-    std::uint64_t offset = 0;
-    const auto read = std::from_chars(text.data(), text.data() + text.size(), offset);
-    if (read.ec != std::errc() || read.ptr != text.data() + text.size())
-      throw CLI::ValidationError("--if-offset", "'" + text + "' is not an offset, or 0");
-    event.if_offset = Offset(offset);
+    const auto offset = parse_integer<std::uint64_t>(text);
+    if (!offset) throw CLI::ValidationError("--if-offset", "'" + text + "' is not an offset, or 0");
+    event.if_offset = Offset(*offset);
   };
   command
       .add_option_function<std::string>(
