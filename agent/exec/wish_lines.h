@@ -10,6 +10,7 @@
 #include "common/base/limits.h"
 #include "common/base/status.h"
 #include "common/base/text/duration_text.h"
+#include "common/base/text/plain_text.h"
 #include "common/base/text/utf8.h"
 
 namespace baton::exec {
@@ -19,14 +20,6 @@ inline constexpr std::size_t kQuotedBytesMax = 40;
 inline std::string quoted(std::string_view line) {
   const bool cut = line.size() > kQuotedBytesMax;
   return "'" + std::string(utf8_cut(line, kQuotedBytesMax)) + (cut ? "...'" : "'");
-}
-
-// Returns the text before `separator` and advances `text` past the separator.
-inline std::string_view take_until(std::string_view& text, char separator) {
-  const std::size_t end = std::min(text.find(separator), text.size());
-  const std::string_view taken = text.substr(0, end);
-  text.remove_prefix(std::min(end + 1, text.size()));
-  return taken;
 }
 
 inline std::string_view trimmed(std::string_view text) {

@@ -7,6 +7,7 @@
 
 #include "common/base/labels.h"
 #include "common/base/limits.h"
+#include "common/base/text/plain_text.h"
 #include "common/base/text/utf8.h"
 #include "common/base/text/visible.h"
 
@@ -23,16 +24,10 @@ Status bad_right(std::string why) { return {ErrorCode::kInvalidArgument, std::mo
 
 std::string quoted_right(std::string_view text) { return "'" + visible(utf8_cut(text, 80)) + "'"; }
 
-std::string_view without_spaces(std::string_view text) {
-  const std::size_t first = text.find_first_not_of(" \t\r\n");
-  if (first == std::string_view::npos) return {};
-  return text.substr(first, text.find_last_not_of(" \t\r\n") - first + 1);
-}
-
 Result<RightSet> parse_right_names(std::string_view list) {
   for (RightSet rights = 0;;) {
     const std::size_t comma = list.find(',');
-    const std::string_view word = without_spaces(list.substr(0, comma));
+    const std::string_view word = trimmed(list.substr(0, comma));
     if (same_ignoring_case(word, kMetricsRight))
       return bad_right("metrics is a right on the whole cluster: give it alone, without a pattern");
     const auto* known = std::ranges::find_if(
@@ -48,16 +43,15 @@ Result<RightSet> parse_right_names(std::string_view list) {
 
 bool is_metrics_right(std::string_view text) {
   const std::size_t colon = text.find(':');
-  return same_ignoring_case(without_spaces(text.substr(0, colon)), kMetricsRight) &&
-         (colon == std::string_view::npos || without_spaces(text.substr(colon + 1)) == "*");
+  return same_ignoring_case(trimmed(text.substr(0, colon)), kMetricsRight) &&
+         (colon == std::string_view::npos || trimmed(text.substr(colon + 1)) == "*");
 }
 
 // A queue's name may have colons, a right's has none.
 Result<QueueRights> parse_queue_rights(std::string_view text) {
   const std::size_t colon = text.find(':');
   BATON_ASSIGN_OR_RETURN(const RightSet rights, parse_right_names(text.substr(0, colon)));
-  std::string_view pattern =
-      colon == std::string_view::npos ? "" : without_spaces(text.substr(colon + 1));
+  std::string_view pattern = colon == std::string_view::npos ? "" : trimmed(text.substr(colon + 1));
   if ((rights & right::kAdmin) != 0) {
     if (pattern == "*" || colon == std::string_view::npos)
       return QueueRights{"", true, right::kAny};

@@ -2,7 +2,8 @@
 
 #include <algorithm>
 #include <array>
-#include <cctype>
+
+#include "common/base/text/plain_text.h"
 
 namespace baton {
 namespace {
@@ -45,11 +46,8 @@ constexpr std::array kStrategies = {
 std::span<const NamedStrategy> strategies() { return kStrategies; }
 
 std::string plain_strategy_name(std::string_view typed) {
-  std::string name;
-  for (const char c : typed) {
-    if (c != '-' && c != '_')
-      name += static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
-  }
+  std::string name = lower_case(typed);
+  std::erase_if(name, [](char c) { return c == '-' || c == '_'; });
   return name;
 }
 

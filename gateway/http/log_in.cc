@@ -2,6 +2,7 @@
 
 #include <string>
 
+#include "common/base/text/plain_text.h"
 #include "common/net/tls/secret.h"
 
 namespace baton::http {

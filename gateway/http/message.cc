@@ -30,12 +30,6 @@ std::string_view reason_phrase(int status) {
   return boost::beast::http::obsolete_reason(static_cast<boost::beast::http::status>(status));
 }
 
-std::string_view take_until(std::string_view& text, char separator) {
-  const std::string_view taken = text.substr(0, text.find(separator));
-  text.remove_prefix(std::min(taken.size() + 1, text.size()));
-  return taken;
-}
-
 std::string percent_decoded(std::string_view text, bool plus_is_space) {
   std::string decoded;
   for (std::size_t at = 0; at < text.size(); ++at) {

@@ -46,8 +46,6 @@ void add_header(std::string& headers, std::string_view name, std::string_view va
 std::string_view reason_phrase(int status);
 
 std::string_view unquoted(std::string_view text);  // The value of a header may be quoted.
-// Removes and returns the text before the first `separator`. The separator is removed too.
-std::string_view take_until(std::string_view& text, char separator);
 // A "%" without two hex digits stays as it is.
 std::string percent_decoded(std::string_view text, bool plus_is_space);
 

@@ -8,6 +8,7 @@
 #include <boost/beast/http/basic_parser.hpp>
 
 #include "common/base/text/duration_text.h"
+#include "common/base/text/plain_text.h"
 
 namespace baton::http {
 

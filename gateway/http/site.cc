@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "common/base/text/plain_text.h"
 #include "gateway/http/api/routes.h"
 #include "gateway/http/log_in.h"
 

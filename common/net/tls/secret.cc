@@ -10,6 +10,7 @@
 #include <openssl/rand.h>
 
 #include "common/base/check.h"
+#include "common/base/text/plain_text.h"
 #include "common/base/text/text_decoder.h"
 
 namespace baton {
@@ -63,10 +64,8 @@ std::string to_hex(std::string_view bytes) {
 }
 
 Result<std::string> parse_secret(std::string_view text) {
-  constexpr std::string_view kSpace = " \t\r\n";
-  const std::size_t first = text.find_first_not_of(kSpace);
-  if (first == std::string_view::npos) return unusable_secret("it is empty");
-  text = text.substr(first, text.find_last_not_of(kSpace) - first + 1);
+  text = trimmed(text);
+  if (text.empty()) return unusable_secret("it is empty");
   if (text.size() == kSecretPrefix.size() + 2 * kSecretRandomBytes &&
       text.starts_with(kSecretPrefix) &&
       text.find_first_not_of(kHexDigits, kSecretPrefix.size()) == std::string_view::npos)

@@ -7,6 +7,7 @@
 
 #include "common/base/agent_rules.h"
 #include "common/base/limits.h"
+#include "common/base/text/plain_text.h"
 #include "common/base/topic_rules.h"
 #include "common/net/tls/secret.h"
 #include "gateway/http/api/call.h"

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "common/base/text/plain_text.h"
 #include "gateway/http/api/call.h"
 
 namespace baton::http {

@@ -8,6 +8,7 @@
 #include "client/admin/state_choice.h"
 #include "common/base/limits.h"
 #include "common/base/text/base64.h"
+#include "common/base/text/plain_text.h"
 #include "common/base/text/utf8.h"
 #include "gateway/amqp/wire/json.h"
 #include "gateway/http/api/call.h"

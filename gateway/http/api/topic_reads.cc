@@ -3,6 +3,7 @@
 #include <memory>
 #include <utility>
 
+#include "common/base/text/plain_text.h"
 #include "gateway/http/api/call.h"
 #include "gateway/http/api/server_events.h"
 #include "gateway/http/api/topic_values.h"

@@ -1,21 +1,13 @@
 #include "manager/service/produce/task_copies.h"
 
-#include <algorithm>
-#include <cctype>
 #include <string>
 #include <utility>
 
+#include "common/base/text/plain_text.h"
 #include "manager/service/wire.h"
 
 namespace baton::manager {
 namespace {
-
-// Returns the state's name in lower case, for messages.
-std::string name_of(v1::TaskState state) {
-  std::string name = v1::TaskState_Name(state);
-  std::ranges::transform(name, name.begin(), [](unsigned char c) { return std::tolower(c); });
-  return name;
-}
 
 // Returns ok if the center's answer allows the task to be copied.
 Status verdict(const Status& status, const v1::ChannelAnswer& answer) {
@@ -45,7 +37,7 @@ Status verdict(const Status& status, const v1::ChannelAnswer& answer) {
       return Status(ErrorCode::kNotFound, "the task is void: it was never created");
     default:
       return Status(ErrorCode::kConflict, "only a task that has ended can be copied, this one is " +
-                                              name_of(task.state()));
+                                              lower_case(v1::TaskState_Name(task.state())));
   }
 }
 
