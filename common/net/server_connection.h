@@ -6,7 +6,6 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <memory>
 #include <span>
 #include <string>
 #include <string_view>
@@ -36,11 +35,6 @@ enum class CloseCause : std::uint8_t {
 
 class ServerConnection {
  public:
-  // Base class for state that the handler attaches to a connection.
-  struct Data {
-    virtual ~Data() = default;
-  };
-
   ServerConnection(ConnectionId id, ConnectionPtr wire, const ServerOptions& options,
                    ServerCounters& counters, MonoTime accepted_at)
       : id_(id),
@@ -89,12 +83,6 @@ class ServerConnection {
   // Overrides the server's limit for this connection. REQUIRES: it is open.
   void set_frame_bytes_max(std::size_t bytes) { wire_->set_frame_bytes_max(bytes); }
 
-  void set_data(std::unique_ptr<Data> data) { data_ = std::move(data); }
-  template <class T>
-  T* data() const {
-    return static_cast<T*>(data_.get());
-  }
-
  private:
   friend class Server;
 
@@ -117,7 +105,6 @@ class ServerConnection {
   void sweep(int sweeps_max);
   void check_queue();
 
-  std::unique_ptr<Data> data_;
   const ConnectionId id_;
   const ConnectionPtr wire_;
   const ServerOptions& options_;

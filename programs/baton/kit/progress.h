@@ -19,7 +19,6 @@ class Progress {
   Progress& operator=(const Progress&) = delete;
 
   void set(std::uint64_t done) { done_ = done; }
-  void set_total(std::uint64_t total) { total_ = total; }
 
  private:
   void draw();

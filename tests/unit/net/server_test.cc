@@ -25,7 +25,6 @@ class EchoHandler final : public ServerHandler {
     REQUIRE(connection.role() == hello.role());  // The role is set before on_hello().
     if (hello.name() == "refused") return Status(ErrorCode::kDenied, "not you");
     if (defers) connection.defer_hello();
-    connection.set_data(std::make_unique<Name>(hello.name()));
     v1::HelloOk answer;
     answer.set_name("echo");
     return answer;
@@ -58,13 +57,9 @@ class EchoHandler final : public ServerHandler {
     ++drained;
   }
   void on_closed(ServerConnection& connection, const Status& reason) override {
-    closed.push_back(connection.data<Name>()->text + ": " + reason.to_string());
+    closed.push_back(connection.hello().name() + ": " + reason.to_string());
   }
 
-  struct Name : ServerConnection::Data {
-    explicit Name(std::string in) : text(std::move(in)) {}
-    std::string text;
-  };
   bool defers = false;
   std::size_t flood = 0;
   std::size_t queued = 0;  // Bytes queued right after the flood was sent.
