@@ -153,14 +153,6 @@ struct ShardOffline {
   Life life;
 };
 
-struct Seal {
-  ShardId shard;
-  Epoch epoch;
-  Life life;
-  Offset next_offset;
-  Offset others_from{};  // if set, the store's records from here to created_hi are not the ledger's
-};
-
 struct TermStart {
   Term term;
   ClusterId cluster;

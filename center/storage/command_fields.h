@@ -179,14 +179,6 @@ void map_fields(auto& wire, Is<ShardOffline> auto& command) {
   BATON_FIELD(life, command.life);
 }
 
-void map_fields(auto& wire, Is<Seal> auto& command) {
-  BATON_FIELD(shard, command.shard);
-  BATON_FIELD(epoch, command.epoch);
-  BATON_FIELD(life, command.life);
-  BATON_FIELD(next_offset, command.next_offset);
-  BATON_FIELD(others_from, command.others_from);
-}
-
 void map_fields(auto& wire, Is<TermStart> auto& command) {
   BATON_FIELD(term, command.term);
   BATON_FIELD(cluster, command.cluster);

@@ -161,4 +161,13 @@ struct QueueRule {
   friend bool operator==(const QueueRule&, const QueueRule&) = default;
 };
 
+// The command that closes a shard to new tasks at `next_offset`.
+struct Seal {
+  ShardId shard;
+  Epoch epoch;
+  Life life;
+  Offset next_offset;
+  Offset others_from{};  // if set, the store's records from here to created_hi are not the ledger's
+};
+
 }  // namespace baton

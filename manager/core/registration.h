@@ -32,6 +32,7 @@
 #include <variant>
 
 #include "common/base/ids.h"
+#include "common/base/ledger_values.h"
 #include "common/base/protocol_enums.h"
 #include "common/base/status.h"
 #include "common/base/time.h"
@@ -77,13 +78,7 @@ class Registration {
     Offset created_hi_seen;
     std::uint32_t crc_below = 0;
   };
-  struct SendSeal {
-    ShardId shard;
-    Epoch epoch;
-    Life life;
-    Offset next_offset;
-    Offset others_from;
-  };
+  using SendSeal = Seal;
   struct RetryAt {
     MonoTime at;
   };

@@ -57,14 +57,6 @@ void to_wire(const CreatedBatch& batch, const CreatedReporter& reporter, const M
   for (const ReportRun& run : batch.runs) fill(run, reporter, now, takes_delays, *out.add_run());
 }
 
-void to_wire(const Registration::SendSeal& seal, v1::Seal& out) {
-  out.set_shard(seal.shard.value());
-  out.set_epoch(seal.epoch.value());
-  to_wire(seal.life, out.mutable_life());
-  out.set_next_offset(seal.next_offset.value());
-  out.set_others_from(seal.others_from.value());
-}
-
 RegisterAnswer from_wire(const v1::RegisterOutcome& outcome) {
   const bool known = outcome.result() >= v1::REGISTERED && outcome.result() <= v1::REGISTER_UNKNOWN;
   return {known ? static_cast<RegisterResult>(outcome.result()) : RegisterResult::kUnknown,

@@ -33,7 +33,6 @@ inline RecordKind from_wire(v1::RecordKind kind) {
 void to_wire(const CreatedBatch& batch, const CreatedReporter& reporter, const MachineTime& now,
              bool takes_delays, v1::Created& out);
 
-void to_wire(const Registration::SendSeal& seal, v1::Seal& out);
 RegisterAnswer from_wire(const v1::RegisterOutcome& outcome);
 
 }  // namespace baton::manager

@@ -37,7 +37,7 @@ class ManagerSubject::Story {
   }
   void seal() {
     const manager::LogStore& log = life_.log();
-    const center::Seal seal{log.shard(), log.epoch(), log.life(), log.next_offset()};
+    const Seal seal{log.shard(), log.epoch(), log.life(), log.next_offset()};
     require(ask<center::SimpleOutcome>(ledger_, Incarnation(), seal).status);
   }
   // Appends numbered tasks, and one unnumbered task with a result.

@@ -237,4 +237,12 @@ void map_fields(auto& wire, Is<QueueRule> auto& rule) {
   BATON_FIELD(max_bytes, rule.max_bytes);
 }
 
+void map_fields(auto& wire, Is<Seal> auto& command) {
+  BATON_FIELD(shard, command.shard);
+  BATON_FIELD(epoch, command.epoch);
+  BATON_FIELD(life, command.life);
+  BATON_FIELD(next_offset, command.next_offset);
+  BATON_FIELD(others_from, command.others_from);
+}
+
 }  // namespace baton

@@ -5,6 +5,7 @@
 #include <variant>
 
 #include "common/base/generations.h"
+#include "common/base/wire/wire_ledger.h"
 #include "manager/service/wire.h"
 
 namespace baton::manager {
@@ -167,7 +168,7 @@ void Registrar::on_register_outcome(const v1::RegisterOutcome& outcome) {
 void Registrar::act(const Registration::SendSeal& step) {
   has_sealed_ = true;
   v1::ChannelCommands commands;
-  to_wire(step, *commands.add_command()->mutable_seal());
+  to_wire(step, commands.add_command()->mutable_seal());
   send(commands, [this](const v1::Outcome& outcome) {
     const v1::SimpleOutcome& sealed = outcome.simple();
     run(machine_.seal_answered(status_from_wire(sealed), context_.loop.now()));

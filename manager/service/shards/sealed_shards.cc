@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "common/base/generations.h"
+#include "common/base/wire/wire_ledger.h"
 #include "manager/service/wire.h"
 
 namespace baton::manager {
@@ -56,8 +57,8 @@ void SealedShards::ask_again(LogStore& log) {
 
 void SealedShards::introduce(LogStore& log) {
   v1::ChannelCommands commands;
-  to_wire(Registration::SendSeal{log.shard(), log.epoch(), log.life(), log.next_offset(), {}},
-          *commands.add_command()->mutable_seal());
+  to_wire(Seal{log.shard(), log.epoch(), log.life(), log.next_offset()},
+          commands.add_command()->mutable_seal());
   link_.send(commands, [this, &log, channel = channel_](const Status& status,
                                                         const v1::ChannelOutcomes& outcomes) {
     if (channel != channel_) return;
