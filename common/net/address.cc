@@ -1,4 +1,3 @@
-
 #include "common/base/text/plain_text.h"
 #include "common/net/transport.h"
 
