@@ -301,6 +301,8 @@ Plan plan_queue(const Topology& topology, const std::string& name, v1::StoredQue
     wanted.set_adopted(false);
     *wanted.mutable_earlier_use() = topology.queues().find(name)->second->stored.earlier_use();
   }
+  // The settings that a deleted queue has left behind are reset, even if its name is adopted again.
+  const bool follows_deletion = !topology.queue(name) && topology.queues().contains(name);
   // The caller may have asked before this manager heard of the subscription.
   if (topology.has_subscription(name)) wanted.set_adopted(true);
   if (wanted.adopted() && is_temporary) {
@@ -316,8 +318,8 @@ Plan plan_queue(const Topology& topology, const std::string& name, v1::StoredQue
     edit.change().queue = pool_queue(wanted.slot());
     edit.change().purge_by = "";
   }
-  if (const QueueChange set = arguments.settings(wanted.adopted()); set != QueueChange())
-    edit.change().set = set;
+  const QueueChange set = arguments.settings(wanted.adopted() && !follows_deletion);
+  if (set != QueueChange()) edit.change().set = set;
   edit.put_queue(name, &wanted);
   return edit.plan();
 }

@@ -132,11 +132,17 @@ def test_the_queue_of_a_subscription_is_adopted_again_after_a_deletion_until_the
     for name in (queue, left):
         cluster.baton("topic", "subscribe", topic, "-q", name)
     cluster.baton("topic", "unsubscribe", topic, "-q", left)
+
+    def time_to_live():
+        return json.loads(ask(cluster.managers[0].http, f"/api/v1/queues/{queue}")[1])["settings"]["timeToLive"]
+
     with channel_at(cluster.amqp_url()) as channel:
         channel.queue_declare(left, exclusive=True)
-        channel.queue_declare(queue, durable=True)
+        channel.queue_declare(queue, durable=True, arguments={"x-message-ttl": 600_000})
+        assert time_to_live() == 600
         channel.queue_delete(queue)
         channel.queue_declare(queue, durable=True)
+        assert time_to_live() == 0
         cluster.baton("topic", "publish", topic, stdin="42")
         await_count(channel, queue, 1)
         channel.basic_reject(channel.basic_get(queue)[0].delivery_tag, requeue=False)
