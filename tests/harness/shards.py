@@ -42,6 +42,10 @@ class Shards:
                                                     for row in shards.values()) and running == {
             row["owner"] for row in shards.values() if row["owner"] == row["leader"] and not row["sealed"]} - {None}, "all are ok", seconds)
 
+    def await_ok_after_stall(self) -> ShardRows:
+        """A stall can count as a slow disk, whose manager gets its shard back only after a minute."""
+        return self.await_ok(60 + PATIENCE)
+
     def await_even(self) -> None:
         """Waits until each manager that runs holds three copies, so that none moves any more."""
         wanted = {manager.name: 3 for manager in self._cluster.managers if manager.alive()}

@@ -106,7 +106,7 @@ def test_nothing_is_confirmed_while_only_one_disk_has_it(cluster):
             assert set(statuses) <= {429, 503}, statuses
             check_refuses(owner)
             assert operate(owner, plain, "complete") == 200
-        cluster.start()
+        cluster.shards.await_ok_after_stall()
         assert operate(owner, done, "complete", result="the result") == 200
 
 
@@ -125,7 +125,7 @@ def test_a_disk_that_stalls_for_5_s_ends_no_claim_and_moves_only_its_own_shard(c
                 while time.monotonic() < began + 5:
                     cluster.check_delivers("q", submit(other, "q"))
                     load.await_progress()
-            for shard, row in cluster.shards.await_ok(60 + PATIENCE).items():  # The stall may count as a slow disk.
+            for shard, row in cluster.shards.await_ok_after_stall().items():
                 # One term for a keeper, and one for the way back.
                 assert int(row["term"]) <= int(before[shard]["term"]) + 2 * (row["owner"] == slow.name), (before, row)
         worker.ended.touch()

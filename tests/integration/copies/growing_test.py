@@ -84,7 +84,7 @@ def test_a_shard_confirms_alone_and_is_degraded_until_both_copies_have_caught_up
         row = cluster.shards.rows()[shard]
         assert (row["state"], copies_of(row, "role")["m2"]) == ("degraded", "standby")
         cluster.baton("manager", "can-stop", owner.name, code=4)
-    cluster.shards.await_ok()
+    cluster.shards.await_ok_after_stall()
 
 
 @pytest.mark.slow
