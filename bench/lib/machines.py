@@ -37,8 +37,6 @@ class Delays(NamedTuple):
 def emulate_machines(delays: Delays, server: Server, ports: list[list[int]]) -> list[dict[str, str]]:
     """Starts the network between machines that will listen on these ports. Returns the variables for the processes of each."""
     with ExitStack() as stack:
-        for port in server.ports:  # Keeps the relay from getting one of them.
-            stack.enter_context(socket.create_server((HOST, port)))
         listeners = {port: stack.enter_context(socket.create_server((HOST, 0))) for own in ports for port in own}
         detours = {port: listener.getsockname()[1] for port, listener in listeners.items()}
         server.relay = server.spawn(compiled("delay_relay", server.folder), round(delays.round_trip_ms * 1e6 / 2),

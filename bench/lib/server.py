@@ -2,14 +2,15 @@
 import os
 import shutil
 import signal
-import socket
 import subprocess
 import tempfile
 import time
+from collections.abc import Callable
 from contextlib import ExitStack, suppress
 from pathlib import Path
 from typing import Any, Self
 
+from tests.harness.ports import reserved_port
 from tests.harness.processes import birth_of, cpu_seconds_of, family_of, memory_of, uninterrupted
 from tests.harness.waiting import wait_until
 
@@ -19,12 +20,6 @@ HOST = "127.0.0.1"
 
 class BenchError(Exception):
     """An error whose message is shown to the user."""
-
-
-def free_ports(count: int) -> list[int]:
-    with ExitStack() as stack:
-        ports = [stack.enter_context(socket.create_server((HOST, 0))).getsockname()[1] for _ in range(count)]
-    return ports
 
 
 class Server:
@@ -42,10 +37,10 @@ class Server:
 
     def __enter__(self) -> Self:
         self.processes: list[subprocess.Popen[bytes]] = []
-        self.ports = free_ports(7)
+        self.cleanup = ExitStack()
+        self.ports = [self.cleanup.enter_context(reserved_port()).getsockname()[1] for _ in range(7)]
         self.address = f"{HOST}:{self.ports[0]}"
         self.folder = Path(tempfile.mkdtemp(prefix="baton-bench-"))
-        self.cleanup = ExitStack()
         try:
             self.prepare()
             self.launch()
@@ -90,6 +85,14 @@ class Server:
             self.processes.append(subprocess.Popen(list(map(str, command)), stdin=subprocess.DEVNULL, stdout=log, stderr=log,
                                                    **self.popen(variables), **options))
         return self.processes[-1]
+
+    def await_start(self, ready: Callable[[], bool], seconds: float) -> None:
+        """Raises BenchError with the server's output if one of its processes ends, or if it is not ready in time."""
+        def has_ended() -> bool:
+            return any(process.poll() is not None for process in self.processes)
+
+        if not wait_until(lambda: has_ended() or ready(), seconds) or has_ended():
+            raise BenchError(f"{self.title} has not started:\n{self.output()[-3000:]}")
 
     def output(self) -> str:
         return (self.folder / "output").read_text(errors="replace")

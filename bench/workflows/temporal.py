@@ -3,8 +3,7 @@ import json
 import os
 from pathlib import Path
 
-from bench.lib.server import HOST, BenchError, Server
-from tests.harness.waiting import wait_until
+from bench.lib.server import HOST, Server
 
 RATE_LIMITS = ("frontend.rps", "frontend.namespaceRPS", "history.rps", "matching.rps",
                "frontend.persistenceMaxQPS", "history.persistenceMaxQPS", "matching.persistenceMaxQPS",
@@ -24,6 +23,7 @@ PRAGMAS = ("journal_mode=WAL", "synchronous=FULL", "cache_size=-262144")
 class Temporal(Server):
     """The version that scripts/lib/conda.sh installs."""
 
+    title = "Temporal"
     PROGRAM = Path(os.environ.get("XDG_CACHE_HOME", Path.home() / ".cache")) / "baton/temporal/bin/temporal"
 
     def launch(self) -> None:
@@ -31,6 +31,4 @@ class Temporal(Server):
                    *(f"--sqlite-pragma={pragma}" for pragma in PRAGMAS),
                    *(f"--dynamic-config-value={name}={json.dumps(value)}" for name, value in SETTINGS.items()),
                    variables={"TEMPORAL_VERSION_CHECK_DISABLED": "1", "GOGC": "400"})
-        wait_until(lambda: "Metrics:" in self.output() or not self.pids(), 60)
-        if "Metrics:" not in self.output():
-            raise BenchError(f"Temporal has not started:\n{self.output()[-3000:]}")
+        self.await_start(lambda: "Metrics:" in self.output(), 60)

@@ -2,7 +2,6 @@
 import contextlib
 import json
 import shutil
-import socket
 import subprocess
 import sys
 import tempfile
@@ -14,6 +13,7 @@ from tests.harness.daemon import Center, Daemon, door_of, peers_of, set_flag, st
 from tests.harness.group import Group
 from tests.harness.network import move_to_namespace
 from tests.harness.paths import BIN
+from tests.harness.ports import reserved_port
 from tests.harness.rest import await_ready
 from tests.harness.security import AUTH, Security
 from tests.harness.shards import Shards
@@ -157,9 +157,7 @@ class Cluster:
 
     def free_address(self) -> str:
         """An address at which nothing listens, and which is this cluster's until it ends."""
-        port = self.cleanup.enter_context(socket.socket())
-        port.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
-        port.bind(("127.0.0.1", 0))
+        port = self.cleanup.enter_context(reserved_port())
         return f"127.0.0.1:{port.getsockname()[1]}"
 
     def tell_managers(self, *addresses: str) -> None:

@@ -3,7 +3,6 @@ import os
 import re
 import shutil
 import signal
-import socket
 import subprocess
 import time
 import weakref
@@ -12,6 +11,7 @@ from pathlib import Path
 from typing import Any
 
 from tests.harness.paths import BIN
+from tests.harness.ports import reserved_port
 from tests.harness.waiting import PATIENCE, await_condition
 from tests.harness.watched import START_SECONDS, Watched, check_log
 
@@ -47,10 +47,8 @@ class Daemon(Watched):
 
     def reserve_address(self):
         """Returns an address that the system gives to no other test, even while this daemon is down."""
-        port = socket.socket()
+        port = reserved_port()
         weakref.finalize(self, port.close)
-        port.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
-        port.bind(("127.0.0.1", 0))
         return f"127.0.0.1:{port.getsockname()[1]}"
 
     def command(self):

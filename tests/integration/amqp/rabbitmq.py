@@ -6,7 +6,6 @@ from unittest import SkipTest
 import pika
 
 from bench.lib.systems import RabbitMq
-from tests.harness.waiting import await_condition
 from tests.integration.amqp.doors import channel_at
 
 
@@ -28,5 +27,5 @@ def rabbitmq(nodes: int = 1) -> Iterator[RabbitMq]:
     if not server.version():
         raise SkipTest("needs RabbitMQ from conda-forge")  # Benchmarks call this too, and need no pytest.
     with server:
-        await_condition(lambda: answers(url_of(server)), 240, "RabbitMQ starts")
+        server.await_start(lambda: answers(url_of(server)), 240)
         yield server

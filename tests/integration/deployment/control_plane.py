@@ -2,21 +2,15 @@
 import contextlib
 import json
 import os
-import socket
 import subprocess
 from collections.abc import Iterator
 from pathlib import Path
 
+from tests.harness.ports import free_ports_in_a_row
 from tests.harness.waiting import PATIENCE, await_condition
 from tests.integration.operations.operator_tools import program, running
 
 TOKEN = "token"
-
-
-def free_port() -> int:
-    """These programs cannot share a port with a socket that holds it."""
-    with socket.create_server(("127.0.0.1", 0)) as probe:
-        return probe.getsockname()[1]
 
 
 def kubectl(*words: object, stdin: str = "") -> subprocess.CompletedProcess:
@@ -39,7 +33,7 @@ def controllers(folder: Path, *more: str) -> contextlib.AbstractContextManager:
 def api_server(folder: Path) -> Iterator[str]:
     """Yields its address, and points KUBECONFIG at it."""
     etcd, server = map(program, ("etcd", "kube-apiserver"))
-    store, peer, api = (f"127.0.0.1:{free_port()}" for _ in range(3))
+    store, peer, api = (f"127.0.0.1:{port}" for port in free_ports_in_a_row(3))  # They cannot share a reserved port.
     subprocess.run(["openssl", "genrsa", "-out", folder / "key", "2048"], check=True, capture_output=True)
     (folder / "tokens").write_text(f"{TOKEN},admin,1,system:masters\n")
     (folder / "config").write_text(json.dumps({

@@ -1,10 +1,10 @@
 """The example of docs/guides/proxy.md in a real nginx, in front of a cluster."""
 import contextlib
 import re
-import socket
 from collections.abc import Iterator
 
 from tests.harness.cluster import Cluster
+from tests.harness.ports import reserved_port
 from tests.harness.rest import await_ready
 from tests.harness.waiting import PATIENCE, await_condition
 from tests.integration.operations.operator_tools import DEPLOY, program, running
@@ -15,11 +15,9 @@ FOLDERS = "".join(f"{kind}_temp_path .; " for kind in ("client_body", "proxy", "
 
 @contextlib.contextmanager
 def nginx_for(cluster: Cluster, example: str = EXAMPLE) -> Iterator[str]:
-    """Yields its address. A socket that is bound but does not listen keeps other processes from taking the port."""
+    """Yields its address."""
     await_ready(*cluster.daemons())
-    with socket.socket() as front:
-        front.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
-        front.bind(("127.0.0.1", 0))
+    with reserved_port() as front:
         ours = {"8000": f"127.0.0.1:{front.getsockname()[1]}", "8080": cluster.managers[0].http, "8081": cluster.managers[-1].http}
         block = re.sub(r"127\.0\.0\.1:(\d+)", lambda found: ours[found[1]], example)
         (cluster.folder / "nginx.pid").unlink(missing_ok=True)
