@@ -112,10 +112,10 @@ TEST_CASE("IPv6 and IPv4 addresses of a name take turns, each once") {
 TEST_CASE("a silent address delays the next one only briefly") {
   Names names;
   NetWorld world(names.options(milliseconds(20)));
-  const DeafPort dead(Address{"127.0.0.2", 0});
-  REQUIRE(dead.ok());
-  Door alive(world, 1, dead.port());
+  Door alive(world, 1, 0);
   REQUIRE(alive.listener);
+  const DeafPort dead(Address{"127.0.0.2", alive.port()});
+  REQUIRE(dead.ok());
   names.set("cluster", {"127.0.0.2", "127.0.0.1"});
 
   const auto connected = connect(world, Address{"cluster", dead.port()});
@@ -147,11 +147,11 @@ TEST_CASE("when every address of a name refuses, the last error is reported") {
 TEST_CASE("while a connection to a name lasts, others go to the same address at once") {
   Names names;
   NetWorld world(names.options(milliseconds(20)));
-  const DeafPort dead(Address{"127.0.0.2", 0});
-  REQUIRE(dead.ok());
-  Door alive(world, 1, dead.port());
-  Door other(world, 3, dead.port());
+  Door alive(world, 1, 0);
+  Door other(world, 3, alive.port());
   REQUIRE((alive.listener && other.listener));
+  const DeafPort dead(Address{"127.0.0.2", alive.port()});
+  REQUIRE(dead.ok());
   names.set("cluster", {"127.0.0.2", "127.0.0.1", "127.0.0.3"});
   const Address cluster{"cluster", dead.port()};
   std::vector<std::optional<Result<ConnectionPtr>>> connections;
