@@ -21,7 +21,6 @@ from tests.harness.topics import Topics
 from tests.harness.waiting import PATIENCE, await_condition
 from tests.harness.watched import check_log, fail_with, problems_in, watched_in
 
-WITH_AMQP = ["--amqp", "127.0.0.1:0", "--amqp-vhost", "shop"]
 LOW_DISK_FLOOR = ["--disk-free-min", "16MiB"]  # A test machine may have less free space than the default asks for.
 
 
@@ -62,7 +61,7 @@ class Cluster:
         self._is_group = bool(centers or self._copies or namespaces)
         self._http = http or self._is_group
         self._center_arguments = [*disk_floor, *(["--replicas", str(self._copies)] if self._copies else []), *center_arguments]
-        self._manager_arguments = [*(WITH_AMQP if amqp else []), *manager_arguments]
+        self._amqp, self._manager_arguments = amqp, list(manager_arguments)
         self._variables_of = variables_of or (lambda folder, name: {})
         self._managers_wanted, self._start, self._namespaces = managers, start, namespaces
         self._pending_tls_flags = tls_flags if tls else None
@@ -149,7 +148,8 @@ class Cluster:
 
     def add_manager(self, name: str) -> Daemon:
         """Adds a manager, which does not run yet."""
-        arguments = ["--name", name, *self._disk_floor, "--center", self.center.address, *self._manager_arguments]
+        amqp = ["--amqp", self.free_address(), "--amqp-vhost", "shop"] if self._amqp else []
+        arguments = ["--name", name, *self._disk_floor, "--center", self.center.address, *amqp, *self._manager_arguments]
         manager = Daemon(self.folder, "baton-manager", name, arguments, self._variables_of(self.folder, name), self._http)
         manager.programs, manager.popen = self.programs, self._popen
         self.managers.append(manager)

@@ -141,10 +141,9 @@ def set_flag(daemon: Daemon, flag: str, value: str) -> None:
 
 
 def door_of(manager: Daemon) -> str:
-    """Returns the manager's AMQP address, which it keeps from then on."""
+    """Returns the manager's AMQP address."""
     address = logged_address("amqp", manager.said())
     assert address, f"{manager.name} does not serve AMQP"
-    set_flag(manager, "--amqp", address)
     return address
 
 

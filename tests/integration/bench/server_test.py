@@ -1,4 +1,5 @@
 """The servers of other systems, which the benchmarks and the AMQP tests start."""
+import math
 import socket
 
 import pytest
@@ -24,6 +25,6 @@ def test_the_ports_stay_reserved_until_the_server_listens():
             socket.create_server((HOST, port)).close()
 
 
-def test_a_server_that_ends_at_its_start_is_reported_with_its_output():
+def test_a_server_that_ends_at_its_start_is_reported_at_once_with_its_output():
     with OutOfOrder() as server, pytest.raises(BenchError, match="out of order"):
-        server.await_start(lambda: False, 240)
+        server.await_start(lambda: False, math.inf)

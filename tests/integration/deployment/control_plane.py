@@ -6,7 +6,7 @@ import subprocess
 from collections.abc import Iterator
 from pathlib import Path
 
-from tests.harness.ports import free_ports_in_a_row
+from tests.harness.ports import reserved_port
 from tests.harness.waiting import PATIENCE, await_condition
 from tests.integration.operations.operator_tools import program, running
 
@@ -33,7 +33,8 @@ def controllers(folder: Path, *more: str) -> contextlib.AbstractContextManager:
 def api_server(folder: Path) -> Iterator[str]:
     """Yields its address, and points KUBECONFIG at it."""
     etcd, server = map(program, ("etcd", "kube-apiserver"))
-    store, peer, api = (f"127.0.0.1:{port}" for port in free_ports_in_a_row(3))  # They cannot share a reserved port.
+    ports = contextlib.ExitStack()
+    store, peer, api = (f"127.0.0.1:{ports.enter_context(reserved_port()).getsockname()[1]}" for _ in range(3))
     subprocess.run(["openssl", "genrsa", "-out", folder / "key", "2048"], check=True, capture_output=True)
     (folder / "tokens").write_text(f"{TOKEN},admin,1,system:masters\n")
     (folder / "config").write_text(json.dumps({
@@ -41,7 +42,8 @@ def api_server(folder: Path) -> Iterator[str]:
         "users": [{"name": "test", "user": {"token": TOKEN}}],
         "contexts": [{"name": "test", "context": {"cluster": "test", "user": "test"}}], "current-context": "test"}))
     os.environ.update(KUBECONFIG=f"{folder}/config", KUBECACHEDIR=f"{folder}/cache")
-    with (running([etcd, f"--data-dir={folder}/etcd", f"--listen-client-urls=http://{store}", f"--advertise-client-urls=http://{store}",
+    with (ports,
+          running([etcd, f"--data-dir={folder}/etcd", f"--listen-client-urls=http://{store}", f"--advertise-client-urls=http://{store}",
                    f"--listen-peer-urls=http://{peer}"], folder / "etcd.log"),
           running([server, f"--etcd-servers=http://{store}", "--bind-address=127.0.0.1", f"--secure-port={api.split(':')[1]}",
                    "--advertise-address=127.0.0.1", "--endpoint-reconciler-type=none", f"--cert-dir={folder}",

@@ -1,5 +1,6 @@
 """The HTTP flags of the daemons and of `baton dev`, what /readyz says, and how a daemon stops."""
 import contextlib
+import random
 import re
 import resource
 import signal
@@ -12,7 +13,6 @@ import pytest
 from tests.harness.cluster import Cluster
 from tests.harness.daemon import Daemon, logged_address
 from tests.harness.paths import BIN
-from tests.harness.ports import free_ports_in_a_row
 from tests.harness.rest import ask, ask_on, await_metrics, await_ready, connect, failed_checks, metrics, post
 from tests.harness.waiting import PATIENCE, await_condition
 from tests.integration.operations.operator_tools import running
@@ -123,10 +123,18 @@ def test_more_connections_than_files_leave_room_for_store_and_frames(cluster):
         assert int(open_files) < 80, open_files
 
 
+def two_free_ports() -> int:
+    """Returns the first. They are below the range from which the system hands ports to other tests."""
+    while True:
+        first = random.randrange(20_000, 30_000)
+        with contextlib.suppress(OSError), socket.create_server(("127.0.0.1", first)), socket.create_server(("127.0.0.1", first + 1)):
+            return first
+
+
 @contextlib.contextmanager
 def dev_addresses(*arguments: str) -> Iterator[list[str]]:
     """Runs `baton dev` and yields the HTTP addresses that it prints on stderr."""
-    command = [str(BIN / "baton"), "dev", "--port-base", str(free_ports_in_a_row(2)[0]), "--managers", "1", *arguments]
+    command = [str(BIN / "baton"), "dev", "--port-base", str(two_free_ports()), "--managers", "1", *arguments]
     with Cluster(managers=0, start=False) as scratch:
         log = scratch.folder / "dev.log"
         with running([*command, "--data", str(scratch.folder)], log, stdout=subprocess.PIPE, text=True) as dev:
