@@ -215,10 +215,12 @@ void Ledger::apply(const Entry& entry, Effects& effects) {
   const Rules before = std::exchange(tables.counters.rules, entry.rules);
   effects.clear();
   Work work(tables, effects);
+  if (before < Rules::k8 && entry.rules >= Rules::k8) date_events(tables.counters);
   if (entry.clock) read_clock(work, *entry.clock);
   if (before < Rules::k7 && entry.rules >= Rules::k7) adopt_rates(work);
   effects.batches.reserve(entry.batches.size());
   for (const Batch& batch : entry.batches) effects.batches.push_back(apply_batch(work, batch));
+  if (entry.rules >= Rules::k8) date_events(tables.counters);
   tables.counters.state_hash =
       next_hash(tables.counters.state_hash, entry.index, effects.transitions);
 }

@@ -142,6 +142,9 @@ class Ledger {
   [[nodiscard]] LedgerTimes times() const;
   // Returns the wall time of the last entry, extrapolated from the last tick; 0 before any tick.
   [[nodiscard]] WallTime entry_time() const;
+  // Returns the time of the last entry's events. That is entry_time(), except that from Rules::k8
+  // on it stands still while entry_time() is up to a minute behind it.
+  [[nodiscard]] WallTime event_time() const;
   // Also works for a removed queue; empty for an unknown id. Valid until the next apply().
   [[nodiscard]] std::string_view queue_name(QueueId queue) const;
   // Returns the load of a queue, or for an unset id of the cluster; nothing if there is no such queue.

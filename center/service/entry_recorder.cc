@@ -38,7 +38,7 @@ const Effects& EntryRecorder::apply(Entry entry, Term term, std::string_view byt
   waiting.term = term;
   waiting.bytes = bytes;
   waiting.times = ledger_.times();
-  waiting.entry_time = ledger_.entry_time();
+  waiting.event_time = ledger_.event_time();
   if (!std::exchange(posted_, true)) {
     loop_.post_last(gate_.on_loop([this] {
       posted_ = false;
@@ -57,9 +57,9 @@ void EntryRecorder::catch_up() {
 }
 
 void EntryRecorder::record(const Waiting& waiting) {
-  const auto& [entry, term, bytes, effects, times, entry_time] = waiting;
+  const auto& [entry, term, bytes, effects, times, event_time] = waiting;
   AppliedEntry applied{entry.index, term, bytes, entry, effects.transitions, times};
-  applied.facts = event_facts(entry, effects, ledger_, entry_time);
+  applied.facts = event_facts(entry, effects, ledger_, event_time);
   archive_.append(applied);
   feed_.add(applied);
   if (auditor_.check(entry.index, effects.transitions, effects.rated) == 0) return;

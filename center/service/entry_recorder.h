@@ -42,7 +42,7 @@ class EntryRecorder {
     std::string bytes;
     Effects effects;
     LedgerTimes times;
-    WallTime entry_time;
+    WallTime event_time;
   };
 
   void record(const Waiting& waiting);

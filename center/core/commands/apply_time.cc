@@ -144,6 +144,15 @@ void read_clock(Work& work, Millis clock) {
   counters.clock_ms = std::max(counters.clock_ms, clock.count());
 }
 
+// The wall clock and the monotonic clock are each rounded to milliseconds, so a tick can be earlier
+// than the time that was extrapolated for the entry before it. An attempt would then end before it
+// began. A jump is followed, because the time would otherwise stand still for as long.
+void date_events(Counters& counters) {
+  const WallTime now = std::max(counters.entry_time(), WallTime());
+  if (now > counters.event_time || counters.event_time.ms - now.ms > kCalendarJumpMs)
+    counters.event_time = now;
+}
+
 SimpleOutcome apply_term_start(Work& work, const TermStart& command) {
   Counters& counters = work.tables.counters;
   if (command.term > counters.term) tell_center_came(work);

@@ -7,6 +7,8 @@ namespace baton::center {
 
 // Advances real time to the given reading of the center's monotonic clock.
 void read_clock(Work& work, Millis clock);
+// Sets the time of the events of the latest entry.
+void date_events(Counters& counters);
 
 SimpleOutcome apply_term_start(Work& work, const TermStart& command);
 SimpleOutcome apply_tick(Work& work, const Tick& command);

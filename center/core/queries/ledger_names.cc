@@ -31,10 +31,10 @@ LedgerTimes Ledger::times() const {
   return {Millis(counters.lease_ms), counters.calendar};
 }
 
-WallTime Ledger::entry_time() const {
-  const Counters& now = tables_->counters;
-  if (now.last_wall.ms == 0) return {};
-  return {now.last_wall.ms + now.real_ms - now.wall_at_ms};
+WallTime Ledger::entry_time() const { return tables_->counters.entry_time(); }
+
+WallTime Ledger::event_time() const {
+  return rules() >= Rules::k8 ? tables_->counters.event_time : entry_time();
 }
 
 std::string_view Ledger::queue_name(QueueId queue) const {

@@ -59,7 +59,8 @@ struct Counters {
   std::int64_t away_ms = 0;  // the part of real_ms in which no center was leading
   std::int64_t grace_until_ms = 0;
   WallTime calendar;
-  WallTime last_wall;  // as proposed by the last tick; 0 before the first
+  WallTime last_wall;   // as proposed by the last tick; 0 before the first
+  WallTime event_time;  // see Ledger::event_time(); 0 before Rules::k8
   // The center's own wall clock at the last tick, and the real time of that tick.
   WallTime own_wall;
   std::int64_t wall_at_ms = 0;
@@ -83,6 +84,10 @@ struct Counters {
   // Converts real time to calendar time, assuming that the wall clocks are not adjusted.
   [[nodiscard]] WallTime calendar_at(std::int64_t at_ms) const {
     return {calendar.ms + at_ms - wall_at_ms};
+  }
+  // Returns the wall time of the latest entry, extrapolated from the last tick; 0 before any tick.
+  [[nodiscard]] WallTime entry_time() const {
+    return {last_wall.ms == 0 ? 0 : last_wall.ms + (real_ms - wall_at_ms)};
   }
 };
 

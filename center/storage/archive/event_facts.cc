@@ -48,7 +48,7 @@ void read_agent_news(ByteReader& in, Presence& presence) {
 
 std::optional<EventFacts> event_facts(const Entry& entry, const Effects& effects,
                                       const Ledger& ledger) {
-  return event_facts(entry, effects, ledger, ledger.entry_time());
+  return event_facts(entry, effects, ledger, ledger.event_time());
 }
 
 std::optional<EventFacts> event_facts(const Entry& entry, const Effects& effects,

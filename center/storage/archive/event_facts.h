@@ -57,7 +57,7 @@ struct EventFacts {
 // Returns the facts of the entry that `ledger` has just applied, or nothing before Rules::k5.
 std::optional<EventFacts> event_facts(const Entry& entry, const Effects& effects,
                                       const Ledger& ledger);
-// The same for an earlier entry, after which Ledger::entry_time() was `time`.
+// The same for an earlier entry, after which Ledger::event_time() was `time`.
 std::optional<EventFacts> event_facts(const Entry& entry, const Effects& effects,
                                       const Ledger& ledger, WallTime time);
 

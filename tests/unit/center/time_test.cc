@@ -287,6 +287,35 @@ TEST_CASE("a clock that jumps raises an alarm, time that merely passed does not"
   CHECK(world.effects().calendar_jumped);
 }
 
+TEST_CASE("from level 8 on, the time of events follows no step back of up to a minute") {
+  const Rules rules = GENERATE(Rules::k7, Rules::k8);
+  LedgerDriver world(rules);
+  const auto time_after_tick = [&](std::int64_t wall_ms) {
+    world.send(Incarnation(), Tick{Millis(0), WallTime{wall_ms}});
+    return world.ledger().event_time().ms;
+  };
+  CHECK(time_after_tick(5'000'000) == 5'000'000);
+  CHECK(time_after_tick(4'999'999) == (rules == Rules::k8 ? 5'000'000 : 4'999'999));
+  CHECK(time_after_tick(4'940'000) == (rules == Rules::k8 ? 5'000'000 : 4'940'000));
+  CHECK(time_after_tick(5'000'001) == 5'000'001);
+  CHECK(time_after_tick(4'940'000) == 4'940'000);
+}
+
+TEST_CASE("a tick does not date events before those of the entry before it, also at an upgrade") {
+  LedgerDriver world(GENERATE(Rules::k7, Rules::k8));
+  world.lead(1, Millis(1000), WallTime{5'000'000});
+  world.tick(Millis(0));
+  world.wait(Millis(2));
+  world.send(Incarnation(), Continue{});
+  REQUIRE(world.ledger().event_time() == WallTime{5'000'002});
+
+  world.upgrade();
+  world.send(Incarnation(), Tick{Millis(2), WallTime{5'000'001}});
+  CHECK(world.ledger().event_time() == WallTime{5'000'002});
+  world.restart();
+  CHECK(world.ledger().event_time() == WallTime{5'000'002});
+}
+
 TEST_CASE("only a tick that says so sets the calendar back, and only from level 7") {
   const Rules rules = GENERATE(Rules::k6, Rules::k7);
   LedgerDriver world(rules);
