@@ -6,7 +6,8 @@ install(PROGRAMS "${PROJECT_SOURCE_DIR}/scripts/lib/main_job.py" DESTINATION "${
   COMPONENT service)
 # The modules that main_job.py imports.
 foreach(module harness/__init__ harness/background harness/cluster harness/daemon harness/group harness/network harness/paths
-    harness/processes harness/rest harness/security harness/shards harness/topics harness/waiting harness/watched rig/disk rig/netns)
+    harness/ports harness/processes harness/rest harness/security harness/shards harness/topics harness/waiting harness/watched
+    rig/disk rig/netns)
   cmake_path(GET module PARENT_PATH folder)
   install(FILES "${PROJECT_SOURCE_DIR}/tests/${module}.py" DESTINATION "${CMAKE_INSTALL_DOCDIR}/examples/tests/${folder}"
     COMPONENT service)
