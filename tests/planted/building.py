@@ -44,12 +44,14 @@ class Unit:
     """One compile command, for a single source or for the sources of a unity build."""
 
     def __init__(self, command: str) -> None:
-        words = [word for word in shlex.split(re.sub(r"^.*?/ccache ", "", command)) if word != "-MD"]
+        words = [word for word in shlex.split(command) if word != "-MD"]
         paths = {}
         for option in {"-c", "-o", "-MT", "-MF"}.intersection(words):
             paths[option] = words.pop(words.index(option) + 1)
             words.remove(option)
-        self.compiler, *self.options = words
+        # Launchers such as env and ccache may stand before the compiler. They have no options.
+        first_option = next(index for index, word in enumerate(words) if word.startswith("-"))
+        self.compiler, *self.options = words[first_option - 1:]
         self.lock = threading.Lock()
         self.object = paths["-o"]
         self.sources = [Path(paths["-c"])]

@@ -7,6 +7,7 @@ from pathlib import Path
 import pytest
 
 from tests.harness.paths import ROOT
+from tests.planted.building import Unit
 from tests.planted.patches import Broken
 from tests.planted.searching import search_tests
 
@@ -116,3 +117,10 @@ def test_a_program_finds_a_bug_only_if_it_passes_without_it(tree):
         search_tests(fails, fails, [])
     with pytest.raises(Broken, match="has no test that matches"):
         search_tests(fails, tree.program("empty", "echo No tests ran"), ["renamed"])
+
+
+@pytest.mark.parametrize("launcher", ["", "env LD_PRELOAD=/lib/libmimalloc.so.2",
+                                      "env CCACHE_IGNOREOPTIONS=-Xclang bash relative_unit.sh /tree /usr/bin/ccache"])
+def test_the_compiler_is_found_behind_any_launcher(launcher):
+    unit = Unit(f"{launcher} /usr/bin/clang++-19 -I/tree -O2 -MD -MT a.o -MF a.o.d -o a.o -c /tree/a.cc")
+    assert (unit.compiler, unit.options) == ("/usr/bin/clang++-19", ["-I/tree", "-O2"])
