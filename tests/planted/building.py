@@ -49,7 +49,7 @@ class Unit:
         for option in {"-c", "-o", "-MT", "-MF"}.intersection(words):
             paths[option] = words.pop(words.index(option) + 1)
             words.remove(option)
-        # Launchers such as env and ccache may stand before the compiler. They have no options.
+        # The compiler is the word before the first option, because our launchers, such as env and ccache, take none.
         first_option = next(index for index, word in enumerate(words) if word.startswith("-"))
         self.compiler, *self.options = words[first_option - 1:]
         self.lock = threading.Lock()
