@@ -29,6 +29,8 @@ SPECIAL_RUNS = {"never_with_agents": "run with agents", "never_with_centers": "r
 # The flags that give a run other work. The seldom events of plain tasks are not expected then.
 WORKLOADS = ("topics", "workflows", "schedules", "moves", "backups")
 EXPECTED_FROM_SPECIAL_RUNS = 300
+# The faults behind these events can lose data, so draw_copies() in sim_plan.cc leaves them out of runs with three copies.
+EVENTS_OF_ONE_COPY = {"copy of a directory started", "damage", "damaged batch kept", "damaged commit dropped and kept"}
 
 
 class Sum:
@@ -55,6 +57,8 @@ class Sum:
         with_few_tasks = sum(self.sometimes[f"run with {kind}"] for kind in WORKLOADS)
         no_life_cycle = with_few_tasks >= self.numbers["runs"] > 0
         names = set() if no_life_cycle else set(self.never or ())
+        if self.sometimes["run with three copies"] >= self.numbers["runs"]:
+            names -= EVENTS_OF_ONE_COPY
         # Runs with moves or backups leave out some faults of the other kinds.
         only = next((kind for kind in ("run with backups", "run with moves") if self.sometimes[kind]), None)
         for key, runs in SPECIAL_RUNS.items():

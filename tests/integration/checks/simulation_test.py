@@ -7,6 +7,7 @@ import time
 
 import pytest
 
+from scripts.lib.simulation import Sum
 from tests.harness.paths import ROOT
 
 RUNNER = ROOT / "scripts" / "lib" / "simulation.py"
@@ -79,6 +80,14 @@ def test_pieces_are_summed(simulation):
 def test_what_never_happens_in_many_runs_is_a_failure(simulation):
     status, _, _ = simulation.run_to_end("--seeds", "1000..1999")
     assert status == 1
+
+
+def test_the_faults_of_one_copy_are_expected_only_if_a_run_had_one_copy():
+    total = Sum()
+    total.add({"runs": 1000, "sometimes": {"run with three copies": 1000}, "never": ["damage", "task copied"]})
+    assert total.never_happened() == ["task copied"]
+    total.add({"runs": 1, "never": ["damage", "task copied"]})
+    assert total.never_happened() == ["damage", "task copied"]
 
 
 def test_a_violation_is_shown_and_is_a_failure(simulation):
