@@ -1,4 +1,5 @@
-"""What all Python tests share: the fixture `cluster`, and the rules that turn a crash or a skip into a failure."""
+"""What all Python tests share: fixtures such as `cluster`, and the rules that turn a crash or a skip into a failure."""
+import fcntl
 import os
 from collections.abc import Generator, Iterator
 from typing import Any
@@ -51,6 +52,16 @@ def shared_cluster(request: pytest.FixtureRequest) -> Iterator[Cluster]:
     assert options.pop("shared", False), "the file needs pytestmark = pytest.mark.cluster(shared=True)"
     with Cluster(**options) as shared:
         yield shared
+
+
+@pytest.fixture
+def full_pipe() -> Iterator[int]:
+    """The writing end of a full pipe, like the standard error of a program whose log shipper has stalled."""
+    unread, full = os.pipe()
+    os.write(full, b"\n" * fcntl.fcntl(full, fcntl.F_GETPIPE_SZ))
+    yield full
+    os.close(unread)
+    os.close(full)
 
 
 def fail(report: pytest.TestReport | pytest.CollectReport, reasons: list[str]) -> None:

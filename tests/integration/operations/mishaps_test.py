@@ -1,13 +1,13 @@
 """What commands and daemons say when a limit is reached, or a part of the cluster is missing."""
-import fcntl
-import os
 import re
 import shutil
 import signal
+import subprocess
 
 import pytest
 
 from tests.harness.daemon import run_program
+from tests.harness.paths import BIN
 from tests.harness.rest import ask, ask_on, metrics
 from tests.harness.waiting import PATIENCE, await_condition
 from tests.harness.watched import Watched
@@ -96,15 +96,6 @@ def test_nobody_is_told_that_a_daemon_which_is_cut_off_knows_the_users(cluster):
     assert "until it has caught up" in text
 
 
-@pytest.fixture
-def full_pipe():
-    unread, full = os.pipe()
-    os.write(full, b"\n" * fcntl.fcntl(full, fcntl.F_GETPIPE_SZ))
-    yield full
-    os.close(unread)
-    os.close(full)
-
-
 @pytest.mark.cluster(managers=1)
 def test_daemons_work_and_stop_while_nobody_reads_their_log(cluster, full_pipe):
     for daemon in cluster.daemons():
@@ -129,3 +120,16 @@ def test_a_worker_works_and_stops_while_nobody_reads_its_messages(cluster, full_
         worker.await_exit(0 if words[0] == "agent" else 128 + signal.SIGTERM)
     finally:
         worker.kill()
+
+
+def test_baton_dev_works_and_stops_while_nobody_reads_its_messages(tmp_path, full_pipe):
+    dev = Watched("dev", tmp_path / "dev.log")
+    dev.spawn([BIN / "baton", "dev", "--port-base", "0", "--http", "off", "--agents", "1", "--data", tmp_path / "data"], stderr=full_pipe)
+    try:
+        await_condition(lambda: dev.said().endswith("\n"), PATIENCE, "baton dev prints its managers")
+        managers = dev.said().strip().removeprefix("BATON_MANAGER=")
+        assert "ran" in subprocess.check_output([BIN / "baton", "produce", "--manager", managers, "-q", "default", "--type", "SHELL",
+                                                 "--wait", "1m"], input="echo ran", text=True)
+        assert dev.terminate() == 0
+    finally:
+        dev.kill()

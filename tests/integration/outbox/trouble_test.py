@@ -7,6 +7,7 @@ import subprocess
 import pytest
 
 from tests.harness.waiting import await_condition
+from tests.harness.watched import Watched
 from tests.integration.outbox.link import PORT, Link
 from tests.integration.outbox.steps import PATIENCE, await_empty, await_true, consume, new_database, numbers, relay, uncommitted
 from tests.integration.postgres.outbox_relay import database, init, running
@@ -226,3 +227,15 @@ def test_a_relay_that_cannot_see_the_outbox_does_not_report_it_empty(cluster, se
         assert one.metric("oldest_row_age_seconds") > 0 and one.metric("database_up") == 0
         server.run("ALTER DATABASE blind RESET ALL")
         assert consume(cluster, "blind", 1) == [1]
+
+
+def test_the_relay_works_and_stops_while_nobody_reads_its_messages(cluster, server, full_pipe):
+    url = outbox(server, "unread")
+    server.run(numbers("unread", 1, 3), url)
+    one = Watched("baton outbox run", cluster.folder / "unread.log")
+    one.spawn(cluster.command("outbox", "run", "--postgres", url), stderr=full_pipe)
+    try:
+        assert consume(cluster, "unread", 3) == [1, 2, 3]
+        assert one.terminate() == 0
+    finally:
+        one.kill()

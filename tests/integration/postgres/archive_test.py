@@ -40,9 +40,9 @@ def empty_archive(server, monkeypatch):
 
 
 @contextlib.contextmanager
-def running(cluster: Cluster, *words: object) -> Iterator[Watched]:
+def running(cluster: Cluster, *words: object, **options: Any) -> Iterator[Watched]:
     archiver = Watched("baton archive", cluster.folder / "notes")
-    archiver.spawn(cluster.command(*words), stdout=subprocess.DEVNULL)
+    archiver.spawn(cluster.command(*words), stdout=subprocess.DEVNULL, **options)
     try:
         yield archiver
     finally:
@@ -444,3 +444,10 @@ def test_mistakes_are_explained_without_the_password(cluster, server):
         assert "belongs to cluster" in once(other, code=4)
         other.managers[0].kill()
         assert "is the cluster running?" in once(other, "--timeout", "200ms", code=5)
+
+
+def test_the_archiver_works_while_nobody_reads_its_messages(cluster, server, full_pipe):
+    once(cluster)
+    with running(cluster, "archive", stderr=full_pipe):
+        work(cluster, "mail", 3)
+        await_rows(server, "SELECT count(*) FROM baton.tasks WHERE state = 'done'", (3,))
