@@ -93,10 +93,9 @@ void end_delays(Work& work, const Tables::Deadlines& delays, std::int64_t now_ms
 void do_due(Work& work) {
   Tables& tables = work.tables;
   if (auto& notices = tables.jobs.tellings; work.since(Rules::k8)) {
-    // The first notice lets the others pass, unless one of them is about the same task.
-    if (!notices.empty() &&
-        std::ranges::count(notices, notices[0].task, &JobTable::Telling::task) == 1)
-      std::ranges::rotate(notices, notices.begin() + 1);
+    // All notices about the first task go to the back, in their order, and let the others pass.
+    for (auto at = notices.end(), end = at; at != notices.begin();)
+      if ((--at)->task == notices.front().task) end = std::rotate(at, at + 1, end);
     work.reserve_budget();
     continue_telling(work);
     work.reserve_budget();

@@ -97,6 +97,17 @@ const std::map<std::string, std::function<Start(JobWorld&)>> kJobs{
        w.fill({.after = {first.task}});
        return [&w, first] { w.ack(first); };
      }},
+    {"tasks that run after one that is redriven and succeeds at once",
+     [](JobWorld& w) -> Start {
+       const Grant first = w.run({.max_attempts = 1});
+       w.fill({.after = {first.task}, .on_failed = FailurePolicy::kWait});
+       w.nack(first);
+       w.settle();
+       return [&w, first] {
+         REQUIRE(w.act(TaskAction::kRedrive, first.task).status.ok());
+         w.ack(w.claim(first.task));
+       };
+     }},
     {"a series of cancelled tasks",
      [](JobWorld& w) -> Start {
        w.fill({.order_key = "a"});
