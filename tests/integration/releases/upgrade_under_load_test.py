@@ -70,6 +70,15 @@ def cluster(older) -> Iterator[Cluster]:
             examine(cluster.center, "audit verify")
 
 
+def give_lead(cluster: Cluster, center: Daemon) -> None:
+    """A center that has just restarted can fall behind the load again, and the leader then rightly refuses."""
+    def leads() -> bool:
+        code, _, said = cluster.run("center", "transfer", center.name)
+        assert code == 0 or (code == 4 and f"{center.name} is not up" in said), said
+        return code == 0
+    await_condition(leads, PATIENCE, f"{center.name} gets the lead")
+
+
 def roll(cluster: Cluster, daemons: Sequence[Daemon], programs: Path, *loads: Load) -> None:
     """Restarts one daemon at a time. A restarted center gets the lead, so that each version leads the other."""
     for daemon in daemons:
@@ -77,7 +86,7 @@ def roll(cluster: Cluster, daemons: Sequence[Daemon], programs: Path, *loads: Lo
         use(daemon, programs).start()
         await_up(cluster)
         if len(cluster.centers) > 1 and daemon not in cluster.managers:
-            cluster.baton("center", "transfer", daemon.name)
+            give_lead(cluster, daemon)
             await_up(cluster)
         for load in loads:
             load.await_progress(20)
