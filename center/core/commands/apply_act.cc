@@ -53,12 +53,13 @@ Status act_cancel(Work& work, TaskId task, const TaskFacts& facts, const std::st
 void rejoin_series(Work& work, std::uint32_t key, TaskId task) {
   const Tables& tables = work.tables;
   const Waiters waiters = work.since(Rules::k8) ? waiters_of(tables, task, false) : Waiters();
+  const bool cut = waiters.steps_left < 0;  // Then any task with open dependencies may be one.
   const auto waits = [&](TaskId other) {
-    return waiters.contains(other) && facts_of(tables, other).order_key == key &&
-           FamilyTable::next(tables.families.dependencies, other, TaskId(1));
+    return FamilyTable::next(tables.families.dependencies, other, TaskId(1)) &&
+           (cut || waiters.contains(other)) && facts_of(tables, other).order_key == key;
   };
   OrderKey& row = work.tables.order_keys.edit(key);
-  const bool ahead = std::ranges::any_of(waiters, waits);
+  const bool ahead = row.holder != task && (cut || std::ranges::any_of(waiters, waits));
   std::vector<TaskId> order;
   if (waits(row.holder)) order.push_back(std::exchange(row.holder, task));
   for (TaskSeries& old = row.series; ahead && !old.empty(); old.pop())

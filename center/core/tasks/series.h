@@ -11,7 +11,7 @@
 
 namespace baton::center {
 
-// Returns false for a stale entry: the task has ended, or was redriven to a later place.
+// Returns false for a stale entry: the task has ended, or was redriven to another place.
 bool waits_for_key(const Tables& tables, std::uint32_t order_key, TaskId task,
                    TaskSeries::Place place);
 // Gives the task the key if it is free, or appends the task to the series. Returns true if the task

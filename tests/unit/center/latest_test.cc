@@ -285,6 +285,20 @@ TEST_CASE_METHOD(FlowWorld, "tasks that are redriven ahead of a waiter keep thei
   for (const TaskId task : order) ack(claim(task));
 }
 
+TEST_CASE_METHOD(FlowWorld, "a redriven task runs before its waiter, however many others wait") {
+  const Grant old = run(latest({.max_attempts = 1}));
+  const TaskOptions after_old{.after = {old.task}, .on_failed = FailurePolicy::kWait};
+  for (int i = 0; i < 300; ++i) add(m, after_old, "other");
+  const TaskId ahead = GENERATE(false, true) ? add(m, {.order_key = "k"}) : TaskId();
+  const TaskId waiter = add(m, latest(after_old));
+  nack(old);
+
+  REQUIRE(act(TaskAction::kForceRedrive, old.task).status.ok());
+  restart();
+  if (ahead) ack(claim(ahead));
+  for (const TaskId task : {old.task, waiter}) ack(claim(task));
+}
+
 TEST_CASE_METHOD(FlowWorld, "replaced tasks have a limit of their own, and go with age") {
   REQUIRE(set({.keep_age = 10s, .keep_count = 1}).ok());
   const Grant done = run();
