@@ -135,8 +135,9 @@ SIMULATIONS = [
             covers=f"{CORE} gateway client tests/support tests/{kind}")
       for kind, minutes in {"sim": 6, "model": 2, "recovery": 3, "damage": 1, "fuzz": 1}.items()),
     Suite("tsan/unit", 2, "The unit tests that have threads, under TSan.",
-          [ctest(TSAN, "unit", "-R '/(client|exec|net|storage)_test$'")],
-          [Build("scripts/dev tsan --build-only client_test exec_test net_test storage_test", 12)], covers="client common agent"),
+          [ctest(TSAN, "unit", "-R '/(client|daemon|exec|net|storage)_test$'")],
+          [Build("scripts/dev tsan --build-only client_test daemon_test exec_test net_test storage_test", 12)],
+          covers="client common agent"),
 ]
 
 # Each of these also runs under both sanitizers.
