@@ -50,10 +50,11 @@ Status act_cancel(Work& work, TaskId task, const TaskFacts& facts, const std::st
 
 // Joins the series before the first task that waits for this one through `after`, or else at the
 // end. A holder that waits in that way has not begun, so it gives up the key.
-void rejoin_series(Work& work, std::uint32_t key, TaskId task) {
+void rejoin_series(Work& work, std::uint32_t key, TaskId task, Token last_claim) {
   const Tables& tables = work.tables;
   const Waiters waiters = work.since(Rules::k8) ? waiters_of(tables, task, false) : Waiters();
-  const bool cut = waiters.steps_left < 0;  // Then any task with open dependencies may be one.
+  // If the search was cut, any task with `after` may wait. A task that has run is older than those.
+  const bool cut = waiters.steps_left < 0 && last_claim;
   const auto waits = [&](TaskId other) {
     return FamilyTable::next(tables.families.dependencies, other, TaskId(1)) &&
            (cut || waiters.contains(other)) && facts_of(tables, other).order_key == key;
@@ -76,8 +77,7 @@ Status act_redrive(Work& work, TaskId task, const TaskFacts& facts, bool force) 
   BATON_RETURN_IF_ERROR(may_redrive(work.tables, task, facts, force));
   Tables& tables = work.tables;
   TaskRow& row = tables.rows.edit(facts.row);
-  row.attempt = row.failures = row.expiries = 0;
-  row.taken_away = 0;
+  row.attempt = row.failures = row.expiries = row.taken_away = 0;
   forget_reason(tables, task);
   if (facts.options != kNoSlot) {
     // The original deadlines do not apply after a redrive.
@@ -86,7 +86,7 @@ Status act_redrive(Work& work, TaskId task, const TaskFacts& facts, bool force) 
     options.ready_at_ms = 0;
   }
   const bool acked = row.acked;
-  if (!acked && facts.order_key != kNoSlot) rejoin_series(work, facts.order_key, task);
+  if (!acked && facts.order_key != kNoSlot) rejoin_series(work, facts.order_key, task, row.token);
   const TaskState next = acked ? TaskState::kBlocked : waiting_state(tables, task, facts);
   transition(work, task, next, Cause::kRedriven, {.token = row.token});
   if (acked) judge_parent(work, task);

@@ -299,6 +299,20 @@ TEST_CASE_METHOD(FlowWorld, "a redriven task runs before its waiter, however man
   for (const TaskId task : {old.task, waiter}) ack(claim(task));
 }
 
+TEST_CASE_METHOD(FlowWorld,
+                 "a redriven task with many dependents passes no earlier task of its key") {
+  const Grant other = run();
+  const TaskId earlier = add(m, {.order_key = "k", .after = {other.task}});
+  const TaskId killed = add(m, {.order_key = "k"});
+  for (int i = 0; i < 300; ++i)
+    add(m, {.after = {killed}, .on_failed = FailurePolicy::kWait}, "other");
+  REQUIRE(act(TaskAction::kKill, killed).status.ok());
+
+  REQUIRE(act(TaskAction::kRedrive, killed).status.ok());
+  ack(other);
+  for (const TaskId task : {earlier, killed}) ack(claim(task));
+}
+
 TEST_CASE_METHOD(FlowWorld, "replaced tasks have a limit of their own, and go with age") {
   REQUIRE(set({.keep_age = 10s, .keep_count = 1}).ok());
   const Grant done = run();
