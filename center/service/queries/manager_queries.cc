@@ -7,6 +7,7 @@
 #include "center/storage/wire_values.h"
 #include "common/base/limits.h"
 #include "common/base/wire/wire_catalog.h"
+#include "common/base/wire/wire_options.h"
 
 namespace baton::center {
 namespace {
