@@ -47,6 +47,9 @@ Status remove_locked_backup(leveldb::Env& env, const std::string& directory,
 Status lock_backup(leveldb::Env& env, const std::string& directory, leveldb::FileLock*& lock) {
   const std::string path = directory + "/" + kUnfinishedFile;
   const bool existed = env.FileExists(path);
+  // rclone stores a file that nobody wrote to some time after it is closed, even if it was removed by
+  // then. A failure is no obstacle: locking creates the file too, and that works on a full disk.
+  if (!existed) leveldb::WriteStringToFile(&env, "This backup is not complete.\n", path);
   Status locked = from_leveldb(env.LockFile(path, &lock));
   if (locked.ok() || !env.FileExists(path)) return locked;
   const bool is_held = is_system_error(locked, std::errc::resource_unavailable_try_again) ||

@@ -53,8 +53,10 @@ def test_a_backup_in_an_rclone_mount_is_whole_and_is_reused_rotated_and_restored
         restored.check_delivers("q", waiting)
 
 
-def test_an_interrupted_backup_leaves_nothing_in_an_rclone_mount(cluster, mount):
+def test_a_backup_in_an_rclone_mount_is_marked_as_unfinished_and_leaves_nothing_if_interrupted(cluster, mount):
     backup = Slow(cluster, "store").await_file()
+    # If rclone stored the file only after it is closed, that could be after its removal.
+    assert (mount.parent / "remote/unfinished").exists()
     backup.process.terminate()
     backup.check_fails(143, "interrupted")
     assert list((mount.parent / "remote").iterdir()) == []
