@@ -176,7 +176,8 @@ BatchEffects apply_batch(Work& work, const Batch& batch) {
   effects.outcomes.reserve(batch.commands.size());
   for (const Command& command : batch.commands) {
     effects.outcomes.push_back(std::visit(Dispatcher(work, sender), command));
-    continue_telling(work);
+    continue_births(work);
+    continue_notices(work);
     settle_matches(work);
   }
   return effects;

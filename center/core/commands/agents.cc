@@ -189,7 +189,7 @@ std::optional<std::int64_t> next_agent_deadline(const Tables& tables) {
 
 void expire_agents(Work& work) {
   Tables& tables = work.tables;
-  const Tables::Deadlines& ends = tables.reservation_ends;
+  const auto& ends = tables.reservation_ends;
   while (!ends.empty() && ends.begin()->first.first <= work.now_ms() && work.spend())
     end_reservation(work, ends.begin()->first.second);
   while (tables.agents.used() > 0 && silence_end_ms(tables) <= work.now_ms() && work.spend()) {

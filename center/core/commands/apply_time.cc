@@ -1,8 +1,11 @@
 #include "center/core/commands/apply_time.h"
 
 #include <algorithm>
+#include <deque>
+#include <iterator>
 #include <limits>
 #include <optional>
+#include <vector>
 
 #include "center/core/commands/agents.h"
 #include "center/core/commands/apply_members.h"
@@ -32,23 +35,10 @@ bool lease_is_due(const Tables& tables) {
          tables.lease_ends.top().deadline <= counters.lease_ms;
 }
 
-bool backoff_is_due(const Tables& tables) {
-  return !tables.backoff_ends.empty() &&
-         tables.backoff_ends.top().deadline <= tables.counters.real_ms;
-}
-
-bool is_due(const Tables::Deadlines& deadlines, std::int64_t now_ms) {
-  return !deadlines.empty() && deadlines.begin()->first.first <= now_ms;
-}
-
-bool not_before_is_due(const Tables& tables) {
-  return is_due(tables.not_before, tables.counters.calendar.ms);
-}
-
-bool delay_is_due(const Tables& tables) { return is_due(tables.delays, tables.counters.real_ms); }
-
-bool waiting_is_over(const Tables& tables) {
-  return is_due(tables.waiting_ends, tables.counters.lease_ms);
+void end_backoff(Work& work, TaskId task) {
+  const std::uint32_t row = facts_of(work.tables, task).row;
+  const bool postponed = work.tables.rows[row].last_end == LastEnd::kPostponed;
+  requeue(work, row, postponed ? Cause::kDelayOver : Cause::kBackoffOver);
 }
 
 void end_delay(Work& work, TaskId task) {
@@ -57,10 +47,9 @@ void end_delay(Work& work, TaskId task) {
   unblock(work, task, Cause::kDelayOver);
 }
 
-// Ends the first task that has waited too long. Its new state depends on which deadline has passed.
-void end_waiting(Work& work) {
-  Tables& tables = work.tables;
-  const TaskId task = tables.waiting_ends.begin()->first.second;
+// Ends a task that has waited too long. Its new state depends on which deadline has passed.
+void end_waiting(Work& work, TaskId task) {
+  const Tables& tables = work.tables;
   const TaskFacts facts = facts_of(tables, task);
   if (is_lost(tables, task, facts)) return quarantine(work, task, Cause::kRemoved, "");
   const OptionsRow* options = options_of(tables, facts);
@@ -73,45 +62,58 @@ void end_waiting(Work& work) {
   kill(work, task, Cause::kWaitTimeout, kWaitTimeoutReason);
 }
 
-// If one queue has more due tasks than the budget allows, those of other queues need not wait for them.
-void end_delays(Work& work, const Tables::Deadlines& delays, std::int64_t now_ms) {
+// Ends the waits that are due, the earliest first. If there are many, the queues share the budget.
+template <class Due>
+void end_due(Work& work, const DueTable<Due>& table, std::int64_t now_ms, void end(Work&, TaskId)) {
   work.reserve_budget();
-  while (is_due(delays, now_ms) && work.spend()) end_delay(work, delays.begin()->first.second);
-  if (!is_due(delays, now_ms) || !work.since(Rules::k8)) return;
-  const QueueId crowded = facts_of(work.tables, delays.begin()->first.second).queue;
+  const std::uint32_t shared = work.since(Rules::k8) ? work.budget - Work::kReservedBudget : 0;
+  while (work.budget > shared && table.next_ms() <= now_ms && work.spend())
+    end(work, table.first_due(now_ms));
   work.reserve_budget();
-  for (auto at = delays.begin(); !at.done() && at->first.first <= now_ms && work.spend();) {
-    const auto [due_ms, task] = at->first;
-    const bool passes = facts_of(work.tables, task).queue != crowded;
-    if (passes) end_delay(work, task);
-    at = delays.lower_bound({passes ? due_ms : due_ms + 1, TaskId()});
-  }
+  std::vector<QueueId> queues = table.due_queues(now_ms);
+  work.share_budget(queues, [&](QueueId queue) {
+    for (TaskId task; (task = table.first_due(now_ms, queue)) && work.spend();) end(work, task);
+    return false;
+  });
+}
+
+// Moves the jobs that belong to the same queue as the first one to the back, in their order. A job
+// belongs to the queue of the task that `task_of` returns, if there is one.
+template <class Job, class TaskOf>
+void take_turns(const Tables& tables, std::deque<Job>& jobs, TaskOf task_of) {
+  if (jobs.size() < 2) return;
+  const auto queue_of = [&](TaskId task) {
+    return task ? facts_of(tables, task).queue : QueueId();
+  };
+  const QueueId first = queue_of(task_of(jobs.front()));
+  const auto is_late = [&](const Job& job) { return queue_of(task_of(job)) == first; };
+  std::vector<Job> late;
+  std::ranges::copy_if(jobs, std::back_inserter(late), is_late);
+  std::ranges::copy(late, std::remove_if(jobs.begin(), jobs.end(), is_late));
 }
 
 // Runs all due deadlines and unfinished jobs, within the budget. Each that can lead to a grant has a
 // reserve. Old notices come first, or the other jobs could add more of them than are delivered.
 void do_due(Work& work) {
   Tables& tables = work.tables;
-  if (auto& notices = tables.jobs.tellings; work.since(Rules::k8)) {
-    // All notices about the first task go to the back, in their order, and let the others pass.
-    for (auto at = notices.end(), end = at; at != notices.begin();)
-      if ((--at)->task == notices.front().task) end = std::rotate(at, at + 1, end);
-    work.reserve_budget();
-    continue_telling(work);
+  if (work.since(Rules::k8)) {
+    take_turns(tables, tables.jobs.births, [](const auto& birth) { return birth.parent; });
+    take_turns(tables, tables.jobs.tellings, [&](const auto& notice) {
+      return FamilyTable::next(tables.families.dependents, notice.task, TaskId(1));
+    });
+    for (const auto go_on : {continue_notices, continue_births}) {
+      work.reserve_budget();
+      go_on(work);
+    }
     work.reserve_budget();
   }
   end_old_claims(work);
   expire_agents(work);
   while (lease_is_due(tables) && work.spend()) expire_claim(work, tables.lease_ends.top().id);
-  work.reserve_budget();
-  while (backoff_is_due(tables) && work.spend()) {
-    const std::uint32_t row = tables.backoff_ends.top().id;
-    const bool postponed = tables.rows[row].last_end == LastEnd::kPostponed;
-    requeue(work, row, postponed ? Cause::kDelayOver : Cause::kBackoffOver);
-  }
-  end_delays(work, tables.not_before, tables.counters.calendar.ms);
-  end_delays(work, tables.delays, tables.counters.real_ms);
-  while (waiting_is_over(tables) && work.spend()) end_waiting(work);
+  end_due(work, tables.backoff_ends, work.real_ms(), end_backoff);
+  end_due(work, tables.not_before, tables.counters.calendar.ms, end_delay);
+  end_due(work, tables.delays, work.real_ms(), end_delay);
+  end_due(work, tables.waiting_ends, work.now_ms(), end_waiting);
   work.reserve_budget();
   check_rates(work);
   forget_aged(work);
@@ -122,8 +124,9 @@ void do_due(Work& work) {
   while (work.budget > 0 && tables.producers.drop_idle(work.now_ms(), work.index(), shards))
     work.spend();
   for (const ShardId shard : tables.bars.expire(work.now_ms())) offer_shard(work, shard);
-  for (const auto go_on : {continue_seals, continue_purges, continue_fair_limits, continue_removals,
-                           continue_series_jobs, continue_telling, continue_matches}) {
+  for (const auto go_on :
+       {continue_seals, continue_purges, continue_fair_limits, continue_removals,
+        continue_series_jobs, continue_births, continue_notices, continue_matches}) {
     work.reserve_budget();
     go_on(work);
   }
@@ -221,10 +224,13 @@ bool has_work_left(const Tables& tables) {
   const std::int64_t producers = tables.producers.next_idle_ms();
   const std::optional<std::int64_t> agents = next_agent_deadline(tables);
   return !tables.jobs.empty() || has_old_claims(tables) || lease_is_due(tables) ||
-         backoff_is_due(tables) || finished_row_is_due(tables) || log_trim_is_due(tables) ||
-         not_before_is_due(tables) || delay_is_due(tables) || waiting_is_over(tables) ||
-         rate_check_is_due(tables) || (!idle.empty() && idle.top().deadline <= now) ||
-         (producers != 0 && producers <= now) || (agents && *agents <= now);
+         finished_row_is_due(tables) || log_trim_is_due(tables) ||
+         std::min(tables.backoff_ends.next_ms(), tables.delays.next_ms()) <=
+             tables.counters.real_ms ||
+         tables.not_before.next_ms() <= tables.counters.calendar.ms ||
+         tables.waiting_ends.next_ms() <= now || rate_check_is_due(tables) ||
+         (!idle.empty() && idle.top().deadline <= now) || (producers != 0 && producers <= now) ||
+         (agents && *agents <= now);
 }
 
 namespace {
@@ -237,18 +243,16 @@ constexpr std::int64_t kClockGapMaxMs = 600'000;
 
 // Returns the next deadline in lease time.
 std::int64_t next_lease_ms(const Tables& tables) {
-  std::int64_t next = kNever;
+  std::int64_t next = tables.waiting_ends.next_ms();
   const auto wait_for = [&](std::int64_t at) { next = std::min(next, at); };
   if (!tables.lease_ends.empty())
     wait_for(std::max(tables.lease_ends.top().deadline, tables.counters.grace_until_ms));
   // Under Rules::k1 real time is lease time, and passes only in ticks.
-  if (tables.counters.rules == Rules::k1 && !tables.backoff_ends.empty())
-    wait_for(tables.backoff_ends.top().deadline);
+  if (tables.counters.rules == Rules::k1) wait_for(tables.backoff_ends.next_ms());
   if (!tables.sessions.idle().empty()) wait_for(tables.sessions.idle().top().deadline);
   if (const std::int64_t at = tables.producers.next_idle_ms(); at != 0) wait_for(at);
   if (const auto at = tables.bars.next_ms()) wait_for(*at);
   if (const auto at = next_agent_deadline(tables)) wait_for(*at);
-  if (!tables.waiting_ends.empty()) wait_for(tables.waiting_ends.begin()->first.first);
   if (const auto trim = tables.logs.next_trim()) wait_for(trim->first);
   if (!tables.kept_ends.empty()) wait_for(tables.kept_ends.begin()->first);
   if (!tables.lease_ends.empty()) return next;  // ticks are frequent enough for any rate
@@ -260,17 +264,14 @@ std::int64_t next_lease_ms(const Tables& tables) {
 
 // Returns the next deadline in calendar time.
 std::int64_t next_calendar_ms(const Tables& tables) {
-  std::int64_t next = kNever;
-  if (!tables.not_before.empty()) next = tables.not_before.begin()->first.first;
+  std::int64_t next = tables.not_before.next_ms();
   if (!tables.pause_ends.empty()) next = std::min(next, tables.pause_ends.begin()->first);
   return next;
 }
 
 // Returns the next deadline in real time, at most kClockGapMaxMs away.
 std::int64_t next_real_ms(const Tables& tables) {
-  std::int64_t next = kNever;
-  if (!tables.backoff_ends.empty()) next = tables.backoff_ends.top().deadline;
-  if (!tables.delays.empty()) next = std::min(next, tables.delays.begin()->first.first);
+  std::int64_t next = std::min(tables.backoff_ends.next_ms(), tables.delays.next_ms());
   if (!tables.pause_real_ends.empty()) next = std::min(next, tables.pause_real_ends.begin()->first);
   if (!tables.rates.checks.empty()) {
     constexpr std::int64_t kStepMs = 10;  // Saves ticks, and is less than any rate's slack.

@@ -206,7 +206,7 @@ bool bear_one(Work& work) {
 
 }  // namespace
 
-void continue_telling(Work& work) {
+void continue_births(Work& work) {
   JobTable& jobs = work.tables.jobs;
   while (!jobs.births.empty() && work.spend()) {
     if (bear_one(work)) continue;
@@ -214,6 +214,10 @@ void continue_telling(Work& work) {
     jobs.births.pop_front();
     judge_parent(work, parent);
   }
+}
+
+void continue_notices(Work& work) {
+  JobTable& jobs = work.tables.jobs;
   while (!jobs.tellings.empty() && work.spend()) {
     if (!tell_one(work)) jobs.tellings.pop_front();
   }

@@ -12,8 +12,9 @@
 
 namespace baton::center {
 
-// Delivers queued notices, within the budget.
-void continue_telling(Work& work);
+// These deliver the queued notices to pending children, and all others, within the budget.
+void continue_births(Work& work);
+void continue_notices(Work& work);
 
 // Links a new task to its parent and its dependencies.
 void join_family(Work& work, TaskId task, const TaskOptions& options, OptionsRow& row);

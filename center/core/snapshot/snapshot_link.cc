@@ -181,17 +181,11 @@ class SnapshotLinker {
       ++queue.delayed;
       if (is_suspended(t_, facts)) ++queue.sleeping;
       if (is_retrying(t_, facts)) ++queue.retrying;
-      if (facts.row == kNoSlot) {
-        (facts.has_delay ? t_.delays : t_.not_before).insert({facts.ready_at_ms, task}, {});
-      } else {
-        t_.backoff_ends.set(facts.row, facts.ready_at_ms, t_.rows[facts.row].token.value());
-      }
     } else {
       ++(facts.state == TaskState::kBlocked ? queue.blocked : queue.pending);
       if (is_suspended(t_, facts)) ++queue.suspended;
     }
-    if (const std::int64_t end = waiting_end_ms(t_, facts); end != 0)
-      t_.waiting_ends.insert({end, task}, {});
+    index_wait(t_, task, facts, true);
   }
 
   Status check_families() const {

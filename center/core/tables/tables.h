@@ -13,6 +13,7 @@
 #include "center/core/tables/bar_table.h"
 #include "center/core/tables/catalog_table.h"
 #include "center/core/tables/completion_ring.h"
+#include "center/core/tables/due_table.h"
 #include "center/core/tables/family_table.h"
 #include "center/core/tables/finished_table.h"
 #include "center/core/tables/job_table.h"
@@ -32,7 +33,6 @@
 #include "center/core/tables/signal_table.h"
 #include "center/core/tables/title_table.h"
 #include "center/core/views.h"
-#include "common/base/containers/deadline_heap.h"
 #include "common/base/containers/paged_map.h"
 #include "common/base/hashes/hash64.h"
 #include "common/base/limits.h"
@@ -122,9 +122,7 @@ struct Origin {
 };
 
 struct Tables {
-  // Deadlines is a sorted set of (time, task).
   struct Nothing {};
-  using Deadlines = PagedMap<std::pair<std::int64_t, TaskId>, Nothing>;
 
   Counters counters;
   MemberTable members;
@@ -140,7 +138,7 @@ struct Tables {
   JobTable jobs;
   PagedMap<TaskId, std::string> reasons;  // why a task is in its state, for people
   LeaseTable lease_ends;                  // claimed rows
-  DeadlineHeap backoff_ends;              // delayed rows, in real time
+  DueTable<DueRetry> backoff_ends;        // delayed rows, in real time
 
   OptionsTable task_options;
   OrderTable order_keys;
@@ -156,16 +154,17 @@ struct Tables {
   RateTable rates;
   LogTable logs;
   PagedMap<TaskId, Migration> migrations;
-  Deadlines reservation_ends;  // lease time; see Migration::reserved_until_ms
+  // Lease time; see Migration::reserved_until_ms.
+  PagedMap<std::pair<std::int64_t, TaskId>, Nothing> reservation_ends;
   TitleTable titles;
   CatalogTable catalog;
   // The shards of topics. They have no tasks and no owner: `manager` is where they began.
   std::map<ShardId, Shard> topics;
   PagedMap<TaskId, Origin> origins;  // for finished rows, and for tasks with a newer one
   // Delayed tasks without a row. `not_before` is in calendar time and `delays` in real time.
-  Deadlines not_before;
-  Deadlines delays;
-  Deadlines waiting_ends;  // lease time at which waiting tasks time out
+  DueTable<DueTask> not_before;
+  DueTable<DueTask> delays;
+  DueTable<DueTask> waiting_ends;  // lease time at which waiting tasks time out
   std::set<std::pair<std::int64_t, QueueId>> pause_ends;       // calendar time
   std::set<std::pair<std::int64_t, QueueId>> pause_real_ends;  // real time
   std::set<std::pair<std::int64_t, QueueId>> kept_ends;        // lease time; oldest finished row

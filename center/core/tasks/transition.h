@@ -38,7 +38,7 @@ struct TransitionDetails {
 // it is in that state already, the step is only recorded.
 //
 // If the task gives up its ordering key, the next task of the series is unblocked in the same call.
-// Parents, children and dependents are notified later, by continue_telling() (family.h).
+// Parents, children and dependents are notified later, by the jobs of family.h.
 //
 // May delete the task's row, options and reason: set a reason before the call, and do not keep
 // references or TaskFacts across it.

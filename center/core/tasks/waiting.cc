@@ -69,17 +69,20 @@ const FairKey* fair_key_of(const Tables& tables, const TaskFacts& facts) {
   return facts.fair_key == kNoSlot ? nullptr : &tables.fair_keys[facts.fair_key];
 }
 
-// REQUIRES: the task is delayed and has no row.
-Tables::Deadlines& delays_of(Tables& tables, const TaskFacts& facts) {
-  return facts.has_delay ? tables.delays : tables.not_before;
-}
-
 }  // namespace
 
-std::int64_t waiting_end_ms(const Tables& tables, const TaskFacts& facts) {
-  if (facts.mortal_at_ms != 0) return facts.mortal_at_ms;
+void index_wait(Tables& tables, TaskId task, const TaskFacts& facts, bool waits) {
+  if (facts.state == TaskState::kDelayed && facts.row == kNoSlot) {
+    (facts.has_delay ? tables.delays : tables.not_before)
+        .set(facts.queue, {facts.ready_at_ms, task}, waits);
+  } else if (facts.state == TaskState::kDelayed) {
+    tables.backoff_ends.set(facts.queue, {facts.ready_at_ms, tables.rows[facts.row].token, task},
+                            waits);
+  }
   const OptionsRow* options = options_of(tables, facts);
-  return options == nullptr ? 0 : options->waiting_end_ms(facts.state);
+  const std::int64_t end =
+      options == nullptr ? facts.mortal_at_ms : options->waiting_end_ms(facts.state);
+  if (end != 0) tables.waiting_ends.set(facts.queue, {end, task}, waits);
 }
 
 void start_waiting(Work& work, TaskId task, TaskFacts facts) {
@@ -92,28 +95,18 @@ void start_waiting(Work& work, TaskId task, TaskFacts facts) {
     queue.put_back(task, facts.priority, route_of(tables, task), facts.fair_key,
                    fair_key_of(tables, facts));
     offer(work, facts.queue, task, 1);
-  } else if (facts.state == TaskState::kDelayed && facts.row == kNoSlot) {
-    delays_of(tables, facts).insert({facts.ready_at_ms, task}, {});
-  } else if (facts.state == TaskState::kDelayed) {
-    tables.backoff_ends.set(facts.row, facts.ready_at_ms, tables.rows[facts.row].token.value());
   }
-  if (const std::int64_t end = waiting_end_ms(tables, facts); end != 0)
-    tables.waiting_ends.insert({end, task}, {});
+  index_wait(tables, task, facts, true);
 }
 
 void stop_waiting(Work& work, TaskId task, const TaskFacts& facts) {
   Tables& tables = work.tables;
   BATON_CHECK(facts.waits());
-  if (const std::int64_t end = waiting_end_ms(tables, facts); end != 0)
-    tables.waiting_ends.erase({end, task});
+  index_wait(tables, task, facts, false);
   if (facts.state == TaskState::kReady) {
     tables.queues.edit(facts.queue)
         .take(task, facts.priority, route_of(tables, task), facts.fair_key);
     if (facts.options != kNoSlot) tables.task_options.edit(facts.options).wait_until_ms = 0;
-  } else if (facts.state == TaskState::kDelayed && facts.row == kNoSlot) {
-    delays_of(tables, facts).erase({facts.ready_at_ms, task});
-  } else if (facts.state == TaskState::kDelayed) {
-    tables.backoff_ends.erase(facts.row);
   }
 }
 

@@ -18,7 +18,7 @@ void start_waiting(Work& work, TaskId task, TaskFacts facts);
 // Removes the task from the indexes. Its stored state is unchanged.
 void stop_waiting(Work& work, TaskId task, const TaskFacts& facts);
 
-// Returns the lease time at which the task has waited too long, or 0 if it may wait forever.
-std::int64_t waiting_end_ms(const Tables& tables, const TaskFacts& facts);
+// Adds the task to all indexes but the ready sets, or removes it if it no longer `waits`.
+void index_wait(Tables& tables, TaskId task, const TaskFacts& facts, bool waits);
 
 }  // namespace baton::center

@@ -21,18 +21,18 @@ struct JobWorld : FlowWorld {
     attach(m, 2);
   }
 
-  void add_run(std::uint32_t count, const TaskOptions& options) {
+  void add_run(std::uint32_t count, const TaskOptions& options, const char* queue = "large") {
     CreatedRun run;
     run.count = count;
-    run.queue = "large";
+    run.queue = queue;
     run.options = options;
     run.waits = run.only_waits = options.waits_for_ledger();
     if (run.waits) run.content_hash.assign(run.count, 7);
     REQUIRE(create(large, {run}).status.ok());
   }
-  // Fills the queue "large", and returns its last task.
-  TaskId fill(const TaskOptions& options = {}) {
-    for (std::uint32_t i = 0; i < kEntriesOfJob; ++i) add_run(kEntryTasksMax, options);
+  // Fills a queue. If it is the first, returns its last task.
+  TaskId fill(const TaskOptions& options = {}, const char* queue = "large") {
+    for (std::uint32_t i = 0; i < kEntriesOfJob; ++i) add_run(kEntryTasksMax, options, queue);
     return {large.shard, Offset(kTasks)};
   }
   // Gives a task that runs as many children as it may have.
@@ -42,6 +42,20 @@ struct JobWorld : FlowWorld {
         kChildrenMax,
         {.parent = parent.task, .parent_token = parent.token, .with_completion = with_completion});
     return parent;
+  }
+  // Claims all tasks of the queue "large" in several sessions, and fails them with this delay.
+  void fail_all(Millis delay) {
+    for (std::uint64_t session = 10; session < 10 + kTasks / kSessionWindowMax; ++session) {
+      attach(m, session);
+      demand(m, session, kSessionWindowMax, "large");
+      SessionOperations nacks{session_of(session), {}, {}};
+      for (const Grant& grant : grants()) {
+        nacks.operations.push_back(
+            operation(nacks.operations.size() + 1, OperationKind::kNack, grant));
+        nacks.operations.back().delay = delay;
+      }
+      send(m.incarnation, nacks);
+    }
   }
   void cancel_all() {
     for (std::uint64_t at = 1; at <= kTasks;) {
@@ -81,6 +95,25 @@ const std::map<std::string, std::function<Start(JobWorld&)>> kJobs{
        w.fill({.not_before = WallTime{w.wall().ms + 1000}});
        return [] {};
      }},
+    {"tasks of two queues whose time has come",
+     [](JobWorld& w) -> Start {
+       w.fill({.not_before = WallTime{w.wall().ms + 1000}});
+       w.fill({.not_before = WallTime{w.wall().ms + 1001}}, "second");
+       return [] {};
+     }},
+    {"tasks whose backoff is over",
+     [](JobWorld& w) -> Start {
+       w.fill();
+       w.fail_all(1s);
+       return [] {};
+     }},
+    {"the children of many parents that are acked together",
+     [](JobWorld& w) -> Start {
+       SessionOperations acks{session_of(1), {}, {}};
+       for (std::uint32_t i = 0; i < kTasks; i += kChildrenMax)
+         acks.operations.push_back(w.operation(++w.seq, OperationKind::kAck, w.run_parent(true)));
+       return [&w, acks] { w.send(w.m.incarnation, acks); };
+     }},
     {"tasks whose delay is over",
      [](JobWorld& w) -> Start {
        w.fill({.delay = 1s});
@@ -96,6 +129,16 @@ const std::map<std::string, std::function<Start(JobWorld&)>> kJobs{
        const Grant first = w.run();
        w.fill({.after = {first.task}});
        return [&w, first] { w.ack(first); };
+     }},
+    {"tasks that run after several that are acked together",
+     [](JobWorld& w) -> Start {
+       SessionOperations acks{session_of(1), {}, {}};
+       for (std::uint32_t i = 0; i < kEntriesOfJob; ++i) {
+         const Grant first = w.run();
+         w.add_run(kEntryTasksMax, {.after = {first.task}});
+         acks.operations.push_back(w.operation(++w.seq, OperationKind::kAck, first));
+       }
+       return [&w, acks] { w.send(w.m.incarnation, acks); };
      }},
     {"tasks that run after one that is redriven and succeeds at once",
      [](JobWorld& w) -> Start {
@@ -161,6 +204,8 @@ std::set<std::string> held_up_by(const std::string& job, Rules rules) {
   w.add(w.m, {.after = {first.task}}, "after");
   const Grant parent = w.open("child");
   w.await_child(parent, {.with_completion = true}, "child");
+  w.open("expired", {.delay = 1h, .time_to_live = 1500ms, .order_key = "a"});
+  w.add(w.m, {.order_key = "a"}, "expired");
   w.open("delayed", {.delay = 1500ms});
   w.open("timed", {.not_before = WallTime{w.wall().ms + 1500}});
   Operation nack = JobWorld::operation(1, OperationKind::kNack, w.open("retried"));
@@ -173,7 +218,7 @@ std::set<std::string> held_up_by(const std::string& job, Rules rules) {
 
   start();
   w.tick(1s);
-  std::set<std::string> waiting{"ordered", "after",   "child", "delayed",
+  std::set<std::string> waiting{"ordered", "after",   "child", "expired", "delayed",
                                 "timed",   "retried", "rated", "plain"};
   const auto apply = [&](std::vector<Batch> batches) {
     REQUIRE(w.ledger().wants_continue());
@@ -201,13 +246,23 @@ TEST_CASE("during any large job, other queues get their grants within two entrie
 }
 
 TEST_CASE("below level 8 a large job holds up all grants, as its entries were recorded") {
-  CHECK(held_up_by("a purge", Rules::k7).size() == 8);
+  CHECK(held_up_by("a purge", Rules::k7).size() == 9);
 }
 
 TEST_CASE_METHOD(JobWorld, "a demand that shares its entry with a large job is granted at once") {
   add(m);
   fill();
   apply({{{}, {Purge{"large"}, Continue{}}}, {m.incarnation, {demand_of(1, 1)}}});
+  CHECK(grants().size() == 1);
+}
+
+TEST_CASE_METHOD(JobWorld, "a task does not wait for other queues' tasks with its start time") {
+  const TaskOptions midnight{.not_before = WallTime{wall().ms + 1000}};
+  fill(midnight);
+  add(large, midnight);
+  fill(midnight, "second");
+  demand(m, 1, 1);
+  tick(1s);
   CHECK(grants().size() == 1);
 }
 
