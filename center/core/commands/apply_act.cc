@@ -1,9 +1,7 @@
 #include "center/core/commands/apply_act.h"
 
-#include <algorithm>
 #include <string>
 #include <utility>
-#include <vector>
 
 #include "center/core/decisions/family.h"
 #include "center/core/decisions/migrations.h"
@@ -48,28 +46,6 @@ Status act_cancel(Work& work, TaskId task, const TaskFacts& facts, const std::st
   return {};
 }
 
-// Joins the series before the first task that waits for this one through `after`, or else at the
-// end. A holder that waits in that way has not begun, so it gives up the key.
-void rejoin_series(Work& work, std::uint32_t key, TaskId task, Token last_claim) {
-  const Tables& tables = work.tables;
-  const Waiters waiters = work.since(Rules::k8) ? waiters_of(tables, task, false) : Waiters();
-  // If the search was cut, any task with `after` may wait. A task that has run is older than those.
-  const bool cut = waiters.steps_left < 0 && last_claim;
-  const auto waits = [&](TaskId other) {
-    return FamilyTable::next(tables.families.dependencies, other, TaskId(1)) &&
-           (cut || waiters.contains(other)) && facts_of(tables, other).order_key == key;
-  };
-  OrderKey& row = work.tables.order_keys.edit(key);
-  const bool ahead = row.holder != task && (cut || std::ranges::any_of(waiters, waits));
-  std::vector<TaskId> order;
-  if (waits(row.holder)) order.push_back(std::exchange(row.holder, task));
-  for (TaskSeries& old = row.series; ahead && !old.empty(); old.pop())
-    if (waits_for_key(tables, key, old.first(), old.first_place())) order.push_back(old.first());
-  order.insert(std::ranges::find_if(order, waits), task);
-  for (const TaskId next : order)  // The key may be free, if a job has yet to pass it on.
-    if (join_series(work, key, next) && next != task) unblock(work, next, Cause::kUnblocked);
-}
-
 // Restarts a dead task with no attempts counted. A parent that was already acked goes back to
 // waiting for its children, and a suspended task to its wait.
 Status act_redrive(Work& work, TaskId task, const TaskFacts& facts, bool force) {
@@ -86,7 +62,7 @@ Status act_redrive(Work& work, TaskId task, const TaskFacts& facts, bool force) 
     options.ready_at_ms = 0;
   }
   const bool acked = row.acked;
-  if (!acked && facts.order_key != kNoSlot) rejoin_series(work, facts.order_key, task, row.token);
+  if (!acked && facts.order_key != kNoSlot) join_series(work, facts.order_key, task);
   const TaskState next = acked ? TaskState::kBlocked : waiting_state(tables, task, facts);
   transition(work, task, next, Cause::kRedriven, {.token = row.token});
   if (acked) judge_parent(work, task);

@@ -246,7 +246,7 @@ Waiters waiters_of(const Tables& tables, TaskId task, bool by_key) {
     bool is_behind = tables.order_keys[facts.order_key].holder == at;
     tables.order_keys[facts.order_key].series.for_each([&](TaskId next, TaskSeries::Place place) {
       const bool waits = waits_for_key(tables, facts.order_key, next, place);
-      if (waits && is_behind) add(next, false);
+      if (waits && is_behind && !may_pass(tables, next, at)) add(next, false);
       is_behind |= waits && next == at;
       return --found.steps_left >= 0;
     });

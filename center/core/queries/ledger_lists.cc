@@ -272,8 +272,7 @@ std::vector<TaskId> Ledger::find_surplus(std::string_view name, std::uint64_t ta
     std::multimap<std::uint64_t, ReadyShard> heads;
     const auto add = [&](ReadyShard ready) {
       if (ready.offsets.empty()) return;
-      const std::uint64_t rank =
-          tables_->members.shard(ready.shard).tasks.exact_order(Offset(ready.offsets.front()));
+      const std::uint64_t rank = order_of(*tables_, {ready.shard, Offset(ready.offsets.front())});
       heads.emplace(rank, std::move(ready));
     };
     std::ranges::for_each(level->plain.shards, add);

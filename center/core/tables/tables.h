@@ -6,6 +6,7 @@
 #include <map>
 #include <set>
 #include <string>
+#include <tuple>
 #include <utility>
 
 #include "center/core/lineage.h"
@@ -142,6 +143,9 @@ struct Tables {
 
   OptionsTable task_options;
   OrderTable order_keys;
+  // Blocked tasks that have a row and an ordering key, by the key's slot and then by age. Only a redriven
+  // task can wait for its key with a row.
+  PagedMap<std::tuple<std::uint32_t, std::uint64_t, TaskId>, Nothing> redriven;
   FairTable fair_keys;
   KeyTable keys;
   FamilyTable families;
@@ -181,7 +185,7 @@ struct Tables {
            origins.memory_bytes() + logs.memory_bytes() + agents.memory_bytes() +
            migrations.memory_bytes() + catalog.memory_bytes() + topics.size() * sizeof(Shard) +
            save_numbers.memory_bytes() + suspensions.memory_bytes() + signals.bytes() +
-           rates.memory_bytes();
+           rates.memory_bytes() + redriven.memory_bytes();
   }
 };
 

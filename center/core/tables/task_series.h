@@ -35,6 +35,17 @@ class TaskSeries {
     ++size_;
     return next_++;
   }
+  // Puts back the task that was popped last, or that got the key without waiting.
+  void push_front(TaskId task) {
+    if (empty()) return void(push(task));
+    const Entry entry(task, first_place() - 1);
+    Chunk& chunk = chunks_.front().edit();
+    if (begin_ == 0)
+      chunk.insert(chunk.begin(), entry);
+    else
+      chunk[--begin_] = entry;
+    ++size_;
+  }
   // Removes the first task. REQUIRES: not empty.
   void pop() {
     --size_;

@@ -5,6 +5,25 @@
 #include "center/core/tasks/task_facts.h"
 
 namespace baton::center {
+namespace {
+
+// Returns the oldest redriven task that waits for the key, or no task.
+TaskId oldest_redriven(const Tables& tables, std::uint32_t order_key) {
+  for (auto at = tables.redriven.lower_bound({order_key, 0, TaskId()}); !at.done(); ++at) {
+    const auto [key, order, task] = at->first;
+    if (key != order_key) break;
+    if (!is_lost(tables, task, facts_of(tables, task))) return task;
+  }
+  return {};
+}
+
+}  // namespace
+
+bool may_pass(const Tables& tables, TaskId task, TaskId other) {
+  return tables.counters.rules >= Rules::k8 && task &&
+         FamilyTable::next(tables.families.dependencies, other, TaskId(1)) &&
+         facts_of(tables, task).row != kNoSlot && order_of(tables, task) < order_of(tables, other);
+}
 
 bool waits_for_key(const Tables& tables, std::uint32_t order_key, TaskId task,
                    TaskSeries::Place place) {
@@ -14,17 +33,18 @@ bool waits_for_key(const Tables& tables, std::uint32_t order_key, TaskId task,
   return facts.row == kNoSlot || tables.rows[facts.row].place == place;
 }
 
-bool join_series(Work& work, std::uint32_t order_key, TaskId task) {
+void join_series(Work& work, std::uint32_t order_key, TaskId task) {
   OrderKey& key = work.tables.order_keys.edit(order_key);
   const bool free = !key.holder && key.series.empty();
-  if (free || key.holder == task) {
+  const bool passes = key.holder && may_pass(work.tables, task, key.holder);
+  if (passes) key.series.push_front(key.holder);
+  if (free || passes || key.holder == task) {
     key.holder = task;
-    return true;
+    return;
   }
   const TaskSeries::Place place = key.series.push(task);
   const TaskFacts facts = facts_of(work.tables, task);
   if (facts.row != kNoSlot) work.tables.rows.edit(facts.row).place = place;
-  return false;
 }
 
 TaskId pass_key(Work& work, std::uint32_t order_key, TaskId holder) {
@@ -64,9 +84,15 @@ bool choose_holder(Work& work, std::uint32_t order_key) {
     if (!work.spend()) return false;
     OrderKey& key = tables.order_keys.edit(order_key);
     const TaskId next = key.series.first();
-    const TaskSeries::Place place = key.series.first_place();
+    const bool waits = waits_for_key(tables, order_key, next, key.series.first_place());
+    if (const TaskId older = oldest_redriven(tables, order_key);
+        waits && may_pass(tables, older, next)) {
+      tables.rows.edit(facts_of(tables, older).row).place = 0;  // Its entry is stale now.
+      key.holder = older;
+      return true;
+    }
     key.series.pop();
-    if (!waits_for_key(tables, order_key, next, place)) continue;
+    if (!waits) continue;
     key.holder = next;
     return true;
   }

@@ -1,6 +1,9 @@
 // Series: the tasks of one ordering key. The holder of the key may run; the others wait behind it.
 // Nothing here changes the state of a task: the caller unblocks a new holder.
 //
+// A redriven task joins the end, perhaps behind a task that waits for it. So a task that is blocked by
+// `after` lets older redriven tasks pass when its turn comes. That is enough, since `after` names older tasks.
+//
 // A task that stops waiting leaves a stale entry behind. Stale entries are skipped at the front, and
 // swept out when they outnumber the live ones. Both count against the budget of the entry.
 #pragma once
@@ -11,12 +14,13 @@
 
 namespace baton::center {
 
+// Returns true if `task` was redriven, and `other` of the same key lets it pass.
+bool may_pass(const Tables& tables, TaskId task, TaskId other);
 // Returns false for a stale entry: the task has ended, or was redriven to another place.
 bool waits_for_key(const Tables& tables, std::uint32_t order_key, TaskId task,
                    TaskSeries::Place place);
-// Gives the task the key if it is free, or appends the task to the series. Returns true if the task
-// holds the key.
-bool join_series(Work& work, std::uint32_t order_key, TaskId task);
+// Gives the task the key if it is free or the holder lets it pass, and otherwise appends it to the series.
+void join_series(Work& work, std::uint32_t order_key, TaskId task);
 
 // If `holder` holds the key, passes it to the next task that waits and returns that task; otherwise
 // returns no task. If the budget runs out first, a job finds the next holder (series_jobs.h).

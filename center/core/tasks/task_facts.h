@@ -83,6 +83,11 @@ inline std::uint32_t payload_bytes(const Tables& tables, TaskId task) {
   return tables.members.shard(task.shard()).tasks.payload_bytes(task.offset());
 }
 
+// Returns the task's rank among all tasks; lower is older. REQUIRES: the task is not forgotten.
+inline std::uint64_t order_of(const Tables& tables, TaskId task) {
+  return tables.members.shard(task.shard()).tasks.exact_order(task.offset());
+}
+
 // Returns the task's type and name. Both are empty once the task is forgotten.
 inline const Title& title_of(const Tables& tables, TaskId task) {
   return tables.titles[tables.members.shard(task.shard()).tasks.title(task.offset())];

@@ -78,6 +78,10 @@ void index_wait(Tables& tables, TaskId task, const TaskFacts& facts, bool waits)
   } else if (facts.state == TaskState::kDelayed) {
     tables.backoff_ends.set(facts.queue, {facts.ready_at_ms, tables.rows[facts.row].token, task},
                             waits);
+  } else if (facts.state == TaskState::kBlocked && facts.row != kNoSlot &&
+             facts.order_key != kNoSlot && !is_acked(tables, facts)) {
+    const std::tuple key(facts.order_key, order_of(tables, task), task);
+    waits ? tables.redriven.insert(key, {}) : void(tables.redriven.erase(key));
   }
   const OptionsRow* options = options_of(tables, facts);
   const std::int64_t end =

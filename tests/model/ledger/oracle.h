@@ -373,6 +373,7 @@ class Oracle {
   void note_resumed(TaskId id);
 
   // oracle_family.cc
+  bool lets_pass(TaskId first, TaskId behind);
   bool join_series(TaskId id);
   void release_key(TaskId id);
   bool takes_key(TaskId id);

@@ -110,21 +110,7 @@ Status Oracle::redrive(TaskId id, bool force) {
     if (bond != tasks[other].after.end() && bond->second == Bond::kFailed)
       bond->second = Bond::kOpen;
   }
-  bool goes_on = !task.acked && join_series(id);
-  if (!task.acked && !goes_on && since(Rules::k8)) {
-    // It goes before the first task of its key that waits for it.
-    OracleOrderKey& key = queue_of(task).order_keys[*task.order_key];
-    key.series.pop_back();
-    const std::set<TaskId> waiters = waiting_for(id, false);
-    const auto is_held_up = [&](TaskId other) {
-      return waiters.contains(other) && tasks[other].waits() &&
-             std::ranges::any_of(tasks[other].after,
-                                 [](auto bond) { return bond.second != Bond::kOver; });
-    };
-    goes_on = is_held_up(key.holder);
-    const auto place = goes_on ? key.series.begin() : std::ranges::find_if(key.series, is_held_up);
-    key.series.insert(place, goes_on ? std::exchange(key.holder, id) : id);
-  }
+  const bool goes_on = !task.acked && join_series(id);
   if (has(Mistake::kRedriveWakes)) task.wait.reset();
   move(id, goes_on ? follow_wait(id) : TaskState::kBlocked, Cause::kRedriven, task.token, {});
   judge_parent(id);

@@ -15,11 +15,19 @@ FailurePolicy or_fail(FailurePolicy policy) {
 
 // ---- ordering keys ----
 
+// A task that waits for its dependencies does not hold up an older one that was redriven.
+bool Oracle::lets_pass(TaskId first, TaskId behind) {
+  return since(Rules::k8) && tasks[first].waits() && tasks[first].blocked_on() > 0 &&
+         tasks[behind].redriven && tasks[behind].exact_order < tasks[first].exact_order;
+}
+
 // Gives the task its ordering key and returns true, or appends the task to the series.
 bool Oracle::join_series(TaskId id) {
   const OracleTask& task = tasks[id];
   if (!task.order_key) return true;
   OracleOrderKey& key = queue_of(task).order_keys[*task.order_key];
+  if (key.holder && lets_pass(key.holder, id))
+    key.series.insert(key.series.begin(), std::exchange(key.holder, id));
   if (!key.holder || key.holder == id || has(Mistake::kTwoHolders)) {
     key.holder = id;
     return true;
@@ -37,7 +45,12 @@ void Oracle::release_key(TaskId id) {
   std::erase_if(key.series, [this](TaskId next) { return shards[next.shard()].removed; });
   if (key.series.empty()) return;
   key.holder = key.series.front();
-  key.series.erase(key.series.begin());
+  for (const TaskId other : key.series) {
+    if (lets_pass(key.series.front(), other) &&
+        tasks[other].exact_order < tasks[key.holder].exact_order)
+      key.holder = other;
+  }
+  std::erase(key.series, key.holder);
   unblock(key.holder, Cause::kUnblocked);
 }
 

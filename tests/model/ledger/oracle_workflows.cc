@@ -100,7 +100,7 @@ std::set<TaskId> Oracle::waiting_for(TaskId id, bool in_series) {
     const OracleOrderKey& key = queue_of(task).order_keys[*task.order_key];
     auto next = key.holder == at ? key.series.begin() : std::ranges::find(key.series, at);
     for (; next != key.series.end(); ++next) {
-      if (*next != at && tasks[*next].waits()) add(*next, true);
+      if (*next != at && tasks[*next].waits() && !lets_pass(at, *next)) add(*next, true);
     }
   };
   visit(id, in_series);

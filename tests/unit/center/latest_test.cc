@@ -286,17 +286,55 @@ TEST_CASE_METHOD(FlowWorld, "tasks that are redriven ahead of a waiter keep thei
 }
 
 TEST_CASE_METHOD(FlowWorld, "a redriven task runs before its waiter, however many others wait") {
-  const Grant old = run(latest({.max_attempts = 1}));
-  const TaskOptions after_old{.after = {old.task}, .on_failed = FailurePolicy::kWait};
+  const TaskId old = add(m, latest({.max_attempts = 1}));
+  const bool has_run = GENERATE(false, true);
+  const Grant grant = has_run ? claim(old) : Grant();
+  const TaskOptions after_old{.after = {old}, .on_failed = FailurePolicy::kWait};
   for (int i = 0; i < 300; ++i) add(m, after_old, "other");
   const TaskId ahead = GENERATE(false, true) ? add(m, {.order_key = "k"}) : TaskId();
   const TaskId waiter = add(m, latest(after_old));
-  nack(old);
+  has_run ? nack(grant) : void(act(TaskAction::kKill, old));
 
-  REQUIRE(act(TaskAction::kForceRedrive, old.task).status.ok());
+  REQUIRE(act(TaskAction::kForceRedrive, old).status.ok());
   restart();
   if (ahead) ack(claim(ahead));
-  for (const TaskId task : {old.task, waiter}) ack(claim(task));
+  for (const TaskId task : {old, waiter}) ack(claim(task));
+}
+
+TEST_CASE_METHOD(FlowWorld, "redriven tasks pass a blocked holder in the order of their creation") {
+  std::vector<TaskId> dead;
+  for (int i = 0; i < 2; ++i) {
+    dead.push_back(add(m, {.max_attempts = 1, .order_key = "k"}));
+    nack(claim(dead.back()));
+  }
+  const TaskId ahead = add(m, {.order_key = "k"});
+  const TaskId waiter =
+      add(m, {.order_key = "k", .after = {dead[1]}, .on_failed = FailurePolicy::kWait});
+  const std::size_t first = GENERATE(0U, 1U);
+  for (const TaskId task : {dead[first], dead[1 - first]})
+    REQUIRE(act(TaskAction::kRedrive, task).status.ok());
+
+  for (const TaskId task : {ahead, dead[0], dead[1], waiter}) {
+    restart();
+    ack(claim(task));
+  }
+}
+
+TEST_CASE_METHOD(FlowWorld, "a redriven task that has passed a holder does not get a second turn") {
+  const Grant old = run({.max_attempts = 1, .order_key = "k"});
+  nack(old);
+  const Grant other = run();
+  const Grant ahead = run({.order_key = "k"});
+  const TaskId blocked = add(m, {.order_key = "k", .after = {other.task}});
+  REQUIRE(act(TaskAction::kRedrive, old.task).status.ok());
+  ack(ahead);
+  // As a parent that waits for its child, it stays blocked and keeps its row.
+  const Grant again = claim(old.task);
+  add(m, {.parent = again.task, .parent_token = again.token}, "other");
+  ack(again);
+  ack(other);
+  ack(claim(blocked));
+  ack(run({.order_key = "k"}));
 }
 
 TEST_CASE_METHOD(FlowWorld,
