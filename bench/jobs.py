@@ -2,9 +2,11 @@
 
   scripts/dev bench jobs [TASKS]      default: 200000
 
-The jobs are a purge, tasks that become due together, and tasks that run after a single task. Meanwhile several
-consumers each take one task of another queue at a time. Prints one JSON line for each job, with the longest time
-from sending an ack to receiving the next task. The line "none" shows that time without a job.
+The jobs are a purge, tasks that become due together, tasks that run after a single task, leases that expire together,
+and a redrive of tasks that a long ordering key waits for. Meanwhile several consumers each take one task of another
+queue at a time. Prints one JSON line for each job, with the longest time from sending an ack to receiving the next
+task. The line "none" shows that time without a job. An extra line shows how late another queue's task starts if it is
+due together with the job's tasks.
 """
 import argparse
 import json
@@ -23,6 +25,7 @@ from tests.integration.python_client.baton_client import Claim, Connection, Cons
 BATCH = 1000
 OTHER_TASKS = 50_000
 CONSUMERS = 8
+REDRIVEN = 200
 WORK_SECONDS_MAX = 0.01
 
 
@@ -51,7 +54,11 @@ def purge(link: Connection, tasks: int) -> Callable[[], bool]:
 def due(link: Connection, tasks: int) -> Callable[[], bool]:
     at = time.time() + 1 + tasks / 50_000
     last = fill(link, "large", tasks, not_before_wall_ms=int(at * 1000))
-    time.sleep(max(0, at - time.time()))
+    task(link, "timed", not_before_wall_ms=int(at * 1000))
+    consumer = Consumer("timed")
+    consumer.attach(link)
+    consumer.claim(seconds=at - time.time() + 60)
+    print(json.dumps({"job": "due", "same_start_time_late_ms": round((time.time() - at) * 1000, 1)}), flush=True)
     return lambda: state_of(link, last) == "DELAYED"
 
 
@@ -60,6 +67,33 @@ def after(link: Connection, tasks: int) -> Callable[[], bool]:
     last = fill(link, "large", tasks, after=[first])
     link.send(broker.ACT, broker.Act(action=broker.CANCEL, task=[first], timeout_ms=60_000))
     return lambda: state_of(link, last) == "BLOCKED"
+
+
+def expired(link: Connection, tasks: int) -> Callable[[], bool]:
+    fill(link, "large", tasks)
+    lease_ms = 1000 + tasks // 20  # This is long enough to claim them all.
+    consumers = [Consumer("large", window=BATCH, lease_ms=lease_ms) for _ in range(max(1, tasks // BATCH))]
+    claims = []
+    for consumer in consumers:
+        consumer.attach(Connection(link.address))
+        claims += [consumer.claim() for _ in range(BATCH)]
+    # Leases that are renewed together also expire together.
+    heartbeats = [broker.Heartbeat(token=list(consumer.held)) for consumer in consumers]
+    for consumer, heartbeat in zip(consumers, heartbeats):
+        consumer.connection.send(broker.HEARTBEAT, heartbeat)
+    while state_of(link, claims[0].task) == "CLAIMED":
+        time.sleep(0.001)
+    return lambda: state_of(link, consumers[-1].held[claims[-1].token].task) == "CLAIMED"
+
+
+def redrive(link: Connection, tasks: int) -> Callable[[], bool]:
+    dead = [task(link, "large", order_key=b"k") for _ in range(REDRIVEN)]
+    for one in dead:
+        task(link, "large", order_key=b"k", after=[one], on_failed=broker.WAIT)
+    fill(link, "large", tasks, order_key=b"k")
+    link.act(broker.KILL, dead)
+    link.send(broker.ACT, broker.Act(action=broker.REDRIVE, task=dead, timeout_ms=60_000))
+    return lambda: state_of(link, dead[-1]) == "DEAD"
 
 
 def work(consumer: Consumer, claim: Claim, seed: int, stop: threading.Event) -> list[float]:
@@ -107,5 +141,5 @@ def parse(parser: Parser) -> argparse.Namespace:
 
 
 def main(flags: argparse.Namespace) -> None:
-    for job in none, purge, due, after:
+    for job in none, purge, due, after, expired, redrive:
         measure(job, flags.tasks)
