@@ -141,8 +141,8 @@ class Explainer {
               "', which keeps its checkpoint, is away: it";
         hint.clear();
       } else if (tables_.rows[facts_.row].last_end == LastEnd::kPostponed) {
-        return {ExplainCode::kDelayed,
-                "it is postponed for another " + in_time(view_.ready_in) + hint};
+        return {ExplainCode::kDelayed, "it is postponed for another " + in_time(view_.ready_in) +
+                                           " by its consumer, whose log may say why" + hint};
       }
       return {ExplainCode::kBackoff, why + " will be retried in " + in_time(view_.ready_in) + hint};
     }
@@ -156,10 +156,12 @@ class Explainer {
       if (!holder)
         return {ExplainCode::kOrderKey, "its ordering key is being passed to the next task"};
       if (holder != task_) {
+        const std::string how = view_.order_key.empty()
+                                    ? "is before it in the ordered queue"
+                                    : "has the ordering key '" + view_.order_key + "' before it";
         return {ExplainCode::kOrderKey,
                 "task " + to_string(holder) + ", which is " +
-                    std::string(to_string(state_of(tables_, holder))) + ", has the ordering key '" +
-                    view_.order_key + "' before it",
+                    std::string(to_string(state_of(tables_, holder))) + ", " + how,
                 holder};
       }
     }
@@ -255,11 +257,14 @@ class Explainer {
     if (auto unserved = explain_routing(tables_, queue, task_, /*names_others=*/!sees_))
       return *std::move(unserved);
     if (queue.waiting == 0) {
-      return {ExplainCode::kNoConsumer,
-              "no consumer waits for a task of " + name + ": " +
-                  (queue.claimed == 0
-                       ? "none of its tasks is claimed"
-                       : count_of(queue.claimed, "claim is", "claims are") + " being worked on")};
+      std::string why = queue.claimed == 0 ? "none of its tasks is claimed"
+                                           : count_of(queue.claimed, "claim is", "claims are") +
+                                                 " being worked on";
+      if (const std::uint32_t lines = tables_.lines.count(queue.id);
+          queue.claimed == 0 && lines > 0)
+        why += "; " + count_of(lines, "consumer is", "consumers are") +
+               " connected, but busy or paused";
+      return {ExplainCode::kNoConsumer, "no consumer waits for a task of " + name + ": " + why};
     }
     return limited(queue, name);
   }

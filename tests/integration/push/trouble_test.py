@@ -58,6 +58,7 @@ def test_an_outage_costs_no_attempt_and_is_probed_with_different_tasks(cluster):
         worker = posting(cluster, receiver.url, "outage", "-j", 4)
         assert len(set(await_unsent(worker, 6))) == 6
         assert cluster.queue("outage")["ready"] > 90
+        await_condition(lambda: "connected, but busy or paused" in cluster.baton("task", "explain", tasks[-1]), 60, "the pause is named")
         receiver.start()
         assert {receiver.take().answer().headers["baton-attempt"] for _ in tasks} == {"1"}
         cluster.baton("task", "wait", *tasks)

@@ -11,6 +11,7 @@ baton_add_test(NAME ledger_test KIND unit
     grants_test.cc
     keys_test.cc
     large_jobs_test.cc
+    explain_test.cc
     latest_test.cc
     logs_test.cc
     titles_test.cc
