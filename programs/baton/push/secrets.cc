@@ -11,7 +11,7 @@
 namespace baton::push {
 namespace {
 
-// Shorter words of a header, such as a version, would also match much that is no secret.
+// Shorter words of a header or URL, such as a version, would also match much that is no secret.
 constexpr std::size_t kSecretWordBytesMin = 4;
 
 std::string_view without_scheme(std::string_view url) {
@@ -39,7 +39,21 @@ std::string percent_decoded(std::string_view text) {
 
 void Secrets::add_url(std::string_view url) {
   url = without_scheme(url);
-  const std::size_t at = url.substr(0, url.find_first_of("/?#")).rfind('@');
+  const std::size_t host_end = std::min(url.find_first_of("/?#"), url.size());
+  // Error pages repeat the path and the query, in which many services expect their key.
+  std::string_view query = url.substr(host_end, url.find('#', host_end) - host_end);
+  const auto add = [this](std::string_view part) {
+    if (part.size() < kSecretWordBytesMin) return;
+    secrets_.emplace_back(part);
+    secrets_.push_back(percent_decoded(part));
+  };
+  add(take_until(query, '?'));
+  while (!query.empty()) {
+    const std::string_view field = take_until(query, '&');
+    add(field.substr(field.find('=') + 1));  // This is the whole field if it has no name.
+  }
+
+  const std::size_t at = url.substr(0, host_end).rfind('@');
   if (at == std::string_view::npos) return;
   std::string_view password = url.substr(0, at);
   const std::string_view user = take_until(password, ':');

@@ -10,7 +10,8 @@ namespace baton::push {
 
 class Secrets {
  public:
-  // Adds the password of a URL: as it is written, decoded, and as Basic authentication sends it.
+  // Adds the path, the query's values and the password of a URL, each as it is written and decoded. Also
+  // adds the password as Basic authentication sends it.
   void add_url(std::string_view url);
   // Adds the longer words of a header's value, such as the token of "Bearer TOKEN".
   void add_header_value(std::string_view value);

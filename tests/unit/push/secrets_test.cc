@@ -14,6 +14,13 @@ TEST_CASE("a password is hidden as it is written, decoded, and in base64") {
         "me ***, ***, Basic ***, ***, a:b@c");
 }
 
+TEST_CASE("the path and the values of the query are hidden") {
+  Secrets secrets;
+  secrets.add_url("https://host/hook/T0KEN?v=2&password=made%20up&nameless#part");
+  CHECK(secrets.quote("Cannot POST /hook/T0KEN?v=2&password=made%20up&nameless: made up", 200) ==
+        "Cannot POST ***?v=2&password=***&***: ***");
+}
+
 TEST_CASE("no part of a token is left at the cut or where two overlap") {
   Secrets secrets;
   secrets.add_header_value("v 2; first=\"abcdef\",efghij");
