@@ -77,10 +77,20 @@ class Transfer final : public Poster::Request {
     response.is_whole = code == CURLE_OK || (code == CURLE_RECV_ERROR && !states_length_ &&
                                              get<long>(CURLINFO_OS_ERRNO) != ECONNRESET);
     if (response.status == 0) response.error = error_of(code);
+    if (response.status == 0 && was_handshake_refused()) response.was_sent = false;
     std::exchange(done_, {})(std::move(response));
   }
 
  private:
+  // With TLS 1.3, the request is written before the server's verdict on the handshake arrives. libcurl
+  // has no code for that verdict, only words. getpeername() fails if the server has hung up already.
+  [[nodiscard]] bool was_handshake_refused() const {
+    const std::string_view error(error_.data());
+    const auto has = [error](const char* words) { return error.find(words) != error.npos; };
+    return has("alert certificate required") || has("alert bad certificate") ||
+           has("alert handshake failure") || has("getpeername() failed");
+  }
+
   [[nodiscard]] std::string error_of(CURLcode code) const {
     if (code == CURLE_ABORTED_BY_CALLBACK || code == CURLE_OK)
       return "the service closed the connection without a response";

@@ -3,11 +3,13 @@ import contextlib
 import re
 import signal
 import socket
+import ssl
 import struct
 import threading
 
 import pytest
 
+from tests.harness.security import cert
 from tests.harness.waiting import await_condition
 from tests.integration.push.receiver import Receiver
 from tests.integration.push.sender import HOUR, file_of, fill, outcomes, posting, produce_objects, wrong_clocks
@@ -98,6 +100,23 @@ def test_no_way_of_failing_before_the_request_uses_an_attempt(cluster, only_vari
         for status in (403, 502):
             check(secure, str(status), act=lambda: proxy.take().answer(status))
         check(down.url, "HTTP 407", act=lambda: proxy.take().answer(407))
+
+
+def test_a_service_that_demands_a_client_certificate_uses_no_attempt(cluster):
+    task, = fill(cluster, "mutual", 1, "--on-uncertain", "hold")
+    cert("init", "--center", "127.0.0.1", "--manager", "127.0.0.1", "--out", certs := cluster.folder / "mutual")
+    folder = certs / "127.0.0.1/manager"
+    context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+    context.load_cert_chain(folder / "tls.crt", folder / "tls.key")
+    context.verify_mode = ssl.CERT_REQUIRED
+    with socket.create_server(("127.0.0.1", 0)) as server:
+        url = f"https://127.0.0.1:{server.getsockname()[1]}/"
+        worker = posting(cluster, url, "mutual", "-n", 1, "--post-ca-file", certs / "admin/ca.crt")
+        with context.wrap_socket(server.accept()[0], server_side=True, do_handshake_on_connect=False) as connection:
+            with pytest.raises(ssl.SSLError):
+                connection.do_handshake()
+            assert outcomes(worker) == ["postponed"]
+    assert used(cluster, task) == (0, 0, 0)
 
 
 def test_a_time_limit_or_a_signal_before_the_request_uses_no_attempt(cluster):
