@@ -1,6 +1,7 @@
 # `baton consume --post`: sends tasks as signed HTTP requests. Start at post_runner.h.
 add_library(baton_push STATIC
-  endpoint.cc header_file.cc intake.cc libcurl.cc post_runner.cc poster.cc secrets.cc task_age.cc text_file.cc throttle.cc webhook.cc)
+  endpoint.cc header_file.cc intake.cc libcurl.cc post_runner.cc poster.cc retry_brake.cc secrets.cc
+  task_age.cc text_file.cc throttle.cc webhook.cc)
 add_library(baton::push ALIAS baton_push)
 # Only the header is needed: libcurl.cc loads the library.
 target_include_directories(baton_push SYSTEM PRIVATE "${BATON_CURL_INCLUDE}")

@@ -21,9 +21,12 @@ class Intake {
   // Call this before the consumer has a task. The consumer must outlive the loop's run.
   void control(client::Consumer& consumer);
 
-  // These three are as in Throttle.
+  // These four are as in Throttle.
   [[nodiscard]] std::optional<Millis> pass_over(TaskId task) { return throttle_.pass_over(task); }
   [[nodiscard]] Millis delay() const { return throttle_.delay(loop_.now()); }
+  [[nodiscard]] Millis backoff(TaskId task, std::uint64_t random) const {
+    return throttle_.backoff(task, random);
+  }
   [[nodiscard]] bool is_endpoint_at_fault() const {
     return throttle_.is_endpoint_at_fault(loop_.now());
   }

@@ -8,6 +8,7 @@
 
 #include "agent/exec/claim_words.h"
 #include "agent/exec/command_times.h"
+#include "common/base/hashes/hash64.h"
 #include "common/base/limits.h"
 #include "common/base/queue_settings.h"
 #include "common/base/text/duration_text.h"
@@ -27,9 +28,6 @@ constexpr long kTooManyRequests = 429;
 constexpr long kBadGateway = 502;
 constexpr long kServiceUnavailable = 503;
 constexpr long kGatewayTimeout = 504;
-// Without Retry-After, a task waits for as long as it is old, which doubles the wait each time.
-constexpr seconds kPauseMin{1};
-constexpr seconds kPauseMax = std::chrono::minutes(5);
 constexpr std::size_t kQuotedBytesMax = 200;
 constexpr std::size_t kErrorBytesMax = 300;
 
@@ -57,7 +55,8 @@ Outcome outcome_of(const Response& response) {
   if (is_uncertain(response) || response.status == kUnauthorized ||
       response.status > kGatewayTimeout)
     return Outcome::kDoubtful;
-  return Outcome::kAnswered;
+  return response.status / 100 == 2 || response.status == kGone ? Outcome::kAnswered
+                                                                : Outcome::kFailed;
 }
 
 }  // namespace
@@ -75,6 +74,11 @@ PostRunner::PostRunner(Loop& loop, client::Admin& admin, Intake& intake,
 void PostRunner::run(client::Claim claim) {
   if (ending_) return claim.release(false);
   const client::Delivery& task = claim.delivery();
+  if (const auto delay = brake_.delay(task.failures, loop_.now())) {
+    exec::say(claim,
+              "no request has succeeded lately, so its next attempt waits for " + to_text(*delay));
+    return give_back(claim, *delay, {});
+  }
   if (const auto delay = intake_.pass_over(task.task)) return give_back(claim, *delay, {});
   const Token token = task.token;
   ++unreported_;
@@ -130,7 +134,7 @@ void PostRunner::time_out(const Post& post) {
   Response response = post.request->take_response();
   if (!response.was_sent) response.error = "no connection within the task's time limit";
   if (response.status != 0 || !response.was_sent) return on_response(post, std::move(response));
-  intake_.end(post.throttled, Outcome::kDoubtful, Millis(0));
+  note_end(post, Outcome::kDoubtful, Millis(0));
   const client::Claim& claim = post.claim;
   const Millis limit = post.time_limit->limit();
   claim.time_out(limit,
@@ -143,12 +147,17 @@ void PostRunner::time_out(const Post& post) {
 
 // ---- following the response --------------------------------------------------------------------
 
+void PostRunner::note_end(const Post& post, Outcome outcome, Millis retry_after) {
+  brake_.end(outcome, post.claim.delivery().failures, loop_.now());
+  intake_.end(post.throttled, outcome, retry_after);
+}
+
 void PostRunner::on_response(const Post& post, Response response) {
   const client::Claim& claim = post.claim;
   const Outcome outcome = outcome_of(response);
   const Millis retry_after = std::clamp(response.retry_after, seconds(0), kPostponedAgeMax);
   const bool was_endpoint_at_fault = intake_.is_endpoint_at_fault();
-  intake_.end(post.throttled, outcome, retry_after);
+  note_end(post, outcome, retry_after);
   if (response.status / 100 == 2) {
     return limits_.with_limit(claim.delivery().queue,
                               [this, claim, kept = std::move(response)](std::size_t bytes_max) {
@@ -190,7 +199,8 @@ void PostRunner::put_off(const client::Claim& claim, const std::string& reason, 
   auto decide = [this, claim, asked, reason, may_fail](seconds age) {
     if (may_fail && age >= kPostponedAgeMax)
       return nack(claim, reason + "; the task is over a day old", {.delay = asked});
-    const Millis delay = asked.value_or(std::clamp(age, kPauseMin, kPauseMax));
+    const std::uint64_t random = hash64(claim.delivery().token.value());
+    const Millis delay = asked.value_or(intake_.backoff(claim.delivery().task, random));
     exec::say(claim, reason + "; postponed for " + to_text(delay));
     claim.postpone(delay, reporting(claim, "postponed"));
   };

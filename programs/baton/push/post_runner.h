@@ -21,6 +21,7 @@
 #include "programs/baton/push/header_file.h"
 #include "programs/baton/push/intake.h"
 #include "programs/baton/push/poster.h"
+#include "programs/baton/push/retry_brake.h"
 #include "programs/baton/push/webhook.h"
 
 namespace baton::push {
@@ -57,6 +58,7 @@ class PostRunner final : public exec::ClaimRunner {
   Post take_post(Token token);
   void abandon(const Post& post);
   void time_out(const Post& post);
+  void note_end(const Post& post, Outcome outcome, Millis retry_after);
   void on_response(const Post& post, Response response);
   void ack(const client::Claim& claim, const Response& response, std::size_t bytes_max);
   void put_off(const client::Claim& claim, const std::string& reason, Millis retry_after,
@@ -76,6 +78,7 @@ class PostRunner final : public exec::ClaimRunner {
   std::map<Token, Post> posts_;  // The requests that wait for a response.
   std::size_t unreported_ = 0;   // Claims for which `ended_` has yet to be called.
   bool ending_ = false;
+  RetryBrake brake_;
   bool can_postpone_ = true;  // False once a cluster below feature level 7 has refused that.
 };
 

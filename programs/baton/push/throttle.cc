@@ -19,6 +19,16 @@ Millis Throttle::delay(MonoTime now) const {
   return std::max(kIntervalMin, std::chrono::ceil<Millis>(next_probe_ - now));
 }
 
+Millis Throttle::backoff(TaskId task, std::uint64_t random) const {
+  const auto failed = failures_.find(task);
+  Millis longest = kIntervalMin;
+  for (int left = failed == failures_.end() ? 1 : failed->second; left > 0 && longest < kBackoffMax;
+       --left)
+    longest = std::min(2 * longest, kBackoffMax);
+  return kIntervalMin +
+         Millis(random % static_cast<std::uint64_t>((longest - kIntervalMin).count()));
+}
+
 bool Throttle::is_endpoint_at_fault(MonoTime now) const {
   return failed_in_a_row_ >= kSeveralTasks || (now < slow_until_ && halvings_ >= kSeveralTasks);
 }
@@ -41,7 +51,7 @@ Throttle::Request Throttle::begin(TaskId task, MonoTime now) {
 void Throttle::end(const Request& request, Outcome outcome, Millis retry_after, MonoTime now) {
   // A request from before the pause cannot show that the trouble is over.
   const bool is_probe = paused_since_ && request.pause == pauses_;
-  if (outcome == Outcome::kAnswered) {
+  if (outcome == Outcome::kAnswered || outcome == Outcome::kFailed) {
     if (is_probe) paused_since_.reset();
     return note_answer(request.task);
   }

@@ -21,7 +21,8 @@
 namespace baton::push {
 
 enum class Outcome : std::uint8_t {
-  kAnswered,  // The endpoint works, whether or not the task has succeeded.
+  kAnswered,  // The endpoint works, and the task has ended.
+  kFailed,    // The endpoint answers, but with a failure.
   kNotSent,   // The request has not reached the endpoint.
   kDoubtful,  // The task may be at fault, or the endpoint.
   kBusy,      // The endpoint asks for fewer requests.
@@ -31,6 +32,7 @@ class Throttle {
  public:
   static constexpr Millis kIntervalMin = std::chrono::seconds(1);
   static constexpr Millis kIntervalMax = std::chrono::seconds(30);
+  static constexpr Millis kBackoffMax = std::chrono::minutes(5);
   // So many different tasks in a row are not all at fault.
   static constexpr std::size_t kSeveralTasks = 3;
   // The longest waits for Retry-After. It may concern one task alone, until several are refused.
@@ -56,6 +58,9 @@ class Throttle {
   [[nodiscard]] std::optional<MonoTime> paused_since() const { return paused_since_; }
   // Returns for how long to postpone a task that could not be sent.
   [[nodiscard]] Millis delay(MonoTime now) const;
+  // Returns for how long to postpone a task that was refused without Retry-After. The time doubles with
+  // each refusal. `random` spreads it, or tasks that were refused together would all return together.
+  [[nodiscard]] Millis backoff(TaskId task, std::uint64_t random) const;
   // Returns true if so many tasks have failed lately that a refusal is not its task's fault.
   [[nodiscard]] bool is_endpoint_at_fault(MonoTime now) const;
 

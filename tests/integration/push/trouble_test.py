@@ -162,6 +162,20 @@ def test_probes_do_not_use_up_the_attempts_of_the_first_tasks(cluster, status):
         assert stop(worker).count("nacked") == 5
 
 
+@pytest.mark.parametrize("status, count", [(404, 3), (500, 3), (502, 1)])
+def test_an_outage_that_looks_like_failing_tasks_does_not_use_up_their_attempts(cluster, status, count):
+    tasks = fill(cluster, queue := f"braked-{status}", count, "--max-attempts", 3, backoff="0s..0s")
+    with Receiver() as receiver:
+        worker = posting(cluster, receiver.url, queue, "-j", count, "-n", 3 * count)
+        for _ in range(2):
+            for request in [receiver.take() for _ in tasks]:
+                request.answer(status)
+        worker.await_said("its next attempt waits")
+        for _ in tasks:
+            receiver.take().answer()
+        assert outcomes(worker).count("done") == count
+
+
 @pytest.mark.parametrize("poisoned, healthy", [(1, 0), (4, 20)])
 def test_tasks_that_always_fail_die_and_the_others_are_done(cluster, poisoned, healthy):
     tasks = fill(cluster, queue := f"poison-{poisoned}", poisoned + healthy, "--max-attempts", 3, backoff="0s..0s")
@@ -208,6 +222,18 @@ def test_a_busy_service_does_not_fail_a_backlog_that_is_a_day_old(cluster):
         for _ in range(2):
             receiver.take().answer(429)
         assert sorted(outcomes(worker)) == ["nacked"] * 3 + ["postponed"] * 5
+
+
+def test_the_tasks_of_an_old_backlog_return_soon_after_a_refusal_and_not_together(cluster):
+    fill(cluster, "spread", 6)
+    ahead = file_of(cluster, "hour", struct.pack("<q", HOUR * 10**9))
+    with Receiver() as receiver, wrong_clocks(cluster, RIG_CLOCK=str(ahead)):
+        worker = posting(cluster, receiver.url, "spread", "-j", 6, "-n", 6)
+        for request in [receiver.take() for _ in range(6)]:
+            request.answer(429)
+        _, said = worker.finish(0)
+    delays = re.findall(r"postponed for (\w+)", said)
+    assert len(set(delays)) > 3 and all(re.fullmatch(r"1s(\d+ms)?", delay) for delay in delays), said
 
 
 def test_a_refusal_without_a_time_halves_the_open_requests(cluster):

@@ -179,6 +179,16 @@ TEST_CASE("a refusal pauses a sender that cannot have fewer open requests") {
   CHECK(sender.await_probe() == 1);
 }
 
+TEST_CASE("the wait after a refusal is spread over a time that doubles up to five minutes") {
+  Sender sender;
+  for (const Millis longest : {2s, 4s, 8s, 16s, 32s, 64s, 128s, 256s, 300s, 300s}) {
+    sender.send(1, kBusy);
+    const auto spread = static_cast<std::uint64_t>((longest - 1s).count());
+    CHECK(sender.throttle.backoff(TaskId(1), spread - 1) == longest - 1ms);
+    CHECK(sender.throttle.backoff(TaskId(1), spread) == 1s);
+  }
+}
+
 TEST_CASE("the memory of failed tasks is bounded") {
   Sender sender;
   for (std::uint64_t task = 1; task <= Throttle::kTasksRememberedMax + 1; ++task)
