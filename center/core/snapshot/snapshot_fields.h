@@ -210,14 +210,14 @@ void fields(Archive& ar, TaskId& parent, Family& family) {
 }
 
 template <class Archive>
-void fields(Archive& ar, TaskId& parent, TaskId& child, Unborn& unborn) {
-  ar(parent), ar(child), ar(unborn.token), ar(unborn.key), ar(unborn.content_hash),
-      ar(unborn.has_key);
+void fields(Archive& ar, std::pair<TaskId, TaskId>& parent_and_child, Unborn& unborn) {
+  ar(parent_and_child.first), ar(parent_and_child.second);
+  ar(unborn.token), ar(unborn.key), ar(unborn.content_hash), ar(unborn.has_key);
 }
 
 template <class Archive>
-void fields(Archive& ar, TaskId& task, TaskId& dependent, FamilyTable::Told& told) {
-  ar(task), ar(dependent), ar(told.failed);
+void fields(Archive& ar, std::pair<TaskId, TaskId>& task_and_dependent, FamilyTable::Told& told) {
+  ar(task_and_dependent.first), ar(task_and_dependent.second), ar(told.failed);
 }
 
 template <class Archive>

@@ -83,7 +83,7 @@ class SnapshotLoader {
       case SnapshotSection::kJobs:
         return read_job(ar);
       case SnapshotSection::kReasons:
-        return read_reason(ar);
+        return read_into(ar, t_.reasons);
       case SnapshotSection::kTaskOptions:
         return read_options(ar);
       case SnapshotSection::kOrderKeys:
@@ -95,7 +95,7 @@ class SnapshotLoader {
       case SnapshotSection::kFamilies:
         return read_into(ar, t_.families.families);
       case SnapshotSection::kPendingChildren:
-        return read_unborn(ar);
+        return read_into(ar, t_.families.pending);
       case SnapshotSection::kDependents:
         return read_dependent(ar);
       case SnapshotSection::kLent:
@@ -380,24 +380,13 @@ class SnapshotLoader {
            t_.topics.emplace(id, std::move(shard)).second;
   }
 
-  bool read_unborn(SnapshotReader& ar) {
-    TaskId parent;
-    TaskId child;
-    Unborn unborn;
-    fields(ar, parent, child, unborn);
-    if (!ar.ok() || t_.families.pending.find({parent, child}) != nullptr) return false;
-    t_.families.pending.insert({parent, child}, unborn);
-    return true;
-  }
-
   bool read_dependent(SnapshotReader& ar) {
-    TaskId task;
-    TaskId dependent;
+    std::pair<TaskId, TaskId> link;
     FamilyTable::Told told;
-    fields(ar, task, dependent, told);
-    if (!ar.ok() || t_.families.dependents.find({task, dependent}) != nullptr) return false;
-    t_.families.depend(dependent, task);
-    t_.families.dependents.edit({task, dependent})->failed = told.failed;
+    fields(ar, link, told);
+    if (!ar.ok() || t_.families.dependents.find(link) != nullptr) return false;
+    t_.families.depend(link.second, link.first);
+    t_.families.dependents.edit(link)->failed = told.failed;
     return true;
   }
 
@@ -538,15 +527,6 @@ class SnapshotLoader {
       if (t_.members.find_shard(shard) == nullptr) return false;
       purge.ends[shard] = Offset(job.others[i + 1]);
     }
-    return true;
-  }
-
-  bool read_reason(SnapshotReader& ar) {
-    TaskId task;
-    std::string reason;
-    fields(ar, task, reason);
-    if (!ar.ok() || t_.reasons.find(task) != nullptr) return false;
-    t_.reasons.insert(task, std::move(reason));
     return true;
   }
 

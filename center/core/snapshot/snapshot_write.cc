@@ -213,14 +213,7 @@ class LedgerSnapshot::Pages {
           if (row.task) fields(ar, slot, row);
           return static_cast<bool>(row.task);
         });
-    sections_.push_back(
-        {SnapshotSection::kReasons, [at = t_.reasons.begin()](SnapshotWriter& ar) mutable {
-           if (at.done()) return false;
-           auto [task, reason] = *at;
-           fields(ar, task, reason);
-           ++at;
-           return true;
-         }});
+    add_map(SnapshotSection::kReasons, t_.reasons);
   }
 
   void add_completions() {
@@ -378,8 +371,8 @@ class LedgerSnapshot::Pages {
 
   void add_families() {
     add_map(SnapshotSection::kFamilies, t_.families.families);
-    add_pairs(SnapshotSection::kPendingChildren, t_.families.pending);
-    add_pairs(SnapshotSection::kDependents, t_.families.dependents);
+    add_map(SnapshotSection::kPendingChildren, t_.families.pending);
+    add_map(SnapshotSection::kDependents, t_.families.dependents);
     add_map(SnapshotSection::kCheckpoints, t_.checkpoints);
     add_map(SnapshotSection::kSaveNumbers, t_.save_numbers);
     add_map(SnapshotSection::kSuspensions, t_.suspensions);
@@ -406,17 +399,6 @@ class LedgerSnapshot::Pages {
                            if (at.done()) return false;
                            auto [key, value] = *at;
                            fields(ar, key, value);
-                           ++at;
-                           return true;
-                         }});
-  }
-  template <class Value>
-  void add_pairs(SnapshotSection id, const FamilyTable::Pairs<Value>& pairs) {
-    sections_.push_back({id, [at = pairs.begin()](SnapshotWriter& ar) mutable {
-                           if (at.done()) return false;
-                           auto [first, second] = at->first;
-                           Value value = at->second;
-                           fields(ar, first, second, value);
                            ++at;
                            return true;
                          }});
