@@ -221,8 +221,8 @@ void fields(Archive& ar, std::pair<TaskId, TaskId>& task_and_dependent, FamilyTa
 }
 
 template <class Archive>
-void fields(Archive& ar, QueueId& queue, std::uint32_t& manager, LentTable::Lent& lent) {
-  ar(queue), ar(manager), ar(lent.tasks), ar(lent.bytes);
+void fields(Archive& ar, LentTable::Key& key, LentTable::Lent& lent) {
+  ar(key.first), ar(key.second), ar(lent.tasks), ar(lent.bytes);
 }
 
 template <class Archive>

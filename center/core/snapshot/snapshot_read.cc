@@ -391,10 +391,10 @@ class SnapshotLoader {
   }
 
   bool read_lent(SnapshotReader& ar) {
-    QueueId queue;
-    std::uint32_t manager = 0;
+    LentTable::Key key;
     LentTable::Lent lent;
-    fields(ar, queue, manager, lent);
+    fields(ar, key, lent);
+    const auto [queue, manager] = key;
     if (!ar.ok() || !t_.queues.exists(queue) || manager >= t_.members.managers().size())
       return false;
     t_.lent.set(queue, manager, lent);

@@ -77,13 +77,11 @@ class LedgerSnapshot::Pages {
     add_titles();
     add_jobs();
     add_map(SnapshotSection::kCatalog, t_.catalog.by_name());
-    sections_.push_back(
-        {SnapshotSection::kTopics, [this, at = t_.topics.begin()](SnapshotWriter& ar) mutable {
-           if (at == t_.topics.end()) return false;
-           Shard shard = at++->second;
-           Offset no_tasks;
-           return fields(ar, shard, no_tasks), true;
-         }});
+    add_each(SnapshotSection::kTopics, t_.topics, [](SnapshotWriter& ar, const auto& topic) {
+      Shard shard = topic.second;
+      Offset no_tasks;
+      fields(ar, shard, no_tasks);
+    });
     add(
         SnapshotSection::kEnd, [] { return 1U; },
         [this](SnapshotWriter& ar, std::size_t) { return ar(pages_), true; });
@@ -107,6 +105,41 @@ class LedgerSnapshot::Pages {
     sections_.push_back({id, each_of(count, write)});
   }
 
+  // Adds one item per element of a PagedMap or a standard container, which must be part of `t_`.
+  template <class Elements, class Write>
+  void add_each(SnapshotSection id, const Elements& elements, Write write) {
+    auto next = [write, at = elements.begin(), left = elements.size()](SnapshotWriter& ar) mutable {
+      if (left == 0) return false;
+      --left;
+      write(ar, *at);
+      ++at;
+      return true;
+    };
+    sections_.push_back({id, next});
+  }
+
+  template <class Map>
+  void add_map(SnapshotSection id, const Map& map) {
+    add_each(id, map, [](SnapshotWriter& ar, const auto& item) {
+      auto key = item.first;
+      auto value = item.second;
+      fields(ar, key, value);
+    });
+  }
+
+  // Adds one item per row that is in use.
+  template <class Row>
+  void add_slots(SnapshotSection id, const SlotTable<Row>& table) {
+    add(
+        id, [&table] { return table.slots(); },
+        [&table](SnapshotWriter& ar, std::size_t i) {
+          auto slot = static_cast<std::uint32_t>(i);
+          Row row = table[slot];
+          if (row.in_use()) fields(ar, slot, row);
+          return row.in_use();
+        });
+  }
+
   void add_members() {
     add(
         SnapshotSection::kCounters, [] { return 1U; },
@@ -118,21 +151,12 @@ class LedgerSnapshot::Pages {
           fields(ar, loose);
           return true;
         });
-    add(
-        SnapshotSection::kManagers, [this] { return t_.members.managers().size(); },
-        [this](SnapshotWriter& ar, std::size_t i) {
-          Manager manager = t_.members.managers()[i];
-          fields(ar, manager);
-          return true;
-        });
-    add(
-        SnapshotSection::kShards, [this] { return t_.members.shards().size(); },
-        [this](SnapshotWriter& ar, std::size_t i) {
-          Shard shard = t_.members.shards()[i];
-          Offset end = shard.created_hi();
-          fields(ar, shard, end);
-          return true;
-        });
+    add_each(SnapshotSection::kManagers, t_.members.managers(),
+             [](SnapshotWriter& ar, Manager manager) { fields(ar, manager); });
+    add_each(SnapshotSection::kShards, t_.members.shards(), [](SnapshotWriter& ar, Shard shard) {
+      Offset end = shard.created_hi();
+      fields(ar, shard, end);
+    });
     add_pages(SnapshotSection::kTaskPages, write_task_page);
   }
 
@@ -205,14 +229,7 @@ class LedgerSnapshot::Pages {
           fields(ar, queue);
           return true;
         });
-    add(
-        SnapshotSection::kRows, [this] { return t_.rows.slots(); },
-        [this](SnapshotWriter& ar, std::size_t i) {
-          auto slot = static_cast<std::uint32_t>(i);
-          TaskRow row = t_.rows[slot];
-          if (row.task) fields(ar, slot, row);
-          return static_cast<bool>(row.task);
-        });
+    add_slots(SnapshotSection::kRows, t_.rows);
     add_map(SnapshotSection::kReasons, t_.reasons);
   }
 
@@ -255,38 +272,24 @@ class LedgerSnapshot::Pages {
           if (line.id) fields(ar, slot, line);
           return static_cast<bool>(line.id);
         });
-    sections_.push_back(
-        {SnapshotSection::kBars, [this, at = t_.bars.all().begin()](SnapshotWriter& ar) mutable {
-           if (at == t_.bars.all().end()) return false;
-           BarTable::Key key = at->first;
-           BarTable::Bar bar = at->second;
-           ++at;
-           fields(ar, key, bar);
-           return true;
-         }});
+    add_map(SnapshotSection::kBars, t_.bars.all());
   }
 
   void add_agents() {
-    auto next = [this, at = t_.agents.by_name().begin()](SnapshotWriter& ar) mutable {
-      if (at.done()) return false;
-      Agent agent = t_.agents[at->second];
-      fields(ar, agent);
-      ++at;
-      return true;
-    };
-    sections_.push_back({SnapshotSection::kAgents, next});
+    add_each(SnapshotSection::kAgents, t_.agents.by_name(),
+             [this](SnapshotWriter& ar, const auto& named) {
+               Agent agent = t_.agents[named.second];
+               fields(ar, agent);
+             });
     add_map(SnapshotSection::kMigrations, t_.migrations);
   }
 
   void add_producers() {
-    sections_.push_back({SnapshotSection::kProducers,
-                         [at = t_.producers.all().begin()](SnapshotWriter& ar) mutable {
-                           if (at.done()) return false;
-                           Producer producer = *at->second;
-                           fields(ar, producer);
-                           ++at;
-                           return true;
-                         }});
+    add_each(SnapshotSection::kProducers, t_.producers.all(),
+             [](SnapshotWriter& ar, const auto& item) {
+               Producer producer = *item.second;
+               fields(ar, producer);
+             });
     sections_.push_back(
         {SnapshotSection::kMovedNumbers,
          [at = t_.producers.all().begin(), i = std::size_t{0}](SnapshotWriter& ar) mutable {
@@ -303,14 +306,7 @@ class LedgerSnapshot::Pages {
 
   // Adds task options, ordering keys, fairness keys and idempotency keys.
   void add_wishes() {
-    add(
-        SnapshotSection::kTaskOptions, [this] { return t_.task_options.slots(); },
-        [this](SnapshotWriter& ar, std::size_t i) {
-          auto slot = static_cast<std::uint32_t>(i);
-          OptionsRow row = t_.task_options[slot];
-          if (row.task) fields(ar, slot, row);
-          return static_cast<bool>(row.task);
-        });
+    add_slots(SnapshotSection::kTaskOptions, t_.task_options);
     sections_.push_back(
         {SnapshotSection::kOrderKeys,
          [this, slot = std::uint32_t{0}, from = TaskSeries::Place{0}](SnapshotWriter& ar) mutable {
@@ -382,26 +378,7 @@ class LedgerSnapshot::Pages {
     add_map(SnapshotSection::kProgress, t_.progress);
     add_map(SnapshotSection::kOrigins, t_.origins);
     add_map(SnapshotSection::kLogs, t_.logs.all());
-    sections_.push_back(
-        {SnapshotSection::kLent, [this, at = t_.lent.all().begin()](SnapshotWriter& ar) mutable {
-           if (at == t_.lent.all().end()) return false;
-           auto [queue, manager] = at->first;
-           LentTable::Lent lent = at->second;
-           ++at;
-           fields(ar, queue, manager, lent);
-           return true;
-         }});
-  }
-
-  template <class Key, class Value>
-  void add_map(SnapshotSection id, const PagedMap<Key, Value>& map) {
-    sections_.push_back({id, [at = map.begin()](SnapshotWriter& ar) mutable {
-                           if (at.done()) return false;
-                           auto [key, value] = *at;
-                           fields(ar, key, value);
-                           ++at;
-                           return true;
-                         }});
+    add_map(SnapshotSection::kLent, t_.lent.all());
   }
 
   // A purge has one end offset per shard. Split them over several items so that each fits a page.
