@@ -24,17 +24,6 @@ struct Section {
   NextItem next_item;
 };
 
-// Iterates over the indexes [0, count()). `write(ar, i)` returns false for an unused index.
-template <class Count, class Write>
-NextItem each_of(Count count, Write write) {
-  return [count, write, i = std::size_t{0}](SnapshotWriter& ar) mutable {
-    while (i < count()) {
-      if (write(ar, i++)) return true;
-    }
-    return false;
-  };
-}
-
 std::vector<ValueRun> runs_of(const TaskPages::Values& values) {
   std::vector<ValueRun> runs;
   for (const TaskValue value : values) {
@@ -82,9 +71,8 @@ class LedgerSnapshot::Pages {
       Offset no_tasks;
       fields(ar, shard, no_tasks);
     });
-    add(
-        SnapshotSection::kEnd, [] { return 1U; },
-        [this](SnapshotWriter& ar, std::size_t) { return ar(pages_), true; });
+    add(SnapshotSection::kEnd, 1,
+        [this](SnapshotWriter& ar, std::uint32_t) { return ar(pages_), true; });
   }
 
   std::optional<std::string> next_page() {
@@ -100,9 +88,16 @@ class LedgerSnapshot::Pages {
   }
 
  private:
-  template <class Count, class Write>
-  void add(SnapshotSection id, Count count, Write write) {
-    sections_.push_back({id, each_of(count, write)});
+  // Iterates over the indexes [0, count). `write(ar, i)` returns false for an unused index.
+  template <class Write>
+  void add(SnapshotSection id, std::size_t count, Write write) {
+    auto next = [count, write, i = std::uint32_t{0}](SnapshotWriter& ar) mutable {
+      while (i < count) {
+        if (write(ar, i++)) return true;
+      }
+      return false;
+    };
+    sections_.push_back({id, next});
   }
 
   // Adds one item per element of a PagedMap or a standard container, which must be part of `t_`.
@@ -130,27 +125,22 @@ class LedgerSnapshot::Pages {
   // Adds one item per row that is in use.
   template <class Row>
   void add_slots(SnapshotSection id, const SlotTable<Row>& table) {
-    add(
-        id, [&table] { return table.slots(); },
-        [&table](SnapshotWriter& ar, std::size_t i) {
-          auto slot = static_cast<std::uint32_t>(i);
-          Row row = table[slot];
-          if (row.in_use()) fields(ar, slot, row);
-          return row.in_use();
-        });
+    add(id, table.slots(), [&table](SnapshotWriter& ar, std::uint32_t slot) {
+      Row row = table[slot];
+      if (row.in_use()) fields(ar, slot, row);
+      return row.in_use();
+    });
   }
 
   void add_members() {
-    add(
-        SnapshotSection::kCounters, [] { return 1U; },
-        [this](SnapshotWriter& ar, std::size_t) {
-          Counters counters = t_.counters;
-          fields(ar, counters);
-          Loose loose{t_.lines.last_turn(), t_.members.last_incarnation(), t_.finished.all(),
-                      t_.fair_keys.last_serial()};
-          fields(ar, loose);
-          return true;
-        });
+    add(SnapshotSection::kCounters, 1, [this](SnapshotWriter& ar, std::uint32_t) {
+      Counters counters = t_.counters;
+      fields(ar, counters);
+      Loose loose{t_.lines.last_turn(), t_.members.last_incarnation(), t_.finished.all(),
+                  t_.fair_keys.last_serial()};
+      fields(ar, loose);
+      return true;
+    });
     add_each(SnapshotSection::kManagers, t_.members.managers(),
              [](SnapshotWriter& ar, Manager manager) { fields(ar, manager); });
     add_each(SnapshotSection::kShards, t_.members.shards(), [](SnapshotWriter& ar, Shard shard) {
@@ -177,16 +167,14 @@ class LedgerSnapshot::Pages {
   }
 
   void add_titles() {
-    add(
-        SnapshotSection::kTitles, [this] { return t_.titles.last(); },
-        [this](SnapshotWriter& ar, std::size_t i) {
-          auto number = static_cast<std::uint32_t>(i + 1);
-          if (!t_.titles.exists(number)) return false;
-          Title title = t_.titles[number];
-          std::vector<std::string> labels = t_.titles.needs()[title.needs].labels;
-          fields(ar, number, title, labels);
-          return true;
-        });
+    add(SnapshotSection::kTitles, t_.titles.last(), [this](SnapshotWriter& ar, std::uint32_t i) {
+      auto number = i + 1;
+      if (!t_.titles.exists(number)) return false;
+      Title title = t_.titles[number];
+      std::vector<std::string> labels = t_.titles.needs()[title.needs].labels;
+      fields(ar, number, title, labels);
+      return true;
+    });
     add_pages(SnapshotSection::kTitleRuns, write_title_runs);
   }
 
@@ -219,32 +207,27 @@ class LedgerSnapshot::Pages {
   }
 
   void add_tasks() {
-    add(
-        SnapshotSection::kQueues, [this] { return std::size_t{t_.queues.size()}; },
-        [this](SnapshotWriter& ar, std::size_t i) {
-          const QueueId id(static_cast<std::uint32_t>(i + 1));
-          Queue queue = t_.queues[id];
-          queue.id = id;
-          queue.name = t_.queues.name(id);
-          fields(ar, queue);
-          return true;
-        });
+    add(SnapshotSection::kQueues, t_.queues.size(), [this](SnapshotWriter& ar, std::uint32_t i) {
+      const QueueId id(i + 1);
+      Queue queue = t_.queues[id];
+      queue.id = id;
+      queue.name = t_.queues.name(id);
+      fields(ar, queue);
+      return true;
+    });
     add_slots(SnapshotSection::kRows, t_.rows);
     add_map(SnapshotSection::kReasons, t_.reasons);
   }
 
   void add_completions() {
     if (t_.counters.rules >= Rules::k5) {
-      return add(
-          SnapshotSection::kCompletionRuns,
-          [this] { return t_.completions.slots() / CompletionRing::kBlock; },
-          [this](SnapshotWriter& ar, std::size_t i) {
-            return write_completion_runs(ar, t_.completions, i);
-          });
+      return add(SnapshotSection::kCompletionRuns, t_.completions.slots() / CompletionRing::kBlock,
+                 [this](SnapshotWriter& ar, std::uint32_t i) {
+                   return write_completion_runs(ar, t_.completions, i);
+                 });
     }
-    add(
-        SnapshotSection::kCompletions, [this] { return t_.completions.slots(); },
-        [this](SnapshotWriter& ar, std::size_t i) {
+    add(SnapshotSection::kCompletions, t_.completions.slots(),
+        [this](SnapshotWriter& ar, std::uint32_t i) {
           CompletionRing::Item item = t_.completions.item(i);
           if (item.token) fields(ar, item);
           return static_cast<bool>(item.token);
@@ -252,10 +235,8 @@ class LedgerSnapshot::Pages {
   }
 
   void add_sessions() {
-    add(
-        SnapshotSection::kSessions, [this] { return t_.sessions.slots(); },
-        [this](SnapshotWriter& ar, std::size_t i) {
-          const auto slot = static_cast<std::uint32_t>(i);
+    add(SnapshotSection::kSessions, t_.sessions.slots(),
+        [this](SnapshotWriter& ar, std::uint32_t slot) {
           if (!t_.sessions.used(slot)) return false;
           Session session = t_.sessions[slot];
           SessionItem item{
@@ -264,14 +245,11 @@ class LedgerSnapshot::Pages {
           fields(ar, item, session);
           return true;
         });
-    add(
-        SnapshotSection::kLines, [this] { return t_.lines.slots(); },
-        [this](SnapshotWriter& ar, std::size_t i) {
-          auto slot = static_cast<std::uint32_t>(i);
-          Line line = t_.lines[slot];
-          if (line.id) fields(ar, slot, line);
-          return static_cast<bool>(line.id);
-        });
+    add(SnapshotSection::kLines, t_.lines.slots(), [this](SnapshotWriter& ar, std::uint32_t slot) {
+      Line line = t_.lines[slot];
+      if (line.id) fields(ar, slot, line);
+      return static_cast<bool>(line.id);
+    });
     add_map(SnapshotSection::kBars, t_.bars.all());
   }
 
@@ -312,11 +290,8 @@ class LedgerSnapshot::Pages {
          [this, slot = std::uint32_t{0}, from = TaskSeries::Place{0}](SnapshotWriter& ar) mutable {
            return write_order_key(ar, slot, from);
          }});
-    add(
-        SnapshotSection::kFairKeys, [this] { return t_.fair_keys.slots(); },
-        [this](SnapshotWriter& ar, std::size_t i) {
-          return write_fair_key(ar, static_cast<std::uint32_t>(i));
-        });
+    add(SnapshotSection::kFairKeys, t_.fair_keys.slots(),
+        [this](SnapshotWriter& ar, std::uint32_t slot) { return write_fair_key(ar, slot); });
     auto write_key = [this, queue = 0U, slot = kNoSlot,
                       rest = t_.keys.outlasting().begin()](SnapshotWriter& ar) mutable {
       while (slot == kNoSlot && queue < t_.keys.queues())
@@ -432,14 +407,11 @@ class LedgerSnapshot::Pages {
       jobs.push_back({JobKind::kFairLimit, queue.value(), 0, {}, name});
     for (const QueueId queue : t_.jobs.surplus_queues)
       jobs.push_back({JobKind::kSurplus, queue.value(), 0, {}, {}});
-    const std::size_t count = jobs.size();
-    add(
-        SnapshotSection::kJobs, [count] { return count; },
-        [jobs](SnapshotWriter& ar, std::size_t i) {
-          JobItem job = jobs[i];
-          fields(ar, job);
-          return true;
-        });
+    add(SnapshotSection::kJobs, jobs.size(), [jobs](SnapshotWriter& ar, std::uint32_t i) {
+      JobItem job = jobs[i];
+      fields(ar, job);
+      return true;
+    });
   }
 
   std::string page_of(SnapshotSection section, std::uint32_t count, std::string_view items) {
