@@ -40,41 +40,25 @@ class Dispatcher {
   Outcome operator()(const Seal& command) { return apply_seal(work_, sender_, command); }
 
   Outcome operator()(const ShardOffline& command) {
-    return of_center([&] { return apply_shard_offline(work_, command); });
+    return of_center(apply_shard_offline, command);
   }
-  Outcome operator()(const VoidCredit& command) {
-    return of_center([&] { return apply_void_credit(work_, command); });
-  }
-  Outcome operator()(const TermStart& command) {
-    return of_center([&] { return apply_term_start(work_, command); });
-  }
-  Outcome operator()(const Tick& command) {
-    return of_center([&] { return apply_tick(work_, command); });
-  }
-  Outcome operator()(const Remove& command) {
-    return of_center([&] { return apply_remove(work_, command); });
-  }
-  Outcome operator()(const SetReplicas& command) {
-    return of_center([&] { return apply_set_replicas(work_, command); });
-  }
-  Outcome operator()(const SetManager& command) {
-    return of_center([&] { return apply_set_manager(work_, command); });
-  }
+  Outcome operator()(const VoidCredit& command) { return of_center(apply_void_credit, command); }
+  Outcome operator()(const TermStart& command) { return of_center(apply_term_start, command); }
+  Outcome operator()(const Tick& command) { return of_center(apply_tick, command); }
+  Outcome operator()(const Remove& command) { return of_center(apply_remove, command); }
+  Outcome operator()(const SetReplicas& command) { return of_center(apply_set_replicas, command); }
+  Outcome operator()(const SetManager& command) { return of_center(apply_set_manager, command); }
   Outcome operator()(const RestoreBackup& command) {
-    return of_center([&] { return apply_restore_backup(work_, command); });
+    return of_center(apply_restore_backup, command);
   }
-  Outcome operator()(const PlaceCopy& command) {
-    return of_center([&] { return apply_place_copy(work_, command); });
-  }
+  Outcome operator()(const PlaceCopy& command) { return of_center(apply_place_copy, command); }
   Outcome operator()(const RecoverShard& command) {
-    return of_center([&] { return apply_recover_shard(work_, command); });
+    return of_center(apply_recover_shard, command);
   }
   Outcome operator()(const WriteCatalog& command) {
-    return of_center([&] { return apply_write_catalog(work_, command); });
+    return of_center(apply_write_catalog, command);
   }
-  Outcome operator()(const Continue&) {
-    return of_center([&] { return apply_continue(work_); });
-  }
+  Outcome operator()(const Continue&) { return of_center(apply_continue); }
 
   Outcome operator()(const Created& command) {
     if (!sender_.is_manager()) return CreatedOutcome{not_a_manager(), {}, {}, {}};
@@ -96,27 +80,17 @@ class Dispatcher {
     if (!sender_.is_manager()) return HeartbeatOutcome{not_a_manager(), {}};
     return apply_heartbeat(work_, command);
   }
-  Outcome operator()(const SessionDemand& c) {
-    return of_manager([&] { return apply_demand(work_, sender_, c); });
-  }
-  Outcome operator()(const SessionEndWait& c) {
-    return of_manager([&] { return apply_end_wait(work_, sender_, c); });
-  }
-  Outcome operator()(const SessionClosed& c) {
-    return of_manager([&] { return apply_closed(work_, sender_, c); });
-  }
+  Outcome operator()(const SessionDemand& c) { return of_manager(apply_demand, sender_, c); }
+  Outcome operator()(const SessionEndWait& c) { return of_manager(apply_end_wait, sender_, c); }
+  Outcome operator()(const SessionClosed& c) { return of_manager(apply_closed, sender_, c); }
   Outcome operator()(const GiveBack& c) {
     // The center gives back the grants that it has sent to no manager.
     if (c.reason == GiveBackReason::kUndelivered && work_.since(Rules::k8))
       return apply_give_back(work_, sender_, c);
-    return of_manager([&] { return apply_give_back(work_, sender_, c); });
+    return of_manager(apply_give_back, sender_, c);
   }
-  Outcome operator()(const ProducerDone& c) {
-    return of_manager([&] { return apply_producer_done(work_, c); });
-  }
-  Outcome operator()(const MovePosition& c) {
-    return of_manager([&] { return apply_move_position(work_, c); });
-  }
+  Outcome operator()(const ProducerDone& c) { return of_manager(apply_producer_done, c); }
+  Outcome operator()(const MovePosition& c) { return of_manager(apply_move_position, c); }
   // Operators' commands, which arrive through a manager or directly at the center.
   Outcome operator()(const SetQueue& command) { return apply_set_queue(work_, command); }
   Outcome operator()(const ActOn& command) { return apply_act(work_, command); }
@@ -127,22 +101,20 @@ class Dispatcher {
     if (!sender_.is_manager()) return BorrowOutcome{not_a_manager(), 0, 0, {}};
     return apply_borrow(work_, sender_, command);
   }
-  Outcome operator()(const Quarantine& c) {
-    return of_manager([&] { return apply_quarantine(work_, sender_, c); });
-  }
+  Outcome operator()(const Quarantine& c) { return of_manager(apply_quarantine, sender_, c); }
 
  private:
   static Status not_a_manager() { return denied("only a registered manager may ask this"); }
 
-  template <class Apply>
-  Outcome of_center(Apply&& apply) {
+  template <class Apply, class... Args>
+  Outcome of_center(Apply apply, const Args&... args) {
     if (sender_.is_manager()) return SimpleOutcome{denied("only the center decides this")};
-    return apply();
+    return apply(work_, args...);
   }
-  template <class Apply>
-  Outcome of_manager(Apply&& apply) {
+  template <class Apply, class... Args>
+  Outcome of_manager(Apply apply, const Args&... args) {
     if (!sender_.is_manager()) return SimpleOutcome{not_a_manager()};
-    return apply();
+    return apply(work_, args...);
   }
   static OperationsOutcome refused_operations(const SessionOperations& command) {
     OperationsOutcome outcome;
