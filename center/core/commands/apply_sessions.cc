@@ -115,9 +115,8 @@ Status check_demand(const SessionDemand& command) {
 
 // Returns the slot of the session's line, or kNoSlot.
 std::uint32_t find_line(const Tables& tables, const Session& session, LineId id) {
-  const auto at = std::lower_bound(
-      session.lines.begin(), session.lines.end(), id,
-      [&](std::uint32_t slot, LineId wanted) { return tables.lines[slot].id < wanted; });
+  const auto id_of = [&](std::uint32_t slot) { return tables.lines[slot].id; };
+  const auto at = std::ranges::lower_bound(session.lines, id, {}, id_of);
   return at != session.lines.end() && tables.lines[*at].id == id ? *at : kNoSlot;
 }
 

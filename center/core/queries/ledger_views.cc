@@ -106,8 +106,7 @@ std::vector<ManagerView> Ledger::managers(bool removed_too) const {
   for (const Manager& manager : tables_->members.managers()) {
     if (removed_too || !manager.removed) views.push_back(view_of(*tables_, manager));
   }
-  std::sort(views.begin(), views.end(),
-            [](const auto& a, const auto& b) { return a.name < b.name; });
+  std::ranges::sort(views, {}, &ManagerView::name);
   return views;
 }
 

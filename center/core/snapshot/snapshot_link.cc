@@ -57,10 +57,8 @@ class SnapshotLinker {
     }
     for (std::uint32_t slot = 0; slot < t_.sessions.slots(); ++slot) {
       if (!t_.sessions.used(slot)) continue;
-      auto& lines = t_.sessions.edit(slot).lines;
-      std::sort(lines.begin(), lines.end(), [this](std::uint32_t a, std::uint32_t b) {
-        return t_.lines[a].id < t_.lines[b].id;
-      });
+      std::ranges::sort(t_.sessions.edit(slot).lines, {},
+                        [this](std::uint32_t line) { return t_.lines[line].id; });
     }
     return {};
   }

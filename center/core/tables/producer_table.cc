@@ -59,18 +59,14 @@ Producer& ProducerTable::edit(ProducerId id) {
 }
 
 const PlainNumbers* ProducerTable::find_plain(const Producer& producer, std::uint64_t seq) {
-  const auto after =
-      std::upper_bound(producer.plain.begin(), producer.plain.end(), seq,
-                       [](std::uint64_t s, const PlainNumbers& run) { return s < run.seq; });
+  const auto after = std::ranges::upper_bound(producer.plain, seq, {}, &PlainNumbers::seq);
   if (after == producer.plain.begin()) return nullptr;
   const PlainNumbers& run = *(after - 1);
   return seq < run.seq + run.count ? &run : nullptr;
 }
 
 std::size_t ProducerTable::place_moved(const Producer& producer, std::uint64_t seq) {
-  const auto at =
-      std::lower_bound(producer.moved.begin(), producer.moved.end(), seq,
-                       [](const MovedNumber& number, std::uint64_t s) { return number.seq < s; });
+  const auto at = std::ranges::lower_bound(producer.moved, seq, {}, &MovedNumber::seq);
   return static_cast<std::size_t>(at - producer.moved.begin());
 }
 
@@ -111,9 +107,7 @@ void ProducerTable::add_plain(Producer& producer, std::uint64_t seq, TaskId firs
   if (seq + count <= producer.resolved_below) return;  // the producer will not retry these numbers
   PlainNumbers run{seq, first, count};
   run.forget_below(producer.resolved_below);
-  const auto at =
-      std::lower_bound(producer.plain.begin(), producer.plain.end(), run.seq,
-                       [](const PlainNumbers& known, std::uint64_t s) { return known.seq < s; });
+  const auto at = std::ranges::lower_bound(producer.plain, run.seq, {}, &PlainNumbers::seq);
   if (at != producer.plain.begin() && (at - 1)->joins(run)) {
     (at - 1)->count += run.count;
     return;
