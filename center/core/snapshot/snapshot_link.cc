@@ -28,7 +28,7 @@ class SnapshotLinker {
     t_.members.finish_restore(items_.loose.last_incarnation);
     t_.finished.restore(items_.loose.finished);
     for (Producer& producer : items_.producers) t_.producers.restore(std::move(producer));
-    BATON_RETURN_IF_ERROR(link_lines());
+    link_lines();
     BATON_RETURN_IF_ERROR(link_rows());
     BATON_RETURN_IF_ERROR(find_waiting_tasks());
     BATON_RETURN_IF_ERROR(check_families());
@@ -50,7 +50,7 @@ class SnapshotLinker {
     return is_done(row.older) && is_done(row.newer) && is_done(row.newer_in_queue);
   }
 
-  Status link_lines() {
+  void link_lines() {
     t_.lines.finish_restore(t_.queues, items_.loose.last_turn);
     for (std::uint32_t slot = 0; slot < t_.lines.slots(); ++slot) {
       if (t_.lines[slot].id) t_.sessions.edit(t_.lines[slot].session).lines.push_back(slot);
@@ -60,7 +60,6 @@ class SnapshotLinker {
       std::ranges::sort(t_.sessions.edit(slot).lines, {},
                         [this](std::uint32_t line) { return t_.lines[line].id; });
     }
-    return {};
   }
 
   // Checks the rows, and adds the claims to their sessions and to the lease deadlines.

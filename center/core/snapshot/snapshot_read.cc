@@ -146,7 +146,7 @@ class SnapshotLoader {
   bool read_manager(SnapshotReader& ar) {
     Manager manager;
     fields(ar, manager);
-    t_.members.restore_manager(std::move(manager));
+    t_.members.add_manager(std::move(manager));
     return true;
   }
 

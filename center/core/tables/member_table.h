@@ -143,7 +143,6 @@ class MemberTable {
   }
 
   // ---- snapshots ----
-  void restore_manager(Manager manager) { managers_.push_back(std::move(manager)); }
   void restore_shard(Shard shard) { shards_.push_back(std::move(shard)); }
   void finish_restore(Incarnation last);
 
