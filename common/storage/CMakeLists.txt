@@ -10,6 +10,7 @@ add_library(baton_storage STATIC
   files/overlay_env.cc
   files/small_record.cc
   files/stored_files.cc
+  files/survivor_damage.cc
   files/table_file.cc
   files/table_format.cc
   fsck/examine_segments.cc

@@ -1,7 +1,11 @@
 #include "common/storage/files/table_file.h"
 
+#include <cstring>
 #include <utility>
 
+#include "common/base/bytes.h"
+#include "common/base/hashes/crc32c.h"
+#include "common/storage/files/survivor_damage.h"
 #include "common/storage/files/table_format.h"
 
 namespace baton {
@@ -11,6 +15,26 @@ std::string_view view(const leveldb::Slice& slice) { return {slice.data(), slice
 
 std::string at_byte(const std::string& path, std::uint64_t offset) {
   return path + " (at byte " + std::to_string(offset) + ")";
+}
+
+// If all damage of the block lies within survivors, makes its checksum fit, and returns true. LevelDB
+// then serves the block's other entries, and the survivors' own checksums still show the damage.
+bool accept_damaged_survivors(leveldb::Slice& block, char* scratch) {
+  if (block.size() < kBlockTrailerBytes) return false;
+  const std::string_view covered = view(block).substr(0, block.size() - 4);
+  const std::uint32_t crc = crc32c(covered);
+  SurvivorDamage damage(covered);
+  damage.add_checksum(covered.size(),
+                      crc ^ unmask_crc(ByteReader(view(block).substr(covered.size())).u32()));
+  const Status read = read_block(view(block), [&](std::string_view key, std::string_view value) {
+    damage.add_entry(key.substr(0, key.size() - kInternalKeyBytes), value);
+    return Status();
+  });
+  if (!read.ok() || !damage.explains_all()) return false;
+  std::memmove(scratch, covered.data(), covered.size());
+  mask_crc(crc).copy(scratch + covered.size(), 4);
+  block = {scratch, block.size()};
+  return true;
 }
 
 class TableFile final : public leveldb::RandomAccessFile {
@@ -30,6 +54,7 @@ class TableFile final : public leveldb::RandomAccessFile {
       return read;
     }
     on_damaged_(at_byte(path_, offset));
+    if (accept_damaged_survivors(*result, scratch)) return read;
     const Status usable = check_damaged(offset, view(*result));
     if (usable.ok()) return read;
     if (usable.code() == ErrorCode::kUnavailable) return leveldb::Status::IOError(usable.message());

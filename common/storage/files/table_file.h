@@ -4,7 +4,8 @@
 // can make it allocate unbounded memory, a bad index key silently hides blocks, and a bad entry
 // makes it read out of bounds. TableFile verifies the footer and index on open. It passes on a
 // block with a bad checksum only if the block's structure is valid. The values are then preserved,
-// and their own checksums identify the affected tasks later.
+// and their own checksums identify the affected tasks later. A block whose damage lies only within
+// survivors counts as whole (survivor_damage.h).
 #pragma once
 
 #include <functional>

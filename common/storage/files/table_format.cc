@@ -1,6 +1,7 @@
 #include "common/storage/files/table_format.h"
 
 #include <algorithm>
+#include <bit>
 #include <limits>
 #include <string>
 
@@ -11,6 +12,7 @@ namespace baton {
 namespace {
 
 constexpr std::uint64_t kTableMagic = 0xdb4775248b80fb57U;
+constexpr std::uint32_t kCrcMask = 0xa282ead8U;
 constexpr std::uint8_t kUncompressed = 0;
 constexpr std::uint8_t kNewestKind = 1;  // the highest valid key kind (a value)
 
@@ -33,10 +35,13 @@ Result<std::size_t> end_of_entries(std::string_view contents) {
 
 }  // namespace
 
-std::uint32_t unmask_crc(std::uint32_t masked) {
-  const std::uint32_t rotated = masked - 0xa282ead8U;
-  return (rotated >> 17) | (rotated << 15);
+std::string mask_crc(std::uint32_t crc) {
+  std::string stored;
+  ByteWriter(stored).u32(std::rotr(crc, 15) + kCrcMask);
+  return stored;
 }
+
+std::uint32_t unmask_crc(std::uint32_t masked) { return std::rotl(masked - kCrcMask, 15); }
 
 Result<BlockHandle> index_of_table(std::string_view footer, std::uint64_t file_bytes) {
   if (footer.size() != kTableFooterBytes || file_bytes < kTableFooterBytes) {

@@ -12,6 +12,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <string>
 #include <string_view>
 
 #include "common/base/status.h"
@@ -47,7 +48,8 @@ bool is_behind(std::string_view before, std::string_view key);
 // Decodes the value of an index entry.
 Result<BlockHandle> decode_block_handle(std::string_view value);
 
-// Undoes the masking that LevelDB applies to stored checksums.
+// LevelDB masks the checksums that it stores. mask_crc() returns the four bytes to store.
+std::string mask_crc(std::uint32_t crc);
 std::uint32_t unmask_crc(std::uint32_t masked);
 
 }  // namespace baton

@@ -171,6 +171,11 @@ void ExaminedStore::examine_and_open(const OnFinding& tell, const OnProgress& pr
     return;
   }
   for (const WalCheck::TornTail& torn : check.value().torn) tell(torn_write(torn.file, torn.keep));
+  for (const auto& [file, checksums] : check.value().damaged) {
+    Finding finding = damage(file, "the checksum of a record is wrong");
+    finding.byte = checksums.begin()->first;
+    tell(finding);
+  }
   for (const WalCheck::Table& table : check.value().tables) examine_table(table, tell, progress);
   for (const std::string& log : check.value().logs) examine_log(log, progress);
   const Status opened = open();
@@ -209,7 +214,7 @@ void ExaminedStore::examine_log(const std::string& path, const OnProgress& progr
   const Result<std::string> bytes = read_file(env_, path);
   if (!bytes.ok()) return;
   const auto visit = [this](std::string_view batch, std::uint64_t) {
-    examine_edit(batch);
+    for_each_put(batch, [this](std::string_view key, std::string_view value) { note(key, value); });
     return Status();
   };
   static_cast<void>(
@@ -234,18 +239,6 @@ void ExaminedStore::examine_table(const WalCheck::Table& table, const OnFinding&
             tell(finding);
           },
           progress);
-}
-
-// A write batch of LevelDB: sequence u64 | count u32 | {1, key, value | 0, key}..., both sized.
-void ExaminedStore::examine_edit(std::string_view batch) {
-  ByteReader in(batch);
-  in.u64();
-  const std::uint32_t count = in.u32();
-  for (std::uint32_t i = 0; i < count && in.ok(); ++i) {
-    const std::uint8_t kind = in.u8();
-    const std::string_view key = in.sized();
-    if (kind == 1) note(key, in.sized());
-  }
 }
 
 void ExaminedStore::note(std::string_view key, std::string_view value) {

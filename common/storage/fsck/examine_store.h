@@ -41,7 +41,6 @@ class ExaminedStore {
   void examine_log(const std::string& path, const OnProgress& progress);
   void examine_table(const WalCheck::Table& table, const OnFinding& tell,
                      const OnProgress& progress);
-  void examine_edit(std::string_view batch);
   void note(std::string_view key, std::string_view value);
   Status open();
 

@@ -9,6 +9,7 @@
 #include <leveldb/iterator.h>
 #include <leveldb/options.h>
 
+#include "common/storage/files/table_format.h"
 #include "common/storage/leveldb/wal_check.h"
 
 namespace baton {
@@ -17,6 +18,7 @@ namespace {
 // How many tables (8 MiB each) stay open. Others are opened on demand.
 constexpr int kOpenFilesMax = 500;
 constexpr int kFlushesTried = 1000;
+constexpr char kScratchFile[] = "/000000.dbtmp";  // LevelDB removes such left-over files itself.
 constexpr std::string_view kBehindAllKeys = "\xff\xff\xff\xff";  // keys begin with a letter
 
 leveldb::Slice slice(std::string_view text) { return {text.data(), text.size()}; }
@@ -38,9 +40,16 @@ Status cut_torn_tail(DurableEnv& env, const std::string& directory, const WalChe
     BATON_RETURN_IF_ERROR(
         dropped.keep(torn.file, torn.keep, std::string_view(bytes).substr(torn.keep)));
   }
-  // LevelDB removes left-over .dbtmp files itself.
-  return write_file_atomically(env, torn.file, directory + "/000000.dbtmp",
+  return write_file_atomically(env, torn.file, directory + kScratchFile,
                                std::string_view(bytes).substr(0, torn.keep));
+}
+
+// Makes LevelDB accept a log's records with damaged survivors. Their own checksums still show the damage.
+Status replace_checksums(DurableEnv& env, const std::string& directory, const std::string& file,
+                         const WalReader::Checksums& checksums) {
+  BATON_ASSIGN_OR_RETURN(std::string bytes, read_file(env, file));
+  for (const auto& [position, crc] : checksums) bytes.replace(position, sizeof(crc), mask_crc(crc));
+  return write_file_atomically(env, file, directory + kScratchFile, bytes);
 }
 
 leveldb::ReadOptions checked_read(bool fill_cache) {
@@ -100,6 +109,8 @@ Status KvStore::open_keys(const Options& options, DroppedWrites& dropped) {
   for (const WalCheck::TornTail& torn : check.torn) {
     BATON_RETURN_IF_ERROR(cut_torn_tail(env_, directory_, torn, dropped));
   }
+  for (const auto& [file, checksums] : check.damaged)
+    BATON_RETURN_IF_ERROR(replace_checksums(env_, directory_, file, checksums));
 
   cache_.reset(leveldb::NewLRUCache(options.cache_bytes));
   leveldb::Options db_options;

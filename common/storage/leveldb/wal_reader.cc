@@ -1,10 +1,13 @@
 #include "common/storage/leveldb/wal_reader.h"
 
 #include <algorithm>
+#include <utility>
+#include <vector>
 
 #include "common/base/bytes.h"
 #include "common/base/hashes/crc32c.h"
 #include "common/storage/files/block_file.h"
+#include "common/storage/files/survivor_damage.h"
 #include "common/storage/files/table_format.h"
 
 namespace baton {
@@ -19,12 +22,38 @@ bool all_zero(std::string_view bytes) {
   return std::all_of(bytes.begin(), bytes.end(), [](char c) { return c == 0; });
 }
 
+// Where a fragment ends within its record, and how its checksum differs from the stored one.
+using Differences = std::vector<std::pair<std::size_t, std::uint32_t>>;
+
+bool has_only_damaged_survivors(std::string_view record, const Differences& differences) {
+  SurvivorDamage damage(record);
+  for (const auto& [end, difference] : differences) damage.add_checksum(end, difference);
+  for_each_put(record,
+               [&](std::string_view key, std::string_view value) { damage.add_entry(key, value); });
+  return damage.explains_all();
+}
+
 }  // namespace
+
+// A write batch of LevelDB: sequence u64 | count u32 | {1, key, value | 0, key}..., both sized.
+void for_each_put(std::string_view record,
+                  const std::function<void(std::string_view key, std::string_view value)>& visit) {
+  ByteReader in(record);
+  in.u64();
+  const std::uint32_t count = in.u32();
+  for (std::uint32_t i = 0; i < count && in.ok(); ++i) {
+    const std::uint8_t kind = in.u8();
+    const std::string_view key = in.sized();
+    if (kind == 1) visit(key, in.sized());
+  }
+}
 
 Result<std::uint64_t> WalReader::read_all(const Visit& visit, const Plausible& plausible) {
   std::string assembled;
   std::size_t record_start = 0;
   bool inside = false;  // between a FIRST and its LAST
+  Status defect;        // of this record, unless its survivors explain it
+  Differences differences;
   std::size_t at = 0;
   while (at < bytes_.size()) {
     if (block_end(at) - at < kHeaderBytes) {
@@ -34,24 +63,40 @@ Result<std::uint64_t> WalReader::read_all(const Visit& visit, const Plausible& p
     if (!inside) record_start = at;
     Fragment fragment{};
     if (!fragment_at(at, fragment)) {
-      if (later_record(at, plausible))
-        return damaged(at, "has a damaged record followed by valid ones");
-      if (!torn_at(at)) return damaged(at, "has a damaged last record");
-      return std::uint64_t{record_start};
+      if (defect.ok() && later_record(at, plausible))
+        defect = damaged(at, "has a damaged record followed by valid ones");
+      if (defect.ok() && torn_at(at)) return std::uint64_t{record_start};
+      if (defect.ok()) defect = damaged(at, "has a damaged last record");
+      if (!frame_at(at, fragment)) return defect;
     }
     const bool continues = fragment.type == kMiddle || fragment.type == kLast;
-    if (continues != inside) return damaged(at, "has a record without its beginning or end");
+    if (continues != inside)
+      return defect.ok() ? damaged(at, "has a record without its beginning or end") : defect;
     if (!continues) assembled.clear();
     assembled.append(fragment.data);
+    if (fragment.crc != fragment.stored_crc) {
+      differences.emplace_back(assembled.size(), fragment.crc ^ fragment.stored_crc);
+      damaged_[at] = fragment.crc;
+    }
     inside = fragment.type == kFirst || fragment.type == kMiddle;
-    if (!inside) BATON_RETURN_IF_ERROR(visit(assembled, record_start));
+    if (!inside) {
+      if (!defect.ok() && !has_only_damaged_survivors(assembled, differences)) return defect;
+      defect = {};
+      differences.clear();
+      BATON_RETURN_IF_ERROR(visit(assembled, record_start));
+    }
     at = fragment.end;
   }
+  BATON_RETURN_IF_ERROR(defect);
   // An unfinished record at the end was never synced as a whole.
   return std::uint64_t{inside ? record_start : bytes_.size()};
 }
 
 bool WalReader::fragment_at(std::size_t at, Fragment& fragment) const {
+  return frame_at(at, fragment) && fragment.crc == fragment.stored_crc;
+}
+
+bool WalReader::frame_at(std::size_t at, Fragment& fragment) const {
   const std::size_t limit = std::min(block_end(at), bytes_.size());
   if (limit < at + kHeaderBytes) return false;
   ByteReader header(bytes_.substr(at, kHeaderBytes));
@@ -60,9 +105,9 @@ bool WalReader::fragment_at(std::size_t at, Fragment& fragment) const {
   const std::uint8_t type = header.u8();
   if (type < kFull || type > kLast || length > limit - at - kHeaderBytes) return false;
   // The CRC covers the type and the data, which are side by side.
-  if (crc32c(bytes_.substr(at + kHeaderBytes - 1, length + 1)) != crc) return false;
   fragment = {static_cast<Type>(type), bytes_.substr(at + kHeaderBytes, length),
-              at + kHeaderBytes + length};
+              at + kHeaderBytes + length, crc,
+              crc32c(bytes_.substr(at + kHeaderBytes - 1, length + 1))};
   return true;
 }
 

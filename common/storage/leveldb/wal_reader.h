@@ -11,6 +11,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <string>
 #include <string_view>
 
@@ -29,9 +30,13 @@ class WalReader {
 
   // Passes each complete record to `visit` in order, and stops if it returns an error. Returns the
   // length of the valid prefix, which is less than the file size if the last write was torn.
-  // Returns data_loss, with the position, for any other defect.
+  // Returns data_loss, with the position, for any other defect but damage within survivors.
   using Visit = std::function<Status(std::string_view record, std::uint64_t position)>;
   Result<std::uint64_t> read_all(const Visit& visit, const Plausible& plausible);
+
+  // The fragments with damaged survivors, by position, each with the checksum that would fit it now.
+  using Checksums = std::map<std::uint64_t, std::uint32_t>;
+  [[nodiscard]] const Checksums& with_damaged_survivors() const { return damaged_; }
 
  private:
   enum Type : std::uint8_t { kFull = 1, kFirst = 2, kMiddle = 3, kLast = 4 };
@@ -39,9 +44,12 @@ class WalReader {
     Type type;
     std::string_view data;
     std::size_t end;  // position just past the fragment
+    std::uint32_t stored_crc;
+    std::uint32_t crc;
   };
 
-  // Returns false if there is no valid fragment at `at`.
+  // Returns false if there is no valid fragment at `at`. frame_at() does not mind a wrong checksum.
+  bool frame_at(std::size_t at, Fragment& fragment) const;
   bool fragment_at(std::size_t at, Fragment& fragment) const;
   [[nodiscard]] bool torn_at(std::size_t at) const;
   [[nodiscard]] bool later_record(std::size_t after, const Plausible& plausible) const;
@@ -50,6 +58,11 @@ class WalReader {
 
   const std::string_view bytes_;
   const std::string_view name_;
+  Checksums damaged_;
 };
+
+// Calls `visit` for each value that a record of a log stores, as far as the record can be parsed.
+void for_each_put(std::string_view record,
+                  const std::function<void(std::string_view key, std::string_view value)>& visit);
 
 }  // namespace baton

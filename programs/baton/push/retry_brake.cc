@@ -27,7 +27,8 @@ void RetryBrake::end(Outcome outcome, std::uint32_t failures, MonoTime now) {
 }
 
 std::optional<Millis> RetryBrake::delay(std::uint32_t failures, MonoTime now) const {
-  const MonoTime earliest = since_ + kEarliest[std::min<std::size_t>(failures, kEarliest.size() - 1)];
+  const MonoTime earliest =
+      since_ + kEarliest[std::min<std::size_t>(failures, kEarliest.size() - 1)];
   if (failed_ < Throttle::kSeveralTasks || earliest <= now) return std::nullopt;
   return std::chrono::ceil<Millis>(earliest - now);
 }

@@ -142,6 +142,30 @@ def test_a_damaged_result_or_checkpoint_costs_only_itself(cluster):
     assert again["taskId"] == running["taskId"] and not again.get("checkpoint")
 
 
+@pytest.mark.cluster(managers=1, copies=1)
+@pytest.mark.parametrize("suffix", [".log", ".ldb"])
+def test_a_damaged_task_that_has_outlived_its_segment_costs_only_itself(cluster, suffix):
+    manager = cluster.managers[0]
+    lost, = submit(manager, "q", MARKED)
+    tasks = submit(manager, "q", "beside it")
+    cluster.shards.churn(manager)
+    await_condition(lambda: files_with(manager, MARKED, "store") and not files_with(manager, MARKED), PATIENCE, "the task has moved")
+    manager.terminate()
+    if suffix == ".ldb":
+        manager.start().terminate()
+    path, = files_with(manager, MARKED, "store")
+    assert path.suffix == suffix
+    overwrite(path, path.read_bytes().index(MARKED.encode()), b"other")
+
+    said = examine(manager, "fsck", 1)
+    assert "the manager starts" in said and "refuses" not in said, said
+    cluster.start()
+
+    assert f"task {lost}" in back_up(cluster, "backup")[1]
+    check_delivers(cluster, tasks)
+    await_quarantined(cluster, lost)
+
+
 def check_both_lose_only(cluster, lost, tasks):
     """Checks the cluster, and a second one in its folder "restored"."""
     with cluster_on(cluster.folder / "restored") as restored:

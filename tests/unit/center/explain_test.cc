@@ -17,20 +17,23 @@ TEST_CASE_METHOD(FlowWorld, "a ready task tells missing consumers from busy and 
   CHECK_THAT(why(next), EndsWith("1 claim is being worked on"));
 
   ack(running);
-  CHECK_THAT(why(next), Contains("none of its tasks is claimed; 1 consumer is connected, but busy or paused"));
+  CHECK_THAT(why(next),
+             Contains("none of its tasks is claimed; 1 consumer is connected, but busy or paused"));
 }
 
 TEST_CASE_METHOD(FlowWorld, "a postponed task points to its consumer") {
   const Grant grant = run();
   REQUIRE(try_to(OperationKind::kPostpone, grant, {.delay = 5s}, 0) == ErrorCode::kOk);
-  CHECK(why(grant.task) == "it is postponed for another 5.0 s by its consumer, whose log "
-                           "may say why; run-now ends the wait");
+  CHECK(why(grant.task) ==
+        "it is postponed for another 5.0 s by its consumer, whose log "
+        "may say why; run-now ends the wait");
 }
 
 TEST_CASE_METHOD(FlowWorld, "a task of an ordered queue does not name the empty key") {
   REQUIRE(set({.ordered = true}).ok());
   const TaskId first = add(m);
-  CHECK(why(add(m)) == "task " + to_string(first) + ", which is ready, is before it in the ordered queue");
+  CHECK(why(add(m)) ==
+        "task " + to_string(first) + ", which is ready, is before it in the ordered queue");
 }
 
 TEST_CASE_METHOD(FlowWorld, "a suspended task names what would wake it") {

@@ -1,7 +1,7 @@
 baton_add_test(NAME storage_test KIND unit
   SOURCES batch_log_test.cc bytes_test.cc compaction_test.cc data_dir_test.cc disk_room_test.cc dropped_writes_test.cc
     block_file_test.cc kv_store_test.cc log_segments_test.cc log_segments_crash_test.cc
-    table_file_test.cc wal_check_test.cc
+    survivor_damage_test.cc table_file_test.cc wal_check_test.cc
   LIBRARIES baton::storage baton::sim_env)
 
 baton_add_test(NAME payload_log_test KIND unit

@@ -1,0 +1,27 @@
+#include "common/storage/files/survivor_damage.h"
+
+#include <string>
+
+#include "common/base/bytes.h"
+#include "common/base/hashes/crc32c.h"
+
+namespace baton {
+
+void SurvivorDamage::add_checksum(std::size_t end, std::uint32_t difference) {
+  const std::string zeros(bytes_.size() - end, '\0');
+  sum_ ^= crc32c_extend(difference, zeros) ^ crc32c(zeros);
+}
+
+void SurvivorDamage::add_entry(std::string_view key, std::string_view value) {
+  constexpr std::size_t kCrcBytes = 4;
+  // These are the keys of tasks and of results (manager/storage/records/payload_keys.h).
+  if ((!key.starts_with('v') && !key.starts_with('r')) || value.size() <= kCrcBytes) return;
+  const std::string_view covered = value.substr(0, value.size() - kCrcBytes);
+  const std::uint32_t difference =
+      ByteReader(value.substr(covered.size())).u32() ^ crc32c_extend(crc32c(key), covered);
+  if (difference == 0) return;
+  has_damaged_survivor_ = true;
+  add_checksum(static_cast<std::size_t>(covered.data() - bytes_.data()) + covered.size(), difference);
+}
+
+}  // namespace baton

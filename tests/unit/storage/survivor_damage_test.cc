@@ -1,0 +1,105 @@
+// Damage within a survivor costs only that survivor, in LevelDB's log and in its tables.
+#include <map>
+#include <random>
+#include <string>
+
+#include "common/storage/files/small_record.h"
+#include "tests/support/catch.h"
+#include "tests/unit/storage/store_rig.h"
+
+namespace baton::survivor_damage_test {
+namespace {
+
+using testing::StoreRig;
+
+// A store with three writes. The second has survivors, one of which spans several blocks of the log.
+struct Written {
+  explicit Written(bool as_table) {
+    StoreRig rig;
+    rig.open();
+    for (const auto& write : {std::map<std::string, std::size_t>{{"hfirst", 40}},
+                              {{"rresult", 60}, {"sstretch", 40}, {"vlarge", 70'000}, {"vsmall", 90}},
+                              {{"hlast", 40}}}) {
+      KvBatch batch;
+      for (const auto& [key, bytes] : write) {
+        values[key] = seal_record(key, 1, "<" + key + ">" + std::string(bytes, '.'));
+        batch.put(key, values[key]);
+      }
+      REQUIRE(rig.store().write(batch).ok());
+    }
+    rig.kill();
+    if (as_table) {
+      rig.open();
+      rig.kill();
+    }
+    file = rig.env().paths_ending(as_table ? ".ldb" : ".log").back();
+    disk = rig.env().disk().copy();
+  }
+
+  [[nodiscard]] const std::string& bytes() const { return disk.find(file)->data; }
+  [[nodiscard]] std::size_t value_at(const std::string& key) const {
+    return bytes().find("<" + key + ">") - 1;
+  }
+
+  // Returns the keys whose records are damaged after that change, or "refused" if LevelDB's checks fail.
+  [[nodiscard]] std::string lost_by(std::size_t at, std::string_view flips) const {
+    StoreRig rig;
+    rig.env().disk() = disk.copy();
+    for (const char flip : flips) rig.env().disk().find(file)->data.at(at++) ^= flip;
+    if (!rig.try_open().ok()) return "refused";
+    rig.kill();
+    rig.open();
+    std::string lost;
+    for (const auto& [key, value] : values) {
+      const Result<std::string> found = rig.store().get(key);
+      if (found.status().code() == ErrorCode::kDataLoss) return "refused";
+      REQUIRE(found.ok());
+      if (found.value() == value) continue;
+      REQUIRE_FALSE(open_record(key, found.value(), 1, "").ok());
+      lost += key;
+    }
+    return lost;
+  }
+
+  std::map<std::string, std::string> values;
+  sim::SimDisk disk{true};
+  std::string file;
+};
+
+TEST_CASE("a flipped bit anywhere in a survivor costs only that survivor") {
+  const Written store(GENERATE(false, true));
+  for (const std::string key : {"rresult", "vsmall"}) {
+    for (std::size_t i = 0; i < store.values.at(key).size(); i += 3) {
+      INFO(key << ", byte " << i);
+      REQUIRE(store.lost_by(store.value_at(key) + i, "\x10") == key);
+    }
+  }
+}
+
+TEST_CASE("overwritten bytes in any part of a large survivor cost only that survivor") {
+  const Written store(GENERATE(false, true));
+  std::mt19937 random(1);  // NOLINT(cert-msc32-c,cert-msc51-cpp): the test must be repeatable
+  std::string noise(512, '\0');
+  for (char& byte : noise) byte = static_cast<char>(random());
+  for (const std::size_t at : {0U, 40'000U, 69'000U})
+    CHECK(store.lost_by(store.value_at("vlarge") + at, noise) == "vlarge");
+  std::string two_parts(60'000, '\0');
+  two_parts.front() = two_parts.back() = 1;
+  CHECK(store.lost_by(store.value_at("vlarge"), two_parts) == "vlarge");
+}
+
+TEST_CASE("damage to a key or to bookkeeping is not taken for damage to a survivor") {
+  const Written store(GENERATE(false, true));
+  CHECK(store.lost_by(store.value_at("sstretch") + 20, "\x01") == "refused");
+  CHECK(store.lost_by(store.bytes().find("small"), "\x01") == "refused");
+  // This makes the key of a result out of the key of a stretch.
+  CHECK(store.lost_by(store.bytes().find("sstretch"), "\x01") == "refused");
+
+  const std::size_t result = store.value_at("rresult");
+  std::string both(store.value_at("sstretch") + 20 - result, '\0');
+  both.front() = both.back() = 1;
+  CHECK(store.lost_by(result, both) == "refused");
+}
+
+}  // namespace
+}  // namespace baton::survivor_damage_test
