@@ -9,6 +9,7 @@
 #include <string_view>
 
 #include <poll.h>
+#include <sys/socket.h>
 
 #include "common/base/messages.h"
 #include "common/base/text/plain_text.h"
@@ -65,6 +66,14 @@ std::string one_line_of(std::string_view message) {
     lines.insert(message.starts_with('\t') ? lines.end() : lines.begin() + answers++, line);
   }
   return joined(lines, "; ");
+}
+
+// libpq leaves the socket of its last attempt open until the connection is freed.
+bool timed_out_after_accepting(const PGconn* connection) {
+  sockaddr peer{};
+  socklen_t size = sizeof(peer);
+  return std::string_view(libpq().error_message(connection)).ends_with("timeout expired\n") &&
+         ::getpeername(libpq().socket(connection), &peer, &size) == 0;
 }
 
 // Servers and poolers report passing trouble under many codes, even as an internal error. So an
@@ -213,7 +222,9 @@ Status Postgres::await_result() {
 }
 
 Status Postgres::connection_error() const {
-  return {ErrorCode::kUnavailable, from_postgres(one_line_of(libpq().error_message(connection_)))};
+  std::string message = libpq().error_message(connection_);
+  if (timed_out_after_accepting(connection_)) message.insert(message.size() - 1, kAfterAccepting);
+  return {ErrorCode::kUnavailable, from_postgres(one_line_of(message))};
 }
 
 }  // namespace baton::archive

@@ -18,6 +18,9 @@ namespace baton::archive {
 // malformed.
 Status check_postgres_url(const std::string& url);
 
+// Follows libpq's "timeout expired", which alone does not tell a silent server from a wrong address.
+inline constexpr const char* kAfterAccepting = " after the server had accepted the connection";
+
 struct PostgresOptions {
   // A statement without columns that runs at the start of each transaction.
   const char* preamble = nullptr;

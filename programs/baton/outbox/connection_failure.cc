@@ -1,5 +1,7 @@
 #include "programs/baton/outbox/connection_failure.h"
 
+#include "programs/baton/archive/postgres.h"
+
 namespace baton::outbox {
 
 ConnectionFailure connection_failure_of(std::string_view message) {
@@ -13,7 +15,9 @@ ConnectionFailure connection_failure_of(std::string_view message) {
   }
   // In every language, libpq puts two spaces after the severity of a server's error.
   const bool has_answered = has(":  ") || has("session is read-only");
-  return has_answered ? ConnectionFailure::kNotNow : ConnectionFailure::kNoAnswer;
+  // A pooler or a proxy whose server is down accepts the connection, and then holds or closes it.
+  const bool has_accepted = has(archive::kAfterAccepting) || has("server closed the connection");
+  return has_answered || has_accepted ? ConnectionFailure::kNotNow : ConnectionFailure::kNoAnswer;
 }
 
 }  // namespace baton::outbox

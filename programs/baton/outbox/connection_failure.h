@@ -11,7 +11,7 @@ namespace baton::outbox {
 
 enum class ConnectionFailure : std::uint8_t {
   kWrongSetUp,  // The role, its password, the database or a parameter is wrong.
-  kNotNow,      // A server has given any other answer, such as that it is starting or full.
+  kNotNow,      // A server has accepted the connection, but is starting, full or silent.
   kNoAnswer,
 };
 

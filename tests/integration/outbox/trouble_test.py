@@ -2,6 +2,7 @@
 import base64
 import random
 import re
+import socket
 import subprocess
 
 import pytest
@@ -69,6 +70,38 @@ def test_the_first_connection_waits_for_a_server_that_has_answered(cluster):
             own.start("--log_min_messages=panic")
             own.run("ALTER ROLE early CONNECTION LIMIT 1")
             assert consume(cluster, "early", 1) == [1]
+
+
+@pytest.mark.slow
+def test_the_first_connection_waits_for_a_pooler_whose_server_is_down(cluster):
+    """The first attempt alone takes longer than the relay's wait for a first answer."""
+    with database("--log_min_messages=panic") as own:
+        init(own.url())
+        own.run(numbers("lazy", 1, 1))
+        own.crash()
+        with own.pooler("transaction") as pooled, relay(cluster, own, pooled, lease="7s") as one:
+            one.await_said("trying again")
+            own.start("--log_min_messages=panic")
+            await_empty(own, own.url())
+    assert consume(cluster, "lazy", 1) == [1]
+
+
+@pytest.mark.slow
+def test_the_first_connection_waits_for_a_proxy_that_closes_it(cluster, server):
+    url = outbox(server, "proxied")
+    with Link(server) as link:
+        link.finish_request = lambda client, _: client.recv(1 << 20)
+        with relay(cluster, server, f"{url}&port={PORT}") as one:
+            await_condition(lambda: one.metric("oldest_row_age_seconds") > 7, PATIENCE, "it outlasts its wait for a first answer")
+            del link.finish_request
+            one.await_said("this relay is active")
+
+
+@pytest.mark.slow
+def test_the_first_connection_ends_the_relay_if_nothing_accepts_it(cluster):
+    """A port whose backlog is full drops packets, as a firewall does."""
+    with socket.create_server(("127.0.0.1", 0), backlog=0) as full, socket.create_connection(full.getsockname()):
+        assert failure_of(cluster, f"host=127.0.0.1 port={full.getsockname()[1]}").endswith("timeout expired\n")
 
 
 @pytest.mark.slow

@@ -70,7 +70,8 @@ class PostgresServer:
         url = self.url() + "&port=6432"
         with subprocess.Popen(["/usr/sbin/pgbouncer", "-q", "pooler.ini"], **self.as_owner) as pooler:
             try:
-                await_condition(lambda: subprocess.call([PROGRAMS / "pg_isready", "-q", "-d", url]) == 0, 60, "PgBouncer is ready")
+                ready = [str(PROGRAMS / "pg_isready"), "-q", "-d", url + "&dbname=pgbouncer"]  # It answers without the server.
+                await_condition(lambda: subprocess.call(ready) == 0, 60, "PgBouncer is ready")
                 yield url
             finally:
                 pooler.terminate()
