@@ -124,7 +124,7 @@ Result<std::vector<Postgres::Row>> Postgres::query(const char* statement,
   sqlstate_.clear();
   const Status connected = open();
   Result<std::vector<Row>> rows = connected.ok() ? exchange(statement, parameters) : connected;
-  if (!rows.ok()) close();
+  if (!rows.ok() && (rows.status().code() != ErrorCode::kRetryLater || !roll_back().ok())) close();
   return rows;
 }
 
@@ -183,6 +183,10 @@ Result<std::vector<Postgres::Row>> Postgres::exchange(const char* statement,
   // Otherwise the statements that we have given up would pile up behind a lock.
   BATON_RETURN_IF_ERROR(send("SELECT FROM set_config('statement_timeout', $1, true)",
                              {std::to_string(int_ms(timeout_))}));
+  if (options_.lock_timeout != Millis(0)) {
+    BATON_RETURN_IF_ERROR(send("SELECT FROM set_config('lock_timeout', $1, true)",
+                               {std::to_string(int_ms(options_.lock_timeout))}));
+  }
   if (options_.preamble != nullptr) BATON_RETURN_IF_ERROR(send(options_.preamble, {}));
   BATON_RETURN_IF_ERROR(send(statement, parameters));
   if (options_.read_committed) BATON_RETURN_IF_ERROR(send("COMMIT", {}));
@@ -201,10 +205,27 @@ Result<std::vector<Postgres::Row>> Postgres::exchange(const char* statement,
       const char* const message = pq.error_field(result.get(), PG_DIAG_MESSAGE_PRIMARY);
       if (state == nullptr || message == nullptr) return connection_error();
       sqlstate_ = state;
+      if (sqlstate_ == "55P03" && options_.lock_timeout != Millis(0))
+        return Status(ErrorCode::kRetryLater, from_postgres("another transaction holds a lock"));
       return Status(code_of_sqlstate(state), from_postgres(message), cause_of_sqlstate(state));
     }
     append_rows(*result, rows);
   }
+}
+
+// Skips the remaining results of a failed transaction, and ends it.
+Status Postgres::roll_back() {
+  const Libpq& pq = libpq();
+  BATON_RETURN_IF_ERROR(send("ROLLBACK", {}));
+  if (pq.send_sync(connection_) == 0) return connection_error();
+  for (int syncs = 0; syncs < 2;) {
+    BATON_RETURN_IF_ERROR(await_result());
+    const std::unique_ptr<PGresult, decltype(pq.clear)> result(pq.get_result(connection_),
+                                                               pq.clear);
+    if (pq.status(connection_) != CONNECTION_OK) return connection_error();
+    if (result && pq.result_status(result.get()) == PGRES_PIPELINE_SYNC) ++syncs;
+  }
+  return Status();
 }
 
 Status Postgres::await_result() {

@@ -26,6 +26,9 @@ struct PostgresOptions {
   const char* preamble = nullptr;
   bool read_committed = false;  // Overrides the database's default isolation level.
   bool writable_host = false;   // Skips the hosts of the URL that are read-only.
+  // If this is not 0, it replaces the database's lock_timeout. A statement that gives up on a lock
+  // then fails with retry_later, has had no effect, and leaves the connection open.
+  Millis lock_timeout{0};
 };
 
 class Postgres {
@@ -59,6 +62,7 @@ class Postgres {
   Result<std::vector<Row>> exchange(const char* statement,
                                     const std::vector<std::string>& parameters);
   Status send(const char* statement, const std::vector<std::string>& parameters);
+  Status roll_back();
   Status await_result();
   [[nodiscard]] Status connection_error() const;
 

@@ -45,6 +45,7 @@ void DatabaseCalls::start_next() {
 }
 
 void DatabaseCalls::adjust_read_size(const Result<Batch>& batch, Duration time) {
+  if (batch.status().code() == ErrorCode::kRetryLater) return;  // A lock says nothing of the link.
   if (!batch.ok()) {
     read_bytes_ = kReadBytesMin;
   } else if (time > read_time_max_) {

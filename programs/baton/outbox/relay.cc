@@ -30,6 +30,10 @@ constexpr Duration kWarningPause = std::chrono::minutes(10);
 
 std::string in_seconds(Millis time) { return std::to_string(time.count() / 1000) + " s"; }
 
+bool is_lock(const Status& database_error) {
+  return database_error.code() == ErrorCode::kRetryLater;
+}
+
 }  // namespace
 
 Relay::Relay(Loop& loop, Worker& worker, client::Client& client, Tables& tables, Options options)
@@ -122,6 +126,7 @@ void Relay::on_survey(const Survey& survey, MonoTime asked_at) {
         std::string(kHowToSeeAllRows));
   }
   figures_.survey = survey;
+  figures_.relayed = survey.relayed;
   figures_.database_up = true;
   if (!survey.may_miss_rows) saw_all_rows_at_ = loop_.now();
   if (yielding_) return;  // The lease is freed after this renewal.
@@ -180,6 +185,11 @@ void Relay::release_lease() {
 void Relay::on_database_error(const Status& error) {
   drop_jobs();
   figures_.database_up = false;
+  if (is_lock(error)) {
+    return announce(
+        "this relay waits for a lock that another transaction holds on its lease or on one of its "
+        "tables, so all queues wait");
+  }
   // Once the tables have worked, every error may pass, unless a table or a right was taken away.
   const bool is_lasting = has_surveyed_ ? error.code() == ErrorCode::kDenied ||
                                               error.cause() == ErrorCause::kMissingTable
@@ -259,6 +269,7 @@ void Relay::take(const JobPtr& job, std::uint64_t rows_max) {
 }
 
 void Relay::on_read(const JobPtr& job, Result<Batch> batch) {
+  if (is_lock(batch.status())) return retry_later(job, batch.status(), "locked");
   if (!batch.ok()) return on_database_error(batch.status());
   if (batch.value().unread) {
     return database_.read(
@@ -314,26 +325,26 @@ void Relay::on_delivered(const JobPtr& job, const Status& status) {
 
 void Relay::settle(const JobPtr& job) {
   Outcomes outcomes = job->delivery ? job->delivery->take_outcomes() : Outcomes();
-  const std::size_t confirmed = outcomes.confirmed.size();
   if (!outcomes.refused.empty()) {
     // A reason may quote the row, so it stays in the database.
     warn(*job, "refused",
          "a row was refused; see why with: SELECT key, reason FROM baton.outbox_refused WHERE id "
          "= " +
              outcomes.refused.front().first);
-  } else if (confirmed == 0) {
+  } else if (outcomes.confirmed.empty()) {
     return;
   }
   database_.run([queue = job->queue, batch = job->batch.id, outcomes = std::move(outcomes)](
                     Tables& tables) { return tables.settle(queue, batch, outcomes); },
-                [this, confirmed](const Status& status) {
-                  if (!status.ok()) return on_database_error(status);
-                  figures_.relayed += confirmed;
+                [this](const Result<std::uint64_t>& relayed) {
+                  if (is_lock(relayed.status())) return;  // The queue's next job tries again.
+                  if (!relayed.ok()) return on_database_error(relayed.status());
+                  figures_.relayed = relayed.value();
                 });
 }
 
-void Relay::retry_later(const JobPtr& job, const Status& why) {
-  warn(*job, "waiting", "its rows wait: " + why.message());
+void Relay::retry_later(const JobPtr& job, const Status& why, const char* kind) {
+  warn(*job, kind, "its rows wait: " + why.message());
   hidden_queues_.erase(job->queue);  // The next look tells whether the cluster answers at all.
   loop_.call_after(kRetryPause, next_step(job, std::bind_front(&Relay::end_job, this)));
 }

@@ -91,7 +91,7 @@ class Relay {
   void deliver(const JobPtr& job);
   void on_delivered(const JobPtr& job, const Status& status);
   void settle(const JobPtr& job);
-  void retry_later(const JobPtr& job, const Status& why);
+  void retry_later(const JobPtr& job, const Status& why, const char* kind = "waiting");
   void end_job(const JobPtr& job);
 
   // Returns a callback that runs `step`, unless the job was dropped or the lease has ended.

@@ -14,6 +14,9 @@
 namespace baton::outbox {
 namespace {
 
+// A statement and then the lease's renewal may each wait for a lock before the lease ends.
+constexpr int kLockWaitsPerLease = 4;
+
 // The table is empty one moment and huge the next, so the planner's statistics are always wrong.
 // For the same reason, the statements scan the range of a batch's ids, and `IS TRUE` makes them look
 // each row up in a hash table. In a join, the planner may compare every row with every id.
@@ -77,6 +80,10 @@ SELECT EXISTS (SELECT FROM renewed),
    WHERE r.command = 'r' AND d.command = 'd' AND row_security_active('baton.outbox')))";
 
 // A batch ends with the row that brings it to 2 MiB.
+//
+// All queues share the connection, so a statement waits only 10 ms for a row of one queue. It lowers
+// lock_timeout only once it has the locks that all queues need: those on the tables, and here that on
+// the lease, which other relays take for a moment. NOWAIT would need the right to update the rows.
 constexpr const char* kTakeBatch = R"(
 WITH unfinished AS (
   SELECT batch, taken_at FROM baton.outbox_batches WHERE queue = $1
@@ -91,7 +98,7 @@ WITH unfinished AS (
     SELECT id, sum(bytes) OVER (ORDER BY id ROWS UNBOUNDED PRECEDING) - bytes AS ahead FROM sized) s
   WHERE ahead < 2097152 AND NOT EXISTS (SELECT FROM unfinished)
     AND EXISTS (SELECT FROM baton.outbox_lease WHERE relay = $3 FOR SHARE)
-  HAVING count(*) > 0
+  HAVING count(*) > 0 AND set_config('lock_timeout', '10ms', true) IS NOT NULL
   ON CONFLICT (queue) DO UPDATE SET batch = excluded.batch, taken_at = now(), ids = excluded.ids
   RETURNING batch, taken_at
 )
@@ -123,6 +130,7 @@ constexpr const char* kRefuseUnreadable = R"(
 DO $$ DECLARE suspect record; BEGIN
   FOR suspect IN SELECT * FROM (SELECT queue, id, queue || ' ' || key || options::text AS words
                                 FROM baton.outbox) texts WHERE words ~ '[^ -~]' LOOP
+    SET LOCAL lock_timeout = '10ms';
     BEGIN
       PERFORM convert_to(suspect.words, 'UTF8');
     EXCEPTION WHEN character_not_in_repertoire OR untranslatable_character THEN
@@ -135,11 +143,14 @@ END $$)";
 
 // A database that has lost the batch, as in a failover, may have given its ids to other rows.
 constexpr const char* kDeleteRows = R"(
-WITH finished AS (
-  DELETE FROM baton.outbox_batches WHERE queue = $1 AND batch = $2 AND $6
+WITH impatient AS (
+  SELECT set_config('lock_timeout', '10ms', true)
+), finished AS (
+  DELETE FROM baton.outbox_batches WHERE queue = $1 AND batch = $2 AND $6 AND EXISTS (TABLE impatient)
 ), deleted AS (
   DELETE FROM baton.outbox
   WHERE queue = $1 AND id BETWEEN $4 AND $5 AND (id IN (SELECT unnest($3::bigint[]))) IS TRUE
+  AND EXISTS (TABLE impatient)
   AND EXISTS (SELECT FROM baton.outbox_batches WHERE queue = $1 AND batch = $2))";
 
 // One of these two ends kDeleteRows. Returning the rows reads each of them again.
@@ -164,7 +175,10 @@ Result<TaskOptions> options_of_row(std::string key, const std::string& json) {
 
 Tables::Tables(std::string url, Millis timeout, std::string relay)
     : postgres_(std::move(url), timeout, "baton outbox",
-                {.preamble = kSettings, .read_committed = true, .writable_host = true}),
+                {.preamble = kSettings,
+                 .read_committed = true,
+                 .writable_host = true,
+                 .lock_timeout = timeout / kLockWaitsPerLease}),
       lease_(timeout),
       relay_(std::move(relay)) {}
 
@@ -176,6 +190,8 @@ Result<Survey> Tables::renew_lease(std::uint64_t payload_bytes_max) {
                                         std::to_string(payload_bytes_max)}));
   Survey survey{row.at(0) == "t", Millis(std::stoll(row.at(1))), std::stoull(row.at(2)),
                 row.at(3) == "t"};
+  survey.relayed = relayed_;
+  if (!survey.has_lease) unsettled_.clear();  // The other relay repeats those batches.
   if (row.at(4).empty()) return survey;
   BATON_ASSIGN_OR_RETURN(const auto admitted, postgres_.run(("SELECT " + row.at(4)).c_str()));
   if (admitted.at(0) == "f") {
@@ -200,11 +216,18 @@ Result<std::vector<std::string>> Tables::queues_from(const std::string& first) {
   std::vector<std::string> queues;
   queues.reserve(rows.size());
   for (auto& row : rows) queues.push_back(std::move(row.at(0)));
+  // Somebody else has deleted these rows, and after a TRUNCATE their ids may be given to new ones.
+  std::erase_if(unsettled_, [&](const auto& entry) {
+    return entry.first >= first && queues.size() < kQueuesPerScan &&
+           !std::ranges::binary_search(queues, entry.first);
+  });
   return queues;
 }
 
 Result<Batch> Tables::take(const std::string& queue, std::uint64_t rows_max,
                            std::size_t bytes_max) {
+  if (const auto left = unsettled_.find(queue); left != unsettled_.end())
+    BATON_RETURN_IF_ERROR(settle(queue, left->second.batch, {}).status());
   BATON_ASSIGN_OR_RETURN(const auto taken,
                          postgres_.run(kTakeBatch, {queue, std::to_string(rows_max), relay_}));
   if (taken.empty()) return Batch();
@@ -247,8 +270,22 @@ Result<std::vector<archive::Postgres::Row>> Tables::read_text(
   return postgres_.query(statement, parameters);
 }
 
-Status Tables::settle(const std::string& queue, const std::string& batch,
-                      const Outcomes& outcomes) {
+Result<std::uint64_t> Tables::settle(const std::string& queue, const std::string& batch,
+                                     const Outcomes& outcomes) {
+  Unsettled& left = unsettled_[queue];
+  if (left.batch != batch) left = {batch, {}};
+  Outcomes& all = left.outcomes;
+  all.confirmed.insert(all.confirmed.end(), outcomes.confirmed.begin(), outcomes.confirmed.end());
+  all.refused.insert(all.refused.end(), outcomes.refused.begin(), outcomes.refused.end());
+  all.complete |= outcomes.complete;
+  BATON_RETURN_IF_ERROR(delete_rows(queue, batch, all));
+  relayed_ += all.confirmed.size();
+  unsettled_.erase(queue);
+  return relayed_;
+}
+
+Status Tables::delete_rows(const std::string& queue, const std::string& batch,
+                           const Outcomes& outcomes) {
   std::string ids;
   std::string reasons;
   std::int64_t lowest = std::numeric_limits<std::int64_t>::max();

@@ -3,11 +3,14 @@
 // Each statement is a transaction of its own, and none that writes has a long answer. A relay that
 // freezes therefore holds no lock on a row, and a pooler may change the session at any time. The level
 // is always read committed, because serializable reads would abort the application's transactions.
+//
+// A call that meets the lock of another transaction soon gives up, and fails with retry_later.
 #pragma once
 
 #include <cstddef>
 #include <cstdint>
 #include <limits>
+#include <map>
 #include <optional>
 #include <string>
 #include <utility>
@@ -55,6 +58,7 @@ struct Survey {
   std::uint64_t refused_rows = 0;
   bool schema_is_old = false;
   bool may_miss_rows = false;  // Row-level security depends on the content of a row.
+  std::uint64_t relayed = 0;   // The confirmed rows that this process has deleted.
 };
 
 inline constexpr const char* kHowToSeeAllRows =
@@ -76,13 +80,21 @@ class Tables {
   Result<std::vector<std::string>> queues_from(const std::string& first);
   // Returns what is left of the queue's recorded batch. If nothing is, records the queue's first
   // rows as a new batch, for which the relay must have the lease. Reads about `bytes_max` bytes.
+  // It first repeats a settle() of the queue that has failed, so those rows are not sent again.
   Result<Batch> take(const std::string& queue, std::uint64_t rows_max, std::size_t bytes_max);
   // Reads about `bytes_max` more bytes of a batch, if it has an unread part.
   Result<Batch> read_more(const std::string& queue, Batch batch, std::size_t bytes_max);
-  // Deletes the rows, and sets the refused ones aside.
-  Status settle(const std::string& queue, const std::string& batch, const Outcomes& outcomes);
+  // Deletes the rows, and sets the refused ones aside. Returns the new Survey::relayed.
+  Result<std::uint64_t> settle(const std::string& queue, const std::string& batch,
+                               const Outcomes& outcomes);
 
  private:
+  struct Unsettled {
+    std::string batch;
+    Outcomes outcomes;
+  };
+
+  Status delete_rows(const std::string& queue, const std::string& batch, const Outcomes& outcomes);
   // Runs a query that returns text from the outbox. Sets the rows aside whose text is unreadable.
   Result<std::vector<archive::Postgres::Row>> read_text(const char* statement,
                                                         const std::vector<std::string>& parameters);
@@ -90,6 +102,8 @@ class Tables {
   archive::Postgres postgres_;
   const Millis lease_;
   const std::string relay_;
+  std::map<std::string, Unsettled> unsettled_;  // By queue.
+  std::uint64_t relayed_ = 0;
 };
 
 }  // namespace baton::outbox

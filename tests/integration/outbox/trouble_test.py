@@ -1,5 +1,6 @@
 """The relay with a PostgreSQL that fails, is far away, or has unusual settings. Each case has a database of its own."""
 import base64
+import contextlib
 import random
 import re
 import socket
@@ -161,6 +162,66 @@ def test_no_row_stops_the_relay_or_is_overlooked(cluster, server, encoding):
         await_condition(lambda: one.metric("refused_rows") == len(rows), PATIENCE, "the others are set aside")
         assert "trying again" not in one.said()
     assert server.run("SELECT count(*) FROM baton.outbox", url) == "0\n"
+
+
+@pytest.mark.parametrize("queue, key, lock", [
+    ("deleted", "free", "DELETE FROM baton.outbox"), ("updated", "free", "UPDATE baton.outbox SET key = 'other'"),
+    ("refused", "", "SELECT FROM baton.outbox FOR SHARE"), ("unreadable", r"\x81", "SELECT FROM baton.outbox FOR SHARE"),
+    ("recorded", "free", "INSERT INTO baton.outbox_batches (queue, ids) VALUES ('recorded', '{}')")])
+def test_a_locked_row_holds_up_only_its_queue(cluster, server, queue, key, lock):
+    """The relay may not update rows or connect twice."""
+    url = outbox(server, queue, "ENCODING WIN1252")
+    server.run(f"""CREATE ROLE {queue} LOGIN PASSWORD 'p' CONNECTION LIMIT 1; GRANT USAGE ON SCHEMA baton TO {queue};
+        GRANT ALL ON ALL TABLES IN SCHEMA baton TO {queue}; REVOKE UPDATE ON baton.outbox FROM {queue};
+        {UNCHECKED} ('{queue}', E'{key}', '1', '{{}}')""", url)
+    with contextlib.ExitStack() as locked:
+        locked.enter_context(uncommitted(server, lock + "; SELECT 1;", url))
+        with relay(cluster, server, server.url(f"{queue}:p", queue)) as one:
+            one.await_said(f"queue {queue}: its rows wait: PostgreSQL: another transaction holds a lock")
+            server.run(numbers(queue, 2, 4) + numbers(queue + "_2", 1, 3), url)
+            assert consume(cluster, queue + "_2", 3) == [1, 2, 3]
+            assert one.metric("oldest_row_age_seconds") > 0 and one.metric("active") == 1
+            locked.close()
+            await_empty(server, url)
+            assert "trying again" not in one.said()
+    expected = [1, 2, 3, 4] if key == "free" else [2, 3, 4]
+    assert consume(cluster, queue, len(expected)) == expected and cluster.queue(queue)["created"] == len(expected)
+    assert server.run("SELECT count(*) FROM baton.outbox_refused", url) == f"{4 - len(expected)}\n"
+
+
+@pytest.mark.slow
+def test_a_row_that_stays_locked_is_sent_once_and_does_not_busy_the_pooler(cluster):
+    """Other keys push the rows' keys out of the window meanwhile. The sequence counts the attempts to delete the rows."""
+    cluster.baton("queue", "set", "held", "--key-count", 10, "--keep-unfinished-keys", "false")
+    with database("--log_min_messages=panic") as own, own.pooler("transaction") as pooled, contextlib.ExitStack() as locked:
+        init(own.url())
+        own.run(numbers("held", 1, 3) + """CREATE SEQUENCE attempts;
+            CREATE FUNCTION counted() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN PERFORM nextval('attempts'); RETURN NULL; END $$;
+            CREATE TRIGGER counted BEFORE DELETE ON baton.outbox EXECUTE FUNCTION counted()""")
+        locked.enter_context(uncommitted(own, "SELECT id FROM baton.outbox WHERE id = 2 FOR UPDATE;"))
+        session = own.run("SELECT pg_backend_pid(), current_setting('lock_timeout')", pooled)
+        with relay(cluster, own, pooled, lease="4s") as one:
+            assert consume(cluster, "held", 3) == [1, 2, 3]
+            cluster.baton("produce", "-q", "held", "--resume", "others", stdin="0\n" * 30)
+            await_condition(lambda: one.metric("oldest_row_age_seconds") > 6, PATIENCE, "the lock outlasts a lease")
+            assert int(own.run("SELECT last_value FROM attempts")) < 2 * one.metric("oldest_row_age_seconds")
+            locked.close()
+            await_condition(lambda: one.metric("relayed_total") == 3, PATIENCE, "the rows are deleted")
+            assert cluster.queue("held")["created"] == 33
+            assert "lease ended" not in one.said() and "trying again" not in one.said()
+        assert own.run("SELECT pg_backend_pid(), current_setting('lock_timeout')", pooled) == session
+
+
+@pytest.mark.slow
+def test_a_locked_lease_is_reported_as_a_lock(cluster, server):
+    url = outbox(server, "leased")
+    with relay(cluster, server, url, lease="4s") as one:
+        with uncommitted(server, "DELETE FROM baton.outbox_lease RETURNING 1;", url):
+            server.run(numbers("leased", 1, 3), url)
+            one.await_said("waits for a lock that another transaction holds on its lease")
+            assert one.metric("oldest_row_age_seconds") > 0
+        assert consume(cluster, "leased", 3) == [1, 2, 3]
+        assert "--timeout" not in one.said()
 
 
 def guarded_outbox(server, name):
