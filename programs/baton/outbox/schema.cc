@@ -80,14 +80,17 @@ CREATE UNLOGGED TABLE IF NOT EXISTS baton.outbox_limits (
 constexpr const char* kRecordLimits = R"(
 -- A relay states the limit in a setting when it renews its lease, or 0 if it has not reached a manager.
 -- The relay of 0.4.0 states nothing. It would not keep the limit up to date, so the limit is removed.
+-- If somebody has locked the limit, a later renewal records it.
 CREATE OR REPLACE FUNCTION baton.outbox_record_limits() RETURNS trigger
-LANGUAGE plpgsql SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS $$
+LANGUAGE plpgsql SECURITY DEFINER SET search_path = pg_catalog, pg_temp SET lock_timeout = '10ms' AS $$
 DECLARE
   stated bigint := nullif(current_setting('baton.payload_bytes_max', true), '');
 BEGIN
   IF TG_RELID <> 'baton.outbox_lease'::regclass OR stated = 0 THEN RETURN NULL; END IF;
   DELETE FROM baton.outbox_limits WHERE payload_bytes_max IS DISTINCT FROM stated;
   INSERT INTO baton.outbox_limits SELECT true, stated WHERE stated > 0 ON CONFLICT DO NOTHING;
+  RETURN NULL;
+EXCEPTION WHEN lock_not_available THEN
   RETURN NULL;
 END $$;
 )";

@@ -224,6 +224,13 @@ def test_a_locked_lease_is_reported_as_a_lock(cluster, server):
         assert "--timeout" not in one.said()
 
 
+def test_a_locked_payload_limit_holds_up_no_queue(cluster, server):
+    url = outbox(server, "limited")
+    server.run("INSERT INTO baton.outbox_limits VALUES (true, 100);" + numbers("limited", 1, 3), url)
+    with uncommitted(server, "DELETE FROM baton.outbox_limits RETURNING 1;", url), relay(cluster, server, url):
+        assert consume(cluster, "limited", 3) == [1, 2, 3]
+
+
 def guarded_outbox(server, name):
     """Returns the URLs of the owner and of the relay's role `name`, for an outbox with row-level security and no policy."""
     url = outbox(server, name)
