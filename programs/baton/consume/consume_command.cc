@@ -10,6 +10,7 @@
 #include "common/base/text/plain_text.h"
 #include "common/base/text/visible.h"
 #include "programs/baton/kit/info_json.h"
+#include "programs/baton/kit/wait_reason.h"
 #include "programs/baton/push/post_runner.h"
 #include "programs/baton/push/webhook.h"
 
@@ -113,6 +114,19 @@ void ConsumeCommand::start() {
   consumer_ = std::move(made).value();
   if (intake_) intake_->control(*consumer_);
   runtime_.set_on_interrupt([this](int signal) { interrupt(signal); });
+  if (stderr_is_terminal())
+    runtime_.loop().call_after(kWaitNoteAfter, [this] { note_paused_queues(); });
+}
+
+// A paused queue must not look like an empty one. Errors are left to the consumer's own messages.
+void ConsumeCommand::note_paused_queues() {
+  for (const std::string& name : options_.queues) {
+    client_->admin().show_queue(name, kWaitNoteAfter,
+                                [name](const Result<client::QueueDetail>& queue) {
+                                  if (queue.ok() && queue.value().info.paused)
+                                    print_message("waiting: queue '" + name + "' is paused");
+                                });
+  }
 }
 
 void ConsumeCommand::start_runner() {

@@ -58,6 +58,7 @@ class ConsumeCommand {
  private:
   void start_runner();
   Status start_posting(client::ConsumerOptions& consumer);
+  void note_paused_queues();
   void on_task(client::Claim claim);
   void print_then_ack(const client::Claim& claim);
   void print(std::string text, std::function<void(bool)> done);

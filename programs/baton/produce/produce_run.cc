@@ -244,6 +244,7 @@ class ProduceCommand {
 
   int summary() {
     const std::uint64_t missing = failed_ + unknown_;
+    if (waiter_) waiter_->tell_unexplained();
     if (duplicates_ > 0) {
       print_message(std::to_string(duplicates_) +
                     " of the tasks already existed with the same key");

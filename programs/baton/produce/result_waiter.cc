@@ -8,6 +8,7 @@
 #include "common/base/text/visible.h"
 #include "programs/baton/kit/output.h"
 #include "programs/baton/kit/runtime.h"
+#include "programs/baton/kit/wait_reason.h"
 
 namespace baton::commands {
 namespace {
@@ -16,6 +17,13 @@ constexpr std::size_t kAskedMax = 256;
 // Even after the deadline, allow enough time to learn that a task has already finished.
 constexpr Duration kPatienceMin = std::chrono::milliseconds(500);
 constexpr Duration kFetchPatience = std::chrono::seconds(10);
+constexpr std::uint64_t kExplainedMax = 3;
+
+// Erases the progress line of `baton produce` first.
+void print_own_line(const std::string& text) {
+  if (stderr_is_terminal()) draw_line("");
+  print_message(text);
+}
 
 }  // namespace
 
@@ -26,6 +34,12 @@ void warn_of_cut_result(TaskId task) {
 void ResultWaiter::wait(TaskId task, Done done) {
   wanted_.push_back({task, loop_.now() + patience_, std::move(done)});
   fill();
+}
+
+void ResultWaiter::tell_unexplained() const {
+  if (unfinished_ <= kExplainedMax) return;
+  print_own_line("gave up waiting for " + std::to_string(unfinished_ - kExplainedMax) +
+                 " more; `baton task explain ID` says what a task waits for");
 }
 
 void ResultWaiter::fill() {
@@ -39,9 +53,20 @@ void ResultWaiter::fill() {
 void ResultWaiter::ask(const Wanted& wanted) {
   ++asked_;
   const Duration left = std::max<Duration>(wanted.deadline - loop_.now(), kPatienceMin);
-  admin_.wait_task(
-      wanted.replaced_by ? wanted.replaced_by : wanted.task, left,
-      [this, wanted](const Result<client::TaskInfo>& info) { on_finished(info, wanted); });
+  static const bool for_people = stderr_is_terminal();
+  const TaskId task = wanted.awaited();
+  Loop::TimerId note = 0;
+  if (for_people && left > kWaitNoteAfter)
+    note = loop_.call_after(kWaitNoteAfter, [this, task] { note_long_wait(task); });
+  admin_.wait_task(task, left, [this, wanted, note](const Result<client::TaskInfo>& info) {
+    loop_.cancel(note);
+    on_finished(info, wanted);
+  });
+}
+
+void ResultWaiter::note_long_wait(TaskId task) {
+  if (!std::exchange(noted_long_wait_, true))
+    ask_wait_reason(admin_, task, kWaitNoteAfter, print_own_line);
 }
 
 void ResultWaiter::on_finished(const Result<client::TaskInfo>& info, Wanted wanted) {
@@ -62,7 +87,8 @@ void ResultWaiter::on_finished(const Result<client::TaskInfo>& info, Wanted want
   if (!info.ok() || replaced) {
     const bool late = replaced || info.status().code() == ErrorCode::kDeadlineExceeded;
     how.outcome = late ? "unfinished" : "unknown";
-    if (!late) how.status = info.status();
+    if (late) return give_up(std::move(how), wanted);
+    how.status = info.status();
     return end(done, std::move(how));
   }
   how.outcome = client::to_string(info.value().state);
@@ -75,6 +101,16 @@ void ResultWaiter::on_finished(const Result<client::TaskInfo>& info, Wanted want
   // A task that died because of its children has a result, but the cluster does not return it.
   if (how.done() && info.value().has_result) return fetch(std::move(how), done);
   end(done, std::move(how));
+}
+
+// The command exits after its last task, so the explanation comes first, and gets little time.
+void ResultWaiter::give_up(TaskEnd how, const Wanted& wanted) {
+  if (++unfinished_ > kExplainedMax) return end(wanted.done, std::move(how));
+  ask_wait_reason(admin_, wanted.awaited(), kPatienceMin,
+                  [this, how, done = wanted.done](const std::string& waiting) {
+                    print_own_line("gave up " + waiting);
+                    end(done, how);
+                  });
 }
 
 void ResultWaiter::fetch(TaskEnd how, const Done& done) {

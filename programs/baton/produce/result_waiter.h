@@ -1,4 +1,5 @@
 // ResultWaiter: waits for tasks to finish and fetches their results, with bounded concurrency.
+// It says on stderr what a task waits for: at the timeout, and on a terminal also once before that.
 #pragma once
 
 #include <cstddef>
@@ -43,6 +44,8 @@ class ResultWaiter {
   // replaced it, waits for that one.
   using Done = std::function<void(TaskEnd)>;
   void wait(TaskId task, Done done);
+  // Only the first few unfinished tasks are explained. Call this at the end to count the others.
+  void tell_unexplained() const;
 
  private:
   struct Wanted {
@@ -51,10 +54,14 @@ class ResultWaiter {
     Done done;
     TaskId replaced_by = {};
     bool is_last_try = false;
+
+    [[nodiscard]] TaskId awaited() const { return replaced_by ? replaced_by : task; }
   };
   void fill();
   void ask(const Wanted& wanted);
+  void note_long_wait(TaskId task);
   void on_finished(const Result<client::TaskInfo>& info, Wanted wanted);
+  void give_up(TaskEnd how, const Wanted& wanted);
   void fetch(TaskEnd end, const Done& done);
   void end(const Done& done, TaskEnd how);
 
@@ -63,6 +70,8 @@ class ResultWaiter {
   const Duration patience_;
   std::deque<Wanted> wanted_;  // Waits that have not been sent yet.
   std::size_t asked_ = 0;
+  std::uint64_t unfinished_ = 0;
+  bool noted_long_wait_ = false;
 };
 
 // Returns "ID<TAB>OUTCOME<TAB>RESULT". If the task is not done, the reason replaces the result.

@@ -217,6 +217,7 @@ class WaitCommand {
 
   void finish() {
     if (query_.format() != OutputFormat::kTable) rows_.finish();
+    waiter_.tell_unexplained();
     query_.finish(count_.exit_code());
   }
 

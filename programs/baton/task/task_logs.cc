@@ -12,6 +12,7 @@
 #include "common/base/messages.h"
 #include "common/base/text/visible.h"
 #include "programs/baton/kit/log_format.h"
+#include "programs/baton/kit/wait_reason.h"
 
 namespace baton::commands {
 namespace {
@@ -48,10 +49,20 @@ class LogPrinter {
                                    .timeout = runtime_.options().timeout});
     // Leave the terminal in its own colours.
     if (flags_.colours()) runtime_.set_on_interrupt([this](int signal) { finish(128 + signal); });
+    if (flags_.follow && stderr_is_terminal())
+      runtime_.loop().call_after(kWaitNoteAfter, [this] { explain_silence(); });
     read();
   }
 
  private:
+  void explain_silence() {
+    if (token_) return;
+    ask_wait_reason(client_->admin(), parse_task_id(flags_.task).value(), kWaitNoteAfter,
+                    [this](const std::string& waiting) {
+                      if (!token_) print_message(waiting);
+                    });
+  }
+
   void read() {
     if (stdout_is_closed()) return runtime_.finish(0);
     reader_->next([this](const Result<LogPage>& page) {
