@@ -62,6 +62,7 @@ add_library(baton_commands STATIC
   kit/progress.cc
   queue.cc
   queue_loss.cc
+  queue_purge.cc
   kit/runtime.cc
   setting_flags.cc
   shard.cc

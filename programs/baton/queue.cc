@@ -20,6 +20,7 @@
 #include "programs/baton/kit/program.h"
 #include "programs/baton/kit/query.h"
 #include "programs/baton/queue_loss.h"
+#include "programs/baton/queue_purge.h"
 #include "programs/baton/setting_flags.h"
 
 namespace baton::commands {
@@ -346,15 +347,12 @@ struct PurgeOptions {
   LossFlags loss;
 };
 
-void print_purge(Query& query, const std::string& name, std::uint64_t tasks, bool done) {
-  query.print_and_finish(Json{{"name", name}, {done ? "cancelled" : "would_be_cancelled", tasks}});
-}
-
 void count_purge(Query& query, const std::string& name) {
   query.admin().show_queue(
       name, query.timeout(), [&query, name](Result<client::QueueDetail> queue) {
         if (!queue.ok()) return query.fail(queue.status());
-        print_purge(query, name, client::foresee_purge(queue.value().info), false);
+        query.print_and_finish(Json{
+            {"name", name}, {"would_be_cancelled", client::foresee_purge(queue.value().info)}});
       });
 }
 
@@ -362,11 +360,7 @@ int purge(const CommonOptions& common, const PurgeOptions& options) {
   const auto cancel = [&] {
     return run_query(common, [&](Query& query) {
       if (options.loss.dry_run) return count_purge(query, options.name);
-      query.admin().purge_queue(options.name, query.timeout(),
-                                [&query, &options](Result<std::uint64_t> tasks) {
-                                  if (!tasks.ok()) return query.fail(tasks.status());
-                                  print_purge(query, options.name, tasks.value(), true);
-                                });
+      purge_and_wait(query, options.name);
     });
   };
   if (options.loss.yes || options.loss.dry_run) return cancel();  // Its output has the number.

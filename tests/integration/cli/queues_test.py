@@ -69,6 +69,12 @@ def test_a_paused_queue_hands_out_nothing_until_it_is_resumed_or_the_pause_is_ov
     assert show(cluster, "paused")["paused"] is False
 
 
+def test_a_queue_can_be_removed_as_soon_as_the_command_for_a_large_purge_has_ended(cluster):
+    cluster.produce("large", ["x"] * 400_000)
+    assert cluster.rows("queue", "purge", "large", "--yes", "--timeout", "1m") == [{"name": "large", "cancelled": 400_000}]
+    cluster.baton("queue", "remove", "large", "--yes")
+
+
 def test_a_purge_cancels_what_waits_and_nothing_else(cluster):
     held, = cluster.produce("purged", ["claimed"])
     worker = Worker(cluster, "purged", "-n", "1", command="while ! test -e {ended}; do sleep 0.05; done").await_begun()

@@ -69,11 +69,13 @@ TEST_CASE("queue show has figures and settings") {
 
 TEST_CASE("queue purge counts first when it is asked to") {
   FakeCluster cluster;
-  cluster.on_query = [](const v1::Query& query) {
+  cluster.on_query = [cancelled = 0U](const v1::Query& query) mutable {
     v1::Answer answer;
     if (query.has_queue_purge()) {
-      answer.mutable_purge()->set_tasks(9);
+      cancelled = 9;
+      answer.mutable_purge()->set_tasks(cancelled);
     } else {
+      answer.mutable_queue()->mutable_info()->set_cancelled(cancelled);
       answer.mutable_queue()->mutable_info()->set_ready(5);
       answer.mutable_queue()->mutable_info()->set_delayed(2);
       answer.mutable_queue()->mutable_info()->set_blocked(1);
@@ -85,4 +87,26 @@ TEST_CASE("queue purge counts first when it is asked to") {
   CHECK(Json::parse(dry.out)["would_be_cancelled"] == 8);
   const Ran done = run_baton({"queue", "purge", "mail", "--yes", "-o", "json"}, &cluster);
   CHECK(Json::parse(done.out)["cancelled"] == 9);
+  CHECK(done.err.empty());  // The tasks that wait now are new ones.
+}
+
+TEST_CASE("queue purge says what is left of a purge that outlasts its timeout") {
+  FakeCluster cluster;
+  cluster.on_query = [cancelled = 100U](const v1::Query& query) mutable {
+    v1::Answer answer;
+    if (query.has_queue_purge()) {
+      cancelled += 4;
+      answer.mutable_purge()->set_tasks(9);
+    } else {
+      answer.mutable_queue()->mutable_info()->set_cancelled(cancelled);
+      answer.mutable_queue()->mutable_info()->set_ready(20);
+    }
+    return answer;
+  };
+  const Ran ran =
+      run_baton({"queue", "purge", "mail", "--yes", "--timeout", "2s", "-o", "json"}, &cluster);
+  CHECK(ran.code == 0);
+  CHECK(Json::parse(ran.out)["cancelled"] == 9);
+  CHECK(ran.err.starts_with("waiting: the purge has yet to cancel"));
+  CHECK(has(ran.err, "gave up waiting: the purge has yet to cancel 5 of 9 tasks"));
 }
