@@ -63,7 +63,10 @@ std::string why_not_moving(const client::ShardInfo& shard, const Managers& manag
     return why.empty() ? "" : shard_name(shard) + " is moving to " + target->name + ", but " + why;
   }
   if (!shard.moving_from.empty()) return why_source_stays(shard);
-  if (backup_running) return "a backup is running, and no move begins before it ends";
+  if (backup_running) {
+    return "a backup is running, or was interrupted and its lease (30 s by default) has yet to "
+           "expire; no move begins until then";
+  }
   std::string reasons;
   for (const client::ManagerInfo& manager : managers) {
     if (has_copy_at(shard, manager.name)) continue;

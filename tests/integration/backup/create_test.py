@@ -171,6 +171,17 @@ def test_a_backup_that_is_interrupted_or_loses_its_hold_says_why_and_leaves_noth
     assert status(cluster)["last_backup"] is None
 
 
+@pytest.mark.cluster(managers=2, copies=1)
+def test_a_drain_says_that_the_backup_it_waits_for_may_have_been_interrupted(cluster):
+    submit(cluster.managers[1], "q")
+    killed = Slow(cluster, "killed").await_file()
+    await_condition(lambda: status(cluster)["backup_running"], PATIENCE, "the status shows the backup")
+    killed.kill()
+    with Terminal(cluster.command("manager", "drain", "m2", "--wait")) as terminal:
+        terminal.await_text("waiting: a backup")
+        assert "or was interrupted" in terminal.await_text("\n")
+
+
 @pytest.mark.cluster(managers=1, copies=1)
 def test_keep_removes_old_and_unfinished_backups_and_nothing_else(cluster):
     parent = cluster.folder / "all"
