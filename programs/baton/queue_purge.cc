@@ -25,9 +25,10 @@ class PurgeWait {
         name_, query_.timeout(), [this](const Result<client::QueueDetail>& queue) {
           if (!queue.ok()) return query_.fail(queue.status());
           cancelled_before_ = queue.value().info.cancelled;
-          query_.admin().purge_queue(name_, query_.timeout(), [this](const Result<std::uint64_t>& tasks) {
-            tasks.ok() ? on_begun(tasks.value()) : query_.fail(tasks.status());
-          });
+          query_.admin().purge_queue(
+              name_, query_.timeout(), [this](const Result<std::uint64_t>& tasks) {
+                tasks.ok() ? on_begun(tasks.value()) : query_.fail(tasks.status());
+              });
         });
   }
 
@@ -65,8 +66,8 @@ class PurgeWait {
   }
 
   void stop_waiting(const std::string& why) {
-    print_message("gave up waiting: " + why + "; the purge goes on, and `baton queue show " + name_ +
-                  "` counts what is left");
+    print_message("gave up waiting: " + why + "; the purge goes on, and `baton queue show " +
+                  name_ + "` counts what is left");
     query_.finish();
   }
 

@@ -21,7 +21,8 @@ void SurvivorDamage::add_entry(std::string_view key, std::string_view value) {
       ByteReader(value.substr(covered.size())).u32() ^ crc32c_extend(crc32c(key), covered);
   if (difference == 0) return;
   has_damaged_survivor_ = true;
-  add_checksum(static_cast<std::size_t>(covered.data() - bytes_.data()) + covered.size(), difference);
+  add_checksum(static_cast<std::size_t>(covered.data() - bytes_.data()) + covered.size(),
+               difference);
 }
 
 }  // namespace baton

@@ -17,9 +17,10 @@ struct Written {
   explicit Written(bool as_table) {
     StoreRig rig;
     rig.open();
-    for (const auto& write : {std::map<std::string, std::size_t>{{"hfirst", 40}},
-                              {{"rresult", 60}, {"sstretch", 40}, {"vlarge", 70'000}, {"vsmall", 90}},
-                              {{"hlast", 40}}}) {
+    for (const auto& write :
+         {std::map<std::string, std::size_t>{{"hfirst", 40}},
+          {{"rresult", 60}, {"sstretch", 40}, {"vlarge", 70'000}, {"vsmall", 90}},
+          {{"hlast", 40}}}) {
       KvBatch batch;
       for (const auto& [key, bytes] : write) {
         values[key] = seal_record(key, 1, "<" + key + ">" + std::string(bytes, '.'));
