@@ -221,7 +221,8 @@ void continue_notices(Work& work) {
   while (!jobs.tellings.empty() && work.spend()) {
     if (!tell_one(work)) jobs.tellings.pop_front();
   }
-  continue_releases(work);  // Last, because the notices look at the kept children.
+  // This comes last, because births and notices look at the kept children.
+  if (jobs.births.empty()) continue_releases(work);
 }
 
 // ---- tasks that wait for each other ----

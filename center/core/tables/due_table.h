@@ -47,7 +47,7 @@ class DueTable {
     return queues;
   }
 
-  // Adds the task, or removes it if `is_listed` is false. REQUIRES: that changes the table.
+  // Adds a task that is not listed. If `is_listed` is false, removes one that is.
   void set(QueueId queue, const Due& due, bool is_listed) {
     auto& list = lists_[queue];
     const bool is_first = list.empty() || due <= list.begin()->first;

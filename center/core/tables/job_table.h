@@ -36,7 +36,7 @@ struct JobTable {
     std::set<TaskId> spared;  // They were claimed when it began, and have come back since.
   };
   std::map<QueueId, Purge> purges;
-  // A notice to the parent and dependents of a task that ended or was redriven. Delivered in order.
+  // A notice to the parent and dependents of a task that ended or was redriven. A task's notices keep their order.
   struct Telling {
     TaskId task;
     Ending ending = Ending::kDone;
