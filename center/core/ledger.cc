@@ -195,7 +195,10 @@ void Ledger::apply(const Entry& entry, Effects& effects) {
   const Rules before = std::exchange(tables.counters.rules, entry.rules);
   effects.clear();
   Work work(tables, effects);
-  if (before < Rules::k8 && entry.rules >= Rules::k8) date_events(tables.counters);
+  if (before < Rules::k8 && entry.rules >= Rules::k8) {
+    date_events(tables.counters);
+    tables.counters.created_below_8 = tables.counters.created;
+  }
   if (entry.clock) read_clock(work, *entry.clock);
   if (before < Rules::k7 && entry.rules >= Rules::k7) adopt_rates(work);
   effects.batches.reserve(entry.batches.size());

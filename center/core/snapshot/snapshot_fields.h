@@ -32,7 +32,7 @@ void fields(Archive& ar, Counters& c) {
           [](auto& a, Lineage::Start& start) { a(start.generation), a(start.first); });
   ar(c.replicas), ar(c.catalog_version), ar(c.topic_ids);
   if (ar.since(Rules::k7)) ar(c.repair_after_ms);
-  if (ar.since(Rules::k8)) ar(c.event_time), ar(c.keeps_unfinished_keys);
+  if (ar.since(Rules::k8)) ar(c.event_time), ar(c.keeps_unfinished_keys), ar(c.created_below_8);
 }
 
 template <class Archive>

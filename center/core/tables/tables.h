@@ -50,7 +50,9 @@ struct Counters {
   std::uint64_t grants = 0;  // total; also the counter part of tokens
   std::uint64_t completions = 0;
   std::uint64_t superseded = 0;
-  std::uint64_t created = 0;   // total, including void tasks; orders tasks across shards
+  std::uint64_t created = 0;  // total, including void tasks; orders tasks across shards
+  // `created` at the upgrade to Rules::k8. The ranks up to it may be too low (task_pages.h).
+  std::uint64_t created_below_8 = 0;
   std::uint64_t sessions = 0;  // total
   std::uint64_t claimed = 0;
   std::uint64_t waiting = 0;  // ready or delayed

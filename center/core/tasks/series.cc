@@ -1,5 +1,6 @@
 #include "center/core/tasks/series.h"
 
+#include <algorithm>
 #include <cstddef>
 
 #include "center/core/tasks/task_facts.h"
@@ -17,12 +18,22 @@ TaskId oldest_redriven(const Tables& tables, std::uint32_t order_key) {
   return {};
 }
 
+// Any entry that the redriven task has in the series becomes stale.
+void give_key_out_of_turn(Tables& tables, OrderKey& key, TaskId task) {
+  tables.rows.edit(facts_of(tables, task).row).place = 0;
+  key.holder = task;
+}
+
 }  // namespace
 
 bool may_pass(const Tables& tables, TaskId task, TaskId other) {
-  return tables.counters.rules >= Rules::k8 && task &&
-         FamilyTable::next(tables.families.dependencies, other, TaskId(1)) &&
-         facts_of(tables, task).row != kNoSlot && order_of(tables, task) < order_of(tables, other);
+  if (!task || !FamilyTable::next(tables.families.dependencies, other, TaskId(1))) return false;
+  const std::uint32_t row = facts_of(tables, task).row;
+  if (row == kNoSlot || tables.counters.rules < Rules::k8) return false;
+  // A task that has run came first. Otherwise the ranks decide, if at least the other's is exact.
+  return tables.rows[row].token ||
+         std::max(order_of(tables, task), tables.counters.created_below_8) <
+             order_of(tables, other);
 }
 
 bool waits_for_key(const Tables& tables, std::uint32_t order_key, TaskId task,
@@ -36,9 +47,11 @@ bool waits_for_key(const Tables& tables, std::uint32_t order_key, TaskId task,
 void join_series(Work& work, std::uint32_t order_key, TaskId task) {
   OrderKey& key = work.tables.order_keys.edit(order_key);
   const bool free = !key.holder && key.series.empty();
-  const bool passes = key.holder && may_pass(work.tables, task, key.holder);
-  if (passes) key.series.push_front(key.holder);
-  if (free || passes || key.holder == task) {
+  if (key.holder && may_pass(work.tables, task, key.holder)) {
+    key.series.push_front(key.holder);
+    return give_key_out_of_turn(work.tables, key, task);
+  }
+  if (free || key.holder == task) {
     key.holder = task;
     return;
   }
@@ -87,8 +100,7 @@ bool choose_holder(Work& work, std::uint32_t order_key) {
     const bool waits = waits_for_key(tables, order_key, next, key.series.first_place());
     if (const TaskId older = oldest_redriven(tables, order_key);
         waits && may_pass(tables, older, next)) {
-      tables.rows.edit(facts_of(tables, older).row).place = 0;  // Its entry is stale now.
-      key.holder = older;
+      give_key_out_of_turn(tables, key, older);
       return true;
     }
     key.series.pop();

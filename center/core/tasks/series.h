@@ -2,7 +2,7 @@
 // Nothing here changes the state of a task: the caller unblocks a new holder.
 //
 // A redriven task joins the end, perhaps behind a task that waits for it. So a task that is blocked by
-// `after` lets older redriven tasks pass when its turn comes. That is enough, since `after` names older tasks.
+// `after` lets older redriven tasks pass when its turn comes.
 //
 // A task that stops waiting leaves a stale entry behind. Stale entries are skipped at the front, and
 // swept out when they outnumber the live ones. Both count against the budget of the entry.

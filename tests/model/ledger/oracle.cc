@@ -44,6 +44,7 @@ Effects Oracle::apply(const Entry& entry) {
 // Level 1 does not know who is connected. When it ends, those who wait for tasks are.
 void Oracle::follow_rules(Rules rules) {
   const bool leaves_level_1 = rules_ == Rules::k1 && rules != Rules::k1;
+  if (!since(Rules::k8)) created_below_8_ = created_;
   rules_ = rules;
   if (!leaves_level_1) return;
   for (auto& [id, session] : sessions) session.connected = !session.lines.empty();

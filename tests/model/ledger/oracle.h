@@ -462,6 +462,7 @@ class Oracle {
   Present present_;
   std::uint64_t counter_ = 0;
   std::uint64_t created_ = 0;
+  std::uint64_t created_below_8_ = 0;
   std::uint64_t turn_ = 0;
   std::uint64_t fair_serial_ = 0;
   std::uint64_t incarnations_ = 0;

@@ -17,8 +17,12 @@ FailurePolicy or_fail(FailurePolicy policy) {
 
 // A task that waits for its dependencies does not hold up an older one that was redriven.
 bool Oracle::lets_pass(TaskId first, TaskId behind) {
-  return since(Rules::k8) && tasks[first].waits() && tasks[first].blocked_on() > 0 &&
-         tasks[behind].redriven && tasks[behind].exact_order < tasks[first].exact_order;
+  const OracleTask& blocked = tasks[first];
+  const OracleTask& task = tasks[behind];
+  const bool is_older =
+      task.exact_order < blocked.exact_order && blocked.exact_order > created_below_8_;
+  return since(Rules::k8) && blocked.waits() && blocked.blocked_on() > 0 && task.redriven &&
+         (task.token || is_older);
 }
 
 // Gives the task its ordering key and returns true, or appends the task to the series.
@@ -45,11 +49,12 @@ void Oracle::release_key(TaskId id) {
   std::erase_if(key.series, [this](TaskId next) { return shards[next.shard()].removed; });
   if (key.series.empty()) return;
   key.holder = key.series.front();
+  std::set<std::pair<std::uint64_t, TaskId>> redriven;
   for (const TaskId other : key.series) {
-    if (lets_pass(key.series.front(), other) &&
-        tasks[other].exact_order < tasks[key.holder].exact_order)
-      key.holder = other;
+    if (tasks[other].redriven) redriven.emplace(tasks[other].exact_order, other);
   }
+  if (!redriven.empty() && lets_pass(key.holder, redriven.begin()->second))
+    key.holder = redriven.begin()->second;
   std::erase(key.series, key.holder);
   unblock(key.holder, Cause::kUnblocked);
 }

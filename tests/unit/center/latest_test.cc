@@ -327,7 +327,10 @@ TEST_CASE_METHOD(FlowWorld, "a redriven task that has passed a holder does not g
   const Grant ahead = run({.order_key = "k"});
   const TaskId blocked = add(m, {.order_key = "k", .after = {other.task}});
   REQUIRE(act(TaskAction::kRedrive, old.task).status.ok());
+  const bool is_redriven_twice = GENERATE(false, true);
+  if (is_redriven_twice) REQUIRE(act(TaskAction::kKill, old.task).status.ok());
   ack(ahead);
+  if (is_redriven_twice) REQUIRE(act(TaskAction::kRedrive, old.task).status.ok());
   // As a parent that waits for its child, it stays blocked and keeps its row.
   const Grant again = claim(old.task);
   add(m, {.parent = again.task, .parent_token = again.token}, "other");
@@ -346,6 +349,38 @@ TEST_CASE_METHOD(FlowWorld,
     add(m, {.after = {killed}, .on_failed = FailurePolicy::kWait}, "other");
   REQUIRE(act(TaskAction::kKill, killed).status.ok());
 
+  REQUIRE(act(TaskAction::kRedrive, killed).status.ok());
+  ack(other);
+  for (const TaskId task : {earlier, killed}) ack(claim(task));
+}
+
+// Below level 7, the first task of a shard gives its rank to those behind it.
+struct UpgradedWorld : FlowWorld {
+  UpgradedWorld() : FlowWorld(Rules::k6) {
+    ack(claim(add(low)));
+    for (int i = 0; i < 3; ++i) ack(run());
+  }
+  TestManager low = manager(2);
+};
+
+TEST_CASE_METHOD(UpgradedWorld,
+                 "a task that ran before an upgrade is redriven ahead of its waiter") {
+  const Grant old = run({.max_attempts = 1, .order_key = "k"});
+  nack(old);
+  const TaskId waiter =
+      add(low, {.order_key = "k", .after = {old.task}, .on_failed = FailurePolicy::kWait});
+  upgrade();
+  REQUIRE(act(TaskAction::kRedrive, old.task).status.ok());
+  for (const TaskId task : {old.task, waiter}) ack(claim(task));
+}
+
+TEST_CASE_METHOD(UpgradedWorld, "a redriven task from before an upgrade passes no earlier task") {
+  const Grant other = run();
+  const TaskId earlier = add(m, {.order_key = "k", .after = {other.task}});
+  const TaskId killed = add(low, {.order_key = "k"});
+  upgrade();
+  REQUIRE(act(TaskAction::kKill, killed).status.ok());
+  restart();
   REQUIRE(act(TaskAction::kRedrive, killed).status.ok());
   ack(other);
   for (const TaskId task : {earlier, killed}) ack(claim(task));
