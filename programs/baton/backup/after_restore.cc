@@ -1,5 +1,7 @@
 #include "programs/baton/backup/after_restore.h"
 
+#include <cstdint>
+#include <memory>
 #include <optional>
 #include <string>
 #include <utility>
@@ -8,9 +10,14 @@
 
 #include "backup/cluster_link.h"
 #include "common/base/messages.h"
+#include "programs/baton/backup/consequences.h"
+#include "programs/baton/kit/give_up.h"
+#include "programs/baton/topic/topic_loss.h"
 
 namespace baton::commands {
 namespace {
+
+constexpr std::uint32_t kSchedulesPerRequest = 1000;
 
 struct AfterRestore {
   v1::BackupRequest request;
@@ -45,37 +52,74 @@ int ask_restored_center(CommonOptions common, const AfterRestore& verb) {
   });
 }
 
-void add_after_restore(Program& program, CLI::App& noun, Program::CommandSpec spec,
-                       AfterRestore verb) {
-  spec.examples = "  baton backup " + spec.name;
-  spec.formats = {};
-  program.add_command(noun, spec, [verb = std::move(verb)](CommonOptions common) {
-    return ask_restored_center(std::move(common), verb);
-  });
+// Adds the schedules from `cursor` on to `lines`.
+void tell_of_due_schedules(Query& query, const std::string& cursor, const std::string& lines,
+                           const TellLoss& tell) {
+  const auto on_page = [&query, lines, tell](const Result<client::SchedulePage>& page) {
+    if (!page.ok()) return tell(page.status());
+    std::string all = lines;
+    for (const client::ScheduleInfo& info : page.value().schedules)
+      all += catching_up_of(info, query.loop().wall_now());
+    if (page.value().next.empty()) return tell(all);
+    tell_of_due_schedules(query, page.value().next, all, tell);
+  };
+  query.admin().list_schedules({}, kSchedulesPerRequest, cursor, query.timeout(), on_page);
+}
+
+void foresee_release(Query& query, const TellLoss& tell) {
+  const auto on_retention = [&query, tell](const Result<std::string>& lines) {
+    lines.ok() ? tell_of_due_schedules(query, "", lines.value(), tell) : tell(lines);
+  };
+  query.admin().center_status(
+      query.timeout(), [&query, tell, on_retention](const Result<client::CenterInfo>& center) {
+        if (!center.ok()) return tell(center.status());
+        if (!center.value().restore_hold) return tell(std::string());
+        foresee_retention(query, on_retention);
+      });
+}
+
+void add_backup_release(Program& program, CLI::App& noun) {
+  AfterRestore verb{{},
+                    "released: schedules and the retention of topics run again",
+                    "unchanged: nothing is on hold"};
+  verb.request.mutable_release();
+  const auto flags = std::make_shared<LossFlags>(LossFlags{InScripts::kGoesOn});
+  flags->add_to(program.add_command(
+      noun,
+      {.name = "release",
+       .summary =
+           "End the hold of `restore --hold`: schedules catch up, and topics delete their old "
+           "events.\nPrints how many runs and events that affects and, in a terminal, asks for "
+           "confirmation.\nNeeds the right admin. Safe to repeat.",
+       .examples = "  baton backup release --dry-run\n  baton backup release",
+       .formats = {}},
+      [verb, flags](const CommonOptions& common) {
+        const auto release = [&] { return ask_restored_center(common, verb); };
+        return give_up(common, *flags, {"release the hold?", foresee_release, release});
+      }));
+}
+
+void add_backup_accept_size(Program& program, CLI::App& noun) {
+  AfterRestore verb{{},
+                    "accepted: the cluster may stay smaller than it was at the backup",
+                    "unchanged: the cluster misses no copy and no center"};
+  verb.request.mutable_accept_size();
+  program.add_command(
+      noun,
+      {.name = "accept-size",
+       .summary =
+           "End the warnings that a restored cluster has fewer copies or centers than at the "
+           "backup.\nNeeds the right admin. Safe to repeat.",
+       .examples = "  baton backup accept-size",
+       .formats = {}},
+      [verb](CommonOptions common) { return ask_restored_center(std::move(common), verb); });
 }
 
 }  // namespace
 
 void add_verbs_after_restore(Program& program, CLI::App& noun) {
-  v1::BackupRequest request;
-  request.mutable_release();
-  add_after_restore(
-      program, noun,
-      {.name = "release",
-       .summary =
-           "End the hold of `restore --hold`: schedules catch up, and topics delete their old "
-           "events.\nNeeds the right admin. Safe to repeat."},
-      {request, "released: schedules and the retention of topics run again",
-       "unchanged: nothing is on hold"});
-  request.mutable_accept_size();
-  add_after_restore(
-      program, noun,
-      {.name = "accept-size",
-       .summary =
-           "End the warnings that a restored cluster has fewer copies or centers than at the "
-           "backup.\nNeeds the right admin. Safe to repeat."},
-      {request, "accepted: the cluster may stay smaller than it was at the backup",
-       "unchanged: the cluster misses no copy and no center"});
+  add_backup_release(program, noun);
+  add_backup_accept_size(program, noun);
 }
 
 }  // namespace baton::commands

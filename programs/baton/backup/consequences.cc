@@ -56,10 +56,11 @@ void tell_of_undone_changes(const center::Ledger& ledger, Consequences& told) {
 }
 
 // The center needs several plans to get past many missed times. This adds them up.
-RunPlan plan_all_due_times(const center::ScheduleItem& item, WallTime now, bool is_running) {
+RunPlan plan_all_due_times(const Schedule& schedule, const Timetable& times, WallTime after,
+                           WallTime now, bool is_running) {
   std::uint64_t skipped = 0;
-  for (WallTime after = item.reached();;) {
-    RunPlan plan = plan_runs(item.schedule, item.times.value(), after, now, is_running);
+  for (;;) {
+    RunPlan plan = plan_runs(schedule, times, after, now, is_running);
     if (!plan.runs.empty() || plan.skipped() == 0) {
       plan.missed += skipped;
       return plan;
@@ -78,7 +79,8 @@ bool tell_of_schedule(const center::ScheduleItem& item, const RestorePlan& plan,
                             item.times.status().message());
     return true;
   }
-  const RunPlan due = plan_all_due_times(item, now, is_running);
+  const RunPlan due =
+      plan_all_due_times(item.schedule, item.times.value(), item.reached(), now, is_running);
   const WallTime next = item.times.value().next_after(std::max(now, item.reached()));
   const std::string skips = "skips " + number_of(due.skipped(), "time") + " since the backup";
   if (!due.runs.empty()) {
@@ -196,6 +198,21 @@ Consequences consequences_of(const RestorePlan& plan, const v1::BackupManifest& 
   tell_of_hold(plan, ledger, needs_hold, told);
   tell_of_size(plan, told);
   return told;
+}
+
+std::string catching_up_of(const client::ScheduleInfo& info, WallTime now) {
+  if (info.paused || info.next.empty() || info.next.front() > now) return "";
+  const std::string schedule = "warning: schedule " + info.schedule.name;
+  const Result<Timetable> times = Timetable::parse(info.schedule.timing);
+  if (!times.ok())
+    return schedule +
+           " is due, but this machine cannot tell how often: " + times.status().message() + "\n";
+  const RunPlan due = plan_all_due_times(info.schedule, times.value(), {info.next.front().ms - 1},
+                                         now, static_cast<bool>(info.unfinished_run));
+  const std::string skips = "skip about " + number_of(due.skipped(), "time");
+  if (due.runs.empty()) return due.skipped() > 0 ? schedule + " will " + skips + "\n" : "";
+  return schedule + " will create about " + number_of(due.runs.size(), "run") + " in queue " +
+         info.schedule.queue + (due.skipped() > 0 ? ", and " + skips : "") + "\n";
 }
 
 std::vector<std::string> gaps_of_backup(const v1::BackupManifest& manifest) {

@@ -6,6 +6,7 @@
 #include <memory>
 #include <optional>
 #include <utility>
+#include <vector>
 
 #include "client/admin/foresight.h"
 
@@ -35,18 +36,39 @@ void find_offset(Query& query, client::Topics& topics, const TopicInfo& topic,
   if (topic.leader.empty()) return done(std::nullopt);
   if (start.kind == Kind::kEnd) return done(topic.end);
   if (start.kind == Kind::kOffset) return done(std::min(start.offset, topic.end));
-  const auto once = std::make_shared<OnOffset>(done);
-  const auto found = [once](std::optional<Offset> offset) {
-    if (*once) std::exchange(*once, {})(offset);
+  // The reader ends with its first answer, or it would go on through the whole topic.
+  auto& reader = query.own(std::make_unique<std::unique_ptr<client::TopicReader>>());
+  const auto found = [&reader, once = std::make_shared<OnOffset>(done)](std::optional<Offset> at) {
+    const OnOffset then = std::exchange(*once, {});
+    reader.reset();
+    if (then) then(at);
   };
   const auto on_events = [found](const client::TopicBatch& batch) {
     found(batch.events.empty() ? batch.next : batch.events.front().offset);
   };
   const auto on_trouble = [found](const Status&) { found(std::nullopt); };
-  auto reader =
+  auto opened =
       topics.read(topic.name, {.from = start, .batch_max = 1}, {on_events, on_trouble, on_trouble});
-  if (!reader.ok()) return found(std::nullopt);
-  query.own(std::move(reader).value());
+  if (!opened.ok()) return found(std::nullopt);
+  reader = std::move(opened).value();
+}
+
+// Estimates the first offset that `limits` keep, or gives nothing if that cannot be found out.
+void find_first_kept(Query& query, client::Topics& topics, const TopicInfo& topic,
+                     const client::TopicSettings& limits, const OnOffset& done) {
+  if (topic.leader.empty()) return done(std::nullopt);
+  Offset first = topic.first;
+  if (limits.keep_bytes > 0 && topic.bytes > limits.keep_bytes) {
+    const double share = static_cast<double>(limits.keep_bytes) / static_cast<double>(topic.bytes);
+    const auto events = static_cast<double>(topic.end.value() - topic.first.value());
+    first = Offset(topic.end.value() - static_cast<std::uint64_t>(share * events));
+  }
+  if (limits.keep_age == Millis(0)) return done(first);
+  const WallTime cut{query.loop().wall_now().ms - limits.keep_age.count()};
+  find_offset(query, topics, topic, client::TopicStart::at(cut),
+              [first, end = topic.end, done](std::optional<Offset> young) {
+                done(young ? std::optional(std::clamp(*young, first, end)) : std::nullopt);
+              });
 }
 
 const client::SubscriptionInfo* subscription_of(const TopicInfo& topic, const std::string& queue) {
@@ -71,11 +93,49 @@ void add_skipped(LossList& list, const TopicInfo& topic, const client::Subscript
   list.add(to->value() - std::min(*to, from).value(), "event", which, has_gaps ? "up to" : "");
 }
 
-std::string limits_text(const TopicInfo& topic, std::uint64_t dropped) {
-  if (dropped == 0) return "";
-  const std::uint64_t kept = topic.end.value() - topic.first.value();
-  return "warning: these limits drop about " + std::to_string(std::min(dropped, kept)) +
-         " of the " + std::to_string(kept) + " events of topic '" + topic.name + "' for good";
+std::string limits_text(const TopicInfo& topic, std::optional<Offset> kept) {
+  if (!kept) return "warning: cannot tell how many events these limits drop";
+  if (*kept == topic.first) return "";
+  return "warning: these limits drop about " + std::to_string(kept->value() - topic.first.value()) +
+         " of the " + std::to_string(topic.end.value() - topic.first.value()) +
+         " events of topic '" + topic.name + "' for good";
+}
+
+// Returns a whole line, or "" if retention drops nothing of this topic.
+std::string retention_text(const TopicInfo& topic, std::optional<Offset> kept) {
+  if (kept == topic.first) return "";
+  const std::string opening = "warning: topic " + topic.name + ": ";
+  if (!kept) return opening + "cannot tell how much retention will delete\n";
+  LossList list;
+  const std::uint64_t events = kept->value() - topic.first.value();
+  if (topic.settings.compact) {
+    // Only reading all old events would show which of them are tombstones.
+    list.add(events, "tombstone", "", "up to");
+    return list.sentence(opening + "retention will delete") + "\n";
+  }
+  list.add(events, "event", "", "about");
+  std::string text = list.sentence(opening + "retention will delete");
+  for (const client::SubscriptionInfo& one : topic.subscriptions) {
+    const Offset from = std::max(one.position, topic.first);
+    if (from >= *kept) continue;
+    text += "; the subscription of queue " + one.queue + " has not received up to " +
+            std::to_string(kept->value() - from.value()) + " of them";
+  }
+  return text + "\n";
+}
+
+// Looks at one topic after the other, beginning with the last of `left`.
+void tell_of_retention(Query& query, client::Topics& topics, std::vector<TopicInfo>& left,
+                       std::string& lines, const TellLoss& tell) {
+  if (left.empty()) return tell(lines);
+  client::TopicSettings limits = left.back().settings;
+  if (limits.compact) limits.keep_age = kTombstoneLife;
+  find_first_kept(query, topics, left.back(), limits, [&, tell](std::optional<Offset> kept) {
+    lines.insert(0, retention_text(left.back(), kept));
+    left.pop_back();
+    // Without this, answers that need no request would nest once for each topic.
+    query.loop().post([&, tell] { tell_of_retention(query, topics, left, lines, tell); });
+  });
 }
 
 void add_tasks_and_tell(Query& query, const client::SeekRequest& request, LossList list,
@@ -128,29 +188,32 @@ void foresee_unsubscribe(const std::string& topic, const std::string& queue, boo
 void foresee_limits(const std::string& topic, const client::TopicSettings& wanted, Query& query,
                     const TellLoss& tell) {
   const auto on_topic = [&query, wanted, tell](client::Topics& topics, const TopicInfo& info) {
-    const std::string unknown = "warning: cannot tell how many events these limits drop";
     const auto lowers = [](auto limit, auto old) {
       return limit != 0 && (old == 0 || limit < old);
     };
     const bool by_age = lowers(wanted.keep_age.count(), info.settings.keep_age.count());
     const bool by_bytes = lowers(wanted.keep_bytes, info.settings.keep_bytes);
     if (info.settings.compact || (!by_age && !by_bytes)) return tell(std::string());
-    if (info.leader.empty()) return tell(unknown);
-    std::uint64_t dropped = 0;
-    if (by_bytes && info.bytes > wanted.keep_bytes) {
-      const std::uint64_t kept = info.end.value() - info.first.value();
-      const double share = static_cast<double>(wanted.keep_bytes) / static_cast<double>(info.bytes);
-      dropped = kept - static_cast<std::uint64_t>(share * static_cast<double>(kept));
-    }
-    if (!by_age) return tell(limits_text(info, dropped));
-    const WallTime cut{query.loop().wall_now().ms - wanted.keep_age.count()};
-    find_offset(query, topics, info, client::TopicStart::at(cut), [=](std::optional<Offset> kept) {
-      if (!kept) return tell(unknown);
-      const std::uint64_t aged = std::max(*kept, info.first).value() - info.first.value();
-      tell(limits_text(info, std::max(dropped, aged)));
-    });
+    const client::TopicSettings lowered{.keep_age = by_age ? wanted.keep_age : Millis(0),
+                                        .keep_bytes = by_bytes ? wanted.keep_bytes : 0};
+    find_first_kept(query, topics, info, lowered,
+                    [info, tell](std::optional<Offset> kept) { tell(limits_text(info, kept)); });
   };
   look_at_topic(query, topic, /*if_exists=*/false, tell, on_topic);
+}
+
+void foresee_retention(Query& query, const TellLoss& tell) {
+  with_topics(query, [&](Query&, client::Topics& topics) {
+    topics.list([&query, &topics, tell](const Result<std::vector<TopicInfo>>& all) {
+      if (!all.ok()) return tell(all.status());
+      auto& limited = query.own(std::make_unique<std::vector<TopicInfo>>(all.value()));
+      std::erase_if(limited, [](const TopicInfo& topic) {
+        const client::TopicSettings& limits = topic.settings;
+        return !limits.compact && limits.keep_age == Millis(0) && limits.keep_bytes == 0;
+      });
+      tell_of_retention(query, topics, limited, query.own(std::make_unique<std::string>()), tell);
+    });
+  });
 }
 
 void foresee_seek(const client::SeekRequest& request, Query& query, const TellLoss& tell) {

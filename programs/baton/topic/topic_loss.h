@@ -1,4 +1,4 @@
-// What the verbs of `baton topic` give up. Each function is the `foresee` of a Loss.
+// What commands give up of topics. Each function is the `foresee` of a Loss.
 #pragma once
 
 #include <string>
@@ -15,6 +15,8 @@ void foresee_unsubscribe(const std::string& topic, const std::string& queue, boo
 // A limit of 0 in `wanted` drops nothing.
 void foresee_limits(const std::string& topic, const client::TopicSettings& wanted, Query& query,
                     const TellLoss& tell);
+// Tells what the present limits of all topics drop as soon as retention runs again.
+void foresee_retention(Query& query, const TellLoss& tell);
 void foresee_seek(const client::SeekRequest& request, Query& query, const TellLoss& tell);
 
 }  // namespace baton::commands

@@ -8,6 +8,7 @@ import pytest
 
 from tests.harness.cluster import Cluster
 from tests.harness.rest import ask, await_metrics
+from tests.harness.terminal import Terminal
 from tests.harness.topics import column, span
 from tests.harness.waiting import PATIENCE, Row, await_condition
 from tests.integration.backup.create_test import MIB, Slow, run_and_expect, status
@@ -103,6 +104,54 @@ def test_a_hold_keeps_schedules_and_retention_waiting_through_a_restart_until_it
             assert (runs_of(cluster, "unwanted"), status(cluster)["restore_hold"]) == (0, False)
             await_metrics(cluster.center, {"baton_restore_hold": 0})
             cluster.stop_and_verify()
+
+
+@pytest.mark.parametrize("way", ["terminal", "script"])
+def test_a_release_says_what_it_gives_up_today_and_asks_on_a_terminal(way):
+    with cluster_in_the_past(3 * 24 * HOUR) as live:
+        add_schedules_and_topics(live)
+        for words in ("create entities --compact", "create large", "create fresh --keep-age 30d"):
+            live.topics.run(words)
+        live.topics.publish("entities", [{"entity": "e", "deleted": True}])
+        live.topics.publish("large", ["x" * 100_000] * 20)
+        live.topics.publish("fresh", span(1, 5))
+        restore(back_up(live), live.folder / "out", "--hold", "--continue-topics")
+        with cluster_on(live.folder / "out") as cluster:
+            cluster.start()
+            # The restore could not foresee these changes.
+            cluster.topics.publish("young", span(1, 7))
+            for words in ("set young --keep-age 1h", "set large --keep-bytes 1MiB"):
+                cluster.topics.run(words)
+            cluster.baton("schedule", "pause", "unwanted")
+            told = [
+                "warning: topic entities: retention will delete up to 1 tombstone",
+                "warning: topic large: retention will delete about 10 events",
+                "warning: topic old: retention will delete about 200 events; "
+                "the subscription of queue behind has not received up to 195 of them",
+                "warning: topic young: retention will delete about 200 events",
+                "warning: schedule all will create about 3 runs in queue all",
+                "warning: schedule last will create about 1 run in queue last, and skip about 2 times",
+                "warning: schedule none will skip about 3 times"]
+
+            def release(*flags: str) -> list[str]:
+                code, out, err = cluster.run("backup", "release", *flags)
+                assert (code, out) == (0, ""), err
+                return err.splitlines()
+
+            if way == "script":
+                assert release()[:-1] == told
+            else:
+                with Terminal(cluster.command("backup", "release")) as terminal:
+                    assert told[0] in terminal.await_text("[y/N]")
+                    terminal.type("n")
+                    assert terminal.process.wait(PATIENCE) == 1
+                assert release("--dry-run") == [*told, "dry run: nothing was changed"]
+                assert status(cluster)["restore_hold"]
+                with Terminal(cluster.command("backup", "release", "--yes")) as terminal:
+                    assert "[y/N]" not in terminal.await_text("released")
+            cluster.topics.await_topic("young", first=201)
+            await_condition(lambda: [runs_of(cluster, name) for name in ("all", "last", "none")] == [3, 1, 0], PATIENCE, "they fire")
+            assert release() == ["unchanged: nothing is on hold"]
 
 
 @pytest.mark.slow
