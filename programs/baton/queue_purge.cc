@@ -23,8 +23,10 @@ class PurgeWait {
   void start() {
     query_.admin().show_queue(
         name_, query_.timeout(), [this](const Result<client::QueueDetail>& queue) {
-          if (!queue.ok()) return query_.fail(queue.status());
-          cancelled_before_ = queue.value().info.cancelled;
+          // A queue that has only had consumers is not shown, but can be purged.
+          if (!queue.ok() && queue.status().code() != ErrorCode::kNotFound)
+            return query_.fail(queue.status());
+          if (queue.ok()) cancelled_before_ = queue.value().info.cancelled;
           query_.admin().purge_queue(
               name_, query_.timeout(), [this](const Result<std::uint64_t>& tasks) {
                 tasks.ok() ? on_begun(tasks.value()) : query_.fail(tasks.status());

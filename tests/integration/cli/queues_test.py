@@ -75,6 +75,12 @@ def test_a_queue_can_be_removed_as_soon_as_the_command_for_a_large_purge_has_end
     cluster.baton("queue", "remove", "large", "--yes")
 
 
+def test_a_queue_that_has_only_had_a_worker_can_be_purged(cluster):
+    cluster.baton("consume", "-q", "idle", "--wait", "200ms", code=6)
+    await_condition(lambda: cluster.run("queue", "show", "idle")[0] == 3, 30, "the queue is no longer shown")
+    assert cluster.rows("queue", "purge", "idle", "--yes") == [{"name": "idle", "cancelled": 0}]
+
+
 def test_a_purge_cancels_what_waits_and_nothing_else(cluster):
     held, = cluster.produce("purged", ["claimed"])
     worker = Worker(cluster, "purged", "-n", "1", command="while ! test -e {ended}; do sleep 0.05; done").await_begun()
