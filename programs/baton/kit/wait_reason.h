@@ -19,9 +19,14 @@ inline void ask_wait_reason(client::Admin& admin, TaskId task, Duration patience
                             std::function<void(const std::string&)> tell) {
   admin.explain_task(
       task, patience, [task, tell = std::move(tell)](const Result<client::Explanation>& why) {
-        tell("waiting for task " + to_string(task) + ": " +
-             (why.ok() ? why.value().sentence
-                       : "the center cannot be asked about it (" + why.status().message() + ")"));
+        std::string line = "waiting for task " + to_string(task);
+        if (why.ok()) {
+          line += ": " + why.value().sentence;
+        } else if (why.status().code() !=
+                   ErrorCode::kDenied) {  // A producer may wait, but not look.
+          line += ": the center cannot be asked about it (" + why.status().message() + ")";
+        }
+        tell(line);
       });
 }
 

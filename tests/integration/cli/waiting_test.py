@@ -37,6 +37,13 @@ def test_a_wait_that_times_out_says_that_the_center_does_not_answer(cluster):
     assert f"task {task}: the center cannot be asked about it (" in err
 
 
+@pytest.mark.cluster(managers=1, tls=True)
+def test_a_user_who_may_not_look_is_not_told_of_trouble_with_the_center(cluster):
+    cluster.security.add_user("shop", "produce:q")
+    said = cluster.security.run_as("shop", "produce", "-q", "q", "--wait", "0s", stdin="x\n", code=6)
+    assert "gave up waiting for task" in said and "center" not in said, said
+
+
 def test_on_a_terminal_a_long_wait_is_explained_before_its_end(cluster):
     task = paused_task(cluster, "watched")
     with Terminal(cluster.command("task", "wait", task)) as terminal:
