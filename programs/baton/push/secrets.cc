@@ -13,6 +13,7 @@ namespace {
 
 // Shorter words of a header or URL, such as a version, would also match much that is no secret.
 constexpr std::size_t kSecretWordBytesMin = 4;
+constexpr std::size_t kSecretPathPartBytesMin = 8;
 
 std::string_view without_scheme(std::string_view url) {
   const std::size_t end = url.find_first_of(":/?#@");
@@ -47,7 +48,12 @@ void Secrets::add_url(std::string_view url) {
     secrets_.emplace_back(part);
     secrets_.push_back(percent_decoded(part));
   };
-  add(take_until(query, '?'));
+  std::string_view path = take_until(query, '?');
+  add(path);
+  while (!path.empty()) {
+    if (const std::string_view part = take_until(path, '/'); part.size() >= kSecretPathPartBytesMin)
+      add(part);
+  }
   while (!query.empty()) {
     const std::string_view field = take_until(query, '&');
     add(field.substr(field.find('=') + 1));  // This is the whole field if it has no name.

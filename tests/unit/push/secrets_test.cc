@@ -21,6 +21,12 @@ TEST_CASE("the path and the values of the query are hidden") {
         "Cannot POST ***?v=2&password=***&***: ***");
 }
 
+TEST_CASE("a long part of the path is hidden however the response writes the slashes") {
+  Secrets secrets;
+  secrets.add_url("https://host/hook/T0KENT0KEN/");
+  CHECK(secrets.quote(R"(hook/T0KENT0KEN, hook\/T0KENT0KEN)", 200) == R"(hook/***, hook\/***)");
+}
+
 TEST_CASE("no part of a token is left at the cut or where two overlap") {
   Secrets secrets;
   secrets.add_header_value("v 2; first=\"abcdef\",efghij");
