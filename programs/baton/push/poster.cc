@@ -44,7 +44,7 @@ class Transfer final : public Poster::Request {
     set(CURLOPT_WRITEFUNCTION, &on_body);
     set(CURLOPT_WRITEDATA, &response_.body);
     set(CURLOPT_PREREQFUNCTION, &before_sending);
-    set(CURLOPT_PREREQDATA, &response_.was_sent);
+    set(CURLOPT_PREREQDATA, this);
     set(CURLOPT_ERRORBUFFER, error_.data());
     set(CURLOPT_PRIVATE, this);
     BATON_CHECK(curl().multi_add_handle(multi_, easy_) == CURLM_OK);
@@ -77,7 +77,8 @@ class Transfer final : public Poster::Request {
     response.is_whole = code == CURLE_OK || (code == CURLE_RECV_ERROR && !states_length_ &&
                                              get<long>(CURLINFO_OS_ERRNO) != ECONNRESET);
     if (response.status == 0) response.error = error_of(code);
-    if (response.status == 0 && was_handshake_refused()) response.was_sent = false;
+    if (response.status == 0 && has_new_connection_ && was_handshake_refused())
+      response.was_sent = false;
     std::exchange(done_, {})(std::move(response));
   }
 
@@ -132,10 +133,12 @@ class Transfer final : public Poster::Request {
   }
 
   // If a kept connection closes without a response, libcurl wants to send the request again.
-  static int before_sending(void* was_sent, char* /*peer*/, char* /*local*/, int /*peer_port*/,
+  static int before_sending(void* transfer, char* /*peer*/, char* /*local*/, int /*peer_port*/,
                             int /*local_port*/) {
-    return std::exchange(*static_cast<bool*>(was_sent), true) ? CURL_PREREQFUNC_ABORT
-                                                              : CURL_PREREQFUNC_OK;
+    auto* const self = static_cast<Transfer*>(transfer);
+    if (std::exchange(self->response_.was_sent, true)) return CURL_PREREQFUNC_ABORT;
+    self->has_new_connection_ = self->get<long>(CURLINFO_NUM_CONNECTS) > 0;
+    return CURL_PREREQFUNC_OK;
   }
 
   static std::size_t on_header(char* bytes, std::size_t /*one*/, std::size_t size, void* flag) {
@@ -157,7 +160,8 @@ class Transfer final : public Poster::Request {
   curl_slist* headers_ = nullptr;
   std::function<void(Response)> done_;
   Response response_;
-  bool states_length_ = false;  // The response has Content-Length, or comes in chunks.
+  bool has_new_connection_ = false;  // The request was not written to a kept connection.
+  bool states_length_ = false;       // The response has Content-Length, or comes in chunks.
   std::array<char, CURL_ERROR_SIZE> error_{};
 };
 

@@ -119,6 +119,20 @@ def test_a_service_that_demands_a_client_certificate_uses_no_attempt(cluster):
     assert used(cluster, task) == (0, 0, 0)
 
 
+def test_a_request_that_was_read_stays_uncertain_if_the_next_handshake_is_refused(cluster):
+    _, task = fill(cluster, "reconnect", 2, "--on-uncertain", "hold")
+    cert("init", "--center", "127.0.0.1", "--manager", "127.0.0.1", "--out", certs := cluster.folder / "reconnect")
+    with Receiver(certs / "127.0.0.1/manager") as receiver:
+        worker = posting(cluster, receiver.url, "reconnect", "-n", 2, "--post-ca-file", certs / "admin/ca.crt")
+        receiver.take().answer()
+        request = receiver.take()
+        receiver.socket.context.maximum_version = ssl.TLSVersion.TLSv1_2
+        receiver.socket.context.set_ciphers("PSK")  # The sender offers none of these.
+        request.hang_up()
+        assert outcomes(worker) == ["done", "nacked"]
+    assert cluster.task(task)["state"] == "held"
+
+
 def test_a_time_limit_or_a_signal_before_the_request_uses_no_attempt(cluster):
     for queue, settings, outcome in (("slow-limit", ["--attempt-timeout", "3s"], "postponed"), ("slow-signal", [], "released")):
         task, = fill(cluster, queue, 1, *settings)
