@@ -10,6 +10,7 @@
 #include "agent/exec/command_times.h"
 #include "common/base/hashes/hash64.h"
 #include "common/base/limits.h"
+#include "common/base/messages.h"
 #include "common/base/queue_settings.h"
 #include "common/base/text/duration_text.h"
 #include "common/base/text/utf8.h"
@@ -75,8 +76,8 @@ void PostRunner::run(client::Claim claim) {
   if (ending_) return claim.release(false);
   const client::Delivery& task = claim.delivery();
   if (const auto delay = brake_.delay(task.failures, loop_.now())) {
-    exec::say(claim,
-              "no request has succeeded lately, so its next attempt waits for " + to_text(*delay));
+    if (!std::exchange(has_told_of_brake_, true))
+      print_message("no request has succeeded lately, so retries are held back");
     return give_back(claim, *delay, {});
   }
   if (const auto delay = intake_.pass_over(task.task)) return give_back(claim, *delay, {});
@@ -148,6 +149,7 @@ void PostRunner::time_out(const Post& post) {
 // ---- following the response --------------------------------------------------------------------
 
 void PostRunner::note_end(const Post& post, Outcome outcome, Millis retry_after) {
+  if (outcome == Outcome::kAnswered) has_told_of_brake_ = false;
   brake_.end(outcome, post.claim.delivery().failures, loop_.now());
   intake_.end(post.throttled, outcome, retry_after);
 }

@@ -79,7 +79,8 @@ class PostRunner final : public exec::ClaimRunner {
   std::size_t unreported_ = 0;   // Claims for which `ended_` has yet to be called.
   bool ending_ = false;
   RetryBrake brake_;
-  bool can_postpone_ = true;  // False once a cluster below feature level 7 has refused that.
+  bool has_told_of_brake_ = false;  // since the last success
+  bool can_postpone_ = true;        // False once a cluster below feature level 7 has refused that.
 };
 
 }  // namespace baton::push

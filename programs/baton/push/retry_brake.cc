@@ -10,6 +10,8 @@ using namespace std::chrono_literals;
 
 // When a task may be sent again, by the number of its failures. The last time holds for all higher numbers.
 constexpr std::array<Millis, 5> kEarliest{0s, 0s, 5s, 20s, 50s};
+// A task waits in steps, so that it returns soon after another has succeeded.
+constexpr Millis kStepMax = 5s;
 // A failure after this time counts as new trouble.
 constexpr Millis kTroubleMax = 60s;
 
@@ -30,7 +32,7 @@ std::optional<Millis> RetryBrake::delay(std::uint32_t failures, MonoTime now) co
   const MonoTime earliest =
       since_ + kEarliest[std::min<std::size_t>(failures, kEarliest.size() - 1)];
   if (failed_ < Throttle::kSeveralTasks || earliest <= now) return std::nullopt;
-  return std::chrono::ceil<Millis>(earliest - now);
+  return std::min(std::chrono::ceil<Millis>(earliest - now), kStepMax);
 }
 
 }  // namespace baton::push

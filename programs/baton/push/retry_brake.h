@@ -2,7 +2,7 @@
 //
 // An outage can look like failing tasks: a proxy answers 404 during a deployment, or a queue has too
 // few tasks to pause the sender. So while no request succeeds, the later retries wait for fixed times
-// after the trouble began. First attempts never wait, and so bad tasks cannot hold up good ones.
+// after the trouble began. First attempts never wait, so a bad task holds up only its own ordering key.
 #pragma once
 
 #include <chrono>

@@ -184,7 +184,7 @@ def test_an_outage_that_looks_like_failing_tasks_does_not_use_up_their_attempts(
         for _ in range(2):
             for request in [receiver.take() for _ in tasks]:
                 request.answer(status)
-        worker.await_said("its next attempt waits")
+        worker.await_said("retries are held back")
         for _ in tasks:
             receiver.take().answer()
         assert outcomes(worker).count("done") == count
