@@ -3,7 +3,7 @@
 // LevelDB has one checksum for many entries, so one bad payload would cost them all. But a survivor is
 // a small record with a checksum of its own, and both checksums are CRC32C. A CRC is linear: how it
 // differs from the stored one depends only on the damage, and on the number of bytes that follow. If
-// the survivors' differences add up to LevelDB's, then all other bytes are as they were written.
+// the survivors' differences add up to LevelDB's, then all other bytes are intact, as surely as a CRC can tell.
 #pragma once
 
 #include <cstddef>

@@ -209,7 +209,7 @@ void ExaminedStore::examine_remains(const OnFinding& tell) {
   }
 }
 
-// Stops at the first damaged record, which check_wal reports.
+// Stops at the first defect that check_wal refuses.
 void ExaminedStore::examine_log(const std::string& path, const OnProgress& progress) {
   const Result<std::string> bytes = read_file(env_, path);
   if (!bytes.ok()) return;
