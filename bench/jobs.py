@@ -73,17 +73,18 @@ def expired(link: Connection, tasks: int) -> Callable[[], bool]:
     fill(link, "large", tasks)
     lease_ms = 1000 + tasks // 20  # This is long enough to claim them all.
     consumers = [Consumer("large", window=BATCH, lease_ms=lease_ms) for _ in range(max(1, tasks // BATCH))]
+    links = [Connection(link.address) for _ in consumers]
     claims = []
-    for consumer in consumers:
-        consumer.attach(Connection(link.address))
+    for consumer, own_link in zip(consumers, links):
+        consumer.attach(own_link)
         claims += [consumer.claim() for _ in range(BATCH)]
     # Leases that are renewed together also expire together.
     heartbeats = [broker.Heartbeat(token=list(consumer.held)) for consumer in consumers]
-    for consumer, heartbeat in zip(consumers, heartbeats):
-        consumer.connection.send(broker.HEARTBEAT, heartbeat)
+    for own_link, heartbeat in zip(links, heartbeats):
+        own_link.send(broker.HEARTBEAT, heartbeat)
     while state_of(link, claims[0].task) == "CLAIMED":
         time.sleep(0.001)
-    return lambda: state_of(link, consumers[-1].held[claims[-1].token].task) == "CLAIMED"
+    return lambda: state_of(links[-1], claims[-1].task) == "CLAIMED"
 
 
 def redrive(link: Connection, tasks: int) -> Callable[[], bool]:

@@ -90,7 +90,7 @@ class LedgerSnapshot::Pages {
  private:
   // Iterates over the indexes [0, count). `write(ar, i)` returns false for an unused index.
   template <class Write>
-  void add(SnapshotSection id, std::size_t count, Write write) {
+  void add(SnapshotSection id, std::size_t count, const Write& write) {
     auto next = [count, write, i = std::uint32_t{0}](SnapshotWriter& ar) mutable {
       while (i < count) {
         if (write(ar, i++)) return true;

@@ -46,7 +46,10 @@ struct Written {
   [[nodiscard]] std::string lost_by(std::size_t at, std::string_view flips) const {
     StoreRig rig;
     rig.env().disk() = disk.copy();
-    for (const char flip : flips) rig.env().disk().find(file)->data.at(at++) ^= flip;
+    for (const char flip : flips) {
+      char& byte = rig.env().disk().find(file)->data.at(at++);
+      byte = static_cast<char>(byte ^ flip);
+    }
     if (!rig.try_open().ok()) return "refused";
     rig.kill();
     rig.open();
