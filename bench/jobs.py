@@ -71,7 +71,7 @@ def after(link: Connection, tasks: int) -> Callable[[], bool]:
 
 def expired(link: Connection, tasks: int) -> Callable[[], bool]:
     fill(link, "large", tasks)
-    lease_ms = 1000 + tasks // 20  # This is long enough to claim them all.
+    lease_ms = 3000 + tasks // 20  # This is long enough to claim them all.
     consumers = [Consumer("large", window=BATCH, lease_ms=lease_ms) for _ in range(max(1, tasks // BATCH))]
     links = [Connection(link.address) for _ in consumers]
     claims = []
