@@ -25,6 +25,7 @@ from tests.integration.python_client.baton_client import Claim, Connection, Cons
 BATCH = 1000
 OTHER_TASKS = 50_000
 CONSUMERS = 8
+CLAIMS_MAX = 500_000  # Each thousand needs a connection, and select() watches only 1,024 descriptors.
 REDRIVEN = 200
 WORK_SECONDS_MAX = 0.01
 
@@ -70,6 +71,7 @@ def after(link: Connection, tasks: int) -> Callable[[], bool]:
 
 
 def expired(link: Connection, tasks: int) -> Callable[[], bool]:
+    tasks = min(tasks, CLAIMS_MAX)
     fill(link, "large", tasks)
     lease_ms = 3000 + tasks // 20  # This is long enough to claim them all.
     consumers = [Consumer("large", window=BATCH, lease_ms=lease_ms) for _ in range(max(1, tasks // BATCH))]
