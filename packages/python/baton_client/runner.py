@@ -143,9 +143,19 @@ def _die_with_supervisor(lifeline: int) -> None:
 
 def _leave_signals_to_supervisor() -> None:
     """systemd signals every process of a service. SIG_IGN would be inherited by the programs that a handler starts."""
-    for number in (signal.SIGTERM, signal.SIGINT):
-        usual = signal.signal(number, lambda *_: None)
-        os.register_at_fork(after_in_child=functools.partial(signal.signal, number, usual))
+    usual = {number: signal.signal(number, lambda *_: None) for number in (signal.SIGTERM, signal.SIGINT)}
+    forking = threading.local()
+
+    # A forked child would lose a signal that arrives before it has the usual handlers, so both are blocked until then.
+    def block_signals() -> None:
+        forking.mask = signal.pthread_sigmask(signal.SIG_BLOCK, usual)
+
+    def unblock_signals() -> None:
+        signal.pthread_sigmask(signal.SIG_SETMASK, forking.mask)
+
+    for number, handler in usual.items():
+        os.register_at_fork(after_in_child=functools.partial(signal.signal, number, handler))
+    os.register_at_fork(before=block_signals, after_in_parent=unblock_signals, after_in_child=unblock_signals)
 
 
 def import_app(target: str) -> App:

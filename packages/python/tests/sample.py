@@ -79,6 +79,10 @@ def flood(lines):
 @task
 def use_processes():
     atexit.register(Path("exited").touch)
+    for _ in range(20):  # The signal often arrives before the child has run a single instruction.
+        (child := multiprocessing.get_context("fork").Process(target=time.sleep, args=[999])).start()
+        child.terminate()
+        child.join()
     with multiprocessing.get_context("fork").Pool(2) as pool:
         return pool.map(abs, [-1, -2])
 
