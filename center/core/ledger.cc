@@ -60,26 +60,14 @@ class Dispatcher {
   }
   Outcome operator()(const Continue&) { return of_center(apply_continue); }
 
-  Outcome operator()(const Created& command) {
-    if (!sender_.is_manager()) return CreatedOutcome{not_a_manager(), {}, {}, {}};
-    return apply_created(work_, sender_, command);
-  }
-  Outcome operator()(const Lead& command) {
-    if (!sender_.is_manager()) return CreatedOutcome{not_a_manager(), {}, {}, {}};
-    return apply_lead(work_, sender_, command);
-  }
-  Outcome operator()(const AttachSession& command) {
-    if (!sender_.is_manager()) return AttachOutcome{not_a_manager(), {}, {}};
-    return apply_attach(work_, sender_, command);
-  }
+  Outcome operator()(const Created& c) { return of_manager(apply_created, sender_, c); }
+  Outcome operator()(const Lead& c) { return of_manager(apply_lead, sender_, c); }
+  Outcome operator()(const AttachSession& c) { return of_manager(apply_attach, sender_, c); }
   Outcome operator()(const SessionOperations& command) {
     if (!sender_.is_manager()) return refused_operations(command);
     return apply_operations(work_, command);
   }
-  Outcome operator()(const SessionHeartbeat& command) {
-    if (!sender_.is_manager()) return HeartbeatOutcome{not_a_manager(), {}};
-    return apply_heartbeat(work_, command);
-  }
+  Outcome operator()(const SessionHeartbeat& c) { return of_manager(apply_heartbeat, c); }
   Outcome operator()(const SessionDemand& c) { return of_manager(apply_demand, sender_, c); }
   Outcome operator()(const SessionEndWait& c) { return of_manager(apply_end_wait, sender_, c); }
   Outcome operator()(const SessionClosed& c) { return of_manager(apply_closed, sender_, c); }
@@ -97,10 +85,7 @@ class Dispatcher {
   Outcome operator()(const Purge& command) { return apply_purge(work_, command); }
   Outcome operator()(const RemoveQueue& command) { return apply_remove_queue(work_, command); }
   Outcome operator()(const SetAgent& command) { return apply_set_agent(work_, command); }
-  Outcome operator()(const Borrow& command) {
-    if (!sender_.is_manager()) return BorrowOutcome{not_a_manager(), 0, 0, {}};
-    return apply_borrow(work_, sender_, command);
-  }
+  Outcome operator()(const Borrow& c) { return of_manager(apply_borrow, sender_, c); }
   Outcome operator()(const Quarantine& c) { return of_manager(apply_quarantine, sender_, c); }
 
  private:
@@ -113,8 +98,10 @@ class Dispatcher {
   }
   template <class Apply, class... Args>
   Outcome of_manager(Apply apply, const Args&... args) {
-    if (!sender_.is_manager()) return SimpleOutcome{not_a_manager()};
-    return apply(work_, args...);
+    if (sender_.is_manager()) return apply(work_, args...);
+    decltype(apply(work_, args...)) refusal;
+    refusal.status = not_a_manager();
+    return refusal;
   }
   static OperationsOutcome refused_operations(const SessionOperations& command) {
     OperationsOutcome outcome;
