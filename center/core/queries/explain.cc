@@ -336,10 +336,6 @@ class Explainer {
   const Ledger::Sees sees_;
 };
 
-}  // namespace
-
-namespace {
-
 // The longest chain of waiting tasks that is followed.
 constexpr std::size_t kStepsMax = 64;
 
@@ -368,34 +364,22 @@ TaskId find_blocked_child(const Tables& tables, TaskId parent) {
 
 // Detects a deadlock by following what each task waits for. A parent that waits for its children
 // closes a circle if one of its descendants is earlier in the chain.
-class Circle {
- public:
-  Circle(const Tables& tables, TaskId task) : tables_(tables), chain_{task} {}
-
-  // Returns the tasks of the circle in order, or an empty vector.
-  std::vector<TaskId> find(const Explanation& first) {
-    Explanation said = first;
-    while (chain_.size() < kStepsMax) {
-      const auto begin = said.because == ExplainCode::kChildren
-                             ? std::find_if(chain_.begin(), chain_.end() - 1,
-                                            [&](TaskId task) {
-                                              return descends_from(tables_, task, chain_.back());
-                                            })
-                             : std::find(chain_.begin(), chain_.end() - 1, said.other);
-      if (begin != chain_.end() - 1) return {begin, chain_.end()};
-      if (said.because == ExplainCode::kChildren)
-        said.other = find_blocked_child(tables_, chain_.back());
-      if (!tables_.members.knows(said.other)) return {};
-      chain_.push_back(said.other);
-      said = Explainer(tables_, said.other, Millis(0)).explain();
-    }
-    return {};
+// Returns the tasks of the circle in order, or an empty vector. `said` explains `task`.
+std::vector<TaskId> find_circle(const Tables& tables, TaskId task, Explanation said) {
+  std::vector<TaskId> chain{task};  // each waits for the next
+  while (chain.size() < kStepsMax) {
+    const bool for_children = said.because == ExplainCode::kChildren;
+    const auto begin = std::find_if(chain.begin(), chain.end() - 1, [&](TaskId earlier) {
+      return for_children ? descends_from(tables, earlier, chain.back()) : earlier == said.other;
+    });
+    if (begin != chain.end() - 1) return {begin, chain.end()};
+    const TaskId next = for_children ? find_blocked_child(tables, chain.back()) : said.other;
+    if (!tables.members.knows(next)) return {};
+    chain.push_back(next);
+    said = Explainer(tables, next, Millis(0)).explain();
   }
-
- private:
-  const Tables& tables_;
-  std::vector<TaskId> chain_;  // each waits for the next
-};
+  return {};
+}
 
 }  // namespace
 
@@ -406,7 +390,7 @@ Result<Explanation> Ledger::explain(TaskId task, Millis later, const Sees& sees)
   const Explainer explainer(tables, task, later, sees);
   Explanation said = explainer.explain();
   said.sentence += explainer.job_ahead(said.other);
-  const std::vector<TaskId> circle = Circle(tables, task).find(said);
+  const std::vector<TaskId> circle = find_circle(tables, task, said);
   const auto is_hidden = [&](TaskId one) { return !is_seen(tables, one, sees); };
   if (circle.empty() || std::ranges::any_of(circle, is_hidden)) return said;
   std::string names;

@@ -25,48 +25,28 @@ std::optional<TaskId> parse_cursor(std::string_view cursor) {
   return value ? std::optional(TaskId(*value)) : std::nullopt;
 }
 
-class TaskLister {
- public:
-  TaskLister(const Tables& tables, QueueId queue, TaskState state, const TaskFilter& filter,
-             std::size_t limit)
-      : tables_(tables), sieve_(tables, queue, state, filter), limit_(limit) {}
-
-  TaskPage list(TaskId from) {
-    for (const Shard& shard : tables_.members.shards()) {
-      const ShardId id = shard.id;
-      if (id < from.shard()) continue;
-      const Offset stopped = list_shard(shard, id == from.shard() ? from.offset() : Offset(1));
-      if (stopped >= shard.created_hi()) continue;
-      page_.next = to_string(TaskId(id, stopped));
-      break;
-    }
-    return std::move(page_);
-  }
-
- private:
-  // Returns the next offset to examine.
-  Offset list_shard(const Shard& shard, Offset from) {
-    Offset at = shard.tasks.next_live(from);
+TaskPage list_from(const Tables& tables, const TaskSieve& sieve, TaskId from, std::size_t limit) {
+  TaskPage page;
+  std::uint64_t looked_at = 0;
+  for (const Shard& shard : tables.members.shards()) {
+    if (shard.id < from.shard()) continue;
+    Offset at = shard.tasks.next_live(shard.id == from.shard() ? from.offset() : Offset(1));
     while (at < shard.created_hi()) {
-      if (page_.tasks.size() >= limit_ || looked_at_ >= kOffsetsLookedAtMax) return at;
-      ++looked_at_;
       const TaskId task(shard.id, at);
-      const TaskSieve::Fit fit = sieve_.fit(task);
-      if (fit == TaskSieve::Fit::kYes) page_.tasks.push_back(task_view(tables_, task));
+      if (page.tasks.size() >= limit || ++looked_at > kOffsetsLookedAtMax) {
+        page.next = to_string(task);
+        return page;
+      }
+      const TaskSieve::Fit fit = sieve.fit(task);
+      if (fit == TaskSieve::Fit::kYes) page.tasks.push_back(task_view(tables, task));
       // Skip a uniform page in one step.
       const Offset next =
           fit == TaskSieve::Fit::kNoneAlike ? shard.tasks.same_until(at) : at.next();
       at = shard.tasks.next_live(next);
     }
-    return at;
   }
-
-  const Tables& tables_;
-  const TaskSieve sieve_;
-  const std::size_t limit_;
-  std::uint64_t looked_at_ = 0;
-  TaskPage page_;
-};
+  return page;
+}
 
 // If a level has more lanes than this, only those with the next turns are examined.
 constexpr std::size_t kLanesLookedAtMax = 256;
@@ -141,7 +121,7 @@ TaskPage Ledger::list_tasks(std::string_view queue, TaskState state, const TaskF
   const QueueId id = tables_->queues.find(queue);
   const std::optional<TaskId> from = parse_cursor(cursor);
   if (!id || !from || !from->shard() || limit == 0) return {};
-  return TaskLister(*tables_, id, state, filter, limit).list(*from);
+  return list_from(*tables_, TaskSieve(*tables_, id, state, filter), *from, limit);
 }
 
 QueuePage Ledger::list_queues(std::string_view prefix, std::string_view cursor,
