@@ -7,6 +7,24 @@
 #include "common/base/hashes/hash64.h"
 
 namespace baton::center {
+namespace {
+
+// Returns where the set's runs begin and end, with adjacent ones merged, so that equal sets compare
+// equal. The last bound is above all offsets, so two different sets differ before either list ends.
+std::vector<std::uint64_t> bounds_of(const RunSet& set) {
+  std::vector<std::uint64_t> bounds;
+  set.for_each_run([&](const RunSet::Run& run) {
+    if (!bounds.empty() && bounds.back() == run.first) {
+      bounds.back() += run.count;
+    } else {
+      bounds.insert(bounds.end(), {run.first, run.first + run.count});
+    }
+  });
+  bounds.push_back(UINT64_MAX);
+  return bounds;
+}
+
+}  // namespace
 
 // ---- rows -----------------------------------------------------------------------------------
 
@@ -56,11 +74,6 @@ void Auditor::RowMap::grow() {
   }
 }
 
-void Auditor::RowMap::clear() {
-  rows_.assign(16, Row());
-  used_ = 0;
-}
-
 // ---- the shadow -----------------------------------------------------------------------------
 
 Auditor::Auditor() = default;
@@ -68,7 +81,7 @@ Auditor::Auditor() = default;
 void Auditor::begin_at(const Ledger& ledger) {
   shards_.clear();
   buckets_.clear();
-  for (RowMap& rows : rows_) rows.clear();
+  rows_.fill(RowMap());
   newest_ = Token((std::uint64_t{ledger.generation().value()} << 52) | ledger.totals().grants);
   begun_late_ = false;
   for (const ShardId id : ledger.shards()) {
@@ -139,19 +152,6 @@ std::uint64_t Auditor::finished_tasks() const {
   return tasks;
 }
 
-// Returns the runs of the set with adjacent ones merged, so that equal sets compare equal.
-std::vector<RunSet::Run> Auditor::joined(const RunSet& set) {
-  std::vector<RunSet::Run> runs;
-  set.for_each_run([&](const RunSet::Run& run) {
-    if (!runs.empty() && runs.back().first + runs.back().count == run.first) {
-      runs.back().count += run.count;
-    } else {
-      runs.push_back(run);
-    }
-  });
-  return runs;
-}
-
 std::string Auditor::disagreement(const Ledger& ledger) const {
   Auditor other;
   other.begin_at(ledger);
@@ -165,17 +165,11 @@ std::string Auditor::disagreement(const Ledger& ledger) const {
       return name(id, std::min(ours.created_hi, theirs.created_hi).value()) +
              ": the ledger and the transitions disagree on whether it exists";
     }
-    const std::vector<RunSet::Run> a = joined(ours.finished);
-    const std::vector<RunSet::Run> b = joined(theirs.finished);
-    for (std::size_t k = 0; k < std::max(a.size(), b.size()); ++k) {
-      if (k < a.size() && k < b.size() && a[k].first == b[k].first && a[k].count == b[k].count)
-        continue;
-      const std::uint64_t at = k >= a.size()   ? b[k].first
-                               : k >= b.size() ? a[k].first
-                               : a[k].first != b[k].first
-                                   ? std::min(a[k].first, b[k].first)
-                                   : a[k].first + std::min(a[k].count, b[k].count);
-      return name(id, at) + ": the ledger and the transitions disagree on whether it is finished";
+    const std::vector<std::uint64_t> a = bounds_of(ours.finished);
+    const std::vector<std::uint64_t> b = bounds_of(theirs.finished);
+    if (const auto [in_a, in_b] = std::ranges::mismatch(a, b); in_a != a.end()) {
+      return name(id, std::min(*in_a, *in_b)) +
+             ": the ledger and the transitions disagree on whether it is finished";
     }
   }
   std::string found;

@@ -94,7 +94,6 @@ class Auditor {
     [[nodiscard]] const Row* find(TaskId task) const;
     Row& put(TaskId task);  // REQUIRES: the task has no row
     void erase(Row* row);
-    void clear();
     template <class Visit>
     void for_each(Visit&& visit) const {
       for (const Row& row : rows_) {
@@ -122,16 +121,9 @@ class Auditor {
 
     // Returns the set for tasks in `state`, or null if that state has none.
     [[nodiscard]] RunSet* plain(TaskState state) {
-      switch (state) {
-        case TaskState::kQuarantined:
-          return &quarantined;
-        case TaskState::kDelayed:
-          return &delayed;
-        case TaskState::kBlocked:
-          return &blocked;
-        default:
-          return nullptr;
-      }
+      if (state == TaskState::kQuarantined) return &quarantined;
+      if (state == TaskState::kDelayed) return &delayed;
+      return state == TaskState::kBlocked ? &blocked : nullptr;
     }
   };
 
@@ -141,7 +133,6 @@ class Auditor {
     Millis at{0};
   };
 
-  static std::vector<RunSet::Run> joined(const RunSet& set);
   void check_created(const Transition& transition);
   void check_moved(TaskId task, const Transition& transition);
   void check_token(const Transition& transition, const RowMap::Row* row);
