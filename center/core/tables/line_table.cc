@@ -14,21 +14,13 @@ void LineTable::count_in(QueueId queue) {
 
 std::uint32_t LineTable::add(Line line) {
   count_in(line.queue);
-  if (free_.empty()) {
-    lines_.push_back(line);
-    return static_cast<std::uint32_t>(lines_.size() - 1);
-  }
-  const std::uint32_t slot = free_.back();
-  free_.pop_back();
-  lines_.edit(slot) = line;
-  return slot;
+  return lines_.add(line);
 }
 
 void LineTable::remove(std::uint32_t slot) {
   BATON_CHECK(!lines_[slot].waiting);
   --counts_[lines_[slot].queue.value()];
-  lines_.edit(slot) = Line{};
-  free_.push_back(slot);
+  lines_.remove(slot);
 }
 
 void LineTable::wait(QueueTable& queues, std::uint32_t slot) {
@@ -93,17 +85,15 @@ void LineTable::unlink(Queue& queue, std::uint32_t slot) {
 }
 
 void LineTable::restore(std::uint32_t slot, Line line) {
-  if (slot >= lines_.size()) lines_.resize(std::size_t{slot} + 1);
-  lines_.edit(slot) = line;
+  lines_.restore(slot, line);
   count_in(line.queue);
 }
 
 void LineTable::finish_restore(QueueTable& queues, std::uint64_t last_turn) {
   last_turn_ = last_turn;
+  lines_.finish_restore();
   std::vector<std::pair<std::uint64_t, std::uint32_t>> waiting;
-  for (std::size_t i = lines_.size(); i-- > 0;) {
-    const auto slot = static_cast<std::uint32_t>(i);
-    if (!lines_[slot].id) free_.push_back(slot);
+  for (std::uint32_t slot = 0; slot < lines_.slots(); ++slot) {
     if (lines_[slot].waiting) waiting.emplace_back(lines_[slot].turn, slot);
   }
   std::sort(waiting.begin(), waiting.end());

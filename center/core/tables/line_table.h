@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "center/core/tables/queue_table.h"
-#include "common/base/containers/paged_vector.h"
+#include "center/core/tables/slot_table.h"
 
 namespace baton::center {
 
@@ -26,6 +26,8 @@ struct Line {
   std::uint64_t turn = 0;
   std::uint32_t before = kNoSlot;
   std::uint32_t after = kNoSlot;
+
+  [[nodiscard]] bool in_use() const { return static_cast<bool>(id); }
 };
 
 class LineTable {
@@ -36,7 +38,7 @@ class LineTable {
 
   const Line& operator[](std::uint32_t slot) const { return lines_[slot]; }
   Line& edit(std::uint32_t slot) { return lines_.edit(slot); }
-  [[nodiscard]] std::size_t slots() const { return lines_.size(); }
+  [[nodiscard]] std::size_t slots() const { return lines_.slots(); }
 
   // Returns the number of lines on the queue, waiting or not.
   [[nodiscard]] std::uint32_t count(QueueId queue) const {
@@ -61,9 +63,7 @@ class LineTable {
   // Rebuilds the rings in order of turn.
   void finish_restore(QueueTable& queues, std::uint64_t last_turn);
 
-  [[nodiscard]] std::size_t memory_bytes() const {
-    return lines_.memory_bytes() + free_.capacity() * sizeof(std::uint32_t);
-  }
+  [[nodiscard]] std::size_t memory_bytes() const { return lines_.memory_bytes(); }
 
  private:
   void link_last(Queue& queue, std::uint32_t slot);
@@ -72,8 +72,7 @@ class LineTable {
 
   void count_in(QueueId queue);
 
-  PagedVector<Line> lines_;
-  std::vector<std::uint32_t> free_;
+  SlotTable<Line> lines_;
   std::vector<std::uint32_t> counts_;  // by queue id
   ByTask by_task_;
   OneTaskLines one_task_lines_;
