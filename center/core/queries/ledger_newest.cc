@@ -3,7 +3,6 @@
 // The cursor contains the next task id of each unfinished shard, joined by "-". It stays valid when
 // tasks are created or end, and when clocks change.
 #include <algorithm>
-#include <charconv>
 #include <limits>
 #include <queue>
 #include <tuple>
@@ -12,6 +11,7 @@
 #include "center/core/tables/tables.h"
 #include "center/core/tasks/task_sieve.h"
 #include "center/core/tasks/task_view.h"
+#include "common/base/text/plain_text.h"
 
 namespace baton::center {
 namespace {
@@ -30,19 +30,15 @@ Result<std::vector<TaskId>> places_of(const Tables& tables, std::string_view cur
     }
     return places;
   }
-  const char* const end = cursor.data() + cursor.size();
-  for (const char* at = cursor.data();;) {
-    std::uint64_t number = 0;
-    const auto [next, error] = std::from_chars(at, end, number);
-    const TaskId task(number);
-    const bool sound = error == std::errc() && (next == end || *next == '-') &&
-                       tables.members.knows(task) &&
+  const bool ends_well = !cursor.ends_with('-');
+  while (!cursor.empty()) {
+    const TaskId task(parse_integer<std::uint64_t>(take_until(cursor, '-')).value_or(0));
+    const bool sound = ends_well && tables.members.knows(task) &&
                        (places.empty() || places.back().shard() < task.shard());
     if (!sound) return Status(ErrorCode::kInvalidArgument, "the cursor is not valid for this list");
     places.push_back(task);
-    if (next == end) return places;
-    at = next + 1;
   }
+  return places;
 }
 
 class NewestLister {

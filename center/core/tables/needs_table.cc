@@ -4,18 +4,16 @@
 #include <span>
 #include <utility>
 
+#include "common/base/text/plain_text.h"
+
 namespace baton::center {
 namespace {
 
 char folded_letter(char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c; }
 
-std::string folded_word(std::string word) {
-  for (char& c : word) c = folded_letter(c);
-  return word;
-}
-
-std::vector<std::string> folded_set(std::vector<std::string> words) {
-  for (std::string& word : words) word = folded_word(std::move(word));
+std::vector<std::string> folded_set(const std::vector<std::string>& given) {
+  std::vector<std::string> words(given.size());
+  std::ranges::transform(given, words.begin(), lower_case);
   std::sort(words.begin(), words.end());
   words.erase(std::unique(words.begin(), words.end()), words.end());
   return words;
@@ -61,7 +59,7 @@ bool Needs::are_met_by(const AgentProfile& profile) const {
 
 std::uint32_t NeedsTable::use(const std::string& type, const std::vector<std::string>& labels) {
   if (type.empty() && labels.empty()) return kNone;
-  Needs needs{folded_word(type), folded_set(labels), 1};
+  Needs needs{lower_case(type), folded_set(labels), 1};
   const std::string key = needs_key(needs);
   if (const std::uint32_t* known = by_key_.find(key)) {
     ++needs_.edit(*known - 1).titles;
@@ -87,7 +85,7 @@ std::vector<std::uint32_t> NeedsTable::met_by(const AgentProfile& profile) const
   std::vector<std::uint32_t> numbers;
   const std::vector<std::string> labels = folded_set(profile.labels);
   for (const std::string& type : profile.types)
-    collect_needs(by_key_, key_part(folded_word(type)), labels, numbers);
+    collect_needs(by_key_, key_part(lower_case(type)), labels, numbers);
   return numbers;
 }
 
