@@ -13,19 +13,15 @@
 namespace baton::center {
 namespace {
 
-void served(Work& work, std::uint32_t session, std::uint32_t line) {
+void grant(Work& work, TaskId task, std::uint32_t line) {
   Tables& tables = work.tables;
+  const std::uint32_t session = tables.lines[line].session;
+  transition(work, task, TaskState::kClaimed, Cause::kGranted, {.line = line});
   if (!tables.sessions[session].wants_more()) {
     update_waiting(tables, session);
   } else if (!tables.lines[line].task) {
     tables.lines.served(tables.queues, line);
   }
-}
-
-void grant(Work& work, TaskId task, std::uint32_t line) {
-  const std::uint32_t session = work.tables.lines[line].session;
-  transition(work, task, TaskState::kClaimed, Cause::kGranted, {.line = line});
-  served(work, session, line);
 }
 
 // ---- tasks pick lines ----
@@ -147,23 +143,15 @@ void match_session(Work& work, std::uint32_t slot) {
   }
 }
 
-void match_or_remember(Work& work, QueueId queue) {
-  if (!match_queue(work, queue)) work.tables.jobs.match_queues.insert(queue);
-}
-
-bool has_ready_in(const Queue& queue, ShardId shard) {
-  return std::any_of(queue.levels.begin(), queue.levels.end(),
-                     [shard](const Level& level) { return level.has_ready_in(shard); });
-}
-
 // Offers the shard's tasks, queue by queue. Returns the queue to continue at, or an unset id.
 QueueId offer_from(Work& work, ShardId shard, QueueId from) {
   const Tables& tables = work.tables;
   for (QueueId id = from; tables.queues.exists(id); id = id.next()) {
     if (!work.spend()) return id;
     const Queue& queue = tables.queues[id];
-    const bool wanted = queue.ring_size > 0 && queue.ready > 0 && has_ready_in(queue, shard);
-    if (wanted) work.ready_queues.push_back(id);
+    if (queue.ring_size == 0 || queue.ready == 0) continue;
+    const auto has_ready = [shard](const Level& level) { return level.has_ready_in(shard); };
+    if (std::ranges::any_of(queue.levels, has_ready)) work.ready_queues.push_back(id);
   }
   return {};
 }
@@ -190,8 +178,10 @@ bool grant_to(Work& work, TaskId task, std::uint32_t line) {
 void settle_matches(Work& work) {
   if (work.since(Rules::k8)) std::swap(work.budget, work.grant_budget);
   for (std::size_t i = 0; i < work.wanted_tasks.size(); ++i) match_task(work, work.wanted_tasks[i]);
-  for (std::size_t i = 0; i < work.ready_queues.size(); ++i)
-    match_or_remember(work, work.ready_queues[i]);
+  for (std::size_t i = 0; i < work.ready_queues.size(); ++i) {
+    const QueueId queue = work.ready_queues[i];
+    if (!match_queue(work, queue)) work.tables.jobs.match_queues.insert(queue);
+  }
   for (std::size_t i = 0; i < work.eager_sessions.size(); ++i)
     match_session(work, work.eager_sessions[i]);
   work.wanted_tasks.clear();

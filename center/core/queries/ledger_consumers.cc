@@ -37,11 +37,6 @@ AgentState shown_state(const Tables& tables, const Agent& agent) {
   return busy ? AgentState::kBusy : agent.standing();
 }
 
-AgentInfo agent_info(const Tables& tables, const Agent& agent, RoomSurvey& survey) {
-  return {shown_state(tables, agent), agent.profile, agent.online ? agent.load : AgentLoad(),
-          survey.without_room(agent)};
-}
-
 ConsumerInfo consumer_view(const Tables& tables, const Session& session, RoomSurvey& survey) {
   const Counters& now = tables.counters;
   ConsumerInfo view;
@@ -67,7 +62,8 @@ ConsumerInfo consumer_view(const Tables& tables, const Session& session, RoomSur
   const Agent* agent = tables.agents.of(session);
   view.has_left = agent != nullptr ? agent->has_left : session.has_left;
   if (agent == nullptr) return view;
-  view.agent = agent_info(tables, *agent, survey);
+  view.agent = AgentInfo{shown_state(tables, *agent), agent->profile,
+                         agent->online ? agent->load : AgentLoad(), survey.without_room(*agent)};
   // The heartbeats of an idle agent do not reach its session.
   view.silent = std::min(view.silent, Millis(now.lease_ms - agent->heard_ms));
   return view;

@@ -119,11 +119,7 @@ void Queue::take(TaskId task, std::uint32_t priority, Route route, std::uint32_t
   if (lane.in_turn) update_shelves(in, lane, fair_key);
   if (lane.ready > 0) return;
   leave_turns(in, lane);
-  drop_if_empty(in, fair_key);
-}
-
-// An empty lane keeps no state. put_back() assigns a new pass when it gets a task again.
-void Queue::drop_if_empty(Level& in, std::uint32_t fair_key) {
+  // An empty lane keeps no state. put_back() assigns a new pass when it gets a task again.
   if (fair_key != kNoSlot) in.fair.erase(fair_key);
   if (!in.fair.empty()) return;
   leave_turns(in, in.plain);
@@ -146,10 +142,6 @@ void Queue::update_turns(std::uint32_t fair_key, const FairKey& key) {
 
 void Queue::enter_turns(Level& in, Lane& lane, std::uint32_t fair_key) {
   lane.pass = std::max(lane.pass, in.pass);
-  take_place(in, lane, fair_key);
-}
-
-void Queue::take_place(Level& in, Lane& lane, std::uint32_t fair_key) {
   lane.in_turn = true;
   update_shelves(in, lane, fair_key);
 }
@@ -161,7 +153,8 @@ void Queue::restore_lane(Level& in, std::uint32_t fair_key, Overtakings overtake
   lane.overtaken = overtaken;
   lane.pass = pass;  // may be below the level's pass if the lane was skipped
   in.by_needs.relist_all(fair_key, lane.turn());
-  if (in_turn && lane.ready > 0 && !in.fair.empty()) take_place(in, lane, fair_key);
+  lane.in_turn = in_turn && lane.ready > 0 && !in.fair.empty();
+  update_shelves(in, lane, fair_key);
 }
 
 void Queue::leave_turns(Level& in, Lane& lane) {

@@ -191,9 +191,7 @@ struct Queue {
 
  private:
   void enter_turns(Level& level, Lane& lane, std::uint32_t fair_key);
-  void take_place(Level& level, Lane& lane, std::uint32_t fair_key);
   void leave_turns(Level& level, Lane& lane);
-  void drop_if_empty(Level& level, std::uint32_t fair_key);
 };
 
 class QueueTable {
