@@ -53,8 +53,7 @@ std::optional<QueueLoad> Ledger::load_of(QueueId queue) const {
 }
 
 QueueId Ledger::queue_of(TaskId task) const {
-  const bool known = task.valid() && task.offset() < created_hi(task.shard());
-  return known ? facts_of(*tables_, task).queue : QueueId();
+  return tables_->members.knows(task) ? facts_of(*tables_, task).queue : QueueId();
 }
 
 QueueId Ledger::queue_of(const std::string& user, const SessionId& session, Token token) const {

@@ -162,7 +162,7 @@ void TaskPages::set(Offset offset, TaskValue value) {
   const std::uint64_t number = offset.value() / kPageTasks;
   Page& page = edit(offset.value());
   if (!page.values && page.uniform == value) return;
-  if (!page.values) make_values(page, number, end_);
+  if (!page.values) make_values(page, number);
   TaskValue& place = page.values.edit()[offset.value() % kPageTasks];
   if (!place.finished()) --page.live;
   if (!value.finished()) ++page.live;
@@ -180,7 +180,7 @@ void TaskPages::append(std::uint64_t count, TaskValue value, std::uint64_t order
     if (fresh) {
       page.uniform = value;
     } else if (page.values || page.uniform != value) {
-      Values& values = page.values ? page.values.edit() : make_values(page, number, end_);
+      Values& values = page.values ? page.values.edit() : make_values(page, number);
       std::fill_n(values.begin() + static_cast<std::ptrdiff_t>(end_ % kPageTasks), part, value);
     }
     if (!value.finished()) page.live += static_cast<std::uint32_t>(part);
@@ -212,12 +212,11 @@ bool TaskPages::begin_page_if_new(std::uint64_t number, std::uint64_t order) {
   return true;
 }
 
-TaskPages::Values& TaskPages::make_values(Page& page, std::uint64_t number,
-                                          std::uint64_t known_end) {
+TaskPages::Values& TaskPages::make_values(Page& page, std::uint64_t number) {
   Values values{};
-  const std::uint64_t first = known_first(number);
-  const std::uint64_t last = std::min(known_end, (number + 1) * kPageTasks);
-  for (std::uint64_t at = first; at < last; ++at) values[at % kPageTasks] = page.uniform;
+  const std::uint64_t last = known_last(number);
+  for (std::uint64_t at = known_first(number); at < last; ++at)
+    values[at % kPageTasks] = page.uniform;
   page.values = Cow<Values>(values);
   return page.values.edit();
 }

@@ -160,7 +160,7 @@ class TaskPages {
   static void set_created(Page& page, std::uint64_t first, std::uint64_t count, WallTime created,
                           Rules rules);
   // Expands a uniform page into an array.
-  Values& make_values(Page& page, std::uint64_t number, std::uint64_t known_end);
+  Values& make_values(Page& page, std::uint64_t number);
   void drop_if_finished(std::uint64_t number);
 
   std::uint64_t end_ = 1;

@@ -129,11 +129,8 @@ void forget_surplus(Work& work, QueueId id) {
 
 void continue_forgetting(Work& work) {
   std::set<QueueId>& queues = work.tables.jobs.surplus_queues;
-  while (!queues.empty() && work.budget > 0) {
-    const QueueId id = *queues.begin();
-    queues.erase(queues.begin());
-    forget_surplus(work, id);
-  }
+  while (!queues.empty() && work.budget > 0)
+    forget_surplus(work, queues.extract(queues.begin()).value());
 }
 
 void release_children(Tables& tables, TaskId parent, Token token) {

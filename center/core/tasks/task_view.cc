@@ -17,7 +17,6 @@ WallTime not_before_of(const Counters& now, std::int64_t ready_at_ms, bool has_d
 }
 
 void add_row(const Tables& tables, const TaskRow& row, TaskView& view) {
-  const std::int64_t left = row.deadline_ms - tables.counters.lease_ms;
   view.attempt = row.attempt;
   view.failures = row.failures;
   view.expiries = row.expiries;
@@ -32,7 +31,7 @@ void add_row(const Tables& tables, const TaskRow& row, TaskView& view) {
                                                   : now.lease_ms - row.claimed_at_ms);
     view.session = tables.sessions[row.session].id;
     view.consumer = tables.sessions[row.session].consumer;
-    view.lease_left = Millis(std::max<std::int64_t>(0, left));
+    view.lease_left = left_until(row.deadline_ms, now.lease_ms);
     view.started = row.started;
     view.time_limit = time_limit_of(tables, row);
   }
