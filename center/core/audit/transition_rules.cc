@@ -192,8 +192,7 @@ constexpr EndRule kEnds[] = {
 };
 
 Ended ended_by(Cause cause) {
-  const auto* const rule = std::find_if(std::begin(kEnds), std::end(kEnds),
-                                        [&](const EndRule& r) { return r.cause == cause; });
+  const auto* const rule = std::ranges::find(kEnds, cause, &EndRule::cause);
   return rule == std::end(kEnds) ? Ended::kCutOff : rule->ended;
 }
 
@@ -217,8 +216,7 @@ bool was_given_back(const Entry& entry, const Transition& transition) {
   });
   const bool left_out = find_command<AttachSession>(entry, [&](const AttachSession& command) {
     return command.session == transition.session && !command.bearer &&
-           std::find(command.held.begin(), command.held.end(), transition.token) ==
-               command.held.end();
+           std::ranges::find(command.held, transition.token) == command.held.end();
   });
   return given_back || left_out;
 }
@@ -291,8 +289,7 @@ std::string_view act_reason(const Entry& entry, const Transition& transition) {
       return {};
   }
   const ActOn* act = find_command<ActOn>(entry, [&](const ActOn& command) {
-    return std::find(command.tasks.begin(), command.tasks.end(), transition.first) !=
-           command.tasks.end();
+    return std::ranges::find(command.tasks, transition.first) != command.tasks.end();
   });
   return act == nullptr ? std::string_view() : std::string_view(act->reason);
 }

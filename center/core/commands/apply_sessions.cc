@@ -56,14 +56,6 @@ std::uint32_t find_or_add(Work& work, const AttachSession& command) {
   return slot;
 }
 
-std::vector<Token> kept_of(const Session& session, const std::vector<Token>& held) {
-  std::vector<Token> kept;
-  for (const Token token : held) {
-    if (session.claims.find(token) != kNoSlot) kept.push_back(token);
-  }
-  return kept;
-}
-
 // Requeues the claims that are not in `held`, and clears the grant numbers of the rest. A bearer
 // keeps all its claims, because it cannot know which callers still work on them.
 void sort_out_claims(Work& work, std::uint32_t slot, std::vector<Token> held) {
@@ -184,7 +176,9 @@ AttachOutcome apply_attach(Work& work, Sender sender, const AttachSession& comma
     set_connected(work, slot, true);
   }
   if (session.of_agent) attach_agent(work, slot, command);
-  return {{}, session.conn_epoch, kept_of(session, command.held)};
+  std::vector<Token> kept = command.held;
+  std::erase_if(kept, [&](Token token) { return session.claims.find(token) == kNoSlot; });
+  return {{}, session.conn_epoch, std::move(kept)};
 }
 
 SimpleOutcome apply_demand(Work& work, Sender sender, const SessionDemand& command) {

@@ -58,8 +58,7 @@ class HeldClaims {
       const auto guess = items_.end() - 1 - static_cast<std::ptrdiff_t>(behind);
       if (guess->token == token) return guess;
     }
-    return std::lower_bound(items_.begin(), items_.end(), token,
-                            [](const Item& item, Token t) { return item.token < t; });
+    return std::ranges::lower_bound(items_, token, {}, &Item::token);
   }
 
   std::vector<Item> items_;
