@@ -31,7 +31,7 @@ struct Candidate {
 // Visits the levels with tasks within reach, highest priority first, until `visit` returns true. A
 // level that has been passed over often enough goes before all others (ageing).
 template <class Visit>
-bool each_level(Queue& queue, const Reach& reach, Visit&& visit) {
+void each_level(Queue& queue, const Reach& reach, Visit&& visit) {
   const Level* top = nullptr;
   Level* aged = nullptr;
   for (Level& level : queue.levels) {
@@ -47,11 +47,10 @@ bool each_level(Queue& queue, const Reach& reach, Visit&& visit) {
       break;
     }
   }
-  if (aged != nullptr && visit(*aged)) return true;
+  if (aged != nullptr && visit(*aged)) return;
   for (Level& level : queue.levels) {
-    if (level.ready > 0 && &level != aged && visit(level)) return true;
+    if (level.ready > 0 && &level != aged && visit(level)) return;
   }
-  return false;
 }
 
 // Finds the first lane of a level that has a task to offer, and its oldest such tasks. Each part of

@@ -28,21 +28,19 @@ AgentSurvey survey_agents(const Tables& tables, const Queue& queue, const Needs&
     const Agent& agent = tables.agents[at->second];
     const bool fits = needs.are_met_by(agent.profile);
     bool on_queue = false;
-    if (agent.session != kNoSlot) {
-      for (const std::uint32_t slot : tables.sessions[agent.session].lines) {
-        if (tables.lines[slot].queue != queue.id) continue;
-        ++survey.lines;
-        on_queue = agent.online;
-        survey.waits = survey.waits || (fits && tables.lines[slot].waiting);
-      }
-      // An agent without room opens no lines when it changes its manager.
-      const Session& session = tables.sessions[agent.session];
-      if (agent.online && session.lines.empty()) {
-        session.claims.for_each([&](Token, std::uint32_t row) {
-          on_queue =
-              on_queue || names_others || facts_of(tables, tables.rows[row].task).queue == queue.id;
-        });
-      }
+    const Session& session = tables.sessions[agent.session];
+    for (const std::uint32_t slot : session.lines) {
+      if (tables.lines[slot].queue != queue.id) continue;
+      ++survey.lines;
+      on_queue = agent.online;
+      survey.waits = survey.waits || (fits && tables.lines[slot].waiting);
+    }
+    // An agent without room opens no lines when it changes its manager.
+    if (agent.online && session.lines.empty()) {
+      session.claims.for_each([&](Token, std::uint32_t row) {
+        on_queue =
+            on_queue || names_others || facts_of(tables, tables.rows[row].task).queue == queue.id;
+      });
     }
     if (fits) (on_queue ? survey.occupied : survey.elsewhere).push_back(&agent);
     if (!fits && on_queue) survey.unfit.push_back(&agent);
