@@ -17,14 +17,9 @@ std::optional<Cause> gone_cause(const Tables& tables, const TaskRow& row) {
 }
 
 std::string_view gone_reason(Cause cause) {
-  switch (cause) {
-    case Cause::kRemoved:
-      return "its manager was removed";
-    case Cause::kSealed:
-      return "its shard was sealed and lacks the payload";
-    default:
-      return "the payload is damaged or missing";
-  }
+  if (cause == Cause::kRemoved) return "its manager was removed";
+  if (cause == Cause::kSealed) return "its shard was sealed and lacks the payload";
+  return "the payload is damaged or missing";
 }
 
 bool has_outlived(const Tables& tables, const TaskFacts& facts) {
