@@ -359,12 +359,12 @@ void begin_generation(Work& work, Generation generation) {
 
 bool has_old_claims(const Tables& tables) {
   return !tables.lease_ends.empty() &&
-         predates(tables.rows[tables.lease_ends.top().id].token, tables.counters.generation);
+         predates(tables.rows[tables.lease_ends.first()].token, tables.counters.generation);
 }
 
 void end_old_claims(Work& work) {
   while (has_old_claims(work.tables) && work.spend())
-    end_restored_claim(work, work.tables.lease_ends.top().id);
+    end_restored_claim(work, work.tables.lease_ends.first());
 }
 
 SimpleOutcome apply_remove(Work& work, const Remove& command) {

@@ -29,11 +29,12 @@ namespace {
 
 constexpr std::int64_t kCalendarJumpMs = 60'000;
 
-bool lease_is_due(const Tables& tables) {
-  const Counters& counters = tables.counters;
-  return counters.lease_ms >= counters.grace_until_ms && !tables.lease_ends.empty() &&
-         tables.lease_ends.top().deadline <= counters.lease_ms;
+// Returns the lease time at which the next claim expires.
+std::int64_t next_expiry_ms(const Tables& tables) {
+  return std::max(tables.lease_ends.next_ms(), tables.counters.grace_until_ms);
 }
+
+void end_lease(Work& work, std::optional<std::uint32_t> slot) { expire_claim(work, *slot); }
 
 void end_backoff(Work& work, TaskId task) {
   const std::uint32_t row = facts_of(work.tables, task).row;
@@ -63,8 +64,8 @@ void end_waiting(Work& work, TaskId task) {
 }
 
 // Ends the waits that are due, the earliest first. If there are many, the queues share the budget.
-template <class Due>
-void end_due(Work& work, const DueTable<Due>& table, std::int64_t now_ms, void end(Work&, TaskId)) {
+template <class Table, class Due>
+void end_due(Work& work, const Table& table, std::int64_t now_ms, void end(Work&, Due)) {
   work.reserve_budget();
   const std::uint32_t shared = work.since(Rules::k8) ? work.budget - Work::kReservedBudget : 0;
   while (work.budget > shared && table.next_ms() <= now_ms && work.spend())
@@ -72,7 +73,7 @@ void end_due(Work& work, const DueTable<Due>& table, std::int64_t now_ms, void e
   work.reserve_budget();
   std::vector<QueueId> queues = table.due_queues(now_ms);
   work.share_budget(queues, [&](QueueId queue) {
-    for (TaskId task; (task = table.first_due(now_ms, queue)) && work.spend();) end(work, task);
+    for (Due due; (due = table.first_due(now_ms, queue)) && work.spend();) end(work, due);
     return false;
   });
 }
@@ -109,7 +110,8 @@ void do_due(Work& work) {
   }
   end_old_claims(work);
   expire_agents(work);
-  while (lease_is_due(tables) && work.spend()) expire_claim(work, tables.lease_ends.top().id);
+  if (next_expiry_ms(tables) <= work.now_ms())
+    end_due(work, tables.lease_ends, work.now_ms(), end_lease);
   end_due(work, tables.backoff_ends, work.real_ms(), end_backoff);
   end_due(work, tables.not_before, tables.counters.calendar.ms, end_delay);
   end_due(work, tables.delays, work.real_ms(), end_delay);
@@ -223,7 +225,7 @@ bool has_work_left(const Tables& tables) {
   const DeadlineHeap& idle = tables.sessions.idle();
   const std::int64_t producers = tables.producers.next_idle_ms();
   const std::optional<std::int64_t> agents = next_agent_deadline(tables);
-  return !tables.jobs.empty() || has_old_claims(tables) || lease_is_due(tables) ||
+  return !tables.jobs.empty() || has_old_claims(tables) || next_expiry_ms(tables) <= now ||
          finished_row_is_due(tables) || log_trim_is_due(tables) ||
          std::min(tables.backoff_ends.next_ms(), tables.delays.next_ms()) <=
              tables.counters.real_ms ||
@@ -245,8 +247,7 @@ constexpr std::int64_t kClockGapMaxMs = 600'000;
 std::int64_t next_lease_ms(const Tables& tables) {
   std::int64_t next = tables.waiting_ends.next_ms();
   const auto wait_for = [&](std::int64_t at) { next = std::min(next, at); };
-  if (!tables.lease_ends.empty())
-    wait_for(std::max(tables.lease_ends.top().deadline, tables.counters.grace_until_ms));
+  wait_for(next_expiry_ms(tables));
   // Under Rules::k1 real time is lease time, and passes only in ticks.
   if (tables.counters.rules == Rules::k1) wait_for(tables.backoff_ends.next_ms());
   if (!tables.sessions.idle().empty()) wait_for(tables.sessions.idle().top().deadline);

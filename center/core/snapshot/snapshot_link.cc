@@ -80,7 +80,7 @@ class SnapshotLinker {
       if (row.state != TaskState::kClaimed) continue;
       if (!t_.sessions.used(row.session))
         return inconsistent_snapshot("a claim without its session");
-      t_.lease_ends.set(slot, row.deadline_ms, row.token.value());
+      t_.lease_ends.set(row.queue, slot, {row.deadline_ms, row.token});
       claims.emplace_back(row.token, slot);
     }
     std::sort(claims.begin(), claims.end());

@@ -112,7 +112,7 @@ void remove_claim(Work& work, std::uint32_t slot) {
   if (was_full && session.grants < session.credit) work.eager_sessions.push_back(row.session);
   row.session = kNoSlot;
   row.number = GrantNumber();
-  tables.lease_ends.erase(slot);
+  tables.lease_ends.erase(row.queue, slot);
   if (!tables.migrations.empty()) close_migration(work, row.task);
   if (!tables.save_numbers.empty()) tables.save_numbers.erase(row.task);
   end_in_queue(work, row);

@@ -13,7 +13,7 @@ void set_lease_end(Work& work, std::uint32_t slot, std::int64_t deadline_ms) {
   TaskRow& row = work.tables.rows.edit(slot);
   if (deadline_ms <= row.deadline_ms) return;
   row.deadline_ms = deadline_ms;
-  work.tables.lease_ends.set(slot, deadline_ms, row.token.value());
+  work.tables.lease_ends.set(row.queue, slot, {deadline_ms, row.token});
 }
 
 // Returns the lease time at which the task's own timeouts end the claim, or kNoEnd.

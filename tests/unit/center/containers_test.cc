@@ -249,20 +249,24 @@ TEST_CASE("a lease table ends leases in the order of a heap") {
   Random random(seed);
   center::LeaseTable leases;
   DeadlineHeap heap;
+  DeadlineHeap of_first_queue;
   for (std::uint64_t i = 0; i < 10'000; ++i) {
     auto id = static_cast<std::uint32_t>(random.below(40));
     if (random.one_in(2)) {
       if (!heap.empty() && random.one_in(2)) id = heap.top().id;
       heap.erase(id);
-      leases.erase(id);
+      of_first_queue.erase(id);
+      leases.erase(QueueId(1 + id % 3), id);
     } else {
       const auto deadline =
           static_cast<std::int64_t>(i / 4 + (random.one_in(4) ? random.below(20) : 0));
       heap.set(id, deadline, id);
-      leases.set(id, deadline, id);
+      if (id % 3 == 0) of_first_queue.set(id, deadline, id);
+      leases.set(QueueId(1 + id % 3), id, {deadline, Token(1 + id)});
     }
     REQUIRE(leases.empty() == heap.empty());
-    if (!heap.empty()) REQUIRE(leases.top().id == heap.top().id);
+    if (!heap.empty()) REQUIRE(leases.first() == heap.top().id);
+    if (!of_first_queue.empty()) REQUIRE(leases.first(QueueId(1)) == of_first_queue.top().id);
   }
 }
 

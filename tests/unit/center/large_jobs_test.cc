@@ -266,6 +266,17 @@ TEST_CASE_METHOD(JobWorld, "a task does not wait for other queues' tasks with it
   CHECK(grants().size() == 1);
 }
 
+TEST_CASE_METHOD(JobWorld, "an expired claim does not wait for the expired claims of another queue") {
+  fill();
+  for (std::uint64_t session = 10; session < 10 + kTasks / kSessionWindowMax; ++session) {
+    attach(m, session);
+    demand(m, session, kSessionWindowMax, "large");
+  }
+  const Grant last = run();
+  while (!ledger().wants_continue()) tick(1s);
+  CHECK(state(last.task) != kClaimed);
+}
+
 TEST_CASE_METHOD(JobWorld, "a small purge does not wait for a large one") {
   add(m);
   fill();
