@@ -17,6 +17,7 @@ add_library(baton_center_core STATIC
   effects.cc
   queries/explain.cc
   queries/explain_routing.cc
+  decisions/circles.cc
   decisions/family.cc
   tasks/family_notices.cc
   tasks/finished_rows.cc

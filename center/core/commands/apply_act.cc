@@ -3,6 +3,7 @@
 #include <string>
 #include <utility>
 
+#include "center/core/decisions/circles.h"
 #include "center/core/decisions/family.h"
 #include "center/core/decisions/migrations.h"
 #include "center/core/decisions/task_claims.h"

@@ -13,6 +13,7 @@
 #include "center/core/commands/apply_sessions.h"
 #include "center/core/commands/presence.h"
 #include "center/core/commands/queue_removal.h"
+#include "center/core/decisions/circles.h"
 #include "center/core/decisions/family.h"
 #include "center/core/decisions/grant_matching.h"
 #include "center/core/decisions/series_jobs.h"
@@ -211,6 +212,7 @@ SimpleOutcome apply_tick(Work& work, const Tick& command) {
   if (!work.is_timed) work.tables.counters.real_ms += elapsed;
   set_calendar(work, command);
   open_queues(work, elapsed);
+  continue_circle_search(work);
   do_due(work);
   return {};
 }
@@ -256,6 +258,7 @@ std::int64_t next_lease_ms(const Tables& tables) {
   if (const auto at = next_agent_deadline(tables)) wait_for(*at);
   if (const auto trim = tables.logs.next_trim()) wait_for(trim->first);
   if (!tables.kept_ends.empty()) wait_for(tables.kept_ends.begin()->first);
+  if (!tables.jobs.suspects.empty()) wait_for(tables.counters.lease_ms + kTickWhileClaimed.count());
   if (!tables.lease_ends.empty()) return next;  // ticks are frequent enough for any rate
   const bool rated = std::any_of(tables.rated_queues.begin(), tables.rated_queues.end(),
                                  [&](QueueId id) { return waits_for_rate(tables, id); });

@@ -4,6 +4,7 @@
 #include <string>
 #include <utility>
 
+#include "center/core/decisions/circles.h"
 #include "center/core/decisions/task_moves.h"
 #include "center/core/tasks/finished_rows.h"
 #include "center/core/tasks/series.h"
@@ -29,25 +30,13 @@ void set_failed(Work& work, TaskId task, TaskId other, const TaskFacts& facts, b
   count = failed ? count + 1 : count - 1;
 }
 
-// Removes the dependency on `ended`, and unblocks the task if it was the last one.
-void count_finished(Work& work, TaskId task, TaskId ended, const TaskFacts& facts) {
-  Tables& tables = work.tables;
-  OptionsRow& options = tables.task_options.edit(facts.options);
-  if (tables.families.dependents.find({ended, task})->failed) --options.after_failed;
-  tables.families.undepend(task, ended);
-  --options.after_open;
-  // A pending child also has to wait for its parent's ack.
-  if (options.after_open == 0 && facts.state != TaskState::kPending)
-    unblock(work, task, Cause::kUnblocked);
-}
-
 // Lets the task wait for `next` in place of the dependency that `next` has replaced.
 void follow_replacement(Work& work, TaskId task, TaskId replaced, TaskId next) {
   Tables& tables = work.tables;
   const TaskState state = state_of(tables, next);
   const bool follows_already = tables.families.dependents.find({next, task}) != nullptr;
   if (next == task || follows_already || state == TaskState::kDone)
-    return count_finished(work, task, replaced, facts_of(tables, task));
+    return remove_dependency(work, task, replaced);
   tables.families.undepend(task, replaced);
   tables.families.depend(task, next);
   if (state == TaskState::kBlocked || tables.families.families.find(next) != nullptr)
@@ -63,12 +52,12 @@ void follow_replacement(Work& work, TaskId task, TaskId replaced, TaskId next) {
 void tell_dependent(Work& work, TaskId task, TaskId ended, Ending ending) {
   const TaskFacts facts = facts_of(work.tables, task);
   if (ending == Ending::kRevived) return set_failed(work, task, ended, facts, false);
-  if (ending == Ending::kDone) return count_finished(work, task, ended, facts);
+  if (ending == Ending::kDone) return remove_dependency(work, task, ended);
   if (const TaskId next = replacement_of(work.tables, ended))
     return follow_replacement(work, task, ended, next);
   switch (policy_of(options_of(work.tables, facts)->on_failed)) {
     case FailurePolicy::kIgnore:
-      return count_finished(work, task, ended, facts);
+      return remove_dependency(work, task, ended);
     case FailurePolicy::kWait:
       return set_failed(work, task, ended, facts, true);
     default:
@@ -206,6 +195,18 @@ bool bear_one(Work& work) {
 
 }  // namespace
 
+void remove_dependency(Work& work, TaskId task, TaskId other) {
+  Tables& tables = work.tables;
+  const TaskFacts facts = facts_of(tables, task);
+  OptionsRow& options = tables.task_options.edit(facts.options);
+  if (tables.families.dependents.find({other, task})->failed) --options.after_failed;
+  tables.families.undepend(task, other);
+  --options.after_open;
+  // A pending child also has to wait for its parent's ack.
+  if (options.after_open == 0 && facts.state != TaskState::kPending)
+    unblock(work, task, Cause::kUnblocked);
+}
+
 void continue_births(Work& work) {
   JobTable& jobs = work.tables.jobs;
   while (!jobs.births.empty() && work.spend()) {
@@ -223,53 +224,6 @@ void continue_notices(Work& work) {
   }
   // This comes last, because births and notices look at the kept children.
   if (jobs.births.empty()) continue_releases(work);
-}
-
-// ---- tasks that wait for each other ----
-
-Waiters waiters_of(const Tables& tables, TaskId task, bool by_key) {
-  Waiters found;
-  for (std::vector open{std::pair(task, by_key)}; !open.empty() && found.steps_left >= 0;) {
-    const auto [at, has_turn] = open.back();
-    open.pop_back();
-    const auto add = [&](TaskId waiter, bool by_its_key) {
-      if (found.insert(waiter).second) open.emplace_back(waiter, by_its_key);
-    };
-    auto link = tables.families.dependents.lower_bound({at, TaskId()});
-    for (; !link.done() && link->first.first == at && --found.steps_left >= 0; ++link)
-      add(link->first.second, true);
-    const TaskFacts facts = facts_of(tables, at);
-    const OptionsRow* options = options_of(tables, facts);
-    // A parent passes its key on when it is acked, unless it awaits the child before that.
-    if (options != nullptr && options->parent && --found.steps_left >= 0)
-      add(options->parent, options->awaited);
-    if (!has_turn || facts.order_key == kNoSlot) continue;
-    bool is_behind = tables.order_keys[facts.order_key].holder == at;
-    tables.order_keys[facts.order_key].series.for_each([&](TaskId next, TaskSeries::Place place) {
-      const bool waits = waits_for_key(tables, facts.order_key, next, place);
-      if (waits && is_behind && !may_pass(tables, next, at)) add(next, false);
-      is_behind |= waits && next == at;
-      return --found.steps_left >= 0;
-    });
-  }
-  return found;
-}
-
-void break_circles(Work& work, TaskId task) {
-  const Tables& tables = work.tables;
-  if (!work.since(Rules::k8) || tables.families.dependents.empty()) return;
-  const Waiters circle = waiters_of(tables, task);
-  if (!circle.contains(task)) return;
-  for (const TaskId latest : circle) {
-    const std::uint32_t key = facts_of(tables, latest).order_key;
-    if (key == kNoSlot || (tables.order_keys[key].newest != latest && !newer_task(tables, latest)))
-      continue;
-    for (const TaskId other : circle) {
-      if (tables.families.dependents.find({latest, other}) != nullptr &&
-          waiters_of(tables, other).contains(latest))
-        count_finished(work, other, latest, facts_of(tables, other));
-    }
-  }
 }
 
 // ---- new tasks ----

@@ -5,8 +5,6 @@
 // are delivered in order, over several entries if necessary.
 #pragma once
 
-#include <set>
-
 #include "center/core/tables/work.h"
 #include "center/core/tasks/task_facts.h"
 
@@ -25,13 +23,8 @@ void tell_lost(Work& work, TaskId task, TaskId lost);
 // Stores a pending child's idempotency key, which the child takes when its parent is acked.
 void keep_key(Work& work, TaskId child, TaskId parent, const Uuid& key, std::uint64_t content_hash);
 
-struct Waiters : std::set<TaskId> {
-  int steps_left = 256;  // If this is negative, the search was cut short.
-};
-// Finds the tasks that wait for `task`, also through others. Its own series counts only if `by_key`.
-Waiters waiters_of(const Tables& tables, TaskId task, bool by_key = true);
-// If the task waits for itself, removes the `after` links of that circle that lead to `latest` tasks.
-void break_circles(Work& work, TaskId task);
+// Removes the task's dependency on `other`, and unblocks the task if it was the last one.
+void remove_dependency(Work& work, TaskId task, TaskId other);
 
 // Treats the failed children or dependencies of a blocked task as finished, at an operator's
 // request. Records a transition even if the task stays blocked.

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "center/core/decisions/circles.h"
 #include "center/core/decisions/family.h"
 #include "center/core/decisions/task_moves.h"
 #include "center/core/tasks/rates.h"
@@ -119,13 +120,14 @@ TaskId task_to_replace(const Tables& tables, std::uint32_t key, const std::vecto
   const bool waits_for_nothing = after.empty() && tables.order_keys[key].series.empty();
   if (tables.counters.rules < Rules::k8 || waits_for_nothing) return earlier;
   // These tasks would wait for the new one, so the new one must not wait for any of them.
-  const Waiters waiters = waiters_of(tables, earlier, /*by_key=*/false);
+  const std::optional<std::set<TaskId>> waiters = waiters_of(tables, earlier);
+  if (!waiters) return {};
   const auto has_key = [&](TaskId other) { return facts_of(tables, other).order_key == key; };
   const auto waits = [&](TaskId other) {
-    return waiters.contains(last_replacement(tables, other));
+    return waiters->contains(last_replacement(tables, other));
   };
-  const bool circle = std::ranges::any_of(waiters, has_key) || std::ranges::any_of(after, waits);
-  return circle || waiters.steps_left < 0 ? TaskId() : earlier;
+  const bool circle = std::ranges::any_of(*waiters, has_key) || std::ranges::any_of(after, waits);
+  return circle ? TaskId() : earlier;
 }
 
 void create_ready(Work& work, Shard& shard, std::uint64_t count, QueueId queue,

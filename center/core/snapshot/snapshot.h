@@ -61,6 +61,7 @@ enum class SnapshotSection : std::uint16_t {
   kSignals = 42,
   kKeptChildren = 43,
   kRates = 44,
+  kVisits = 45,
 };
 
 // Fails with data_loss, naming the first damaged page or the inconsistency, or with

@@ -372,6 +372,12 @@ void fields(Archive& ar, BarTable::Key& key, BarTable::Bar& bar) {
   ar(key.first), ar(key.second), ar(bar.until_ms), ar(bar.length_ms), ar(bar.over);
 }
 
+template <class Archive>
+void fields(Archive& ar, Waiter& waiter, Visit& visit) {
+  ar(waiter.task), ar(waiter.keeps_key), ar(visit.waits_for.task), ar(visit.waits_for.keeps_key);
+  ar(visit.stage), ar(visit.dependent), ar(visit.next_place), ar(visit.is_placed);
+}
+
 enum class JobKind : std::uint8_t {
   kMatchQueue = 1,
   kOfferShard = 2,
@@ -386,6 +392,8 @@ enum class JobKind : std::uint8_t {
   kFairLimit = 11,  // subject: queue; name: the next fairness key
   kSpared = 12,     // subject: queue; next: a task that its purge leaves; from level 6 on
   kRelease = 13,    // next: child; others: parent, token; from level 7 on
+  kSuspect = 14,    // next: task; others: index; from level 8 on
+  kSearch = 15,     // subject and next: the Waiter that it is at; others: the index at its start
 };
 struct JobItem {
   JobKind kind = JobKind::kMatchQueue;

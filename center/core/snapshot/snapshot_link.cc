@@ -32,6 +32,7 @@ class SnapshotLinker {
     BATON_RETURN_IF_ERROR(link_rows());
     BATON_RETURN_IF_ERROR(find_waiting_tasks());
     BATON_RETURN_IF_ERROR(check_families());
+    BATON_RETURN_IF_ERROR(check_search());
     BATON_RETURN_IF_ERROR(check_order_keys());
     BATON_RETURN_IF_ERROR(name_sweeps());
     link_queues();
@@ -201,6 +202,21 @@ class SnapshotLinker {
         return inconsistent_snapshot("the death of a task that does not exist");
     }
     return {};
+  }
+
+  // The path must lead back to its start, and hold all the visits that have begun and not ended.
+  Status check_search() const {
+    const auto& [began, end, visits] = t_.jobs.search;
+    const auto is_open = [](const Visit* visit) {
+      return visit != nullptr && visit->stage != Visit::Stage::kUnseen &&
+             visit->stage != Visit::Stage::kDone;
+    };
+    std::size_t open = 0;
+    for (auto at = visits.begin(); !at.done(); ++at) open += is_open(&at->second) ? 1U : 0U;
+    Waiter at = end;
+    for (; open > 0 && t_.members.knows(at.task) && is_open(visits.find(at)); --open)
+      at = visits.find(at)->waits_for;
+    return open == 0 && !at.task ? Status() : inconsistent_snapshot("a search without a path");
   }
 
   Status check_order_keys() const {

@@ -130,6 +130,8 @@ class SnapshotLoader {
         return read_into(ar, t_.families.kept);
       case SnapshotSection::kRates:
         return read_meter(ar);
+      case SnapshotSection::kVisits:
+        return read_into(ar, t_.jobs.search.visits);
       case SnapshotSection::kEnd:
         return ar(pages_said_), true;
     }
@@ -495,6 +497,15 @@ class SnapshotLoader {
       case JobKind::kRelease:
         if (job.others.size() != 2) return false;
         t_.jobs.releases.push_back({TaskId(job.others[0]), Token(job.others[1]), TaskId(job.next)});
+        return true;
+      case JobKind::kSuspect:
+        if (job.others.size() != 1) return false;
+        t_.jobs.suspects.emplace_back(Lsn(job.others[0]), TaskId(job.next));
+        return t_.members.knows(TaskId(job.next));
+      case JobKind::kSearch:
+        if (job.others.size() != 1) return false;
+        t_.jobs.search.began = Lsn(job.others[0]);
+        t_.jobs.search.at = {TaskId(job.next), job.subject == 1};
         return true;
       case JobKind::kFreeKey:
         t_.jobs.free_keys.push_back(job.subject);

@@ -407,6 +407,12 @@ class LedgerSnapshot::Pages {
       jobs.push_back({JobKind::kFairLimit, queue.value(), 0, {}, name});
     for (const QueueId queue : t_.jobs.surplus_queues)
       jobs.push_back({JobKind::kSurplus, queue.value(), 0, {}, {}});
+    for (const auto& [since, task] : t_.jobs.suspects)
+      jobs.push_back({JobKind::kSuspect, 0, task.value(), {since.value()}, {}});
+    if (const auto& [began, at, visits] = t_.jobs.search; !t_.jobs.suspects.empty())
+      jobs.push_back(
+          {JobKind::kSearch, at.keeps_key ? 1U : 0U, at.task.value(), {began.value()}, {}});
+    add_map(SnapshotSection::kVisits, t_.jobs.search.visits);
     add(SnapshotSection::kJobs, jobs.size(), [jobs](SnapshotWriter& ar, std::uint32_t i) {
       JobItem job = jobs[i];
       fields(ar, job);

@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "center/core/tables/task_series.h"
+#include "center/core/tables/waiter_search.h"
 #include "common/base/ids.h"
 
 namespace baton::center {
@@ -74,7 +75,11 @@ struct JobTable {
   std::set<QueueId> surplus_queues;
   // Removed queues that still have rows or keys. A snapshot stores this as Queue::stay.
   std::set<QueueId> leaving_queues;
+  // Tasks that may have closed a circle, each with that entry's index, and the search from the first of them.
+  std::deque<std::pair<Lsn, TaskId>> suspects;
+  WaiterSearch search;
 
+  // The suspects do not count, because they need no Continue entries.
   [[nodiscard]] bool empty() const {
     return match_queues.empty() && offer_shards.empty() && seal_shards.empty() && purges.empty() &&
            tellings.empty() && births.empty() && releases.empty() && free_keys.empty() &&

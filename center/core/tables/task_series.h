@@ -26,6 +26,13 @@ class TaskSeries {
   // REQUIRES: not empty.
   [[nodiscard]] TaskId first() const { return front().task(); }
   [[nodiscard]] Place first_place() const { return front().place; }
+  // Returns the first task at or after `from`, or of all if that is 0. Returns no task at the end.
+  [[nodiscard]] std::pair<TaskId, Place> first_from(std::uint64_t from) const {
+    const auto [number, at] =
+        find(from == 0 && !empty() ? first_place() : static_cast<Place>(from));
+    if (number == chunks_.size()) return {};
+    return {(*chunks_[number])[at].task(), (*chunks_[number])[at].place};
+  }
   // Returns the place that the next push() assigns.
   [[nodiscard]] Place next_place() const { return next_; }
 

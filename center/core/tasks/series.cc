@@ -8,7 +8,12 @@
 namespace baton::center {
 namespace {
 
-// Returns the oldest redriven task that waits for the key, or no task.
+bool has_dependencies(const Tables& tables, TaskId task) {
+  return static_cast<bool>(FamilyTable::next(tables.families.dependencies, task, TaskId(1)));
+}
+
+}  // namespace
+
 TaskId oldest_redriven(const Tables& tables, std::uint32_t order_key) {
   for (auto at = tables.redriven.lower_bound({order_key, 0, TaskId()}); !at.done(); ++at) {
     const auto [key, order, task] = at->first;
@@ -18,22 +23,27 @@ TaskId oldest_redriven(const Tables& tables, std::uint32_t order_key) {
   return {};
 }
 
-// Any entry that the redriven task has in the series becomes stale.
-void give_key_out_of_turn(Tables& tables, OrderKey& key, TaskId task) {
-  tables.rows.edit(facts_of(tables, task).row).place = 0;
-  key.holder = task;
-}
-
-}  // namespace
-
 bool may_pass(const Tables& tables, TaskId task, TaskId other) {
-  if (!task || !FamilyTable::next(tables.families.dependencies, other, TaskId(1))) return false;
+  if (!task || !has_dependencies(tables, other)) return false;
   const std::uint32_t row = facts_of(tables, task).row;
   if (row == kNoSlot || tables.counters.rules < Rules::k8) return false;
   // A task that has run came first. Otherwise the ranks decide, if at least the other's is exact.
   return tables.rows[row].token ||
          std::max(order_of(tables, task), tables.counters.created_below_8) <
              order_of(tables, other);
+}
+
+bool is_redriven_behind(const Tables& tables, TaskId task, TaskId holder) {
+  const std::uint32_t key = facts_of(tables, task).order_key;
+  return tables.redriven.find({key, order_of(tables, task), task}) != nullptr &&
+         tables.order_keys[key].holder == holder && has_dependencies(tables, holder);
+}
+
+void pass_holder(Tables& tables, std::uint32_t order_key, TaskId task) {
+  OrderKey& key = tables.order_keys.edit(order_key);
+  if (key.holder) key.series.push_front(key.holder);
+  tables.rows.edit(facts_of(tables, task).row).place = 0;
+  key.holder = task;
 }
 
 bool waits_for_key(const Tables& tables, std::uint32_t order_key, TaskId task,
@@ -47,10 +57,8 @@ bool waits_for_key(const Tables& tables, std::uint32_t order_key, TaskId task,
 void join_series(Work& work, std::uint32_t order_key, TaskId task) {
   OrderKey& key = work.tables.order_keys.edit(order_key);
   const bool free = !key.holder && key.series.empty();
-  if (key.holder && may_pass(work.tables, task, key.holder)) {
-    key.series.push_front(key.holder);
-    return give_key_out_of_turn(work.tables, key, task);
-  }
+  if (key.holder && may_pass(work.tables, task, key.holder))
+    return pass_holder(work.tables, order_key, task);
   if (free || key.holder == task) {
     key.holder = task;
     return;
@@ -98,14 +106,16 @@ bool choose_holder(Work& work, std::uint32_t order_key) {
     OrderKey& key = tables.order_keys.edit(order_key);
     const TaskId next = key.series.first();
     const bool waits = waits_for_key(tables, order_key, next, key.series.first_place());
-    if (const TaskId older = oldest_redriven(tables, order_key);
-        waits && may_pass(tables, older, next)) {
-      give_key_out_of_turn(tables, key, older);
+    const TaskId older = oldest_redriven(tables, order_key);
+    if (waits && may_pass(tables, older, next)) {
+      pass_holder(tables, order_key, older);
       return true;
     }
     key.series.pop();
     if (!waits) continue;
     key.holder = next;
+    if (older && work.since(Rules::k8) && has_dependencies(tables, next))
+      tables.jobs.suspects.emplace_back(work.index(), next);
     return true;
   }
   return true;

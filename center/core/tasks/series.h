@@ -14,8 +14,14 @@
 
 namespace baton::center {
 
+// Returns the oldest redriven task that waits for the key, or no task.
+TaskId oldest_redriven(const Tables& tables, std::uint32_t order_key);
 // Returns true if `task` was redriven, and `other` of the same key lets it pass.
 bool may_pass(const Tables& tables, TaskId task, TaskId other);
+// Returns true if `task` was redriven and waits behind `holder`, which is blocked by `after`.
+bool is_redriven_behind(const Tables& tables, TaskId task, TaskId holder);
+// Gives the key to a redriven task, whose entry in the series becomes stale. A holder goes back to the front.
+void pass_holder(Tables& tables, std::uint32_t order_key, TaskId task);
 // Returns false for a stale entry: the task has ended, or was redriven to another place.
 bool waits_for_key(const Tables& tables, std::uint32_t order_key, TaskId task,
                    TaskSeries::Place place);

@@ -361,9 +361,13 @@ class Oracle {
   void lose_steps(TaskId id);
   void let_children_go(TaskId parent);
   void replace_by(TaskId id);
-  std::set<TaskId> waiting_for(TaskId id, bool in_series);
+  using Waiter = std::pair<TaskId, bool>;  // The flag is set if the task holds up its series.
+  bool waits_for_others(TaskId id);
+  std::vector<Waiter> next_waiters(Waiter at);
+  std::set<TaskId> waiting_for(TaskId id);
   bool would_close_circle(TaskId earlier, const OracleTask& replacement);
-  void break_circles(TaskId id);
+  bool break_circle(const std::vector<TaskId>& circle);
+  void break_circles(TaskId id = {});
 
   // oracle_act.cc
   ActOutcome act_on(const ActOn& c);
@@ -463,6 +467,7 @@ class Oracle {
   std::uint64_t counter_ = 0;
   std::uint64_t created_ = 0;
   std::uint64_t created_below_8_ = 0;
+  std::vector<TaskId> suspects_;  // They got their key while blocked, ahead of a redriven task.
   std::uint64_t turn_ = 0;
   std::uint64_t fair_serial_ = 0;
   std::uint64_t incarnations_ = 0;

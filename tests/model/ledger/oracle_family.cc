@@ -55,6 +55,8 @@ void Oracle::release_key(TaskId id) {
   }
   if (!redriven.empty() && lets_pass(key.holder, redriven.begin()->second))
     key.holder = redriven.begin()->second;
+  else if (!redriven.empty() && since(Rules::k8) && tasks[key.holder].blocked_on() > 0)
+    suspects_.push_back(key.holder);
   std::erase(key.series, key.holder);
   unblock(key.holder, Cause::kUnblocked);
 }

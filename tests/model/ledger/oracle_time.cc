@@ -68,6 +68,7 @@ void Oracle::tick(const Tick& c) {
   wall_at_ = real;
   if (c.wall.ms > calendar || (c.sets_back && since(Rules::k7))) calendar = c.wall.ms;
   open_queues(elapsed);
+  break_circles();
   do_due();
 }
 

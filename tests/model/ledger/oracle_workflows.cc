@@ -79,31 +79,46 @@ void Oracle::let_children_go(TaskId parent) {
   }
 }
 
-// Returns the tasks that cannot finish before this one.
-std::set<TaskId> Oracle::waiting_for(TaskId id, bool in_series) {
-  std::set<TaskId> found;
-  std::set<std::pair<TaskId, bool>> visited;
-  const std::function<void(TaskId, bool)> visit = [&](TaskId at, bool holds_up_series) {
-    if (!visited.emplace(at, holds_up_series).second) return;
-    const auto add = [&](TaskId waiter, bool with_series) {
-      found.insert(waiter);
-      visit(waiter, with_series);
-    };
-    for (const TaskId other : alive_) {
-      const auto bond = tasks[other].after.find(at);
-      if (bond != tasks[other].after.end() && bond->second != Bond::kOver) add(other, true);
-    }
-    const OracleTask& task = tasks[at];
-    if (!task.may_run_again()) return;
-    if (task.options.parent) add(task.options.parent, task.options.awaited);
-    if (!holds_up_series || !task.order_key) return;
+bool Oracle::waits_for_others(TaskId id) {
+  const OracleTask& task = tasks[id];
+  return task.unfinished() &&
+         (task.state == TaskState::kBlocked || task.state == TaskState::kPending || task.is_parent);
+}
+
+// Returns the tasks that wait directly for this one.
+std::vector<Oracle::Waiter> Oracle::next_waiters(Waiter at) {
+  const auto [id, holds_up_series] = at;
+  std::vector<Waiter> found;
+  for (const TaskId other : alive_) {
+    const auto bond = tasks[other].after.find(id);
+    if (bond != tasks[other].after.end() && bond->second != Bond::kOver)
+      found.emplace_back(other, true);
+  }
+  const OracleTask& task = tasks[id];
+  if (task.options.parent) found.emplace_back(task.options.parent, task.options.awaited);
+  if (holds_up_series && task.order_key) {
     const OracleOrderKey& key = queue_of(task).order_keys[*task.order_key];
-    auto next = key.holder == at ? key.series.begin() : std::ranges::find(key.series, at);
+    auto next = key.holder == id ? key.series.begin() : std::ranges::find(key.series, id);
     for (; next != key.series.end(); ++next) {
-      if (*next != at && tasks[*next].waits() && !lets_pass(at, *next)) add(*next, true);
+      const bool waits = !tasks[*next].redriven || (key.holder == id && !lets_pass(id, *next));
+      if (*next != id && waits && !shards[next->shard()].removed) found.emplace_back(*next, true);
+    }
+  }
+  std::erase_if(found, [this](Waiter waiter) { return !waits_for_others(waiter.first); });
+  return found;
+}
+
+// Returns the tasks that cannot finish before this one, without regard to its own series.
+std::set<TaskId> Oracle::waiting_for(TaskId id) {
+  std::set<TaskId> found;
+  std::set<Waiter> visited;
+  const std::function<void(Waiter)> visit = [&](Waiter at) {
+    for (const Waiter& next : next_waiters(at)) {
+      found.insert(next.first);
+      if (visited.insert(next).second) visit(next);
     }
   };
-  visit(id, in_series);
+  visit({id, false});
   return found;
 }
 
@@ -111,7 +126,7 @@ bool Oracle::would_close_circle(TaskId earlier, const OracleTask& replacement) {
   const OracleOrderKey& key = queue_of(replacement).order_keys[*replacement.order_key];
   const bool is_alone = key.holder == earlier && key.series.empty();
   if (!since(Rules::k8) || (is_alone && replacement.options.after.empty())) return false;
-  const std::set<TaskId> waiters = waiting_for(earlier, false);
+  const std::set<TaskId> waiters = waiting_for(earlier);
   for (TaskId other : replacement.options.after) {
     while (tasks.contains(other) && tasks[other].kept && tasks[other].replaced_by)
       other = tasks[other].replaced_by;
@@ -123,22 +138,50 @@ bool Oracle::would_close_circle(TaskId earlier, const OracleTask& replacement) {
   });
 }
 
-// In a circle, nobody waits for a task with the option `latest`.
+// Each task waits for the next. One stops waiting for a task with `latest`, or else passes a holder.
+bool Oracle::break_circle(const std::vector<TaskId>& circle) {
+  for (std::size_t i = 0; i + 1 < circle.size(); ++i) {
+    OracleTask& task = tasks[circle[i]];
+    const auto bond = task.after.find(circle[i + 1]);
+    if (bond == task.after.end() || bond->second == Bond::kOver || !tasks[bond->first].is_latest)
+      continue;
+    bond->second = Bond::kOver;
+    if (task.blocked_on() == 0 && task.state != TaskState::kPending)
+      unblock(circle[i], Cause::kUnblocked);
+    return true;
+  }
+  for (std::size_t i = 0; i + 1 < circle.size(); ++i) {
+    const OracleTask& task = tasks[circle[i]];
+    if (!task.redriven || !task.order_key || tasks[circle[i + 1]].blocked_on() == 0) continue;
+    OracleOrderKey& key = queue_of(task).order_keys[*task.order_key];
+    if (key.holder != circle[i + 1] || std::erase(key.series, circle[i]) == 0) continue;
+    key.series.insert(key.series.begin(), std::exchange(key.holder, circle[i]));
+    unblock(circle[i], Cause::kUnblocked);
+    return true;
+  }
+  return false;
+}
+
 void Oracle::break_circles(TaskId id) {
-  const std::set<TaskId> circle = since(Rules::k8) ? waiting_for(id, true) : std::set<TaskId>();
-  if (!circle.contains(id)) return;
-  for (const TaskId latest : circle) {
-    if (!tasks[latest].is_latest) continue;
-    for (const TaskId other : circle) {
-      OracleTask& task = tasks[other];
-      const auto bond = task.after.find(latest);
-      if (bond == task.after.end() || bond->second == Bond::kOver ||
-          !waiting_for(other, true).contains(latest))
-        continue;
-      bond->second = Bond::kOver;
-      if (task.blocked_on() == 0 && task.state != TaskState::kPending)
-        unblock(other, Cause::kUnblocked);
+  if (!since(Rules::k8)) return;
+  if (id) suspects_.push_back(id);
+  std::set<Waiter> visited;
+  std::vector<Waiter> path;
+  const std::function<bool(Waiter)> breaks_one = [&](Waiter at) {
+    if (const auto again = std::ranges::find(path, at); again != path.end()) {
+      std::vector circle{at.first};
+      for (auto back = path.end(); back != again;) circle.push_back((--back)->first);
+      return break_circle(circle);
     }
+    if (!visited.insert(at).second) return false;
+    path.push_back(at);
+    const bool has_broken = std::ranges::any_of(next_waiters(at), breaks_one);
+    path.pop_back();
+    return has_broken;
+  };
+  for (const TaskId suspect : std::exchange(suspects_, {})) {
+    do visited.clear();
+    while (waits_for_others(suspect) && breaks_one({suspect, true}));
   }
 }
 

@@ -266,7 +266,8 @@ TEST_CASE_METHOD(JobWorld, "a task does not wait for other queues' tasks with it
   CHECK(grants().size() == 1);
 }
 
-TEST_CASE_METHOD(JobWorld, "an expired claim does not wait for the expired claims of another queue") {
+TEST_CASE_METHOD(JobWorld,
+                 "an expired claim does not wait for the expired claims of another queue") {
   fill();
   for (std::uint64_t session = 10; session < 10 + kTasks / kSessionWindowMax; ++session) {
     attach(m, session);

@@ -181,6 +181,80 @@ TEST_CASE_METHOD(FlowWorld, "a replacement closes no circle through a parent and
   for (const TaskId task : order) ack(claim(task));
 }
 
+// Holds more waiting tasks than one entry can search.
+struct CrowdedWorld : FlowWorld {
+  static constexpr std::uint32_t kCrowd = 2 * kEntryTasksMax;
+
+  void add_crowd(const TaskOptions& options) {
+    CreatedRun run;
+    run.count = kCrowd / 2;
+    run.queue = "crowd";
+    run.options = options;
+    run.waits = run.only_waits = options.waits_for_ledger();
+    if (run.waits) run.content_hash.assign(run.count, 7);
+    for (int half = 0; half < 2; ++half) REQUIRE(create(m, {run}).status.ok());
+  }
+  // Lets the search end, with a restart in the middle of it.
+  void search() {
+    for (std::uint32_t ticks = 0; ticks < 20; ++ticks) {
+      if (ticks == 1) restart();
+      tick(100ms);
+    }
+  }
+};
+
+TEST_CASE_METHOD(CrowdedWorld, "a child's circle is broken, however many other tasks wait") {
+  const Grant parent = run();
+  TaskOptions child{.parent = parent.task, .parent_token = parent.token};
+  const TaskId first = add(m, latest());
+  SECTION("after the parent") { add_crowd({.after = {parent.task}}); }
+  SECTION("after the parent, in one series") {
+    add_crowd({.order_key = "a", .after = {parent.task}});
+  }
+  SECTION("behind a task that runs after the parent") {
+    add(m, {.order_key = "a", .after = {parent.task}}, "crowd");
+    add_crowd({.order_key = "a"});
+  }
+  const TaskId last = add(m, latest({.after = {parent.task}}));
+  child.after = {first};
+  std::vector<TaskId> children(20);
+  for (TaskId& task : children) task = add(m, child);
+  search();
+  ack(parent);
+  for (const TaskId task : children) ack(claim(task));
+  settle();
+  ack(claim(last));
+}
+
+TEST_CASE_METHOD(CrowdedWorld, "a circle that leads through a long series is broken") {
+  const Grant parent = run();
+  const TaskId first = add(m, latest());
+  const TaskId dependent = add(m, {.order_key = "a", .after = {first}}, "crowd");
+  add(m, latest({.after = {parent.task}}));
+  add_crowd({.order_key = "a"});
+  add(m, {.order_key = "a", .parent = parent.task, .parent_token = parent.token}, "crowd");
+  CHECK(ledger().tick_plan().next_deadline == 100ms);
+  search();
+  CHECK(state(dependent) == kReady);
+  CHECK(ledger().tick_plan().next_deadline > 100ms);
+}
+
+TEST_CASE_METHOD(CrowdedWorld, "a long search removes no link that is in no circle") {
+  const Grant parent = run();
+  const TaskId first = add(m, latest());
+  const TaskId between = add(m, {.after = {parent.task}});
+  add_crowd({.after = {between}});
+  const TaskId last = add(m, latest({.after = {between}}));
+  const bool had_circle = GENERATE(false, true);
+  const TaskId dependent = add(m, {.after = {first}});
+  const TaskId other = had_circle ? dependent : add(m, {.delay = 1h});
+  const TaskId child =
+      add(m, {.after = {other}, .parent = parent.task, .parent_token = parent.token});
+  if (had_circle) REQUIRE(act(TaskAction::kCancel, child).status.ok());
+  search();
+  CHECK(why(dependent).find(to_string(last)) != std::string::npos);
+}
+
 TEST_CASE_METHOD(FlowWorld, "a child does not wait for a task that its parent has replaced") {
   const TaskId first = add(m, latest());
   add(m, latest());
@@ -372,6 +446,28 @@ TEST_CASE_METHOD(UpgradedWorld,
   upgrade();
   REQUIRE(act(TaskAction::kRedrive, old.task).status.ok());
   for (const TaskId task : {old.task, waiter}) ack(claim(task));
+}
+
+TEST_CASE_METHOD(UpgradedWorld,
+                 "a task that was killed before an upgrade is redriven ahead of its waiter") {
+  const TaskId old = add(m, {.order_key = "k"});
+  REQUIRE(act(TaskAction::kKill, old).status.ok());
+  std::vector order{old};
+  const auto after_last = [&](const char* key) {
+    return TaskOptions{
+        .order_key = key, .after = {order.back()}, .on_failed = FailurePolicy::kWait};
+  };
+  const Grant ahead = GENERATE(false, true) ? run({.order_key = "k"}) : Grant();
+  if (GENERATE(false, true)) order.push_back(add(m, after_last("other")));
+  order.push_back(add(low, after_last("k")));
+  order.push_back(add(m, {.order_key = "k"}));
+  upgrade();
+
+  REQUIRE(act(TaskAction::kRedrive, old).status.ok());
+  if (ahead.task) ack(ahead);
+  restart();
+  tick(100ms);
+  for (const TaskId task : order) ack(claim(task));
 }
 
 TEST_CASE_METHOD(UpgradedWorld, "a redriven task from before an upgrade passes no earlier task") {
