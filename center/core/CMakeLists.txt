@@ -53,7 +53,6 @@ add_library(baton_center_core STATIC
   tasks/series.cc
   decisions/series_jobs.cc
   tables/session_table.cc
-  snapshot/snapshot_agents.cc
   snapshot/snapshot_completions.cc
   snapshot/snapshot_link.cc
   snapshot/snapshot_read.cc

@@ -347,6 +347,25 @@ void fields(Archive& ar, std::uint32_t& slot, Line& l) {
       ar(l.turn);
 }
 
+// Agents are stored by name and get new slots. Their reservations follow from the migrations.
+template <class Archive>
+void fields(Archive& ar, Agent& agent) {
+  const auto text = [](auto& a, std::string& one) { a(one); };
+  ar(agent.name), ar(agent.session), ar(agent.serial), ar(agent.profile.slots);
+  ar.list(agent.profile.types, text);
+  ar.list(agent.profile.labels, text);
+  AgentLoad& load = agent.load;
+  ar(load.cpu_percent), ar(load.memory_percent), ar(load.running), ar(load.free_slots);
+  ar(load.overloaded), ar(load.draining);
+  ar(agent.heard_ms), ar(agent.online), ar(agent.has_left);
+  ar(agent.drained_by_hand), ar(agent.overloaded_by_hand), ar(agent.search_from);
+}
+
+template <class Archive>
+void fields(Archive& ar, TaskId& task, Migration& migration) {
+  ar(task), ar(migration.target), ar(migration.reserved_until_ms), ar(migration.automatic);
+}
+
 template <class Archive>
 void fields(Archive& ar, Producer& p) {
   ar(static_cast<Uuid&>(p.id)), ar(p.resolved_below), ar(p.idle_at_ms), ar(p.seen_ms);

@@ -5,11 +5,11 @@
 #include <utility>
 
 #include "center/core/snapshot/snapshot.h"
-#include "center/core/snapshot/snapshot_agents.h"
 #include "center/core/snapshot/snapshot_completions.h"
 #include "center/core/snapshot/snapshot_fields.h"
 #include "center/core/snapshot/snapshot_link.h"
 #include "center/core/tasks/task_logs.h"
+#include "common/base/agent_rules.h"
 #include "common/base/generations.h"
 #include "common/base/hashes/crc32c.h"
 #include "common/compat/formats.h"
@@ -111,9 +111,9 @@ class SnapshotLoader {
       case SnapshotSection::kOrigins:
         return read_into(ar, t_.origins);
       case SnapshotSection::kAgents:
-        return read_agent(ar, t_);
+        return read_agent(ar);
       case SnapshotSection::kMigrations:
-        return read_migration(ar, t_);
+        return read_migration(ar);
       case SnapshotSection::kLogs:
         return read_log(ar);
       case SnapshotSection::kCatalog:
@@ -428,6 +428,35 @@ class SnapshotLoader {
     if (!ar.ok() || slot >= SessionTable::kSessionsMax * kSessionLinesMax || !line.id) return false;
     if (!t_.queues.exists(line.queue) || !t_.sessions.used(line.session)) return false;
     t_.lines.restore(slot, line);
+    return true;
+  }
+
+  bool read_agent(SnapshotReader& ar) {
+    Agent agent;
+    fields(ar, agent);
+    const bool has_session = t_.sessions.used(agent.session) &&
+                             t_.sessions[agent.session].of_agent &&
+                             t_.sessions[agent.session].agent == kNoSlot;
+    const bool sound = ar.ok() && agent.in_use() && t_.agents.find(agent.name) == kNoSlot &&
+                       validate_agent_profile(agent.profile).ok() && has_session;
+    if (!sound) return false;
+    const std::uint32_t slot = t_.agents.add(std::move(agent));
+    t_.sessions.edit(t_.agents[slot].session).agent = slot;
+    return true;
+  }
+
+  bool read_migration(SnapshotReader& ar) {
+    TaskId task;
+    Migration migration;
+    fields(ar, task, migration);
+    if (!ar.ok() || t_.migrations.find(task) != nullptr) return false;
+    if (migration.reserved_until_ms != 0) {
+      const std::uint32_t target = t_.agents.find(migration.target);
+      if (target == kNoSlot) return false;
+      ++t_.agents.edit(target).reserved;
+      t_.reservation_ends.insert({migration.reserved_until_ms, task}, {});
+    }
+    t_.migrations.insert(task, std::move(migration));
     return true;
   }
 

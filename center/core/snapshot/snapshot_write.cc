@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "center/core/snapshot/snapshot.h"
-#include "center/core/snapshot/snapshot_agents.h"
 #include "center/core/snapshot/snapshot_completions.h"
 #include "center/core/snapshot/snapshot_fields.h"
 #include "common/base/hashes/crc32c.h"

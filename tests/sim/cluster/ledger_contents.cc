@@ -7,7 +7,6 @@
 
 #include "center/core/ledger.h"
 #include "center/core/snapshot/snapshot.h"
-#include "center/core/snapshot/snapshot_agents.h"
 #include "center/core/snapshot/snapshot_fields.h"
 #include "common/base/check.h"
 #include "common/base/hashes/crc32c.h"
