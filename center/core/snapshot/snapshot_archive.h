@@ -1,10 +1,12 @@
 // SnapshotWriter and SnapshotReader: encode and decode the fields that snapshot_fields.h lists.
 #pragma once
 
+#include <array>
 #include <concepts>
 #include <cstdint>
 #include <string>
 #include <type_traits>
+#include <utility>
 #include <vector>
 
 #include "center/core/tables/task_value.h"
@@ -26,21 +28,8 @@ class SnapshotWriter {
   // Returns true if the snapshot has the fields that were added at `level`.
   [[nodiscard]] bool since(FeatureLevel level) const { return level_ >= level; }
 
-  template <SnapshotNumber T>
-  void operator()(const T& value) {
-    out_.varint(static_cast<std::uint64_t>(value));
-  }
-  void operator()(const std::int64_t& value) { out_.zigzag(value); }
-  template <class Tag, class Rep>
-  void operator()(const StrongId<Tag, Rep>& id) {
-    out_.varint(id.value());
-  }
-  void operator()(const TaskId& id) { out_.varint(id.value()); }
-  void operator()(const TaskValue& value) { out_.varint(value.bits()); }
-  void operator()(const Uuid& id) { out_.uuid(id); }
-  void operator()(const WallTime& time) { (*this)(time.ms); }
-  void operator()(const Millis& span) { out_.zigzag(span.count()); }
-  void operator()(const std::string& text) { out_.sized(text); }
+  // Writes the values in order. Whatever is not a plain value needs an overload of fields().
+  void operator()(const auto&... values) { (put(values), ...); }
   template <class T, class Each>
   void list(const std::vector<T>& items, Each&& each) {
     out_.varint(items.size());
@@ -49,6 +38,26 @@ class SnapshotWriter {
   }
 
  private:
+  template <SnapshotNumber T>
+  void put(const T& value) {
+    out_.varint(static_cast<std::uint64_t>(value));
+  }
+  void put(const std::int64_t& value) { out_.zigzag(value); }
+  template <class Tag, class Rep>
+  void put(const StrongId<Tag, Rep>& id) {
+    out_.varint(id.value());
+  }
+  void put(const TaskId& id) { out_.varint(id.value()); }
+  void put(const TaskValue& value) { out_.varint(value.bits()); }
+  void put(const Uuid& id) { out_.uuid(id); }
+  void put(const WallTime& time) { (*this)(time.ms); }
+  void put(const Millis& span) { out_.zigzag(span.count()); }
+  void put(const std::string& text) { out_.sized(text); }
+  template <class T>
+  void put(const T& value) {
+    fields(*this, const_cast<T&>(value));
+  }
+
   ByteWriter out_;
   FeatureLevel level_;
 };
@@ -64,8 +73,17 @@ class SnapshotReader {
   [[nodiscard]] bool at_end() const { return in_.at_end(); }
   void fail() { in_.fail(); }
 
+  void operator()(auto&... values) { (get(values), ...); }
+  template <class T, class Each>
+  void list(std::vector<T>& items, Each&& each) {
+    const std::uint64_t count = in_.varint_max(in_.remaining());  // at least 1 byte per item
+    items.clear();
+    for (std::uint64_t i = 0; i < count && in_.ok(); ++i) each(*this, items.emplace_back());
+  }
+
+ private:
   template <SnapshotNumber T>
-  void operator()(T& value) {
+  void get(T& value) {
     if constexpr (std::is_same_v<T, bool>) {
       value = in_.varint_max(1) != 0;
     } else if constexpr (std::is_enum_v<T>) {
@@ -75,29 +93,49 @@ class SnapshotReader {
       value = static_cast<T>(in_.varint_max(static_cast<T>(~T{})));
     }
   }
-  void operator()(std::int64_t& value) { value = in_.zigzag(); }
+  void get(std::int64_t& value) { value = in_.zigzag(); }
   template <class Tag, class Rep>
-  void operator()(StrongId<Tag, Rep>& id) {
+  void get(StrongId<Tag, Rep>& id) {
     id = StrongId<Tag, Rep>(static_cast<Rep>(in_.varint_max(static_cast<Rep>(~Rep{}))));
   }
-  void operator()(TaskId& id) { id = TaskId(in_.varint()); }
-  void operator()(TaskValue& value) {
+  void get(TaskId& id) { id = TaskId(in_.varint()); }
+  void get(TaskValue& value) {
     value = TaskValue::from_bits(static_cast<std::uint32_t>(in_.varint_max(~0U)));
   }
-  void operator()(Uuid& id) { id = in_.uuid(); }
-  void operator()(WallTime& time) { (*this)(time.ms); }
-  void operator()(Millis& span) { span = Millis(in_.zigzag()); }
-  void operator()(std::string& text) { text = std::string(in_.sized()); }
-  template <class T, class Each>
-  void list(std::vector<T>& items, Each&& each) {
-    const std::uint64_t count = in_.varint_max(in_.remaining());  // at least 1 byte per item
-    items.clear();
-    for (std::uint64_t i = 0; i < count && in_.ok(); ++i) each(*this, items.emplace_back());
-  }
+  void get(Uuid& id) { id = in_.uuid(); }
+  void get(WallTime& time) { (*this)(time.ms); }
+  void get(Millis& span) { span = Millis(in_.zigzag()); }
+  void get(std::string& text) { text = std::string(in_.sized()); }
+  void get(auto& value) { fields(*this, value); }
 
- private:
   ByteReader in_;
   FeatureLevel level_;
 };
+
+template <class Archive, class Tag>
+void fields(Archive& ar, TaggedUuid<Tag>& id) {
+  ar(static_cast<Uuid&>(id));
+}
+
+template <class Archive, class First, class Second>
+void fields(Archive& ar, std::pair<First, Second>& pair) {
+  ar(pair.first, pair.second);
+}
+
+// A vector is stored with its size, and an array without.
+template <class Archive, class T>
+void fields(Archive& ar, std::vector<T>& items) {
+  ar.list(items, [](Archive& a, T& item) { a(item); });
+}
+template <class Archive, class T, std::size_t kSize>
+void fields(Archive& ar, std::array<T, kSize>& items) {
+  for (T& item : items) ar(item);
+}
+
+// Most items are a key or slot, and then its value.
+template <class Archive, class Key, class Value>
+void fields(Archive& ar, Key& key, Value& value) {
+  ar(key, value);
+}
 
 }  // namespace baton::center

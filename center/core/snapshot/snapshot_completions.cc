@@ -40,7 +40,7 @@ bool read_completion_runs(SnapshotReader& ar, CompletionRing& ring) {
     std::int64_t token_step = 0;
     std::int64_t offset_step = 0;
     ShardId shard;
-    ar(token_step), ar(shard), ar(offset_step);
+    ar(token_step, shard, offset_step);
     token += static_cast<std::uint64_t>(token_step);
     offset += static_cast<std::uint64_t>(offset_step);
     if (count > room || offset > kOffsetMax + 1 - count) return false;
