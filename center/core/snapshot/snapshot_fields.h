@@ -65,14 +65,18 @@ void fields(Archive& ar, Shard& s, Offset& end) {
 }
 
 // The values and columns of a page are run-length encoded.
-struct ValueRun {
+template <class Value>
+struct EqualRun {
   std::uint32_t count = 0;
-  TaskValue value;
+  Value value{};
 };
-struct NumberRun {
-  std::uint32_t count = 0;
-  std::uint32_t number = 0;
-};
+using ValueRun = EqualRun<TaskValue>;
+using NumberRun = EqualRun<std::uint32_t>;
+template <class Archive, class Value>
+void fields(Archive& ar, EqualRun<Value>& run) {
+  ar(run.count, run.value);
+}
+
 struct TaskPageItem {
   ShardId shard;
   std::uint64_t number = 0;
@@ -85,13 +89,10 @@ struct TaskPageItem {
 template <class Archive>
 void fields(Archive& ar, TaskPageItem& item, TaskPages::Page& page) {
   ar(item.shard, item.number, page.live, page.uniform);
-  ar(page.created, page.order, item.has_values);
-  ar.list(item.values, [](auto& a, ValueRun& run) { a(run.count, run.value); });
+  ar(page.created, page.order, item.has_values, item.values);
   ar(page.calendar_base, page.lease_base);
   if (ar.since(Rules::k5)) ar(page.real_base);
-  const auto numbers = [](auto& a, NumberRun& run) { a(run.count, run.number); };
-  ar.list(item.extras, numbers);
-  ar.list(item.bytes, numbers);
+  ar(item.extras, item.bytes);
   if (ar.since(Rules::k5)) ar(item.steps);
   if (!ar.since(Rules::k7)) return;
   auto arrivals = page.arrivals ? *page.arrivals : std::vector<TaskPages::Arrival>();
@@ -283,8 +284,7 @@ struct TitleRunsItem {
 };
 template <class Archive>
 void fields(Archive& ar, TitleRunsItem& item) {
-  ar(item.shard, item.page);
-  ar.list(item.titles, [](auto& a, NumberRun& run) { a(run.count, run.number); });
+  ar(item.shard, item.page, item.titles);
 }
 
 // A session's lines and claims are restored from their own items.

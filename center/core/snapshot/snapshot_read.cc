@@ -203,7 +203,7 @@ class SnapshotLoader {
       for (const std::uint64_t end = at + run.count; at < end;) {
         const std::uint64_t in_run = at % TaskPages::kRunTasks;
         const std::uint64_t count = std::min(end - at, TaskPages::kRunTasks - in_run);
-        columns[at / TaskPages::kRunTasks].fill(in_run, count, run.number);
+        columns[at / TaskPages::kRunTasks].fill(in_run, count, run.value);
         at += count;
       }
     }

@@ -23,28 +23,21 @@ struct Section {
   NextItem next_item;
 };
 
-std::vector<ValueRun> runs_of(const TaskPages::Values& values) {
-  std::vector<ValueRun> runs;
-  for (const TaskValue value : values) {
-    if (runs.empty() || runs.back().value != value) runs.push_back({0, value});
-    ++runs.back().count;
-  }
-  return runs;
+template <class Value>
+void extend_runs(std::vector<EqualRun<Value>>& runs, Value value, std::uint32_t count = 1) {
+  if (runs.empty() || runs.back().value != value) runs.push_back({0, value});
+  runs.back().count += count;
 }
 
 // Run-length encodes the columns of a page, in order of offset.
 std::vector<NumberRun> runs_of(const std::array<TaskPages::Column, TaskPages::kRuns>& columns) {
   std::vector<NumberRun> runs;
-  const auto add = [&runs](std::uint32_t count, std::uint32_t number) {
-    if (runs.empty() || runs.back().number != number) runs.push_back({0, number});
-    runs.back().count += count;
-  };
   for (const TaskPages::Column& column : columns) {
     if (!column.numbers) {
-      add(TaskPages::kRunTasks, column.uniform);
+      extend_runs(runs, column.uniform, TaskPages::kRunTasks);
       continue;
     }
-    for (const std::uint32_t number : *column.numbers) add(1, number);
+    for (const std::uint32_t number : *column.numbers) extend_runs(runs, number);
   }
   return runs;
 }
@@ -195,7 +188,9 @@ class LedgerSnapshot::Pages {
     item.shard = shard;
     item.number = tasks.first_page() + i;
     item.has_values = static_cast<bool>(page->values);
-    if (item.has_values) item.values = runs_of(*page->values);
+    if (item.has_values) {
+      for (const TaskValue value : *page->values) extend_runs(item.values, value);
+    }
     item.extras = runs_of(page->extras);
     item.bytes = runs_of(page->bytes);
     for (std::size_t run = 0; run < TaskPages::kRuns; ++run) {
