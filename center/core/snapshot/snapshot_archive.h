@@ -30,6 +30,11 @@ class SnapshotWriter {
 
   // Writes the values in order. Whatever is not a plain value needs an overload of fields().
   void operator()(const auto&... values) { (put(values), ...); }
+  // Writes one item. fields() also serves the reader, and changes nothing here.
+  template <class... Parts>
+  void write(const Parts&... parts) {
+    fields(*this, const_cast<Parts&>(parts)...);
+  }
   template <class T, class Each>
   void list(const std::vector<T>& items, Each&& each) {
     out_.varint(items.size());
@@ -55,7 +60,7 @@ class SnapshotWriter {
   void put(const std::string& text) { out_.sized(text); }
   template <class T>
   void put(const T& value) {
-    fields(*this, const_cast<T&>(value));
+    write(value);
   }
 
   ByteWriter out_;

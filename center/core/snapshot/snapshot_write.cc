@@ -59,9 +59,7 @@ class LedgerSnapshot::Pages {
     add_jobs();
     add_map(SnapshotSection::kCatalog, t_.catalog.by_name());
     add_each(SnapshotSection::kTopics, t_.topics, [](SnapshotWriter& ar, const auto& topic) {
-      Shard shard = topic.second;
-      Offset no_tasks;
-      fields(ar, shard, no_tasks);
+      ar.write(topic.second, /*end=*/Offset());
     });
     add(SnapshotSection::kEnd, 1,
         [this](SnapshotWriter& ar, std::uint32_t) { return ar(pages_), true; });
@@ -107,38 +105,30 @@ class LedgerSnapshot::Pages {
 
   template <class Map>
   void add_map(SnapshotSection id, const Map& map) {
-    add_each(id, map, [](SnapshotWriter& ar, const auto& item) {
-      auto key = item.first;
-      auto value = item.second;
-      fields(ar, key, value);
-    });
+    add_each(id, map,
+             [](SnapshotWriter& ar, const auto& item) { ar.write(item.first, item.second); });
   }
 
   // Adds one item per row that is in use.
   template <class Row>
   void add_slots(SnapshotSection id, const SlotTable<Row>& table) {
     add(id, table.slots(), [&table](SnapshotWriter& ar, std::uint32_t slot) {
-      Row row = table[slot];
-      if (row.in_use()) fields(ar, slot, row);
-      return row.in_use();
+      if (table.in_use(slot)) ar.write(slot, table[slot]);
+      return table.in_use(slot);
     });
   }
 
   void add_members() {
     add(SnapshotSection::kCounters, 1, [this](SnapshotWriter& ar, std::uint32_t) {
-      Counters counters = t_.counters;
-      fields(ar, counters);
-      Loose loose{t_.lines.last_turn(), t_.members.last_incarnation(), t_.finished.all(),
-                  t_.fair_keys.last_serial()};
-      fields(ar, loose);
+      ar.write(t_.counters);
+      ar.write(Loose{t_.lines.last_turn(), t_.members.last_incarnation(), t_.finished.all(),
+                     t_.fair_keys.last_serial()});
       return true;
     });
     add_each(SnapshotSection::kManagers, t_.members.managers(),
-             [](SnapshotWriter& ar, Manager manager) { fields(ar, manager); });
-    add_each(SnapshotSection::kShards, t_.members.shards(), [](SnapshotWriter& ar, Shard shard) {
-      Offset end = shard.created_hi();
-      fields(ar, shard, end);
-    });
+             [](SnapshotWriter& ar, const Manager& manager) { ar.write(manager); });
+    add_each(SnapshotSection::kShards, t_.members.shards(),
+             [](SnapshotWriter& ar, const Shard& shard) { ar.write(shard, shard.created_hi()); });
     add_pages(SnapshotSection::kTaskPages, write_task_page);
   }
 
@@ -162,9 +152,8 @@ class LedgerSnapshot::Pages {
     add(SnapshotSection::kTitles, t_.titles.last(), [this](SnapshotWriter& ar, std::uint32_t i) {
       auto number = i + 1;
       if (!t_.titles.exists(number)) return false;
-      Title title = t_.titles[number];
-      std::vector<std::string> labels = t_.titles.needs()[title.needs].labels;
-      fields(ar, number, title, labels);
+      const Title& title = t_.titles[number];
+      ar.write(number, title, t_.titles.needs()[title.needs].labels);
       return true;
     });
     add_pages(SnapshotSection::kTitleRuns, write_title_runs);
@@ -174,8 +163,7 @@ class LedgerSnapshot::Pages {
                                std::size_t i) {
     const TaskPages::Columns* titles = tasks.titles().find(tasks.first_page() + i);
     if (titles == nullptr) return false;
-    TitleRunsItem item{shard, tasks.first_page() + i, runs_of(*titles)};
-    fields(ar, item);
+    ar.write(TitleRunsItem{shard, tasks.first_page() + i, runs_of(*titles)});
     return true;
   }
 
@@ -183,7 +171,6 @@ class LedgerSnapshot::Pages {
                               std::size_t i) {
     const TaskPages::Page* page = tasks.page(i);
     if (page == nullptr) return false;
-    TaskPages::Page copy = *page;
     TaskPageItem item;
     item.shard = shard;
     item.number = tasks.first_page() + i;
@@ -196,7 +183,7 @@ class LedgerSnapshot::Pages {
     for (std::size_t run = 0; run < TaskPages::kRuns; ++run) {
       if (page->steps[run]) item.steps[run] = *page->steps[run];
     }
-    fields(ar, item, copy);
+    ar.write(item, *page);
     return true;
   }
 
@@ -206,7 +193,7 @@ class LedgerSnapshot::Pages {
       Queue queue = t_.queues[id];
       queue.id = id;
       queue.name = t_.queues.name(id);
-      fields(ar, queue);
+      ar.write(queue);
       return true;
     });
     add_slots(SnapshotSection::kRows, t_.rows);
@@ -223,7 +210,7 @@ class LedgerSnapshot::Pages {
     add(SnapshotSection::kCompletions, t_.completions.slots(),
         [this](SnapshotWriter& ar, std::uint32_t i) {
           CompletionRing::Item item = t_.completions.item(i);
-          if (item.token) fields(ar, item);
+          if (item.token) ar.write(item);
           return static_cast<bool>(item.token);
         });
   }
@@ -232,16 +219,16 @@ class LedgerSnapshot::Pages {
     add(SnapshotSection::kSessions, t_.sessions.slots(),
         [this](SnapshotWriter& ar, std::uint32_t slot) {
           if (!t_.sessions.used(slot)) return false;
-          Session session = t_.sessions[slot];
+          const Session& session = t_.sessions[slot];
           SessionItem item{
               slot, t_.sessions.idle().deadline(slot), session.outcomes.answered_through(), {}};
           item.outcomes.assign(session.outcomes.begin(), session.outcomes.end());
-          fields(ar, item, session);
+          ar.write(item, session);
           return true;
         });
     add(SnapshotSection::kLines, t_.lines.slots(), [this](SnapshotWriter& ar, std::uint32_t slot) {
-      Line line = t_.lines[slot];
-      if (line.id) fields(ar, slot, line);
+      const Line& line = t_.lines[slot];
+      if (line.id) ar.write(slot, line);
       return static_cast<bool>(line.id);
     });
     add_map(SnapshotSection::kBars, t_.bars.all());
@@ -249,27 +236,19 @@ class LedgerSnapshot::Pages {
 
   void add_agents() {
     add_each(SnapshotSection::kAgents, t_.agents.by_name(),
-             [this](SnapshotWriter& ar, const auto& named) {
-               Agent agent = t_.agents[named.second];
-               fields(ar, agent);
-             });
+             [this](SnapshotWriter& ar, const auto& named) { ar.write(t_.agents[named.second]); });
     add_map(SnapshotSection::kMigrations, t_.migrations);
   }
 
   void add_producers() {
     add_each(SnapshotSection::kProducers, t_.producers.all(),
-             [](SnapshotWriter& ar, const auto& item) {
-               Producer producer = *item.second;
-               fields(ar, producer);
-             });
+             [](SnapshotWriter& ar, const auto& item) { ar.write(*item.second); });
     sections_.push_back(
         {SnapshotSection::kMovedNumbers,
          [at = t_.producers.all().begin(), i = std::size_t{0}](SnapshotWriter& ar) mutable {
            for (; !at.done(); ++at, i = 0) {
              if (i == at->second->moved.size()) continue;
-             ProducerId producer = at->first;
-             MovedNumber number = at->second->moved[i++];
-             fields(ar, producer, number);
+             ar.write(at->first, at->second->moved[i++]);
              return true;
            }
            return false;
@@ -294,7 +273,7 @@ class LedgerSnapshot::Pages {
       KeyTable::Item item = t_.keys.item(slot == kNoSlot ? rest->second : slot);
       if (item.outlasts) ++rest;
       if (!item.outlasts) slot = t_.keys.next_slot(slot);
-      fields(ar, item);
+      ar.write(item);
       return true;
     };
     sections_.push_back({SnapshotSection::kKeys, write_key});
@@ -314,7 +293,7 @@ class LedgerSnapshot::Pages {
       from = at + 1;
       return item.series.size() < kPart;
     });
-    fields(ar, item);
+    ar.write(item);
     if (from != end && item.series.size() == kPart) return true;
     ++slot;
     from = 0;
@@ -323,14 +302,14 @@ class LedgerSnapshot::Pages {
 
   bool write_fair_key(SnapshotWriter& ar, std::uint32_t slot) const {
     if (!t_.fair_keys.in_use(slot)) return false;
-    FairKey key = t_.fair_keys[slot];
+    const FairKey& key = t_.fair_keys[slot];
     std::vector<LaneItem> lanes;
     for (const Level& level : t_.queues[key.queue].levels) {
       const Lane* lane = level.fair.find(slot);
       if (lane != nullptr)
         lanes.push_back({level.priority, lane->overtaken, lane->pass, lane->in_turn});
     }
-    fields(ar, slot, key, lanes);
+    ar.write(slot, key, lanes);
     return true;
   }
 
@@ -408,8 +387,7 @@ class LedgerSnapshot::Pages {
           {JobKind::kSearch, at.keeps_key ? 1U : 0U, at.task.value(), {began.value()}, {}});
     add_map(SnapshotSection::kVisits, t_.jobs.search.visits);
     add(SnapshotSection::kJobs, jobs.size(), [jobs](SnapshotWriter& ar, std::uint32_t i) {
-      JobItem job = jobs[i];
-      fields(ar, job);
+      ar.write(jobs[i]);
       return true;
     });
   }
