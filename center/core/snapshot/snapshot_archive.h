@@ -5,6 +5,7 @@
 #include <concepts>
 #include <cstdint>
 #include <string>
+#include <tuple>
 #include <type_traits>
 #include <utility>
 #include <vector>
@@ -79,6 +80,13 @@ class SnapshotReader {
   void fail() { in_.fail(); }
 
   void operator()(auto&... values) { (get(values), ...); }
+  // Reads one item, and returns its parts.
+  template <class... Parts>
+  std::tuple<Parts...> read() {
+    std::tuple<Parts...> parts;
+    std::apply([this](Parts&... each) { fields(*this, each...); }, parts);
+    return parts;
+  }
   template <class T, class Each>
   void list(std::vector<T>& items, Each&& each) {
     const std::uint64_t count = in_.varint_max(in_.remaining());  // at least 1 byte per item

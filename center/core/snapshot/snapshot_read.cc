@@ -153,9 +153,7 @@ class SnapshotLoader {
   }
 
   bool read_shard(SnapshotReader& ar) {
-    Shard shard;
-    Offset end;
-    fields(ar, shard, end);
+    auto [shard, end] = ar.read<Shard, Offset>();
     const bool sound = ar.ok() && shard.id > t_.members.last_shard() &&
                        shard.id.value() <= kShardIdMax && end && end.value() <= kOffsetMax &&
                        std::max(shard.manager, shard.group.leader) < t_.members.managers().size();
@@ -166,9 +164,7 @@ class SnapshotLoader {
   }
 
   bool read_task_page(SnapshotReader& ar) {
-    TaskPageItem item;
-    TaskPages::Page page;
-    fields(ar, item, page);
+    auto [item, page] = ar.read<TaskPageItem, TaskPages::Page>();
     Shard* shard = t_.members.find_shard(item.shard);
     if (!ar.ok() || shard == nullptr ||
         item.number > (shard->created_hi().value() - 1) / TaskPages::kPageTasks)
@@ -221,10 +217,7 @@ class SnapshotLoader {
   }
 
   bool read_title(SnapshotReader& ar) {
-    std::uint32_t number = 0;
-    Title title;
-    std::vector<std::string> labels;
-    fields(ar, number, title, labels);
+    auto [number, title, labels] = ar.read<std::uint32_t, Title, std::vector<std::string>>();
     return ar.ok() && t_.titles.restore(number, std::move(title), labels);
   }
 
@@ -266,9 +259,7 @@ class SnapshotLoader {
   }
 
   bool read_row(SnapshotReader& ar) {
-    std::uint32_t slot = 0;
-    TaskRow row;
-    fields(ar, slot, row);
+    auto [slot, row] = ar.read<std::uint32_t, TaskRow>();
     if (!ar.ok() || slot > TaskValue::kRowMax || !row.task || !t_.queues.exists(row.queue))
       return false;
     t_.rows.restore(slot, row);
@@ -276,9 +267,7 @@ class SnapshotLoader {
   }
 
   bool read_options(SnapshotReader& ar) {
-    std::uint32_t slot = 0;
-    OptionsRow row;
-    fields(ar, slot, row);
+    auto [slot, row] = ar.read<std::uint32_t, OptionsRow>();
     if (!ar.ok() || slot > TaskValue::kRowMax || !row.task) return false;
     t_.task_options.restore(slot, row);
     return true;
@@ -300,10 +289,7 @@ class SnapshotLoader {
   }
 
   bool read_fair_key(SnapshotReader& ar) {
-    std::uint32_t slot = 0;
-    FairKey key;
-    std::vector<LaneItem> lanes;
-    fields(ar, slot, key, lanes);
+    auto [slot, key, lanes] = ar.read<std::uint32_t, FairKey, std::vector<LaneItem>>();
     const bool sound = ar.ok() && slot <= TaskValue::kRowMax && t_.queues.exists(key.queue) &&
                        key.weight >= 1 && !t_.fair_keys.in_use(slot) &&
                        t_.fair_keys.find(key.queue, key.name) == kNoSlot;
@@ -324,27 +310,21 @@ class SnapshotLoader {
 
   template <class Key, class Value>
   static bool read_into(SnapshotReader& ar, PagedMap<Key, Value>& map) {
-    Key key;
-    Value value{};
-    fields(ar, key, value);
+    auto [key, value] = ar.read<Key, Value>();
     if (!ar.ok() || map.find(key) != nullptr) return false;
     map.insert(key, std::move(value));
     return true;
   }
 
   bool read_signal(SnapshotReader& ar) {
-    SignalTable::Key key;
-    std::string value;
-    fields(ar, key, value);
+    auto [key, value] = ar.read<SignalTable::Key, std::string>();
     if (!ar.ok() || t_.signals.has(key.first, key.second)) return false;
     t_.signals.add(key.first, {key.second, value});
     return true;
   }
 
   bool read_meter(SnapshotReader& ar) {
-    RateTable::Key key;
-    RateTable::Meter meter;
-    fields(ar, key, meter);
+    auto [key, meter] = ar.read<RateTable::Key, RateTable::Meter>();
     if (!ar.ok() || !t_.queues.exists(key.first) || t_.rates.meters.find(key) != nullptr)
       return false;
     t_.rates.put(key, meter);
@@ -352,9 +332,7 @@ class SnapshotLoader {
   }
 
   bool read_log(SnapshotReader& ar) {
-    TaskId task;
-    TaskLog log;
-    fields(ar, task, log);
+    auto [task, log] = ar.read<TaskId, TaskLog>();
     if (!ar.ok() || !t_.members.knows(task)) return false;
     if (log.attempts.empty() || log.attempts.size() > kLogAttemptsMax) return false;
     if (t_.logs.find(task) != nullptr) return false;
@@ -363,9 +341,7 @@ class SnapshotLoader {
   }
 
   bool read_catalog_item(SnapshotReader& ar) {
-    std::string name;
-    CatalogTable::Stored stored;
-    fields(ar, name, stored);
+    auto [name, stored] = ar.read<std::string, CatalogTable::Stored>();
     const bool sound = stored.version != 0 && stored.value.size() <= kCatalogValueBytesMax &&
                        name.size() <= kCatalogNameBytesMax && t_.catalog.bytes_of(name) == 0;
     t_.catalog.put(name, std::move(stored));
@@ -373,9 +349,7 @@ class SnapshotLoader {
   }
 
   bool read_topic(SnapshotReader& ar) {
-    Shard shard;
-    Offset no_tasks;
-    fields(ar, shard, no_tasks);
+    auto [shard, no_tasks] = ar.read<Shard, Offset>();
     const ShardId id = shard.id;
     return is_topic_shard(id) && id.value() <= kShardIdMax && t_.topics.size() < kTopicsMax &&
            std::max(shard.manager, shard.group.leader) < t_.members.managers().size() &&
@@ -383,9 +357,7 @@ class SnapshotLoader {
   }
 
   bool read_dependent(SnapshotReader& ar) {
-    std::pair<TaskId, TaskId> link;
-    FamilyTable::Told told;
-    fields(ar, link, told);
+    auto [link, told] = ar.read<std::pair<TaskId, TaskId>, FamilyTable::Told>();
     if (!ar.ok() || t_.families.dependents.find(link) != nullptr) return false;
     t_.families.depend(link.second, link.first);
     t_.families.dependents.edit(link)->failed = told.failed;
@@ -393,9 +365,7 @@ class SnapshotLoader {
   }
 
   bool read_lent(SnapshotReader& ar) {
-    LentTable::Key key;
-    LentTable::Lent lent;
-    fields(ar, key, lent);
+    auto [key, lent] = ar.read<LentTable::Key, LentTable::Lent>();
     const auto [queue, manager] = key;
     if (!ar.ok() || !t_.queues.exists(queue) || manager >= t_.members.managers().size())
       return false;
@@ -404,9 +374,7 @@ class SnapshotLoader {
   }
 
   bool read_session(SnapshotReader& ar) {
-    SessionItem item;
-    Session session;
-    fields(ar, item, session);
+    auto [item, session] = ar.read<SessionItem, Session>();
     const bool sound = ar.ok() && item.slot < SessionTable::kSessionsMax &&
                        session.manager < t_.members.managers().size() &&
                        t_.sessions.find(session.id) == kNoSlot;
@@ -422,9 +390,7 @@ class SnapshotLoader {
   }
 
   bool read_line(SnapshotReader& ar) {
-    std::uint32_t slot = 0;
-    Line line;
-    fields(ar, slot, line);
+    auto [slot, line] = ar.read<std::uint32_t, Line>();
     if (!ar.ok() || slot >= SessionTable::kSessionsMax * kSessionLinesMax || !line.id) return false;
     if (!t_.queues.exists(line.queue) || !t_.sessions.used(line.session)) return false;
     t_.lines.restore(slot, line);
@@ -446,9 +412,7 @@ class SnapshotLoader {
   }
 
   bool read_migration(SnapshotReader& ar) {
-    TaskId task;
-    Migration migration;
-    fields(ar, task, migration);
+    auto [task, migration] = ar.read<TaskId, Migration>();
     if (!ar.ok() || t_.migrations.find(task) != nullptr) return false;
     if (migration.reserved_until_ms != 0) {
       const std::uint32_t target = t_.agents.find(migration.target);
@@ -469,9 +433,7 @@ class SnapshotLoader {
   }
 
   bool read_moved(SnapshotReader& ar) {
-    ProducerId id;
-    MovedNumber number;
-    fields(ar, id, number);
+    auto [id, number] = ar.read<ProducerId, MovedNumber>();
     const auto at = std::lower_bound(
         items_.producers.begin(), items_.producers.end(), id,
         [](const Producer& producer, const ProducerId& wanted) { return producer.id < wanted; });
@@ -488,9 +450,7 @@ class SnapshotLoader {
   }
 
   bool read_bar(SnapshotReader& ar) {
-    BarTable::Key key;
-    BarTable::Bar bar;
-    fields(ar, key, bar);
+    auto [key, bar] = ar.read<BarTable::Key, BarTable::Bar>();
     t_.bars.restore(key, bar);
     return true;
   }
