@@ -379,8 +379,8 @@ struct JobItem {
   JobKind kind = JobKind::kMatchQueue;
   std::uint32_t subject = 0;
   std::uint64_t next = 0;
-  std::vector<std::uint64_t> others;
-  std::string name;
+  std::vector<std::uint64_t> others{};
+  std::string name{};
 };
 template <class Archive>
 void fields(Archive& ar, JobItem& job) {

@@ -458,61 +458,64 @@ class SnapshotLoader {
   bool read_job(SnapshotReader& ar) {
     JobItem job;
     fields(ar, job);
+    // The kind says which of these the numbers mean.
+    const QueueId queue(job.subject);
+    const ShardId shard(job.subject);
+    const TaskId next(job.next);
     switch (job.kind) {
       case JobKind::kMatchQueue:
-        t_.jobs.match_queues.insert(QueueId(job.subject));
-        return t_.queues.exists(QueueId(job.subject));
+        t_.jobs.match_queues.insert(queue);
+        return t_.queues.exists(queue);
       case JobKind::kOfferShard:
-        t_.jobs.offer_shards[ShardId(job.subject)] = QueueId(static_cast<std::uint32_t>(job.next));
-        return t_.members.find_shard(ShardId(job.subject)) != nullptr;
+        t_.jobs.offer_shards[shard] = QueueId(static_cast<std::uint32_t>(job.next));
+        return t_.members.find_shard(shard) != nullptr;
       case JobKind::kSealShard:
-        t_.jobs.seal_shards[ShardId(job.subject)] = Offset(job.next);
-        return t_.members.find_shard(ShardId(job.subject)) != nullptr;
+        t_.jobs.seal_shards[shard] = Offset(job.next);
+        return t_.members.find_shard(shard) != nullptr;
       case JobKind::kPurge:
         return read_purge(job);
       case JobKind::kSpared:
-        return t_.jobs.purges.contains(QueueId(job.subject)) &&
-               t_.jobs.purges[QueueId(job.subject)].spared.insert(TaskId(job.next)).second;
+        return t_.jobs.purges.contains(queue) && t_.jobs.purges[queue].spared.insert(next).second;
       case JobKind::kTelling:
         if (job.others.size() != 2 || job.subject < 1 || job.subject > 4) return false;
-        t_.jobs.tellings.push_back({TaskId(job.others[0]), static_cast<Ending>(job.subject),
-                                    TaskId(job.others[1]), TaskId(job.next)});
+        t_.jobs.tellings.push_back(
+            {TaskId(job.others[0]), static_cast<Ending>(job.subject), TaskId(job.others[1]), next});
         return true;
       case JobKind::kBirth:
         if (job.others.size() != 2 || job.subject > 1) return false;
         t_.jobs.births.push_back(
-            {TaskId(job.others[0]), Token(job.others[1]), job.subject == 1, TaskId(job.next)});
+            {TaskId(job.others[0]), Token(job.others[1]), job.subject == 1, next});
         return true;
       case JobKind::kRelease:
         if (job.others.size() != 2) return false;
-        t_.jobs.releases.push_back({TaskId(job.others[0]), Token(job.others[1]), TaskId(job.next)});
+        t_.jobs.releases.push_back({TaskId(job.others[0]), Token(job.others[1]), next});
         return true;
       case JobKind::kSuspect:
         if (job.others.size() != 1) return false;
-        t_.jobs.suspects.emplace_back(Lsn(job.others[0]), TaskId(job.next));
-        return t_.members.knows(TaskId(job.next));
+        t_.jobs.suspects.emplace_back(Lsn(job.others[0]), next);
+        return t_.members.knows(next);
       case JobKind::kSearch:
         if (job.others.size() != 1) return false;
         t_.jobs.search.began = Lsn(job.others[0]);
-        t_.jobs.search.at = {TaskId(job.next), job.subject == 1};
+        t_.jobs.search.at = {next, job.subject == 1};
         return true;
       case JobKind::kFreeKey:
         t_.jobs.free_keys.push_back(job.subject);
         return true;
       case JobKind::kDeadKeys:
-        t_.jobs.dead_keys[QueueId(job.subject)] = job.name;
-        return t_.queues.exists(QueueId(job.subject));
+        t_.jobs.dead_keys[queue] = job.name;
+        return t_.queues.exists(queue);
       case JobKind::kSweep:
         t_.jobs.sweep_series[job.subject] = static_cast<TaskSeries::Place>(job.next);
         return true;
       case JobKind::kFairLimit:
-        if (!t_.queues.exists(QueueId(job.subject))) return false;
-        t_.queues.edit(QueueId(job.subject)).changing_turns = true;
-        t_.jobs.fair_limits[QueueId(job.subject)] = job.name;
+        if (!t_.queues.exists(queue)) return false;
+        t_.queues.edit(queue).changing_turns = true;
+        t_.jobs.fair_limits[queue] = job.name;
         return true;
       case JobKind::kSurplus:
-        t_.jobs.surplus_queues.insert(QueueId(job.subject));
-        return t_.queues.exists(QueueId(job.subject));
+        t_.jobs.surplus_queues.insert(queue);
+        return t_.queues.exists(queue);
     }
     return false;
   }

@@ -342,49 +342,43 @@ class LedgerSnapshot::Pages {
       jobs.back().others.push_back(end.value());
     }
     for (const TaskId task : purge.spared)
-      jobs.push_back({JobKind::kSpared, queue.value(), task.value(), {}, {}});
+      jobs.push_back({JobKind::kSpared, queue.value(), task.value()});
   }
 
   void add_jobs() {
     std::vector<JobItem> jobs;
     for (const QueueId id : t_.jobs.match_queues)
-      jobs.push_back({JobKind::kMatchQueue, id.value(), 0, {}, {}});
+      jobs.push_back({JobKind::kMatchQueue, id.value()});
     for (const auto& [id, at] : t_.jobs.offer_shards)
-      jobs.push_back({JobKind::kOfferShard, id.value(), at.value(), {}, {}});
+      jobs.push_back({JobKind::kOfferShard, id.value(), at.value()});
     for (const auto& [id, at] : t_.jobs.seal_shards)
-      jobs.push_back({JobKind::kSealShard, id.value(), at.value(), {}, {}});
+      jobs.push_back({JobKind::kSealShard, id.value(), at.value()});
     for (const auto& [id, purge] : t_.jobs.purges) add_purge(jobs, id, purge);
-    for (const JobTable::Telling& telling : t_.jobs.tellings) {
+    for (const auto& [task, ending, parent, next] : t_.jobs.tellings) {
       jobs.push_back({JobKind::kTelling,
-                      static_cast<std::uint32_t>(telling.ending),
-                      telling.next.value(),
-                      {telling.task.value(), telling.parent.value()},
-                      {}});
+                      static_cast<std::uint32_t>(ending),
+                      next.value(),
+                      {task.value(), parent.value()}});
     }
-    for (const JobTable::Birth& birth : t_.jobs.births) {
-      jobs.push_back({JobKind::kBirth,
-                      birth.acked ? 1U : 0U,
-                      birth.next.value(),
-                      {birth.parent.value(), birth.token.value()},
-                      {}});
+    for (const auto& [parent, token, acked, next] : t_.jobs.births) {
+      jobs.push_back(
+          {JobKind::kBirth, acked ? 1U : 0U, next.value(), {parent.value(), token.value()}});
     }
     for (const auto& [parent, token, next] : t_.jobs.releases)
-      jobs.push_back({JobKind::kRelease, 0, next.value(), {parent.value(), token.value()}, {}});
-    for (const std::uint32_t slot : t_.jobs.free_keys)
-      jobs.push_back({JobKind::kFreeKey, slot, 0, {}, {}});
+      jobs.push_back({JobKind::kRelease, 0, next.value(), {parent.value(), token.value()}});
+    for (const std::uint32_t slot : t_.jobs.free_keys) jobs.push_back({JobKind::kFreeKey, slot});
     for (const auto& [queue, name] : t_.jobs.dead_keys)
       jobs.push_back({JobKind::kDeadKeys, queue.value(), 0, {}, name});
     for (const auto& [slot, place] : t_.jobs.sweep_series)
-      jobs.push_back({JobKind::kSweep, slot, place, {}, {}});
+      jobs.push_back({JobKind::kSweep, slot, place});
     for (const auto& [queue, name] : t_.jobs.fair_limits)
       jobs.push_back({JobKind::kFairLimit, queue.value(), 0, {}, name});
     for (const QueueId queue : t_.jobs.surplus_queues)
-      jobs.push_back({JobKind::kSurplus, queue.value(), 0, {}, {}});
+      jobs.push_back({JobKind::kSurplus, queue.value()});
     for (const auto& [since, task] : t_.jobs.suspects)
-      jobs.push_back({JobKind::kSuspect, 0, task.value(), {since.value()}, {}});
+      jobs.push_back({JobKind::kSuspect, 0, task.value(), {since.value()}});
     if (const auto& [began, at, visits] = t_.jobs.search; !t_.jobs.suspects.empty())
-      jobs.push_back(
-          {JobKind::kSearch, at.keeps_key ? 1U : 0U, at.task.value(), {began.value()}, {}});
+      jobs.push_back({JobKind::kSearch, at.keeps_key ? 1U : 0U, at.task.value(), {began.value()}});
     add_map(SnapshotSection::kVisits, t_.jobs.search.visits);
     add(SnapshotSection::kJobs, jobs.size(), [jobs](SnapshotWriter& ar, std::uint32_t i) {
       ar.write(jobs[i]);
