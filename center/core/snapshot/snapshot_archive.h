@@ -23,11 +23,11 @@ concept SnapshotNumber = std::unsigned_integral<T> || std::is_enum_v<T>;
 
 class SnapshotWriter {
  public:
-  static constexpr bool kReads = false;
   SnapshotWriter(std::string& out, FeatureLevel level) : out_(out), level_(level) {}
 
   // Returns true if the snapshot has the fields that were added at `level`.
   [[nodiscard]] bool since(FeatureLevel level) const { return level_ >= level; }
+  [[nodiscard]] bool reads() const { return false; }
 
   // Writes the values in order. Whatever is not a plain value needs an overload of fields().
   void operator()(const auto&... values) { (put(values), ...); }
@@ -70,10 +70,10 @@ class SnapshotWriter {
 
 class SnapshotReader {
  public:
-  static constexpr bool kReads = true;
   SnapshotReader(std::string_view in, FeatureLevel level) : in_(in), level_(level) {}
 
   [[nodiscard]] bool since(FeatureLevel level) const { return level_ >= level; }
+  [[nodiscard]] bool reads() const { return true; }
 
   [[nodiscard]] bool ok() const { return in_.ok(); }
   [[nodiscard]] bool at_end() const { return in_.at_end(); }
@@ -125,29 +125,29 @@ class SnapshotReader {
   FeatureLevel level_;
 };
 
-template <class Archive, class Tag>
-void fields(Archive& ar, TaggedUuid<Tag>& id) {
+template <class Tag>
+void fields(auto& ar, TaggedUuid<Tag>& id) {
   ar(static_cast<Uuid&>(id));
 }
 
-template <class Archive, class First, class Second>
-void fields(Archive& ar, std::pair<First, Second>& pair) {
+template <class First, class Second>
+void fields(auto& ar, std::pair<First, Second>& pair) {
   ar(pair.first, pair.second);
 }
 
 // A vector is stored with its size, and an array without.
-template <class Archive, class T>
-void fields(Archive& ar, std::vector<T>& items) {
-  ar.list(items, [](Archive& a, T& item) { a(item); });
+template <class T>
+void fields(auto& ar, std::vector<T>& items) {
+  ar.list(items, [](auto& a, T& item) { a(item); });
 }
-template <class Archive, class T, std::size_t kSize>
-void fields(Archive& ar, std::array<T, kSize>& items) {
+template <class T, std::size_t kSize>
+void fields(auto& ar, std::array<T, kSize>& items) {
   for (T& item : items) ar(item);
 }
 
 // Most items are a key or slot, and then its value.
-template <class Archive, class Key, class Value>
-void fields(Archive& ar, Key& key, Value& value) {
+template <class Key, class Value>
+void fields(auto& ar, Key& key, Value& value) {
   ar(key, value);
 }
 

@@ -10,13 +10,12 @@
 
 namespace baton::center {
 
-template <class Archive>
-void fields(Archive& ar, Counters& c) {
+void fields(auto& ar, Counters& c) {
   ar(c.index, c.cluster, c.generation, c.term);
   ar(c.grants, c.completions, c.superseded, c.created, c.sessions, c.claimed, c.waiting);
   ar(c.lease_ms, c.grace_until_ms, c.calendar, c.last_wall, c.state_hash);
   if (!ar.since(Rules::k5)) {
-    if constexpr (Archive::kReads) {  // At level 1, real time is lease time.
+    if (ar.reads()) {  // At level 1, real time is lease time.
       c.real_ms = c.wall_at_ms = c.lease_ms;
       c.own_wall = c.last_wall;
     }
@@ -34,24 +33,21 @@ void fields(Archive& ar, Counters& c) {
   if (ar.since(Rules::k8)) ar(c.event_time, c.keeps_unfinished_keys, c.created_below_8);
 }
 
-template <class Archive>
-void fields(Archive& ar, std::string& name, CatalogTable::Stored& stored) {
+void fields(auto& ar, std::string& name, CatalogTable::Stored& stored) {
   ar(name, stored.version, stored.value);
   ar(stored.position, stored.lost, stored.shard);
   if (!ar.since(Rules::k8) || !name.starts_with(kScheduleItems)) return;
   ar.list(stored.run_ends, [](auto& a, auto& e) { a(e.task, e.queue, e.state, e.at); });
 }
 
-template <class Archive>
-void fields(Archive& ar, Manager& m) {
+void fields(auto& ar, Manager& m) {
   ar(m.name, m.address, m.store, m.incarnation, m.shards);
   ar(m.online, m.removed, m.since, m.sessions);
   if (ar.since(Rules::k7)) ar(m.draining, m.zone);
 }
 
 // The shard's task pages are separate items. `end` is its created_hi.
-template <class Archive>
-void fields(Archive& ar, Shard& s, Offset& end) {
+void fields(auto& ar, Shard& s, Offset& end) {
   ar(s.id, s.manager, s.store, s.epoch, s.life);
   ar(s.online, s.sealed, s.sealing, s.removed, s.missing_from, s.durable_end, s.crc_last);
   ar(s.registered_at, s.registered_next, s.caught_up_at, s.waiting, end);
@@ -72,8 +68,8 @@ struct EqualRun {
 };
 using ValueRun = EqualRun<TaskValue>;
 using NumberRun = EqualRun<std::uint32_t>;
-template <class Archive, class Value>
-void fields(Archive& ar, EqualRun<Value>& run) {
+template <class Value>
+void fields(auto& ar, EqualRun<Value>& run) {
   ar(run.count, run.value);
 }
 
@@ -86,8 +82,7 @@ struct TaskPageItem {
   std::vector<NumberRun> bytes;
   std::array<TaskPages::Steps, TaskPages::kRuns> steps;
 };
-template <class Archive>
-void fields(Archive& ar, TaskPageItem& item, TaskPages::Page& page) {
+void fields(auto& ar, TaskPageItem& item, TaskPages::Page& page) {
   ar(item.shard, item.number, page.live, page.uniform);
   ar(page.created, page.order, item.has_values, item.values);
   ar(page.calendar_base, page.lease_base);
@@ -100,30 +95,26 @@ void fields(Archive& ar, TaskPageItem& item, TaskPages::Page& page) {
     std::uint64_t order = arrival.order;
     std::uint64_t place = arrival.place;
     a(order, place);
-    if constexpr (Archive::kReads) arrival = TaskPages::Arrival::of(order, place);
+    if (a.reads()) arrival = TaskPages::Arrival::of(order, place);
   });
-  if (Archive::kReads && !arrivals.empty())
-    page.arrivals = decltype(page.arrivals)(std::move(arrivals));
+  if (ar.reads() && !arrivals.empty()) page.arrivals = decltype(page.arrivals)(std::move(arrivals));
 }
 
-template <class Archive>
-void fields(Archive& ar, QueueSettings& settings) {
+void fields(auto& ar, QueueSettings& settings) {
   auto row = setting_rows().begin();
   for_each_setting([&](const char*, auto setting, auto) {
     if (ar.since(FeatureLevel{row->since.level})) ar(settings.*setting);
     ++row;
   });
-  if (Archive::kReads && !ar.since(Rules::k7)) settings.max_rate_count = settings.max_rate;
+  if (ar.reads() && !ar.since(Rules::k7)) settings.max_rate_count = settings.max_rate;
 }
 
-template <class Archive>
-void fields(Archive& ar, Overtakings& overtaken) {
+void fields(auto& ar, Overtakings& overtaken) {
   ar(overtaken.count);
   if (ar.since(Rules::k5)) ar(overtaken.repaying);
 }
 
-template <class Archive>
-void fields(Archive& ar, Queue& q) {
+void fields(auto& ar, Queue& q) {
   ar(q.id, q.name, q.ready, q.delayed, q.claimed, q.dead, q.quarantined);
   ar(q.done, q.created, q.finished.first, q.finished.last, q.finished.size);
   ar(q.held, q.blocked, q.acked, q.pending, q.cancelled, q.bytes, q.is_set, q.purging,
@@ -145,8 +136,7 @@ struct LaneItem {
   std::uint64_t pass = 0;
   bool in_turn = false;
 };
-template <class Archive>
-void fields(Archive& ar, std::uint32_t& slot, FairKey& key, std::vector<LaneItem>& lanes) {
+void fields(auto& ar, std::uint32_t& slot, FairKey& key, std::vector<LaneItem>& lanes) {
   ar(slot, key.queue, key.name, key.serial, key.weight, key.claimed, key.tasks);
   if (ar.since(Rules::k7)) ar(key.throttled);
   ar.list(lanes, [](auto& a, LaneItem& lane) {
@@ -154,8 +144,7 @@ void fields(Archive& ar, std::uint32_t& slot, FairKey& key, std::vector<LaneItem
   });
 }
 
-template <class Archive>
-void fields(Archive& ar, OptionsRow& o) {
+void fields(auto& ar, OptionsRow& o) {
   ar(o.task, o.state, o.ready_at_ms, o.time_to_live_at_ms, o.total_at_ms, o.wait_until_ms,
      o.wait_timeout_ms, o.attempt_timeout_ms);
   ar(o.max_attempts, o.order_key, o.fair_key, o.after_open, o.after_failed, o.on_failed, o.unborn,
@@ -171,80 +160,55 @@ struct OrderItem {
   TaskSeries::Place next = 1;  // the place that the next task will get
   std::vector<std::pair<TaskId, TaskSeries::Place>> series;
 };
-template <class Archive>
-void fields(Archive& ar, OrderItem& item) {
+void fields(auto& ar, OrderItem& item) {
   OrderKey& key = item.key;
   ar(item.slot, key.queue, key.name, key.holder, key.tasks, item.next, item.series);
   if (ar.since(Rules::k7)) ar(key.replaceable, key.replacing_since_ms);
   if (ar.since(Rules::k8)) ar(key.newest);
 }
 
-template <class Archive>
-void fields(Archive& ar, KeyTable::Item& item) {
+void fields(auto& ar, KeyTable::Item& item) {
   ar(item.queue, item.hash, item.task, item.content_hash, item.at_s);
   if (ar.since(Rules::k5)) ar(item.cancelled);
   if (ar.since(Rules::k8)) ar(item.outlasts);
 }
 
-template <class Archive>
-void fields(Archive& ar, Family& family) {
+void fields(auto& ar, Family& family) {
   ar(family.open, family.failed, family.pending, family.decision, family.policy);
   if (ar.since(Rules::k7)) ar(family.awaits);
 }
 
-template <class Archive>
-void fields(Archive& ar, Unborn& unborn) {
+void fields(auto& ar, Unborn& unborn) {
   ar(unborn.token, unborn.key, unborn.content_hash, unborn.has_key);
 }
 
-template <class Archive>
-void fields(Archive& ar, FamilyTable::Told& told) {
-  ar(told.failed);
-}
+void fields(auto& ar, FamilyTable::Told& told) { ar(told.failed); }
 
-template <class Archive>
-void fields(Archive& ar, LentTable::Lent& lent) {
-  ar(lent.tasks, lent.bytes);
-}
+void fields(auto& ar, LentTable::Lent& lent) { ar(lent.tasks, lent.bytes); }
 
-template <class Archive>
-void fields(Archive& ar, Checkpoint& saved) {
+void fields(auto& ar, Checkpoint& saved) {
   ar(saved.place.shard, saved.place.lsn, saved.place.bytes, saved.token);
   if (ar.since(Rules::k7)) ar(saved.has_steps);
 }
 
-template <class Archive>
-void fields(Archive& ar, Suspension& wait) {
-  ar(wait.until_ms, wait.signal);
-}
+void fields(auto& ar, Suspension& wait) { ar(wait.until_ms, wait.signal); }
 
-template <class Archive>
-void fields(Archive& ar, KeptChild& kept) {
-  ar(kept.token, kept.stays);
-}
+void fields(auto& ar, KeptChild& kept) { ar(kept.token, kept.stays); }
 
-template <class Archive>
-void fields(Archive& ar, RateTable::Meter& meter) {
-  ar(meter.due_ns, meter.check_ms);
-}
+void fields(auto& ar, RateTable::Meter& meter) { ar(meter.due_ns, meter.check_ms); }
 
-template <class Archive>
-void fields(Archive& ar, TaskLog& log) {
+void fields(auto& ar, TaskLog& log) {
   ar(log.trim_at_ms, log.forgotten);
-  ar.list(log.attempts, [](Archive& a, AttemptLog& l) {
+  ar.list(log.attempts, [](auto& a, AttemptLog& l) {
     a(l.token, l.attempt, l.limit, l.end, l.last_shard, l.last_lsn);
     a.list(l.chunks,
-           [](Archive& b, ChunkPlace& c) { b(c.offset, c.length, c.shard, c.lsn, c.added_ms); });
+           [](auto& b, ChunkPlace& c) { b(c.offset, c.length, c.shard, c.lsn, c.added_ms); });
   });
 }
 
-template <class Archive>
-void fields(Archive& ar, Progress& progress) {
-  ar(progress.percent, progress.text);
-}
+void fields(auto& ar, Progress& progress) { ar(progress.percent, progress.text); }
 
-template <class Archive>
-void fields(Archive& ar, TaskRow& r) {
+void fields(auto& ar, TaskRow& r) {
   ar(r.task, r.token, r.deadline_ms, r.claimed_at_ms, r.number);
   ar(r.result_lsn, r.result_shard, r.result_bytes, r.queue, r.session, r.line, r.lease_ms);
   ar(r.attempt, r.failures, r.expiries, r.older, r.newer, r.newer_in_queue);
@@ -256,22 +220,20 @@ void fields(Archive& ar, TaskRow& r) {
   bool result_cut = r.result_cut;
   bool writer_killed = r.writer_killed;
   ar(taken_away, result_cut, writer_killed);
-  if constexpr (Archive::kReads) {
+  if (ar.reads()) {
     r.taken_away = taken_away & TaskRow::kTakenAwayMax;
     r.result_cut = result_cut;
     r.writer_killed = writer_killed;
   }
 }
 
-template <class Archive>
-void fields(Archive& ar, Origin& origin) {
+void fields(auto& ar, Origin& origin) {
   ar(origin.parent, origin.retry_of);
   if (ar.since(Rules::k7)) ar(origin.replaced_by);
   if (ar.since(Rules::k8)) ar(origin.newer);
 }
 
-template <class Archive>
-void fields(Archive& ar, std::uint32_t& number, Title& title, std::vector<std::string>& labels) {
+void fields(auto& ar, std::uint32_t& number, Title& title, std::vector<std::string>& labels) {
   ar(number, title.type, title.name, labels);
   if (ar.since(Rules::k8)) ar(title.tombstone);
 }
@@ -282,10 +244,7 @@ struct TitleRunsItem {
   std::uint64_t page = 0;
   std::vector<NumberRun> titles;
 };
-template <class Archive>
-void fields(Archive& ar, TitleRunsItem& item) {
-  ar(item.shard, item.page, item.titles);
-}
+void fields(auto& ar, TitleRunsItem& item) { ar(item.shard, item.page, item.titles); }
 
 // A session's lines and claims are restored from their own items.
 struct SessionItem {
@@ -294,8 +253,7 @@ struct SessionItem {
   OpSeq answered_through;
   std::vector<OperationOutcomes::Item> outcomes;
 };
-template <class Archive>
-void fields(Archive& ar, SessionItem& item, Session& s) {
+void fields(auto& ar, SessionItem& item, Session& s) {
   ar(item.slot, s.id, s.serial, s.consumer, s.conn_epoch, s.manager);
   ar(s.incarnation, s.credit, s.grants, s.seen_ms, s.last_line, s.served_line);
   ar(item.idle_at_ms, item.answered_through);
@@ -308,14 +266,12 @@ void fields(Archive& ar, SessionItem& item, Session& s) {
   if (ar.since(Rules::k7)) ar(s.served_queue);
 }
 
-template <class Archive>
-void fields(Archive& ar, Line& l) {
+void fields(auto& ar, Line& l) {
   ar(l.id, l.session, l.queue, l.lease_ms, l.task, l.waiting, l.turn);
 }
 
 // Agents are stored by name and get new slots. Their reservations follow from the migrations.
-template <class Archive>
-void fields(Archive& ar, Agent& agent) {
+void fields(auto& ar, Agent& agent) {
   ar(agent.name, agent.session, agent.serial);
   ar(agent.profile.slots, agent.profile.types, agent.profile.labels);
   AgentLoad& load = agent.load;
@@ -325,35 +281,25 @@ void fields(Archive& ar, Agent& agent) {
   ar(agent.drained_by_hand, agent.overloaded_by_hand, agent.search_from);
 }
 
-template <class Archive>
-void fields(Archive& ar, Migration& migration) {
+void fields(auto& ar, Migration& migration) {
   ar(migration.target, migration.reserved_until_ms, migration.automatic);
 }
 
-template <class Archive>
-void fields(Archive& ar, Producer& p) {
+void fields(auto& ar, Producer& p) {
   ar(p.id, p.resolved_below, p.idle_at_ms, p.seen_ms);
   ar.list(p.plain, [](auto& a, PlainNumbers& run) { a(run.seq, run.first, run.count); });
 }
 
-template <class Archive>
-void fields(Archive& ar, MovedNumber& n) {
+void fields(auto& ar, MovedNumber& n) {
   ar(n.seq, n.task, n.has_hash, n.content_hash, n.resolved_at);
   ar(n.shards_then, n.anywhere, n.maybe_at, n.moved);
 }
 
-template <class Archive>
-void fields(Archive& ar, CompletionRing::Item& item) {
-  ar(item.token, item.task);
-}
+void fields(auto& ar, CompletionRing::Item& item) { ar(item.token, item.task); }
 
-template <class Archive>
-void fields(Archive& ar, BarTable::Bar& bar) {
-  ar(bar.until_ms, bar.length_ms, bar.over);
-}
+void fields(auto& ar, BarTable::Bar& bar) { ar(bar.until_ms, bar.length_ms, bar.over); }
 
-template <class Archive>
-void fields(Archive& ar, Waiter& waiter, Visit& visit) {
+void fields(auto& ar, Waiter& waiter, Visit& visit) {
   ar(waiter.task, waiter.keeps_key, visit.waits_for.task, visit.waits_for.keeps_key);
   ar(visit.stage, visit.dependent, visit.next_place, visit.is_placed);
 }
@@ -382,10 +328,7 @@ struct JobItem {
   std::vector<std::uint64_t> others{};
   std::string name{};
 };
-template <class Archive>
-void fields(Archive& ar, JobItem& job) {
-  ar(job.kind, job.subject, job.next, job.others, job.name);
-}
+void fields(auto& ar, JobItem& job) { ar(job.kind, job.subject, job.next, job.others, job.name); }
 
 // Table-wide values that belong to no other item.
 struct Loose {
@@ -394,8 +337,7 @@ struct Loose {
   SlotList finished;
   std::uint64_t last_fair_serial = 0;
 };
-template <class Archive>
-void fields(Archive& ar, Loose& loose) {
+void fields(auto& ar, Loose& loose) {
   ar(loose.last_turn, loose.last_incarnation);
   ar(loose.finished.first, loose.finished.last, loose.finished.size);
   ar(loose.last_fair_serial);
