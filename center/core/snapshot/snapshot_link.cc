@@ -66,8 +66,7 @@ class SnapshotLinker {
   // Checks the rows, and adds the claims to their sessions and to the lease deadlines.
   Status link_rows() {
     std::vector<std::pair<Token, std::uint32_t>> claims;
-    for (std::size_t i = 0; i < t_.rows.slots(); ++i) {
-      const auto slot = static_cast<std::uint32_t>(i);
+    for (std::uint32_t slot = 0; slot < t_.rows.slots(); ++slot) {
       const TaskRow& row = t_.rows[slot];
       if (!row.task) continue;
       const Shard* shard = t_.members.find_shard(row.task.shard());
@@ -93,8 +92,7 @@ class SnapshotLinker {
 
   [[nodiscard]] bool has_wishes(std::uint32_t options, std::uint32_t order_key,
                                 std::uint32_t fair_key) const {
-    return (options == kNoSlot ||
-            (options < t_.task_options.slots() && t_.task_options[options].task)) &&
+    return (options == kNoSlot || t_.task_options.in_use(options)) &&
            (order_key == kNoSlot || t_.order_keys.in_use(order_key)) &&
            (fair_key == kNoSlot || t_.fair_keys.in_use(fair_key));
   }
@@ -263,16 +261,15 @@ class SnapshotLinker {
 
   void restore_turns(Queue& queue) {
     for (Level& level : queue.levels) {
-      for (const LaneItem& said : items_.said[queue.id.value() - 1].plain) {
-        if (said.priority == level.priority)
-          queue.restore_lane(level, kNoSlot, said.overtaken, said.pass, said.in_turn);
-      }
-      for (auto at = level.fair.begin(); !at.done(); ++at) {
-        for (const LaneItem& said : items_.lanes[at->first]) {
+      const auto restore = [&](std::uint32_t fair_key, const std::vector<LaneItem>& lanes) {
+        for (const LaneItem& said : lanes) {
           if (said.priority == level.priority)
-            queue.restore_lane(level, at->first, said.overtaken, said.pass, said.in_turn);
+            queue.restore_lane(level, fair_key, said.overtaken, said.pass, said.in_turn);
         }
-      }
+      };
+      restore(kNoSlot, items_.said[queue.id.value() - 1].plain);
+      for (auto at = level.fair.begin(); !at.done(); ++at)
+        restore(at->first, items_.lanes[at->first]);
     }
   }
 
