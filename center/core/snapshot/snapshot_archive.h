@@ -77,7 +77,6 @@ class SnapshotReader {
 
   [[nodiscard]] bool ok() const { return in_.ok(); }
   [[nodiscard]] bool at_end() const { return in_.at_end(); }
-  void fail() { in_.fail(); }
 
   void operator()(auto&... values) { (get(values), ...); }
   // Reads one item, and returns its parts.

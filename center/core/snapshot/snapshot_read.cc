@@ -55,7 +55,7 @@ class SnapshotLoader {
   bool read(SnapshotSection section, SnapshotReader& ar) {
     switch (section) {
       case SnapshotSection::kCounters:
-        return fields(ar, t_.counters), fields(ar, items_.loose), true;
+        return ar(t_.counters, items_.loose), true;
       case SnapshotSection::kManagers:
         return read_manager(ar);
       case SnapshotSection::kShards:
@@ -146,8 +146,7 @@ class SnapshotLoader {
 
  private:
   bool read_manager(SnapshotReader& ar) {
-    Manager manager;
-    fields(ar, manager);
+    auto [manager] = ar.read<Manager>();
     t_.members.add_manager(std::move(manager));
     return true;
   }
@@ -222,8 +221,7 @@ class SnapshotLoader {
   }
 
   bool read_title_runs(SnapshotReader& ar) {
-    TitleRunsItem item;
-    fields(ar, item);
+    auto [item] = ar.read<TitleRunsItem>();
     Shard* shard = t_.members.find_shard(item.shard);
     TaskPages::Columns columns;
     if (!ar.ok() || shard == nullptr || !fill_columns(item.titles, columns)) return false;
@@ -238,8 +236,7 @@ class SnapshotLoader {
   }
 
   bool read_queue(SnapshotReader& ar) {
-    Queue queue;
-    fields(ar, queue);
+    auto [queue] = ar.read<Queue>();
     const bool is_new = queue.stay != QueueStay::kHere || !t_.queues.find(queue.name);
     if (!ar.ok() || queue.id.value() != t_.queues.size() + 1 || !is_new ||
         queue.stay > QueueStay::kGone || !validate_queue_settings(queue.settings).ok())
@@ -274,8 +271,7 @@ class SnapshotLoader {
   }
 
   bool read_order_key(SnapshotReader& ar) {
-    OrderItem item;
-    fields(ar, item);
+    auto [item] = ar.read<OrderItem>();
     OrderKey& key = item.key;
     if (!ar.ok() || item.slot > TaskValue::kRowMax || !t_.queues.exists(key.queue)) return false;
     if (!t_.order_keys.in_use(item.slot)) {
@@ -300,8 +296,7 @@ class SnapshotLoader {
   }
 
   bool read_key(SnapshotReader& ar) {
-    KeyTable::Item item;
-    fields(ar, item);
+    auto [item] = ar.read<KeyTable::Item>();
     const bool fits = ar.since(Rules::k7) || t_.keys.excess() == 0;
     if (!ar.ok() || !t_.queues.exists(item.queue) || !fits) return false;
     t_.keys.append(item);
@@ -398,8 +393,7 @@ class SnapshotLoader {
   }
 
   bool read_agent(SnapshotReader& ar) {
-    Agent agent;
-    fields(ar, agent);
+    auto [agent] = ar.read<Agent>();
     const bool has_session = t_.sessions.used(agent.session) &&
                              t_.sessions[agent.session].of_agent &&
                              t_.sessions[agent.session].agent == kNoSlot;
@@ -425,8 +419,7 @@ class SnapshotLoader {
   }
 
   bool read_producer(SnapshotReader& ar) {
-    Producer producer;
-    fields(ar, producer);
+    auto [producer] = ar.read<Producer>();
     if (!items_.producers.empty() && !(items_.producers.back().id < producer.id)) return false;
     items_.producers.push_back(std::move(producer));
     return true;
@@ -443,8 +436,7 @@ class SnapshotLoader {
   }
 
   bool read_completion(SnapshotReader& ar) {
-    CompletionRing::Item item;
-    fields(ar, item);
+    auto [item] = ar.read<CompletionRing::Item>();
     t_.completions.add(item.task, item.token);
     return true;
   }
@@ -456,8 +448,7 @@ class SnapshotLoader {
   }
 
   bool read_job(SnapshotReader& ar) {
-    JobItem job;
-    fields(ar, job);
+    auto [job] = ar.read<JobItem>();
     // The kind says which of these the numbers mean.
     const QueueId queue(job.subject);
     const ShardId shard(job.subject);
