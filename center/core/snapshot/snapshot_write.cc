@@ -110,11 +110,11 @@ class LedgerSnapshot::Pages {
   }
 
   // Adds one item per row that is in use.
-  template <class Row>
-  void add_slots(SnapshotSection id, const SlotTable<Row>& table) {
+  template <class Table>
+  void add_slots(SnapshotSection id, const Table& table) {
     add(id, table.slots(), [&table](SnapshotWriter& ar, std::uint32_t slot) {
-      if (table.in_use(slot)) ar.write(slot, table[slot]);
-      return table.in_use(slot);
+      if (table[slot].in_use()) ar.write(slot, table[slot]);
+      return table[slot].in_use();
     });
   }
 
@@ -226,11 +226,7 @@ class LedgerSnapshot::Pages {
           ar.write(item, session);
           return true;
         });
-    add(SnapshotSection::kLines, t_.lines.slots(), [this](SnapshotWriter& ar, std::uint32_t slot) {
-      const Line& line = t_.lines[slot];
-      if (line.id) ar.write(slot, line);
-      return static_cast<bool>(line.id);
-    });
+    add_slots(SnapshotSection::kLines, t_.lines);
     add_map(SnapshotSection::kBars, t_.bars.all());
   }
 
