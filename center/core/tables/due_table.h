@@ -66,9 +66,8 @@ class DueTable {
   }
 
  private:
-  struct Nothing {};
-  std::map<QueueId, PagedMap<Due, Nothing>> lists_;  // none is empty
-  std::map<Due, QueueId> firsts_;                    // the first of each list
+  std::map<QueueId, PagedSet<Due>> lists_;  // none is empty
+  std::map<Due, QueueId> firsts_;           // the first of each list
 };
 
 }  // namespace baton::center

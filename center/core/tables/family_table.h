@@ -40,7 +40,6 @@ struct KeptChild {
 };
 
 struct FamilyTable {
-  struct Nothing {};
   struct Told {
     bool failed = false;  // the dependent has counted this dependency as failed
   };
@@ -52,7 +51,7 @@ struct FamilyTable {
   Pairs<KeptChild> kept;              // (parent, child)
   // Each `after` link is stored twice: as (dependency, dependent) and as (dependent, dependency).
   Pairs<Told> dependents;
-  Pairs<Nothing> dependencies;
+  PagedSet<std::pair<TaskId, TaskId>> dependencies;
 
   // Returns the smallest x >= `from` for which (of, x) is in `pairs`, or no task.
   template <class Value>

@@ -77,11 +77,9 @@ class LogTable {
   [[nodiscard]] std::size_t memory_bytes() const;
 
  private:
-  struct Nothing {};
-
   PagedMap<TaskId, TaskLog> logs_;
-  PagedMap<std::pair<Token, TaskId>, Nothing> by_age_;
-  PagedMap<std::pair<std::int64_t, TaskId>, Nothing> trims_;
+  PagedSet<std::pair<Token, TaskId>> by_age_;
+  PagedSet<std::pair<std::int64_t, TaskId>> trims_;
   std::size_t items_ = 0;
 };
 

@@ -192,7 +192,7 @@ void ProducerTable::seen(ProducerId id, ProducerSeq resolved_below, std::int64_t
   producer.seen_ms = now_ms;
   if (producer.idle_at_ms == 0) {
     producer.idle_at_ms = now_ms + kProducerIdleMax.count();
-    idle_.insert({producer.idle_at_ms, id}, Nothing{});
+    idle_.insert({producer.idle_at_ms, id}, {});
   }
   resolve(producer, resolved_below.value(), index, shards);
 }
@@ -221,7 +221,7 @@ void ProducerTable::linger(const Producer& producer, MovedNumber& number, Lsn in
                            std::uint32_t shards) {
   number.resolved_at = index;
   number.shards_then = shards;
-  lingering_.insert({index, producer.id, number.seq}, Nothing{});
+  lingering_.insert({index, producer.id, number.seq}, {});
   if (lingering_.size() <= kLingeringMax) return;
   const auto [at, victim, seq] = lingering_.begin()->first;
   if (victim == producer.id) return;  // the caller is editing this producer; evict later
@@ -270,7 +270,7 @@ bool ProducerTable::put_off(Producer& producer) {
   if (idle_at <= producer.idle_at_ms) return false;
   idle_.erase({producer.idle_at_ms, producer.id});
   producer.idle_at_ms = idle_at;
-  idle_.insert({idle_at, producer.id}, Nothing{});
+  idle_.insert({idle_at, producer.id}, {});
   return true;
 }
 
@@ -294,10 +294,9 @@ void ProducerTable::remove_if_empty(ProducerId id) {
 
 void ProducerTable::restore(Producer producer) {
   plain_total_ += producer.plain.size();
-  if (producer.idle_at_ms != 0) idle_.insert({producer.idle_at_ms, producer.id}, Nothing{});
+  if (producer.idle_at_ms != 0) idle_.insert({producer.idle_at_ms, producer.id}, {});
   for (const MovedNumber& number : producer.moved) {
-    if (number.resolved_at)
-      lingering_.insert({number.resolved_at, producer.id, number.seq}, Nothing{});
+    if (number.resolved_at) lingering_.insert({number.resolved_at, producer.id, number.seq}, {});
   }
   const ProducerId id = producer.id;
   producers_.insert(id, Cow<Producer>(std::move(producer)));

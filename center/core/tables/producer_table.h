@@ -131,7 +131,6 @@ class ProducerTable {
  private:
   using IdleKey = std::pair<std::int64_t, ProducerId>;
   using LingerKey = std::tuple<Lsn, ProducerId, std::uint64_t>;
-  struct Nothing {};
 
   Producer& edit(ProducerId id);
   [[nodiscard]] static const PlainNumbers* find_plain(const Producer& producer, std::uint64_t seq);
@@ -153,8 +152,8 @@ class ProducerTable {
   void remove_if_empty(ProducerId id);
 
   Producers producers_;
-  PagedMap<IdleKey, Nothing> idle_;
-  PagedMap<LingerKey, Nothing> lingering_;
+  PagedSet<IdleKey> idle_;
+  PagedSet<LingerKey> lingering_;
   std::size_t plain_total_ = 0;
   Limits limits_ = kLimits;
 };

@@ -20,10 +20,9 @@ struct RateTable {
     std::int64_t due_ns = 0;    // when the next claim would be due if all were evenly spaced
     std::int64_t check_ms = 0;  // when claims are allowed again, or else when the meter can go
   };
-  struct Nothing {};
 
   PagedMap<Key, Meter> meters;
-  PagedMap<std::pair<std::int64_t, Key>, Nothing> checks;  // by Meter::check_ms
+  PagedSet<std::pair<std::int64_t, Key>> checks;  // by Meter::check_ms
 
   // Removes and returns the key's meter, or returns an unused one.
   Meter take(const Key& key) {

@@ -125,8 +125,6 @@ struct Origin {
 };
 
 struct Tables {
-  struct Nothing {};
-
   Counters counters;
   MemberTable members;
   QueueTable queues;
@@ -147,7 +145,7 @@ struct Tables {
   OrderTable order_keys;
   // Blocked tasks that have a row and an ordering key, by the key's slot and then by age. Only a redriven
   // task can wait for its key with a row.
-  PagedMap<std::tuple<std::uint32_t, std::uint64_t, TaskId>, Nothing> redriven;
+  PagedSet<std::tuple<std::uint32_t, std::uint64_t, TaskId>> redriven;
   FairTable fair_keys;
   KeyTable keys;
   FamilyTable families;
@@ -161,7 +159,7 @@ struct Tables {
   LogTable logs;
   PagedMap<TaskId, Migration> migrations;
   // Lease time; see Migration::reserved_until_ms.
-  PagedMap<std::pair<std::int64_t, TaskId>, Nothing> reservation_ends;
+  PagedSet<std::pair<std::int64_t, TaskId>> reservation_ends;
   TitleTable titles;
   CatalogTable catalog;
   // The shards of topics. They have no tasks and no owner: `manager` is where they began.

@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <cstddef>
 #include <utility>
+#include <variant>
 #include <vector>
 
 #include "common/base/containers/cow.h"
@@ -172,5 +173,8 @@ class PagedMap {
   std::vector<Cow<Leaf>> leaves_;
   std::size_t size_ = 0;
 };
+
+template <class K>
+using PagedSet = PagedMap<K, std::monostate>;
 
 }  // namespace baton
