@@ -25,6 +25,24 @@ bool cannot_come_again(const MovedNumber& number, const MemberTable& members) {
   });
 }
 
+const PlainNumbers* find_plain(const Producer& producer, std::uint64_t seq) {
+  const auto after = std::ranges::upper_bound(producer.plain, seq, {}, &PlainNumbers::seq);
+  if (after == producer.plain.begin()) return nullptr;
+  const PlainNumbers& run = *(after - 1);
+  return seq < run.seq + run.count ? &run : nullptr;
+}
+
+std::size_t place_moved(const Producer& producer, std::uint64_t seq) {
+  const auto at = std::ranges::lower_bound(producer.moved, seq, {}, &MovedNumber::seq);
+  return static_cast<std::size_t>(at - producer.moved.begin());
+}
+
+const MovedNumber* find_number(const Producer& producer, std::uint64_t seq) {
+  const std::size_t at = place_moved(producer, seq);
+  return at < producer.moved.size() && producer.moved[at].seq == seq ? &producer.moved[at]
+                                                                     : nullptr;
+}
+
 void add_places(MovedNumber& number, const std::vector<ShardId>& maybe_at, bool only_waits) {
   if (only_waits) return;  // no shard has a plain record with this number
   number.moved = true;
@@ -56,24 +74,6 @@ Producer& ProducerTable::edit(ProducerId id) {
     entry.edit().id = id;
   }
   return entry.edit();
-}
-
-const PlainNumbers* ProducerTable::find_plain(const Producer& producer, std::uint64_t seq) {
-  const auto after = std::ranges::upper_bound(producer.plain, seq, {}, &PlainNumbers::seq);
-  if (after == producer.plain.begin()) return nullptr;
-  const PlainNumbers& run = *(after - 1);
-  return seq < run.seq + run.count ? &run : nullptr;
-}
-
-std::size_t ProducerTable::place_moved(const Producer& producer, std::uint64_t seq) {
-  const auto at = std::ranges::lower_bound(producer.moved, seq, {}, &MovedNumber::seq);
-  return static_cast<std::size_t>(at - producer.moved.begin());
-}
-
-const MovedNumber* ProducerTable::find_number(const Producer& producer, std::uint64_t seq) {
-  const std::size_t at = place_moved(producer, seq);
-  return at < producer.moved.size() && producer.moved[at].seq == seq ? &producer.moved[at]
-                                                                     : nullptr;
 }
 
 std::vector<ProducerTable::Run> ProducerTable::admit_plain(ProducerId id, ProducerSeq seq,

@@ -133,9 +133,6 @@ class ProducerTable {
   using LingerKey = std::tuple<Lsn, ProducerId, std::uint64_t>;
 
   Producer& edit(ProducerId id);
-  [[nodiscard]] static const PlainNumbers* find_plain(const Producer& producer, std::uint64_t seq);
-  [[nodiscard]] static std::size_t place_moved(const Producer& producer, std::uint64_t seq);
-  [[nodiscard]] static const MovedNumber* find_number(const Producer& producer, std::uint64_t seq);
   void add_plain(Producer& producer, std::uint64_t seq, TaskId first, std::uint32_t count);
   void add_moved(Producer& producer, MovedNumber number, Lsn index, std::uint32_t shards);
   void resolve(Producer& producer, std::uint64_t below, Lsn index, std::uint32_t shards);
