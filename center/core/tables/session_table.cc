@@ -8,14 +8,11 @@ namespace baton::center {
 
 std::uint32_t SessionTable::add(Session session) {
   std::uint32_t slot = static_cast<std::uint32_t>(sessions_.size());
-  if (free_.empty()) {
-    sessions_.emplace_back();
-  } else {
+  if (!free_.empty()) {
     slot = free_.back();
     free_.pop_back();
   }
-  by_id_.insert(session.id, slot);
-  sessions_[slot] = Cow<Session>(std::move(session));
+  restore(slot, std::move(session));
   return slot;
 }
 
