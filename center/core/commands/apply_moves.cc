@@ -11,18 +11,22 @@ namespace {
 
 Status copies_changed() { return {ErrorCode::kConflict, "the copies have changed meanwhile"}; }
 
+bool takes_copies(const MemberTable& members, StoreId store) {
+  const std::uint32_t slot = members.find_by_store(store);
+  return slot != MemberTable::kNoManager && !members.manager(slot).removed &&
+         !members.manager(slot).draining;
+}
+
 // A topic whose first `lead` the ledger has not accepted has no event, and can begin elsewhere.
 Status move_founder(Work& work, Shard& shard, const PlaceCopy& command) {
   const MemberTable& members = work.tables.members;
   ShardGroup& group = shard.group;
-  const std::uint32_t slot = members.find_by_store(command.to);
   const Copy* founder = group.in(command.from);
   const bool is_unused =
       group.led_in == work.tables.counters.generation && group.recovers_from == 0;
-  const bool may_found = slot != MemberTable::kNoManager && !members.manager(slot).removed &&
-                         !members.manager(slot).draining;
-  if (!is_unused || !may_found || founder == nullptr || !founder->voter) return copies_changed();
-  shard.manager = slot;
+  if (!is_unused || !takes_copies(members, command.to) || founder == nullptr || !founder->voter)
+    return copies_changed();
+  shard.manager = members.find_by_store(command.to);
   group.copies = {{++group.last_copy, command.to, true, true, true}};
   work.effects.shards_changed = true;
   return {};
@@ -46,10 +50,7 @@ bool may_place(const Work& work, const Shard& shard, const PlaceCopy& command) {
   if (group.recovers_from != 0) return false;
   if (!command.to) return has_moves && from_is_wanted && wanted > work.tables.counters.replicas;
 
-  const std::uint32_t slot = members.find_by_store(command.to);
-  if (slot == MemberTable::kNoManager || members.manager(slot).removed ||
-      members.manager(slot).draining)
-    return false;
+  if (!takes_copies(members, command.to)) return false;
   if (group.copies.empty()) {
     if (command.to == shard.store || is_topic_shard(shard.id) || members.is_placeholder(shard))
       return false;
