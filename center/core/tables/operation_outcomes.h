@@ -24,12 +24,10 @@ enum class Verdict : std::uint8_t {
   kTooMany = 7,
   kForeign = 8,
 };
-inline constexpr std::uint8_t kLastStoredVerdict = 5;
+inline constexpr Verdict kLastStoredVerdict = Verdict::kBadOperation;
 
 OperationOutcome to_outcome(OpSeq seq, Verdict verdict);
-constexpr bool is_final(Verdict verdict) {
-  return static_cast<std::uint8_t>(verdict) <= kLastStoredVerdict;
-}
+constexpr bool is_final(Verdict verdict) { return verdict <= kLastStoredVerdict; }
 
 class OperationOutcomes {
  public:
