@@ -155,12 +155,11 @@ Status act(Work& work, TaskId task, const TaskFacts& facts, const ActOn& command
 ActedItem act_on(Work& work, TaskId task, const ActOn& command) {
   Tables& tables = work.tables;
   const Shard* shard = task.valid() ? tables.members.find_shard(task.shard()) : nullptr;
-  if (shard == nullptr) return {{ErrorCode::kNotFound, "no task has this id"}, TaskState::kNone};
+  if (shard == nullptr) return {{ErrorCode::kNotFound, "no task has this id"}};
   if (task.offset() >= shard->created_hi()) {
     if (work.since(Rules::k6) && shard->is_gone(task.offset()))
-      return {{ErrorCode::kNotFound, "its shard was sealed or removed without it"},
-              TaskState::kNone};
-    return {{ErrorCode::kUnavailable, "the ledger does not know the task yet"}, TaskState::kNone};
+      return {{ErrorCode::kNotFound, "its shard was sealed or removed without it"}};
+    return {{ErrorCode::kUnavailable, "the ledger does not know the task yet"}};
   }
   TaskFacts facts = facts_of(tables, task);
   if (is_lost(tables, task, facts)) {
@@ -171,8 +170,7 @@ ActedItem act_on(Work& work, TaskId task, const ActOn& command) {
   }
   // The task is forgotten, so the ledger cannot tell how it ended.
   if (facts.state == TaskState::kDone && !facts.queue)
-    return {{ErrorCode::kConflict, "the task has ended, and nothing of it is kept"},
-            TaskState::kNone};
+    return {{ErrorCode::kConflict, "the task has ended, and nothing of it is kept"}};
   Status status = act(work, task, facts, command);
   // A cancelled or discarded task may be forgotten at once, and state_of() would then return done.
   const bool ends = command.action == TaskAction::kDiscard || command.action == TaskAction::kCancel;
@@ -203,7 +201,7 @@ ActOutcome apply_act(Work& work, const ActOn& command) {
   outcome.items.reserve(command.tasks.size());
   for (const TaskId task : command.tasks) {
     if (outcome.items.size() >= kEntryTasksMax) {
-      outcome.items.push_back({{ErrorCode::kTooLarge, "too many tasks"}, TaskState::kNone});
+      outcome.items.push_back({{ErrorCode::kTooLarge, "too many tasks"}});
     } else {
       work.actor = {command.user, task};
       outcome.items.push_back(act_on(work, task, command));
