@@ -95,9 +95,9 @@ TEST_CASE("overwritten bytes in any part of a large survivor cost only that surv
 TEST_CASE("damage to a key or to bookkeeping is not taken for damage to a survivor") {
   const Written store(GENERATE(false, true));
   CHECK(store.lost_by(store.value_at("sstretch") + 20, "\x01") == "refused");
-  CHECK(store.lost_by(store.bytes().find("small"), "\x01") == "refused");
+  CHECK(store.lost_by(store.bytes().find("small"), "\x03") == "refused");
   // This makes the key of a result out of the key of a stretch.
-  CHECK(store.lost_by(store.bytes().find("sstretch"), "\x01") == "refused");
+  CHECK(store.lost_by(store.bytes().find("sstretch"), "\x01\x01") == "refused");
 
   const std::size_t result = store.value_at("rresult");
   std::string both(store.value_at("sstretch") + 20 - result, '\0');

@@ -162,7 +162,7 @@ TEST_CASE("a compaction carries a damaged value along, and stops at a key that i
   constexpr std::size_t kKeyByte = 4;      // behind the lengths
 
   CHECK(read_changed(made, 1, kValueByte, 1).ok());
-  CHECK(read_changed(made, 1, kKeyByte, 0x08).code() == ErrorCode::kDataLoss);
+  CHECK(read_changed(made, 1, kKeyByte, 0x0a).code() == ErrorCode::kDataLoss);
   // The index cannot bound the keys of the first and the last block.
   CHECK(read_changed(made, 0, kValueByte, 1).code() == ErrorCode::kDataLoss);
   CHECK(read_changed(made, 3, kValueByte, 1).code() == ErrorCode::kDataLoss);

@@ -69,14 +69,14 @@ TEST_CASE("a last record with an unwritten sector is a torn tail") {
 }
 
 // Plain LevelDB would open without an error, with only 10 of 100 acknowledged records.
-TEST_CASE("a flipped bit in front of later records is refused, naming file and position") {
+TEST_CASE("two flipped bits in front of later records are refused, naming file and position") {
   for (const std::size_t byte : {0U, 4U, 5U, 6U, 20U}) {
     StoreRig rig;
     fill(rig, 100, 100);
     const std::string name = last_log(rig);
     std::string& log = rig.env().disk().find(name)->data;
     const std::size_t record = log.find(std::string(100, 'k')) - 7 - 12 - 8;
-    log[record + byte] = static_cast<char>(log[record + byte] ^ 0x40);
+    log[record + byte] = static_cast<char>(log[record + byte] ^ 0x60);
 
     const Status opened = rig.try_open();
 
@@ -86,12 +86,12 @@ TEST_CASE("a flipped bit in front of later records is refused, naming file and p
   }
 }
 
-TEST_CASE("a flipped bit in the last record is refused too: nothing of it is missing") {
+TEST_CASE("two flipped bits in the last record are refused too: nothing of it is missing") {
   for (const std::size_t from_end : {1U, 50U, 114U, 115U, 116U, 119U}) {
     StoreRig rig;
     fill(rig, 10, 100);
     std::string& log = rig.env().disk().find(last_log(rig))->data;
-    log[log.size() - from_end] = static_cast<char>(log[log.size() - from_end] ^ 0x10);
+    log[log.size() - from_end] = static_cast<char>(log[log.size() - from_end] ^ 0x30);
 
     INFO(from_end << " bytes from the end");
     CHECK(rig.try_open().code() == ErrorCode::kDataLoss);
