@@ -106,6 +106,7 @@ Status CenterNode::open_directory() {
     BATON_RETURN_IF_ERROR(directory_->found_alone(ClusterId(random_.uuid()), options_.first_level));
     context_.logger.info("new cluster", {kv("cluster", directory_->identity().cluster)});
   }
+  env_->log_corrections_to(context_.logger);
   BATON_RETURN_IF_ERROR(directory_->open_store());
   Store& store = directory_->store();
   store.dropped().log_to(context_.logger);

@@ -7,6 +7,7 @@ add_library(baton_storage STATIC
   files/disk_room.cc
   files/dropped_writes.cc
   files/durable_env.cc
+  files/flipped_bit.cc
   files/overlay_env.cc
   files/small_record.cc
   files/stored_files.cc

@@ -119,6 +119,7 @@ Status ShardLogs::open_store() {
     if (!env_.FileExists(data_dir_->path() + kCopiesNote) || !logs_.empty()) return Status();
     return write_note(kDoubtfulNote, "A write was dropped. A copy may have acknowledged it.");
   };
+  env_.log_corrections_to(context_.logger);
   BATON_ASSIGN_OR_RETURN(store_, data_dir_->open_store({}, before_drop, has_other_voters));
   store_->dropped().log_to(context_.logger);
   return {};

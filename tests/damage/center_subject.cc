@@ -55,6 +55,7 @@ class CenterSubject::Life {
 
   Status open() {
     env_ = std::make_unique<DurableEnv>(world_.env);
+    env_->log_corrections_to(world_.logger);
     BATON_ASSIGN_OR_RETURN(directory_, DataDir::open(*env_, kData, StoreKind::kCenter, random_));
     if (!directory_->identity().cluster) {
       Identity identity = directory_->identity();
@@ -265,8 +266,9 @@ Verdict CenterSubject::judge(const sim::SimDisk& damaged) {
   hello.set_index_seen(acknowledged_.value());
   const Status met = check_hello(hello, {life.cluster(), Generation(), life.recovered()});
   if (!met.ok()) return Verdict::older(met.message());
-  if (in_words(life.host().ledger()) == right_) return {};
-  return Verdict::missed("another ledger");
+  if (in_words(life.host().ledger()) != right_) return Verdict::missed("another ledger");
+  return life.world().logger.told_of_correction ? Verdict::detected("a flipped bit is corrected")
+                                                : Verdict();
 }
 
 Examined CenterSubject::examine(const sim::SimDisk& damaged) {

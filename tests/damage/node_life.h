@@ -22,8 +22,12 @@ class NoTransport final : public Transport {
 
 class NoLogger final : public Logger {
  public:
-  void write(LogLevel, std::string_view, std::span<const LogField>) override {}
+  void write(LogLevel, std::string_view event, std::span<const LogField>) override {
+    told_of_correction |= event == "flipped bit corrected";
+  }
   [[nodiscard]] bool enabled(LogLevel) const override { return false; }
+
+  bool told_of_correction = false;
 };
 
 struct NodeWorld {

@@ -14,6 +14,7 @@
 
 #include "common/base/hashes/crc32c.h"
 #include "common/storage/batch_envelope.h"
+#include "common/storage/files/flipped_bit.h"
 #include "common/storage/files/small_record.h"
 #include "common/storage/identity.h"
 #include "common/storage/leveldb/wal_check.h"
@@ -203,16 +204,17 @@ bool is_record_at(std::string_view file, std::size_t at, std::string_view record
 
 void read_wal(std::string_view file) {
   std::uint64_t behind = 0;
-  const auto good =
-      WalReader(file, "file")
-          .read_all(
-              [&](std::string_view record, std::uint64_t position) {
-                FUZZ_CHECK(position >= behind, "records out of order");
-                FUZZ_CHECK(is_record_at(file, position, record), "a record that is not there");
-                behind = position + kFragmentHeaderBytes + record.size();
-                return Status();
-              },
-              [](std::string_view start) { return start.size() >= 12; });
+  WalReader reader(file, "file");
+  const auto good = reader.read_all(
+      [&](std::string_view record, std::uint64_t position) {
+        FUZZ_CHECK(position >= behind, "records out of order");
+        std::string corrected(file);
+        for (const std::size_t bit : reader.repairs().flipped_bits) flip_bit(corrected, bit);
+        FUZZ_CHECK(is_record_at(corrected, position, record), "a record that is not there");
+        behind = position + kFragmentHeaderBytes + record.size();
+        return Status();
+      },
+      [](std::string_view start) { return start.size() >= 12; });
   FUZZ_CHECK(!good.ok() || (good.value() <= file.size() && good.value() >= behind),
              "the good part does not hold its records");
 

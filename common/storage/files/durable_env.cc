@@ -147,6 +147,21 @@ class DurableEnv::Latch {
     return damage_seen_;
   }
 
+  void note_correction(const std::string& file, std::uint64_t byte) {
+    {
+      const std::lock_guard lock(mutex_);
+      if (!corrections_.emplace(file, byte).second) return;
+    }
+    if (logger_ == nullptr) return;
+    logger_->warn("flipped bit corrected", {kv("file", file), kv("byte", byte),
+                                            kv("hint", "nothing was lost, but check the disk")});
+  }
+  [[nodiscard]] Corrections corrections() const {
+    const std::lock_guard lock(mutex_);
+    return corrections_;
+  }
+  void log_corrections_to(Logger& logger) { logger_ = &logger; }
+
   template <class Outcome>
   Outcome note_read(Outcome outcome) {
     if (!outcome.ok()) ++failed_reads_;
@@ -181,6 +196,8 @@ class DurableEnv::Latch {
   mutable std::mutex mutex_;
   Status failure_;
   std::string damage_seen_;
+  Corrections corrections_;
+  Logger* logger_ = nullptr;
   std::vector<std::function<void(const Status&)>> listeners_;
   std::atomic<bool> failed_ = false;
   std::atomic<std::uint64_t> failed_reads_ = 0;
@@ -295,6 +312,14 @@ void DurableEnv::stop(const Status& why) {
 }
 
 std::string DurableEnv::damage_seen() const { return latch_->damage_seen(); }
+
+void DurableEnv::note_correction(const std::string& file, std::uint64_t byte) {
+  latch_->note_correction(file, byte);
+}
+
+DurableEnv::Corrections DurableEnv::corrections() const { return latch_->corrections(); }
+
+void DurableEnv::log_corrections_to(Logger& logger) { latch_->log_corrections_to(logger); }
 
 std::uint64_t DurableEnv::failed_reads() const { return latch_->failed_reads(); }
 
@@ -411,7 +436,8 @@ leveldb::Status DurableEnv::NewRandomAccessFile(const std::string& name,
   if (leveldb::Status sized = GetFileSize(name, &bytes); !sized.ok()) return sized;
   return open_table_file(
       name, bytes, std::move(file),
-      [latch = latch_](const std::string& where) { latch->note_damage(where); }, result);
+      [latch = latch_](const std::string& where) { latch->note_damage(where); },
+      [latch = latch_, name](std::uint64_t byte) { latch->note_correction(name, byte); }, result);
 }
 
 // Reports a missing table as an I/O error. LevelDB would pass NotFound on as if the key did not

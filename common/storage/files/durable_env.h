@@ -17,12 +17,15 @@
 #include <functional>
 #include <limits>
 #include <memory>
+#include <set>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include <leveldb/env.h>
 
+#include "common/base/logger.h"
 #include "common/base/status.h"
 #include "common/storage/files/block_file.h"
 
@@ -58,6 +61,12 @@ class DurableEnv final : public leveldb::EnvWrapper {
 
   // Returns the location of the last damaged table block that was read, or an empty string.
   [[nodiscard]] std::string damage_seen() const;
+  // Records that a flipped bit was corrected (flipped_bit.h), and logs each place once.
+  void note_correction(const std::string& file, std::uint64_t byte);
+  using Corrections = std::set<std::pair<std::string, std::uint64_t>>;  // files and bytes
+  [[nodiscard]] Corrections corrections() const;
+  // Call this before the store is opened. `logger` must outlive the store.
+  void log_corrections_to(Logger& logger);
   // Counts failed reads, opens and listings. What looks like damage after one may be none.
   [[nodiscard]] std::uint64_t failed_reads() const;
 

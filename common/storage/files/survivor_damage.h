@@ -12,6 +12,9 @@
 
 namespace baton {
 
+// Returns a survivor's stored XOR its computed checksum, and 0 for any other entry.
+std::uint32_t survivor_difference(std::string_view key, std::string_view value);
+
 class SurvivorDamage {
  public:
   // `bytes` is a table's block or a log's record, and must outlive this object.

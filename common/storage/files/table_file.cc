@@ -1,10 +1,13 @@
 #include "common/storage/files/table_file.h"
 
+#include <bit>
 #include <cstring>
+#include <optional>
 #include <utility>
 
 #include "common/base/bytes.h"
 #include "common/base/hashes/crc32c.h"
+#include "common/storage/files/flipped_bit.h"
 #include "common/storage/files/survivor_damage.h"
 #include "common/storage/files/table_format.h"
 
@@ -37,14 +40,40 @@ bool accept_damaged_survivors(leveldb::Slice& block, char* scratch) {
   return true;
 }
 
+// If one flipped bit outside of the values explains the damage, corrects it, and returns its byte.
+std::optional<std::size_t> correct_flipped_bit(leveldb::Slice& block, char* scratch) {
+  if (block.size() < kBlockTrailerBytes) return std::nullopt;
+  const std::size_t covered = block.size() - 4;
+  const std::uint32_t crc = crc32c(view(block).substr(0, covered));
+  const std::uint32_t stored = ByteReader(view(block).substr(covered)).u32();
+  const std::uint32_t in_checksum = stored ^ ByteReader(mask_crc(crc)).u32();
+  const std::optional<std::size_t> bit =
+      std::has_single_bit(in_checksum)
+          ? covered * 8 + static_cast<std::size_t>(std::countr_zero(in_checksum))
+          : find_flipped_bit(covered, crc ^ unmask_crc(stored));
+  if (!bit) return std::nullopt;
+  std::string corrected(view(block));
+  flip_bit(corrected, *bit);
+  bool allowed = true;
+  const Status read = read_block(corrected, [&](std::string_view key, std::string_view value) {
+    key.remove_suffix(kInternalKeyBytes);
+    allowed = allowed && allows_correction(key, value, &corrected[*bit / 8]);
+    return Status();
+  });
+  if (!read.ok() || !allowed) return std::nullopt;
+  block = {scratch, corrected.copy(scratch, corrected.size())};
+  return *bit / 8;
+}
+
 class TableFile final : public leveldb::RandomAccessFile {
  public:
   TableFile(std::string path, std::uint64_t bytes, std::unique_ptr<leveldb::RandomAccessFile> file,
-            OnDamagedBlock on_damaged)
+            OnDamagedBlock on_damaged, OnCorrectedByte on_corrected)
       : path_(std::move(path)),
         bytes_(bytes),
         file_(std::move(file)),
-        on_damaged_(std::move(on_damaged)) {}
+        on_damaged_(std::move(on_damaged)),
+        on_corrected_(std::move(on_corrected)) {}
 
   leveldb::Status Read(std::uint64_t offset, std::size_t size, leveldb::Slice* result,
                        char* scratch) const override {
@@ -55,6 +84,10 @@ class TableFile final : public leveldb::RandomAccessFile {
     }
     on_damaged_(at_byte(path_, offset));
     if (accept_damaged_survivors(*result, scratch)) return read;
+    if (const std::optional<std::size_t> byte = correct_flipped_bit(*result, scratch)) {
+      on_corrected_(offset + *byte);
+      return read;
+    }
     const Status usable = check_damaged(offset, view(*result));
     if (usable.ok()) return read;
     if (usable.code() == ErrorCode::kUnavailable) return leveldb::Status::IOError(usable.message());
@@ -123,6 +156,7 @@ class TableFile final : public leveldb::RandomAccessFile {
   const std::uint64_t bytes_;
   const std::unique_ptr<leveldb::RandomAccessFile> file_;
   const OnDamagedBlock on_damaged_;
+  const OnCorrectedByte on_corrected_;
 };
 
 }  // namespace
@@ -131,9 +165,11 @@ bool is_table_name(std::string_view path) { return path.ends_with(".ldb"); }
 
 leveldb::Status open_table_file(const std::string& path, std::uint64_t bytes,
                                 std::unique_ptr<leveldb::RandomAccessFile> file,
-                                OnDamagedBlock on_damaged, leveldb::RandomAccessFile** result) {
+                                OnDamagedBlock on_damaged, OnCorrectedByte on_corrected,
+                                leveldb::RandomAccessFile** result) {
   *result = nullptr;
-  auto table = std::make_unique<TableFile>(path, bytes, std::move(file), std::move(on_damaged));
+  auto table = std::make_unique<TableFile>(path, bytes, std::move(file), std::move(on_damaged),
+                                           std::move(on_corrected));
   if (leveldb::Status end = table->check_end(); !end.ok()) return end;
   *result = table.release();  // LevelDB's interface: the caller owns it
   return leveldb::Status::OK();

@@ -5,7 +5,8 @@
 // makes it read out of bounds. TableFile verifies the footer and index on open. It passes on a
 // block with a bad checksum only if the block's structure is valid. The values are then preserved,
 // and their own checksums identify the affected tasks later. A block whose damage lies only within
-// survivors counts as whole (survivor_damage.h).
+// survivors counts as whole (survivor_damage.h). One flipped bit outside of the values is corrected
+// at each read (flipped_bit.h).
 #pragma once
 
 #include <functional>
@@ -21,11 +22,14 @@ bool is_table_name(std::string_view path);
 
 // Called, on any thread, with the file and offset of each damaged block that is read.
 using OnDamagedBlock = std::function<void(const std::string& where)>;
+// Called likewise with the position in the file of each byte that is corrected.
+using OnCorrectedByte = std::function<void(std::uint64_t byte)>;
 
 // Wraps `file`, whose size is `bytes`. Returns Corruption, naming the file, if the footer or the
 // index is damaged.
 leveldb::Status open_table_file(const std::string& path, std::uint64_t bytes,
                                 std::unique_ptr<leveldb::RandomAccessFile> file,
-                                OnDamagedBlock on_damaged, leveldb::RandomAccessFile** result);
+                                OnDamagedBlock on_damaged, OnCorrectedByte on_corrected,
+                                leveldb::RandomAccessFile** result);
 
 }  // namespace baton

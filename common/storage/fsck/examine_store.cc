@@ -37,6 +37,13 @@ Finding refusal(const std::string& file, std::string what) {
   return finding;
 }
 
+Finding correctable_bit(const std::string& file, std::uint64_t byte) {
+  Finding finding = damage(file, "has a flipped bit that the daemon corrects");
+  finding.byte = byte;
+  finding.advice = "this bit costs no data, but check the disk";
+  return finding;
+}
+
 Finding torn_write(const std::string& file, std::uint64_t byte) {
   Finding finding = damage(file, "ends in a write that was not finished");
   finding.kind = Finding::Kind::kNote;
@@ -171,9 +178,11 @@ void ExaminedStore::examine_and_open(const OnFinding& tell, const OnProgress& pr
     return;
   }
   for (const WalCheck::TornTail& torn : check.value().torn) tell(torn_write(torn.file, torn.keep));
-  for (const auto& [file, checksums] : check.value().damaged) {
+  for (const auto& [file, repairs] : check.value().damaged) {
+    for (const std::size_t bit : repairs.flipped_bits) tell(correctable_bit(file, bit / 8));
+    if (repairs.checksums.empty()) continue;
     Finding finding = damage(file, "the checksum of a record is wrong");
-    finding.byte = checksums.begin()->first;
+    finding.byte = repairs.checksums.begin()->first;
     tell(finding);
   }
   for (const WalCheck::Table& table : check.value().tables) examine_table(table, tell, progress);
@@ -239,6 +248,9 @@ void ExaminedStore::examine_table(const WalCheck::Table& table, const OnFinding&
             tell(finding);
           },
           progress);
+  for (const auto& [file, byte] : env_.corrections()) {
+    if (file == table.file) tell(correctable_bit(file, byte));
+  }
 }
 
 void ExaminedStore::note(std::string_view key, std::string_view value) {

@@ -44,7 +44,7 @@ class ExaminedStore {
   void note(std::string_view key, std::string_view value);
   Status open();
 
-  leveldb::Env& env_;
+  DurableEnv& env_;
   const std::string directory_;
   const std::string segments_directory_;
   std::map<std::uint32_t, StoredBatch> newest_;

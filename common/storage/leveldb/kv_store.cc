@@ -9,6 +9,7 @@
 #include <leveldb/iterator.h>
 #include <leveldb/options.h>
 
+#include "common/storage/files/flipped_bit.h"
 #include "common/storage/files/table_format.h"
 #include "common/storage/leveldb/wal_check.h"
 
@@ -44,11 +45,16 @@ Status cut_torn_tail(DurableEnv& env, const std::string& directory, const WalChe
                                std::string_view(bytes).substr(0, torn.keep));
 }
 
-// Makes LevelDB accept a log's records with damaged survivors. Their own checksums still show the damage.
-Status replace_checksums(DurableEnv& env, const std::string& directory, const std::string& file,
-                         const WalReader::Checksums& checksums) {
+// Makes LevelDB accept all records of a log. The checksums of damaged survivors still show their damage.
+Status repair_log(DurableEnv& env, const std::string& directory, const std::string& file,
+                  const WalReader::Repairs& repairs) {
   BATON_ASSIGN_OR_RETURN(std::string bytes, read_file(env, file));
-  for (const auto& [position, crc] : checksums) bytes.replace(position, sizeof(crc), mask_crc(crc));
+  for (const auto& [position, crc] : repairs.checksums)
+    bytes.replace(position, sizeof(crc), mask_crc(crc));
+  for (const std::size_t bit : repairs.flipped_bits) {
+    flip_bit(bytes, bit);
+    env.note_correction(file, bit / 8);
+  }
   return write_file_atomically(env, file, directory + kScratchFile, bytes);
 }
 
@@ -109,8 +115,8 @@ Status KvStore::open_keys(const Options& options, DroppedWrites& dropped) {
   for (const WalCheck::TornTail& torn : check.torn) {
     BATON_RETURN_IF_ERROR(cut_torn_tail(env_, directory_, torn, dropped));
   }
-  for (const auto& [file, checksums] : check.damaged)
-    BATON_RETURN_IF_ERROR(replace_checksums(env_, directory_, file, checksums));
+  for (const auto& [file, repairs] : check.damaged)
+    BATON_RETURN_IF_ERROR(repair_log(env_, directory_, file, repairs));
 
   cache_.reset(leveldb::NewLRUCache(options.cache_bytes));
   leveldb::Options db_options;

@@ -215,8 +215,9 @@ class Checker {
     WalReader reader(bytes, path);
     BATON_ASSIGN_OR_RETURN(const std::uint64_t keep, reader.read_all(visit, plausible));
     if (keep < bytes.size()) result_.torn.push_back({path, keep});
-    if (!reader.with_damaged_survivors().empty())
-      result_.damaged[path] = reader.with_damaged_survivors();
+    const WalReader::Repairs& repairs = reader.repairs();
+    if (!repairs.checksums.empty() || !repairs.flipped_bits.empty())
+      result_.damaged[path] = repairs;
     return {};
   }
 

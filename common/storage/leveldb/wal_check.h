@@ -2,8 +2,8 @@
 //
 // LevelDB opens without an error even if a flipped bit hides synced records or a whole log file is
 // missing (see docs/internals/storage-format.md). This check requires that the MANIFEST and all
-// live logs are intact except for a torn last write and damaged survivors, that sequence numbers have
-// no gaps, and that every file named in the MANIFEST exists.
+// live logs are intact except for a torn last write, damaged survivors and correctable bits, that
+// sequence numbers have no gaps, and that every file named in the MANIFEST exists.
 #pragma once
 
 #include <cstdint>
@@ -26,8 +26,8 @@ struct WalCheck {
     std::uint64_t keep = 0;
   };
   std::vector<TornTail> torn;
-  // Logs that have damaged survivors, by full path. LevelDB would drop more than those.
-  std::map<std::string, WalReader::Checksums> damaged;
+  // Logs that have damaged survivors or correctable bits, by full path. LevelDB would drop whole records.
+  std::map<std::string, WalReader::Repairs> damaged;
   // The files that make up the store, according to the MANIFEST.
   struct Table {
     std::string file;  // full path

@@ -7,6 +7,7 @@
 #include "common/base/bytes.h"
 #include "common/base/hashes/crc32c.h"
 #include "common/storage/files/block_file.h"
+#include "common/storage/files/flipped_bit.h"
 #include "common/storage/files/survivor_damage.h"
 #include "common/storage/files/table_format.h"
 
@@ -36,7 +37,7 @@ bool has_only_damaged_survivors(std::string_view record, const Differences& diff
 }  // namespace
 
 // A write batch of LevelDB: sequence u64 | count u32 | {1, key, value | 0, key}..., both sized.
-void for_each_put(std::string_view record,
+bool for_each_put(std::string_view record,
                   const std::function<void(std::string_view key, std::string_view value)>& visit) {
   ByteReader in(record);
   in.u64();
@@ -44,8 +45,10 @@ void for_each_put(std::string_view record,
   for (std::uint32_t i = 0; i < count && in.ok(); ++i) {
     const std::uint8_t kind = in.u8();
     const std::string_view key = in.sized();
+    if (kind > 1) return false;
     if (kind == 1) visit(key, in.sized());
   }
+  return in.at_end();
 }
 
 Result<std::uint64_t> WalReader::read_all(const Visit& visit, const Plausible& plausible) {
@@ -63,6 +66,7 @@ Result<std::uint64_t> WalReader::read_all(const Visit& visit, const Plausible& p
     if (!inside) record_start = at;
     Fragment fragment{};
     if (!fragment_at(at, fragment)) {
+      if (correct(record_start, at)) continue;
       if (defect.ok() && later_record(at, plausible))
         defect = damaged(at, "has a damaged record followed by valid ones");
       if (defect.ok() && torn_at(at)) return std::uint64_t{record_start};
@@ -76,7 +80,7 @@ Result<std::uint64_t> WalReader::read_all(const Visit& visit, const Plausible& p
     assembled.append(fragment.data);
     if (fragment.crc != fragment.stored_crc) {
       differences.emplace_back(assembled.size(), fragment.crc ^ fragment.stored_crc);
-      damaged_[at] = fragment.crc;
+      repairs_.checksums[at] = fragment.crc;
     }
     inside = fragment.type == kFirst || fragment.type == kMiddle;
     if (!inside) {
@@ -109,6 +113,54 @@ bool WalReader::frame_at(std::size_t at, Fragment& fragment) const {
               at + kHeaderBytes + length, crc,
               crc32c(bytes_.substr(at + kHeaderBytes - 1, length + 1))};
   return true;
+}
+
+bool WalReader::correct(std::size_t record_start, std::size_t at) {
+  if (bytes_.size() - at < kHeaderBytes) return false;
+  if (copy_.empty()) bytes_ = copy_.assign(bytes_);
+  const std::optional<std::size_t> bit = flipped_bit_at(at);
+  if (!bit) return false;
+  flip_bit(copy_, *bit);
+  if (!is_well_corrected(record_start, *bit / 8)) {
+    flip_bit(copy_, *bit);
+    return false;
+  }
+  repairs_.flipped_bits.push_back(*bit);
+  return true;
+}
+
+// The header says what the checksum covers, so each of its bits is tried.
+std::optional<std::size_t> WalReader::flipped_bit_at(std::size_t at) {
+  const std::size_t first_data_bit = (at + kHeaderBytes) * 8;
+  Fragment fragment{};
+  for (std::size_t bit = at * 8; bit < first_data_bit; ++bit) {
+    flip_bit(copy_, bit);
+    const bool fits = fragment_at(at, fragment);
+    flip_bit(copy_, bit);
+    if (fits) return bit;
+  }
+  if (!frame_at(at, fragment)) return std::nullopt;
+  const auto bit = find_flipped_bit(fragment.data.size(), fragment.crc ^ fragment.stored_crc);
+  return bit ? std::optional(first_data_bit + *bit) : std::nullopt;
+}
+
+bool WalReader::is_well_corrected(std::size_t record_start, std::size_t byte) const {
+  std::string record;
+  std::optional<std::size_t> in_record;  // It stays empty if the byte is in a header.
+  Fragment fragment{};
+  // Every fragment but the last fills its block, so there is no padding between them.
+  for (std::size_t at = record_start; fragment.type != kFull && fragment.type != kLast;
+       at = fragment.end) {
+    if (!fragment_at(at, fragment)) return false;
+    if (byte >= at + kHeaderBytes && byte < fragment.end)
+      in_record = record.size() + byte - at - kHeaderBytes;
+    record.append(fragment.data);
+  }
+  bool allowed = true;
+  const bool parses = for_each_put(record, [&](std::string_view key, std::string_view value) {
+    allowed = allowed && allows_correction(key, value, in_record ? &record[*in_record] : nullptr);
+  });
+  return parses && allowed && byte < fragment.end;
 }
 
 // A bad last fragment counts as a torn write only if part of it is visibly missing: the file ends

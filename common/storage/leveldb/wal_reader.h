@@ -12,8 +12,10 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "common/base/status.h"
 
@@ -30,13 +32,18 @@ class WalReader {
 
   // Passes each complete record to `visit` in order, and stops if it returns an error. Returns the
   // length of the valid prefix, which is less than the file size if the last write was torn.
-  // Returns data_loss, with the position, for any other defect but damage within survivors.
+  // Returns data_loss, with the position, for any other defect but damage within survivors
+  // and a flipped bit that it can correct (flipped_bit.h).
   using Visit = std::function<Status(std::string_view record, std::uint64_t position)>;
   Result<std::uint64_t> read_all(const Visit& visit, const Plausible& plausible);
 
-  // The fragments with damaged survivors, by position, each with the checksum that would fit it now.
-  using Checksums = std::map<std::uint64_t, std::uint32_t>;
-  [[nodiscard]] const Checksums& with_damaged_survivors() const { return damaged_; }
+  // What must change in the file before LevelDB reads the same records.
+  struct Repairs {
+    // The fragments with damaged survivors, by position, each with the checksum that would fit it now.
+    std::map<std::uint64_t, std::uint32_t> checksums;
+    std::vector<std::size_t> flipped_bits;  // counted from the start of the file
+  };
+  [[nodiscard]] const Repairs& repairs() const { return repairs_; }
 
  private:
   enum Type : std::uint8_t { kFull = 1, kFirst = 2, kMiddle = 3, kLast = 4 };
@@ -51,18 +58,24 @@ class WalReader {
   // Returns false if there is no valid fragment at `at`. frame_at() does not mind a wrong checksum.
   bool frame_at(std::size_t at, Fragment& fragment) const;
   bool fragment_at(std::size_t at, Fragment& fragment) const;
+  // Corrects the bad fragment at `at` and returns true, if one flipped bit explains it.
+  bool correct(std::size_t record_start, std::size_t at);
+  std::optional<std::size_t> flipped_bit_at(std::size_t at);
+  [[nodiscard]] bool is_well_corrected(std::size_t record_start, std::size_t byte) const;
   [[nodiscard]] bool torn_at(std::size_t at) const;
   [[nodiscard]] bool later_record(std::size_t after, const Plausible& plausible) const;
   [[nodiscard]] bool length_is_wrong(std::size_t at) const;
   [[nodiscard]] Status damaged(std::size_t at, const char* what) const;
 
-  const std::string_view bytes_;
+  std::string_view bytes_;
+  std::string copy_;  // From the first bad fragment on, `bytes_` refers to this.
   const std::string_view name_;
-  Checksums damaged_;
+  Repairs repairs_;
 };
 
 // Calls `visit` for each value that a record of a log stores, as far as the record can be parsed.
-void for_each_put(std::string_view record,
+// Returns true if the whole record is a valid write batch.
+bool for_each_put(std::string_view record,
                   const std::function<void(std::string_view key, std::string_view value)>& visit);
 
 }  // namespace baton

@@ -142,12 +142,9 @@ def test_a_damaged_result_or_checkpoint_costs_only_itself(cluster):
     assert again["taskId"] == running["taskId"] and not again.get("checkpoint")
 
 
-@pytest.mark.cluster(managers=1, copies=1)
-@pytest.mark.parametrize("suffix", [".log", ".ldb"])
-def test_a_damaged_task_that_has_outlived_its_segment_costs_only_itself(cluster, suffix):
+def move_to_store(cluster: Cluster, suffix: str) -> Path:
+    """Stops the manager once the marked record is in a file of LevelDB with that suffix, and returns the file."""
     manager = cluster.managers[0]
-    lost, = submit(manager, "q", MARKED)
-    tasks = submit(manager, "q", "beside it")
     cluster.shards.churn(manager)
     await_condition(lambda: files_with(manager, MARKED, "store") and not files_with(manager, MARKED), PATIENCE, "the task has moved")
     manager.terminate()
@@ -155,6 +152,35 @@ def test_a_damaged_task_that_has_outlived_its_segment_costs_only_itself(cluster,
         manager.start().terminate()
     path, = files_with(manager, MARKED, "store")
     assert path.suffix == suffix
+    return path
+
+
+@pytest.mark.cluster(managers=1, copies=1)
+@pytest.mark.parametrize("suffix", [".log", ".ldb"])
+def test_a_flipped_bit_in_the_key_of_a_task_is_corrected_and_reported(cluster, suffix):
+    manager = cluster.managers[0]
+    tasks = submit(manager, "q", MARKED) | submit(manager, "q", "beside it")
+    path = move_to_store(cluster, suffix)
+    data = path.read_bytes()
+    # The key is a "v", the shard's number and the task's offset.
+    at = data.rindex(b"v\0\0\0\1", 0, data.index(MARKED.encode())) + 12
+    overwrite(path, at, bytes([data[at] ^ 0x10]))
+
+    said = examine(manager, "fsck", 1)
+    assert "the manager starts" in said and "has a flipped bit" in said and "1 problem" in said, said
+    cluster.start()
+
+    check_delivers(cluster, tasks)
+    assert manager.said().count(f"flipped bit corrected file={path} byte={at}") == 1, manager.said()
+
+
+@pytest.mark.cluster(managers=1, copies=1)
+@pytest.mark.parametrize("suffix", [".log", ".ldb"])
+def test_a_damaged_task_that_has_outlived_its_segment_costs_only_itself(cluster, suffix):
+    manager = cluster.managers[0]
+    lost, = submit(manager, "q", MARKED)
+    tasks = submit(manager, "q", "beside it")
+    path = move_to_store(cluster, suffix)
     overwrite(path, path.read_bytes().index(MARKED.encode()), b"other")
 
     said = examine(manager, "fsck", 1)

@@ -1,9 +1,14 @@
-// Damage within a survivor costs only that survivor, in LevelDB's log and in its tables.
+// Damage within a survivor costs only that survivor, in LevelDB's log and in its tables, and one
+// flipped bit around it costs nothing.
 #include <map>
 #include <random>
 #include <string>
+#include <vector>
 
+#include "common/base/hashes/crc32c.h"
+#include "common/storage/files/flipped_bit.h"
 #include "common/storage/files/small_record.h"
+#include "common/storage/files/table_format.h"
 #include "tests/support/catch.h"
 #include "tests/unit/storage/store_rig.h"
 
@@ -103,6 +108,51 @@ TEST_CASE("damage to a key or to bookkeeping is not taken for damage to a surviv
   std::string both(store.value_at("sstretch") + 20 - result, '\0');
   both.front() = both.back() = 1;
   CHECK(store.lost_by(result, both) == "refused");
+}
+
+TEST_CASE("a flipped bit in a key, a length, a header or a checksum costs nothing") {
+  const bool as_table = GENERATE(false, true);
+  const Written store(as_table);
+  const std::string& bytes = store.bytes();
+  std::vector<bool> around(bytes.size(), true);
+  for (const auto& [key, value] : store.values) {
+    for (std::size_t at = store.value_at(key), left = value.size(); left > 0; ++at) {
+      if (!as_table && at % 32768 < 7) continue;  // This is the header of a fragment.
+      around[at] = false;
+      --left;
+    }
+  }
+  // The data blocks of a table are followed by an empty metaindex block of 13 bytes.
+  std::size_t end = bytes.size();
+  if (as_table)
+    end = index_of_table(bytes.substr(end - kTableFooterBytes), end).value().offset - 13;
+  for (std::size_t bit = 0; bit < end * 8; bit += 3) {
+    if (!around[bit / 8]) continue;
+    INFO("table " << as_table << ", bit " << bit);
+    REQUIRE(store.lost_by(bit / 8, std::string(1, static_cast<char>(1 << (bit % 8)))).empty());
+  }
+}
+
+// Returns the polynomial of CRC32C, whose flips no such checksum notices. Bit 0 is one of them.
+std::string unnoticed_flips() { return "\xf1\x76\xec\x05\x01"; }
+
+TEST_CASE("wider damage that looks like one flipped bit within a value is not corrected") {
+  const Written store(GENERATE(false, true));
+  std::string flips = unnoticed_flips();
+  REQUIRE(crc32c(flips) == crc32c(std::string(flips.size(), '\0')));
+  flip_bit(flips, 0);
+
+  // A correction would flip that bit too, and the changed value would pass every checksum.
+  CHECK(store.lost_by(store.value_at("sstretch") + 20, flips) == "refused");
+  CHECK(store.lost_by(store.value_at("vsmall") + 20, flips) == "vsmall");
+}
+
+TEST_CASE("wider damage to a survivor's key that looks like one flipped bit is not corrected") {
+  const Written store(GENERATE(false, true));
+  std::string flips = unnoticed_flips();
+  flip_bit(flips, 0);
+  // These end behind the key, so the survivor's own checksum covers only a part of them.
+  CHECK(store.lost_by(store.bytes().find("rresult") + 3, flips) == "refused");
 }
 
 }  // namespace

@@ -1,0 +1,27 @@
+// Finds one flipped bit in what LevelDB puts around values: keys, lengths, headers and checksums.
+//
+// A CRC32C tells exactly which single bit has flipped. But wider damage points at one of n bits too,
+// with a chance of n in 2^32. So a bit within a value is never corrected: values have checksums of the
+// same kind, which a wrong correction would satisfy too. That leaves fewer than 2^18 bits in a block of
+// any size. The corrected bytes must also parse, and all their survivors must be intact.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+
+namespace baton {
+
+inline void flip_bit(std::string& bytes, std::size_t bit) {
+  bytes[bit / 8] = static_cast<char>(bytes[bit / 8] ^ (1 << (bit % 8)));
+}
+
+// Returns the bit among `bytes` bytes whose flip changes their CRC32C by `difference`, if there is one.
+std::optional<std::size_t> find_flipped_bit(std::size_t bytes, std::uint32_t difference);
+
+// Returns false if this entry speaks against a correction. `corrected` points to the changed byte.
+bool allows_correction(std::string_view key, std::string_view value, const char* corrected);
+
+}  // namespace baton
