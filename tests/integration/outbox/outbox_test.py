@@ -409,7 +409,7 @@ def test_a_repeat_does_not_bring_back_a_task_whose_key_is_free(cluster, server):
     with gate_after(server, DELETING):
         kill_at_gate(cluster, server)
     # This makes the fourth row one that was never sent.
-    server.run("UPDATE baton.outbox SET key = '5', payload = '5' WHERE key = '4'")
+    server.run("SET session_replication_role = replica; UPDATE baton.outbox SET key = '5', payload = '5' WHERE key = '4'")
     assert consume(cluster, "freeing", 1) == [1]
     cluster.baton("task", "cancel", cluster.baton("produce", "-q", "freeing", "--key", 2, stdin="2\n").split()[0])
     end_lease(server)

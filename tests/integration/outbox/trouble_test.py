@@ -165,7 +165,7 @@ def test_no_row_stops_the_relay_or_is_overlooked(cluster, server, encoding):
 
 
 @pytest.mark.parametrize("queue, key, lock", [
-    ("deleted", "free", "DELETE FROM baton.outbox"), ("updated", "free", "UPDATE baton.outbox SET key = 'other'"),
+    ("deleted", "free", "DELETE FROM baton.outbox"), ("updated", "free", "UPDATE baton.outbox SET enqueued_at = now()"),
     ("refused", "", "SELECT FROM baton.outbox FOR SHARE"), ("unreadable", r"\x81", "SELECT FROM baton.outbox FOR SHARE"),
     ("recorded", "free", "INSERT INTO baton.outbox_batches (queue, ids) VALUES ('recorded', '{}')")])
 def test_a_locked_row_holds_up_only_its_queue(cluster, server, queue, key, lock):
