@@ -95,6 +95,17 @@ EXCEPTION WHEN lock_not_available THEN
 END $$;
 )";
 
+constexpr const char* kGuardRows = R"(
+-- A relay holds no lock on the rows that it sends, so an UPDATE could be ignored or make a second task.
+CREATE OR REPLACE FUNCTION baton.outbox_refuse_update() RETURNS trigger LANGUAGE plpgsql AS $$
+BEGIN
+  RAISE feature_not_supported USING
+    MESSAGE = 'the rows of baton.outbox cannot be updated, because a relay may have sent them already',
+    HINT = 'Stop the relays, delete the rows, and enqueue them again. '
+      'A row whose id is in baton.outbox_batches may have a task already.';
+END $$;
+)";
+
 constexpr const char* kCreateTriggers = R"(
 DO $$
 DECLARE
@@ -118,6 +129,8 @@ BEGIN
       PERFORM pg_sleep(1);
     END;
   END LOOP;
+  CREATE TRIGGER refuse_update BEFORE UPDATE OF id, queue, key, payload, options ON baton.outbox
+    EXECUTE FUNCTION baton.outbox_refuse_update();
   PERFORM set_config('lock_timeout', usual_lock_timeout, true);
   IF NOT EXISTS (SELECT FROM pg_trigger
                  WHERE tgrelid = 'baton.outbox_lease'::regclass AND tgname = 'record_limits') THEN
@@ -129,7 +142,8 @@ BEGIN
   GRANT SELECT ON baton.outbox_limits TO PUBLIC;
   -- If an administrator upgrades the outbox, it stays with its owner.
   FOREACH addition IN ARRAY ARRAY['TABLE baton.outbox_limits', 'FUNCTION baton.outbox_version()',
-      'FUNCTION baton.outbox_check_row()', 'FUNCTION baton.outbox_record_limits()'] LOOP
+      'FUNCTION baton.outbox_check_row()', 'FUNCTION baton.outbox_record_limits()',
+      'FUNCTION baton.outbox_refuse_update()'] LOOP
     EXECUTE 'ALTER ' || addition || ' OWNER TO ' || table_owner;
   END LOOP;
 END $$;
@@ -224,7 +238,7 @@ std::string body_for_text() {
 std::string schema_script() {
   // The trigger comes before baton.enqueue(), which checked the rows itself in version 1.
   std::string script = std::string(kRefuseNewerSchema) + kCreateTables + kSetVersion +
-                       row_check_function() + kRecordLimits + kCreateTriggers +
+                       row_check_function() + kRecordLimits + kGuardRows + kCreateTriggers +
                        enqueue_function("bytea", body_for_bytes());
   for (const char* type : {"text", "json", "jsonb"})
     script += enqueue_function(type, body_for_text());
