@@ -46,7 +46,7 @@ Delivery::Delivery(Loop& loop, std::unique_ptr<client::Producer> producer, const
   }
 }
 
-void Delivery::on_outcome(const std::string& id, const client::ProduceOutcome& outcome) {
+void Delivery::on_outcome(const RowId& id, const client::ProduceOutcome& outcome) {
   if (outcome.confirmed()) {
     outcomes_.confirmed.push_back(id);
   } else if (outcome.state == client::ProduceState::kFailed && is_fault_of_row(outcome.status)) {

@@ -40,7 +40,7 @@ class Delivery {
   std::unique_ptr<client::Producer> take_producer() { return std::move(producer_); }
 
  private:
-  void on_outcome(const std::string& id, const client::ProduceOutcome& outcome);
+  void on_outcome(const RowId& id, const client::ProduceOutcome& outcome);
   void count_outcome();
   void end_after(Duration delay, Status status);
 

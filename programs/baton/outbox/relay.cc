@@ -330,7 +330,7 @@ void Relay::settle(const JobPtr& job) {
     warn(*job, "refused",
          "a row was refused; see why with: SELECT key, reason FROM baton.outbox_refused WHERE id "
          "= " +
-             outcomes.refused.front().first);
+             outcomes.refused.front().first.number);
   } else if (outcomes.confirmed.empty()) {
     return;
   }

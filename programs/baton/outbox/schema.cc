@@ -104,6 +104,14 @@ BEGIN
     HINT = 'Stop the relays, delete the rows, and enqueue them again. '
       'A row whose id is in baton.outbox_batches may have a task already.';
 END $$;
+
+-- After a TRUNCATE, new rows may get the ids of a recorded batch. They must not be taken for its rows.
+CREATE OR REPLACE FUNCTION baton.outbox_forget_batches() RETURNS trigger
+LANGUAGE plpgsql SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS $$
+BEGIN
+  IF TG_RELID = 'baton.outbox'::regclass THEN DELETE FROM baton.outbox_batches; END IF;
+  RETURN NULL;
+END $$;
 )";
 
 constexpr const char* kCreateTriggers = R"(
@@ -131,6 +139,8 @@ BEGIN
   END LOOP;
   CREATE TRIGGER refuse_update BEFORE UPDATE OF id, queue, key, payload, options ON baton.outbox
     EXECUTE FUNCTION baton.outbox_refuse_update();
+  CREATE TRIGGER forget_batches AFTER TRUNCATE ON baton.outbox
+    EXECUTE FUNCTION baton.outbox_forget_batches();
   PERFORM set_config('lock_timeout', usual_lock_timeout, true);
   IF NOT EXISTS (SELECT FROM pg_trigger
                  WHERE tgrelid = 'baton.outbox_lease'::regclass AND tgname = 'record_limits') THEN
@@ -138,12 +148,13 @@ BEGIN
       FOR EACH ROW EXECUTE FUNCTION baton.outbox_record_limits();
   END IF;
 
-  REVOKE ALL ON FUNCTION baton.outbox_check_row(), baton.outbox_record_limits() FROM PUBLIC;
+  REVOKE ALL ON FUNCTION baton.outbox_check_row(), baton.outbox_record_limits(),
+    baton.outbox_forget_batches() FROM PUBLIC;
   GRANT SELECT ON baton.outbox_limits TO PUBLIC;
   -- If an administrator upgrades the outbox, it stays with its owner.
   FOREACH addition IN ARRAY ARRAY['TABLE baton.outbox_limits', 'FUNCTION baton.outbox_version()',
       'FUNCTION baton.outbox_check_row()', 'FUNCTION baton.outbox_record_limits()',
-      'FUNCTION baton.outbox_refuse_update()'] LOOP
+      'FUNCTION baton.outbox_refuse_update()', 'FUNCTION baton.outbox_forget_batches()'] LOOP
     EXECUTE 'ALTER ' || addition || ' OWNER TO ' || table_owner;
   END LOOP;
 END $$;

@@ -141,7 +141,8 @@ DO $$ DECLARE suspect record; BEGIN
   END LOOP;
 END $$)";
 
-// A database that has lost the batch, as in a failover, may have given its ids to other rows.
+// A database that has lost the batch, as in a failover, may have given its ids to other rows. So
+// may a restarted sequence, and therefore each row must still be the version that was read.
 constexpr const char* kDeleteRows = R"(
 WITH impatient AS (
   SELECT set_config('lock_timeout', '10ms', true)
@@ -149,7 +150,8 @@ WITH impatient AS (
   DELETE FROM baton.outbox_batches WHERE queue = $1 AND batch = $2 AND $6 AND EXISTS (TABLE impatient)
 ), deleted AS (
   DELETE FROM baton.outbox
-  WHERE queue = $1 AND id BETWEEN $4 AND $5 AND (id IN (SELECT unnest($3::bigint[]))) IS TRUE
+  WHERE queue = $1 AND id BETWEEN $4 AND $5
+  AND ((id, xmin::text) IN (SELECT * FROM unnest($3::bigint[], $7::text[]))) IS TRUE
   AND EXISTS (TABLE impatient)
   AND EXISTS (SELECT FROM baton.outbox_batches WHERE queue = $1 AND batch = $2))";
 
@@ -158,8 +160,8 @@ constexpr const char* kKeepNone = ") SELECT";
 constexpr const char* kKeepRefused = R"( RETURNING *
 )
 INSERT INTO baton.outbox_refused (id, enqueued_at, queue, key, payload, options, reason)
-SELECT id, enqueued_at, queue, key, payload, options, $7::jsonb ->> id::text
-FROM deleted WHERE $7::jsonb ? id::text)";
+SELECT id, enqueued_at, queue, key, payload, options, $8::jsonb ->> id::text
+FROM deleted WHERE $8::jsonb ? id::text)";
 
 Result<TaskOptions> options_of_row(std::string key, const std::string& json) {
   BATON_ASSIGN_OR_RETURN(std::vector<http::Field> members, http::read_members(json));
@@ -216,7 +218,7 @@ Result<std::vector<std::string>> Tables::queues_from(const std::string& first) {
   std::vector<std::string> queues;
   queues.reserve(rows.size());
   for (auto& row : rows) queues.push_back(std::move(row.at(0)));
-  // Somebody else has deleted these rows, and after a TRUNCATE their ids may be given to new ones.
+  // Somebody else has deleted these rows.
   std::erase_if(unsettled_, [&](const auto& entry) {
     return entry.first >= first && queues.size() < kQueuesPerScan &&
            !std::ranges::binary_search(queues, entry.first);
@@ -247,14 +249,16 @@ Result<Batch> Tables::read_more(const std::string& queue, Batch batch, std::size
     if (row.at(4) == "t") payload = std::move(from->payload_start.append(payload));
     const std::uint64_t payload_bytes = std::stoull(row.at(5));
     if (payload_bytes > kPayloadBytesHardMax) {
-      batch.rows.push_back({std::move(row.at(0)), "",
+      batch.rows.push_back({{std::move(row.at(0)), std::move(row.at(6))},
+                            "",
                             Status(ErrorCode::kTooLarge, "the payload has more than " +
                                                              bytes_text(kPayloadBytesHardMax))});
     } else if (payload.size() < payload_bytes) {
       batch.unread = Unread{std::move(row.at(0)), std::move(row.at(6)), std::move(payload)};
       return batch;
     } else {
-      batch.rows.push_back({std::move(row.at(0)), std::move(payload),
+      batch.rows.push_back({{std::move(row.at(0)), std::move(row.at(6))},
+                            std::move(payload),
                             options_of_row(std::move(row.at(2)), row.at(3))});
     }
   }
@@ -287,19 +291,21 @@ Result<std::uint64_t> Tables::settle(const std::string& queue, const std::string
 Status Tables::delete_rows(const std::string& queue, const std::string& batch,
                            const Outcomes& outcomes) {
   std::string ids;
+  std::string versions;
   std::string reasons;
   std::int64_t lowest = std::numeric_limits<std::int64_t>::max();
   std::int64_t highest = std::numeric_limits<std::int64_t>::min();
-  const auto add = [&](const std::string& id) {
-    ids.append(ids.empty() ? "" : ",").append(id);
-    const std::int64_t number = std::stoll(id);
+  const auto add = [&](const RowId& id) {
+    ids.append(ids.empty() ? "" : ",").append(id.number);
+    versions.append(versions.empty() ? "" : ",").append(id.version);
+    const std::int64_t number = std::stoll(id.number);
     lowest = std::min(lowest, number);
     highest = std::max(highest, number);
   };
-  for (const std::string& id : outcomes.confirmed) add(id);
+  for (const RowId& id : outcomes.confirmed) add(id);
   for (const auto& [id, reason] : outcomes.refused) {
     add(id);
-    reasons.append(reasons.empty() ? "\"" : ",\"").append(id).append("\":");
+    reasons.append(reasons.empty() ? "\"" : ",\"").append(id.number).append("\":");
     // A reason may quote a value that was decoded twice, and so has a NUL, which PostgreSQL refuses.
     http::append_json_string(reasons, reason.substr(0, reason.find('\0')));
   }
@@ -308,7 +314,8 @@ Status Tables::delete_rows(const std::string& queue, const std::string& batch,
                                          "{" + ids + "}",
                                          std::to_string(lowest),
                                          std::to_string(highest),
-                                         outcomes.complete ? "t" : "f"};
+                                         outcomes.complete ? "t" : "f",
+                                         "{" + versions + "}"};
   if (!reasons.empty()) parameters.push_back("{" + reasons + "}");
   const std::string statement =
       std::string(kDeleteRows) + (reasons.empty() ? kKeepNone : kKeepRefused);

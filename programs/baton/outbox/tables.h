@@ -23,8 +23,14 @@
 
 namespace baton::outbox {
 
+// An id alone does not name a row, because the sequence may be restarted.
+struct RowId {
+  std::string number;
+  std::string version;  // The transaction that wrote the row.
+};
+
 struct Row {
-  std::string id;
+  RowId id;
   std::string payload;
   Result<TaskOptions> options;
   bool has_task = false;  // It is confirmed without being sent again.
@@ -47,9 +53,9 @@ struct Batch {
 
 // The rows of a batch whose fate is certain.
 struct Outcomes {
-  std::vector<std::string> confirmed;                        // ids
-  std::vector<std::pair<std::string, std::string>> refused;  // ids and reasons
-  bool complete = false;                                     // The batch has no other rows left.
+  std::vector<RowId> confirmed;
+  std::vector<std::pair<RowId, std::string>> refused;  // with the reasons
+  bool complete = false;                               // The batch has no other rows left.
 };
 
 struct Survey {

@@ -43,3 +43,24 @@ def test_an_update_of_a_waiting_row_is_refused(cluster, server):
         for change in ("queue = 'other'", "payload = '7'", "key = key || 'x'", """options = '{"priority": 1}'""", "id = DEFAULT"):
             assert "Stop the relays" in error_of(server, f"UPDATE baton.outbox SET {change}", url)
     assert consume(cluster, "edited", 3) == [1, 2, 3]
+
+
+@pytest.mark.parametrize("schema, relay", [("new", "new"), pytest.param("0.4.0", "new", marks=pytest.mark.slow),
+                                           pytest.param("new", "0.4.0", marks=pytest.mark.slow)])
+def test_new_rows_with_the_ids_of_truncated_rows_are_sent(cluster, server, schema, relay):
+    with stuck_batch(cluster, server, queue := f"truncated_{schema[0]}{relay[0]}", schema, relay) as url:
+        server.run("TRUNCATE baton.outbox RESTART IDENTITY;" + numbers(queue, 4, 7), url)
+    assert {4, 5, 6, 7} <= set(consume(cluster, queue, cluster.queue(queue)["created"]))
+
+
+def test_new_rows_with_the_ids_of_a_truncated_batch_are_no_repeat(cluster, server):
+    """A repeated batch would be sent first, and its rows would be refused if their keys belong to cancelled tasks."""
+    init(url := new_database(server, "repeated"))
+    cluster.baton("queue", "set", "repeated", "--failed-keys", "free")
+    cluster.baton("task", "cancel", cluster.baton("produce", "-q", "repeated", "--key", 2, stdin="2\n").split()[0])
+    server.run("INSERT INTO baton.outbox_batches (queue, ids) VALUES ('repeated', '{2, 3}')", url)
+    server.run("TRUNCATE baton.outbox RESTART IDENTITY;" + numbers("repeated", 1, 3, "key => n::text"), url)
+    with running(cluster.command("outbox", "run", "--postgres", url)):
+        await_empty(server, url)
+    assert server.run("TABLE baton.outbox_refused", url) == ""
+    assert consume(cluster, "repeated", 3) == [1, 2, 3]
