@@ -146,7 +146,7 @@ def _leave_signals_to_supervisor() -> None:
     usual = {number: signal.signal(number, lambda *_: None) for number in (signal.SIGTERM, signal.SIGINT)}
     forking = threading.local()
 
-    # A forked child would lose a signal that arrives before it has the usual handlers, so both are blocked until then.
+    # A forked child would lose a SIGTERM that arrives before it has the usual handlers, so the signals are blocked until then.
     def block_signals() -> None:
         forking.mask = signal.pthread_sigmask(signal.SIG_BLOCK, usual)
 
