@@ -72,6 +72,7 @@ void end_due(Work& work, const Table& table, std::int64_t now_ms, void end(Work&
   while (work.budget > shared && table.next_ms() <= now_ms && work.spend())
     end(work, table.first_due(now_ms));
   work.reserve_budget();
+  if (work.budget == 0) return;
   std::vector<QueueId> queues = table.due_queues(now_ms);
   work.share_budget(queues, [&](QueueId queue) {
     for (Due due; (due = table.first_due(now_ms, queue)) && work.spend();) end(work, due);
@@ -212,6 +213,7 @@ SimpleOutcome apply_tick(Work& work, const Tick& command) {
   if (!work.is_timed) work.tables.counters.real_ms += elapsed;
   set_calendar(work, command);
   open_queues(work, elapsed);
+  work.search_budget = kEntryTasksMax;
   continue_circle_search(work);
   do_due(work);
   return {};

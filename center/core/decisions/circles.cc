@@ -33,8 +33,7 @@ TaskId next_in_series(const Tables& tables, WaiterSearch& search, std::uint32_t 
 
   const bool holds = key.holder == search.at.task;
   const bool is_redriven = facts_of(tables, task).row != kNoSlot;
-  const bool waits =
-      is_redriven ? holds && !may_pass(tables, task, key.holder) : holds || visit.is_placed;
+  const bool waits = is_redriven ? holds : holds || visit.is_placed;
   if (waits && !(holds && oldest_redriven(tables, order_key))) visit.stage = Stage::kLeaving;
   // Note the task's place, so that no later visit has to go through the series again to find it.
   if (Visit& other = search.visits[{task}]; !std::exchange(other.is_placed, true))
@@ -52,9 +51,11 @@ Waiter next_waiter(const Tables& tables, WaiterSearch& search) {
     if ((visit.dependent = FamilyTable::next(tables.families.dependents, task, from)))
       return {visit.dependent};
     visit.stage = Stage::kSeries;
-    // A parent passes its key on when it is acked, unless it awaits the child before that.
     const OptionsRow* options = options_of(tables, facts);
-    return options == nullptr ? Waiter() : Waiter{options->parent, options->awaited};
+    if (options == nullptr) return {};
+    // A parent passes its key on when it is acked, unless it waits for the child before that.
+    const Suspension* wait = tables.suspensions.find(options->parent);
+    return {options->parent, options->awaited || (wait != nullptr && wait->is_for_children())};
   }
   const bool is_in_series = search.at.keeps_key && facts.order_key != kNoSlot &&
                             facts.state != TaskState::kPending && !is_acked(tables, facts);
@@ -62,6 +63,9 @@ Waiter next_waiter(const Tables& tables, WaiterSearch& search) {
     return {next_in_series(tables, search, facts.order_key)};
   visit.stage = Stage::kDone;
   search.at = visit.waits_for;
+  // If the task has left its series in the meantime, the one ahead of it goes on in its stead.
+  Visit* before = facts.has_ended_for_good() ? search.visits.edit(search.at) : nullptr;
+  if (before != nullptr && before->stage == Stage::kLeaving) before->stage = Stage::kSeries;
   return {};
 }
 
@@ -75,6 +79,17 @@ bool enter(const Tables& tables, WaiterSearch& search, Waiter waiter) {
   return false;
 }
 
+// The search may have come by in an earlier entry.
+bool still_waits_for(const Tables& tables, TaskId task, TaskId other) {
+  const TaskFacts facts = facts_of(tables, other);
+  const OptionsRow* options = options_of(tables, facts);
+  const bool is_behind = facts.order_key != kNoSlot && !is_acked(tables, facts) &&
+                         facts.order_key == facts_of(tables, task).order_key;
+  return waits_for_others(tables, task) &&
+         (is_behind || tables.families.dependents.find({other, task}) != nullptr ||
+          (options != nullptr && options->parent == task));
+}
+
 // Breaks the circle that the path closes at `again`, unless it is of the application's own making.
 void break_circle(Work& work, Waiter again) {
   Tables& tables = work.tables;
@@ -82,7 +97,6 @@ void break_circle(Work& work, Waiter again) {
   std::vector circle{again, search.at};  // Each waits for the next, and the last is the first.
   while (circle.back() != again) circle.push_back(search.visits[circle.back()].waits_for);
   work.search_budget -= std::min(work.search_budget, circle.size());
-  const auto has_ended = [&](Waiter waiter) { return !waits_for_others(tables, waiter.task); };
   const auto waits_for_latest = [&](Waiter waiter, Waiter other) {
     const std::uint32_t key = facts_of(tables, other.task).order_key;
     return key != kNoSlot &&
@@ -92,8 +106,11 @@ void break_circle(Work& work, Waiter again) {
   const auto is_behind_holder = [&](Waiter waiter, Waiter other) {
     return is_redriven_behind(tables, waiter.task, other.task);
   };
+  const auto is_free_of = [&](Waiter waiter, Waiter other) {
+    return !still_waits_for(tables, waiter.task, other.task);
+  };
 
-  if (std::ranges::any_of(circle, has_ended)) {  // That happened after the search came by.
+  if (std::ranges::adjacent_find(circle, is_free_of) != circle.end()) {
     search = {.began = work.index()};
   } else if (auto at = std::ranges::adjacent_find(circle, waits_for_latest); at != circle.end()) {
     remove_dependency(work, at[0].task, at[1].task);

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <string>
 
+#include "center/core/decisions/circles.h"
 #include "center/core/decisions/task_moves.h"
 #include "center/core/tasks/finished_rows.h"
 #include "center/core/tasks/history.h"
@@ -61,6 +62,7 @@ void suspend_claim(Work& work, std::uint32_t slot, const Operation& suspend) {
   // If its wait is over already, it would otherwise be granted before a tick can end it.
   if (total_is_over(tables, facts_of(tables, suspend.task)))
     kill(work, suspend.task, Cause::kTotalTimeout, kTotalTimeoutReason);
+  if (suspend.children) break_circles(work, suspend.task);
 }
 
 Status send_signal(Work& work, TaskId task, const TaskFacts& facts, const Signal& signal) {

@@ -27,7 +27,7 @@ struct Work {
   std::uint32_t budget = kEntryTasksMax;
   // The same for new grants, so that no job can hold them up. Before Rules::k8 they use `budget`.
   std::uint32_t grant_budget = kEntryTasksMax;
-  std::size_t search_budget = kEntryTasksMax;  // steps of the search for circles
+  std::size_t search_budget = kEntryTasksMax / 4;  // steps of the search for circles
   // True if the entry has a clock reading. Otherwise ticks advance real time along with lease time.
   bool is_timed = false;
   bool may_find_spare_keys = true;  // until a search in this entry has taken the last ones

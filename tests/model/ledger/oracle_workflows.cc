@@ -19,6 +19,7 @@ void Oracle::suspend(TaskId id, const Operation& op) {
   task.has_migrated = task.lost_its_agent = false;
   if (has(Mistake::kSuspendFreesKey)) release_key(id);
   if (task.total_at != 0 && task.total_at <= now) end_wait(id);
+  if (op.children) break_circles(id);
 }
 
 // Returns the state that the task's wait asks for, if it has one, and sets the timer of a delay.
@@ -95,12 +96,15 @@ std::vector<Oracle::Waiter> Oracle::next_waiters(Waiter at) {
       found.emplace_back(other, true);
   }
   const OracleTask& task = tasks[id];
-  if (task.options.parent) found.emplace_back(task.options.parent, task.options.awaited);
+  if (const TaskId parent = task.options.parent) {
+    const std::optional<OracleWait>& wait = tasks[parent].wait;
+    found.emplace_back(parent, task.options.awaited || (wait && wait->children));
+  }
   if (holds_up_series && task.order_key) {
     const OracleOrderKey& key = queue_of(task).order_keys[*task.order_key];
     auto next = key.holder == id ? key.series.begin() : std::ranges::find(key.series, id);
     for (; next != key.series.end(); ++next) {
-      const bool waits = !tasks[*next].redriven || (key.holder == id && !lets_pass(id, *next));
+      const bool waits = !tasks[*next].redriven || key.holder == id;
       if (*next != id && waits && !shards[next->shard()].removed) found.emplace_back(*next, true);
     }
   }

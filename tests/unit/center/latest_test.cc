@@ -231,8 +231,13 @@ TEST_CASE_METHOD(CrowdedWorld, "a circle that leads through a long series is bro
   const TaskId first = add(m, latest());
   const TaskId dependent = add(m, {.order_key = "a", .after = {first}}, "crowd");
   add(m, latest({.after = {parent.task}}));
+  const TaskId next = add(m, {.order_key = "a"}, "crowd");
+  add_crowd({.after = {next}, .on_failed = FailurePolicy::kIgnore});
   add_crowd({.order_key = "a"});
   add(m, {.order_key = "a", .parent = parent.task, .parent_token = parent.token}, "crowd");
+  // The search is among the dependents of this task now.
+  if (GENERATE(false, true)) REQUIRE(act(TaskAction::kCancel, next).status.ok());
+  settle();
   CHECK(ledger().tick_plan().next_deadline == 100ms);
   search();
   CHECK(state(dependent) == kReady);
@@ -253,6 +258,35 @@ TEST_CASE_METHOD(CrowdedWorld, "a long search removes no link that is in no circ
   if (had_circle) REQUIRE(act(TaskAction::kCancel, child).status.ok());
   search();
   CHECK(why(dependent).find(to_string(last)) != std::string::npos);
+}
+
+TEST_CASE_METHOD(CrowdedWorld, "a long search removes no link of a circle that has opened") {
+  const Grant parent = run();
+  run({.order_key = "busy"});
+  const TaskId first = add(m, latest());
+  const TaskId killed = add(m, {.order_key = "busy", .after = {parent.task}});
+  const TaskId between = add(m, {.after = {killed}, .on_failed = FailurePolicy::kWait});
+  add_crowd({.after = {between}});
+  add(m, latest({.after = {between}}));
+  const TaskId dependent = add(m, {.after = {first}});
+  add(m, {.after = {dependent}, .parent = parent.task, .parent_token = parent.token});
+  // It loses its dependency, but is blocked again by its key.
+  REQUIRE(act(TaskAction::kKill, killed).status.ok());
+  REQUIRE(act(TaskAction::kRedrive, killed).status.ok());
+  search();
+  CHECK(state(dependent) == kBlocked);
+}
+
+TEST_CASE_METHOD(FlowWorld,
+                 "a parent that keeps its key while it waits for a child closes no circle") {
+  const Grant parent = run(latest());
+  const TaskId first = add(m, latest());
+  const TaskId last = add(m, latest());
+  TaskOptions options{.after = {first}, .parent = parent.task, .parent_token = parent.token};
+  options.awaited = GENERATE(false, true);
+  const TaskId child = add(m, options);
+  suspend(parent, {.children = true});
+  for (const TaskId task : {child, parent.task, last}) ack(claim(task));
 }
 
 TEST_CASE_METHOD(FlowWorld, "a child does not wait for a task that its parent has replaced") {
@@ -468,6 +502,22 @@ TEST_CASE_METHOD(UpgradedWorld,
   restart();
   tick(100ms);
   for (const TaskId task : order) ack(claim(task));
+}
+
+TEST_CASE_METHOD(UpgradedWorld, "a redriven task that may not pass does not hide one that must") {
+  const TaskId killed = add(m, {.order_key = "k"});
+  REQUIRE(act(TaskAction::kKill, killed).status.ok());
+  const Grant failed = run({.max_attempts = 1, .order_key = "k"});
+  nack(failed);
+  const Grant ahead = run({.order_key = "k"});
+  const TaskId waiter =
+      add(m, {.order_key = "k", .after = {failed.task}, .on_failed = FailurePolicy::kWait});
+  upgrade();
+  for (const TaskId task : {killed, failed.task})
+    REQUIRE(act(TaskAction::kRedrive, task).status.ok());
+  ack(ahead);
+  tick(100ms);
+  for (const TaskId task : {failed.task, waiter, killed}) ack(claim(task));
 }
 
 TEST_CASE_METHOD(UpgradedWorld, "a redriven task from before an upgrade passes no earlier task") {
