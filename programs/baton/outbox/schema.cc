@@ -120,33 +120,31 @@ DECLARE
   usual_lock_timeout text := current_setting('lock_timeout');
   table_owner regrole := (SELECT relowner FROM pg_class WHERE oid = 'baton.outbox'::regclass);
   addition text;
+  missing text[] := ARRAY(
+    SELECT 'CREATE TRIGGER ' || name || ' ' || events || ' ON ' || target || ' FOR EACH ' || unit
+      || ' EXECUTE FUNCTION baton.outbox_' || name || '()'
+    FROM (VALUES
+      ('check_row', 'BEFORE INSERT', 'baton.outbox', 'ROW'),
+      ('refuse_update', 'BEFORE UPDATE OF id, queue, key, payload, options', 'baton.outbox', 'STATEMENT'),
+      ('forget_batches', 'AFTER TRUNCATE', 'baton.outbox', 'STATEMENT'),
+      ('record_limits', 'AFTER INSERT OR UPDATE', 'baton.outbox_lease', 'ROW')
+    ) wanted (name, events, target, unit)
+    WHERE NOT EXISTS (SELECT FROM pg_trigger WHERE tgrelid = target::regclass AND tgname = name));
 BEGIN
-  IF EXISTS (SELECT FROM pg_trigger
-             WHERE tgrelid = 'baton.outbox'::regclass AND tgname = 'check_row') THEN
-    RETURN;
-  END IF;
+  IF cardinality(missing) = 0 THEN RETURN; END IF;
   -- While this waits for the lock, nobody can enqueue. So it waits for only a moment at a time.
   SET LOCAL lock_timeout = '2s';
   LOOP
     BEGIN
-      CREATE TRIGGER check_row BEFORE INSERT ON baton.outbox
-        FOR EACH ROW EXECUTE FUNCTION baton.outbox_check_row();
+      LOCK TABLE baton.outbox IN SHARE ROW EXCLUSIVE MODE;
       EXIT;
     EXCEPTION WHEN lock_not_available THEN
       RAISE WARNING 'waiting for the open transactions that have written to baton.outbox';
       PERFORM pg_sleep(1);
     END;
   END LOOP;
-  CREATE TRIGGER refuse_update BEFORE UPDATE OF id, queue, key, payload, options ON baton.outbox
-    EXECUTE FUNCTION baton.outbox_refuse_update();
-  CREATE TRIGGER forget_batches AFTER TRUNCATE ON baton.outbox
-    EXECUTE FUNCTION baton.outbox_forget_batches();
   PERFORM set_config('lock_timeout', usual_lock_timeout, true);
-  IF NOT EXISTS (SELECT FROM pg_trigger
-                 WHERE tgrelid = 'baton.outbox_lease'::regclass AND tgname = 'record_limits') THEN
-    CREATE TRIGGER record_limits AFTER INSERT OR UPDATE ON baton.outbox_lease
-      FOR EACH ROW EXECUTE FUNCTION baton.outbox_record_limits();
-  END IF;
+  FOREACH addition IN ARRAY missing LOOP EXECUTE addition; END LOOP;
 
   REVOKE ALL ON FUNCTION baton.outbox_check_row(), baton.outbox_record_limits(),
     baton.outbox_forget_batches() FROM PUBLIC;

@@ -64,3 +64,15 @@ def test_new_rows_with_the_ids_of_a_truncated_batch_are_no_repeat(cluster, serve
         await_empty(server, url)
     assert server.run("TABLE baton.outbox_refused", url) == ""
     assert consume(cluster, "repeated", 3) == [1, 2, 3]
+
+
+@pytest.mark.parametrize("trigger", ["check_row", "refuse_update", "forget_batches", "record_limits"])
+def test_init_restores_a_missing_trigger_with_its_owner_and_rights(server, trigger):
+    server.run(f"CREATE ROLE {trigger} LOGIN PASSWORD 'p'")
+    admin = new_database(server, trigger, f"OWNER {trigger}")
+    init(server.url(f"{trigger}:p", trigger))
+    triggers = "SELECT pg_get_triggerdef(t.oid), proowner, proacl FROM pg_trigger t JOIN pg_proc p ON p.oid = tgfoid ORDER BY 1"
+    complete = server.run(triggers, admin)
+    server.run(f"DROP FUNCTION baton.outbox_{trigger} CASCADE", admin)
+    init(admin)
+    assert server.run(triggers, admin) == complete
