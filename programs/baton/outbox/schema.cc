@@ -96,13 +96,23 @@ END $$;
 )";
 
 constexpr const char* kGuardRows = R"(
--- A relay holds no lock on the rows that it sends, so an UPDATE could be ignored or make a second task.
-CREATE OR REPLACE FUNCTION baton.outbox_refuse_update() RETURNS trigger LANGUAGE plpgsql AS $$
+-- A relay reads only the rows of a recorded batch, and holds no lock on them. So an UPDATE of such a row
+-- could be ignored or make a second task.
+CREATE OR REPLACE FUNCTION baton.outbox_refuse_update() RETURNS trigger
+LANGUAGE plpgsql SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS $$
 BEGIN
-  RAISE feature_not_supported USING
-    MESSAGE = 'the rows of baton.outbox cannot be updated, because a relay may have sent them already',
-    HINT = 'Stop the relays, delete the rows, and enqueue them again. '
-      'A row whose id is in baton.outbox_batches may have a task already.';
+  IF TG_RELID <> 'baton.outbox'::regclass THEN RETURN NEW; END IF;
+  -- This locks the queue's record, or an empty one, so that no relay records a batch before the commit.
+  -- It fails if the record is newer than the transaction's snapshot.
+  INSERT INTO baton.outbox_batches (queue, ids) VALUES (OLD.queue, '{}')
+  ON CONFLICT (queue) DO UPDATE SET ids = '{}' WHERE false;
+  IF EXISTS (SELECT FROM baton.outbox_batches WHERE queue = OLD.queue AND OLD.id = ANY (ids)) THEN
+    RAISE feature_not_supported USING
+      MESSAGE = 'row ' || OLD.id || ' of baton.outbox cannot be updated, because a relay may have sent it already',
+      HINT = 'Stop the relays, delete the row, and enqueue it again. '
+        'A row whose id is in baton.outbox_batches may have a task already.';
+  END IF;
+  RETURN NEW;
 END $$;
 
 -- After a TRUNCATE, new rows may get the ids of a recorded batch. They must not be taken for its rows.
@@ -124,8 +134,8 @@ DECLARE
     SELECT 'CREATE TRIGGER ' || name || ' ' || events || ' ON ' || target || ' FOR EACH ' || unit
       || ' EXECUTE FUNCTION baton.outbox_' || name || '()'
     FROM (VALUES
-      ('check_row', 'BEFORE INSERT', 'baton.outbox', 'ROW'),
-      ('refuse_update', 'BEFORE UPDATE OF id, queue, key, payload, options', 'baton.outbox', 'STATEMENT'),
+      ('check_row', 'BEFORE INSERT OR UPDATE OF queue, key, payload, options', 'baton.outbox', 'ROW'),
+      ('refuse_update', 'BEFORE UPDATE OF id, queue, key, payload, options', 'baton.outbox', 'ROW'),
       ('forget_batches', 'AFTER TRUNCATE', 'baton.outbox', 'STATEMENT'),
       ('record_limits', 'AFTER INSERT OR UPDATE', 'baton.outbox_lease', 'ROW')
     ) wanted (name, events, target, unit)
@@ -147,7 +157,7 @@ BEGIN
   FOREACH addition IN ARRAY missing LOOP EXECUTE addition; END LOOP;
 
   REVOKE ALL ON FUNCTION baton.outbox_check_row(), baton.outbox_record_limits(),
-    baton.outbox_forget_batches() FROM PUBLIC;
+    baton.outbox_refuse_update(), baton.outbox_forget_batches() FROM PUBLIC;
   GRANT SELECT ON baton.outbox_limits TO PUBLIC;
   -- If an administrator upgrades the outbox, it stays with its owner.
   FOREACH addition IN ARRAY ARRAY['TABLE baton.outbox_limits', 'FUNCTION baton.outbox_version()',

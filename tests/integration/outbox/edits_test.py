@@ -1,15 +1,17 @@
 """Somebody changes or empties the outbox while a relay works. Each case has a database of its own."""
 import contextlib
+import subprocess
 
 import pytest
 
 from tests.harness.old_programs import programs_of
 from tests.harness.paths import BIN
 from tests.harness.waiting import await_condition
-from tests.integration.outbox.steps import PATIENCE, await_empty, consume, error_of, new_database, numbers, running
+from tests.integration.outbox.steps import PATIENCE, await_empty, consume, error_of, new_database, numbers, running, uncommitted
 from tests.integration.postgres.outbox_relay import database, init
-from tests.integration.postgres.postgres_server import without_libpq_settings
+from tests.integration.postgres.postgres_server import PROGRAMS, without_libpq_settings
 
+RECORD = "INSERT INTO baton.outbox_batches (queue, ids) VALUES ('q', '{1}')"
 pytestmark = pytest.mark.cluster(managers=1, shared=True)
 
 
@@ -38,7 +40,17 @@ def stuck_batch(cluster, server, queue, schema="new", relay="new"):
         await_empty(server, url)
 
 
-def test_an_update_of_a_waiting_row_is_refused(cluster, server):
+def after_snapshot(server, url, meanwhile, sql):
+    """Runs `sql` in a transaction whose snapshot is older than `meanwhile`, and returns its errors."""
+    with subprocess.Popen([PROGRAMS / "psql", "-XqAt", url], text=True,
+                          stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.PIPE) as session:
+        print("BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT 1;", file=session.stdin, flush=True)
+        assert session.stdout.readline()
+        server.run(meanwhile, url)
+        return session.communicate(f"{sql}; COMMIT;", PATIENCE)[1]
+
+
+def test_an_update_of_a_recorded_row_is_refused(cluster, server):
     with stuck_batch(cluster, server, "edited") as url:
         for change in ("queue = 'other'", "payload = '7'", "key = key || 'x'", """options = '{"priority": 1}'""", "id = DEFAULT"):
             assert "Stop the relays" in error_of(server, f"UPDATE baton.outbox SET {change}", url)
@@ -76,3 +88,35 @@ def test_init_restores_a_missing_trigger_with_its_owner_and_rights(server, trigg
     server.run(f"DROP FUNCTION baton.outbox_{trigger} CASCADE", admin)
     init(admin)
     assert server.run(triggers, admin) == complete
+
+
+@pytest.mark.parametrize("relay", ["new", pytest.param("0.4.0", marks=pytest.mark.slow)])
+def test_an_update_behind_the_recorded_batch_is_checked_and_sent(cluster, server, relay):
+    with stuck_batch(cluster, server, queue := f"behind_{relay[0]}", relay=relay) as url:
+        server.run(numbers(queue, 4, 4) + "UPDATE baton.outbox SET payload = '' WHERE false", url)
+        assert "priority must" in error_of(server, """UPDATE baton.outbox SET options = '{"priority": 99}' WHERE id = 4""", url)
+        server.run("UPDATE baton.outbox SET payload = '7' WHERE id = 4", url)
+    assert consume(cluster, queue, 4) == [1, 2, 3, 7]
+
+
+def test_a_relay_that_starts_during_an_update_sends_only_the_new_row(cluster, server):
+    """The editor has no right on the relays' tables."""
+    init(url := new_database(server, "moved"))
+    server.run(numbers("moved", 1, 1) + """CREATE ROLE editor; GRANT USAGE ON SCHEMA baton TO editor;
+               GRANT UPDATE ON baton.outbox TO editor""", url)
+    with contextlib.ExitStack() as update:
+        update.enter_context(uncommitted(server, "SET ROLE editor; UPDATE baton.outbox SET queue = 'moved_2'; SELECT 1;", url))
+        with running(cluster.command("outbox", "run", "--postgres", url)) as relay:
+            relay.await_said("queue moved: its rows wait")
+            cluster.baton("produce", "-q", "moved", stdin="2\n")
+            update.close()
+            await_empty(server, url)
+    assert consume(cluster, "moved", 1) == [2] and consume(cluster, "moved_2", 1) == [1]
+
+
+def test_an_old_snapshot_hides_no_batch_from_an_update(server):
+    init(url := new_database(server, "hidden"))
+    server.run(numbers("q", 1, 1), url)
+    assert "could not serialize" in after_snapshot(server, url, RECORD, "UPDATE baton.outbox SET payload = '7'")
+    server.run("DELETE FROM baton.outbox_batches", url)
+    assert after_snapshot(server, url, "SELECT", "UPDATE baton.outbox SET payload = '7'") == ""
