@@ -111,7 +111,7 @@ constexpr const char* kReadBatch = R"(
 WITH wanted AS (
   SELECT unnest(ids) AS id FROM baton.outbox_batches WHERE queue = $1 AND batch = $2
 ), unread AS MATERIALIZED (
-  SELECT id, key, options::text, payload, xmin::text AS version,
+  SELECT id, key, options::text, payload, enqueued_at, xmin::text AS version,
     CASE WHEN id = $3 AND xmin::text = $4 THEN $5::integer ELSE 0 END AS skipped
   FROM baton.outbox WHERE queue = $1 AND (id IN (TABLE wanted)) IS TRUE
     AND id BETWEEN greatest($3, (SELECT min(id) FROM wanted)) AND (SELECT max(id) FROM wanted)
@@ -122,7 +122,7 @@ WITH wanted AS (
   WINDOW by_id AS (ORDER BY id ROWS UNBOUNDED PRECEDING)
 )
 SELECT id, encode(substr(payload, skipped + 1, room::integer), 'base64'), key, options,
-  skipped > 0, octet_length(payload), version, next_id
+  skipped > 0, octet_length(payload), version, next_id, encode(timestamptz_send(enqueued_at), 'hex')
 FROM placed WHERE room > 0 ORDER BY id)";
 
 // Version 1 of the schema lets an INSERT store text that PostgreSQL cannot return as UTF-8.
@@ -142,23 +142,29 @@ DO $$ DECLARE suspect record; BEGIN
 END $$)";
 
 // A database that has lost the batch, as in a failover, may have given its ids to other rows. So
-// may a restarted sequence, and therefore each row must still be the version that was read.
+// may a restarted sequence, and therefore each row must still have the time that was read. The
+// batch stays recorded while any of its ids is left, because that row may have a task.
 constexpr const char* kDeleteRows = R"(
 WITH impatient AS (
   SELECT set_config('lock_timeout', '10ms', true)
-), finished AS (
-  DELETE FROM baton.outbox_batches WHERE queue = $1 AND batch = $2 AND $6 AND EXISTS (TABLE impatient)
 ), deleted AS (
   DELETE FROM baton.outbox
-  WHERE queue = $1 AND id BETWEEN $4 AND $5
-  AND ((id, xmin::text) IN (SELECT * FROM unnest($3::bigint[], $7::text[]))) IS TRUE
+  WHERE queue = $1 AND id BETWEEN $4 AND $5 AND ((id, encode(timestamptz_send(enqueued_at), 'hex'))
+    IN (SELECT * FROM unnest($3::bigint[], $7::text[]))) IS TRUE
   AND EXISTS (TABLE impatient)
-  AND EXISTS (SELECT FROM baton.outbox_batches WHERE queue = $1 AND batch = $2))";
+  AND EXISTS (SELECT FROM baton.outbox_batches WHERE queue = $1 AND batch = $2) RETURNING *
+), listed AS (
+  SELECT unnest(ids) AS id FROM baton.outbox_batches WHERE queue = $1 AND batch = $2
+), finished AS (
+  DELETE FROM baton.outbox_batches WHERE queue = $1 AND batch = $2 AND $6 AND EXISTS (TABLE impatient)
+  AND (SELECT count(*) FROM deleted) = (
+    SELECT count(*) FROM baton.outbox WHERE queue = $1 AND (id IN (TABLE listed)) IS TRUE
+    AND id BETWEEN (SELECT min(id) FROM listed) AND (SELECT max(id) FROM listed))
+))";
 
-// One of these two ends kDeleteRows. Returning the rows reads each of them again.
-constexpr const char* kKeepNone = ") SELECT";
-constexpr const char* kKeepRefused = R"( RETURNING *
-)
+// One of these two ends kDeleteRows.
+constexpr const char* kKeepNone = " SELECT";
+constexpr const char* kKeepRefused = R"(
 INSERT INTO baton.outbox_refused (id, enqueued_at, queue, key, payload, options, reason)
 SELECT id, enqueued_at, queue, key, payload, options, $8::jsonb ->> id::text
 FROM deleted WHERE $8::jsonb ? id::text)";
@@ -249,7 +255,7 @@ Result<Batch> Tables::read_more(const std::string& queue, Batch batch, std::size
     if (row.at(4) == "t") payload = std::move(from->payload_start.append(payload));
     const std::uint64_t payload_bytes = std::stoull(row.at(5));
     if (payload_bytes > kPayloadBytesHardMax) {
-      batch.rows.push_back({{std::move(row.at(0)), std::move(row.at(6))},
+      batch.rows.push_back({{std::move(row.at(0)), std::move(row.at(8))},
                             "",
                             Status(ErrorCode::kTooLarge, "the payload has more than " +
                                                              bytes_text(kPayloadBytesHardMax))});
@@ -257,7 +263,7 @@ Result<Batch> Tables::read_more(const std::string& queue, Batch batch, std::size
       batch.unread = Unread{std::move(row.at(0)), std::move(row.at(6)), std::move(payload)};
       return batch;
     } else {
-      batch.rows.push_back({{std::move(row.at(0)), std::move(row.at(6))},
+      batch.rows.push_back({{std::move(row.at(0)), std::move(row.at(8))},
                             std::move(payload),
                             options_of_row(std::move(row.at(2)), row.at(3))});
     }
@@ -291,13 +297,13 @@ Result<std::uint64_t> Tables::settle(const std::string& queue, const std::string
 Status Tables::delete_rows(const std::string& queue, const std::string& batch,
                            const Outcomes& outcomes) {
   std::string ids;
-  std::string versions;
+  std::string times;
   std::string reasons;
   std::int64_t lowest = std::numeric_limits<std::int64_t>::max();
   std::int64_t highest = std::numeric_limits<std::int64_t>::min();
   const auto add = [&](const RowId& id) {
     ids.append(ids.empty() ? "" : ",").append(id.number);
-    versions.append(versions.empty() ? "" : ",").append(id.version);
+    times.append(times.empty() ? "" : ",").append(id.enqueued_at);
     const std::int64_t number = std::stoll(id.number);
     lowest = std::min(lowest, number);
     highest = std::max(highest, number);
@@ -315,7 +321,7 @@ Status Tables::delete_rows(const std::string& queue, const std::string& batch,
                                          std::to_string(lowest),
                                          std::to_string(highest),
                                          outcomes.complete ? "t" : "f",
-                                         "{" + versions + "}"};
+                                         "{" + times + "}"};
   if (!reasons.empty()) parameters.push_back("{" + reasons + "}");
   const std::string statement =
       std::string(kDeleteRows) + (reasons.empty() ? kKeepNone : kKeepRefused);

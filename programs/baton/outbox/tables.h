@@ -26,7 +26,7 @@ namespace baton::outbox {
 // An id alone does not name a row, because the sequence may be restarted.
 struct RowId {
   std::string number;
-  std::string version;  // The transaction that wrote the row.
+  std::string enqueued_at;  // In hexadecimal, which no setting of a session changes.
 };
 
 struct Row {

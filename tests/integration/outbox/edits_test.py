@@ -120,3 +120,23 @@ def test_an_old_snapshot_hides_no_batch_from_an_update(server):
     assert "could not serialize" in after_snapshot(server, url, RECORD, "UPDATE baton.outbox SET payload = '7'")
     server.run("DELETE FROM baton.outbox_batches", url)
     assert after_snapshot(server, url, "SELECT", "UPDATE baton.outbox SET payload = '7'") == ""
+
+
+@pytest.mark.parametrize("queue, schema, change", [
+    ("touched", "new", "UPDATE baton.outbox SET enqueued_at = now()"),
+    ("rewritten", "new", "ALTER TABLE baton.outbox ADD noise float DEFAULT random()"),
+    pytest.param("rekeyed", "0.4.0", "UPDATE baton.outbox SET key = 'other'", marks=pytest.mark.slow)])
+def test_a_row_that_is_written_again_in_flight_makes_one_task(cluster, server, queue, schema, change):
+    """The lock keeps the relay from deleting the row, whose task is cancelled meanwhile."""
+    init(url := new_database(server, queue), programs(schema))
+    cluster.baton("queue", "set", queue, "--failed-keys", "free")
+    server.run(numbers(queue, 1, 1, "key => '1'"), url)
+    with contextlib.ExitStack() as locked:
+        session = locked.enter_context(uncommitted(server, "SELECT 1 FROM baton.outbox FOR SHARE;", url))
+        with running(cluster.command("outbox", "run", "--postgres", url)) as relay:
+            relay.await_said("its rows wait")
+            cluster.baton("task", "cancel", cluster.baton("produce", "-q", queue, "--key", 1, stdin="1\n").split()[0])
+            print(change, ";", file=session.stdin)
+            locked.close()
+            await_empty(server, url)
+    assert cluster.queue(queue)["created"] == 1

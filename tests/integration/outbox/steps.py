@@ -52,7 +52,7 @@ def uncommitted(server, sql, url=""):
                           stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True) as session:
         print("BEGIN;", sql, file=session.stdin, flush=True)
         assert session.stdout.readline()
-        yield
+        yield session
         session.communicate("COMMIT;", PATIENCE)
 
 
