@@ -116,10 +116,19 @@ BEGIN
 END $$;
 
 -- After a TRUNCATE, new rows may get the ids of a recorded batch. They must not be taken for its rows.
+-- A DELETE needs a current snapshot. A TRUNCATE does not, but fails if the statement empties both tables,
+-- and must not wait for a relay of 0.4.0, which locks the batches first and then waits for the outbox.
 CREATE OR REPLACE FUNCTION baton.outbox_forget_batches() RETURNS trigger
-LANGUAGE plpgsql SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS $$
+LANGUAGE plpgsql SECURITY DEFINER SET search_path = pg_catalog, pg_temp SET lock_timeout = '100ms' AS $$
 BEGIN
-  IF TG_RELID = 'baton.outbox'::regclass THEN DELETE FROM baton.outbox_batches; END IF;
+  IF TG_RELID <> 'baton.outbox'::regclass THEN RETURN NULL; END IF;
+  IF current_setting('transaction_isolation') = 'read committed' THEN
+    DELETE FROM baton.outbox_batches;
+  ELSE
+    TRUNCATE baton.outbox_batches;
+  END IF;
+  RETURN NULL;
+EXCEPTION WHEN object_in_use OR lock_not_available THEN
   RETURN NULL;
 END $$;
 )";

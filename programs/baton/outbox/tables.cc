@@ -84,8 +84,10 @@ SELECT EXISTS (SELECT FROM renewed),
 // All queues share the connection, so a statement waits only 10 ms for a row of one queue. It lowers
 // lock_timeout only once it has the locks that all queues need: those on the tables, and here that on
 // the lease, which other relays take for a moment. NOWAIT would need the right to update the rows.
+//
+// Every statement names the outbox before the batches, and so locks them in the order of a TRUNCATE.
 constexpr const char* kTakeBatch = R"(
-WITH unfinished AS (
+WITH locked_first AS (SELECT FROM baton.outbox), unfinished AS (
   SELECT batch, taken_at FROM baton.outbox_batches WHERE queue = $1
   AND EXISTS (SELECT FROM unnest(ids) wanted
               WHERE (SELECT true FROM baton.outbox WHERE queue = $1 AND id = wanted))
@@ -108,7 +110,7 @@ FROM (TABLE unfinished UNION ALL TABLE recorded) taken)";
 // Reads about $6 bytes of a batch, beginning with row $3. If that row is still the version $4, the
 // first $5 bytes of its payload are skipped. The last payload may be cut short.
 constexpr const char* kReadBatch = R"(
-WITH wanted AS (
+WITH locked_first AS (SELECT FROM baton.outbox), wanted AS (
   SELECT unnest(ids) AS id FROM baton.outbox_batches WHERE queue = $1 AND batch = $2
 ), unread AS MATERIALIZED (
   SELECT id, key, options::text, payload, enqueued_at, xmin::text AS version,

@@ -140,3 +140,31 @@ def test_a_row_that_is_written_again_in_flight_makes_one_task(cluster, server, q
             locked.close()
             await_empty(server, url)
     assert cluster.queue(queue)["created"] == 1
+
+
+@pytest.mark.parametrize("name, before, meanwhile, tables", [
+    ("finished", RECORD, "DELETE FROM baton.outbox_batches", "baton.outbox"), ("unseen", "SELECT", RECORD, "baton.outbox"),
+    ("together", "SELECT", RECORD, "baton.outbox, baton.outbox_batches")])
+def test_a_truncate_with_an_old_snapshot_forgets_all_batches(server, name, before, meanwhile, tables):
+    init(url := new_database(server, name))
+    server.run(before, url)
+    assert after_snapshot(server, url, meanwhile, f"TRUNCATE {tables} RESTART IDENTITY") == ""
+    assert server.run("TABLE baton.outbox_batches", url) == ""
+
+
+def test_a_truncate_does_not_wait_for_a_reader_of_the_batches(server):
+    init(url := new_database(server, "reader"))
+    with uncommitted(server, "SELECT count(*) FROM baton.outbox_batches;", url):
+        assert after_snapshot(server, url, "SELECT", "TRUNCATE baton.outbox") == ""
+
+
+def test_a_relay_locks_the_outbox_before_the_batches_as_a_truncate_does(cluster, server):
+    init(url := new_database(server, "ordered"))
+    server.run(numbers("ordered", 1, 1), url)
+    with contextlib.ExitStack() as locked:
+        locked.enter_context(uncommitted(server, "LOCK baton.outbox_batches; SELECT 1;", url))
+        with running(cluster.command("outbox", "run", "--postgres", url, "--timeout", "5m")):
+            held = "SELECT relation::regclass FROM pg_locks WHERE pid IN (SELECT pid FROM pg_locks WHERE NOT granted)"
+            await_condition(lambda: "baton.outbox_batches" in server.run(held, url), PATIENCE, "the relay waits for the batches")
+            assert "baton.outbox" in server.run(held, url).split()
+            locked.close()
