@@ -67,6 +67,8 @@ Status act_redrive(Work& work, TaskId task, const TaskFacts& facts, bool force) 
   const TaskState next = acked ? TaskState::kBlocked : waiting_state(tables, task, facts);
   transition(work, task, next, Cause::kRedriven, {.token = row.token});
   if (acked) judge_parent(work, task);
+  // A search that has come by would go on from the task's old place in its series.
+  if (tables.jobs.search.visits.find({task}) != nullptr) tables.jobs.search = {};
   break_circles(work, task);
   return {};
 }

@@ -111,7 +111,7 @@ void break_circle(Work& work, Waiter again) {
   };
 
   if (std::ranges::adjacent_find(circle, is_free_of) != circle.end()) {
-    search = {.began = work.index()};
+    search = {};
   } else if (auto at = std::ranges::adjacent_find(circle, waits_for_latest); at != circle.end()) {
     remove_dependency(work, at[0].task, at[1].task);
     search.at = at[1];
@@ -119,7 +119,7 @@ void break_circle(Work& work, Waiter again) {
   } else if ((at = std::ranges::adjacent_find(circle, is_behind_holder)) != circle.end()) {
     pass_holder(tables, facts_of(tables, at->task).order_key, at->task);
     unblock(work, at->task, Cause::kUnblocked);
-    search = {.began = work.index()};
+    search = {};
   }
 }
 

@@ -277,6 +277,21 @@ TEST_CASE_METHOD(CrowdedWorld, "a long search removes no link of a circle that h
   CHECK(state(dependent) == kBlocked);
 }
 
+TEST_CASE_METHOD(CrowdedWorld, "a long search notices that a redrive has reordered a series") {
+  const Grant parent = run({.order_key = "k"});
+  const TaskId next = add(m, {.order_key = "k"});
+  const TaskId last = add(m, latest());
+  add_crowd({.after = {last}});
+  const TaskId child = add(m, {.after = {last}, .parent = parent.task, .parent_token = parent.token});
+  search();
+  suspend(parent, {.children = true});
+  REQUIRE(act(TaskAction::kKill, parent.task).status.ok());
+  suspend(claim(next), {.signal = "go"});
+  REQUIRE(act(TaskAction::kRedrive, parent.task).status.ok());
+  search();
+  CHECK(state(child) == kBlocked);
+}
+
 TEST_CASE_METHOD(FlowWorld,
                  "a parent that keeps its key while it waits for a child closes no circle") {
   const Grant parent = run(latest());
