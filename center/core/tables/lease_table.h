@@ -23,27 +23,30 @@ class LeaseTable {
  public:
   using End = std::pair<std::int64_t, Token>;
 
-  [[nodiscard]] bool empty() const { return firsts_.empty(); }
-  // Returns the slot of the lease that ends first, in the queue if one is given, or kNoSlot.
-  [[nodiscard]] std::uint32_t first(QueueId queue = {}) const {
-    if (!queue) return empty() ? kNoSlot : first(QueueId(firsts_.top().id));
+  [[nodiscard]] bool empty() const { return first() == kNoSlot; }
+  // Returns the slot of the lease that ends first, or kNoSlot.
+  [[nodiscard]] std::uint32_t first() const {
+    const std::uint32_t other = firsts_.empty() ? kNoSlot : first(QueueId(firsts_.top().id));
+    return busy_ ? earlier(first(busy_), other) : other;
+  }
+  [[nodiscard]] std::uint32_t first(QueueId queue) const {
     const std::uint32_t listed = lists_[queue.value()].first;
-    if (displaced_.empty()) return listed;
     const auto other = displaced_.lower_bound({queue, {}});
-    if (other.done() || other->first.first != queue) return listed;
-    return listed == kNoSlot || other->first.second < links_[listed].end ? other->second : listed;
+    return other.done() || other->first.first != queue ? listed : earlier(listed, other->second);
   }
   [[nodiscard]] std::int64_t next_ms() const {
-    return empty() ? std::numeric_limits<std::int64_t>::max() : firsts_.top().deadline;
+    const std::uint32_t slot = first();
+    return slot == kNoSlot ? std::numeric_limits<std::int64_t>::max() : links_[slot].end.first;
   }
   [[nodiscard]] std::optional<std::uint32_t> first_due(std::int64_t now_ms,
                                                        QueueId queue = {}) const {
-    const std::uint32_t slot = first(queue);
+    const std::uint32_t slot = queue ? first(queue) : first();
     return slot != kNoSlot && links_[slot].end.first <= now_ms ? std::optional(slot) : std::nullopt;
   }
   [[nodiscard]] std::vector<QueueId> due_queues(std::int64_t now_ms) const {
     std::vector<QueueId> queues;
-    for (std::uint32_t id = 1; next_ms() <= now_ms && id < lists_.size(); ++id) {
+    if (next_ms() > now_ms) return queues;
+    for (std::uint32_t id = 1; id < lists_.size(); ++id) {
       if (first_due(now_ms, QueueId(id))) queues.emplace_back(id);
     }
     std::ranges::sort(queues, {}, [this](QueueId queue) { return links_[first(queue)].end; });
@@ -63,7 +66,7 @@ class LeaseTable {
     links_.edit(slot) = {end, list.last, kNoSlot};
     (list.last == kNoSlot ? list.first : links_.edit(list.last).after) = slot;
     list.last = slot;
-    if (list.first == slot) update_first(queue);
+    if (list.first == slot && queue != busy_) make_busy(queue);
   }
 
   // Does nothing if the slot has no lease.
@@ -74,7 +77,7 @@ class LeaseTable {
     const End end = std::exchange(link.end, {});
     if (link.before != kNoSlot) return unlink(list, link);
     list.first == slot ? unlink(list, link) : void(displaced_.erase({queue, end}));
-    update_first(queue);
+    if (queue != busy_) make_busy(queue);
   }
 
   [[nodiscard]] std::size_t memory_bytes() const {
@@ -93,10 +96,15 @@ class LeaseTable {
     std::uint32_t last = kNoSlot;
   };
 
-  void update_first(QueueId queue) {
-    const std::uint32_t slot = first(queue);
-    if (slot == kNoSlot) return firsts_.erase(queue.value());
-    firsts_.set(queue.value(), links_[slot].end.first, links_[slot].end.second.value());
+  [[nodiscard]] std::uint32_t earlier(std::uint32_t a, std::uint32_t b) const {
+    return a == kNoSlot || (b != kNoSlot && links_[b].end < links_[a].end) ? b : a;
+  }
+
+  void make_busy(QueueId queue) {
+    if (const std::uint32_t slot = busy_ ? first(busy_) : kNoSlot; slot != kNoSlot)
+      firsts_.set(busy_.value(), links_[slot].end.first, links_[slot].end.second.value());
+    busy_ = queue;
+    firsts_.erase(queue.value());
   }
 
   void unlink(List& list, Link& link) {
@@ -108,7 +116,9 @@ class LeaseTable {
   PagedVector<Link> links_;
   PagedVector<List> lists_;  // by queue
   PagedMap<std::pair<QueueId, End>, std::uint32_t> displaced_;
-  DeadlineHeap firsts_;  // the end of each queue's first lease
+  // The queue whose first lease changed last usually changes next too, so it stays out of the heap.
+  QueueId busy_;
+  DeadlineHeap firsts_;  // the end of each other queue's first lease
 };
 
 }  // namespace baton::center
