@@ -100,12 +100,18 @@ constexpr const char* kGuardRows = R"(
 -- could be ignored or make a second task.
 CREATE OR REPLACE FUNCTION baton.outbox_refuse_update() RETURNS trigger
 LANGUAGE plpgsql SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS $$
+DECLARE
+  own bigint := pg_current_xact_id()::text::bigint;
+  -- This is the full id of the transaction that wrote the row, if that began after this one.
+  writer bigint := own + ((OLD.xmin::text::bigint - own) & 4294967295);
 BEGIN
   IF TG_RELID <> 'baton.outbox'::regclass THEN RETURN NEW; END IF;
   -- This locks the queue's record, or an empty one, so that no relay records a batch before the commit.
-  -- It fails if the record is newer than the transaction's snapshot.
-  INSERT INTO baton.outbox_batches (queue, ids) VALUES (OLD.queue, '{}')
-  ON CONFLICT (queue) DO UPDATE SET ids = '{}' WHERE false;
+  -- It fails if the record is newer than the transaction's snapshot. No relay sees an uncommitted row.
+  IF (CASE WHEN writer - own < 1e6 THEN pg_xact_status(writer::text::xid8) END) IS DISTINCT FROM 'in progress' THEN
+    INSERT INTO baton.outbox_batches (queue, ids) VALUES (OLD.queue, '{}')
+    ON CONFLICT (queue) DO UPDATE SET ids = '{}' WHERE false;
+  END IF;
   IF EXISTS (SELECT FROM baton.outbox_batches WHERE queue = OLD.queue AND OLD.id = ANY (ids)) THEN
     RAISE feature_not_supported USING
       MESSAGE = 'row ' || OLD.id || ' of baton.outbox cannot be updated, because a relay may have sent it already',
@@ -122,13 +128,15 @@ CREATE OR REPLACE FUNCTION baton.outbox_forget_batches() RETURNS trigger
 LANGUAGE plpgsql SECURITY DEFINER SET search_path = pg_catalog, pg_temp SET lock_timeout = '100ms' AS $$
 BEGIN
   IF TG_RELID <> 'baton.outbox'::regclass THEN RETURN NULL; END IF;
-  IF current_setting('transaction_isolation') = 'read committed' THEN
-    DELETE FROM baton.outbox_batches;
-  ELSE
-    TRUNCATE baton.outbox_batches;
+  IF current_setting('transaction_isolation') <> 'read committed' THEN
+    BEGIN
+      TRUNCATE baton.outbox_batches;
+    EXCEPTION WHEN object_in_use OR lock_not_available THEN NULL;
+    END;
   END IF;
+  DELETE FROM baton.outbox_batches;
   RETURN NULL;
-EXCEPTION WHEN object_in_use OR lock_not_available THEN
+EXCEPTION WHEN serialization_failure OR lock_not_available THEN
   RETURN NULL;
 END $$;
 )";
@@ -156,6 +164,7 @@ BEGIN
   LOOP
     BEGIN
       LOCK TABLE baton.outbox IN SHARE ROW EXCLUSIVE MODE;
+      LOCK TABLE baton.outbox_limits;
       EXIT;
     EXCEPTION WHEN lock_not_available THEN
       RAISE WARNING 'waiting for the open transactions that have written to baton.outbox';

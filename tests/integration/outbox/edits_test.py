@@ -168,3 +168,21 @@ def test_a_relay_locks_the_outbox_before_the_batches_as_a_truncate_does(cluster,
             await_condition(lambda: "baton.outbox_batches" in server.run(held, url), PATIENCE, "the relay waits for the batches")
             assert "baton.outbox" in server.run(held, url).split()
             locked.close()
+
+
+@pytest.mark.parametrize("name, savepoint", [("own", ""), ("nested", "SAVEPOINT s;")])
+def test_an_update_of_the_transactions_own_row_holds_up_no_queue(cluster, server, name, savepoint):
+    init(url := new_database(server, name))
+    server.run(numbers(name, 1, 1), url)
+    own = savepoint + numbers(name, 2, 2) + "UPDATE baton.outbox SET payload = '3' WHERE id = 2; SELECT 1;"
+    with uncommitted(server, own, url):
+        with running(cluster.command("outbox", "run", "--postgres", url)):
+            assert consume(cluster, name, 1) == [1]
+
+
+def test_a_truncate_forgets_the_batches_that_an_old_relay_has_locked(server):
+    init(url := new_database(server, "held"))
+    server.run(RECORD, url)
+    with uncommitted(server, "LOCK baton.outbox_batches IN ROW EXCLUSIVE MODE; SELECT 1;", url):
+        assert after_snapshot(server, url, "SELECT", "TRUNCATE baton.outbox") == ""
+    assert server.run("TABLE baton.outbox_batches", url) == ""

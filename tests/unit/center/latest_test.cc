@@ -282,7 +282,8 @@ TEST_CASE_METHOD(CrowdedWorld, "a long search notices that a redrive has reorder
   const TaskId next = add(m, {.order_key = "k"});
   const TaskId last = add(m, latest());
   add_crowd({.after = {last}});
-  const TaskId child = add(m, {.after = {last}, .parent = parent.task, .parent_token = parent.token});
+  const TaskId child =
+      add(m, {.after = {last}, .parent = parent.task, .parent_token = parent.token});
   search();
   suspend(parent, {.children = true});
   REQUIRE(act(TaskAction::kKill, parent.task).status.ok());
