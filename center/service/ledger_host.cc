@@ -89,6 +89,16 @@ Millis LedgerHost::clock() const {
 // starts a grace period in which no lease expires, so that consumers can reconnect.
 void LedgerHost::lead(Term term) {
   if (failed_) return;
+  // Only committed entries are archived, and a leader must have them all. New entries would take the
+  // numbers of the lost ones, and the archive would notice that only at the end of a segment.
+  if (const auto& segments = archive_->finished();
+      !segments.empty() && segments.back().last > ledger_.index()) {
+    return fail({ErrorCode::kDataLoss, "the log has lost its end: it stops at entry " +
+                                           std::to_string(ledger_.index().value()) + ", but " +
+                                           segments.back().path + " goes on to entry " +
+                                           std::to_string(segments.back().last.value()) +
+                                           "; see docs/runbooks/will-not-start.md"});
+  }
   level_ = ledger_.index() ? ledger_.rules() : options_.first_level;
   // Other centers may still run an older program, so with them the Finalizer raises the level.
   if (!log_->is_shared()) level_ = std::max(level_, options_.level_min);

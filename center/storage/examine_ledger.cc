@@ -27,7 +27,7 @@ constexpr char kAdviceRefused[] =
     "loses nothing. Otherwise restore a backup with --restored. The steps are in "
     "docs/runbooks/will-not-start.md";
 constexpr char kAdviceShortLog[] =
-    "do not start the center, because it would go on without its last entries. If the other "
+    "do not start the center, because it has forgotten entries that it confirmed. If the other "
     "centers have a leader, replace this center. Otherwise restore a backup; see "
     "docs/runbooks/will-not-start.md";
 constexpr char kAdviceArchive[] =
@@ -127,6 +127,7 @@ class LedgerExamination {
     if (!state.ok()) tell(state.status(), "", kAdviceRefused);
     const Result<std::optional<GroupRecords>> group = read_group_records(*dir_.store(), kLedgerLog);
     if (!group.ok()) return tell(group.status(), "", kAdviceRefused);
+    group_ = group.value();
     if (state.ok()) {
       report_.term = Term(state.value().opened.epoch.value());
       // A member keeps older entries for the others.
@@ -152,6 +153,9 @@ class LedgerExamination {
   Status apply(const StoredBatch& batch) {
     BATON_CHECK(ledger_.has_value());
     const Lsn index = batch.lsn();
+    if (group_ && batch.header.kind == BatchKind::kConfiguration) {
+      BATON_ASSIGN_OR_RETURN(group_->base.configuration, decode_configuration(batch.body()));
+    }
     const std::string_view bytes =
         entry_or_empty(batch.header.kind == BatchKind::kData ? batch.body() : "", ledger_->rules());
     BATON_ASSIGN_OR_RETURN(const Entry entry, decode_entry(index, bytes, ledger_->rules()));
@@ -268,13 +272,17 @@ class LedgerExamination {
            (segment.first == snapshot_head_.index.next() && segment.before == snapshot_head_.hash);
   }
 
+  bool leads_at_once() const {
+    return !group_ || group_->base.configuration.is_sole_voter(group_->hard_state.self);
+  }
+
   void check_replayed(const SegmentInfo& segment) {
     if (segment.last <= snapshot_head_.index) return;
-    // Only synced entries are archived.
+    // Only synced entries are archived. A center that lacks some of them refuses to lead.
     if (report_.replayed && segment.last > report_.last_index) {
       tell(Status(ErrorCode::kDataLoss,
                   "has lost its end: " + segment.path + " goes on to " + entry_text(segment.last)),
-           "", kAdviceShortLog);
+           "", leads_at_once() ? kAdviceRefused : kAdviceShortLog);
     }
     for (const Archive::Position& position : hashes_) {
       if (position.index != segment.last || position.hash == segment.after) continue;
@@ -292,6 +300,7 @@ class LedgerExamination {
   const OnProgress& progress_;
   LedgerReport report_;
   SnapshotPlace place_;
+  std::optional<GroupRecords> group_;     // Its configuration is the newest that was replayed.
   std::map<Lsn, std::uint8_t> versions_;  // Segment versions by first entry.
   std::optional<Ledger> ledger_;
   RecordWriter writer_{[this](const SessionId& id) { return ledger_->session_name(id); }};

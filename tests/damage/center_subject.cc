@@ -275,6 +275,7 @@ Examined CenterSubject::examine(const sim::SimDisk& damaged) {
   return fsck_finds(damaged,
                     [this](ExaminedDir& dir, const OnFinding& tell, const OnProgress& progress) {
                       const LedgerReport report = examine_ledger(dir, tell, progress);
+                      last_examined_ = report.last_index;
                       if (report.last_index > acknowledged_)
                         throw std::runtime_error("fsck invents entries");
                     });

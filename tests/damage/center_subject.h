@@ -16,6 +16,8 @@ class CenterSubject final : public Subject {
   [[nodiscard]] const DamagedDisk& disk() const override { return disk_; }
   Verdict judge(const sim::SimDisk& damaged) override;
   Examined examine(const sim::SimDisk& damaged) override;
+  // Returns the last entry of the log that examine() has read most recently.
+  [[nodiscard]] Lsn last_examined() const { return last_examined_; }
 
  private:
   class Life;
@@ -24,6 +26,7 @@ class CenterSubject final : public Subject {
   DamagedDisk disk_;
   Lsn acknowledged_;   // The last acknowledged entry.
   std::string right_;  // The undamaged ledger, as text.
+  Lsn last_examined_;
 };
 
 }  // namespace baton::damage

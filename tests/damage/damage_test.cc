@@ -7,10 +7,12 @@
 #include <string>
 #include <vector>
 
+#include "center/storage/archive/archive_segment.h"
 #include "tests/damage/center_subject.h"
 #include "tests/damage/manager_subject.h"
 #include "tests/damage/sweep.h"
 #include "tests/support/catch.h"
+#include "tests/support/sim_env.h"
 
 // Limit allocations to catch a reader that trusts a damaged length.
 #if defined(__has_feature)
@@ -107,6 +109,44 @@ TEST_CASE("damage in the middle of any segment but the newest is found by fsck")
     INFO(path);
     CHECK(subject.examine(damaged));
   }
+}
+
+// Returns the finished segments of a center's archive, the oldest first.
+std::vector<center::SegmentInfo> finished_segments(const sim::SimDisk& disk) {
+  sim::SimEnv env;
+  env.disk() = disk.copy();
+  DurableEnv files(env);
+  std::vector<center::SegmentInfo> segments;
+  for (const auto& [path, file] : disk.files()) {
+    if (file_kind(path) != "segment") continue;
+    const Result<center::SegmentInfo> info = center::read_segment_info(files, path);
+    if (info.ok()) segments.push_back(info.value());
+  }
+  return segments;
+}
+
+TEST_CASE("a center refuses to lead with a log that ends before its archive, and fsck says so") {
+  CenterSubject subject(Batches::kInLevelDb);
+  const sim::SimDisk& whole = subject.disk().disk;
+  std::string log;
+  for (const auto& [path, file] : whole.files()) {
+    if (file_kind(path) == "log") log = path;
+  }
+  const Lsn archived = finished_segments(whole).back().last;
+  std::size_t refusals = 0;
+  // An entry takes more than 90 bytes, so the log ends behind each entry at least once.
+  for (std::size_t cut = 0; cut < whole.find(log)->data.size(); cut += 90) {
+    sim::SimDisk damaged = whole.copy();
+    damaged.find(log)->data.resize(cut);
+
+    const Verdict verdict = subject.judge(damaged);
+
+    INFO("cut at byte " << cut << ": " << verdict.how);
+    CHECK(verdict.is_refused == subject.examine(damaged).says_refused);
+    CHECK(verdict.is_refused == (subject.last_examined() < archived));
+    refusals += verdict.is_refused ? 1 : 0;
+  }
+  CHECK(refusals > 1);
 }
 
 // A store that trusts its input: length-prefixed records without checksums.
