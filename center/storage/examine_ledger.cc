@@ -264,7 +264,7 @@ class LedgerExamination {
     const bool starts = info.ok() && !newest;  // A start checks only the ends of older segments.
     if (status.code() == ErrorCode::kNotFound) status = Status(ErrorCode::kDataLoss, "is cut off");
     tell(status, path, starts ? kAdviceOldSegment : kAdviceArchive);
-    return {};
+    return starts ? std::optional(info.value()) : std::nullopt;
   }
 
   bool fits_snapshot(const SegmentInfo& segment) const {

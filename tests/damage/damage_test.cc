@@ -149,6 +149,23 @@ TEST_CASE("a center refuses to lead with a log that ends before its archive, and
   CHECK(refusals > 1);
 }
 
+// After a snapshot and a kill, only one finished segment ties the archive to the snapshot.
+TEST_CASE("fsck says that a center starts despite damage within the segment before an open one") {
+  CenterSubject subject;
+  const std::vector<center::SegmentInfo> segments = finished_segments(subject.disk().disk);
+  for (std::size_t i = 1; i < segments.size(); ++i) {
+    sim::SimDisk damaged = subject.disk().disk.copy();
+    for (const auto& [path, file] : subject.disk().disk.files()) {
+      if (file_kind(path) == "segment" && path > segments[i].path) damaged.remove(path);
+    }
+    damaged.find(segments[i].path)->data.resize(segments[i].bytes / 2);
+    damaged.find(segments[i - 1].path)->data[segments[i - 1].bytes / 2] ^= 1;
+
+    INFO(segments[i - 1].path);
+    CHECK(subject.examine(damaged).says_refused == subject.judge(damaged).is_refused);
+  }
+}
+
 // A store that trusts its input: length-prefixed records without checksums.
 class Believer final : public Subject {
  public:
