@@ -25,7 +25,7 @@ struct Written {
     for (const auto& write :
          {std::map<std::string, std::size_t>{{"hfirst", 40}},
           {{"rresult", 60}, {"sstretch", 40}, {"vlarge", 70'000}, {"vsmall", 90}},
-          {{"hlast", 40}}}) {
+          {{"hlast", 40}, {"slarge", 4096}}}) {
       KvBatch batch;
       for (const auto& [key, bytes] : write) {
         values[key] = seal_record(key, 1, "<" + key + ">" + std::string(bytes, '.'));
@@ -99,7 +99,8 @@ TEST_CASE("overwritten bytes in any part of a large survivor cost only that surv
 
 TEST_CASE("damage to a key or to bookkeeping is not taken for damage to a survivor") {
   const Written store(GENERATE(false, true));
-  CHECK(store.lost_by(store.value_at("sstretch") + 20, "\x01") == "refused");
+  CHECK(store.lost_by(store.value_at("sstretch") + 20, "\x03") == "refused");
+  CHECK(store.lost_by(store.value_at("slarge") + 20, "\x01") == "refused");
   CHECK(store.lost_by(store.bytes().find("small"), "\x03") == "refused");
   // This makes the key of a result out of the key of a stretch.
   CHECK(store.lost_by(store.bytes().find("sstretch"), "\x01\x01") == "refused");
@@ -136,14 +137,16 @@ TEST_CASE("a flipped bit in a key, a length, a header or a checksum costs nothin
 // Returns the polynomial of CRC32C, whose flips no such checksum notices. Bit 0 is one of them.
 std::string unnoticed_flips() { return "\xf1\x76\xec\x05\x01"; }
 
-TEST_CASE("wider damage that looks like one flipped bit within a value is not corrected") {
+TEST_CASE(
+    "wider damage that looks like one flipped bit within a large value or a survivor is not "
+    "corrected") {
   const Written store(GENERATE(false, true));
   std::string flips = unnoticed_flips();
   REQUIRE(crc32c(flips) == crc32c(std::string(flips.size(), '\0')));
   flip_bit(flips, 0);
 
   // A correction would flip that bit too, and the changed value would pass every checksum.
-  CHECK(store.lost_by(store.value_at("sstretch") + 20, flips) == "refused");
+  CHECK(store.lost_by(store.value_at("slarge") + 20, flips) == "refused");
   CHECK(store.lost_by(store.value_at("vsmall") + 20, flips) == "vsmall");
 }
 
