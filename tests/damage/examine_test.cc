@@ -114,6 +114,21 @@ TEST_CASE("a damaged payload in a table is named by file and byte, by batch, and
   CHECK(said.shards.at(0).durable_end == examine(subject.disk().disk).shards.at(0).durable_end);
 }
 
+TEST_CASE("a manager starts with a flipped bit in its store's owner, and fsck names the byte") {
+  ManagerSubject subject;
+  sim::SimDisk damaged = subject.disk().disk.copy();
+  const auto [path, key_at] = place_of(damaged, "aowner");
+  const std::size_t at = key_at + 20;  // The value covers this byte in a log and in a table.
+  damaged.find(path)->data[at] ^= 1;
+
+  const Said said = examine(damaged);
+
+  CHECK_FALSE(subject.judge(damaged).is_refused);
+  REQUIRE(said.findings.size() == 1);
+  CHECK(said.findings[0].byte == at);
+  CHECK_FALSE(said.findings[0].stops_start);
+}
+
 TEST_CASE("a log that ends early says up to where it can be read, as a note") {
   ManagerSubject subject(Batches::kInLevelDb);
   sim::SimDisk damaged = subject.disk().disk.copy();

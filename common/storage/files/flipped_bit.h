@@ -1,9 +1,10 @@
-// Finds one flipped bit in what LevelDB puts around values: keys, lengths, headers and checksums.
+// Finds one flipped bit in LevelDB's files, and decides whether it may be corrected.
 //
 // A CRC32C tells exactly which single bit has flipped. But wider damage points at one of n bits too,
-// with a chance of n in 2^32. So a bit within a value is never corrected: values have checksums of the
-// same kind, which a wrong correction would satisfy too. That leaves fewer than 2^18 bits in a block of
-// any size. The corrected bytes must also parse, and all their survivors must be intact.
+// with a chance of n in 2^32, and a value's own CRC32C would accept that wrong correction. So n is kept
+// small. The keys, lengths, headers and checksums of a block of any size have fewer than 2^18 bits. Of
+// the values, only bookkeeping of up to 2^15 bits is corrected, and its own checksum must then fit.
+// The corrected bytes must also parse, and all their survivors must be intact.
 #pragma once
 
 #include <cstddef>

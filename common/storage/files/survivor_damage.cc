@@ -12,10 +12,11 @@ constexpr std::size_t kSurvivorCrcBytes = 4;
 
 }  // namespace
 
+// These are the keys of tasks and of results (manager/storage/records/payload_keys.h).
+bool is_survivor_key(std::string_view key) { return key.starts_with('v') || key.starts_with('r'); }
+
 std::uint32_t survivor_difference(std::string_view key, std::string_view value) {
-  // These are the keys of tasks and of results (manager/storage/records/payload_keys.h).
-  if ((!key.starts_with('v') && !key.starts_with('r')) || value.size() <= kSurvivorCrcBytes)
-    return 0;
+  if (!is_survivor_key(key) || value.size() <= kSurvivorCrcBytes) return 0;
   const std::string_view covered = value.substr(0, value.size() - kSurvivorCrcBytes);
   return ByteReader(value.substr(covered.size())).u32() ^ crc32c_extend(crc32c(key), covered);
 }

@@ -12,6 +12,8 @@
 
 namespace baton {
 
+bool is_survivor_key(std::string_view key);
+
 // Returns a survivor's stored XOR its computed checksum, and 0 for any other entry.
 std::uint32_t survivor_difference(std::string_view key, std::string_view value);
 

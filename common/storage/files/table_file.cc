@@ -40,7 +40,7 @@ bool accept_damaged_survivors(leveldb::Slice& block, char* scratch) {
   return true;
 }
 
-// If one flipped bit outside of the values explains the damage, corrects it, and returns its byte.
+// If one flipped bit explains the damage and may be corrected, corrects it, and returns its byte.
 std::optional<std::size_t> correct_flipped_bit(leveldb::Slice& block, char* scratch) {
   if (block.size() < kBlockTrailerBytes) return std::nullopt;
   const std::size_t covered = block.size() - 4;

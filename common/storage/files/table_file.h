@@ -5,8 +5,8 @@
 // makes it read out of bounds. TableFile verifies the footer and index on open. It passes on a
 // block with a bad checksum only if the block's structure is valid. The values are then preserved,
 // and their own checksums identify the affected tasks later. A block whose damage lies only within
-// survivors counts as whole (survivor_damage.h). One flipped bit outside of the values is corrected
-// at each read (flipped_bit.h).
+// survivors counts as whole (survivor_damage.h). One flipped bit is corrected at each read, where
+// flipped_bit.h allows that.
 #pragma once
 
 #include <functional>

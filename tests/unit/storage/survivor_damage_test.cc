@@ -134,6 +134,17 @@ TEST_CASE("a flipped bit in a key, a length, a header or a checksum costs nothin
   }
 }
 
+TEST_CASE("a flipped bit in a small value of the bookkeeping costs nothing") {
+  const Written store(GENERATE(false, true));
+  for (const std::string key : {"hfirst", "sstretch", "hlast"}) {
+    for (std::size_t bit = 0; bit < store.values.at(key).size() * 8; bit += 3) {
+      INFO(key << ", bit " << bit);
+      const std::string flip(1, static_cast<char>(1 << (bit % 8)));
+      REQUIRE(store.lost_by(store.value_at(key) + bit / 8, flip).empty());
+    }
+  }
+}
+
 // Returns the polynomial of CRC32C, whose flips no such checksum notices. Bit 0 is one of them.
 std::string unnoticed_flips() { return "\xf1\x76\xec\x05\x01"; }
 
