@@ -40,8 +40,35 @@ bool accept_damaged_survivors(leveldb::Slice& block, char* scratch) {
   return true;
 }
 
+bool is_well_corrected_data(std::string_view block, std::size_t byte) {
+  bool allowed = true;
+  const Status read = read_block(block, [&](std::string_view key, std::string_view value) {
+    key.remove_suffix(kInternalKeyBytes);
+    allowed = allowed && allows_correction(key, value, &block[byte]);
+    return Status();
+  });
+  return read.ok() && allowed;
+}
+
+// The largest table, of 16 MiB, has an index of about 35 KiB. Its blocks must follow without gaps.
+bool is_well_corrected_index(std::string_view block, std::uint64_t offset) {
+  constexpr std::size_t kCorrectedIndexBytesMax = std::size_t{64} << 10;
+  if (block.size() > kCorrectedIndexBytesMax) return false;
+  std::uint64_t next = 0;
+  bool follows = true;
+  const Status read = read_block(block, [&](std::string_view, std::string_view value) {
+    BATON_ASSIGN_OR_RETURN(const BlockHandle handle, decode_block_handle(value));
+    follows = follows && handle.offset == next;
+    next += handle.size + kBlockTrailerBytes;
+    return Status();
+  });
+  return read.ok() && follows && next + kMetaindexBytes == offset;
+}
+
 // If one flipped bit explains the damage and may be corrected, corrects it, and returns its byte.
-std::optional<std::size_t> correct_flipped_bit(leveldb::Slice& block, char* scratch) {
+// `index_at` is the block's offset if the block is the index.
+std::optional<std::size_t> correct_flipped_bit(leveldb::Slice& block, char* scratch,
+                                               std::optional<std::uint64_t> index_at) {
   if (block.size() < kBlockTrailerBytes) return std::nullopt;
   const std::size_t covered = block.size() - 4;
   const std::uint32_t crc = crc32c(view(block).substr(0, covered));
@@ -54,13 +81,9 @@ std::optional<std::size_t> correct_flipped_bit(leveldb::Slice& block, char* scra
   if (!bit) return std::nullopt;
   std::string corrected(view(block));
   flip_bit(corrected, *bit);
-  bool allowed = true;
-  const Status read = read_block(corrected, [&](std::string_view key, std::string_view value) {
-    key.remove_suffix(kInternalKeyBytes);
-    allowed = allowed && allows_correction(key, value, &corrected[*bit / 8]);
-    return Status();
-  });
-  if (!read.ok() || !allowed) return std::nullopt;
+  const bool allowed = index_at ? is_well_corrected_index(corrected, *index_at)
+                                : is_well_corrected_data(corrected, *bit / 8);
+  if (!allowed) return std::nullopt;
   block = {scratch, corrected.copy(scratch, corrected.size())};
   return *bit / 8;
 }
@@ -83,11 +106,8 @@ class TableFile final : public leveldb::RandomAccessFile {
       return read;
     }
     on_damaged_(at_byte(path_, offset));
-    if (accept_damaged_survivors(*result, scratch)) return read;
-    if (const std::optional<std::size_t> byte = correct_flipped_bit(*result, scratch)) {
-      on_corrected_(offset + *byte);
+    if (accept_damaged_survivors(*result, scratch) || correct(offset, *result, scratch))
       return read;
-    }
     const Status usable = check_damaged(offset, view(*result));
     if (usable.ok()) return read;
     if (usable.code() == ErrorCode::kUnavailable) return leveldb::Status::IOError(usable.message());
@@ -101,6 +121,14 @@ class TableFile final : public leveldb::RandomAccessFile {
   }
 
  private:
+  bool correct(std::uint64_t offset, leveldb::Slice& block, char* scratch) const {
+    const bool is_index = offset + block.size() + kTableFooterBytes == bytes_;
+    const std::optional<std::size_t> byte =
+        correct_flipped_bit(block, scratch, is_index ? std::optional(offset) : std::nullopt);
+    if (byte) on_corrected_(offset + *byte);
+    return byte.has_value();
+  }
+
   leveldb::Status read_index(std::string& block) const {
     const auto damaged = [this](const std::string& what) {
       return leveldb::Status::Corruption(path_, what);
@@ -117,8 +145,10 @@ class TableFile final : public leveldb::RandomAccessFile {
     const leveldb::Status read_block =
         file_->Read(index.value().offset, block.size(), &found, block.data());
     if (!read_block.ok()) return read_block;
+    if (!block_is_whole(view(found)) && !correct(index.value().offset, found, block.data()))
+      return damaged("has a damaged index");
     block.assign(found.data(), found.size());
-    return block_is_whole(block) ? leveldb::Status::OK() : damaged("has a damaged index");
+    return leveldb::Status::OK();
   }
 
   // Returns ok if LevelDB can safely process this block despite its bad checksum.

@@ -6,7 +6,7 @@
 // block with a bad checksum only if the block's structure is valid. The values are then preserved,
 // and their own checksums identify the affected tasks later. A block whose damage lies only within
 // survivors counts as whole (survivor_damage.h). One flipped bit is corrected at each read, where
-// flipped_bit.h allows that.
+// flipped_bit.h allows that, and in an index of up to 64 KiB.
 #pragma once
 
 #include <functional>

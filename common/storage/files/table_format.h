@@ -21,6 +21,8 @@ namespace baton {
 
 inline constexpr std::size_t kTableFooterBytes = 48;
 inline constexpr std::size_t kBlockTrailerBytes = 5;
+// Baton uses no filter, so the metaindex block is empty, and LevelDB never reads it.
+inline constexpr std::size_t kMetaindexBytes = 8 + kBlockTrailerBytes;
 inline constexpr std::size_t kInternalKeyBytes = 8;  // the suffix after the user key
 
 struct BlockHandle {

@@ -4,6 +4,7 @@
 #include <string>
 #include <vector>
 
+#include "common/storage/files/flipped_bit.h"
 #include "common/storage/files/table_format.h"
 #include "tests/support/catch.h"
 #include "tests/unit/storage/store_rig.h"
@@ -77,6 +78,46 @@ TEST_CASE("a bit flipped in the index or the footer of a table is named, or does
     INFO("bit " << bit);
     expect_right_or_named(made, damaged);
   }
+}
+
+// Returns how many keys have their value after these bits of the table have flipped.
+int readable_after(const Made& made, const std::vector<std::size_t>& bits) {
+  StoreRig rig;
+  rig.env().disk() = made.disk.copy();
+  for (const std::size_t bit : bits) flip_bit(rig.env().disk().find(made.table)->data, bit);
+  if (!rig.try_open().ok()) return 0;
+  int readable = 0;
+  for (int i = 0; i < kKeys; ++i) {
+    const Result<std::string> found = rig.store().get(key_of(i));
+    readable += found.ok() && found.value() == value_of(i) ? 1 : 0;
+  }
+  return readable;
+}
+
+TEST_CASE("one flipped bit in the index or the metaindex of a table costs nothing") {
+  const Made made = make_table();
+  const std::string& whole = made.disk.find(made.table)->data;
+  const std::size_t end = whole.size() - kTableFooterBytes;
+  for (std::size_t bit = (index_begin(whole) - kMetaindexBytes) * 8; bit < end * 8; bit += 3) {
+    INFO("bit " << bit);
+    REQUIRE(readable_after(made, {bit}) == kKeys);
+  }
+}
+
+TEST_CASE("wider damage to an index is refused, even if it looks like one flipped bit") {
+  const Made made = make_table();
+  const std::string& whole = made.disk.find(made.table)->data;
+  const std::size_t index = index_begin(whole);
+  CHECK(readable_after(made, {(index + 4) * 8, (index + 4) * 8 + 1}) == 0);
+
+  // This is the polynomial of CRC32C without its first bit. It begins in the first block's size.
+  constexpr std::uint64_t kFlips = 0x105ec76f0U;
+  const std::size_t size_at = index + 3 + static_cast<std::size_t>(whole[index + 1]) + 1;
+  std::vector<std::size_t> bits;
+  for (std::size_t bit = 0; bit < 64; ++bit) {
+    if (((kFlips >> bit) & 1U) != 0) bits.push_back(size_at * 8 + bit);
+  }
+  CHECK(readable_after(made, bits) == 0);
 }
 
 TEST_CASE("a damaged block is named with its place in the file") {
