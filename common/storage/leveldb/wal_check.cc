@@ -163,7 +163,8 @@ class Checker {
           if (manifest_.add_edit(edit)) return Status();
           return lost(path + " has an unreadable edit (at byte " + std::to_string(position) + ")");
         },
-        [](std::string_view) { return true; });
+        [](std::string_view) { return true; },
+        [](std::string_view edit) { return ManifestFacts().add_edit(edit); });
   }
 
   Status check_tables() {
@@ -210,9 +211,9 @@ class Checker {
   }
 
   Status check_file(const std::string& path, const WalReader::Visit& visit,
-                    const WalReader::Plausible& plausible) {
+                    const WalReader::Plausible& plausible, WalReader::IsEdit is_edit = nullptr) {
     BATON_ASSIGN_OR_RETURN(const std::string bytes, read_file(env_, path));
-    WalReader reader(bytes, path);
+    WalReader reader(bytes, path, is_edit);
     BATON_ASSIGN_OR_RETURN(const std::uint64_t keep, reader.read_all(visit, plausible));
     if (keep < bytes.size()) result_.torn.push_back({path, keep});
     const WalReader::Repairs& repairs = reader.repairs();

@@ -26,7 +26,7 @@ struct WalCheck {
     std::uint64_t keep = 0;
   };
   std::vector<TornTail> torn;
-  // Logs that have damaged survivors or correctable bits, by full path. LevelDB would drop whole records.
+  // Files that have damaged survivors or correctable bits, by full path. LevelDB would drop whole records.
   std::map<std::string, WalReader::Repairs> damaged;
   // The files that make up the store, according to the MANIFEST.
   struct Table {

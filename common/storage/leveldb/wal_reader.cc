@@ -156,11 +156,14 @@ bool WalReader::is_well_corrected(std::size_t record_start, std::size_t byte) co
       in_record = record.size() + byte - at - kHeaderBytes;
     record.append(fragment.data);
   }
+  if (byte >= fragment.end) return false;
+  // A fragment has fewer than 2^18 bits, so an edit needs no limit on its size.
+  if (is_edit_ != nullptr) return is_edit_(record);
   bool allowed = true;
   const bool parses = for_each_put(record, [&](std::string_view key, std::string_view value) {
     allowed = allowed && allows_correction(key, value, in_record ? &record[*in_record] : nullptr);
   });
-  return parses && allowed && byte < fragment.end;
+  return parses && allowed;
 }
 
 // A bad last fragment counts as a torn write only if part of it is visibly missing: the file ends

@@ -24,7 +24,10 @@ namespace baton {
 class WalReader {
  public:
   // `bytes` is the whole file, and `name` appears in errors. Both must outlive the reader.
-  WalReader(std::string_view bytes, std::string_view name) : bytes_(bytes), name_(name) {}
+  // `is_edit` is given for a MANIFEST, and says whether a corrected record parses.
+  using IsEdit = bool (*)(std::string_view record);
+  WalReader(std::string_view bytes, std::string_view name, IsEdit is_edit = nullptr)
+      : bytes_(bytes), name_(name), is_edit_(is_edit) {}
 
   // Decides whether a record found after a bad fragment is genuine. Data inside a torn record may
   // merely look like a record.
@@ -70,6 +73,7 @@ class WalReader {
   std::string_view bytes_;
   std::string copy_;  // From the first bad fragment on, `bytes_` refers to this.
   const std::string_view name_;
+  const IsEdit is_edit_;
   Repairs repairs_;
 };
 

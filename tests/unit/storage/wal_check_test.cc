@@ -122,7 +122,7 @@ TEST_CASE("every single flipped bit of a log is refused or harmless, never silen
   CHECK(refused > 0);
 }
 
-TEST_CASE("every single flipped bit of the MANIFEST is refused or harmless") {
+TEST_CASE("every single flipped bit of the MANIFEST is corrected") {
   StoreRig rig;
   for (int open = 0; open < 3; ++open) {
     rig.open();
@@ -140,11 +140,21 @@ TEST_CASE("every single flipped bit of the MANIFEST is refused or harmless") {
     std::string& manifest = rig.env().disk().find(name)->data;
     manifest[bit / 8] = static_cast<char>(manifest[bit / 8] ^ (1 << (bit % 8)));
 
-    if (rig.try_open().ok() && readable(rig, 12) != 12) {
-      FAIL("bit " << bit << " lost records without a word");
-    }
+    INFO("bit " << bit);
+    REQUIRE(rig.try_open().to_string() == "ok");
+    REQUIRE(readable(rig, 12) == 12);
     rig.close();
   }
+}
+
+TEST_CASE("two flipped bits in the MANIFEST are refused") {
+  StoreRig rig;
+  fill(rig, 12, 60);
+  for (const auto& [path, file] : rig.env().disk().files()) {
+    if (path.find("MANIFEST") != std::string::npos) file->data[20] ^= 3;
+  }
+
+  CHECK(rig.try_open().code() == ErrorCode::kDataLoss);
 }
 
 // Plain LevelDB would refuse to open, although no acknowledged write depends on the edit.
