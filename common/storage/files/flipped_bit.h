@@ -20,6 +20,8 @@ inline void flip_bit(std::string& bytes, std::size_t bit) {
 }
 
 // Returns the bit among `bytes` bytes whose flip changes their CRC32C by `difference`, if there is one.
+// It tries only the first and the last 64 KiB, because it runs at every uncached read of a damaged block.
+// A block ends with the entry that takes it beyond 16 KiB, so the bytes between belong to one large value.
 std::optional<std::size_t> find_flipped_bit(std::size_t bytes, std::uint32_t difference);
 
 // Returns false if this entry speaks against a correction. `corrected` points to the changed byte.

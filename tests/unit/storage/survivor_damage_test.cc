@@ -145,6 +145,21 @@ TEST_CASE("a flipped bit in a small value of the bookkeeping costs nothing") {
   }
 }
 
+TEST_CASE("the search for a flipped bit leaves out the middle of a large block") {
+  const std::string whole(std::size_t{1} << 20, '.');
+  const auto found = [&](std::size_t bit) {
+    std::string damaged = whole;
+    flip_bit(damaged, bit);
+    return find_flipped_bit(whole.size(), crc32c(whole) ^ crc32c(damaged));
+  };
+  const std::size_t bits = whole.size() * 8;
+  const std::size_t searched = std::size_t{64} * 1024 * 8;
+  for (const std::size_t bit : {std::size_t{0}, searched - 1, bits - searched, bits - 1})
+    CHECK(found(bit) == bit);
+  CHECK_FALSE(found(searched).has_value());
+  CHECK_FALSE(found(bits - searched - 1).has_value());
+}
+
 // Returns the polynomial of CRC32C, whose flips no such checksum notices. Bit 0 is one of them.
 std::string unnoticed_flips() { return "\xf1\x76\xec\x05\x01"; }
 
