@@ -86,12 +86,14 @@ TEST_CASE("two flipped bits in front of later records are refused, naming file a
   }
 }
 
-TEST_CASE("two flipped bits in the last record are refused too: nothing of it is missing") {
+TEST_CASE("damage to the last record is refused too: nothing of it is missing") {
   for (const std::size_t from_end : {1U, 50U, 114U, 115U, 116U, 119U}) {
     StoreRig rig;
     fill(rig, 10, 100);
     std::string& log = rig.env().disk().find(last_log(rig))->data;
-    log[log.size() - from_end] = static_cast<char>(log[log.size() - from_end] ^ 0x30);
+    // One flipped bit is corrected around this value of 100 bytes, but not within it.
+    const int flips = from_end <= 100 ? 0x10 : 0x30;
+    log[log.size() - from_end] = static_cast<char>(log[log.size() - from_end] ^ flips);
 
     INFO(from_end << " bytes from the end");
     CHECK(rig.try_open().code() == ErrorCode::kDataLoss);
