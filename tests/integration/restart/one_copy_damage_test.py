@@ -172,6 +172,9 @@ def test_a_flipped_bit_in_the_key_of_a_task_is_corrected_and_reported(cluster, s
 
     check_delivers(cluster, tasks)
     assert manager.said().count(f"flipped bit corrected file={path} byte={at}") == 1, manager.said()
+    manager.terminate()
+    # A start rewrites the log, but not a table.
+    assert ("has a flipped bit" in examine(manager, "fsck", 1)) == (suffix == ".ldb")
 
 
 @pytest.mark.cluster(managers=1, copies=1)
