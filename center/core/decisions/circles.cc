@@ -4,7 +4,7 @@
 #include <utility>
 #include <vector>
 
-#include "center/core/decisions/family.h"
+#include "center/core/decisions/task_moves.h"
 #include "center/core/tasks/series.h"
 #include "center/core/tasks/task_facts.h"
 #include "center/core/tasks/transition.h"

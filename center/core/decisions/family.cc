@@ -195,18 +195,6 @@ bool bear_one(Work& work) {
 
 }  // namespace
 
-void remove_dependency(Work& work, TaskId task, TaskId other) {
-  Tables& tables = work.tables;
-  const TaskFacts facts = facts_of(tables, task);
-  OptionsRow& options = tables.task_options.edit(facts.options);
-  if (tables.families.dependents.find({other, task})->failed) --options.after_failed;
-  tables.families.undepend(task, other);
-  --options.after_open;
-  // A pending child also has to wait for its parent's ack.
-  if (options.after_open == 0 && facts.state != TaskState::kPending)
-    unblock(work, task, Cause::kUnblocked);
-}
-
 void continue_births(Work& work) {
   JobTable& jobs = work.tables.jobs;
   while (!jobs.births.empty() && work.spend()) {

@@ -23,9 +23,6 @@ void tell_lost(Work& work, TaskId task, TaskId lost);
 // Stores a pending child's idempotency key, which the child takes when its parent is acked.
 void keep_key(Work& work, TaskId child, TaskId parent, const Uuid& key, std::uint64_t content_hash);
 
-// Removes the task's dependency on `other`, and unblocks the task if it was the last one.
-void remove_dependency(Work& work, TaskId task, TaskId other);
-
 // Treats the failed children or dependencies of a blocked task as finished, at an operator's
 // request. Records a transition even if the task stays blocked.
 void ignore_failed(Work& work, TaskId task, const TaskFacts& facts);

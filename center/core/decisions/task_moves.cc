@@ -59,6 +59,18 @@ void requeue(Work& work, std::uint32_t slot, Cause cause, Attempt attempt) {
   }
 }
 
+void remove_dependency(Work& work, TaskId task, TaskId other) {
+  Tables& tables = work.tables;
+  const TaskFacts facts = facts_of(tables, task);
+  OptionsRow& options = tables.task_options.edit(facts.options);
+  if (tables.families.dependents.find({other, task})->failed) --options.after_failed;
+  tables.families.undepend(task, other);
+  --options.after_open;
+  // A pending child also has to wait for its parent's ack.
+  if (options.after_open == 0 && facts.state != TaskState::kPending)
+    unblock(work, task, Cause::kUnblocked);
+}
+
 void quarantine(Work& work, TaskId task, Cause cause, std::string_view reason) {
   const TaskFacts facts = facts_of(work.tables, task);
   if (facts.state == TaskState::kClaimed) work.tables.rows.edit(facts.row).damaged = true;

@@ -20,6 +20,9 @@ bool is_gone(const Tables& tables, const TaskRow& row);
 // is gone, or its total timeout or time to live has passed.
 void requeue(Work& work, std::uint32_t slot, Cause cause, Attempt attempt = Attempt::kCounts);
 
+// Removes the task's dependency on `other`, and unblocks the task if it was the last one.
+void remove_dependency(Work& work, TaskId task, TaskId other);
+
 // Quarantines a waiting or held task, or marks a claimed one to be quarantined when it returns. Does
 // nothing to a task that has ended or only waits for its children.
 void quarantine(Work& work, TaskId task, Cause cause, std::string_view reason);
