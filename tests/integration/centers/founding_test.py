@@ -13,9 +13,11 @@ from tests.integration.centers.centers import check_no_leader
 from tests.integration.centers.machine import own_machine
 
 
-def check_one_cluster(cluster: Cluster) -> None:
+def check_one_cluster(cluster: Cluster, line_may_be_lost: bool = False) -> None:
+    """The founder logs the cluster after it has stored it, so a kill between the two loses the line."""
     cluster.start()
-    assert [center.log.read_text().count("new cluster") for center in cluster.centers] == [1, 0, 0]
+    founded = [center.log.read_text().count("new cluster") for center in cluster.centers]
+    assert founded == [1, 0, 0] or (line_may_be_lost and founded == [0, 0, 0])
     assert sorted(row["role"] for row in cluster.group.members().values()) == ["leader", "voter", "voter"]
 
 
@@ -49,7 +51,7 @@ def test_a_founder_that_is_killed_at_once_goes_on(cluster, words):
     start(*cluster.centers)
     cluster.center.await_said(words)
     cluster.center.kill()
-    check_one_cluster(cluster)
+    check_one_cluster(cluster, line_may_be_lost=words == "listening")
 
 
 @pytest.mark.slow
