@@ -150,7 +150,7 @@ Verdict ManagerSubject::judge(const sim::SimDisk& damaged) {
   if (!losses.named.empty()) return Verdict::detected(losses.named);
   if (told) return Verdict::detected("take_damaged");
   if (!losses.missing_result.empty()) return Verdict::older(losses.missing_result);
-  const Verdict verdict = check_producers(life, damaged);
+  Verdict verdict = check_producers(life, damaged);
   if (verdict.kind == Verdict::Kind::kHarmless && life.world().logger.told_of_correction)
     return Verdict::detected("a flipped bit is corrected");
   return verdict;

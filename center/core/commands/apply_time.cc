@@ -23,6 +23,7 @@
 #include "center/core/tasks/rates.h"
 #include "center/core/tasks/task_logs.h"
 #include "center/core/tasks/transition.h"
+#include "common/base/check.h"
 #include "common/base/task_reasons.h"
 
 namespace baton::center {
@@ -35,7 +36,10 @@ std::int64_t next_expiry_ms(const Tables& tables) {
   return std::max(tables.lease_ends.next_ms(), tables.counters.grace_until_ms);
 }
 
-void end_lease(Work& work, std::optional<std::uint32_t> slot) { expire_claim(work, *slot); }
+void end_lease(Work& work, std::optional<std::uint32_t> slot) {
+  BATON_CHECK(slot.has_value());
+  expire_claim(work, *slot);
+}
 
 void end_backoff(Work& work, TaskId task) {
   const std::uint32_t row = facts_of(work.tables, task).row;

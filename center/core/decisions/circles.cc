@@ -48,8 +48,8 @@ Waiter next_waiter(const Tables& tables, WaiterSearch& search) {
   Visit& visit = search.visits[search.at];
   if (visit.stage == Stage::kDependents) {
     const TaskId from(visit.dependent.value() + 1);
-    if ((visit.dependent = FamilyTable::next(tables.families.dependents, task, from)))
-      return {visit.dependent};
+    visit.dependent = FamilyTable::next(tables.families.dependents, task, from);
+    if (visit.dependent) return {visit.dependent};
     visit.stage = Stage::kSeries;
     const OptionsRow* options = options_of(tables, facts);
     if (options == nullptr) return {};
@@ -116,7 +116,7 @@ void break_circle(Work& work, Waiter again) {
     remove_dependency(work, at[0].task, at[1].task);
     search.at = at[1];
     for (; at != circle.begin(); --at) search.visits.erase(*at);
-  } else if ((at = std::ranges::adjacent_find(circle, is_behind_holder)) != circle.end()) {
+  } else if (at = std::ranges::adjacent_find(circle, is_behind_holder); at != circle.end()) {
     pass_holder(tables, facts_of(tables, at->task).order_key, at->task);
     unblock(work, at->task, Cause::kUnblocked);
     search = {};

@@ -343,6 +343,7 @@ class LedgerSnapshot::Pages {
 
   void add_jobs() {
     std::vector<JobItem> jobs;
+    jobs.reserve(t_.jobs.match_queues.size());
     for (const QueueId id : t_.jobs.match_queues)
       jobs.push_back({JobKind::kMatchQueue, id.value()});
     for (const auto& [id, at] : t_.jobs.offer_shards)
