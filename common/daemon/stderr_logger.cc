@@ -95,6 +95,11 @@ void never_wait_for_stderr() {
   set_stderr_writer(write_queued);
 }
 
+void wait_for_stderr_again() {
+  set_stderr_writer(nullptr);
+  queued_stderr().reset();
+}
+
 std::string_view journal_prefix(LogLevel level) {
   static const bool is_journal = stderr_is_journal();
   if (!is_journal) return "";

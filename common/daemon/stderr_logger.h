@@ -37,6 +37,9 @@ std::string_view journal_prefix(LogLevel level);
 // for a reader that has stalled (log_output.h). Call it once, before a second thread prints, and
 // after any fork whose child prints.
 void never_wait_for_stderr();
+// Gives the queued lines their last chance, as the end of the process does, and then undoes
+// never_wait_for_stderr(). No other thread may print meanwhile.
+void wait_for_stderr_again();
 
 class StderrLogger : public Logger {
  public:

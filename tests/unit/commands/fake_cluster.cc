@@ -5,6 +5,7 @@
 
 #include <unistd.h>
 
+#include "common/daemon/stderr_logger.h"
 #include "programs/baton/kit/program.h"
 #include "tests/support/catch.h"
 
@@ -206,6 +207,7 @@ Ran run_baton(std::vector<std::string> words, const FakeCluster* cluster,
     add_center(program);
     ran.code = program.run(static_cast<int>(argv.size()), argv.data());
   }
+  wait_for_stderr_again();  // A real command would end its process here.
   ran.err = err.restore();
   ran.out = out.restore();
   in.restore();
