@@ -23,10 +23,9 @@ foreach(file README.md CHANGELOG.md ARCHITECTURE.md CONTRIBUTING.md center/READM
   cmake_path(GET file PARENT_PATH folder)
   install(FILES "${PROJECT_SOURCE_DIR}/${file}" DESTINATION "${CMAKE_INSTALL_DOCDIR}/${folder}" COMPONENT service)
 endforeach()
-foreach(language python js)
-  install(DIRECTORY "${PROJECT_SOURCE_DIR}/packages/${language}/example" DESTINATION "${CMAKE_INSTALL_DOCDIR}/packages/${language}"
-    COMPONENT service PATTERN __pycache__ EXCLUDE PATTERN node_modules EXCLUDE)
-endforeach()
+install(DIRECTORY "${PROJECT_SOURCE_DIR}/examples/shop" DESTINATION "${CMAKE_INSTALL_DOCDIR}/examples" COMPONENT service
+  REGEX "/shop/(data|node_modules|\\.gitignore)$" EXCLUDE PATTERN __pycache__ EXCLUDE
+  REGEX "/(run|load)\\.py$" PERMISSIONS OWNER_READ OWNER_WRITE OWNER_EXECUTE GROUP_READ GROUP_EXECUTE WORLD_READ WORLD_EXECUTE)
 install(DIRECTORY ./ DESTINATION "${CMAKE_INSTALL_DOCDIR}/deploy" COMPONENT service  # The docs link to these.
   REGEX "/(debian|systemd|CMakeLists.txt|install.cmake.in)$" EXCLUDE
   PATTERN "*.sh" PERMISSIONS OWNER_READ OWNER_WRITE OWNER_EXECUTE GROUP_READ GROUP_EXECUTE WORLD_READ WORLD_EXECUTE)

@@ -36,3 +36,20 @@ use_release_binaries() {
   fi
   export BATON_BIN
 }
+
+# use_shop [TARGET...]: like use_release_binaries, and lets examples/shop find `baton` and both client packages of this tree.
+# shellcheck disable=SC2120
+use_shop() {
+  use_release_binaries "$@"
+  install_packages run
+  install_node
+  (
+    flock 9
+    cd packages/js || exit
+    [[ node_modules/.package-lock.json -nt package-lock.json ]] || npm ci --include=dev --prefer-offline --loglevel=error
+    [[ -e dist/esm/running/keeper-source.js && -z "$(find src build.mjs -newer dist/esm/running/keeper-source.js)" ]] || node build.mjs
+    mkdir -p ../../examples/shop/node_modules
+    ln -sfn ../../../packages/js ../../examples/shop/node_modules/baton-client
+  ) 9<packages/js/package.json >&2
+  export PATH="$BATON_BIN:$PATH" PYTHONPATH="$PWD/packages/python:$PWD/examples/shop:$PYTHONPATH"
+}

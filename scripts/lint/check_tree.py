@@ -30,7 +30,7 @@ PYTHON_RULES = {
 }
 # Inputs of the fuzz targets: bytes, not text.
 BYTES = "tests/fuzz/corpus/"
-TEXT = {".h", ".cc", ".py", ".sh", ".md", ".proto", ".cmake", ".txt", ".json", ".in", ".yml", ".toml", ""}
+TEXT = {".h", ".cc", ".py", ".mjs", ".sh", ".md", ".proto", ".cmake", ".txt", ".json", ".in", ".yml", ".toml", ""}
 
 
 def tracked(root):

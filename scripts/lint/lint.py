@@ -1,6 +1,7 @@
 #!/usr/bin/python3
-"""Lints every C++, Python and shell file, tests too, and checks the types of the Python that is no test: strictly in packages/.
+"""Lints every C++, Python and shell file, tests too, and checks the types of the Python that is no test.
 
+The types in packages/ and examples/ are checked strictly.
 Run: scripts/lint/lint.py [ROOT]. It takes all files that git does not ignore, committed or not, so it needs no history.
 Prints what the tools say; exits 1 when one found anything, 77 when a tool or the checkout is missing.
 """
@@ -33,7 +34,7 @@ def checks_for(root: Path, name: str) -> list[str]:
     if file.suffix == ".py":
         if name.startswith(("tests/", "packages/python/tests/")) and not name.startswith("tests/harness/"):
             return ["python"]
-        return ["python", "strict types" if name.startswith("packages/") else "types"]
+        return ["python", "strict types" if name.startswith(("packages/", "examples/")) else "types"]
     if file.suffix in (".sh", ".bash") or (not file.suffix and SHELL_SCRIPT.match(file.read_bytes())):
         return ["shell"]
     return []

@@ -1,4 +1,4 @@
-// The package against `baton dev`: the README, the example, the ends of processes, and a blocked event loop.
+// The package against `baton dev`: the README, the ends of processes, and a blocked event loop.
 import assert from "node:assert/strict";
 import { EventEmitter, on, once } from "node:events";
 import { connect, createServer } from "node:net";
@@ -7,7 +7,7 @@ import { App, Postpone, Retry } from "baton-client";
 import { devCluster } from "baton-client/testing";
 import { buildSync, transformSync } from "esbuild";
 import { z } from "zod";
-import { manual, node, program, readmeCode, root, slow, soon } from "./support.mjs";
+import { manual, program, readmeCode, root, slow, soon } from "./support.mjs";
 
 const PRELUDE = `import { App } from "baton-client";
   const app = new App();
@@ -65,18 +65,6 @@ describe("with devCluster()", { concurrency: 4, timeout: 180_000 }, () => {
     app.declare("tidy", { queue: "synced", every: "300d" });
     assert.deepEqual(await app.syncSchedules(), { "synced/tidy": "created" });
     assert.deepEqual(await emptied.syncSchedules({ prune: true }), { "synced/tidy": "removed" });
-  });
-
-  it("the example counts words", async (t) => {
-    const variables = { BATON_URL: cluster.url, PORT: "0" };
-    const worker = started(t, node(["example/worker.mjs"], variables));
-    const [address] = await once(started(t, node(["example/server.mjs"], variables)).child.stdout, "data");
-    const ask = async (path, options) => (await fetch(address.trim() + path, options)).json();
-    const count = async (body) => ask((await ask("/counts", { method: "POST", body })).url);
-    assert.deepEqual(await count("To be or not to be"), { to: 2, be: 2, or: 1, not: 1 });
-    assert.deepEqual(await count("?"), { error: "the text has no words" });
-    worker.child.kill();
-    await worker;
   });
 
   it("concurrent sends share a request, which close() awaits while it ends waits", async (t) => {

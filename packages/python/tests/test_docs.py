@@ -1,10 +1,8 @@
-"""The code in the README, and the example."""
+"""The code in the README."""
 
 import asyncio
 import contextlib
-import http.client
 import io
-import json
 import re
 import shlex
 
@@ -37,21 +35,3 @@ def test_all_code_of_the_readme_runs(start_worker, output, tmp_path, cleanup):
     assert asyncio.run(names["sign_up"](9)) == "welcomed user 9 in en"
     names["welcome_all"].send([1, 2]).wait(PATIENCE)
     wait_for(lambda: "1 eu.paid 4711 {'eur': 12}" in output() and "working for acme" in output())
-
-
-def test_the_example_counts_words(tasks, start_python, start_worker, output):
-    start_worker(app="reports:app", cwd=ROOT / "example")
-    start_python("web.py", "0", cwd=ROOT / "example")
-    address = wait_for(lambda: re.search(r"listening on http://(\S+)\n", output()))[1]
-
-    def ask(method, path, text=None):
-        with contextlib.closing(http.client.HTTPConnection(address, timeout=PATIENCE)) as connection:
-            connection.request(method, path, text)
-            answer = connection.getresponse()
-            return answer.status, json.load(answer)
-
-    for text, expected in [("To be to", (200, {"words": {"to": 2, "be": 1}})), ("", (422, {"error": "the text has no words"}))]:
-        url = ask("POST", "/reports", text)[1]["url"]
-        wait_for(lambda: ask("GET", url)[0] != 202)
-        assert ask("GET", url) == expected
-    assert ask("GET", f"/reports/{tasks.echo.send(1).id}")[0] == 404

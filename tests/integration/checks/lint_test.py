@@ -10,7 +10,8 @@ import pytest
 from tests.harness.paths import ROOT
 
 WRONG = {"tests/format.cc": "int  x;\n", "tests/unused.py": "import os\n", "scripts/typed.py": 'x: int = ""\n',
-         "scripts/unquoted": "#!/bin/sh\nls $1\n", "packages/python/unhinted.py": "def f(x):\n    return x\n"}
+         "scripts/unquoted": "#!/bin/sh\nls $1\n", "packages/python/unhinted.py": "def f(x):\n    return x\n",
+         "examples/shop/unhinted_too.py": "def f(x):\n    return x\n"}
 FINE = {"common/good.cc": "int x;\n", "tests/untyped.py": 'x: int = ""\n', "build/ignored.py": "import os\n",
         ".gitignore": "build/\n"}
 

@@ -1,4 +1,0 @@
-// The service's worker. Start as many as you like.
-import { app } from "./tasks.mjs";
-
-app.work({ concurrency: 8 });
