@@ -200,6 +200,10 @@ OTHER_CLIENTS = [
 REHEARSALS = [
     integration("copies/scripts", 4, "Short runs of the scripts for three copies.", "copies/scripts", "bench", LOAD),
     integration("moves/scripts", 3, "Short runs of the soak, and of the benchmarks of drains and backups.", "moves/scripts", "bench"),
+    Suite("soak", 10, "The shop's tasks on three machines with short retention: nothing is lost, and nothing keeps growing.",
+          [Check(f"scripts/dev soak --seed {SMALL_SEED}", r"^Nothing keeps growing\.")], [PRODUCT, NODE], "smoke",
+          f"{CORE} gateway client packages examples tests/integration/soak"),
+    integration("soak-checks", 5, "The soak finds a planted leak and a lost task, and is not fooled by noise.", "soak", "examples"),
     Suite("go-back", 5, "The real programs of each release take their data back.",
           [Check("scripts/dev go-back", "^Going back to ")], [PRODUCT, OLD_RELEASES], "smoke test", CORE),
     Suite("upgrade", 3, "An upgrade under load from each release, back and forth.",

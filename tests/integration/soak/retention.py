@@ -1,0 +1,48 @@
+"""The soak's short limits of retention, and how many times a run has passed each."""
+import tomllib
+from collections.abc import Mapping
+
+from tests.harness.cluster import Cluster
+from tests.harness.paths import ROOT
+from tests.harness.waiting import Row
+
+MIB = 1 << 20
+ARCHIVE_BYTES = 8 * MIB
+DEAD_SECONDS = 15
+RESULT_SECONDS = 20
+KEY_SECONDS = 60  # The shortest window that a queue allows.
+REPORT_BYTES = 250_000  # Less than the average payload of a report that the sender makes.
+CENTER_FLAGS = ["--archive-max", str(ARCHIVE_BYTES), "--snapshot-log-bytes", "2MiB"]
+
+EVERY_QUEUE = {"lease": "10s", "keep-count": 500, "keep-age": "1d", "key-window": f"{KEY_SECONDS}s", "log-bytes": 512}
+QUEUES = {
+    "mail": {"keep-count": 2000, "key-count": 2000, "max-rate": "100000/s"},
+    "reminders": {"keep-age": "5s"},  # A queue keeps 100,000 replaced tasks, even if its keep_count is lower.
+    "orders": {"keep-count": 1_000_000, "keep-age": f"{RESULT_SECONDS}s"},
+    "stock": {},
+    "nightly": {"keep-count": 10},
+    "search": {"keep": "all", "keep-age": "5s"},
+    "push": {"max-rate-per-fair-key": "100/s"},
+    "reports": {"keep": "all", "keep-bytes": 4 * MIB},
+}
+
+
+def shorten(cluster: Cluster, leak: bool) -> None:
+    """With `leak`, the results of mails are kept as if they had no limit."""
+    of_shop = tomllib.loads((ROOT / "examples/shop/queues.toml").read_text())
+    for queue, own in QUEUES.items():
+        settings = of_shop.get(queue, {}) | EVERY_QUEUE | own | ({"keep-count": 1_000_000} if leak and queue == "mail" else {})
+        cluster.baton("queue", "set", queue, "--yes", *(f"--{name}={value}" for name, value in settings.items()))
+
+
+def passes(queues: Mapping[str, Row], reports: int, seconds: float, archived_bytes: int) -> dict[str, float]:
+    """Returns for each limit how many times as much has passed through as it keeps."""
+    return {
+        "results by count": queues["mail"]["done"] / QUEUES["mail"]["keep-count"],
+        "results by age": seconds / RESULT_SECONDS,
+        "results by bytes": reports * REPORT_BYTES / QUEUES["reports"]["keep-bytes"],
+        "keys by count": queues["mail"]["created"] / QUEUES["mail"]["key-count"],
+        "keys by age": seconds / KEY_SECONDS,
+        "dead tasks": seconds / DEAD_SECONDS,
+        "history": archived_bytes / ARCHIVE_BYTES,
+    }
