@@ -25,7 +25,7 @@ class Database:
         return f"customer{customer}@example.{'invalid' if customer % 50 == 7 else 'com'}"
 
     def has_cart(self, customer: int) -> bool:
-        return customer % 4 == 0
+        return customer % 16 == 0
 
     def items_of(self, order: int) -> list[dict[str, int]]:
         return [{"product": product, "cents": 60_000 if order % 20 == 1 else 2_500} for product in range(1 + order % 7 % 3)]

@@ -30,7 +30,8 @@ LASTING_EVERY, LASTING_FOR_EVER, LASTING_REPLACED = 500, 20, 20
 def mix(seed: int) -> Iterator[Call[Any]]:
     dice = random.Random(seed)
     sales = "".join(f"{dice.randrange(100)},{dice.randint(1, 3)},{dice.randint(200, 45_000)}\n" for _ in range(45_000))
-    kinds = dice.choices(["mail", "cart", "edits", "message", "order", "report"], [340, 160, 100, 280, 10, 1], k=100_003)
+    # An order takes about 16 requests of its own, while the other tasks share theirs. So orders decide the speed of the soak.
+    kinds = dice.choices(["mail", "cart", "edits", "message", "order", "report"], [340, 160, 100, 280, 4, 1], k=100_003)
     for visit in count():
         someone, kind = visit // 20 + dice.randrange(ACTIVE), kinds[visit % len(kinds)]
         if kind == "mail":
