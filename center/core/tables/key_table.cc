@@ -102,15 +102,7 @@ void KeyTable::append(const Item& item) {
   Entry entry{item.hash.hi, item.hash.lo, item.content_hash, item.task.value(), item.at_s};
   entry.queue = item.queue.value() & TaskValue::kQueueIdMax;
   entry.cancelled = item.cancelled ? 1 : 0;
-  std::uint32_t slot = 0;
-  if (free_.empty()) {
-    slot = static_cast<std::uint32_t>(entries_.size());
-    entries_.push_back(entry);
-  } else {
-    slot = free_.back();
-    free_.pop_back();
-    entries_.edit(slot) = entry;
-  }
+  const std::uint32_t slot = entries_.add(entry);
   if (item.queue.value() >= lists_.size()) lists_.resize(item.queue.value() + 1);
   List& list = lists_[item.queue.value()];
   ++(item.outlasts ? list.outlasting : list.size);
@@ -156,8 +148,7 @@ void KeyTable::release(TaskId task) {
 void KeyTable::erase(std::uint32_t slot) {
   unindex(slot);
   --size_;
-  entries_.edit(slot) = Entry{};
-  free_.push_back(slot);
+  entries_.remove(slot);
 }
 
 KeyTable::List KeyTable::list(QueueId queue) const {

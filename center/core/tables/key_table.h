@@ -21,7 +21,6 @@
 #include "center/core/tables/slot_index.h"
 #include "center/core/tables/task_value.h"
 #include "common/base/containers/paged_map.h"
-#include "common/base/containers/paged_vector.h"
 #include "common/base/ids.h"
 #include "common/base/limits.h"
 
@@ -98,7 +97,7 @@ class KeyTable {
 
   [[nodiscard]] std::size_t memory_bytes() const {
     return entries_.memory_bytes() + by_hash_.memory_bytes() + by_task_.memory_bytes() +
-           outlasting_.memory_bytes() + free_.capacity() * sizeof(std::uint32_t);
+           outlasting_.memory_bytes();
   }
 
  private:
@@ -112,6 +111,8 @@ class KeyTable {
     std::uint32_t queue : 24 = 0;  // 0 in a free slot
     std::uint32_t cancelled : 8 = 0;
     std::uint32_t newer = kNoSlot;
+
+    [[nodiscard]] bool in_use() const { return queue != 0; }
   };
   static_assert(sizeof(Entry) == 44);
 
@@ -127,8 +128,7 @@ class KeyTable {
   [[nodiscard]] std::size_t share() const { return std::max(capacity_ / 100, outlasting_.size()); }
 
   std::size_t capacity_ = kKeysMax;
-  PagedVector<Entry> entries_;
-  std::vector<std::uint32_t> free_;
+  SlotTable<Entry> entries_;
   SlotIndex by_hash_;
   SlotIndex by_task_;
   PagedMap<TaskId, std::uint32_t> outlasting_;  // slots

@@ -73,9 +73,7 @@ std::uint32_t NeedsTable::use(const std::string& type, const std::vector<std::st
 
 void NeedsTable::release(std::uint32_t number) {
   if (number == kNone || --needs_.edit(number - 1).titles > 0) return;
-  // Move the strings out so that the free slot does not keep their memory.
-  const Needs gone = std::move(needs_.edit(number - 1));
-  const std::string key = needs_key(gone);
+  const std::string key = needs_key(needs_[number - 1]);
   by_key_.erase(key);
   text_bytes_ -= 2 * key.size();
   needs_.remove(number - 1);

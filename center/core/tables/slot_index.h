@@ -36,12 +36,8 @@ class SlotIndex {
     const std::uint64_t place = place_of(slot);
     Part& part = parts_[part_of(place)].edit();
     // The first part grows when it is 11/16 full, and the last at 13/16.
-    if (++part.used * 16 * kParts > part.slots.size() * (11 * kParts + 2 * part_of(place))) {
-      const Slots old = std::exchange(part.slots, Slots(2 * part.slots.size(), kNoSlot));
-      for (const std::uint32_t known : old) {
-        if (known != kNoSlot) part.put(known, place_of(known));
-      }
-    }
+    if (++part.used * 16 * kParts > part.slots.size() * (11 * kParts + 2 * part_of(place)))
+      part.resize(2 * part.slots.size(), place_of);
     part.put(slot, place);
   }
 
@@ -61,7 +57,7 @@ class SlotIndex {
       gap = at;
     }
     part.slots[gap] = kNoSlot;
-    --part.used;
+    if (--part.used < part.slots.size() / 8) part.resize(part.slots.size() / 2, place_of);
   }
 
   [[nodiscard]] std::size_t memory_bytes() const {
@@ -84,6 +80,11 @@ class SlotIndex {
       std::size_t at = place & mask();
       while (slots[at] != kNoSlot) at = next(at);
       slots[at] = slot;
+    }
+    void resize(std::size_t size, auto&& place_of) {
+      for (const std::uint32_t known : std::exchange(slots, Slots(size, kNoSlot))) {
+        if (known != kNoSlot) put(known, place_of(known));
+      }
     }
   };
 

@@ -2,11 +2,12 @@
 //
 // A free slot contains Row{}, whose in_use() must be false. Copies share pages until they are
 // edited. Slots may be handed out in a different order after a restore, so no visible behaviour may
-// depend on slot numbers.
+// depend on slot numbers. Pages that have only free slots are given back.
 #pragma once
 
 #include <cstddef>
 #include <cstdint>
+#include <string>
 #include <utility>
 
 #include "center/core/tables/task_value.h"
@@ -15,14 +16,17 @@
 
 namespace baton::center {
 
-inline constexpr std::uint32_t kNoSlot = 0xffffffffU;
-
 // The ends of a linked list of slots, oldest first.
 struct SlotList {
   std::uint32_t first = kNoSlot;
   std::uint32_t last = kNoSlot;
   std::uint32_t size = 0;
 };
+
+// Returns about how much the allocator takes for a string, besides the string object.
+inline std::size_t heap_bytes(const std::string& text) {
+  return text.size() < 16 ? 0 : (text.size() + 24) / 16 * 16;
+}
 
 template <class Row>
 class SlotTable {
@@ -43,8 +47,10 @@ class SlotTable {
   }
   void remove(std::uint32_t slot) {
     --used_;
-    rows_.edit(slot) = Row{};
+    (void)std::exchange(rows_.edit(slot), Row{});  // An assignment would keep a string's buffer.
     free_.push_back(slot);
+    if (free_.size() > kSpareSlots) [[unlikely]]
+      free_page_of(free_[free_.size() - 1 - kSpareSlots]);
   }
 
   const Row& operator[](std::uint32_t slot) const { return rows_[slot]; }
@@ -74,6 +80,13 @@ class SlotTable {
   }
 
  private:
+  // The slots that were freed last are reused first, so their pages are worth keeping.
+  static constexpr std::size_t kSpareSlots = 8192;
+
+  [[gnu::noinline]] void free_page_of(std::uint32_t slot) {
+    rows_.free_page_if(slot, [](const Row& row) { return !row.in_use(); });
+  }
+
   PagedVector<Row> rows_;
   PagedVector<std::uint32_t> free_;
   std::size_t used_ = 0;

@@ -1,9 +1,10 @@
 // TaskValue: the four bytes that a shard's pages store for each task.
 //
-// A plain task (no options, no attempts) needs only its queue and priority. A single simple option
-// fits in four more bytes, the task's extra (task_pages.h). More options need an options row
-// (options_table.h), and a task that has been claimed needs a row (row_table.h). Zero means
-// finished, so the ledger remembers forever, at no cost, that a task must not run again.
+// A plain task needs only its queue and priority, and shares its type and limits with others
+// (title_table.h). A time or a key fits in the task's extra (task_pages.h). From Rules::k8 on, a task
+// with a time can have a TaskKey too. More options need an options row (options_table.h), and a task
+// that has been claimed needs a row (row_table.h). Zero means finished, so the ledger remembers
+// forever, at no cost, that a task must not run again.
 #pragma once
 
 #include <cstdint>
@@ -11,6 +12,24 @@
 #include "common/base/ids.h"
 
 namespace baton::center {
+
+inline constexpr std::uint32_t kNoSlot = 0xffffffffU;
+
+// The slot of an ordering key, or of a fairness key, or of neither.
+struct TaskKey {
+  std::uint32_t bits = 0;
+
+  // REQUIRES: at least one is kNoSlot.
+  static constexpr TaskKey of(std::uint32_t order_key, std::uint32_t fair_key) {
+    return {fair_key == kNoSlot ? 2 * (order_key + 1) : 2 * fair_key + 1};
+  }
+  [[nodiscard]] constexpr std::uint32_t order_key() const {
+    return bits % 2 == 0 ? bits / 2 - 1 : kNoSlot;
+  }
+  [[nodiscard]] constexpr std::uint32_t fair_key() const {
+    return bits % 2 == 1 ? bits / 2 : kNoSlot;
+  }
+};
 
 class TaskValue {
  public:
@@ -53,6 +72,9 @@ class TaskValue {
   [[nodiscard]] constexpr Kind kind() const { return static_cast<Kind>(bits_ >> 28); }
   [[nodiscard]] constexpr bool finished() const { return bits_ == 0; }
   [[nodiscard]] constexpr std::uint32_t bits() const { return bits_; }
+  [[nodiscard]] constexpr bool has_time() const {
+    return kind() == Kind::kNotBefore || kind() == Kind::kDelayed || kind() == Kind::kMortal;
+  }
   // REQUIRES: kRow.
   [[nodiscard]] constexpr std::uint32_t row_slot() const { return bits_ & kRowMax; }
   // REQUIRES: neither kFinished nor kRow.

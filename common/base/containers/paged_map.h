@@ -2,6 +2,8 @@
 //
 // It is a vector of leaves, each a sorted vector. A lookup takes two binary searches, and an insert
 // moves at most one leaf's items. Iteration is in key order and therefore deterministic.
+//
+// Where a function takes a `Key`, that may be any type that compares with K. insert() converts it to K.
 #pragma once
 
 #include <algorithm>
@@ -52,7 +54,8 @@ class PagedMap {
 
   [[nodiscard]] Iterator begin() const { return Iterator(this, 0, 0); }
   // Returns the first item whose key is >= `key`.
-  [[nodiscard]] Iterator lower_bound(const K& key) const {
+  template <class Key = K>
+  [[nodiscard]] Iterator lower_bound(const Key& key) const {
     std::size_t leaf = leaf_of(key);
     if (leaf == leaves_.size()) return Iterator(this, leaf, 0);
     const std::size_t at = place_in(*leaves_[leaf], key);
@@ -60,8 +63,18 @@ class PagedMap {
     return Iterator(this, leaf, at);
   }
 
+  // Returns the last item whose key is <= `key`, or null.
+  [[nodiscard]] const Item* last_up_to(const K& key) const {
+    if (leaves_.empty()) return nullptr;
+    const Leaf& items = *leaves_[leaf_of(key)];
+    const std::size_t at = place_in(items, key);
+    if (at < items.size() && items[at].first == key) return &items[at];
+    return at == 0 ? nullptr : &items[at - 1];
+  }
+
   // Returns null if `key` is absent. The pointer is valid until the map is changed.
-  [[nodiscard]] const V* find(const K& key) const {
+  template <class Key = K>
+  [[nodiscard]] const V* find(const Key& key) const {
     const std::size_t leaf = leaf_of(key);
     if (leaf == leaves_.size()) return nullptr;
     const std::size_t at = place_in(*leaves_[leaf], key);
@@ -77,21 +90,26 @@ class PagedMap {
   }
 
   // REQUIRES: `key` is not in the map.
-  void insert(const K& key, V value) {
+  template <class Key = K>
+  void insert(const Key& key, V value) {
     ++size_;
     if (leaves_.empty()) {
-      leaves_.emplace_back(Leaf()).edit().push_back(Item(key, std::move(value)));
+      leaves_.emplace_back(Leaf()).edit().push_back(Item(K(key), std::move(value)));
       return;
     }
     std::size_t leaf = leaf_of(key);
     if (leaves_[leaf]->size() >= kLeafItems) leaf = split(leaf, key);
     Leaf& items = leaves_[leaf].edit();
+    // A vector that doubles would leave a large map a third empty.
+    if (items.size() == items.capacity())
+      items.reserve(std::min(kLeafItems, items.size() * 9 / 8 + 4));
     items.insert(items.begin() + static_cast<std::ptrdiff_t>(place_in(items, key)),
-                 Item(key, std::move(value)));
+                 Item(K(key), std::move(value)));
   }
 
   // Returns false if `key` was absent.
-  bool erase(const K& key) {
+  template <class Key = K>
+  bool erase(const Key& key) {
     if (find(key) == nullptr) return false;
     --size_;
     const std::size_t leaf = leaf_of(key);
@@ -111,16 +129,18 @@ class PagedMap {
   using Leaf = std::vector<Item>;  // never empty
 
   // Returns the last leaf whose first key is <= `key`, or the first leaf if there is none.
-  [[nodiscard]] std::size_t leaf_of(const K& key) const {
-    const auto after =
-        std::upper_bound(leaves_.begin(), leaves_.end(), key,
-                         [](const K& k, const Cow<Leaf>& leaf) { return k < leaf->front().first; });
+  template <class Key>
+  [[nodiscard]] std::size_t leaf_of(const Key& key) const {
+    const auto after = std::upper_bound(
+        leaves_.begin(), leaves_.end(), key,
+        [](const Key& k, const Cow<Leaf>& leaf) { return k < leaf->front().first; });
     return after == leaves_.begin() ? 0 : static_cast<std::size_t>(after - leaves_.begin()) - 1;
   }
 
-  static std::size_t place_in(const Leaf& items, const K& key) {
+  template <class Key>
+  static std::size_t place_in(const Leaf& items, const Key& key) {
     const auto at = std::lower_bound(items.begin(), items.end(), key,
-                                     [](const Item& item, const K& k) { return item.first < k; });
+                                     [](const Item& item, const Key& k) { return item.first < k; });
     return static_cast<std::size_t>(at - items.begin());
   }
 
@@ -139,12 +159,18 @@ class PagedMap {
 
   // Splits a full leaf and returns the leaf where `key` belongs. An append splits at the end, so
   // ascending keys produce full leaves.
-  std::size_t split(std::size_t leaf, const K& key) {
+  template <class Key>
+  std::size_t split(std::size_t leaf, const Key& key) {
     Leaf upper;
     Leaf& items = leaves_[leaf].edit();
     const bool at_end = leaf + 1 == leaves_.size() && items.back().first < key;
     const std::size_t keep = at_end ? items.size() - 1 : items.size() / 2;
     move_tail(items, keep, upper);
+    if (!at_end) {  // Frees the room that the upper half took.
+      Leaf lower;
+      move_tail(items, 0, lower);
+      items.swap(lower);
+    }
     const bool above = !(key < upper.front().first);
     leaves_.emplace(leaves_.begin() + static_cast<std::ptrdiff_t>(leaf) + 1, std::move(upper));
     return above ? leaf + 1 : leaf;

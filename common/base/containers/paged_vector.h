@@ -3,6 +3,7 @@
 // Growing never moves an element, so references stay valid until the vector is next copied.
 #pragma once
 
+#include <algorithm>
 #include <array>
 #include <bit>
 #include <cstddef>
@@ -38,21 +39,35 @@ class PagedVector {
   // New pages are filled with T{}. Shrinking destroys an element only when its whole page is freed.
   void resize(std::size_t size) {
     const std::size_t pages = (size + kPageItems - 1) / kPageItems;
-    while (pages_.size() < pages) add_page();
+    while (pages_.size() < pages) pages_.push_back(blank());
     pages_.resize(pages);
     size_ = size;
   }
 
+  // Frees the page of element `i` if `is_unused` is true for all its elements, which then read as T{}.
+  template <class IsUnused>
+  void free_page_if(std::size_t i, IsUnused is_unused) {
+    Cow<Page>& page = pages_[i / kPageItems];
+    if (!is_blank(page) && std::ranges::all_of(*page, is_unused)) page = blank();
+  }
+
   [[nodiscard]] std::size_t memory_bytes() const {
-    return pages_.size() * sizeof(Page) + pages_.capacity() * sizeof(Cow<Page>);
+    std::size_t pages = blank_ ? 1 : 0;
+    for (const Cow<Page>& page : pages_) pages += is_blank(page) ? 0U : 1U;
+    return pages * sizeof(Page) + pages_.capacity() * sizeof(Cow<Page>);
   }
 
  private:
   using Page = std::array<T, kPageItems>;
 
   [[gnu::noinline]] void add_page() { pages_.emplace_back(Page{}); }
+  [[gnu::noinline]] const Cow<Page>& blank() {
+    return blank_ ? blank_ : blank_ = Cow<Page>(Page{});
+  }
+  [[nodiscard]] bool is_blank(const Cow<Page>& page) const { return blank_ && &*page == &*blank_; }
 
   std::vector<Cow<Page>> pages_;
+  Cow<Page> blank_;  // shared by the pages that hold nothing
   std::size_t size_ = 0;
 };
 
