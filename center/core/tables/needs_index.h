@@ -46,15 +46,22 @@ class NeedsIndex {
   }
 
  private:
-  // Runs are sorted by their last task, so that taking the first one leaves the key alone.
+  // A block has one bit for each of so many consecutive task ids. Full blocks join into runs.
+  static constexpr std::uint64_t kBlockTasks = 64;
+  static constexpr std::uint64_t kFull = UINT64_MAX;
+  // Runs are sorted by their last block, so that taking the first one leaves the key alone.
   struct RunEnd {
     std::uint32_t needs = 0;
     std::uint32_t lane = 0;
     std::uint64_t last = 0;
     friend auto operator<=>(const RunEnd&, const RunEnd&) = default;
   };
+  struct Run {
+    std::uint64_t first = 0;
+    std::uint64_t bits = 0;  // of each block; never 0
+  };
 
-  PagedMap<RunEnd, TaskId> runs_;  // to the run's first task
+  PagedMap<RunEnd, Run> runs_;
   Turns turns_;
   PagedMap<std::pair<std::uint32_t, std::uint32_t>, LaneTurn> listed_;  // by lane and needs
 };
