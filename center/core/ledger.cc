@@ -185,6 +185,7 @@ void Ledger::apply(const Entry& entry, Effects& effects) {
   if (before < Rules::k8 && entry.rules >= Rules::k8) {
     date_events(tables.counters);
     tables.counters.created_below_8 = tables.counters.created;
+    tables.members.use_level_8();
   }
   if (entry.clock) read_clock(work, *entry.clock);
   if (before < Rules::k7 && entry.rules >= Rules::k7) adopt_rates(work);

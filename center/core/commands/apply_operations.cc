@@ -48,13 +48,11 @@ Found find_claim(const Tables& tables, TaskId task, Token token) {
 // that failed together from returning together.
 std::int64_t backoff_ms(const Tables& tables, const TaskRow& row) {
   const QueueSettings& settings = tables.queues[row.queue].settings;
-  std::int64_t most = settings.backoff_max.count();
-  std::int64_t full = settings.backoff_min.count();
-  if (row.options != kNoSlot) {
-    const OptionsRow& own = tables.task_options[row.options];
-    if (own.backoff_min_ms != 0) full = own.backoff_min_ms;
-    most = own.backoff_max_ms != 0 ? own.backoff_max_ms : std::max(most, own.backoff_min_ms);
-  }
+  const TaskLimits& own = limits_of(tables, row);
+  std::int64_t full = own.backoff_min_ms != 0 ? own.backoff_min_ms : settings.backoff_min.count();
+  const std::int64_t most = own.backoff_max_ms != 0
+                                ? own.backoff_max_ms
+                                : std::max(settings.backoff_max.count(), own.backoff_min_ms);
   for (std::uint32_t i = 1; i < row.failures && full < most; ++i) {
     if (full == 0 || settings.backoff_factor_percent == 100) break;
     full = std::max(full + 1, full * settings.backoff_factor_percent / 100);

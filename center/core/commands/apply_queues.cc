@@ -48,15 +48,16 @@ bool update_turns_from(Work& work, QueueId id, std::string& name) {
   Tables& tables = work.tables;
   Queue& queue = tables.queues.edit(id);
   while (true) {
-    const auto at = tables.fair_keys.names().lower_bound({id, name});
+    const std::uint32_t slot = tables.fair_keys.first_from(id, name);
     const auto meter = tables.rates.meters.lower_bound({id, name});  // Its key may have no task.
-    RateTable::Key key = at.done() ? RateTable::Key(id.next(), "") : at->first;
+    RateTable::Key key(id.next(), "");
+    if (slot != kNoSlot) key = {id, tables.fair_keys[slot].name};
     if (!meter.done() && meter->first < key) key = meter->first;
     if (key.first != id) return true;
     if (!work.spend()) return false;
     update_rate(work, key);
-    if (!at.done() && at->first == key)
-      queue.update_turns(at->second, tables.fair_keys[at->second]);
+    if (slot != kNoSlot && tables.fair_keys[slot].name == key.second)
+      queue.update_turns(slot, tables.fair_keys[slot]);
     name = key.second + '\0';
   }
 }

@@ -26,7 +26,7 @@ bool waits_for_others(const Tables& tables, TaskId task) {
 TaskId next_in_series(const Tables& tables, WaiterSearch& search, std::uint32_t order_key) {
   const OrderKey& key = tables.order_keys[order_key];
   Visit& visit = search.visits[search.at];
-  const auto [task, place] = key.series.first_from(visit.next_place);
+  const auto [task, place] = key.series().first_from(visit.next_place);
   visit.next_place = place + std::uint64_t{1};
   if (!task) visit.stage = Stage::kLeaving;
   if (!task || !waits_for_key(tables, order_key, task, place)) return {};

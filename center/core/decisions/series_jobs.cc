@@ -15,11 +15,10 @@ namespace {
 bool release_from(Work& work, QueueId queue, std::string& name) {
   Tables& tables = work.tables;
   while (tables.queues[queue].settings.on_dead != OnDead::kHoldKey) {
-    const auto at = tables.order_keys.names().lower_bound({queue, name});
-    if (at.done() || at->first.first != queue) return true;
+    const std::uint32_t slot = tables.order_keys.first_from(queue, name);
+    if (slot == kNoSlot) return true;
     if (!work.spend()) return false;
-    name = at->first.second + '\0';
-    const std::uint32_t slot = at->second;
+    name = tables.order_keys[slot].name + '\0';
     const TaskId holder = tables.order_keys[slot].holder;
     if (!holder || facts_of(tables, holder).state != TaskState::kDead) continue;
     if (const TaskId next = pass_key(work, slot, holder)) unblock(work, next, Cause::kUnblocked);

@@ -25,10 +25,10 @@ void tell_lost(Work& work, std::uint32_t slot, LostCause cause) {
 
 // Compares `count` failures or expiries with the task's own limits, or else with its queue's.
 bool is_spent(const Tables& tables, const TaskRow& row, std::uint32_t count,
-              std::uint32_t OptionsRow::* limit, std::uint32_t of_queue) {
-  if (row.options == kNoSlot) return count >= of_queue;
-  const std::uint32_t own = tables.task_options[row.options].*limit;
-  const std::uint32_t total = tables.task_options[row.options].max_total_attempts;
+              std::uint32_t TaskLimits::* limit, std::uint32_t of_queue) {
+  const TaskLimits& limits = limits_of(tables, row);
+  const std::uint32_t own = limits.*limit;
+  const std::uint32_t total = limits.max_total_attempts;
   if (own == 0 && total == 0) return count >= of_queue;
   return (own != 0 && count >= own) || (total != 0 && row.failures + row.expiries >= total);
 }
@@ -76,7 +76,7 @@ void end_as_expiry(Work& work, std::uint32_t slot, bool total_over, Cause cause,
   work.see_failure(/*timed_out=*/true, reason.empty() ? "its lease ran out" : reason);
   if (!reason.empty()) work.effects.timeouts.push_back({row.token, limit});
   if (hold_if_wanted(work, row, Cause::kUncertain, reason)) return;
-  if (is_spent(tables, row, row.expiries, &OptionsRow::max_expiries,
+  if (is_spent(tables, row, row.expiries, &TaskLimits::max_expiries,
                tables.queues[row.queue].settings.max_expiries)) {
     return kill(work, row.task, Cause::kExpiriesSpent,
                 reason.empty() ? "too many attempts were cut off" : reason);
@@ -116,7 +116,7 @@ void complete(Work& work, std::uint32_t slot, const Operation& ack) {
 }
 
 bool failures_are_spent(const Tables& tables, const TaskRow& row) {
-  return is_spent(tables, row, row.failures, &OptionsRow::max_attempts,
+  return is_spent(tables, row, row.failures, &TaskLimits::max_attempts,
                   tables.queues[row.queue].settings.max_attempts);
 }
 

@@ -20,11 +20,22 @@ void append(Work& work, Shard& shard, std::uint64_t count, TaskValue value, Wall
   counters.created += count;
 }
 
+TaskLimits limits_in(const TaskOptions& options) {
+  return {options.attempt_timeout.count(),
+          options.backoff_min.count(),
+          options.backoff_max.count(),
+          options.max_attempts,
+          options.max_expiries,
+          options.max_total_attempts};
+}
+
 // Gives a title to the `count` tasks that were just appended.
 void give_title(Work& work, Shard& shard, std::uint64_t count, const TaskOptions& options) {
   TitleTable& titles = work.tables.titles;
   const Offset first(shard.created_hi().value() - count);
-  const std::uint32_t title = titles.intern(options, shard.tasks.title(Offset(first.value() - 1)));
+  const std::uint32_t title =
+      titles.intern(options, work.since(Rules::k8) ? limits_in(options) : TaskLimits(),
+                    shard.tasks.title(Offset(first.value() - 1)));
   titles.use(title, count);
   shard.tasks.set_title(first, count, title);
 }
@@ -42,13 +53,11 @@ std::int64_t in_lease(const Work& work, Millis stated, Millis of_queue) {
 }
 
 // Returns true if the task has an option that only an options row can store.
-bool wants_options(const TaskOptions& options, const QueueSettings& settings) {
+bool wants_options(const Work& work, const TaskOptions& options, const QueueSettings& settings) {
   return options.wait_timeout + settings.wait_timeout != Millis(0) ||
          options.total_timeout + settings.total_timeout != Millis(0) ||
-         options.attempt_timeout != Millis(0) || options.max_attempts != 0 ||
-         options.max_expiries != 0 || options.max_total_attempts != 0 || !options.after.empty() ||
-         options.parent || options.retry_of || options.has_backoff() ||
-         options.on_failed != FailurePolicy::kDefault;
+         (!work.since(Rules::k8) && limits_in(options) != TaskLimits()) || !options.after.empty() ||
+         options.parent || options.retry_of || options.on_failed != FailurePolicy::kDefault;
 }
 
 void fill_options(Work& work, const TaskOptions& options, const QueueSettings& settings,
@@ -59,12 +68,7 @@ void fill_options(Work& work, const TaskOptions& options, const QueueSettings& s
   row.total_at_ms = in_lease(work, options.total_timeout, settings.total_timeout);
   row.soft_total = options.soft_total_timeout && work.since(Rules::k7);
   row.wait_timeout_ms = wait.count();
-  row.attempt_timeout_ms = options.attempt_timeout.count();
-  row.backoff_min_ms = options.backoff_min.count();
-  row.backoff_max_ms = options.backoff_max.count();
-  row.max_attempts = options.max_attempts;
-  row.max_expiries = options.max_expiries;
-  row.max_total_attempts = options.max_total_attempts;
+  row.limits = limits_in(options);
   row.on_failed = options.on_failed;
   row.unborn = options.with_completion;
   row.awaited = options.awaited;
@@ -117,7 +121,7 @@ void replace_earlier(Work& work, TaskId task, const TaskOptions& options, TaskFa
 TaskId task_to_replace(const Tables& tables, std::uint32_t key, const std::vector<TaskId>& after) {
   const TaskId earlier = key == kNoSlot ? TaskId() : tables.order_keys[key].replaceable;
   if (!earlier || is_lost(tables, earlier, facts_of(tables, earlier))) return {};
-  const bool waits_for_nothing = after.empty() && tables.order_keys[key].series.empty();
+  const bool waits_for_nothing = after.empty() && tables.order_keys[key].series().empty();
   if (tables.counters.rules < Rules::k8 || waits_for_nothing) return earlier;
   // These tasks would wait for the new one, so the new one must not wait for any of them.
   const std::optional<std::set<TaskId>> waiters = waiters_of(tables, earlier);
@@ -163,7 +167,7 @@ void create_task(Work& work, Shard& shard, QueueId queue, std::uint32_t priority
   if (options.latest && !predates(shard.id, tables.counters.generation))
     replace_earlier(work, task, options, facts);
   const QueueSettings& settings = tables.queues[queue].settings;
-  if (wants_options(options, settings)) {
+  if (wants_options(work, options, settings)) {
     make_options(work, task, facts);
     OptionsRow& row = tables.task_options.edit(facts.options);
     fill_options(work, options, settings, row);

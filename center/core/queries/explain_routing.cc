@@ -107,7 +107,7 @@ std::optional<Explanation> explain_routing(const Tables& tables, const Queue& qu
                        "no agent that serves it has room: " + about_agents(survey.occupied, why)};
   }
   const std::string nobody =
-      nobody_serves(queue, title_of(tables, task).type, needs, survey, names_others);
+      nobody_serves(queue, shared_options_of(tables, task).type, needs, survey, names_others);
   const bool has_plain = tables.lines.count(queue.id) > survey.lines;
   const bool has_agents =
       !survey.unfit.empty() || (!needs.type.empty() && !survey.elsewhere.empty());

@@ -97,12 +97,8 @@ class NewestLister {
   }
 
   Offset pass_forgotten(const TaskPages& tasks, Offset from) {
-    const std::uint64_t number = from.value() / TaskPages::kPageTasks;
-    if (tasks.page_count() == 0 || number < tasks.first_page()) return {};
-    const Offset next = tasks.last_live_in_page(from);
-    const std::uint64_t i = number - tasks.first_page();
-    if (i < tasks.page_count() && tasks.page(i) != nullptr)
-      steps_ += (from.value() - next.value()) / kForgottenPerStep;
+    const Offset next = tasks.previous_live(from);
+    steps_ += std::min(from.value() - next.value(), TaskPages::kPageTasks) / kForgottenPerStep;
     return next;
   }
 

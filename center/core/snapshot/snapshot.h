@@ -62,6 +62,7 @@ enum class SnapshotSection : std::uint16_t {
   kKeptChildren = 43,
   kRates = 44,
   kVisits = 45,
+  kSingleTasks = 46,
 };
 
 // Fails with data_loss, naming the first damaged page or the inconsistency, or with

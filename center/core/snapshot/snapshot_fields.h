@@ -67,7 +67,7 @@ struct EqualRun {
   Value value{};
 };
 using ValueRun = EqualRun<TaskValue>;
-using NumberRun = EqualRun<std::uint32_t>;
+using NumberRun = EqualRun<std::uint64_t>;
 template <class Value>
 void fields(auto& ar, EqualRun<Value>& run) {
   ar(run.count, run.value);
@@ -79,6 +79,7 @@ struct TaskPageItem {
   bool has_values = false;
   std::vector<ValueRun> values;
   std::vector<NumberRun> extras;
+  std::vector<NumberRun> keys;
   std::vector<NumberRun> bytes;
   std::array<TaskPages::Steps, TaskPages::kRuns> steps;
 };
@@ -89,6 +90,7 @@ void fields(auto& ar, TaskPageItem& item, TaskPages::Page& page) {
   if (ar.since(Rules::k5)) ar(page.real_base);
   ar(item.extras, item.bytes);
   if (ar.since(Rules::k5)) ar(item.steps);
+  if (ar.since(Rules::k8)) ar(item.keys);
   if (!ar.since(Rules::k7)) return;
   auto arrivals = page.arrivals ? *page.arrivals : std::vector<TaskPages::Arrival>();
   ar.list(arrivals, [](auto& a, TaskPages::Arrival& arrival) {
@@ -98,6 +100,10 @@ void fields(auto& ar, TaskPageItem& item, TaskPages::Page& page) {
     if (a.reads()) arrival = TaskPages::Arrival::of(order, place);
   });
   if (ar.reads() && !arrivals.empty()) page.arrivals = decltype(page.arrivals)(std::move(arrivals));
+}
+
+void fields(auto& ar, TaskPages::Single& s) {
+  ar(s.value, s.key, s.bytes, s.title, s.extra, s.order, s.exact_order, s.created);
 }
 
 void fields(auto& ar, QueueSettings& settings) {
@@ -145,12 +151,13 @@ void fields(auto& ar, std::uint32_t& slot, FairKey& key, std::vector<LaneItem>& 
 }
 
 void fields(auto& ar, OptionsRow& o) {
+  TaskLimits& l = o.limits;
   ar(o.task, o.state, o.ready_at_ms, o.time_to_live_at_ms, o.total_at_ms, o.wait_until_ms,
-     o.wait_timeout_ms, o.attempt_timeout_ms);
-  ar(o.max_attempts, o.order_key, o.fair_key, o.after_open, o.after_failed, o.on_failed, o.unborn,
+     o.wait_timeout_ms, l.attempt_timeout_ms);
+  ar(l.max_attempts, o.order_key, o.fair_key, o.after_open, o.after_failed, o.on_failed, o.unborn,
      o.parent, o.parent_token, o.retry_of, o.failed_in);
-  if (ar.since(Rules::k5)) ar(o.max_expiries, o.has_delay, o.max_total_attempts);
-  if (ar.since(Rules::k7)) ar(o.soft_total, o.backoff_min_ms, o.backoff_max_ms, o.awaited);
+  if (ar.since(Rules::k5)) ar(l.max_expiries, o.has_delay, l.max_total_attempts);
+  if (ar.since(Rules::k7)) ar(o.soft_total, l.backoff_min_ms, l.backoff_max_ms, o.awaited);
 }
 
 // An ordering key with a part of its series. A long series takes several items.
@@ -233,9 +240,12 @@ void fields(auto& ar, Origin& origin) {
   if (ar.since(Rules::k8)) ar(origin.newer);
 }
 
-void fields(auto& ar, std::uint32_t& number, Title& title, std::vector<std::string>& labels) {
-  ar(number, title.type, title.name, labels);
-  if (ar.since(Rules::k8)) ar(title.tombstone);
+void fields(auto& ar, TitleTable::Item& title) {
+  ar(title.number, title.type, title.name, title.labels);
+  if (!ar.since(Rules::k8)) return;
+  TaskLimits& l = title.limits;
+  ar(title.tombstone, l.attempt_timeout_ms, l.backoff_min_ms, l.backoff_max_ms);
+  ar(l.max_attempts, l.max_expiries, l.max_total_attempts);
 }
 
 // The titles of one page. Entries for finished or future tasks are meaningless.

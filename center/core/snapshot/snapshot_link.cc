@@ -26,6 +26,7 @@ class SnapshotLinker {
     t_.fair_keys.restore_last_serial(items_.loose.last_fair_serial);
     t_.sessions.finish_restore();
     t_.members.finish_restore(items_.loose.last_incarnation);
+    if (t_.counters.rules >= Rules::k8) t_.members.use_level_8();
     t_.finished.restore(items_.loose.finished);
     for (Producer& producer : items_.producers) t_.producers.restore(std::move(producer));
     link_lines();
@@ -98,7 +99,8 @@ class SnapshotLinker {
   }
 
   // Returns true if everything that the value refers to exists and belongs to this task.
-  [[nodiscard]] bool is_whole(TaskId task, TaskValue value, std::uint32_t extra) const {
+  [[nodiscard]] bool is_whole(TaskId task, TaskValue value, const TaskPages& tasks) const {
+    const std::uint32_t extra = tasks.extra(task.offset());
     switch (value.kind()) {
       case TaskValue::Kind::kFinished:
         return true;
@@ -116,10 +118,14 @@ class SnapshotLinker {
         return t_.queues.exists(value.queue()) && t_.fair_keys.in_use(extra);
       case TaskValue::Kind::kReady:
       case TaskValue::Kind::kQuarantined:
+        return t_.queues.exists(value.queue());
       case TaskValue::Kind::kNotBefore:
       case TaskValue::Kind::kDelayed:
-      case TaskValue::Kind::kMortal:
-        return t_.queues.exists(value.queue());
+      case TaskValue::Kind::kMortal: {
+        const TaskKey key = tasks.key(task.offset());
+        return t_.queues.exists(value.queue()) &&
+               has_wishes(kNoSlot, key.order_key(), key.fair_key());
+      }
     }
     return false;
   }
@@ -127,10 +133,10 @@ class SnapshotLinker {
   // Returns the end of a run of tasks that have the same value and the same needs.
   [[nodiscard]] Offset run_end(const TaskPages& tasks, Offset first) const {
     const Offset end = tasks.same_until(first);
-    if (tasks.titles().find(first.value() / TaskPages::kPageTasks) == nullptr) return end;
-    const std::uint32_t needs = t_.titles[tasks.title(first)].needs;
+    if (t_.titles.empty()) return end;
+    const std::uint32_t needs = t_.titles.shared(tasks.title(first)).needs;
     Offset at = first.next();
-    while (at < end && t_.titles[tasks.title(at)].needs == needs) at = at.next();
+    while (at < end && t_.titles.shared(tasks.title(at)).needs == needs) at = at.next();
     return at;
   }
 
@@ -142,7 +148,7 @@ class SnapshotLinker {
         const Offset until =
             value.kind() == TaskValue::Kind::kReady ? run_end(shard.tasks, at) : at.next();
         const TaskId task(shard.id, at);
-        if (!is_whole(task, value, shard.tasks.extra(at)))
+        if (!is_whole(task, value, shard.tasks))
           return inconsistent_snapshot("a task refers to a missing row, queue or key");
         enter(task, until.value() - at.value(), value);
         at = shard.tasks.next_live(until);
@@ -222,7 +228,7 @@ class SnapshotLinker {
       const OrderKey& key = t_.order_keys[slot];
       const auto is_sound = [this](TaskId task) { return !task || t_.members.knows(task); };
       bool sound = is_sound(key.holder) && is_sound(key.replaceable) && is_sound(key.newest);
-      key.series.for_each(
+      key.series().for_each(
           [&](TaskId task, TaskSeries::Place) { return sound = sound && t_.members.knows(task); });
       if (!sound) return inconsistent_snapshot("an ordering key of a task that does not exist");
     }

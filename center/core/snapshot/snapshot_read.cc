@@ -62,6 +62,8 @@ class SnapshotLoader {
         return read_shard(ar);
       case SnapshotSection::kTaskPages:
         return read_task_page(ar);
+      case SnapshotSection::kSingleTasks:
+        return read_single_task(ar);
       case SnapshotSection::kQueues:
         return read_queue(ar);
       case SnapshotSection::kRows:
@@ -165,16 +167,22 @@ class SnapshotLoader {
   bool read_task_page(SnapshotReader& ar) {
     auto [item, page] = ar.read<TaskPageItem, TaskPages::Page>();
     Shard* shard = t_.members.find_shard(item.shard);
-    if (!ar.ok() || shard == nullptr ||
-        item.number > (shard->created_hi().value() - 1) / TaskPages::kPageTasks)
-      return false;
-    if (item.has_values && !fill_values(item, page)) return false;
-    if (!fill_columns(item.extras, page.extras) || !fill_columns(item.bytes, page.bytes) ||
-        !fill_steps(item, page))
-      return false;
-    const std::uint64_t next = shard->tasks.first_page() + shard->tasks.page_count();
-    if (shard->tasks.page_count() > 0 && item.number < next) return false;
-    shard->tasks.restore_page(item.number, std::move(page));
+    return ar.ok() && shard != nullptr && (!item.has_values || fill_values(item, page)) &&
+           fill_column(item.extras, page.extras) && fill_column(item.keys, page.keys) &&
+           fill_column(item.bytes, page.bytes) && fill_steps(item, page) &&
+           shard->tasks.restore_page(item.number, std::move(page));
+  }
+
+  bool read_single_task(SnapshotReader& ar) {
+    auto [task, single] = ar.read<TaskId, TaskPages::Single>();
+    Shard* shard = t_.members.find_shard(task.shard());
+    return ar.ok() && ar.since(Rules::k8) && shard != nullptr && use_title(single.title) &&
+           shard->tasks.restore_single(task.offset(), single);
+  }
+
+  bool use_title(std::uint32_t title) {
+    if (title != TitleTable::kNone && !t_.titles.exists(title)) return false;
+    t_.titles.use(title, 1);
     return true;
   }
 
@@ -190,18 +198,21 @@ class SnapshotLoader {
     return at == values.size();
   }
 
-  static bool fill_columns(const std::vector<NumberRun>& runs,
-                           std::array<TaskPages::Column, TaskPages::kRuns>& columns) {
+  static bool fill_column(const std::vector<NumberRun>& runs, TaskPages::Column& column) {
+    TaskPages::Runs numbers;
     std::uint64_t at = 0;
     for (const NumberRun& run : runs) {
       if (run.count > TaskPages::kPageTasks - at) return false;
       for (const std::uint64_t end = at + run.count; at < end;) {
         const std::uint64_t in_run = at % TaskPages::kRunTasks;
         const std::uint64_t count = std::min(end - at, TaskPages::kRunTasks - in_run);
-        columns[at / TaskPages::kRunTasks].fill(in_run, count, run.value);
+        // The first number of a run is the base of the others.
+        numbers[at / TaskPages::kRunTasks].fill(in_run, in_run == 0 ? TaskPages::kRunTasks : count,
+                                                run.value);
         at += count;
       }
     }
+    if (runs.size() > 1 || numbers[0][0] != 0) column = TaskPages::Column(numbers);
     return runs.empty() || at == TaskPages::kPageTasks;
   }
 
@@ -216,21 +227,19 @@ class SnapshotLoader {
   }
 
   bool read_title(SnapshotReader& ar) {
-    auto [number, title, labels] = ar.read<std::uint32_t, Title, std::vector<std::string>>();
-    return ar.ok() && t_.titles.restore(number, std::move(title), labels);
+    auto [title] = ar.read<TitleTable::Item>();
+    return ar.ok() && t_.titles.restore(title);
   }
 
   bool read_title_runs(SnapshotReader& ar) {
     auto [item] = ar.read<TitleRunsItem>();
     Shard* shard = t_.members.find_shard(item.shard);
-    TaskPages::Columns columns;
-    if (!ar.ok() || shard == nullptr || !fill_columns(item.titles, columns)) return false;
+    TaskPages::Column column(TaskPages::Runs{});
+    if (!ar.ok() || shard == nullptr || !fill_column(item.titles, column)) return false;
     TaskPages& tasks = shard->tasks;
-    if (!tasks.restore_titles(item.page, std::move(columns))) return false;
+    if (!tasks.restore_titles(item.page, std::move(column))) return false;
     for (std::uint64_t at = tasks.known_first(item.page); at < tasks.known_last(item.page); ++at) {
-      const std::uint32_t title = tasks.title(Offset(at));
-      if (title != TitleTable::kNone && !t_.titles.exists(title)) return false;
-      t_.titles.use(title, 1);
+      if (!use_title(tasks.title(Offset(at)))) return false;
     }
     return true;
   }
@@ -278,7 +287,8 @@ class SnapshotLoader {
       if (t_.order_keys.find(key.queue, key.name) != kNoSlot) return false;
       t_.order_keys.restore(item.slot, std::move(key));
     }
-    TaskSeries& series = t_.order_keys.edit(item.slot).series;
+    if (item.series.empty() && item.next == TaskSeries().next_place()) return true;
+    TaskSeries& series = t_.order_keys.edit(item.slot).edit_series();
     for (const auto& [task, place] : item.series) series.restore(task, place);
     series.restore_next(item.next);
     return true;

@@ -29,15 +29,13 @@ void extend_runs(std::vector<EqualRun<Value>>& runs, Value value, std::uint32_t 
   runs.back().count += count;
 }
 
-// Run-length encodes the columns of a page, in order of offset.
-std::vector<NumberRun> runs_of(const std::array<TaskPages::Column, TaskPages::kRuns>& columns) {
+std::vector<NumberRun> runs_of(const TaskPages::Column& column) {
+  if (!column) return {{TaskPages::kPageTasks, 0}};
   std::vector<NumberRun> runs;
-  for (const TaskPages::Column& column : columns) {
-    if (!column.numbers) {
-      extend_runs(runs, column.uniform, TaskPages::kRunTasks);
-      continue;
-    }
-    for (const std::uint32_t number : *column.numbers) extend_runs(runs, number);
+  for (const auto& numbers : *column) {
+    const std::uint32_t count = numbers.is_uniform() ? TaskPages::kRunTasks : 1;
+    for (std::size_t at = 0; at < TaskPages::kRunTasks; at += count)
+      extend_runs(runs, numbers[at], count);
   }
   return runs;
 }
@@ -139,8 +137,9 @@ class LedgerSnapshot::Pages {
                  page = std::size_t{0}](SnapshotWriter& ar) mutable {
       for (; at < t_.members.shards().size(); ++at, page = 0) {
         const Shard& shard = t_.members.shards()[at];
-        while (page < shard.tasks.page_count()) {
-          if (write(ar, shard.id, shard.tasks, page++)) return true;
+        while (page < shard.tasks.pages().size()) {
+          const TaskPages::NumberedPage& one = shard.tasks.pages()[page++];
+          if (write(ar, shard.id, one.number, *one.page)) return true;
         }
       }
       return false;
@@ -150,40 +149,41 @@ class LedgerSnapshot::Pages {
 
   void add_titles() {
     add(SnapshotSection::kTitles, t_.titles.last(), [this](SnapshotWriter& ar, std::uint32_t i) {
-      auto number = i + 1;
-      if (!t_.titles.exists(number)) return false;
-      const Title& title = t_.titles[number];
-      ar.write(number, title, t_.titles.needs()[title.needs].labels);
-      return true;
+      if (t_.titles.exists(i + 1)) ar.write(t_.titles.item(i + 1));
+      return t_.titles.exists(i + 1);
     });
     add_pages(SnapshotSection::kTitleRuns, write_title_runs);
+    // They refer to titles.
+    for (const Shard& shard : t_.members.shards()) {
+      add_each(SnapshotSection::kSingleTasks, shard.tasks.singles(),
+               [id = shard.id](SnapshotWriter& ar, const auto& single) {
+                 ar.write(TaskId(id, single.first), single.second);
+               });
+    }
   }
 
-  static bool write_title_runs(SnapshotWriter& ar, ShardId shard, const TaskPages& tasks,
-                               std::size_t i) {
-    const TaskPages::Columns* titles = tasks.titles().find(tasks.first_page() + i);
-    if (titles == nullptr) return false;
-    ar.write(TitleRunsItem{shard, tasks.first_page() + i, runs_of(*titles)});
-    return true;
+  static bool write_title_runs(SnapshotWriter& ar, ShardId shard, std::uint64_t number,
+                               const TaskPages::Page& page) {
+    if (page.titles) ar.write(TitleRunsItem{shard, number, runs_of(page.titles)});
+    return static_cast<bool>(page.titles);
   }
 
-  static bool write_task_page(SnapshotWriter& ar, ShardId shard, const TaskPages& tasks,
-                              std::size_t i) {
-    const TaskPages::Page* page = tasks.page(i);
-    if (page == nullptr) return false;
+  static bool write_task_page(SnapshotWriter& ar, ShardId shard, std::uint64_t number,
+                              const TaskPages::Page& page) {
     TaskPageItem item;
     item.shard = shard;
-    item.number = tasks.first_page() + i;
-    item.has_values = static_cast<bool>(page->values);
+    item.number = number;
+    item.has_values = static_cast<bool>(page.values);
     if (item.has_values) {
-      for (const TaskValue value : *page->values) extend_runs(item.values, value);
+      for (const TaskValue value : *page.values) extend_runs(item.values, value);
     }
-    item.extras = runs_of(page->extras);
-    item.bytes = runs_of(page->bytes);
+    item.extras = runs_of(page.extras);
+    if (page.keys) item.keys = runs_of(page.keys);
+    item.bytes = runs_of(page.bytes);
     for (std::size_t run = 0; run < TaskPages::kRuns; ++run) {
-      if (page->steps[run]) item.steps[run] = *page->steps[run];
+      if (page.steps[run]) item.steps[run] = *page.steps[run];
     }
-    ar.write(item, *page);
+    ar.write(item, page);
     return true;
   }
 
@@ -281,10 +281,10 @@ class LedgerSnapshot::Pages {
     while (slot < t_.order_keys.slots() && !t_.order_keys.in_use(slot)) ++slot;
     if (slot >= t_.order_keys.slots()) return false;
     const OrderKey& key = t_.order_keys[slot];
-    const TaskSeries::Place end = key.series.next_place();
+    const TaskSeries::Place end = key.series().next_place();
     OrderItem item{slot, key, end, {}};
-    if (from == 0) from = key.series.empty() ? end : key.series.first_place();
-    key.series.for_each_from(from, [&](TaskId task, TaskSeries::Place at) {
+    if (from == 0) from = key.series().empty() ? end : key.series().first_place();
+    key.series().for_each_from(from, [&](TaskId task, TaskSeries::Place at) {
       item.series.emplace_back(task, at);
       from = at + 1;
       return item.series.size() < kPart;

@@ -98,6 +98,9 @@ class MemberTable {
   [[nodiscard]] const Shard& shard(ShardId id) const { return shards_[place_of(id)]; }
   [[nodiscard]] Shard& shard(ShardId id) { return shards_[place_of(id)]; }
   [[nodiscard]] const std::vector<Shard>& shards() const { return shards_; }
+  void use_level_8() {
+    for (Shard& shard : shards_) shard.tasks.use_level_8();
+  }
   // Returns the highest id, or 0.
   [[nodiscard]] ShardId last_shard() const {
     return shards_.empty() ? ShardId() : shards_.back().id;

@@ -3,6 +3,7 @@
 // The options row also stores the task's state until the task gets a row in the RowTable.
 #pragma once
 
+#include <compare>
 #include <cstdint>
 
 #include "center/core/effects.h"
@@ -10,6 +11,18 @@
 #include "common/base/task_options.h"
 
 namespace baton::center {
+
+// The options that limit a task's attempts. They never change, and 0 means the queue's setting.
+struct TaskLimits {
+  std::int64_t attempt_timeout_ms = 0;
+  std::int64_t backoff_min_ms = 0;
+  std::int64_t backoff_max_ms = 0;
+  std::uint32_t max_attempts = 0;
+  std::uint32_t max_expiries = 0;
+  std::uint32_t max_total_attempts = 0;
+
+  auto operator<=>(const TaskLimits&) const = default;
+};
 
 struct OptionsRow {
   TaskId task;                         // unset in a free slot
@@ -21,12 +34,7 @@ struct OptionsRow {
   std::int64_t total_at_ms = 0;
   std::int64_t wait_until_ms = 0;  // set while the task is ready
   std::int64_t wait_timeout_ms = 0;
-  std::int64_t attempt_timeout_ms = 0;
-  std::int64_t backoff_min_ms = 0;
-  std::int64_t backoff_max_ms = 0;
-  std::uint32_t max_attempts = 0;
-  std::uint32_t max_expiries = 0;
-  std::uint32_t max_total_attempts = 0;
+  TaskLimits limits;
   std::uint32_t order_key = kNoSlot;
   std::uint32_t fair_key = kNoSlot;
   // The number of dependencies that are not done, and how many of those have failed.

@@ -18,13 +18,19 @@ struct OrderKey {
   QueueId queue;     // unset in a free slot
   std::string name;  // empty for the implicit key of an ordered queue
   TaskId holder;
-  TaskSeries series;        // the tasks behind the holder; may contain stale entries
+  Cow<TaskSeries> behind;   // Most keys never have a second task, and then this is null.
   std::uint64_t tasks = 0;  // reference count
   TaskId replaceable;  // The newest task with the option `latest`, until it is claimed or ends.
   TaskId newest;       // Likewise, but in whatever state. Unset below Rules::k8.
   std::int64_t replacing_since_ms = 0;  // real time; when the first that it replaces arrived
 
   [[nodiscard]] bool in_use() const { return static_cast<bool>(queue); }
+  // The tasks behind the holder. The series may contain stale entries.
+  [[nodiscard]] const TaskSeries& series() const {
+    static const TaskSeries kEmpty;
+    return behind ? *behind : kEmpty;
+  }
+  TaskSeries& edit_series() { return (behind ? behind : behind = Cow(TaskSeries())).edit(); }
 };
 
 class OrderTable : public NamedTable<OrderKey> {
@@ -42,7 +48,7 @@ class OrderTable : public NamedTable<OrderKey> {
   [[nodiscard]] std::size_t memory_bytes() const {
     std::size_t bytes = NamedTable::memory_bytes();
     for (std::uint32_t slot = 0; slot < slots(); ++slot)
-      bytes += (*this)[slot].series.memory_bytes();
+      bytes += (*this)[slot].behind ? sizeof(TaskSeries) + (*this)[slot].behind->memory_bytes() : 0;
     return bytes;
   }
 };

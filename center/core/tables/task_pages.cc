@@ -13,7 +13,7 @@ std::size_t run_of(std::uint64_t offset) {
   return offset % TaskPages::kPageTasks / TaskPages::kRunTasks;
 }
 
-// The base is half an extra's range below the first time of a run, so earlier times fit too.
+// Below Rules::k8, the base is half an extra's range below the first time of a run, so earlier times fit too.
 constexpr std::int64_t kBaseBelow = std::int64_t{1} << 31;
 
 // Returns the per-run bases for times of this kind.
@@ -23,34 +23,72 @@ auto& bases_of(Page& page, TaskValue::Kind kind) {
   return kind == TaskValue::Kind::kDelayed ? page.real_base : page.lease_base;
 }
 
-// Sets a column to `number` for tasks that were just appended. `columns_at(offset)` returns the
-// columns of that page, or null.
-template <class ColumnsAt>
-void append_numbers(Offset first, std::uint64_t count, std::uint32_t number,
-                    ColumnsAt&& columns_at) {
-  constexpr std::uint64_t kRun = TaskPages::kRunTasks;
-  for (std::uint64_t at = first.value(), end = 0; at < first.value() + count; at = end) {
-    end = std::min(first.value() + count, (at / kRun + 1) * kRun);
-    TaskPages::Columns* columns = columns_at(at);
-    if (columns == nullptr) continue;
-    TaskPages::Column& column = (*columns)[run_of(at)];
-    // Assume that the rest of the run will have the same number as its first task.
-    if (at == 1 || at % kRun == 0) column = {number, {}};
-    column.fill(at % kRun, end - at, number);
-  }
+TaskValue value_in(const TaskPages::Page& page, std::uint64_t offset) {
+  return page.values ? (*page.values)[offset % TaskPages::kPageTasks] : page.uniform;
+}
+
+template <class Number = std::uint32_t>
+Number number_in(const TaskPages::Column& column, Offset offset) {
+  if (!column) return 0;
+  return static_cast<Number>(
+      (*column)[run_of(offset.value())][offset.value() % TaskPages::kRunTasks]);
+}
+
+auto& edit_run(TaskPages::Column& column, Offset offset) {
+  if (!column) column = TaskPages::Column(TaskPages::Runs());
+  return column.edit()[run_of(offset.value())];
+}
+
+void set_number(TaskPages::Column& column, Offset offset, std::uint64_t number) {
+  if (column || number != 0)
+    edit_run(column, offset).fill(offset.value() % TaskPages::kRunTasks, 1, number);
 }
 
 }  // namespace
 
+inline std::size_t TaskPages::position_of(Offset offset) const {
+  const std::uint64_t number = offset.value() / kPageTasks;
+  if (pages_.empty()) return 0;
+  // The newest pages are usually consecutive.
+  const std::size_t guess = pages_.size() - 1 - (pages_.back().number - number);
+  if (guess < pages_.size() && pages_[guess].number == number) [[likely]]
+    return guess;
+  const auto at = std::ranges::lower_bound(pages_, number, {}, &NumberedPage::number);
+  return static_cast<std::size_t>(at - pages_.begin());
+}
+
+inline const TaskPages::Page* TaskPages::find(Offset offset) const {
+  const std::size_t at = position_of(offset);
+  const bool found = at < pages_.size() && pages_[at].number == offset.value() / kPageTasks;
+  return found ? &*pages_[at].page : nullptr;
+}
+
+inline TaskPages::Page* TaskPages::edit(Offset offset) {
+  const std::size_t at = position_of(offset);
+  const bool found = at < pages_.size() && pages_[at].number == offset.value() / kPageTasks;
+  return found ? &pages_[at].page.edit() : nullptr;
+}
+
+[[gnu::noinline]] TaskPages::Single TaskPages::single(Offset offset) const {
+  const Single* found = singles_.find(offset);
+  return found == nullptr ? Single() : *found;
+}
+
 TaskValue TaskPages::get(Offset offset) const {
   BATON_CHECK(offset.value() < end_);
-  const Page* page = find(offset.value());
-  if (page == nullptr) return {};
-  return page->values ? (*page->values)[offset.value() % kPageTasks] : page->uniform;
+  const Page* page = find(offset);
+  return page == nullptr ? single(offset).value : value_in(*page, offset.value());
+}
+
+std::uint64_t TaskPages::order(Offset offset) const {
+  const Page* page = find(offset);
+  return page == nullptr ? single(offset).order : page->order[run_of(offset.value())];
 }
 
 std::uint64_t TaskPages::exact_order(Offset offset) const {
-  if (const Cow<std::vector<Arrival>>& arrivals = find(offset.value())->arrivals) {
+  const Page* page = find(offset);
+  if (page == nullptr) return single(offset).exact_order;
+  if (const Cow<std::vector<Arrival>>& arrivals = page->arrivals) {
     const std::uint64_t place = offset.value() % kPageTasks;
     const auto after = std::ranges::partition_point(
         *arrivals, [place](Arrival one) { return one.place <= place; });
@@ -59,12 +97,12 @@ std::uint64_t TaskPages::exact_order(Offset offset) const {
   }
   const std::uint64_t first_of_run =
       std::max<std::uint64_t>(1, offset.value() / kRunTasks * kRunTasks);
-  return order(offset) + offset.value() - first_of_run;
+  return page->order[run_of(offset.value())] + offset.value() - first_of_run;
 }
 
 WallTime TaskPages::created(Offset offset) const {
-  const Page* page = find(offset.value());
-  if (page == nullptr) return {};
+  const Page* page = find(offset);
+  if (page == nullptr) return single(offset).created;
   const Cow<Steps>& steps = page->steps[run_of(offset.value())];
   if (steps) {
     const auto after = std::upper_bound(
@@ -92,93 +130,114 @@ void TaskPages::set_created(Page& page, std::uint64_t first, std::uint64_t count
     const bool goes_on =
         !steps->empty() && static_cast<std::int64_t>(steps->back() / kRunTasks) == stored.ms;
     if (!goes_on) steps.edit().push_back(step_of(at, stored));
+    if (end / kRunTasks > at / kRunTasks) steps.edit().shrink_to_fit();
   }
-}
-
-void TaskPages::Column::fill(std::uint64_t first, std::uint64_t count, std::uint32_t number) {
-  if (!numbers) {
-    if (number == uniform) return;
-    if (first == 0 && count == kRunTasks) {
-      uniform = number;
-      return;
-    }
-    Numbers all{};
-    all.fill(uniform);
-    numbers = Cow<Numbers>(all);
-  }
-  Numbers& all = numbers.edit();
-  std::fill_n(all.begin() + static_cast<std::ptrdiff_t>(first), count, number);
 }
 
 std::uint32_t TaskPages::extra(Offset offset) const {
-  const Page& page = *find(offset.value());
-  return page.extras[run_of(offset.value())].get(offset.value() % kRunTasks);
+  const Page* page = find(offset);
+  return page == nullptr ? static_cast<std::uint32_t>(single(offset).extra)
+                         : number_in(page->extras, offset);
 }
 
-void TaskPages::set_extra(Offset offset, std::uint32_t extra) {
-  edit(offset.value()).extras[run_of(offset.value())].fill(offset.value() % kRunTasks, 1, extra);
+void TaskPages::set_extra(Offset offset, std::uint64_t extra) {
+  if (Page* page = edit(offset)) return set_number(page->extras, offset, extra);
+  singles_.edit(offset)->extra = extra;
+}
+
+TaskKey TaskPages::key(Offset offset) const {
+  const Page* page = find(offset);
+  return {page == nullptr ? single(offset).key : number_in(page->keys, offset)};
+}
+
+void TaskPages::set_key(Offset offset, TaskKey key) {
+  if (Page* page = edit(offset)) return set_number(page->keys, offset, key.bits);
+  singles_.edit(offset)->key = key.bits;
 }
 
 std::int64_t TaskPages::time(Offset offset, TaskValue::Kind kind) const {
-  const Page& page = *find(offset.value());
-  return bases_of(page, kind)[run_of(offset.value())] + extra(offset);
+  const Page* page = find(offset);
+  if (page == nullptr) return static_cast<std::int64_t>(single(offset).extra);
+  const auto base = static_cast<std::uint64_t>(bases_of(*page, kind)[run_of(offset.value())]);
+  return static_cast<std::int64_t>(base + number_in<std::uint64_t>(page->extras, offset));
 }
 
 bool TaskPages::set_time(Offset offset, TaskValue::Kind kind, std::int64_t at_ms) {
-  Page& page = edit(offset.value());
-  std::int64_t& base = bases_of(page, kind)[run_of(offset.value())];
-  if (base == 0) base = std::max<std::int64_t>(at_ms - kBaseBelow, 1);
-  if (at_ms < base || at_ms - base > std::int64_t{0xffffffff}) return false;
-  set_extra(offset, static_cast<std::uint32_t>(at_ms - base));
+  if (Page* page = edit(offset)) {
+    std::int64_t& base = bases_of(*page, kind)[run_of(offset.value())];
+    if (base == 0) base = std::max<std::int64_t>(has_level_8_ ? at_ms : at_ms - kBaseBelow, 1);
+    at_ms -= base;
+    if (!has_level_8_ && !std::in_range<std::uint32_t>(at_ms)) return false;
+  }
+  set_extra(offset, static_cast<std::uint64_t>(at_ms));
   return true;
 }
 
+void TaskPages::append_numbers(Column Page::* column, Offset first, std::uint64_t count,
+                               std::uint32_t number) {
+  for (std::uint64_t at = first.value(), end = 0; at < first.value() + count; at = end) {
+    end = std::min(first.value() + count, (at / kRunTasks + 1) * kRunTasks);
+    Column& numbers = edit(Offset(at))->*column;
+    if (!numbers && number == 0) continue;
+    PackedArray<kRunTasks>& run = edit_run(numbers, Offset(at));
+    // Assume that the rest of the run will have the same number as its first task.
+    if (at == 1 || at % kRunTasks == 0) run = PackedArray<kRunTasks>(number);
+    run.fill(at % kRunTasks, end - at, number);
+  }
+}
+
 std::uint32_t TaskPages::payload_bytes(Offset offset) const {
-  const Page* page = find(offset.value());
-  if (page == nullptr) return 0;
-  return page->bytes[run_of(offset.value())].get(offset.value() % kRunTasks);
+  const Page* page = find(offset);
+  return page == nullptr ? single(offset).bytes : number_in(page->bytes, offset);
 }
 
 void TaskPages::set_payload_bytes(Offset first, std::uint64_t count, std::uint32_t bytes) {
-  append_numbers(first, count, bytes, [this](std::uint64_t at) {
-    return find(at) == nullptr ? nullptr : &edit(at).bytes;  // the page may be freed already
-  });
+  append_numbers(&Page::bytes, first, count, bytes);
 }
 
 std::uint32_t TaskPages::title(Offset offset) const {
-  const Columns* columns = titles_.find(offset.value() / kPageTasks);
-  if (columns == nullptr || !offset || get(offset).finished()) return 0;
-  return (*columns)[run_of(offset.value())].get(offset.value() % kRunTasks);
+  const Page* page = find(offset);
+  if (page == nullptr) return single(offset).title;
+  const bool has_one = page->titles && offset && !value_in(*page, offset.value()).finished();
+  return has_one ? number_in(page->titles, offset) : 0;
 }
 
 void TaskPages::set_title(Offset first, std::uint64_t count, std::uint32_t title) {
-  append_numbers(first, count, title, [&](std::uint64_t at) {
-    return title == 0 ? titles_.edit(at / kPageTasks) : &titles_[at / kPageTasks];
-  });
+  append_numbers(&Page::titles, first, count, title);
 }
 
 void TaskPages::set(Offset offset, TaskValue value) {
   BATON_CHECK(offset.value() < end_);
+  Page* page = edit(offset);
+  if (page == nullptr) [[unlikely]] {
+    Single* single = singles_.edit(offset);
+    BATON_CHECK(single != nullptr);
+    single->value = value;
+    if (value.finished()) singles_.erase(offset);
+    return;
+  }
   const std::uint64_t number = offset.value() / kPageTasks;
-  Page& page = edit(offset.value());
-  if (!page.values && page.uniform == value) return;
-  if (!page.values) make_values(page, number);
-  TaskValue& place = page.values.edit()[offset.value() % kPageTasks];
-  if (!place.finished()) --page.live;
-  if (!value.finished()) ++page.live;
+  if (!page->values && page->uniform == value) return;
+  if (!page->values) make_values(*page, number);
+  TaskValue& place = page->values.edit()[offset.value() % kPageTasks];
+  BATON_CHECK(!place.finished());
   place = value;
-  if (page.live == 0) drop_if_finished(number);
+  if (value.finished() && (--page->live == 0 || page->live == kSparseTasks))
+    free_unneeded(number, page->live);
 }
 
 void TaskPages::append(std::uint64_t count, TaskValue value, std::uint64_t order, WallTime created,
                        Rules rules) {
+  if (rules >= Rules::k8 && !has_level_8_) use_level_8();
   while (count > 0) {
     const std::uint64_t number = end_ / kPageTasks;
     const std::uint64_t part = std::min(count, (number + 1) * kPageTasks - end_);
-    const bool fresh = begin_page_if_new(number, order);
-    Page& page = pages_.back().edit();
+    const bool fresh = pages_.empty() || pages_.back().number != number;
+    if (fresh) pages_.push_back({number, Cow<Page>(Page())});
+    Page& page = pages_.back().page.edit();
     if (fresh) {
       page.uniform = value;
+      page.order[run_of(end_)] = order;
     } else if (page.values || page.uniform != value) {
       Values& values = page.values ? page.values.edit() : make_values(page, number);
       std::fill_n(values.begin() + static_cast<std::ptrdiff_t>(end_ % kPageTasks), part, value);
@@ -186,8 +245,7 @@ void TaskPages::append(std::uint64_t count, TaskValue value, std::uint64_t order
     if (!value.finished()) page.live += static_cast<std::uint32_t>(part);
     for (std::uint64_t at = end_; at < end_ + part; at = (at / kRunTasks + 1) * kRunTasks) {
       // The first task of a run determines the order of the whole run.
-      if (at == 1 || at % kRunTasks == 0)
-        page.order[at % kPageTasks / kRunTasks] = order + (at - end_);
+      if (at == 1 || at % kRunTasks == 0) page.order[run_of(at)] = order + (at - end_);
     }
     if (rules >= Rules::k7 && exact_order(Offset(end_)) != order) {
       if (!page.arrivals) page.arrivals = Cow<std::vector<Arrival>>(std::vector<Arrival>());
@@ -197,19 +255,9 @@ void TaskPages::append(std::uint64_t count, TaskValue value, std::uint64_t order
     end_ += part;
     order += part;
     count -= part;
-    if (page.live == 0) drop_if_finished(number);
+    if (end_ % kPageTasks == 0 && page.arrivals) page.arrivals.edit().shrink_to_fit();
+    free_unneeded(number, page.live);
   }
-}
-
-bool TaskPages::begin_page_if_new(std::uint64_t number, std::uint64_t order) {
-  if (pages_.empty()) first_page_ = number;
-  // Snapshots omit freed pages, so trailing entries may be missing after a restore.
-  if (pages_.size() < number - first_page_) pages_.resize(number - first_page_);
-  if (pages_.size() > number - first_page_) return false;
-  Page page;
-  page.order[end_ % kPageTasks / kRunTasks] = order;
-  pages_.emplace_back(std::move(page));
-  return true;
 }
 
 TaskPages::Values& TaskPages::make_values(Page& page, std::uint64_t number) {
@@ -221,80 +269,104 @@ TaskPages::Values& TaskPages::make_values(Page& page, std::uint64_t number) {
   return page.values.edit();
 }
 
-void TaskPages::drop_if_finished(std::uint64_t number) {
-  if (end_ < (number + 1) * kPageTasks) return;  // the page is not full yet
-  pages_[number - first_page_].reset();
-  titles_.erase(number);
-  std::size_t gone = 0;
-  while (gone < pages_.size() && !pages_[gone]) ++gone;
-  pages_.erase(pages_.begin(), pages_.begin() + static_cast<std::ptrdiff_t>(gone));
-  first_page_ += gone;
+void TaskPages::use_level_8() {
+  has_level_8_ = true;
+  for (const auto& [number, page] : std::vector(pages_)) free_unneeded(number, page->live);
+}
+
+void TaskPages::free_unneeded(std::uint64_t number, std::uint32_t live) {
+  if (live > kSparseTasks || end_ < (number + 1) * kPageTasks) return;
+  if (live == 0) return free_page(number);
+  if (!has_level_8_ || number == sparse_page_) return;
+  if (sparse_page_ != kNoPage) free_page(sparse_page_);
+  sparse_page_ = number;
+}
+
+void TaskPages::free_page(std::uint64_t number) {
+  const std::size_t position = position_of(Offset(known_first(number)));
+  const Page& page = *pages_[position].page;
+  for (Offset at(known_first(number)); page.live > 0 && at.value() < known_last(number);
+       at = at.next()) {
+    const TaskValue value = value_in(page, at.value());
+    if (value.finished()) continue;
+    const auto wide_extra =
+        value.has_time() ? static_cast<std::uint64_t>(time(at, value.kind())) : extra(at);
+    singles_.insert(at, {value, key(at).bits, payload_bytes(at), title(at), wide_extra, order(at),
+                         exact_order(at), created(at)});
+  }
+  pages_.erase(pages_.begin() + static_cast<std::ptrdiff_t>(position));
+  if (number == sparse_page_) sparse_page_ = kNoPage;
 }
 
 Offset TaskPages::next_live(Offset from) const {
-  std::uint64_t at = std::max({from.value(), first_page_ * kPageTasks, std::uint64_t{1}});
-  while (at < end_) {
-    const Page* page = find(at);
-    const std::uint64_t page_end = known_last(at / kPageTasks);
-    if (page != nullptr && page->live > 0) {
-      if (!page->values) return Offset(at);
-      for (; at < page_end; ++at) {
-        if (!(*page->values)[at % kPageTasks].finished()) return Offset(at);
-      }
+  const auto next_single = singles_.lower_bound(from);
+  const Offset limit = next_single.done() ? end() : next_single->first;
+  for (std::size_t i = position_of(from); i < pages_.size(); ++i) {
+    const auto& [number, page] = pages_[i];
+    const std::uint64_t last = std::min(limit.value(), known_last(number));
+    for (std::uint64_t at = std::max(from.value(), known_first(number)); at < last; ++at) {
+      if (!value_in(*page, at).finished()) return Offset(at);
     }
-    at = page_end;
+    if (last == limit.value()) break;
   }
-  return Offset(end_);
+  return limit;
+}
+
+Offset TaskPages::previous_live(Offset from) const {
+  const auto* last_single = singles_.last_up_to(from);
+  const Offset limit = last_single == nullptr ? Offset() : last_single->first;
+  for (std::size_t i = std::min(position_of(from) + 1, pages_.size()); i-- > 0;) {
+    const auto& [number, page] = pages_[i];
+    const std::uint64_t first = std::max(limit.value() + 1, known_first(number));
+    for (std::uint64_t at = std::min(from.value(), known_last(number) - 1); at >= first; --at) {
+      if (!value_in(*page, at).finished()) return Offset(at);
+    }
+    if (first == limit.value() + 1) break;
+  }
+  return limit;
 }
 
 Offset TaskPages::same_until(Offset from) const {
-  const Page* page = find(from.value());
+  const Page* page = find(from);
   const bool uniform = page != nullptr && !page->values;
   return uniform ? Offset(known_last(from.value() / kPageTasks)) : from.next();
 }
 
-Offset TaskPages::last_live_in_page(Offset from) const {
-  const Page* page = find(from.value());
-  const std::uint64_t first = known_first(from.value() / kPageTasks);
-  if (page == nullptr || page->live == 0) return Offset(first - 1);
-  if (!page->values) return from;
-  std::uint64_t at = from.value();
-  while (at >= first && (*page->values)[at % kPageTasks].finished()) --at;
-  return Offset(at);
-}
-
 Offset TaskPages::before_same(Offset from) const {
-  const Page* page = find(from.value());
+  const Page* page = find(from);
   const bool uniform = page != nullptr && !page->values;
   return Offset((uniform ? known_first(from.value() / kPageTasks) : from.value()) - 1);
 }
 
-void TaskPages::restore_page(std::uint64_t number, Page page) {
-  if (pages_.empty()) first_page_ = number;
-  BATON_CHECK(number >= first_page_ + pages_.size());
-  pages_.resize(number - first_page_);
-  pages_.emplace_back(std::move(page));
-}
-
-bool TaskPages::restore_titles(std::uint64_t number, Columns titles) {
-  if (number > end_ / kPageTasks || find(number * kPageTasks) == nullptr) return false;
-  titles_[number] = std::move(titles);
+bool TaskPages::restore_page(std::uint64_t number, Page page) {
+  const bool is_next = pages_.empty() || pages_.back().number < number;
+  if (!is_next || number > (end_ - 1) / kPageTasks || !singles_.empty()) return false;
+  pages_.push_back({number, Cow<Page>(std::move(page))});
   return true;
 }
 
+bool TaskPages::restore_titles(std::uint64_t number, Column titles) {
+  Page* page = number > end_ / kPageTasks ? nullptr : edit(Offset(number * kPageTasks));
+  if (page != nullptr) page->titles = std::move(titles);
+  return page != nullptr;
+}
+
+bool TaskPages::restore_single(Offset offset, const Single& single) {
+  const bool fits = offset && offset.value() < end_ / kPageTasks * kPageTasks &&
+                    find(offset) == nullptr && get(offset).finished() && !single.value.finished();
+  if (fits) singles_.insert(offset, single);
+  return fits;
+}
+
 std::size_t TaskPages::memory_bytes() const {
-  std::size_t bytes = pages_.capacity() * sizeof(Cow<Page>) + titles_.memory_bytes();
-  for (auto at = titles_.begin(); !at.done(); ++at) {
-    for (const Column& column : at->second) bytes += column.numbers ? sizeof(Column::Numbers) : 0;
-  }
-  for (const auto& page : pages_) {
-    if (!page) continue;
+  std::size_t bytes = pages_.capacity() * sizeof(NumberedPage) + singles_.memory_bytes();
+  for (const auto& [number, page] : pages_) {
     bytes += sizeof(Page) + (page->values ? sizeof(Values) : 0);
     if (page->arrivals) bytes += page->arrivals->capacity() * sizeof(Arrival);
     for (std::size_t run = 0; run < kRuns; ++run) {
       if (page->steps[run]) bytes += page->steps[run]->capacity() * sizeof(std::uint64_t);
-      if (page->extras[run].numbers) bytes += sizeof(Column::Numbers);
-      if (page->bytes[run].numbers) bytes += sizeof(Column::Numbers);
+      for (const Column* column : {&page->extras, &page->keys, &page->bytes, &page->titles})
+        bytes += *column ? sizeof((**column)[run]) + (**column)[run].memory_bytes() : 0;
     }
   }
   return bytes;

@@ -4,23 +4,42 @@
 
 namespace baton::center {
 
-std::uint32_t TitleTable::intern(const TaskOptions& options, std::uint32_t neighbour) {
-  if (options.type.empty() && options.name.empty() && options.labels.empty()) return kNone;
-  const std::uint32_t needs = needs_.use(options.type, options.labels);
-  const Title& last = (*this)[neighbour];
-  const std::uint32_t* known = nullptr;
-  if (last.needs == needs && last.type == options.type && last.name == options.name &&
-      last.tombstone == options.tombstone) {
-    known = &neighbour;
-  } else if (options.name.empty()) {
-    known = nameless_.find({options.type, needs});
-  }
-  if (known != nullptr) {
-    needs_.release(needs);  // that title already has a reference
+std::uint32_t TitleTable::share(const std::string& type, const std::vector<std::string>& labels,
+                                const TaskLimits& limits) {
+  const SharedOptions options{type, needs_.use(type, labels), limits};
+  if (const std::uint32_t* known = by_options_.find(options)) {
+    needs_.release(options.needs);  // that row already has a reference
+    ++shared_.edit(*known).titles;
     return *known;
   }
-  const std::uint32_t number =
-      titles_.add({options.type, options.name, needs, options.tombstone, 0}) + 1;
+  const std::uint32_t slot = shared_.add({options, 1});
+  by_options_.insert(options, slot);
+  return slot;
+}
+
+void TitleTable::unshare(std::uint32_t slot) {
+  SharedRow& row = shared_.edit(slot);
+  if (--row.titles > 0) return;
+  by_options_.erase(row.options);
+  needs_.release(row.options.needs);
+  shared_.remove(slot);
+}
+
+std::uint32_t TitleTable::intern(const TaskOptions& options, const TaskLimits& limits,
+                                 std::uint32_t neighbour) {
+  if (options.type.empty() && options.name.empty() && options.labels.empty() &&
+      limits == TaskLimits())
+    return kNone;
+  const std::uint32_t slot = share(options.type, options.labels, limits);
+  const Title& last = (*this)[neighbour];
+  std::uint32_t number = options.name.empty() ? shared_[slot].nameless : kNone;
+  if (last.shared == slot && last.name == options.name && last.tombstone == options.tombstone)
+    number = neighbour;
+  if (number != kNone) {
+    unshare(slot);  // that title already has a reference
+    return number;
+  }
+  number = titles_.add({options.name, 0, slot, options.tombstone}) + 1;
   enter(number);
   return number;
 }
@@ -33,30 +52,35 @@ void TitleTable::release(std::uint32_t number) {
   if (number == kNone) return;
   Title& title = titles_.edit(number - 1);
   if (--title.tasks > 0) return;
-  // Move the strings out so that the free slot does not keep their memory.
-  const Title gone = std::move(title);
-  if (gone.name.empty()) nameless_.erase({gone.type, gone.needs});
-  needs_.release(gone.needs);
-  text_bytes_ -= gone.type.size() + gone.name.size();
+  if (title.name.empty()) shared_.edit(title.shared).nameless = kNone;
+  unshare(title.shared);
+  text_bytes_ -= heap_bytes(title.name);
   titles_.remove(number - 1);
 }
 
-bool TitleTable::restore(std::uint32_t number, Title title,
-                         const std::vector<std::string>& labels) {
-  title.needs = needs_.use(title.type, labels);
-  const bool twice = title.name.empty() && nameless_.find({title.type, title.needs}) != nullptr;
-  if (title.tombstone > (title.name.empty() ? TombstoneFlag::kByName : TombstoneFlag::kNo))
+TitleTable::Item TitleTable::item(std::uint32_t number) const {
+  const Title& title = (*this)[number];
+  const auto& [type, needs, limits] = shared(number);
+  return {number, type, title.name, needs_[needs].labels, title.tombstone, limits};
+}
+
+bool TitleTable::restore(const Item& item) {
+  const std::uint32_t slot = share(item.type, item.labels, item.limits);
+  const SharedRow& row = shared_[slot];
+  const bool is_needless =
+      item.name.empty() && (row.nameless != kNone || row.options == no_options_);
+  if (item.tombstone > (item.name.empty() ? TombstoneFlag::kByName : TombstoneFlag::kNo))
     return false;
-  if (number <= last() || number > TaskValue::kRowMax || !title.in_use() || twice) return false;
-  titles_.restore(number - 1, std::move(title));
-  enter(number);
+  if (item.number <= last() || item.number > TaskValue::kRowMax || is_needless) return false;
+  titles_.restore(item.number - 1, {item.name, 0, slot, item.tombstone});
+  enter(item.number);
   return true;
 }
 
 void TitleTable::enter(std::uint32_t number) {
   const Title& title = (*this)[number];
-  if (title.name.empty()) nameless_.insert({title.type, title.needs}, number);
-  text_bytes_ += title.type.size() + title.name.size();
+  if (title.name.empty()) shared_.edit(title.shared).nameless = number;
+  text_bytes_ += heap_bytes(title.name);
 }
 
 }  // namespace baton::center

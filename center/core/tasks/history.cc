@@ -12,7 +12,7 @@ namespace {
 // Returns the number of the task's type in Effects::types, or 0 if the task has no type.
 std::uint32_t type_number(Work& work, TaskId task) {
   if (work.tables.titles.empty()) return 0;
-  const std::string& type = title_of(work.tables, task).type;
+  const std::string& type = shared_options_of(work.tables, task).type;
   if (type.empty()) return 0;
   std::uint32_t& number = work.type_numbers[type];
   if (number == 0) {

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <limits>
 
+#include "center/core/tasks/task_facts.h"
+
 namespace baton::center {
 namespace {
 
@@ -18,19 +20,18 @@ void set_lease_end(Work& work, std::uint32_t slot, std::int64_t deadline_ms) {
 
 // Returns the lease time at which the task's own timeouts end the claim, or kNoEnd.
 std::int64_t own_end_ms(const Tables& tables, const TaskRow& row) {
-  if (row.options == kNoSlot) return kNoEnd;
-  const OptionsRow& options = tables.task_options[row.options];
-  const std::int64_t attempt =
-      options.attempt_timeout_ms == 0 ? kNoEnd : row.claimed_at_ms + options.attempt_timeout_ms;
-  const std::int64_t total = options.total_at_for_claims() == 0 ? kNoEnd : options.total_at_ms;
-  return std::min(attempt, total);
+  const std::int64_t timeout = limits_of(tables, row).attempt_timeout_ms;
+  const std::int64_t attempt = timeout == 0 ? kNoEnd : row.claimed_at_ms + timeout;
+  const std::int64_t total =
+      row.options == kNoSlot ? 0 : tables.task_options[row.options].total_at_for_claims();
+  return total == 0 ? attempt : std::min(attempt, total);
 }
 
 // Cuts a bearer's lease to the task's attempt timeout. Other sessions time the lease they asked for
 // on their own clocks, so they must not get less.
 Millis cut_for_bearer(const Tables& tables, const TaskRow& row, Millis lease) {
-  if (row.options == kNoSlot || !tables.sessions[row.session].bearer) return lease;
-  const std::int64_t timeout = tables.task_options[row.options].attempt_timeout_ms;
+  if (!tables.sessions[row.session].bearer) return lease;
+  const std::int64_t timeout = limits_of(tables, row).attempt_timeout_ms;
   if (timeout == 0) return lease;
   return std::min(lease, Millis(row.claimed_at_ms + timeout - tables.counters.lease_ms));
 }
@@ -43,8 +44,7 @@ Millis lease_of(const Tables& tables, const TaskRow& row, Millis asked) {
 }
 
 std::int64_t attempt_end_ms(const Tables& tables, const TaskRow& row) {
-  const bool has_own =
-      row.options != kNoSlot && tables.task_options[row.options].attempt_timeout_ms != 0;
+  const bool has_own = limits_of(tables, row).attempt_timeout_ms != 0;
   const std::int64_t of_queue =
       row.claimed_at_ms + tables.queues[row.queue].settings.attempt_timeout.count();
   return std::min(has_own ? kNoEnd : of_queue, own_end_ms(tables, row));

@@ -56,7 +56,7 @@ const Needs& needs_of(const Tables& tables, TaskId task) {
 
 Route route_of(const Tables& tables, TaskId task) {
   if (tables.titles.empty()) return {};
-  const std::uint32_t needs = title_of(tables, task).needs;
+  const std::uint32_t needs = shared_options_of(tables, task).needs;
   if (needs == NeedsTable::kNone) return {};
   return {tables.titles.needs()[needs].labels.empty() ? Asks::kType : Asks::kLabels, needs};
 }

@@ -41,7 +41,7 @@ bool is_redriven_behind(const Tables& tables, TaskId task, TaskId holder) {
 
 void pass_holder(Tables& tables, std::uint32_t order_key, TaskId task) {
   OrderKey& key = tables.order_keys.edit(order_key);
-  if (key.holder) key.series.push_front(key.holder);
+  if (key.holder) key.edit_series().push_front(key.holder);
   tables.rows.edit(facts_of(tables, task).row).place = 0;
   key.holder = task;
 }
@@ -56,14 +56,14 @@ bool waits_for_key(const Tables& tables, std::uint32_t order_key, TaskId task,
 
 void join_series(Work& work, std::uint32_t order_key, TaskId task) {
   OrderKey& key = work.tables.order_keys.edit(order_key);
-  const bool free = !key.holder && key.series.empty();
+  const bool free = !key.holder && key.series().empty();
   if (key.holder && may_pass(work.tables, task, key.holder))
     return pass_holder(work.tables, order_key, task);
   if (free || key.holder == task) {
     key.holder = task;
     return;
   }
-  const TaskSeries::Place place = key.series.push(task);
+  const TaskSeries::Place place = key.edit_series().push(task);
   const TaskFacts facts = facts_of(work.tables, task);
   if (facts.row != kNoSlot) work.tables.rows.edit(facts.row).place = place;
 }
@@ -88,8 +88,8 @@ void leave_series(Work& work, std::uint32_t order_key) {
   }
   // A series is swept when its stale entries exceed its tasks by more than this.
   constexpr std::size_t kGoneMax = 16;
-  if (key.series.size() > 2 * key.tasks + kGoneMax &&
-      tables.jobs.sweep_series.try_emplace(order_key, key.series.first_place()).second)
+  if (key.series().size() > 2 * key.tasks + kGoneMax &&
+      tables.jobs.sweep_series.try_emplace(order_key, key.series().first_place()).second)
     tables.jobs.sweep_names.emplace(key.queue, key.name);
 }
 
@@ -101,17 +101,17 @@ void end_sweep(Tables& tables, std::uint32_t order_key) {
 
 bool choose_holder(Work& work, std::uint32_t order_key) {
   Tables& tables = work.tables;
-  while (!tables.order_keys[order_key].series.empty()) {
+  while (!tables.order_keys[order_key].series().empty()) {
     if (!work.spend()) return false;
     OrderKey& key = tables.order_keys.edit(order_key);
-    const TaskId next = key.series.first();
-    const bool waits = waits_for_key(tables, order_key, next, key.series.first_place());
+    const TaskId next = key.series().first();
+    const bool waits = waits_for_key(tables, order_key, next, key.series().first_place());
     const TaskId older = oldest_redriven(tables, order_key);
     if (waits && may_pass(tables, older, next)) {
       pass_holder(tables, order_key, older);
       return true;
     }
-    key.series.pop();
+    key.edit_series().pop();
     if (!waits) continue;
     key.holder = next;
     if (older && work.since(Rules::k8) && has_dependencies(tables, next))
@@ -122,7 +122,7 @@ bool choose_holder(Work& work, std::uint32_t order_key) {
 }
 
 bool sweep_series(Work& work, std::uint32_t order_key, TaskSeries::Place& from) {
-  TaskSeries& series = work.tables.order_keys.edit(order_key).series;
+  TaskSeries& series = work.tables.order_keys.edit(order_key).edit_series();
   while (work.budget > 0) {
     const std::size_t looked =
         series.sweep(from, work.budget, [&](TaskId task, TaskSeries::Place place) {

@@ -83,6 +83,11 @@ TaskFacts facts_of(const Tables& tables, TaskId task) {
       break;
     }
   }
+  if (value.has_time()) {
+    const TaskKey key = pages.key(offset);
+    facts.order_key = key.order_key();
+    facts.fair_key = key.fair_key();
+  }
   return facts;
 }
 

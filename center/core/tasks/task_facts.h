@@ -88,9 +88,21 @@ inline std::uint64_t order_of(const Tables& tables, TaskId task) {
   return tables.members.shard(task.shard()).tasks.exact_order(task.offset());
 }
 
-// Returns the task's type and name. Both are empty once the task is forgotten.
+// What the next three return is empty once the task is forgotten.
+inline std::uint32_t title_number(const Tables& tables, TaskId task) {
+  if (tables.titles.empty()) return TitleTable::kNone;
+  return tables.members.shard(task.shard()).tasks.title(task.offset());
+}
 inline const Title& title_of(const Tables& tables, TaskId task) {
-  return tables.titles[tables.members.shard(task.shard()).tasks.title(task.offset())];
+  return tables.titles[title_number(tables, task)];
+}
+inline const SharedOptions& shared_options_of(const Tables& tables, TaskId task) {
+  return tables.titles.shared(title_number(tables, task));
+}
+
+inline const TaskLimits& limits_of(const Tables& tables, const TaskRow& row) {
+  return row.options == kNoSlot ? shared_options_of(tables, row.task).limits
+                                : tables.task_options[row.options].limits;
 }
 
 // Returns the shard that stores the task's checkpoint if only that is unavailable, and the payload's

@@ -27,6 +27,7 @@ void make_options(Work& work, TaskId task, TaskFacts& facts) {
   OptionsRow options;
   options.task = task;
   options.state = facts.state;
+  options.limits = shared_options_of(work.tables, task).limits;
   options.time_to_live_at_ms = facts.mortal_at_ms;
   options.order_key = facts.order_key;
   options.fair_key = facts.fair_key;
@@ -67,8 +68,7 @@ void forget_task(Work& work, TaskId task, std::uint32_t row, TaskState state) {
   if (state == TaskState::kVoid) tables.signals.forget(task);
   forget_reason(tables, task);
   if (!tables.origins.empty()) tables.origins.erase(task);
-  if (!tables.titles.empty())
-    tables.titles.release(tables.members.shard(task.shard()).tasks.title(task.offset()));
+  if (!tables.titles.empty()) tables.titles.release(title_number(tables, task));
   reduce_to_value(tables, task, row, TaskValue());
 }
 

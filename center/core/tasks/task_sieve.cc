@@ -60,7 +60,9 @@ bool TaskSieve::fits_texts(TaskId task, const TaskFacts& facts) const {
       tables_.sessions[tables_.rows[facts.row].session].consumer != filter_.consumer)
     return false;
   const Title& title = title_of(tables_, task);
-  if (!filter_.type.empty() && !same_ignoring_case(title.type, filter_.type)) return false;
+  if (!filter_.type.empty() &&
+      !same_ignoring_case(shared_options_of(tables_, task).type, filter_.type))
+    return false;
   if (title.name.find(filter_.name_has) == std::string::npos) return false;
   if (!is_key(tables_.order_keys, facts.order_key, filter_.order_key)) return false;
   if (!is_key(tables_.fair_keys, facts.fair_key, filter_.fair_key)) return false;

@@ -163,10 +163,11 @@ TaskView task_view(const Tables& tables, TaskId task) {
   view.payload_bytes = shard.tasks.payload_bytes(task.offset());
   view.reason = reason_of(tables, task, view.state);
   const Title& title = title_of(tables, task);
-  view.type = title.type;
+  const SharedOptions& shared = shared_options_of(tables, task);
+  view.type = shared.type;
   view.name = title.name;
   view.tombstone = title.tombstone;
-  view.labels = tables.titles.needs()[title.needs].labels;
+  view.labels = tables.titles.needs()[shared.needs].labels;
   const Origin origin = origin_of(tables, task, facts);
   view.parent = origin.parent;
   view.retry_of = origin.retry_of;

@@ -10,25 +10,27 @@ namespace {
 
 using Kind = TaskValue::Kind;
 
-// Stores a task in its value and extra alone. Returns false if it needs an options row.
-bool store_small(TaskPages& pages, Offset offset, const TaskFacts& facts) {
+// Stores a task in its page alone. Returns false if it needs an options row.
+bool store_small(const Work& work, TaskPages& pages, Offset offset, const TaskFacts& facts) {
   const bool ready = facts.state == TaskState::kReady;
   const bool ordered = facts.order_key != kNoSlot;
   const bool fair = facts.fair_key != kNoSlot;
   const bool mortal = facts.mortal_at_ms != 0;
-  const int options = int{ordered} + int{fair} + int{mortal};
   const auto store = [&](Kind kind) {
     pages.set(offset, TaskValue::waiting(kind, facts.queue, facts.priority));
     return true;
   };
-  if (options == 0 && ready) return store(Kind::kReady);
-  if (options == 0 && facts.state == TaskState::kDelayed) {
-    const Kind kind = facts.has_delay ? Kind::kDelayed : Kind::kNotBefore;
-    return pages.set_time(offset, kind, facts.ready_at_ms) && store(kind);
-  }
-  if (options != 1 || facts.ready_at_ms != 0) return false;
-  if (mortal && ready)
-    return pages.set_time(offset, Kind::kMortal, facts.mortal_at_ms) && store(Kind::kMortal);
+  const auto store_timed = [&](Kind kind, std::int64_t at_ms) {
+    if ((ordered || fair) && !work.since(Rules::k8)) return false;
+    pages.set_key(offset, TaskKey::of(facts.order_key, facts.fair_key));
+    return pages.set_time(offset, kind, at_ms) && store(kind);
+  };
+  if (ready && !ordered && !fair && !mortal) return store(Kind::kReady);
+  if (ordered && fair) return false;
+  if (facts.state == TaskState::kDelayed && !mortal)
+    return store_timed(facts.has_delay ? Kind::kDelayed : Kind::kNotBefore, facts.ready_at_ms);
+  if (facts.ready_at_ms != 0) return false;
+  if (mortal) return ready && store_timed(Kind::kMortal, facts.mortal_at_ms);
   if (ordered && (ready || facts.state == TaskState::kBlocked)) {
     pages.set_extra(offset, facts.order_key);
     return store(ready ? Kind::kOrdered : Kind::kQueued);
@@ -50,7 +52,7 @@ void store(Work& work, TaskId task, TaskFacts& facts) {
   }
   TaskPages& pages = tables.members.shard(task.shard()).tasks;
   if (facts.options == kNoSlot) {
-    if (store_small(pages, task.offset(), facts)) return;
+    if (store_small(work, pages, task.offset(), facts)) return;
     make_options(work, task, facts);
   }
   tables.task_options.edit(facts.options).state = facts.state;

@@ -87,8 +87,13 @@ class Renamer {
       case kTitleRuns:
         return take<TitleRunsItem>(in, [](TitleRunsItem& item) { item.titles.clear(); });
       case kTitles:
-        return take<Slot, Title, std::vector<std::string>>(in,
-                                                           [](Slot& slot, auto&...) { slot = 0; });
+        return take<TitleTable::Item>(in, [](TitleTable::Item& title) { title.number = 0; });
+      case kSingleTasks:
+        return take<TaskId, TaskPages::Single>(in, [this](TaskId task, TaskPages::Single& single) {
+          single.value = {};
+          single.key = single.title = 0;
+          single.extra = name_of_task(t_.members.shard(task.shard()).tasks, task.offset());
+        });
       case kQueues:
         return take<Queue>(in, [this](Queue& q) {
           row(q.finished.first), row(q.finished.last), row(q.replaced.first), row(q.replaced.last);
@@ -129,21 +134,32 @@ class Renamer {
     item.has_values = false;
     item.values.clear();
     item.extras.clear();
+    item.keys.clear();
     const Offset end(tasks.known_last(item.number));
     for (Offset at = tasks.next_live(Offset(tasks.known_first(item.number))); at < end;
-         at = tasks.next_live(at.next())) {
-      using enum TaskValue::Kind;
-      const TaskValue value = tasks.get(at);
-      const TaskValue::Kind kind = value.kind();
-      Slot bits = value.bits();
-      Slot extra = kind == kReady || kind == kRow || kind == kQuarantined ? 0 : tasks.extra(at);
-      if (kind == kRow) row(bits = value.row_slot());
-      if (kind == kOrdered || kind == kQueued) order_key(extra);
-      if (kind == kFair) fair_key(extra);
-      if (kind == kOptions) options(extra);
-      const Title& title = t_.titles[tasks.title(at)];
-      item.extras.push_back({1, name_of(at, bits, extra, title.type, title.name)});
+         at = tasks.next_live(at.next()))
+      item.extras.push_back({1, name_of_task(tasks, at)});
+  }
+
+  [[nodiscard]] Slot name_of_task(const TaskPages& tasks, Offset at) const {
+    using enum TaskValue::Kind;
+    const TaskValue value = tasks.get(at);
+    const TaskValue::Kind kind = value.kind();
+    Slot bits = value.bits();
+    Slot extra = kind == kReady || kind == kRow || kind == kQuarantined ? 0 : tasks.extra(at);
+    if (kind == kRow) row(bits = value.row_slot());
+    if (kind == kOrdered || kind == kQueued) order_key(extra);
+    if (kind == kFair) fair_key(extra);
+    if (kind == kOptions) options(extra);
+    if (value.has_time()) {
+      Slot ordered = tasks.key(at).order_key();
+      Slot fair = tasks.key(at).fair_key();
+      order_key(ordered), fair_key(fair);
+      extra = name_of(tasks.time(at, kind), ordered, fair);
     }
+    TitleTable::Item title = t_.titles.item(tasks.title(at));
+    title.number = 0;
+    return name_of(at, bits, extra, title);
   }
 
   const Tables& t_;

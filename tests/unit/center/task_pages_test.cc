@@ -1,7 +1,11 @@
 // TaskValue and TaskPages: the compact storage of tasks.
 #include "center/core/tables/task_pages.h"
 
+#include <map>
+
+#include "common/base/random.h"
 #include "tests/support/catch.h"
+#include "tests/support/environment.h"
 
 namespace task_pages_test {
 
@@ -41,7 +45,7 @@ TEST_CASE("a page gets an array when its tasks differ, and goes when all are fin
 
   for (std::uint64_t at = 1; at < 8192; ++at) pages.set(Offset(at), TaskValue());
 
-  CHECK(pages.first_page() == 2);
+  CHECK(pages.pages().front().number == 2);
   CHECK(pages.get(Offset(17)).finished());
   CHECK(pages.get(Offset(8192)) == kOther);
   CHECK(pages.next_live(Offset(1)) == Offset(8192));
@@ -126,7 +130,7 @@ TEST_CASE("after a restore new tasks begin a page of their own, although the las
   for (std::uint64_t at = 4096; at < 3 * 4096; ++at) pages.set(Offset(at), TaskValue());
   TaskPages restored;  // like a snapshot, restore only the pages that exist
   restored.restore_end(pages.end());
-  restored.restore_page(0, *pages.page(0));
+  REQUIRE(restored.restore_page(0, *pages.pages().front().page));
 
   restored.append(3, kOther, 12'288, WallTime{3});
 
@@ -136,6 +140,73 @@ TEST_CASE("after a restore new tasks begin a page of their own, although the las
   CHECK(restored.get(Offset(12'288)) == kOther);
   CHECK(restored.order(Offset(12'288)) == 12'288);
   CHECK(restored.created(Offset(12'288)) == WallTime{3});
+}
+
+TEST_CASE("a task keeps all that is known of it when its sparse page is freed") {
+  const std::uint64_t seed = testing::number_from_environment("BATON_SEED", 1);
+  INFO("BATON_SEED=" << seed);
+  Random random(seed);
+  using Kind = TaskValue::Kind;
+  const auto facts_of = [](const TaskPages& pages, Offset at) {
+    const TaskValue value = pages.get(at);
+    return std::tuple(value.bits(),
+                      value.has_time() ? pages.time(at, value.kind()) : pages.extra(at),
+                      pages.key(at).bits, pages.payload_bytes(at), pages.title(at), pages.order(at),
+                      pages.exact_order(at), pages.created(at).ms);
+  };
+  TaskPages pages;
+  std::map<Offset, decltype(facts_of(pages, Offset()))> live;
+  const auto change = [&](Offset at) {
+    const Kind kind = std::array{Kind::kNotBefore, Kind::kDelayed, Kind::kFair}[random.below(3)];
+    const auto number = static_cast<std::int64_t>(
+        random.below(std::uint64_t{1} << random.below(kind == Kind::kFair ? 28 : 46)));
+    if (kind == Kind::kFair) pages.set_extra(at, static_cast<std::uint64_t>(number));
+    if (kind != Kind::kFair) REQUIRE(pages.set_time(at, kind, number));
+    pages.set_key(at, TaskKey::of(kNoSlot, static_cast<std::uint32_t>(random.below(1000))));
+    pages.set(at, TaskValue::waiting(kind, QueueId(1), 5));
+    live[at] = facts_of(pages, at);
+    REQUIRE(std::get<1>(live[at]) == number);
+  };
+  for (std::uint64_t order = 1; pages.end() < Offset(5 * 4096); order += 1 + random.below(3)) {
+    const Offset at = pages.end();
+    pages.append(1, kPlain, order, WallTime{static_cast<std::int64_t>(order / 2)});
+    pages.set_payload_bytes(at, 1, static_cast<std::uint32_t>(random.below(100'000)));
+    pages.set_title(at, 1, static_cast<std::uint32_t>(random.below(300)));
+    change(at);
+    // The third page stays dense.
+    if (at.value() / 4096 != 2 && !random.one_in(20)) pages.set(at, TaskValue()), live.erase(at);
+    const auto other = live.lower_bound(Offset(random.below(at.value())));
+    if (other != live.end() && random.one_in(10)) change(other->first);
+  }
+
+  CHECK(pages.pages().size() == 2);  // the dense page, and the one that became sparse last
+  Offset previous;
+  for (const auto& [at, facts] : live) {
+    REQUIRE(facts_of(pages, at) == facts);
+    REQUIRE(pages.next_live(previous.next()) == at);
+    REQUIRE(pages.previous_live(Offset(at.value() - 1)) == previous);
+    REQUIRE(pages.previous_live(at) == at);
+    previous = at;
+  }
+  CHECK(pages.next_live(previous.next()) == pages.end());
+  for (const auto& [at, facts] : live) pages.set(at, TaskValue());
+  CHECK(pages.singles().empty());
+  CHECK(pages.pages().empty());
+}
+
+TEST_CASE("one old task does not make later pages cost anything, from level 8 on") {
+  TaskPages pages;
+  pages.append(1, kPlain, 1, WallTime{1}, Rules::k7);
+  pages.append(4096, TaskValue(), 2, WallTime{1}, Rules::k7);
+  pages.append(1, kOther, 4098, WallTime{1}, Rules::k7);
+  pages.append(1000 * 4096, TaskValue(), 4099, WallTime{1}, Rules::k7);
+  CHECK(pages.singles().empty());
+
+  pages.use_level_8();
+
+  CHECK(pages.get(Offset(1)) == kPlain);
+  CHECK(pages.next_live(Offset(2)) == Offset(4098));
+  CHECK(pages.memory_bytes() < 20'000);  // one array of values
 }
 
 }  // namespace task_pages_test
