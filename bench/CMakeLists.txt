@@ -15,4 +15,5 @@ baton_add_benchmark(center_bench center_bench.cc baton::center_service baton::si
 baton_add_benchmark(herd herd.cc baton::client nlohmann_json::nlohmann_json)
 baton_add_benchmark(ledger_bench ledger_bench.cc baton::center_core)
 baton_add_benchmark(life_bench life_bench.cc baton::center_core)
+baton_add_benchmark(memory_bench memory_bench.cc baton::center_core)
 baton_add_benchmark(surge surge.cc baton::client baton::daemon baton::net nlohmann_json::nlohmann_json)

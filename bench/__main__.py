@@ -38,7 +38,7 @@ BENCHMARKS = {
     "instructions": Needs("baton_load baton_library_bench", packages="profile"),
     "jobs": Needs(),
     "life": Needs("life_bench"),
-    "memory": Needs(),
+    "memory": Needs("memory_bench"),
     "outbox": Needs(packages="postgres"),
     "overload": Needs("herd surge"),
     "packages": Needs(packages="bench", imports="bench-python", extra="install_servers bench-packages; install_amqp_reference",

@@ -56,6 +56,13 @@ class LedgerFeed {
     return effects_;
   }
 
+  // Requires begin_audit().
+  const Effects& send_audited(Incarnation from, Command command) {
+    send(from, std::move(command));
+    auditor_.check(ledger_.index(), effects_.transitions);
+    return effects_;
+  }
+
   Created created(std::uint32_t manager, std::vector<CreatedRun> runs) {
     Created c;
     c.shard = ShardId(manager);

@@ -226,7 +226,7 @@ TOOLS_AND_SYSTEMS = [
     integration("checks", 4, "The scripts, the linters and the test harness find what they should.",
                 "checks harness", f"scripts docs .ci conftest.py pytest.ini {CMAKE}", release("base_test baton_sim", 3),
                 packages="lint sanitizers"),
-    integration("bench", 2, "Short runs of the benchmarks.", "bench", "bench", LOAD, packages="bench-python timeline"),
+    integration("bench", 2, "Short runs of the benchmarks.", "bench", "bench", LOAD, release("memory_bench", 1), packages="bench-python timeline"),
     Suite("instructions", 8, "The hot paths need no more instructions than the kept counts.", [Check("scripts/dev bench instructions")],
           [PRODUCT, LOAD, release("baton_library_bench", 1)], "profile", f"{CORE} client"),
     replace(integration("install", 6, "The Debian package, the archive and a clone.", "package",

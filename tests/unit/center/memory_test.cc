@@ -1,22 +1,13 @@
 // The ledger stays within the memory that docs/internals/rules.md allows for a task, and counts it truly.
-#include <malloc.h>
-
+#include "bench/programs/task_memory.h"
 #include "tests/support/catch.h"
 #include "tests/support/environment.h"
 #include "tests/unit/center/ledger_driver.h"
 
-// Only a sanitizer's allocator has it.
-extern "C" [[gnu::weak]] std::size_t __sanitizer_get_current_allocated_bytes();  // NOLINT: its name
-
 namespace baton::center::test::memory_test {
 namespace {
 
-std::size_t allocated_bytes() {
-  if (&__sanitizer_get_current_allocated_bytes != nullptr)
-    return __sanitizer_get_current_allocated_bytes();
-  const auto heap = ::mallinfo2();
-  return heap.uordblks + heap.hblkhd;
-}
+using bench::allocated_bytes;
 
 struct MemoryTest : LedgerDriver {
   // Checks the bytes that each task of `add_1000` takes, once the tables have their first pages:
@@ -107,6 +98,44 @@ TEST_CASE_METHOD(MemoryTest, "a sleeping task with a checkpoint takes at most 35
     send(home.incarnation, suspends);
   });
   REQUIRE(ledger().find_queue("q").value().queue.delayed == 8000 + measured);
+}
+
+TEST_CASE("the tasks of an application stay within their bytes") {
+  for (const bench::KindOfTask& kind : bench::kKindsOfTask) {
+    INFO(kind.name);
+    // Each of the three shards gets two pages of tasks, unless every task has a page to itself.
+    const std::uint64_t tasks = kind.is_alone ? 1000 : 6 * 4096;
+    bench::ApplicationFeed application(kind);
+    const Ledger& ledger = application.feed().ledger();
+    application.add(tasks / 4);
+    const std::size_t counted_before = ledger.totals().memory_bytes;
+    const std::size_t allocated_before = allocated_bytes();
+    application.add(tasks);
+    const std::size_t allocated = (allocated_bytes() - allocated_before) / tasks;
+    const std::size_t counted = (ledger.totals().memory_bytes - counted_before) / tasks;
+
+    CHECK(ledger.outcome_totals().created == tasks + tasks / 4);
+    CHECK(application.feed().auditor().violations() == 0);
+    CHECK(allocated <= kind.bytes_max);
+    CHECK(counted >= allocated / 2);  // The auditor and the reasons take the rest.
+  }
+}
+
+TEST_CASE_METHOD(MemoryTest, "the memory of a backlog is free again once it is gone") {
+  const auto add_and_purge = [&](std::uint32_t thousands) {
+    CreatedRun run;
+    run.count = 1000;
+    run.queue = "q";
+    run.options.total_timeout = std::chrono::hours(1);  // This needs a row of options.
+    for (std::uint32_t i = 0; i < thousands; ++i) create(home, {run});
+    const std::size_t peak = ledger().totals().memory_bytes;
+    send(Incarnation(), Purge{"q"});
+    settle();
+    return std::pair(peak, ledger().totals().memory_bytes);
+  };
+  const auto [peak, rest] = add_and_purge(60);
+  CHECK(rest < peak / 5);
+  CHECK(add_and_purge(30).second <= rest + rest / 8);
 }
 
 }  // namespace
