@@ -34,6 +34,7 @@ baton_add_test(NAME ledger_test KIND unit
     sessions_test.cc
     signals_test.cc
     snapshot_test.cc
+    sparse_pages_test.cc
     suspend_test.cc
     task_pages_test.cc
     time_limits_test.cc time_test.cc
