@@ -44,6 +44,8 @@ class PagedMap {
     }
 
    private:
+    friend PagedMap;
+
     const PagedMap* map_;
     std::size_t leaf_;
     std::size_t at_;
@@ -70,6 +72,14 @@ class PagedMap {
     const std::size_t at = place_in(items, key);
     if (at < items.size() && items[at].first == key) return &items[at];
     return at == 0 ? nullptr : &items[at - 1];
+  }
+
+  // Returns the item of lower_bound(), or with `before` the one before it. Null if there is none.
+  [[nodiscard]] const Item* neighbour(const K& key, bool before) const {
+    const Iterator at = lower_bound(key);
+    if (!before) return at.done() ? nullptr : &*at;
+    if (at.at_ > 0) return &*at - 1;
+    return at.leaf_ == 0 ? nullptr : &leaves_[at.leaf_ - 1]->back();
   }
 
   // Returns null if `key` is absent. The pointer is valid until the map is changed.

@@ -7,6 +7,7 @@
 #include "center/core/tables/lease_table.h"
 #include "center/core/tables/slot_index.h"
 #include "common/base/containers/deadline_heap.h"
+#include "common/base/containers/edge_set.h"
 #include "common/base/containers/paged_map.h"
 #include "common/base/containers/paged_vector.h"
 #include "common/base/containers/run_set.h"
@@ -148,6 +149,40 @@ TEST_CASE("a run set of more than a run can count is still one set") {
   CHECK(set.memory_bytes() < 1000);
 }
 
+TEST_CASE("an edge set holds what a set holds, in about two bytes for each number") {
+  const std::uint64_t seed = seed_of_run();
+  INFO("BATON_SEED=" << seed);
+  Random random(seed);
+  constexpr std::uint64_t kSpan = 400;
+  const std::uint64_t lowest = GENERATE(std::uint64_t{0}, EdgeSet::kNumbers - kSpan);
+  EdgeSet set;
+  std::set<std::uint64_t> plain;
+  const auto flip = [&](std::uint64_t first, std::uint64_t end) {
+    set.flip(first, end);
+    for (std::uint64_t number = first; number < end; ++number)
+      if (plain.erase(number) == 0) plain.insert(number);
+  };
+  for (int i = 0; i < 4'000; ++i) {
+    const std::uint64_t first = lowest + random.below(kSpan);
+    flip(first, std::min(first + 1 + (random.one_in(4) ? random.below(20) : 0), lowest + kSpan));
+    const EdgeUnion all({&set});
+    const std::uint64_t number = lowest + random.below(kSpan);
+    const auto from = plain.lower_bound(number);
+    const auto after = plain.upper_bound(number);
+    REQUIRE(all.nearest(number, false) ==
+            (from == plain.end() ? std::nullopt : std::optional(*from)));
+    REQUIRE(all.nearest(number, true) ==
+            (after == plain.begin() ? std::nullopt : std::optional(*std::prev(after))));
+  }
+  while (!plain.empty()) {
+    const std::uint64_t number =
+        *std::next(plain.begin(), static_cast<int>(random.below(plain.size())));
+    flip(number, number + 1);
+    REQUIRE(set.memory_bytes() <= plain.size() * 5 / 2 + 40);
+  }
+  CHECK(set.empty());
+}
+
 TEST_CASE("a paged map that is used as a queue frees its old pages") {
   PagedMap<std::uint64_t, std::uint64_t> map;
   std::size_t left = 0;
@@ -193,6 +228,11 @@ TEST_CASE("a paged map holds what a map holds, in order, and its copies stay as 
     const auto plain_above = plain.lower_bound(key);
     REQUIRE(above.done() == (plain_above == plain.end()));
     if (!above.done()) REQUIRE(above->first == plain_above->first);
+    const auto* before = map.neighbour(key, /*before=*/true);
+    if (plain_above == plain.begin()
+            ? before != nullptr
+            : before == nullptr || before->first != std::prev(plain_above)->first)
+      FAIL("the wrong item is before " << key);
     if (random.one_in(10'000)) {
       REQUIRE(same(copy, copied));
       copy = map;
