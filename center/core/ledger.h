@@ -76,8 +76,8 @@ class Ledger {
                                     const TaskFilter& filter, std::string_view cursor,
                                     std::size_t limit) const;
   // Lists tasks newest first, from all queues if `queue` is empty. No task appears twice, and tasks
-  // created after the first page do not appear. A page may be short or empty without being the
-  // last. Fails with invalid_argument for a bad cursor. If `sees` is set, it chooses the queues.
+  // created after the first page do not appear. A long search ends its page early, even if that is
+  // empty. Fails with invalid_argument for a bad cursor. If `sees` is set, it chooses the queues.
   using Sees = std::function<bool(std::string_view queue)>;
   [[nodiscard]] Result<TaskPage> list_newest(std::string_view queue, TaskState state,
                                              const TaskFilter& filter, std::string_view cursor,

@@ -67,7 +67,8 @@ struct QueueLoad {
 
 struct TaskPage {
   std::vector<TaskView> tasks;
-  std::string next;  // cursor; empty at the end
+  std::string next;         // cursor; empty at the end
+  std::uint64_t steps = 0;  // the work of finding them (task_sieve.h)
 };
 
 struct QueueDetailView {

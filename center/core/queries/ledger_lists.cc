@@ -15,8 +15,8 @@
 namespace baton::center {
 namespace {
 
-// A page ends early after this many offsets, so that a query cannot stall the event loop.
-constexpr std::uint64_t kOffsetsLookedAtMax = std::uint64_t{1} << 20;
+// A page ends early after this many steps, so that a query cannot stall the event loop.
+constexpr std::uint64_t kStepsOfListMax = std::uint64_t{1} << 20;
 
 // The cursor of a task list is the id of the next task to examine.
 std::optional<TaskId> parse_cursor(std::string_view cursor) {
@@ -25,27 +25,24 @@ std::optional<TaskId> parse_cursor(std::string_view cursor) {
   return value ? std::optional(TaskId(*value)) : std::nullopt;
 }
 
-TaskPage list_from(const Tables& tables, const TaskSieve& sieve, TaskId from, std::size_t limit) {
-  TaskPage page;
-  std::uint64_t looked_at = 0;
+// Fills the page, and returns its cursor.
+std::string list_from(const Tables& tables, TaskSieve& sieve, TaskId from, std::size_t limit,
+                      TaskPage& page) {
   for (const Shard& shard : tables.members.shards()) {
     if (shard.id < from.shard()) continue;
-    Offset at = shard.tasks.next_live(shard.id == from.shard() ? from.offset() : Offset(1));
-    while (at < shard.created_hi()) {
+    Offset at = std::max(shard.id == from.shard() ? from.offset() : Offset(), Offset(1));
+    while (at && at < shard.created_hi()) {
+      if (sieve.steps() >= kStepsOfListMax) return to_string(TaskId(shard.id, at));
+      if (!sieve.seek(shard, at, /*backwards=*/false)) continue;
       const TaskId task(shard.id, at);
-      if (page.tasks.size() >= limit || ++looked_at > kOffsetsLookedAtMax) {
-        page.next = to_string(task);
-        return page;
-      }
+      if (page.tasks.size() >= limit) return to_string(task);
       const TaskSieve::Fit fit = sieve.fit(task);
       if (fit == TaskSieve::Fit::kYes) page.tasks.push_back(task_view(tables, task));
       // Skip a uniform page in one step.
-      const Offset next =
-          fit == TaskSieve::Fit::kNoneAlike ? shard.tasks.same_until(at) : at.next();
-      at = shard.tasks.next_live(next);
+      at = fit == TaskSieve::Fit::kNoneAlike ? shard.tasks.same_until(at) : at.next();
     }
   }
-  return page;
+  return "";
 }
 
 // If a level has more lanes than this, only those with the next turns are examined.
@@ -121,7 +118,11 @@ TaskPage Ledger::list_tasks(std::string_view queue, TaskState state, const TaskF
   const QueueId id = tables_->queues.find(queue);
   const std::optional<TaskId> from = parse_cursor(cursor);
   if (!id || !from || !from->shard() || limit == 0) return {};
-  return list_from(*tables_, TaskSieve(*tables_, id, state, filter), *from, limit);
+  TaskSieve sieve(*tables_, id, state, filter);
+  TaskPage page;
+  page.next = list_from(*tables_, sieve, *from, limit, page);
+  page.steps = sieve.steps();
+  return page;
 }
 
 QueuePage Ledger::list_queues(std::string_view prefix, std::string_view cursor,

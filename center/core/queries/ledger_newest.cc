@@ -16,10 +16,8 @@
 namespace baton::center {
 namespace {
 
-// One step examines a task, a freed or uniform page, or a few forgotten tasks.
 constexpr std::uint64_t kStepsOfPageMax = std::uint64_t{1} << 18;  // a few milliseconds
 constexpr std::uint64_t kStepsOfTurnMax = 1024;  // then check whether another shard is newer
-constexpr std::uint64_t kForgottenPerStep = 32;
 
 Result<std::vector<TaskId>> places_of(const Tables& tables, std::string_view cursor) {
   std::vector<TaskId> places;
@@ -43,7 +41,7 @@ Result<std::vector<TaskId>> places_of(const Tables& tables, std::string_view cur
 
 class NewestLister {
  public:
-  NewestLister(const Tables& tables, const TaskSieve& sieve) : tables_(tables), sieve_(sieve) {}
+  NewestLister(const Tables& tables, TaskSieve& sieve) : tables_(tables), sieve_(sieve) {}
 
   TaskPage list(const std::vector<TaskId>& places, std::size_t limit) {
     constexpr WallTime kUnknown{std::numeric_limits<std::int64_t>::max()};
@@ -51,7 +49,7 @@ class NewestLister {
     TaskPage page;
     while (!heads_.empty()) {
       Head head = heads_.top();
-      if (head.fits ? page.tasks.size() >= limit : steps_ >= kStepsOfPageMax) break;
+      if (head.fits ? page.tasks.size() >= limit : sieve_.steps() >= kStepsOfPageMax) break;
       heads_.pop();
       if (head.fits) {
         page.tasks.push_back(task_view(tables_, TaskId(head.shard, head.at)));
@@ -61,6 +59,7 @@ class NewestLister {
       if (head.at) heads_.push(head);
     }
     page.next = take_cursor();
+    page.steps = sieve_.steps();
     return page;
   }
 
@@ -79,14 +78,12 @@ class NewestLister {
 
   // Moves back to the next matching task, for at most kStepsOfTurnMax steps.
   void search(Head& head) {
-    const TaskPages& tasks = tables_.members.shard(head.shard).tasks;
-    const std::uint64_t until = steps_ + kStepsOfTurnMax;
+    const Shard& shard = tables_.members.shard(head.shard);
+    const TaskPages& tasks = shard.tasks;
+    const std::uint64_t until = sieve_.steps() + kStepsOfTurnMax;
     Offset seen;
-    for (; head.at && !head.fits && steps_ < until; ++steps_) {
-      if (tasks.get(head.at).finished()) {
-        head.at = pass_forgotten(tasks, head.at);
-        continue;
-      }
+    while (head.at && !head.fits && sieve_.steps() < until) {
+      if (!sieve_.seek(shard, head.at, /*backwards=*/true)) continue;
       seen = head.at;
       const TaskSieve::Fit fit = sieve_.fit(TaskId(head.shard, seen));
       head.fits = fit == TaskSieve::Fit::kYes;
@@ -94,12 +91,6 @@ class NewestLister {
       if (fit == TaskSieve::Fit::kNoneAlike) head.at = tasks.before_same(seen);
     }
     if (seen) head.stored = tasks.created(seen);
-  }
-
-  Offset pass_forgotten(const TaskPages& tasks, Offset from) {
-    const Offset next = tasks.previous_live(from);
-    steps_ += std::min(from.value() - next.value(), TaskPages::kPageTasks) / kForgottenPerStep;
-    return next;
   }
 
   std::string take_cursor() {
@@ -112,9 +103,8 @@ class NewestLister {
   }
 
   const Tables& tables_;
-  const TaskSieve& sieve_;
+  TaskSieve& sieve_;
   std::priority_queue<Head> heads_;
-  std::uint64_t steps_ = 0;
 };
 
 }  // namespace
@@ -126,7 +116,7 @@ Result<TaskPage> Ledger::list_newest(std::string_view queue, TaskState state,
   BATON_ASSIGN_OR_RETURN(const std::vector<TaskId> places, places_of(tables, cursor));
   const QueueId id = tables.queues.find(queue);
   if ((!id && !queue.empty()) || limit == 0) return TaskPage();
-  const TaskSieve sieve(tables, id, state, filter, sees);
+  TaskSieve sieve(tables, id, state, filter, sees);
   return NewestLister(tables, sieve).list(places, limit);
 }
 

@@ -150,7 +150,9 @@ class SnapshotLinker {
         const TaskId task(shard.id, at);
         if (!is_whole(task, value, shard.tasks))
           return inconsistent_snapshot("a task refers to a missing row, queue or key");
-        enter(task, until.value() - at.value(), value);
+        const TaskFacts facts = facts_of(t_, task);
+        if (facts.state > TaskState::kVoid) return inconsistent_snapshot("an unknown task state");
+        enter(task, until.value() - at.value(), value, facts);
         at = shard.tasks.next_live(until);
       }
     }
@@ -164,7 +166,8 @@ class SnapshotLinker {
     return {};
   }
 
-  void enter(TaskId task, std::uint64_t count, TaskValue value) {
+  void enter(TaskId task, std::uint64_t count, TaskValue value, const TaskFacts& facts) {
+    t_.task_index.update(list_of(t_, facts, facts.state), facts.queue, task, count, true);
     if (value.kind() == TaskValue::Kind::kReady) {
       Queue& queue = t_.queues.edit(value.queue());
       queue.add_ready(task, count, value.priority(), route_of(t_, task));
@@ -172,7 +175,6 @@ class SnapshotLinker {
         queue.ready_bytes += payload_bytes(t_, TaskId(task.value() + i));
       return;
     }
-    const TaskFacts facts = facts_of(t_, task);
     if (!facts.waits()) return;
     Queue& queue = t_.queues.edit(facts.queue);
     if (facts.state == TaskState::kReady) {

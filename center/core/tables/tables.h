@@ -32,6 +32,7 @@
 #include "center/core/tables/row_table.h"
 #include "center/core/tables/session_table.h"
 #include "center/core/tables/signal_table.h"
+#include "center/core/tables/task_index.h"
 #include "center/core/tables/title_table.h"
 #include "center/core/views.h"
 #include "common/base/containers/paged_map.h"
@@ -129,6 +130,7 @@ struct Tables {
   MemberTable members;
   QueueTable queues;
   RowTable rows;
+  TaskIndex task_index;
   SessionTable sessions;
   AgentTable agents;
   LineTable lines;
@@ -185,7 +187,7 @@ struct Tables {
            origins.memory_bytes() + logs.memory_bytes() + agents.memory_bytes() +
            migrations.memory_bytes() + catalog.memory_bytes() + topics.size() * sizeof(Shard) +
            save_numbers.memory_bytes() + suspensions.memory_bytes() + signals.bytes() +
-           rates.memory_bytes() + redriven.memory_bytes();
+           rates.memory_bytes() + redriven.memory_bytes() + task_index.memory_bytes();
   }
 };
 

@@ -56,6 +56,7 @@ void keep_finished_row(Work& work, std::uint32_t slot, TaskState state, Cause ca
   TaskRow& row = tables.rows.edit(slot);
   const TaskFacts facts = facts_of(tables, row.task);
   row.state = state;
+  tables.task_index.update(static_cast<unsigned>(state), row.queue, row.task, 1, true);
   row.deadline_ms = work.now_ms();
   row.set_result(result);
   const QueueSettings& settings = tables.queues[facts.queue].settings;

@@ -79,6 +79,12 @@ inline bool is_retrying(const Tables& tables, const TaskFacts& facts) {
   return facts.state == TaskState::kDelayed && has_lost_attempt(tables, facts);
 }
 
+// Returns the list of the TaskIndex that has the task while it is in `state`.
+inline unsigned list_of(const Tables& tables, const TaskFacts& facts, TaskState state) {
+  const bool retries = state == TaskState::kDelayed && has_lost_attempt(tables, facts);
+  return retries ? TaskIndex::kRetrying : static_cast<unsigned>(state);
+}
+
 inline std::uint32_t payload_bytes(const Tables& tables, TaskId task) {
   return tables.members.shard(task.shard()).tasks.payload_bytes(task.offset());
 }

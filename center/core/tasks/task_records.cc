@@ -69,6 +69,9 @@ void forget_task(Work& work, TaskId task, std::uint32_t row, TaskState state) {
   forget_reason(tables, task);
   if (!tables.origins.empty()) tables.origins.erase(task);
   if (!tables.titles.empty()) tables.titles.release(title_number(tables, task));
+  const TaskState kept = row == kNoSlot ? TaskState::kNone : tables.rows[row].state;
+  if (kept == TaskState::kDone || kept == TaskState::kCancelled)
+    tables.task_index.update(static_cast<unsigned>(kept), tables.rows[row].queue, task, 1, false);
   reduce_to_value(tables, task, row, TaskValue());
 }
 

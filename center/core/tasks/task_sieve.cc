@@ -8,6 +8,8 @@
 namespace baton::center {
 namespace {
 
+constexpr std::uint64_t kStepsOfBlock = 32;
+
 std::uint32_t bit_of(TaskState state) {
   return state > TaskState::kVoid ? 0 : 1U << static_cast<unsigned>(state);
 }
@@ -32,19 +34,58 @@ TaskSieve::TaskSieve(const Tables& tables, QueueId queue, TaskState state, const
   if (filter.retrying) states_ &= bit_of(TaskState::kDelayed);
 }
 
-TaskSieve::Fit TaskSieve::fit(TaskId task) const {
+std::vector<const TaskIndex::List*> TaskSieve::lists_in(const Shard& shard) const {
+  using enum TaskState;
+  // The waiting tasks of a removed shard count as quarantined before they are stored as such.
+  const std::uint32_t lost = bit_of(kReady) | bit_of(kDelayed) | bit_of(kPending) | bit_of(kHeld);
+  std::uint32_t states = shard.removed ? states_ & ~lost : states_;
+  if (shard.removed && (states & bit_of(kQuarantined)) != 0) states |= lost | bit_of(kBlocked);
+  std::vector<const TaskIndex::List*> lists;
+  if ((states & bit_of(kDelayed)) != 0) lists.push_back(&lists_[TaskIndex::kRetrying]);
+  for (unsigned state = 0; state < TaskIndex::kRetrying && !filter_.retrying; ++state)
+    if ((states >> state & 1U) != 0) lists.push_back(&lists_[state]);
+  return lists;
+}
+
+bool TaskSieve::seek(const Shard& shard, Offset& at, bool backwards) {
+  const TaskId block = TaskIndex::block_of(TaskId(shard.id, at));
+  auto& [last_read, tasks] = blocks_[shard.id];
+  std::uint64_t sets_read = 0;
+  if (std::exchange(last_read, block) != block) {
+    std::vector<const EdgeSet*> sets;
+    for (const TaskIndex::List* list : lists_in(shard)) {
+      for (auto set = list->by_block.lower_bound({block, queue_}); !set.done(); ++set) {
+        const auto [its_block, queue] = set->first;
+        if (its_block != block || (queue_ && queue != queue_)) break;
+        ++sets_read;
+        if (!sees_ || sees_(tables_.queues.name(queue))) sets.push_back(&*set->second);
+      }
+    }
+    tasks = EdgeUnion(sets);
+  }
+  const auto found = tasks.nearest(at.value() - block.offset().value(), backwards);
+  at = Offset(found ? block.offset().value() + *found : 0);
+  if (found) return true;
+  steps_ += kStepsOfBlock + sets_read;
+  for (const TaskIndex::List* list : lists_in(shard)) {
+    const TaskId next = list->next_block(block, queue_, backwards);
+    const Offset edge(next.offset().value() + (backwards ? TaskIndex::kBlockTasks - 1 : 0));
+    if (next.shard() == shard.id && (!at || (edge > at) == backwards)) at = edge;
+  }
+  return false;
+}
+
+TaskSieve::Fit TaskSieve::fit(TaskId task) {
+  ++steps_;
   const TaskFacts facts = facts_of(tables_, task);
-  if (queue_ && facts.queue != queue_) return Fit::kNoneAlike;
   if ((states_ & bit_of(seen_state(tables_, task, facts))) == 0) return Fit::kNoneAlike;
   if (filter_.priority != 0 && facts.priority != filter_.priority) return Fit::kNoneAlike;
-  if (sees_ && !(facts.queue && sees_(tables_.queues.name(facts.queue)))) return Fit::kNoneAlike;
-  if (filter_.retrying && !is_retrying(tables_, facts)) return Fit::kNoneAlike;
+  const std::uint32_t attempts = facts.row == kNoSlot ? 0 : tables_.rows[facts.row].attempt;
+  if (attempts < filter_.attempts_min) return Fit::kNoneAlike;
   return fits_numbers(task, facts) && fits_texts(task, facts) ? Fit::kYes : Fit::kNo;
 }
 
 bool TaskSieve::fits_numbers(TaskId task, const TaskFacts& facts) const {
-  const std::uint32_t attempts = facts.row == kNoSlot ? 0 : tables_.rows[facts.row].attempt;
-  if (attempts < filter_.attempts_min) return false;
   if (filter_.started && facts.state == TaskState::kClaimed &&
       tables_.rows[facts.row].started != *filter_.started)
     return false;

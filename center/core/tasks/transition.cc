@@ -87,6 +87,13 @@ void update_counters(Work& work, const Transition& step, const TaskFacts& facts)
   Shard& shard = tables.members.shard(step.first.shard());
   count_state(tables, queue, shard, facts, step.from, -std::int64_t{step.count});
   count_state(tables, queue, shard, facts, step.to, step.count);
+  const auto index = [&](TaskState state, bool enters) {  // For finished tasks, see task_ends.cc.
+    if (is_unfinished(state) || state == TaskState::kDead || state == TaskState::kQuarantined)
+      tables.task_index.update(list_of(tables, facts, state), queue.id, step.first, step.count,
+                               enters);
+  };
+  index(step.from, false);
+  index(step.to, true);
   if (step.from == TaskState::kNone) queue.created += step.count;
   const std::uint64_t bytes = std::uint64_t{step.count} * payload_bytes(tables, step.first);
   if (is_unfinished(step.from) != is_unfinished(step.to))

@@ -451,6 +451,43 @@ Complaint same_list(const Ledger& real, const Oracle& expected) {
   return {};
 }
 
+// Checks the lists by queue and state, in both orders, against the state of each single task.
+Complaint same_lists_by_state(const Ledger& real, const Oracle& expected) {
+  std::map<std::pair<std::string, TaskState>, std::vector<TaskId>> wanted;
+  std::vector<TaskId> retrying;
+  std::set<QueueId> named;
+  for (const QueueView& queue : real.list_queues("", "", SIZE_MAX).queues) named.insert(queue.id);
+  for (const auto& [id, task] : expected.tasks) {
+    if (task.finished() && !task.kept) continue;
+    const TaskView view = real.find(id).value();
+    wanted[{"", TaskState::kNone}].push_back(id);
+    wanted[{"", view.state}].push_back(id);
+    if (view.retrying) retrying.push_back(id);
+    // The name of a removed queue may belong to a new one already.
+    if (named.contains(real.queue_of(id))) wanted[{view.queue, view.state}].push_back(id);
+  }
+  const auto listed = [&](const std::string& queue, TaskState state, bool newest, bool retries) {
+    TaskFilter filter;
+    filter.retrying = retries;
+    std::vector<TaskId> ids;
+    TaskPage page;
+    do {
+      page = newest ? real.list_newest(queue, state, filter, page.next, 50).value()
+                    : real.list_tasks(queue, state, filter, page.next, 50);
+      for (const TaskView& view : page.tasks) ids.push_back(view.task);
+    } while (!page.next.empty());
+    if (newest) std::sort(ids.begin(), ids.end());
+    return ids;
+  };
+  for (const auto& [key, ids] : wanted) {
+    const auto& [queue, state] = key;
+    BATON_SAME("tasks of '" + queue + "' in state " + std::string(to_string(state)),
+               listed(queue, state, queue.empty(), false), ids);
+  }
+  BATON_SAME("retrying tasks", listed("", TaskState::kNone, true, true), retrying);
+  return {};
+}
+
 Complaint prefixed(const std::string& where, const Complaint& complaint) {
   return complaint ? Complaint(where + ": " + *complaint) : complaint;
 }
@@ -538,6 +575,7 @@ Complaint compare_state(const Ledger& real, const Oracle& expected) {
   BATON_SAME("sessions", totals.sessions, std::uint64_t{expected.sessions.size()});
   BATON_SAME("superseded", totals.superseded, expected.superseded);
   BATON_SAME("lease time", totals.lease_time.count(), expected.now);
+  if (const Complaint c = same_lists_by_state(real, expected)) return c;
   return same_list(real, expected);
 }
 

@@ -15,7 +15,7 @@ baton_add_test(NAME ledger_test KIND unit
     latest_test.cc
     logs_test.cc
     titles_test.cc
-    lists_test.cc
+    list_costs_test.cc lists_test.cc
     members_test.cc
     memory_test.cc migrations_test.cc
     moves_test.cc
