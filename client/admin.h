@@ -56,7 +56,8 @@ class Admin {
   virtual void wait_task(TaskId task, Duration timeout, Callback<TaskInfo> done) = 0;
   // Explains why the task is in its current state.
   virtual void explain_task(TaskId task, Duration timeout, Callback<Explanation> done) = 0;
-  // Returns a page of the queue's tasks in `state`. TaskState::kNone selects all states.
+  // Returns a page of the queue's tasks in `state`. TaskState::kNone selects all states. The page
+  // is empty only if no task is left, or if searching for the filter's matches took all of `timeout`.
   virtual void list_tasks(std::string queue, TaskState state, TaskFilter filter,
                           std::uint32_t limit, std::string cursor, Duration timeout,
                           Callback<TaskPage> done) = 0;

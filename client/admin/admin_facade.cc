@@ -7,6 +7,7 @@
 #include "client/admin/admin_answers.h"
 #include "client/admin/migration.h"
 #include "client/admin/reason_groups.h"
+#include "client/admin/task_search.h"
 #include "common/base/agent_rules.h"
 #include "common/base/limits.h"
 #include "common/base/text/utf8.h"
@@ -244,20 +245,29 @@ void AdminFacade::list_tasks(std::string queue, TaskState state, TaskFilter filt
   v1::TaskList& list = *query.mutable_task_list();
   list.set_queue(std::move(queue));
   list.set_state(static_cast<v1::TaskState>(state));
-  list.set_limit(limit);
-  list.set_cursor(std::move(cursor));
   std::optional<std::string> pattern;
   if (filter.reason_like) pattern = reason_pattern(*filter.reason_like);
   if (pattern && filter.reason_has.empty()) filter.reason_has = common_text(*pattern);
   baton::to_wire(filter, &list);
-  ask<TaskPage>(std::move(query), timeout, std::move(done),
-                [pattern = std::move(pattern)](const v1::Answer& answer, std::string_view) {
-                  TaskPage page = read_task_page(answer);
-                  std::erase_if(page.tasks, [&](const TaskInfo& task) {
-                    return pattern && reason_pattern(task.reason) != *pattern;
-                  });
-                  return page;
+  TaskSearch search{.limit = limit, .timeout = timeout, .done = std::move(done)};
+  // The engine runs no callback after its end.
+  search.read = [engine = engine_.get(), query = std::move(query)](
+                    std::uint32_t count, const std::string& from, Duration left,
+                    Callback<TaskPage> on_page) mutable {
+    query.mutable_task_list()->set_limit(count);
+    query.mutable_task_list()->set_cursor(from);
+    engine->ask(query, left,
+                [on_page = std::move(on_page)](const Status& status, const v1::Answer& answer,
+                                               std::string_view) {
+                  status.ok() ? on_page(read_task_page(answer)) : on_page(status);
                 });
+  };
+  search.keeps = [pattern = std::move(pattern)](const TaskInfo& task) {
+    return !pattern || reason_pattern(task.reason) == *pattern;
+  };
+  home_->post([engine = engine_, search = std::move(search), cursor = std::move(cursor)]() mutable {
+    search_tasks(engine->loop(), std::move(search), std::move(cursor));
+  });
 }
 
 void AdminFacade::list_queues(std::string prefix, std::uint32_t limit, std::string cursor,

@@ -40,6 +40,7 @@ class QueryEngine : public std::enable_shared_from_this<QueryEngine> {
   void act(v1::Act act, Duration timeout, Acted acted);
   // Drops all requests without running their callbacks.
   void shutdown();
+  [[nodiscard]] const Loop& loop() const { return env_.loop; }
 
  private:
   struct Question {

@@ -6,6 +6,7 @@
 
 #include "client/admin/migration.h"
 #include "client/admin/state_choice.h"
+#include "client/admin/task_search.h"
 #include "common/base/limits.h"
 #include "common/base/text/base64.h"
 #include "common/base/text/plain_text.h"
@@ -73,6 +74,7 @@ std::vector<std::string> read_states(Fields& fields, client::TaskFilter& filter)
   bool running = false;
   bool dispatched = false;
   bool widened = false;
+  bool any_other = false;
   for (std::string& status : statuses) {
     const std::string word = std::exchange(status, lower_case(status));
     if (status == "migrating" || status == "recovering") {
@@ -82,6 +84,7 @@ std::vector<std::string> read_states(Fields& fields, client::TaskFilter& filter)
         filter.states.insert(filter.states.end(), {TaskState::kReady, TaskState::kDelayed});
       continue;
     }
+    any_other = true;
     running = running || status == "running";
     dispatched = dispatched || status == "dispatched";
     const std::size_t before = filter.states.size();
@@ -96,7 +99,11 @@ std::vector<std::string> read_states(Fields& fields, client::TaskFilter& filter)
                                    "RUNNING, MIGRATING, RECOVERING, SUCCESS, FAILED, CANCELLED, "
                                    "CREATED, ASSIGNED, COMPLETED"));
   }
-  if (widened) return statuses;
+  if (widened) {
+    // Such tasks have been claimed before, so the center can leave out a backlog of new ones.
+    if (!any_other) filter.attempts_min = std::max(filter.attempts_min, 1U);
+    return statuses;
+  }
   if (running != dispatched) filter.started = running;
   return {};
 }
@@ -110,13 +117,11 @@ void read_work_filters(Fields& fields, client::TaskFilter& filter) {
   if (retrying && !*retrying) fields.judge("retrying", wrong("give true, or leave it out"));
 }
 
-void keep_statuses(client::TaskPage& page, const std::vector<std::string>& statuses) {
+bool has_status(const std::vector<std::string>& statuses, const client::TaskInfo& task) {
   const auto wanted = [&](std::string_view status) {
     return std::ranges::find(statuses, lower_case(status)) != statuses.end();
   };
-  std::erase_if(page.tasks, [&](const client::TaskInfo& task) {
-    return !wanted(status_of(task)) && !wanted(status_of(task.state, task.started));
-  });
+  return wanted(status_of(task)) || wanted(status_of(task.state, task.started));
 }
 
 void reply_with_previews(const Reply& reply, const client::TaskPage& page, std::uint32_t bytes) {
@@ -279,14 +284,26 @@ Status list_tasks(Call& call) {
   if (preview != 0 && paging.limit > kPreviewTasksMax)
     call.fields.judge("limit", wrong("with preview it is at most 100"));
   BATON_RETURN_IF_ERROR(call.fields.check());
-  const auto on_page = [reply = call.reply, statuses, preview](Result<client::TaskPage> page) {
+  const auto on_page = [reply = call.reply, preview](const Result<client::TaskPage>& page) {
     if (!reply.passes(page.status())) return;
-    if (!statuses.empty()) keep_statuses(page.value(), statuses);
     if (preview != 0) return reply_with_previews(reply, page.value(), preview);
     reply_with_task_page(reply, page);
   };
-  call.admin().list_tasks(queue, TaskState::kNone, filter, paging.limit, paging.cursor, kAskTimeout,
-                          on_page);
+  const auto read = [reply = call.reply, queue, filter](
+                        std::uint32_t limit, const std::string& cursor, Duration timeout,
+                        client::Admin::Callback<client::TaskPage> done) {
+    if (reply.exchange->over()) return;
+    reply.cluster.admin().list_tasks(queue, TaskState::kNone, filter, limit, cursor, timeout,
+                                     std::move(done));
+  };
+  if (statuses.empty()) {
+    read(paging.limit, paging.cursor, kAskTimeout, on_page);
+  } else {
+    client::search_tasks(
+        call.reply.cluster.loop,
+        {paging.limit, kAskTimeout, on_page, read, std::bind_front(has_status, statuses)},
+        paging.cursor);
+  }
   return {};
 }
 

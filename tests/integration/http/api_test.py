@@ -222,6 +222,7 @@ def test_the_names_of_courses_are_filters(cluster, a, b):
     for query in ("status=ASSIGNED,RUNNING", "state=assigned,claimed", "state=claimed,assigned"):
         assert listed(b, f"queue=course&{query}") == [assigned, running]
     assert listed(b, "queue=course&status=CREATED,ASSIGNED,MIGRATING") == [later, ready, assigned]
+    assert listed(b, "queue=course&status=SUCCESS,RECOVERING&limit=1") == [done]  # behind tasks that the door leaves out
     assert "ASSIGNED" in a("GET /tasks?status=ASIGNED", status=400)["detail"]
     for spelled, name in (("LeastLoad", "least-load"), ("RoundRobin", "round-robin")):
         assert_has_fields(a("PATCH /queues/course", {"strategy": spelled})["settings"], {"strategy": name})

@@ -173,6 +173,63 @@ TEST_CASE("a list may be filtered by the manager") {
   CHECK(list.fair_key() == "f");
 }
 
+// A list of dead tasks, and the manager that answers it.
+struct Searching : ClientWorld {
+  Searching(std::uint32_t limit, const TaskFilter& filter) {
+    client().admin().list_tasks("mail", TaskState::kDead, filter, limit, "", 5s,
+                                [this](Result<TaskPage> got) { page = std::move(got); });
+  }
+  // Expects a query from `cursor`, answers it with a task for each reason, and returns its limit.
+  std::uint32_t answer(const std::string& cursor, const std::vector<std::string>& reasons,
+                       const std::string& next) {
+    const Received query = manager().expect(v1::QUERY);
+    CHECK(query.as<v1::Query>().task_list().cursor() == cursor);
+    v1::Answer reply;
+    for (const std::string& reason : reasons) reply.mutable_tasks()->add_task()->set_reason(reason);
+    reply.mutable_tasks()->set_next(next);
+    query.answer(v1::ANSWER, reply);
+    return query.as<v1::Query>().task_list().limit();
+  }
+  const TaskPage& result() {
+    run_until([&] { return page.has_value(); });
+    REQUIRE(page->ok());
+    return page->value();
+  }
+
+  std::optional<Result<TaskPage>> page;
+};
+
+TEST_CASE("a list passes the empty pages of a long search") {
+  Searching w(3, {});
+  CHECK(w.answer("", {}, "a") == 3);
+  CHECK(w.answer("a", {}, "b") == 3);
+  SECTION("up to a match") {
+    w.answer("b", {"found"}, "c");
+    CHECK(w.result().tasks.at(0).reason == "found");
+    CHECK(w.result().next == "c");
+  }
+  SECTION("up to the end") {
+    w.answer("b", {}, "");
+    CHECK(w.result().next.empty());
+  }
+  SECTION("until its time is over, and then says where to go on") {
+    CHECK(w.result().tasks.empty());
+    CHECK(w.result().next == "b");
+  }
+}
+
+TEST_CASE("a list of similar reasons asks for larger pages, and returns no more than its limit") {
+  TaskFilter filter;
+  filter.reason_like = "row 1";
+  Searching w(1, filter);
+  CHECK(w.answer("", {"row x"}, "a") == 1);
+  CHECK(w.answer("a", {"row y", "row 2", "row z", "row 3"}, "c") == 4);
+  CHECK(w.answer("a", {"row y", "row 2", "row z"}, "b") == 3);
+  REQUIRE(w.result().tasks.size() == 1);
+  CHECK(w.result().tasks[0].reason == "row 2");
+  CHECK(w.result().next == "b");
+}
+
 // ---- acting -----------------------------------------------------------------------------------
 
 // Starts an action and records its outcomes.
