@@ -38,6 +38,7 @@ BENCHMARKS = {
     "instructions": Needs("baton_load baton_library_bench", packages="profile"),
     "jobs": Needs(),
     "life": Needs("life_bench"),
+    "lists": Needs("list_bench"),
     "memory": Needs("memory_bench"),
     "outbox": Needs(packages="postgres"),
     "overload": Needs("herd surge"),
