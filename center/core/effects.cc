@@ -20,6 +20,7 @@ void Effects::clear() {
   failures.clear();
   stepped.clear();
   rated.clear();
+  freed.clear();
   agents_lost.clear();
   catalog.clear();
   users.clear();

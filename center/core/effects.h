@@ -246,6 +246,14 @@ struct RatedClaim {
   bool refunded = false;  // A claim that reached no worker is taken off the rate.
 };
 
+// Records that their shard may no longer have to keep. It is only a hint for garbage collection.
+struct Freed {
+  ShardId shard;
+  std::uint32_t payloads = 0;  // so many from the offset `at`; if 0, one record of the batch `at`
+  std::uint64_t at = 0;
+  std::uint64_t bytes = 0;
+};
+
 struct Effects {
   std::vector<BatchEffects> batches;  // one per batch of the entry, in order
   std::vector<Grant> grants;
@@ -275,6 +283,7 @@ struct Effects {
   std::vector<FailedAttempt> failures{};  // in order; the archive does not keep them
   std::vector<QueueId> stepped{};         // the queue of each step that was saved; likewise
   std::vector<RatedClaim> rated{};        // in order; not archived, and empty before Rules::k7
+  std::vector<Freed> freed{};             // not archived
 
   std::vector<CatalogItem> catalog{};  // the items that were written or deleted, in order
   std::vector<std::string> users{};    // the distinct users in `transitions`

@@ -181,9 +181,6 @@ class Ledger {
   // Returns the size of a record. REQUIRES: settle() says to keep it.
   [[nodiscard]] std::uint64_t record_bytes(TaskId task, RecordKind kind, ShardId shard,
                                            Lsn lsn) const;
-  // Returns the size of these payloads, or nullopt if they are too many to add up quickly.
-  [[nodiscard]] std::optional<std::uint64_t> live_bytes(ShardId shard,
-                                                        const LiveOffsets& live) const;
   // Returns the offsets in [from, to) whose payloads are still needed. The caller must also keep
   // everything at or above created_hi.
   [[nodiscard]] LiveOffsets live(ShardId shard, Offset from, Offset to) const;

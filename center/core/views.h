@@ -192,8 +192,10 @@ struct LiveOffsets {
   };
   Offset created_hi;
   std::vector<Run> runs;
-  Epoch epoch;            // the shard's registered epoch
-  bool complete = false;  // no later offset will be reported
+  Epoch epoch;                         // the shard's registered epoch
+  bool complete = false;               // no later offset will be reported
+  std::uint64_t unfinished_bytes = 0;  // of the payloads in `runs`; dead tasks count here
+  std::uint64_t finished_bytes = 0;
 };
 
 // The current values of the ledger's clocks.

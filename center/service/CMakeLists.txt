@@ -16,6 +16,7 @@ add_library(baton_center_service STATIC
   ready_times.cc
   restore_service.cc
   cluster_room.cc
+  figures/freed_log.cc
   figures/past_keeper.cc
   figures/queue_failures.cc
   figures/queue_progress.cc

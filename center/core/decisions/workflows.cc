@@ -33,6 +33,7 @@ void save_claim(Work& work, std::uint32_t slot, const Operation& save) {
     work.effects.stepped.push_back(row.queue);
     release_children(tables, row.task, row.token);
   }
+  work.see_checkpoint_freed(row.task);
   if (save.result) {
     const bool steps =
         save.step || save.kind == OperationKind::kSuspend || has_steps(tables, row.task);

@@ -233,7 +233,9 @@ LiveOffsets Ledger::live(ShardId id, Offset from, Offset to) const {
     } else if (needed) {
       live.runs.push_back({at, count});
     }
-    at = until;
+    const bool ended = facts_of(*tables_, TaskId(id, at)).has_ended_for_good();
+    std::uint64_t& bytes = ended ? live.finished_bytes : live.unfinished_bytes;
+    for (; at < until; at = at.next()) bytes += needed ? shard->tasks.payload_bytes(at) : 0;
   }
   return live;
 }
@@ -248,18 +250,6 @@ std::uint64_t Ledger::record_bytes(TaskId task, RecordKind kind, ShardId shard, 
     }
   }
   return 0;
-}
-
-std::optional<std::uint64_t> Ledger::live_bytes(ShardId shard, const LiveOffsets& live) const {
-  std::uint64_t tasks_left = 4096;
-  std::uint64_t bytes = 0;
-  for (const LiveOffsets::Run& run : live.runs) {
-    if (run.count > tasks_left) return std::nullopt;
-    tasks_left -= run.count;
-    for (std::uint64_t i = 0; i < run.count; ++i)
-      bytes += payload_bytes(*tables_, TaskId(shard, Offset(run.first.value() + i)));
-  }
-  return bytes;
 }
 
 }  // namespace baton::center

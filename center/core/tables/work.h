@@ -66,6 +66,15 @@ struct Work {
     effects.failures.push_back({effects.transitions.size(), timed_out, std::string(reason)});
   }
 
+  // Call these when a result, a chunk of a log or the task's checkpoint is no longer needed.
+  void see_freed(const ResultPlace& place) {
+    if (place) effects.freed.push_back({place.shard, 0, place.lsn.value(), place.bytes});
+  }
+  void see_checkpoint_freed(TaskId task) {
+    if (const auto* saved = tables.checkpoints.empty() ? nullptr : tables.checkpoints.find(task))
+      see_freed(saved->place);
+  }
+
   // Takes one task from the budget. Returns false if the budget is used up.
   bool spend() {
     if (budget == 0) return false;

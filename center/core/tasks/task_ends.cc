@@ -58,6 +58,7 @@ void keep_finished_row(Work& work, std::uint32_t slot, TaskState state, Cause ca
   row.state = state;
   tables.task_index.update(static_cast<unsigned>(state), row.queue, row.task, 1, true);
   row.deadline_ms = work.now_ms();
+  if (row.result() != result) work.see_freed(row.result());
   row.set_result(result);
   const QueueSettings& settings = tables.queues[facts.queue].settings;
   row.keeps_payload = settings.keep == KeepFinished::kAll;

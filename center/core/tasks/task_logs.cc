@@ -9,53 +9,64 @@
 namespace baton::center {
 namespace {
 
+// Returns true, so that a condition for erasing the chunk can end with it.
+bool free_chunk(Work& work, const ChunkPlace& chunk) {
+  work.see_freed({chunk.shard, chunk.lsn, chunk.length});
+  return true;
+}
+
+void erase_chunk(Work& work, AttemptLog& attempt, std::vector<ChunkPlace>::iterator chunk) {
+  free_chunk(work, *chunk);
+  attempt.chunks.erase(chunk);
+}
+
 // Drops the chunk that is missed least: a surplus one, or else the middle of the oldest attempt.
-void drop_one_chunk(TaskLog& log) {
+void drop_one_chunk(Work& work, TaskLog& log) {
   for (AttemptLog& attempt : log.attempts) {
     const auto surplus = std::ranges::find_if(
         attempt.chunks, [&](const ChunkPlace& chunk) { return attempt.is_surplus(chunk); });
-    if (surplus == attempt.chunks.end()) continue;
-    attempt.chunks.erase(surplus);
-    return;
+    if (surplus != attempt.chunks.end()) return erase_chunk(work, attempt, surplus);
   }
   for (AttemptLog& attempt : log.attempts) {
-    if (attempt.chunks.empty()) continue;
-    attempt.chunks.erase(attempt.chunks.begin() + std::ssize(attempt.chunks) / 2);
-    return;
+    if (!attempt.chunks.empty())
+      return erase_chunk(work, attempt, attempt.chunks.begin() + std::ssize(attempt.chunks) / 2);
   }
 }
 
 // Puts a log back into the table, without what is over its limits.
 void put_trimmed(Work& work, TaskId task, TaskLog log) {
-  if (log.attempts.size() > kLogAttemptsMax) log.attempts.erase(log.attempts.begin());
+  for (; log.attempts.size() > kLogAttemptsMax; log.attempts.erase(log.attempts.begin()))
+    for (const ChunkPlace& chunk : log.attempts.front().chunks) free_chunk(work, chunk);
   log.trim_at_ms = 0;
   for (AttemptLog& attempt : log.attempts) {
     std::erase_if(attempt.chunks, [&](const ChunkPlace& chunk) {
       if (!attempt.is_surplus(chunk)) return false;
       const std::int64_t until = chunk.added_ms + kLogSurplusStays.count();
-      if (until <= work.now_ms()) return true;
+      if (until <= work.now_ms()) return free_chunk(work, chunk);
       log.trim_at_ms = std::max(log.trim_at_ms, until);
       return false;
     });
     if (attempt.chunks.capacity() > 4 * attempt.chunks.size()) attempt.chunks.shrink_to_fit();
   }
-  while (log.items() > kTaskLogItemsMax) drop_one_chunk(log);
+  while (log.items() > kTaskLogItemsMax) drop_one_chunk(work, log);
   if (!log.forgotten || log.trim_at_ms != 0) work.tables.logs.put(task, std::move(log));
 }
 
-void drop_oldest_log(Tables& tables) {
+void drop_oldest_log(Work& work) {
+  Tables& tables = work.tables;
   const TaskId task = tables.logs.oldest();
   const TaskFacts facts = facts_of(tables, task);
   const bool finished = facts.state == TaskState::kDone || facts.state == TaskState::kCancelled;
   if (finished && facts.row != kNoSlot && !is_kept_for_parent(tables, task))
     tables.queues.edit(facts.queue).done_bytes -= tables.logs.kept_bytes(task);
-  tables.logs.take(task);
+  for (const AttemptLog& attempt : tables.logs.take(task).attempts)
+    for (const ChunkPlace& chunk : attempt.chunks) free_chunk(work, chunk);
 }
 
-void insert_chunk(AttemptLog& attempt, const ChunkPlace& chunk) {
+void insert_chunk(Work& work, AttemptLog& attempt, const ChunkPlace& chunk) {
   std::vector<ChunkPlace>& chunks = attempt.chunks;
   std::erase_if(chunks, [&](const ChunkPlace& old) {
-    return old.offset >= chunk.offset && old.end() <= chunk.end();
+    return old.offset >= chunk.offset && old.end() <= chunk.end() && free_chunk(work, old);
   });
   chunks.insert(std::ranges::lower_bound(chunks, chunk.offset, {}, &ChunkPlace::offset), chunk);
   attempt.end = std::max(attempt.end, chunk.end());
@@ -76,10 +87,10 @@ NewOutput add_output(Work& work, std::uint32_t slot, const Operation& operation)
   AttemptLog& attempt = log.attempts.back();
   const std::uint64_t new_from = std::max(attempt.end, chunk.offset);
   // A record that was overtaken may have been collected already.
-  if (!attempt.has_passed(chunk.shard, chunk.lsn)) insert_chunk(attempt, chunk);
+  if (!attempt.has_passed(chunk.shard, chunk.lsn)) insert_chunk(work, attempt, chunk);
   const std::uint64_t end = attempt.end;
   put_trimmed(work, row.task, std::move(log));
-  while (tables.logs.items() > kLogItemsMax) drop_oldest_log(tables);
+  while (tables.logs.items() > kLogItemsMax) drop_oldest_log(work);
   return {.offset = new_from, .length = static_cast<std::uint32_t>(end - std::min(end, new_from))};
 }
 

@@ -101,6 +101,9 @@ void update_counters(Work& work, const Transition& step, const TaskFacts& facts)
   if (step.from == TaskState::kReady) queue.ready_bytes -= bytes;
   if (step.to == TaskState::kReady) queue.ready_bytes += bytes;
   if (work.since(Rules::k5)) count_outcome(tables, step);
+  if (is_unfinished(step.to) || step.to == TaskState::kDead) return;
+  work.effects.freed.push_back({shard.id, step.count, step.first.offset().value(), bytes});
+  work.see_checkpoint_freed(step.first);
 }
 
 // ---- leaving a state ----

@@ -7,6 +7,7 @@
 #include <optional>
 #include <utility>
 
+#include "center/service/figures/freed_log.h"
 #include "center/service/figures/past_keeper.h"
 #include "center/service/figures/queue_failures.h"
 #include "center/service/figures/queue_progress.h"
@@ -30,6 +31,7 @@ class LedgerFigures {
     failures_.add(ledger_, effects, now);
     past_.add(effects, time_);
     progress_.add(effects, time_);
+    freed_.add(ledger_.index(), effects.freed);
   }
   // Failures are counters of the leader's metrics, which must not report those of another leader.
   void begin_term() { failures_ = {}; }
@@ -48,6 +50,7 @@ class LedgerFigures {
                                   MonoTime now) const {
     return past_.read(queue, span, time_at(now));
   }
+  [[nodiscard]] FreedLog& freed() { return freed_; }
 
  private:
   [[nodiscard]] MonoTime time_at(MonoTime now) const { return time_ + (now - applied_at_); }
@@ -60,6 +63,7 @@ class LedgerFigures {
   QueueFailures failures_;
   PastKeeper past_{ledger_};
   QueueProgress progress_{ledger_, time_};
+  FreedLog freed_{ledger_.index()};
 };
 
 }  // namespace baton::center

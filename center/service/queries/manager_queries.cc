@@ -68,7 +68,8 @@ void answer_settle(const Ledger& ledger, const v1::Settle& query, v1::ChannelAns
   }
 }
 
-void answer_live(const Ledger& ledger, const v1::Live& query, v1::ChannelAnswer& answer) {
+void answer_live(const Ledger& ledger, const AnsweredBatches& answered, const v1::Live& query,
+                 v1::ChannelAnswer& answer) {
   if (query.from() == 0 || query.to() < query.from() || query.to() > kOffsetMax + 1 ||
       query.result_size() > static_cast<int>(kQueryItemsMax)) {
     return set_status(invalid_query("live: no such range"), &answer);
@@ -77,16 +78,22 @@ void answer_live(const Ledger& ledger, const v1::Live& query, v1::ChannelAnswer&
   const ShardId shard(query.shard());
   const LiveOffsets live = ledger.live(shard, Offset(query.from()), Offset(query.to()));
   encode_view(live, found);
-  std::optional<std::uint64_t> bytes = ledger.live_bytes(shard, live);
-  // A result is garbage only if its claim has ended and the ledger does not point to it.
+  found->set_unfinished_bytes(live.unfinished_bytes);
+  found->set_finished_bytes(live.finished_bytes);
+  std::uint64_t bytes = live.unfinished_bytes + live.finished_bytes;
+  // A record to which the ledger does not point is garbage once its claim has ended, or once its operation
+  // was answered. Without the second rule, a running task would keep every checkpoint that it has saved.
   for (const v1::SettleItem& item : query.result()) {
     const SettleVerdict verdict = verdict_of(ledger, item);
-    found->add_result_live(verdict != SettleVerdict::kDrop);
-    if (bytes && verdict == SettleVerdict::kKeep)
-      *bytes +=
+    const bool is_open =
+        verdict == SettleVerdict::kOpen && !answered.has(ShardId(item.shard()), Lsn(item.lsn()));
+    found->add_result_live(is_open || verdict == SettleVerdict::kKeep);
+    if (is_open) found->set_open_records(found->open_records() + 1);
+    if (verdict == SettleVerdict::kKeep)
+      bytes +=
           ledger.record_bytes(TaskId(item.task()), record_kind_of(item), shard, Lsn(item.lsn()));
   }
-  if (bytes) found->set_live_bytes(*bytes);
+  found->set_live_bytes(bytes);
 }
 
 void answer_queue_rules(const Ledger& ledger, const v1::QueueRules& query,
@@ -139,8 +146,20 @@ void answer_replacements(const Ledger& ledger, const v1::Replacements& query,
 
 }  // namespace
 
-v1::ChannelAnswer answer_manager_query(const Ledger& ledger, Incarnation asker,
-                                       const v1::ChannelQuery& query) {
+void AnsweredBatches::on_beat(const v1::ChannelBeat& beat) {
+  Told& told = shards_[ShardId(beat.shard())];
+  told.through = Lsn(beat.answered_lsn());
+  told.except.assign(beat.unanswered().begin(), beat.unanswered().end());
+}
+
+bool AnsweredBatches::has(ShardId shard, Lsn lsn) const {
+  const auto told = shards_.find(shard);
+  return told != shards_.end() && lsn <= told->second.through &&
+         !std::ranges::binary_search(told->second.except, lsn.value());
+}
+
+v1::ChannelAnswer answer_manager_query(const Ledger& ledger, const AnsweredBatches& answered,
+                                       Incarnation asker, const v1::ChannelQuery& query) {
   v1::ChannelAnswer answer;
   answer.set_index(ledger.index().value());
   switch (query.what_case()) {
@@ -151,7 +170,7 @@ v1::ChannelAnswer answer_manager_query(const Ledger& ledger, Incarnation asker,
       answer_settle(ledger, query.settle(), answer);
       break;
     case v1::ChannelQuery::kLive:
-      answer_live(ledger, query.live(), answer);
+      answer_live(ledger, answered, query.live(), answer);
       break;
     case v1::ChannelQuery::kMembers:
       encode_members(ledger, answer.mutable_members());
@@ -170,6 +189,7 @@ v1::ChannelAnswer answer_manager_query(const Ledger& ledger, Incarnation asker,
       break;
     case v1::ChannelQuery::kCatalogWrite:
     case v1::ChannelQuery::kDueRuns:
+    case v1::ChannelQuery::kFreed:
     case v1::ChannelQuery::kQuery:
     case v1::ChannelQuery::WHAT_NOT_SET:
       set_status(invalid_query("this center does not know this query"), &answer);

@@ -95,7 +95,7 @@ void QueryService::while_leading(Read read) {
 
 void QueryService::answer_manager(Incarnation asker, const v1::ChannelQuery& query,
                                   QueryReply reply) {
-  v1::ChannelAnswer answer = answer_manager_query(host_.ledger(), asker, query);
+  v1::ChannelAnswer answer = answer_manager_query(host_.ledger(), answered_, asker, query);
   if (answer.has_members()) {
     v1::HelloOk hello;
     centers_.introduce(hello);
@@ -110,6 +110,7 @@ void QueryService::on_query(Incarnation asker, const v1::ChannelQuery& query, Qu
   // A manager deletes on these answers. The others follow its registration, or are only hints.
   if (query.has_settle() || query.has_live())
     return while_leading([this, asker, query, reply] { answer_manager(asker, query, reply); });
+  if (query.has_freed()) return reply(host_.freed().answer(query.freed()));
   if (query.has_catalog_write()) return catalog_.write(query.catalog_write(), reply);
   if (!query.has_query()) return answer_manager(asker, query, reply);
   const v1::Query& asked = query.query();
@@ -270,6 +271,7 @@ void QueryService::on_beat(Incarnation manager, const v1::ChannelBeat& beat) {
   if (beat.shard() == 0) return;
   const ShardId shard(beat.shard());
   const Offset durable_end(beat.durable_end());
+  answered_.on_beat(beat);
   if (beat.asked() != 0) {
     FreshView::Ends ends{{shard, durable_end}};
     for (const v1::CopyBeat& copy : beat.copy()) {

@@ -16,6 +16,7 @@
 #include "center/service/queries/catalog_writes.h"
 #include "center/service/queries/fresh_view.h"
 #include "center/service/queries/list_queries.h"
+#include "center/service/queries/manager_queries.h"
 #include "center/service/queries/query_reply.h"
 #include "center/service/queries/task_queries.h"
 #include "center/service/shards/shard_service.h"
@@ -96,6 +97,7 @@ class QueryService {
   TaskQueries tasks_;
   CatalogWrites catalog_;
   FreshView fresh_;
+  AnsweredBatches answered_;
   const ScheduleQueries schedules_;
   JobGate gate_;  // Declared last, so that it closes before the other members are destroyed.
 };
