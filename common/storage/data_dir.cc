@@ -111,6 +111,11 @@ void DataDir::keep_ballast(const DiskFacts& disk) {
   static_cast<void>(env_.allocate(file(kBallast), bytes));  // Not every file system can.
 }
 
+std::uint64_t DataDir::ballast_size() const {
+  std::uint64_t bytes = 0;
+  return env_.GetFileSize(file(kBallast), &bytes).ok() ? bytes : 0;
+}
+
 Status DataDir::check_present(const DiskFacts& disk) const {
   if (disk.total != 0 || env_.FileExists(file(kIdentity))) return {};
   return {ErrorCode::kDataLoss,

@@ -67,6 +67,7 @@ class DataDir {
   // Allocates the ballast once the disk has room for it. Call this with each measurement of the
   // disk. It blocks only that once.
   void keep_ballast(const DiskFacts& disk);
+  [[nodiscard]] std::uint64_t ballast_size() const;
 
  private:
   DataDir(DurableEnv& env, std::string path) : env_(env), path_(std::move(path)) {}

@@ -1,6 +1,8 @@
 #include "common/storage/leveldb/kv_store.h"
 
+#include <algorithm>
 #include <cstdarg>
+#include <cstdlib>
 #include <utility>
 
 #include <leveldb/cache.h>
@@ -19,6 +21,8 @@ namespace {
 // How many tables (8 MiB each) stay open. Others are opened on demand.
 constexpr int kOpenFilesMax = 500;
 constexpr int kFlushesTried = 1000;
+// One step of a compaction writes a few tables before it removes the old ones.
+constexpr std::uint64_t kCompactionStepBytes = std::uint64_t{32} << 20;
 constexpr char kScratchFile[] = "/000000.dbtmp";  // LevelDB removes such left-over files itself.
 constexpr std::string_view kBehindAllKeys = "\xff\xff\xff\xff";  // keys begin with a letter
 
@@ -124,7 +128,7 @@ Status KvStore::open_keys(const Options& options, DroppedWrites& dropped) {
   db_options.info_log = silent_.get();
   db_options.block_cache = cache_.get();
   db_options.create_if_missing = options.create;
-  db_options.write_buffer_size = options.write_buffer_bytes;
+  db_options.write_buffer_size = write_buffer_bytes_ = options.write_buffer_bytes;
   db_options.max_open_files = kOpenFilesMax;
   // Larger than LevelDB's 2 MiB and 4 KiB: the values are whole batches, and each open file and
   // each block costs memory for its index.
@@ -184,6 +188,27 @@ std::uint64_t KvStore::table_bytes(std::string_view from, std::string_view to) c
   std::uint64_t bytes = 0;
   db_->GetApproximateSizes(&range, 1, &bytes);
   return bytes;
+}
+
+std::uint64_t KvStore::table_bytes() const { return table_bytes({}, kBehindAllKeys); }
+
+// Returns the size of the memtables, which become table files before their logs are removed.
+std::uint64_t KvStore::unflushed_bytes() const {
+  std::string usage;
+  db_->GetProperty("leveldb.approximate-memory-usage", &usage);
+  const std::uint64_t with_cache = std::strtoull(usage.c_str(), nullptr, 10);
+  return with_cache - std::min<std::uint64_t>(with_cache, cache_->TotalCharge());
+}
+
+std::uint64_t KvStore::room_to_write(std::uint64_t bytes) const {
+  const std::uint64_t unflushed = unflushed_bytes() + bytes;
+  return bytes + (unflushed >= write_buffer_bytes_ ? unflushed : 0);
+}
+
+std::uint64_t KvStore::room_to_compact(std::uint64_t deleted) const {
+  const std::uint64_t unflushed = unflushed_bytes();
+  const std::uint64_t all = table_bytes() + unflushed;
+  return std::max(unflushed, std::min(all - std::min(all, deleted), kCompactionStepBytes));
 }
 
 Status KvStore::write(KvBatch& batch) {

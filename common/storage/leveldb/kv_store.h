@@ -81,6 +81,12 @@ class KvStore {
   void compact(std::string_view from, std::string_view to);
   // Estimates the bytes of [from, to) in table files, which is how much compact() has to read.
   [[nodiscard]] std::uint64_t table_bytes(std::string_view from, std::string_view to) const;
+  // These two estimate the free space that must be there first: for writing so many bytes, and for a
+  // compaction while so many bytes of the store are deleted ones. A store without it may stop.
+  [[nodiscard]] std::uint64_t room_to_write(std::uint64_t bytes) const;
+  [[nodiscard]] std::uint64_t room_to_compact(std::uint64_t deleted) const;
+  // Returns the size of all table files.
+  [[nodiscard]] std::uint64_t table_bytes() const;
 
   // Registers a listener for the first write or sync error, including background errors. It is
   // called once, on any thread. Anything it references must outlive the DurableEnv.
@@ -104,7 +110,9 @@ class KvStore {
 
  private:
   bool compact_range(std::string_view from, std::string_view to);
+  [[nodiscard]] std::uint64_t unflushed_bytes() const;
 
+  std::uint64_t write_buffer_bytes_ = 0;
   std::atomic<bool> serialize_writes_ = false;  // see compact()
   std::mutex write_mutex_;
   StoreEnv files_{env_};

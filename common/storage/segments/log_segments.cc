@@ -7,6 +7,11 @@
 #include "common/storage/files/stored_files.h"
 
 namespace baton {
+namespace {
+
+constexpr std::uint64_t kSegmentSlackBytes = std::uint64_t{16} << 10;
+
+}  // namespace
 
 LogSegments::LogSegments(DurableEnv& env, KvStore& store, const std::string& store_directory)
     : env_(env),
@@ -67,6 +72,17 @@ bool LogSegments::ends_segment(std::uint32_t log, Lsn lsn) const {
   return segment != nullptr && segment->last == lsn;
 }
 
+std::uint64_t LogSegments::bytes(std::uint32_t log, Lsn first, Lsn last) const {
+  const std::lock_guard lock(mutex_);
+  std::uint64_t bytes = 0;
+  if (const SegmentTable* table = table_of(log)) {
+    for (auto at = table->segments.lower_bound(first);
+         at != table->segments.end() && at->first <= last; ++at)
+      bytes += at->second.bytes;
+  }
+  return bytes;
+}
+
 std::vector<SegmentRecord> LogSegments::list(std::uint32_t log) const {
   const std::lock_guard lock(mutex_);
   std::vector<SegmentRecord> records;
@@ -107,11 +123,13 @@ Status LogSegments::record(std::uint32_t log, std::uint64_t open,
   std::unique_lock lock(mutex_);
   SegmentTable& table = tables_.at(log);
   SegmentTail tail = table.tail;
+  std::map<std::uint64_t, std::uint64_t> ends;  // of the segments that this closes, by number
   for (auto at = table.segments.lower_bound(tail.first);
        at != table.segments.end() && at->second.number < open; ++at) {
     at->second.index.shrink_to_fit();
     put_segment_record(log, at->second, changes);
     tail.first = at->second.last.next();
+    ends[at->second.number] = at->second.bytes;
   }
   tail.synced = table.last;
   lock.unlock();
@@ -123,9 +141,23 @@ Status LogSegments::record(std::uint32_t log, std::uint64_t open,
   }
   put_segment_tail(log, tail, changes);
   BATON_RETURN_IF_ERROR(store_.write(changes));
+  // A segment may have ended early, or have got a larger spare. Until the tail moves, nobody removes it.
+  Status trimmed;
+  for (const auto& [number, end] : ends) {
+    if (trimmed.ok()) trimmed = trim(log, number, end, std::max(end / 8, kSegmentSlackBytes));
+  }
   lock.lock();
   table.tail = tail;
-  return {};
+  return trimmed;
+}
+
+Status LogSegments::trim(std::uint32_t log, std::uint64_t number, std::uint64_t end,
+                         std::uint64_t slack) {
+  std::uint64_t size = 0;
+  if (!env_.GetFileSize(path(log, number), &size).ok() || size <= end + slack) return {};
+  BATON_ASSIGN_OR_RETURN(const BlockFilePtr file,
+                         env_.open_block_file(path(log, number), BlockMode::kWrite));
+  return file->truncate(end);
 }
 
 Status LogSegments::close(std::uint32_t log, KvBatch& changes) {
@@ -148,11 +180,7 @@ Status LogSegments::close(std::uint32_t log, KvBatch& changes) {
       spares_.add(name);
     }
   }
-  if (last.number < tail.from) return {};
-  BATON_ASSIGN_OR_RETURN(const BlockFilePtr file,
-                         env_.open_block_file(path(log, last.number), BlockMode::kWrite));
-  BATON_ASSIGN_OR_RETURN(const std::uint64_t size, file->size());
-  return size > last.bytes ? file->truncate(last.bytes) : Status();
+  return last.number < tail.from ? Status() : trim(log, last.number, last.bytes, 0);
 }
 
 Status LogSegments::cut_tail(std::uint32_t log, Lsn last_kept, KvBatch& changes, Lsn skips_to) {

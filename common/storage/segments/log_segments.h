@@ -82,6 +82,8 @@ class LogSegments {
   // before opening the log, which would take that segment's file for a spare.
   Status check_recorded(std::uint32_t log, Lsn first, Lsn last) const;
   [[nodiscard]] bool ends_segment(std::uint32_t log, Lsn lsn) const;
+  // Returns the size of the segments that begin in [first, last].
+  [[nodiscard]] std::uint64_t bytes(std::uint32_t log, Lsn first, Lsn last) const;
   [[nodiscard]] std::vector<SegmentRecord> list(std::uint32_t log) const;
   [[nodiscard]] const std::string& directory() const { return directory_; }
   [[nodiscard]] std::string path(std::uint32_t log, std::uint64_t number) const;
@@ -137,6 +139,8 @@ class LogSegments {
   Status read_part(Part& part) const;
   Result<std::shared_ptr<const BlockFile>> file_of(const Part& part) const;
 
+  // Gives back what lies behind the end of a closed segment, if that is more than `slack`.
+  Status trim(std::uint32_t log, std::uint64_t number, std::uint64_t end, std::uint64_t slack);
   // Frees the segments that begin with these batches. Their records are gone.
   Status release(std::uint32_t log, const std::vector<Lsn>& firsts);
 

@@ -14,7 +14,7 @@ constexpr std::size_t kFilesAhead = 2;
 constexpr std::uint64_t kRoomForUpkeep = std::uint64_t{256} << 10;
 
 constexpr Duration kKeeperTick = std::chrono::seconds(1);
-// A log that began no segment for this long gives back its spares, a few at each tick.
+// A log keeps as many spares as it began segments in this time, and gives back a few others at each tick.
 constexpr Duration kIdleAfter = std::chrono::seconds(10);
 constexpr std::size_t kSparesWhenIdle = 1;
 constexpr std::size_t kSparesRemovedPerTick = 8;
@@ -27,8 +27,7 @@ SegmentKeeper::SegmentKeeper(Loop& loop, Worker& worker, LogSegments& segments, 
       segments_(segments),
       options_(std::move(options)),
       preparer_(segments, options_.log, Random(options_.seed)),
-      appender_(segments),
-      last_begun_(loop.now()) {
+      appender_(segments) {
   segments_.spares().watch(
       options_.log, [&loop, wake = gate_.on_loop([this] { tick_later(); })] { loop.post(wake); });
   if (segments_.spares().count() > kSparesWhenIdle) tick_later();
@@ -80,7 +79,8 @@ bool SegmentKeeper::place(std::span<SealedBatch> batches) {
       ready_.pop_front();
       used_ = kLogSegmentHeaderBytes;
       ++begun_;
-      last_begun_ = loop_.now();
+      begun_at_.push_back(loop_.now());
+      if (begun_at_.size() > SpareFiles::kMost) begun_at_.pop_front();
     }
     sealed.segment = current_->header;
     used_ += bytes;
@@ -206,9 +206,12 @@ void SegmentKeeper::tick() {
   // torn write.
   if (std::exchange(unmarked_, false)) next_.mark = true;
   if (const std::size_t spares = segments_.spares().count(); spares > kSparesWhenIdle) {
-    const bool idle = loop_.now() - last_begun_ >= kIdleAfter;
-    next_.spares_kept = idle ? spares - std::min(spares - kSparesWhenIdle, kSparesRemovedPerTick)
-                             : SpareFiles::kMost;
+    const MonoTime now = loop_.now();
+    while (!begun_at_.empty() && now - begun_at_.front() >= kIdleAfter) begun_at_.pop_front();
+    const std::size_t wanted = now - opened_at_ < kIdleAfter
+                                   ? SpareFiles::kMost
+                                   : std::max(begun_at_.size(), kSparesWhenIdle);
+    next_.spares_kept = std::max(wanted, spares - std::min(spares, kSparesRemovedPerTick));
     tick_later();
   }
   if (options_.rests && begun_ > 0) rest_if_idle();

@@ -102,7 +102,8 @@ class SegmentKeeper final : public BatchSink {
   std::optional<Job> running_;
 
   Loop::TimerId timer_ = 0;
-  MonoTime last_begun_;
+  const MonoTime opened_at_ = loop_.now();
+  std::deque<MonoTime> begun_at_;  // of the latest segments
   JobGate gate_;  // must be last, so that it closes before other members are destroyed
 };
 
