@@ -4,6 +4,8 @@ add_library(baton_manager_core STATIC
   created_reporter.cc
   dedup_table.cc
   delivery_table.cc
+  disk_use.cc
+  entity_sizes.cc
   grant_sequence.cc
   log_text.cc
   publisher_table.cc

@@ -1,5 +1,8 @@
 #include "manager/core/result_watch.h"
 
+#include <iterator>
+#include <set>
+
 namespace baton::manager {
 
 void ResultWatch::written(const ResultKey& key, MonoTime now) {
@@ -30,6 +33,15 @@ std::vector<ResultKey> ResultWatch::due(MonoTime now, std::size_t max) const {
     if (open.in_flight == 0 && open.ask_at <= now) keys.push_back(key);
   }
   return keys;
+}
+
+std::vector<Lsn> ResultWatch::batches_in_doubt(ShardId shard, std::size_t max) const {
+  std::set<Lsn> batches;
+  for (const auto& [key, open] : open_) {
+    if (key.shard == shard) batches.insert(key.lsn);
+    if (batches.size() > max) batches.erase(std::prev(batches.end()));
+  }
+  return {batches.begin(), batches.end()};
 }
 
 void ResultWatch::settled(const ResultKey& key, SettleVerdict verdict, MonoTime now) {

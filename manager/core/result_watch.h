@@ -51,6 +51,8 @@ class ResultWatch {
 
   // Returns true if garbage collection must keep the record, whatever the ledger answers.
   [[nodiscard]] bool in_doubt(const ResultKey& key) const { return open_.contains(key); }
+  // Returns the first `max` batches of the shard that have such a record, in ascending order.
+  [[nodiscard]] std::vector<Lsn> batches_in_doubt(ShardId shard, std::size_t max) const;
   [[nodiscard]] std::size_t size() const { return open_.size(); }
 
  private:

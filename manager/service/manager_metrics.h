@@ -33,6 +33,8 @@ struct ManagerMetrics {
   std::uint64_t payloads_served = 0;
   // Garbage collection.
   std::uint64_t stretches_collected = 0;
+  std::uint64_t stretches_asked_about = 0;
+  std::uint64_t survivor_bytes_copied = 0;  // out of the log
   std::uint64_t results_settled = 0;
   // How often the center was reached.
   std::uint64_t center_connections = 0;

@@ -126,7 +126,7 @@ void ManagerNode::tick() {
     parts_->rules.tick();
     parts_->scheduled_runs.ask();
     parts_->damage.tick();
-    parts_->collector.tick();
+    parts_->collector.tick(parts_->disk.pressure());
     parts_->audit.tick();
     if (ticks_ % kTicksPerMembers == 0) parts_->duties.refresh_members();
   }

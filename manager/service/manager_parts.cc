@@ -120,6 +120,8 @@ ManagerParts::ManagerParts(ServiceContext& shared, Transport& transport, ShardLo
       topics(context, link, catalog, members, held_topics, topic_router),
       backups(context, transport, logs, link, members, shard_copies, disk),
       scheduled_runs(context, link, produce, [this] { return takes_scheduled_runs(); }) {
+  disk.set_sources([this] { return collector.use(); },
+                   [this](const std::string& name) { return peers.disk_use(name); });
   storage_.set_zone(options.zone);
   storage_.set_stretch_bytes(options.stretch_bytes);
   context.caller_of = [this](ConnectionId id) -> const Caller& { return callers.of(id); };
@@ -187,6 +189,7 @@ void ManagerParts::tell_peers() {
   v1::PeerBeat state;
   state.set_full(disk.is_full());
   state.set_low(disk.is_low());
+  if (disk.is_low()) state.set_disk_use(disk.use().describe());
   state.set_needs_shard(shard_copies.needs_shard());
   if (!members.places().empty())
     state.set_may_lead(registrar.registered() && shard_copies.may_lead());
@@ -249,6 +252,7 @@ CenterDuties::Hooks ManagerParts::duties_hooks() {
 
 void ManagerParts::fill_beat(v1::ChannelBeat& beat) {
   shard_copies.fill(beat);
+  collector.fill_beat(beat);
   if (disk.is_low()) beat.mutable_health()->set_disk_full(true);  // also with one copy
   if (catalog.follows()) beat.set_catalog_version(catalog.version().value_or(0));
   if (context.loop.now() >= measure_at_) {

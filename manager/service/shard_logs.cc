@@ -236,9 +236,11 @@ PayloadLog* ShardLogs::stored(ShardId shard) {
 std::uint64_t ShardLogs::bytes_of(ShardId shard) const {
   const PayloadLog& log = *logs_.at(shard);
   const ShardId next(shard.value() + 1);
-  std::uint64_t bytes = log.open_stretch().bytes() +
-                        store_->table_bytes(survivor_key(shard, {}), survivor_key(next, {})) +
-                        store_->table_bytes(entity_key(shard, {}), entity_key(next, {}));
+  std::uint64_t bytes =
+      log.open_stretch().bytes() +
+      store_->table_bytes(survivor_key(shard, {}), survivor_key(next, {})) +
+      store_->table_bytes(result_survivors_from(shard, {}), result_survivors_from(next, {})) +
+      store_->table_bytes(entity_key(shard, {}), entity_key(next, {}));
   for (const StretchRecord& stretch : log.stretches().all()) bytes += stretch.bytes;
   return bytes;
 }
@@ -333,9 +335,12 @@ void ShardLogs::reclaim(ShardId erased) {
     reclaimer_.emplace(context_.loop, *context_.background,
                        std::bind_front(&KvStore::compact, store_.get()));
   const ShardId next(erased.value() + 1);
-  for (const auto& [from, to] : {std::pair(entity_key(erased, {}), entity_key(next, {})),
-                                 std::pair(survivor_key(erased, {}), survivor_key(next, {})),
-                                 std::pair(dedup_key(erased, {}), dedup_key(next, {}))})
+  for (const auto& [from, to] :
+       {std::pair(entity_key(erased, {}), entity_key(next, {})),
+        std::pair(survivor_key(erased, {}), survivor_key(next, {})),
+        std::pair(result_survivors_from(erased, {}), result_survivors_from(next, {})),
+        std::pair(stretch_key(erased, {}), stretch_key(next, {})),
+        std::pair(dedup_key(erased, {}), dedup_key(next, {}))})
     reclaimer_->add(from, to, store_->table_bytes(from, to));
 }
 

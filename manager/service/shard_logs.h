@@ -110,6 +110,7 @@ class ShardLogs {
   void set_disk_floor(std::uint64_t bytes);
   [[nodiscard]] Status check_present() const { return data_dir_->check_present(disk()); }
   void keep_ballast(const DiskFacts& disk) { data_dir_->keep_ballast(disk); }
+  [[nodiscard]] std::uint64_t ballast_bytes() const { return data_dir_->ballast_size(); }
   [[nodiscard]] DiskFacts disk() const { return store_->disk(); }
   [[nodiscard]] std::uint64_t stored_bytes(std::uint64_t enough) const {
     return store_->stored_bytes(enough);

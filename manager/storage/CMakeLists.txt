@@ -6,6 +6,7 @@ add_library(baton_manager_storage STATIC
   damaged_tail.cc
   records/dedup_record.cc
   dedup_records.cc
+  deleted_ranges.cc
   examine_shards.cc
   log_store.cc
   open_stretch.cc

@@ -21,6 +21,17 @@ namespace {
 // large buffer.
 constexpr std::size_t kWriteBytes = std::size_t{4} << 20;
 
+// LevelDB adds a sequence number and three lengths to each entry of a table.
+std::uint64_t entry_bytes(std::string_view key, std::string_view value) {
+  return key.size() + value.size() + 11;
+}
+
+void weigh(std::string_view key, std::string_view value, Collector::Weight& kept) {
+  const std::uint64_t bytes = entry_bytes(key, value);
+  kept.bytes += bytes;
+  kept.overhead_max = std::max(kept.overhead_max, bytes - survivor_content_bytes(key, value));
+}
+
 }  // namespace
 
 Result<Collector::Outcome> Collector::collect(const Job& job) {
@@ -42,6 +53,7 @@ Result<Collector::Outcome> Collector::collect(const Job& job) {
   } else {
     BATON_RETURN_IF_ERROR(copy_from_log(job, outcome));
   }
+  if (outcome.kept.declined) return outcome;
   BATON_RETURN_IF_ERROR(finish(job, outcome));
   outcome.old_dedup = job.old_dedup;
   return outcome;
@@ -82,7 +94,8 @@ Status Collector::copy_from_log(const Job& job, Outcome& outcome) {
     for (auto offset = begin; offset != end; ++offset) {
       const Result<std::string> value = encode_survivor(shard_, *offset, *batch);
       if (value.ok() && may_keep) {
-        BATON_RETURN_IF_ERROR(put(changes, survivor_key(shard_, *offset), value.value()));
+        BATON_RETURN_IF_ERROR(
+            put(job, survivor_key(shard_, *offset), value.value(), outcome.kept, changes));
       } else {
         lost.push_back(*offset);
       }
@@ -94,9 +107,11 @@ Status Collector::copy_from_log(const Job& job, Outcome& outcome) {
       // A lost result stays listed in the stretch record, so that reading it returns data_loss.
       const Result<std::string> value = encode_result_survivor(shard_, id, *batch);
       if (!value.ok() || !may_keep) continue;
-      BATON_RETURN_IF_ERROR(put(changes, result_survivor_key(shard_, id), value.value()));
+      BATON_RETURN_IF_ERROR(
+          put(job, result_survivor_key(shard_, id), value.value(), outcome.kept, changes));
     }
   }
+  if (outcome.kept.declined) return {};
   const RecordFinder finder(store_, shard_);
   std::erase_if(missing,
                 [&](Offset offset) { return finder.read_survivor(offset).ok(); });  // repaired
@@ -120,9 +135,13 @@ Status Collector::check_survivors(const Job& job, Outcome& outcome) {
   return {};
 }
 
-Status Collector::put(KvBatch& changes, const std::string& key, const std::string& value) {
-  changes.put(key, value);
-  if (changes.bytes() < kWriteBytes) return {};
+// With a limit, nothing is written until all survivors are known to fit.
+Status Collector::put(const Job& job, const std::string& key, const std::string& value,
+                      Weight& kept, KvBatch& changes) {
+  weigh(key, value, kept);
+  kept.declined = job.copied_bytes_max && kept.bytes > *job.copied_bytes_max;
+  if (!kept.declined) changes.put(key, value);
+  if (job.copied_bytes_max || changes.bytes() < kWriteBytes) return {};
   BATON_RETURN_IF_ERROR(store_.write(changes));
   changes.clear();
   return {};
@@ -131,10 +150,14 @@ Status Collector::put(KvBatch& changes, const std::string& key, const std::strin
 // They are left by earlier collections, including interrupted ones.
 Status Collector::remove_unlisted(Outcome& outcome, KvBatch& changes) const {
   const StretchRecord& stretch = outcome.stretch;
+  outcome.kept = {};
   const auto visit_task = [&](std::string_view key, std::string_view value) {
-    if (contains(stretch.survivors, Offset(number_of_key(key)))) return true;
-    changes.remove(key);
-    outcome.task_bytes_deleted += value.size();
+    if (contains(stretch.survivors, Offset(number_of_key(key)))) {
+      weigh(key, value, outcome.kept);
+    } else {
+      changes.remove(key);
+      outcome.task_bytes_deleted += entry_bytes(key, value);
+    }
     return true;
   };
   BATON_RETURN_IF_ERROR(store_.scan(survivor_key(shard_, stretch.from),
@@ -143,9 +166,12 @@ Status Collector::remove_unlisted(Outcome& outcome, KvBatch& changes) const {
   for (const ResultRecordId& id : stretch.results)
     live_keys.insert(result_survivor_key(shard_, id));
   const auto visit_result = [&](std::string_view key, std::string_view value) {
-    if (live_keys.contains(key)) return true;
-    changes.remove(key);
-    outcome.result_bytes_deleted += value.size();
+    if (live_keys.contains(key)) {
+      weigh(key, value, outcome.kept);
+    } else {
+      changes.remove(key);
+      outcome.result_bytes_deleted += entry_bytes(key, value);
+    }
     return true;
   };
   return store_.scan(result_survivors_from(shard_, stretch.first),
@@ -160,7 +186,12 @@ Status Collector::finish(const Job& job, Outcome& outcome) {
 
   KvBatch changes;
   BATON_RETURN_IF_ERROR(remove_unlisted(outcome, changes));
-  for (const Lsn lsn : job.old_dedup) changes.remove(dedup_key(shard_, lsn));
+  for (const Lsn lsn : job.old_dedup) {
+    const std::string key = dedup_key(shard_, lsn);
+    if (const Result<std::string> value = store_.get(key); value.ok())
+      outcome.dedup_bytes_deleted += entry_bytes(key, value.value());
+    changes.remove(key);
+  }
 
   if (stretch.empty()) {
     changes.remove(stretch_key(shard_, stretch.first));

@@ -25,7 +25,7 @@ class LocalLog : public LogStore {
                                 std::function<void(Tasks)> done) = 0;
   virtual void read_local_record(const ResultRecordId& id,
                                  std::function<void(Result<ResultContent>)> done) = 0;
-  // Has the ledger asked about a stretch soon, although nobody has read it here.
+  // Has the ledger asked about a stretch soon, although it has not told of garbage there.
   virtual void collect_soon(Lsn first) = 0;
 };
 

@@ -88,6 +88,7 @@ struct Stretch {
   std::uint64_t bytes = 0;
   std::vector<ResultRecordId> results;
   bool has_damaged_batch = false;  // Only a collection gets rid of that.
+  std::uint64_t tasks = 0;         // that it still has
 };
 
 inline constexpr char kShardStalled[] = "the copies of this manager's shard do not keep up";
@@ -185,10 +186,17 @@ class LogStore : public LogWriter {
 
   // What has happened to the stretches since the last call. Each is named by its first batch. The
   // first call lists as closed all that still hold a record.
+  struct Freed {
+    std::uint64_t tasks = 0;
+    std::uint64_t task_bytes = 0;
+    std::uint64_t results = 0;
+    std::uint64_t result_bytes = 0;
+    friend bool operator==(const Freed&, const Freed&) = default;
+  };
   struct StretchNews {
-    std::map<Lsn, std::uint64_t> closed;  // with the number of their tasks and results
-    std::map<Lsn, std::uint64_t> read;    // closed ones, with the number of tasks read from them
-    std::vector<Lsn> urgent{};            // closed ones that are probably garbage
+    std::vector<Lsn> closed;
+    std::map<Lsn, Freed> freed;  // closed ones, with the most that they may have lost
+    std::vector<Lsn> urgent{};   // closed ones that are probably garbage
   };
   virtual StretchNews take_stretch_news() = 0;
   // Returns nullopt unless the stretch is closed and durable, holds a record, and is not being

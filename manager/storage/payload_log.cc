@@ -26,10 +26,14 @@ PayloadLog::PayloadLog(Loop& loop, Worker& worker, Store& store, Options options
   if (options_.background == nullptr) return;
   reclaimer_.emplace(
       loop, *options_.background,
-      [&store](const std::string& from, const std::string& to) { store.compact(from, to); });
+      [&store](const std::string& from, const std::string& to) { store.compact(from, to); },
+      [&store](std::uint64_t deleted) {
+        return store.disk().free >= store.room_to_compact(deleted);
+      });
+  deleted_.emplace(store, *reclaimer_);
   // Reclaim the space that an earlier process collected but did not compact.
   for (const StretchRecord& stretch : table_.all()) {
-    if (stretch.collected) reclaim_rest(stretch.first, stretch.last);
+    if (stretch.collected) reclaim_rest(stretch);
   }
 }
 

@@ -29,6 +29,7 @@
 #include "manager/storage/batch_cache.h"
 #include "manager/storage/collector.h"
 #include "manager/storage/dedup_records.h"
+#include "manager/storage/deleted_ranges.h"
 #include "manager/storage/local_log.h"
 #include "manager/storage/open_stretch.h"
 #include "manager/storage/reclaimer.h"
@@ -103,6 +104,24 @@ class PayloadLog final : public LocalLog {
   [[nodiscard]] std::vector<Stretch> closed_stretches(std::size_t max) const override;
   void collect(const Stretch& stretch, std::vector<Offset> live,
                std::vector<ResultRecordId> live_results, std::function<void(Status)> done) override;
+  // Like collect(), but it declines if it would have to copy more than `bytes_max` out of the log.
+  using Weighed = std::function<void(const Result<Collector::Weight>&)>;
+  void collect_within(std::optional<std::uint64_t> bytes_max, const Stretch& stretch,
+                      std::vector<Offset> live, std::vector<ResultRecordId> live_results,
+                      Weighed done);
+  // The ledger no longer needs so many tasks or results of this range. It may lie beyond the end.
+  void note_freed(Offset first, Offset last, std::uint64_t tasks, std::uint64_t bytes);
+  void note_freed(Lsn first, Lsn last, std::uint64_t results, std::uint64_t bytes);
+  // Returns the size of a closed stretch's batches, or else an estimate of its survivors' size.
+  [[nodiscard]] std::uint64_t disk_bytes(const Stretch& stretch) const;
+  // Returns the size of what is deleted, but still takes room in LevelDB.
+  [[nodiscard]] std::uint64_t unreclaimed_bytes() const;
+  [[nodiscard]] bool is_reclaiming() const { return reclaimer_ && !reclaimer_->idle(); }
+  [[nodiscard]] bool lacks_room_to_reclaim() const {
+    return reclaimer_ && reclaimer_->lacks_room();
+  }
+  // Frees that room without waiting, and even if it takes much rewriting. For a disk that is short.
+  void reclaim_now();
   void collect_soon(Lsn first) override;
   // Calls collect_soon() for all stretches that hold a record, if those are few.
   void collect_rest_soon();
@@ -176,7 +195,8 @@ class PayloadLog final : public LocalLog {
     Lsn first;
     std::vector<Offset> live;
     std::vector<ResultRecordId> live_results;
-    std::function<void(Status)> done;
+    std::optional<std::uint64_t> bytes_max;
+    Weighed done;
   };
 
   PayloadLog(Loop& loop, Worker& worker, Store& store, Options options, StretchTable table);
@@ -203,11 +223,12 @@ class PayloadLog final : public LocalLog {
   // Collecting (payload_log_collect.cc).
   // The last batch whose stretch may be collected, because its records are durable.
   [[nodiscard]] Lsn collectable_lsn() const;
-  void note_read(std::span<const Offset> offsets);
   void collect_next();
   Collector::Job collector_job(const StretchRecord& stretch, const Collection& collection) const;
   void reclaim(const StretchRecord& stretch, const Collector::Outcome& outcome);
-  void reclaim_rest(Lsn first, Lsn last);
+  void reclaim_rest(const StretchRecord& collected);
+  template <class Number, class Key>
+  void reclaim_rest(Number from, Number to, const Key& key);
   void finish_collection(const Collection& collection, const Result<Collector::Outcome>& outcome);
 
   Loop& loop_;
@@ -236,9 +257,9 @@ class PayloadLog final : public LocalLog {
   WallTime batch_begun_at_;
   std::deque<IndexEntry> recent_;  // every batch that is not durable or still in the log's cache
 
-  Lsn news_from_{1};  // the first stretch that take_stretch_news() has not listed
-  std::map<Lsn, std::uint64_t> tasks_read_;  // by stretch
-  std::set<Lsn> urgent_;                     // see collect_soon()
+  Lsn news_from_{1};            // the first stretch that take_stretch_news() has not listed
+  std::map<Lsn, Freed> freed_;  // by stretch
+  std::set<Lsn> urgent_;        // see collect_soon()
 
   BatchCache cache_;
   std::vector<Ahead> ahead_;  // oldest first
@@ -252,6 +273,7 @@ class PayloadLog final : public LocalLog {
   Verifier verifier_{loop_, worker_, store_, *this,
                      std::bind_front(&Repairer::note_damage, &repairer_)};
   std::optional<Reclaimer> reclaimer_;
+  std::optional<DeletedRanges> deleted_;  // feeds reclaimer_
 
   JobGate gate_;  // must be last, so that it closes before other members are destroyed
 };

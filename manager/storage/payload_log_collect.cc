@@ -13,9 +13,6 @@ namespace {
 // So many stretches may be urgent before they are closed here, or become urgent at once.
 constexpr std::size_t kUrgentMax = 16;
 
-// A compaction rewrites whole tables, so a stretch's survivors are left to LevelDB below this size.
-constexpr std::uint64_t kSurvivorBytesReclaimed = std::uint64_t{128} << 10;
-
 }  // namespace
 
 std::optional<LogStore::Dropped> PayloadLog::next_dropped(Offset from) const {
@@ -46,17 +43,34 @@ void PayloadLog::collect_rest_soon() {
   for (const Stretch& stretch : left) urgent_.insert(stretch.first);
 }
 
-void PayloadLog::note_read(std::span<const Offset> offsets) {
-  for (auto at = offsets.begin(); at != offsets.end();) {
-    const StretchRecord* stretch = table_.find(*at);
-    const Offset from = stretch != nullptr ? stretch->from : table_.end_offset();
-    const Offset to = stretch != nullptr ? stretch->to : open_.end();
-    const auto end = std::find_if(at + 1, offsets.end(),
-                                  [&](Offset offset) { return offset < from || offset >= to; });
-    tasks_read_[stretch != nullptr ? stretch->first : open_.first()] +=
-        static_cast<std::uint64_t>(end - at);
-    at = end;
+// Nothing says how the records are spread over the range, so each stretch is charged with all of them.
+void PayloadLog::note_freed(Offset first, Offset last, std::uint64_t tasks, std::uint64_t bytes) {
+  const auto charge = [&](Lsn stretch, Offset from, Offset to) {
+    const std::uint64_t within =
+        std::min(to.value() - 1, last.value()) + 1 - std::max(from, first).value();
+    if (within == 0) return;
+    freed_[stretch].tasks += std::min(tasks, within);
+    freed_[stretch].task_bytes += bytes;
+  };
+  if (const StretchRecord* start = table_.find(first)) {
+    for (const StretchRecord& stretch : table_.from(start->first)) {
+      if (stretch.from > last) break;
+      if (!stretch.empty()) charge(stretch.first, stretch.from, stretch.to);
+    }
   }
+  if (last >= table_.end_offset()) charge(open_.first(), table_.end_offset(), last.next());
+}
+
+void PayloadLog::note_freed(Lsn first, Lsn last, std::uint64_t results, std::uint64_t bytes) {
+  const auto charge = [&](Lsn stretch) {
+    freed_[stretch].results += results;
+    freed_[stretch].result_bytes += bytes;
+  };
+  for (const StretchRecord& stretch : table_.from(first)) {
+    if (stretch.first > last) break;
+    if (!stretch.results.empty()) charge(stretch.first);
+  }
+  if (last >= open_.first()) charge(open_.first());
 }
 
 LogStore::StretchNews PayloadLog::take_stretch_news() {
@@ -64,12 +78,10 @@ LogStore::StretchNews PayloadLog::take_stretch_news() {
   for (const StretchRecord& stretch : table_.from(news_from_)) {
     if (stretch.last > collectable_lsn()) break;
     news_from_ = stretch.last.next();
-    if (stretch.empty()) continue;
-    news.closed[stretch.first] = stretch.to.value() - stretch.from.value() + stretch.results.size();
+    if (!stretch.empty()) news.closed.push_back(stretch.first);
   }
-  while (!tasks_read_.empty() && tasks_read_.begin()->first < news_from_) {
-    news.read.insert(tasks_read_.extract(tasks_read_.begin()));
-  }
+  while (!freed_.empty() && freed_.begin()->first < news_from_)
+    news.freed.insert(freed_.extract(freed_.begin()));
   const auto unclosed = urgent_.lower_bound(news_from_);
   news.urgent.assign(urgent_.begin(), unclosed);
   urgent_.erase(urgent_.begin(), unclosed);
@@ -80,13 +92,26 @@ std::optional<Stretch> PayloadLog::closed_stretch(Lsn first) const {
   const StretchRecord* found = table_.find(first);
   if (found == nullptr || found->empty() || found->last > collectable_lsn()) return {};
   if (std::ranges::count(collections_, found->first, &Collection::first) > 0) return {};
+  std::uint64_t tasks = found->collected ? 0 : found->to.value() - found->from.value();
+  for (const OffsetRun& run : found->survivors) tasks += run.count;
   return Stretch{found->first,
                  found->last,
                  found->from,
                  found->to,
                  found->bytes,
                  found->results,
-                 repairer_.has_damaged_batch(found->first)};
+                 repairer_.has_damaged_batch(found->first),
+                 tasks};
+}
+
+std::uint64_t PayloadLog::disk_bytes(const Stretch& stretch) const {
+  const ShardId shard = options_.shard;
+  if (stretch.bytes > 0)
+    return std::max(stretch.bytes,
+                    store_.segments().bytes(shard.value(), stretch.first, stretch.last));
+  return store_.table_bytes(survivor_key(shard, stretch.from), survivor_key(shard, stretch.to)) +
+         store_.table_bytes(result_survivors_from(shard, stretch.first),
+                            result_survivors_from(shard, stretch.last.next()));
 }
 
 std::vector<Stretch> PayloadLog::closed_stretches(std::size_t max) const {
@@ -104,11 +129,18 @@ std::vector<Stretch> PayloadLog::closed_stretches(std::size_t max) const {
 void PayloadLog::collect(const Stretch& stretch, std::vector<Offset> live,
                          std::vector<ResultRecordId> live_results,
                          std::function<void(Status)> done) {
+  collect_within(std::nullopt, stretch, std::move(live), std::move(live_results),
+                 [done = std::move(done)](const auto& weight) { done(weight.status()); });
+}
+
+void PayloadLog::collect_within(std::optional<std::uint64_t> bytes_max, const Stretch& stretch,
+                                std::vector<Offset> live, std::vector<ResultRecordId> live_results,
+                                Weighed done) {
   BATON_CHECK(!options_.is_held());
   std::sort(live.begin(), live.end());
   live.erase(std::unique(live.begin(), live.end()), live.end());
   collections_.push_back(
-      {stretch.first, std::move(live), std::move(live_results), std::move(done)});
+      {stretch.first, std::move(live), std::move(live_results), bytes_max, std::move(done)});
   if (collections_.size() == 1) collect_next();
 }
 
@@ -143,6 +175,7 @@ Collector::Job PayloadLog::collector_job(const StretchRecord& stretch,
   Collector::Job job;
   job.stretch = stretch;
   job.has_other_voters = has_other_voters_;
+  job.copied_bytes_max = collection.bytes_max;
   job.live = collection.live;
   job.live_results = collection.live_results;
   for (const Lsn beside : {Lsn(stretch.first.value() - 1), stretch.last.next()}) {
@@ -163,35 +196,65 @@ void PayloadLog::reclaim(const StretchRecord& stretch, const Collector::Outcome&
     reclaimer_->add(batch_key(shard.value(), stretch.first), batch_key(shard.value(), end),
                     stretch.bytes);
   }
-  if (outcome.task_bytes_deleted >= kSurvivorBytesReclaimed) {
-    reclaimer_->add(survivor_key(shard, stretch.from), survivor_key(shard, stretch.to),
-                    outcome.task_bytes_deleted);
-  }
-  if (outcome.result_bytes_deleted >= kSurvivorBytesReclaimed) {
-    reclaimer_->add(result_survivors_from(shard, stretch.first), result_survivors_from(shard, end),
-                    outcome.result_bytes_deleted);
+  // A process that ended before its compaction has left survivors in the tables that nobody has counted.
+  const auto forgotten = [&](const std::string& from, const std::string& to) {
+    const std::uint64_t bytes = stretch.collected ? store_.table_bytes(from, to) : 0;
+    return bytes - std::min(bytes, outcome.kept.bytes);
+  };
+  const auto add_survivors = [&](const std::string& from, const std::string& to,
+                                 std::uint64_t deleted) {
+    deleted_->add(from, to, std::max(deleted, forgotten(from, to)));
+  };
+  add_survivors(survivor_key(shard, stretch.from), survivor_key(shard, stretch.to),
+                outcome.task_bytes_deleted);
+  add_survivors(result_survivors_from(shard, stretch.first), result_survivors_from(shard, end),
+                outcome.result_bytes_deleted);
+  deleted_->add(stretch_key(shard, stretch.first), stretch_key(shard, end),
+                encode_stretch(stretch).size());
+  for (const Lsn lsn : outcome.old_dedup) {
+    deleted_->add(dedup_key(shard, lsn), dedup_key(shard, lsn.next()),
+                  outcome.dedup_bytes_deleted / outcome.old_dedup.size());
   }
 }
 
-// Reclaims batches [first, last], which an earlier process collected. The range may span many
-// merged stretches, so split it into short compactions and skip the parts that are already empty.
-void PayloadLog::reclaim_rest(Lsn first, Lsn last) {
-  const std::uint32_t log = options_.shard.value();
-  std::string from = batch_key(log, first);
-  std::string to = batch_key(log, last.next());
-  const std::uint64_t bytes = store_.table_bytes(from, to);
-  if (bytes == 0) return;
-  if (bytes <= Reclaimer::kBytes || first == last) {
-    return reclaimer_->add(std::move(from), std::move(to), bytes);
-  }
-  const Lsn middle(first.value() + (last.value() - first.value()) / 2);
-  reclaim_rest(first, middle);
-  reclaim_rest(middle.next(), last);
+// The range may span many merged stretches, so this splits it into short compactions, and skips the parts
+// that are already empty.
+template <class Number, class Key>
+void PayloadLog::reclaim_rest(Number from, Number to, const Key& key) {
+  const std::uint64_t bytes = store_.table_bytes(key(from), key(to));
+  if (bytes <= Reclaimer::kBytes || from.next() == to)
+    return deleted_->add(key(from), key(to), bytes);
+  const Number middle(from.value() + (to.value() - from.value()) / 2);
+  reclaim_rest(from, middle, key);
+  reclaim_rest(middle, to, key);
+}
+
+// Reclaims what an earlier process has deleted of a stretch. If that still has survivors, their next
+// collection finds the deleted ones.
+void PayloadLog::reclaim_rest(const StretchRecord& collected) {
+  const ShardId shard = options_.shard;
+  const Lsn end = collected.last.next();
+  reclaim_rest(collected.first, end, [shard](Lsn lsn) { return batch_key(shard.value(), lsn); });
+  if (!collected.empty()) return;
+  reclaim_rest(collected.from, collected.to, std::bind_front(survivor_key, shard));
+  reclaim_rest(collected.first, end, std::bind_front(result_survivors_from, shard));
+  reclaim_rest(collected.first, end, std::bind_front(stretch_key, shard));
+}
+
+std::uint64_t PayloadLog::unreclaimed_bytes() const {
+  return reclaimer_ ? reclaimer_->bytes() + deleted_->bytes() : 0;
+}
+
+void PayloadLog::reclaim_now() {
+  if (!reclaimer_) return;
+  deleted_->pass_on_eagerly();
+  reclaimer_->start();
 }
 
 void PayloadLog::finish_collection(const Collection& collection,
                                    const Result<Collector::Outcome>& outcome) {
-  if (outcome.ok()) {
+  if (!outcome.ok()) return collection.done(outcome.status());
+  if (!outcome.value().kept.declined) {
     if (const StretchRecord* before = table_.find(collection.first)) {
       reclaim(*before, outcome.value());
       if (!before->collected && !before->results.empty())
@@ -203,7 +266,7 @@ void PayloadLog::finish_collection(const Collection& collection,
     dedup_.note_collected(collection.first, outcome.value().old_dedup);
     for (const Offset offset : outcome.value().damaged) repairer_.note_damaged(offset);
   }
-  collection.done(outcome.status());
+  collection.done(outcome.value().kept);
 }
 
 }  // namespace baton::manager

@@ -48,7 +48,6 @@ struct PayloadLog::ColdRead {
 
 void PayloadLog::read_tasks(std::vector<Offset> offsets, std::size_t bytes_max,
                             std::function<void(Tasks)> done) {
-  note_read(offsets);
   if (is_copy_) {
     repairer_.read_tasks(offsets, bytes_max, std::move(done));
   } else {

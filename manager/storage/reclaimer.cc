@@ -8,10 +8,12 @@ namespace {
 
 // Limits the size of one compaction, so that shutdown never waits long for it.
 constexpr std::uint64_t kRangeBytesMax = std::uint64_t{64} << 20;
+constexpr Duration kLookForRoomAgain = std::chrono::seconds(1);
 
 }  // namespace
 
 void Reclaimer::add(std::string from, std::string to, std::uint64_t bytes) {
+  if (ranges_.empty()) waits_since_ = loop_.now();
   bytes_ += bytes;
   const auto before = std::find_if(ranges_.rbegin(), ranges_.rend(),
                                    [&](const Range& range) { return range.to == from; });
@@ -23,29 +25,31 @@ void Reclaimer::add(std::string from, std::string to, std::uint64_t bytes) {
   }
   if (busy_) return;
   if (bytes_ >= kBytes) return start();
-  wait();
+  wait(std::clamp(waits_since_ + kWaitMax - loop_.now(), Duration(0), kQuiet));
 }
 
-void Reclaimer::wait() {
+void Reclaimer::wait(Duration length) {
   loop_.cancel(timer_);
-  timer_ = loop_.call_after(kQuiet, gate_.on_loop([this] {
+  timer_ = loop_.call_after(length, gate_.on_loop([this] {
     timer_ = 0;
     start();
   }));
 }
 
-// Compacts all queued ranges, one at a time.
 void Reclaimer::start() {
   if (busy_ || ranges_.empty()) return;
+  lacks_room_ = has_room_ && !has_room_(bytes_);
+  if (lacks_room_) return wait(kLookForRoomAgain);
   loop_.cancel(std::exchange(timer_, 0));
   busy_ = true;
   const Range next = std::move(ranges_.front());
   ranges_.pop_front();
-  bytes_ -= next.bytes;
-  background_.run(gate_.job([this, next] { compact_(next.from, next.to); }), gate_.on_loop([this] {
-    busy_ = false;
-    start();
-  }));
+  background_.run(gate_.job([this, next] { compact_(next.from, next.to); }),
+                  gate_.on_loop([this, bytes = next.bytes] {
+                    busy_ = false;
+                    bytes_ -= bytes;
+                    start();
+                  }));
 }
 
 }  // namespace baton::manager

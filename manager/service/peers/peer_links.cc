@@ -280,7 +280,8 @@ void PeerLinks::update() {
 }
 
 void PeerLinks::beat(const v1::PeerBeat& state) {
-  const std::tuple flags(state.full(), state.may_lead(), state.low(), state.needs_shard());
+  const std::tuple flags(state.full(), state.may_lead(), state.low(), state.needs_shard(),
+                         state.disk_use());
   const auto collected = std::exchange(collected_, {});
   const bool repeats = state.may_lead() && context_.loop.now() >= repeat_at_;
   if (repeats) repeat_at_ = context_.loop.now() + kOfferLeadEvery;

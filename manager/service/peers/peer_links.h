@@ -88,7 +88,7 @@ class PeerLinks {
     bool watched = false;                           // A timer will look for late fetches.
     std::vector<WaitingFetch> waiting;              // Requested while the channel was connecting.
     std::map<ShardId, Offset> told;
-    std::tuple<bool, bool, bool, bool> told_state;
+    std::tuple<bool, bool, bool, bool, std::string> told_state;
   };
 
   Link& open_link(const std::string& name, const Address& address);

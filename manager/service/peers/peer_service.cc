@@ -128,8 +128,12 @@ bool PeerService::is_low(const std::string& name) const { return told_by(name).l
 void PeerService::on_beat(const v1::PeerBeat& beat, ConnectionId connection,
                           const std::string& peer_name) {
   Told& told = told_[connection];
-  told = {peer_name, beat.full(), beat.low(), beat.needs_shard(),
-          told.may_lead_since.value_or(context_.loop.now())};
+  told = {peer_name,
+          beat.full(),
+          beat.low(),
+          beat.needs_shard(),
+          told.may_lead_since.value_or(context_.loop.now()),
+          beat.disk_use()};
   if (!beat.may_lead()) told.may_lead_since.reset();
   for (const v1::CollectedStretch& stretch : beat.collected()) {
     PayloadLog* log = logs_.stored(ShardId(stretch.shard()));

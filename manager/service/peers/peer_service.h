@@ -33,6 +33,10 @@ class PeerService {
   [[nodiscard]] bool is_full(const std::string& name) const;
   // Likewise, that it takes no new tasks for now.
   [[nodiscard]] bool is_low(const std::string& name) const;
+  // Likewise, what takes the room on that disk, or "".
+  [[nodiscard]] std::string disk_use(const std::string& name) const {
+    return told_by(name).disk_use;
+  }
   // Likewise, that it asks to lead its own shard although its disk is sick.
   [[nodiscard]] bool needs_shard(const std::string& name) const {
     return told_by(name).needs_shard;
@@ -60,6 +64,7 @@ class PeerService {
     bool low = false;
     bool needs_shard = false;
     std::optional<MonoTime> may_lead_since;
+    std::string disk_use;
   };
 
   // Returns what the manager's newest connection has told.

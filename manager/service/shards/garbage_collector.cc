@@ -7,6 +7,7 @@
 #include "common/base/generations.h"
 #include "common/base/limits.h"
 #include "manager/service/wire.h"
+#include "manager/storage/topics/topic_log.h"
 
 namespace baton::manager {
 namespace {
@@ -14,7 +15,9 @@ namespace {
 constexpr Duration kQueryTimeout = std::chrono::seconds(5);
 constexpr Duration kAskAgain = std::chrono::seconds(30);
 constexpr Duration kAskAgainSoon = std::chrono::seconds(5);
-constexpr std::size_t kQuestionsPerRound = 16;
+constexpr std::size_t kQuestionsPerRound = 64;
+constexpr Duration kAskFreedWhenQuiet = std::chrono::seconds(1);
+constexpr std::size_t kUnansweredBatchesMax = 64;
 constexpr std::size_t kSettleMax = 1024;
 constexpr std::size_t kResultsPerQuery = 8192;
 
@@ -32,12 +35,57 @@ bool still_has(const PayloadLog* log, const Stretch& stretch) {
   return found && found->last == stretch.last;
 }
 
+// Returns the size of a topic's stretches whose events retention has dropped.
+std::uint64_t dropped_bytes(const PayloadLog& topic) {
+  const Offset first = bounds_of(topic).first;
+  std::uint64_t bytes = 0;
+  for (const StretchRecord& stretch : topic.stretches().all()) {
+    if (stretch.to > first) break;
+    bytes += stretch.bytes;
+  }
+  return bytes;
+}
+
 }  // namespace
 
-void GarbageCollector::tick() {
+void GarbageCollector::tick(DiskPressure pressure) {
   if (!link_.is_open()) return;
+  plan_.set_pressure(pressure, context_.loop.now());
   settle();
+  ask_freed();
   begin_round();
+}
+
+void GarbageCollector::fill_beat(v1::ChannelBeat& beat) const {
+  const PayloadLog& log = *logs_.active();
+  const std::vector<Lsn> in_doubt = results_.batches_in_doubt(log.shard(), kUnansweredBatchesMax);
+  Lsn answered = log.durable_lsn();
+  if (in_doubt.size() == kUnansweredBatchesMax) answered = std::min(answered, in_doubt.back());
+  beat.set_answered_lsn(answered.value());
+  for (const Lsn lsn : in_doubt) beat.add_unanswered(lsn.value());
+}
+
+DiskUse GarbageCollector::use() const {
+  DiskUse use = plan_.use();
+  const std::uint64_t planned = use.own();
+  std::uint64_t closed = 0;
+  bool lacks_room = context_.loop.now() < lacks_room_until_;
+  for (const auto& [shard, log] : logs_.all()) {
+    const std::uint64_t deleted = log->unreclaimed_bytes();
+    (log->is_reclaiming() ? use.garbage : use.scattered) += deleted;
+    lacks_room |= log->lacks_room_to_reclaim();
+    const bool is_topic = is_topic_shard(shard);
+    const std::uint64_t apart = is_topic ? dropped_bytes(*log) : log->open_stretch().bytes();
+    const std::uint64_t bytes = logs_.bytes_of(shard);
+    (is_topic ? use.topics : closed) += bytes - std::min(bytes, apart + deleted);
+    if (is_topic) use.garbage += apart;
+  }
+  // While the center is away, the plan does not hear of new stretches.
+  use.unexamined += closed - std::min(closed, planned);
+  if (lacks_room) use.hold = DiskUse::Hold::kNoRoom;
+  if (!link_.is_open()) use.hold = DiskUse::Hold::kCenterAway;
+  if (context_.holds_for_backup()) use.hold = DiskUse::Hold::kBackup;
+  return use;
 }
 
 void GarbageCollector::settle() {
@@ -67,16 +115,73 @@ void GarbageCollector::settle() {
       });
 }
 
-void GarbageCollector::begin_round() {
-  if (busy_ || !link_.is_open() || context_.holds_for_backup()) return;
+// A center before 0.5.0 refuses this query. The plan then finds the garbage more slowly by itself.
+void GarbageCollector::ask_freed() {
+  if (!ask_freed_at_ || context_.loop.now() < *ask_freed_at_) return;
+  ask_freed_at_.reset();
+  // No answer about a stretch will be older than this.
+  if (!freed_after_) freed_after_ = link_.index_seen();
+  v1::ChannelQuery query;
+  query.mutable_freed()->set_after(freed_after_->value());
+  for (const auto& [shard, log] : logs_.all()) {
+    if (!is_topic_shard(shard)) query.mutable_freed()->add_shard(shard.value());
+  }
+  link_.query(query, kQueryTimeout, [this](const Status& status, const v1::ChannelAnswer& answer) {
+    const bool is_quiet = answer.freed().range_size() == 0;
+    ask_freed_at_ = context_.loop.now() + (is_quiet ? kAskFreedWhenQuiet : Duration(0));
+    if (status.ok() && answer.has_freed()) on_freed(answer);
+  });
+}
+
+void GarbageCollector::on_freed(const v1::ChannelAnswer& answer) {
+  freed_after_ = Lsn(answer.index());
+  if (answer.freed().incomplete()) plan_.hurry_all(context_.loop.now());
+  for (const v1::FreedRange& range : answer.freed().range()) {
+    const ShardId shard(range.shard());
+    PayloadLog* log = is_topic_shard(shard) ? nullptr : logs_.stored(shard);
+    if (log == nullptr || range.first() > range.last()) continue;
+    if (range.payloads()) {
+      log->note_freed(Offset(range.first()), Offset(range.last()), range.records(), range.bytes());
+    } else {
+      log->note_freed(Lsn(range.first()), Lsn(range.last()), range.records(), range.bytes());
+    }
+  }
+  if (answer.freed().range_size() > 0) begin_round();
+}
+
+void GarbageCollector::take_news() {
   const MonoTime now = context_.loop.now();
+  std::erase_if(planned_, [this](ShardId shard) {
+    const bool has_left = logs_.stored(shard) == nullptr;
+    if (has_left) plan_.forget(shard);
+    return has_left;
+  });
   for (const auto& [shard, log] : logs_.all()) {
     if (is_topic_shard(shard)) continue;  // See TopicUpkeep.
+    planned_.insert(shard);
     const LogStore::StretchNews news = log->take_stretch_news();
-    for (const auto& [first, records] : news.closed) plan_.add({shard, first}, records, now);
-    for (const auto& [first, tasks] : news.read) plan_.note_read({shard, first}, tasks, now);
+    for (const Lsn first : news.closed) {
+      const std::optional<Stretch> stretch = log->closed_stretch(first);
+      if (!stretch) continue;
+      plan_.add({shard, first}, log->disk_bytes(*stretch), stretch->tasks + stretch->results.size(),
+                log->stretches().find(first)->collected, now);
+    }
+    for (const auto& [first, freed] : news.freed) {
+      plan_.note_freed({shard, first},
+                       {.tasks = freed.tasks,
+                        .results = freed.results,
+                        .unfinished_bytes = freed.task_bytes,
+                        .result_bytes = freed.result_bytes},
+                       now);
+    }
     for (const Lsn first : news.urgent) plan_.hurry({shard, first}, now);
   }
+}
+
+void GarbageCollector::begin_round() {
+  if (busy_ || !link_.is_open()) return;
+  take_news();
+  if (context_.holds_for_backup()) return;
   busy_ = true;
   questions_left_ = kQuestionsPerRound;
   ask_next();
@@ -103,6 +208,7 @@ void GarbageCollector::ask_next() {
     question->stretch = std::move(*stretch);
     question->is_copy = log->is_copy();
     question->index_seen = link_.index_seen();
+    ++context_.metrics.stretches_asked_about;
     return ask(question);
   }
   end_questions();
@@ -154,14 +260,11 @@ void GarbageCollector::on_live(const QuestionPtr& question, std::size_t results,
       !note_results(*question, results, answer.live())) {
     return on_unanswered(*question);
   }
+  note_sizes(*question, answer.live());
   if (question->results_asked < question->stretch.results.size()) return ask(question);
-  const MonoTime now = context_.loop.now();
-  const bool finishing = !question->live.empty() && plan_.is_finishing(question->key(), now);
-  if (worth_collecting(*question) && !finishing) {
+  if (plan_.answered(question->key(), question->sizes, question->has_open,
+                     question->stretch.has_damaged_batch, context_.loop.now()))
     garbage_.push_back(question);
-  } else {
-    plan_.keep(question->key(), question->live_records(), now);
-  }
   ask_next();
 }
 
@@ -194,25 +297,28 @@ bool GarbageCollector::note_results(Question& question, std::size_t results,
     const ResultRecordId& result = question.stretch.results[question.results_asked + i];
     const bool in_doubt =
         results_.in_doubt({result.task, result.token, result.kind, question.shard, result.lsn});
-    if (in_doubt || answer.result_live(static_cast<int>(i)))
-      question.live_results.push_back(result);
+    const bool is_live = answer.result_live(static_cast<int>(i));
+    if (in_doubt || is_live) question.live_results.push_back(result);
+    question.has_open |= in_doubt && !is_live;
   }
   question.results_asked += results;
-  question.live_bytes += answer.has_live_bytes() ? answer.live_bytes() : question.stretch.bytes;
   return true;
 }
 
-bool GarbageCollector::worth_collecting(const Question& question) {
-  const Stretch& stretch = question.stretch;
-  const std::uint64_t records = stretch.to.value() - stretch.from.value() + stretch.results.size();
-  if (stretch.has_damaged_batch || is_mostly_garbage(question.live_records(), records)) return true;
-  // A few dropped chunks of a log can outweigh many small live records, so compare bytes too. A
-  // stretch without bytes was collected before, and dropping its survivors copies nothing.
-  const auto chunks_in = [](const std::vector<ResultRecordId>& results) {
-    return std::ranges::count(results, RecordKind::kOutput, &ResultRecordId::kind);
-  };
-  return chunks_in(question.live_results) < chunks_in(stretch.results) &&
-         (stretch.bytes == 0 || is_mostly_garbage(question.live_bytes, stretch.bytes));
+void GarbageCollector::note_sizes(Question& question, const v1::LiveAnswer& answer) {
+  CollectionPlan::Records& sizes = question.sizes;
+  const std::uint64_t payloads = answer.unfinished_bytes() + answer.finished_bytes();
+  sizes.tasks = question.live.size();
+  sizes.results = question.live_results.size();
+  sizes.unfinished_bytes += answer.unfinished_bytes();
+  sizes.finished_bytes += answer.finished_bytes();
+  question.has_open |= answer.open_records() > 0;
+  // A center before 0.5.0 tells only the sum, and not even that if many tasks are live.
+  const bool has_only_tasks = sizes.results == 0;
+  (has_only_tasks ? sizes.unfinished_bytes : sizes.result_bytes) +=
+      answer.live_bytes() - std::min(answer.live_bytes(), payloads);
+  if (!answer.has_live_bytes() && question.stretch.tasks > 0)
+    sizes.unfinished_bytes = question.stretch.bytes * sizes.tasks / question.stretch.tasks;
 }
 
 void GarbageCollector::end_questions() {
@@ -227,6 +333,7 @@ void GarbageCollector::end_questions() {
       if (waits) plan_.retry_at(question->key(), context_.loop.now());
       return waits;
     });
+    keep_what_fits();
     collecting_ = garbage_.size();
     busy_ = collecting_ > 0;
     for (const QuestionPtr& question : std::exchange(garbage_, {})) {
@@ -240,24 +347,54 @@ void GarbageCollector::end_questions() {
   logs_.note_ledger(link_.generation_seen(), link_.index_seen(), context_.guarded(on_saved));
 }
 
-void GarbageCollector::collect(const QuestionPtr& question) {
-  const auto done = std::bind_front(&GarbageCollector::on_collected, this, question->key(),
-                                    question->live_records() > 0);
-  LogStore* log = logs_.stored(question->shard);
-  log->collect(question->stretch, std::move(question->live), std::move(question->live_results),
-               context_.guarded(done));
+// Survivors are written before their stretch is freed, and a write that finds no room stops the manager. So
+// the stretches with the least to copy go first, and the others wait for the room that those free.
+void GarbageCollector::keep_what_fits() {
+  const auto to_copy = [this](const QuestionPtr& question) {
+    return plan_.bytes_to_copy(question->key());
+  };
+  std::ranges::sort(garbage_, {}, [&](const QuestionPtr& question) {
+    return std::pair(to_copy(question), question->key());
+  });
+  const std::uint64_t free = logs_.disk().free;
+  std::uint64_t copied = 0;
+  std::size_t fitting = 0;
+  for (; fitting < garbage_.size(); ++fitting) {
+    const std::uint64_t bytes = to_copy(garbage_[fitting]);
+    // The estimate lacks options and headers.
+    copied += std::min(2 * bytes, garbage_[fitting]->stretch.bytes);
+    if (bytes > 0 && logs_.store().room_to_write(copied) > free) break;
+  }
+  const MonoTime again = context_.loop.now() + (fitting == 0 ? kAskAgainSoon : Duration(0));
+  if (fitting == 0 && !garbage_.empty()) lacks_room_until_ = again + kAskAgainSoon;
+  for (std::size_t i = fitting; i < garbage_.size(); ++i) plan_.retry_at(garbage_[i]->key(), again);
+  garbage_.resize(fitting);
 }
 
-void GarbageCollector::on_collected(CollectionPlan::Key key, bool has_survivors,
-                                    const Status& status) {
-  if (status.ok()) {
+void GarbageCollector::collect(const QuestionPtr& question) {
+  const auto done = std::bind_front(&GarbageCollector::on_collected, this, question->key(),
+                                    question->stretch.bytes > 0);
+  std::optional<std::uint64_t> bytes_max;
+  if (!question->stretch.has_damaged_batch) bytes_max = plan_.bytes_worth_copying(question->key());
+  logs_.stored(question->shard)
+      ->collect_within(bytes_max, question->stretch, std::move(question->live),
+                       std::move(question->live_results), context_.guarded(done));
+}
+
+void GarbageCollector::on_collected(CollectionPlan::Key key, bool was_in_log,
+                                    const Result<Collector::Weight>& outcome) {
+  if (outcome.ok() && outcome.value().declined) {
+    plan_.declined(key, {outcome.value().bytes, outcome.value().overhead_max}, context_.loop.now());
+  } else if (outcome.ok()) {
     ++context_.metrics.stretches_collected;
-    plan_.collected(key, has_survivors, context_.loop.now());
+    if (was_in_log) context_.metrics.survivor_bytes_copied += outcome.value().bytes;
+    plan_.collected(key, {outcome.value().bytes, outcome.value().overhead_max},
+                    context_.loop.now());
     on_collected_(key.first, key.second);
   } else {
     context_.logger.error(
         "collection failed",
-        {kv("status", status),
+        {kv("status", outcome.status()),
          kv("hint", "garbage collection freed no space; check this manager's disk")});
     plan_.retry_at(key, context_.loop.now() + kAskAgain);
   }

@@ -31,6 +31,13 @@ void Retention::go_on(const v1::TopicSettings& settings) {
     close_at_ = shared_.now() + shared_.tombstone_step();
     copy_.close_stretch();
   }
+  // An event replaces the previous one of its entity only once its stretch is closed.
+  if (!upkeep_.awaits_open_events()) {
+    close_for_garbage_at_ = shared_.now() + kTopicIdleAfter;
+  } else if (shared_.now() >= close_for_garbage_at_) {
+    close_for_garbage_at_ = shared_.now() + kTopicIdleAfter;
+    copy_.close_stretch();
+  }
   close_stretch_if_idle();
   if (settings.keep_bytes() > 0) keep_bytes(settings.keep_bytes());
   const std::optional<WallTime> now = shared_.members.calendar_low();

@@ -40,6 +40,7 @@ class Retention {
   TimedOffset oldest_;                        // as last found
   std::pair<Offset, std::uint64_t> weighed_;  // the end and the limit at the last look at the bytes
   MonoTime close_at_ = shared_.now() + shared_.tombstone_step();
+  MonoTime close_for_garbage_at_{};
   MonoTime expire_at_{};
   Offset end_;          // of the log, as last seen
   MonoTime idle_at_{};  // if it still ends there

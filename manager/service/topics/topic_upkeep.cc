@@ -17,6 +17,13 @@ constexpr std::size_t kStepBytes = std::size_t{2} << 20;
 constexpr std::size_t kDigestEntitiesMax = 4'000'000;
 constexpr Duration kBusyAfterIndexing = std::chrono::seconds(1);
 constexpr std::size_t kAllOffsets = std::numeric_limits<std::size_t>::max();
+// While events stream in, a topic that has too much garbage is swept this often.
+constexpr Duration kSweepWhileBusyEvery = std::chrono::seconds(20);
+constexpr std::size_t kIndexedMeanwhileMax = 16'384;
+
+std::uint64_t weight_of(const StoredEvent& event) {
+  return EntitySizes::weight(event.entity(), event.subject(), event.payload().size());
+}
 
 }  // namespace
 
@@ -62,7 +69,7 @@ void TopicUpkeep::on_index_error(const Status& status) {
 void TopicUpkeep::go_on() {
   if (!sweeps_) sweep_.digest.reset();
   const LogStore::StretchNews news = log_.take_stretch_news();
-  for (const auto& [first, records] : news.closed) to_look_at_.insert(first);
+  to_look_at_.insert(news.closed.begin(), news.closed.end());
   to_look_at_.insert(news.urgent.begin(), news.urgent.end());
   index_next();
   collect_next();
@@ -76,9 +83,27 @@ void TopicUpkeep::index_next() {
   read_events(log_, from, end, kPageEventsMax,
               unless_failed(indexing_,
                             [this](const EventRange& range) {
+                              note_indexed(range);
                               index_.add(range, unless_failed(indexing_, [this] { go_on(); }));
                             }),
               kStepBytes);
+}
+
+void TopicUpkeep::note_indexed(const EventRange& range) {
+  for (const StoredEvent& event : range.events) {
+    if (!sweeps_) {
+      sizes_.add_new(event.entity(), weight_of(event));
+    } else if (indexed_meanwhile_.size() < kIndexedMeanwhileMax) {
+      indexed_meanwhile_.emplace_back(event.entity(), weight_of(event));
+    } else {
+      has_missed_events_ = true;
+    }
+  }
+}
+
+bool TopicUpkeep::awaits_open_events() const {
+  const std::uint64_t events = log_.next_offset().value() - log_.stretches().end_offset().value();
+  return compact_ && events > 0 && sizes_.may_be_bloated(events);
 }
 
 // ---- collecting ----
@@ -86,8 +111,10 @@ void TopicUpkeep::index_next() {
 void TopicUpkeep::collect_next() {
   if (collecting_ || shared_.now() < not_before_ || shared_.context.holds_for_backup()) return;
   if (sweeps_) return sweep_next();
-  if (const std::optional<Stretch> dropped = next_dropped())
+  if (const std::optional<Stretch> dropped = next_dropped()) {
+    if (compact_) sizes_.drop(log_.disk_bytes(*dropped));
     return collect(*dropped, {}, [this] { collect_next(); });
+  }
   while (!to_look_at_.empty()) {
     const std::optional<Stretch> stretch =
         log_.closed_stretch(to_look_at_.extract(to_look_at_.begin()).value());
@@ -129,18 +156,25 @@ void TopicUpkeep::collect(const Stretch& stretch, std::vector<Offset> kept, Clos
 
 // A sweep reads all that is kept. Waiting for half as many new events makes that a constant for each.
 // While events stream in, it waits for twice as many, since it would copy values that are soon replaced.
+// Few events can replace many bytes, so a sweep is also due once half of the disk may be garbage.
 bool TopicUpkeep::is_sweep_due() const {
   const Offset indexed_to = index_.indexed_to();
   const Offset tombstones_from = bounds_of(log_).tombstones_from;
   if (!compact_ || indexed_to < tombstones_from || indexed_to < swept_end_) return false;
   const std::uint64_t fresh = indexed_to.value() - swept_end_.value();
-  const bool has_enough = shared_.now() < busy_until_ ? fresh >= 2 * live_ : 2 * fresh >= live_;
+  const bool is_busy = shared_.now() < busy_until_;
+  const bool is_bloated = (has_missed_events_ || sizes_.may_be_bloated()) &&
+                          (!is_busy || shared_.now() - swept_at_ >= kSweepWhileBusyEvery);
+  const bool has_enough = is_bloated || (is_busy ? fresh >= 2 * live_ : 2 * fresh >= live_);
   return index_.swept_to() < tombstones_from ||
          (fresh > 0 && (has_enough || shared_.now() - swept_at_ >= shared_.tombstone_step()));
 }
 
 void TopicUpkeep::begin_sweep() {
-  sweep_ = {bounds_of(log_).tombstones_from, index_.indexed_to()};
+  sweep_ = {bounds_of(log_).tombstones_from, index_.indexed_to(),
+            EntitySizes(shared_.logs.log_options().stretch_bytes)};
+  indexed_meanwhile_.clear();
+  has_missed_events_ = false;
   sweeps_ = true;
   if (live_ > kDigestEntitiesMax) return sweep_next();
   collecting_ = true;
@@ -192,6 +226,7 @@ void TopicUpkeep::sift(const EventRange& range, const std::vector<Newest>& newes
   sweep_.kept.insert(sweep_.kept.end(), range.damaged.begin(), range.damaged.end());
   for (std::size_t i = 0; i < range.events.size(); ++i) {
     const StoredEvent& event = range.events[i];
+    sweep_.held_bytes += weight_of(event);
     if (newest[i].offset > event.offset) continue;
     if (newest[i].offset < event.offset) {
       on_index_error({ErrorCode::kDataLoss, "it lacks an event"});
@@ -205,18 +240,24 @@ void TopicUpkeep::sift(const EventRange& range, const std::vector<Newest>& newes
       sweep_.tombstones.push_back({event.offset, event.time()});
     }
     sweep_.kept.push_back(event.offset);
+    sweep_.kept_bytes += weight_of(event);
+    sweep_.sizes.add_kept(event.entity(), weight_of(event));
   }
 }
 
 void TopicUpkeep::end_stretch(const Stretch& stretch) {
   std::vector<Offset> kept = std::exchange(sweep_.kept, {});
   const std::size_t held = kept_offsets(log_, stretch.from, stretch.to, kAllOffsets).size();
+  const std::uint64_t held_bytes = std::exchange(sweep_.held_bytes, 0);
+  const std::uint64_t garbage = held_bytes - std::exchange(sweep_.kept_bytes, 0);
   const bool is_collected = stretch.bytes == 0;
   const bool must_be_clean =
       stretch.from < sweep_.tombstones_from && index_.swept_to() < sweep_.tombstones_from;
-  const bool is_worth = is_collected
-                            ? kept.size() < held || needed_bounds(stretch) != stretch.results
-                            : 2 * kept.size() <= held || (must_be_clean && kept.size() < held);
+  const bool is_worth =
+      is_collected
+          ? kept.size() < held || needed_bounds(stretch) != stretch.results
+          : kept.empty() || (kept.size() < held && (must_be_clean || 3 * garbage >= held_bytes));
+  if (!is_worth) sweep_.sizes.add_garbage(garbage);
   sweep_.live += kept.size();
   sweep_.stretch = stretch.last.next();
   std::vector<StoredEvent> expired = std::exchange(sweep_.expired, {});
@@ -233,6 +274,9 @@ void TopicUpkeep::end_sweep() {
   swept_end_ = sweep_.indexed_to;
   live_ = sweep_.live;
   swept_at_ = shared_.now();
+  sizes_ = std::exchange(sweep_.sizes, EntitySizes(0));
+  for (const auto& [entity, weight] : std::exchange(indexed_meanwhile_, {}))
+    sizes_.add_new(entity, weight);
   tombstones_ = std::move(sweep_.tombstones);
   if (index_.swept_to() >= sweep_.tombstones_from) return;
   index_.set_swept_to(sweep_.tombstones_from,

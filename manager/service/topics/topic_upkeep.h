@@ -11,8 +11,11 @@
 #include <cstdint>
 #include <optional>
 #include <set>
+#include <string>
+#include <utility>
 #include <vector>
 
+#include "manager/core/entity_sizes.h"
 #include "manager/service/topics/topic_context.h"
 #include "manager/storage/topics/entity_index.h"
 
@@ -29,12 +32,15 @@ class TopicUpkeep {
   void go_on();
   // The last tombstone of each stretch that the last sweep has kept, oldest first.
   [[nodiscard]] const std::vector<TimedOffset>& tombstones() const { return tombstones_; }
+  // Returns true if the events of the open stretch may have replaced so much that it should be closed.
+  [[nodiscard]] bool awaits_open_events() const;
   void on_index_error(const Status& status);
 
  private:
   struct Sweep {
     Offset tombstones_from;
     Offset indexed_to;
+    EntitySizes sizes{0};
     EntityIndex::Digest digest{};  // Without it, each entity is looked up.
     Lsn stretch{1};
     std::uint64_t live = 0;
@@ -42,10 +48,13 @@ class TopicUpkeep {
     // Of the current stretch:
     Offset next{};
     std::vector<Offset> kept{};
+    std::uint64_t kept_bytes = 0;
+    std::uint64_t held_bytes = 0;
     std::vector<StoredEvent> expired{};
   };
 
   void index_next();
+  void note_indexed(const EventRange& range);
   void collect_next();
   [[nodiscard]] std::optional<Stretch> next_dropped() const;
   [[nodiscard]] std::vector<ResultRecordId> needed_bounds(const Stretch& stretch) const;
@@ -74,11 +83,16 @@ class TopicUpkeep {
   std::set<Lsn> to_look_at_;  // stretches that may have no event, or be damaged
 
   Sweep sweep_;
+  // The entities and weights of the events that were indexed while it runs.
+  std::vector<std::pair<std::string, std::uint64_t>> indexed_meanwhile_;
+  bool has_missed_events_ = false;  // They were too many to remember.
   bool sweeps_ = false;
   // As of the last sweep:
   Offset swept_end_{1};
   std::uint64_t live_ = 0;
   MonoTime swept_at_{};
+  // With the events that were indexed since.
+  EntitySizes sizes_{shared_.logs.log_options().stretch_bytes};
   std::vector<TimedOffset> tombstones_;
   JobGate gate_;  // must be last, so that it closes before other members are destroyed
 };

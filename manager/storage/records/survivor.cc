@@ -1,5 +1,7 @@
 #include "manager/storage/records/survivor.h"
 
+#include <algorithm>
+
 #include "common/base/bytes.h"
 #include "common/storage/batch_envelope.h"
 #include "common/storage/files/small_record.h"
@@ -84,6 +86,15 @@ Result<ResultContent> decode_result_survivor(ShardId shard, const ResultRecordId
     return damaged(id.task);
   }
   return ResultContent{std::string(bytes), std::string(content_type)};
+}
+
+std::uint64_t survivor_content_bytes(std::string_view key, std::string_view value) {
+  ByteReader in(value);
+  const bool typed = in.u8() == kTypedVersion;
+  in.bytes(kBatchHeaderBytes);
+  in.varint();  // A task's place in its run, or a result's kind.
+  if (key.starts_with('v') || typed) in.sized();
+  return std::min<std::uint64_t>(RecordHeader::read(in).length, value.size());
 }
 
 }  // namespace baton::manager

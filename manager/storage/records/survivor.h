@@ -30,4 +30,8 @@ Result<std::string> encode_result_survivor(ShardId shard, const ResultRecordId& 
 Result<ResultContent> decode_result_survivor(ShardId shard, const ResultRecordId& id,
                                              std::string_view value);
 
+// Returns the length of the payload or result in a survivor of either kind. It verifies nothing, and
+// returns at most the size of `value`.
+std::uint64_t survivor_content_bytes(std::string_view key, std::string_view value);
+
 }  // namespace baton::manager
