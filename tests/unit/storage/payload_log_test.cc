@@ -428,24 +428,24 @@ TEST_CASE("all live tasks are kept, even if they fill the whole stretch") {
   for (const Offset offset : live) CHECK(rig.read(offset).ok());
 }
 
-TEST_CASE("each closed stretch is news once in a life, and so are the reads from it") {
-  using Counts = std::map<Lsn, std::uint64_t>;
+TEST_CASE("each closed stretch is news once in a life, and so is what was freed in it") {
   PayloadLogRig rig(every_medium());
   rig.open();
   rig.append("mail", {"one", "two"});
   rig.settle();
-  rig.read({Offset(1), Offset(2)}, 100);
-  CHECK(rig.log().take_stretch_news().read.empty());
+  rig.log().note_freed(Offset(1), Offset(2), 2, 6);
+  CHECK(rig.log().take_stretch_news().freed.empty());
   rig.fill_stretch();
-  const Counts closed{{Lsn(1), rig.log().closed_stretch(Lsn(1)).value().to.value() - 1}};
+  const Offset end = rig.log().closed_stretch(Lsn(1)).value().to;
+  rig.log().note_freed(Offset(end.value() - 1), Offset(end.value() + 8), 10, 100);
 
   const LogStore::StretchNews news = rig.log().take_stretch_news();
 
-  CHECK(news.closed == closed);
-  CHECK(news.read == Counts{{Lsn(1), 2}});
+  CHECK(news.closed == std::vector{Lsn(1)});
+  CHECK(news.freed == std::map<Lsn, LogStore::Freed>{{Lsn(1), {.tasks = 3, .task_bytes = 106}}});
   CHECK(rig.log().take_stretch_news().closed.empty());
   rig.reopen();
-  CHECK(rig.log().take_stretch_news().closed == closed);
+  CHECK(rig.log().take_stretch_news().closed == std::vector{Lsn(1)});
 }
 
 TEST_CASE("a sealed shard is collected") {

@@ -261,6 +261,8 @@ void FakeCenter::on_question(ServerConnection& connection, const Frame& frame) {
   } else if (query.has_live() && on_live) {
     lives.push_back(query.live());
     *answer.mutable_live() = on_live(query.live());
+  } else if (query.has_freed()) {
+    answer.mutable_freed()->Swap(&freed);
   } else if (query.has_settle()) {
     for (const v1::SettleItem& item : query.settle().item()) {
       settled.push_back(item);

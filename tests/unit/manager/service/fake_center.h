@@ -55,6 +55,7 @@ class FakeCenter final : private ServerHandler {
   std::map<std::uint64_t, v1::ResyncState> resyncs;  // By the low half of the session id.
   std::function<v1::ChannelAnswer(const v1::Query&)> on_query;
   std::function<v1::LiveAnswer(const v1::Live&)> on_live;
+  v1::FreedAnswer freed;             // Told once.
   std::uint64_t answers_behind = 0;  // How far the index in answers lags behind `index`.
   // If true, refuses the HELLO of a foreign manager as the real center does. If false, the manager
   // must detect the mismatch itself.

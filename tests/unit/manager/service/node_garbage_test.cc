@@ -132,27 +132,54 @@ class SegmentWorld : public NodeWorld {
     return produce(*worker, std::exchange(seq, seq + 8), payloads).run(0).code() == v1::OK;
   }
 
+  void finish_below(std::uint64_t offset) {
+    v1::FreedRange& range = *center.freed.add_range();
+    range.set_shard(kShard);
+    range.set_payloads(true);
+    range.set_first(done_below);
+    range.set_last(offset - 1);
+    range.set_records(offset - done_below);
+    range.set_bytes(range.records() * (8 << 10));
+    done_below = offset;
+  }
+
   std::uint64_t seq = 1;
   std::uint64_t done_below = 1;
   std::unique_ptr<ScriptedConnection> worker;
 };
 
-TEST_CASE_METHOD(SegmentWorld, "a delivered stretch is collected as soon as its last task ends") {
+TEST_CASE_METHOD(SegmentWorld, "a stretch is collected as soon as its last task ends") {
   for (int i = 0; i < 20; ++i) REQUIRE(store_stretch());
-  run_for(std::chrono::seconds(3));
-  CHECK(center.lives.size() <= 4);
-  consume(*worker);
-  for (std::uint64_t i = 1; i <= 8; ++i) {
-    center.grant(grant(i, task(i)));
-    worker->await(v1::TASKS);
-  }
+  run_for(std::chrono::seconds(4));
+  CHECK(center.lives.size() <= 20);
+  center.lives.clear();
 
-  done_below = 8;
-  run_for(Millis(500));
+  finish_below(8);
+  until([this] { return center.freed.range_size() == 0; });
+  run_for(Millis(100));
   CHECK(metrics().stretches_collected == 0);
-  done_below = 9;
+  finish_below(9);
   run_for(Millis(700));
   CHECK(metrics().stretches_collected == 1);
+  CHECK(center.lives.size() == 1);
+}
+
+TEST_CASE_METHOD(SegmentWorld,
+                 "every stretch is asked about once when the center has lost its hints") {
+  for (int i = 0; i < 20; ++i) REQUIRE(store_stretch());
+  run_for(std::chrono::seconds(4));
+  done_below = 81;
+  center.freed.set_incomplete(true);
+  run_for(std::chrono::seconds(2));
+  CHECK(metrics().stretches_collected == 10);
+}
+
+TEST_CASE_METHOD(SegmentWorld, "garbage of which no hint tells is found too") {
+  for (int i = 0; i < 20; ++i) REQUIRE(store_stretch());
+  run_for(std::chrono::seconds(4));
+  done_below = 81;
+  run_for(std::chrono::seconds(35));
+  CHECK(metrics().stretches_collected == 10);
 }
 
 TEST_CASE_METHOD(SegmentWorld, "a disk that tasks have filled keeps room for acks, and recovers") {
@@ -178,7 +205,7 @@ TEST_CASE_METHOD(SegmentWorld, "a disk that tasks have filled keeps room for ack
         v1::OK);
   CHECK_FALSE(store_stretch());
 
-  done_below = seq;
+  finish_below(seq);
   run_for(std::chrono::seconds(5));
   CHECK(env.free_bytes("/") > 2 * kFloor);
   CHECK(store_stretch());
