@@ -4,6 +4,8 @@ baton_add_test(NAME manager_core_test KIND unit
     core/created_reporter_test.cc
     core/dedup_table_test.cc
     core/delivery_table_test.cc
+    core/disk_use_test.cc
+    core/entity_sizes_test.cc
     core/forwarder_state_test.cc
     core/log_text_test.cc
     core/order_gate_test.cc
@@ -51,4 +53,7 @@ if(TARGET baton::manager_service AND TARGET baton::center_service AND TARGET bat
       service/record_source_test.cc
       service/topic_writer_test.cc
     LIBRARIES baton::center_service baton::manager_service baton::sim_world baton::sim_env)
+  baton_add_test(NAME disk_bound_test KIND sim
+    SOURCES service/cluster_world.cc service/disk_bound_test.cc
+    LIBRARIES baton::center_service baton::client baton::manager_service baton::sim_world baton::sim_env)
 endif()

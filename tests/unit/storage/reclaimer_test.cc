@@ -50,6 +50,37 @@ TEST_CASE("large amounts are reclaimed immediately, in bounded ranges") {
   CHECK(rig.compacted == std::vector<std::string>{"a..b", "b..c", "c..e", "e..f"});
 }
 
+TEST_CASE("a trickle of deletions does not put the compaction off for ever") {
+  Rig rig;
+  for (Duration waited{}; waited < Reclaimer::kWaitMax; waited += std::chrono::seconds(1)) {
+    rig.reclaimer.add("a", "b", 1000);
+    rig.loop.advance(std::chrono::seconds(1));
+  }
+  rig.settle();
+  CHECK_FALSE(rig.compacted.empty());
+}
+
+TEST_CASE("a compaction waits until the disk has room for it") {
+  Rig rig;
+  bool has_room = false;
+  int compactions = 0;
+  Reclaimer reclaimer(
+      rig.loop, rig.background, [&](const std::string&, const std::string&) { ++compactions; },
+      [&](std::uint64_t) { return has_room; });
+  reclaimer.add("a", "b", Reclaimer::kBytes);
+  rig.loop.advance(Reclaimer::kWaitMax);
+  rig.settle();
+  CHECK(compactions == 0);
+  CHECK(reclaimer.lacks_room());
+  CHECK(reclaimer.bytes() == Reclaimer::kBytes);
+
+  has_room = true;
+  rig.loop.advance(std::chrono::seconds(1));
+  rig.settle();
+  CHECK(compactions == 1);
+  CHECK(reclaimer.bytes() == 0);
+}
+
 TEST_CASE("queued ranges are dropped when the reclaimer is destroyed") {
   baton::testing::ManualLoop loop;
   baton::testing::ManualWorker background(loop);

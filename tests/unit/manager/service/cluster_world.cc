@@ -12,8 +12,8 @@ void on_node_failed(const Status& why) { FAIL_CHECK("a node has failed: " << why
 
 }  // namespace
 
-ClusterWorld::ClusterWorld(std::uint32_t managers, ManagerOptions options)
-    : options_(std::move(options)) {
+ClusterWorld::ClusterWorld(std::uint32_t managers, ManagerOptions options, const Disks& disks)
+    : options_(std::move(options)), folder_(disks.folder) {
   center::CenterOptions center;
   center.listen = {"center", 10000};
   center.data = "/data";
@@ -24,8 +24,8 @@ ClusterWorld::ClusterWorld(std::uint32_t managers, ManagerOptions options)
 
   options_.centers = {center.listen};
   options_.data = "/data";
-  options_.stretch_bytes = kStretchBytes;
-  options_.disk_free_min = kDiskFreeMin;
+  options_.stretch_bytes = disks.stretch_bytes;
+  options_.disk_free_min = disks.free_min;
   for (std::uint32_t i = 1; i <= managers; ++i)
     start(managers_.emplace_back("m" + std::to_string(i)));
   for (const std::string& name : managers_)
@@ -36,13 +36,20 @@ NodeContext ClusterWorld::new_process(const std::string& name) {
   Machine& machine = machines_[name];
   machine.process = std::make_unique<Process>(*this, name);
   Process& process = *machine.process;
-  return {process.loop, process.worker, process.transport,
-          machine.env,  machine.logger, scheduler.random().next()};
+  const bool is_real = !folder_.empty() && name != "center";
+  return {process.loop,
+          process.worker,
+          process.transport,
+          is_real ? *leveldb::Env::Default() : machine.env,
+          machine.logger,
+          scheduler.random().next(),
+          is_real ? &process.background : nullptr};
 }
 
 void ClusterWorld::start(const std::string& name) {
   options_.name = name;
   options_.listen = {name, 7101};
+  if (!folder_.empty()) options_.data = folder_ + "/" + name;
   auto opened = ManagerNode::open(new_process(name), options_, on_node_failed);
   INFO(opened.status().to_string());
   REQUIRE(opened.ok());

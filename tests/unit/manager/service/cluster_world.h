@@ -26,8 +26,17 @@ class ClusterWorld {
   static constexpr std::size_t kStretchBytes = 4096;
   static constexpr std::uint64_t kDiskFreeMin = std::uint64_t{1} << 30;
 
+  struct Disks {
+    std::size_t stretch_bytes = kStretchBytes;
+    std::uint64_t free_min = kDiskFreeMin;
+    // If set, the managers have real directories in it. Only those can compact LevelDB on request.
+    std::string folder{};
+  };
+
   // Runs until each manager may append to its own shard.
-  explicit ClusterWorld(std::uint32_t managers, ManagerOptions options = {});
+  explicit ClusterWorld(std::uint32_t managers, ManagerOptions options = {})
+      : ClusterWorld(managers, std::move(options), Disks()) {}
+  ClusterWorld(std::uint32_t managers, ManagerOptions options, const Disks& disks);
 
   void start(const std::string& name);
   void kill(const std::string& name);
@@ -94,6 +103,7 @@ class ClusterWorld {
 
     sim::SimLoop loop;
     sim::SimWorker worker{loop, sim::SimWorker::Mode::kDelayed};
+    sim::SimWorker background{loop, sim::SimWorker::Mode::kDelayed};
     sim::SimTransport transport;
     std::unique_ptr<center::CenterNode> center;  // One of these two is set.
     std::unique_ptr<ManagerNode> manager;
@@ -107,6 +117,7 @@ class ClusterWorld {
   NodeContext new_process(const std::string& name);
 
   ManagerOptions options_;
+  const std::string folder_;
   std::vector<std::string> managers_;
   std::map<std::string, Machine> machines_;
   v1::TopicRoute route_;
