@@ -24,6 +24,7 @@ constexpr int kFlushesTried = 1000;
 // One step of a compaction writes a few tables before it removes the old ones.
 constexpr std::uint64_t kCompactionStepBytes = std::uint64_t{32} << 20;
 constexpr char kScratchFile[] = "/000000.dbtmp";  // LevelDB removes such left-over files itself.
+constexpr std::string_view kBeforeAllKeys = "\x01";
 constexpr std::string_view kBehindAllKeys = "\xff\xff\xff\xff";  // keys begin with a letter
 
 leveldb::Slice slice(std::string_view text) { return {text.data(), text.size()}; }
@@ -164,12 +165,24 @@ void KvStore::compact(std::string_view from, std::string_view to) {
   //
   // Busy writers could make every try fail. LevelDB groups the request only with a write that is
   // still waiting in its queue, so after a failed try the writers wait outside of that queue.
-  const std::uint64_t logs = files_.logs_begun();
-  for (int i = 0; i < kFlushesTried && files_.logs_begun() == logs; ++i) {
-    serialize_writes_ = i > 0;
-    if (!compact_range(kBehindAllKeys, kBehindAllKeys)) break;
+  const auto flush = [this] {
+    const std::uint64_t logs = files_.logs_begun();
+    for (int i = 0; i < kFlushesTried && files_.logs_begun() == logs; ++i) {
+      serialize_writes_ = i > 0;
+      if (!compact_range(kBehindAllKeys, kBehindAllKeys)) break;
+    }
+    serialize_writes_ = false;
+  };
+  // A young store puts its first table straight into the last level, with its deleted values. LevelDB
+  // rewrites it only for a later table that overlaps it, so this deletes two keys that cannot exist.
+  if (table_bytes() <= write_buffer_bytes_) {
+    flush();
+    KvBatch around_all;
+    around_all.remove(kBeforeAllKeys);
+    around_all.remove(kBehindAllKeys);
+    if (!write(around_all).ok()) return;
   }
-  serialize_writes_ = false;
+  flush();
   (void)compact_range(from, to);
 }
 
