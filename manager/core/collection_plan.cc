@@ -27,7 +27,10 @@ std::uint64_t reduced(std::uint64_t number, std::uint64_t by) {
 
 std::uint64_t CollectionPlan::Entry::records_left() const {
   if (!is_answered) return reduced(records, freed.count());
-  return reduced(live.tasks, freed.tasks) + reduced(live.results, freed.results);
+  // A hint may count records of a neighbour, but bytes that are left belong to some record.
+  return std::max<std::uint64_t>(
+      reduced(live.tasks, freed.tasks) + reduced(live.results, freed.results),
+      live.bytes() > freed.bytes() ? 1 : 0);
 }
 
 std::uint64_t CollectionPlan::Entry::kept_bytes() const {

@@ -67,6 +67,7 @@ const DiskUse& DiskWatch::use() {
   if (use_at_ && now - *use_at_ < kCountEvery) return use_;
   use_at_ = now;
   use_ = own_use_();
+  if (disk_.total == UINT64_MAX) return use_;  // The size of the disk is not known.
   std::uint64_t own = logs_.stored_bytes(kStoreCountedMax);
   if (own >= kStoreCountedMax) own = std::max(own, use_.own() + use_.own() / 16);
   own += logs_.ballast_bytes();
