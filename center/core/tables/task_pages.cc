@@ -312,20 +312,6 @@ Offset TaskPages::next_live(Offset from) const {
   return limit;
 }
 
-Offset TaskPages::previous_live(Offset from) const {
-  const auto* last_single = singles_.last_up_to(from);
-  const Offset limit = last_single == nullptr ? Offset() : last_single->first;
-  for (std::size_t i = std::min(position_of(from) + 1, pages_.size()); i-- > 0;) {
-    const auto& [number, page] = pages_[i];
-    const std::uint64_t first = std::max(limit.value() + 1, known_first(number));
-    for (std::uint64_t at = std::min(from.value(), known_last(number) - 1); at >= first; --at) {
-      if (!value_in(*page, at).finished()) return Offset(at);
-    }
-    if (first == limit.value() + 1) break;
-  }
-  return limit;
-}
-
 Offset TaskPages::same_until(Offset from) const {
   const Page* page = find(from);
   const bool uniform = page != nullptr && !page->values;

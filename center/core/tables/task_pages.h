@@ -138,9 +138,7 @@ class TaskPages {
   // Returns the end of a range that starts at `from` and has a single value: the end of a uniform
   // page, or else the next offset. REQUIRES: the task at `from` is not finished.
   [[nodiscard]] Offset same_until(Offset from) const;
-  // The same two searches backwards. previous_live() returns 0 if it finds nothing, and before_same()
-  // returns the offset before the range.
-  [[nodiscard]] Offset previous_live(Offset from) const;
+  // The same search backwards. Returns the offset before the range.
   [[nodiscard]] Offset before_same(Offset from) const;
 
   // ---- snapshots ----

@@ -65,15 +65,6 @@ class PagedMap {
     return Iterator(this, leaf, at);
   }
 
-  // Returns the last item whose key is <= `key`, or null.
-  [[nodiscard]] const Item* last_up_to(const K& key) const {
-    if (leaves_.empty()) return nullptr;
-    const Leaf& items = *leaves_[leaf_of(key)];
-    const std::size_t at = place_in(items, key);
-    if (at < items.size() && items[at].first == key) return &items[at];
-    return at == 0 ? nullptr : &items[at - 1];
-  }
-
   // Returns the item of lower_bound(), or with `before` the one before it. Null if there is none.
   [[nodiscard]] const Item* neighbour(const K& key, bool before) const {
     const Iterator at = lower_bound(key);

@@ -184,8 +184,6 @@ TEST_CASE("a task keeps all that is known of it when its sparse page is freed") 
   for (const auto& [at, facts] : live) {
     REQUIRE(facts_of(pages, at) == facts);
     REQUIRE(pages.next_live(previous.next()) == at);
-    REQUIRE(pages.previous_live(Offset(at.value() - 1)) == previous);
-    REQUIRE(pages.previous_live(at) == at);
     previous = at;
   }
   CHECK(pages.next_live(previous.next()) == pages.end());
