@@ -224,6 +224,7 @@ void join_family(Work& work, TaskId task, const TaskOptions& options, OptionsRow
     tables.families.depend(task, other);
   }
   if (!options.parent) return;
+  tables.families.children.insert({options.parent, task}, {});
   Family& family = tables.families.families[options.parent];
   family.awaits |= options.awaited;
   if (options.with_completion) {

@@ -352,12 +352,9 @@ bool descends_from(const Tables& tables, TaskId task, TaskId ancestor) {
 // Returns a blocked child of the parent. The search is bounded, so it may miss one.
 TaskId find_blocked_child(const Tables& tables, TaskId parent) {
   constexpr std::uint32_t kLookedAt = 1U << 16;
-  const auto slots = static_cast<std::uint32_t>(tables.task_options.slots());
-  for (std::uint32_t slot = 0; slot < std::min(slots, kLookedAt); ++slot) {
-    const OptionsRow& options = tables.task_options[slot];
-    if (options.task && options.parent == parent &&
-        state_of(tables, options.task) == TaskState::kBlocked)
-      return options.task;
+  auto at = tables.families.children.lower_bound({parent, TaskId()});
+  for (std::uint32_t i = 0; i < kLookedAt && !at.done() && at->first.first == parent; ++i, ++at) {
+    if (state_of(tables, at->first.second) == TaskState::kBlocked) return at->first.second;
   }
   return {};
 }

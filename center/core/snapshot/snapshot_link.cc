@@ -175,6 +175,8 @@ class SnapshotLinker {
         queue.ready_bytes += payload_bytes(t_, TaskId(task.value() + i));
       return;
     }
+    if (const TaskId parent = origin_of(t_, task, facts).parent)
+      t_.families.children.insert({parent, task}, {});
     if (!facts.waits()) return;
     Queue& queue = t_.queues.edit(facts.queue);
     if (facts.state == TaskState::kReady) {

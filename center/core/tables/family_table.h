@@ -49,6 +49,8 @@ struct FamilyTable {
   PagedMap<TaskId, Family> families;  // by parent
   Pairs<Unborn> pending;              // (parent, child)
   Pairs<KeptChild> kept;              // (parent, child)
+  // (parent, child) for as long as the child names its parent. Only queries read it, and snapshots omit it.
+  PagedSet<std::pair<TaskId, TaskId>> children;
   // Each `after` link is stored twice: as (dependency, dependent) and as (dependent, dependency).
   Pairs<Told> dependents;
   PagedSet<std::pair<TaskId, TaskId>> dependencies;
@@ -71,7 +73,7 @@ struct FamilyTable {
 
   [[nodiscard]] std::size_t memory_bytes() const {
     return families.memory_bytes() + pending.memory_bytes() + kept.memory_bytes() +
-           dependents.memory_bytes() + dependencies.memory_bytes();
+           dependents.memory_bytes() + dependencies.memory_bytes() + children.memory_bytes();
   }
 };
 

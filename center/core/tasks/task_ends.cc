@@ -24,7 +24,11 @@ void forget_life(Tables& tables, TaskId task) {
 // Deletes the task's options row and its references to its fairness key and ordering key.
 void forget_options(Work& work, const TaskFacts& facts) {
   Tables& tables = work.tables;
-  if (facts.options != kNoSlot) tables.task_options.remove(facts.options);
+  if (const OptionsRow* options = options_of(tables, facts)) {
+    if (options->parent && !origin_of(tables, options->task, {}).parent)
+      tables.families.children.erase({options->parent, options->task});
+    tables.task_options.remove(facts.options);
+  }
   if (facts.fair_key != kNoSlot && --tables.fair_keys.edit(facts.fair_key).tasks == 0)
     tables.fair_keys.remove(facts.fair_key);
   if (facts.order_key != kNoSlot) leave_series(work, facts.order_key);

@@ -72,7 +72,10 @@ void forget_task(Work& work, TaskId task, std::uint32_t row, TaskState state) {
   if (!tables.checkpoints.empty() && has_steps(tables, task)) tables.checkpoints.erase(task);
   if (state == TaskState::kVoid) tables.signals.forget(task);
   forget_reason(tables, task);
-  if (!tables.origins.empty()) tables.origins.erase(task);
+  if (const Origin* origin = tables.origins.empty() ? nullptr : tables.origins.find(task)) {
+    tables.families.children.erase({origin->parent, task});
+    tables.origins.erase(task);
+  }
   if (!tables.titles.empty()) tables.titles.release(title_number(tables, task));
   const TaskState kept = row == kNoSlot ? TaskState::kNone : tables.rows[row].state;
   if (kept == TaskState::kDone || kept == TaskState::kCancelled)

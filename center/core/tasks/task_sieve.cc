@@ -47,7 +47,24 @@ std::vector<const TaskIndex::List*> TaskSieve::lists_in(const Shard& shard) cons
   return lists;
 }
 
+bool TaskSieve::seek_child(const Shard& shard, Offset& at, bool backwards) {
+  const TaskId from(TaskId(shard.id, at).value() + (backwards ? 1 : 0));
+  const auto* item = tables_.families.children.neighbour({filter_.parent, from}, backwards);
+  at = Offset();
+  if (item == nullptr || item->first.first != filter_.parent) return false;
+  const TaskId child = item->first.second;
+  if (child.shard() != shard.id) return false;
+  ++steps_;
+  const QueueId queue = facts_of(tables_, child).queue;
+  const bool fits = (!queue_ || queue == queue_) && (!sees_ || sees_(tables_.queues.name(queue)));
+  at = fits        ? child.offset()
+       : backwards ? Offset(child.offset().value() - 1)
+                   : child.offset().next();
+  return fits;
+}
+
 bool TaskSieve::seek(const Shard& shard, Offset& at, bool backwards) {
+  if (filter_.parent) return seek_child(shard, at, backwards);
   const TaskId block = TaskIndex::block_of(TaskId(shard.id, at));
   auto& [last_read, tasks] = blocks_[shard.id];
   std::uint64_t sets_read = 0;
@@ -89,7 +106,7 @@ bool TaskSieve::fits_numbers(TaskId task, const TaskFacts& facts) const {
   if (filter_.started && facts.state == TaskState::kClaimed &&
       tables_.rows[facts.row].started != *filter_.started)
     return false;
-  if (filter_.parent && origin_of(tables_, task, facts).parent != filter_.parent) return false;
+  if (filter_.retrying && !is_retrying(tables_, facts)) return false;
   if (filter_.created_before.ms == 0 && filter_.created_after.ms == 0) return true;
   const WallTime created = tables_.members.shard(task.shard()).tasks.created(task.offset());
   return (filter_.created_before.ms == 0 || created < filter_.created_before) &&

@@ -25,6 +25,7 @@ class TaskSieve {
 
   // Moves `at` to the nearest task with a wanted queue and state, which may be the one at `at`, and
   // returns true. If its block has no more, moves it to the next block that may, or else to 0.
+  // A filter by parent visits only the children.
   bool seek(const Shard& shard, Offset& at, bool backwards);
   // REQUIRES: seek() has found the task.
   [[nodiscard]] Fit fit(TaskId task);
@@ -32,6 +33,7 @@ class TaskSieve {
   [[nodiscard]] std::uint64_t steps() const { return steps_; }
 
  private:
+  bool seek_child(const Shard& shard, Offset& at, bool backwards);
   [[nodiscard]] std::vector<const TaskIndex::List*> lists_in(const Shard& shard) const;
   [[nodiscard]] bool fits_numbers(TaskId task, const TaskFacts& facts) const;
   [[nodiscard]] bool fits_texts(TaskId task, const TaskFacts& facts) const;

@@ -455,20 +455,25 @@ Complaint same_list(const Ledger& real, const Oracle& expected) {
 Complaint same_lists_by_state(const Ledger& real, const Oracle& expected) {
   std::map<std::pair<std::string, TaskState>, std::vector<TaskId>> wanted;
   std::vector<TaskId> retrying;
+  std::map<TaskId, std::vector<TaskId>> children;
   std::set<QueueId> named;
   for (const QueueView& queue : real.list_queues("", "", SIZE_MAX).queues) named.insert(queue.id);
   for (const auto& [id, task] : expected.tasks) {
+    if (task.options.parent) children.try_emplace(task.options.parent);
     if (task.finished() && !task.kept) continue;
     const TaskView view = real.find(id).value();
+    if (view.parent) children[view.parent].push_back(id);
     wanted[{"", TaskState::kNone}].push_back(id);
     wanted[{"", view.state}].push_back(id);
     if (view.retrying) retrying.push_back(id);
     // The name of a removed queue may belong to a new one already.
     if (named.contains(real.queue_of(id))) wanted[{view.queue, view.state}].push_back(id);
   }
-  const auto listed = [&](const std::string& queue, TaskState state, bool newest, bool retries) {
+  const auto listed = [&](const std::string& queue, TaskState state, bool newest, bool retries,
+                          TaskId parent = {}) {
     TaskFilter filter;
     filter.retrying = retries;
+    filter.parent = parent;
     std::vector<TaskId> ids;
     TaskPage page;
     do {
@@ -485,6 +490,9 @@ Complaint same_lists_by_state(const Ledger& real, const Oracle& expected) {
                listed(queue, state, queue.empty(), false), ids);
   }
   BATON_SAME("retrying tasks", listed("", TaskState::kNone, true, true), retrying);
+  for (const auto& [parent, ids] : children)
+    BATON_SAME("children of " + to_string(parent),
+               listed("", TaskState::kNone, true, false, parent), ids);
   return {};
 }
 

@@ -160,4 +160,28 @@ TEST_CASE("a queue knows the age of its oldest ready task, of any shard and fair
   CHECK(age() == 105ms);
 }
 
+TEST_CASE("a list of children visits no other task, in either order") {
+  Listed w;
+  const TaskId parent = w.add(w.m);
+  w.attach(w.m, 1);
+  w.demand(w.m, 1, 1);
+  const TaskOptions child{.parent = parent, .parent_token = w.grants().at(0).token};
+  const TaskId first = w.add(w.m, child);
+  const TaskId elsewhere = w.add(w.m, child, "other");
+  w.create(w.m, 4000);
+  const TaskId second = w.add(w.m, child);
+  const TaskId third = w.add(w.n, child);
+  if (GENERATE(false, true)) w.restart();
+  w.filter.parent = parent;
+
+  CHECK(w.page(100, "q") == Ids{third, second, first});
+  CHECK(w.page(100, "other") == Ids{elsewhere});
+  const TaskPage oldest = w.ledger().list_tasks("q", TaskState::kReady, w.filter, "", 100);
+  REQUIRE(oldest.tasks.size() == 3);
+  CHECK(oldest.tasks[1].task == second);
+  CHECK(oldest.steps < 10);
+  w.filter.parent = first;
+  CHECK(w.ledger().list_newest("", TaskState::kNone, w.filter, "", 100).value().steps == 0);
+}
+
 }  // namespace newest_test
