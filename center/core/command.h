@@ -268,6 +268,8 @@ struct Entry {
   // The leader's monotonic clock (see TermStart) when the entry was proposed; the ledger's real
   // time advances to it. Unset in entries of 0.1.0 and in the first entry of a term.
   std::optional<Millis> clock = {};
+  // Applied before the batches: a session's serial, and whether its poll begins again or ends.
+  std::vector<std::pair<std::uint64_t, bool>> poll_steps = {};
 };
 
 }  // namespace baton::center

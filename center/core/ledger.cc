@@ -189,8 +189,10 @@ void Ledger::apply(const Entry& entry, Effects& effects) {
   }
   if (entry.clock) read_clock(work, *entry.clock);
   if (before < Rules::k7 && entry.rules >= Rules::k7) adopt_rates(work);
+  for (const auto& [serial, begins] : entry.poll_steps) apply_poll_step(work, serial, begins);
   effects.batches.reserve(entry.batches.size());
   for (const Batch& batch : entry.batches) effects.batches.push_back(apply_batch(work, batch));
+  if (!entry.poll_steps.empty()) settle_matches(work);  // in case no command was applied
   if (entry.rules >= Rules::k8) date_events(tables.counters);
   tables.counters.state_hash =
       next_hash(tables.counters.state_hash, entry.index, effects.transitions);

@@ -159,6 +159,8 @@ struct SessionView {
   GrantNumber grants;  // grants made since attach
   std::uint64_t credit_total = 0;
   std::vector<Grant> claims;  // the claims with a number above the requested one
+  std::uint64_t serial = 0;
+  std::vector<SessionDemand> poll;  // what a poll step would end or repeat
 };
 
 // An agent without claims, and the answer to its heartbeat.

@@ -36,6 +36,13 @@ std::string encode_entry(const v1::LedgerEntry& wire, Rules rules) {
   return bytes;
 }
 
+void encode_poll_steps(PollSteps steps, v1::LedgerEntry& wire) {
+  std::ranges::sort(steps);
+  std::uint64_t last = 0;
+  for (const auto& [serial, begins] : steps)
+    wire.add_poll_step(2 * (serial - std::exchange(last, serial)) + (begins ? 1 : 0));
+}
+
 std::string_view entry_or_empty(std::string_view bytes, Rules previous) {
   if (!bytes.empty()) return bytes;
   return {reinterpret_cast<const char*>(&formats_of(std::max(previous, Rules::k6)).entry), 1};
@@ -58,6 +65,11 @@ Result<Entry> decode_entry(Lsn index, std::string_view bytes, Rules previous) {
   clear_newer_fields(wire, *rules);
   Entry entry{.index = index, .batches = {}, .rules = *rules};
   if (wire.has_clock_ms()) entry.clock = millis_from_wire(wire.clock_ms());
+  if (*rules < Rules::k8 && !wire.poll_step().empty())
+    return Status(ErrorCode::kDataLoss,
+                  at_index(index) + ": its feature level is too low for polls");
+  for (std::uint64_t serial = 0; const std::uint64_t step : wire.poll_step())
+    entry.poll_steps.emplace_back(serial += step / 2, step % 2 == 1);
   entry.batches.reserve(static_cast<std::size_t>(wire.batch_size()));
   for (const v1::LedgerBatch& from : wire.batch()) {
     Batch& batch = entry.batches.emplace_back(Batch{Incarnation(from.incarnation()), {}});

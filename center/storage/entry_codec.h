@@ -16,6 +16,10 @@ namespace baton::center {
 
 std::string encode_entry(const v1::LedgerEntry& wire, Rules rules = kRulesNewest);
 
+using PollSteps = decltype(Entry::poll_steps);
+// Sorts the steps by session. Of one session's steps, the end comes before the beginning.
+void encode_poll_steps(PollSteps steps, v1::LedgerEntry& wire);
+
 // The log hands out its own entries without bytes. To the ledger and the archive each is an entry without
 // commands, of the rules of the `previous` one, or of the first that allow several centers.
 std::string_view entry_or_empty(std::string_view bytes, Rules previous);

@@ -145,6 +145,15 @@ TEST_CASE("the commands that take grants back have the bytes of version 8") {
   CHECK_FALSE(decode_entry(Lsn(9), encode_entry(wire, Rules::k7)).ok());
 }
 
+TEST_CASE("the steps of polls have the bytes of version 8") {
+  v1::LedgerEntry wire;
+  encode_poll_steps({{300, false}, {7, true}, {300, true}, {301, false}}, wire);
+  const std::string bytes = golden("ledger_entry_v8_polls", encode_entry(wire, Rules::k8));
+  CHECK(decode_entry(Lsn(9), bytes).value().poll_steps ==
+        PollSteps{{7, true}, {300, false}, {300, true}, {301, false}});
+  CHECK_FALSE(decode_entry(Lsn(9), encode_entry(wire, Rules::k7)).ok());
+}
+
 TEST_CASE("entries of the versions 2 to 4 are refused by name") {
   const int version = GENERATE(2, 3, 4);
   std::string bytes = from_hex_lines(read("ledger_entry_v1.hex"));

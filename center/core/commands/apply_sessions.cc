@@ -19,21 +19,15 @@ namespace {
 constexpr std::size_t kQueuesByDemandMax = std::size_t{1} << 20;
 
 // The slot of a session that is attached through the sender with the given conn_epoch, or an error.
-struct Attached {
-  std::uint32_t slot = kNoSlot;
-  Status status;
-};
-Attached find_attached(const Tables& tables, Sender sender, const SessionId& id,
-                       ConnEpoch conn_epoch) {
+Result<std::uint32_t> find_attached(const Tables& tables, Sender sender, const SessionId& id,
+                                    ConnEpoch conn_epoch) {
   const std::uint32_t slot = tables.sessions.find(id);
-  if (slot == kNoSlot) return {slot, {ErrorCode::kNotFound, "no such session: attach again"}};
+  if (slot == kNoSlot) return Status(ErrorCode::kNotFound, "no such session: attach again");
   const Session& session = tables.sessions[slot];
   const bool same_life = session.manager == sender.manager &&
                          session.incarnation == tables.members.manager(sender.manager).incarnation;
-  if (session.conn_epoch != conn_epoch || !same_life) {
-    return {kNoSlot, {ErrorCode::kConflict, "the session is attached by another connection"}};
-  }
-  return {slot, {}};
+  if (session.conn_epoch == conn_epoch && same_life) return slot;
+  return Status(ErrorCode::kConflict, "the session is attached by another connection");
 }
 
 Status foreign_session() { return {ErrorCode::kDenied, "the session belongs to another user"}; }
@@ -131,14 +125,13 @@ Status open_line(Work& work, std::uint32_t slot, const SessionDemand& command) {
   line.task = command.task;
   if (queue == session.served_queue) session.served_line = command.line;
   session.last_line = command.line;
+  if (session.bearer && work.since(Rules::k8)) {
+    session.poll.resize(session.lines.size());
+    session.poll.push_back(
+        {{}, command.conn_epoch, command.line, command.queue, command.lease, command.total, {}});
+  }
   session.lines.push_back(tables.lines.add(line));  // stays sorted, because ids increase
   return {};
-}
-
-void remove_line(Tables& tables, std::uint32_t session, std::uint32_t line) {
-  tables.lines.leave(tables.queues, line);
-  std::erase(tables.sessions.edit(session).lines, line);
-  tables.lines.remove(line);
 }
 
 }  // namespace
@@ -184,49 +177,62 @@ AttachOutcome apply_attach(Work& work, Sender sender, const AttachSession& comma
 SimpleOutcome apply_demand(Work& work, Sender sender, const SessionDemand& command) {
   Tables& tables = work.tables;
   if (Status status = check_demand(command); !status.ok()) return {status};
-  const Attached attached = find_attached(tables, sender, command.session, command.conn_epoch);
-  if (!attached.status.ok()) return {attached.status};
-  see_session(work, attached.slot);
-  Session& session = tables.sessions.edit(attached.slot);
+  const auto attached = find_attached(tables, sender, command.session, command.conn_epoch);
+  if (!attached.ok()) return {attached.status()};
+  see_session(work, attached.value());
+  Session& session = tables.sessions.edit(attached.value());
   std::uint32_t line = find_line(tables, session, command.line);
   if (line == kNoSlot) {
-    if (Status status = open_line(work, attached.slot, command); !status.ok()) return {status};
+    if (Status status = open_line(work, attached.value(), command); !status.ok()) return {status};
     line = session.lines.back();
     // A bearer's new line resets the credit, because the next caller may want fewer tasks.
     if (session.bearer) session.credit = std::max(session.grants, command.total);
-    if (session.bearer && !session.wants_more()) update_waiting(tables, attached.slot);
+    if (session.bearer && !session.wants_more()) update_waiting(tables, attached.value());
   }
   tables.lines.edit(line).lease_ms = static_cast<std::uint32_t>(command.lease.count());
   session.credit = std::max(session.credit, command.total);
-  work.eager_sessions.push_back(attached.slot);
-  set_consuming(work, attached.slot);
+  work.eager_sessions.push_back(attached.value());
+  set_consuming(work, attached.value());
   return {};
 }
 
 SimpleOutcome apply_end_wait(Work& work, Sender sender, const SessionEndWait& command) {
   Tables& tables = work.tables;
-  const Attached attached = find_attached(tables, sender, command.session, command.conn_epoch);
-  if (!attached.status.ok()) return {attached.status};
-  see_session(work, attached.slot);
-  const std::uint32_t line = find_line(tables, tables.sessions[attached.slot], command.line);
-  if (line != kNoSlot) {
-    remove_line(tables, attached.slot, line);
-  } else if (Session& session = tables.sessions.edit(attached.slot);
-             session.last_line < command.line) {
-    session.last_line = command.line;  // so that a late demand for this line is ignored
+  const auto attached = find_attached(tables, sender, command.session, command.conn_epoch);
+  if (!attached.ok()) return {attached.status()};
+  see_session(work, attached.value());
+  Session& session = tables.sessions.edit(attached.value());
+  session.last_line = std::max(session.last_line, command.line);  // refuses a late demand
+  if (const std::uint32_t line = find_line(tables, session, command.line); line != kNoSlot) {
+    tables.lines.leave(tables.queues, line);
+    std::erase(session.lines, line);
+    tables.lines.remove(line);
   }
   return {};
 }
 
+void apply_poll_step(Work& work, std::uint64_t serial, bool begins) {
+  const std::uint32_t* slot = work.tables.sessions.by_serial().find(serial);
+  if (slot == nullptr) return;
+  const Session& session = work.tables.sessions.edit(*slot);
+  const Sender sender{session.manager};
+  for (auto poll = session.poll; auto& demand : poll) {
+    demand.session = session.id;
+    if (!begins) apply_end_wait(work, sender, {session.id, demand.conn_epoch, demand.line});
+    demand.line = LineId(demand.line.value() + static_cast<std::uint32_t>(poll.size()));
+    if (begins && is_reachable(work.tables, session)) apply_demand(work, sender, demand);
+  }
+}
+
 SimpleOutcome apply_closed(Work& work, Sender sender, const SessionClosed& command) {
-  const Attached attached = find_attached(work.tables, sender, command.session, command.conn_epoch);
-  if (!attached.status.ok()) return {attached.status};
+  const auto attached = find_attached(work.tables, sender, command.session, command.conn_epoch);
+  if (!attached.ok()) return {attached.status()};
   // A repeated command finds no lines, because the first one has ended them.
-  Session& session = work.tables.sessions.edit(attached.slot);
+  Session& session = work.tables.sessions.edit(attached.value());
   if (work.since(Rules::k6) && session.connected)
     session.has_left = session.lines.empty() && session.claims.empty();
-  end_lines(work.tables, attached.slot);
-  set_connected(work, attached.slot, false);
+  end_lines(work.tables, attached.value());
+  set_connected(work, attached.value(), false);
   return {};
 }
 

@@ -8,6 +8,8 @@ namespace baton::center {
 AttachOutcome apply_attach(Work& work, Sender sender, const AttachSession& command);
 SimpleOutcome apply_demand(Work& work, Sender sender, const SessionDemand& command);
 SimpleOutcome apply_end_wait(Work& work, Sender sender, const SessionEndWait& command);
+// Ends the lines in Session::poll, or repeats its demands for the lines that follow them.
+void apply_poll_step(Work& work, std::uint64_t serial, bool begins);
 SimpleOutcome apply_closed(Work& work, Sender sender, const SessionClosed& command);
 HeartbeatOutcome apply_heartbeat(Work& work, const SessionHeartbeat& command);
 

@@ -13,6 +13,7 @@
 #include "center/core/commands/apply_sessions.h"
 #include "center/core/commands/presence.h"
 #include "center/core/commands/queue_removal.h"
+#include "center/core/commands/void_credit.h"
 #include "center/core/decisions/circles.h"
 #include "center/core/decisions/family.h"
 #include "center/core/decisions/grant_matching.h"
@@ -207,6 +208,12 @@ SimpleOutcome apply_term_start(Work& work, const TermStart& command) {
   }
   if (work.since(Rules::k6) && command.generation > counters.generation)
     begin_generation(work, command.generation);
+  // The last leader may have lost poll steps. The managers state the lines that are still open.
+  for (auto at = work.tables.sessions.by_id().begin(); work.since(Rules::k8) && !at.done(); ++at) {
+    if (!work.tables.sessions[at->second].bearer) continue;
+    end_lines(work.tables, at->second);
+    work.tables.sessions.edit(at->second).last_line = LineId();
+  }
   return {};
 }
 

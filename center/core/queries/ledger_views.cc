@@ -180,6 +180,9 @@ SessionView Ledger::resync(SessionId id, ConnEpoch conn_epoch, Incarnation manag
   }
   view.grants = GrantNumber(session.grants);
   view.credit_total = session.credit;
+  view.serial = session.serial;
+  view.poll = session.poll;
+  if (last_number >= view.grants) return view;
   session.claims.for_each([&](Token, std::uint32_t row) {
     if (tables.rows[row].number > last_number)
       view.claims.push_back(grant_of(tables, session, tables.rows[row]));

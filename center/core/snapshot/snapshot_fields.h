@@ -274,6 +274,8 @@ void fields(auto& ar, SessionItem& item, Session& s) {
   ar(s.of_agent, s.window);
   if (ar.since(Rules::k6)) ar(s.has_left, s.user);
   if (ar.since(Rules::k7)) ar(s.served_queue);
+  if (ar.since(Rules::k8))
+    ar.list(s.poll, [](auto& a, auto& d) { a(d.conn_epoch, d.line, d.queue, d.lease, d.total); });
 }
 
 void fields(auto& ar, Line& l) {

@@ -7,11 +7,9 @@
 namespace baton::center {
 
 std::uint32_t SessionTable::add(Session session) {
-  std::uint32_t slot = static_cast<std::uint32_t>(sessions_.size());
-  if (!free_.empty()) {
-    slot = free_.back();
-    free_.pop_back();
-  }
+  if (free_.empty()) free_.push_back(static_cast<std::uint32_t>(sessions_.size()));
+  const std::uint32_t slot = free_.back();
+  free_.pop_back();
   restore(slot, std::move(session));
   return slot;
 }
@@ -19,6 +17,7 @@ std::uint32_t SessionTable::add(Session session) {
 void SessionTable::remove(std::uint32_t slot) {
   BATON_CHECK(sessions_[slot]->lines.empty() && sessions_[slot]->claims.empty());
   by_id_.erase(sessions_[slot]->id);
+  by_serial_.erase(sessions_[slot]->serial);
   sessions_[slot].reset();
   idle_.erase(slot);
   free_.push_back(slot);
@@ -27,6 +26,7 @@ void SessionTable::remove(std::uint32_t slot) {
 void SessionTable::restore(std::uint32_t slot, Session session) {
   if (slot >= sessions_.size()) sessions_.resize(std::size_t{slot} + 1);
   by_id_.insert(session.id, slot);
+  by_serial_[session.serial] = slot;
   sessions_[slot] = Cow<Session>(std::move(session));
 }
 

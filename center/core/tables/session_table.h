@@ -32,6 +32,7 @@ struct Session {
   // queue inherits the turn. Otherwise every request would begin with its first queue.
   QueueId served_queue;
   std::vector<std::uint32_t> lines;  // slots, by line id
+  std::vector<SessionDemand> poll;   // since Rules::k8: what opened a bearer's last lines
   OperationOutcomes outcomes;
   HeldClaims claims;
   bool bearer = false;  // any bearer session may act on its claims, given task and token
@@ -68,6 +69,7 @@ class SessionTable {
   }
   [[nodiscard]] std::size_t size() const { return by_id_.size(); }
   [[nodiscard]] const PagedMap<SessionId, std::uint32_t>& by_id() const { return by_id_; }
+  [[nodiscard]] const auto& by_serial() const { return by_serial_; }
   [[nodiscard]] bool full() const { return size() >= kSessionsMax; }
 
   const Session& operator[](std::uint32_t slot) const { return *sessions_[slot]; }
@@ -95,6 +97,7 @@ class SessionTable {
   std::vector<Cow<Session>> sessions_;  // by slot; empty ones are free
   std::vector<std::uint32_t> free_;
   PagedMap<SessionId, std::uint32_t> by_id_;
+  PagedMap<std::uint64_t, std::uint32_t> by_serial_;
   DeadlineHeap idle_;
 };
 

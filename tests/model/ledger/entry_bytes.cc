@@ -13,6 +13,7 @@ namespace {
 v1::LedgerEntry wire_of(const Entry& entry) {
   v1::LedgerEntry wire;
   if (entry.clock) wire.set_clock_ms(static_cast<std::uint64_t>(entry.clock->count()));
+  encode_poll_steps(entry.poll_steps, wire);
   for (const Batch& from : entry.batches) {
     v1::LedgerBatch& batch = *wire.add_batch();
     batch.set_incarnation(from.incarnation.value());

@@ -29,7 +29,17 @@ Entry Generator::next(Lsn index) {
   const std::uint64_t batches = 1 + random_.below(3);
   for (std::uint64_t i = 0; i < batches; ++i) entry.batches.push_back(batch());
   if (users_) add_users(entry);
+  if (polls_) add_poll_steps(entry);
   return entry;
+}
+
+void Generator::add_poll_steps(Entry& entry) {
+  for (const auto& [id, session] : oracle_.sessions) {
+    for (const bool begins : {false, true}) {
+      if (chance(15)) entry.poll_steps.emplace_back(session.serial + (chance(5) ? 1 : 0), begins);
+    }
+  }
+  if (chance(10)) entry.batches.clear();
 }
 
 // A session is mostly used by the same one of two users.

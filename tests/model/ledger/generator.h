@@ -55,6 +55,7 @@ class Generator {
   void use_moves() { moves_ = true; }  // with use_copies()
   void use_users() { users_ = true; }  // and the catalog
   void use_marks() { users_ = marks_ = true; }
+  void use_polls() { polls_ = wishes_.bearers = true; }
   // Adds suspends, steps, signals, awaited children, the option `latest` and exact rates.
   void use_workflows() {
     workflows_ = wishes_.acts = true;
@@ -130,6 +131,7 @@ class Generator {
   std::int64_t roll(std::uint64_t below) { return static_cast<std::int64_t>(random_.below(below)); }
   Grant grant_of(const SessionId& session);
   void add_users(Entry& entry);
+  void add_poll_steps(Entry& entry);
   SessionId any_session();
   ShardId any_shard();
   std::string any_queue();
@@ -149,6 +151,7 @@ class Generator {
   bool moves_ = false;
   bool users_ = false;
   bool marks_ = false;
+  bool polls_ = false;
   bool workflows_ = false;
 };
 

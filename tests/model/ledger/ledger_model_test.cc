@@ -81,6 +81,7 @@ struct Uses {
   bool users = false;
   bool marks = false;
   bool workflows = false;
+  bool polls = false;
 };
 
 // Runs one seed and returns the first complaint, if any. It is finalized after two thirds.
@@ -96,6 +97,7 @@ Complaint run(std::uint64_t seed, std::uint64_t entries, Rules first, Uses uses)
   if (uses.users) generator.use_users();
   if (uses.marks) generator.use_marks();
   if (uses.workflows) generator.use_workflows();
+  if (uses.polls) generator.use_polls();
   CrashingLedger real(random.fork());
   InvariantChecker checker;
   // One auditor sees everything, one restarts from each restored ledger, and one from nothing.
@@ -159,6 +161,10 @@ TEST_CASE("the ledger does what the oracle does, through restores") {
 
 TEST_CASE("the ledger does what the oracle does, with users and a catalog") {
   check_runs(kRulesNewest, 4, {.restores = true, .users = true});
+}
+
+TEST_CASE("the ledger does what the oracle does, with polls that end and begin again") {
+  check_runs(kRulesNewest, 6, {.polls = true});
 }
 
 TEST_CASE("the ledger does what the oracle does, with marks") {

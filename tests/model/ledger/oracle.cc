@@ -35,8 +35,14 @@ Effects Oracle::apply(const Entry& entry) {
   follow_rules(entry.rules);
   read_clock(entry);
   if (!had_debts && since(Rules::k7)) turn_credit_into_debt();
+  for (const auto& [serial, begins] : entry.poll_steps) step_poll(serial, begins);
   std::vector<BatchEffects> batches;
   for (const Batch& batch : entry.batches) batches.push_back(apply_batch(batch));
+  if (!entry.poll_steps.empty()) {
+    const std::size_t noted = effects_.transitions.size();
+    settle();
+    name_transitions(noted);
+  }
   effects_.batches = std::move(batches);
   return std::move(effects_);
 }

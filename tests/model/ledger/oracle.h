@@ -263,6 +263,7 @@ class Oracle {
   AttachOutcome attach(const std::string& from, const AttachSession& c);
   Status demand(const std::string& from, const SessionDemand& c);
   Status end_wait(const std::string& from, const SessionEndWait& c);
+  void step_poll(std::uint64_t serial, bool begins);
   Status closed(const std::string& from, const SessionClosed& c);
   HeartbeatOutcome heartbeat(const SessionHeartbeat& c);
   Status check_attached(const std::string& from, const SessionId& id, ConnEpoch conn_epoch) const;
@@ -490,6 +491,7 @@ class Oracle {
   std::vector<TaskId> wanted_;
   std::vector<std::string> offered_;
   std::vector<SessionId> eager_;
+  std::uint64_t sessions_made_ = 0;
 };
 
 }  // namespace baton::center::model

@@ -36,6 +36,7 @@ AttachOutcome Oracle::attach(const std::string& from, const AttachSession& c) {
   if (known == sessions.end()) {
     sessions[c.session].looked_at = now + 600'000;
     sessions[c.session].bearer = c.bearer;
+    sessions[c.session].serial = ++sessions_made_;
   }
   OracleSession& session = sessions[c.session];
   session.seen = now;
@@ -95,6 +96,10 @@ Status Oracle::demand(const std::string& from, const SessionDemand& c) {
     if (c.line <= session.last_line) return {ErrorCode::kNotFound, ""};
     if (is_refused_name(c.queue)) return {ErrorCode::kInvalidArgument, ""};
     session.last_line = c.line;
+    if (session.bearer && since(Rules::k8)) {
+      session.poll.resize(session.lines.size());
+      session.poll.emplace_back(c).task = TaskId();
+    }
     session.lines[c.line] = {c.queue, 0, c.task, 0};
     if (intern(c.queue) == session.served_queue) session.served = c.line;
     if (session.bearer) session.credit = session.grants;
@@ -113,6 +118,20 @@ Status Oracle::end_wait(const std::string& from, const SessionEndWait& c) {
   session.seen = now;
   if (session.lines.erase(c.line) == 0) session.last_line = std::max(session.last_line, c.line);
   return {};
+}
+
+void Oracle::step_poll(std::uint64_t serial, bool begins) {
+  for (const auto& [id, session] : sessions) {
+    if (session.serial != serial) continue;
+    const std::vector<SessionDemand> poll = session.poll;
+    const bool is_reachable = session.connected && is_online(session.manager);
+    for (SessionDemand again : poll) {
+      if (!begins) (void)end_wait(session.manager, {id, again.conn_epoch, again.line});
+      again.session = id;
+      again.line = LineId(again.line.value() + static_cast<std::uint32_t>(poll.size()));
+      if (begins && is_reachable) (void)demand(session.manager, again);
+    }
+  }
 }
 
 Status Oracle::closed(const std::string& from, const SessionClosed& c) {

@@ -204,6 +204,8 @@ struct OracleSession {
   QueueId served_queue;  // of a bearer
   std::uint32_t served_in_a_row = 0;
   std::map<LineId, OracleLine> lines;
+  std::vector<SessionDemand> poll;
+  std::uint64_t serial = 0;
   OpSeq answered;
   std::map<OpSeq, OperationOutcome> outcomes;
   std::string user;

@@ -34,6 +34,12 @@ void Oracle::begin_term(const TermStart& c) {
   grace_until_ = has(Mistake::kNoGrace) ? now : now + 10'000;
   if (c.clock != Millis(0)) count_time_away(c);
   if (since(Rules::k6) && c.generation.value() > generation) restore(c.generation);
+  for (auto& [id, session] : sessions) {
+    if (!session.bearer || !since(Rules::k8)) continue;
+    session.lines.clear();
+    session.credit = session.grants;
+    session.last_line = LineId();
+  }
 }
 
 void Oracle::count_time_away(const TermStart& c) {
