@@ -30,6 +30,7 @@ add_library(baton_center_service STATIC
   queries/forgotten_ends.cc
   queries/fresh_view.cc
   hello_check.cc
+  idle_polls.cc
   ledger_host.cc
   queries/list_queries.cc
   queries/log_queries.cc

@@ -22,6 +22,11 @@ constexpr std::size_t kEventsQueuedMax = std::size_t{256} << 10;
 
 Status stopping() { return Status(ErrorCode::kUnavailable, "this center is stopping"); }
 
+bool shows_consumers(const v1::Query& query) {
+  return query.has_queue_show() || query.has_queue_list() || query.has_consumer_list() ||
+         query.has_task_explain();
+}
+
 }  // namespace
 
 ChannelService::ChannelService(Loop& loop, Logger& logger, LedgerHost& host, Outbox& outbox,
@@ -47,9 +52,10 @@ ChannelService::ChannelService(Loop& loop, Logger& logger, LedgerHost& host, Out
       unsent_(host.ledger(), proposer_),
       pushes_(outbox, connections_, unsent_, metrics_),
       idle_(host),
+      polls_(host.ledger(), proposer_),
       room_(loop, host.ledger(), options.queues_max),
-      commands_(host.ledger(), connections_, proposer_, order_, idle_, pushes_, access_, room_,
-                metrics_),
+      commands_(host.ledger(), connections_, proposer_, order_, idle_, polls_, pushes_, access_,
+                room_, metrics_),
       timekeeper_(loop, logger, host, liveness_, idle_, connections_, proposer_, metrics_),
       finalizer_(host, proposer_, timekeeper_, connections_, centers, outbox),
       shards_(logger, host, proposer_, liveness_, connections_, centers),
@@ -119,6 +125,7 @@ void ChannelService::tell_went_back(const std::string& sign) {
 void ChannelService::answer_entry(const MergedEntry& merged, Lsn index, const Effects& effects) {
   commands_.answer_entry(merged, index, effects);
   unsent_.after_entry();
+  polls_.after_entry();
   check_drained();
 }
 
@@ -205,11 +212,12 @@ void ChannelService::on_query(const v1::ChannelQuery& query, Reply<v1::ChannelAn
   const Incarnation asker = connections_.at(reply.connection()).incarnation;
   if (query.has_due_runs() && asker)
     return scheduler_.on_query(asker, query.due_runs(), QueryReply(reply));
-  if (query.has_resync()) {
-    return unsent_.before_resync(
-        asker, [this, asker, query, reply] { queries_.on_query(asker, query, QueryReply(reply)); });
-  }
-  queries_.on_query(asker, query, QueryReply(reply));
+  if (!query.has_resync() && !shows_consumers(query.query()))
+    return queries_.on_query(asker, query, QueryReply(reply));
+  const auto answer = [this, asker, query, reply] {
+    queries_.on_query(asker, query, QueryReply(reply));
+  };
+  query.has_resync() ? unsent_.before_resync(asker, answer) : polls_.when_written(answer);
 }
 
 void ChannelService::on_follow(const v1::Follow& follow, Reply<v1::Events> reply) {

@@ -109,6 +109,7 @@ class ChannelService {
   Pushes pushes_;
   ChangeOrder order_;
   IdleHeartbeats idle_;
+  IdlePolls polls_;
   ClusterRoom room_;
   CommandService commands_;
   Timekeeper timekeeper_;

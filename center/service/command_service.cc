@@ -40,8 +40,15 @@ void CommandService::on_commands(v1::ChannelCommands&& request, std::size_t byte
   commands->reply = reply;
   commands->incarnation = incarnation;
   commands->bytes = bytes + acks * kSingleAckBytes;
-  for (v1::Command& command : *request.mutable_command()) {
+  for (int at = 0, absorbed_until = 0; at < request.command_size(); ++at) {
+    v1::Command& command = *request.mutable_command(at);
     v1::Outcome* outcome = commands->answer.add_outcome();
+    commands->ends_wait |= command.has_end_wait();
+    if (at >= absorbed_until) absorbed_until = at + polls_.absorb(request, at, commands);
+    if (at < absorbed_until) {
+      encode_outcome(SimpleOutcome(), outcome);
+      continue;
+    }
     Status admitted = admit(connection, incarnation, command);
     Withheld withheld = admitted.ok() ? Withheld::from(command, ledger_, access_) : Withheld();
     if (withheld.is_all()) {
@@ -64,14 +71,16 @@ void CommandService::on_commands(v1::ChannelCommands&& request, std::size_t byte
     }
     commands->slots.push_back(commands->answer.outcome_size() - 1);
     if (!withheld.empty()) commands->withheld.emplace(commands->slots.back(), std::move(withheld));
-    commands->ends_wait |= command.has_end_wait();
     *commands->commands.Add() = std::move(command);
   }
 
   if (commands->commands.empty()) {
-    commands->answer.set_index(ledger_.index().value());
-    answer_frame(*commands);
-    return;
+    // The entries in flight may still grant a task to a line that has ended here.
+    return proposer_.when_answered(commands->ends_wait ? proposer_.proposed() : 0,
+                                   [this, commands] {
+                                     commands->answer.set_index(ledger_.index().value());
+                                     answer_frame(*commands);
+                                   });
   }
   connection.unanswered_bytes += commands->bytes;
   if (connection.unanswered_bytes > kUnansweredBytesMax) {

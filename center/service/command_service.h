@@ -12,6 +12,7 @@
 #include "center/service/change_order.h"
 #include "center/service/cluster_room.h"
 #include "center/service/entry_proposer.h"
+#include "center/service/idle_polls.h"
 #include "center/service/manager_connections.h"
 #include "center/service/pushes.h"
 #include "center/service/time/idle_heartbeats.h"
@@ -26,13 +27,14 @@ class CommandService {
 
   // The referenced objects must outlive this one.
   CommandService(const Ledger& ledger, ManagerConnections& connections, EntryProposer& proposer,
-                 ChangeOrder& order, IdleHeartbeats& idle, Pushes& pushes, Gate& access,
-                 ClusterRoom& room, CenterMetrics& metrics)
+                 ChangeOrder& order, IdleHeartbeats& idle, IdlePolls& polls, Pushes& pushes,
+                 Gate& access, ClusterRoom& room, CenterMetrics& metrics)
       : ledger_(ledger),
         connections_(connections),
         proposer_(proposer),
         order_(order),
         idle_(idle),
+        polls_(polls),
         pushes_(pushes),
         access_(access),
         room_(room),
@@ -61,6 +63,7 @@ class CommandService {
   EntryProposer& proposer_;
   ChangeOrder& order_;
   IdleHeartbeats& idle_;
+  IdlePolls& polls_;
   Pushes& pushes_;
   Gate& access_;
   ClusterRoom& room_;

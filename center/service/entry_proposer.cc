@@ -6,13 +6,16 @@ void EntryProposer::start() {
   started_ = true;
   continue_in_flight_ = false;
   ++turn_;
-  in_flight_ = 0;
+  proposed_ = in_flight_ = 0;
 }
 
 void EntryProposer::stop() {
   started_ = false;
   ++turn_;
   in_flight_ = 0;
+  hurried_ = false;
+  steps_.clear();
+  waiting_.clear();
   queue_.clear();
 }
 
@@ -24,6 +27,16 @@ void EntryProposer::push(CommandFramePtr frame) {
 void EntryProposer::push_own(const Command& command, OwnDone done) {
   queue_.push_own(command, std::move(done));
   schedule_pump();
+}
+
+void EntryProposer::hurry() {
+  hurried_ = true;
+  schedule_pump();
+}
+
+void EntryProposer::when_answered(std::uint64_t entries, Closure done) {
+  if (answered() >= entries) return done();
+  waiting_.emplace(entries, std::move(done));
 }
 
 void EntryProposer::continue_jobs() {
@@ -51,11 +64,14 @@ bool EntryProposer::may_propose() const {
 }
 
 void EntryProposer::pump() {
-  while (host_.serving() && !queue_.empty() && may_propose()) {
+  while (host_.serving() && (hurried_ || !queue_.empty()) && may_propose()) {
     // A tick spends the entry's budget on unfinished jobs, as a Continue does. While there are such
     // jobs, the entries between two Continues stay short.
     if (queue_.has_own() || !continue_in_flight_) before_entry_();
-    MergedEntry merged = queue_.take();
+    MergedEntry merged = queue_.empty() ? MergedEntry() : queue_.take();
+    if (!steps_.empty()) encode_poll_steps(std::exchange(steps_, {}), merged.entry);
+    hurried_ = false;
+    ++proposed_;
     ++in_flight_;
     window_.proposed(loop_.now());
     v1::LedgerEntry entry = std::exchange(merged.entry, {});
@@ -78,7 +94,9 @@ void EntryProposer::entry_done(const MergedEntry& merged, Lsn index, const Effec
   }
   if (effects == nullptr) return;
   applied_(merged, index, *effects);
-  if (!queue_.empty()) schedule_pump();
+  while (!waiting_.empty() && waiting_.begin()->first <= answered())
+    waiting_.extract(waiting_.begin()).mapped()();
+  if (hurried_ || !queue_.empty()) schedule_pump();
 }
 
 }  // namespace baton::center

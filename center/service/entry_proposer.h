@@ -6,10 +6,12 @@
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <utility>
 
 #include "center/service/command_queue.h"
 #include "center/service/ledger_host.h"
+#include "center/storage/entry_codec.h"
 #include "common/base/job_gate.h"
 #include "common/base/loop.h"
 #include "common/raft/proposal_window.h"
@@ -42,6 +44,18 @@ class EntryProposer {
   // Proposes Continue commands, one at a time, while the ledger has unfinished jobs.
   void continue_jobs();
 
+  // Puts the step into the next entry, whenever that is proposed.
+  void push_poll_step(std::uint64_t serial, bool begins) { steps_.emplace_back(serial, begins); }
+  // Proposes the next entry soon, even if it has no command.
+  void hurry();
+
+  // These count the entries since start().
+  [[nodiscard]] std::uint64_t proposed() const { return proposed_; }
+  [[nodiscard]] std::uint64_t answered() const { return proposed_ - in_flight_; }
+  // Calls `done` once so many entries are applied and their grants are sent, possibly within this
+  // call. It is never called if the term ends first.
+  void when_answered(std::uint64_t entries, Closure done);
+
   [[nodiscard]] bool is_started() const { return started_; }
   [[nodiscard]] bool idle() const { return queue_.empty() && in_flight_ == 0; }
 
@@ -57,7 +71,11 @@ class EntryProposer {
   CommandQueue queue_;
   const Applied applied_;
   ProposalWindow window_;
+  PollSteps steps_;
+  std::multimap<std::uint64_t, Closure> waiting_;  // See when_answered().
+  std::uint64_t proposed_ = 0;
   std::uint64_t in_flight_ = 0;
+  bool hurried_ = false;
   bool started_ = false;
   bool continue_in_flight_ = false;
   bool pump_posted_ = false;
