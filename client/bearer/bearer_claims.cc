@@ -2,6 +2,7 @@
 
 #include <map>
 #include <optional>
+#include <ranges>
 #include <utility>
 
 #include "client/admin/query_engine.h"
@@ -15,6 +16,8 @@ namespace baton::client {
 namespace {
 
 constexpr std::size_t kBearerSessionsMax = 4096;
+// Beyond this many sessions, idle callers with one name get no further sessions of their own.
+constexpr std::size_t kSplitSessionsMax = kBearerSessionsMax / 4;
 constexpr std::size_t kWishesMax = 8192;
 // An idle session is kept this long, so that a polling consumer stays attached between polls.
 constexpr Duration kBearerSessionKept = std::chrono::seconds(60);
@@ -36,6 +39,11 @@ std::string session_key(const ClaimWish& wish) {
   std::string key;
   for (const std::string& queue : wish.queues) key.append(key.empty() ? "" : ",").append(queue);
   return key + ' ' + std::to_string(wish.lease.count()) + ' ' + wish.consumer;
+}
+
+// Returns the session with this key, and those that were split off it.
+auto sessions_of(const auto& sessions, const std::string& key) {
+  return std::ranges::subrange(sessions.lower_bound(key), sessions.lower_bound(key + '\1'));
 }
 
 }  // namespace
@@ -63,7 +71,7 @@ BearerClaims::WishId BearerClaims::take(ClaimWish wish, std::function<void(Taken
   caller.done = std::move(done);
   if (session.ok()) {
     caller.session = session.value();
-    caller.session->add(id, wish.tasks_max, wish.wait);
+    caller.session->add(id, wish);
   } else {
     answer(id, session.status());
   }
@@ -85,8 +93,7 @@ void BearerClaims::end_waits() {
 
 void BearerClaims::end_waits(ClaimWish like) {
   like.consumer = attachable_name(like.consumer.empty() ? env_->name : std::move(like.consumer));
-  if (const auto found = sessions_.find(session_key(like)); found != sessions_.end())
-    found->second->end_waits();
+  for (const auto& [key, session] : sessions_of(sessions_, session_key(like))) session->end_waits();
 }
 
 void BearerClaims::ack(ShownClaim claim, std::string result, AckOptions options,
@@ -163,11 +170,30 @@ void BearerClaims::operate(ShownClaim claim, PendingOperation operation) {
   operations_->submit(std::move(operation));
 }
 
+// The center writes no entry for a poll that repeats its session's last one. Polls that overlap in one
+// session change its credit all the time, so idle callers with one name each get a session.
+std::string BearerClaims::key_for(const ClaimWish& wish) const {
+  std::string shared = session_key(wish);
+  if (!wish.waits_long()) return shared;
+  bool is_dry = false;
+  for (const auto& [key, session] : sessions_of(sessions_, shared)) {
+    if (session->has_run_dry() && !session->has_wishes()) return key;
+    is_dry |= key == shared && session->has_run_dry();
+  }
+  for (int number = 1; is_dry; ++number) {
+    std::string key = shared + '\0' + std::to_string(number);
+    const auto found = sessions_.find(key);
+    if (found == sessions_.end()) return sessions_.size() < kSplitSessionsMax ? key : shared;
+    if (!found->second->has_wishes()) return key;
+  }
+  return shared;
+}
+
 Result<BearerSession*> BearerClaims::session_for(const ClaimWish& wish) {
   BATON_RETURN_IF_ERROR(check_wish(wish));
   if (callers_.size() >= kWishesMax)
     return Status(ErrorCode::kRetryLater, "too many requests are waiting for tasks");
-  const std::string key = session_key(wish);
+  const std::string key = key_for(wish);
   if (const auto found = sessions_.find(key); found != sessions_.end()) return found->second.get();
   if (sessions_.size() >= kBearerSessionsMax && !drop_longest_idle())
     return Status(ErrorCode::kRetryLater, "too many consumers wait for tasks here");

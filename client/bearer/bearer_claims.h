@@ -49,6 +49,7 @@ class BearerClaims {
   //
   // An answer has at most 4 MiB of payloads, checkpoints and signals, or a single larger task.
   // Wishes with the same consumer, queues and lease share a session, which holds at most 1,024 claims.
+  // While there are no tasks, each long wait gets a session of its own: see key_for().
   WishId take(ClaimWish wish, std::function<void(Taken)> done);
   // Cancels a wish. Its callback never runs, and its tasks are released as not started.
   void withdraw(WishId wish);
@@ -83,6 +84,7 @@ class BearerClaims {
   };
 
   void operate(ShownClaim claim, PendingOperation operation);
+  [[nodiscard]] std::string key_for(const ClaimWish& wish) const;
   Result<BearerSession*> session_for(const ClaimWish& wish);
   bool drop_longest_idle();
   void sweep();

@@ -48,10 +48,12 @@ BearerSession::BearerSession(BearerEnvironment& environment, Uuid id, const Clai
 
 // ---- wishes ---------------------------------------------------------------------------------
 
-void BearerSession::add(WishId id, std::uint32_t tasks_max, Duration wait) {
+void BearerSession::add(WishId id, const ClaimWish& wish) {
+  const Duration wait = wish.wait;
   const MonoTime now = env_.loop.now();
-  wishes_.emplace(id, Wish{.tasks_max = tasks_max,
+  wishes_.emplace(id, Wish{.tasks_max = wish.tasks_max,
                            .waits = wait > Duration(0),
+                           .waits_long = wish.waits_long(),
                            .ends_at = now + std::max(wait, kWishWaitMin),
                            .give_up_at = now + std::max(wait + kPatienceAfterWait, kWishPatience)});
   turns_.soon();
@@ -87,6 +89,7 @@ void BearerSession::hand_out(Delivery delivery) {
     first = answer(first);
   }
   if (first == wishes_.end()) return events_.on_surplus(delivery);
+  has_run_dry_ = false;
   Wish& wish = first->second;
   wish.tasks.push_back(std::move(delivery));
   wish.bytes += bytes;
@@ -182,6 +185,7 @@ void BearerSession::on_line_ended(std::uint64_t request) {
     const bool ended =
         wish.stage == Stage::kEnding && (ends_.empty() || *ends_.begin() > wish.end_request);
     if (ended && came_ < wish.end_credit) {
+      has_run_dry_ |= wish.waits_long && wish.tasks.empty();
       at = answer(at);
       continue;
     }
@@ -267,15 +271,16 @@ void BearerSession::state_credit() {
   }
 }
 
-// Sends one query at a time, on behalf of all wishes whose wait is over.
+// Sends one query at a time, on behalf of all wishes whose wait is over. During a long wait the ledger
+// has had time to learn of all earlier tasks, and on several centers each query would cost an entry.
 void BearerSession::catch_up(MonoTime now) {
   bool asks = false;
   for (auto& [id, wish] : wishes_) {
     if (wish.stage != Stage::kWaiting) continue;
     if (wish.tasks.empty() && now < wish.ends_at) {
       turns_.by(wish.ends_at);
-    } else if (!wish.tasks.empty() && wish.waits) {
-      wish.stage = Stage::kCaughtUp;  // its wait ended with the first task
+    } else if (wish.tasks.empty() ? wish.waits_long && trouble_.ok() : wish.waits) {
+      wish.stage = Stage::kCaughtUp;  // it has waited long, or its wait ended with the first task
     } else if (question_ == 0) {
       wish.stage = Stage::kAsking;
       asks = true;

@@ -6,8 +6,8 @@
 // a line, and all open and end together. The session forgets each claim after handing it over.
 //
 // A full wish is answered immediately. Any other wish is answered once it is certain that no more
-// tasks are ready. For that the session first queries a queue, which waits until the ledger knows
-// all confirmed tasks. Then it ends the lines; those answers arrive after the last grant.
+// tasks are ready. For that the session ends the lines; those answers arrive after the last grant.
+// After a short wait it first queries a queue, which waits until the ledger knows all confirmed tasks.
 #pragma once
 
 #include <cstddef>
@@ -39,13 +39,16 @@ class BearerSession {
   BearerSession(BearerEnvironment& environment, Uuid id, const ClaimWish& kind, Events events);
 
   // Lower ids are served first.
-  void add(WishId id, std::uint32_t tasks_max, Duration wait);
+  void add(WishId id, const ClaimWish& wish);
   // Does nothing if the wish was already answered.
   void withdraw(WishId id);
   void end_waits();
 
   // Returns true if the session can be destroyed: no wish is open and no grant can be in flight.
   [[nodiscard]] bool idle() const;
+  [[nodiscard]] bool has_wishes() const { return !wishes_.empty(); }
+  // Returns true if a long wait has ended without a task, and no task has come since.
+  [[nodiscard]] bool has_run_dry() const { return has_run_dry_; }
   [[nodiscard]] MonoTime used_at() const { return used_at_; }
 
  private:
@@ -58,6 +61,7 @@ class BearerSession {
   struct Wish {
     std::size_t tasks_max = 0;
     bool waits = false;
+    bool waits_long = false;
     MonoTime ends_at;
     MonoTime give_up_at;
     Stage stage = Stage::kWaiting;
@@ -97,6 +101,7 @@ class BearerSession {
   const Events events_;
   Wishes wishes_;
   MonoTime used_at_;
+  bool has_run_dry_ = false;
   // The size of the largest task in the last TASKS frame. The initial value is a guess.
   std::size_t task_bytes_ = std::size_t{64} << 10;
   Status trouble_;  // the last refusal

@@ -1,10 +1,12 @@
 // BearerClaims against a real center and real managers.
 #include "client/bearer/bearer_claims.h"
 
+#include <array>
 #include <deque>
 #include <optional>
 
 #include "tests/sim/door/door_cluster.h"
+#include "tests/sim/door/http_callers.h"
 #include "tests/support/catch.h"
 
 namespace baton::sim {
@@ -325,6 +327,220 @@ TEST_CASE_METHOD(BearerWorld,
   const Taken& admitted = wish(1, 0s);
   CHECK(await(wish(0, 0s)).status().code() == ErrorCode::kInvalidArgument);
   CHECK_FALSE(admitted.has_value());  // its refusal would have come first
+}
+
+// ---- idle workers ----
+
+// Its polls last 2 s, so that the center repeats each with a step.
+class IdleWorld : public BearerWorld {
+ public:
+  static constexpr Millis kPoll = 2s;
+  // Longer than any exchange with the center, and much shorter than the time between two ticks.
+  static constexpr Duration kSoon = 60ms;
+
+  IdleWorld() {
+    for (int i = 0; i < 2; ++i) CHECK(tasks_of(poll()).empty());
+  }
+
+  Taken& poll() { return wish(1, kPoll); }
+  void send(const std::string& queue = "jobs", const TaskOptions& options = {}) {
+    producer->produce(queue, "work", options, client::ProduceCallback());
+  }
+  // Expects one ready task, which nobody was granted since `granted` grants.
+  void finish_untouched(std::uint64_t granted) {
+    CHECK(grants() == granted);
+    CHECK(ack(take_one()) == ErrorCode::kOk);
+  }
+  std::uint64_t waiting() {
+    const auto shown = answer_of<Result<client::QueueDetail>>(
+        [&](auto done) { admin.show_queue("jobs", 5s, done); });
+    return shown.ok() ? shown.value().info.waiting : 0;
+  }
+
+  // Sends the request of the JavaScript package. That of the Python package waits for 5 s.
+  void ask(std::size_t worker, int tasks_max, std::size_t turn, HttpCallers::Replied replied) {
+    const nlohmann::json body{{"queues", {"mail", "reports", "index"}},
+                              {"worker", "worker-" + std::to_string(worker)},
+                              {"max", tasks_max},
+                              {"lease", 30},
+                              {"wait", 4}};
+    callers_.ask_once({"/claims", body, "", turn % DoorCluster::kManagers}, 1min,
+                      std::move(replied));
+  }
+  void start_workers(std::size_t count, bool change_managers = false) {
+    read_answers();
+    for (std::size_t number = 0; number < count; ++number) {
+      work(number, number, change_managers ? 1 : 0);
+      run_for(Duration(4s) / static_cast<int>(count));
+    }
+  }
+  struct Growth {
+    double entries_a_second = 0;
+    double megabytes_a_day = 0;
+  };
+  Growth growth_in(std::chrono::seconds length) {
+    const auto audit = [this] {
+      return answer_of<Result<client::AuditInfo>>([&](auto done) { admin.audit_status(5s, done); })
+          .value();
+    };
+    const client::AuditInfo before = audit();
+    run_for(length);
+    const client::AuditInfo after = audit();
+    const auto seconds = static_cast<double>(length.count());
+    return {static_cast<double>(after.archive_last - before.archive_last) / seconds,
+            static_cast<double>(after.archive_bytes - before.archive_bytes) / seconds * 0.0864};
+  }
+
+  int polls_answered = 0;
+  bool has_one_name = false;
+
+ private:
+  void read_answers() {
+    callers_.poll();
+    world.scheduler.after(10ms, [this] { read_answers(); });
+  }
+  void work(std::size_t number, std::size_t turn, std::size_t step) {
+    ask(has_one_name ? 0 : number, 4, turn, [=, this](const HttpReply& reply) {
+      polls_answered += reply.status == 200 ? 1 : 0;
+      work(number, turn + step, step);
+    });
+  }
+
+  HttpCallers callers_{world, cluster};
+};
+
+TEST_CASE_METHOD(IdleWorld, "200 idle workers cause the ticks' entries, and under 50 MB a day") {
+  const bool change_managers = GENERATE(false, true);
+  start_workers(200, change_managers);
+  run_for(change_managers ? 13s : 5s);
+  polls_answered = 0;
+  const Growth growth = growth_in(9s);
+  CHECK(polls_answered >= 400);
+  CHECK(growth.entries_a_second < 1.2);
+  CHECK(growth.megabytes_a_day < 25);
+}
+
+TEST_CASE_METHOD(IdleWorld,
+                 "idle workers with one name cause no entries, and are stopped together") {
+  has_one_name = true;
+  start_workers(40);
+  run_for(13s);
+  CHECK(growth_in(8s).entries_a_second < 1.2);
+  polls_answered = 0;
+  ask(0, 0, 0, [](const HttpReply&) {});
+  run_for(kSoon);
+  CHECK(polls_answered >= 13);  // a third of them
+}
+
+TEST_CASE_METHOD(IdleWorld, "idle workers cause no entries beside tasks that are held back") {
+  QueueChange change;
+  SECTION("by a pause") { change.paused = true; }
+  SECTION("by a limit") { change.max_in_flight = 1; }
+  REQUIRE(answer_of<Status>([&](auto done) { admin.set_queue("mail", change, 5s, done); }).ok());
+  for (int i = 0; i < 3; ++i) send("mail");
+  start_workers(40);
+  run_for(5s);
+  // While a task is claimed, there are ten ticks a second.
+  CHECK(growth_in(8s).entries_a_second < (change.paused ? 1.2 : 11.0));
+}
+
+TEST_CASE_METHOD(IdleWorld, "a task that comes as a poll ends goes to that poll, or to nobody") {
+  const bool is_delayed = GENERATE(false, true);
+  std::array<int, 2> polls_with{};
+  for (Duration early = 20ms; early > -6ms; early -= 700us) {
+    CAPTURE(is_delayed, early.count());
+    CHECK(tasks_of(poll()).empty());
+    const std::uint64_t granted = grants();
+    Taken& taken = poll();
+    run_for(kPoll - early - (is_delayed ? 500ms : 0ms));
+    send("jobs", {.delay = is_delayed ? 500ms : 0ms});
+    const std::vector<Delivery> tasks = tasks_of(taken);
+    ++polls_with.at(tasks.size());
+    run_for(1200ms);
+    if (tasks.empty()) {
+      finish_untouched(granted);
+    } else {
+      CHECK(ack({tasks[0].task, tasks[0].token}) == ErrorCode::kOk);
+    }
+    CHECK(grants() == granted + 1);
+  }
+  CHECK(polls_with[0] > 0);
+  CHECK(polls_with[1] > 0);
+}
+
+TEST_CASE_METHOD(IdleWorld,
+                 "a task that comes between two polls, or as one begins, needs no tick") {
+  const Duration gap = GENERATE(30ms, 1500ms);
+  for (Duration early = 20ms; early > -6ms; early -= 700us) {
+    CAPTURE(gap.count(), early.count());
+    CHECK(tasks_of(poll()).empty());
+    world.scheduler.after(gap - early, [this] { send(); });
+    run_for(gap);
+    const Taken& taken = poll();
+    run_for(kSoon);
+    REQUIRE(taken.has_value());
+    const Delivery task = taken->value().at(0);
+    CHECK(ack({task.task, task.token}) == ErrorCode::kOk);
+  }
+  CHECK(grants() == 38);
+}
+
+TEST_CASE_METHOD(IdleWorld, "an idle worker that has hung up is granted nothing") {
+  poll();
+  run_for(GENERATE(20ms, 1500ms));
+  here->withdraw(last_wish);
+  run_for(20ms);
+  produce();
+  run_for(3s);
+  finish_untouched(0);
+}
+
+TEST_CASE_METHOD(IdleWorld, "a poll that has ended gets no task after a restart") {
+  produce("work", {.delay = kPoll + 500ms});
+  CHECK(tasks_of(poll()).empty());
+  (GENERATE(true, false) ? cluster.center() : cluster.manager(0)).kill(1s);
+  run_for(10s);
+  finish_untouched(0);
+}
+
+TEST_CASE_METHOD(IdleWorld, "a poll outlasts a restart, and leaves no line behind") {
+  Taken& taken = wish(2, 20s);
+  if (GENERATE(true, false)) {
+    here->end_waits();
+    CHECK(tasks_of(taken).empty());
+    wish(2, 20s);
+  }
+  run_for(GENERATE(20ms, 1500ms));
+  (GENERATE(true, false) ? cluster.center() : cluster.manager(0)).kill(1s);
+  run_for(10s);
+  CHECK(waiting() == 1);
+  produce();
+  run_for(kSoon);
+  REQUIRE(wishes.back().has_value());
+  CHECK(wishes.back()->value().size() == 1);
+  produce();
+  run_for(2s);
+  CHECK(waiting() == 0);
+  CHECK(grants() == 1);
+}
+
+TEST_CASE_METHOD(IdleWorld, "lists show an idle worker as waiting exactly while it polls") {
+  for (int i = 0; i < 3; ++i) {
+    CHECK(consumers().at(0).queues.empty());
+    Taken& taken = poll();
+    run_for(20ms);
+    CHECK(waiting() == 1);
+    CHECK(consumers().at(0).queues == std::vector<std::string>{"jobs"});
+    CHECK(tasks_of(taken).empty());
+    CHECK(waiting() == 0);
+  }
+  produce();
+  CHECK(ack(take_one()) == ErrorCode::kOk);
+  CHECK(tasks_of(poll()).empty());
+  CHECK(answer_of<Status>([&](auto done) { admin.remove_queue("jobs", 5s, done); }).ok());
+  Taken& taken = poll();
+  produce();
+  CHECK(tasks_of(taken).size() == 1);
 }
 
 }  // namespace

@@ -16,7 +16,8 @@ HttpReply read_reply(const std::string& bytes, std::size_t manager) {
 }  // namespace
 
 void HttpCallers::ask_once(const Request& request, Duration patience, Replied replied) {
-  const std::size_t manager = random_.below(DoorCluster::kManagers);
+  const std::size_t manager =
+      request.manager ? *request.manager : random_.below(DoorCluster::kManagers);
   Call& call = calls_.emplace_back(
       Call{manager, cluster_.door(manager), world_.scheduler.now() + patience, std::move(replied)});
   const auto door = call.door.lock();

@@ -5,6 +5,7 @@
 #include <functional>
 #include <list>
 #include <memory>
+#include <optional>
 #include <string>
 
 #include <nlohmann/json.hpp>
@@ -35,8 +36,9 @@ class HttpCallers {
     std::string path;
     nlohmann::json body = {};
     std::string secret = {};
+    std::optional<std::size_t> manager = {};
   };
-  // Asks a random manager and disconnects after `patience`.
+  // Asks the request's manager, or a random one, and disconnects after `patience`.
   void ask_once(const Request& request, Duration patience, Replied replied);
   // Asks one manager after the other until the reply is not open.
   void ask(const Request& request, Replied replied);
