@@ -35,6 +35,7 @@ BENCHMARKS = {
     "drain": Needs(),
     "failover": Needs("baton_load", extra="require_rig", when=lambda flags: any(kind.startswith("sick") for kind in flags.kinds)),
     "http": Needs(packages="bench"),
+    "idle": Needs(imports="bench-python"),
     "instructions": Needs("baton_load baton_library_bench", packages="profile"),
     "jobs": Needs(),
     "life": Needs("life_bench"),
