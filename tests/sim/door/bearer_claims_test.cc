@@ -16,8 +16,9 @@ using client::ClaimWish;
 using client::Delivery;
 using client::TaskState;
 
-SimPlan calm_plan() {
+SimPlan calm_plan(SyncMode sync) {
   SimPlan plan;
+  plan.sync = sync;
   plan.sync_time_max = plan.worker_delay_max = 1ms;
   plan.stretch_bytes = 20'000;
   plan.snapshot_log_bytes = 1 << 20;
@@ -29,7 +30,7 @@ class BearerWorld {
  public:
   using Taken = std::optional<Result<std::vector<Delivery>>>;
 
-  BearerWorld() { run_for(1s); }
+  explicit BearerWorld(SyncMode sync = SimPlan().sync) : world(1, calm_plan(sync)) { run_for(1s); }
   ~BearerWorld() { CHECK(world.failures.empty()); }
 
   client::ClientOptions at(std::size_t manager) {
@@ -96,7 +97,7 @@ class BearerWorld {
         .consumers;
   }
 
-  SimWorld world{1, calm_plan()};
+  SimWorld world;
   DoorCluster cluster{world};
   SimLife life{world, "callers", SimClock()};
   client::EmbeddedContext context{life.loop, life.transport, life.logger};
@@ -331,20 +332,29 @@ TEST_CASE_METHOD(BearerWorld,
 
 // ---- idle workers ----
 
-// Its polls last 2 s, so that the center repeats each with a step.
+// Its polls last 2 s, so that the center repeats each with a step. Daemons serve requests while they sync.
 class IdleWorld : public BearerWorld {
  public:
   static constexpr Millis kPoll = 2s;
   // Longer than any exchange with the center, and much shorter than the time between two ticks.
   static constexpr Duration kSoon = 60ms;
 
-  IdleWorld() {
+  IdleWorld() : BearerWorld(SyncMode::kWorker) {
     for (int i = 0; i < 2; ++i) CHECK(tasks_of(poll()).empty());
   }
 
   Taken& poll() { return wish(1, kPoll); }
   void send(const std::string& queue = "jobs", const TaskOptions& options = {}) {
     producer->produce(queue, "work", options, client::ProduceCallback());
+  }
+  // The simulator slows the commits of a daemon only if that has started as a replica.
+  void slow_down_center() {
+    cluster.center().set_replicated([](const auto&...) {});
+    cluster.center().kill(100ms);
+    run_for(5s);
+    CHECK(tasks_of(poll()).empty());
+    cluster.center().slow_every_sync(100ms, 1min);
+    run_for(3500ms);
   }
   // Expects one ready task, which nobody was granted since `granted` grants.
   void finish_untouched(std::uint64_t granted) {
@@ -485,6 +495,24 @@ TEST_CASE_METHOD(IdleWorld,
   CHECK(grants() == 38);
 }
 
+TEST_CASE_METHOD(IdleWorld, "a task that is being synced as a poll ends goes to that poll") {
+  slow_down_center();
+  Taken& taken = poll();
+  run_for(kPoll - 50ms);
+  send();
+  CHECK(tasks_of(taken).size() == 1);
+}
+
+TEST_CASE_METHOD(IdleWorld, "a task that is being synced as a poll begins needs no tick") {
+  slow_down_center();
+  send();
+  run_for(50ms);
+  const Taken& taken = poll();
+  run_for(400ms);
+  REQUIRE(taken.has_value());
+  CHECK(taken->value().size() == 1);
+}
+
 TEST_CASE_METHOD(IdleWorld, "an idle worker that has hung up is granted nothing") {
   poll();
   run_for(GENERATE(20ms, 1500ms));
@@ -506,6 +534,7 @@ TEST_CASE_METHOD(IdleWorld, "a poll that has ended gets no task after a restart"
 TEST_CASE_METHOD(IdleWorld, "a poll outlasts a restart, and leaves no line behind") {
   Taken& taken = wish(2, 20s);
   if (GENERATE(true, false)) {
+    run_for(1200ms);
     here->end_waits();
     CHECK(tasks_of(taken).empty());
     wish(2, 20s);
