@@ -28,7 +28,8 @@ class SnapshotSchedule {
   void wrote(std::uint64_t bytes) { snapshot_bytes_ += bytes; }
 
   [[nodiscard]] bool is_due(std::uint64_t log_bytes) const {
-    return log_bytes >= log_bytes_max_ ||
+    const bool is_large = snapshot_bytes_ > kLargeSnapshotBytes;
+    return log_bytes >= std::max(log_bytes_max_, is_large ? snapshot_bytes_ / 4 : 0) ||
            steps_ >= std::max({kStepsMin, log_bytes_max_ / kLogBytesPerStep,
                                snapshot_bytes_ / kSnapshotBytesPerStep});
   }
@@ -40,6 +41,8 @@ class SnapshotSchedule {
   static constexpr std::uint64_t kLogBytesPerStep = 128;
   // A large ledger is written less often, so that snapshots stay a small part of all work.
   static constexpr std::uint64_t kSnapshotBytesPerStep = 8;
+  // Beyond this, the log may grow to a quarter of the snapshot, which takes longer to load anyway.
+  static constexpr std::uint64_t kLargeSnapshotBytes = std::uint64_t{256} << 20;
 
   std::uint64_t log_bytes_max_;
   std::uint64_t steps_ = 0;

@@ -88,6 +88,9 @@ TEST_CASE("a snapshot is due after much log or much work, and later if the ledge
   schedule.wrote(64 << 20);
   CHECK(halves_until_due() == 32);
   CHECK(halves_until_due() == 2);
+  schedule.wrote(std::uint64_t{4} << 30);
+  CHECK_FALSE(schedule.is_due((1 << 30) - 1));
+  CHECK(schedule.is_due(1 << 30));
 }
 
 }  // namespace
