@@ -441,6 +441,10 @@ void Admin::drain_manager(std::string, bool, Duration, Done done) {
 void Admin::set_repair_after(Millis, Duration, Callback<CenterInfo> done) {
   done(Status(ErrorCode::kUnsupportedVersion, "this Admin cannot set repair_after"));
 }
+
+void Admin::set_finished_max(std::uint64_t, Duration, Callback<CenterInfo> done) {
+  done(Status(ErrorCode::kUnsupportedVersion, "this Admin cannot set finished_max"));
+}
 // NOLINTEND(performance-unnecessary-value-param)
 
 Result<ScheduleOutcome> Admin::change_schedule(ScheduleAction action, Schedule schedule,
@@ -470,6 +474,11 @@ Status Admin::drain_manager(std::string name, bool cancel, Duration timeout) {
 Result<CenterInfo> Admin::set_repair_after(Millis repair_after, Duration timeout) {
   return wait_for<CenterInfo>(
       [&](auto done) { set_repair_after(repair_after, timeout, std::move(done)); });
+}
+
+Result<CenterInfo> Admin::set_finished_max(std::uint64_t finished_max, Duration timeout) {
+  return wait_for<CenterInfo>(
+      [&](auto done) { set_finished_max(finished_max, timeout, std::move(done)); });
 }
 
 }  // namespace baton::client

@@ -213,6 +213,10 @@ class Admin {
   // Returns what remove_manager() would give up, or fails as that would. Changes nothing. Fails with
   // unsupported_version if the center is too old to tell.
   virtual void foresee_removal(std::string name, Duration timeout, Callback<RemovalLoss> done);
+  // Sets how many finished tasks all queues together keep: from 1 to 50 million. Beyond that, the queue
+  // that keeps the most loses its oldest, also those that it has now. Needs feature level 8.
+  virtual void set_finished_max(std::uint64_t finished_max, Duration timeout,
+                                Callback<CenterInfo> done);
 
   // Blocking versions of the calls above. Do not use them from a callback.
   Result<TaskInfo> task(TaskId task, Duration timeout);
@@ -280,6 +284,7 @@ class Admin {
   Result<ScheduleDetail> show_schedule(std::string name, std::uint32_t runs_max, Duration timeout);
   Status drain_manager(std::string name, bool cancel, Duration timeout);
   Result<CenterInfo> set_repair_after(Millis repair_after, Duration timeout);
+  Result<CenterInfo> set_finished_max(std::uint64_t finished_max, Duration timeout);
 
  protected:
   Admin() = default;

@@ -155,6 +155,9 @@ struct CenterInfo {
   std::uint32_t missing_copies = 0;
   std::uint32_t missing_centers = 0;
   bool restore_hold = false;  // schedules and the retention of topics wait for the operator
+  // How many finished tasks all queues together may keep, and keep. 0 if the center is too old to say.
+  std::uint64_t finished_max = 0;
+  std::uint64_t finished_kept = 0;
 };
 
 enum class CenterRole : std::uint8_t { kStandby, kVoter, kLeader };

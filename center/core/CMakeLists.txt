@@ -19,6 +19,7 @@ add_library(baton_center_core STATIC
   queries/explain_routing.cc
   decisions/circles.cc
   decisions/family.cc
+  tasks/dead_rows.cc
   tasks/family_notices.cc
   tasks/finished_rows.cc
   tables/finished_table.cc

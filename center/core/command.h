@@ -72,6 +72,7 @@ struct PlaceCopy {
 struct SetReplicas {
   std::uint32_t replicas = 1;            // 0 keeps the number
   std::optional<Millis> repair_after{};  // 0 turns repair off
+  std::optional<std::uint64_t> finished_max{};
 };
 
 // Changes what is set.

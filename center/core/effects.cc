@@ -130,6 +130,8 @@ std::string_view to_string(Cause cause) {
       return "replaced";
     case Cause::kStepsLost:
       return "steps_lost";
+    case Cause::kDeadTooLong:
+      return "dead_too_long";
   }
   return "unknown";
 }

@@ -131,11 +131,12 @@ enum class Cause : std::uint8_t {
   kRestored = 43,         // the claim was open in the backup, or another task has the key now
   kRunNow = 44,           // an operator ended its delay or backoff
   kPostponed = 45,        // its holder has given it back for a while
-  kSuspended = 46,  // its holder has given it back to wait for a time, a signal or its children
-  kSignal = 47,     // no change: it has received a signal
-  kSignalled = 48,  // the signal that it waited for has come
-  kReplaced = 49,   // cancelled: a later task with the option `latest` has its key
-  kStepsLost = 50,  // dead: the checkpoint with its steps is lost
+  kSuspended = 46,    // its holder has given it back to wait for a time, a signal or its children
+  kSignal = 47,       // no change: it has received a signal
+  kSignalled = 48,    // the signal that it waited for has come
+  kReplaced = 49,     // cancelled: a later task with the option `latest` has its key
+  kStepsLost = 50,    // dead: the checkpoint with its steps is lost
+  kDeadTooLong = 51,  // cancelled: discarded because of its queue's discard_dead_after
 };
 std::string_view to_string(Cause cause);
 

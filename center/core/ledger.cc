@@ -188,6 +188,7 @@ void Ledger::apply(const Entry& entry, Effects& effects) {
     tables.members.use_level_8();
   }
   if (entry.clock) read_clock(work, *entry.clock);
+  if (before < Rules::k8) tables.counters.led_below_8_ms = tables.counters.led_ms();
   if (before < Rules::k7 && entry.rules >= Rules::k7) adopt_rates(work);
   for (const auto& [serial, begins] : entry.poll_steps) apply_poll_step(work, serial, begins);
   effects.batches.reserve(entry.batches.size());
@@ -204,6 +205,8 @@ ClusterId Ledger::cluster() const { return tables_->counters.cluster; }
 Generation Ledger::generation() const { return tables_->counters.generation; }
 std::uint32_t Ledger::replicas() const { return tables_->counters.replicas; }
 Millis Ledger::repair_after() const { return Millis(tables_->counters.repair_after_ms); }
+std::uint64_t Ledger::finished_max() const { return tables_->counters.finished_max; }
+std::uint64_t Ledger::finished_kept() const { return tables_->finished.all().size; }
 const Lineage& Ledger::lineage() const { return tables_->counters.lineage; }
 std::uint64_t Ledger::state_hash() const { return tables_->counters.state_hash; }
 

@@ -114,6 +114,8 @@ class Ledger {
   [[nodiscard]] std::vector<ManagerView> managers(bool removed_too = false) const;
   [[nodiscard]] std::uint32_t replicas() const;  // the copies that a shard is to have
   [[nodiscard]] Millis repair_after() const;     // 0 if repair is off
+  [[nodiscard]] std::uint64_t finished_max() const;
+  [[nodiscard]] std::uint64_t finished_kept() const;  // the rows that count towards that limit
   [[nodiscard]] std::vector<PlacedShard> placed_shards()
       const;  // also removed ones and topics', in order
   [[nodiscard]] std::optional<ManagerView> find_manager(Incarnation incarnation) const;

@@ -66,10 +66,14 @@ Status check_fields(const v1::PlaceCopy& wire) {
 }
 
 Status check_fields(const v1::CenterSet& wire) {
-  const bool keeps_replicas = wire.replicas() == 0 && wire.has_repair_after_ms();
+  const bool keeps_replicas =
+      wire.replicas() == 0 && (wire.has_repair_after_ms() || wire.has_finished_max());
   BATON_RETURN_IF_ERROR(
       check(keeps_replicas || wire.replicas() == 1 || wire.replicas() == kCopiesOfShard,
             "a shard has 1 or 3 copies"));
+  BATON_RETURN_IF_ERROR(check(!wire.has_finished_max() || (wire.finished_max() >= 1 &&
+                                                           wire.finished_max() <= kKeepCountMax),
+                              "finished_max must be between 1 and 50000000"));
   const Millis after = millis_from_wire(wire.repair_after_ms());
   return check(after == Millis(0) || (after >= kRepairAfterMin && after <= kRepairAfterMax),
                "repair_after must be between 1 second and 365 days, or off");

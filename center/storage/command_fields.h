@@ -94,6 +94,7 @@ void map_fields(auto& wire, Is<PlaceCopy> auto& command) {
 void map_fields(auto& wire, Is<SetReplicas> auto& command) {
   BATON_FIELD(replicas, command.replicas);
   BATON_FIELD(repair_after_ms, command.repair_after);
+  BATON_FIELD(finished_max, command.finished_max);
 }
 
 void map_fields(auto& wire, Is<SetManager> auto& command) {

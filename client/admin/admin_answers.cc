@@ -158,6 +158,8 @@ CenterInfo read_center(const v1::Answer& answer) {
   info.missing_copies = from.missing_copies();
   info.missing_centers = from.missing_centers();
   info.restore_hold = from.restore_hold();
+  info.finished_max = from.finished_max();
+  info.finished_kept = from.finished_kept();
   return info;
 }
 

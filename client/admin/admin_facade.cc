@@ -432,6 +432,13 @@ void AdminFacade::set_repair_after(Millis repair_after, Duration timeout,
   ask<CenterInfo>(std::move(query), timeout, std::move(done), read_center);
 }
 
+void AdminFacade::set_finished_max(std::uint64_t finished_max, Duration timeout,
+                                   Callback<CenterInfo> done) {
+  v1::Query query;
+  query.mutable_center_set()->set_finished_max(finished_max);
+  ask<CenterInfo>(std::move(query), timeout, std::move(done), read_center);
+}
+
 void AdminFacade::drain_manager(std::string name, bool cancel, Duration timeout, Done done) {
   v1::Query query;
   query.mutable_manager_drain()->set_name(std::move(name));

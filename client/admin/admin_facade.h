@@ -56,6 +56,8 @@ class AdminFacade final : public Admin {
   void list_shards(Duration timeout, Callback<Shards> done) override;
   void set_replicas(std::uint32_t replicas, Duration timeout, Callback<CenterInfo> done) override;
   void set_repair_after(Millis repair_after, Duration timeout, Callback<CenterInfo> done) override;
+  void set_finished_max(std::uint64_t finished_max, Duration timeout,
+                        Callback<CenterInfo> done) override;
   void drain_manager(std::string name, bool cancel, Duration timeout, Done done) override;
   void foresee_removal(std::string name, Duration timeout, Callback<RemovalLoss> done) override;
   void recover_shard(ShardId shard, bool dry_run, Duration timeout,

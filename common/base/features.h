@@ -53,6 +53,8 @@ inline constexpr std::string_view kBackups = "backups";
 inline constexpr std::string_view kTombstones = "tombstones";
 // The queue setting `keep_unfinished_keys`.
 inline constexpr std::string_view kUnfinishedKeys = "unfinished_keys";
+// The settings `finished_max` and `discard_dead_after`, and a `keep_count` above a million.
+inline constexpr std::string_view kRetention = "retention";
 // The sender can read runs of deliveries, grants, acks, outcomes and payloads (wire_runs.h).
 inline constexpr std::string_view kRuns = "runs";
 

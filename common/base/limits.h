@@ -92,7 +92,9 @@ inline constexpr std::uint64_t kKeysMax = 10'000'000;
 inline constexpr std::size_t kQueuesMaxDefault = 100'000;          // in a cluster
 inline constexpr Millis kKeepAgeDefault = std::chrono::hours(24);  // for finished tasks
 inline constexpr std::uint64_t kKeepCountDefault = 100'000;
-inline constexpr std::uint64_t kKeepCountMax = 1'000'000;
+inline constexpr std::uint64_t kKeepCountMax = 50'000'000;  // also the highest finished_max
+// Finished tasks of all queues. Below feature level 8 it is fixed, and also the highest keep_count.
+inline constexpr std::uint64_t kFinishedMaxDefault = 1'000'000;
 inline constexpr std::uint32_t kAgeingDefault = 32;
 inline constexpr std::uint32_t kAgeingMax = 1'000'000;
 inline constexpr std::uint32_t kRateMax = 10'000'000;

@@ -142,6 +142,24 @@ constexpr const char* to_string(QueueFlow flow) {
   return flow == QueueFlow::kBusy ? "busy" : "flowing";
 }
 
+// The limit that decides how far back a queue's results reach.
+enum class ResultsLimit : std::uint8_t {
+  kUnknown = 0,  // The cluster is below feature level 8.
+  kKeep = 1,     // The queue keeps nothing.
+  kKeepAge = 2,
+  kKeepCount = 3,
+  kKeepBytes = 4,
+  kFinishedMax = 5,  // The cluster's limit for all queues together.
+};
+// Returns the name of the setting.
+constexpr const char* to_string(ResultsLimit limit) {
+  if (limit == ResultsLimit::kKeep) return "keep";
+  if (limit == ResultsLimit::kKeepAge) return "keep_age";
+  if (limit == ResultsLimit::kKeepCount) return "keep_count";
+  if (limit == ResultsLimit::kKeepBytes) return "keep_bytes";
+  return limit == ResultsLimit::kFinishedMax ? "finished_max" : "unknown";
+}
+
 struct QueueInfo {
   std::string name;
   std::uint64_t ready = 0;
@@ -175,6 +193,9 @@ struct QueueInfo {
   ExplainCode stalled_because = ExplainCode::kTurn;
   std::string stalled_reason = {};  // The first 300 bytes of that task's explanation.
   std::uint64_t suspended = 0;      // Blocked tasks that wait after a suspend.
+
+  Millis results_reach{0};  // How far back finished tasks are kept without a gap.
+  ResultsLimit results_limit = ResultsLimit::kUnknown;  // If unknown, so is the reach.
 
   [[nodiscard]] bool has_failure() const { return failed_attempts + timed_out_attempts > 0; }
 };

@@ -77,7 +77,7 @@ enum class Strategy : std::uint8_t {
   ROW(keep_age, Millis, kKeepAgeDefault, duration(), since(1),                                     \
       "keep finished tasks for at most this long")                                                 \
   ROW(keep_count, std::uint64_t, kKeepCountDefault, count(0, kKeepCountMax), since(1),             \
-      "keep at most this many finished tasks")                                                     \
+      "keep at most this many finished tasks, within the cluster's finished_max")                  \
   ROW(keep_bytes, std::uint64_t, 0, size(), since(1),                                              \
       "keep at most this many bytes of finished tasks; 0: no limit")                               \
                                                                                                    \
@@ -157,7 +157,12 @@ enum class Strategy : std::uint8_t {
   /* The ledger turns this on for each new queue, unless the cluster began below level 8. */       \
   ROW(keep_unfinished_keys, bool, false, kBoolean, since(8, kUnfinishedKeys),                      \
       "an unfinished task keeps its idempotency key beyond key_window and key_count; queues "      \
-      "start with true, unless the cluster was upgraded from 0.4 or earlier")
+      "start with true, unless the cluster was upgraded from 0.4 or earlier")                      \
+                                                                                                   \
+  /* Dead tasks */                                                                                 \
+  ROW(discard_dead_after, Millis, Millis(0), duration(), since(8, kRetention),                     \
+      "discard a task that has been dead for this long, unless it holds an ordering key or "       \
+      "another task waits for it; 0: never")
 // clang-format on
 
 // The second argument of BATON_QUEUE_SETTINGS, for code that wants only the settings.

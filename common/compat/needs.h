@@ -97,6 +97,8 @@ inline constexpr Need kBackup          {"backups",                              
 
 inline constexpr Need kExtendedCron    {"cron with 0/15, ?, L, W or #",          k8};
 inline constexpr Need kForcedRedrive   {"forcing a redrive",                     k8};
+inline constexpr Need kFinishedMax     {"the setting finished_max",              k8, kRetention};
+inline constexpr Need kLargeKeepCount  {"a keep_count above 1000000",            k8, kRetention};
 
 inline constexpr Need kVoidCredit      {"taking back grants",                    k8};
 // clang-format on
@@ -112,10 +114,10 @@ inline constexpr Need kHeaders = need_since(task_option_table::kSinceHeaders);
 
 // Every feature that the list above names.
 inline constexpr std::array kFeatures{
-    kFeatureLevels,   kTaskSearch,   kAgents,     kEventFeed,     kBearerClaims, kInsight,
-    kCenters,         kCopies,       kUsers,      kTopicFrames,   kTaskHeaders,  kExchangeLists,
-    kExchangeChanges, kSoftTimeouts, kPostponing, kLookups,       kWorkflows,    kSchedules,
-    kMoves,           kBackups,      kTombstones, kUnfinishedKeys};
+    kFeatureLevels,   kTaskSearch,   kAgents,     kEventFeed,      kBearerClaims, kInsight,
+    kCenters,         kCopies,       kUsers,      kTopicFrames,    kTaskHeaders,  kExchangeLists,
+    kExchangeChanges, kSoftTimeouts, kPostponing, kLookups,        kWorkflows,    kSchedules,
+    kMoves,           kBackups,      kTombstones, kUnfinishedKeys, kRetention};
 
 }  // namespace needs
 
@@ -238,6 +240,9 @@ const Need& need_of_task_list(const List& list) {
 template <class Query>
 const Need& need_of_query(const Query& query) {
   if (query.has_task_list()) return need_of_task_list(query.task_list());
+  // Not a need of the command, because older entries may have such a count, which the ledger refused.
+  if (query.queue_set().settings().keep_count() > kFinishedMaxDefault)
+    return needs::kLargeKeepCount;
   if (query.has_queue_set()) return need_of_settings(query.queue_set().settings());
   if (query.has_queue_remove()) return needs::kQueueRemoval;
   if (query.has_agent_set()) return needs::kAgentSessions;
@@ -245,6 +250,7 @@ const Need& need_of_query(const Query& query) {
   if (!query.center_change().address().empty()) return needs::kMoreCenters;
   if (query.has_center_list() || query.has_center_change()) return needs::kCenterList;
   if (query.has_manager_drain()) return needs::kDrain;
+  if (query.center_set().has_finished_max()) return needs::kFinishedMax;
   if (query.center_set().has_repair_after_ms()) return needs::kRepair;
   if (query.has_center_set()) return needs::kMoreCopies;
   if (query.has_shard_list() || query.has_shard_recover()) return needs::kShardList;
@@ -281,6 +287,7 @@ const Need& need_of_command(const Command& command) {
   if (command.has_set_manager()) return needs::kDrain;
   if (command.has_restore_backup()) return needs::kBackup;
   if (command.has_void_credit()) return needs::kVoidCredit;
+  if (command.set_replicas().has_finished_max()) return needs::kFinishedMax;
   if (command.set_replicas().has_repair_after_ms()) return needs::kRepair;
   if (command.has_lead() || command.register_().keeps_copies() || command.has_place_copy() ||
       command.has_set_replicas() || command.has_recover_shard())

@@ -112,6 +112,8 @@ void clear_newer_fields(Entry& entry, FeatureLevel level) {
   for (auto& batch : *entry.mutable_batch()) {
     for (auto& command : *batch.mutable_command()) {
       clear_newer_task_options(command, level);
+      if (level < FeatureLevel::k8 && command.has_set_replicas())
+        command.mutable_set_replicas()->clear_finished_max();
       if (level < FeatureLevel::k7) clear_fields_of_level_7(command);
       if (level < FeatureLevel::k6) clear_fields_of_level_6(command);
       if (before_5) clear_fields_of_level_5(command);

@@ -14,6 +14,7 @@
 #include "common/base/text/duration_text.h"
 #include "common/daemon/flags.h"
 #include "programs/baton/kit/confirm.h"
+#include "programs/baton/kit/give_up.h"
 #include "programs/baton/kit/info_json.h"
 #include "programs/baton/kit/program.h"
 #include "programs/baton/kit/query.h"
@@ -214,6 +215,8 @@ void add_member_verbs(Program& program, CLI::App& noun) {
 struct ClusterSettings {
   std::uint32_t replicas = 0;  // 0 keeps the number.
   std::optional<Millis> repair_after;
+  std::uint64_t finished_max = 0;  // 0 keeps the limit.
+  LossFlags loss{InScripts::kGoesOn};
 };
 
 Result<Millis> parse_repair_after(const std::string& text) {
@@ -226,10 +229,22 @@ Result<Millis> parse_repair_after(const std::string& text) {
                                                  to_text(kRepairAfterMax) + ", such as 30m");
 }
 
-void set_repair_after(Query& query, std::optional<Millis> after) {
-  if (!after) return query.finish();
+void set_finished_max(Query& query, const ClusterSettings& settings) {
+  if (settings.finished_max == 0) return query.finish();
+  query.admin().set_finished_max(
+      settings.finished_max, query.timeout(), [&query](const Result<client::CenterInfo>& center) {
+        if (!center.ok()) return query.fail(center.status());
+        print_message("set: the limit of finished tasks in all queues is " +
+                      std::to_string(center.value().finished_max));
+        query.finish();
+      });
+}
+
+void set_repair_after(Query& query, const ClusterSettings& settings) {
+  if (!settings.repair_after) return set_finished_max(query, settings);
   query.admin().set_repair_after(
-      *after, query.timeout(), [&query](const Result<client::CenterInfo>& center) {
+      *settings.repair_after, query.timeout(),
+      [&query, settings](const Result<client::CenterInfo>& center) {
         if (!center.ok()) return query.fail(center.status());
         const Millis set = center.value().repair_after;
         print_message(set == Millis(0)
@@ -238,26 +253,42 @@ void set_repair_after(Query& query, std::optional<Millis> after) {
                                 to_text(set));
         if (set != Millis(0) && center.value().replicas == 1)
           print_message("note: repair needs three copies, and this cluster has one");
-        query.finish();
+        set_finished_max(query, settings);
       });
 }
 
-int change_cluster(CommonOptions common, ClusterSettings settings) {
-  if (settings.replicas == 0 && !settings.repair_after)
-    return usage_error("center set", "--replicas or --repair-after is required");
-  return run_query(std::move(common), [settings](Query& query) {
-    if (settings.replicas == 0) return set_repair_after(query, settings.repair_after);
-    query.admin().set_replicas(
-        settings.replicas, query.timeout(),
-        [&query, settings](const Result<client::CenterInfo>& center) {
-          if (!center.ok()) return query.fail(center.status());
-          print_message(
-              center.value().replicas == 1
-                  ? "set: each shard has one copy"
-                  : "set: each shard gets three copies; `baton shard ls` shows the progress");
-          set_repair_after(query, settings.repair_after);
+void set_replicas(Query& query, const ClusterSettings& settings) {
+  if (settings.replicas == 0) return set_repair_after(query, settings);
+  query.admin().set_replicas(
+      settings.replicas, query.timeout(),
+      [&query, settings](const Result<client::CenterInfo>& center) {
+        if (!center.ok()) return query.fail(center.status());
+        print_message(
+            center.value().replicas == 1
+                ? "set: each shard has one copy"
+                : "set: each shard gets three copies; `baton shard ls` shows the progress");
+        set_repair_after(query, settings);
+      });
+}
+
+int change_cluster(const CommonOptions& common, const ClusterSettings& settings) {
+  if (settings.replicas == 0 && !settings.repair_after && settings.finished_max == 0)
+    return usage_error("center set", "--replicas, --repair-after or --finished-max is required");
+  const auto set = [&] {
+    return run_query(common, [&](Query& query) { set_replicas(query, settings); });
+  };
+  if (settings.finished_max == 0 && !settings.loss.dry_run) return set();
+  const auto foresee = [limit = settings.finished_max](Query& query, const TellLoss& tell) {
+    query.admin().center_status(
+        query.timeout(), [limit, tell](const Result<client::CenterInfo>& center) {
+          if (!center.ok()) return tell(center.status());
+          LossList list;
+          const std::uint64_t kept = center.value().finished_kept;
+          if (limit != 0 && kept > limit) list.add(kept - limit, "finished task");
+          tell(list.warning("with this limit, the queues that keep the most give up"));
         });
-  });
+  };
+  return give_up(common, settings.loss, {"lower the limit?", foresee, set});
 }
 
 void add_center_set(Program& program, CLI::App& noun) {
@@ -265,12 +296,13 @@ void add_center_set(Program& program, CLI::App& noun) {
   CLI::App& command = program.add_command(
       noun,
       {.name = "set",
-       .summary = "Give every payload three copies, or set when lost copies are made anew.\n"
+       .summary = "Set the cluster's copies, their repair, or its limit of finished tasks.\n"
                   "Returns at once. There is no way back to one copy. Safe to repeat.",
        .examples = "  baton center set --replicas 3\n"
-                   "  baton center set --repair-after 30m",
+                   "  baton center set --repair-after 30m\n"
+                   "  baton center set --finished-max 5000000",
        .formats = {}},
-      [settings](CommonOptions common) { return change_cluster(std::move(common), *settings); });
+      [settings](const CommonOptions& common) { return change_cluster(common, *settings); });
   add_replicas_flag(command, settings->replicas,
                     "copies of every payload; 3 needs three managers that are up");
   command
@@ -283,6 +315,13 @@ void add_center_set(Program& program, CLI::App& noun) {
           },
           "how long a manager may be down before its copies are made anew on others, or off")
       ->type_name("DURATION");
+  command
+      .add_option("--finished-max", settings->finished_max,
+                  "how many finished tasks all queues together keep; beyond that, the queue that "
+                  "keeps the most loses its oldest")
+      ->type_name("N")
+      ->check(CLI::Range(std::uint64_t{1}, kKeepCountMax));
+  settings->loss.add_to(command);
 }
 
 // A leader that has not been upgraded is at its own newest level already, and so reports success.

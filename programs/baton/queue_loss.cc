@@ -45,13 +45,18 @@ std::string loss_by_removal(const client::QueueDetail& queue) {
 
 bool may_drop_data(const QueueChange& change) {
   return change.keep_age || change.keep_count || change.keep_bytes || change.key_window ||
-         change.key_count;
+         change.key_count || change.discard_dead_after;
 }
 
 std::string loss_by_change(const client::QueueDetail& queue, const QueueChange& change) {
   const QueueSettings wanted = changed(queue.settings, change);
   LossList list;
   add_finished_tasks(list, queue, wanted);
+  const Millis before = queue.settings.discard_dead_after;
+  const Millis after = wanted.discard_dead_after;
+  if (after != Millis(0) && (before == Millis(0) || after < before))
+    list.add(queue.info.dead, "dead task", "(those that died over " + to_text(after) + " ago)",
+             "up to");
   const bool is_shorter = wanted.key_window < queue.settings.key_window;
   if (is_shorter || wanted.key_count < queue.settings.key_count) {
     const std::uint64_t safe = is_shorter ? 0 : std::min(queue.keys, wanted.key_count);

@@ -154,6 +154,12 @@ TEST_CASE("the steps of polls have the bytes of version 8") {
   CHECK_FALSE(decode_entry(Lsn(9), encode_entry(wire, Rules::k7)).ok());
 }
 
+TEST_CASE("the settings for finished and dead tasks have the bytes of version 8") {
+  const v1::LedgerEntry wire = entry_in_words("ledger_entry_v8_retention");
+  check_reads_as(golden("ledger_entry_v8_retention", encode_entry(wire, Rules::k8)), wire,
+                 Rules::k8);
+}
+
 TEST_CASE("entries of the versions 2 to 4 are refused by name") {
   const int version = GENERATE(2, 3, 4);
   std::string bytes = from_hex_lines(read("ledger_entry_v1.hex"));

@@ -209,6 +209,24 @@ TEST_CASE("the ends of a schedule's runs have the bytes of version 9, and none b
   for (const RunEnd& end : place.run_ends) CHECK(end.task == (end.is_death() ? dead : cancelled));
 }
 
+TEST_CASE("finished_max, the reach of results and spared tasks have the bytes of version 9") {
+  test::FlowWorld world;
+  REQUIRE(world.set({.on_dead = OnDead::kHoldKey, .discard_dead_after = Millis(1000)}).ok());
+  REQUIRE(world.tell({}, SetReplicas{0, {}, 1}).ok());
+  for (int i = 0; i < 2; ++i) world.ack(world.run(), 8);
+  const TaskId holder = world.add(world.m, {.order_key = "a"});
+  world.act(TaskAction::kKill, holder);
+  world.pass(Millis(2000));
+  REQUIRE(world.set({.on_dead = OnDead::kReleaseKey}).ok());
+
+  Ledger ledger = golden_ledger("ledger_snapshot_v9_retention.hex", world.ledger());
+  CHECK(ledger.finished_max() == 1);
+  CHECK(ledger.find_queue("q").value().queue.results_reach == Millis(2000));
+  const Effects effects =
+      ledger.apply({ledger.index().next(), {{{}, {Continue{}}}}, Rules::k8, {}});
+  CHECK(effects.transitions.at(0).first == holder);
+}
+
 TEST_CASE("agents, migrations and logs have the bytes of version 6") {
   test::AgentWorld world(Rules::k5);
   world.join(1);

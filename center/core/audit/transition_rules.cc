@@ -114,6 +114,7 @@ constexpr Rule kRules[] = {
     {Cause::kPurged, kBlocked, kCancelled},
     {Cause::kDiscarded, kDead, kCancelled},
     {Cause::kDiscarded, kQuarantined, kCancelled},
+    {Cause::kDeadTooLong, kDead, kCancelled},
     {Cause::kRedriven, kDead, kReady},
     {Cause::kRedriven, kDead, kBlocked},
     {Cause::kResumed, kHeld, kReady},

@@ -87,6 +87,7 @@ SimpleOutcome apply_set_replicas(Work& work, const SetReplicas& command) {
     return {{ErrorCode::kConflict, "there is no way back to one copy"}};
   counters.replicas = std::max(counters.replicas, command.replicas);
   if (command.repair_after) counters.repair_after_ms = command.repair_after->count();
+  if (command.finished_max) counters.finished_max = *command.finished_max;
   return {};
 }
 

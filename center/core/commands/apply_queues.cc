@@ -6,6 +6,7 @@
 #include "center/core/commands/queue_creation.h"
 #include "center/core/decisions/series_jobs.h"
 #include "center/core/decisions/task_moves.h"
+#include "center/core/tasks/dead_rows.h"
 #include "center/core/tasks/finished_rows.h"
 #include "center/core/tasks/offers.h"
 #include "center/core/tasks/rates.h"
@@ -32,7 +33,8 @@ void keep_indexes(Work& work, Queue& queue, const QueueSettings& before) {
   update_rate(work, {queue.id, {}});
   if (work.since(Rules::k7)) work.effects.rated.push_back({queue.id});
   if (now.max_tasks == 0 && now.max_bytes == 0) tables.lent.forget_queue(queue.id);
-  if (now.keep_age != before.keep_age) update_kept_end(tables, queue.id);
+  if (now.keep_age != before.keep_age) update_kept(tables, queue.id);
+  update_dead_end(tables, queue.id);
   if (now.on_dead != before.on_dead && now.on_dead != OnDead::kHoldKey)
     release_dead(work, queue.id);
   if (now.max_per_fair_key == before.max_per_fair_key &&
@@ -146,6 +148,8 @@ SimpleOutcome apply_set_queue(Work& work, const SetQueue& command) {
   if (Status valid = validate_pause(command.change); !valid.ok()) return {valid};
   QueueSettings wanted = changed(
       known ? tables.queues[known].settings : first_settings(work, command.queue), command.change);
+  if (!work.since(Rules::k8) && wanted.keep_count > kFinishedMaxDefault)
+    return {{ErrorCode::kInvalidArgument, "keep_count is outside 0 to 1,000,000"}};
   if (Status valid = validate_queue_settings(wanted); !valid.ok()) return {valid};
   // Resuming clears the end time of the pause.
   if (!wanted.paused) wanted.paused_until = WallTime();

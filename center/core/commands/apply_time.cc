@@ -20,6 +20,7 @@
 #include "center/core/decisions/series_jobs.h"
 #include "center/core/decisions/task_claims.h"
 #include "center/core/decisions/task_moves.h"
+#include "center/core/tasks/dead_rows.h"
 #include "center/core/tasks/finished_rows.h"
 #include "center/core/tasks/rates.h"
 #include "center/core/tasks/task_logs.h"
@@ -125,7 +126,6 @@ void do_due(Work& work) {
   end_due(work, tables.waiting_ends, work.now_ms(), end_waiting);
   work.reserve_budget();
   check_rates(work);
-  forget_aged(work);
   continue_forgetting(work);
   trim_logs(work);
   while (work.budget > 0 && drop_idle_session(work)) work.spend();
@@ -133,6 +133,9 @@ void do_due(Work& work) {
   while (work.budget > 0 && tables.producers.drop_idle(work.now_ms(), work.index(), shards))
     work.spend();
   for (const ShardId shard : tables.bars.expire(work.now_ms())) offer_shard(work, shard);
+  work.reserve_budget();
+  while (const TaskId task = next_expired(work))
+    transition(work, task, TaskState::kCancelled, Cause::kDeadTooLong);
   for (const auto go_on :
        {continue_seals, continue_purges, continue_fair_limits, continue_removals,
         continue_series_jobs, continue_births, continue_notices, continue_matches}) {
@@ -242,6 +245,8 @@ bool has_work_left(const Tables& tables) {
   const std::optional<std::int64_t> agents = next_agent_deadline(tables);
   return !tables.jobs.empty() || has_old_claims(tables) || next_expiry_ms(tables) <= now ||
          finished_row_is_due(tables) || log_trim_is_due(tables) ||
+         tables.dead_ends.next() <= tables.counters.led_ms() ||
+         !tables.families.to_reconsider.empty() ||
          std::min(tables.backoff_ends.next_ms(), tables.delays.next_ms()) <=
              tables.counters.real_ms ||
          tables.not_before.next_ms() <= tables.counters.calendar.ms ||
@@ -270,7 +275,7 @@ std::int64_t next_lease_ms(const Tables& tables) {
   if (const auto at = tables.bars.next_ms()) wait_for(*at);
   if (const auto at = next_agent_deadline(tables)) wait_for(*at);
   if (const auto trim = tables.logs.next_trim()) wait_for(trim->first);
-  if (!tables.kept_ends.empty()) wait_for(tables.kept_ends.begin()->first);
+  wait_for(tables.kept_ends.next());
   if (!tables.jobs.suspects.empty()) wait_for(tables.counters.lease_ms + kTickWhileClaimed.count());
   if (!tables.lease_ends.empty()) return next;  // ticks are frequent enough for any rate
   const bool rated = std::any_of(tables.rated_queues.begin(), tables.rated_queues.end(),
@@ -290,6 +295,8 @@ std::int64_t next_calendar_ms(const Tables& tables) {
 std::int64_t next_real_ms(const Tables& tables) {
   std::int64_t next = std::min(tables.backoff_ends.next_ms(), tables.delays.next_ms());
   if (!tables.pause_real_ends.empty()) next = std::min(next, tables.pause_real_ends.begin()->first);
+  if (!tables.dead_ends.empty())
+    next = std::min(next, tables.dead_ends.next() + tables.counters.away_ms);
   if (!tables.rates.checks.empty()) {
     constexpr std::int64_t kStepMs = 10;  // Saves ticks, and is less than any rate's slack.
     const std::int64_t at = tables.rates.checks.begin()->first.first + tables.counters.away_ms;

@@ -119,7 +119,10 @@ class Explainer {
   std::string way_out_of_death() const {
     if (!view_.payload_kept) return "; its payload is gone, so it can only be discarded";
     const Status may = may_redrive(tables_, task_, facts_);
-    return may.ok() ? "; it stays until it is redriven or discarded" : "; " + may.message();
+    if (!may.ok()) return "; " + may.message();
+    const bool expires = tables_.queues[facts_.queue].settings.discard_dead_after > Millis(0);
+    return expires ? "; it stays until it is redriven, is discarded or expires"
+                   : "; it stays until it is redriven or discarded";
   }
 
   std::string because() const { return view_.reason.empty() ? "" : " (" + view_.reason + ")"; }

@@ -6,6 +6,7 @@
 #include "center/core/commands/apply_queues.h"
 #include "center/core/ledger.h"
 #include "center/core/tables/tables.h"
+#include "center/core/tasks/finished_rows.h"
 #include "center/core/tasks/task_facts.h"
 #include "center/core/tasks/task_keys.h"
 #include "center/core/tasks/task_sieve.h"
@@ -104,6 +105,8 @@ QueueView view_of(const Tables& tables, const Queue& queue) {
                                                            key_limits(tables, queue.id)));
   view.key_window_ratio =
       std::chrono::duration<double>(view.key_window) / queue.settings.key_window;
+  if (tables.counters.rules >= Rules::k8)
+    std::tie(view.results_reach, view.results_limit) = results_reach(tables, queue);
   return view;
 }
 

@@ -63,6 +63,8 @@ enum class SnapshotSection : std::uint16_t {
   kRates = 44,
   kVisits = 45,
   kSingleTasks = 46,
+  kSparedDead = 48,
+  kToReconsider = 49,
 };
 
 // Fails with data_loss, naming the first damaged page or the inconsistency, or with

@@ -31,6 +31,7 @@ void fields(auto& ar, Counters& c) {
   ar(c.replicas, c.catalog_version, c.topic_ids);
   if (ar.since(Rules::k7)) ar(c.repair_after_ms);
   if (ar.since(Rules::k8)) ar(c.event_time, c.keeps_unfinished_keys, c.created_below_8);
+  if (ar.since(Rules::k8)) ar(c.finished_max, c.led_below_8_ms);
 }
 
 void fields(auto& ar, std::string& name, CatalogTable::Stored& stored) {
@@ -132,7 +133,7 @@ void fields(auto& ar, Queue& q) {
   });
   if (ar.since(Rules::k5)) ar(q.pause_real_end_ms, q.stay, q.died);
   if (ar.since(Rules::k7)) ar(q.throttled);
-  if (ar.since(Rules::k8)) ar(q.replaced.first, q.replaced.last, q.replaced.size);
+  if (ar.since(Rules::k8)) ar(q.replaced.first, q.replaced.last, q.replaced.size, q.last_cut);
 }
 
 // The part of a lane that cannot be rebuilt from its tasks.
@@ -188,6 +189,8 @@ void fields(auto& ar, Family& family) {
 void fields(auto& ar, Unborn& unborn) {
   ar(unborn.token, unborn.key, unborn.content_hash, unborn.has_key);
 }
+
+void fields(auto&, std::monostate&) {}  // the value in a PagedSet
 
 void fields(auto& ar, FamilyTable::Told& told) { ar(told.failed); }
 

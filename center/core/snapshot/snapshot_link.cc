@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "center/core/commands/apply_queues.h"
+#include "center/core/tasks/dead_rows.h"
 #include "center/core/tasks/finished_rows.h"
 #include "center/core/tasks/routing.h"
 #include "center/core/tasks/task_facts.h"
@@ -36,7 +37,7 @@ class SnapshotLinker {
     BATON_RETURN_IF_ERROR(check_search());
     BATON_RETURN_IF_ERROR(check_order_keys());
     BATON_RETURN_IF_ERROR(name_sweeps());
-    link_queues();
+    if (link_queues() != t_.families.spared.size()) return inconsistent_snapshot("wrongly spared");
     return std::move(t_);
   }
 
@@ -248,10 +249,12 @@ class SnapshotLinker {
     return {};
   }
 
-  // Rebuilds each queue's turns, deadlines and bytes of finished rows.
-  void link_queues() {
+  // Rebuilds each queue's turns, deadlines and bytes of finished rows. Returns the number of spared tasks.
+  std::size_t link_queues() {
+    std::size_t spared = 0;
     for (std::uint32_t slot = 0; slot < t_.rows.slots(); ++slot) {
       const TaskRow& row = t_.rows[slot];
+      if (row.state == TaskState::kDead && index_dead(t_, row.task, true)) ++spared;
       if (!row.task || !is_finished(row)) continue;
       if (is_kept_for_parent(t_, row.task)) {
         ++t_.queues.edit(row.queue).kept_for_parents;
@@ -263,10 +266,11 @@ class SnapshotLinker {
       const QueueId id(i);
       if (t_.queues[id].stay == QueueStay::kGone) continue;
       restore_turns(t_.queues.edit(id));
-      update_kept_end(t_, id);
+      update_kept(t_, id);
       enter_pause_end(t_, t_.queues[id]);
       if (t_.queues[id].settings.max_rate != 0) t_.rated_queues.insert(id);
     }
+    return spared;
   }
 
   void restore_turns(Queue& queue) {

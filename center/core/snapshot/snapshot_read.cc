@@ -134,6 +134,10 @@ class SnapshotLoader {
         return read_meter(ar);
       case SnapshotSection::kVisits:
         return read_into(ar, t_.jobs.search.visits);
+      case SnapshotSection::kSparedDead:
+        return read_into(ar, t_.families.spared);
+      case SnapshotSection::kToReconsider:
+        return read_into(ar, t_.families.to_reconsider);
       case SnapshotSection::kEnd:
         return ar(pages_said_), true;
     }

@@ -54,6 +54,9 @@ struct FamilyTable {
   // Each `after` link is stored twice: as (dependency, dependent) and as (dependent, dependency).
   Pairs<Told> dependents;
   PagedSet<std::pair<TaskId, TaskId>> dependencies;
+  // Dead tasks that would have expired (dead_rows.h), as (the parent or else the task itself, the task).
+  PagedSet<std::pair<TaskId, TaskId>> spared;
+  PagedSet<TaskId> to_reconsider;  // The tasks in `spared` under these may be free to expire.
 
   // Returns the smallest x >= `from` for which (of, x) is in `pairs`, or no task.
   template <class Value>
@@ -69,6 +72,11 @@ struct FamilyTable {
   void undepend(TaskId task, TaskId on) {
     dependents.erase({on, task});
     dependencies.erase({task, on});
+    reconsider(on);
+  }
+  // Call this when the task has ended, has given up its ordering key, or has lost a dependent.
+  void reconsider(TaskId task) {
+    if (!spared.empty() && next(spared, task, TaskId(1))) to_reconsider[task] = {};
   }
 
   [[nodiscard]] std::size_t memory_bytes() const {

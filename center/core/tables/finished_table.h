@@ -10,8 +10,6 @@ namespace baton::center {
 
 class FinishedTable {
  public:
-  static constexpr std::uint32_t kMax = 1'000'000;
-
   // Appends a row that has just finished.
   void add(RowTable& rows, SlotList& list, std::uint32_t slot);
   // Unlinks the row. REQUIRES: it is the oldest of its list.

@@ -21,9 +21,12 @@
 #include "common/base/containers/cow.h"
 #include "common/base/containers/paged_map.h"
 #include "common/base/containers/run_set.h"
+#include "common/base/list_values.h"
 #include "common/base/queue_settings.h"
 
 namespace baton::center {
+
+using client::ResultsLimit;
 
 // What a task asks of its consumer. A task with labels may have a type too.
 enum class Asks : std::uint8_t { kNothing = 0, kType = 1, kLabels = 2 };
@@ -149,7 +152,8 @@ struct Queue {
   SlotList finished;
   SlotList replaced;  // From Rules::k8 on, replaced tasks are here and not in `finished`.
   std::uint64_t done_bytes = 0;  // their payload and result bytes
-  std::int64_t kept_end_ms = 0;  // the queue's entry in Tables::kept_ends, or 0
+  // Since Rules::k8: the limit that last deleted a row of `finished`, and when that task had finished.
+  std::pair<ResultsLimit, std::int64_t> last_cut{};
 
   Level& level(std::uint32_t priority);
   // Adds ready tasks without a fairness key at the end of their shard.

@@ -23,7 +23,7 @@ struct TaskRow {
   TaskId task;  // unset in a free slot
   Token token;  // the token of the current or last claim
   // If claimed, the end of the lease; if done or cancelled, when it finished (both in lease time).
-  // If delayed, the end of the backoff in real time.
+  // If delayed, the end of the backoff in real time. If it died at Rules::k8, -1 - led_ms() of then.
   std::int64_t deadline_ms = 0;
   std::int64_t claimed_at_ms = 0;
   // The same in real time, since Rules::k5. The row has no room for a duration, so since Rules::k6
@@ -66,6 +66,7 @@ struct TaskRow {
   [[nodiscard]] std::optional<Millis> last_duration() const {
     return claimed_real_ms < 0 ? std::optional(Millis(-1 - claimed_real_ms)) : std::nullopt;
   }
+  [[nodiscard]] std::int64_t died_ms() const { return deadline_ms < 0 ? -1 - deadline_ms : 0; }
   [[nodiscard]] ResultPlace result() const { return {result_shard, result_lsn, result_bytes}; }
   void set_result(const ResultPlace& where) {
     result_shard = where.shard;

@@ -79,6 +79,8 @@ struct Counters {
   CatalogVersion catalog_version = 0;  // of its last write
   std::uint32_t topic_ids = 0;         // the shard ids of topics that were given out or skipped
   bool keeps_unfinished_keys = false;  // the setting of new queues
+  std::uint64_t finished_max = kFinishedMaxDefault;  // finished rows of all queues
+  std::int64_t led_below_8_ms = 0;                   // led_ms() at the upgrade to Rules::k8
 
   // Returns the token of the last grant: 12 bits of generation, then 52 bits of grant counter.
   [[nodiscard]] Token newest_token() const {
@@ -173,8 +175,11 @@ struct Tables {
   DueTable<DueTask> waiting_ends;  // lease time at which waiting tasks time out
   std::set<std::pair<std::int64_t, QueueId>> pause_ends;       // calendar time
   std::set<std::pair<std::int64_t, QueueId>> pause_real_ends;  // real time
-  std::set<std::pair<std::int64_t, QueueId>> kept_ends;        // lease time; oldest finished row
   std::set<QueueId> rated_queues;                              // queues with a rate limit
+  DueTable<DueTask> deaths;  // dead tasks that are not spared, by when they died
+  DeadlineHeap kept_ends;    // by queue: when its oldest finished row expires, in lease time
+  DeadlineHeap kept_counts;  // by queue: the number of its finished rows, negated
+  DeadlineHeap dead_ends;    // by queue: when its first of `deaths` expires, in led_ms()
 
   [[nodiscard]] std::size_t memory_bytes() const {
     return members.memory_bytes() + queues.memory_bytes() + rows.memory_bytes() +
@@ -187,7 +192,8 @@ struct Tables {
            origins.memory_bytes() + logs.memory_bytes() + agents.memory_bytes() +
            migrations.memory_bytes() + catalog.memory_bytes() + topics.size() * sizeof(Shard) +
            save_numbers.memory_bytes() + suspensions.memory_bytes() + signals.bytes() +
-           rates.memory_bytes() + redriven.memory_bytes() + task_index.memory_bytes();
+           rates.memory_bytes() + redriven.memory_bytes() + task_index.memory_bytes() +
+           deaths.memory_bytes() + families.spared.memory_bytes();
   }
 };
 

@@ -6,16 +6,29 @@
 namespace baton::center {
 namespace {
 
-// Returns the row to delete if a limit is exceeded, or kNoSlot.
-std::uint32_t surplus_of(const Tables& tables, const Queue& queue) {
+bool keeps_too_many(const Tables& tables) {
+  return tables.finished.all().size > tables.counters.finished_max;
+}
+
+// Returns the row to delete if a limit is exceeded, or kNoSlot, and that limit.
+std::pair<std::uint32_t, ResultsLimit> surplus_of(const Tables& tables, const Queue& queue) {
   const QueueSettings& settings = queue.settings;
   const bool too_many = queue.finished.size > settings.keep_count;
   const bool too_large = settings.keep_bytes > 0 && queue.done_bytes > settings.keep_bytes;
-  if (too_many) return queue.finished.first;
-  if (too_large) return oldest_kept(tables, queue);
+  if (too_many) return {queue.finished.first, ResultsLimit::kKeepCount};
+  if (too_large) return {oldest_kept(tables, queue), ResultsLimit::kKeepBytes};
   if (queue.replaced.size > std::max(settings.keep_count, kKeepCountDefault))
-    return queue.replaced.first;
-  return tables.finished.all().size > FinishedTable::kMax ? tables.finished.all().first : kNoSlot;
+    return {queue.replaced.first, ResultsLimit::kKeepCount};
+  if (tables.counters.rules >= Rules::k8 || !keeps_too_many(tables)) return {kNoSlot, {}};
+  return {tables.finished.all().first, ResultsLimit::kFinishedMax};
+}
+
+// Deletes the oldest row of the queue that keeps the most. Returns false if none has to go, or may.
+bool give_way(Work& work) {
+  if (!work.since(Rules::k8) || !keeps_too_many(work.tables) || !work.spend()) return false;
+  const Queue& largest = work.tables.queues[QueueId(work.tables.kept_counts.top().id)];
+  forget_done(work, oldest_kept(work.tables, largest), ResultsLimit::kFinishedMax);
+  return true;
 }
 
 void forget_row(Work& work, std::uint32_t slot) {
@@ -53,7 +66,8 @@ std::uint64_t finished_bytes(const Tables& tables, std::uint32_t slot) {
 
 bool keeps_row(const QueueSettings& settings, Cause cause, bool has_result) {
   // The point of purging or discarding is to get rid of the tasks.
-  if (cause == Cause::kPurged || cause == Cause::kDiscarded) return false;
+  if (cause == Cause::kPurged || cause == Cause::kDiscarded || cause == Cause::kDeadTooLong)
+    return false;
   if (cause == Cause::kReplaced) return true;  // Whoever waits for it must find its replacement.
   switch (settings.keep) {
     case KeepFinished::kNone:
@@ -80,57 +94,70 @@ void add_finished(Tables& tables, std::uint32_t slot) {
       tables.counters.rules >= Rules::k8 && replacement_of(tables, tables.rows[slot].task);
   tables.finished.add(tables.rows, apart ? queue.replaced : queue.finished, slot);
   queue.done_bytes += finished_bytes(tables, slot);
-  if (oldest_kept(tables, queue) == slot) update_kept_end(tables, queue.id);
+  update_kept(tables, queue.id);
 }
 
-void update_kept_end(Tables& tables, QueueId id) {
-  Queue& queue = tables.queues.edit(id);
-  tables.kept_ends.erase({queue.kept_end_ms, id});  // Before the first tick, 0 is a time too.
-  queue.kept_end_ms = 0;
-  const std::uint32_t oldest = oldest_kept(tables, queue);
-  if (oldest == kNoSlot) return;
-  queue.kept_end_ms = tables.rows[oldest].deadline_ms + queue.settings.keep_age.count();
-  tables.kept_ends.insert({queue.kept_end_ms, id});
+void update_kept(Tables& tables, QueueId id) {
+  const Queue& queue = tables.queues[id];
+  const std::int64_t rows = std::int64_t{queue.finished.size} + queue.replaced.size;
+  tables.kept_counts.set(id.value(), -rows, id.value());
+  if (rows == 0) return tables.kept_ends.erase(id.value());
+  const std::int64_t oldest_ms = tables.rows[oldest_kept(tables, queue)].deadline_ms;
+  tables.kept_ends.set(id.value(), oldest_ms + queue.settings.keep_age.count(), id.value());
+}
+
+std::pair<Millis, ResultsLimit> results_reach(const Tables& tables, const Queue& queue) {
+  const QueueSettings& settings = queue.settings;
+  if (settings.keep == KeepFinished::kNone) return {Millis(0), ResultsLimit::kKeep};
+  if (settings.keep_count == 0) return {Millis(0), ResultsLimit::kKeepCount};
+  auto cut = queue.last_cut;
+  if (queue.finished.size >= settings.keep_count)
+    cut = {ResultsLimit::kKeepCount, tables.rows[queue.finished.first].deadline_ms};
+  const Millis reach(tables.counters.lease_ms - cut.second);
+  if (cut.first != ResultsLimit::kUnknown && reach < settings.keep_age) return {reach, cut.first};
+  return {settings.keep_age, ResultsLimit::kKeepAge};
 }
 
 bool finished_row_is_due(const Tables& tables) {
-  return !tables.kept_ends.empty() && tables.kept_ends.begin()->first <= tables.counters.lease_ms;
+  return tables.kept_ends.next() <= tables.counters.lease_ms ||
+         (tables.counters.rules >= Rules::k8 && keeps_too_many(tables));
 }
 
-void forget_aged(Work& work) {
-  while (finished_row_is_due(work.tables) && work.spend()) {
-    const Queue& queue = work.tables.queues[work.tables.kept_ends.begin()->second];
-    forget_done(work, oldest_kept(work.tables, queue));
-  }
-}
-
-void forget_done(Work& work, std::uint32_t slot) {
+void forget_done(Work& work, std::uint32_t slot, ResultsLimit limit) {
   Tables& tables = work.tables;
   const TaskRow row = tables.rows[slot];
   Queue& queue = tables.queues.edit(row.queue);
   queue.done_bytes -= finished_bytes(tables, slot);
+  if (work.since(Rules::k8) && queue.finished.first == slot)
+    queue.last_cut = {limit, row.deadline_ms};
   tables.finished.remove(tables.rows,
                          queue.replaced.first == slot ? queue.replaced : queue.finished, slot);
-  update_kept_end(tables, row.queue);
+  update_kept(tables, row.queue);
   forget_row(work, slot);
 }
 
 void forget_surplus(Work& work, QueueId id) {
   while (true) {
-    const std::uint32_t surplus = surplus_of(work.tables, work.tables.queues[id]);
-    if (surplus == kNoSlot) return;
+    const auto [surplus, limit] = surplus_of(work.tables, work.tables.queues[id]);
+    if (surplus == kNoSlot) break;
     if (!work.spend()) {
       work.tables.jobs.surplus_queues.insert(id);
       return;
     }
-    forget_done(work, surplus);
+    forget_done(work, surplus, limit);
   }
+  give_way(work);  // Only once, so that no ack pays for a limit that was lowered.
 }
 
 void continue_forgetting(Work& work) {
+  while (work.tables.kept_ends.next() <= work.now_ms() && work.spend()) {
+    const Queue& queue = work.tables.queues[QueueId(work.tables.kept_ends.top().id)];
+    forget_done(work, oldest_kept(work.tables, queue), ResultsLimit::kKeepAge);
+  }
   std::set<QueueId>& queues = work.tables.jobs.surplus_queues;
   while (!queues.empty() && work.budget > 0)
     forget_surplus(work, queues.extract(queues.begin()).value());
+  while (give_way(work)) continue;
 }
 
 void release_children(Tables& tables, TaskId parent, Token token) {

@@ -1,5 +1,5 @@
 // Finished rows: decides which finished tasks are remembered, and for how long. The settings of
-// each queue apply, and an overall limit of a million rows.
+// each queue apply, and the cluster's finished_max.
 #pragma once
 
 #include <cstdint>
@@ -19,18 +19,17 @@ std::uint64_t finished_bytes(const Tables& tables, std::uint32_t row);
 std::uint32_t oldest_kept(const Tables& tables, const Queue& queue);
 // Adds a row that has just become done or cancelled.
 void add_finished(Tables& tables, std::uint32_t row);
-
-// Deletes rows that are older than their queue's keep_age, within the budget.
-void forget_aged(Work& work);
-// Returns true if forget_aged() has work to do.
+// Returns how far back the queue's rows have no gap, and the limit that decides it. Needs Rules::k8.
+std::pair<Millis, ResultsLimit> results_reach(const Tables& tables, const Queue& queue);
+// Returns true if a row is older than its queue's keep_age, or the cluster keeps too many.
 bool finished_row_is_due(const Tables& tables);
 
-// Deletes the row of a finished task. The task stays finished.
-void forget_done(Work& work, std::uint32_t row);
+// Deletes the row of a finished task because of `limit`. The task stays finished.
+void forget_done(Work& work, std::uint32_t row, ResultsLimit limit = {});
 // Deletes the oldest rows while a limit is exceeded. If the budget runs out, the rest becomes a
 // job.
 void forget_surplus(Work& work, QueueId queue);
-// Continues those jobs, within the budget.
+// Deletes the rows that are due, and continues those jobs, within the budget.
 void continue_forgetting(Work& work);
 
 // Hands the kept children that ended before `token` was granted over to the settings of their queues.
@@ -38,7 +37,7 @@ void release_children(Tables& tables, TaskId parent, Token token);
 // Does that work, within the budget.
 void continue_releases(Work& work);
 
-// Schedules the expiry of the queue's oldest row. Call it when that row or keep_age changes.
-void update_kept_end(Tables& tables, QueueId queue);
+// Updates Tables::kept_ends and kept_counts. Call it when the queue's rows or keep_age change.
+void update_kept(Tables& tables, QueueId queue);
 
 }  // namespace baton::center

@@ -72,6 +72,7 @@ TaskId pass_key(Work& work, std::uint32_t order_key, TaskId holder) {
   Tables& tables = work.tables;
   if (tables.order_keys[order_key].holder != holder) return {};
   tables.order_keys.edit(order_key).holder = TaskId();
+  tables.families.reconsider(holder);
   // The job is needed even if only stale entries are left, because new tasks queue up behind them.
   if (!choose_holder(work, order_key)) tables.jobs.free_keys.push_back(order_key);
   return tables.order_keys[order_key].holder;

@@ -2,6 +2,7 @@
 
 #include <cstdint>
 
+#include "center/core/tasks/dead_rows.h"
 #include "center/core/tasks/finished_rows.h"
 #include "center/core/tasks/series.h"
 #include "center/core/tasks/task_records.h"
@@ -99,8 +100,10 @@ void end_for_good(Work& work, TaskId task, const TaskFacts& facts, TaskState sta
 }
 
 void end_as_dead(Work& work, TaskId task, const TaskFacts& facts) {
-  const std::uint32_t slot = make_row(work, task, facts);
-  work.tables.rows.edit(slot).state = TaskState::kDead;
+  TaskRow& row = work.tables.rows.edit(make_row(work, task, facts));
+  row.state = TaskState::kDead;
+  if (work.since(Rules::k8)) row.deadline_ms = -1 - work.tables.counters.led_ms();
+  index_dead(work.tables, task, true);
 }
 
 void end_as_quarantined(Work& work, TaskId task, const TaskFacts& facts) {

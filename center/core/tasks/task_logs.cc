@@ -81,6 +81,8 @@ NewOutput add_output(Work& work, std::uint32_t slot, const Operation& operation)
   const TaskRow row = tables.rows[slot];
   const ChunkPlace chunk{operation.log_offset, operation.log_length, operation.result.shard,
                          operation.result.lsn, work.now_ms()};
+  // Each finished row has room for a short log. After finished_max was lowered, logs go with their rows.
+  const auto room = std::max({kLogItemsMax, 2 * tables.counters.finished_max, tables.logs.items()});
   TaskLog log = tables.logs.take(row.task);
   if (log.attempts.empty() || log.attempts.back().token != row.token)
     log.attempts.push_back({row.token, row.attempt, tables.queues[row.queue].settings.log_bytes});
@@ -90,7 +92,7 @@ NewOutput add_output(Work& work, std::uint32_t slot, const Operation& operation)
   if (!attempt.has_passed(chunk.shard, chunk.lsn)) insert_chunk(work, attempt, chunk);
   const std::uint64_t end = attempt.end;
   put_trimmed(work, row.task, std::move(log));
-  while (tables.logs.items() > kLogItemsMax) drop_oldest_log(work);
+  while (tables.logs.items() > room) drop_oldest_log(work);
   return {.offset = new_from, .length = static_cast<std::uint32_t>(end - std::min(end, new_from))};
 }
 

@@ -13,7 +13,7 @@ namespace baton::center {
 
 inline constexpr Millis kLogSurplusStays{10'000};
 inline constexpr std::size_t kLogAttemptsMax = 64;
-// Limits on attempts plus chunks: for one task, and for all.
+// Limits on attempts plus chunks: for one task, and for all unless finished_max asks for more.
 inline constexpr std::size_t kTaskLogItemsMax = 512;
 inline constexpr std::size_t kLogItemsMax = 2'000'000;
 

@@ -1,6 +1,7 @@
 #include "center/core/tasks/transition.h"
 
 #include "center/core/tasks/claimed.h"
+#include "center/core/tasks/dead_rows.h"
 #include "center/core/tasks/family_notices.h"
 #include "center/core/tasks/history.h"
 #include "center/core/tasks/offers.h"
@@ -156,8 +157,9 @@ void leave_state(Work& work, const Transition& step, const TaskFacts& facts, Att
       keys.edit(facts.order_key).replaceable = {};
   } else if (step.from == TaskState::kClaimed) {
     leave_claimed(work, step, facts, attempt);
-  } else if (step.from == TaskState::kDead && is_unfinished(step.to)) {
-    announce_redrive(work, step.first, facts);
+  } else if (step.from == TaskState::kDead) {
+    index_dead(work.tables, step.first, false);
+    if (is_unfinished(step.to)) announce_redrive(work, step.first, facts);
   }
 }
 
@@ -204,6 +206,7 @@ void enter_ended(Work& work, const Transition& step, const TaskFacts& facts,
       add_run_end(item->run_ends, {task, step.queue, step.to, work.tables.counters.entry_time()});
   if (step.to != TaskState::kDead || !keeps_key_when_dead(work, facts))
     release_key(work, task, facts);
+  work.tables.families.reconsider(task);
   announce_end(work, task, facts, step.to);
   if (step.to == TaskState::kDead) return end_as_dead(work, task, facts);
   if (step.to == TaskState::kQuarantined) return end_as_quarantined(work, task, facts);

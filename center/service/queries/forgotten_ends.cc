@@ -29,6 +29,8 @@ std::string reason_of(Cause cause) {
       return "its queue was purged";
     case Cause::kDiscarded:
       return "it was discarded";
+    case Cause::kDeadTooLong:
+      return "it was dead for longer than its queue's discard_dead_after";
     case Cause::kReplaced:
       return "a later task with the same key has replaced it";
     default:

@@ -280,6 +280,8 @@ void ShardService::amend(v1::Answer& answer) const {
     v1::CenterInfo& info = *answer.mutable_center();
     info.set_replicas(ledger_.replicas());
     info.set_repair_after_ms(static_cast<std::uint64_t>(ledger_.repair_after().count()));
+    info.set_finished_max(ledger_.finished_max());
+    info.set_finished_kept(ledger_.finished_kept());
     info.set_backup_running(is_backing_up(holders()));
     const v1::BackupRecord backup = last_backup(ledger_);
     info.set_last_backup_wall_ms(backup.began_wall_ms());

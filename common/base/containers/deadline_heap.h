@@ -34,6 +34,9 @@ class DeadlineHeap {
   // REQUIRES: not empty.
   [[nodiscard]] const Entry& top() const { return heap_[0]; }
 
+  // Returns the earliest deadline, or the highest number if there is none.
+  [[nodiscard]] std::int64_t next() const { return empty() ? INT64_MAX : top().deadline; }
+
   // REQUIRES: contains(id).
   [[nodiscard]] std::int64_t deadline(std::uint32_t id) const { return heap_[place_[id]].deadline; }
 

@@ -40,6 +40,7 @@ Subjects subjects_of_query(const Query& query) {
   if (query.has_manager_remove()) return named("manager", query.manager_remove().name());
   if (query.has_manager_drain()) return named("manager", query.manager_drain().name());
   if (query.center_set().has_repair_after_ms()) return named("setting", "repair_after");
+  if (query.center_set().has_finished_max()) return named("setting", "finished_max");
   if (query.has_center_change()) return named("center", query.center_change().name());
   if (query.has_exchange_change()) return named("exchange", query.exchange_change().name());
   if (query.has_schedule_change())

@@ -106,6 +106,8 @@ void map_fields(auto& wire, Is<QueueInfo> auto& info) {
   BATON_FIELD(acked, info.acked);
   BATON_FIELD(suspended, info.suspended);
   BATON_FIELD(key_window_ms, info.key_window);
+  BATON_FIELD(results_reach_ms, info.results_reach);
+  BATON_FIELD(results_limit, info.results_limit);
   BATON_FIELD(oldest_ready_ms, info.oldest_ready);
   BATON_FIELD(retrying, info.retrying);
   BATON_FIELD(failed_attempts, info.failed_attempts);

@@ -100,6 +100,8 @@ void write_center(JsonWriter& json, const client::CenterInfo& center) {
   json.number("missingCopies", center.missing_copies)
       .number("missingCenters", center.missing_centers)
       .flag("restoreHold", center.restore_hold);
+  if (center.finished_max != 0)
+    json.number("finishedMax", center.finished_max).number("finishedKept", center.finished_kept);
   if (center.last_backup.ms != 0)
     json.time("lastBackup", center.last_backup).number("lastBackupBytes", center.last_backup_bytes);
   if (center.feature_level == 0) return;

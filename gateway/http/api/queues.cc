@@ -36,6 +36,13 @@ Status read_setting(const SettingRow& setting, std::string_view given, WallTime 
   return {};
 }
 
+// Returns the name that the setting has in this API, or nothing if the limit is unknown.
+std::string_view name_of(client::ResultsLimit limit) {
+  if (limit == client::ResultsLimit::kFinishedMax) return "finishedMax";
+  const SettingRow* setting = find_setting(to_string(limit));
+  return setting == nullptr ? std::string_view() : setting->rest;
+}
+
 JsonWriter& write_queue(JsonWriter& json, const client::QueueInfo& queue) {
   json.text("name", queue.name)
       .number("ready", queue.ready)
@@ -58,7 +65,10 @@ JsonWriter& write_queue(JsonWriter& json, const client::QueueInfo& queue) {
       .number("failedAttempts", queue.failed_attempts)
       .number("timedOutAttempts", queue.timed_out_attempts)
       .number("failuresInARow", queue.failures_in_a_row)
-      .text("flow", to_string(queue.flow));
+      .text("flow", to_string(queue.flow))
+      .seconds("keysReachBack", queue.key_window);
+  if (const std::string_view limit = name_of(queue.results_limit); !limit.empty())
+    json.seconds("resultsReachBack", queue.results_reach).text("resultsLimitedBy", limit);
   if (queue.flow != client::QueueFlow::kFlowing) {
     json.object("stalled").seconds("duration", queue.stalled_for);
     if (queue.stalled_task) {

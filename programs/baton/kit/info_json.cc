@@ -124,6 +124,10 @@ Json to_json(const client::QueueInfo& queue) {
             {"blocked", queue.blocked}, {"cancelled", queue.cancelled},
             {"bytes", queue.bytes},     {"paused", queue.paused},
             {"acked", queue.acked},     {"keys_reach_back_ms", queue.key_window.count()}};
+  if (queue.results_limit != client::ResultsLimit::kUnknown) {
+    json["results_reach_back_ms"] = queue.results_reach.count();
+    json["results_limited_by"] = to_string(queue.results_limit);
+  }
   json["retrying"] = queue.retrying;
   json["failed_attempts"] = queue.failed_attempts;
   json["timed_out_attempts"] = queue.timed_out_attempts;
@@ -219,7 +223,9 @@ Json to_json(const client::CenterInfo& center) {
       {"backup_running", center.backup_running},
       {"missing_copies", center.missing_copies},
       {"missing_centers", center.missing_centers},
-      {"restore_hold", center.restore_hold}};
+      {"restore_hold", center.restore_hold},
+      {"finished_kept", center.finished_max == 0 ? Json() : Json(center.finished_kept)},
+      {"finished_max", center.finished_max == 0 ? Json() : Json(center.finished_max)}};
 }
 
 Json to_json(const client::CenterMember& center) {

@@ -322,6 +322,10 @@ Complaint same_detail(const QueueDetailView& view, const Oracle& expected) {
   std::uint64_t bytes = 0;
   for (const TaskId id : queue.finished) bytes += expected.finished_bytes(expected.tasks.at(id));
   BATON_SAME("bytes finished and kept", view.finished_kept_bytes, bytes);
+  const auto [reach, limit] = expected.results_reach(name);
+  BATON_SAME("reach of results", view.queue.results_reach.count(), reach.count());
+  BATON_SAME("limit of results", std::string(to_string(view.queue.results_limit)),
+             std::string(to_string(limit)));
   return {};
 }
 
@@ -566,6 +570,8 @@ Complaint compare_state(const Ledger& real, const Oracle& expected) {
   }
   BATON_SAME("replicas", real.replicas(), expected.replicas);
   BATON_SAME("repair after", real.repair_after().count(), expected.repair_after.count());
+  BATON_SAME("finished max", real.finished_max(), expected.finished_max);
+  BATON_SAME("finished in all queues", real.finished_kept(), expected.finished_kept());
   for (const ManagerView& view : real.managers()) {
     const OracleManager& manager = expected.managers.at(view.name);
     BATON_SAME("online", view.online, expected.is_online(view.name));

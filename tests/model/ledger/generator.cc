@@ -141,6 +141,7 @@ Batch Generator::batch() {
 
 Command Generator::center_command() {
   if (auto command = copies_command("")) return *std::move(command);
+  if (retention_ && oracle_.since(Rules::k8) && chance(25)) return set_retention();
   if (chance(15)) {
     if (auto wished = wished_command("")) return *std::move(wished);
   }

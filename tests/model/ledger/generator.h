@@ -56,6 +56,8 @@ class Generator {
   void use_users() { users_ = true; }  // and the catalog
   void use_marks() { users_ = marks_ = true; }
   void use_polls() { polls_ = wishes_.bearers = true; }
+  // Also limits the cluster's finished tasks, and lets dead tasks expire.
+  void use_retention() { retention_ = true; }
   // Adds suspends, steps, signals, awaited children, the option `latest` and exact rates.
   void use_workflows() {
     workflows_ = wishes_.acts = true;
@@ -98,6 +100,7 @@ class Generator {
   void change_limits(QueueChange& change);
   void change_keeping(QueueChange& change);
   Command borrow();
+  Command set_retention();
   Command act();
   Command remove_queue();
   Command run_now();
@@ -152,6 +155,7 @@ class Generator {
   bool users_ = false;
   bool marks_ = false;
   bool polls_ = false;
+  bool retention_ = false;
   bool workflows_ = false;
 };
 

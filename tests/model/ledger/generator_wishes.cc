@@ -237,6 +237,16 @@ void Generator::change_keeping(QueueChange& change) {
   if (dice == 4) change.on_uncertain = static_cast<OnUncertain>(random_.below(2));
 }
 
+Command Generator::set_retention() {
+  if (chance(25)) return SetReplicas{0, {}, any<std::uint64_t>({1, 3, 8, 20, 50'000'000})};
+  SetQueue c{any_queue(), {}};
+  c.change.discard_dead_after = Millis(any<int>({0, 1, 1, 2'000, 30'000}));
+  if (chance(40)) c.change.keep = KeepFinished::kAll;
+  if (chance(40)) c.change.max_attempts = 1;
+  if (chance(40)) c.change.on_dead = static_cast<OnDead>(random_.below(2));
+  return c;
+}
+
 Command Generator::borrow() {
   Borrow c{any_queue(), random_.below(10), random_.below(200), 0, 0};
   c.want_tasks = random_.below(40);

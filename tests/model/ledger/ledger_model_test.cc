@@ -82,6 +82,7 @@ struct Uses {
   bool marks = false;
   bool workflows = false;
   bool polls = false;
+  bool retention = false;
 };
 
 // Runs one seed and returns the first complaint, if any. It is finalized after two thirds.
@@ -98,6 +99,7 @@ Complaint run(std::uint64_t seed, std::uint64_t entries, Rules first, Uses uses)
   if (uses.marks) generator.use_marks();
   if (uses.workflows) generator.use_workflows();
   if (uses.polls) generator.use_polls();
+  if (uses.retention) generator.use_retention();
   CrashingLedger real(random.fork());
   InvariantChecker checker;
   // One auditor sees everything, one restarts from each restored ledger, and one from nothing.
@@ -189,6 +191,12 @@ TEST_CASE("the ledger does what the oracle does, with workflows and rates") {
   check_runs(Rules::k6, 2, {.workflows = true});
 }
 
+TEST_CASE("the ledger does what the oracle does, with finished_max and dead tasks that expire") {
+  check_runs(kRulesNewest, 3, {.retention = true});
+  check_runs(kRulesNewest, 6, {.restores = true, .workflows = true, .retention = true});
+  check_runs(Rules::k7, 2, {.workflows = true, .retention = true});
+}
+
 // Returns true if the invariants alone detect the planted mistake.
 bool breaks_invariants(Mistake mistake) {
   for (std::uint64_t seed = 1; seed <= 20; ++seed) {
@@ -216,6 +224,7 @@ void check_mistakes(Mistake first, Mistake last) {
     Generator generator(random.next(), right);
     generator.use_agents(first == Mistake::kFeedsOverloaded);
     if (first == Mistake::kLateSaveWins) generator.use_workflows();
+    if (first == Mistake::kHolderExpires) generator.use_retention();
     std::map<int, Oracle> wrong;
     for (const int n : hidden) wrong.emplace(n, Oracle(static_cast<Mistake>(n)));
     for (std::uint64_t i = 1; i <= 300 && !hidden.empty(); ++i) {
@@ -234,6 +243,7 @@ TEST_CASE("the comparison tells a ledger with any mistake planted from a right o
   SECTION("agents") { check_mistakes(Mistake::kFeedsOverloaded, Mistake::kFlaps); }
   if (!testing::is_slow_run()) return;
   SECTION("workflows") { check_mistakes(Mistake::kLateSaveWins, Mistake::kIdleKeyForgets); }
+  SECTION("dead tasks") { check_mistakes(Mistake::kHolderExpires, Mistake::kDependencyExpires); }
 }
 
 TEST_CASE("the auditor tells a ledger without fencing from a right one") {

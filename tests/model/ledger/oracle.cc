@@ -32,8 +32,10 @@ Effects Oracle::apply(const Entry& entry) {
   index_ = entry.index.value();
   effects_ = {};
   const bool had_debts = since(Rules::k7);
+  const bool was_below_8 = !since(Rules::k8);
   follow_rules(entry.rules);
   read_clock(entry);
+  if (was_below_8) led_below_8_ = led;
   if (!had_debts && since(Rules::k7)) turn_credit_into_debt();
   for (const auto& [serial, begins] : entry.poll_steps) step_poll(serial, begins);
   std::vector<BatchEffects> batches;

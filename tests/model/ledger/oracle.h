@@ -119,6 +119,10 @@ enum class Mistake {
   kReplacesBegun,       // a task that was claimed is replaced when it waits again
   kMaxDelayRestarts,    // max_delay counts from the newest task
   kIdleKeyForgets,      // a fairness key's rate is forgotten with its last task
+  // These need Generator::use_retention().
+  kHolderExpires,      // a dead task expires although it holds its ordering key
+  kChildExpires,       // a dead task expires although its parent is unfinished
+  kDependencyExpires,  // a dead task expires although another waits to run after it
 };
 
 std::set<std::string> in_lower_case(const std::vector<std::string>& words);
@@ -152,6 +156,10 @@ class Oracle {
   std::uint32_t generation = 1;
   std::uint32_t replicas = 1;
   Millis repair_after{0};
+  std::uint64_t finished_max = 1'000'000;
+  [[nodiscard]] std::uint64_t finished_kept() const;
+  [[nodiscard]] std::pair<Millis, client::ResultsLimit> results_reach(
+      const std::string& queue) const;
   [[nodiscard]] std::uint32_t first_shard() const {
     return generation == 1 ? 1 : 14'000 + 1000 * (generation - 2);
   }
@@ -332,6 +340,11 @@ class Oracle {
   void hand_to_queue(TaskId id);
   void forget(TaskId id);
   void forget_surplus(const std::string& queue);
+  [[nodiscard]] TaskId oldest_finished(const OracleQueue& queue) const;
+  void cut(TaskId id, client::ResultsLimit limit);
+  bool give_way();
+  [[nodiscard]] bool is_spared(TaskId id);
+  void discard_expired();
   void cancel(TaskId id, Cause cause, const std::string& reason);
 
   // oracle_queues.cc
@@ -468,6 +481,7 @@ class Oracle {
   std::uint64_t counter_ = 0;
   std::uint64_t created_ = 0;
   std::uint64_t created_below_8_ = 0;
+  std::int64_t led_below_8_ = 0;
   std::vector<TaskId> suspects_;  // They got their key while blocked, ahead of a redriven task.
   std::uint64_t turn_ = 0;
   std::uint64_t fair_serial_ = 0;

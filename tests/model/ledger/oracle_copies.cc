@@ -42,6 +42,7 @@ Status Oracle::set_replicas(const SetReplicas& c) {
   if (c.replicas == 1 && replicas == 3) return conflict();
   if (c.replicas != 0) replicas = c.replicas;
   repair_after = c.repair_after.value_or(repair_after);
+  finished_max = c.finished_max.value_or(finished_max);
   return {};
 }
 

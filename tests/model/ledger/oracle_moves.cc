@@ -5,6 +5,8 @@
 
 namespace baton::center::model {
 
+using enum client::ResultsLimit;
+
 void Oracle::move(TaskId id, TaskState to, Cause cause, Token token, SessionId session) {
   OracleTask& task = tasks[id];
   const TaskState from = task.state;
@@ -73,6 +75,7 @@ void Oracle::end(TaskId id, TaskState to, Cause cause, Token token, SessionId se
   const TaskState from = task.state;
   move(id, to, cause, token, session);
   told_end(id, from, to);
+  if (to == TaskState::kDead && since(Rules::k8)) task.died_at = led;
   if (to == TaskState::kDead) return;
   if (const std::string& key = task.options.fair_key; !key.empty()) {
     auto& keys = queue_of(task).fair_keys;
@@ -92,7 +95,8 @@ void Oracle::remember(TaskId id, Cause cause) {
   OracleTask& task = tasks[id];
   OracleQueue& queue = queue_of(task);
   const KeepFinished keep = queue.settings.keep;
-  const bool by_choice = cause == Cause::kPurged || cause == Cause::kDiscarded;
+  const bool by_choice =
+      cause == Cause::kPurged || cause == Cause::kDiscarded || cause == Cause::kDeadTooLong;
   const bool wanted = keep == KeepFinished::kAll || cause == Cause::kReplaced ||
                       (keep == KeepFinished::kResults &&
                        (task.result || task.writer_killed || cause == Cause::kCancelled));
@@ -140,12 +144,84 @@ void Oracle::forget_surplus(const std::string& name) {
     std::vector<TaskId> counted = queue.finished;
     std::erase_if(counted, [this](TaskId id) { return tasks[id].kept_apart; });
     const bool too_many = counted.size() > settings.keep_count;
-    if (!too_many && !too_large) return;
-    // Of tasks that finished at the same time, the replaced ones go first.
-    const auto age = [this](TaskId id) {
-      return std::pair(tasks[id].deadline, !tasks[id].kept_apart);
-    };
-    forget(too_many ? counted.front() : std::ranges::min(queue.finished, {}, age));
+    if (!too_many && !too_large) break;
+    too_many ? cut(counted.front(), kKeepCount) : cut(oldest_finished(queue), kKeepBytes);
+  }
+  give_way();
+}
+
+// Of tasks that finished at the same time, the replaced ones go first.
+TaskId Oracle::oldest_finished(const OracleQueue& queue) const {
+  return std::ranges::min(queue.finished, {}, [this](TaskId id) {
+    return std::pair(tasks.at(id).deadline, !tasks.at(id).kept_apart);
+  });
+}
+
+void Oracle::cut(TaskId id, client::ResultsLimit limit) {
+  const OracleTask& task = tasks[id];
+  if (since(Rules::k8) && !task.kept_apart) {
+    queue_of(task).cut_by = limit;
+    queue_of(task).cut_at = task.deadline;
+  }
+  forget(id);
+}
+
+std::uint64_t Oracle::finished_kept() const {
+  std::uint64_t kept = 0;
+  for (const auto& [name, queue] : of_queue) kept += queue.finished.size();
+  return kept;
+}
+
+// Takes one task from the queue that keeps the most, or from the first of several such queues.
+bool Oracle::give_way() {
+  if (finished_kept() <= finished_max) return false;
+  const std::string largest = std::ranges::max(queues, {}, [this](const std::string& name) {
+    return of_queue.contains(name) ? of_queue[name].finished.size() : 0;
+  });
+  cut(oldest_finished(of_queue[largest]), kFinishedMax);
+  return true;
+}
+
+std::pair<Millis, client::ResultsLimit> Oracle::results_reach(const std::string& name) const {
+  if (!since(Rules::k8)) return {};
+  const OracleQueue& queue = of_queue.at(name);
+  const QueueSettings& settings = queue.settings;
+  if (settings.keep == KeepFinished::kNone) return {Millis(0), kKeep};
+  std::vector<TaskId> counted = queue.finished;
+  std::erase_if(counted, [this](TaskId id) { return tasks.at(id).kept_apart; });
+  if (settings.keep_count == 0) return {Millis(0), kKeepCount};
+  std::pair reach(Millis(now - queue.cut_at), queue.cut_by);
+  if (counted.size() == settings.keep_count)
+    reach = {Millis(now - tasks.at(counted.front()).deadline), kKeepCount};
+  const bool is_cut = reach.second != kUnknown && reach.first < settings.keep_age;
+  return is_cut ? reach : std::pair(settings.keep_age, kKeepAge);
+}
+
+bool Oracle::is_spared(TaskId id) {
+  const OracleTask& task = tasks[id];
+  const bool holds = task.order_key && queue_of(task).order_keys[*task.order_key].holder == id;
+  if (holds && !has(Mistake::kHolderExpires)) return true;
+  const bool has_parent = task.options.parent && tasks[task.options.parent].unfinished();
+  if (has_parent && !has(Mistake::kChildExpires)) return true;
+  return !has(Mistake::kDependencyExpires) && std::ranges::any_of(alive_, [&](TaskId other) {
+    const auto bond = tasks[other].after.find(id);
+    return bond != tasks[other].after.end() && bond->second != Bond::kOver;
+  });
+}
+
+void Oracle::discard_expired() {
+  std::set<std::tuple<std::int64_t, QueueId, std::int64_t, TaskId>> due;
+  for (const TaskId id : alive_) {
+    const OracleTask& task = tasks[id];
+    if (task.state != TaskState::kDead) continue;
+    const std::int64_t after = queue_of(task).settings.discard_dead_after.count();
+    const std::int64_t end = std::max(task.died_at, led_below_8_) + after;
+    if (after > 0 && end <= led && !is_spared(id))
+      due.emplace(end, intern(task.queue), task.died_at, id);
+  }
+  for (const auto& [at, queue, died_at, id] : due) {
+    tasks[id].result = {};
+    end(id, TaskState::kCancelled, Cause::kDeadTooLong);
   }
 }
 

@@ -197,6 +197,7 @@ Status Oracle::remove_queue(const RemoveQueue& c) {
   if (rule_of(c.queue) != plain) effects_.rules.push_back(plain);
   const QueueId id = intern(c.queue);
   const std::string gone = "removed:" + std::to_string(id.value());
+  give_way();  // as after any change of settings
   for (const TaskId kept : std::vector<TaskId>(of_queue[c.queue].finished)) forget(kept);
   for (auto& [task_id, task] : tasks) {
     if (task.queue == c.queue) task.queue = gone;

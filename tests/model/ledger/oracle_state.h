@@ -101,9 +101,10 @@ struct OracleTask {
   std::int64_t first_asked =
       0;  // real time at which it, or the first task that it stands for, came
   TaskId replaced_by;
-  bool is_latest = false;   // It has the option, and came at level 8 or later.
-  TaskId newer;             // the next task with its `latest` key, if that came before it finished
-  bool kept_apart = false;  // It does not count towards keep_count.
+  bool is_latest = false;    // It has the option, and came at level 8 or later.
+  TaskId newer;              // the next task with its `latest` key, if that came before it finished
+  bool kept_apart = false;   // It does not count towards keep_count.
+  std::int64_t died_at = 0;  // in Oracle::led; 0 if it died below level 8
 
   [[nodiscard]] bool may_run_again() const { return unfinished() || state == TaskState::kDead; }
   [[nodiscard]] std::vector<Signal> signal_list() const {
@@ -310,6 +311,9 @@ struct OracleQueue {
   std::map<std::string, OracleOrderKey> order_keys;
   std::vector<OracleKey> keys;   // idempotency keys, oldest first
   std::vector<TaskId> finished;  // the kept finished tasks, oldest first
+  // From level 8 on, the limit that took the last of them, and when that task had finished.
+  client::ResultsLimit cut_by = client::ResultsLimit::kUnknown;
+  std::int64_t cut_at = 0;
   struct Lent {
     std::uint64_t tasks = 0;
     std::uint64_t bytes = 0;

@@ -141,11 +141,13 @@ void Oracle::do_due() {
     const std::int64_t age = queue.settings.keep_age.count();
     while (!queue.finished.empty() && !has(Mistake::kKeepsLong) &&
            tasks[queue.finished.front()].deadline + age <= now)
-      forget(queue.finished.front());
+      cut(queue.finished.front(), client::ResultsLimit::kKeepAge);
   }
+  while (give_way()) continue;
   drop_idle_sessions();
   drop_idle_producers();
   open_bars();
+  discard_expired();
 }
 
 std::int64_t Oracle::time_limit(const OracleTask& task) const {

@@ -28,6 +28,7 @@ baton_add_test(NAME ledger_test KIND unit
     rates_test.cc
     restore_backup_test.cc
     restore_test.cc
+    retention_test.cc
     routing_test.cc
     runs_test.cc
     real_time_test.cc

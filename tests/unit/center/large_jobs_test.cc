@@ -57,12 +57,11 @@ struct JobWorld : FlowWorld {
       send(m.incarnation, nacks);
     }
   }
-  void cancel_all() {
+  void act_on_all(TaskAction action) {
     for (std::uint64_t at = 1; at <= kTasks;) {
-      ActOn cancel{TaskAction::kCancel, {}, ""};
-      while (cancel.tasks.size() < kBatchItemsMax)
-        cancel.tasks.emplace_back(large.shard, Offset(at++));
-      send({}, cancel);
+      ActOn act{action, {}, ""};
+      while (act.tasks.size() < kBatchItemsMax) act.tasks.emplace_back(large.shard, Offset(at++));
+      send({}, act);
     }
   }
 
@@ -171,14 +170,41 @@ const std::map<std::string, std::function<Start(JobWorld&)>> kJobs{
     {"the removal of a queue",
      [](JobWorld& w) -> Start {
        w.fill();
-       w.cancel_all();
+       w.act_on_all(TaskAction::kCancel);
        return [&w] { REQUIRE(w.tell({}, RemoveQueue{"large"}).ok()); };
      }},
     {"a lower keep_count",
      [](JobWorld& w) -> Start {
        w.fill();
-       w.cancel_all();
+       w.act_on_all(TaskAction::kCancel);
        return [&w] { REQUIRE(w.set({.keep_count = 1}, "large").ok()); };
+     }},
+    {"a lower finished_max",
+     [](JobWorld& w) -> Start {
+       w.fill();
+       w.act_on_all(TaskAction::kCancel);
+       return [&w] { REQUIRE(w.tell({}, SetReplicas{0, {}, 1}).ok()); };
+     }},
+    {"dead tasks that expire",
+     [](JobWorld& w) -> Start {
+       w.fill();
+       w.act_on_all(TaskAction::kKill);
+       return [&w] { REQUIRE(w.set({.discard_dead_after = 1ms}, "large").ok()); };
+     }},
+    {"the dead children of a parent that ends",
+     [](JobWorld& w) -> Start {
+       const Grant parent = w.run();
+       for (std::uint32_t i = 0; i < kTasks; i += kChildrenMax) {
+         w.add_run(kChildrenMax,
+                   {.wait_timeout = 1ms, .parent = parent.task, .parent_token = parent.token});
+         w.tick(2ms);
+         w.settle();
+       }
+       REQUIRE(w.set({.discard_dead_after = 1ms}, "large").ok());
+       w.tick(2ms);
+       w.settle();
+       REQUIRE(w.ledger().find_queue("large").value().queue.dead == kTasks);
+       return [&w, parent] { REQUIRE(w.act(TaskAction::kCancel, parent.task).status.ok()); };
      }},
     {"the grants of a resumed queue",
      [](JobWorld& w) -> Start {

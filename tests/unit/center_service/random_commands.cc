@@ -242,7 +242,7 @@ Command RandomCommands::without_user(int kind) {
     case 26:
       return PlaceCopy{shard(), StoreId(random_.uuid()), StoreId(random_.uuid())};
     case 27:
-      return SetReplicas{kCopiesOfShard, std::chrono::seconds(number(1000))};
+      return SetReplicas{kCopiesOfShard, std::chrono::seconds(number(1000)), 1 + number(1000)};
     case 28:
       return RecoverShard{shard(), StoreId(random_.uuid()), offset()};
     case 31:

@@ -140,6 +140,27 @@ TEST_CASE("center set takes off or a duration in range for --repair-after") {
   CHECK(cluster.queries().back().center_set().has_repair_after_ms());
 }
 
+TEST_CASE("center set --finished-max checks its range, and says what a lower limit gives up") {
+  FakeCluster cluster;
+  cluster.features = {std::string(kRetention)};
+  cluster.on_query = [](const v1::Query& query) {
+    v1::Answer answer;
+    answer.mutable_center()->set_finished_kept(30);
+    answer.mutable_center()->set_finished_max(query.center_set().finished_max());
+    return answer;
+  };
+  const auto set = [&](const char* text, const char* flag) {
+    return run_baton({"center", "set", "--finished-max", text, flag}, &cluster);
+  };
+  for (const char* wrong : {"0", "-1", "50000001", "many"}) CHECK(set(wrong, "--yes").code == 2);
+  CHECK(cluster.queries().empty());
+
+  CHECK(has(set("10", "--dry-run").err, "give up 20 finished tasks"));
+  CHECK_FALSE(cluster.queries().back().has_center_set());
+  CHECK_FALSE(has(set("50000000", "--yes").err, "give up"));
+  CHECK(cluster.queries().back().center_set().finished_max() == 50'000'000);
+}
+
 TEST_CASE("shard ls notes moves and shared zones, and a planned move is no problem") {
   FakeCluster cluster;
   v1::ShardInfo shard = shard_of(1);
