@@ -705,7 +705,7 @@ def test_B47_words(link):
 
 def test_B48_what_is_kept(link):
     expect_settings(link, "keep_age_ms", (0, YEARS_10_MS), (YEARS_10_MS + 1, U64))
-    expect_settings(link, "keep_count", (0, 1_000_000), (1_000_001, U64))
+    expect_settings(link, "keep_count", (0, 50_000_000), (50_000_001, U64))
     expect_settings(link, "keep_bytes", (0, U64), ())
 
 

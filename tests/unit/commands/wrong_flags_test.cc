@@ -126,7 +126,7 @@ TEST_CASE("queue set: a setting outside its range says the range") {
              {{"--backoff-jitter-percent", "101"}, "0 to 100"},
              {{"--keep", "some"}, "none, results, all"},
              {{"--keep-age", "4000d"}, "0 to 10 years"},
-             {{"--keep-count", "1000001"}, "0 to 1,000,000"},
+             {{"--keep-count", "50000001"}, "0 to 50,000,000"},
              {{"--keep-bytes", "-1"}, "such as 512"},
              {{"--max-tasks", "-1"}, "whole number"},
              {{"--max-bytes", "5 apples"}, "such as 512"},
