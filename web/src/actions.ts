@@ -223,9 +223,9 @@ export const setStrategy = (queue: string, strategy: string, before: string): Pr
     };
   });
 
-/** Kept tasks and keys above these limits are dropped at once. For keepBytes, 0 is no limit. */
+/** Kept tasks and keys above these limits are dropped at once. For keepBytes and discardDeadAfter, 0 is no limit. */
 function dropsKept(name: string, value: Settings[string], before: Settings): boolean {
-  const limit = (amount: unknown) => (name === "keepBytes" && Number(amount)) || Infinity;
+  const limit = (amount: unknown) => (["keepBytes", "discardDeadAfter"].includes(name) && Number(amount)) || Infinity;
   if (["keepAge", "keepCount", "keyWindow", "keyCount"].includes(name)) return Number(value) < Number(before[name]);
   return limit(value) < limit(before[name]);
 }

@@ -439,6 +439,20 @@ suite("the operator's page", () => {
     assert.equal(await field("Kept at most").inputValue(), "10");
   });
 
+  test("a queue says how far back its results reach, and its dead tasks can be made to expire", async (page) => {
+    await cluster.createDead("mortal", 2, "no signal");
+    await open(page, "queues/mortal");
+    await sees(page.getByRole("main"), "their age (keepAge)");
+    await cluster.call<Queue>("PATCH", "/queues/mortal", { keepCount: 0 });
+    await sees(page.getByRole("main"), "their number (keepCount)");
+
+    await page.getByLabel("Dead tasks are discarded after", { exact: true }).fill("1");
+    await page.getByLabel("Unit: Dead tasks are discarded after").selectOption("s");
+    await press(page, "Save");
+    await press(page.getByRole("dialog", { name: "Keep less than before?" }), "Yes, save");
+    await until("they have expired", async () => (await cluster.call<Queue>("GET", "/queues/mortal")).dead === 0);
+  });
+
   test("a phone keeps the telling columns and the way to a new task, and the header leads to the docs", async (page) => {
     await cluster.createDead("phone", 3, "no signal");
     await page.setViewportSize({ width: 390, height: 844 });

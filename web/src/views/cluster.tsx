@@ -164,6 +164,7 @@ function CenterFacts({ data }: { data?: Center }) {
           cluster.repairAfter,
           (data.replicas ?? 1) > 1 && (data.repairAfter ? exactDuration(data.repairAfter) : cluster.repairOff),
         ],
+        [cluster.finishedKept, data.finishedMax && `${number(data.finishedKept)} / ${number(data.finishedMax)}`],
         [cluster.lastBackup, <LastBackup data={data} />],
         [labels.address, <code>{data.address}</code>],
         [views.cluster, <code>{data.cluster}</code>],

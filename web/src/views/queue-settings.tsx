@@ -62,6 +62,7 @@ const GROUPS: Groups = [
       ["keepBytes", "size", "unlimited"],
       ["outputBytes", "size"],
       ["logBytes", "size"],
+      ["discardDeadAfter", "duration", "unlimited"],
     ],
   ],
   [
@@ -129,8 +130,8 @@ function asShown([name, kind, zero]: Setting, value: Settings[string]): Edit {
   if (kind === "rate") return { text: value === "0" ? "" : String(value) };
   const amount = Number(value);
   const units = unitsOf(kind).map(([, worth]) => worth);
-  const worth =
-    units.findLast((unit) => (amount > 0 || name.startsWith("keep")) && amount % unit === 0) ?? units[0] ?? 1;
+  const limitsKept = name.startsWith("keep") || name === "discardDeadAfter";
+  const worth = units.findLast((unit) => (amount > 0 || limitsKept) && amount % unit === 0) ?? units[0] ?? 1;
   return { text: zero && amount === 0 ? "" : String(amount / worth), worth };
 }
 

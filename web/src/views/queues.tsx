@@ -217,6 +217,21 @@ function Attempts({
   );
 }
 
+function Reach({ queue: { resultsReachBack = 0, resultsLimitedBy, keysReachBack } }: { queue: Queue }) {
+  const { queues, settings } = words();
+  return (
+    <Section title={queues.reach}>
+      <Facts
+        facts={[
+          [queues.resultsReach, resultsLimitedBy && duration(resultsReachBack)],
+          [queues.limitedBy, resultsLimitedBy && queues.limits[resultsLimitedBy]],
+          [settings.groups.keys, keysReachBack !== undefined && duration(keysReachBack)],
+        ]}
+      />
+    </Section>
+  );
+}
+
 function QueueWorkers({ name }: { name: string }) {
   const { picture, queues, views } = words();
   const { data } = useWorkers();
@@ -325,6 +340,7 @@ export function QueueView({ name }: { name: string }) {
           <div class="columns">
             <QueueWorkers name={name} />
             <Attempts queue={data} />
+            <Reach queue={data} />
             <QueueTopics name={name} />
           </div>
           <StrategyChoice queue={name} current={String(data.settings.strategy)} />

@@ -476,6 +476,16 @@ export const de: Words = {
     failedAttempts: "Fehlschläge seit dem Start des Centers",
     failedSinceElection: "Fehlschläge seit der letzten Wahl",
     timedOutAttempts: "Zeit überschritten",
+    reach: "Wie weit das Gedächtnis reicht",
+    resultsReach: "Ergebnisse",
+    limitedBy: "Grenze für Ergebnisse",
+    limits: {
+      keep: "keine Aufbewahrung (keep)",
+      keepAge: "ihr Alter (keepAge)",
+      keepCount: "ihre Anzahl (keepCount)",
+      keepBytes: "ihre Größe (keepBytes)",
+      finishedMax: "das Limit des Clusters (finishedMax)",
+    },
     lastFailure: (age) => `Letzter Fehler, vor ${age}`,
     noWorkers: "Kein Worker fragt nach Aufgaben dieser Queue.",
     firstWorkers: (n) => `Hier zählen nur die ersten ${number(n)} Worker des Clusters.`,
@@ -636,7 +646,8 @@ export const de: Words = {
     revert: "Zurücksetzen",
     saved: (queue, n) => `${counted(n, "Einstellung", "Einstellungen")} von ${queue} geändert.`,
     drop: "Weniger aufbewahren als bisher?",
-    dropMeans: "Beendete Aufgaben, Ergebnisse und Idempotenzschlüssel über dem neuen Limit werden sofort verworfen.",
+    dropMeans:
+      "Beendete oder tote Aufgaben, Ergebnisse und Idempotenzschlüssel über dem neuen Limit werden sofort verworfen.",
     groups: {
       retries: "Wiederholungen",
       times: "Zeitlimits",
@@ -671,6 +682,7 @@ export const de: Words = {
       keepBytes: "Größe alles Aufbewahrten",
       outputBytes: "Ausgabe eines Befehls im Ergebnis",
       logBytes: "Log pro Versuch",
+      discardDeadAfter: "Tote Aufgaben werden verworfen nach",
       ordered: "Aufgaben laufen nacheinander",
       onDead: "Reihenfolge-Schlüssel einer toten Aufgabe",
       weight: "Anteil unter den Queues eines Workers",
@@ -799,6 +811,7 @@ export const de: Words = {
     leaving: (from) => `Verlässt ${from}`,
     sharesZone: "Kopien liegen in derselben Zone",
     repairAfter: "Ersatz verlorener Kopien nach",
+    finishedKept: "Aufbewahrte beendete Aufgaben / Limit",
     repairOff: "nie",
     lastBackup: "Letztes Backup",
     backedUp: (age, size) => `vor ${age}, ${size}`,
@@ -886,7 +899,8 @@ export const de: Words = {
     kill: {
       label: "Als tot markieren",
       ask: (n) => `${tasks(n)} als tot markieren?`,
-      means: "Eine tote Aufgabe bleibt, bis jemand sie neu startet oder verwirft.",
+      means:
+        "Eine tote Aufgabe bleibt, bis jemand sie neu startet oder verwirft, sofern ihre Queue sie nicht verfallen lässt.",
       did: (n) => `${tasks(n)} als tot markiert.`,
     },
     purge: {
@@ -948,6 +962,7 @@ export const de: Words = {
     signalled: "durch ein Signal geweckt",
     replaced: "durch eine spätere Aufgabe ersetzt",
     steps_lost: "gesicherte Schritte verloren",
+    dead_too_long: "zu lange tot",
   },
   because: {
     finished: "Die Aufgabe ist beendet.",

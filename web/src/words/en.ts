@@ -468,6 +468,16 @@ export const en = {
     failedAttempts: "Failed since the center started",
     failedSinceElection: "Failed since the last election",
     timedOutAttempts: "Timed out since then",
+    reach: "How far back it remembers",
+    resultsReach: "Results",
+    limitedBy: "Limit on results",
+    limits: {
+      keep: "it keeps none (keep)",
+      keepAge: "their age (keepAge)",
+      keepCount: "their number (keepCount)",
+      keepBytes: "their size (keepBytes)",
+      finishedMax: "the cluster's limit (finishedMax)",
+    },
     lastFailure: (age: string) => `Latest failure, ${age} ago`,
     noWorkers: "No worker asks for tasks of this queue.",
     firstWorkers: (n: number) => `Only the cluster's first ${number(n)} workers are looked at here.`,
@@ -622,7 +632,8 @@ export const en = {
     revert: "Revert",
     saved: (queue: string, n: number) => `${counted(n, "setting", "settings")} of ${queue} changed.`,
     drop: "Keep less than before?",
-    dropMeans: "Finished tasks, results and idempotency keys above the new limit are dropped at once, for good.",
+    dropMeans:
+      "Finished or dead tasks, results and idempotency keys above the new limit are dropped at once, for good.",
     groups: {
       retries: "Retries",
       times: "Time limits",
@@ -657,6 +668,7 @@ export const en = {
       keepBytes: "Size of all that is kept",
       outputBytes: "Output kept as a command's result",
       logBytes: "Log kept of an attempt",
+      discardDeadAfter: "Dead tasks are discarded after",
       ordered: "Tasks run one after the other",
       onDead: "The ordering key of a dead task",
       weight: "Share among a worker's queues",
@@ -788,6 +800,7 @@ export const en = {
     leaving: (from: string) => `Leaving ${from}`,
     sharesZone: "Copies share a zone",
     repairAfter: "Lost copies are made anew after",
+    finishedKept: "Finished tasks kept / limit",
     repairOff: "never",
     lastBackup: "Last backup",
     backedUp: (age: string, size: string) => `${age} ago, ${size}`,
@@ -874,7 +887,7 @@ export const en = {
     kill: {
       label: "Mark dead",
       ask: (n: number) => `Mark ${tasks(n)} as dead?`,
-      means: "A dead task is kept until somebody redrives or discards it.",
+      means: "A dead task is kept until somebody redrives or discards it, unless its queue lets it expire.",
       did: (n: number) => `${tasks(n)} marked as dead.`,
     },
     purge: {
@@ -936,6 +949,7 @@ export const en = {
     signalled: "woken by a signal",
     replaced: "replaced by a later task",
     steps_lost: "saved steps lost",
+    dead_too_long: "dead for too long",
   },
   /** By the `because` of an explanation. For all others the server's own sentence is shown, which says more. */
   because: {

@@ -451,6 +451,16 @@ export const zh: Words = {
     failedAttempts: "中心节点启动以来的失败",
     failedSinceElection: "上次选举以来的失败",
     timedOutAttempts: "同期的超时",
+    reach: "可追溯的时长",
+    resultsReach: "结果",
+    limitedBy: "结果的限制因素",
+    limits: {
+      keep: "不保留（keep）",
+      keepAge: "保留时长（keepAge）",
+      keepCount: "保留数量（keepCount）",
+      keepBytes: "保留大小（keepBytes）",
+      finishedMax: "集群的上限（finishedMax）",
+    },
     lastFailure: (age) => `最近一次失败（${age}前）`,
     noWorkers: "没有工作节点领取此队列的任务。",
     firstWorkers: (n) => `此处只查看集群的前 ${number(n)} 个工作节点。`,
@@ -603,7 +613,7 @@ export const zh: Words = {
     revert: "还原",
     saved: (queue, n) => `已修改 ${queue} 的 ${number(n)} 项设置。`,
     drop: "减少保留的内容？",
-    dropMeans: "超出新限额的已结束任务、结果和幂等键会被立即永久丢弃。",
+    dropMeans: "超出新限额的已结束任务、死信任务、结果和幂等键会被立即永久丢弃。",
     groups: {
       retries: "重试",
       times: "时限",
@@ -638,6 +648,7 @@ export const zh: Words = {
       keepBytes: "保留内容的总大小",
       outputBytes: "作为结果保留的命令输出",
       logBytes: "每次尝试保留的日志",
+      discardDeadAfter: "死信任务在此时长后丢弃",
       ordered: "任务逐个依次运行",
       onDead: "死信任务的顺序键",
       weight: "在工作节点各队列中的权重",
@@ -765,6 +776,7 @@ export const zh: Words = {
     leaving: (from) => `正在迁出 ${from}`,
     sharesZone: "有副本位于同一可用区",
     repairAfter: "重建丢失副本前的等待时间",
+    finishedKept: "保留的已结束任务 / 上限",
     repairOff: "不重建",
     lastBackup: "上次备份",
     backedUp: (age, size) => `${age}前，${size}`,
@@ -850,7 +862,7 @@ export const zh: Words = {
     kill: {
       label: "标为死信",
       ask: (n) => `将 ${tasks(n)}标为死信？`,
-      means: "死信任务会一直保留，直到被重新运行或丢弃。",
+      means: "死信任务会一直保留，直到被重新运行或丢弃，除非其队列设置了过期时间。",
       did: (n) => `已将 ${tasks(n)}标为死信。`,
     },
     purge: {
@@ -911,6 +923,7 @@ export const zh: Words = {
     signalled: "被信号唤醒",
     replaced: "被较新的任务替代",
     steps_lost: "已保存的步骤丢失",
+    dead_too_long: "死信超时被丢弃",
   },
   because: {
     finished: "任务已结束。",
