@@ -61,6 +61,24 @@ TEST_CASE("clusters keep every promise while an upgrade is finalized under fault
   CHECK(sometimes.count("upgrade finalized under faults") > 0);
 }
 
+TEST_CASE("clusters keep every promise with a low finished_max and dead tasks that expire") {
+  Sometimes sometimes;
+  const auto saw_both = [&] {
+    return sometimes.count("queue gave way") > 0 && sometimes.count("dead task expired") > 0;
+  };
+  for (auto seed = kFirstFreshSeed; seed < kFirstFreshSeed + 1000 && !saw_both(); seed++) {
+    const SimPlan plan = SimPlan::draw(seed);
+    if (plan.life.finished_max == 0 || plan.life.dead_ages == 0) continue;
+    if (plan.agents.on() || plan.night > Duration(0)) continue;
+    CAPTURE(seed);
+    const SimVerdict verdict = run_seed(seed);
+    CHECK(verdict.violations == std::vector<std::string>{});
+    sometimes.add(verdict.sometimes);
+  }
+
+  CHECK(saw_both());
+}
+
 TEST_CASE("clusters keep every promise while managers pace their producers under faults") {
   Sometimes sometimes;
   // About one such run in twelve has the surplus for it.

@@ -38,6 +38,8 @@ void SimInspector::look_at_queues() {
           results_awaited_--;
           if (!shown.ok()) return;
           const client::QueueDetail& queue = shown.value();
+          if (queue.info.results_limit == client::ResultsLimit::kFinishedMax)
+            world_.sometimes.happened("queue gave way");
           if (queue.finished_kept <= queue.settings.keep_count) return;
           world_.fail("queue '" + queue.info.name + "' keeps " +
                       std::to_string(queue.finished_kept) + " finished tasks, and may keep " +
@@ -124,6 +126,8 @@ void SimInspector::learn(TaskId task, const Result<client::TaskInfo>& answer) {
   state = final_state(answer.value().state);
   expiries_[task] = std::max<std::uint64_t>(expiries_[task], answer.value().expiries);
   if (!is_end(answer.value().state) || open_.erase(task) == 0) return;
+  if (answer.value().reason.ends_with("discard_dead_after"))
+    world_.sometimes.happened("dead task expired");
   look_at_result(task, answer.value());
   if (world_.plan.life.timeouts > 0) look_at_attempts(task);
   // A dead task may still be discarded.

@@ -98,6 +98,14 @@ void SimOperator::set_up() {
       change.keep_count = 1 + random_.below(20);
       notes.push_back(note(queue, Kind::kKeepCount, *change.keep_count));
     }
+    if (plan.dead_ages > 0 && random_.below(100) < plan.dead_ages) {
+      change.discard_dead_after = one_of<Millis>(random_, {1ms, 500ms, 5s});
+      notes.push_back(note(queue, Kind::kDiscardDead,
+                           static_cast<std::uint64_t>(change.discard_dead_after->count())));
+    }
+    // Only a queue that keeps more than an equal share can be the one that gives way.
+    if (plan.finished_max > 0 && plan.retentions > 0)
+      notes.push_back(note(queue, Kind::kKeepCount, plan.finished_max / world_.plan.queues));
     if (plan.keep_all) change.keep = KeepFinished::kAll;
     if (plan.hold) {
       change.on_uncertain = OnUncertain::kHold;
@@ -107,6 +115,15 @@ void SimOperator::set_up() {
     change.backoff_max = 2s;
     set_queue(queue, change, std::move(notes), true);
   }
+  if (plan.finished_max > 0 && plan.retentions > 0) set_finished_max();
+}
+
+void SimOperator::set_finished_max() {
+  client().admin().set_finished_max(world_.plan.life.finished_max, kPatience,
+                                    [this](const Result<client::CenterInfo>& center) {
+                                      if (!center.ok())
+                                        loop().call_after(200ms, [this] { set_finished_max(); });
+                                    });
 }
 
 void SimOperator::plan_next() {

@@ -31,6 +31,7 @@ class SimOperator final : public SimClient {
   void on_start() override;
   void on_gone() override { producer_.reset(); }
   void set_up();
+  void set_finished_max();
   void plan_next();
   void do_something();
 

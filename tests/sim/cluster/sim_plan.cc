@@ -54,6 +54,18 @@ void draw_upgrade(std::uint64_t seed, SimPlan& plan) {
   plan.weights.wall_jump = 0;
 }
 
+// It has random numbers of its own, so that the other seeds keep their runs.
+void draw_retention(std::uint64_t seed, SimPlan& plan) {
+  LifePlan& life = plan.life;
+  if (seed < kFirstFreshSeed || seed % 8 != 6 || !life.on || plan.first_level < FeatureLevel::k8)
+    return;
+  Random random(seed ^ 0xf1415edU);
+  life.finished_max = one_of<std::uint64_t>(random, {0, 6, 15, 40});
+  life.dead_ages = one_of<std::uint64_t>(random, {0, 50, 100, 100});
+  if (life.finished_max > 0) life.retentions = std::max<std::uint64_t>(life.retentions, 1);
+  if (life.dead_ages > 0) life.kills = std::max<std::uint64_t>(life.kills, 20);
+}
+
 void make_unnoticed(SimPlan& plan) {
   plan.centers.unnoticed = true;
   plan.centers.polled = true;
@@ -371,6 +383,8 @@ std::span<const LifePlan::Part> LifePlan::parts() {
       // Drawn in half of the calls of draw_more().
       {"key-counts", &LifePlan::key_counts},
       {"retentions", &LifePlan::retentions},
+      {"finished-max", &LifePlan::finished_max},
+      {"dead-ages", &LifePlan::dead_ages},
   };
   return kParts;
 }
@@ -506,6 +520,7 @@ SimPlan SimPlan::draw(std::uint64_t seed, SimShape shape) {
     plan.produce_timeout = std::min<Duration>(plan.produce_timeout, 15s);
   if (!has_few_tasks) draw_agents(seed, plan);
   draw_upgrade(seed, plan);
+  draw_retention(seed, plan);
   plan.paces = seed >= kFirstPacingSeed && seed % 4 == 2;
   if (shape.centers > 1) draw_centers(seed, shape.centers, plan);
   if (shape.replicas > 1) draw_copies(seed, plan);

@@ -110,14 +110,16 @@ struct LifePlan {
   // Which queues remember keys for only a minute, or keep few finished tasks.
   std::uint64_t key_windows = 0;
   std::uint64_t retentions = 0;
-  std::uint64_t key_counts = 0;  // bit i: queue i remembers few keys
-  bool ordered = false;          // The first queue is ordered.
-  bool keep_all = false;         // All queues keep their finished tasks.
-  bool hold = false;             // Uncertain tasks are held for an operator.
-  bool exact_calendar = false;   // Daemon clocks agree, so absolute times can be checked.
-  bool calm = false;             // only clients fail: so that turns can be counted
-  bool strict = false;           // Priority ageing is off.
-  bool tenants = false;          // a fairness key always has the same weight
+  std::uint64_t key_counts = 0;    // bit i: queue i remembers few keys
+  std::uint64_t finished_max = 0;  // The cluster keeps this many finished tasks; 0: the default.
+  std::uint64_t dead_ages = 0;     // The percentage of queues whose dead tasks expire.
+  bool ordered = false;            // The first queue is ordered.
+  bool keep_all = false;           // All queues keep their finished tasks.
+  bool hold = false;               // Uncertain tasks are held for an operator.
+  bool exact_calendar = false;     // Daemon clocks agree, so absolute times can be checked.
+  bool calm = false;               // only clients fail: so that turns can be counted
+  bool strict = false;             // Priority ageing is off.
+  bool tenants = false;            // a fairness key always has the same weight
 
   [[nodiscard]] std::uint64_t acts() const {
     return cancels + kills + decisions + copies + settings + pauses + purges + pauses_until +

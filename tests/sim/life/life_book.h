@@ -62,6 +62,7 @@ struct QueueNote {
     kKeyWindow,     // how long an idempotency key is remembered: `value` seconds
     kKeyCount,      // how many idempotency keys are remembered: `value`
     kKeepCount,     // how many finished tasks are kept: `value`
+    kDiscardDead,   // dead tasks expire after `value` milliseconds
     kHold,          // 1: uncertain tasks are held; 0: they are not
   };
   std::string queue;

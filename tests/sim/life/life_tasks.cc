@@ -322,7 +322,8 @@ bool LifeTasks::queue_may_cancel(const LifeTask& task) const {
     if (change.queue != task.wish->queue) return false;
     // A purge does not affect tasks requested after it was confirmed.
     if (change.kind == QueueNote::Kind::kPurge) return task.asked < change.end;
-    return change.kind == QueueNote::Kind::kTimeToLive;
+    return change.kind == QueueNote::Kind::kTimeToLive ||
+           change.kind == QueueNote::Kind::kDiscardDead;
   });
 }
 
