@@ -1,6 +1,7 @@
 // Figures of the ledger alone: bytes per task as slopes, and how many tasks a second it applies.
 //
 // ledger_bench [TASKS]   (default 5,000,000 for the slopes; build with the release preset)
+#include <algorithm>
 #include <cstdio>
 #include <cstdlib>
 #include <string>
@@ -95,6 +96,52 @@ void print_snapshot(std::uint64_t tasks) {
               Seconds(restored - written).count() * 1e3, ok ? "" : " WRONG");
 }
 
+// Ends tasks in turn in each of the queues. Cancelled tasks are kept like results.
+void end_tasks(LedgerFeed& feed, std::uint64_t tasks, std::uint32_t queues, TaskAction action) {
+  for (std::uint64_t done = 0; done < tasks; done += 1024) {
+    std::vector<CreatedRun> runs(1024);
+    for (std::size_t i = 0; i < runs.size(); ++i) {
+      runs[i].count = 1;
+      runs[i].queue = "q" + std::to_string((done + i) % queues);
+    }
+    const Created created = feed.created(1, std::move(runs));
+    ActOn act{action, {}, ""};
+    for (std::uint64_t i = 0; i < 1024; ++i)
+      act.tasks.emplace_back(created.shard, Offset(created.from.value() + i));
+    feed.send(Incarnation(1), created);
+    feed.send(Incarnation(), act);
+  }
+}
+
+void print_giving_way(std::uint32_t queues) {
+  constexpr std::uint64_t kTasks = 1U << 18;
+  LedgerFeed feed(1);
+  feed.send(Incarnation(), SetReplicas{0, {}, kTasks / 4});
+  end_tasks(feed, kTasks / 4, queues, TaskAction::kCancel);
+  const auto start = cpu_now();
+  end_tasks(feed, kTasks, queues, TaskAction::kCancel);
+  std::printf("finished at finished_max, %-18s %6.0f ns per task\n",
+              (std::to_string(queues) + " queues").c_str(),
+              Seconds(cpu_now() - start).count() / kTasks * 1e9);
+}
+
+void print_job(const char* what, std::uint64_t tasks, TaskAction action, const Command& start) {
+  LedgerFeed feed(1);
+  feed.send(Incarnation(), SetReplicas{0, {}, kKeepCountMax});
+  feed.send(Incarnation(), SetQueue{"q0", {.keep_count = kKeepCountMax}});
+  end_tasks(feed, tasks, 1, action);
+  feed.send(Incarnation(), Tick{Millis(1000), WallTime{1}});
+  feed.send(Incarnation(), start);
+  Seconds longest{};
+  std::uint32_t entries = 0;
+  for (; feed.ledger().wants_continue(); ++entries) {
+    const auto began = cpu_now();
+    feed.send(Incarnation(), Continue{});
+    longest = std::max(longest, Seconds(cpu_now() - began));
+  }
+  std::printf("%-44s %6u entries, the longest %.1f ms\n", what, entries, longest.count() * 1e3);
+}
+
 }  // namespace
 }  // namespace baton::center
 
@@ -107,5 +154,9 @@ int main(int argc, char** argv) {
   print_cycle();
   print_drain(1'000'000);
   print_snapshot(tasks);
+  for (const std::uint32_t queues : {10U, 10'000U}) print_giving_way(queues);
+  print_job("finished_max lowered to 1", tasks, baton::TaskAction::kCancel, SetReplicas{0, {}, 1});
+  print_job("dead tasks expire", tasks, baton::TaskAction::kKill,
+            SetQueue{"q0", {.discard_dead_after = baton::Millis(1)}});
   return 0;
 }
