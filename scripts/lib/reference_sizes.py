@@ -34,6 +34,7 @@ TABLES = {
     "sizes of a cluster": """
 | [Queues](#number-of-queues) | {kQueuesMaxDefault} | `--queues-max` of the centers |
 | Finished tasks that one queue keeps | {kKeepCountDefault} | The queue's `keep_count`, up to {kKeepCountMax} |
+| Finished tasks of all queues | {kFinishedMaxDefault} | `baton center set --finished-max`, up to {kKeepCountMax} |
 | [Idempotency keys](#idempotency-keys) of all queues | {kKeysMax} | Fixed |
 | Idempotency keys of one queue | {kKeysPerQueueMax} | The queue's `key_count` can lower it |
 | Topics | {kTopicsMax} | Fixed |
