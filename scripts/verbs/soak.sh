@@ -5,7 +5,7 @@
 #
 #   --tasks N       how many tasks the cluster is to create
 #   --rate N        the most tasks a second
-#   --leak          lift the limit on the results of one queue, so that the run must fail
+#   --leak          lift the cluster's limit on finished tasks, so that the run must fail
 #   --lose          cancel the tasks that still wait at the end, so that the run must fail
 #   --samples FILE  where each sample is written as a line of JSON (default: build/soak/samples.jsonl)
 #   --judge         run nothing, and only judge that file; this also works while a soak is writing it

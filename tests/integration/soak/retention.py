@@ -8,30 +8,34 @@ from tests.harness.waiting import Row
 
 MIB = 1 << 20
 ARCHIVE_BYTES = 8 * MIB
+FINISHED_MAX = 8000
 DEAD_SECONDS = 15
 RESULT_SECONDS = 20
 KEY_SECONDS = 60  # The shortest window that a queue allows.
 REPORT_BYTES = 250_000  # Less than the average payload of a report that the sender makes.
 CENTER_FLAGS = ["--archive-max", str(ARCHIVE_BYTES), "--snapshot-log-bytes", "2MiB"]
 
-EVERY_QUEUE = {"lease": "10s", "keep-count": 500, "keep-age": "1d", "key-window": f"{KEY_SECONDS}s", "log-bytes": 512}
+EVERY_QUEUE = {"lease": "10s", "keep-count": 500, "keep-age": "1d", "key-window": f"{KEY_SECONDS}s", "log-bytes": 512,
+               "discard-dead-after": f"{DEAD_SECONDS}s"}
 QUEUES = {
     "mail": {"keep-count": 2000, "key-count": 2000, "max-rate": "100000/s"},
-    "reminders": {"keep-age": "5s"},  # A queue keeps 100,000 replaced tasks, even if its keep_count is lower.
+    "reminders": {"keep-count": 1_000_000},  # This queue and search give way at the cluster's limit.
     "orders": {"keep-count": 1_000_000, "keep-age": f"{RESULT_SECONDS}s"},
     "stock": {},
     "nightly": {"keep-count": 10},
-    "search": {"keep": "all", "keep-age": "5s"},
+    "search": {"keep": "all", "keep-count": 1_000_000},
     "push": {"max-rate-per-fair-key": "100/s"},
     "reports": {"keep": "all", "keep-bytes": 4 * MIB},
 }
 
 
 def shorten(cluster: Cluster, leak: bool) -> None:
-    """With `leak`, the results of mails are kept as if they had no limit."""
+    """With `leak`, the cluster keeps its default of a million finished tasks, which is like no limit."""
+    if not leak:
+        cluster.baton("center", "set", "--finished-max", FINISHED_MAX, "--yes")
     of_shop = tomllib.loads((ROOT / "examples/shop/queues.toml").read_text())
     for queue, own in QUEUES.items():
-        settings = of_shop.get(queue, {}) | EVERY_QUEUE | own | ({"keep-count": 1_000_000} if leak and queue == "mail" else {})
+        settings = of_shop.get(queue, {}) | EVERY_QUEUE | own
         cluster.baton("queue", "set", queue, "--yes", *(f"--{name}={value}" for name, value in settings.items()))
 
 
@@ -41,6 +45,7 @@ def passes(queues: Mapping[str, Row], reports: int, seconds: float, archived_byt
         "results by count": queues["mail"]["done"] / QUEUES["mail"]["keep-count"],
         "results by age": seconds / RESULT_SECONDS,
         "results by bytes": reports * REPORT_BYTES / QUEUES["reports"]["keep-bytes"],
+        "results of the cluster": (queues["reminders"]["created"] + queues["search"]["created"]) / FINISHED_MAX,
         "keys by count": queues["mail"]["created"] / QUEUES["mail"]["key-count"],
         "keys by age": seconds / KEY_SECONDS,
         "dead tasks": seconds / DEAD_SECONDS,

@@ -89,7 +89,7 @@ class Soak:
         fail_with(problems_in(self.cluster.folder))
 
     def tidy_up(self) -> None:
-        self.request("/dead/discard", {"olderThan": retention.DEAD_SECONDS})
+        """Keeps the workers' logs short, and notes the archive's segments before they are dropped."""
         for name in STEADY_WORKERS | DEPLOYED_WORKERS:
             if self.clients[name].log.stat().st_size > WORKER_LOG_BYTES:
                 os.truncate(self.clients[name].log, 0)
