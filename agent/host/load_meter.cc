@@ -2,9 +2,9 @@
 
 #include <algorithm>
 #include <sstream>
-#include <vector>
 
 #include "agent/host/small_files.h"
+#include "common/base/machine_memory.h"
 
 namespace baton::agent {
 namespace {
@@ -13,42 +13,6 @@ constexpr std::uint64_t kTicksMin = 50;  // Fewer say little, so the last share 
 
 std::uint32_t percent_of(std::uint64_t part, std::uint64_t whole) {
   return whole == 0 ? 0 : static_cast<std::uint32_t>(100 * std::min(part, whole) / whole);
-}
-
-struct MemoryUse {
-  std::uint64_t limit = 0;
-  std::uint64_t used = 0;  // without the cache of files, which the kernel can take back
-};
-
-void add_if_limited(const std::string& cgroup, bool is_v2, std::vector<MemoryUse>& all) {
-  const auto read = [&cgroup](const char* name) { return contents_of(cgroup + "/memory." + name); };
-  const std::uint64_t limit = number_after(read(is_v2 ? "max" : "limit_in_bytes"), "");
-  if (limit == 0 || limit >= all.front().limit) return;
-  const std::uint64_t used = number_after(read(is_v2 ? "current" : "usage_in_bytes"), "");
-  const std::string counts = read("stat");
-  const std::string prefix = is_v2 ? "" : "total_";
-  const std::uint64_t cache = number_after(counts, prefix + "active_file ") +
-                              number_after(counts, prefix + "inactive_file ");
-  all.push_back({limit, used - std::min(used, cache)});
-}
-
-// Returns that of the machine, and then that of each cgroup around this process that has less.
-std::vector<MemoryUse> memory_uses(const std::string& proc, const std::string& cgroups) {
-  const std::string machine = contents_of(proc + "/meminfo");
-  const std::uint64_t total = number_after(machine, "MemTotal:");
-  std::vector<MemoryUse> all{{total << 10, (total - number_after(machine, "MemAvailable:")) << 10}};
-  std::istringstream lines(contents_of(proc + "/self/cgroup"));
-  for (std::string line; std::getline(lines, line);) {
-    const bool is_v2 = line.starts_with("0::/");
-    if (!is_v2 && line.find(":memory:/") == std::string::npos) continue;
-    const std::string root = is_v2 ? cgroups : cgroups + "/memory";
-    // A container may see its own cgroup at the root, and nothing at the path in this line.
-    add_if_limited(root, is_v2, all);
-    for (std::string path = line.substr(line.find('/')); path.size() > 1;
-         path.resize(path.rfind('/')))
-      add_if_limited(root + path, is_v2, all);
-  }
-  return all;
 }
 
 }  // namespace

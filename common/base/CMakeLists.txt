@@ -9,6 +9,7 @@ add_library(baton_base STATIC
   labels.cc
   limits.cc
   log_chunk.cc
+  machine_memory.cc
   messages.cc
   options/task_option_checks.cc
   options/value_type.cc
