@@ -158,6 +158,12 @@ struct CenterInfo {
   // How many finished tasks all queues together may keep, and keep. 0 if the center is too old to say.
   std::uint64_t finished_max = 0;
   std::uint64_t finished_kept = 0;
+  // Of the running center that is closest to its --memory-max. `memory_max_bytes` is 0 if the centers
+  // are too old to say.
+  std::uint64_t memory_used_bytes = 0;
+  std::uint64_t memory_max_bytes = 0;
+  bool memory_refusing = false;  // new tasks are refused
+  std::string memory_warning{};  // from 70% on: what takes the memory, and what to do
 };
 
 enum class CenterRole : std::uint8_t { kStandby, kVoter, kLeader };

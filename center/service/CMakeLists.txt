@@ -17,6 +17,9 @@ add_library(baton_center_service STATIC
   restore_service.cc
   cluster_room.cc
   figures/freed_log.cc
+  memory/holdings.cc
+  memory/memory_gauge.cc
+  memory/memory_watch.cc
   figures/past_keeper.cc
   figures/queue_failures.cc
   figures/queue_progress.cc

@@ -17,7 +17,7 @@ struct CenterMetrics {
   std::uint64_t ticks = 0;
   std::uint64_t commands = 0;           // Commands received from managers.
   std::uint64_t commands_refused = 0;   // Invalid, or not allowed for a manager.
-  std::uint64_t created_postponed = 0;  // Answered with retry_later for lack of disk space.
+  std::uint64_t created_postponed = 0;  // Answered with retry_later for lack of disk or memory.
   std::uint64_t queries = 0;
   std::uint64_t grants = 0;
   std::uint64_t grants_unrouted = 0;  // The manager was disconnected. Level 8 takes them back.

@@ -5,6 +5,7 @@
 
 #include "center/service/center_directory.h"
 #include "center/service/channel_server.h"
+#include "center/service/memory/memory_watch.h"
 #include "center/service/ready_times.h"
 #include "center/service/replicas/replica.h"
 #include "center/storage/restore_items.h"
@@ -15,7 +16,7 @@ namespace baton::center {
 namespace {
 
 constexpr std::uint64_t kArchiveBytesMost = std::uint64_t{4} << 30;
-constexpr Millis kDiskCheckInterval = std::chrono::seconds(1);  // Also flushes the archive.
+constexpr Millis kDiskCheckInterval = std::chrono::seconds(1);  // Also for archive and memory.
 
 // Limits for a manager's unread output. They are high so that a burst of grants does not get a
 // healthy manager disconnected.
@@ -31,7 +32,9 @@ CenterNode::CenterNode(NodeContext context, CenterOptions options,
       on_failed_(std::move(on_failed)),
       random_(context.seed),
       env_(std::make_unique<DurableEnv>(context.env)),
-      ready_(std::make_unique<ReadyTimes>()) {}
+      ready_(std::make_unique<ReadyTimes>()),
+      memory_(std::make_unique<MemoryWatch>(context.loop, context.logger, options_.name,
+                                            options_.memory, options_.memory_max)) {}
 
 // The service refers to the replica, which refers to the server but does not call it any more.
 CenterNode::~CenterNode() { context_.loop.cancel(disk_timer_); }
@@ -45,6 +48,7 @@ Result<std::unique_ptr<CenterNode>> CenterNode::open(NodeContext context, Center
   BATON_RETURN_IF_ERROR(node->channels_->listen(context.transport));
   node->judge_disk(node->directory_->store().disk());
   node->check_disk();
+  node->check_memory();
   node->ready_->start(context.loop.now());
   node->replica_->start(node->address());
   return node;
@@ -78,6 +82,7 @@ CenterState CenterNode::state() const {
           missing.centers,
           has_restore_hold(ledger),
           !disk_low_.empty(),
+          memory_->last(),
           ledger,
           serving ? host->since_entry() : Millis(0),
           directory_->store().syncs(),
@@ -126,6 +131,9 @@ Status CenterNode::open_replica() {
   options.host.archive.bytes_max = options_.archive_bytes_max.value_or(
       std::min(kArchiveBytesMost, directory_->store().disk().total / 4));
   options.host.snapshot_log_bytes = options_.snapshot_log_bytes;
+  // Recent events must leave most of a small memory to the tasks.
+  if (const std::uint64_t max = memory_->last().max_bytes(); max != 0)
+    options.host.feed_bytes = std::min<std::size_t>(options.host.feed_bytes, max / 12);
   options.host.first_level = options_.first_level;
   options.host.replicas = options_.replicas;
   options.host.restored = options_.restored;
@@ -141,8 +149,7 @@ Status CenterNode::open_replica() {
             times_.add(effects.waited, effects.ran);
             channels_->service()->on_applied(effects);
           },
-      .on_entry =
-          [this](const Effects& effects) { ready_->add(effects.transitions, context_.loop.now()); },
+      .on_entry = [this](const Effects& effects) { on_entry(effects); },
       .on_host_ends =
           [this] {
             channels_->forget_host();
@@ -198,6 +205,7 @@ void CenterNode::on_review() {
 void CenterNode::check_disk() {
   disk_timer_ = context_.loop.call_after(kDiskCheckInterval, gate_.on_loop([this] {
     replica_->write_out_archive();
+    check_memory();
     const auto disk = std::make_shared<DiskFacts>();
     context_.worker.run(gate_.job([this, disk] { *disk = directory_->store().disk(); }),
                         gate_.on_loop([this, disk] {
@@ -227,8 +235,31 @@ void CenterNode::judge_disk(const DiskFacts& disk) {
   tell_room();
 }
 
+void CenterNode::on_entry(const Effects& effects) {
+  ready_->add(effects.transitions, context_.loop.now());
+  if (memory_->on_entry(replica_->host()->ledger())) tell_memory();
+}
+
+// A catch-up holds two ledgers for a moment, which is what the room above the maximum is for.
+void CenterNode::check_memory() {
+  if (replica_->host() == nullptr || replica_->is_catching_up()) return;
+  memory_->tick(replica_->host()->ledger());
+  tell_memory();
+}
+
+// It is posted, because managers must get the outcomes of an entry before anything with its index.
+void CenterNode::tell_memory() {
+  if (memory_->last().max_bytes() == 0) return;
+  context_.loop.post(gate_.on_loop([this] {
+    if (failed_) return;
+    replica_->fellows().set_memory(memory_->last());
+    tell_room();
+  }));
+}
+
 void CenterNode::tell_room() {
   if (channels_->service() == nullptr) return;
+  channels_->service()->set_memory(replica_->fellows().tightest_memory());
   const std::string others = replica_->fellows().voters_without_room();
   channels_->service()->set_disk_low(!disk_low_.empty() || others.empty()
                                          ? disk_low_

@@ -10,6 +10,7 @@
 #include <string>
 
 #include "center/service/center_metrics.h"
+#include "center/service/memory/memory_probe.h"
 #include "center/service/peers.h"
 #include "center/service/schedules/schedule_figures.h"
 #include "center/service/shards/shard_counts.h"
@@ -26,14 +27,19 @@
 namespace baton {
 class DurableEnv;
 struct DiskFacts;
+namespace v1 {
+class CenterMemory;
+}  // namespace v1
 }  // namespace baton
 
 namespace baton::center {
 
 class CenterDirectory;
 class ChannelServer;
+struct Effects;
 class Ledger;
 class LedgerFigures;
+class MemoryWatch;
 class ReadyTimes;
 class Replica;
 
@@ -46,6 +52,9 @@ struct CenterOptions {
   std::optional<std::uint64_t> disk_free_min;
   // The default is 4 GiB or a quarter of the disk, whichever is less.
   std::optional<std::uint64_t> archive_bytes_max;
+  // Near this, new tasks are refused. The default is a third of the probe's limit.
+  std::optional<std::uint64_t> memory_max;
+  MemoryProbe memory;
   // A snapshot is written each time the log has grown by this much.
   std::uint64_t snapshot_log_bytes = std::uint64_t{64} << 20;
   SyncMode sync_mode = SyncMode::kAdaptive;  // The simulator forces the other modes.
@@ -77,8 +86,9 @@ struct CenterState {
   std::uint32_t missing_centers = 0;
   bool restore_hold = false;
   bool disk_low = false;
-  const Ledger& ledger;   // Empty while there is none.
-  Millis since_entry{0};  // Time since the last entry. Valid only while serving.
+  const v1::CenterMemory& memory;  // Of this center.
+  const Ledger& ledger;            // Empty while there is none.
+  Millis since_entry{0};           // Time since the last entry. Valid only while serving.
   const Histogram& syncs;
   const TaskTimes& times;
   const ReadyTimes& ready;                       // Valid only while serving.
@@ -120,6 +130,9 @@ class CenterNode {
   Status open_replica();
   void on_review();
   void tell_room();
+  void on_entry(const Effects& effects);
+  void check_memory();
+  void tell_memory();
   void check_disk();
   void judge_disk(const DiskFacts& disk);
   void fail(const Status& status);
@@ -134,6 +147,7 @@ class CenterNode {
   std::unique_ptr<ChannelServer> channels_;
   TaskTimes times_;
   const std::unique_ptr<ReadyTimes> ready_;
+  const std::unique_ptr<MemoryWatch> memory_;
   bool failed_ = false;
   std::string disk_low_;  // Why, or "".
   Loop::TimerId disk_timer_ = 0;

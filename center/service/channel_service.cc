@@ -106,6 +106,14 @@ void ChannelService::tell_centers(std::vector<std::string> addresses) {
   for (const auto& [manager, connection] : connections_.bound()) outbox_.push(connection, message);
 }
 
+void ChannelService::set_memory(const v1::CenterMemory& memory) {
+  if (!room_.set_memory(memory)) return;
+  v1::ChannelGrants message;
+  message.set_index(host_.ledger().index().value());
+  *message.mutable_room() = room_.summary();
+  for (const auto& [manager, connection] : connections_.bound()) outbox_.push(connection, message);
+}
+
 void ChannelService::on_applied(const Effects& effects) {
   if (effects.future_token)
     tell_went_back("a worker has the token " + std::to_string(effects.future_token.value()));

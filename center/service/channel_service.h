@@ -79,6 +79,8 @@ class ChannelService {
     backups_.set_disk_low(!why.empty());
     commands_.set_disk_low(std::move(why));
   }
+  // Takes the memory of the center that has least room, and tells the managers if that matters.
+  void set_memory(const v1::CenterMemory& memory);
   // Refuses new managers and commands. Calls `done` once the commands in flight are answered, which
   // may be at once, or after 5 s.
   void drain(std::function<void()> done);

@@ -8,6 +8,16 @@ namespace {
 
 constexpr std::size_t kDeletionMarkBytes = 16;
 
+// Returns how many tasks each manager may store ahead of the ledger. If it stored more while the
+// centers are away, they might not fit afterwards, and the children of running tasks would wait
+// behind them.
+std::uint64_t unreported_max(const v1::CenterMemory& memory, std::size_t managers) {
+  constexpr std::uint64_t kBytesPerTask = 256;
+  const std::uint64_t room = memory.max_bytes() - std::min(memory.max_bytes(), memory.used_bytes());
+  return std::max<std::uint64_t>(kCreatedTasksMax,
+                                 room / kBytesPerTask / std::max<std::size_t>(managers, 1));
+}
+
 // Returns how full the catalog may be after this item has grown. An item of AMQP that exists may grow
 // for longer, because consuming from a queue adds to its item.
 std::size_t catalog_limit_for(std::string_view item, bool is_new) {
@@ -62,6 +72,8 @@ const v1::ClusterRoom& ClusterRoom::summary() {
   constexpr Millis kFreshFor{500};
   const bool may_be_full = ledger_.shared_use().queue_names >= queues_max_;
   if (!may_be_full) summary_.clear_no_new_queue();
+  summary_.set_unreported_max(
+      summary_.has_memory() ? unreported_max(summary_.memory(), ledger_.online().size()) : 0);
   if (summed_at_ && loop_.now() - *summed_at_ < kFreshFor) return summary_;
   summed_at_ = loop_.now();
   summary_.set_no_new_queue(may_be_full && ledger_.count_queues() >= queues_max_ ? no_new_queue()
@@ -72,6 +84,21 @@ const v1::ClusterRoom& ClusterRoom::summary() {
   for (const std::string& queue : choose_keys_refused(count_keys(ledger_)))
     summary_.add_keys_refused(queue);
   return summary_;
+}
+
+bool ClusterRoom::set_memory(const v1::CenterMemory& memory) {
+  const v1::MemoryState before = summary_.memory().state();
+  if (memory.max_bytes() == 0) {
+    summary_.clear_memory();
+  } else {
+    *summary_.mutable_memory() = memory;
+  }
+  return summary_.memory().state() != before;
+}
+
+Status ClusterRoom::check_memory() const {
+  if (summary_.memory().state() < v1::MEMORY_EXHAUSTED) return {};
+  return {ErrorCode::kRetryLater, summary_.memory().explanation(), ErrorCause::kMemoryFull};
 }
 
 Status ClusterRoom::check_queue(const v1::Command& command) {

@@ -1,4 +1,5 @@
-// ClusterRoom: keeps one user from using up what all share: queues, idempotency keys and the catalog.
+// ClusterRoom: keeps one user from using up what all share: queues, idempotency keys, the catalog
+// and the centers' memory.
 //
 // These limits are checked before a command gets into the log. The ledger itself must take every task
 // that a manager has confirmed, so the managers are told what to refuse.
@@ -40,6 +41,10 @@ class ClusterRoom {
 
   // Returns what the managers are to refuse. It may be a fraction of a second old.
   [[nodiscard]] const v1::ClusterRoom& summary();
+  // Takes the memory of the center that has least room. Returns true if its state has changed.
+  bool set_memory(const v1::CenterMemory& memory);
+  // Returns retry_later if stored tasks must wait at their managers, because they might not fit.
+  [[nodiscard]] Status check_memory() const;
   // Returns an error if the command would create a queue beyond the limit.
   [[nodiscard]] Status check_queue(const v1::Command& command);
 

@@ -115,9 +115,12 @@ Status CommandService::admit(const ManagerConnection& connection, Incarnation in
   }
   if (ledger_.rules() < kRulesNewest)
     BATON_RETURN_IF_ERROR(check_level(ledger_.rules(), need_of_command(command)));
-  if (command.has_created() && !disk_low_.empty()) {
-    ++metrics_.created_postponed;
-    return Status(ErrorCode::kRetryLater, disk_low_, ErrorCause::kDiskFull);
+  if (command.has_created()) {
+    const Status room = disk_low_.empty()
+                            ? room_.check_memory()
+                            : Status(ErrorCode::kRetryLater, disk_low_, ErrorCause::kDiskFull);
+    metrics_.created_postponed += room.ok() ? 0 : 1;
+    BATON_RETURN_IF_ERROR(room);
   }
   if (command.has_demand()) BATON_RETURN_IF_ERROR(room_.check_queue(command));
   return check_command(command);

@@ -20,8 +20,9 @@ LedgerHost::LedgerHost(Loop& loop, Worker& worker, DurableEnv& env, Logger& logg
       log_(std::move(log)),
       archive_(std::move(archive)),
       lookups_(std::make_unique<HistoryLookups>(loop, worker, env, *archive_)),
-      feed_(loop, worker, env, *archive_,
-            [this](ShardId shard) { return ledger_.manager_of(shard); }),
+      feed_(
+          loop, worker, env, *archive_, [this](ShardId shard) { return ledger_.manager_of(shard); },
+          options.feed_bytes),
       options_(std::move(options)),
       ledger_(std::move(ledger)),
       recorder_(std::make_unique<EntryRecorder>(loop, logger, ledger_, *archive_, feed_)),

@@ -46,6 +46,7 @@ class LedgerHost {
     Generation restores_to{};  // The same, but the log has begun it, and no operator has asked now.
     bool restored_hold = false;       // See CenterOptions.
     std::uint32_t voters_before = 0;  // How many centers voted before a restore dropped the others.
+    std::size_t feed_bytes = EventFeed::kMemoryBytes;  // For recent events.
     // Returns TermStart::away.
     std::function<std::optional<Millis>(const Ledger&)> away = [](auto&) { return std::nullopt; };
   };

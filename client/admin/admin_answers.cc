@@ -160,6 +160,10 @@ CenterInfo read_center(const v1::Answer& answer) {
   info.restore_hold = from.restore_hold();
   info.finished_max = from.finished_max();
   info.finished_kept = from.finished_kept();
+  info.memory_used_bytes = from.memory().used_bytes();
+  info.memory_max_bytes = from.memory().max_bytes();
+  info.memory_refusing = from.memory().state() >= v1::MEMORY_REFUSING;
+  info.memory_warning = from.memory().explanation();
   return info;
 }
 

@@ -31,6 +31,7 @@ constexpr std::array kCauses = std::to_array<CauseRow>({
     {ErrorCause::kWrongName, "wrong_name", "store belongs to"},
     {ErrorCause::kDuplicateDaemon, "duplicate_daemon", "another process runs as"},
     {ErrorCause::kRemoved, "removed", "removed from the cluster"},
+    {ErrorCause::kMemoryFull, "memory_full", "short of memory"},
 });
 
 }  // namespace

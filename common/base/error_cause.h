@@ -27,6 +27,7 @@ enum class ErrorCause : std::uint8_t {
   kWrongName = 15,
   kDuplicateDaemon = 16,
   kRemoved = 17,
+  kMemoryFull = 18,
 
   // These causes stay within the process that meets them. Their numbers may change.
   kFirstLocal = 100,

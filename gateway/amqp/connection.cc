@@ -94,8 +94,8 @@ bool Connection::must_wait(const Frame& frame) {
   if (method == BasicPublish::kId && connection_.outbox) {
     if (connection_.broker.is_blocked && !std::exchange(is_blocked_, true) &&
         handshake_.takes_blocked)
-      connection_.send(
-          0, ConnectionBlocked{"the manager's disk is nearly full, or it lacks the center"});
+      connection_.send(0, ConnectionBlocked{"the manager's disk is nearly full, or it lacks the "
+                                            "center, or a center is short of memory"});
     if (is_blocked_) return true;
     if (connection_.broker.is_waking()) return is_held_ = true;
     if (connection_.outbox->is_full())

@@ -32,7 +32,8 @@ if(TARGET baton::manager_storage)
     event_relay.cc
     peers/fetched_frame.cc
     shards/garbage_collector.cc
-    produce/ledger_waits.cc
+    produce/known_keys.cc
+  produce/ledger_waits.cc
     shards/live_audit.cc
     peers/log_fetch.cc
     manager_node.cc

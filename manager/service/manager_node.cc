@@ -105,7 +105,8 @@ ManagerState ManagerNode::state() const {
           parts_->refuses_tasks(),
           parts_->members.is_draining(),
           parts_->forwarder.has_targets(),
-          parts_->forwarder.changes_shard()};
+          parts_->forwarder.changes_shard(),
+          !parts_->produce.check_memory().ok()};
 }
 
 void ManagerNode::tick() {

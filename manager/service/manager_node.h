@@ -35,6 +35,7 @@ struct ManagerState {
   bool draining = false;       // An operator has it emptied.
   bool forwards = false;       // Other managers store the tasks of its clients.
   bool changes_shard = false;  // It is about to get its next shard, which clients do not notice.
+  bool centers_full = false;   // The centers have no memory for new tasks.
 };
 
 // What the leader of a topic knows of it. The fields are those of TopicInfo in proto/topics.proto.

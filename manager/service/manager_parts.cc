@@ -217,6 +217,10 @@ CenterLink::Events ManagerParts::link_events() {
     if (grants.has_members()) duties.take_members(grants.members());
     for (const v1::ExpiredTasks& expired : grants.expired()) catalog.tell_expired(expired);
     if (grants.has_catalog()) catalog.on_pushed(grants.catalog());
+    if (grants.has_room()) {
+      members.set_room(grants.room());
+      rules.set_room(grants.room());
+    }
     rules.on_rules(grants);
     sessions.on_grants(grants);
     if (grants.ask() != 0) duties.on_asked(grants.ask());

@@ -119,6 +119,7 @@ class Members {
 
   // What the center has last told the managers to refuse.
   [[nodiscard]] const v1::ClusterRoom& room() const { return room_; }
+  void set_room(const v1::ClusterRoom& room) { room_ = room; }
 
   using Peer = Place;
   // The other managers that are up, and those that are down.

@@ -40,6 +40,12 @@ void warn_of_unfinished_restore(const client::CenterInfo& center) {
         "`baton backup release`");
 }
 
+void warn_of_memory(const client::CenterInfo& center) {
+  if (center.memory_warning.empty()) return;
+  const char* effect = center.memory_refusing ? "are refused" : "may soon be refused";
+  print_message(std::string("warning: new tasks ") + effect + ", because " + center.memory_warning);
+}
+
 int status(CommonOptions common) {
   return run_query(std::move(common), [](Query& query) {
     query.admin().center_status(query.timeout(), [&query](Result<client::CenterInfo> center) {
@@ -49,6 +55,7 @@ int status(CommonOptions common) {
         json["repair_after_ms"] = "off";
       query.print_and_finish(json);
       warn_of_unfinished_restore(center.value());
+      warn_of_memory(center.value());
     });
   });
 }

@@ -272,6 +272,10 @@ void add_dev(Program& program) {
       ->check(CLI::Range(0, 65000));
   add_bytes_flag(command, "--payload-max", flags->cluster.payload_bytes_max,
                  "largest payload of a task, up to 16MiB");
+  add_bytes_flag(command, "--memory-max", flags->cluster.memory_max,
+                 "refuse new tasks at 90% of this much memory, which all nodes share; by default "
+                 "a third of the memory of the cgroup or machine")
+      ->default_str("");
   add_door_flags(command, *flags);
   add_chaos_flags(command, *flags);
   command.add_flag("-v,--verbose", flags->verbose,

@@ -132,6 +132,7 @@ Status DevCluster::open_centers(const DevOptions& options,
   center.connections_max = std::min(center.connections_max, files_.connections);
   center.handshakes_max = files_.handshakes;
   center.replicas = options.replicas;
+  if (options.memory_max != 0) center.memory_max = options.memory_max;
   // Each must know all addresses, so free ports are taken now, and held until their center listens.
   std::vector<std::unique_ptr<Listener>> held;
   for (std::size_t number = 1; number <= options.centers; ++number) {

@@ -30,6 +30,7 @@ struct DevOptions {
   // The first manager's port; the others use the following ones. 0 picks free ports.
   std::uint16_t manager_port = kManagerPortDefault;
   std::uint64_t payload_bytes_max = manager::ManagerOptions().payload_bytes_max;
+  std::uint64_t memory_max = 0;  // Of the whole process. With 0, the centers' default applies.
   LogLevel log_level = LogLevel::kWarn;
   bool serves_http = true;  // On the first manager and the centers.
   // The manager's HTTP address. Defaults to the first free port from 8080.

@@ -14,6 +14,7 @@ int main(int argc, char** argv) {
   baton::center::CenterOptions options;
   std::uint64_t disk_free_min = 0;
   std::uint64_t archive_max = 0;
+  std::uint64_t memory_max = 0;
   std::uint32_t restored = 0;
   std::size_t named_queues = baton::node::LedgerMetrics::kNamedQueuesDefault;
   std::vector<std::string> peers;
@@ -65,6 +66,12 @@ int main(int argc, char** argv) {
                               "first; by default 4GiB, or a quarter of a smaller disk")
             ->default_str("");
     baton::add_bytes_flag(
+        app, "--memory-max", memory_max,
+        "Refuse new tasks at 90% of this much memory. The center needs up to three "
+        "times as much to catch up; by default, or with 0, it is a third of the "
+        "memory of its cgroup or machine")
+        ->default_str("");
+    baton::add_bytes_flag(
         app, "--snapshot-log-bytes", options.snapshot_log_bytes,
         "Write a snapshot after this much log; smaller values speed up a restart");
     app.add_option(
@@ -107,6 +114,7 @@ int main(int argc, char** argv) {
     options.restored = baton::Generation(restored);
     if (disk_free_min_flag->count() > 0) options.disk_free_min = disk_free_min;
     if (archive_max_flag->count() > 0) options.archive_bytes_max = archive_max;
+    if (memory_max != 0) options.memory_max = memory_max;
     options.connections_max = flags.connections_max;
     options.handshakes_max = flags.handshakes_max;
     return baton::node::check_door(flags.door);

@@ -5,7 +5,10 @@
 #include <memory>
 #include <utility>
 
+#include <malloc.h>
+
 #include "center/service/last_backup.h"
+#include "common/base/machine_memory.h"
 #include "programs/node/node_door.h"
 
 namespace baton::node {
@@ -80,6 +83,16 @@ void add_restore_metrics(MetricList& list, const center::CenterState& state) {
              state.restore_hold);
 }
 
+void add_memory_metrics(MetricList& list, const v1::CenterMemory& memory) {
+  if (memory.max_bytes() == 0) return;
+  list.gauge("baton_center_memory_used_bytes",
+             "Memory that counts towards this center's --memory-max.", memory.used_bytes());
+  list.gauge("baton_center_memory_max_bytes", "This center's --memory-max.", memory.max_bytes());
+  list.gauge("baton_center_memory_refusing",
+             "1 while new tasks are refused because this center is short of memory.",
+             memory.state() >= v1::MEMORY_REFUSING);
+}
+
 void add_center_metrics(MetricList& list, CenterParts& parts, const Loop& loop) {
   const center::CenterState state = parts.node->state();
   const center::CenterMetrics counts = parts.node->metrics();
@@ -93,6 +106,7 @@ void add_center_metrics(MetricList& list, CenterParts& parts, const Loop& loop) 
              state.serving ? 1 : 0);
   list.gauge("baton_center_term", "The term that this center is in. Each election raises it.",
              state.term.value());
+  add_memory_metrics(list, state.memory);
   if (state.serving) {
     add_schedule_metrics(list, state.schedules());
     add_restore_metrics(list, state);
@@ -126,8 +140,12 @@ Result<RunningNode> open_center(NodeContext context, const center::CenterOptions
                                 std::size_t named_queues) {
   const auto owner = std::make_shared<CenterParts>(named_queues);
   CenterParts& parts = *owner;
-  BATON_ASSIGN_OR_RETURN(parts.node,
-                         center::CenterNode::open(context, options, std::move(on_failed)));
+  center::CenterOptions measured = options;
+  measured.memory = {.used = [] { return process_memory(); },
+                     .limit = [] { return memory_limit(); },
+                     .trim = [] { ::malloc_trim(0); }};
+  BATON_ASSIGN_OR_RETURN(
+      parts.node, center::CenterNode::open(context, std::move(measured), std::move(on_failed)));
   RunningNode running{.node = owner,
                       .address = parts.node->address(),
                       .drain = [&parts](Closure done) { parts.node->drain(std::move(done)); },

@@ -152,7 +152,7 @@ OwnManager own_manager(ManagerParts& parts, const manager::ManagerOptions& optio
           [&parts] {
             const manager::ManagerState state = parts.node->state();
             if (state.forwards || state.changes_shard) return false;
-            return state.refuses_tasks || state.disk_low ||
+            return state.refuses_tasks || state.disk_low || state.centers_full ||
                    (!state.has_center && !state.leads_shard);
           },
       .others_up = [&parts] { return parts.node->others_up(); },

@@ -144,6 +144,17 @@ void answer_replacements(const Ledger& ledger, const v1::Replacements& query,
   }
 }
 
+void answer_keys_known(const Ledger& ledger, const v1::KeysKnown& query,
+                       v1::ChannelAnswer& answer) {
+  if (query.key_hash_size() > static_cast<int>(kBatchItemsMax))
+    return set_status(invalid_query("keys_known: up to 1,024 keys"), &answer);
+  v1::KeysKnownAnswer& found = *answer.mutable_keys_known();
+  for (int i = 0; i < query.key_hash_size(); ++i) {
+    if (ledger.find_key(query.queue(), from_wire(query.key_hash(i))))
+      found.add_item(static_cast<std::uint32_t>(i));
+  }
+}
+
 }  // namespace
 
 void AnsweredBatches::on_beat(const v1::ChannelBeat& beat) {
@@ -186,6 +197,9 @@ v1::ChannelAnswer answer_manager_query(const Ledger& ledger, const AnsweredBatch
       break;
     case v1::ChannelQuery::kReplacements:
       answer_replacements(ledger, query.replacements(), answer);
+      break;
+    case v1::ChannelQuery::kKeysKnown:
+      answer_keys_known(ledger, query.keys_known(), answer);
       break;
     case v1::ChannelQuery::kCatalogWrite:
     case v1::ChannelQuery::kDueRuns:

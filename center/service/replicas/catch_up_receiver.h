@@ -33,6 +33,7 @@ class CatchUpReceiver {
 
   // Call it at each review of the fellows, unless there is no host.
   void step(const LedgerHost& host);
+  [[nodiscard]] bool is_busy() const { return attempt_ != nullptr; }
 
  private:
   struct Attempt;

@@ -284,6 +284,8 @@ void ConfigurationKeeper::describe(v1::CenterInfo& info) const {
   info.set_name(fellows_.options().name);
   info.set_voters(static_cast<std::uint32_t>(group_.configuration().voters().size()));
   if (group_.leads()) info.set_tolerates(static_cast<std::uint32_t>(tolerates()));
+  if (const v1::CenterMemory& memory = fellows_.tightest_memory(); memory.max_bytes() != 0)
+    *info.mutable_memory() = memory;
 }
 
 v1::Health ConfigurationKeeper::health_of(const Member& member) const {

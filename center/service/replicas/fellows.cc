@@ -97,6 +97,7 @@ void Fellows::report_to(const std::string& name) {
   *report.mutable_health() = health();
   report.set_disk_low(report.health().disk_full());
   report.set_stopping(stopping_);
+  if (memory_.max_bytes() != 0) *report.mutable_memory() = memory_;
   if (group_ != nullptr) {
     const Configuration& configuration = group_->committed_configuration();
     to_wire(directory_.identity().cluster, report.mutable_cluster());
@@ -139,6 +140,27 @@ void Fellows::set_stopping() {
   if (std::exchange(stopping_, true)) return;
   for (const std::string& name : mesh_.linked()) report_to(name);
   review_soon();
+}
+
+void Fellows::set_memory(const v1::CenterMemory& memory) {
+  const bool has_changed = memory.state() != memory_.state();
+  memory_ = memory;
+  if (!has_changed) return;
+  for (const std::string& name : mesh_.linked()) report_to(name);
+}
+
+const v1::CenterMemory& Fellows::tightest_memory() const {
+  const auto tightness = [](const v1::CenterMemory& memory) {
+    const auto max = static_cast<double>(memory.max_bytes());
+    return std::pair(memory.state(),
+                     max == 0 ? -1 : static_cast<double>(memory.used_bytes()) / max);
+  };
+  const v1::CenterMemory* tightest = &memory_;
+  for (const auto& [name, report] : reports_) {
+    const bool is_member = group_ != nullptr && group_->configuration().find(name) != nullptr;
+    if (is_member && tightness(report.memory()) > tightness(*tightest)) tightest = &report.memory();
+  }
+  return *tightest;
 }
 
 bool Fellows::is_stopping(const std::string& name) const {

@@ -58,6 +58,10 @@ class Fellows {
   void on_applied(const Ledger& ledger);
   void set_disk_low(bool low) { mesh_.set_disk_full(low); }
   [[nodiscard]] v1::Health health() const { return mesh_.health(); }
+  // Takes this center's measurement. The others hear of a new state at once.
+  void set_memory(const v1::CenterMemory& memory);
+  // Returns the memory of the running member that has least room. Each member holds the whole ledger.
+  [[nodiscard]] const v1::CenterMemory& tightest_memory() const;
   // Tells the others, who then count this center as down.
   void set_stopping();
   [[nodiscard]] bool is_stopping(const std::string& name) const;
@@ -102,6 +106,7 @@ class Fellows {
   std::uint64_t beats_ = 0;
   Generation generation_;
   HistoryCheck history_;
+  v1::CenterMemory memory_;
   std::map<std::string, v1::CenterReport> reports_;
   std::tuple<MemberId, Lsn, std::uint64_t, bool, bool> seen_;  // of the group, at the last change
 

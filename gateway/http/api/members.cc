@@ -102,6 +102,11 @@ void write_center(JsonWriter& json, const client::CenterInfo& center) {
       .flag("restoreHold", center.restore_hold);
   if (center.finished_max != 0)
     json.number("finishedMax", center.finished_max).number("finishedKept", center.finished_kept);
+  if (center.memory_max_bytes != 0)
+    json.number("memoryUsedBytes", center.memory_used_bytes)
+        .number("memoryMaxBytes", center.memory_max_bytes)
+        .flag("memoryRefusing", center.memory_refusing);
+  if (!center.memory_warning.empty()) json.text("memoryWarning", center.memory_warning);
   if (center.last_backup.ms != 0)
     json.time("lastBackup", center.last_backup).number("lastBackupBytes", center.last_backup_bytes);
   if (center.feature_level == 0) return;

@@ -10,7 +10,7 @@
 namespace baton::manager {
 namespace {
 
-// A center that is low on disk space refuses reports for a while.
+// A center that is low on disk space or memory refuses reports for a while.
 constexpr Duration kPauseAfterRefusal = std::chrono::milliseconds(200);
 constexpr Duration kPauseAfterReadError = std::chrono::seconds(1);
 
@@ -129,12 +129,13 @@ void CreatedSender::on_created(std::uint64_t batch, const v1::CreatedOutcome& ou
   for (const v1::QueueIdentity& queue : outcome.queue()) {
     reporter_->learn_queue(queue.name(), QueueId(queue.id()));
   }
-  // The center is low on disk space. The ledger has not seen the batch, so send it again later.
+  // The center has no room. The ledger has not seen the batch, so send it again later.
   if (outcome.code() == v1::RETRY_LATER) {
     if (!std::exchange(postponed_, true)) {
-      context_.logger.warn(
-          "the center postpones new tasks: no consumer gets them yet",
-          {kv("hint", "a center's disk is nearly full; see docs/runbooks/disk-full.md")});
+      context_.logger.warn("the center postpones new tasks: no consumer gets them yet",
+                           {kv("hint",
+                               "a center's disk is nearly full, or it is short of memory; see "
+                               "docs/runbooks/disk-full.md or docs/runbooks/memory-full.md")});
     }
     return pause();
   }

@@ -18,6 +18,7 @@ Result<std::size_t> ProduceService::store_marked(const std::string& queue, const
   read_rule(request);
   if (const ProduceOutcome refused = refusal(request); refused.code != ErrorCode::kOk)
     return Status(refused.code, refused.message, refused.cause);
+  BATON_RETURN_IF_ERROR(check_memory());
   if (request.queue_limited) {
     if (!rules_.may_ever_take(queue, tasks.front().payload.size()))
       return Status(ErrorCode::kTooLarge, rules_.final_refusal(queue));

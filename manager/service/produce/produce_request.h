@@ -39,6 +39,7 @@ struct ProduceRequest {
   std::set<std::size_t> waited;  // Items whose number was stored as a waiting record before.
   bool queue_ordered = false;
   bool queue_limited = false;
+  Status memory;  // An error if the centers have no memory for new tasks.
 
   [[nodiscard]] ConnectionId connection() const { return caller.reply.connection(); }
   [[nodiscard]] bool has_copies() const;

@@ -120,6 +120,10 @@ void ProduceService::drain() {
 
 // ---- storing ------------------------------------------------------------------------------------
 
+Status ProduceService::check_memory() const {
+  return rules_.check_memory(sender_.reporter() != nullptr ? sender_.reporter()->lag() : 0);
+}
+
 void ProduceService::read_rule(ProduceRequest& request) const {
   const QueueRule* rule = rules_.find(request.queue);
   request.queue_ordered = rule != nullptr && rule->ordered;
@@ -146,6 +150,8 @@ void ProduceService::handle(ProduceRequest& request) {
   if (ProduceOutcome refused = refusal(request); refused.code != ErrorCode::kOk) {
     return refuse_all(request, std::move(refused));
   }
+  request.memory = check_memory();
+  if (!request.memory.ok() && !rules_.is_memory_exhausted()) rules_.known_keys().ask(request);
   store(request);
 }
 
@@ -282,11 +288,11 @@ void ProduceService::append(ProduceRequest& request, const AdmittedRun& run, Whe
       begin = item;
     }
     if (!refused) continue;
-    const bool queue_is_full = request.is_plain() && verdict.code == ErrorCode::kRetryLater;
+    const bool is_full = request.is_plain() && verdict.code == ErrorCode::kRetryLater;
     refuse(request, item, std::move(verdict), stored);
     // Refusing must be cheap in an overload. Further items of the same size fare the same.
     const auto& payloads = request.payloads;
-    while (queue_is_full && item + 1 < end && payloads[item + 1].size() == payloads[item].size()) {
+    while (is_full && item + 1 < end && payloads[item + 1].size() == payloads[item].size()) {
       ++item;
       ++stored.outcomes.back().count;
     }
@@ -301,7 +307,7 @@ std::size_t ProduceService::append_plain(const ProduceRequest& request, const Ad
   const auto payloads = std::span(request.payloads).subspan(run.item, run.count);
   const std::size_t largest =
       std::ranges::max(payloads, {}, [](std::string_view one) { return one.size(); }).size();
-  if (largest > options_.payload_bytes_max) return 0;
+  if (largest > options_.payload_bytes_max || !request.memory.ok()) return 0;
   if (request.queue_limited && !rules_.may_ever_take(request.queue, largest)) return 0;
   const std::size_t count =
       request.queue_limited ? rules_.take_first(request.queue, payloads) : run.count;
@@ -346,12 +352,24 @@ ProduceOutcome ProduceService::judge(const ProduceRequest& request, std::size_t 
   if (request.queue_limited && !rules_.may_ever_take(attributes_.queue, bytes)) {
     return {1, ErrorCode::kTooLarge, TaskId(), rules_.final_refusal(attributes_.queue)};
   }
+  if (!request.memory.ok() && !may_use_reserve(request, item))
+    return refused_item(request.memory, kProduceRetryAfterMs);
   if (request.queue_limited && !rules_.take_for(request, item)) {
     return refused_item(rules_.refusal(attributes_.queue),
                         rules_.retry_after_ms(attributes_.queue));
   }
   order_.decided(request.connection(), attributes_.producer, request.seq_of(item), 1);
   return {1};
+}
+
+// A running task may need its children in order to finish. The other items here are, or may be,
+// repetitions of a task that exists, and only the ledger can tell their producer.
+bool ProduceService::may_use_reserve(const ProduceRequest& request, std::size_t item) const {
+  if (rules_.is_memory_exhausted()) return false;
+  const TaskOptions& options = request.options_of(item);
+  return options.parent || request.moved ||
+         (request.producer && dedup_->waited(request.producer, request.seq_of(item))) ||
+         rules_.known_keys().has(request.queue, options.key);
 }
 
 void ProduceService::refuse(const ProduceRequest& request, std::size_t item, ProduceOutcome verdict,

@@ -6,7 +6,8 @@
 // answered together.
 //
 // Nothing is appended before the shard is registered, below the disk floor, or beyond the credit that
-// the ledger has lent for a limited queue. In an overload SurplusPacer delays confirmations.
+// the ledger has lent for a limited queue. While the centers are short of memory, only children of
+// running tasks and repetitions are. In an overload SurplusPacer delays confirmations.
 #pragma once
 
 #include <cstddef>
@@ -86,6 +87,9 @@ class ProduceService {
   Result<std::size_t> store_marked(const std::string& queue, const std::string& user,
                                    std::span<const MarkedTask> tasks, MarkedDone done);
 
+  // Returns the error that new tasks get while the centers have no memory for them.
+  [[nodiscard]] Status check_memory() const;
+
   // Refuses new requests, and answers items that wait for the ledger with unavailable.
   void drain();
   [[nodiscard]] bool idle() const { return durable_queue_.empty() && answers_.idle(); }
@@ -116,6 +120,7 @@ class ProduceService {
   std::size_t append_plain(const ProduceRequest& request, const AdmittedRun& run,
                            WhenDurable& stored);
   ProduceOutcome judge(const ProduceRequest& request, std::size_t item);
+  [[nodiscard]] bool may_use_reserve(const ProduceRequest& request, std::size_t item) const;
   void refuse(const ProduceRequest& request, std::size_t item, ProduceOutcome verdict,
               WhenDurable& stored);
   void append_run(const ProduceRequest& request, std::size_t begin, std::size_t end,

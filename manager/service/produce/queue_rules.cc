@@ -74,6 +74,17 @@ bool QueueRules::are_keys_used_up(const std::string& queue) const {
   return room_.keys_used_up() && (refused.empty() || std::ranges::count(refused, queue) > 0);
 }
 
+Status QueueRules::check_memory(std::uint64_t unreported) const {
+  if (room_.memory().state() >= v1::MEMORY_REFUSING)
+    return {ErrorCode::kRetryLater, room_.memory().explanation(), ErrorCause::kMemoryFull};
+  if (room_.unreported_max() == 0 || unreported < room_.unreported_max()) return {};
+  return {ErrorCode::kRetryLater,
+          "this manager has stored " + std::to_string(unreported) +
+              " tasks that have not reached the centers yet, and more would leave those short of "
+              "memory; check that the centers have a leader and room on their disks",
+          ErrorCause::kMemoryFull};
+}
+
 Status QueueRules::check_name(const std::string& queue) {
   Status as_new = queue.starts_with('.') ? validate_new_queue_name(queue) : Status();
   if (as_new.ok() && has_room_for_queues()) return {};

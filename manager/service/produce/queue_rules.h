@@ -15,6 +15,7 @@
 
 #include "manager/core/queue_credit.h"
 #include "manager/service/center/center_link.h"
+#include "manager/service/produce/known_keys.h"
 #include "manager/service/produce/replacement_room.h"
 #include "manager/service/service_context.h"
 
@@ -23,7 +24,7 @@ namespace baton::manager {
 class QueueRules {
  public:
   QueueRules(ServiceContext& context, CenterLink& link)
-      : context_(context), link_(link), replacements_(context, link) {}
+      : context_(context), link_(link), replacements_(context, link), known_keys_(context, link) {}
 
   void registered();
   void channel_closed();
@@ -42,6 +43,14 @@ class QueueRules {
   [[nodiscard]] bool has_room_for_queues() const { return room_.no_new_queue().empty(); }
   // Returns true if the cluster has no room for another idempotency key of this queue.
   [[nodiscard]] bool are_keys_used_up(const std::string& queue) const;
+  // Returns retry_later if the centers have no memory for new tasks, beyond the `unreported` ones that
+  // this manager has stored. The center's last word holds while it cannot be reached.
+  [[nodiscard]] Status check_memory(std::uint64_t unreported) const;
+  // Returns true if there is not even room for the children of running tasks.
+  [[nodiscard]] bool is_memory_exhausted() const {
+    return room_.memory().state() >= v1::MEMORY_EXHAUSTED;
+  }
+  [[nodiscard]] KnownKeys& known_keys() { return known_keys_; }
   // Fails if no queue of that name exists, and none may be created: with invalid_argument because of
   // the name, or with too_large because of the cluster's limit. Returns retry_later while the center
   // is asked whether it exists.
@@ -77,6 +86,7 @@ class QueueRules {
   CenterLink& link_;
   QueueCredit credit_;
   ReplacementRoom replacements_;
+  KnownKeys known_keys_;
   v1::ClusterRoom room_;
   // Whether queues exist that could not be created now. Unset while the center is asked.
   std::map<std::string, std::optional<bool>> old_names_;

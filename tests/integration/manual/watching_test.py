@@ -105,6 +105,13 @@ def test_the_settings_for_a_slow_cluster_are_accepted():
 
 
 @pytest.mark.slow
+def test_the_commands_for_a_center_without_memory_work():
+    with Reader("docs/runbooks/memory-full.md") as reader:
+        reader.start_cluster()
+        reader.follow()
+
+
+@pytest.mark.slow
 def test_refused_tasks_are_accepted_after_the_repairs():
     with Reader("docs/runbooks/sends-refused.md") as reader:
         reader.start_cluster()

@@ -36,6 +36,7 @@ PHRASES = {
     "wrong_name": "store belongs to",
     "duplicate_daemon": "another process runs as",
     "removed": "removed from the cluster",
+    "memory_full": "short of memory",
 }
 
 
@@ -114,6 +115,14 @@ def test_a_manager_without_room_or_center(cluster):
     check_problem(ask(newcomer.http, "/api/v1/queues"), "center_unreachable")
     _, _, said = cluster.run("queue", "pause", "q", "--timeout", "1s", managers=newcomer.address)
     assert "the center must be running" in said, said
+
+
+@pytest.mark.cluster(managers=1, http=True, center_arguments=["--memory-max", "64KiB"])
+def test_a_center_without_memory(cluster):
+    manager, = cluster.managers
+    with closing(connect(manager)) as link:
+        await_refusal(link, repeat("q"), "memory_full")
+    check_problem(ask(manager.http, "/api/v1/tasks", {"payload": "x"}), "memory_full")
 
 
 @pytest.mark.cluster(managers=1, tls=True)

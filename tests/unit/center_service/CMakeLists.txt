@@ -12,5 +12,5 @@ baton_add_test(NAME center_service_test KIND unit
     signals_test.cc
   LIBRARIES baton::center_service baton::client baton::manager_service baton::sim_env baton::sim_world)
 baton_add_test(NAME center_replicas_test KIND unit
-  SOURCES history_check_test.cc peers_test.cc configuration_plan_test.cc shards_test.cc
+  SOURCES history_check_test.cc memory_gauge_test.cc peers_test.cc configuration_plan_test.cc shards_test.cc
   LIBRARIES baton::center_service)

@@ -45,6 +45,7 @@ if(TARGET baton::manager_service AND TARGET baton::center_service AND TARGET bat
   baton_add_test(NAME manager_replication_test KIND unit
     SOURCES
       service/catch_up_test.cc
+      service/center_memory_test.cc
       service/cluster_world.cc
       service/configuration_step_test.cc
       service/copies_test.cc

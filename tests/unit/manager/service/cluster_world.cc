@@ -12,17 +12,15 @@ void on_node_failed(const Status& why) { FAIL_CHECK("a node has failed: " << why
 
 }  // namespace
 
-ClusterWorld::ClusterWorld(std::uint32_t managers, ManagerOptions options, const Disks& disks)
-    : options_(std::move(options)), folder_(disks.folder) {
-  center::CenterOptions center;
-  center.listen = {"center", 10000};
-  center.data = "/data";
-  center.replicas = managers;
-  auto opened = center::CenterNode::open(new_process("center"), center, on_node_failed);
-  REQUIRE(opened.ok());
-  machines_.at("center").process->center = std::move(opened).value();
+ClusterWorld::ClusterWorld(std::uint32_t managers, ManagerOptions options, const Disks& disks,
+                           center::CenterOptions center)
+    : options_(std::move(options)), folder_(disks.folder), center_options_(std::move(center)) {
+  center_options_.listen = {"center", 10000};
+  center_options_.data = "/data";
+  center_options_.replicas = managers;
+  start_center();
 
-  options_.centers = {center.listen};
+  options_.centers = {center_options_.listen};
   options_.data = "/data";
   options_.stretch_bytes = disks.stretch_bytes;
   options_.disk_free_min = disks.free_min;
@@ -44,6 +42,12 @@ NodeContext ClusterWorld::new_process(const std::string& name) {
           machine.logger,
           scheduler.random().next(),
           is_real ? &process.background : nullptr};
+}
+
+void ClusterWorld::start_center() {
+  auto opened = center::CenterNode::open(new_process("center"), center_options_, on_node_failed);
+  REQUIRE(opened.ok());
+  machines_.at("center").process->center = std::move(opened).value();
 }
 
 void ClusterWorld::start(const std::string& name) {

@@ -36,13 +36,16 @@ class ClusterWorld {
   // Runs until each manager may append to its own shard.
   explicit ClusterWorld(std::uint32_t managers, ManagerOptions options = {})
       : ClusterWorld(managers, std::move(options), Disks()) {}
-  ClusterWorld(std::uint32_t managers, ManagerOptions options, const Disks& disks);
+  ClusterWorld(std::uint32_t managers, ManagerOptions options, const Disks& disks,
+               center::CenterOptions center = {});
 
+  void start_center();
   void start(const std::string& name);
   void kill(const std::string& name);
   // Moves the wall clocks of all machines.
   void jump_wall(Millis by);
   ManagerParts& parts(const std::string& name);
+  center::CenterNode& center() { return *machines_.at("center").process->center; }
   sim::SimEnv& disk(const std::string& name) { return machines_.at(name).env; }
   LineLogger& logger(const std::string& name) { return machines_.at(name).logger; }
 
@@ -118,6 +121,7 @@ class ClusterWorld {
 
   ManagerOptions options_;
   const std::string folder_;
+  center::CenterOptions center_options_;
   std::vector<std::string> managers_;
   std::map<std::string, Machine> machines_;
   v1::TopicRoute route_;
