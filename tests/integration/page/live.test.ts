@@ -236,6 +236,20 @@ suite("the live page", () => {
     assert.doesNotMatch(await needs.innerText(), /fewer/);
   });
 
+  test("a center that is short of memory needs attention before tasks are refused, and while they are", async (page) => {
+    const needs = region(page, "Needs attention");
+    const center = {
+      ...(await cluster.call<Center>("GET", "/center")),
+      memoryWarning: "center 'c2' is short of memory: add workers",
+    };
+    await page.route("**/api/v1/center", (route) => route.fulfill({ json: center }));
+    await open(page, "overview");
+    await sees(needs, /may soon be refused.*'c2' is short of memory: add workers/s);
+    center.memoryRefusing = true;
+    await page.reload();
+    await sees(needs, /New tasks are refused until.*add workers/s);
+  });
+
   test("a drain, its moves, zones and the last backup are shown, and only an old backup is trouble", async (page) => {
     const needs = region(page, "Needs attention");
     const center = { ...(await cluster.call<Center>("GET", "/center")), replicas: 3 };

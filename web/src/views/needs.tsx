@@ -198,6 +198,21 @@ function unfinishedRestore(): Need[] {
   return found;
 }
 
+function shortMemory(): Need[] {
+  const { memoryWarning, memoryRefusing } = center.value.data ?? {};
+  if (!memoryWarning) return [];
+  const { needs } = words();
+  return [
+    {
+      look: memoryRefusing ? "dead" : "held",
+      text: memoryRefusing ? needs.memoryFull : needs.memoryFilling,
+      advice: memoryWarning,
+      address: toView("queues"),
+      runbook: "memory-full",
+    },
+  ];
+}
+
 /** As in the alert BatonBackupOld. */
 const BACKUP_OLD_SECONDS = 30 * 3600;
 
@@ -333,7 +348,7 @@ function needsByKind(
   const waitingFor = ({ up, waiting }: Manager) => (up || hasCopies() ? 0 : waiting);
   const { manager = "", droppedWrites = 0, refusesTasks } = own.value.data ?? {};
   const hasDrain = managers.some(({ name, drain }) => name === manager && drain);
-  const refuses = refusesTasks && (hasCopies() || hasDrain);
+  const refuses = refusesTasks && (hasDrain || (hasCopies() && !center.value.data?.memoryRefusing));
   const onRefusal = hasDrain ? advice.refusesInDrain(manager) : advice.refuses;
   const topics = topicNeeds(watched ?? { topics: [], gone: [] });
   const nobody = lacksWorkers(queues, crew);
@@ -367,6 +382,7 @@ function needsByKind(
     managers
       .filter((one) => waitsToLead(one, shards))
       .map(({ name }) => need("delayed", needs.waitsToLead(name), advice.waitsToLead, toView("cluster"))),
+    shortMemory(),
     withRunbook("sends-refused", refuses ? [need("dead", needs.refuses(manager), onRefusal, toView("cluster"))] : []),
     withRunbook(
       "shard-unavailable",

@@ -220,6 +220,8 @@ export const de: Words = {
     missingCenters: (now, then) =>
       `Seit der Wiederherstellung wählen weniger Center als beim Backup: ${now} statt ${then}.`,
     restoreHold: "Zeitpläne und das Löschen alter Ereignisse sind seit der Wiederherstellung angehalten.",
+    memoryFilling: "Einem Center geht der Arbeitsspeicher aus. Neue Aufgaben werden vielleicht bald abgelehnt.",
+    memoryFull: "Neue Aufgaben werden abgelehnt, bis ein Center wieder Arbeitsspeicher für sie hat.",
     stopped: (queue, age) => `Queue ${queue} steht still: Seit ${age} wurde keine Aufgabe fertig.`,
     slow: (queue, age) => `Queue ${queue} stockt: Seit ${age} wurde keine Aufgabe fertig.`,
     oldestTask: "Ihre älteste Aufgabe:",

@@ -216,6 +216,8 @@ export const en = {
     missingCenters: (now: number, then: number) =>
       `Since the restore, fewer centers vote than at the backup: ${now} instead of ${then}.`,
     restoreHold: "Schedules and the retention of topics are on hold since the restore.",
+    memoryFilling: "A center is running out of memory, so new tasks may soon be refused.",
+    memoryFull: "New tasks are refused until a center has memory for them.",
     stopped: (queue: string, age: string) => `Queue ${queue} has stopped: it has finished no task for ${age}.`,
     slow: (queue: string, age: string) => `Queue ${queue} is slow: it has finished no task for ${age}.`,
     oldestTask: "Its oldest task:",

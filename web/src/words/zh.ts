@@ -212,6 +212,8 @@ export const zh: Words = {
     missingCopies: (now, then) => `恢复之后，每个载荷的副本数少于备份时：现为 ${now} 个，原为 ${then} 个。`,
     missingCenters: (now, then) => `恢复之后，参与投票的中心节点少于备份时：现为 ${now} 个，原为 ${then} 个。`,
     restoreHold: "恢复之后，定时计划和主题的过期清理仍处于暂停状态。",
+    memoryFilling: "中心节点的内存即将用尽，新任务可能很快会被拒绝。",
+    memoryFull: "中心节点的内存不足，新任务正被拒绝。",
     stopped: (queue, age) => `队列 ${queue} 已停止：已有 ${age}没有任务结束。`,
     slow: (queue, age) => `队列 ${queue} 进展缓慢：已有 ${age}没有任务结束。`,
     oldestTask: "最早的任务：",
